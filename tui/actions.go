@@ -6,8 +6,8 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// globals returns the actions available everywhere, with the user's keys. An action of the focused pane takes
-// precedence over one with the same key.
+// globalActions returns the actions that are available everywhere, with the user's key bindings. An action of the
+// focused pane takes precedence over a global action with the same key.
 func (m *Model) globals() []pane.Action { return m.prefs.withKeys(m.everywhere()) }
 
 // everywhere returns the global actions with their default keys.
@@ -19,7 +19,7 @@ func (m *Model) everywhere() []pane.Action {
 	return all
 }
 
-// act returns an action that calls do.
+// newAction returns an action that calls do and has no intents. off is the reason why it is disabled, or "".
 func act(id, key string, title, off i18n.Text, do func()) pane.Action {
 	return pane.Action{ID: id, Key: key, Title: title, Off: off, Do: func() []pane.Intent {
 		do()
@@ -54,12 +54,13 @@ func (m *Model) listActions() []pane.Action {
 	}
 }
 
-// types reports whether keys insert text in a pane.
+// acceptsText reports whether keys insert text in a pane.
 func types(p pane.Pane) bool {
 	t, ok := p.(interface{ Typing() bool })
 	return ok && t.Typing()
 }
 
+// screenActions returns the global actions that change the layout, the focus or the appearance of the screen.
 func (m *Model) screenActions() []pane.Action {
 	return []pane.Action{
 		act("app.help", "f1", "Help", "", m.help),
@@ -93,6 +94,7 @@ func (m *Model) screenActions() []pane.Action {
 	}
 }
 
+// whyCannotZoom returns the reason why the focused pane cannot be zoomed, or "" if it can.
 func (m *Model) zoomOff() i18n.Text {
 	if sizeOf(m.layout.w, m.layout.h) <= narrow {
 		return "a pane is already in full screen"
@@ -100,6 +102,7 @@ func (m *Model) zoomOff() i18n.Text {
 	return ""
 }
 
+// workspaceActions returns the global actions that open and save files and applications, fix problems, and quit.
 func (m *Model) workActions() []pane.Action {
 	var clean, sound i18n.Text
 	if len(m.snap.Dirty) == 0 {
@@ -153,7 +156,7 @@ func (m *Model) workActions() []pane.Action {
 	}
 }
 
-// sheet returns the actions after the leader key. A test checks that their letters are unique.
+// leaderActions returns the actions that follow the leader key ^K. A test checks that their letters are unique.
 func (m *Model) sheet() []pane.Action {
 	byID := map[string]pane.Action{}
 	for _, a := range m.globals() {
@@ -170,7 +173,7 @@ func (m *Model) sheet() []pane.Action {
 	return append(actions, m.prefs.ownLeaders()...)
 }
 
-// leaders are the keys after the leader key, in the order of the sheet. It shows the names of their actions.
+// leaderKeys lists the keys that follow the leader key, in the order in which the leader sheet shows their actions.
 var leaders = []struct{ key, id string }{
 	{"1", "lens.design"},
 	{"2", "lens.run"},
@@ -227,7 +230,7 @@ var leaders = []struct{ key, id string }{
 	{"q", "app.quit"},
 }
 
-// help shows the available actions, those of the focused pane first.
+// showHelp lists the available actions, starting with the actions of the focused pane.
 func (m *Model) help() {
 	focus := m.panes[m.layout.focus]
 	own := m.prefs.withKeys(focus.Actions())
@@ -250,12 +253,13 @@ func (m *Model) help() {
 	}))
 }
 
+// pushOverlay opens an overlay on top of all others.
 func (m *Model) push(l overlay.Overlay) {
 	overlay.Speak(l, m.th)
 	m.layers = append(m.layers, l)
 }
 
-// textActions returns the actions about all texts of the application.
+// textActions returns the actions that search all files and bring back earlier versions of their text.
 func (m *Model) textActions() []pane.Action {
 	var none i18n.Text
 	if len(m.sessions.drafts.lost) == 0 {
@@ -272,7 +276,7 @@ func (m *Model) textActions() []pane.Action {
 	}
 }
 
-// personalActions returns the actions about the terminal itself.
+// settingsActions returns the actions that edit the settings, check this host and resize panes.
 func (m *Model) personalActions() []pane.Action {
 	var file i18n.Text
 	if m.cfg.Settings.File == "" {

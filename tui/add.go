@@ -22,7 +22,7 @@ import (
 	"github.com/roboconf/workbench/tui/pane/topology"
 )
 
-// addActions returns the actions that add software. Their titles have the words that users search for.
+// addActions returns the actions that add software. Their titles contain the words that users search for.
 func (ap *applications) addActions() []pane.Action {
 	const title = "Add a component: your application from its Procfile, a database, a cache, a package"
 	return []pane.Action{
@@ -32,10 +32,11 @@ func (ap *applications) addActions() []pane.Action {
 	}
 }
 
-// adviseAdding tells the user of an application without software how to get some.
+// showAddHint tells the user how to add software if the application has none.
 func (ap *applications) adviseAdding() {
 	switch r := ap.snap.Result; {
 	case pane.HasSoftware(r.App) || ap.message.Text != "":
+		// No hint is needed, or it would replace another message.
 	case len(sourceFolders(ap.snap)) > 0:
 		ap.message = pane.ShowStatus{Text: "^K C adds your application, from its Procfile"}
 	case r.HasGraph && len(r.App.Graph.Components()) > 0:
@@ -79,14 +80,15 @@ func (ap *applications) addComponent() {
 	}
 }
 
-// writeFiles changes files outside of the loop, reads the folder again, and then calls then.
+// writeFiles calls write in the background, rescans the folder, and calls then if both have succeeded.
 func (ap *applications) writeFiles(what i18n.Text, write func(context.Context) error, then func()) {
 	ap.runs.changeFiles(what, func(ctx context.Context) (setup.Changes, error) {
 		return setup.Changes{}, write(ctx)
 	}, then)
 }
 
-// listPackages reads the packages of the application outside of the loop, and lists them with those of the program.
+// listPackages reads the packages of the application in the background, and offers them to the user together with the
+// built-in packages.
 func (ap *applications) listPackages() {
 	ws := ap.ws
 	project := ap.projectDir()
@@ -100,6 +102,7 @@ func (ap *applications) listPackages() {
 		return outcome(func() {
 			switch {
 			case ap.ws != ws:
+				// The user has opened another application in the meantime.
 			case err != nil:
 				ap.runs.failed("adding a component", err)
 			default:
@@ -109,6 +112,7 @@ func (ap *applications) listPackages() {
 	})
 }
 
+// offerForms lets the user choose one of the forms, and opens it.
 func (ap *applications) offer(title i18n.Text, forms []*addForm) {
 	var items []overlay.Item
 	for _, f := range forms {
@@ -125,25 +129,29 @@ func (ap *applications) offer(title i18n.Text, forms []*addForm) {
 	ap.push(overlay.NewChoiceOf(title, items))
 }
 
-// addForm asks the questions about a package, and computes the change for each answer.
+// addForm asks the user for the options of a package or service, and recomputes the change after each answer.
 type addForm struct {
 	name          string
 	title, detail i18n.Text
-	fields        []overlay.Field // with their first values
-	atOnce        bool            // its button writes the change without showing the files
-	// request returns what to do for some answers, and the arguments of the equivalent roboconf add.
+	// fields contains the fields with their initial values.
+	fields []overlay.Field
+	// skipPreview makes the button write the change without showing the files first.
+	atOnce bool
+	// buildEdit returns the edit that the answers describe, and the arguments of the equivalent "roboconf add" command.
 	request func(answers map[string]string) (do func(context.Context, *edit.Draft) error, args []string, err error)
 
 	ap      *applications
 	form    *overlay.Form
 	answers map[string]string
-	asked   int    // counts the computations, because only the last one is shown
-	wrong   string // the field whose change made the computation fail
-	change  *edit.Change
-	args    []string
+	// generation counts the computations, because only the result of the last one is shown.
+	asked int
+	// invalidField is the ID of the field whose change made the computation fail.
+	wrong  string
+	change *edit.Change
+	args   []string
 }
 
-// missingAnswer is an error that names a field without a value.
+// missingAnswerError reports a required field that has no value.
 type missingAnswer struct {
 	field string
 	text  i18n.Text
@@ -152,6 +160,7 @@ type missingAnswer struct {
 func (m missingAnswer) Error() string    { return m.text.String() }
 func (m missingAnswer) Words() i18n.Text { return m.text }
 
+// open shows the form and computes the change for its initial values.
 func (f *addForm) open(ap *applications) {
 	f.ap = ap
 	f.answers = map[string]string{}
@@ -194,7 +203,8 @@ func (f *addForm) open(ap *applications) {
 	f.compute("")
 }
 
-// compute computes the change outside of the loop, after a field has changed.
+// computeChange computes the change in the background. changedField is the ID of the field that the user has edited, or
+// "" for the initial values.
 func (f *addForm) compute(changed string) {
 	f.asked++
 	asked := f.asked
@@ -202,7 +212,8 @@ func (f *addForm) compute(changed string) {
 	lang := f.ap.cfg.Language
 
 	do, args, err := f.request(maps.Clone(f.answers))
-	if _, missing := errors.AsType[missingAnswer](err); missing && changed == "" { // at once, for the next key
+	if _, missing := errors.AsType[missingAnswer](err); missing && changed == "" {
+		// Show the fields immediately, so that they are there for the next key.
 		f.form.Show(f.content(err))
 		return
 	}
@@ -236,6 +247,7 @@ func (f *addForm) compute(changed string) {
 	})
 }
 
+// draftChange applies an edit to a draft of the application in dir and returns the resulting change. It writes nothing.
 func draft(dir string, lang diag.Language, do func(context.Context, *edit.Draft) error) (*edit.Change, error) {
 	d, err := edit.Open(dir)
 	if err == nil {
@@ -254,7 +266,7 @@ func draft(dir string, lang diag.Language, do func(context.Context, *edit.Draft)
 	return c, err
 }
 
-// content returns the translated fields with the notes of the change, or with an error.
+// formContent returns the fields with the current answers, followed by the notes of the change or by err.
 func (f *addForm) content(err error) overlay.FormContent {
 	c := overlay.FormContent{Failed: err != nil, Wrong: f.wrong}
 	for _, field := range f.fields {
@@ -283,7 +295,7 @@ func (f *addForm) content(err error) overlay.FormContent {
 	return c
 }
 
-// preview shows the change. Enter writes all of it, whichever file is selected.
+// showPreview shows the change. Enter writes the whole change, whichever file is selected.
 func (f *addForm) preview() {
 	if len(f.change.Files) == 0 {
 		f.ap.message = pane.ShowStatus{Text: "nothing to change: the application has that already"}
@@ -307,7 +319,8 @@ func (f *addForm) preview() {
 	f.ap.do(p)
 }
 
-// sightsOf returns the summary of a change, its files, then the folders that are copied as a whole.
+// previewItems returns the items of the preview of a change: its summary, its files, and the folders that are copied as
+// a whole.
 func sightsOf(c *edit.Change) []pane.Sight {
 	summary := pane.Sight{Title: "Summary"}
 	for _, caution := range c.Cautions {
@@ -344,7 +357,7 @@ func sightsOf(c *edit.Change) []pane.Sight {
 	return slices.Concat([]pane.Sight{summary}, files, folders)
 }
 
-// write writes the change as one step that can be undone.
+// writeChange writes the change as one step that can be undone.
 func (f *addForm) write() {
 	ap := f.ap
 	c := f.change
@@ -356,7 +369,7 @@ func (f *addForm) write() {
 
 	c.Title = cmp.Or(c.Title, i18n.Textf("added %s", f.name))
 	ap.writeChange(c, func() {
-		if f.args == nil { // no command does the same
+		if f.args == nil { // there is no equivalent command
 			return
 		}
 
@@ -368,8 +381,8 @@ func (f *addForm) write() {
 	})
 }
 
-// undoAdding writes the former files again. That is refused if one of them was edited since, and the step is then
-// dropped, so that it does not block earlier ones.
+// undoWrittenChange restores the files as they were before c. It refuses if one of them was edited since. The step is
+// then dropped, so that it does not block earlier steps.
 func (ap *applications) undoAdding(step *undoStep, c *edit.Change) {
 	base := ap.snap.Result.Base
 	for _, file := range c.Files {
@@ -389,7 +402,7 @@ func (ap *applications) undoAdding(step *undoStep, c *edit.Change) {
 	})
 }
 
-// followFiles lets the run follow files that were written. Live reload has begun that already.
+// applyWrittenFiles updates the run after files were written, unless live reload has already started to do so.
 func (ap *applications) followFiles() {
 	if !ap.runs.liveReload() {
 		ap.followText()

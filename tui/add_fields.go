@@ -18,7 +18,7 @@ import (
 	"github.com/roboconf/workbench/tui/overlay"
 )
 
-// The IDs of fields are the flags of roboconf add.
+// The IDs of the form fields are the names of the flags of "roboconf add".
 const (
 	nameField     = "name"
 	sourceField   = "source"
@@ -41,17 +41,21 @@ var serviceFields = []overlay.Field{
 	{ID: "amqp", Label: "Message queue", Hint: "with one, the processes get AMQP_URL"},
 }
 
-// addForms returns the form for the user's own program, then one for each package that adds something, and
-// those for a command and an image.
+// addForms returns the form for the user's own program, one form for each package that adds something, and the forms
+// for a command and an image.
 func addForms(d *edit.Draft, snap *workspace.Snapshot, project string) []*addForm {
 	forms := []*addForm{appForm(d, snap)}
 	for _, e := range edit.List(d) {
 		p := catalogue.Find(e.Name)
 		if e.Added {
-			p, _ = d.Package(e.Name) // check reports what is wrong with it
+			p, _ = d.Package(e.Name) // the checker reports an invalid package
 		}
 
-		if p == nil || e.Name == edit.AppPackage || e.Name == "base" || (e.Added && p.Example().Machine == "") {
+		if p == nil || e.Name == edit.AppPackage || e.Name == "base" {
+			continue
+		}
+
+		if e.Added && p.Example().Machine == "" {
 			continue
 		}
 
@@ -62,13 +66,14 @@ func addForms(d *edit.Draft, snap *workspace.Snapshot, project string) []*addFor
 	return append(forms, ownForms(snap.Result, project)[:2]...)
 }
 
-// sourceFolders returns the folders of the application that have a Procfile, relative to its model, the shortest first.
+// sourceFolders returns the folders of the application that have a Procfile. The paths are relative to the model, and
+// sorted by length.
 func sourceFolders(snap *workspace.Snapshot) (dirs []string) {
 	for _, file := range snap.All {
 		inModel, inside := strings.CutPrefix(file, strings.TrimPrefix(snap.Result.Base+"/", "/"))
 		first, _, _ := strings.Cut(inModel, "/")
-		if inside && path.Base(file) == "Procfile" &&
-			!load.OutsideSource(first) && !strings.Contains(file, "node_modules/") {
+		isProcfile := inside && path.Base(file) == "Procfile"
+		if isProcfile && !load.OutsideSource(first) && !strings.Contains(file, "node_modules/") {
 			dirs = append(dirs, path.Dir(inModel))
 		}
 	}
@@ -149,6 +154,8 @@ func appForm(d *edit.Draft, snap *workspace.Snapshot) *addForm {
 	return f
 }
 
+// buildAppEdit returns the edit that adds the user's application as the answers describe it, and the arguments of the
+// equivalent "roboconf add" command.
 func appRequest(answers map[string]string) (func(context.Context, *edit.Draft) error, []string, error) {
 	a := edit.App{
 		Name:     strings.TrimSpace(answers[nameField]),
@@ -179,20 +186,27 @@ func appRequest(answers map[string]string) (func(context.Context, *edit.Draft) e
 
 	answered := func(f overlay.Field) bool { return strings.TrimSpace(answers[f.ID]) != "" }
 	if needs == nil && slices.ContainsFunc(serviceFields, answered) {
-		// so that none is proposed
+		// An empty list, unlike nil, keeps the edit from proposing services.
 		needs = []string{noService}
 		a.Needs = []catalogue.Ref{}
 	}
 
-	args := slices.Concat([]string{edit.AppPackage}, strings.Fields(a.Name), flagWith(sourceField, a.Source),
-		flagWith(formField, string(a.Form)), flagWith("needs", needs...),
+	args := slices.Concat(
+		[]string{edit.AppPackage},
+		strings.Fields(a.Name),
+		flagWith(sourceField, a.Source),
+		flagWith(formField, string(a.Form)),
+		flagWith("needs", needs...),
 		flagWith(countField, strings.TrimSpace(answers[countField])),
-		flagWith(balancerField, a.Balancer), flagWith(packagesField, a.Packages...), flagWith(portField, a.Port))
+		flagWith(balancerField, a.Balancer),
+		flagWith(packagesField, a.Packages...),
+		flagWith(portField, a.Port),
+	)
 
 	return func(ctx context.Context, d *edit.Draft) error { return d.AddApp(ctx, a) }, args, nil
 }
 
-// serviceForm returns the form for a package: who gets a binding, and where its server runs.
+// serviceForm returns the form for a package. It asks which components get a binding, and where the server runs.
 func serviceForm(r *load.Result, p *catalogue.Package) *addForm {
 	f := &addForm{name: p.Name, title: i18n.Raw(p.Name), detail: p.Summary()}
 	example := p.Example()
@@ -218,7 +232,7 @@ func serviceForm(r *load.Result, p *catalogue.Package) *addForm {
 
 const serverMachine i18n.Text = "for its server; by default the one that has it, or a new one"
 
-// machineField offers the machines that can get one more instance.
+// machineField returns a field that offers the machines that can get one more instance.
 func machineField(r *load.Result, hint i18n.Text) overlay.Field {
 	on := overlay.Field{ID: onField, Label: "Machine", Hint: hint, Closed: true}
 	for at, i := range model.Walk(r.App.Instances) {
@@ -229,7 +243,8 @@ func machineField(r *load.Result, hint i18n.Text) overlay.Field {
 	return on
 }
 
-// consumerField offers the software of the application. If all of it extends one component, it proposes that one.
+// consumerField returns a field that offers the software components of the application. If all of them extend one
+// component, that component is the default.
 func consumerField(r *load.Result) overlay.Field {
 	field := overlay.Field{
 		ID:    forField,
@@ -263,10 +278,10 @@ func consumerField(r *load.Result) overlay.Field {
 	return field
 }
 
-// listed splits a list with commas or blanks.
+// splitList splits a list whose items are separated by commas or spaces.
 func listed(text string) []string { return strings.Fields(strings.ReplaceAll(text, ",", " ")) }
 
-// flagWith returns a flag of a command line with its values; nil if there are none.
+// flagArgs returns the command line arguments for a flag with comma-separated values, or nil if there are no values.
 func flagWith(name string, values ...string) []string {
 	if value := strings.Join(values, ","); value != "" {
 		return []string{"--" + name, value}

@@ -21,7 +21,7 @@ import (
 	"github.com/roboconf/workbench/tui/pane/topology"
 )
 
-// carryOut executes the edits of the picture of services.
+// handleIntent executes the edits that the user makes in the diagram of services. It returns false for other intents.
 func (ap *applications) carryOut(intent pane.Intent) bool {
 	switch i := intent.(type) {
 	case topology.AddService:
@@ -53,10 +53,11 @@ func (ap *applications) carryOut(intent pane.Intent) bool {
 	return true
 }
 
-// renameService asks again after a name that is not possible.
+// renameService renames a service. If the new name is invalid, it asks the user again.
 func (ap *applications) renameService(i topology.RenameService) {
 	switch err := edit.CheckName(ap.snap.Result.App, i.To); {
 	case i.To == i.Service:
+		// The name is unchanged.
 	case err != nil:
 		ap.do(i.Ask())
 		ap.message = problem(err)
@@ -66,11 +67,13 @@ func (ap *applications) renameService(i topology.RenameService) {
 	}
 }
 
+// reset drops the edits and the keys that are still waiting.
 func (ap *applications) forget() {
 	ap.designs = nil
 	ap.typedAhead = nil
 }
 
+// projectDir returns the root of the project that contains the model, or the folder of the model if there is none.
 func (ap *applications) projectDir() string {
 	return cmp.Or(workspace.RootOf(ap.ws.Dir()), ap.ws.Dir())
 }
@@ -83,13 +86,14 @@ const (
 	variablesField = "variables"
 )
 
-// purposes are the words by which users search for packages.
+// packageTitles contains title formats that add the word by which users search for a package.
 var purposes = map[string]i18n.Text{
 	"haproxy": "%s (balancer)", "nginx": "%s (balancer)", "postgresql": "%s (database)", "mariadb": "%s (database)",
 	"redis": "%s (cache)", "memcached": "%s (cache)", "rabbitmq": "%s (queue)",
 }
 
-// pictureForms returns the forms for a new service. It reads no file, so that the list is there for the next key.
+// diagramForms returns the forms for adding a service in the diagram. It reads no files, so that the list is ready
+// before the next key arrives.
 func pictureForms(r *load.Result, project, selected string) []*addForm {
 	forms := ownForms(r, project)
 	all := services.Of(r.App)
@@ -106,7 +110,7 @@ func pictureForms(r *load.Result, project, selected string) []*addForm {
 	return forms
 }
 
-// ownForms returns the forms for a command, an image and a folder.
+// customServiceForms returns the forms for a service that runs a command, an image or a folder, in this order.
 func ownForms(r *load.Result, project string) []*addForm {
 	name := overlay.Field{ID: nameField, Label: "Name", Hint: "by default after what it runs"}
 	command := overlay.Field{ID: commandField, Label: "Command", Hint: "by default its own"}
@@ -168,8 +172,8 @@ var (
 	webImages   = regexp.MustCompile(`(^|/)(nginx|httpd|caddy|wordpress)($|[:@])`)
 )
 
-// ownService returns the service that some answers describe. serves reports whether the user has a server already; if
-// not, a command is taken for one.
+// customServiceFrom returns the service that the answers describe. hasServer reports whether the user already has a
+// service with a port. If not, a command is assumed to be a server.
 func ownService(answers map[string]string, serves bool) (edit.Own, error) {
 	answer := func(id string) string { return strings.TrimSpace(answers[id]) }
 	o := edit.Own{
@@ -188,15 +192,20 @@ func ownService(answers map[string]string, serves bool) (edit.Own, error) {
 		port = cmp.Or(port, m[1])
 	}
 
-	switch n, err := strconv.ParseUint(port, 10, 16); {
+	n, err := strconv.ParseUint(port, 10, 16)
+	isFirstServer := !serves && !workerWords.MatchString(o.Command)
+	looksLikeServer := strings.Contains(o.Command, "PORT") || isFirstServer
+
+	switch {
 	case port == noService:
+		// The user wants no port.
 	case port != "" && (err != nil || n == 0):
 		return o, i18n.Errorf("%q is no port; write a number up to 65535, or none", port)
 	case port != "":
 		o.Port = uint16(n)
 	case webImages.MatchString(o.Image):
 		o.Port = 80
-	case o.Image == "" && (strings.Contains(o.Command, "PORT") || (!serves && !workerWords.MatchString(o.Command))):
+	case o.Image == "" && looksLikeServer:
 		o.Port = edit.UsualPort
 	}
 
@@ -205,7 +214,7 @@ func ownService(answers map[string]string, serves bool) (edit.Own, error) {
 
 var assignment = regexp.MustCompile(`([^\s=]+=)(?:"([^"]*)"|'([^']*)')(?:\s|$)|(\S+)`)
 
-// assignments splits variables at blanks. A value in quotes may have some.
+// splitAssignments splits a list of NAME=VALUE pairs at spaces. A quoted value may contain spaces.
 func assignments(text string) (all []string) {
 	for _, m := range assignment.FindAllStringSubmatch(text, -1) {
 		all = append(all, strings.Join(m[1:], ""))
@@ -213,24 +222,29 @@ func assignments(text string) (all []string) {
 	return all
 }
 
+// isUserService reports whether the component of a service is declared by the user rather than by a package.
 func isOwn(r *load.Result, s services.Service) bool {
 	c := r.App.Graph.Component(s.Component)
 	return c != nil && r.PackageOf(c.File) == nil
 }
 
+// hasPort reports whether the component of a service exports a port.
 func hasPort(r *load.Result, s services.Service) bool {
 	return slices.ContainsFunc(r.App.Graph.Exports(r.App.Graph.Component(s.Component)),
 		func(v model.Variable) bool { return v.Name == s.Component+".port" })
 }
 
-// packageForm returns the form for a package. It proposes to connect the program of the selected service, or else the
-// first one: all its processes, or for a balancer the first with a port.
+// packageForm returns the form that adds a package in the diagram. It proposes to connect the program of the selected
+// service, or else the first program. A balancer is connected to the first process with a port, and any other package
+// to all processes of the program.
 func packageForm(r *load.Result, all *services.Map, p *catalogue.Package, selected string) *addForm {
 	users := overlay.Field{ID: forField, Label: "Connected to", Hint: "the services that use it", Closed: true}
 
-	_, noBalancer := compose.ParseBalancer(p.Name)
+	_, parseErr := compose.ParseBalancer(p.Name)
+	isBalancer := parseErr == nil
+
 	own := slices.DeleteFunc(slices.Clone(all.Services), func(s services.Service) bool {
-		return !isOwn(r, s) || (noBalancer == nil && !hasPort(r, s))
+		return !isOwn(r, s) || (isBalancer && !hasPort(r, s))
 	})
 	at := slices.IndexFunc(own, func(s services.Service) bool { return s.Name == selected })
 	if at < 0 {
@@ -240,12 +254,12 @@ func packageForm(r *load.Result, all *services.Map, p *catalogue.Package, select
 	var proposed []string
 	for k, s := range own {
 		users.Choices = append(users.Choices, overlay.Choice{Value: s.Name})
-		if k == at || (noBalancer != nil && edit.SameProgram(r, s.Component, own[at].Component)) {
+		if k == at || (!isBalancer && edit.SameProgram(r, s.Component, own[at].Component)) {
 			proposed = append(proposed, s.Name)
 		}
 	}
 
-	if noBalancer == nil || p.Example().Binding != "" {
+	if isBalancer || p.Example().Binding != "" {
 		users.Value = strings.Join(proposed, ", ")
 	}
 

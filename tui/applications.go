@@ -14,23 +14,30 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// applications opens folders and switches between open ones.
+// appController opens and creates applications, switches between the open ones, and adds software to them.
 type applications struct {
 	*shared
 	texts    *texts
 	runs     *runs
 	sessions *sessions
 
-	welcome *welcome             // nil while an application is open
-	anew    *workspace.Workspace // its files were replaced, so its session is not restored
+	// welcome is the state of the welcome screen. It is nil while an application is shown.
+	welcome *welcome
+	// resetWorkspace is a workspace whose files were replaced, so that its stored session must not be restored.
+	anew *workspace.Workspace
 
-	designing bool       // a change of the application is computed or written
-	designs   []editFunc // those that wait for it
+	// editInProgress is true while a change of the application is being computed or written.
+	designing bool
+	// pendingEdits wait for the edit in progress.
+	designs []editFunc
 
-	adding     *overlay.Form // the last form for a new service
-	typedAhead []tea.Msg     // see handleInTurn
+	// serviceForm is the form for a new service that was opened last.
+	adding *overlay.Form
+	// typedAhead contains the input that arrived during an edit. See handleOrQueue.
+	typedAhead []tea.Msg
 }
 
+// whyUnsaved returns a reason to disable an action if there are unsaved changes, and "" otherwise.
 func (ap *applications) dirtyOff() i18n.Text {
 	if len(ap.snap.Dirty) > 0 {
 		return "save first"
@@ -38,8 +45,8 @@ func (ap *applications) dirtyOff() i18n.Text {
 	return ""
 }
 
-// settled calls then once the current application can be closed: everything is saved, and the user has decided about a
-// running lab.
+// whenReadyToClose calls then once the current application can be closed, which is when everything is saved and the
+// user has decided what happens to a running lab.
 func (ap *applications) settled(then func()) {
 	if ap.ws == nil {
 		then()
@@ -48,7 +55,7 @@ func (ap *applications) settled(then func()) {
 	ap.runs.confirmLeave(func() { ap.texts.savedAll(then) })
 }
 
-// opened shows an application, or the reason why it could not be opened.
+// handleOpened shows the application that was just read, or the reason why it could not be opened.
 func (ap *applications) opened(ws *workspace.Workspace, err error) {
 	switch {
 	case err == nil && ap.ws != nil && len(ap.snap.Dirty) > 0: // the user typed while the folder was being read
@@ -75,7 +82,10 @@ func (ap *applications) opened(ws *workspace.Workspace, err error) {
 // openFolder opens a folder in addition to the open ones, whose exports can satisfy its external imports. If the
 // folder does not exist, it offers to create an application there.
 func (ap *applications) openFolder(typed string) {
-	group, projects, dir := ap.cfg.Group, ap.cfg.Projects, ap.expand(typed)
+	group := ap.cfg.Group
+	projects := ap.cfg.Projects
+	dir := ap.expand(typed)
+
 	ap.later(func() tea.Msg {
 		if projects != nil && projects.LacksModel(dir) {
 			return outcome(func() { ap.offerInit(dir) })
@@ -101,18 +111,19 @@ func (ap *applications) openFolder(typed string) {
 	})
 }
 
-// expand returns the folder that the user typed, with the home folder in place of a leading ~.
+// expandPath cleans a path that the user typed, and replaces a leading ~ with the home folder.
 func (ap *applications) expand(typed string) string {
 	dir := strings.TrimSpace(typed)
 	home := ap.cfg.Getenv("HOME")
-	if home != "" && (dir == "~" || strings.HasPrefix(dir, "~/")) {
+	startsWithTilde := dir == "~" || strings.HasPrefix(dir, "~/")
+	if home != "" && startsWithTilde {
 		dir = home + dir[1:]
 	}
 
 	return filepath.Clean(dir)
 }
 
-// createOff explains why no application can be created; "" if one can.
+// whyCannotCreate returns the reason why no application can be created, or "" if one can.
 func (ap *applications) createOff() i18n.Text {
 	if ap.cfg.Create == nil {
 		return "this is not possible here"
@@ -120,7 +131,7 @@ func (ap *applications) createOff() i18n.Text {
 	return ""
 }
 
-// askNew returns the question for the folder of a new application.
+// newApplicationPrompt returns the dialog that asks for the folder of a new application.
 func (ap *applications) askNew() pane.Ask {
 	return pane.Ask{
 		Title: "New application",
@@ -134,7 +145,10 @@ func (ap *applications) askNew() pane.Ask {
 
 // create creates an application and opens it.
 func (ap *applications) create(typed string) {
-	group, create, dir := ap.cfg.Group, ap.cfg.Create, ap.expand(typed)
+	group := ap.cfg.Group
+	create := ap.cfg.Create
+	dir := ap.expand(typed)
+
 	ap.later(func() tea.Msg {
 		if err := create(dir); err != nil {
 			return outcome(func() { ap.opened(nil, err) })
@@ -167,7 +181,7 @@ func (ap *applications) remember(dir string) {
 	}
 }
 
-// others returns the other open applications.
+// otherApplicationItems returns a list item for each open application except the current one.
 func (ap *applications) others() []overlay.Item {
 	var items []overlay.Item
 	for _, ws := range ap.cfg.Group.Workspaces() {
@@ -189,7 +203,7 @@ func (ap *applications) others() []overlay.Item {
 	return items
 }
 
-// switchOff explains why no other application can be shown; "" if one can.
+// whyCannotSwitch returns the reason why no other application can be shown, or "" if one can.
 func (ap *applications) switchOff() i18n.Text {
 	if len(ap.cfg.Group.Workspaces()) < 2 {
 		return "no other application is open"

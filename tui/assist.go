@@ -1,7 +1,6 @@
 package tui
 
 import (
-	"slices"
 	"strings"
 
 	"github.com/roboconf/workbench/editor/assist"
@@ -16,7 +15,7 @@ import (
 	"github.com/roboconf/workbench/tui/pane/problems"
 )
 
-// language provides language features at the cursor: completion, rename, fixes, search.
+// languageController provides the language features at the cursor: completion, rename, quick fixes and search.
 type language struct {
 	*shared
 	texts *texts
@@ -24,8 +23,8 @@ type language struct {
 
 	problems *problems.Pane
 	fixes    pane.Fixes
-	trail    []source.Place // places from which the user jumped
-	search   *search        // the last search in all files; nil for none
+	trail    []source.Place // the places from which the user has jumped
+	search   *search        // the last search in all files, or nil
 }
 
 func (lang *language) carryOut(intent pane.Intent) bool {
@@ -83,7 +82,7 @@ func (lang *language) languageActions() []pane.Action {
 	}
 }
 
-// hover describes the word under the cursor.
+// showHover describes the word under the cursor.
 func (lang *language) hover() {
 	at := lang.editor.Place()
 	answer, ok := assist.Of(at.File).Hover(lang.querySnapshot(), at.File, at.Span.End)
@@ -105,7 +104,8 @@ func readable(markdown string) []overlay.Line {
 			continue
 		}
 
-		heading := !code && (strings.HasPrefix(l, "#") || (strings.HasPrefix(l, "**") && strings.HasSuffix(l, "**")))
+		isBold := strings.HasPrefix(l, "**") && strings.HasSuffix(l, "**")
+		heading := !code && (strings.HasPrefix(l, "#") || isBold)
 
 		if !code {
 			l = strings.NewReplacer("**", "", "`", "").Replace(strings.TrimLeft(l, "# "))
@@ -133,7 +133,7 @@ func (lang *language) references() {
 		"the cursor is on no name")
 }
 
-// goTo jumps to the only place, or lets the user choose.
+// goToOrChoose jumps to the only spot, or lets the user choose among several. If there is none, it shows emptyMessage.
 func (lang *language) goTo(title i18n.Text, spots []assist.Spot, none i18n.Text) {
 	switch len(spots) {
 	case 0:
@@ -149,6 +149,7 @@ func (lang *language) goTo(title i18n.Text, spots []assist.Spot, none i18n.Text)
 	}
 }
 
+// spotItem returns a list item that shows the line of a spot and jumps to it.
 func (lang *language) spotItem(s assist.Spot) overlay.Item {
 	item := overlay.Item{Title: i18n.Raw(s.File), Do: func() []pane.Intent {
 		lang.jump(s)
@@ -169,7 +170,7 @@ func (lang *language) spotItem(s assist.Spot) overlay.Item {
 	return item
 }
 
-// jump opens a place and remembers the current one.
+// jumpTo opens a spot in the editor and remembers the current place.
 func (lang *language) jump(s assist.Spot) {
 	if s.Dir != "" {
 		lang.message = pane.ShowStatus{Text: i18n.Textf("it is in another application: %s/%s", s.Dir, s.File)}
@@ -179,9 +180,11 @@ func (lang *language) jump(s assist.Spot) {
 	lang.texts.openFile(pane.Open{File: s.File, Span: source.Span{Start: s.Span.Start, End: s.Span.Start}})
 }
 
-// depart remembers the current place for comeBack, once.
+// rememberPlace adds the current place to the history for jumpBack, unless it is already the last entry.
 func (lang *language) depart() {
-	if at := lang.editor.Place(); at.File != "" && !slices.Contains(lang.trail[max(0, len(lang.trail)-1):], at) {
+	at := lang.editor.Place()
+	isLastEntry := len(lang.trail) > 0 && lang.trail[len(lang.trail)-1] == at
+	if at.File != "" && !isLastEntry {
 		lang.trail = append(lang.trail, at)
 	}
 }
@@ -200,10 +203,10 @@ func (lang *language) comeBack() {
 	lang.texts.openFile(pane.Open{File: last.File, Span: last.Span})
 }
 
-// rename asks for a new name of the object at the cursor, and changes it everywhere.
+// renameAtCursor asks for a new name for the object at the cursor, and changes the name everywhere.
 func (lang *language) rename() { lang.renameAt(lang.editor.Place(), func(string) {}) }
 
-// renameAt asks for a new name of the object at a place. It calls then after the change.
+// renameAt asks for a new name for the object at a place, and calls then after the change.
 func (lang *language) renameAt(at source.Place, then func(to string)) {
 	span, word, err := refactor.Renamable(lang.querySnapshot(), at.File, at.Span.End)
 	if err != nil {
@@ -230,6 +233,8 @@ func (lang *language) renameAt(at source.Place, then func(to string)) {
 	})
 }
 
+// applyRename renames the object at a place in the whole application. If recipes mention the old name, it asks whether
+// to change them too.
 func (lang *language) renameTo(at source.Place, word, to string, then func()) {
 	r, err := refactor.Rename(lang.querySnapshot(), at.File, at.Span.Start, to)
 	if err != nil {
@@ -260,7 +265,8 @@ func (lang *language) renameTo(at source.Place, word, to string, then func()) {
 	})
 }
 
-// mentions returns the lines of up to eight edits, so that the user can check them.
+// describeEdits returns the lines that the edits touch, so that the user can check them. A long list is cut after eight
+// lines.
 func (lang *language) mentions(edits []source.Edit) []i18n.Text {
 	const limit = 8
 	var out []i18n.Text
@@ -285,7 +291,7 @@ func (lang *language) mentions(edits []source.Edit) []i18n.Text {
 	return out
 }
 
-// changes lists the possible changes at the cursor: quick fixes first, then refactorings.
+// showRefactorings lists the possible changes at the cursor: quick fixes first, then refactorings.
 func (lang *language) changes() {
 	at := lang.editor.Place()
 	var items []overlay.Item
@@ -306,7 +312,7 @@ func (lang *language) changes() {
 	lang.push(overlay.NewChoiceOf("Refactor here", items))
 }
 
-// kinds maps kinds of changes to the words for them.
+// refactoringLabels contains the label that the list shows for each kind of change.
 var kinds = map[refactor.Kind]i18n.Text{
 	refactor.QuickFix: "fix",
 	refactor.FixFile:  "fix",
@@ -341,7 +347,7 @@ func (lang *language) format() {
 	lang.message = pane.ShowStatus{Text: "formatted; ^Z undoes it"}
 }
 
-// codeHere returns the code of the current problem; "" if there is none.
+// currentProblemCode returns the code of the current problem, or "" if there is none.
 func (lang *language) codeHere() diag.Code {
 	if p := lang.currentProblem(); p != nil {
 		return p.Code
@@ -365,6 +371,7 @@ func (lang *language) explainCode(code diag.Code) {
 	lang.push(overlay.NewPage(i18n.Raw(string(code)), lines))
 }
 
+// exampleLines returns a heading followed by the contents of the shown files, or nil if no file is shown.
 func example(title string, shown []string, files map[string]string) []overlay.Line {
 	if len(shown) == 0 {
 		return nil
@@ -381,8 +388,8 @@ func example(title string, shown []string, files map[string]string) []overlay.Li
 	return lines
 }
 
-// currentProblem returns the problem that F7 fixes: the selected one in the list, otherwise the first one in the
-// cursor's line.
+// currentProblem returns the problem that F7 fixes. That is the selected problem if the list has the focus, and
+// otherwise the first problem in the line of the cursor. It returns nil if there is none.
 func (lang *language) currentProblem() *diag.Problem {
 	if lang.layout.focus == "problems" {
 		if p, ok := lang.problems.Chosen(); ok {
@@ -442,7 +449,7 @@ func (lang *language) renameSelected(r pane.Renames) {
 			return
 		}
 		_, name, _ := strings.Cut(r.Instance[len(model.Parent(r.Instance)):], "/")
-		// a count adds its index
+		// An instance that is declared with a count keeps the index at the end of its name.
 		lang.selects(pane.Selected{Instance: model.Parent(r.Instance) + "/" + to + strings.TrimPrefix(name, word)})
 	})
 }

@@ -13,7 +13,8 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// sessions stores what would otherwise be lost at the end of the program: unsaved text, open files, layout.
+// sessionController stores what would otherwise be lost when the program exits: unsaved text, open files and the
+// layout.
 type sessions struct {
 	*shared
 	edits  *edits
@@ -23,11 +24,11 @@ type sessions struct {
 
 // draftState is the state of autosave.
 type draftState struct {
-	set    bool                // a save is scheduled
-	kept   *workspace.Snapshot // the last snapshot saved
+	set    bool                // an autosave is scheduled
+	kept   *workspace.Snapshot // the snapshot of the last autosave
 	lost   []autosave.Draft    // unsaved text of earlier processes, newest first
 	taken  []autosave.Draft    // restored drafts, which are deleted after the next autosave
-	mute   bool                // a failure was reported already
+	mute   bool                // a failure has already been reported
 	parted bool                // the user chose to quit without saving
 }
 
@@ -36,14 +37,18 @@ const autosaveDelay = time.Second
 
 // scheduleAutosave schedules an autosave if there is new unsaved text.
 func (ss *sessions) scheduleAutosave() {
-	if ss.cfg.Autosave == nil || ss.ws == nil || ss.drafts.set || ss.drafts.kept == ss.snap {
+	if ss.cfg.Autosave == nil || ss.ws == nil {
 		return
 	}
+	if ss.drafts.set || ss.drafts.kept == ss.snap {
+		return
+	}
+
 	ss.drafts.set = true
 	ss.later(ss.cfg.After(autosaveDelay, func(time.Time) tea.Msg { return outcome(ss.autosave) }))
 }
 
-// autosave stores unsaved text, outside of the loop.
+// autosave stores the unsaved text in the background, and deletes the drafts that were restored.
 func (ss *sessions) autosave() {
 	ws := ss.ws
 	snap := ss.snap
@@ -69,8 +74,8 @@ func (ss *sessions) autosave() {
 	})
 }
 
-// switchDrafts stores the unsaved text of the previous application, then looks for unsaved text of the next one from
-// earlier processes.
+// switchDrafts stores the unsaved text of the previous application. It then offers any unsaved text that earlier
+// processes have left for the next application.
 func (ss *sessions) switchDrafts(next *workspace.Workspace) {
 	shelf := ss.cfg.Autosave
 	before := ss.ws
@@ -100,7 +105,7 @@ func (ss *sessions) switchDrafts(next *workspace.Workspace) {
 	})
 }
 
-// quitNow ends the program without storing unsaved text, because the user discarded it.
+// quitNow exits the program without storing unsaved text, because the user has discarded it.
 func (ss *sessions) quitNow() {
 	ss.drafts.parted = true
 	ss.later(tea.Quit)
@@ -120,7 +125,7 @@ func (ss *sessions) finalSave() error {
 	return errors.Join(ss.cfg.Autosave.Keep(ss.ws), ss.cfg.Autosave.Close())
 }
 
-// offerLost offers to restore the unsaved text of the newest earlier process.
+// offerLostDraft offers to restore the unsaved text of the most recent earlier process.
 func (ss *sessions) offerLost() {
 	d := ss.drafts.lost[0]
 	lines := []i18n.Text{i18n.Textf("The workbench ended on %s with unsaved changes:", d.When.Format(time.DateTime))}
@@ -133,6 +138,7 @@ func (ss *sessions) offerLost() {
 	}, ss.lostOptions(d)...)})
 }
 
+// lostDraftOptions returns the dialog options that restore or delete a draft.
 func (ss *sessions) lostOptions(d autosave.Draft) []pane.Action {
 	return []pane.Action{
 		act("lost.take", "t", "Restore it", "", func() { ss.takeLost(d) }),
@@ -140,7 +146,7 @@ func (ss *sessions) lostOptions(d autosave.Draft) []pane.Action {
 	}
 }
 
-// previewRestore previews the changes that restoring would make.
+// previewRestore shows the changes that restoring a draft would make.
 func (ss *sessions) previewRestore(d autosave.Draft) {
 	ws := ss.ws
 	ss.later(func() tea.Msg {
@@ -160,7 +166,7 @@ func (ss *sessions) previewRestore(d autosave.Draft) {
 	})
 }
 
-// takeLost restores the text, merged with the current one.
+// restoreLostDraft merges the text of a draft into the current files.
 func (ss *sessions) takeLost(d autosave.Draft) {
 	ws := ss.ws
 	ss.later(func() tea.Msg {
@@ -188,7 +194,7 @@ func (ss *sessions) takeLost(d autosave.Draft) {
 	})
 }
 
-// dropLost deletes the stored text.
+// deleteLostDraft deletes a stored draft.
 func (ss *sessions) dropLost(d autosave.Draft) {
 	ss.later(func() tea.Msg {
 		err := ss.cfg.Autosave.Forget(d)
@@ -203,7 +209,7 @@ func (ss *sessions) dropLost(d autosave.Draft) {
 	})
 }
 
-// answered removes a draft from the list and asks about the next one.
+// offerNextDraft removes a draft that the user has decided about from the list, and offers the next one.
 func (ss *sessions) answered(d autosave.Draft) {
 	for i, other := range ss.drafts.lost {
 		if other.When.Equal(d.When) {

@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/tui/pane/promote"
 )
 
-// fetchBackups asks for the state of the backups of the open environment.
+// fetchBackups requests the state of the backups of the open environment and sends it to the Promote pane.
 func (rs *runs) fetchBackups() {
 	lab := rs.lab
 	server, ok := lab.(live.BackedUp)
@@ -22,7 +22,7 @@ func (rs *runs) fetchBackups() {
 	}
 
 	rs.later(func() tea.Msg {
-		status, _ := server.Backups(context.Background()) // Promote says if the manager does not answer
+		status, _ := server.Backups(context.Background()) // Promote already reports a silent manager
 		found := promote.Backups{Status: status, Time: time.Now()}
 		return outcome(func() {
 			if rs.lab == lab {
@@ -32,7 +32,7 @@ func (rs *runs) fetchBackups() {
 	})
 }
 
-// showBackupKey shows the key of the backups. The reminder stays until the user says that it is stored.
+// showBackupKey shows the key of the backups. The reminder stays until the user confirms that the key is stored.
 func (rs *runs) showBackupKey() {
 	server, ok := rs.lab.(live.BackedUp)
 	if !ok {
@@ -55,6 +55,8 @@ func (rs *runs) showBackupKey() {
 	})
 }
 
+// requestBackupKey gets the key of the backups from the server and passes it to then. isStored tells the server that
+// the user has stored the key.
 func (rs *runs) askBackupKey(server live.BackedUp, kept bool, then func(key string)) {
 	const what i18n.Text = "getting the key of the backups"
 	var key string

@@ -13,10 +13,11 @@ import (
 	"github.com/roboconf/workbench/tui/session"
 )
 
-// branches are the runs of one simulation with a common history. One advances, the others are paused.
+// branches contains the runs of one simulation, which share the beginning of their history. One run advances, and the
+// others are paused.
 type branches struct {
 	fresh func() session.World // creates a world in its initial state
-	name  i18n.Text            // name of the advancing run
+	name  i18n.Text            // the name of the run that advances
 	rest  []branch
 }
 
@@ -26,7 +27,7 @@ type branch struct {
 	name i18n.Text
 }
 
-// goOn continues a simulation from the displayed entry, with a change, as a new branch.
+// branchFromPast continues the simulation from the displayed trace entry in a new branch, and applies a change to it.
 func (rs *runs) goOn(change ...scenario.Step) {
 	if off := rs.jobs.busy(); off != "" {
 		rs.message = pane.ShowStatus{Text: off}
@@ -55,8 +56,8 @@ func (rs *runs) goOn(change ...scenario.Step) {
 	})
 }
 
-// perform executes steps in the run: operations, faults and, in a simulation, loads. For a lab, callers ask
-// first with confirmSteps.
+// executeSteps executes steps in the run: operations, faults and, in a simulation, loads. For a lab, the caller must
+// first ask the user with confirmSteps.
 func (rs *runs) perform(steps []scenario.Step) {
 	r := newRequest(rs.run)
 	rs.request = r
@@ -71,7 +72,7 @@ func (rs *runs) perform(steps []scenario.Step) {
 		case scenario.Break:
 			if err := rs.run.Break(s.Fault); err != nil {
 				rs.message = problem(err)
-				return // later steps depend on it
+				return // later steps depend on this fault
 			}
 			rs.ranStep("fault", s)
 			r.expected = consent.RiskOf(nil, s) == consent.Disrupts
@@ -103,8 +104,8 @@ func (rs *runs) showSession(s *session.Session) {
 	rs.showRun()
 }
 
-// changePast offers to continue the simulation from the displayed entry with a change. It returns false if the
-// present is displayed.
+// offerBranchIfInPast offers to continue the simulation from the displayed entry with a change. It returns false if the
+// present is displayed, in which case the caller applies the change itself.
 func (rs *runs) changePast(change ...scenario.Step) bool {
 	if rs.past.view == nil {
 		return false
@@ -138,7 +139,7 @@ func (rs *runs) changePast(change ...scenario.Step) bool {
 	return true
 }
 
-// branchesOff explains why there is no other run; "" if there is one.
+// whyNoOtherBranch returns a reason if the simulation has only one run, and "" otherwise.
 func (rs *runs) branchesOff() i18n.Text {
 	if len(rs.branches.rest) == 0 {
 		return "there is one run; a change to its past makes another"

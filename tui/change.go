@@ -16,13 +16,13 @@ import (
 	"github.com/roboconf/workbench/tui/pane/files"
 )
 
-// edits applies changes to several files as one step, and undoes them.
+// editController applies a change to several files as one step, and undoes such steps.
 type edits struct {
 	*shared
 	jobs  *jobs
 	texts *texts
 
-	steps    []*undoStep // the last steps that can be undone
+	steps    []*undoStep // the most recent steps that can be undone
 	lastStep int
 }
 
@@ -55,11 +55,11 @@ func (ed *edits) carryOut(intent pane.Intent) bool {
 
 func (ed *edits) forget() { ed.steps = nil }
 
-// change applies a change as one step. ^Z in any of its files undoes the whole step, and saving one of them saves
-// all, including new and moved files.
+// applyChange applies a change as one step. ^Z in any of its files undoes the whole step, and saving one of the files
+// saves all of them, including new and moved files.
 func (ed *edits) change(title i18n.Text, c source.Change) { ed.changeThen(title, c, func() {}) }
 
-// changeThen applies a change, then calls then.
+// applyChangeThen is like applyChange, but calls then after the change has been applied successfully.
 func (ed *edits) changeThen(title i18n.Text, c source.Change, then func()) {
 	ws := ed.ws
 	c.Files = slices.Clone(c.Files)
@@ -68,7 +68,7 @@ func (ed *edits) changeThen(title i18n.Text, c source.Change, then func()) {
 	}
 
 	ed.later(func() tea.Msg {
-		err := editable(ws, c.Edits) // reads files, so it runs outside of the loop
+		err := editable(ws, c.Edits) // reads files, so it must not block the event loop
 		return outcome(func() {
 			if ed.ws != ws {
 				return
@@ -113,7 +113,7 @@ func (ed *edits) recode(title i18n.Text, file string) {
 					snap, err := back()
 					return outcome(func() {
 						ed.refresh(snap)
-						ed.message = (pane.ShowStatus{Text: i18n.Textf("undone: %s", title)})
+						ed.message = pane.ShowStatus{Text: i18n.Textf("undone: %s", title)}
 						if err != nil {
 							ed.message = problem(err)
 						}
@@ -131,8 +131,8 @@ func editable(ws *workspace.Workspace, edits []source.Edit) error {
 		name := e.Place.File
 		doc, err := ws.Read(name)
 		switch {
-		// the edit creates the file
 		case err != nil && e.Place.Span == (source.Span{}) && !slices.Contains(snap.All, name):
+			// The edit creates the file.
 		case err != nil:
 			return err
 		case doc.ReadOnly != "":
@@ -149,14 +149,16 @@ type undoStep struct {
 	title i18n.Text
 	files []changedFile
 	moves []source.Move
-	shape bool   // changes the model, so a run must be updated, also by undo
-	back  func() // undoes a step that does not change text
-	off   bool   // is undone
-	// atOnce marks the rename of a file or folder, which is written without a save, and so is its undo.
+	// changesModel is true if the step changes the model, so that the run must be updated after it and after its undo.
+	shape bool
+	// undo reverts a step that does not change text. It is nil for other steps.
+	back func()
+	off  bool
+	// writtenImmediately marks the rename of a file or folder. Both the rename and its undo are written without a save.
 	atOnce bool
 }
 
-// follow gives the files of a step their names after moves.
+// updateNames changes the file names of a step to their names after the moves.
 func (d *undoStep) follow(moves []source.Move) {
 	for i := range d.files {
 		d.files[i].file = renamed(d.files[i].file, moves)
@@ -165,7 +167,7 @@ func (d *undoStep) follow(moves []source.Move) {
 
 // changedFile is a file that a step changed or created.
 type changedFile struct {
-	file          string // current name
+	file          string // the current name
 	before, after string
 	made, program bool
 }
@@ -177,7 +179,8 @@ func (ed *edits) record(d *undoStep) {
 	ed.steps = ed.steps[max(0, len(ed.steps)-limit):]
 }
 
-// applyChange applies a change in memory, as one act of the workspace and one undo step in each file.
+// applyInMemory applies a change without saving it. The change is one action of the workspace, and one undo step in
+// each file.
 func (ed *edits) applyChange(title i18n.Text, c source.Change) (*undoStep, error) {
 	before := ed.ws.Snapshot().FS
 
@@ -221,7 +224,7 @@ func (ed *edits) applyChange(title i18n.Text, c source.Change) (*undoStep, error
 	return d, nil
 }
 
-// moved reports renamed and removed files to all panes.
+// notifyMoved reports renamed and removed files to the undo steps and to all panes.
 func (ed *edits) moved(n pane.Moved) {
 	if len(n.Moves)+len(n.Gone) == 0 {
 		return
@@ -253,7 +256,7 @@ func (ed *edits) showPlace(o pane.Open) {
 	}
 }
 
-// beside shows a place in the editor without moving the focus.
+// showWithoutFocus shows a place in the editor without moving the focus.
 func (ed *edits) beside(at source.Place) {
 	if text, ok := ed.text(at.File); ok {
 		ed.editor.Update(pane.Show{File: at.File, Text: text, Span: at.Span})
@@ -308,7 +311,7 @@ func (ed *edits) changeAndShow(title i18n.Text, c source.Change) error {
 	return nil
 }
 
-// after returns the position of an offset after edits.
+// offsetAfterEdits returns where an offset in a text ends up after the edits.
 func after(edits []source.Edit, at int) int {
 	now := at
 	for _, e := range edits {
@@ -323,7 +326,7 @@ func after(edits []source.Edit, at int) int {
 	return now
 }
 
-// count describes the numbers of changed, created and moved files.
+// describeCounts says how many files the step has changed, created and moved.
 func (d *undoStep) count() i18n.Text {
 	made := 0
 	for _, f := range d.files {
@@ -355,6 +358,7 @@ func (ed *edits) lastUndoable() *undoStep {
 	return nil
 }
 
+// whyCannotUndo returns a reason if there is no step to undo, and "" otherwise.
 func (ed *edits) undoLastOff() i18n.Text {
 	if ed.lastUndoable() == nil {
 		return "there is nothing to undo"
@@ -365,7 +369,8 @@ func (ed *edits) undoLastOff() i18n.Text {
 // undoLast undoes the last change in all of its files.
 func (ed *edits) undoLast() {
 	d := ed.lastUndoable()
-	if off := ed.jobs.busy(); (d.back != nil || d.atOnce) && off != "" {
+	writesToDisk := d.back != nil || d.atOnce
+	if off := ed.jobs.busy(); writesToDisk && off != "" {
 		ed.message = pane.ShowStatus{Text: off}
 		return
 	}
@@ -379,7 +384,7 @@ func (ed *edits) undoLast() {
 	ed.toggle(d, false)
 }
 
-// followUndo applies an undo or redo of the editor to the other files of the step.
+// propagateUndo applies an undo or redo in the editor to the other files of the step.
 func (ed *edits) followUndo(t pane.Turned) {
 	for _, d := range ed.steps {
 		if d.id == t.Act && d.off == t.On {
@@ -389,7 +394,7 @@ func (ed *edits) followUndo(t pane.Turned) {
 	}
 }
 
-// toggle undoes or redoes a step.
+// undoOrRedo undoes a step, or redoes it if redo is true.
 func (ed *edits) toggle(d *undoStep, on bool) {
 	if d.atOnce {
 		ed.toggleRename(d, on)
@@ -398,8 +403,8 @@ func (ed *edits) toggle(d *undoStep, on bool) {
 	}
 }
 
-// turn undoes or redoes a step in memory, in all of its files, and keeps later edits. If later edits changed the same
-// words of a file, the file stays unchanged and is listed.
+// undoOrRedoInMemory undoes or redoes a step in all of its files, and keeps later edits. If later edits have changed
+// the same words of a file, that file stays unchanged and the status bar names it.
 func (ed *edits) turn(d *undoStep, on bool) {
 	act, then, left := ed.toggled(d, on)
 	snap, err := ed.ws.Do(act)
@@ -433,7 +438,8 @@ func (ed *edits) turn(d *undoStep, on bool) {
 	}
 }
 
-// toggled returns the act that undoes or redoes a step, and the files for which this is impossible.
+// planUndoOrRedo returns the workspace action that undoes or redoes a step, the intents that the editor has returned,
+// and the files for which the step cannot be undone or redone.
 func (ed *edits) toggled(d *undoStep, on bool) (act workspace.Act, then []pane.Intent, left []string) {
 	act = workspace.Act{Texts: map[string]string{}, Programs: map[string]bool{}, Moves: d.moves}
 	if !on {
@@ -449,8 +455,8 @@ func (ed *edits) toggled(d *undoStep, on bool) (act workspace.Act, then []pane.I
 			case on && missing != nil:
 				act.Texts[f.file] = f.after
 				act.Programs[f.file] = f.program
-			// undo in the editor already emptied the new file
 			case !on && missing == nil && (now == f.after || now == ""):
+				// The file is empty if an undo in the editor has already removed its text.
 				act.Gone = append(act.Gone, f.file)
 			case !on && missing == nil:
 				left = append(left, f.file)
@@ -478,6 +484,7 @@ func (ed *edits) toggled(d *undoStep, on bool) (act workspace.Act, then []pane.I
 	return act, then, left
 }
 
+// reverseMoves returns the moves that undo the given ones.
 func reversed(moves []source.Move) []source.Move {
 	var out []source.Move
 	for _, m := range slices.Backward(moves) {

@@ -11,7 +11,8 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// Class is the link of a student to a trainer. Membership returns at once; the others may take seconds.
+// Class is the connection of a student to a trainer. Membership returns immediately, while the other methods may take
+// seconds.
 type Class interface {
 	Membership() (class.Membership, error)
 	Join(ctx context.Context, code class.Code, name string) error
@@ -20,18 +21,23 @@ type Class interface {
 
 const classTitle i18n.Text = "Join or leave a class"
 
+// classActions returns the action that joins or leaves a class, or nil if classes are not available.
 func (ls *lessons) classActions() []pane.Action {
-	if c := ls.cfg.Course; (c == nil && ls.cfg.LoadCourse == nil) || (c != nil && c.Class == nil) {
+	c := ls.cfg.Course
+	hasNoCourse := c == nil && ls.cfg.LoadCourse == nil
+	hasNoClass := c != nil && c.Class == nil
+	if hasNoCourse || hasNoClass {
 		return nil
 	}
+
 	return []pane.Action{act("class", "", classTitle, "", ls.showClass)}
 }
 
-// classItems returns the entry for the list of exercises.
+// classItems returns the entry about the class for the list of exercises.
 func (ls *lessons) classItems() (items []overlay.Item) {
 	for _, a := range ls.classActions() {
 		item := overlay.Item{Title: a.Title, Do: a.Do}
-		if m, _ := ls.cfg.Course.Class.Membership(); m.Silent { // the dialog shows an error
+		if m, _ := ls.cfg.Course.Class.Membership(); m.Silent { // the dialog shows the error
 			item.Detail = "the trainer does not answer"
 		} else if m.Joined() {
 			item.Detail = i18n.Raw(m.Reply.Label)
@@ -42,7 +48,7 @@ func (ls *lessons) classItems() (items []overlay.Item) {
 	return items
 }
 
-// greetClass shows once what came of joining on the command line.
+// showClassIfJustJoined shows the membership once if the user has joined a class on the command line.
 func (ls *lessons) greetClass() {
 	if c := ls.cfg.Course; c.JustJoined {
 		c.JustJoined = false
@@ -50,7 +56,7 @@ func (ls *lessons) greetClass() {
 	}
 }
 
-// showClass shows the membership and what is sent.
+// showClass shows the membership, and which data is sent to the trainer.
 func (ls *lessons) showClass() {
 	if ls.cfg.Course == nil {
 		ls.cfg.Course = ls.cfg.LoadCourse()
@@ -70,7 +76,8 @@ func (ls *lessons) showClass() {
 	options := []pane.Action{actionWithIntent("class.join", "j", "Join with a code", "", ls.askCode("", m.Name))}
 	if m.Joined() {
 		options = []pane.Action{
-			act("class.stay", "c", "Continue in the class", "", func() {}), options[0],
+			act("class.stay", "c", "Continue in the class", "", func() {}),
+			options[0],
 			actionWithIntent("class.rename", "r", "Change my name", "", ls.askName(m.Code, m.Name)),
 			act("class.leave", "l", "Leave the class", "", ls.leaveClass),
 		}
@@ -79,7 +86,7 @@ func (ls *lessons) showClass() {
 	ls.do(pane.Choose{Title: "Your class", Lines: []i18n.Text{m.Words(), "", class.Disclosure}, Options: options})
 }
 
-// correct returns a dialog that shows a mistake, and leads back to the question.
+// offerCorrection returns a dialog that shows an error and leads back to the prompt.
 func correct(err error, again pane.Ask) []pane.Intent {
 	return []pane.Intent{pane.Choose{
 		Title:   "Not joined",
@@ -88,6 +95,7 @@ func correct(err error, again pane.Ask) []pane.Intent {
 	}}
 }
 
+// codePrompt returns the dialog that asks for the code of a class. It continues with namePrompt.
 func (ls *lessons) askCode(typed, name string) pane.Ask {
 	return pane.Ask{Title: "Code of the class", Text: typed, Start: true, Then: func(typed string) []pane.Intent {
 		code, err := class.ParseCode(typed)
@@ -98,6 +106,7 @@ func (ls *lessons) askCode(typed, name string) pane.Ask {
 	}}
 }
 
+// namePrompt returns the dialog that asks for the student's name and then joins the class.
 func (ls *lessons) askName(code class.Code, name string) pane.Ask {
 	return pane.Ask{Title: "Your name, for the trainer", Text: name, Then: func(name string) []pane.Intent {
 		if _, err := class.ParseName(name); err != nil {
@@ -114,9 +123,10 @@ func (ls *lessons) askName(code class.Code, name string) pane.Ask {
 	}}
 }
 
-// joined shows the result on a page, which has no keys that a student who has gone on typing could hit.
+// showJoinResult shows the result of joining a class. It uses a page rather than a dialog, because a page has no keys
+// that a student who continues typing could hit.
 func (ls *lessons) joined(err error) {
-	ls.message = (pane.ShowStatus{})
+	ls.message = pane.ShowStatus{}
 
 	if ls.ws == nil && ls.top() == nil {
 		ls.exercises()
@@ -136,7 +146,7 @@ func (ls *lessons) leaveClass() {
 	ls.later(func() tea.Msg {
 		text, err := link.Leave(context.Background())
 		return outcome(func() {
-			ls.message = (pane.ShowStatus{Text: text})
+			ls.message = pane.ShowStatus{Text: text}
 			if err != nil {
 				ls.message = problem(err)
 			}

@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/tui/pane/promote"
 )
 
-// closeActions returns the actions that end the work with a lab or an environment.
+// closeActions returns the actions that close or destroy a lab or an environment.
 func (rs *runs) closeActions() []pane.Action {
 	off := cmp.Or(rs.kind().Lacks(live.Close), rs.jobs.busy())
 	return []pane.Action{
@@ -21,7 +21,7 @@ func (rs *runs) closeActions() []pane.Action {
 	}
 }
 
-// askToEnd is Shift+F5 for a lab or an environment. The default removes nothing.
+// askToCloseOrUndeploy handles Shift+F5 for a lab or an environment. The default answer removes nothing.
 func (rs *runs) askToEnd() {
 	where := rs.option.where()
 	keep := rs.labOption("end.close", "c", "Close: it keeps running", func() { rs.closeLab(func() {}) })
@@ -56,7 +56,8 @@ func (rs *runs) labOption(id, key string, title i18n.Text, do func()) pane.Actio
 	})
 }
 
-// destroy asks for confirmation, then removes everything that was deployed. An environment needs its name.
+// destroy asks for confirmation, then removes everything that was deployed. For an environment, the user has to type
+// its name.
 func (rs *runs) destroy() {
 	c := pane.Confirm{
 		Title: i18n.Textf("Destroy %s?", rs.option.where()),
@@ -66,8 +67,8 @@ func (rs *runs) destroy() {
 	rs.confirm(c, func() { rs.removeLab(func() {}) })
 }
 
-// confirmLeave calls then, which closes the application. An environment always keeps running, and so does a lab that
-// the user has not opened. For another lab, the user chooses.
+// confirmLeave disconnects from the open lab and calls then, which closes the application. An environment always keeps
+// running, and so does a lab that the user has not opened. For any other lab, the user decides.
 func (rs *runs) confirmLeave(then func()) {
 	if rs.askToLeave(func() { rs.confirmLeave(then) }) {
 		return
@@ -81,10 +82,8 @@ func (rs *runs) confirmLeave(then func()) {
 	c := pane.Choose{Title: i18n.Textf("Leave %s?", rs.option.where())}
 	stay := act("leave.stay", "n", "Cancel", "", func() {})
 
-	keep := act("leave.keep", "k", i18n.Textf("Keep the machines running; %s opens them again",
-		rs.option.again()), "", func() {
-		rs.closeLab(then)
-	})
+	keepTitle := i18n.Textf("Keep the machines running; %s opens them again", rs.option.again())
+	keep := act("leave.keep", "k", keepTitle, "", func() { rs.closeLab(then) })
 
 	if rs.lostFile(rs.option) {
 		keep.Title = "Close: it keeps running"
@@ -151,7 +150,7 @@ func (rs *runs) removeLab(then func()) {
 	})
 }
 
-// endLab runs the last task of a lab, then removes the run.
+// endLab runs the last task of a lab as a job. It then removes the run, shows doneMessage and calls then.
 func (rs *runs) endLab(what i18n.Text, last live.Work, after i18n.Text, then func()) {
 	rs.jobs.work(what, last, func(err error) {
 		unclean, removed := errors.AsType[live.Unclean](err)

@@ -8,11 +8,12 @@ import (
 	"github.com/roboconf/workbench/tui/pane/commands"
 )
 
-// ran adds the command line that is equivalent to the last action to the Commands pane.
+// recordCommand adds the roboconf command that is equivalent to the last action to the Commands pane.
 func (sh *shared) ran(title i18n.Text, words ...string) {
 	sh.note(title, "roboconf "+shellword.Join(words...))
 }
 
+// recordShellLine adds a complete shell command line to the Commands pane.
 func (sh *shared) note(title i18n.Text, line string) {
 	if p := sh.panes["commands"]; p != nil {
 		p.Update(commands.Ran{Title: title, Line: line})

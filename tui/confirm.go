@@ -10,8 +10,8 @@ import (
 // inEnvironment reports whether the open run is an environment.
 func (rs *runs) inEnvironment() bool { return rs.option.Environment != "" }
 
-// confirmSteps calls then, which executes steps, once the user has given the confirmation that they need. All
-// operations and faults that the user asks for pass through it.
+// confirmSteps asks the user for the confirmation that the steps need, and calls then to execute them. All operations
+// and faults that the user requests pass through it.
 func (rs *runs) confirmSteps(steps []scenario.Step, then func()) {
 	v := rs.run.View()
 	highest := consent.RiskOf(v, steps...)
@@ -32,7 +32,8 @@ func (rs *runs) confirmSteps(steps []scenario.Step, then func()) {
 	rs.confirm(c, then)
 }
 
-// askForServer asks the last question of the server once. It covers the requests whose risk the server rates higher.
+// showServerQuestion shows the server's latest question, unless it was already shown. The server asks about requests
+// that it considers riskier than the terminal did.
 func (rs *runs) askForServer() {
 	if q := rs.run.View().Question; q != nil && q != rs.asked {
 		rs.asked = q
@@ -41,8 +42,9 @@ func (rs *runs) askForServer() {
 	}
 }
 
-// confirm asks a question about the open run. The answer has no effect if that run has ended in the meantime. A dialog
-// with a name accepts only that text, which goes to the server with the requests of then, and with no others.
+// confirmForRun asks a question about the open run, and calls then if the user agrees and the run is still open. If c
+// has a name, the dialog accepts only that text. The name is sent to the server with the requests that then makes, and
+// with no others.
 func (rs *runs) confirm(c pane.Confirm, then func()) {
 	run := rs.run
 	c.Then = func() []pane.Intent {
@@ -62,7 +64,7 @@ func (rs *runs) confirm(c pane.Confirm, then func()) {
 	rs.do(c)
 }
 
-// indented returns a line of a list for each name.
+// indentedLines returns one indented line for each name.
 func indented(names []string) (lines []i18n.Text) {
 	for _, name := range names {
 		lines = append(lines, i18n.Raw("  "+name))

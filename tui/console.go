@@ -12,13 +12,14 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// consoleViews are the views of the console that show what a pane does.
+// consoleViews maps the ID of a pane to the view of the web console that shows the same information.
 var consoleViews = map[string]api.ConsoleView{
 	"instances": api.InstancesView, "timeline": api.TimelineView, "logs": api.LogsView, "rules": api.RulesView,
 	"promote": api.RolloutView,
 }
 
-// consoleAction opens the console of the deployment at the selected instance, with the view of the focused pane.
+// consoleAction returns the action that opens the web console at the selected instance, with the view that matches the
+// focused pane.
 func (rs *runs) consoleAction() pane.Action {
 	off := rs.kind().Lacks(live.Console)
 	return act("run.console", "", "Open the web console", off, func() {
@@ -26,9 +27,10 @@ func (rs *runs) consoleAction() pane.Action {
 		browse := rs.cfg.Browse
 		page := api.ConsolePage{Path: rs.sel.Instance, View: consoleViews[rs.focusedID()]}
 		rs.later(func() tea.Msg {
-			url, err := lab.Console(context.Background(), page) // it ends with the lab
+			url, err := lab.Console(context.Background(), page) // the request ends with the lab
 			if err == nil {
-				if err = errors.ErrUnsupported; browse != nil {
+				err = errors.ErrUnsupported
+				if browse != nil {
 					err = browse(url)
 				}
 			}
@@ -37,7 +39,8 @@ func (rs *runs) consoleAction() pane.Action {
 	})
 }
 
-// reportConsole does not show the link, because the terminal may be on a projector.
+// reportConsole tells the user whether the console was opened, and offers to copy the link if no browser could be
+// started. It never shows the link, because the terminal may be on a projector.
 func (rs *runs) reportConsole(url string, err error) {
 	switch {
 	case url == "":

@@ -28,15 +28,15 @@ type remedySearch struct {
 	over atomic.Bool
 }
 
-// pageClosed ends the search when its page is closed.
+// cancelIfPage cancels the search if the overlay that was closed is its page. s may be nil.
 func (s *remedySearch) pageClosed(l overlay.Overlay) {
 	if s != nil && s.page == l {
 		s.over.Store(true)
 	}
 }
 
-// findRemedy searches for the smallest change after which an instance starts, and adds it to the page that explains
-// the problem. It runs outside of the loop.
+// findRemedy searches in the background for the smallest change that lets an instance start, and adds the result to the
+// page that explains the problem.
 func (rs *runs) findRemedy(page *overlay.Page, path string) {
 	v := rs.current()
 	if s, there := v.Status(path); !there || s.State == lifecycle.DeployedStarted {
@@ -126,7 +126,7 @@ func remedyText(c whatif.Change) i18n.Text {
 	return i18n.Textf("%s", c)
 }
 
-// applyRemedy applies a remedy. Changes of the model are made in the files and then applied to the run. A remedy for
+// applyRemedy applies a remedy. Changes to the model are made in the files and then applied to the run. A remedy for
 // the past is applied in a new branch. Both can be undone.
 func (rs *runs) applyRemedy(c whatif.Fix) {
 	past := rs.past.view != nil
@@ -144,10 +144,11 @@ func (rs *runs) applyRemedy(c whatif.Fix) {
 			})
 		case one.Loosened != nil:
 			edits, err := refactor.Loosen(rs.snap.Result, one.Loosened.Component, one.Loosened.Prefix)
-			rs.edits.reshape(i18n.Textf("%s can do without %s now", one.Loosened.Component, one.Loosened.Prefix),
-				pane.Selected{}, edits, err)
+			title := i18n.Textf("%s can do without %s now", one.Loosened.Component, one.Loosened.Prefix)
+			rs.edits.reshape(title, pane.Selected{}, edits, err)
 		default:
-			steps, words = append(steps, one.Steps...), append(words, remedyText(one))
+			steps = append(steps, one.Steps...)
+			words = append(words, remedyText(one))
 		}
 	}
 
@@ -159,8 +160,8 @@ func (rs *runs) applyRemedy(c whatif.Fix) {
 	}
 }
 
-// performUndoable executes steps that can be undone. Undo returns a simulation to the state before them, and requests
-// the previous states in a lab.
+// executeUndoable executes steps and records how to undo them. In a simulation, the undo returns to the state before
+// the steps. In a lab, it requests the previous states.
 func (rs *runs) performUndoable(title i18n.Text, steps []scenario.Step) {
 	before := rs.run.View()
 	run := rs.run
@@ -219,10 +220,11 @@ func undoOps(before *live.View, steps []scenario.Step) []manager.Op {
 			continue
 		}
 
-		gone := "" // everything on an undeployed machine is gone too
+		gone := "" // undeploying an instance also undeploys everything below it
 		for _, s := range before.Statuses {
-			if (s.Path != top && !strings.HasPrefix(s.Path, top+"/")) ||
-				(gone != "" && strings.HasPrefix(s.Path, gone+"/")) {
+			isAffected := s.Path == top || strings.HasPrefix(s.Path, top+"/")
+			isAlreadyUndeployed := gone != "" && strings.HasPrefix(s.Path, gone+"/")
+			if !isAffected || isAlreadyUndeployed {
 				continue
 			}
 

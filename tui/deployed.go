@@ -21,12 +21,13 @@ import (
 type Deployment struct {
 	Lab     Lab
 	Rollout manager.RolloutStatus
-	// Attach connects to its manager and changes nothing. It is nil if only the user may open the deployment.
+	// Attach connects to the manager of the deployment and changes nothing. It is nil if only the user may open the
+	// deployment.
 	Attach func(ctx context.Context) (live.Lab, error)
 }
 
-// findDeployments looks for the deployments of the application, outside of the loop, and attaches to one. The title
-// names the others. only is the environment to attach to, "" for the lab; nil for any.
+// findDeployments looks for the deployments of the application in the background and attaches to one of them. The title
+// bar names the others. If only is not nil, it is the environment to attach to, where "" stands for the lab.
 func (rs *runs) findDeployments(only *string) {
 	ws := rs.ws
 
@@ -51,7 +52,8 @@ func (rs *runs) findDeployments(only *string) {
 			}
 
 			attaches := func(d Deployment) bool {
-				return d.Attach != nil && !rs.lostFile(d.Lab) && (only == nil || d.Lab.Environment == *only)
+				isWanted := only == nil || d.Lab.Environment == *only
+				return d.Attach != nil && !rs.lostFile(d.Lab) && isWanted
 			}
 			if at := slices.IndexFunc(found, attaches); at >= 0 {
 				rs.attach(found[at])
@@ -65,12 +67,14 @@ func (rs *runs) findDeployments(only *string) {
 	})
 }
 
-// deploymentsOf returns the deployment that was open last, then those with a rollout, then the others. Of managers on
-// other hosts it only asks the first, because the files of a stranger may name any host.
+// deploymentsOf returns the deployments of a folder. The deployment that was open last comes first, followed by
+// deployments with a rollout. A manager on another host is contacted only for the deployment that was open last,
+// because untrusted files may name any host.
 func deploymentsOf(cfg Config, dir string, last *string) []Deployment {
 	found := cfg.Deployments(context.Background(), dir)
 	wasOpen := func(d Deployment) bool { return last != nil && d.Lab.Environment == *last }
-	if last != nil && *last != "" && cfg.Environment != nil && !slices.ContainsFunc(found, wasOpen) {
+	wasEnvironment := last != nil && *last != ""
+	if wasEnvironment && cfg.Environment != nil && !slices.ContainsFunc(found, wasOpen) {
 		if find := cfg.Environment(*last).Find; find != nil {
 			if d, deployed := find(context.Background(), dir); deployed {
 				found = append(found, d)
@@ -78,21 +82,31 @@ func deploymentsOf(cfg Config, dir string, last *string) []Deployment {
 		}
 	}
 
-	rank := func(d Deployment) int { return slices.Index([]bool{wasOpen(d), d.Rollout.HasSteps(), true}, true) }
+	rank := func(d Deployment) int {
+		switch {
+		case wasOpen(d):
+			return 0
+		case d.Rollout.HasSteps():
+			return 1
+		}
+
+		return 2
+	}
 	slices.SortStableFunc(found, func(a, b Deployment) int { return rank(a) - rank(b) })
 	return found
 }
 
-// rolloutPause is the time between two looks at the rollout of an environment that is not open.
+// rolloutPollInterval is the time between two queries for the rollout of an environment that is not open.
 const rolloutPause = 30 * time.Second
 
-// noteRollout keeps the rollout of an environment for the title, and follows it until its end.
+// trackRollout stores the rollout of an environment for the title bar, and polls it until it has finished.
 func (rs *runs) noteRollout(l Lab, r manager.RolloutStatus) {
 	ws := rs.ws
 
 	known := rs.rollouts
 	_, followed := known[l.Environment]
-	if l.Find == nil || (!followed && !r.HasSteps()) {
+	needsTracking := followed || r.HasSteps()
+	if l.Find == nil || !needsTracking {
 		return
 	}
 
@@ -115,7 +129,8 @@ func (rs *runs) noteRollout(l Lab, r manager.RolloutStatus) {
 	rs.later(rs.cfg.After(rolloutPause, func(time.Time) tea.Msg { return outcome(func() { rs.later(scan) }) }))
 }
 
-// rolloutTitle returns what the title says of the rollout of a view, or else of one in another environment.
+// rolloutTitle returns the text about the rollout r for the title bar. If r has no steps, it describes a rollout in
+// another environment instead, if there is one.
 func (rs *runs) rolloutTitle(r manager.RolloutStatus) i18n.Text {
 	switch {
 	case r.HasSteps() && r.Stage != "" && r.State == manager.RolloutRunning:
@@ -133,12 +148,13 @@ func (rs *runs) rolloutTitle(r manager.RolloutStatus) i18n.Text {
 	return ""
 }
 
-// lostFile reports whether an environment has lost its file, so that it cannot be opened.
+// hasLostFile reports whether the file of an environment no longer exists, so that the environment cannot be opened.
 func (rs *runs) lostFile(l Lab) bool {
 	return l.File != "" && !slices.Contains(rs.snap.Settings, l.File)
 }
 
-// running returns the usual message about a deployment, unless that has lost its file.
+// runningMessage returns the usual message about a running deployment, or a warning if the deployment has lost its
+// file.
 func (rs *runs) running(l Lab, usual i18n.Text) i18n.Text {
 	if rs.lostFile(l) {
 		return i18n.Textf("%s runs without its file; ^K 3 says what to do", l.where())
@@ -146,8 +162,8 @@ func (rs *runs) running(l Lab, usual i18n.Text) i18n.Text {
 	return usual
 }
 
-// attach shows a running lab, unless the user starts something else first. After a failure the title names the lab,
-// and F5 reports the reason.
+// attach connects to a running lab and shows it, unless the user starts something else first. If connecting fails, the
+// title bar names the lab, and F5 reports the reason.
 func (rs *runs) attach(d Deployment) {
 	ws := rs.ws
 	rs.later(func() tea.Msg {
@@ -167,14 +183,14 @@ func (rs *runs) attach(d Deployment) {
 			rs.fetchLag()
 
 			if rs.layout.lens == Promote {
-				rs.panes["promote"].Update(promote.Requested(false)) // it selects another row
+				rs.panes["promote"].Update(promote.Requested(false)) // the pane then selects another row
 				rs.runPreflight()
 			}
 		})
 	})
 }
 
-// discard disconnects from a lab that was opened but is not shown.
+// discardLab disconnects from a lab that was opened but is not shown.
 func (rs *runs) discard(lab live.Lab) {
 	leave := lab.Leave()
 	rs.later(func() tea.Msg {
@@ -191,7 +207,8 @@ func (rs *runs) noteDeployed(l Lab, deployed bool) {
 	}
 }
 
-// labOff explains why a kind of lab cannot be used; "" if it can. An application has one lab at a time.
+// whyCannotUseLab returns the reason why a kind of lab cannot be used, or "" if it can. An application has only one lab
+// at a time.
 func (rs *runs) labOff(l Lab) i18n.Text {
 	if slices.ContainsFunc(rs.deployedIn, func(d Lab) bool { return d.Environment == "" && d.Name != l.Name }) {
 		return "another lab exists"
@@ -199,8 +216,8 @@ func (rs *runs) labOff(l Lab) i18n.Text {
 	return ""
 }
 
-// forgetRemovedLab checks outside of the loop that a lab that is not open still exists, because a command may have
-// removed it.
+// forgetRemovedLab checks in the background whether the lab still exists while it is not open, because a command may
+// have removed it.
 func (rs *runs) forgetRemovedLab() {
 	ws := rs.ws
 
@@ -220,7 +237,7 @@ func (rs *runs) forgetRemovedLab() {
 	})
 }
 
-// deployedTitle returns the text of the title while no run is open; "" if the application is not deployed.
+// deployedTitle returns the text of the title bar while no run is open, or "" if the application is not deployed.
 func (rs *runs) deployedTitle() i18n.Text {
 	if rollout := rs.rolloutTitle(manager.RolloutStatus{}); rollout != "" {
 		return rollout
@@ -236,10 +253,13 @@ func (rs *runs) deployedTitle() i18n.Text {
 	return i18n.Plural(len(rs.deployedIn), "%d deployment", "%d deployments")
 }
 
-// recheckDeployed looks again and again whether the lab that the title names still exists.
+// scheduleDeployedCheck schedules the next periodic check of whether the lab that the title bar names still exists.
 func (rs *runs) recheckDeployed() {
 	isLab := func(l Lab) bool { return l.Environment == "" }
-	if rs.rechecks || rs.cfg.DeploymentsEvery == 0 || rs.run != nil || !slices.ContainsFunc(rs.deployedIn, isLab) {
+	if rs.rechecks || rs.cfg.DeploymentsEvery == 0 {
+		return
+	}
+	if rs.run != nil || !slices.ContainsFunc(rs.deployedIn, isLab) {
 		return
 	}
 

@@ -28,10 +28,13 @@ type clickArea struct {
 	do          func() []pane.Intent
 }
 
-// clickArea runs the action of the area at a position; false if there is none.
+// contains reports whether the cell at x, y is in the area.
+func (a clickArea) contains(x, y int) bool { return y == a.y && x >= a.from && x < a.to }
+
+// handleAreaClick runs the action of the clickable area at a position. It returns false if there is no such area.
 func (m *Model) clickArea(x, y int) bool {
 	for _, h := range m.clickAreas {
-		if y == h.y && x >= h.from && x < h.to {
+		if h.contains(x, y) {
 			m.doAll(h.do())
 			return true
 		}
@@ -51,7 +54,8 @@ func (m *Model) View() tea.View {
 	return v
 }
 
-// face draws the frame if something changed, and returns the terminal's modes. The cells are in Grid.
+// prepareView redraws the grid if something has changed, and returns a view with the modes of the terminal. The view
+// has no content; the cells are in Grid.
 func (m *Model) face() tea.View {
 	if m.dirty || m.grid == nil {
 		m.draw()
@@ -174,10 +178,10 @@ func (m *Model) drawTitle() {
 	m.drawAddress(x, address)
 }
 
-// lensActs are the actions that select the lenses.
+// lensActionIDs contains the ID of the action that selects each lens.
 var lensActs = [...]string{Design: "lens.design", Run: "lens.run", Promote: "lens.promote"}
 
-// lensTitles returns the titles of the lenses. If short is set, only the current one has more than its number.
+// lensTitles returns the titles of the lenses. If short is set, all lenses but the current one show only their number.
 func (m *Model) lensTitles(short bool) []string {
 	titles := []string{Design: m.th.Translate("Design"), Run: m.th.Translate("Run"), Promote: m.th.Translate("Promote")}
 	for i, title := range titles {
@@ -196,7 +200,8 @@ func (m *Model) lensTitles(short bool) []string {
 
 func lensWidth(titles []string) int { return cell.Width(strings.Join(titles, " ")) + 1 }
 
-// drawRun draws the state of the run at the right end of the first line, and returns its first column.
+// drawRunState draws the state of the run at the right end of the title bar, no further left than the column left. It
+// returns the first column that it has used.
 func (m *Model) drawRun(left int) int {
 	t := m.th
 	text, role := m.problemCount()
@@ -214,7 +219,7 @@ func (m *Model) drawRun(left int) int {
 		text = strings.TrimLeft(run+t.Translate(m.runHint(v))+"  "+text, " ")
 		reload := " " + t.Translate(m.runs.reloadTitle())
 		if reload != " " && m.runs.lag != lagging && cell.Width(strings.TrimSpace(text)) >= m.layout.w-left {
-			text = strings.Replace(text, reload, "", 1) // the rollout and the hint are news, the setting is not
+			text = strings.Replace(text, reload, "", 1) // the rollout and the hint matter more than the setting
 		}
 	} else if deployed := m.runs.deployedTitle(); deployed != "" {
 		text = strings.TrimRight(cell.Cut(t.Translate(deployed), m.layout.w/3, t.Glyphs().Ellipsis)+"  "+text, " ")
@@ -234,10 +239,11 @@ func (m *Model) drawRun(left int) int {
 	return at
 }
 
-// runHint names the key that brings the run up to date; "" if there is no need.
+// runHint returns a hint about the key that brings the run up to date, or "" if the run is up to date.
 func (m *Model) runHint(v *live.View) i18n.Text {
-	// until a rollout is done, the run differs from its files
-	behind := v.Behind && (!v.Rollout.HasSteps() || len(m.snap.Dirty) > 0)
+	// A run differs from its files until its rollout is done, which needs no hint.
+	isExpectedLag := v.Rollout.HasSteps() && len(m.snap.Dirty) == 0
+	behind := v.Behind && !isExpectedLag
 	switch {
 	case m.runs.lag == lagging:
 		return "  Shift+F4 reloads"
@@ -252,7 +258,8 @@ func (m *Model) runHint(v *live.View) i18n.Text {
 	return ""
 }
 
-// runSummary returns the name of a run, its pace within a number of columns, and the counts of its instances.
+// runSummary returns the name of a run, its pace, and the counts of its instances. The pace is cut to paceWidth
+// columns.
 func (m *Model) runSummary(v *live.View, paceWidth int) string {
 	t := m.th
 	g := m.th.Glyphs()
@@ -299,7 +306,7 @@ func (m *Model) runSummary(v *live.View, paceWidth int) string {
 	return run
 }
 
-// problemCount returns the number of problems of the most severe level.
+// problemCounts returns the number of problems of each level as text, and the colour of the most severe level.
 func (m *Model) problemCount() (string, theme.Role) {
 	var n [3]int
 	for _, p := range m.snap.Problems {
@@ -313,9 +320,11 @@ func (m *Model) problemCount() (string, theme.Role) {
 		level diag.Level
 		sign  string
 		role  theme.Role
-	}{{
-		diag.Hint, g.Hint, theme.Text,
-	}, {diag.Warning, g.Warning, theme.Warning}, {diag.Severe, g.Severe, theme.Severe}} {
+	}{
+		{diag.Hint, g.Hint, theme.Text},
+		{diag.Warning, g.Warning, theme.Warning},
+		{diag.Severe, g.Severe, theme.Severe},
+	} {
 		if n[l.level] > 0 {
 			text = fmt.Sprintf("%s%d ", l.sign, n[l.level]) + text
 			role = l.role
@@ -345,10 +354,9 @@ func (m *Model) drawSlot(s slot) {
 	widget.Head(m.grid.Sub(cell.Rect{X: s.area.X, Y: s.area.Y, W: s.area.W, H: 1}), m.th, tabs, note, focused)
 
 	for i, id := range s.panes {
+		focusTab := func() []pane.Intent { return []pane.Intent{pane.Focus{Pane: id}} }
 		m.clickAreas = append(m.clickAreas, clickArea{
-			s.area.Y, s.area.X + tabs[i].From, s.area.X + tabs[i].To, func() []pane.Intent {
-				return []pane.Intent{pane.Focus{Pane: id}}
-			},
+			s.area.Y, s.area.X + tabs[i].From, s.area.X + tabs[i].To, focusTab,
 		})
 	}
 
@@ -398,8 +406,10 @@ func (m *Model) drawStatus() {
 
 	text := m.prefs.withKeyNames(t.Translate(status))
 	style := t.On(t.Style(role), theme.Status)
-	_, prompts := m.top().(*overlay.Prompt) // it leaves room for the reason why it asks again
-	if m.message.Problem && (m.top() == nil || prompts) && cell.Width(text) > room {
+	// A prompt leaves room for the reason why it asks again.
+	_, prompts := m.top().(*overlay.Prompt)
+	hasRoomAbove := m.top() == nil || prompts
+	if m.message.Problem && hasRoomAbove && cell.Width(text) > room {
 		text = m.drawAboveStatus(cell.Wrap(text, room), style)
 	}
 
@@ -425,7 +435,7 @@ func (m *Model) drawKeys(y int, keys []pane.Action, key, title cell.Style) int {
 	return left
 }
 
-// causeHint names the key that opens the cause of the problem in the status line; see opensCause.
+// causeHint returns a hint about the key that opens the cause of the problem in the status bar. See opensCause.
 func (m *Model) causeHint() i18n.Text {
 	if types(m.panes[m.layout.focus]) {
 		return "(F8 opens it)"
@@ -433,8 +443,8 @@ func (m *Model) causeHint() i18n.Text {
 	return "(Enter opens it)"
 }
 
-// drawAboveStatus draws the first lines of an error over the panes, because its reason is at its end. It returns the
-// rest, for the status line.
+// drawAboveStatus draws the first lines of a long error over the panes, and returns the rest for the status bar. The
+// error is not cut, because its reason is at its end.
 func (m *Model) drawAboveStatus(lines []string, style cell.Style) string {
 	above := min(len(lines)-1, m.layout.h/4)
 	top := m.layout.h - 1 - above
@@ -446,7 +456,7 @@ func (m *Model) drawAboveStatus(lines []string, style cell.Style) string {
 	return strings.Join(lines[above:], " ")
 }
 
-// state returns the text of the status bar when there is no message.
+// idleStatus returns the text of the status bar when there is no message.
 func (m *Model) state() i18n.Text {
 	var parts []i18n.Text
 	if s, ok := m.panes[m.layout.focus].(pane.Stated); ok && s.State() != "" {
@@ -459,7 +469,7 @@ func (m *Model) state() i18n.Text {
 
 	switch n := len(m.snap.Dirty); {
 	case n == 1 && m.layout.focus == "editor" && m.snap.Dirty[m.editor.Place().File]:
-		// the pane already shows it
+		// The editor already shows that its file is unsaved.
 	case n > 0:
 		parts = append(parts, i18n.Textf("%d unsaved", n))
 	default:
@@ -473,7 +483,7 @@ func (m *Model) state() i18n.Text {
 	return i18n.Join("   ", parts...)
 }
 
-// hints returns the keys for the status bar: enabled ones of the focused pane, then global ones.
+// keyHints returns the enabled actions for the status bar: first the actions of the focused pane, then global actions.
 func (m *Model) hints() []pane.Action {
 	if m.top() != nil {
 		return nil // the overlay gets all keys, and shows its own
@@ -505,7 +515,7 @@ func (m *Model) hints() []pane.Action {
 	for _, id := range order {
 		if a := byID[id]; a.Off == "" {
 			a.Title = short[id]
-			a.Main = id == "app.help" && len(keys) > 0 && keys[0].Main // it is kept with them
+			a.Main = id == "app.help" && len(keys) > 0 && keys[0].Main // help stays visible along with the main keys
 			keys = append(keys, a)
 		}
 	}
@@ -522,13 +532,16 @@ func (m *Model) hints() []pane.Action {
 	return keys
 }
 
-// paneHints returns up to four enabled keys of the focused pane: the main ones, then letters.
+// paneKeyHints returns the enabled actions of the focused pane for the status bar, starting with the main ones. They
+// are followed by the actions with a brief title if there are any. Otherwise letter keys follow, up to four actions in
+// total.
 func (m *Model) paneHints() []pane.Action {
 	var main, briefs, letters []pane.Action
 	for _, a := range m.prefs.withKeys(m.panes[m.layout.focus].Actions()) {
 		a.Title = i18n.Raw(locale.Lower(m.th.Translate(a.Title)))
 		switch {
 		case a.Off != "" || a.Key == "":
+			// The action has no key that works now.
 		case a.Main:
 			main = append(main, a)
 		case a.Brief != "" && m.layout.lens == Run:
@@ -551,7 +564,7 @@ func (m *Model) paneHints() []pane.Action {
 	return append(main, letters...)[:min(len(main)+len(letters), 4)]
 }
 
-// without removes the least important key, which is the last one. Help is removed last.
+// dropLastHint returns the keys without the least important one, which is the last. Help is dropped last.
 func without(keys []pane.Action) []pane.Action {
 	last := len(keys) - 1
 	if keys[last].ID == "app.help" && last > 0 {
@@ -560,7 +573,7 @@ func without(keys []pane.Action) []pane.Action {
 	return slices.Delete(slices.Clone(keys), last, last+1)
 }
 
-// width returns the number of columns of keys in the status bar.
+// keysWidth returns the number of columns that the keys need in the status bar.
 func (m *Model) keysWidth(keys []pane.Action) int {
 	n := 0
 	for _, a := range keys {
@@ -569,6 +582,7 @@ func (m *Model) keysWidth(keys []pane.Action) int {
 	return n
 }
 
+// drawOverlays draws the open overlays from the bottom up. Only the top one has the focus and the cursor.
 func (m *Model) drawLayers() {
 	for i, layer := range m.layers {
 		area := layer.Place(m.layout.w, m.layout.h)
@@ -581,7 +595,8 @@ func (m *Model) drawLayers() {
 	}
 }
 
-// tally counts the instances of a run by state. Each counts once, but an outdated one also counts as started.
+// instanceCounts counts the instances of a run by state. Each instance counts once, except that an outdated instance
+// also counts as started.
 type tally struct{ started, waiting, failed, outdated, unknown int }
 
 func tallyOf(v *live.View) (n tally) {
@@ -604,7 +619,7 @@ func tallyOf(v *live.View) (n tally) {
 	return n
 }
 
-// The action that draws the whole screen again, and its default key.
+// redrawID and redrawKey are the ID and the default key of the action that redraws the whole screen.
 const redrawID, redrawKey = "app.redraw", "ctrl+l"
 
 // redraw draws the whole screen again, because another program may have written on it.

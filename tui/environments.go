@@ -19,7 +19,7 @@ import (
 	"github.com/roboconf/workbench/tui/pane/promote"
 )
 
-// environmentActions returns the action that adds an environment. Its title has the words that users search for.
+// environmentActions returns the action that adds an environment. Its title contains the words that users search for.
 func (rs *runs) environmentActions() []pane.Action {
 	off := rs.jobs.busy()
 	if rs.cfg.Setup == nil {
@@ -30,7 +30,7 @@ func (rs *runs) environmentActions() []pane.Action {
 	return []pane.Action{act(promote.AddID, "", title, off, rs.chooseKind)}
 }
 
-// chooseKind lists the kinds of destinations. The engine is first, because it needs no account.
+// chooseDestinationKind lists the kinds of destinations. The container engine comes first, because it needs no account.
 func (rs *runs) chooseKind() {
 	if rs.plain {
 		rs.do(rs.kindMenu())
@@ -56,12 +56,12 @@ func (rs *runs) chooseKind() {
 	rs.do(list)
 }
 
-// kindMenu has the letters and the order with which scripts of the plain mode answer.
+// plainKindMenu returns the menu of kinds for the plain mode. Scripts rely on its letters and its order.
 func (rs *runs) kindMenu() pane.Choose {
 	c := pane.Choose{Title: "Add a destination"}
 	taken := ""
 	for _, k := range setup.Kinds() {
-		key := strings.TrimLeft(k.Name, taken)[:1] // its first letter that is free
+		key := strings.TrimLeft(k.Name, taken)[:1] // the first letter of the name that is not taken
 		taken += key
 		c.Options = append(c.Options, act("destination."+k.Name, key, k.Title, "", func() { rs.fillIn(k) }))
 	}
@@ -69,24 +69,27 @@ func (rs *runs) kindMenu() pane.Choose {
 	return c
 }
 
-// destinationForm asks for a new environment.
+// destinationForm asks for the settings of a new environment.
 type destinationForm struct {
 	*overlay.Form
 	rs      *runs
 	app     setup.Application
 	draft   setup.Draft
 	answers target.Answers
-	cancel  context.CancelFunc // ends the last request to the provider
+	cancel  context.CancelFunc // cancels the last request to the provider
 }
 
-// fillIn opens the form for an environment of a kind.
+// openDestinationForm opens the form for a new environment of the given kind.
 func (rs *runs) fillIn(k setup.Kind) {
 	f := &destinationForm{rs: rs, app: rs.cfg.Setup(rs.ws.Dir()), draft: setup.Draft{Kind: k, Reviewed: true}}
-	f.Form = overlay.NewForm(k.Title, "Add it and show the plan", "Reading the defaults...",
-		overlay.FormActions{Retry: f.propose, Accept: f.write, Change: func(id, value string) {
+	f.Form = overlay.NewForm(k.Title, "Add it and show the plan", "Reading the defaults...", overlay.FormActions{
+		Retry:  f.propose,
+		Accept: f.write,
+		Change: func(id, value string) {
 			setup.Answer(f.answers, target.Topic(id), value)
 			f.propose()
-		}})
+		},
+	})
 
 	f.answers = target.Answers{}
 	f.cancel = func() {}
@@ -94,7 +97,7 @@ func (rs *runs) fillIn(k setup.Kind) {
 	f.propose()
 }
 
-// propose computes the draft for the answers, outside of the loop. It replaces an earlier request.
+// updateDraft computes the draft for the current answers in the background. It cancels the previous computation.
 func (f *destinationForm) propose() {
 	f.cancel()
 	ctx, cancel := context.WithCancel(context.Background())
@@ -113,7 +116,7 @@ func (f *destinationForm) propose() {
 	})
 }
 
-// content returns the draft for the form. The texts of the provider lose their escape sequences.
+// formContent returns the draft as the content of the form. It removes escape sequences from the texts of the provider.
 func (f *destinationForm) content() (c overlay.FormContent) {
 	for _, field := range f.draft.Fields {
 		value, detail := field.Shown()
@@ -140,7 +143,8 @@ func (f *destinationForm) content() (c overlay.FormContent) {
 		c.Lines = append(c.Lines, i18n.Raw(sanitize.Plain(line)))
 	}
 
-	if strings.EqualFold(f.draft.Value(setup.TopicLayout), setup.OneServer) { // its plan is made when it is opened
+	// The plan for a single server is only made when the destination is opened.
+	if strings.EqualFold(f.draft.Value(setup.TopicLayout), setup.OneServer) {
 		c.Button = "Add the destination"
 	}
 
@@ -157,16 +161,18 @@ func (f *destinationForm) content() (c overlay.FormContent) {
 	return c
 }
 
+// oneLine removes escape sequences from a text and joins its lines.
 func oneLine(text string) string { return strings.ReplaceAll(sanitize.Plain(text), "\n", " ") }
 
-// write writes the files, then shows the plan for the new destination.
+// writeEnvironment writes the files of the environment, then shows the plan for the new destination.
 func (f *destinationForm) write() {
 	rs := f.rs
 	draft := f.draft
 	name := f.draft.Value(setup.TopicName)
 	command := []string{"env", "add", name, rs.ws.Dir(), "--on", draft.Kind.Name}
 	for _, field := range draft.Fields {
-		proposed := field.Topic == setup.TopicManager && field.Value != config.LocalManager // not so in a script
+		// The form proposes a remote manager by itself, but the command in a script does not.
+		proposed := field.Topic == setup.TopicManager && field.Value != config.LocalManager
 		chosen := f.answers[field.Topic] != "" || proposed
 		if chosen && field.Topic != setup.TopicName && field.Topic != target.TopicPassword {
 			command = append(command, field.Flag()...)
@@ -182,8 +188,8 @@ func (f *destinationForm) write() {
 	})
 }
 
-// changeFiles changes the files of environments outside of the loop, and reads the folder again. It shows the notes of
-// the change.
+// changeFiles runs change as a job, and rescans the folder. If the change has succeeded, it calls then and shows the
+// notes of the change.
 func (rs *runs) changeFiles(
 	what i18n.Text, change func(context.Context) (setup.Changes, error), then func(),
 ) {
@@ -269,14 +275,16 @@ func (rs *runs) removeEnvironment(name string) {
 	})
 }
 
-// offerCleanup looks for the volumes that an environment has kept, and offers to remove them. Unless the user has asked
-// for that, it says nothing if there are none.
+// offerCleanup looks for the volumes that an environment has left behind, and offers to remove them. If there are none,
+// it says so only if the user has requested the cleanup.
 func (rs *runs) offerCleanup(name string, asked bool) {
 	if rs.cfg.Setup == nil {
 		return
 	}
 
-	ws, app, where := rs.ws, rs.cfg.Setup(rs.ws.Dir()), Lab{Environment: name}.where()
+	ws := rs.ws
+	app := rs.cfg.Setup(rs.ws.Dir())
+	where := Lab{Environment: name}.where()
 	if asked {
 		rs.message = pane.ShowStatus{Text: i18n.Textf("looking for what is left in %s", where)}
 	}
@@ -286,9 +294,10 @@ func (rs *runs) offerCleanup(name string, asked bool) {
 		return outcome(func() {
 			switch {
 			case rs.ws != ws:
+				// The user has opened another application in the meantime.
 			case len(left) > 0 && asked && rs.top() == nil:
 				rs.confirmCleanup(app, name, left)
-			case len(left) > 0: // a dialog that nobody asked for would take keys
+			case len(left) > 0: // a dialog that the user did not request would swallow keys
 				text := i18n.Textf("volumes or other things are left in %s; ^K 3, then v removes them", where)
 				rs.message = pane.ShowStatus{Text: text}
 			case err != nil && asked:
@@ -300,6 +309,7 @@ func (rs *runs) offerCleanup(name string, asked bool) {
 	})
 }
 
+// confirmCleanup lists the leftovers of an environment, and removes them after the user has typed its name.
 func (rs *runs) confirmCleanup(app setup.Application, name string, left []setup.Leftover) {
 	where := Lab{Environment: name}.where()
 	c := pane.Confirm{Title: i18n.Textf("Remove what is left in %s?", where), Name: name}

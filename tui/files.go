@@ -21,8 +21,8 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// onDisk runs a change of the disk outside of the loop. If it succeeds, it calls then, and shows the new snapshot after
-// the panes have got the notice about moved files.
+// changeOnDisk runs change in the background. If it succeeds, the panes get the notice about moved files and then the
+// new snapshot, and then is called.
 func (ed *edits) onDisk(change func(*workspace.Workspace) error, moved pane.Moved, then func()) {
 	ws := ed.ws
 	ed.later(func() tea.Msg {
@@ -30,6 +30,7 @@ func (ed *edits) onDisk(change func(*workspace.Workspace) error, moved pane.Move
 		return outcome(func() {
 			switch {
 			case ed.ws != ws:
+				// The user has opened another application in the meantime.
 			case err != nil:
 				ed.message = problem(err)
 			default:
@@ -42,7 +43,8 @@ func (ed *edits) onDisk(change func(*workspace.Workspace) error, moved pane.Move
 	})
 }
 
-// refuses reports whether other files could not refer to a new name, and says so.
+// rejectUnusableName reports whether a new file name contains a character with which other files could not refer to it.
+// If so, it tells the user.
 func (ed *edits) refuses(name string) bool {
 	sign := refactor.Unwritable(name)
 	if sign != "" {
@@ -52,8 +54,8 @@ func (ed *edits) refuses(name string) bool {
 	return sign != ""
 }
 
-// createFile creates a file with the first text for its kind, and opens it. An environment gets the target that its
-// text names, if there is none.
+// createFile creates a file with the initial text for its kind, and opens it. For an environment, it also creates the
+// target that the text names, unless that exists.
 func (ed *edits) createFile(name string) {
 	if ed.refuses(name) {
 		return
@@ -68,9 +70,11 @@ func (ed *edits) createFile(name string) {
 		done = i18n.Textf("created %s, and its target %s", name, strings.TrimSuffix(path.Base(file), path.Ext(file)))
 	}
 
-	f.Text, target.Text = locale.File(ed.cfg.Language, f.Text), locale.File(ed.cfg.Language, target.Text)
+	f.Text = locale.File(ed.cfg.Language, f.Text)
+	target.Text = locale.File(ed.cfg.Language, target.Text)
+
 	var cursor source.Span
-	if strings.HasPrefix(f.Text, "#!") { // this line must stay the first
+	if strings.HasPrefix(f.Text, "#!") { // the shebang must remain the first line
 		cursor = source.Span{Start: len(f.Text), End: len(f.Text)}
 	}
 
@@ -81,14 +85,14 @@ func (ed *edits) createFile(name string) {
 		}
 		return err
 	}, pane.Moved{}, func() {
-		ed.editor.Update(pane.Moved{Gone: []string{name}}) // a tab of a deleted file with this name has another text
+		// The editor may still have a tab for a deleted file with this name, with another text.
+		ed.editor.Update(pane.Moved{Gone: []string{name}})
 		ed.texts.show(pane.Show{File: name, Text: f.Text, Span: cursor})
 		ed.message = pane.ShowStatus{Text: done}
 	})
 }
 
-// renameFile moves a file or a folder. Places that name it are corrected in the same step, on the disk and in unsaved
-// text.
+// renameFile moves a file or a folder. References to it are updated in the same step, both on disk and in unsaved text.
 func (ed *edits) renameFile(m source.Move) {
 	if ed.refuses(m.To) {
 		return
@@ -137,8 +141,8 @@ func (ed *edits) moveFile(m source.Move, then func()) {
 	})
 }
 
-// warnOfDeployments calls then with a warning for each environment that has its file at or below a name, and is or may
-// be deployed. It does not ask managers on other hosts.
+// findDeploymentWarnings calls then with a warning for each environment whose file is at or below name, and which is or
+// may be deployed. It does not contact managers on other hosts.
 func (ed *edits) warnOfDeployments(name string, then func(lines []i18n.Text)) {
 	ws := ed.ws
 
@@ -157,10 +161,12 @@ func (ed *edits) warnOfDeployments(name string, then func(lines []i18n.Text)) {
 		found := find(context.Background(), ws.Dir())
 		for _, e := range environments {
 			file, err := config.ReadEnvironment(snap.FS, e)
+			isRemote := err == nil && (file.Map[targetkeys.OneServer] == "true" ||
+				cmp.Or(file.Map[config.KeyManager], config.LocalManager) != config.LocalManager)
+
 			if slices.ContainsFunc(found, func(d Deployment) bool { return d.Lab.Environment == e }) {
 				lines = append(lines, i18n.Textf("%s is deployed.", e))
-			} else if err == nil && (file.Map[targetkeys.OneServer] == "true" ||
-				cmp.Or(file.Map[config.KeyManager], config.LocalManager) != config.LocalManager) {
+			} else if isRemote {
 				lines = append(lines, i18n.Textf("%s may be deployed: its manager is on another host.", e))
 			}
 		}
@@ -178,8 +184,8 @@ func (ed *edits) warnOfDeployments(name string, then func(lines []i18n.Text)) {
 	})
 }
 
-// toggleRename undoes or redoes the rename of a file, on the disk too. If that has become impossible, the step is
-// dropped, so that it does not block earlier ones.
+// undoOrRedoRename undoes or redoes the rename of a file, also on disk. If that has become impossible, the step is
+// dropped, so that it does not block earlier steps.
 func (ed *edits) toggleRename(d *undoStep, on bool) {
 	m := d.moves[0]
 	if !on {
@@ -209,8 +215,8 @@ func (ed *edits) toggleRename(d *undoStep, on bool) {
 	}
 }
 
-// settle writes a rename that was just made or undone in memory, then shows a message. file is its current name. If it
-// cannot be written, it is taken back.
+// persistRename writes a rename that was just made or undone in memory to disk, then shows doneMessage. file is the
+// current name of the renamed file. If the rename cannot be written, it is reverted in memory.
 func (ed *edits) settle(d *undoStep, file string, done pane.ShowStatus) {
 	ws := ed.ws
 
@@ -292,6 +298,7 @@ func (ed *edits) confirmDelete(name string) {
 	})
 }
 
+// deleteFile deletes a file or a folder as a step that can be undone.
 func (ed *edits) deleteFile(name string) {
 	d := &undoStep{title: i18n.Textf("deleted %s", name)}
 	ed.onDisk(func(ws *workspace.Workspace) error {
@@ -304,8 +311,8 @@ func (ed *edits) deleteFile(name string) {
 	})
 }
 
-// restoreFile undoes a deletion. The step stays undoable if that fails. If the file gets another name, the earlier
-// steps follow it.
+// restoreFile undoes a deletion. If that fails, the step can still be undone later. If the file is restored under
+// another name, the earlier steps are updated to that name.
 func (ed *edits) restoreFile(d *undoStep, name string, restore func() (string, error)) {
 	d.off = false
 	var as string

@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// healthOff explains why this host cannot be checked; "" if it can.
+// whyCannotCheckHost returns the reason why this host cannot be checked, or "" if it can.
 func (jb *jobs) healthOff() i18n.Text {
 	if jb.cfg.Health == nil {
 		return "this terminal knows nothing of its host"
@@ -17,8 +17,8 @@ func (jb *jobs) healthOff() i18n.Text {
 	return jb.busy()
 }
 
-// examine checks the requirements of the workbench on this host, outside of the loop, and shows the results with
-// solutions.
+// checkHost checks in the background whether this host meets the requirements of the workbench, and shows the results
+// with solutions.
 func (jb *jobs) examine() {
 	var needs []api.Requirement
 	jb.work("looking at this host", func(ctx context.Context, _ func(i18n.Text)) error {
@@ -30,6 +30,7 @@ func (jb *jobs) examine() {
 	})
 }
 
+// requirementLines returns a line for each requirement, followed by its solution if it has one.
 func (jb *jobs) healthLines(needs []api.Requirement) []overlay.Line {
 	g := jb.th.Glyphs()
 	var lines []overlay.Line

@@ -13,28 +13,30 @@ import (
 
 // Projects creates the model of a project from its files, as roboconf init does.
 type Projects struct {
-	// Offered is the folder of a project without a model, for which one is offered at the start; "" for none.
+	// Offered is the folder of a project that has no model. The terminal offers to create one at startup, unless
+	// Offered is empty.
 	Offered string
 	// LacksModel reports whether a folder has a project, and no model.
 	LacksModel func(dir string) bool
-	// Plan returns what would be written for a project, or for the one that has this folder as its model.
+	// Plan returns what would be written for a project. dir is the folder of the project or of its model.
 	Plan func(ctx context.Context, dir string, chosen InitChoices) (InitPlan, error)
 }
 
-// InitChoices are the answers for what the files of a project do not say.
+// InitChoices contains the user's answers to questions that the files of a project leave open.
 type InitChoices struct{ App, Start string }
 
 // InitPlan is what roboconf init would write.
 type InitPlan struct {
-	// Root is the folder of the project. New reports whether it has no model yet, Changed whether that would change.
+	// Root is the folder of the project. New reports whether it has no model yet, and Changed whether the model would
+	// change.
 	Root         string
 	New, Changed bool
-	// Report has the services, the findings and the difference.
+	// Report describes the services, the findings and the differences to the existing model.
 	Report []i18n.Text
 	Apply  func() error
-	// Apps are the programs among which one was chosen.
+	// Apps lists the programs of the project, of which one was chosen.
 	Apps []string
-	// LacksStart comes with an error that InitChoices.Start mends.
+	// LacksStart accompanies an error that can be solved by setting InitChoices.Start.
 	LacksStart bool
 }
 
@@ -45,7 +47,7 @@ func (ap *applications) initActions() []pane.Action {
 	return []pane.Action{act("app.init", "", title, off, ap.askInit)}
 }
 
-// initOff explains why no project can be converted; "" if one can.
+// whyCannotInit returns the reason why no project can be converted, or "" if one can.
 func (ap *applications) initOff() i18n.Text {
 	if ap.cfg.Projects == nil {
 		return "this is not possible here"
@@ -71,9 +73,11 @@ func (ap *applications) askInit() {
 	})
 }
 
-// offerInit converts a project outside of the loop, shows the result, and asks before it writes.
+// offerInit converts a project in the background, shows the result, and asks before it writes the model.
 func (ap *applications) offerInit(dir string) { ap.planInit(dir, InitChoices{}) }
 
+// planInit is like offerInit, but takes the answers that the user has given so far. It calls itself again after each
+// further answer.
 func (ap *applications) planInit(dir string, chosen InitChoices) {
 	plan := ap.cfg.Projects.Plan
 
@@ -131,7 +135,8 @@ func (ap *applications) planInit(dir string, chosen InitChoices) {
 	})
 }
 
-// applyInit writes a model. It reads the open one again, and opens any other.
+// applyInit writes the model of a project. If that model is the open application, it is rescanned. Otherwise it is
+// opened.
 func (ap *applications) applyInit(p InitPlan) {
 	done := func() { ap.ran("wrote the model", "init", p.Root) }
 

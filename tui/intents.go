@@ -15,7 +15,7 @@ func (m *Model) doAll(intents []pane.Intent) {
 	}
 }
 
-// do executes an intent. The root handles those about the screen, and passes the others on.
+// dispatch executes an intent. The root handles the intents about the screen, and passes the others on to its parts.
 func (m *Model) do(intent pane.Intent) {
 	switch i := intent.(type) {
 	case pane.Select:
@@ -47,6 +47,7 @@ func (m *Model) do(intent pane.Intent) {
 	}
 }
 
+// runGlobalAction runs the global action with the given ID, or shows why it is disabled.
 func (m *Model) actByID(id string) {
 	for _, a := range m.globals() {
 		if a.ID == id {
@@ -60,7 +61,7 @@ func (m *Model) actByID(id string) {
 	}
 }
 
-// selects sets the common selection of all panes.
+// setSelection sets the selection that all panes share.
 func (m *Model) selects(s pane.Selected) {
 	if s == m.sel {
 		return
@@ -81,7 +82,8 @@ func (sh *shared) unsaved() []string { return slices.Sorted(maps.Keys(sh.snap.Di
 // Disk reports that files in a folder have changed.
 type Disk struct {
 	Workspace *workspace.Workspace
-	Source    bool // see watch.Look
+	// Source means that a source file may have changed. See watch.Rescan.
+	Source bool
 }
 
 // replace replaces the text of a file as one undo step. The file is opened in the editor for this.

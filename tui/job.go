@@ -17,27 +17,31 @@ import (
 	"github.com/roboconf/workbench/tui/pane/promote"
 )
 
-// jobs runs long tasks outside of the loop.
+// jobRunner runs long tasks in the background.
 type jobs struct {
 	*shared
 	prefs *preferences
 	job   *job // nil if no task is running
 }
 
-// job is a long task outside of the loop. At most one runs at a time.
+// job is a long task that runs in the background. At most one job runs at a time.
 type job struct {
 	what     i18n.Text
 	cancel   context.CancelFunc
 	since    time.Time
 	progress lastText
-	build    i18n.Text // the progress of the images that it waits for
-	askedIn  string    // the pane that waits for its question; "" for none
-	replaced bool      // its result is ignored
+	// buildProgress is the progress of the image builds that the job waits for.
+	build i18n.Text
+	// questionPane is the ID of the pane in which the user waits for the job's question, or "".
+	askedIn string
+	// abandoned is true if the result of the job is ignored.
+	replaced bool
 }
 
+// statusText returns the most specific description of what the job is doing.
 func (j *job) doing() i18n.Text { return cmp.Or(j.build, j.progress.last(), j.what) }
 
-// followBuild shows the progress of images in place of that of the job.
+// updateBuildProgress shows the progress of image builds in place of the job's own progress.
 func (jb *jobs) followBuild(v *live.View) {
 	if j := jb.job; j != nil {
 		j.build = ""
@@ -47,7 +51,8 @@ func (jb *jobs) followBuild(v *live.View) {
 	}
 }
 
-// lastText is the progress of a job. The job writes it, and the loop reads it for each frame.
+// progressText holds the latest progress message of a job. The job writes it, and the event loop reads it for each
+// frame.
 type lastText struct {
 	mu   sync.Mutex
 	text i18n.Text
@@ -65,8 +70,8 @@ func (s *lastText) last() i18n.Text {
 	return s.text
 }
 
-// work runs do outside of the loop and shows its progress. then is called in the loop, unless the user cancelled the
-// job.
+// start runs work as a job in the background and shows its progress. Afterwards the event loop calls then, unless the
+// user has cancelled the job. If work is nil, then is called immediately.
 func (jb *jobs) work(what i18n.Text, do live.Work, then func(error)) {
 	if do == nil {
 		then(nil)
@@ -100,7 +105,7 @@ func (jb *jobs) work(what i18n.Text, do live.Work, then func(error)) {
 	})
 }
 
-// abandon cancels the job that runs, if any, and ignores its result.
+// abandon cancels the running job, if any, and ignores its result.
 func (jb *jobs) abandon() {
 	if j := jb.job; j != nil {
 		j.replaced = true
@@ -109,7 +114,7 @@ func (jb *jobs) abandon() {
 	}
 }
 
-// set notes the job that runs; nil for none.
+// setCurrent records the running job, which may be nil, and tells the Promote pane about it.
 func (jb *jobs) set(j *job) {
 	jb.job = j
 	busy := promote.Busy{Reason: jb.busy()}
@@ -120,7 +125,7 @@ func (jb *jobs) set(j *job) {
 	jb.panes["promote"].Update(busy)
 }
 
-// busy explains why no other long task can start; "" if one can.
+// whyBusy returns the reason why no other job can start, or "" if one can.
 func (jb *jobs) busy() i18n.Text {
 	if jb.job == nil {
 		return ""
@@ -128,8 +133,8 @@ func (jb *jobs) busy() i18n.Text {
 	return i18n.Textf("%s goes on; Shift+F5 cancels it", jb.job.what)
 }
 
-// progress describes the job: a spinner, its last text, and its duration if it is long. The text is cut so that
-// all fits into a number of columns.
+// progressLine describes the running job with a spinner, its latest message and, if it takes long, its duration. The
+// message is cut so that the line fits into width columns.
 func (jb *jobs) progress(room int) string {
 	since := jb.cfg.Now().Sub(jb.job.since)
 	doing := jb.job.doing()
@@ -143,7 +148,7 @@ func (jb *jobs) progress(room int) string {
 		end = fmt.Sprintf(" %ds", int(since.Seconds()))
 	}
 
-	shortest := 8 // columns that the text keeps
+	shortest := 8 // the minimum width of the message
 	if jb.job.build != "" {
 		shortest = min(cell.Width(text), 40)
 	}

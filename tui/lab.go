@@ -22,24 +22,26 @@ import (
 
 // Lab is a way to run an application on real machines.
 type Lab struct {
-	Name, Key string    // "processes", "l"
-	Title     i18n.Text // "Lab: machines are processes of this host"
-	Flags     []string  // equivalent flags of roboconf up
+	Name, Key string    // such as "processes" and "l"
+	Title     i18n.Text // such as "Lab: machines are processes of this host"
+	Flags     []string  // the equivalent flags of "roboconf up"
 	// Containers is set for a lab whose machines are containers of this host.
 	Containers bool
-	// Environment is the name of the environment; "" for this host.
+	// Environment is the name of the environment, or "" for a lab on this host.
 	Environment string
-	// File is that of the environment, without which it cannot be opened; "" if it needs none.
+	// File is the file of the environment, without which it cannot be opened. It is empty if no file is needed.
 	File string
-	// DriftEvery is the pause between two looks at what others changed while it is open; 0 for none.
+	// DriftEvery is the time between two checks for changes that others have made while the lab is open. Zero disables
+	// the checks.
 	DriftEvery time.Duration
-	// Find asks the manager of an environment, also on another host, and changes nothing. It may be nil.
+	// Find asks the manager of an environment for its deployment, even if it is on another host. It changes nothing,
+	// and may be nil.
 	Find func(ctx context.Context, dir string) (d Deployment, deployed bool)
 	// Open opens the existing lab of a folder, or creates an empty one. It can take long.
 	Open func(ctx context.Context, dir string, progress func(i18n.Text)) (live.Lab, error)
 }
 
-// command returns the command of roboconf that brings a folder to the lab.
+// deployCommand returns the arguments of the roboconf command that deploys a folder to the lab.
 func (l Lab) command(dir string) []string {
 	if l.Environment != "" {
 		return []string{"push", "--to", l.Environment, dir}
@@ -47,10 +49,10 @@ func (l Lab) command(dir string) []string {
 	return append(append([]string{"up"}, l.Flags...), dir)
 }
 
-// where names the place in messages: the environment, or the lab of this host.
+// displayName returns what messages call the lab: the name of its environment, or "the lab" on this host.
 func (l Lab) where() i18n.Text { return cmp.Or(i18n.Raw(l.Environment), "the lab") }
 
-// again names the keys that open it again.
+// reopenKeys returns the keys that open the lab again.
 func (l Lab) again() string {
 	if l.Environment != "" {
 		return "^K 3"
@@ -58,7 +60,7 @@ func (l Lab) again() string {
 	return "F5"
 }
 
-// deployed returns the name of the deployment for other commands.
+// deploymentRef returns the argument by which commands refer to the open deployment.
 func (rs *runs) deployed() string {
 	if rs.option.Environment != "" {
 		return rs.ws.Dir() + "@" + rs.option.Environment
@@ -73,7 +75,7 @@ type News struct {
 	Over bool
 }
 
-// Listen waits for the next notices of a lab. Those that arrive within one frame are combined.
+// Listen returns a command that waits for the next update of a lab. Updates that arrive within one frame are combined.
 func Listen(lab live.Lab) tea.Cmd {
 	return func() tea.Msg {
 		_, open := <-lab.News()
@@ -87,12 +89,13 @@ func Listen(lab live.Lab) tea.Cmd {
 // openLab opens a lab for the files of the application, and shows the plan.
 func (rs *runs) openLab(l Lab) { rs.inLab(l, func() { rs.propose(consent.Request{}) }) }
 
-// isOpen reports whether a lab is the open one.
+// isOpen reports whether l is the lab that is currently open.
 func (rs *runs) isOpen(l Lab) bool {
 	return rs.lab != nil && rs.option.Name == l.Name && rs.option.Environment == l.Environment
 }
 
-// inLab calls then once a lab is open. Another open lab is closed first, and keeps running.
+// withOpenLab opens a lab if necessary, and calls then once it is open. Another open lab is closed first, and keeps
+// running.
 func (rs *runs) inLab(l Lab, then func()) {
 	opened := func() {
 		rs.attached = false
@@ -115,7 +118,8 @@ func (rs *runs) inLab(l Lab, then func()) {
 	})
 }
 
-// openWith opens a lab, then calls opened. It asks before a server is created or changed for that.
+// openLabWith opens a lab by calling open, then calls opened. If a server has to be created or changed for that, it
+// asks the user first.
 func (rs *runs) openWith(l Lab, open func(context.Context, func(i18n.Text)) (live.Lab, error), opened func()) {
 	ws := rs.ws
 	var lab live.Lab
@@ -139,7 +143,7 @@ func (rs *runs) openWith(l Lab, open func(context.Context, func(i18n.Text)) (liv
 	})
 }
 
-// adopt makes an opened lab the run, in place of a simulation or a trace.
+// adoptLab makes a lab that was just opened the current run, in place of a simulation or a trace.
 func (rs *runs) adopt(lab live.Lab, l Lab) {
 	rs.clear()
 	rs.run = lab
@@ -157,7 +161,7 @@ func (rs *runs) adopt(lab live.Lab, l Lab) {
 	rs.watchDrift(lab, nil)
 }
 
-// labUpdated handles a new view of the lab.
+// handleLabUpdate handles a new view of the open lab, or the end of its connection.
 func (rs *runs) labUpdated(n News) {
 	if n.Lab != rs.lab {
 		return
@@ -169,10 +173,10 @@ func (rs *runs) labUpdated(n News) {
 			rs.noteDeployed(ended, false)
 			if reason := rs.lab.View().Pace; ended.Environment == "" {
 				rs.runEnded(i18n.Textf("%s is over: %s", ended.where(), reason))
-			} else { // a restore or a newer program also ends its manager
+			} else { // a restore or a newer program also stops the manager
 				rs.runEnded(i18n.Textf("the connection to %s has ended: %s", ended.where(), reason))
 			}
-			rs.findDeployments(&ended.Environment) // its machines may have outlived its manager
+			rs.findDeployments(&ended.Environment) // the machines may have outlived their manager
 		}
 
 		return
@@ -187,7 +191,7 @@ func (rs *runs) labUpdated(n News) {
 	rs.later(rs.cfg.WaitForUpdate(rs.lab))
 }
 
-// runEnded removes the run after its end.
+// endRun removes the run after it has ended, and shows the reason.
 func (rs *runs) runEnded(reason i18n.Text) {
 	rs.clear()
 	rs.showRun()
@@ -203,12 +207,13 @@ func (rs *runs) runEnded(reason i18n.Text) {
 	rs.message = pane.ShowStatus{Text: reason}
 }
 
-// failed shows the complete error of a lab in a window, because the solution is at its end.
+// showFailure shows the complete error of a job in a window, because the solution is at the end of the message.
 func (rs *runs) failed(what i18n.Text, err error) {
 	rs.do(pane.Read{Title: i18n.Textf("Not done: %s", what), Text: i18n.FromError(err)})
 }
 
-// shell opens a shell on a machine, or the shell or client of an instance. It uses the terminal until it ends.
+// openShell opens a shell on a machine, or the shell or client of an instance. The shell has the terminal until it
+// exits.
 func (rs *runs) shell(path string) {
 	if rs.lab == nil {
 		rs.message = pane.ShowStatus{Text: pane.NothingRuns}
@@ -275,7 +280,7 @@ func (rs *runs) visit(url string) {
 	})
 }
 
-// ranStep adds an operation or a fault to the Commands pane, as the words of a command. For a simulation, it adds a
+// recordStepCommand adds the command for an operation or a fault to the Commands pane. For a simulation, it adds a
 // command with the whole scenario.
 func (rs *runs) ranStep(command string, step scenario.Step) {
 	if rs.kind() == live.Simulation {
@@ -286,7 +291,8 @@ func (rs *runs) ranStep(command string, step scenario.Step) {
 	rs.ran(i18n.Textf("asked for: %s", scenario.Describe(step)), words...)
 }
 
-// noteScenario adds the command that repeats the whole simulation. last describes the latest request.
+// recordScenarioCommand adds the command that repeats the whole simulation to the Commands pane. lastRequest describes
+// the latest request.
 func (rs *runs) noteScenario(last i18n.Text) {
 	var lines []string
 	for _, step := range rs.sim.Story() {

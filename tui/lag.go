@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// lag says whether files changed while a lab was closed. Live reload only sees later saves.
+// lagState says whether files changed while a lab was closed. Live reload only sees later saves.
 type lag int
 
 const (
@@ -21,7 +21,8 @@ const (
 
 const lagNote i18n.Text = "the lab is behind your files; Shift+F4 brings it up to date"
 
-// fetchLag compares a lab that was just opened with the saved files, and changes nothing.
+// checkLag compares a lab that was just opened with the saved files, and tells the user if it is behind. It does not
+// change the lab.
 func (rs *runs) fetchLag() {
 	lab := rs.lab
 	versioned, ok := lab.(live.Versioned)
@@ -46,6 +47,7 @@ func (rs *runs) fetchLag() {
 	})
 }
 
+// clearLag notes that the lab is no longer behind the files, and removes the message about it.
 func (rs *runs) endLag() {
 	if rs.lag == lagging && !rs.message.Problem {
 		rs.message = pane.ShowStatus{}

@@ -7,21 +7,21 @@ import (
 // Lens selects one of three layouts of the same panes.
 type Lens uint8
 
-// The lenses.
+// the text in the middle
 const (
 	Design  Lens = iota // the text in the middle
 	Run                 // instances, topology, timeline
 	Promote             // destinations, requirements, plan
 )
 
-// size is the class of a screen size.
+// sizeClass classifies the size of the screen.
 type size uint8
 
 const (
-	tiny   size = iota // only a message
-	narrow             // one pane at a time
-	medium             // the explorer opens on request, the topology is a tab beside the text
-	wide               // all panes at once
+	tiny   size = iota // only a message is shown
+	narrow             // one pane is shown at a time
+	medium             // the explorer opens on request, and the topology is a tab beside the text
+	wide               // all panes are shown at once
 )
 
 // sizeOf returns the class of a screen size.
@@ -38,7 +38,7 @@ func sizeOf(w, h int) size {
 	return wide
 }
 
-// slot is a part of the screen for several panes, of which one is visible.
+// slot is an area of the screen that holds several panes as tabs, of which one is visible.
 type slot struct {
 	name  string
 	area  cell.Rect // including the header
@@ -62,24 +62,34 @@ func (s slot) has(id string) bool {
 	return false
 }
 
-// arrangement contains all parameters of the layout.
+// layoutParams contains everything that the layout depends on.
 type arrangement struct {
-	w, h     int
-	below    int // lines below the panes that are reserved
-	lens     Lens
-	lesson   bool              // an exercise is open
-	cues     []string          // the panes that its step speaks of
-	explorer bool              // on a medium screen: the explorer was opened; on a wide one: it was not closed
-	weak     bool              // the weak points have a tab
-	zoomed   bool              // the focused pane uses the whole screen
-	vacant   bool              // the pane at the bottom has nothing to show
-	focus    string            // the focused pane
-	shown    map[string]string // by slot: the selected tab
-	sizes    map[string]int    // by border: additional cells
+	w, h int
+	// reservedRows is the number of rows that are reserved below the panes.
+	below int
+	lens  Lens
+	// inLesson is true while an exercise is open.
+	lesson bool
+	// cues lists the panes that the current step of the exercise refers to.
+	cues []string
+	// explorerOpen is true if the user has opened the explorer on a medium screen, or has not closed it on a wide one.
+	explorer bool
+	// hasWeakPointsTab is true if the weak points have a tab.
+	weak bool
+	// zoomed is true if the focused pane uses the whole screen.
+	zoomed bool
+	// bottomIsEmpty is true if the pane at the bottom has nothing to show.
+	vacant bool
+	// focus is the ID of the focused pane.
+	focus string
+	// shown maps the name of a slot to its selected tab.
+	shown map[string]string
+	// sizes maps the name of a border to the number of cells by which the user has changed its size.
+	sizes map[string]int
 }
 
-// arrange returns the slots of a screen, in the order of F6. The first and the last line are reserved for the title
-// and the status bar.
+// arrangeSlots returns the slots of a screen, in the order in which F6 visits them. The first and the last row are
+// reserved for the title bar and the status bar.
 func arrange(a arrangement) []slot {
 	area := cell.Rect{X: 0, Y: 1, W: a.w, H: a.h - 2 - a.below}
 	a.lesson = a.lesson || a.focus == "exercise"
@@ -135,7 +145,8 @@ func arrange(a arrangement) []slot {
 	return slots
 }
 
-// choose selects the visible pane of a slot: the focused one, otherwise the last selected one, otherwise the first.
+// selectVisiblePane selects which pane of the slot is shown: the focused pane, or else the pane that was selected last,
+// or else the first pane.
 func (s *slot) choose(a arrangement) {
 	s.shown = s.panes[0]
 	if chosen := a.shown[s.name]; s.has(chosen) {
@@ -147,10 +158,10 @@ func (s *slot) choose(a arrangement) {
 	}
 }
 
-// vacantHeight is the height of a pane that only says why it is empty, with its header.
+// emptyPaneHeight is the height of a pane that only says why it is empty, including its header.
 const vacantHeight = 3
 
-// bottom returns the height of the panes below the others. Logs get most of the area while they are read.
+// bottomHeight returns the height of the panes at the bottom. The logs get most of the area while the user reads them.
 func (a arrangement) bottom(border string, usual int, area cell.Rect) int {
 	switch {
 	case a.vacant:
@@ -164,7 +175,8 @@ func (a arrangement) bottom(border string, usual int, area cell.Rect) int {
 	return a.size(a.bottomEdge(border).name, usual, vacantHeight, area.H-6)
 }
 
-// bottomEdge returns the border above the panes at the bottom. The size of empty ones is kept apart.
+// bottomEdge returns the border above the panes at the bottom. An empty pane has its own border, so that its size is
+// stored separately.
 func (a arrangement) bottomEdge(name string) edge {
 	if a.vacant {
 		name = "vacant"
@@ -172,8 +184,8 @@ func (a arrangement) bottomEdge(name string) edge {
 	return edge{name, -1}
 }
 
-// yieldRoom arranges the panes so that an empty one at the bottom is small. While the user is in the editor, that pane
-// does not shrink, nor grow over the cursor.
+// updateSlots arranges the panes so that an empty pane at the bottom is small. While the user is in the editor, the
+// bottom pane neither shrinks nor grows over the cursor.
 func (m *Model) yieldRoom() {
 	first := len(m.slots) == 0
 
@@ -198,18 +210,22 @@ func (m *Model) yieldRoom() {
 	}
 
 	slots := arrange(next)
-	if first || next.focus != "editor" || (!next.vacant && (m.cursor == nil || m.cursor.Y < slots[last].area.Y)) {
+	growsBelowCursor := !next.vacant && (m.cursor == nil || m.cursor.Y < slots[last].area.Y)
+	if first || next.focus != "editor" || growsBelowCursor {
 		m.layout = next
 		m.slots = slots
 	}
 }
 
+// designSlots returns the slots of the Design lens.
 func designSlots(a arrangement, area cell.Rect, kind size) []slot {
 	top, bottom := split(area, a.bottom("problems", clamp(area.H/4, 4, 12), area))
 	var slots []slot
 	var explorer edge
-	if (kind == wide && a.explorer) ||
-		(kind == medium && (a.explorer || a.focus == "files" || a.focus == "instances")) {
+	explorerHasFocus := a.focus == "files" || a.focus == "instances"
+	showsOnWide := kind == wide && a.explorer
+	showsOnMedium := kind == medium && (a.explorer || explorerHasFocus)
+	if showsOnWide || showsOnMedium {
 		left, rest := column(top, a.size("explorer", clamp(area.W/5, 26, 40), 14, area.W/2))
 		upper, lower := split(left, a.size("tree", left.H*5/10, 3, left.H-3))
 		slots = append(slots,
@@ -236,6 +252,7 @@ func designSlots(a arrangement, area cell.Rect, kind size) []slot {
 	})
 }
 
+// runSlots returns the slots of the Run lens.
 func runSlots(a arrangement, area cell.Rect, kind size) []slot {
 	top, bottom := split(area, a.bottom("happened", clamp(area.H*3/10, 5, 24), area))
 	left, right := column(top, a.size("instances", clamp(area.W*2/5, 38, 70), 20, area.W-20))
@@ -265,9 +282,10 @@ func runSlots(a arrangement, area cell.Rect, kind size) []slot {
 	}
 }
 
-// roomForPlan is the least number of lines in which a first plan for a cloud fits above other panes.
+// minPlanHeight is the minimum number of rows in which a first plan for a cloud fits above other panes.
 const roomForPlan = 28
 
+// promoteSlots returns the slots of the Promote lens.
 func promoteSlots(a arrangement, area cell.Rect) []slot {
 	if area.H < roomForPlan {
 		only := slot{
@@ -299,13 +317,14 @@ func promoteSlots(a arrangement, area cell.Rect) []slot {
 	}
 }
 
-// split separates the lower lines from an area.
+// splitRows splits an area into an upper part and a lower part of the given height.
 func split(r cell.Rect, lower int) (top, bottom cell.Rect) {
 	lower = clamp(lower, 0, r.H)
 	return cell.Rect{X: r.X, Y: r.Y, W: r.W, H: r.H - lower}, cell.Rect{X: r.X, Y: r.Y + r.H - lower, W: r.W, H: lower}
 }
 
-// column separates the left columns from an area. One column between the parts is reserved for a line.
+// splitColumns splits an area into a left part of the given width and a right part. One column between the parts is
+// reserved for a line.
 func column(r cell.Rect, left int) (a, b cell.Rect) {
 	left = clamp(left, 0, r.W-1)
 	return cell.Rect{X: r.X, Y: r.Y, W: left, H: r.H}, cell.Rect{X: r.X + left + 1, Y: r.Y, W: r.W - left - 1, H: r.H}

@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/tui/pane/exercise"
 )
 
-// lessons controls the exercises and the tour.
+// lessonController controls the exercises and the tour.
 type lessons struct {
 	*shared
 	prefs   *preferences
@@ -33,45 +33,52 @@ func (ls *lessons) forget() { ls.tour = nil }
 type Course struct {
 	*course.Course
 	// Open returns the folder of an exercise, with the user's work or the initial files. Reset restores the initial
-	// files and keeps the work; Back swaps the two.
+	// files and keeps a copy of the user's work. Back swaps the current files with that copy.
 	Open, Reset, Back func(e *course.Exercise) (dir string, err error)
-	// Solved contains the names of the solved exercises. Solve stores another one; if nil, it is not stored.
+	// Solved contains the names of the solved exercises. Solve stores that an exercise is solved, and may be nil.
 	Solved map[string]bool
 	Solve  func(e *course.Exercise) error
-	// Notes are by the name of the exercise. Note stores those of one; if nil, they are not stored.
+	// Notes contains the notes by the name of the exercise. Note stores the notes of one exercise, and may be nil.
 	Notes map[string]course.Notes
 	Note  func(e *course.Exercise, n course.Notes) error
-	// WasReset reports whether Back has something to bring back; nil if that is not known.
+	// WasReset reports whether Back has something to bring back. It is nil if that is not known.
 	WasReset func(e *course.Exercise) bool
-	// Engine is what exercises with containers need of this host; nil if nothing is observed or removed.
+	// Engine provides what exercises with containers need from this host. If it is nil, no containers are observed or
+	// removed.
 	Engine Engine
 	// NoEngine is the last result of Engine.Missing.
 	NoEngine i18n.Text
 	// Progress is called in the event loop at each change, so it must not block. It may be nil.
 	Progress func(course.Progress)
-	// Begin is the number of the exercise to open at the start, from 1; 0 for none. Choose opens the list.
+	// Begin is the number of the exercise to open at startup, counted from 1, or 0 for none. Choose opens the list of
+	// exercises instead.
 	Begin  int
 	Choose bool
 	// Last is the index of the exercise that was opened last. The list selects it.
 	Last int
-	// Class is the link to a trainer; nil for none. JustJoined shows it at the start.
+	// Class is the connection to a trainer, and may be nil. JustJoined shows the membership at startup.
 	Class      Class
 	JustJoined bool
 }
 
-// learner is the state of exercises.
+// exerciseState is the state of the open exercises.
 type learner struct {
-	at  map[*workspace.Workspace]int // by workspace of an exercise: its index in the course
+	// indexes maps the workspace of an exercise to the index of the exercise in the course.
+	at  map[*workspace.Workspace]int
 	now *exercise.Pane
 
 	reported course.Progress
-	watched  live.Lab // whose page is requested
-	leaving  bool     // the fate of the containers is decided
-	resumed  bool     // the open exercise had containers before it was opened
-	sparing  bool     // kept containers stay without a question, until an exercise needs the engine
+	// polledLab is the lab whose page is being requested.
+	watched live.Lab
+	// leaveDecided is true once it is decided what happens to the containers.
+	leaving bool
+	// resumed is true if the open exercise already had containers when it was opened.
+	resumed bool
+	// keepContainers is true if kept containers stay without a question, until an exercise needs the engine.
+	sparing bool
 }
 
-// follow reacts to what the last message has changed in the open exercise.
+// updateExercise checks the open exercise against the state after the last message, and reports the progress.
 func (ls *lessons) follow() {
 	e := ls.current()
 	p := ls.learner.now
@@ -88,7 +95,7 @@ func (ls *lessons) follow() {
 	ls.report(now)
 }
 
-// current returns the open exercise; nil for none.
+// currentExercise returns the open exercise, or nil if there is none.
 func (ls *lessons) current() *course.Exercise {
 	if at, open := ls.learner.at[ls.ws]; open {
 		return ls.cfg.Course.Exercises[at]
@@ -96,7 +103,8 @@ func (ls *lessons) current() *course.Exercise {
 	return nil
 }
 
-// note stores the notes of an exercise. It writes in the loop, because a later write must not overtake it.
+// saveNotes stores the notes of an exercise. It writes inside the event loop, because a later write must not overtake
+// it.
 func (ls *lessons) note(e *course.Exercise, n course.Notes) {
 	c := ls.cfg.Course
 	if c.Notes == nil {
@@ -112,7 +120,7 @@ func (ls *lessons) note(e *course.Exercise, n course.Notes) {
 	}
 }
 
-// report passes the progress on if it has changed.
+// reportProgress passes the progress to Course.Progress if it has changed.
 func (ls *lessons) report(p course.Progress) {
 	if report := ls.cfg.Course.Progress; report != nil && p != ls.learner.reported {
 		ls.learner.reported = p
@@ -149,7 +157,7 @@ func (ls *lessons) renewExercisePane() {
 		o.Reach = func(lines []string) { ls.note(e, course.Notes{Reached: lines}) }
 		ls.layout.explorer = false
 		ls.layout.weak = ls.layout.weak || e.NeedsWeakPoints()
-		clear(ls.layout.shown) // the tabs of the last exercise
+		clear(ls.layout.shown) // forget the tabs of the previous exercise
 	}
 
 	ls.learner.leaving = false
@@ -213,7 +221,7 @@ func (ls *lessons) lessonActions() []pane.Action {
 			ls.enter(at, c.Reset, "this is the beginning; u brings your work back")
 		}),
 		act("exercise.back", "u", "Bring my work back", "", func() {
-			if c.WasReset != nil && !c.WasReset(e) { // its containers stay
+			if c.WasReset != nil && !c.WasReset(e) { // the containers are left alone
 				ls.message = problem(course.ErrNotReset)
 				return
 			}
@@ -234,7 +242,7 @@ func (ls *lessons) learnActions() []pane.Action {
 	return []pane.Action{act("learn", "", "Learn with exercises", ls.learnOff(), ls.exercises)}
 }
 
-// learnOff explains why there are no exercises; "" if there are.
+// whyNoExercises returns a reason if there are no exercises, and "" otherwise.
 func (ls *lessons) learnOff() i18n.Text {
 	if ls.cfg.Course == nil && ls.cfg.LoadCourse == nil {
 		return "there are no exercises"
@@ -266,7 +274,8 @@ func (ls *lessons) exercises() {
 // study opens an exercise with the user's work.
 func (ls *lessons) study(at int) { ls.enter(at, ls.cfg.Course.Open, "") }
 
-// switchTo removes the containers of some exercises, and opens one, after everything else was saved.
+// switchExercise saves all files, removes the containers of the exercises in toUndeploy, and opens the requested
+// exercise.
 func (ls *lessons) switchTo(to entrance, gone []*course.Exercise) {
 	c := ls.cfg.Course
 	e := ls.cfg.Course.Exercises[to.at]
@@ -299,7 +308,7 @@ func (ls *lessons) switchTo(to entrance, gone []*course.Exercise) {
 	ls.closePractice(func() {
 		ls.apps.settled(func() {
 			ls.undeploy(gone, func(left error) {
-				if left != nil && anew { // what is left could solve it
+				if left != nil && anew { // leftover containers could solve the exercise
 					ls.runs.failed(removingContainers, left)
 					return
 				}
@@ -309,7 +318,7 @@ func (ls *lessons) switchTo(to entrance, gone []*course.Exercise) {
 	})
 }
 
-// entered shows an exercise and closes the previous one.
+// showOpenedExercise shows an exercise whose folder was just read, and closes the previous one.
 func (ls *lessons) entered(ws *workspace.Workspace, err error, to entrance) {
 	before := ls.ws
 	at := to.at

@@ -10,15 +10,19 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// entrance is a request to open an exercise.
+// exerciseRequest is a request to open an exercise.
 type entrance struct {
 	at      int
 	prepare func(*course.Exercise) (dir string, err error)
-	said    i18n.Text // the message if prepare replaces its files; then its containers are removed
-	resumes bool      // it has containers, which stay
+	// resetMessage is shown if prepare replaces the files of the exercise, in which case its containers are removed.
+	// Otherwise it is empty.
+	said i18n.Text
+	// resumes is true if the exercise already has containers, which are kept.
+	resumes bool
 }
 
-// enter opens an exercise. Only containers that were made since the open one was opened go without a question.
+// openExercise opens the exercise with the given index, using prepare to get its folder. The only containers that are
+// removed without a question are the ones created since the current exercise was opened.
 func (ls *lessons) enter(at int, prepare func(*course.Exercise) (string, error), said i18n.Text) {
 	c := ls.cfg.Course
 	to := entrance{at: at, prepare: prepare, said: said}
@@ -33,7 +37,8 @@ func (ls *lessons) enter(at int, prepare func(*course.Exercise) (string, error),
 	})
 }
 
-// enterBeside is enter, once the exercises with containers are known.
+// openAmongDeployed continues openExercise once it is known which exercises have containers. It decides which
+// containers are removed, and which need a question.
 func (ls *lessons) enterBeside(to entrance, deployed []*course.Exercise) {
 	target := ls.cfg.Course.Exercises[to.at]
 	anew := to.said != ""
@@ -41,8 +46,12 @@ func (ls *lessons) enterBeside(to entrance, deployed []*course.Exercise) {
 
 	var gone, kept []*course.Exercise
 	for _, e := range ls.cfg.Course.Exercises {
-		switch open := e == ls.current(); {
-		case (e == target) != anew:
+		open := e == ls.current()
+		needsRemoval := (e == target) == anew
+
+		switch {
+		case !needsRemoval:
+			// A reset only affects the target, and any other request affects only the other exercises.
 		case slices.Contains(deployed, e) && (!open || ls.learner.resumed):
 			kept = append(kept, e)
 		case open:
@@ -58,8 +67,9 @@ func (ls *lessons) enterBeside(to entrance, deployed []*course.Exercise) {
 	ls.askAboutKept(to, gone, kept)
 }
 
-// askAboutKept asks what becomes of kept containers. The first answer removes nothing. They cannot stay beside another
-// exercise with containers, which may need their names and ports.
+// askAboutKeptContainers asks what happens to the containers that were kept from other exercises. The first option
+// removes nothing. The containers cannot stay while another exercise with containers is open, because it may need their
+// names and ports.
 func (ls *lessons) askAboutKept(to entrance, gone, kept []*course.Exercise) {
 	all := ls.cfg.Course.Exercises
 	q := pane.Choose{Title: "Remove the kept containers?"}

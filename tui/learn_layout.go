@@ -7,8 +7,8 @@ import (
 	"github.com/roboconf/workbench/tui/pane/weakpoints"
 )
 
-// lessonSlots returns the slots of a screen with an exercise. Its text uses the full height on the left. On small
-// screens, the other slots are above each other.
+// lessonSlots returns the slots of a screen with an exercise. The text of the exercise uses the full height on the
+// left. On small screens, the other slots are stacked.
 func lessonSlots(a arrangement, area cell.Rect) []slot {
 	left, rest := column(area, clamp(area.W*3/10, 32, 56))
 	slots := []slot{{name: "lesson", area: left, panes: []string{"exercise"}}}
@@ -26,6 +26,7 @@ func lessonSlots(a arrangement, area cell.Rect) []slot {
 	return append(slots, designSlots(a, rest, wide)...)
 }
 
+// stackedSlots returns two slots, one above the other, for an area that is too narrow for columns.
 func tightSlots(a arrangement, area cell.Rect) []slot {
 	top := slot{name: "centre", panes: []string{"editor", "topology", "files", "instances"}}
 	bottom := slot{name: "bottom", panes: []string{"problems", "timeline", "rules", "logs", "inspector", "commands"}}
@@ -35,10 +36,14 @@ func tightSlots(a arrangement, area cell.Rect) []slot {
 	}
 
 	height := clamp(area.H/4, 4, 12)
-	switch cue := a.cue(); {
+	cue := a.cue()
+	hasCue := cue != "" && cue != "problems"
+	cueIsAtBottom := hasCue && (top.has(a.focus) || !top.has(cue))
+
+	switch {
 	case a.focus == weakpoints.ID || a.focus == "logs":
 		height = area.H * 2 / 3
-	case cue != "" && cue != "problems" && (top.has(a.focus) || !top.has(cue)), a.lens == Run && bottom.has(a.focus):
+	case cueIsAtBottom, a.lens == Run && bottom.has(a.focus):
 		height = area.H / 2
 	}
 
@@ -46,14 +51,18 @@ func tightSlots(a arrangement, area cell.Rect) []slot {
 	return []slot{top, bottom}
 }
 
-// cue returns the first pane of the step that does not have the focus; "" for none. Until something runs, the editor
-// keeps its room and the problems below it, and panes that would be empty wait.
+// cuedPane returns the first pane that the current step refers to and that does not have the focus, or "" if there is
+// none. Until something runs, the editor keeps its space and the problems below it, and panes that would be empty are
+// skipped.
 func (a arrangement) cue() string {
 	for _, id := range a.cues {
 		switch {
 		case id == a.focus, id == "promote" && a.lens != Promote:
+			// The pane is already visible, or it belongs to another lens.
 		case a.lens == Design && a.focus == "editor" && id != "problems":
+			// The user is editing.
 		case a.lens == Design && (id == "timeline" || id == "logs" || id == "rules"):
+			// The pane is empty until something runs.
 		default:
 			return id
 		}
@@ -62,8 +71,8 @@ func (a arrangement) cue() string {
 	return ""
 }
 
-// showCue makes the pane of the step visible without moving the focus. If the focused pane has its slot, it borrows the
-// last other one. The first slot is that of the exercise.
+// showCuedPane makes the pane that the current step refers to visible without moving the focus. If that pane shares its
+// slot with the focused pane, it is shown in the last other slot instead. The first slot belongs to the exercise.
 func showCue(a arrangement, slots []slot) {
 	cue := a.cue()
 	slots = slots[1:]

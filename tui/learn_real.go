@@ -20,19 +20,19 @@ import (
 	"github.com/roboconf/workbench/tui/poll"
 )
 
-// Engine is what exercises with containers need of this host. Its methods may take long.
+// Engine provides what exercises with containers need from this host. Its methods may take long.
 type Engine interface {
-	// Missing returns why no container can run, with the cure; "" if one can.
+	// Missing returns the reason why no container can run, with a solution. It returns "" if containers can run.
 	Missing(ctx context.Context) i18n.Text
 	// Page requests a page.
 	Page(ctx context.Context, url string) course.Page
-	// Deployed returns the exercises of which Undeploy would remove something.
+	// Deployed returns the exercises for which Undeploy would remove something.
 	Deployed(of []*course.Exercise) []*course.Exercise
 	// Undeploy removes the labs and the practice deployments of exercises, with their data.
 	Undeploy(ctx context.Context, of []*course.Exercise) error
 }
 
-// pagePause is the time between two requests for the page of an exercise.
+// pagePollInterval is the time between two requests for the page of an exercise.
 const pagePause = time.Second
 
 // prepareContainers looks for an engine if the open exercise needs one.
@@ -50,7 +50,7 @@ func (ls *lessons) prepareContainers() {
 	})
 }
 
-// skip leaves out an exercise. The list follows the last one.
+// skipExercise marks the open exercise as skipped and opens the next one. After the last exercise it opens the list.
 func (ls *lessons) skip(at int) {
 	c := ls.cfg.Course
 	e := ls.current()
@@ -63,7 +63,8 @@ func (ls *lessons) skip(at int) {
 	}
 }
 
-// observe returns what the conditions of an exercise look at, and begins to watch a new real run.
+// observe returns the values that the conditions of an exercise are checked against. It starts polling a real run that
+// it has not seen before.
 func (ls *lessons) observe(e *course.Exercise) (o exercise.Observed) {
 	rs := ls.runs
 	c := ls.cfg.Course
@@ -98,19 +99,22 @@ func (ls *lessons) observe(e *course.Exercise) (o exercise.Observed) {
 	if counts {
 		o.Real = new(rs.observed)
 		o.Real.Environment = rs.option.Environment
-		o.Real.Settled = !v.Empty() && isSettled(v) && !v.Rollout.Open() && len(v.Faults) == 0
+		isStable := !v.Empty() && isSettled(v) && !v.Rollout.Open()
+		o.Real.Settled = isStable && len(v.Faults) == 0
 	}
 
 	return o
 }
 
-// watch asks for the releases and the page while a lab is open. In this order, the page is never older than they are.
+// pollLab repeatedly requests the releases and then the page while a lab is open. Because of this order, the page is
+// never older than the releases.
 func (ls *lessons) watch(lab live.Lab, path string) {
 	if ls.runs.lab != lab {
 		return
 	}
 
-	engine, address := ls.cfg.Course.Engine, strings.TrimSuffix(lab.View().Address(), "/")
+	engine := ls.cfg.Course.Engine
+	address := strings.TrimSuffix(lab.View().Address(), "/")
 	if address != "" && !strings.Contains(address, "://") {
 		address = "http://" + address
 	}
@@ -133,9 +137,10 @@ func (ls *lessons) watch(lab live.Lab, path string) {
 	})
 }
 
+// releasesOf requests the releases of a lab in the form that exercises use.
 func releasesOf(lab live.Lab) (all []course.Release) {
 	if versioned, ok := lab.(live.Versioned); ok {
-		list, _ := versioned.Releases(context.Background()) // without an answer, no condition on them is true
+		list, _ := versioned.Releases(context.Background()) // after an error, no condition on releases holds
 		for _, r := range list {
 			all = append(all, course.Release{Number: r.Number, Returns: r.Returns, Good: r.Result == api.ReleaseGood})
 		}
@@ -143,7 +148,7 @@ func releasesOf(lab live.Lab) (all []course.Release) {
 	return all
 }
 
-// noteLoss keeps what visitors have noticed of the loss of a machine.
+// recordLoss records for the exercises what visitors have noticed of the loss of a machine.
 func (rs *runs) noteLoss(l weak.Loss, seen poll.Result) {
 	if l.Kind == weak.Machine {
 		loss := course.Loss{Services: l.Services, Requests: seen.Requests, Failed: seen.Failed, Lasting: seen.Lasting}
@@ -151,26 +156,30 @@ func (rs *runs) noteLoss(l weak.Loss, seen poll.Result) {
 	}
 }
 
-// noteSave keeps that a save has reached an instance.
+// recordSave records for the exercises that a saved file has reached an instance.
 func (rs *runs) noteSave(s present.Save) {
 	if len(s.Files) > 0 && len(s.Problems) == 0 && len(slices.Concat(s.Results[:]...)) > 0 {
 		rs.observed.Reloaded = true
 	}
 }
 
-// isPractice reports whether a deployment of an exercise ends with it.
+// isPractice reports whether a deployment exists only for an exercise, and is removed with it.
 func isPractice(l Lab) bool { return l.Environment == "" || l.Environment == course.Practice }
 
-// practises reports whether the open exercise has containers, or is about to have some.
+// hasPracticeContainers reports whether the open exercise has containers, or is about to have some.
 func (ls *lessons) practises() bool {
 	e := ls.current()
 	rs := ls.runs
-	return e != nil && e.Engine && ls.cfg.Course.Engine != nil &&
-		((rs.lab != nil && isPractice(rs.option)) ||
-			slices.ContainsFunc(rs.deployedIn, isPractice) || rs.jobs.job != nil)
+	if e == nil || !e.Engine || ls.cfg.Course.Engine == nil {
+		return false
+	}
+
+	isPracticeOpen := rs.lab != nil && isPractice(rs.option)
+	return isPracticeOpen || slices.ContainsFunc(rs.deployedIn, isPractice) || rs.jobs.job != nil
 }
 
-// closePractice disconnects from the containers of the exercise without a question. Another environment stays open.
+// closePractice disconnects from the containers of the exercise without a question, and calls then. Any other
+// environment stays open.
 func (ls *lessons) closePractice(then func()) {
 	decided := func() {
 		ls.learner.leaving = true
@@ -186,7 +195,8 @@ func (ls *lessons) closePractice(then func()) {
 	ls.runs.closeLab(decided)
 }
 
-// askToLeave asks what becomes of the containers of the open exercise. It returns false if there is nothing to ask.
+// askToLeave asks what happens to the containers of the open exercise, and calls then afterwards. It returns false,
+// without calling then, if there is nothing to ask.
 func (ls *lessons) askToLeave(then func()) bool {
 	if ls.learner.leaving || !ls.practises() {
 		return false
@@ -217,7 +227,7 @@ func (ls *lessons) askToLeave(then func()) bool {
 
 const removingContainers i18n.Text = "removing the containers of exercises"
 
-// undeploy removes the containers of those exercises that need an engine.
+// undeployExercises removes the containers of the exercises that need an engine, and passes the result to then.
 func (ls *lessons) undeploy(of []*course.Exercise, then func(error)) {
 	engine := ls.cfg.Course.Engine
 	rs := ls.runs
@@ -226,7 +236,7 @@ func (ls *lessons) undeploy(of []*course.Exercise, then func(error)) {
 	case engine == nil || len(of) == 0:
 		then(nil)
 
-	case ls.ws == nil: // the first screen has no jobs
+	case ls.ws == nil: // the welcome screen cannot show jobs
 		ls.later(func() tea.Msg {
 			err := engine.Undeploy(context.Background(), of)
 			return outcome(func() { then(err) })

@@ -5,7 +5,7 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// explorer opens the explorer, or closes it.
+// toggleExplorer opens or closes the explorer.
 func (m *Model) explorer() {
 	if m.layout.lens == Run || sizeOf(m.layout.w, m.layout.h) == narrow {
 		m.focus("files")
@@ -23,7 +23,7 @@ func (m *Model) explorer() {
 	m.focus("files")
 }
 
-// quit ends the program. If there are unsaved changes, it asks first.
+// quit exits the program. If there are unsaved changes, it asks first.
 func (m *Model) quit() {
 	if len(m.snap.Dirty) == 0 {
 		m.runs.confirmLeave(m.sessions.quitNow)
@@ -39,7 +39,8 @@ func (m *Model) quit() {
 	}})
 }
 
-// both shows the selected object in the topology, or from there in its file.
+// toggleTextAndDiagram shows the selected object in the topology. If the topology already has the focus, it shows the
+// declaration of the object instead.
 func (m *Model) both() {
 	if m.layout.focus != "topology" {
 		m.focus("topology")
@@ -54,7 +55,8 @@ func (m *Model) both() {
 	m.focus("editor")
 }
 
-// lens selects a lens. The Run lens also selects an instance if none is selected, so that the inspector is not empty.
+// switchLens selects a lens and focuses a pane. The Run lens also selects an instance if none is selected, so that the
+// inspector is not empty.
 func (m *Model) lens(l Lens, focus string) {
 	m.layout.lens = l
 	m.layout.zoomed = false

@@ -13,14 +13,15 @@ import (
 // notifyAfter is the minimum duration of a job for a notification.
 const notifyAfter = 10 * time.Second
 
-// alertDone notifies the user that a long job has ended, if another window or the Design lens is active. The settings
-// define how; by default it does nothing.
+// notifyJobDone notifies the user that a long job has finished, if another window or the Design lens is active. The
+// settings define how; by default it does nothing.
 func (pf *preferences) alertDone(j *job, err error) {
-	if pf.cfg.Now().Sub(j.since) < notifyAfter || (!pf.away && pf.layout.lens != Design) {
+	isWatching := !pf.away && pf.layout.lens != Design
+	if pf.cfg.Now().Sub(j.since) < notifyAfter || isWatching {
 		return
 	}
 
-	result := i18n.Textf("ended: %s", j.what) // the instances that it starts may still fail
+	result := i18n.Textf("ended: %s", j.what) // the instances that the job starts may still fail
 	if err != nil {
 		result = i18n.Textf("not done: %s", j.what)
 	}
@@ -42,7 +43,7 @@ func (pf *preferences) alertDone(j *job, err error) {
 	}
 }
 
-// rings reports whether the terminal must report its focus.
+// notificationsEnabled reports whether the user wants notifications, for which the terminal must report its focus.
 func (pf *preferences) rings() bool {
 	how := pf.cfg.Preferences["notify"]
 	return how != "" && how != "off"

@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// bind lets the user choose from which other applications of the deployment this one gets variables.
+// bindApplications lets the user choose the other applications of the deployment from which this one gets variables.
 func (rs *runs) bind() {
 	var list []live.External
 	lab := rs.lab
@@ -29,6 +29,7 @@ func (rs *runs) bind() {
 	})
 }
 
+// chooseBinding offers to add or remove a binding for each external import.
 func (rs *runs) chooseBinding(list []live.External) {
 	c := pane.Choose{Title: "Get variables of other applications"}
 	add := func(title i18n.Text, prefix string, apps []string) {
@@ -43,8 +44,8 @@ func (rs *runs) chooseBinding(list []live.External) {
 		}
 
 		for i, app := range e.Bound {
-			add(i18n.Textf("No %s from %s any more", e.Prefix, app),
-				e.Prefix, slices.Delete(slices.Clone(e.Bound), i, i+1))
+			remaining := slices.Delete(slices.Clone(e.Bound), i, i+1)
+			add(i18n.Textf("No %s from %s any more", e.Prefix, app), e.Prefix, remaining)
 		}
 	}
 
@@ -67,6 +68,7 @@ func (rs *runs) setLoad(l scenario.Load) {
 	case off != "":
 		rs.message = pane.ShowStatus{Text: off, Problem: true}
 	case rs.changePast(l):
+		// The past is displayed, so the user was offered a new branch.
 	default:
 		if err := rs.sim.Load(l); err != nil {
 			rs.message = problem(err)
@@ -76,7 +78,7 @@ func (rs *runs) setLoad(l scenario.Load) {
 	}
 }
 
-// askOperation lets the user write any operation, as roboconf do takes it.
+// operationPrompt returns a dialog in which the user can type any operation, in the syntax of "roboconf do".
 func (rs *runs) askOperation() pane.Ask {
 	return pane.Ask{
 		Title: "Ask the manager",

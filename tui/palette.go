@@ -15,7 +15,8 @@ import (
 	"github.com/roboconf/workbench/tui/pane/files"
 )
 
-// palette opens the palette, which finds files and commands and, with a prefix, symbols, instances and lines.
+// openPalette opens the palette with an initial query. The palette finds files and commands and, after a prefix,
+// symbols, instances and lines.
 func (m *Model) palette(text string) {
 	m.findIn(overlay.Source{
 		Hint:  "No matching files or commands.",
@@ -29,12 +30,12 @@ func (m *Model) palette(text string) {
 	}, text)
 }
 
-// openFile opens the palette with files, and offers to create a name that does not exist.
+// openFilePalette opens the palette with only files, and offers to create a file that does not exist.
 func (m *Model) openFile() {
 	m.findIn(overlay.Source{Hint: "No matching files.", Items: m.fileItems, Last: m.createItem}, "")
 }
 
-// createItem returns the item that creates a file, unless that exists.
+// createFileItems returns the item that creates the file named by query, or nil if that file exists.
 func (m *Model) createItem(query string) []overlay.Item {
 	name := files.CleanName(query)
 	if name == "" || slices.Contains(m.snap.Files(), name) {
@@ -51,7 +52,8 @@ func (m *Model) createItem(query string) []overlay.Item {
 	return []overlay.Item{it}
 }
 
-// findIn opens a palette. plain is its source for a text without a prefix.
+// openPaletteWith opens the palette with an initial query. defaultSource provides the items for a query without a
+// prefix.
 func (m *Model) findIn(plain overlay.Source, text string) {
 	m.push(overlay.NewPalette([]overlay.Source{
 		plain,
@@ -62,7 +64,8 @@ func (m *Model) findIn(plain overlay.Source, text string) {
 	}, text))
 }
 
-// fileItems returns the files. Those of packages are many, so they need a query that names their folder.
+// fileItems returns an item for each file. Packages have many files, so these are listed only if the query names their
+// folder.
 func (m *Model) fileItems(query string) []overlay.Item {
 	items := make([]overlay.Item, 0, len(m.snap.All))
 	for _, name := range m.snap.Files() {
@@ -83,7 +86,7 @@ func (m *Model) fileItems(query string) []overlay.Item {
 	return append(items, m.runs.sourceItems(query)...)
 }
 
-// commandItems returns the actions of the focused pane, then the global ones, then those of the other panes.
+// commandItems returns the actions of the focused pane, then the global actions, then the actions of the other panes.
 func (m *Model) commandItems() []overlay.Item {
 	var items []overlay.Item
 	add := func(where i18n.Text, actions []pane.Action) {
@@ -120,6 +123,7 @@ func (m *Model) symbolItems(query string) []overlay.Item {
 	return items
 }
 
+// instanceItems returns an item for each instance in the files or in the run.
 func (m *Model) instanceItems() []overlay.Item {
 	var items []overlay.Item
 	listed := map[string]bool{}
@@ -141,7 +145,7 @@ func (m *Model) instanceItems() []overlay.Item {
 
 	if v := m.runs.current(); v != nil {
 		for _, s := range v.Statuses {
-			if !listed[s.Path] { // a copy that a rollout or a command made
+			if !listed[s.Path] { // a replica that a rollout or a command has created
 				add(s.Path, s.Component)
 			}
 		}
@@ -150,7 +154,7 @@ func (m *Model) instanceItems() []overlay.Item {
 	return items
 }
 
-// lineItems returns one item: the typed line of the current file.
+// lineItems returns the item that goes to the typed line of the current file, or nil if the query is not a line number.
 func (m *Model) lineItems(query string) []overlay.Item {
 	file := m.editor.Place().File
 	line, column, _ := strings.Cut(query, ":")

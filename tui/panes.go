@@ -33,7 +33,7 @@ func (m *Model) renewPanes() {
 	m.picture.SetClock(m.cfg.Now)
 	m.picture.Still(m.prefs.still())
 
-	done, some := m.panes["commands"] // its list is kept when another application is opened
+	done, some := m.panes["commands"] // this pane keeps its list when another application is opened
 	if !some {
 		done = commands.New()
 	}

@@ -22,17 +22,17 @@ import (
 // For everything else it uses the interfaces below, which the root implements. Later parts in this list depend on
 // earlier ones.
 //
-//	preferences   settings, keys, theme
-//	jobs          long tasks
-//	texts         open, save, compare with the disk
-//	edits         changes of several files as one step, undo
-//	language      completion, rename, search, problems
-//	runs          simulations and deployments, their past, what-if
-//	sessions      autosave, stored sessions
-//	applications  open a folder, switch between open ones, add packages
-//	weakPoints    what the loss of each part does, fixes
-//	lessons       exercises, tour
-//	firstScreen   samples
+//	preferences          settings, keys and theme
+//	jobRunner            long tasks
+//	fileController       opening and saving files, comparing them with the disk
+//	editController       changes to several files as one step, undo
+//	languageController   completion, rename, search and problems
+//	runController        simulations and deployments, their past, what-if experiments
+//	sessionController    autosave and stored sessions
+//	appController        opening folders, switching between them, adding packages
+//	weakPointController  the effect of losing each part of the application, and fixes
+//	lessonController     exercises and the tour
+//	welcomeScreen        recent applications and samples
 
 // display shows and focuses panes and overlays.
 type display interface {
@@ -52,7 +52,7 @@ type dispatcher interface {
 	everywhere() []pane.Action
 }
 
-// opener changes what the terminal shows: another application, another snapshot of it, another selection.
+// opener changes what the terminal shows: the application, its snapshot or the selection.
 type opener interface {
 	open(ws *workspace.Workspace)
 	refresh(snap *workspace.Snapshot)
@@ -68,9 +68,9 @@ type follower interface {
 
 // part is the interface between the root and a part.
 type part interface {
-	// carryOut executes an intent that the part is responsible for, and returns false for others.
+	// handleIntent executes an intent that the part is responsible for. It returns false for other intents.
 	carryOut(intent pane.Intent) bool
-	// forget resets the state that belonged to the previous application.
+	// reset clears the state that belonged to the previous application.
 	forget()
 }
 
@@ -81,15 +81,17 @@ type shared struct {
 	opener
 	follower
 
-	cfg     Config
-	plain   bool              // there is no screen
-	clip    func(text string) // used instead of a clipboard if set
+	cfg Config
+	// plain is true in the plain mode, which has no screen.
+	plain bool
+	// clipboard is called instead of copying to the system clipboard, unless it is nil.
+	clip    func(text string)
 	ws      *workspace.Workspace
 	snap    *workspace.Snapshot
 	sel     pane.Selected
 	message pane.ShowStatus // the message in the status bar
 	th      *theme.Theme
-	cmds    []tea.Cmd // commands for the event loop
+	cmds    []tea.Cmd // commands for the event loop to run
 
 	panes   map[string]pane.Pane
 	editor  editorPane
@@ -102,7 +104,7 @@ type shared struct {
 	dirty      bool        // the frame must be drawn again
 }
 
-// connect creates the parts.
+// createParts creates the parts and connects them to each other.
 func (m *Model) connect(cfg Config) {
 	s := &shared{display: m, dispatcher: m, opener: m, follower: m, cfg: cfg, dirty: true}
 	m.shared = s
@@ -121,20 +123,33 @@ func (m *Model) connect(cfg Config) {
 	m.parts = []part{m.texts, m.edits, m.language, m.runs, m.apps, m.weak, m.lessons}
 
 	m.actions = []func() []pane.Action{
-		m.workActions, m.apps.addActions, m.apps.initActions,
-		m.language.languageActions, m.screenActions, m.runs.runActions,
-		m.runs.closeActions, m.runs.environmentActions, m.runs.reloadActions, m.runs.rolloutActions, m.runs.timeActions,
-		m.lessons.learnActions, m.lessons.tourActions, m.textActions,
-		m.prefs.editorPreferenceActions, m.personalActions,
-		m.serviceActions, m.lessons.classActions,
+		m.workActions,
+		m.apps.addActions,
+		m.apps.initActions,
+		m.language.languageActions,
+		m.screenActions,
+		m.runs.runActions,
+		m.runs.closeActions,
+		m.runs.environmentActions,
+		m.runs.reloadActions,
+		m.runs.rolloutActions,
+		m.runs.timeActions,
+		m.lessons.learnActions,
+		m.lessons.tourActions,
+		m.textActions,
+		m.prefs.editorPreferenceActions,
+		m.personalActions,
+		m.serviceActions,
+		m.lessons.classActions,
 	}
 }
 
-// applySaved and followText forward the calls to the part for runs.
+// applySavedFiles and applyModelToRun forward the calls to the run controller.
 func (m *Model) applySaved() { m.runs.applySaved() }
 func (m *Model) followText() { m.runs.followText() }
 
-// declaration returns the position of the name in an object's declaration.
+// declarationOf returns the position of the name in the declaration of an instance or a type. The result is zero if no
+// file declares it.
 func (sh *shared) declaration(s pane.Selected) source.Place {
 	app := sh.snap.Result.App
 	if in := model.Find(app.Instances, s.Instance); s.Instance != "" && in != nil {
@@ -170,7 +185,7 @@ func (sh *shared) firstFile() string {
 	return ""
 }
 
-// later adds a command for the event loop.
+// queueCmd adds a command that Bubble Tea runs in the background after the current message. A nil command is ignored.
 func (sh *shared) later(cmd tea.Cmd) {
 	if cmd != nil {
 		sh.cmds = append(sh.cmds, cmd)
@@ -188,7 +203,7 @@ func (sh *shared) text(file string) (string, bool) {
 // querySnapshot returns the snapshot for language queries.
 func (sh *shared) querySnapshot() langquery.Snapshot { return sh.snap.QuerySnapshot(sh.cfg.Language) }
 
-// unsaved lists the files whose changes are lost because the input has ended.
+// printUnsavedFiles lists the files whose changes are lost because the input has ended.
 func (s *speech) unsaved() {
 	if s.p.m.ws == nil || len(s.p.m.snap.Dirty) == 0 {
 		return
@@ -197,12 +212,12 @@ func (s *speech) unsaved() {
 	s.print()
 }
 
-// problem returns the message for an error.
+// errorStatus returns the status bar message for an error.
 func problem(err error) pane.ShowStatus {
 	return pane.ShowStatus{Text: i18n.FromError(err), Problem: true}
 }
 
-// withUserKeys finishes a text that names keys, which the user may have changed.
+// translateWithUserKeys translates a text, and replaces the default keys that it names with the user's keys.
 func (pf *preferences) withUserKeys(text i18n.Text) i18n.Text {
 	return i18n.Raw(pf.withKeyNames(pf.th.Translate(text)))
 }

@@ -12,18 +12,24 @@ import (
 
 // pastView is the displayed moment of the run. The zero value is the present.
 type pastView struct {
-	tape history.Recording // recording of the run
-	view *live.View        // the past state that is shown, nil for the present
-	// record means that only a recorded trace exists. Its end takes the role of the present.
+	tape history.Recording // the recording of the run
+	view *live.View        // the past state that is shown, or nil for the present
+	// traceOnly means that there is no run, only a recorded trace. Its end takes the role of the present.
 	record bool
 }
 
-// away reports whether a state before the latest one is shown.
+// showsPast reports whether a state before the latest one is shown.
 func (t *pastView) away() bool {
-	return t.view != nil && !(t.record && t.view.Past.Entry == t.tape.Len()-1)
+	if t.view == nil {
+		return false
+	}
+
+	isEndOfTrace := t.record && t.view.Past.Entry == t.tape.Len()-1
+	return !isEndOfTrace
 }
 
-// current returns the displayed state of the run; nil if nothing runs.
+// currentView returns the displayed state of the run, or nil if nothing runs. It also adds the latest entries of the
+// run to the recording.
 func (rs *runs) current() *live.View {
 	if rs.run != nil {
 		rs.past.tape.Take(rs.run.View())
@@ -41,10 +47,10 @@ func (rs *runs) current() *live.View {
 	return nil
 }
 
-// advancing reports whether virtual time passes. It does not while the past is displayed.
+// isTimeAdvancing reports whether virtual time passes. Time stands still while the past is displayed.
 func (rs *runs) advancing() bool { return rs.sim != nil && rs.sim.Awake() && rs.past.view == nil }
 
-// goToMoment shows the run after an entry in all panes; a negative entry is the present.
+// goToMoment shows the state of the run after a trace entry in all panes. A negative entry stands for the present.
 func (rs *runs) goToMoment(entry int) {
 	if off := rs.pastOff(); off != "" {
 		rs.message = pane.ShowStatus{Text: off}
@@ -65,7 +71,7 @@ func (rs *runs) goToMoment(entry int) {
 	rs.showRun()
 }
 
-// pastOff explains why there is no past to show; "" if there is one.
+// whyNoPast returns the reason why there is no past to show, or "" if there is one.
 func (rs *runs) pastOff() i18n.Text {
 	switch {
 	case rs.current() == nil:
@@ -76,7 +82,7 @@ func (rs *runs) pastOff() i18n.Text {
 	return ""
 }
 
-// pastTitle returns the text at the right end of the first line: the time that is shown, and the key to leave it.
+// pastTitle returns the text at the right end of the title bar: the time that is shown, and the key that leaves it.
 func (rs *runs) pastTitle(v *live.View) i18n.Text {
 	n := tallyOf(v)
 	g := rs.th.Glyphs()
@@ -101,13 +107,14 @@ func (rs *runs) pastTitle(v *live.View) i18n.Text {
 		counts += fmt.Sprintf(" %s%d", g.Problem, n.failed)
 	}
 
-	return i18n.Textf(" %s ",
-		i18n.Join("  ", i18n.Textf(moment, pane.Clock(v.Now), pane.Clock(v.Past.Of)), i18n.Raw(counts), key))
+	times := i18n.Textf(moment, pane.Clock(v.Now), pane.Clock(v.Past.Of))
+	return i18n.Textf(" %s ", i18n.Join("  ", times, i18n.Raw(counts), key))
 }
 
-// moment returns the note for panes that show the past: its time.
+// pastNote returns the displayed time as a note for the header of a pane, or "" if the pane does not show the past.
 func (rs *runs) moment(id string) i18n.Text {
-	if rs.past.view == nil || (id != "instances" && id != "inspector" && id != "topology") {
+	showsState := id == "instances" || id == "inspector" || id == "topology"
+	if rs.past.view == nil || !showsState {
 		return ""
 	}
 	return i18n.Textf("at %s", pane.Clock(rs.past.view.Now))
@@ -199,7 +206,7 @@ func (rs *runs) timeMenu() {
 	}})
 }
 
-// compare shows the differences between two entries.
+// showComparison shows the differences between the states after two trace entries.
 func (rs *runs) compare(c pane.Compare) {
 	if off := rs.pastOff(); off != "" {
 		rs.message = pane.ShowStatus{Text: off}
@@ -215,7 +222,7 @@ func (rs *runs) compare(c pane.Compare) {
 	rs.push(overlay.NewPage(rs.comparison(from, rs.past.tape.At(to), c.To < 0 && !rs.past.record)))
 }
 
-// comparison returns a title and a line for each instance that differs.
+// comparisonPage returns the title and the lines of a page that lists the instances that differ between two views.
 func (rs *runs) comparison(a, b *live.View, now bool) (i18n.Text, []overlay.Line) {
 	if b.Older(a) {
 		a, b = b, a
@@ -248,7 +255,7 @@ func (rs *runs) comparison(a, b *live.View, now bool) (i18n.Text, []overlay.Line
 	return title, lines
 }
 
-// difference describes the change of an instance and its reason in one line.
+// describeDifference describes the change of an instance and its reason in one line.
 func (rs *runs) difference(d history.Difference) i18n.Text {
 	from := pane.StyleOf(rs.th, d.From)
 	to := pane.StyleOf(rs.th, d.To)

@@ -13,43 +13,48 @@ import (
 )
 
 const (
-	// pasteGap is the longest pause between two keys of one paste into a file. It is shorter than the repeat of a held
-	// key.
+	// pasteGap is the longest pause between two keys of one paste into a file. It is shorter than the repeat interval
+	// of a key that is held down.
 	pasteGap = 25 * time.Millisecond
-	// burstGap is the same where letters are commands. It is shorter, because each of them waits for that long.
+	// burstGap is the longest pause between two keys of one paste where letters are commands. It is shorter than
+	// pasteGap, because every such command is delayed by it.
 	burstGap = 3 * time.Millisecond
-	// burstKeys is the least number of different keys in a paste there. A slow connection joins two, or repeated ones.
+	// burstKeys is the minimum number of different keys that count as a paste where letters are commands. A slow
+	// connection can deliver two keys, or a repeated key, at once.
 	burstKeys = 3
 )
 
-// keyUse is what a letter does at the moment.
+// keyEffect is what typing a letter does at the moment.
 type keyUse uint8
 
 const (
-	harmless keyUse = iota // it fills a field, or does what can be undone
-	inserts                // it inserts text into a file
-	commits                // it answers a question, or changes the disk or a deployment
+	harmless keyUse = iota // the letter fills a field, or does something that can be undone
+	inserts                // the letter inserts text into a file
+	commits                // the letter answers a question, or changes the disk or a deployment
 )
 
-// pasteDetector recognises a paste in a terminal without bracketed paste, which sends it as keys. In a file, those
-// would be indented and completed like typed text, so a line end that follows a key without a pause is held back. In
-// questions and deployments they would be commands, so each letter is. If more text follows as fast, it is a paste.
+// pasteDetector recognises a paste in a terminal without bracketed paste, which sends the text as single keys.
+//
+// In a file, these keys would be indented and completed like typed text, so the detector holds back a line ending that
+// follows a key without a pause. In dialogs and deployments they would be commands, so it holds back every letter. If
+// more text follows just as fast, it is a paste.
 type pasteDetector struct {
-	idle  time.Duration     // how long the loop has waited since the last key
-	held  []tea.KeyPressMsg // the key that was held back, and what followed it
-	use   keyUse            // of the first held key
-	burst []string          // different texts of the held keys, up to burstKeys
-	keys  int               // number of keys so far
+	idle  time.Duration     // how long the event loop has waited since the last key
+	held  []tea.KeyPressMsg // the key that was held back, and the keys that followed it
+	use   keyUse            // the effect of the first held key
+	burst []string          // the distinct texts of the held keys, up to burstKeys
+	keys  int               // the number of keys so far
 }
 
-// pastePause reports that the gap has passed after the key with this number.
+// pastePause reports that the pause after a key is over. Its value is the keyCount of the detector after that key.
 type pastePause int
 
 // pasteIgnored reports that text was pasted where letters are commands.
 type pasteIgnored struct{}
 
-// step returns the messages that the model gets for a message, and after which time a pastePause with the number in
-// keys is needed, if any. idle is how long the loop waited for the message.
+// step processes one message, and returns the messages that the model should get now. If wait is not zero, the caller
+// must send a pastePause with the current keyCount after that time. idle is how long the event loop has waited for the
+// message.
 func (d *pasteDetector) step(msg tea.Msg, idle time.Duration, use keyUse) (out []tea.Msg, wait time.Duration) {
 	d.idle += idle
 
@@ -68,6 +73,7 @@ func (d *pasteDetector) step(msg tea.Msg, idle time.Duration, use keyUse) (out [
 	return []tea.Msg{msg}, 0
 }
 
+// handleKey is the part of step that decides whether a key is passed on or held back.
 func (d *pasteDetector) key(msg tea.KeyPressMsg, use keyUse) (out []tea.Msg, wait time.Duration) {
 	idle := d.idle
 	text := pastedText(msg)
@@ -87,11 +93,13 @@ func (d *pasteDetector) key(msg tea.KeyPressMsg, use keyUse) (out []tea.Msg, wai
 		d.burst = append(d.burst, text)
 	}
 
+	isLineEnd := text == "\r" || text == "\n"
+	followsWithoutPause := d.keys > 1 && idle < pasteGap
+
 	switch {
 	case d.use == commits && len(d.burst) < burstKeys:
 		wait = burstGap
-	case d.use == commits, d.held != nil,
-		use == inserts && d.keys > 1 && idle < pasteGap && (text == "\r" || text == "\n"):
+	case d.use == commits, d.held != nil, use == inserts && followsWithoutPause && isLineEnd:
 		wait = pasteGap
 	default:
 		return []tea.Msg{msg}, 0
@@ -101,7 +109,7 @@ func (d *pasteDetector) key(msg tea.KeyPressMsg, use keyUse) (out []tea.Msg, wai
 	return nil, wait
 }
 
-// flush returns the held keys, or the paste that they are.
+// flush releases the held keys. If they are a paste, it returns a single message for the paste instead.
 func (d *pasteDetector) flush() (out []tea.Msg) {
 	var text strings.Builder
 	for _, key := range d.held {
@@ -121,18 +129,21 @@ func (d *pasteDetector) flush() (out []tea.Msg) {
 	return out
 }
 
-// splitEscape returns Esc and the next key for a key with Alt, because a terminal sends the same bytes for both
-// (ultraviolet, Decode in decoder.go). Only the editor's keys for words use Alt.
+// splitEscape turns a key with Alt into Esc followed by that key, because a terminal sends the same bytes for both
+// (ultraviolet, Decode in decoder.go). The exceptions are the editor's keys for words, which are the only keys that use
+// Alt.
 func splitEscape(msg tea.Msg) []tea.Msg {
 	key, ok := msg.(tea.KeyPressMsg)
-	if !ok || key.Mod&tea.ModAlt == 0 || key.Text != "" ||
-		slices.Contains([]rune{tea.KeyLeft, tea.KeyRight, tea.KeyBackspace, tea.KeyDelete}, key.Code) {
+	hasAlt := ok && key.Mod&tea.ModAlt != 0 && key.Text == ""
+	isWordKey := slices.Contains([]rune{tea.KeyLeft, tea.KeyRight, tea.KeyBackspace, tea.KeyDelete}, key.Code)
+	if !hasAlt || isWordKey {
 		return []tea.Msg{msg}
 	}
 
 	key.Mod &^= tea.ModAlt
 	switch {
 	case !unicode.IsPrint(key.Code):
+		// The key has no text.
 	case key.Mod == 0:
 		key.Text = string(key.Code)
 	case key.Mod == tea.ModShift:
@@ -142,7 +153,7 @@ func splitEscape(msg tea.Msg) []tea.Msg {
 	return []tea.Msg{tea.KeyPressMsg{Code: tea.KeyEscape}, key}
 }
 
-// pastedText returns the characters that a terminal reports as a key; "" if no text contains them.
+// pastedText returns the characters that a terminal reports as this key, or "" if the key cannot be part of a text.
 func pastedText(key tea.KeyPressMsg) string {
 	switch key.String() {
 	case "enter":
@@ -160,7 +171,7 @@ func pastedText(key tea.KeyPressMsg) string {
 	return key.Text
 }
 
-// keyUse returns what a letter would do.
+// currentKeyEffect returns what typing a letter would do now.
 func (m *Model) keyUse() keyUse {
 	switch _, asks := m.top().(*overlay.Dialog); {
 	case asks:

@@ -24,27 +24,36 @@ import (
 type Plain struct {
 	m     *Model
 	theme *theme.Theme
-	out   []string // lines to print
+	out   []string // the lines that have not been printed yet
 
-	asked overlay.Overlay // the last question that was printed
-	rest  string          // arguments of a command, which answer the question that it opens
-	trace *trace.Trace    // of the current run
-	read  int             // number of entries already printed
-	still bool            // the end of the run was printed
-	job   i18n.Text       // the last progress text printed
+	// printedQuestion is the last question that was printed.
+	asked overlay.Overlay
+	// pendingAnswer contains the arguments of a command, which answer the question that the command opens.
+	rest string
+	// trace is the trace of the current run.
+	trace *trace.Trace
+	// printedEntries is the number of trace entries that were already printed.
+	read int
+	// idlePrinted is true once it was printed that the simulation is at rest.
+	still bool
+	// printedProgress is the last progress message of a job that was printed.
+	job i18n.Text
 
-	hurry   bool     // the input is not interactive, so simulations run at full speed
-	program *program // a program that needs the terminal
+	// fullSpeed makes simulations run at full speed, because the input is not interactive.
+	hurry bool
+	// program is a program that waits to get the terminal, or nil.
+	program *program
 	Ended   bool
 }
 
-// program runs in the terminal. then returns the message for its end.
+// externalProgram is a program that runs in the terminal. then returns the message to send when it has exited.
 type program struct {
 	cmd  *exec.Cmd
 	then func(error) tea.Msg
 }
 
-// NewPlain returns a terminal without a screen. The functions of the configuration are used as for one with a screen.
+// NewPlain returns a terminal without a screen. It uses the functions of the configuration like a terminal with a
+// screen does.
 func NewPlain(cfg Config) *Plain {
 	p := &Plain{theme: theme.Quiet().Speaking(cfg.Language)}
 	cfg.Exec = func(cmd *exec.Cmd, then func(error) tea.Msg) tea.Cmd {
@@ -52,7 +61,8 @@ func NewPlain(cfg Config) *Plain {
 		return nil
 	}
 
-	if find := cfg.Deployments; find != nil { // the same lines must do the same, whether a lab runs or not
+	// The same input must have the same effect whether or not a lab is running, so never attach to one.
+	if find := cfg.Deployments; find != nil {
 		cfg.Deployments = func(ctx context.Context, dir string) []Deployment {
 			found := find(ctx, dir)
 			for i := range found {
@@ -65,11 +75,10 @@ func NewPlain(cfg Config) *Plain {
 	p.m = New(cfg)
 	p.m.plain = true
 
-	// copied text is printed on its own line
 	p.m.th = p.theme
-	p.m.clip = p.print
+	p.m.clip = p.print // copied text is printed on its own line
 
-	// nothing is drawn, but only panes that fit on the screen can get the focus
+	// Nothing is drawn, but only panes that fit on the screen can get the focus.
 	p.m.layout.w = 120
 	p.m.layout.h = 40
 	return p
@@ -81,8 +90,8 @@ func (p *Plain) Begin() tea.Cmd {
 	switch {
 	case p.m.apps.welcome == nil:
 		p.opened()
-	// otherwise the list of exercises is printed, or an exercise is being opened
 	case p.m.top() == nil && (c == nil || c.Begin == 0):
+		// There is neither a list of exercises to print nor an exercise that is being opened.
 		p.offer()
 	}
 
@@ -96,7 +105,7 @@ func (p *Plain) Begin() tea.Cmd {
 	return p.after()
 }
 
-// after returns the commands to run outside of the loop.
+// takeCmds returns the queued commands as one batch, and clears the queue.
 func (p *Plain) after() tea.Cmd {
 	cmds := p.m.cmds
 	p.m.cmds = nil
@@ -120,12 +129,13 @@ func (p *Plain) Update(msg tea.Msg) tea.Cmd {
 	}
 
 	p.appendNews()
-	return tea.Batch(cmd, p.after()) // some commands were already answered
+	return tea.Batch(cmd, p.after()) // answering a question may have queued more commands
 }
 
 // Type handles an input line.
 func (p *Plain) Type(line string) tea.Cmd {
-	defer func() { p.rest = "" }() // the rest answers only a question that opens at once, not a later one
+	// The arguments only answer a question that opens immediately, not a later one.
+	defer func() { p.rest = "" }()
 
 	m := p.m
 	return p.Update(outcome(func() {
@@ -134,6 +144,7 @@ func (p *Plain) Type(line string) tea.Cmd {
 		case top != nil:
 			p.answer(top, line)
 		case line == "":
+			// An empty line outside a question does nothing.
 		case m.apps.welcome != nil:
 			p.choose(line)
 		default:
@@ -155,17 +166,18 @@ func (p *Plain) Take() []string {
 	return out
 }
 
-// report adds a sentence in the user's language to the output.
+// printf translates a sentence into the user's language and adds it to the output.
 func (p *Plain) report(text i18n.Text, args ...any) { p.print(p.theme.Translate(text, args...)) }
 
 func (p *Plain) print(line string) { p.out = append(p.out, line) }
 
-// pair adds a name and a text, separated by the colon of the language. Both are already translated.
+// printPair adds a name and a text to the output, separated by the colon of the user's language. Both are already
+// translated.
 func (p *Plain) pair(name, sentence string) {
 	p.report("%s: %s", name, sentence)
 }
 
-// opened prints the open application.
+// printOpenApplication prints the folder of the open application, with its numbers of files and problems.
 func (p *Plain) opened() {
 	m := p.m
 	if m.ws == nil {
@@ -184,7 +196,8 @@ func (p *Plain) offer() {
 	}
 }
 
-// choose opens a sample by number or name, otherwise a folder.
+// openSampleOrFolder handles an input line on the welcome screen. The line is "quit", the number or name of a sample,
+// or the path of a folder.
 func (p *Plain) choose(line string) {
 	w := p.m.apps.welcome
 
@@ -203,7 +216,7 @@ func (p *Plain) choose(line string) {
 	p.m.apps.openFolder(line)
 }
 
-// appendNews adds everything that is new since the last message: results, questions, events of the run.
+// printUpdates prints everything that is new since the last message: results, questions and events of the run.
 func (p *Plain) appendNews() {
 	m := p.m
 	if m.jobs.job != nil {
@@ -223,10 +236,12 @@ func (p *Plain) appendNews() {
 	p.ask()
 }
 
-// ask prints a newly opened question. Text after the command answers it directly. A page closes after it was printed.
+// printNewQuestion prints a question that has just been opened, unless the arguments of the command answer it. A page
+// is closed after it was printed.
 func (p *Plain) ask() {
 	top := p.m.top()
-	if form, ok := top.(interface{ Waiting() bool }); ok && form.Waiting() { // it is printed once it has its content
+	// a form is printed once it has its content
+	if form, ok := top.(interface{ Waiting() bool }); ok && form.Waiting() {
 		p.asked = nil
 		return
 	}
@@ -242,7 +257,9 @@ func (p *Plain) ask() {
 	}
 
 	heard := overlay.Hear(top, p.theme)
-	if rest := p.rest; rest != "" && (heard.Field || overlay.Chosen(p.theme, heard.Options, rest) >= 0) {
+	rest := p.rest
+	isAnswered := rest != "" && (heard.Field || overlay.Chosen(p.theme, heard.Options, rest) >= 0)
+	if isAnswered {
 		p.rest = ""
 		p.answer(top, rest)
 		p.ask()
@@ -294,7 +311,7 @@ func (p *Plain) answer(top overlay.Overlay, line string) {
 	p.m.doAll(intents)
 }
 
-// happened prints the new states of instances, without intermediate ones, and all failures.
+// printRunEvents prints all new failures and the new states of instances, without intermediate states.
 func (p *Plain) happened() {
 	if p.m.runs.run == nil {
 		p.trace = nil
@@ -319,7 +336,9 @@ func (p *Plain) happened() {
 	}
 
 	for ; p.read < v.Len; p.read++ {
-		if e := v.Trace.At(p.read); e.Problem || (e.Kind == trace.State && last[e.Path] == p.read && lasting(e.To)) {
+		e := v.Trace.At(p.read)
+		isLatestState := e.Kind == trace.State && last[e.Path] == p.read
+		if e.Problem || (isLatestState && lasting(e.To)) {
 			p.event(e)
 		}
 	}
@@ -327,27 +346,25 @@ func (p *Plain) happened() {
 	p.rested(v)
 }
 
-// rested prints once that a simulation is idle.
+// printIfAtRest prints once that a simulation has become idle.
 func (p *Plain) rested(v *live.View) {
 	rest := p.m.runs.sim != nil && !p.m.runs.sim.Awake() && !p.m.runs.sim.Paused()
 	if rest && !p.still {
 		n := tallyOf(v)
-		started := n.started
-		waiting := n.waiting
-		failed := n.failed
 		p.report("At rest after %s: %d of %d started, %d waiting, %d failed.",
-			pane.Clock(v.Now), started, len(v.Statuses), waiting, failed)
+			pane.Clock(v.Now), n.started, len(v.Statuses), n.waiting, n.failed)
 	}
 
 	p.still = rest
 }
 
-// lasting reports whether a state is not an intermediate one.
+// isStableState reports whether a state is not an intermediate one.
 func lasting(state string) bool {
 	s, err := lifecycle.ParseState(state)
 	return err != nil || !s.Transitive() // an error means no state: the instance was removed
 }
 
+// printEntry prints a trace entry as one line.
 func (p *Plain) event(e trace.Entry) {
 	what := p.theme.Translate(timeline.KindName(e.Kind))
 	if e.Kind == trace.State {

@@ -15,11 +15,11 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// await is the result of a command that only waits for the clock, the disk or a lab. It contains the function that
-// waits for the next message.
+// awaitMsg is the result of a command that only waits for the clock, the disk or a lab. It is the function that waits
+// for the next message.
 type await func() tea.Msg
 
-// waiting marks a command that only waits, so that it does not count as pending.
+// markAsWaiting wraps a command that only waits, so that it does not count as pending.
 func waiting(cmd tea.Cmd) tea.Cmd {
 	if cmd == nil {
 		return nil
@@ -27,26 +27,27 @@ func waiting(cmd tea.Cmd) tea.Cmd {
 	return func() tea.Msg { return await(cmd) }
 }
 
-// result is the message that a command returned.
+// cmdResult is the message that a command has returned.
 type result struct {
-	msg     tea.Msg
+	msg tea.Msg
+	// the command is included in plainLoop.pending
 	counted bool
 }
 
-// speech runs a Plain: it reads lines, executes commands and prints the output.
+// plainLoop is the event loop of a Plain. It reads lines, executes commands and prints the output.
 type speech struct {
 	p       *Plain
 	ctx     context.Context
 	in      io.Reader
 	out     io.Writer
 	results chan result
-	pending int // number of running commands, except for those that only wait
+	pending int // the number of running commands, except for commands that only wait
 	failure error
 }
 
-// Speak runs a terminal without a screen until the user quits, the input ends, or ctx does. If talks is set, the
-// input is interactive: each line is handled at once, and events are printed in between. Otherwise the next line is
-// read when the previous one is finished, and simulations run at full speed.
+// Speak runs a terminal without a screen until the user quits, the input ends, or ctx is cancelled. If interactive is
+// set, each line is handled immediately, and events are printed in between. Otherwise the next line is read when the
+// previous one is finished, and simulations run at full speed.
 func Speak(ctx context.Context, cfg Config, in io.Reader, out io.Writer, talks bool) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -97,7 +98,8 @@ func (s *speech) run(talks bool) {
 		}
 
 		ask := wanted
-		if asked || over || (!talks && !idle) {
+		mustFinishFirst := !talks && !idle
+		if asked || over || mustFinishFirst {
 			ask = nil
 		}
 
@@ -120,7 +122,7 @@ func (s *speech) run(talks bool) {
 	}
 }
 
-// read sends one line for each request. In between, programs such as a shell can read the input.
+// readLines reads and sends one line for each request. In between, programs such as a shell can read the input.
 func read(ctx context.Context, in io.Reader, wanted <-chan struct{}, lines chan<- string) {
 	defer close(lines)
 
@@ -138,7 +140,8 @@ func read(ctx context.Context, in io.Reader, wanted <-chan struct{}, lines chan<
 	}
 }
 
-// do prints the pending output, then starts a command.
+// execute prints the pending output and starts cmd, which may be nil. If a program waits for the terminal, execute runs
+// it to its end.
 func (s *speech) do(cmd tea.Cmd) {
 	s.print()
 
@@ -156,6 +159,7 @@ func (s *speech) do(cmd tea.Cmd) {
 	}
 }
 
+// startCmd runs a command in a goroutine and sends its result to the event loop.
 func (s *speech) start(cmd tea.Cmd, counted bool) {
 	go func() {
 		select {
@@ -165,6 +169,7 @@ func (s *speech) start(cmd tea.Cmd, counted bool) {
 	}()
 }
 
+// handleResult handles the message that a command has returned.
 func (s *speech) receive(r result) {
 	if r.counted {
 		s.pending--
@@ -185,6 +190,7 @@ func (s *speech) receive(r result) {
 	}
 }
 
+// flushOutput writes the lines that the terminal has collected.
 func (s *speech) print() {
 	for _, line := range s.p.Take() {
 		if _, err := fmt.Fprintln(s.out, line); err != nil {

@@ -7,8 +7,8 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// selectsService selects the service that follows an edit of the picture, and returns the words after it. It reports
-// false for an unknown one, because the edit would change another.
+// selectServiceArg selects the service that is named after a command that edits the diagram, and returns the remaining
+// arguments. It returns false for an unknown service, because the edit would change another one.
 func (p *Plain) selectsService(id, words string) (rest string, ok bool) {
 	name, more, _ := strings.Cut(words, " ")
 	s := services.Of(p.m.snap.Result.App).Named(name)
@@ -18,7 +18,7 @@ func (p *Plain) selectsService(id, words string) (rest string, ok bool) {
 			p.report("there is no service %s%s", name, "")
 			return "", false
 		}
-	case "topology.rename", "topology.import": // one word answers their question
+	case "topology.rename", "topology.import": // a single word is the answer to their question
 		if s == nil || more == "" {
 			return words, true
 		}

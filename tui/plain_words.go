@@ -18,11 +18,11 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// plainWord is a command of the plain mode. Most are short names of actions.
+// plainCommand is a command of the plain mode. Most commands are short names for actions.
 type plainWord struct {
 	word, french string
 	takes, about i18n.Text
-	// action is the ID of the action; if empty, do is called.
+	// actionID is the ID of the action that the command runs. If it is empty, run is called instead.
 	action string
 	do     func(p *Plain, rest string)
 }
@@ -132,7 +132,8 @@ func plainWords() []plainWord {
 	}
 }
 
-// command executes a line. It starts with a command in either language, or the ID or the key of an action.
+// runCommand executes an input line. The line starts with a command in either language, or with the ID or the key of an
+// action.
 func (p *Plain) command(line string) {
 	word, rest, _ := strings.Cut(line, " ")
 	rest = strings.TrimSpace(rest)
@@ -143,6 +144,7 @@ func (p *Plain) command(line string) {
 
 		switch {
 		case !strings.EqualFold(word, w.word) && overlay.Bare(word) != overlay.Bare(w.french):
+			// The line names another command.
 		case w.do != nil:
 			w.do(p, rest)
 			return
@@ -155,7 +157,7 @@ func (p *Plain) command(line string) {
 	for _, a := range p.all() {
 		known = append(known, a.ID)
 		isKey := strings.EqualFold(word, a.Key) || strings.EqualFold(word, overlay.KeyName(a.Key).String())
-		if a.ID == word || (isKey && len(a.Key) > 1) {
+		if a.ID == word || (isKey && len(a.Key) > 1) { // single letters are not accepted as keys
 			p.act(a, rest)
 			return
 		}
@@ -197,6 +199,7 @@ func (p *Plain) all() []pane.Action {
 	return actions
 }
 
+// actionByID returns the action with the given ID, or a disabled placeholder if there is none.
 func (p *Plain) action(id string) pane.Action {
 	for _, a := range p.all() {
 		if a.ID == id {
@@ -206,11 +209,12 @@ func (p *Plain) action(id string) pane.Action {
 	return pane.Action{ID: id, Title: i18n.Raw(id), Off: "this is not possible here"}
 }
 
-// act runs an action, or prints why it is disabled. If an instance follows the name of the action, it is selected
-// first; the remaining text answers the question of the action.
+// runAction runs an action, or prints why it is disabled. If args starts with an instance or a service that the action
+// applies to, that is selected first. The remaining text answers the question that the action opens.
 func (p *Plain) act(a pane.Action, rest string) {
-	if first, more, _ := strings.Cut(rest, " "); first != "" &&
-		(strings.HasPrefix(a.ID, "instances.") || a.ID == "run.why") {
+	first, more, _ := strings.Cut(rest, " ")
+	takesInstance := strings.HasPrefix(a.ID, "instances.") || a.ID == "run.why"
+	if first != "" && takesInstance {
 		if !p.selects(first) {
 			return
 		}
@@ -238,7 +242,8 @@ func (p *Plain) act(a pane.Action, rest string) {
 	}
 }
 
-// selects makes an instance the common selection, given by its path or the end of it.
+// selectInstance selects the instance with the given path, or whose path ends with it. Unless exactly one instance
+// matches, it prints an error and returns false.
 func (p *Plain) selects(path string) bool {
 	var found []string
 	for _, in := range p.paths() {
@@ -265,7 +270,7 @@ func (p *Plain) selects(path string) bool {
 	return len(found) == 1
 }
 
-// paths returns the instances of the files, then those that exist only in the run.
+// instancePaths returns the paths of the instances in the files, followed by the instances that exist only in the run.
 func (p *Plain) paths() []string {
 	var all []string
 	for path := range model.Walk(p.m.snap.Result.App.Instances) {
@@ -290,6 +295,7 @@ func (p *Plain) help() {
 	p.report("The name of an action, or its key, does it too: run.faster, F8. The end of a path is enough.")
 }
 
+// printActions lists the actions whose ID or title contains filter.
 func (p *Plain) actions(letters string) {
 	for _, a := range p.all() {
 		title := p.theme.Translate(a.Title)
@@ -305,6 +311,7 @@ func (p *Plain) actions(letters string) {
 	}
 }
 
+// printFiles lists the files, and says which are unsaved or have problems.
 func (p *Plain) files() {
 	problems := map[string]int{}
 	for _, pr := range p.m.snap.Problems {
@@ -325,10 +332,11 @@ func (p *Plain) files() {
 	}
 }
 
-// portion is the number of lines of a file that are printed at once.
+// linesPerPage is the number of lines of a file that are printed at once.
 const portion = 20
 
-// open opens a file and prints it from a line on. Without a name, it continues with the open file.
+// printFile opens the file that args names as FILE[:LINE], and prints it from that line on. Without a name, it
+// continues with the open file.
 func (p *Plain) open(rest string) {
 	name, number, _ := strings.Cut(rest, ":")
 	from := 1
@@ -367,7 +375,8 @@ func (p *Plain) open(rest string) {
 	}
 }
 
-// line replaces a line of the open file. editor.undo reverts this.
+// replaceLine replaces a line of the open file. args is the line number followed by the new text. The action
+// editor.undo reverts the change.
 func (p *Plain) line(rest string) {
 	number, text, _ := strings.Cut(rest, " ")
 	file := p.m.editor.Place().File
@@ -404,6 +413,7 @@ func (p *Plain) line(rest string) {
 		file, i18n.Plural(len(p.m.snap.Problems), "%d problem", "%d problems"))
 }
 
+// printStatus lists the instances with their states, followed by the state of a rollout.
 func (p *Plain) status() {
 	if p.m.runs.run == nil {
 		p.report(pane.NothingRuns)
@@ -432,14 +442,15 @@ func (p *Plain) status() {
 	}
 }
 
+// printInstance prints the inspector for an instance, or for the current selection if path is empty.
 func (p *Plain) about(path string) {
 	if path == "" || p.selects(path) {
 		p.pane("inspector", "")
 	}
 }
 
-// pane prints the contents of a pane. The pane is drawn without symbols, and so wide that nothing is cut. A filter is
-// applied first.
+// printPane prints the contents of a pane, after applying a filter if there is one. The pane is drawn without symbols,
+// and so wide that nothing is cut.
 func (p *Plain) pane(id, filter string) {
 	pn := p.m.panes[id]
 	if pn == nil {

@@ -14,8 +14,8 @@ import (
 	"github.com/roboconf/workbench/tui/pane/promote"
 )
 
-// propose computes the plan that updates the run. A simulation returns it at once, a lab has to check its files and
-// machines.
+// proposePlan computes the plan that updates the run, and passes it to reviewPlan. A simulation returns the plan
+// immediately, while a lab has to check its files and machines.
 func (rs *runs) propose(q consent.Request) {
 	if !rs.checkModel("cannot apply: %s") {
 		return
@@ -62,7 +62,7 @@ func (rs *runs) planner(q consent.Request) func(context.Context) (live.Plan, err
 	return rs.run.Propose(rs.snap.Result.App)
 }
 
-// planning names the job that computes a plan.
+// planJobTitle returns the title of the job that computes the plan for a request.
 func planning(q consent.Request) i18n.Text {
 	if q.Back && q.Release == 0 {
 		return "looking for the last good version"
@@ -70,23 +70,26 @@ func planning(q consent.Request) i18n.Text {
 	return "looking at the difference"
 }
 
-// proposeInLab computes the plan that brings the open lab to the saved files, or to its last good version.
+// proposePlanInLab computes the plan that brings the open lab to the saved files, or to its last good version.
 func (rs *runs) proposeInLab(q consent.Request) {
 	var plan live.Plan
-	run, find := rs.run, rs.planner(q)
+	run := rs.run
+	find := rs.planner(q)
 
 	if !q.Back {
-		rs.reloadDue = noReload // this plan has the saved files
+		rs.reloadDue = noReload // this plan already includes the saved files
 	}
 
 	rs.jobs.work(planning(q), func(ctx context.Context, _ func(i18n.Text)) (err error) {
-		if plan, err = find(ctx); q.FreePorts && plan.WithFreePorts != nil {
+		plan, err = find(ctx)
+		if q.FreePorts && plan.WithFreePorts != nil {
 			plan, err = plan.WithFreePorts(ctx)
 		}
 		return err
 	}, func(err error) {
 		switch {
 		case rs.run != run:
+			// The run has ended in the meantime.
 		case q.Back:
 			rs.review(q, plan, err)
 		case api.Arg(err, "role") == string(api.Author):
@@ -103,7 +106,7 @@ func (rs *runs) proposeInLab(q consent.Request) {
 	}
 }
 
-// proposeAgain replaces a plan that the lab refused because it was out of date, and asks again.
+// replaceOutdatedPlan computes a new plan after the lab has refused an outdated one, and asks the user again.
 func (rs *runs) proposeAgain(old *consent.Approval, restarted bool) {
 	rs.panes["promote"].Update(promote.Doing(nil))
 
@@ -123,7 +126,7 @@ func (rs *runs) proposeAgain(old *consent.Approval, restarted bool) {
 	rs.proposeInLab(q)
 }
 
-// review executes a computed plan if the user has agreed to it, and shows it otherwise.
+// reviewPlan executes a computed plan if the user has already agreed to it, and shows it otherwise.
 func (rs *runs) review(q consent.Request, p live.Plan, err error) {
 	switch {
 	case err != nil:
@@ -161,10 +164,10 @@ func (rs *runs) review(q consent.Request, p live.Plan, err error) {
 	}
 }
 
-// showPlan opens the dialog of a plan. After a conflict, it offers the ways to get a rollout.
+// showPlan opens the dialog for a plan. If the plan has a conflict, the dialog offers the ways to get a rollout.
 func (rs *runs) showPlan(r *consent.Review, p live.Plan) {
 	const frame, widest = 6, 110
-	rs.drop(rs.planDialog) // its plan is out of date
+	rs.drop(rs.planDialog) // the previous plan is out of date
 	defer func() { rs.planDialog = rs.top() }()
 
 	d := r.Show(i18n.RawAll(pane.ServingTable(rs.th, p.Timeline, min(rs.layout.w-frame, widest))))
@@ -188,7 +191,7 @@ func (rs *runs) showPlan(r *consent.Review, p live.Plan) {
 
 	if p.WithFreePorts != nil {
 		take := func() {
-			if rs.kind() == live.Deployment { // it may have ended meanwhile
+			if rs.kind() == live.Deployment { // the deployment may have ended in the meantime
 				rs.proposeInLab(consent.Request{AtOnce: p.AtOnce, Back: p.Back, Release: p.Release, FreePorts: true})
 			}
 		}
@@ -199,8 +202,8 @@ func (rs *runs) showPlan(r *consent.Review, p live.Plan) {
 	rs.do(c)
 }
 
-// accept executes a plan. If that needs a restarted manager, the lab is opened again first. If the plan is out of date
-// by then, the manager stays as it is, and the new plan is shown.
+// acceptPlan executes an approved plan. If the plan needs a restart of the manager, the lab is opened again first. If
+// the plan is out of date by then, the manager is not restarted, and the new plan is shown.
 func (rs *runs) accept(a *consent.Approval) {
 	if a.Plan().Restart == nil {
 		rs.apply(a)
@@ -232,7 +235,7 @@ func (rs *runs) accept(a *consent.Approval) {
 	})
 }
 
-// apply is accept once the lab has the manager that the plan needs.
+// applyPlan sends an approved plan to the run. The lab must already have the manager that the plan needs.
 func (rs *runs) apply(a *consent.Approval) {
 	p := a.Plan()
 	r := newRequest(rs.run)
@@ -285,10 +288,11 @@ func (rs *runs) apply(a *consent.Approval) {
 	})
 }
 
-// applied notes when the manager of a simulation has accepted or refused the steps of a plan.
+// checkSimulatedPlan reports the result once the manager of a simulation has accepted or refused the steps of a plan.
 func (rs *runs) applied() {
 	switch steps, over, err := rs.sim.Applied(); {
 	case !over:
+		// The steps are still in progress.
 	case err != nil:
 		rs.request = nil
 		rs.message = pane.ShowStatus{}

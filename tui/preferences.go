@@ -23,20 +23,21 @@ type preferences struct {
 	actions    []settings.Action // all actions that can have a key, with their default keys
 	keys       settings.Keys
 	dark       bool
-	colors     colorprofile.Profile // colour profile of the terminal
-	theme      string               // name of the selected theme; "" for the one that fits the terminal
+	colors     colorprofile.Profile // the colour profile of the terminal
+	theme      string               // the selected theme, or "" for the theme that fits the terminal
 	mouse      bool                 // false if the terminal handles the mouse itself
 	away       bool                 // another window has the focus
 }
 
 // Settings is the user's settings file. As a message, it reports that the file has changed.
 type Settings struct {
-	File string // path of the file; "" for none
+	File string // the path of the file, or "" if there is none
 	Text string
-	Err  error // error of reading the file
+	Err  error // the error from reading the file
 }
 
-// read applies a settings file. Without a file, the preferences of the configuration are used.
+// loadSettings applies a settings file and returns its problems. Without a file, the preferences of the configuration
+// are used.
 func (pf *preferences) read(s Settings) []settings.Problem {
 	pf.cfg.Settings = s
 	var problems []settings.Problem
@@ -64,7 +65,7 @@ func (pf *preferences) apply() {
 	}
 }
 
-// reread applies a changed settings file, shows its first problem, and waits for the next change.
+// reloadSettings applies a changed settings file, shows its first problem, and waits for the next change.
 func (pf *preferences) reread(s Settings) {
 	if pf.cfg.WaitForSettings != nil {
 		pf.later(pf.cfg.WaitForSettings())
@@ -108,7 +109,8 @@ func (pf *preferences) report(problems []settings.Problem) {
 	pf.message = pane.ShowStatus{Text: text, Problem: true}
 }
 
-// bind applies the user's keys. It is called for each application, because its new panes list all their actions.
+// bindKeys applies the user's key bindings and returns their problems. It is called for each application, because the
+// newly created panes list all their actions.
 func (pf *preferences) bind() []settings.Problem {
 	if pf.panes == nil {
 		return nil
@@ -173,7 +175,8 @@ func (pf *preferences) withKeyNames(text string) string {
 	return pf.keys.Renamed(text, pf.actions, func(key string) string { return overlay.KeyName(key).String() })
 }
 
-// pressed runs the action of the focused pane that has the pressed key; false if there is none.
+// runBoundAction runs the action of the focused pane that is bound to the pressed key. It returns false if there is
+// none.
 func (pf *preferences) pressed(focus pane.Pane, msg tea.KeyPressMsg) bool {
 	key := msg.String()
 	usual := focus.Actions()
@@ -194,8 +197,8 @@ func (pf *preferences) pressed(focus pane.Pane, msg tea.KeyPressMsg) bool {
 	return false
 }
 
-// pressedRemoved reports whether the settings removed this key from an action of the pane. The pane must not receive
-// it then.
+// interceptUnboundKey reports whether the settings have removed this key from an action of the pane, and tells the user
+// if so. The pane must not receive the key in that case.
 func (pf *preferences) pressedRemoved(focus pane.Pane, key string) bool {
 	if !pf.keys.Any() || key == "esc" {
 		return false
@@ -216,7 +219,7 @@ func (pf *preferences) pressedRemoved(focus pane.Pane, key string) bool {
 	return false
 }
 
-// ownLeaders returns the actions that follow the leader key only because of the settings.
+// userLeaderActions returns the actions that follow the leader key only because the user's settings say so.
 func (pf *preferences) ownLeaders() []pane.Action {
 	var own []pane.Action
 	for _, a := range pf.actions {
@@ -356,7 +359,7 @@ func (pf *preferences) mouseTitle() i18n.Text {
 	return "Mouse on: use it in the workbench"
 }
 
-// retheme selects the theme again.
+// updateTheme selects the theme that matches the settings and the terminal.
 func (pf *preferences) retheme() {
 	pf.th = theme.Choose(pf.cfg.Getenv, pf.dark)
 	switch pf.theme {
@@ -374,7 +377,8 @@ func (pf *preferences) retheme() {
 	pf.dirty = true
 }
 
-// keep stores a preference, outside of the loop. A failure is ignored, because the user can choose again.
+// savePreference changes a preference and stores it in the background. A failure is only shown, because the user can
+// choose again.
 func (pf *preferences) keep(name, value string) {
 	if pf.cfg.Preferences[name] == value {
 		return

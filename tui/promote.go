@@ -25,8 +25,8 @@ func (rs *runs) showPromote() {
 	rs.runPreflight()
 }
 
-// runPreflight determines the destinations and plans, outside of the loop. For an open lab, it also computes the plan
-// that updates it.
+// runPreflight determines the destinations and their plans in the background. For an open lab, it also computes the
+// plan that updates it.
 func (rs *runs) runPreflight() {
 	if rs.jobs.job != nil {
 		return
@@ -63,13 +63,14 @@ func (rs *runs) runPreflight() {
 	}
 }
 
-// planQuery is the computation of the plan that Promote shows.
+// planQuery is a running computation of the plan that the Promote pane shows.
 type planQuery struct {
 	lab   live.Lab
-	again bool // its result is out of date already
+	again bool // the result is already out of date
 }
 
-// fetchPlan computes the plan of the open lab. One is computed at a time, because that may build images.
+// fetchPlan computes the plan of the open lab for the Promote pane. Only one plan is computed at a time, because that
+// may build images.
 func (rs *runs) fetchPlan() {
 	if rs.lab == nil || rs.jobs.job != nil || rs.layout.lens != Promote {
 		return
@@ -82,7 +83,10 @@ func (rs *runs) fetchPlan() {
 		return
 	}
 
-	look, find, state := &planQuery{lab: rs.lab}, rs.lab.Propose(rs.snap.Result.App), rs.state
+	look := &planQuery{lab: rs.lab}
+	find := rs.lab.Propose(rs.snap.Result.App)
+	state := rs.state
+
 	rs.planQuery = look
 	rs.later(func() tea.Msg {
 		plan, err := find(context.Background())
@@ -104,7 +108,8 @@ func (rs *runs) fetchPlan() {
 	})
 }
 
-// fetchDiff asks what a release of the open lab has changed; for 0, what the saved files would change.
+// fetchDiff requests what a release of the open lab has changed. For release 0, it requests what the saved files would
+// change.
 func (rs *runs) fetchDiff(release int) {
 	lab := rs.lab
 	versioned, ok := lab.(live.Versioned)
@@ -127,10 +132,11 @@ func (rs *runs) fetchDiff(release int) {
 	})
 }
 
-// fetchReleases asks for the releases of the open lab.
+// fetchReleases requests the releases of the open lab.
 func (rs *runs) fetchReleases() { rs.askForReleases(3) }
 
-// askForReleases asks again a few times for a result that is due, because a manager records it after the last event.
+// fetchReleasesWithRetry requests the releases up to tries times while the result of the last release is overdue,
+// because a manager records that result after the last event.
 func (rs *runs) askForReleases(tries int) {
 	lab := rs.lab
 	versioned, ok := lab.(live.Versioned)
@@ -139,7 +145,7 @@ func (rs *runs) askForReleases(tries int) {
 	}
 
 	rs.later(func() tea.Msg {
-		list, _ := versioned.Releases(context.Background()) // older managers have none
+		list, _ := versioned.Releases(context.Background()) // older managers have no releases
 		return outcome(func() {
 			if rs.lab != lab {
 				return
@@ -147,8 +153,8 @@ func (rs *runs) askForReleases(tries int) {
 
 			rs.doAll(rs.panes["promote"].Update(promote.Released(list)))
 
-			if n := len(list); tries > 1 && n > 0 &&
-				list[n-1].Result == api.ReleasePending && !lab.View().Rollout.Open() {
+			isLastPending := len(list) > 0 && list[len(list)-1].Result == api.ReleasePending
+			if tries > 1 && isLastPending && !lab.View().Rollout.Open() {
 				rs.later(rs.cfg.After(time.Second, func(time.Time) tea.Msg {
 					return outcome(func() { rs.askForReleases(tries - 1) })
 				}))
@@ -157,7 +163,7 @@ func (rs *runs) askForReleases(tries int) {
 	})
 }
 
-// followReleases drops the plan when the deployment has changed, and asks for the releases again.
+// refreshReleasesIfChanged drops the displayed plan if the deployment has changed, and requests the releases again.
 func (rs *runs) followReleases(v *live.View) {
 	if now := deploymentStateOf(v); now != rs.state {
 		rs.state = now
@@ -186,7 +192,8 @@ func deploymentStateOf(v *live.View) deploymentState {
 	return s
 }
 
-// fetchDrift asks what others changed at the machines of the open lab. The plan does not wait for it.
+// fetchDrift requests the changes that others have made to the machines of the open lab. The plan does not wait for the
+// answer.
 func (rs *runs) fetchDrift() {
 	lab := rs.lab
 	watched, ok := lab.(live.Watched)
@@ -204,8 +211,8 @@ func (rs *runs) fetchDrift() {
 	})
 }
 
-// watchDrift looks again after a pause, for as long as a lab is open. Other lenses do not show changes, so one that is
-// not known yet is told.
+// watchDrift checks for drift periodically, for as long as a lab is open. A change that is not in known is reported in
+// the status bar, because the other lenses do not show drift.
 func (rs *runs) watchDrift(lab live.Lab, known []live.Drift) {
 	watched, ok := lab.(live.Watched)
 	if !ok || rs.option.DriftEvery == 0 {
@@ -226,10 +233,8 @@ func (rs *runs) watchDrift(lab live.Lab, known []live.Drift) {
 			}
 
 			for _, d := range list {
-				if !slices.ContainsFunc(known, func(k live.Drift) bool {
-					return k.Path == d.Path &&
-						k.What == d.What && k.Has == d.Has
-				}) {
+				isSame := func(k live.Drift) bool { return k.Path == d.Path && k.What == d.What && k.Has == d.Has }
+				if !slices.ContainsFunc(known, isSame) {
 					rs.message = pane.ShowStatus{
 						Text: i18n.Textf("others changed the machine %s; ^K 3 shows how", d.Path),
 					}
@@ -250,7 +255,7 @@ func (rs *runs) watchDrift(lab live.Lab, known []live.Drift) {
 	}))
 }
 
-// resolveDrift does what the user chose about a change, then looks again.
+// resolveDrift repairs, replaces or accepts a changed machine as the user has chosen, then checks again.
 func (rs *runs) resolveDrift(r promote.Resolve) {
 	watched, ok := rs.lab.(live.Watched)
 	if !ok || rs.jobs.job != nil {
@@ -317,8 +322,8 @@ func (rs *runs) replan() {
 	rs.runPreflight()
 }
 
-// promote executes the displayed plan. It asks first if the plan has changed since, if it is not on the screen, if the
-// user did not ask for it, or if it was made without the unsaved text.
+// applyDisplayedPlan executes the plan that the Promote pane shows. It asks first if the plan has changed since, if it
+// is not on the screen, if the user did not request it, or if it was made without the unsaved text.
 func (rs *runs) promote(g promote.Go) {
 	c := consent.Request{Unrequested: g.Unrequested, FreePorts: planline.HasBusyPort(g.Steps)}
 	if rs.layout.focus == "promote" && len(rs.snap.Dirty) == 0 {
@@ -327,7 +332,8 @@ func (rs *runs) promote(g promote.Go) {
 	rs.askToSave(func() { rs.atDestination(g.DestinationID, func() { rs.propose(c) }) })
 }
 
-// openDestination shows a deployment with its plan. It only asks if it turns out that nothing is deployed there.
+// openDestination shows a deployment with its plan. It asks a question only if it turns out that nothing is deployed
+// there.
 func (rs *runs) openDestination(at promote.DestinationID) {
 	before := rs.lab
 	rs.atDestination(at, func() {
@@ -344,14 +350,14 @@ func (rs *runs) openDestination(at promote.DestinationID) {
 	})
 }
 
-// forgetError removes the error of an earlier attempt from the status line.
+// clearErrorMessage removes the error of an earlier attempt from the status bar.
 func (rs *runs) forgetError() {
 	if rs.message.Problem {
 		rs.message = pane.ShowStatus{}
 	}
 }
 
-// askToSave calls then once all files are saved, because plans are made from them. It asks before it saves.
+// askToSave calls then once all files are saved, because plans are made from the saved files. It asks before it saves.
 func (rs *runs) askToSave(then func()) {
 	files := rs.unsaved()
 	if len(files) == 0 {
@@ -372,6 +378,7 @@ func (rs *runs) atDestination(at promote.DestinationID, then func()) {
 		rs.message = pane.ShowStatus{Text: rs.jobs.busy()}
 		return
 	case rs.isOpen(Lab{Name: at.Lab, Environment: at.Environment}):
+		// The destination is already open.
 	case at.Environment != "":
 		l = rs.cfg.Environment(at.Environment)
 	case known >= 0:

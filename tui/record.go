@@ -22,7 +22,7 @@ import (
 
 // Record is a run that was read from a trace file.
 type Record struct {
-	Name  string // name of the file
+	Name  string // the name of the file
 	Trace *trace.Trace
 }
 
@@ -124,7 +124,7 @@ func (rs *runs) askWhatToOpen() {
 	})
 }
 
-// play shows a recorded run at its end. The user can go to each of its entries.
+// showRecord shows a recorded run at its end. The user can then go to each of its entries.
 func (rs *runs) play(r Record) {
 	if !rs.checkModel("cannot show a trace: %s") {
 		return
@@ -147,7 +147,8 @@ func (rs *runs) play(r Record) {
 	}
 }
 
-// playOn creates a simulation with the states of the displayed entry of a recorded run, and applies a change to it.
+// simulateFromRecord creates a simulation with the states of the displayed entry of a recorded run, and applies a
+// change to it.
 func (rs *runs) playOn(change []scenario.Step) {
 	v := rs.past.view
 	ws := rs.ws

@@ -16,8 +16,9 @@ import (
 // editFunc makes one change of an application.
 type editFunc = func(context.Context, *edit.Draft) error
 
-// redesign computes a change outside of the loop, lets the user confirm its cautions, and writes it as one step that
-// can be undone. The status line gets what do has passed to Draft.Entitle. Changes that come meanwhile wait in turn.
+// editApplication computes a change in the background, lets the user confirm its cautions, and writes it as one step
+// that can be undone. The status bar shows the title that apply has passed to Draft.Entitle. Edits that arrive in the
+// meantime are queued.
 func (ap *applications) redesign(do editFunc) {
 	if ap.designing {
 		ap.designs = append(ap.designs, do)
@@ -56,7 +57,8 @@ func (ap *applications) redesign(do editFunc) {
 	})
 }
 
-// whenSaved calls then once no text is unsaved, because changes are computed from the files.
+// whenSaved calls then once all text is saved, because changes are computed from the files on disk. It asks before it
+// saves.
 func (ap *applications) whenSaved(question i18n.Text, then func()) {
 	if files := ap.unsaved(); len(files) > 0 {
 		ap.do(pane.Confirm{
@@ -75,7 +77,8 @@ func (ap *applications) whenSaved(question i18n.Text, then func()) {
 	then()
 }
 
-// designStep does work outside of the loop, and calls then if it succeeds. An error drops the changes that wait.
+// runEditStep runs work in the background, calls then if it succeeds, and continues with the next pending edit. An
+// error drops the pending edits.
 func (ap *applications) designStep(work func() error, then func()) {
 	ws := ap.ws
 	ap.designing = true
@@ -90,6 +93,7 @@ func (ap *applications) designStep(work func() error, then func()) {
 
 			switch {
 			case ap.ws != ws:
+				// The user has opened another application in the meantime.
 			case err != nil:
 				ap.do(pane.Read{Title: "Nothing was changed", Text: i18n.FromError(err).MapRaw(sanitize.Plain)})
 			default:
@@ -104,7 +108,8 @@ func (ap *applications) designStep(work func() error, then func()) {
 	})
 }
 
-// writeOff explains why no change can be written now. A reload is no reason, because the next one replaces it.
+// whyCannotWrite returns the reason why no change can be written now, or "". A running reload does not prevent a
+// change, because the next reload replaces it.
 func (ap *applications) writeOff() i18n.Text {
 	if ap.runs.jobs.job == ap.runs.reloading {
 		return ""
@@ -112,7 +117,7 @@ func (ap *applications) writeOff() i18n.Text {
 	return ap.runs.jobs.busy()
 }
 
-// writeChange writes a change as one step that can be undone, selects its subject, and lets the run follow. then may be
+// writeChange writes a change as one step that can be undone, selects its subject, and updates the run. then may be
 // nil.
 func (ap *applications) writeChange(c *edit.Change, then func()) {
 	if len(c.Files) == 0 {
@@ -129,7 +134,8 @@ func (ap *applications) writeChange(c *edit.Change, then func()) {
 	var changed []workspace.Change
 	var unread error
 
-	ws, step := ap.ws, &undoStep{title: cmp.Or(c.Title, "changed the application").MapRaw(oneLine)}
+	ws := ap.ws
+	step := &undoStep{title: cmp.Or(c.Title, "changed the application").MapRaw(oneLine)}
 	step.back = func() { ap.undoAdding(step, c) }
 	ap.designStep(func() error {
 		err := c.Write(context.Background())

@@ -23,18 +23,20 @@ import (
 	"github.com/roboconf/workbench/tui/settings"
 )
 
-// reloadCause is why a reload is due.
+// reloadCause is the reason why a reload is due.
 type reloadCause int
 
 const (
 	noReload     reloadCause = iota
 	reloadSaved              // a file was saved; nothing happens if the lab has the same files
-	reloadWanted             // the user asked for it
+	reloadWanted             // the user has requested the reload
 )
 
 // reloadActions returns the actions of live reload.
 func (rs *runs) reloadActions() []pane.Action {
-	var title, never i18n.Text = "Turn live reload on: saved files reach the lab at once", ""
+	var never i18n.Text
+
+	title := i18n.Text("Turn live reload on: saved files reach the lab at once")
 	if settings.LiveReload(rs.cfg.Preferences) {
 		title = "Turn live reload off: the lab changes only on request"
 	}
@@ -61,10 +63,11 @@ func (rs *runs) reloadActions() []pane.Action {
 // inLocalLab reports whether the open run is a lab of this host.
 func (rs *runs) inLocalLab() bool { return rs.kind() == live.Deployment && !rs.inEnvironment() }
 
-// liveReload reports whether saved files are applied to the open run at once.
+// isLiveReloadOn reports whether saved files are applied to the open run immediately.
 func (rs *runs) liveReload() bool { return rs.inLocalLab() && settings.LiveReload(rs.cfg.Preferences) }
 
-// followSaves shows what the lab has done with the saves of its project, and reloads it for those that need a build.
+// handleLabSaves shows what the lab has done with the files that were saved in its project. If a saved file needs a
+// build, it reloads the lab.
 func (rs *runs) followSaves() {
 	saver, ok := rs.lab.(live.Saver)
 	if !ok {
@@ -108,7 +111,7 @@ func (rs *runs) toggleLiveReload() {
 	}
 }
 
-// reloadTitle returns what the title says about live reload; "" outside of a lab of this host.
+// reloadTitle returns the text about live reload for the title bar, or "" unless a lab on this host is open.
 func (rs *runs) reloadTitle() i18n.Text {
 	switch {
 	case rs.reloadWaits():
@@ -129,21 +132,24 @@ func (rs *runs) reloadWaits() bool {
 	return rs.reloadDue != noReload && rs.inLocalLab() && len(rs.snap.Dirty) > 0
 }
 
-// offersReload reports whether the lab has outdated instances that nothing is about to upgrade.
+// shouldOfferReload reports whether the lab has outdated instances that nothing is about to upgrade.
 func (rs *runs) offersReload(v *live.View) bool {
 	return rs.inLocalLab() && !v.Rollout.HasSteps() && slices.ContainsFunc(v.Statuses, func(s manager.Status) bool {
 		return explain.Needs(s) != message.UpToDate
 	})
 }
 
-// applySaved follows a change of the saved files in a lab of this host: it reloads, or marks the instances that a
-// reload would upgrade. It never makes the first deployment.
+// applySavedFiles reacts to a change of the saved files in a lab on this host. It reloads the lab, or marks the
+// instances that a reload would upgrade. It never makes the first deployment.
 func (rs *runs) applySaved() {
 	deployed := func(s manager.Status) bool { return s.State != lifecycle.NotDeployed || s.Failure != nil }
 	switch lab := rs.lab; {
 	case !rs.inLocalLab():
+		// Only a lab on this host follows the saved files.
 	case rs.jobs.job == nil && !slices.ContainsFunc(lab.View().Statuses, deployed):
+		// Nothing is deployed yet.
 	case rs.liveReload() && rs.yields():
+		// Another process reloads the lab.
 	case rs.liveReload():
 		rs.reloadDue = max(rs.reloadDue, reloadSaved)
 		if rs.reloadWaits() && !rs.message.Problem {
@@ -153,13 +159,13 @@ func (rs *runs) applySaved() {
 		}
 	default:
 		rs.later(func() tea.Msg {
-			_, _ = lab.ProposeReload(context.Background()) // the next plan that the user asks for reports an error
+			_, _ = lab.ProposeReload(context.Background()) // the next plan that the user requests reports the error
 			return nil
 		})
 	}
 }
 
-// yields reports whether another process follows the saves of the lab, and says so.
+// yieldToOtherProcess reports whether another process applies the saved files to the lab, and tells the user if so.
 func (rs *runs) yields() bool {
 	saver, ok := rs.lab.(live.Saver)
 	if !ok {
@@ -174,11 +180,12 @@ func (rs *runs) yields() bool {
 	return other != ""
 }
 
-// reloadIfDue begins the reload that was asked for. It replaces an earlier one, and waits for any other job and
-// for unsaved text.
+// reloadIfDue starts the reload that is due. It replaces a reload that is still running, but waits for any other job
+// and for unsaved text.
 func (rs *runs) reloadIfDue() {
 	cause := rs.reloadDue
-	if cause == noReload || rs.reloadWaits() || (rs.jobs.job != nil && rs.jobs.job != rs.reloading) {
+	isOtherJobRunning := rs.jobs.job != nil && rs.jobs.job != rs.reloading
+	if cause == noReload || rs.reloadWaits() || isOtherJobRunning {
 		return
 	}
 
@@ -204,7 +211,10 @@ func (rs *runs) reloadIfDue() {
 // instead.
 func (rs *runs) reload(cause reloadCause) {
 	var plan live.Plan
-	lab, r, applied := rs.lab, newRequest(rs.run), false
+	lab := rs.lab
+	applied := false
+
+	r := newRequest(rs.run)
 	r.save = rs.rebuilt
 	rs.rebuilt = present.Save{}
 	rs.request = r
@@ -221,7 +231,7 @@ func (rs *runs) reload(cause reloadCause) {
 			return
 		}
 
-		rs.drop(rs.planDialog) // it asks about earlier files
+		rs.drop(rs.planDialog) // the dialog asks about earlier files
 
 		switch {
 		case applied:
@@ -238,7 +248,8 @@ func (rs *runs) reload(cause reloadCause) {
 	rs.reloading = rs.jobs.job
 }
 
-// reloaded reports the result of a reload in the status line, because a dialog would take the keys of a user who types.
+// reportReload shows the result of a reload in the status bar, because a dialog would swallow the keys of a user who is
+// typing.
 func (rs *runs) reloaded(r *request, p live.Plan, err error) {
 	rs.ran("reloaded the lab", append(rs.option.command(rs.ws.Dir()), "--restart")...)
 	rs.request = r
@@ -253,7 +264,7 @@ func (rs *runs) reloaded(r *request, p live.Plan, err error) {
 	rs.showRun() // a failed instance replaces the message
 }
 
-// followsSources reports whether the open lab takes the saves in sources of recipes without a plan.
+// labFollowsSources reports whether the open lab applies saved source files of recipes without a plan.
 func (m *Model) followsSources() bool {
 	saver, ok := m.runs.lab.(live.Saver)
 	return ok && m.runs.liveReload() && saver.FollowsSources()

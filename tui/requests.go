@@ -16,20 +16,30 @@ import (
 	"github.com/roboconf/workbench/tui/pane/promote"
 )
 
-// request is the last plan or operation of the user. A manager accepts it long before its result is known, so the
-// status line follows it through the next views.
+// request is the last plan or operation that the user has submitted. A manager accepts it long before its result is
+// known, so the status bar tracks it through the following views.
 type request struct {
-	save     present.Save // that has caused it, if any
-	run      live.Run
-	steps    int                  // of a plan, once the manager has accepted them all
-	empty    bool                 // it is a plan without steps
-	entries  int                  // of the trace that were read
-	searched int                  // entries that were searched for an abort
-	failures map[string]time.Time // by path: those from before the request
-	path     string               // of the instance that an operation is about; "" for any
-	expected bool                 // it is a fault, so instances that fail are no news
-	failed   bool                 // a failure was reported
-	shown    i18n.Text            // the last message about it
+	// save is the save that has caused the request, if any.
+	save present.Save
+	run  live.Run
+	// steps is the number of steps of a plan, once the manager has accepted all of them.
+	steps int
+	// isEmptyPlan is true for a plan without steps.
+	empty bool
+	// nextRefusalEntry is the first trace entry that has not been searched for a refusal.
+	entries int
+	// nextAbortEntry is the first trace entry that has not been searched for an aborted rollout.
+	searched int
+	// earlierFailures contains the times of the failures from before the request, by instance path.
+	failures map[string]time.Time
+	// path is the instance that an operation applies to, or "" for any instance.
+	path string
+	// expectsFailures is true for a fault, after which failing instances are not reported.
+	expected bool
+	// failed is true once a failure has been reported.
+	failed bool
+	// lastMessage is the last message about the request.
+	shown i18n.Text
 }
 
 // newRequest returns a request that is about to be made.
@@ -45,7 +55,8 @@ func newRequest(run live.Run) *request {
 	return r
 }
 
-// pathOf returns the instance that an operation of a key is about; "" for other operations.
+// pathOf returns the instance that an operation applies to. It returns "" unless the operation is one that a key
+// triggers.
 func pathOf(op manager.Op) string {
 	switch op := op.(type) {
 	case manager.Request:
@@ -61,7 +72,7 @@ func pathOf(op manager.Op) string {
 	return ""
 }
 
-// failureOf returns when an instance failed, if that is its present state.
+// failureOf returns when an instance has failed, and whether it is still in that state.
 func failureOf(s manager.Status) (at time.Time, failed bool) {
 	if s.Failure != nil {
 		return s.Failure.Time, explain.Failing(s)
@@ -69,7 +80,7 @@ func failureOf(s manager.Status) (at time.Time, failed bool) {
 	return s.Since, s.State == lifecycle.Problem
 }
 
-// failureMessage describes the failure of an instance for the status line.
+// failureMessage describes the failure of an instance for the status bar.
 func failureMessage(s manager.Status) pane.ShowStatus {
 	f := s.Failure
 	tell := pane.ShowStatus{Problem: true}
@@ -92,7 +103,7 @@ func failureMessage(s manager.Status) pane.ShowStatus {
 	return tell
 }
 
-// failure returns a refusal or a failure that came after the request.
+// findFailure returns the message for a refusal or a failure that has occurred after the request.
 func (r *request) failure(v *live.View) (tell pane.ShowStatus, found bool) {
 	for ; r.entries < v.Len; r.entries++ {
 		if e := v.Trace.At(r.entries); e.Problem && e.Kind == trace.Operation {
@@ -106,9 +117,11 @@ func (r *request) failure(v *live.View) (tell pane.ShowStatus, found bool) {
 
 	for _, s := range v.Statuses {
 		before, known := r.failures[s.Path]
-		// the next try of another instance is no result of the request
+		// A new attempt of an instance that was already failing only counts if the request applies to that instance.
 		about := strings.HasPrefix(s.Path+"/", r.path+"/")
-		if at, failed := failureOf(s); failed && (!known || (about && !at.Equal(before))) {
+		at, failed := failureOf(s)
+		isNew := !known || (about && !at.Equal(before))
+		if failed && isNew {
 			return failureMessage(s), true
 		}
 	}
@@ -116,8 +129,8 @@ func (r *request) failure(v *live.View) (tell pane.ShowStatus, found bool) {
 	return tell, false
 }
 
-// abort returns the entry of a rollout that was aborted after the request. A view may never have that state, because
-// the way back is the next rollout.
+// findAbort returns the trace entry of a rollout that was aborted after the request. It searches the trace because a
+// view may never show that state: the rollback is the next rollout.
 func (r *request) abort(v *live.View) (e trace.Entry, found bool) {
 	for ; r.searched < v.Len; r.searched++ {
 		if e := v.Trace.At(r.searched); e.Aborted {
@@ -127,8 +140,8 @@ func (r *request) abort(v *live.View) (e trace.Entry, found bool) {
 	return e, false
 }
 
-// next returns the message for a view, given the one that is shown, and whether the request is over. The first failure
-// replaces any message. Progress only replaces a message about the request.
+// nextMessage returns the status bar message for a view, given the message that is shown now, and whether the request
+// is done. The first failure replaces any message. Progress only replaces a message about the request.
 func (r *request) next(v *live.View, shown pane.ShowStatus) (message pane.ShowStatus, over bool) {
 	if !r.failed {
 		if tell, found := r.failure(v); found {
@@ -172,7 +185,7 @@ func (r *request) next(v *live.View, shown pane.ShowStatus) (message pane.ShowSt
 	return pane.ShowStatus{Text: r.shown}, over
 }
 
-// followRequest updates the status line with what became of the last request.
+// updateRequestStatus updates the status bar with the progress or the result of the last request.
 func (rs *runs) followRequest() {
 	r := rs.request
 	over := true
@@ -190,7 +203,7 @@ func (rs *runs) followRequest() {
 	}
 }
 
-// planAccepted notes that the manager has accepted all steps of a plan.
+// handlePlanAccepted records that the manager has accepted all steps of a plan.
 func (rs *runs) planAccepted(steps int) {
 	if rs.lab != nil {
 		rs.endLag()
@@ -206,14 +219,15 @@ func (rs *runs) planAccepted(steps int) {
 	}
 }
 
-// planEmpty reports that a plan has no steps, and how many instances are started until all are.
+// handleEmptyPlan reports that a plan has no steps. Until all instances are started, the status bar shows how many are.
 func (rs *runs) planEmpty() {
 	rs.request = newRequest(rs.run)
 	rs.request.empty = true
 	rs.planAccepted(0)
 }
 
-// isSettled reports whether the barrier has settled, and the screen shows that. An earlier manager has no barrier.
+// isSettled reports whether the barrier has settled and the view shows all instances as started. Older managers have no
+// barrier.
 func isSettled(v *live.View) bool {
 	return (v.Barrier.State == "" || v.Barrier.Serves()) && countStarted(v) == len(v.Statuses)
 }
@@ -221,7 +235,8 @@ func isSettled(v *live.View) bool {
 // countStarted returns how many instances are known to run, with no change pending.
 func countStarted(v *live.View) (started int) {
 	for _, s := range v.Statuses {
-		if pane.Works(s) && !s.Restarting && !s.Dying && !s.UpdateFailed() {
+		isChanging := s.Restarting || s.Dying
+		if pane.Works(s) && !isChanging && !s.UpdateFailed() {
 			started++
 		}
 	}

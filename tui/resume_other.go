@@ -2,5 +2,5 @@
 
 package tui
 
-// handleStops does nothing, because this system does not stop processes.
+// handleSuspend does nothing, because this system does not suspend processes.
 func handleStops(func() bool, func()) (end func()) { return func() {} }

@@ -10,8 +10,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// handleStops calls release before SIGTSTP stops the process, and resume when it continues, until end is called.
-// release returns false if another program has the terminal.
+// handleSuspend calls release before SIGTSTP suspends the process, and resume when the process continues. release
+// returns false if another program has the terminal. The returned function removes the signal handler.
 func handleStops(release func() bool, resume func()) (end func()) {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, syscall.SIGTSTP, syscall.SIGCONT)
@@ -20,7 +20,7 @@ func handleStops(release func() bool, resume func()) (end func()) {
 			switch {
 			case sig == syscall.SIGCONT:
 				resume()
-			case release() || isJob(): // ^Z in the other program stops both, if a shell can continue them
+			case release() || isJob(): // ^Z in the other program suspends both, if a shell can continue them
 				// The Go runtime keeps its handler of SIGTSTP after Notify, so only SIGSTOP stops the process.
 				_ = syscall.Kill(os.Getpid(), syscall.SIGSTOP) // a process may always signal itself
 			}
@@ -33,7 +33,8 @@ func handleStops(release func() bool, resume func()) (end func()) {
 	}
 }
 
-// isJob reports whether a shell with job control has started the process: its group is not that of the session leader.
+// isShellJob reports whether a shell with job control has started the process, which is the case if its process group
+// differs from the group of the session leader.
 func isJob() bool {
 	session, err := unix.Getsid(0)
 	group, groupErr := unix.Getpgid(0)

@@ -22,8 +22,8 @@ import (
 	"github.com/roboconf/workbench/tui/widget"
 )
 
-// rolloutActions returns the actions that control the open rollout. Promoting is called "Next stage", because a lens
-// has the name Promote.
+// rolloutActions returns the actions that control the open rollout. Promoting is called "Next stage", because a lens is
+// already named Promote.
 func (rs *runs) rolloutActions() []pane.Action {
 	var r manager.RolloutStatus
 	if v := rs.current(); v != nil {
@@ -31,8 +31,8 @@ func (rs *runs) rolloutActions() []pane.Action {
 	}
 
 	control := func(id string, title i18n.Text, op manager.Op) pane.Action {
-		return actionWithIntent(id, "", title,
-			explain.NotForRollout(r, op).MapRaw(sanitize.Plain), pane.Operate{Op: op})
+		off := explain.NotForRollout(r, op).MapRaw(sanitize.Plain)
+		return actionWithIntent(id, "", title, off, pane.Operate{Op: op})
 	}
 
 	return []pane.Action{
@@ -57,7 +57,7 @@ func (rs *runs) atOnceAction(key string) pane.Action {
 	return act("rollout.at-once", key, title, off, func() { rs.propose(consent.Request{AtOnce: true}) })
 }
 
-// editRollout opens the rollout file of the open environment, or else that of the application.
+// editRollout opens the rollout file of the open environment, or else the rollout file of the application.
 func (rs *runs) editRollout() {
 	ws := rs.ws
 	own := ".roboconf/environments/" + rs.option.Environment + ".rollout"
@@ -70,8 +70,8 @@ func (rs *runs) editRollout() {
 	})
 }
 
-// rolloutBarHeight returns the number of lines of the rollout bar: the stage, the table of a gate, what it waits for,
-// and the keys.
+// rolloutBarHeight returns the number of rows of the rollout bar. The bar shows the stage, the table of a gate, what
+// the rollout waits for, and the keys.
 func (m *Model) rolloutBarHeight() int {
 	if sides := len(m.gate().Sides); sides > 0 {
 		return 4 + sides
@@ -79,12 +79,12 @@ func (m *Model) rolloutBarHeight() int {
 	return 3
 }
 
-// gate returns the components of the comparison at a gate that have room below the panes.
+// visibleGate returns the comparison at the current gate, cut to the components that fit below the panes.
 func (m *Model) gate() api.Gate {
 	v := m.runs.current()
 	g := v.Gate
 	n := min(len(v.Gate.Sides), m.layout.h/10)
-	if n > 0 && !g.Sides[n-1].New { // its new side is next
+	if n > 0 && !g.Sides[n-1].New { // do not separate an old side from the new side that follows it
 		n--
 	}
 
@@ -107,7 +107,9 @@ func (m *Model) drawRolloutBar() {
 		return
 	}
 
-	top, height, gate := m.layout.h-1-m.layout.below, m.rolloutBarHeight(), m.gate()
+	top := m.layout.h - 1 - m.layout.below
+	height := m.rolloutBarHeight()
+	gate := m.gate()
 	bar := m.grid.Sub(cell.Rect{Y: top, W: w, H: height})
 	stage := present.RolloutStage(v.Rollout).MapRaw(sanitize.Plain)
 	widget.Head(bar, t, []widget.Tab{{Title: stage, Active: true}}, "", false)

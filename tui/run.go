@@ -17,7 +17,7 @@ import (
 	"github.com/roboconf/workbench/tui/screen"
 )
 
-// looks is the number of times per second that Bubble Tea checks the modes of the terminal.
+// modeChecksPerSecond is how often Bubble Tea checks the modes of the terminal.
 const looks = 20
 
 // repaint requests that the frame is drawn again, because other output has overwritten it.
@@ -29,21 +29,22 @@ type overwritten struct{}
 // resumed reports that the process continues after it was stopped. A shell has set its own modes in the meantime.
 type resumed struct{}
 
-// stage writes the frames of a model to the screen itself. Bubble Tea gets only the modes.
+// screenModel wraps a Model and writes its frames directly to the screen. Bubble Tea only gets the modes of the
+// terminal.
 type stage struct {
 	*Model
 	on    *screen.Screen
 	in    io.Reader
 	paste pasteDetector
-	drawn time.Time // when the loop began to wait for the next message
+	drawn time.Time // when the event loop began to wait for the next message
 }
 
 // Update passes the message to the screen and to the model.
 func (s *stage) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	switch msg.(type) {
 	case resumed:
-		_ = s.on.Resume(s.in, s.face()) // it fails if the terminal was closed, and the input then ends too
-		return s, s.size                // a stopped job gets no signal about a new size
+		_ = s.on.Resume(s.in, s.face()) // fails only if the terminal was closed, which also ends the input
+		return s, s.size                // a suspended job gets no signal about a new size
 	case overwritten:
 		s.on.Invalidate()
 	}
@@ -65,8 +66,8 @@ func (s *stage) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	return s, tea.Batch(cmds...)
 }
 
-// size reads the size of the terminal. It replaces tea.RequestWindowSize, because two of those at a time are a data
-// race (Bubble Tea 2.0.9, checkResize in tty.go).
+// readWindowSize reads the size of the terminal. It replaces tea.RequestWindowSize, because two concurrent requests are
+// a data race (Bubble Tea 2.0.9, checkResize in tty.go).
 func (s *stage) size() tea.Msg {
 	if f, ok := s.on.Output().(term.File); ok {
 		if width, height, err := term.GetSize(f.Fd()); err == nil {
@@ -88,7 +89,7 @@ func (s *stage) View() tea.View {
 	return v
 }
 
-// inputRestorer returns a function that gives a terminal the modes that it has now.
+// inputRestorer returns a function that restores the current modes of a terminal.
 func inputRestorer(in io.Reader) func() {
 	if f, ok := in.(term.File); ok {
 		if state, err := term.GetState(f.Fd()); err == nil {
@@ -98,7 +99,7 @@ func inputRestorer(in io.Reader) func() {
 	return func() {}
 }
 
-// Show runs the terminal until the user quits or ctx ends. The screen is restored in any case.
+// Show runs the terminal until the user quits or ctx is cancelled. The screen is restored in any case.
 func Show(ctx context.Context, cfg Config, in io.Reader, out io.Writer) error {
 	if cfg.Now == nil {
 		cfg.Now = time.Now
@@ -107,7 +108,7 @@ func Show(ctx context.Context, cfg Config, in io.Reader, out io.Writer) error {
 		cfg.Getenv = os.Getenv
 	}
 
-	// SIGHUP: the window was closed
+	// SIGHUP means that the window was closed.
 	ctx, cancel := signal.NotifyContext(ctx, os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
 	defer cancel()
 
@@ -124,8 +125,8 @@ func Show(ctx context.Context, cfg Config, in io.Reader, out io.Writer) error {
 
 	m := New(cfg)
 
-	// Signals only end ctx. If the program also had a signal handler of its own, the two could wait for each other
-	// forever.
+	// Signals only cancel ctx. If the program also had a signal handler of its own, the two handlers could wait for
+	// each other forever.
 	var program *tea.Program
 	on := screen.Over(out, os.Environ(), func() { program.Send(repaint{}) })
 	program = tea.NewProgram(&stage{Model: m, on: on, in: in},
@@ -135,8 +136,9 @@ func Show(ctx context.Context, cfg Config, in io.Reader, out io.Writer) error {
 
 	restore := inputRestorer(in)
 
-	// Send waits while another program has the terminal.
-	defer handleStops(func() bool { return on.Suspend(restore) }, func() { go program.Send(resumed{}) })()
+	// Send runs in a goroutine, because it blocks while another program has the terminal.
+	removeHandler := handleStops(func() bool { return on.Suspend(restore) }, func() { go program.Send(resumed{}) })
+	defer removeHandler()
 
 	_, err := program.Run()
 	on.Leave()

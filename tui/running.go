@@ -25,7 +25,8 @@ import (
 	"github.com/roboconf/workbench/tui/session"
 )
 
-// runs starts, changes and ends the run of the application: a simulation or a deployment on real machines.
+// runController starts, changes and ends the run of the application, which is a simulation or a deployment on real
+// machines.
 type runs struct {
 	*shared
 	prefs *preferences
@@ -33,38 +34,65 @@ type runs struct {
 	texts *texts
 	edits *edits
 
-	run      live.Run         // nil if no run is open
-	sim      *session.Session // the run, if it is a simulation: controls its time
-	lab      live.Lab         // the run, if it is a deployment: controls its connection
-	option   Lab              // the option with which lab was opened
-	attached bool             // lab was found running, and the user has not chosen it since
-	past     pastView         // the past state that is shown
-	branches branches         // all runs of the simulation
-	search   *remedySearch    // the last search for a remedy, or nil
-	request  *request         // nil unless the status line waits for its result
-	asked    *live.Question   // the last one of the server that was shown
+	// run is the open run, or nil.
+	run live.Run
+	// sim is set if the run is a simulation, and controls its time.
+	sim *session.Session
+	// lab is set if the run is a deployment, and controls its connection.
+	lab live.Lab
+	// labConfig is the configuration with which lab was opened.
+	option Lab
+	// attached is true if lab was found running, and the user has not chosen it since.
+	attached bool
+	// past is the past state that is shown.
+	past pastView
+	// branches contains all runs of the simulation.
+	branches branches
+	// remedySearch is the last search for a remedy, or nil.
+	search *remedySearch
+	// request is the request whose result the status bar waits for, or nil.
+	request *request
+	// lastQuestion is the last question of the server that was shown.
+	asked *live.Question
 
-	rebuilt            present.Save    // of the project, for the next reload
-	lag                lag             // of a lab that was opened without a plan
-	reloadDue          reloadCause     // of the reload that begins as soon as it can
-	reloadNote         i18n.Text       // the last message about a reload that waits
-	state              deploymentState // for which Promote has its plan and releases
-	planQuery          *planQuery      // nil unless Promote waits for a plan
-	reloading          *job            // the last reload
-	planDialog         overlay.Overlay // the last one; it may be closed
-	destinationQueries int             // how often the destinations were asked for; only the last answer counts
+	// pendingRebuild is a save in the project that the next reload builds.
+	rebuilt present.Save
+	// lag says whether a lab that was opened without a plan is behind the files.
+	lag lag
+	// reloadDue is the cause of the reload that starts as soon as possible.
+	reloadDue reloadCause
+	// reloadNote is the last message about a waiting reload.
+	reloadNote i18n.Text
+	// promoteState is the state of the deployment for which the Promote pane has its plan and releases.
+	state deploymentState
+	// planQuery is the computation that the Promote pane waits for, or nil.
+	planQuery *planQuery
+	// reloadJob is the job of the last reload.
+	reloading *job
+	// planDialog is the last dialog that showed a plan. It may be closed.
+	planDialog overlay.Overlay
+	// destinationQueries counts the requests for destinations, because only the last answer is shown.
+	destinationQueries int
 
-	project  pane.Project
-	sources  []string        // the files of the project around a model of roboconf init
-	restart  *serviceRestart // nil for none
-	rechecks bool            // a look at deployedIn is scheduled
+	project pane.Project
+	// sources lists the files of the project around a model that "roboconf init" has created.
+	sources []string
+	// restart is the restart of a service that is in progress, or nil.
+	restart *serviceRestart
+	// checkScheduled is true while a check of deployedIn is scheduled.
+	rechecks bool
 
-	observed   course.Real            // of lab, for exercises
-	askToLeave func(then func()) bool // see lessons.askToLeave
+	// observed contains what exercises have observed about lab.
+	observed course.Real
+	// askToLeave is lessonController.askToLeave.
+	askToLeave func(then func()) bool
 
-	deployedIn []Lab                            // where the application is known to be deployed
-	rollouts   map[string]manager.RolloutStatus // the open ones of those, by environment
-	lastOpen   *string                          // the environment that was open last, "" for the lab; nil for none
+	// deployedIn lists where the application is known to be deployed.
+	deployedIn []Lab
+	// rollouts contains the open rollouts in deployedIn, by environment.
+	rollouts map[string]manager.RolloutStatus
+	// lastOpen is the environment that was open last, where "" stands for the lab. It is nil if none was open.
+	lastOpen *string
 }
 
 func (rs *runs) carryOut(intent pane.Intent) bool {
@@ -154,11 +182,10 @@ func (rs *runs) clear() {
 	rs.drop(rs.planDialog)
 }
 
-// firstSpeed is the speed of a new simulation. At this speed, deploying a small application takes a few seconds.
+// initialSpeed is the speed of a new simulation. At this speed, deploying a small application takes a few seconds.
 const firstSpeed session.Speed = 5
 
-// start is the action of F5: depending on the state, it starts a run, applies the changes, or continues from the
-// past.
+// startOrApply handles F5. Depending on the state, it starts a run, applies the changes, or continues from the past.
 func (rs *runs) start() {
 	switch {
 	case rs.branchesOnStart():
@@ -173,7 +200,7 @@ func (rs *runs) start() {
 	}
 }
 
-// branchesOnStart reports whether F5 goes on from the past moment that is shown.
+// branchesOnStart reports whether F5 continues from the past moment that is shown.
 func (rs *runs) branchesOnStart() bool {
 	return rs.past.view != nil && rs.kind().Lacks(live.Branch) == ""
 }
@@ -181,10 +208,12 @@ func (rs *runs) branchesOnStart() bool {
 // mayDiffer reports whether the run may differ from the files. For a deployment, only a plan can tell.
 func (rs *runs) mayDiffer() bool { return rs.kind() == live.Deployment || rs.run.View().Behind }
 
-// choosesFirst reports whether F5 offers the plan of the open lab among the other runs, instead of showing it at once.
+// offersChoiceOnStart reports whether F5 offers the plan of the open lab among the other runs, instead of showing it
+// immediately.
 func (rs *runs) choosesFirst() bool { return rs.attached || rs.inEnvironment() }
 
-// checkModel reports whether the model can be run. Otherwise it shows the problems; refusal has a %s for them.
+// checkModel reports whether the model can be run. If not, it shows the problems, using refusalFormat with a %s for
+// them.
 func (rs *runs) checkModel(refusal i18n.Text) bool {
 	err := session.Refusal(rs.snap.Problems)
 	if err != nil {
@@ -194,8 +223,8 @@ func (rs *runs) checkModel(refusal i18n.Text) bool {
 	return err == nil
 }
 
-// begin lets the user choose between simulation, labs and the open environment. The default is the open run, then the
-// deployed lab, then the last choice. Without labs, it starts a simulation.
+// chooseRun lets the user choose between a simulation, the labs and the open environment. The default is the open run,
+// then the deployed lab, then the last choice. If there are no labs, it starts a simulation.
 func (rs *runs) begin() {
 	switch {
 	case !rs.checkModel("cannot run: %s"):
@@ -251,11 +280,11 @@ func (rs *runs) begin() {
 	}
 
 	if l := rs.option; rs.choosesFirst() {
-		if !rs.attached || !rs.inEnvironment() { // the user has not chosen such an environment
+		if !rs.attached || !rs.inEnvironment() { // never preselect an environment that the user has not chosen
 			c.At = len(c.Options)
 		}
-		c.Options = append(c.Options, rs.labOption("run.plan", "e", i18n.Textf("Show the plan for %s", l.where()),
-			func() { rs.openLab(l) }))
+		title := i18n.Textf("Show the plan for %s", l.where())
+		c.Options = append(c.Options, rs.labOption("run.plan", "e", title, func() { rs.openLab(l) }))
 	}
 
 	rs.do(c)
@@ -269,7 +298,7 @@ func (rs *runs) chooseSimulation() {
 	}
 }
 
-// simulate reads the profile of the project outside of the loop, then starts a simulation.
+// startSimulation reads the profile of the project in the background, then starts a simulation.
 func (rs *runs) simulate() {
 	ws := rs.ws
 	rs.later(func() tea.Msg {
@@ -277,7 +306,8 @@ func (rs *runs) simulate() {
 		return outcome(func() {
 			switch {
 			case rs.ws != ws:
-			case rs.attached: // in the meantime
+				// The user has opened another application in the meantime.
+			case rs.attached: // a lab was attached in the meantime
 				rs.closeLab(rs.simulate)
 			case rs.run == nil:
 				rs.launch(o, err)
@@ -286,7 +316,8 @@ func (rs *runs) simulate() {
 	})
 }
 
-// simulationOptions returns the options of a simulation of a folder. Their valid parts count also after an error.
+// simulationOptions returns the options for simulating a folder. Their valid parts can be used even if there is an
+// error.
 func simulationOptions(cfg Config, ws *workspace.Workspace) (simulator.Options, error) {
 	p, err := profileOf(ws)
 	o := simulator.Options{Seed: cfg.Seed, Profile: p}
@@ -300,7 +331,7 @@ func simulationOptions(cfg Config, ws *workspace.Workspace) (simulator.Options, 
 	return o, errors.Join(err, limitsErr)
 }
 
-// profileOf reads the durations of recipes; nil if the project has no profile.
+// profileOf reads the profile with the durations of recipes. It returns nil if the project has no profile.
 func profileOf(ws *workspace.Workspace) (*profile.Profile, error) {
 	const name = ".roboconf/profile"
 	doc, err := ws.Read(name)
@@ -311,7 +342,8 @@ func profileOf(ws *workspace.Workspace) (*profile.Profile, error) {
 	return profile.Parse(name, doc.Text)
 }
 
-// launch creates a simulation, deploys the whole application, and shows the run.
+// launchSimulation creates a simulation, deploys the whole application, and shows the run. optionsErr is an error from
+// reading the options, which is only shown.
 func (rs *runs) launch(o simulator.Options, mistakes error) {
 	if err := session.Refusal(rs.snap.Problems); err != nil {
 		return // an error was introduced in the meantime
@@ -339,6 +371,7 @@ func (rs *runs) launch(o simulator.Options, mistakes error) {
 	}
 }
 
+// firstProfileError returns the text of the first profile error in err, or the text of err if it contains none.
 func firstLine(err error) i18n.Text {
 	var first *profile.Error
 	if errors.As(err, &first) {
@@ -347,7 +380,7 @@ func firstLine(err error) i18n.Text {
 	return i18n.FromError(err)
 }
 
-// stop cancels the current job, otherwise it ends the run. For a lab, it first asks.
+// cancelOrStop cancels the current job if there is one, and otherwise ends the run. For a lab, it asks first.
 func (rs *runs) stop() {
 	switch {
 	case rs.jobs.job != nil:
@@ -358,11 +391,13 @@ func (rs *runs) stop() {
 	case rs.past.record:
 		rs.runEnded("the trace is closed")
 	case rs.endBranch():
+		// The previous branch of the simulation continues.
 	default:
 		rs.runEnded("the simulation has ended; F5 starts a new one")
 	}
 }
 
+// changeSpeed makes the simulation faster or slower by a number of levels.
 func (rs *runs) pace(by int) {
 	rs.sim.SetSpeed(rs.sim.Next(by))
 	rs.showRun()
@@ -406,8 +441,8 @@ func (rs *runs) injectFault(b pane.Break) {
 	}
 }
 
-// changeable reports whether steps can be executed in the present of a run. Otherwise it says why not, or offers to
-// change the past.
+// checkChangeable reports whether steps can be executed in the present of the run. If not, it shows the reason, or
+// offers to change the past.
 func (rs *runs) changeable(steps ...scenario.Step) bool {
 	if rs.current() == nil {
 		rs.message = pane.ShowStatus{Text: pane.NothingRuns}
@@ -416,6 +451,7 @@ func (rs *runs) changeable(steps ...scenario.Step) bool {
 	return len(steps) > 0 && !rs.changePast(steps...)
 }
 
+// runActions returns the actions that start, control and stop the run.
 func (rs *runs) runActions() []pane.Action {
 	var none, still i18n.Text
 	if rs.run == nil {
@@ -473,7 +509,7 @@ func (rs *runs) simulateOff() i18n.Text {
 	return rs.jobs.busy()
 }
 
-// startTitle returns the title of the action of F5, or why it is disabled.
+// startTitle returns the title of the F5 action, and the reason if it is disabled.
 func (rs *runs) startTitle() (title, off i18n.Text) {
 	switch {
 	case rs.jobs.job != nil:
@@ -525,7 +561,8 @@ func (rs *runs) showRun() {
 	rs.followRestart()
 }
 
-// followText applies the changed files to the run, unless they have severe problems. An environment does not follow.
+// applyModelToRun applies the changed files to the run, unless they have severe problems. An environment is never
+// updated this way.
 func (rs *runs) followText() {
 	if rs.run == nil || rs.inEnvironment() || !rs.run.View().Behind {
 		return

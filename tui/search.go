@@ -17,15 +17,15 @@ import (
 	"github.com/roboconf/workbench/tui/widget"
 )
 
-// search finds a text in all files and replaces the selected hits. It keeps its state when it is closed.
+// searchDialog finds a text in all files and replaces the selected hits. It keeps its state when it is closed.
 type search struct {
 	m          *language
 	what, with widget.Input
-	second     bool // the second field has the focus
-	cases      bool // match upper and lower case
+	second     bool
+	cases      bool
 	found      filesearch.Found
 	of         *workspace.Snapshot // the snapshot that was searched
-	without    map[int]bool        // indexes of the hits that are not replaced
+	without    map[int]bool        // the indexes of the hits that are not replaced
 	list       widget.List
 }
 
@@ -54,7 +54,7 @@ func (lang *language) searchAll() {
 
 func (s *search) query() text.Query { return text.Query{Text: s.what.Text, Case: s.cases} }
 
-// startSearch searches outside of the loop, unless the result is already known.
+// startSearch searches in the background, unless the result is already known.
 func (s *search) startSearch() {
 	q := s.query()
 	m := s.m
@@ -75,7 +75,7 @@ func (s *search) startSearch() {
 	})
 }
 
-// take shows the result. The selection stays if the query is the same.
+// showResult shows the hits of a search. The selection is kept if the query is the same.
 func (s *search) take(found filesearch.Found) {
 	again := s.found.Query == found.Query
 	if !again || len(s.found.Hits) != len(found.Hits) {
@@ -117,6 +117,7 @@ func (s *search) field() *widget.Input {
 	return &s.what
 }
 
+// handleKey handles a key, and reports whether the dialog closes.
 func (s *search) key(msg tea.KeyPressMsg) ([]pane.Intent, bool) {
 	switch key := msg.String(); key {
 	case "esc":
@@ -187,14 +188,14 @@ func (s *search) goThere() ([]pane.Intent, bool) {
 	return nil, true
 }
 
-// visitHit goes to a hit and remembers the current place.
+// visitHit opens a hit in the editor and remembers the current place.
 func (lang *language) visitHit(h filesearch.Hit) {
 	if at := lang.editor.Place(); at.File != "" {
 		lang.trail = append(lang.trail, at)
 	}
 	lang.texts.openFile(pane.Open{File: h.File, Span: source.Span{Start: h.Span.Start, End: h.Span.Start}})
-	lang.message = pane.ShowStatus{Text: i18n.Textf("hit %d of %d; ^K / shows the list again", lang.search.list.At+1,
-		len(lang.search.found.Hits))}
+	text := i18n.Textf("hit %d of %d; ^K / shows the list again", lang.search.list.At+1, len(lang.search.found.Hits))
+	lang.message = pane.ShowStatus{Text: text}
 }
 
 // nextHit shows the next hit of the last search, in any file.
@@ -204,6 +205,7 @@ func (lang *language) nextHit() {
 	lang.visitHit(s.found.Hits[s.list.At])
 }
 
+// whyNoHits returns a reason if the last search has no hits, and "" otherwise.
 func (lang *language) hitsOff() i18n.Text {
 	if lang.search == nil || len(lang.search.found.Hits) == 0 {
 		return "nothing was found in all files yet"
@@ -211,6 +213,7 @@ func (lang *language) hitsOff() i18n.Text {
 	return ""
 }
 
+// whyNoFile returns a reason if no file is open in the editor, and "" otherwise.
 func (lang *language) textOff() i18n.Text {
 	if lang.editor.Place().File == "" {
 		return "no file is open: ^O opens one"
@@ -218,7 +221,7 @@ func (lang *language) textOff() i18n.Text {
 	return ""
 }
 
-// The first row of the list, below two fields and a line.
+// listTop is the first row of the list, which is below two fields and a line.
 const listTop = 3
 
 // Place returns a rectangle that covers almost the whole screen.
@@ -279,7 +282,7 @@ func (s *search) drawFields(in *cell.Grid, f pane.Frame) {
 	in.Put(w-cell.Width(cases)-1, 1, cases, t.Style(theme.Muted))
 }
 
-// tally returns the number of hits.
+// hitCountText describes the number of hits and files.
 func (s *search) tally() i18n.Text {
 	n := len(s.found.Hits)
 	switch {

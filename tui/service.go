@@ -31,9 +31,11 @@ func (m *Model) serviceActions() []pane.Action {
 	}
 }
 
+// logsPane returns the pane that shows the logs.
 func (sh *shared) logs() *logs.Pane { return sh.panes["logs"].(*logs.Pane) }
 
-// markRead counts the errors in the focused logs as read after a key or a click, which shows that the user is there.
+// markLogsRead marks the errors in the focused logs as read after a key or a click, which shows that the user is
+// present.
 func (m *Model) markRead(msg tea.Msg) {
 	switch msg.(type) {
 	case tea.KeyPressMsg, tea.MouseClickMsg, tea.MouseWheelMsg:
@@ -43,7 +45,7 @@ func (m *Model) markRead(msg tea.Msg) {
 	}
 }
 
-// titleAddress returns the address of the application as the title has room for it; "" for none.
+// titleAddress returns the address of the application, shortened to fit the title bar. It returns "" if there is none.
 func (m *Model) titleAddress() string {
 	address := m.runs.current().Address()
 	if _, rest, isURL := strings.Cut(address, "://"); isURL && sizeOf(m.layout.w, m.layout.h) < wide {
@@ -60,8 +62,8 @@ func (m *Model) drawAddress(x int, address string) {
 	})
 }
 
-// browseApplication opens the site that the machine of an instance publishes, else the address of the application. It
-// returns false if there is none, or if an instance of a lab has ports of its own.
+// browseApplication opens the site that the machine of an instance publishes, or else the address of the application.
+// It returns false if there is no such address, or if the instance is in a lab and has ports of its own.
 func (rs *runs) browseApplication(b pane.Browse) bool {
 	v := rs.run.View()
 	url := api.MainEndpoint(v.Machines[v.MachineOf(b.Path)].Endpoints)
@@ -69,7 +71,8 @@ func (rs *runs) browseApplication(b pane.Browse) bool {
 		url = cmp.Or(v.Address(), url)
 	}
 
-	if url == "" || (b.Path != "" && !b.Service && !rs.inEnvironment() && len(v.Served(b.Path)) > 0) {
+	isLabInstance := b.Path != "" && !b.Service && !rs.inEnvironment()
+	if url == "" || (isLabInstance && len(v.Served(b.Path)) > 0) {
 		return false
 	}
 
@@ -81,7 +84,7 @@ func (rs *runs) browseApplication(b pane.Browse) bool {
 	return true
 }
 
-// serviceRestart is a restart in turn. It ends with a failure, and with any other request.
+// serviceRestart is a restart of the replicas of a service, one at a time. A failure or any other request ends it.
 type serviceRestart struct {
 	restart.Turns
 	of      pane.RestartInTurn
@@ -95,6 +98,7 @@ func restartSteps(paths ...string) (steps []scenario.Step) {
 	return steps
 }
 
+// restartInTurn starts to restart the replicas of a service, after one confirmation for all of them.
 func (rs *runs) restartInTurn(r pane.RestartInTurn) {
 	if steps := restartSteps(r.Paths...); rs.changeable(steps...) {
 		rs.confirmSteps(steps, func() {
@@ -103,7 +107,7 @@ func (rs *runs) restartInTurn(r pane.RestartInTurn) {
 	}
 }
 
-// restartNext restarts a copy. In an environment, the user has typed its name for all of them.
+// restartNext restarts the next replica. In an environment, the user has typed its name once for all replicas.
 func (rs *runs) restartNext(r *serviceRestart) {
 	path := r.Next(rs.run.View())
 	all := len(r.of.Paths)
@@ -119,7 +123,7 @@ func (rs *runs) restartNext(r *serviceRestart) {
 	r.request = rs.request
 }
 
-// followRestart goes on with the restart of a service.
+// continueRestart restarts the next replica of a service once the previous one works again, or ends the restart.
 func (rs *runs) followRestart() {
 	r := rs.restart
 	if r == nil {
@@ -133,6 +137,7 @@ func (rs *runs) followRestart() {
 		rs.message = pane.ShowStatus{Text: stop, Problem: true}
 		rs.endRestart(r)
 	case !back:
+		// The replica does not work yet.
 	case len(r.Waiting) > 0:
 		rs.restartNext(r)
 	default:
@@ -141,7 +146,8 @@ func (rs *runs) followRestart() {
 	}
 }
 
-// endRestart names the copies that were left out, in place of any message but that of a failure.
+// endRestart ends a restart and names the replicas that were not restarted. That text replaces the current message, or
+// is appended to it if it reports a failure.
 func (rs *runs) endRestart(r *serviceRestart) {
 	rs.restart = nil
 

@@ -24,14 +24,14 @@ type sessionState struct {
 	Shown    map[string]string `json:"shown,omitempty"`
 	Sizes    map[string]int    `json:"sizes,omitempty"`
 	Files    []editor.Opened   `json:"files,omitempty"`
-	// Open is the environment that was open last, "" for the lab.
+	// Open is the environment that was open last, where "" stands for the lab.
 	Open *string `json:"open,omitempty"`
 }
 
 // sessionFormat is the version of the stored state.
 const sessionFormat = 1
 
-// sessionState returns the current state. Simulations end with the terminal, so their view is not stored.
+// currentState returns the state to store. A simulation ends when the terminal exits, so its lens is not stored.
 func (ss *sessions) sessionState() sessionState {
 	d := sessionState{
 		Format: sessionFormat,
@@ -52,7 +52,9 @@ func (ss *sessions) sessionState() sessionState {
 		d.Open = last
 	}
 
-	if (d.Lens == Promote && d.Open == nil) || (ss.runs.kind() != live.Deployment && d.Lens == Run) {
+	isPromoteEmpty := d.Lens == Promote && d.Open == nil
+	isRunLost := ss.runs.kind() != live.Deployment && d.Lens == Run
+	if isPromoteEmpty || isRunLost {
 		d.Lens = Design
 		d.Focus = "editor"
 	}
@@ -60,8 +62,8 @@ func (ss *sessions) sessionState() sessionState {
 	return d
 }
 
-// saveWork returns a function that saves the session, to be called outside of the loop; nil if sessions are not
-// stored.
+// prepareSave returns a function that saves the session, which the caller runs outside the event loop. It returns nil
+// if sessions are not stored.
 func (ss *sessions) saveWork() func() error {
 	if ss.cfg.SaveSession == nil || ss.ws == nil {
 		return nil
@@ -82,7 +84,7 @@ func (ss *sessions) saveWork() func() error {
 	}
 }
 
-// saveState saves the session from inside the loop.
+// saveState saves the session in the background.
 func (ss *sessions) saveState() {
 	if work := ss.saveWork(); work != nil {
 		ss.later(func() tea.Msg {
@@ -94,7 +96,8 @@ func (ss *sessions) saveState() {
 	}
 }
 
-// loadedState returns the stored session of a folder; the zero value if there is none or the settings disable it.
+// loadSessionState returns the stored session of a folder. It returns the zero value if there is none or the settings
+// disable it.
 func loadedState(cfg Config, dir string) (d sessionState) {
 	if cfg.LoadSession == nil || cfg.Preferences["session"] == "fresh" {
 		return d
@@ -115,9 +118,10 @@ func readSession(data []byte) (d sessionState) {
 	return d
 }
 
+// isNewer reports whether a newer version of the program has stored the session.
 func (d sessionState) isNewer() bool { return d.Format > sessionFormat }
 
-// loadState restores the stored session from inside the loop.
+// loadState reads the stored session in the background, and restores it.
 func (ss *sessions) loadState(ws *workspace.Workspace) {
 	cfg := ss.cfg
 	cfg.Preferences = maps.Clone(ss.cfg.Preferences)
@@ -131,7 +135,7 @@ func (ss *sessions) loadState(ws *workspace.Workspace) {
 	})
 }
 
-// restore opens the files of the session. Files that no longer exist are skipped.
+// restoreState restores the layout and opens the files of a session. Files that no longer exist are skipped.
 func (ss *sessions) restore(d sessionState) {
 	if d.isNewer() {
 		ss.message = pane.ShowStatus{
@@ -162,7 +166,7 @@ func (ss *sessions) restore(d sessionState) {
 			ss.layout.lens = d.Lens
 		}
 
-		if !ss.layout.lesson { // its text has the focus, so n and h must not reach a file
+		if !ss.layout.lesson { // the exercise keeps the focus, so that n and h do not reach a file
 			ss.focus(cmp.Or(d.Focus, "editor"))
 		}
 	}
@@ -180,7 +184,8 @@ func (ss *sessions) restore(d sessionState) {
 	ss.reopened(d.Files, texts, then)
 }
 
-// reopen reads the files of a session outside of the loop, because not all of them are part of the model.
+// readSessionFiles returns a command that reads the files of a session and then opens them. It is needed because not
+// all files are part of the model.
 func (ss *sessions) reopen(ws *workspace.Workspace, files []editor.Opened, then func()) tea.Cmd {
 	return func() tea.Msg {
 		var there []editor.Opened
@@ -200,6 +205,8 @@ func (ss *sessions) reopen(ws *workspace.Workspace, files []editor.Opened, then 
 	}
 }
 
+// openSessionFiles opens the files of a session in the editor at their stored places, and calls then. texts contains
+// the text of each file.
 func (ss *sessions) reopened(files []editor.Opened, texts []pane.Show, then func()) {
 	if len(files) > 0 { // the graph is already open, but may have been closed in the stored session
 		ss.editor.Update(pane.Moved{Gone: []string{ss.firstFile()}})

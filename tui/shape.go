@@ -18,9 +18,8 @@ func (ed *edits) copyInstance(c pane.Copies) {
 // deleteInstance removes an instance from the files and, after confirmation, from the run.
 func (ed *edits) deleteInstance(d pane.Deletes) {
 	edits, err := refactor.Delete(ed.snap.Result, d.Path)
-	ed.reshape(i18n.Textf("removed %s from the text", d.Path), pane.Selected{
-		Instance: model.Parent(d.Path),
-	}, edits, err)
+	title := i18n.Textf("removed %s from the text", d.Path)
+	ed.reshape(title, pane.Selected{Instance: model.Parent(d.Path)}, edits, err)
 }
 
 // addInstance adds an instance to the files and to the run.
@@ -43,7 +42,8 @@ func (ed *edits) addToList(e pane.Enlists) {
 	}
 }
 
-// reshape applies edits as one step that can be undone, selects the result, and lets a run follow.
+// applyModelEdits applies edits as one step that can be undone, selects the result, and updates the run. err is the
+// error from computing the edits; if it is not nil, it is shown instead.
 func (ed *edits) reshape(title i18n.Text, then pane.Selected, edits []source.Edit, err error) {
 	if err == nil {
 		err = editable(ed.ws, edits)

@@ -13,19 +13,19 @@ type edge struct {
 	sign int
 }
 
-// size returns a default size with the user's change, limited to a range.
+// adjustedSize returns a default size plus the user's adjustment, limited to a range.
 func (a arrangement) size(name string, usual, low, high int) int {
 	return clamp(usual+a.sizes[name], min(low, usual), max(usual, high))
 }
 
-// border is the border that the mouse drags, with its last position.
+// draggedBorder is the border that the user drags with the mouse, with its last position.
 type border struct {
 	edge
 	upright bool
 	at      int
 }
 
-// drag moves a border with the mouse; false if no border is being dragged.
+// dragBorder moves a border with the mouse. It returns false if no border is being dragged.
 func (m *Model) drag(msg tea.MouseMsg) bool {
 	at := msg.Mouse()
 	switch msg.(type) {
@@ -60,16 +60,19 @@ func (m *Model) drag(msg tea.MouseMsg) bool {
 // borderAt returns the border at a cell: the line to the left of a pane, or an unused part of its header.
 func (m *Model) borderAt(x, y int) border {
 	for _, h := range m.clickAreas {
-		if y == h.y && x >= h.from && x < h.to {
+		if h.contains(x, y) {
 			return border{}
 		}
 	}
 
 	for _, s := range m.slots {
+		isInRows := y >= s.area.Y && y < s.area.Y+s.area.H
+		isInColumns := x >= s.area.X && x < s.area.X+s.area.W
+
 		switch {
-		case s.left.name != "" && x == s.area.X-1 && y >= s.area.Y && y < s.area.Y+s.area.H:
+		case s.left.name != "" && x == s.area.X-1 && isInRows:
 			return border{s.left, true, x}
-		case s.top.name != "" && y == s.area.Y && x >= s.area.X && x < s.area.X+s.area.W:
+		case s.top.name != "" && y == s.area.Y && isInColumns:
 			return border{s.top, false, y}
 		}
 	}
@@ -77,7 +80,7 @@ func (m *Model) borderAt(x, y int) border {
 	return border{}
 }
 
-// move moves a border by a number of cells to the right or down; false if there is no room.
+// moveBorder moves a border by a number of cells to the right or down. It returns false if there is no room.
 func (m *Model) move(e edge, by int) bool {
 	before := arrange(m.layout)
 	m.layout.sizes[e.name] += e.sign * by
@@ -91,7 +94,7 @@ func (m *Model) move(e edge, by int) bool {
 	return false
 }
 
-// grow enlarges the focused pane, or shrinks it if the arguments are negative.
+// resizeFocusedPane enlarges the focused pane, or shrinks it if the arguments are negative.
 func (m *Model) grow(wider, higher int) {
 	for _, s := range m.slots {
 		if s.shown != m.layout.focus {
@@ -99,11 +102,14 @@ func (m *Model) grow(wider, higher int) {
 		}
 
 		for _, next := range m.slots {
+			isToTheRight := next.area.X == s.area.X+s.area.W+1
+			isBelow := next.area.Y == s.area.Y+s.area.H && next.area.X <= s.area.X
+
 			switch {
-			case wider != 0 && next.left.name != "" && next.area.X == s.area.X+s.area.W+1:
+			case wider != 0 && next.left.name != "" && isToTheRight:
 				m.move(next.left, wider)
 				return
-			case higher != 0 && next.top.name != "" && next.area.Y == s.area.Y+s.area.H && next.area.X <= s.area.X:
+			case higher != 0 && next.top.name != "" && isBelow:
 				m.move(next.top, higher)
 				return
 			}
@@ -118,7 +124,7 @@ func (m *Model) grow(wider, higher int) {
 	}
 }
 
-// fixed explains why the size of the focused pane cannot be changed; "" if it can.
+// whyCannotResize returns the reason why the size of the focused pane cannot be changed, or "" if it can.
 func (m *Model) fixed() i18n.Text {
 	if m.layout.zoomed || sizeOf(m.layout.w, m.layout.h) <= narrow {
 		return "one pane has the whole screen"

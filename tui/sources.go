@@ -21,7 +21,8 @@ import (
 	"github.com/roboconf/workbench/tui/traceback"
 )
 
-// followProject finds the files that tracebacks may name, and reads the open ones again, which nothing else watches.
+// indexProjectFiles lists the project files that tracebacks may name. It also rereads the open ones, because nothing
+// else watches them.
 func (rs *runs) followProject() {
 	if slices.ContainsFunc(rs.editor.Opened(), func(o editor.Opened) bool { return workspace.IsAbove(o.File) }) {
 		rs.texts.rescanQuietly()
@@ -49,7 +50,8 @@ func (rs *runs) followProject() {
 	})
 }
 
-// sourceItems returns the files of the project around the model. They may be many, so they need a query.
+// sourceItems returns palette items for the project files around the model. There may be many, so the query must not be
+// empty.
 func (rs *runs) sourceItems(query string) (items []overlay.Item) {
 	for _, name := range rs.sources {
 		if query != "" && !strings.HasPrefix(name, workspace.ModelFolder+"/") {
@@ -62,7 +64,7 @@ func (rs *runs) sourceItems(query string) (items []overlay.Item) {
 	return items
 }
 
-// rescanQuietly reads the files again. The result of a save stays in the status line, unless text is unsaved.
+// rescanQuietly rereads the files. It keeps the result of a save in the status bar, unless there is unsaved text.
 func (tx *texts) rescanQuietly() {
 	ws := tx.ws
 	tx.later(func() tea.Msg {
@@ -77,7 +79,8 @@ func (tx *texts) rescanQuietly() {
 	})
 }
 
-// causeOf returns where an instance has failed. Unless its agent knows a line of a recipe, a recent traceback tells.
+// causeOf returns the place where an instance has failed. Unless the agent has reported a line of a recipe, the place
+// is taken from a recent traceback.
 func (rs *runs) causeOf(s manager.Status) (at pane.Open, found bool) {
 	v := rs.current()
 	at, found = pane.RecipeOf(rs.snap, s.Component).Cause(s.Failure)
@@ -93,7 +96,7 @@ func (rs *runs) causeOf(s manager.Status) (at pane.Open, found bool) {
 	return at, found
 }
 
-// readSource calls then with the present text of a file, if that is in the project.
+// readSource calls then with the current text of a file, provided that the file is in the project.
 func (tx *texts) readSource(file string, then func(workspace.Doc)) {
 	ws := tx.ws
 	tx.later(func() tea.Msg {
@@ -114,10 +117,12 @@ func (tx *texts) readSource(file string, then func(workspace.Doc)) {
 	})
 }
 
+// openSource opens a project file in the editor, and zooms the editor if there is little room.
 func (tx *texts) openSource(o pane.Open) {
 	tx.readSource(o.File, func(doc workspace.Doc) {
 		tx.show(pane.Show{File: o.File, Text: doc.Text, Span: spanIn(doc.Text, o), ReadOnly: doc.ReadOnly})
-		if tx.layout.lens == Run && sizeOf(tx.layout.w, tx.layout.h) == medium && !strings.HasPrefix(o.File, "graph/") {
+		isEditorNarrow := tx.layout.lens == Run && sizeOf(tx.layout.w, tx.layout.h) == medium
+		if isEditorNarrow && !strings.HasPrefix(o.File, "graph/") {
 			tx.layout.zoomed = !tx.layout.lesson // half of the screen is too narrow for code
 		}
 	})
@@ -142,7 +147,8 @@ func (m *Model) placeInFocus() pane.Open {
 	return pane.Open{File: place.File, Span: place.Span}
 }
 
-// editOutside opens the place in focus in the user's editor. It saves the file first, so that the lines agree.
+// editExternally opens the focused place in the user's own editor. It saves the file first, so that the line numbers
+// match.
 func (m *Model) editOutside() {
 	at := m.placeInFocus()
 	tx := m.texts
@@ -172,7 +178,7 @@ func (m *Model) editOutside() {
 
 const noPlace i18n.Text = "no file of the project is named here"
 
-// runEditor lends the terminal to the user's editor, and calls then after it.
+// runEditor hands the terminal to the user's editor, and calls then when the editor has exited.
 func (sh *shared) runEditor(file string, line int, then func()) {
 	cmd, name := external.Editor(sh.cfg.Getenv, file, line)
 	sh.later(sh.cfg.Exec(cmd, func(err error) tea.Msg {

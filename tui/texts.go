@@ -20,7 +20,7 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// texts opens and saves files, and notices when they change on disk.
+// fileController opens and saves files, and notices when they change on disk.
 type texts struct {
 	*shared
 	watched bool // the folder is watched
@@ -53,8 +53,8 @@ func (tx *texts) carryOut(intent pane.Intent) bool {
 
 func (tx *texts) forget() { tx.watched = tx.cfg.Watch != nil }
 
-// openFile opens a file in the editor. The texts of the model are available; other files, and those that may be
-// read-only, are read outside of the loop.
+// openFile opens a file in the editor. The text of a model file is already in memory. Other files, and files that may
+// be read-only, are read in the background.
 func (tx *texts) openFile(o pane.Open) {
 	if f := tx.snap.Result.Files[o.File]; f != nil && utf8.ValidString(f.Text) && !strings.Contains(f.Text, "\x00") {
 		tx.show(pane.Show{File: o.File, Text: f.Text, Span: spanIn(f.Text, o)})
@@ -95,6 +95,7 @@ func spanIn(text string, o pane.Open) source.Span {
 	return source.Span{Start: at, End: at}
 }
 
+// showInEditor shows a file in the editor and moves the focus there.
 func (tx *texts) show(s pane.Show) {
 	tx.notify(s)
 	tx.focus("editor")
@@ -106,7 +107,7 @@ func (tx *texts) rebase(r pane.Rebased) {
 	tx.refresh(tx.ws.Rebase(r.File, r.Base, r.Gone))
 }
 
-// save saves one file, or all unsaved ones, outside of the loop.
+// save saves one file in the background, or all unsaved files if file is empty. force overwrites changes on disk.
 func (tx *texts) save(file string, force bool) {
 	files := []string{file}
 	if file == "" {
@@ -148,6 +149,8 @@ func (tx *texts) saveOne(file string, force bool, then func()) tea.Cmd {
 	}
 }
 
+// handleSaveResult reports the result of saving a file. After a successful save it calls then, or updates the lab if
+// then is nil.
 func (tx *texts) saved(ws *workspace.Workspace, file string, written []pane.Saved, err error, then func()) {
 	if tx.ws != ws {
 		return
@@ -156,7 +159,7 @@ func (tx *texts) saved(ws *workspace.Workspace, file string, written []pane.Save
 	var at *fs.PathError
 	switch {
 	case errors.Is(err, workspace.ErrChanged) && errors.As(err, &at):
-		tx.askOverwrite(at.Path) // this may be another one of the files that are saved together
+		tx.askOverwrite(at.Path) // the path may be another of the files that are saved together
 
 	case err != nil:
 		tx.message = problem(err)
@@ -164,8 +167,8 @@ func (tx *texts) saved(ws *workspace.Workspace, file string, written []pane.Save
 	default:
 		tx.message = pane.ShowStatus{Text: i18n.Textf("saved %s", file)}
 		if n := len(written) - 1; n > 0 {
-			tx.message.Text = i18n.Textf("saved %s, with %s changed together",
-				file, i18n.Plural(n, "%d file", "%d files"))
+			others := i18n.Plural(n, "%d file", "%d files")
+			tx.message.Text = i18n.Textf("saved %s, with %s changed together", file, others)
 		}
 
 		tx.refresh(tx.ws.Snapshot())
@@ -185,6 +188,7 @@ func (tx *texts) saved(ws *workspace.Workspace, file string, written []pane.Save
 	}
 }
 
+// askOverwrite asks what to do about a file that another program has changed since it was read.
 func (tx *texts) askOverwrite(file string) {
 	tx.push(overlay.NewChoice(pane.Choose{
 		Title: "Changed on disk",
@@ -206,8 +210,8 @@ func (tx *texts) rescan(ws *workspace.Workspace) tea.Cmd {
 	}
 }
 
-// compareWithDisk returns a command that reads the folder again and compares the two texts of a file, unless they could
-// be merged.
+// compareWithDisk returns a command that rescans the folder and compares the unsaved text of a file with its text on
+// disk, unless the two could be merged.
 func (tx *texts) compareWithDisk(ws *workspace.Workspace, file string) tea.Cmd {
 	return func() tea.Msg {
 		_, changes, err := ws.Rescan()
@@ -230,6 +234,7 @@ func (tx *texts) compareWithDisk(ws *workspace.Workspace, file string) tea.Cmd {
 	}
 }
 
+// handleRescan passes the result of rescanning a folder to the panes, and updates the lab if a change needs a plan.
 func (tx *texts) rescanned(ws *workspace.Workspace, changes []workspace.Change, err error) {
 	if tx.ws != ws {
 		return
@@ -252,9 +257,9 @@ func (tx *texts) rescanned(ws *workspace.Workspace, changes []workspace.Change, 
 	}
 }
 
-// needsPlan reports whether a lab does not follow a file by itself.
+// needsPlan reports whether a change to a file reaches the lab only through a plan, rather than automatically.
 func (tx *texts) needsPlan(file string) bool {
-	if workspace.IsAbove(file) { // as after a save in another editor
+	if workspace.IsAbove(file) { // it is treated like a save in another editor
 		return false
 	}
 
@@ -265,7 +270,7 @@ func (tx *texts) needsPlan(file string) bool {
 	return !sources.OnlyOfImages(tx.ws.Dir(), tx.snap.Result, file)
 }
 
-// diskChanged reads the folder again, and waits for the next change.
+// handleDiskChange rescans the folder, and waits for the next change.
 func (tx *texts) diskChanged(d Disk) {
 	if d.Workspace != tx.ws {
 		return
@@ -273,7 +278,7 @@ func (tx *texts) diskChanged(d Disk) {
 
 	tx.later(tx.rescan(tx.ws))
 
-	if d.Source && !tx.followsSources() { // the workspace has neither hidden files nor those outside of it
+	if d.Source && !tx.followsSources() { // the workspace contains neither hidden files nor files outside its folder
 		tx.applySaved()
 	}
 	if tx.cfg.Watch != nil {
@@ -304,7 +309,8 @@ func (tx *texts) savedAll(then func()) {
 	then()
 }
 
-// copy copies a text to the clipboard of the terminal, which gives no confirmation, and to that of this host.
+// copyToClipboard copies a text to the clipboard of the terminal, which gives no confirmation, and to the clipboard of
+// this host.
 func (tx *texts) copy(text string) {
 	if tx.clip != nil {
 		tx.clip(text)
@@ -324,7 +330,7 @@ func (tx *texts) copy(text string) {
 	})
 }
 
-// replace applies the replacement as one step that can be undone.
+// replaceAll applies the replacement of n hits as one step that can be undone.
 func (s *search) replace(c source.Change, n int) {
 	s.m.edits.change(i18n.Plural(n, "%d place replaced", "%d places replaced"), c)
 }

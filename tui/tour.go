@@ -17,7 +17,7 @@ import (
 type Tour struct {
 	// Open returns a folder with the initial files of that application.
 	Open func() (dir string, err error)
-	// Taken reports that the user has finished or declined the tour; Take stores that.
+	// Taken reports whether the user has finished or declined the tour. Take stores that fact.
 	Taken bool
 	Take  func() error
 }
@@ -66,7 +66,7 @@ var tourSteps = []tourStep{
 // tourHeight is the number of lines of the tour below the panes: a header and two lines of text.
 const tourHeight = 3
 
-// notStarted returns the number of instances of the run that are not started; -1 if nothing runs.
+// countNotStarted returns the number of instances of the run that are not started, or -1 if nothing runs.
 func (ls *lessons) notStarted() int {
 	if ls.runs.run == nil {
 		return -1
@@ -82,7 +82,7 @@ func (ls *lessons) notStarted() int {
 	return n
 }
 
-// answering reports whether a page with an explanation is open.
+// isExplanationOpen reports whether a page with an explanation is open.
 func (ls *lessons) answering() bool {
 	_, page := ls.top().(*overlay.Page)
 	return page && ls.runs.run != nil
@@ -142,6 +142,7 @@ func (ls *lessons) endTour() {
 	ls.tourTaken()
 }
 
+// markTourTaken stores that the user has taken the tour, unless that is already stored.
 func (ls *lessons) tourTaken() {
 	t := ls.cfg.Tour
 	if t.Taken {

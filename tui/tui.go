@@ -37,100 +37,104 @@ type Sample struct {
 // Recent is an application that the user has opened or deployed.
 type Recent struct {
 	Dir string
-	// Running are the environments in which a manager runs it, Unknown those in which it is deployed and none answers.
-	// "" is the lab.
+	// Running lists the environments in which a manager runs the application. Unknown lists the environments in which
+	// it is deployed but no manager answers. The name "" stands for the lab.
 	Running, Unknown []string
 }
 
 // Config configures a terminal. The zero value opens the welcome screen without samples.
 type Config struct {
-	// Workspace is the application to open; nil opens the welcome screen.
+	// Workspace is the application to open. If it is nil, the welcome screen is shown.
 	Workspace *workspace.Workspace
-	// Group contains all open applications, including Workspace; nil if there is only that one.
+	// Group contains all open applications, including Workspace. It may be nil if there are no others.
 	Group   *workspace.Group
 	Samples []Sample
-	// Create creates a new application in a folder that does not exist; nil if that is not possible.
+	// Create creates a new application in a folder that does not exist. Nil disables this.
 	Create func(dir string) error
-	// CreateEmpty creates an application without software in a folder that has other files; nil if that is not
-	// possible.
+	// CreateEmpty creates an application without software in a folder that has other files. Nil disables this.
 	CreateEmpty func(dir string) error
-	// Projects converts Compose files and Dockerfiles; nil if that is not possible.
+	// Projects converts Compose files and Dockerfiles. Nil disables this.
 	Projects *Projects
 	// Recent lists the applications for the welcome screen; it may take a moment. Remember adds an opened one. Both
 	// may be nil.
 	Recent   func() []Recent
 	Remember func(dir string) error
-	// Course contains the exercises; nil for none.
+	// Course contains the exercises. It may be nil.
 	Course *Course
 	// LoadCourse reads the exercises when they are first needed, if Course is nil.
 	LoadCourse func() *Course
-	// Tour introduces new users to the workbench; nil for none.
+	// Tour introduces new users to the workbench. It may be nil.
 	Tour    *Tour
 	Version string
 	// Language is the language of the terminal.
 	Language diag.Language
 	// Seed is the seed of the simulations.
 	Seed uint64
-	// Getenv returns environment variables; nil if none are set.
+	// Getenv returns environment variables. If it is nil, no variables are set.
 	Getenv func(string) string
-	// Now is the clock; nil for one that stands still.
+	// Now returns the current time. If it is nil, the clock stands still.
 	Now func() time.Time
-	// After returns a command that sends the message of make after d; nil for tea.Tick.
+	// After returns a command that sends the message of make after d. The default is tea.Tick.
 	After func(d time.Duration, make func(time.Time) tea.Msg) tea.Cmd
 	// Labs are the ways to run an application on real machines; without any, only simulations are possible.
 	Labs []Lab
-	// Environment returns the lab in an environment of the application, which Preflight reported; nil if there are
-	// none.
+	// Environment returns the lab for an environment that Preflight has reported. It may be nil if there are no
+	// environments.
 	Environment func(name string) Lab
 	// Preflight reports where the application of a folder can be deployed, which requirements are missing, and the
 	// plan. It changes nothing. Nil disables this.
 	Preflight func(ctx context.Context, dir string) (live.Preflight, error)
-	// Setup returns what adds and removes the environments of the application in a folder. Nil disables this.
+	// Setup returns the object that adds and removes the environments of the application in a folder. Nil disables
+	// this.
 	Setup func(dir string) setup.Application
 	// Deployments returns where the application of a folder is deployed. It changes nothing. Nil disables this.
 	Deployments func(ctx context.Context, dir string) []Deployment
-	// DeploymentsEvery is the pause between two calls of Deployments while the title names one; 0 for no such calls.
+	// DeploymentsEvery is the time between two calls of Deployments while the title bar names a deployment. Zero
+	// disables these calls.
 	DeploymentsEvery time.Duration
 	// Health reports the requirements of the workbench on this host. It changes nothing. Nil disables this.
 	Health func(ctx context.Context) []api.Requirement
-	// WaitForUpdate waits for the next update of a lab; nil for Listen.
+	// WaitForUpdate waits for the next update of a lab. The default is Listen.
 	WaitForUpdate func(live.Lab) tea.Cmd
-	// PrepareLab is called when the user may choose a lab soon; nil for nothing to prepare. It may take a moment.
+	// PrepareLab is called when the user may soon choose a lab. It may take a moment, and may be nil.
 	PrepareLab func()
-	// Record is a recorded run that is shown at the start; nil for none.
+	// Record is a recorded run that is shown at startup. It may be nil.
 	Record *Record
-	// Browse opens an address in a browser; nil if the address is only shown.
+	// Browse opens an address in a browser. If it is nil, the address is only shown.
 	Browse func(url string) error
 	// Copy copies a text to the clipboard of this host; it may take long. If it is nil or fails, only the clipboard
 	// of the terminal is used.
 	Copy func(text string) error
-	// Exec runs a program in the terminal, then sends the message of then; nil for tea.ExecProcess.
+	// Exec runs a program in the terminal, then sends the message of then. The default is tea.ExecProcess.
 	Exec func(cmd *exec.Cmd, then func(error) tea.Msg) tea.Cmd
-	// Preferences are the stored choices of the user by name. SavePreference stores one; nil if they are not stored.
+	// Preferences contains the user's stored choices by name. SavePreference stores one choice. If it is nil, choices
+	// are not stored.
 	Preferences    map[string]string
 	SavePreference func(name, value string) error
-	// Autosave stores unsaved text in case the program dies; nil if it is not stored.
+	// Autosave stores unsaved text in case the program crashes. Nil disables this.
 	Autosave *autosave.Store
-	// Settings is the user's settings file. WaitForSettings waits for its next change; nil if it is read only once.
+	// Settings is the user's settings file. WaitForSettings waits for its next change. If it is nil, the file is read
+	// only once.
 	Settings        Settings
 	WaitForSettings func() tea.Cmd
 	// LoadSession returns what SaveSession stored for a folder: open files and layout. Nil disables this.
 	LoadSession func(dir string) []byte
 	SaveSession func(dir string, desk []byte) error
-	// Watch waits for the next change in a folder; nil if the folder is not watched.
+	// Watch waits for the next change in a folder. If it is nil, the folder is not watched.
 	Watch func(ws *workspace.Workspace) tea.Cmd
-	// ReadLimits returns the limits that the preferences in a folder set for rules; nil for none.
+	// ReadLimits returns the limits that the preferences in a folder set for rules. If it is nil, there are no limits.
 	ReadLimits func(dir string) (manager.SetLimits, error)
-	// WeakPoints simulates the weak points from the start. Otherwise that begins when they are first shown.
+	// WeakPoints starts the analysis of weak points at startup. Otherwise it starts when they are first shown.
 	WeakPoints bool
-	// Prices returns what the application of a folder costs, without a request; nil if that is not known.
+	// Prices returns what the application of a folder costs, without sending a request. It is nil if prices are not
+	// known.
 	Prices func(dir string, s *weak.Subject, r *weak.Report) []weak.Price
-	// NewWorld creates a simulation; nil for simulator.New.
+	// NewWorld creates a simulation. The default is simulator.New.
 	NewWorld func(app *model.Application, o simulator.Options) session.World
 }
 
-// Model is the root of the terminal: it arranges panes, and routes messages and intents. It belongs to its event
-// loop.
+// Model is the root of the terminal. It arranges the panes, and routes messages and intents. Only its event loop may
+// use it.
 type Model struct {
 	*shared
 	prefs    *preferences
@@ -144,13 +148,13 @@ type Model struct {
 	apps     *applications
 	lessons  *lessons
 	first    *firstScreen
-	parts    []part                 // they execute intents
+	parts    []part                 // the parts that execute intents
 	actions  []func() []pane.Action // the global actions of each part, in the order of the help
 
 	slots   []slot
 	layers  []overlay.Overlay
 	grabbed string // the pane in which a mouse button was pressed
-	border  border // the border that the mouse drags
+	border  border // the border that the user drags with the mouse
 
 	ticking bool
 	ticked  time.Time
@@ -228,7 +232,7 @@ func New(cfg Config) *Model {
 	return m
 }
 
-// open shows another application. It creates all panes and resets all parts.
+// showApplication switches to another application. It recreates all panes and resets all parts.
 func (m *Model) open(ws *workspace.Workspace) {
 	m.sessions.switchDrafts(ws)
 	m.ws = ws
@@ -265,7 +269,7 @@ func (m *Model) open(ws *workspace.Workspace) {
 	m.rearrange()
 }
 
-// refresh sends a new snapshot to all panes, and compares the run with it.
+// setSnapshot sends a new snapshot to all panes, and compares the run with it.
 func (m *Model) refresh(snap *workspace.Snapshot) {
 	m.snap = snap
 	if m.runs.run != nil {
@@ -284,7 +288,7 @@ func (m *Model) notify(notice tea.Msg) {
 	}
 }
 
-// Abandon cancels running work and saves the session. The caller of the loop calls it at the end.
+// Abandon cancels running work and saves the session. The caller calls it after the event loop has ended.
 func (m *Model) Abandon() {
 	m.weak.forget()
 

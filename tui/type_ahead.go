@@ -6,20 +6,24 @@ import (
 	tea "charm.land/bubbletea/v2"
 )
 
-// editing reports whether an edit of the services is computed or written. What a key means depends on its result.
+// isEditPending reports whether an edit of the services is being computed or written. The meaning of the next key
+// depends on its result.
 func (m *Model) editing() bool {
 	f := m.apps.adding
-	return m.apps.designing || (f != nil && m.top() == f && f.Waiting())
+	isFormWaiting := f != nil && m.top() == f && f.Waiting()
+	return m.apps.designing || isFormWaiting
 }
 
-// answersEarly reports whether a key may be meant for the question that follows the plan of an environment. In a pane,
-// the letters of its name would be actions.
+// isEarlyAnswer reports whether a key may be meant for the question that will follow the plan of an environment. If the
+// pane got such keys, the letters of the environment's name would trigger actions.
 func (m *Model) answersEarly(key tea.KeyPressMsg) bool {
 	j := m.runs.jobs.job
-	return j != nil && j.askedIn == m.layout.focus && m.top() == nil && (key.Text != "" || key.Code == tea.KeyEnter)
+	awaitsQuestion := j != nil && j.askedIn == m.layout.focus && m.top() == nil
+	return awaitsQuestion && (key.Text != "" || key.Code == tea.KeyEnter)
 }
 
-// handleInTurn handles a message. What is typed during an edit waits for its end, except the keys that give up.
+// handleOrQueue handles a message. Input that arrives during an edit is queued until the edit is done, except for the
+// keys that cancel or quit.
 func (m *Model) handleInTurn(msg tea.Msg) {
 	ap := m.apps
 
@@ -28,7 +32,9 @@ func (m *Model) handleInTurn(msg tea.Msg) {
 		return
 	}
 
-	if _, pasted := msg.(tea.PasteMsg); (pressed || pasted) && m.editing() {
+	_, pasted := msg.(tea.PasteMsg)
+	isInput := pressed || pasted
+	if isInput && m.editing() {
 		if !slices.Contains([]string{"esc", "ctrl+c", m.prefs.keys.Of("app.quit", "ctrl+q")}, key.String()) {
 			ap.typedAhead = append(ap.typedAhead, msg)
 			return
@@ -38,7 +44,7 @@ func (m *Model) handleInTurn(msg tea.Msg) {
 
 	top := m.top()
 	m.handle(msg)
-	if m.top() != top { // they do not answer what the user has not seen
+	if m.top() != top { // queued keys must not answer a dialog that the user has not seen
 		ap.typedAhead = nil
 	}
 

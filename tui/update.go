@@ -44,6 +44,7 @@ func (m *Model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	return m, tea.Batch(cmds...)
 }
 
+// handleMessage passes a message to the code that is responsible for its type.
 func (m *Model) handle(msg tea.Msg) {
 	m.dirty = true
 	switch msg := msg.(type) {
@@ -57,7 +58,7 @@ func (m *Model) handle(msg tea.Msg) {
 		m.prefs.retheme()
 	case tea.KeyPressMsg:
 		cause := m.message.Cause
-		m.message = (pane.ShowStatus{})
+		m.message = pane.ShowStatus{}
 		if cause != nil && m.opensCause(msg.String()) {
 			m.do(cause)
 			return
@@ -90,11 +91,18 @@ func (m *Model) handle(msg tea.Msg) {
 	}
 }
 
-// opensCause reports whether a key opens the cause of the problem in the status line: the key of the next problem, or
-// Enter where it types nothing.
+// opensCause reports whether a key opens the cause of the problem in the status bar. That is true of the key for the
+// next problem, and of Enter where it does not insert text.
 func (m *Model) opensCause(key string) bool {
-	return m.top() == nil && (key == m.prefs.keys.Of("problems.next", "f8") ||
-		(key == "enter" && !types(m.panes[m.layout.focus])))
+	if m.top() != nil {
+		return false
+	}
+
+	if key == m.prefs.keys.Of("problems.next", "f8") {
+		return true
+	}
+
+	return key == "enter" && !types(m.panes[m.layout.focus])
 }
 
 // resize changes the size of the screen. The explorer opens when the screen becomes wide; on smaller ones it opens on
@@ -109,7 +117,8 @@ func (m *Model) resize(w, h int) {
 	}
 }
 
-// outcome is the result of a command: a function that the loop calls.
+// callbackMsg is a message that carries a function. A background command returns one to apply its result inside the
+// event loop.
 type outcome func()
 
 // rearrange computes the layout of the panes again.
@@ -130,12 +139,12 @@ func (m *Model) rearrange() {
 	}
 }
 
-// key passes a key to the top layer. Without layers, the first one that uses it gets it: an action of the focused
-// pane, a global action, the focused pane as typed text.
+// handleKey passes a key to the top overlay. If there is no overlay, the key goes to the first of these that uses it:
+// an action of the focused pane, a global action, or the focused pane as typed text.
 func (m *Model) key(msg tea.KeyPressMsg) {
 	key := msg.String()
 	redraws := key == m.prefs.keys.Of(redrawID, redrawKey)
-	if redraws { // in every dialog; the search field also uses this key
+	if redraws { // this works in every dialog, although the search field also uses the key
 		m.redraw()
 	}
 
@@ -182,7 +191,7 @@ func (m *Model) key(msg tea.KeyPressMsg) {
 	}
 }
 
-// top returns the top layer, which receives the keys; nil if there is none.
+// topOverlay returns the overlay that receives the keys, or nil if none is open.
 func (m *Model) top() overlay.Overlay {
 	if len(m.layers) == 0 {
 		return nil
@@ -190,7 +199,7 @@ func (m *Model) top() overlay.Overlay {
 	return m.layers[len(m.layers)-1]
 }
 
-// layer passes a message to a layer, and removes the layer if this closes it.
+// updateOverlay passes a message to an overlay, and closes the overlay if it is done.
 func (m *Model) layer(top overlay.Overlay, msg tea.Msg) {
 	intents, done := top.Update(msg)
 	if done {
@@ -199,6 +208,7 @@ func (m *Model) layer(top overlay.Overlay, msg tea.Msg) {
 	m.doAll(intents)
 }
 
+// closeOverlay removes an overlay if it is open, and cancels its background work.
 func (m *Model) drop(l overlay.Overlay) {
 	m.runs.search.pageClosed(l)
 
@@ -214,14 +224,17 @@ func (m *Model) drop(l overlay.Overlay) {
 	}
 }
 
-// back handles Esc: it returns to the present, restores the size of a zoomed pane or closes the explorer.
+// handleEscape returns to the present, restores the size of a zoomed pane, or closes the explorer.
 func (m *Model) back() {
+	explorerIsTemporary := sizeOf(m.layout.w, m.layout.h) == medium && m.layout.lens == Design
+	explorerIsVisible := m.layout.explorer || m.inExplorer()
+
 	switch {
 	case m.runs.past.away():
 		m.runs.goToMoment(-1)
 	case m.layout.zoomed:
 		m.layout.zoomed = false
-	case sizeOf(m.layout.w, m.layout.h) == medium && m.layout.lens == Design && (m.layout.explorer || m.inExplorer()):
+	case explorerIsTemporary && explorerIsVisible:
 		m.hideExplorer()
 	}
 }
@@ -245,21 +258,21 @@ func (m *Model) focus(id string) {
 		m.layout.zoomed = false
 	}
 
-	if m.inExplorer() && id != "files" && id != "instances" &&
-		sizeOf(m.layout.w, m.layout.h) == medium && m.layout.lens == Design {
+	leavesExplorer := m.inExplorer() && id != "files" && id != "instances"
+	if leavesExplorer && sizeOf(m.layout.w, m.layout.h) == medium && m.layout.lens == Design {
 		m.layout.explorer = false
 	}
 
 	m.layout.focus = id
 	m.rearrange()
 
-	// the keys of this pane apply to the selected row
+	// The keys of this pane apply to the selected row, so it needs a selection.
 	if id == "instances" && m.sel.Instance == "" {
 		m.doAll(m.tree.Share())
 	}
 }
 
-// cycle moves the focus to the next pane among all visible panes and tabs.
+// cycleFocus moves the focus forwards or backwards among all visible panes and their tabs.
 func (m *Model) cycle(by int) {
 	a := m.layout
 	a.zoomed = false
@@ -282,6 +295,7 @@ func (m *Model) cycle(by int) {
 	m.focus("editor")
 }
 
+// handlePaste passes pasted text to the top overlay, or else to the focused pane.
 func (m *Model) paste(msg tea.PasteMsg) {
 	if top := m.top(); top != nil {
 		m.layer(top, msg)
@@ -293,8 +307,8 @@ func (m *Model) paste(msg tea.PasteMsg) {
 	}
 }
 
-// pointer passes a mouse message to the layer, tab or pane under it. The pane in which a button was pressed gets all
-// movements until the release.
+// handleMouse passes a mouse message to the overlay, tab or pane under the pointer. The pane in which a button was
+// pressed gets all movements until the button is released.
 func (m *Model) pointer(msg tea.MouseMsg) {
 	at := msg.Mouse()
 
@@ -353,7 +367,7 @@ func (m *Model) point(s slot, msg tea.MouseMsg) {
 	}
 }
 
-// pointLayer passes a mouse message to a layer; a click outside closes the layer.
+// sendMouseToOverlay passes a mouse message to an overlay. A click outside the overlay closes it.
 func (m *Model) pointLayer(top overlay.Overlay, msg tea.MouseMsg) {
 	place := top.Place(m.layout.w, m.layout.h)
 	at := msg.Mouse()
@@ -365,6 +379,7 @@ func (m *Model) pointLayer(top overlay.Overlay, msg tea.MouseMsg) {
 	m.layer(top, shifted(msg, place))
 }
 
+// relativeMouseMsg returns a mouse message with coordinates relative to r.
 func shifted(msg tea.MouseMsg, r cell.Rect) tea.Msg {
 	at := msg.Mouse()
 	at.X -= r.X
@@ -388,12 +403,13 @@ const frameInterval = 33 * time.Millisecond
 // tick reports that it is time for the next frame.
 type tick struct{ at time.Time }
 
-// alive reports whether something changes without input: a simulation, a message in the topology, a job.
+// isAnimating reports whether the screen changes without input, because of a simulation, a job or a message that moves
+// in the topology.
 func (m *Model) alive() bool {
 	return m.runs.advancing() || m.jobs.job != nil || (m.picture != nil && m.picture.Moving())
 }
 
-// pulse schedules the next frame if something changes without input. An idle program draws nothing.
+// scheduleFrame schedules the next frame if the screen changes without input. An idle program draws nothing.
 func (m *Model) pulse() {
 	if m.ticking || !m.alive() {
 		return
@@ -402,7 +418,8 @@ func (m *Model) pulse() {
 	m.later(m.cfg.After(frameInterval, func(t time.Time) tea.Msg { return tick{t} }))
 }
 
-// advance passes the real time since the last frame to the simulation, limited to a few frames after a pause.
+// advanceFrame passes the real time since the last frame to the simulation and the topology. After a pause, that time
+// is limited to a few frames.
 func (m *Model) advance(t tick) {
 	m.ticking = false
 

@@ -6,7 +6,7 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// measureIfShown lets the agents measure while a pane or the bar of a rollout shows their figures.
+// measureIfShown lets the agents measure resource usage only while a pane or the rollout bar shows the figures.
 func (m *Model) measureIfShown() {
 	meter, ok := m.runs.lab.(live.Meter)
 	if !ok {
@@ -16,5 +16,6 @@ func (m *Model) measureIfShown() {
 	shows := func(s slot) bool {
 		return s.shown == "inspector" || (s.shown == "instances" && m.layout.lens != Design)
 	}
-	meter.Measure(m.apps.welcome == nil && (slices.ContainsFunc(m.slots, shows) || m.runs.current().InOrderedRollout()))
+	isShown := m.apps.welcome == nil && (slices.ContainsFunc(m.slots, shows) || m.runs.current().InOrderedRollout())
+	meter.Measure(isShown)
 }

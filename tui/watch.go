@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/sources"
 )
 
-// Watcher returns a function for Config.Watch that uses file system notifications, until ctx ends. It belongs to one
-// terminal: only its loop may call it.
+// Watcher returns a function for Config.Watch that uses file system notifications until ctx is cancelled. The function
+// belongs to one terminal, and only the event loop of that terminal may call it.
 func Watcher(ctx context.Context) func(*workspace.Workspace) tea.Cmd {
 	folders := map[*workspace.Workspace]<-chan watch.Rescan{}
 	return func(ws *workspace.Workspace) tea.Cmd {

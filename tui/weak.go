@@ -21,29 +21,29 @@ import (
 )
 
 const (
-	// typingPause is how long the text must rest before its weak points are simulated.
+	// typingPause is how long the text must stay unchanged before its weak points are simulated.
 	typingPause = 200 * time.Millisecond
-	// maxAnalyzed is the number of instances up to which that takes a few seconds at most.
+	// maxAnalyzed is the number of instances up to which the analysis takes a few seconds at most.
 	maxAnalyzed = 200
-	// roomForWeakPoints is the height of the screen below which the list takes all of it.
+	// minWeakPointsHeight is the screen height below which the list of weak points takes the whole screen.
 	roomForWeakPoints = 40
 )
 
-// weakPoints keeps the weak points of the files up to date, outside of the loop.
+// weakPointController keeps the weak points of the files up to date in the background.
 type weakPoints struct {
 	*shared
 	apps *applications
 	runs *runs
 
-	environment string // "" for the lab
+	environment string // the analyzed environment, or "" for the lab
 	seen        *workspace.Snapshot
 	accepted    []string
-	cancel      context.CancelFunc // of the analysis of seen
-	subject     *weak.Subject      // of the report in state
+	cancel      context.CancelFunc // cancels the analysis of lastSnapshot
+	subject     *weak.Subject      // the subject of the report in state
 	state       weakpoints.State
-	watch       func() // follows a fault that is played in a simulation
-	playing     bool   // a fault is played in a lab
-	page        string // what is requested meanwhile, without the first slash
+	watch       func() // checks on a fault that is played in a simulation
+	playing     bool   // a fault is being played in a lab
+	page        string // the path that is requested during a fault, without its first slash
 }
 
 func (wp *weakPoints) forget() {
@@ -93,7 +93,7 @@ func (wp *weakPoints) carryOut(intent pane.Intent) bool {
 	return true
 }
 
-// follow starts an analysis if the last message has changed what it depends on. It cancels the former one.
+// updateAnalysis starts an analysis if the last message has changed its input, and cancels the previous analysis.
 func (wp *weakPoints) follow() {
 	wp.layout.weak = wp.layout.weak || wp.cfg.WeakPoints || wp.layout.focus == weakpoints.ID
 	if !wp.layout.weak {
@@ -104,7 +104,8 @@ func (wp *weakPoints) follow() {
 		wp.watch()
 	}
 
-	before, accepted := wp.seen, wp.acceptedRules()
+	before := wp.seen
+	accepted := wp.acceptedRules()
 	wp.seen = wp.snap
 	if wp.snap == nil || (sameModel(before, wp.snap) && slices.Equal(accepted, wp.accepted)) {
 		return
@@ -131,7 +132,7 @@ func (wp *weakPoints) follow() {
 	wp.later(wp.cfg.After(typingPause, func(time.Time) tea.Msg { return unlessOver(ctx, func() { wp.analyze(ctx) }) }))
 }
 
-// unlessOver returns an outcome that does nothing once its work was cancelled.
+// callbackUnlessCancelled returns a message that calls then, unless ctx is cancelled before the message is handled.
 func unlessOver(ctx context.Context, then func()) tea.Msg {
 	if ctx.Err() != nil {
 		return nil
@@ -162,7 +163,7 @@ func sameModel(before, now *workspace.Snapshot) bool {
 	})
 }
 
-// acceptedRules returns the rules that act in the run, if that is at the analyzed place.
+// acceptedRules returns the rules that are active in the run, provided that the run is in the analyzed environment.
 func (wp *weakPoints) acceptedRules() []string {
 	if wp.runs.run == nil || wp.runs.option.Environment != wp.environment {
 		return nil
@@ -170,6 +171,7 @@ func (wp *weakPoints) acceptedRules() []string {
 	return weak.Accepted(wp.runs.run.View().Automation)
 }
 
+// showState sends the state of the analysis to the list of weak points, and its marks to all panes.
 func (wp *weakPoints) show(s weakpoints.State) {
 	wp.state = s
 	wp.dirty = true
@@ -177,7 +179,8 @@ func (wp *weakPoints) show(s weakpoints.State) {
 	wp.notify(s.Marks())
 }
 
-// analyze finds the weak points, unless the subject is that of the last report, and then their fixes.
+// analyze finds the weak points in the background, and then their fixes. It reuses the last report if the subject has
+// not changed.
 func (wp *weakPoints) analyze(ctx context.Context) {
 	snap := wp.snap
 	dir := wp.ws.Dir()
@@ -188,7 +191,7 @@ func (wp *weakPoints) analyze(ctx context.Context) {
 	o := weak.Options{Environment: wp.environment, Accepted: wp.accepted, Seed: cfg.Seed, MaxInstances: maxAnalyzed}
 	wp.later(func() tea.Msg {
 		if cfg.ReadLimits != nil {
-			o.Limits, _ = cfg.ReadLimits(dir) // Problems has the mistakes of that file
+			o.Limits, _ = cfg.ReadLimits(dir) // the Problems pane shows the errors of that file
 		}
 
 		s, err := harden.Subject(snap, o)
@@ -223,6 +226,7 @@ func (wp *weakPoints) analyze(ctx context.Context) {
 	})
 }
 
+// findFixes searches in the background for fixes to the weak points of a report, and shows them.
 func (wp *weakPoints) findFixes(ctx context.Context, snap *workspace.Snapshot, s *weak.Subject, r weak.Report) {
 	dir := wp.ws.Dir()
 	wp.later(func() tea.Msg {
@@ -231,6 +235,7 @@ func (wp *weakPoints) findFixes(ctx context.Context, snap *workspace.Snapshot, s
 	})
 }
 
+// askAndFix applies a fix. It first asks for confirmation if the fix is risky, or for a location if it adds backups.
 func (wp *weakPoints) askAndFix(f weak.Fix) {
 	if f.Risky() {
 		ask := pane.Confirm{Title: "Change the application?", Lines: append([]i18n.Text{f.Title()}, f.Cautions()...)}
@@ -268,10 +273,12 @@ func (wp *weakPoints) fix(f weak.Fix, backups string) {
 	wp.apps.redesign(func(ctx context.Context, d *edit.Draft) error { return app.Edit(ctx, d, f, backups) })
 }
 
-// withWeakPoints puts the tab of the weak points beside that of the problems.
+// addWeakPointsTab adds the tab of the weak points after the tab of the problems.
 func (s *slot) withWeakPoints(a arrangement) {
 	at := slices.Index(s.panes, "problems")
-	if at >= 0 && s.name != "zoom" && !s.has(weakpoints.ID) && (a.weak || a.focus == weakpoints.ID) {
+	isWanted := a.weak || a.focus == weakpoints.ID
+	hasRoom := at >= 0 && s.name != "zoom"
+	if isWanted && hasRoom && !s.has(weakpoints.ID) {
 		s.panes = slices.Insert(slices.Clone(s.panes), at+1, weakpoints.ID)
 	}
 }

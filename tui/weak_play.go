@@ -16,16 +16,17 @@ import (
 	"github.com/roboconf/workbench/tui/poll"
 )
 
-// playTime is for how long requests are sent to a lab with a fault.
+// playDuration is how long requests are sent to a lab with a fault.
 const playTime = 8 * time.Second
 
-// playOff explains why a fault in the run would say nothing about the prediction; "" if it would.
+// whyCannotPlay returns the reason why a fault in the run would say nothing about the prediction, or "" if the fault
+// can be played.
 func (wp *weakPoints) playOff() i18n.Text {
 	v := wp.runs.current()
 	switch {
 	case v == nil:
 		return pane.NothingRuns
-	case wp.runs.inEnvironment() || wp.environment != "" || v.Past != nil || v.Record != "":
+	case wp.runs.inEnvironment(), wp.environment != "", v.Past != nil, v.Record != "":
 		return "faults are only played in the present of a lab or a simulation"
 	case v.Behind:
 		return "it is not applied yet; press F5 to apply your changes"
@@ -36,7 +37,7 @@ func (wp *weakPoints) playOff() i18n.Text {
 	return wp.runs.jobs.busy()
 }
 
-// play causes a loss in the run, shows what visitors notice, and ends the fault.
+// playLoss causes a loss in the run, shows what visitors notice, and ends the fault.
 func (wp *weakPoints) play(l weak.Loss) {
 	rs := wp.runs
 	begin, end, err := wp.subject.Play(l, rs.sim == nil)
@@ -52,11 +53,12 @@ func (wp *weakPoints) play(l weak.Loss) {
 	}
 }
 
+// showPlayResult shows in the list of weak points what was observed while a loss was played.
 func (wp *weakPoints) played(l weak.Loss, seen i18n.Text) {
 	wp.panes[weakpoints.ID].Update(weakpoints.Played{Loss: l, Seen: seen})
 }
 
-// playSimulated ends the fault once the simulation is at rest.
+// playInSimulation injects the fault of a loss into the simulation, and ends it once the simulation is at rest.
 func (wp *weakPoints) playSimulated(l weak.Loss, begin, end []scenario.Step) {
 	rs := wp.runs
 	sim := wp.runs.sim
@@ -77,7 +79,8 @@ func (wp *weakPoints) playSimulated(l weak.Loss, begin, end []scenario.Step) {
 	}
 }
 
-// askForPage plays a loss with requests for the page that the user names, by its path or its whole address.
+// askForPage asks the user for a page, by its path or its whole address, and then plays a loss with requests for that
+// page.
 func (wp *weakPoints) askForPage(l weak.Loss, title i18n.Text) {
 	wp.do(pane.Ask{Title: title, Text: "/" + wp.page, Then: func(answer string) []pane.Intent {
 		page, err := url.Parse(strings.TrimSpace(answer))
@@ -90,9 +93,13 @@ func (wp *weakPoints) askForPage(l weak.Loss, title i18n.Text) {
 	}})
 }
 
-// playReal sends requests to the chosen page. It ends the fault after the last one.
+// playInLab injects the fault of a loss into the lab and sends requests to the chosen page. It ends the fault after the
+// last request.
 func (wp *weakPoints) playReal(l weak.Loss, begin, end []scenario.Step) {
-	rs, run, url := wp.runs, wp.runs.run, wp.entryURL()
+	rs := wp.runs
+	run := wp.runs.run
+
+	url := wp.entryURL()
 	if url == "" {
 		wp.message = pane.ShowStatus{Text: "the lab has no address for requests; ! on an instance injects a fault"}
 		return
@@ -121,7 +128,7 @@ func (wp *weakPoints) playReal(l weak.Loss, begin, end []scenario.Step) {
 
 		wp.playing = true
 		wp.played(l, "no result yet")
-		wp.later(func() tea.Msg { // no job, because a cancellation would leave the fault
+		wp.later(func() tea.Msg { // not a job, because cancelling it would leave the fault in place
 			ctx := context.Background()
 			seen := poll.During(ctx, playTime, usual, func() error { return poll.Get(ctx, url) })
 			return outcome(func() {
@@ -145,6 +152,7 @@ func (wp *weakPoints) playReal(l weak.Loss, begin, end []scenario.Step) {
 	})
 }
 
+// entryURL returns the address of the chosen page on the first entry service that has one, or "" if none has.
 func (wp *weakPoints) entryURL() string {
 	v := wp.runs.run.View()
 	for _, name := range wp.state.Report.Entries {

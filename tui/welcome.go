@@ -16,7 +16,7 @@ import (
 	"github.com/roboconf/workbench/tui/widget"
 )
 
-// firstScreen lists the user's applications and the samples. It is shown while no application is open.
+// welcomeScreen lists the user's applications and the samples. It is shown while no application is open.
 type firstScreen struct {
 	*shared
 	sessions *sessions
@@ -28,12 +28,12 @@ type firstScreen struct {
 type welcome struct {
 	recent  []Recent
 	samples []Sample
-	list    widget.List // of the recent applications, then the samples
-	moved   bool        // the user has selected one
+	list    widget.List // the recent applications, followed by the samples
+	moved   bool        // the user has moved the selection
 
-	lines widget.List // of the last frame, including headings
-	items []int       // by line: its index in list, -1 for a heading or a blank line
-	area  cell.Rect   // of the lines
+	lines widget.List // the lines of the last frame, including headings
+	items []int       // for each line, its index in list, or -1 for a heading or a blank line
+	area  cell.Rect   // where the lines are drawn
 }
 
 // show shows the welcome screen, and adds the recent applications as soon as they are known.
@@ -63,7 +63,9 @@ func (fs *firstScreen) welcomed(msg tea.Msg) {
 	case tea.KeyPressMsg:
 		intents, ok := pane.PressInMenu(fs.welcomeActions(), msg.String())
 		fs.doAll(intents)
-		w.moved = (!ok && w.list.Key(msg.String())) || w.moved
+		if !ok && w.list.Key(msg.String()) {
+			w.moved = true
+		}
 	case tea.MouseWheelMsg:
 		w.list.Move(pane.Wheel(msg))
 		w.moved = true
@@ -108,6 +110,7 @@ func (fs *firstScreen) welcomeActions() []pane.Action {
 	return actions
 }
 
+// openSelected opens the recent application or the sample that is selected.
 func (fs *firstScreen) openSelected() {
 	w := fs.apps.welcome
 	if at := w.list.At; at < len(w.recent) {
@@ -138,8 +141,8 @@ func (fs *firstScreen) openSample(s Sample) {
 // welcomeWidth is the largest width of the welcome screen.
 const welcomeWidth = 100
 
-// drawWelcome draws the title, the list, a message and the keys, each in its own rows. Below an overlay, which gets all
-// keys, it draws only the last row.
+// drawWelcome draws the title, the list, a message and the keys, each in its own rows. While an overlay is open, which
+// gets all keys, it draws only the last row.
 func (fs *firstScreen) drawWelcome() {
 	t := fs.th
 	width, h := fs.grid.Size()
@@ -201,14 +204,14 @@ func (fs *firstScreen) drawIntroduction(g *cell.Grid) int {
 	return y + 1
 }
 
-// drawKeys draws the enabled keys in the last rows, and returns the first of these.
+// drawKeys draws the enabled keys in the last rows, and returns the first row that it has used.
 func (fs *firstScreen) drawKeys(g *cell.Grid) int {
 	t := fs.th
 	w, h := g.Size()
 	var rows [][]pane.Action
 	x := w
 	for _, a := range fs.welcomeActions() {
-		if a.Off != "" || a.ID == "welcome.leave" { // the same as q
+		if a.Off != "" || a.ID == "welcome.leave" { // it does the same as q
 			continue
 		}
 
@@ -276,7 +279,7 @@ func (fs *firstScreen) listLines() (lines []welcomeLine) {
 	return lines
 }
 
-// deployedIn returns where an application is deployed; "" for nowhere.
+// describeDeployments says where an application is deployed. It returns "" if it is deployed nowhere.
 func deployedIn(t *theme.Theme, r Recent) string {
 	names := func(environments []string) string {
 		var list []string
@@ -300,10 +303,12 @@ func deployedIn(t *theme.Theme, r Recent) string {
 
 // drawList draws the visible part of the list.
 func (fs *firstScreen) drawList(g *cell.Grid) {
-	w, t, lines := fs.apps.welcome, fs.th, fs.listLines()
+	w := fs.apps.welcome
+	t := fs.th
+	lines := fs.listLines()
 	width, h := g.Size()
 
-	// the last column is for the scroll bar
+	// The last column is for the scroll bar.
 	width--
 	dots := t.Glyphs().Ellipsis
 
@@ -315,7 +320,7 @@ func (fs *firstScreen) drawList(g *cell.Grid) {
 	selected := slices.Index(w.items, w.list.At)
 	w.list.Fit(h) // sets the size of a page
 	w.lines.Resize(len(lines))
-	w.lines.Select(selected - 1) // first the line above it, which may be its heading
+	w.lines.Select(selected - 1) // first scroll to the line above, which may be its heading
 	w.lines.Fit(h)
 	w.lines.Select(selected)
 

@@ -23,8 +23,8 @@ import (
 	"github.com/roboconf/workbench/tui/session"
 )
 
-// trials returns a function that creates simulations in the displayed state of the run. For a simulation, the
-// function replays it; for a lab, it reproduces the states. It may take long and must be called outside of the loop.
+// trialFactory returns a function that creates simulations in the displayed state of the run. It replays a simulation,
+// and reproduces the states of a lab. The function may take long, and must not be called in the event loop.
 func (rs *runs) trials() func() session.World {
 	v := rs.current()
 
@@ -40,7 +40,7 @@ func (rs *runs) trials() func() session.World {
 	seed := rs.cfg.Seed
 	world := rs.cfg.NewWorld
 	app := *v.App
-	app.Traits = rs.snap.Result.App.Traits // a deployment has none
+	app.Traits = rs.snap.Result.App.Traits // a deployment has no traits
 
 	faults := make([]string, len(v.Faults))
 	for i, f := range v.Faults {
@@ -60,9 +60,9 @@ func (rs *runs) trials() func() session.World {
 type experiment struct {
 	key   string
 	title i18n.Text
-	off   i18n.Text // why it is impossible
+	off   i18n.Text // the reason why the experiment is impossible
 	steps []scenario.Step
-	real  func() // applies the change; nil to execute the steps
+	real  func() // applies the change to the run; if nil, the steps are executed
 }
 
 // experiments returns the changes that can be tried for an instance.
@@ -130,8 +130,8 @@ func (rs *runs) experiments(path string) []experiment {
 	}
 }
 
-// another returns the name of a copy of an instance and the steps that add it with its contents, or why this is
-// impossible.
+// addReplicaSteps returns a name for a copy of an instance, and the steps that add the copy with its children. If that
+// is impossible, it returns the reason.
 func (rs *runs) another(v *live.View, path string) (name string, steps []scenario.Step, alone i18n.Text) {
 	name = rs.tree.Free(path)
 
@@ -150,7 +150,7 @@ func (rs *runs) another(v *live.View, path string) (name string, steps []scenari
 	}, ""
 }
 
-// whatIfOff explains why no change can be tried; "" if one can.
+// whyCannotExperiment returns the reason why no change can be tried, or "" if one can.
 func (rs *runs) whatIfOff() i18n.Text {
 	switch {
 	case rs.current() == nil:
@@ -208,7 +208,8 @@ func (rs *runs) showOutcome(s experiment, v *live.View, with session.World, o wh
 	run := rs.run
 	real := func() {
 		switch off := rs.kind().Lacks(live.ChangePast); {
-		case rs.run != run: // it ended while the user was asked
+		case rs.run != run:
+			// The run has ended while the user was asked.
 		case v.Past != nil && off != "":
 			rs.message = pane.ShowStatus{Text: off}
 		case v.Past != nil:
@@ -236,7 +237,7 @@ func (rs *runs) showOutcome(s experiment, v *live.View, with session.World, o wh
 	rs.do(pane.Choose{Title: i18n.Textf("What if? %s", s.title), Lines: rs.outcome(v, o), Options: options})
 }
 
-// outcome describes the effects of a change in lines.
+// describeOutcome returns lines that describe the effects of a change.
 func (rs *runs) outcome(v *live.View, o whatif.Outcome) []i18n.Text {
 	if o.Refused != "" {
 		return []i18n.Text{o.Refused}

@@ -26,8 +26,10 @@ func (rs *runs) explain(path string) {
 
 	rs.push(page)
 
-	// A simulation does not know why a real recipe fails, or takes long.
-	if s, _ := rs.current().Status(path); !rs.current().Real || (failed == "" && !s.State.Transitive()) {
+	// A simulation does not know why a real recipe fails or takes long.
+	s, _ := rs.current().Status(path)
+	isWaiting := failed == "" && !s.State.Transitive()
+	if !rs.current().Real || isWaiting {
 		rs.findRemedy(page, path)
 	}
 }
@@ -65,7 +67,8 @@ func (rs *runs) explanationLines(path string) []overlay.Line {
 	return lines
 }
 
-// failedBehind returns the first instance with a failed recipe in the explanation of an instance; "" for none.
+// findFailedRecipe returns the first instance with a failed recipe in the explanation of an instance, or "" if there is
+// none.
 func (rs *runs) failedBehind(path string) string {
 	v := rs.current()
 	for _, l := range v.Present().Why(path).Outline() {

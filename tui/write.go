@@ -13,7 +13,8 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// write writes a document outside of the loop. It replaces an existing file only if over is set.
+// writeDocument writes a document in the background. It asks before it replaces an existing file, unless overwrite is
+// set.
 func (tx *texts) write(w pane.Write, over bool) {
 	tx.later(func() tea.Msg {
 		file, err := store(w, over)
@@ -37,8 +38,8 @@ func (tx *texts) write(w pane.Write, over bool) {
 	})
 }
 
-// store creates the whole document before it opens the file, so that an error does not destroy an existing file. It
-// returns the absolute path of the file.
+// writeDocumentFile writes a document and returns the absolute path of its file. It generates the whole document before
+// it opens the file, so that an error does not destroy an existing file.
 func store(w pane.Write, over bool) (file string, err error) {
 	if file, err = filepath.Abs(w.File); err != nil {
 		return w.File, i18n.Errorf("write %s: %w", w.File, err)

@@ -18,28 +18,31 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// ShowCause is an intent: open the recipe of a failed instance where it failed.
+// ShowCause is an intent that opens the recipe of a failed instance at the place where it failed.
 type ShowCause struct{ Path string }
 
 // CauseTitle is the title of the actions that return ShowCause.
 const CauseTitle i18n.Text = "Open the recipe where it failed"
 
-// RecipeFailed reports whether the present state of an instance is a failure of its recipe or service.
+// RecipeFailed reports whether the current state of an instance is a failure of its recipe or its service.
 func RecipeFailed(s manager.Status) bool {
-	return !s.Machine && s.Failure != nil && explain.Failing(s) && !s.Unknown && s.Unreachable == nil
+	isObserved := !s.Unknown && s.Unreachable == nil
+	hasFailed := !s.Machine && s.Failure != nil && explain.Failing(s)
+
+	return hasFailed && isObserved
 }
 
 // Recipe lists the files of the recipe of a component.
 type Recipe struct {
 	snap  *workspace.Snapshot
-	files []string          // their names in the recipe
-	paths map[string]string // their paths in the project
+	files []string          // file names, relative to the recipe
+	paths map[string]string // the path in the project for each file name
 	// settings are the paths of the files that recipe.properties is merged from.
 	settings []string
 }
 
-// RecipeOf returns the recipe of a component. Of files with one name, that of the source folder counts, then that of
-// the first folder (PL-10, MOD-58).
+// RecipeOf returns the recipe of a component. If several files have the same name, the file in the source folder takes
+// precedence, followed by the file in the first recipe folder (PL-10, MOD-58).
 func RecipeOf(snap *workspace.Snapshot, component string) Recipe {
 	if snap == nil || snap.Result.App.Graph.Component(component) == nil {
 		return Recipe{}
@@ -58,7 +61,7 @@ func RecipeOf(snap *workspace.Snapshot, component string) Recipe {
 	return r
 }
 
-// addFolder adds the files of a folder of the model, below a folder of the recipe.
+// addFolder adds the files in dir, a folder of the model. Their names in the recipe get the prefix recipeDir.
 func (r *Recipe) addFolder(dir, below string) {
 	prefix := strings.TrimPrefix(path.Join(r.snap.Result.Base, dir)+"/", "./")
 	first, _ := slices.BinarySearch(r.snap.All, prefix)
@@ -84,8 +87,8 @@ func (r *Recipe) addFolder(dir, below string) {
 	}
 }
 
-// Cause returns the place of a failure: the one that its output names, else the script of the operation, else the line
-// of recipe.properties that defines the service.
+// Cause returns the place in the recipe that caused a failure. It prefers the place that the output of the failure
+// names, then the script of the failed operation, and finally the line of recipe.properties that defines the service.
 func (r Recipe) Cause(f *lifecycle.Failure) (at Open, found bool) {
 	if slices.Contains(r.files, f.Cause.File) {
 		return Open{File: r.paths[f.Cause.File], Line: f.Cause.Line}, true
@@ -115,11 +118,12 @@ func (r Recipe) Cause(f *lifecycle.Failure) (at Open, found bool) {
 	return r.setting(keys)
 }
 
-// setting returns the place of the first of some keys that recipe.properties has.
+// findSetting returns the place of the first of the keys that recipe.properties defines. If it defines none of them,
+// the result is the run script or recipe.properties itself, without a line.
 func (r Recipe) setting(keys []string) (Open, bool) {
 	for _, key := range keys {
 		for _, file := range r.settings {
-			text, _ := fs.ReadFile(r.snap.FS, file) // without it, there is no line
+			text, _ := fs.ReadFile(r.snap.FS, file) // an unreadable file has no matching line
 			for i, line := range strings.Split(string(text), "\n") {
 				words := strings.Fields(strings.NewReplacer("=", " ", ":", " ").Replace(line))
 				if len(words) > 0 && words[0] == key {
@@ -137,16 +141,17 @@ func (r Recipe) setting(keys []string) (Open, bool) {
 // "a.js:7" (most others).
 var fileAndLine = regexp.MustCompile(`([^\s"'(:]+)(?:: line |: |", line |:)(\d+)`)
 
-// Named returns the first place in the recipe that a line of output names. A rendered template has no line, because
-// loops move the lines.
+// Named returns the first place in the recipe that a line of output names. For a rendered template the result has no
+// line number, because loops in the template shift the lines.
 func (r Recipe) Named(output string) (Open, bool) {
 	for _, m := range fileAndLine.FindAllStringSubmatch(output, -1) {
 		named := path.Clean("/" + m[1])
 		best := ""
 		for _, file := range r.files {
 			_, inner, _ := strings.Cut(file, "/") // services run in files/, and templates are rendered elsewhere
-			if strings.HasSuffix(named, "/"+file) || named == "/"+inner ||
-				(strings.HasPrefix(file, "templates/") && strings.HasSuffix(named, "/"+inner)) {
+			isTemplate := strings.HasPrefix(file, "templates/")
+			isRendered := isTemplate && strings.HasSuffix(named, "/"+inner)
+			if strings.HasSuffix(named, "/"+file) || named == "/"+inner || isRendered {
 				best = file
 			}
 		}

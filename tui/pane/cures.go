@@ -46,24 +46,31 @@ func (c *Fixes) Titles(snap *workspace.Snapshot, p diag.Problem, lang diag.Langu
 	return titles
 }
 
-// about reports whether the cache is about a problem, which may have moved in its file.
+// isForProblem reports whether the cache holds the fixes of p. The problem may have moved within its file.
 func (c *Fixes) about(p diag.Problem) bool {
 	old := c.problem
 	return old.Code == p.Code && old.On == p.On &&
 		old.Place.File == p.Place.File && slices.Equal(old.Details, p.Details)
 }
 
-// outlives reports whether a later snapshot offers the same fixes for a problem of a graph or of instances.
+// isValidFor reports whether the cached fixes also apply to a later snapshot. That can only be true for a problem in a
+// graph file or an instances file.
 func (c *Fixes) outlives(snap *workspace.Snapshot, p diag.Problem) bool {
-	if c.snap == nil || snap == nil || snap == c.snap || snap.Result == nil {
+	isLaterSnapshot := c.snap != nil && snap != nil && snap != c.snap
+	if !isLaterSnapshot || snap.Result == nil {
 		return false
 	}
+
 	f := snap.Result.Files[p.Place.File]
-	return f != nil && f.Tree != nil && p.Range == c.problem.Range && len(snap.Problems) == len(c.snap.Problems) &&
-		snap.Result.SameFiles(c.snap.Result) && snap.Result.App.Alike(c.snap.Result.App)
+	if f == nil || f.Tree == nil {
+		return false
+	}
+
+	sameProblems := p.Range == c.problem.Range && len(snap.Problems) == len(c.snap.Problems)
+	return sameProblems && snap.Result.SameFiles(c.snap.Result) && snap.Result.App.Alike(c.snap.Result.App)
 }
 
-// Cured applies the only fix of a problem, or asks the user to choose one.
+// Cured returns the intents that apply the only fix of a problem, or that ask the user to choose among several.
 func Cured(fixes []diag.Fix, lang diag.Language) []Intent {
 	switch len(fixes) {
 	case 0:

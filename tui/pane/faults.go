@@ -7,12 +7,12 @@ import (
 	"github.com/roboconf/workbench/runtime/fault"
 )
 
-// breaking returns an option that injects or ends a fault.
+// faultOption returns a menu option that injects or ends a fault.
 func breaking(key string, title i18n.Text, f fault.Fault) Action {
 	return Action{ID: "break." + key, Key: key, Title: title, Do: func() []Intent { return []Intent{Break{Fault: f}} }}
 }
 
-// BreakMachine asks for a fault of a machine or of the broker.
+// BreakMachine returns the menu of the faults of a machine. Its last option leads to the faults of the broker.
 func BreakMachine(path string) Choose {
 	return Choose{Title: i18n.Textf("Faults of %s", path), Options: []Action{
 		breaking("k", "Crash it, as in a power failure", fault.Crash{Machine: path}),
@@ -33,7 +33,7 @@ func BreakMachine(path string) Choose {
 	}}
 }
 
-// BreakBroker asks for a fault of the broker, which affects all machines.
+// BreakBroker returns the menu of the faults of the broker, which affect all machines.
 func BreakBroker() Intent {
 	return Choose{Title: "Faults of the broker", Options: []Action{
 		breaking("r", "Restart it", fault.RestartBroker{}),

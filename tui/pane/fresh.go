@@ -5,7 +5,8 @@ import (
 	"strings"
 )
 
-// Fresh returns the name wish, or a similar one with another number if it is taken.
+// Fresh returns the requested name if it is free. Otherwise it returns the first free name that differs from it in the
+// trailing number.
 func Fresh(request string, taken func(name string) bool) string {
 	if !taken(request) {
 		return request

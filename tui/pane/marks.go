@@ -2,12 +2,14 @@ package pane
 
 import "github.com/roboconf/workbench/internal/i18n"
 
-// Marks is the notice with the remarks on services, by their names. It replaces the former one.
+// Marks is a notice that maps the names of services to remarks about them. It replaces the previous Marks.
 type Marks map[string]Mark
 
 // Mark is a remark on a service.
+// Sign is drawn in the box of the service. It is one cell wide.
 type Mark struct {
 	Sign   string // one cell wide; drawn in the box
 	Severe bool
-	Text   i18n.Text // shown below the picture while the service is selected
+	// Text is shown below the diagram while the service is selected.
+	Text i18n.Text
 }

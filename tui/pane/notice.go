@@ -18,7 +18,7 @@ type (
 	// Selected is the current selection.
 	Selected struct{ Instance, Type string }
 	// Show asks the editor to show a file at a place. Text includes unsaved changes; an editor that already has the
-	// file open keeps its own text. ReadOnly explains why the text cannot be changed; "" if it can.
+	// file open keeps its own text. ReadOnly is the reason why the text cannot be changed, or "" if it can.
 	Show struct {
 		File, Text string
 		Span       source.Span
@@ -26,8 +26,9 @@ type (
 	}
 	// Reveal asks the explorer to select a file or a folder.
 	Reveal struct{ Path string }
-	// Replace asks the editor to replace the text of a file in one undo step. Act is the number of the change to
-	// several files that it belongs to, or zero. Undoing such a step sends Turned.
+	// Replace asks the editor to replace the text of a file in one undo step. If the replacement is part of a change to
+	// several files, Act is the number of that change, and the editor tells the root when the step is undone. Otherwise
+	// Act is zero.
 	Replace struct {
 		File, Text string
 		Act        int
@@ -39,9 +40,9 @@ type (
 		Wrap bool // wrap long lines
 		Vim  bool // vim keys
 	}
-	// Disk contains changes on disk.
+	// Disk reports which files have changed on disk.
 	Disk struct{ Changes []workspace.Change }
-	// Moved contains renamed and deleted files.
+	// Moved reports which files were renamed or deleted.
 	Moved struct {
 		Moves []source.Move
 		Gone  []string
@@ -59,7 +60,7 @@ type Noted interface{ Note() i18n.Text }
 // Located is a pane with a cursor or selection in a file.
 type Located interface{ Place() source.Place }
 
-// Wheel returns how many rows the mouse wheel scrolls: three, negative upwards.
+// Wheel returns how many rows a mouse wheel event scrolls: 3 downwards, -3 upwards, and 0 in other directions.
 func Wheel(m tea.MouseWheelMsg) int {
 	switch m.Button {
 	case tea.MouseWheelUp:

@@ -40,7 +40,7 @@ type Frame struct {
 	Cursor *Point
 }
 
-// Point is a cell.
+// Point is the position and the appearance of the cursor.
 type Point struct {
 	X, Y int
 	Show bool
@@ -49,16 +49,19 @@ type Point struct {
 
 // Action is something that the user can do. A disabled action stays visible with its reason.
 type Action struct {
-	ID    string    // "topology.zoom-in"
-	Key   string    // in Bubble Tea's notation: "ctrl+s", "f5", "enter"; "" if only the palette offers it
-	Title i18n.Text // for users: "Zoom in"
-	Off   i18n.Text // why it is disabled; "" if it is enabled
-	Do    func() []Intent
-	// Main reports that the status bar shows the key first, also where there is little room.
+	ID string // such as "topology.zoom-in"
+	// Key is in Bubble Tea's notation, such as "ctrl+s" or "f5". It is "" if only the palette offers the action.
+	Key   string
+	Title i18n.Text // the name that users see, such as "Zoom in"
+	// Off is the reason why the action is disabled, or "" if it is enabled.
+	Off i18n.Text
+	Do  func() []Intent
+	// Main makes the status bar show the key first, even if there is little room.
 	Main bool
-	// Brief is one word for the status bar. In Run, the keys that have one replace the other letters there.
+	// Brief is a one-word title for the status bar in the Run lens. If any action of the pane has one, the status bar
+	// leaves out the other letter keys.
 	Brief i18n.Text
-	// DesignBrief is the same for Design.
+	// DesignBrief is like Brief, but for the Design lens.
 	DesignBrief i18n.Text
 }
 
@@ -74,20 +77,22 @@ type (
 	Open struct {
 		File string
 		Span source.Span
-		Line int // from 1, in place of Span; 0 for none
+		// Line is used instead of Span unless it is 0. The first line is 1.
+		Line int
 	}
 	// Select selects an object in all panes: an instance path or a type name.
 	Select struct{ Instance, Type string }
 	// Edited reports that the text of a file changed in the editor.
 	Edited struct{ File, Text string }
-	// Turned reports that undo or redo in a file affected one part of a change to several files. The root then
+	// Turned reports that an undo or redo in the editor affected one file of a change to several files. The root then
 	// updates the other files.
 	Turned struct {
 		Act int
-		On  bool // by redo
+		On  bool // true for redo, false for undo
 	}
-	// Rebased reports the version on disk that unsaved text is based on: the one that the editor merged or that the
-	// user chose (no file if Gone). The root calls workspace.Rebase, so that saving can replace this version.
+	// Rebased reports which version on disk the unsaved text is based on, after the editor has merged it or the user
+	// has chosen it. Gone means that the file no longer exists. The root calls workspace.Rebase, so that saving can
+	// replace this version.
 	Rebased struct {
 		File, Base string
 		Gone       bool
@@ -95,11 +100,11 @@ type (
 	// Revert discards the unsaved text of a file, so that the version on disk is used, even if the file no longer
 	// exists. The root calls workspace.Revert; the editor keeps the text in its history.
 	Revert struct{ File string }
-	// Save saves a file; "" saves all files.
+	// Save saves a file, or all files if File is empty.
 	Save struct{ File string }
 	// Operate requests an operation from the run.
 	Operate struct{ Op manager.Op }
-	// OperateAll requests several operations, with one question for all.
+	// OperateAll requests several operations with a single confirmation.
 	OperateAll struct{ Ops []manager.Op }
 	// Break injects a fault into the run, or ends one.
 	Break struct{ Fault fault.Fault }
@@ -107,7 +112,8 @@ type (
 	Load struct{ Load scenario.Load }
 	// Shell opens a shell on a machine or in an instance.
 	Shell struct{ Path string }
-	// Browse opens the address of an instance in the browser; for a service or for no path, the application's.
+	// Browse opens the address of an instance in the browser. If Service is set or Path is empty, it opens the address
+	// of the application.
 	Browse struct {
 		Path    string
 		Service bool
@@ -116,8 +122,9 @@ type (
 	Ask struct {
 		Title, Hint i18n.Text
 		Text        string
-		Start       bool // Text is the start of the answer, so typing does not replace it
-		Then        func(answer string) []Intent
+		// Start means that Text is the beginning of the answer, so typing does not replace it.
+		Start bool
+		Then  func(answer string) []Intent
 	}
 	// Confirm opens a yes/no dialog. The default is no, unless Yes is set because nothing can be lost. If Name is set,
 	// the user has to type it instead.
@@ -128,7 +135,8 @@ type (
 		Name  string
 		Then  func() []Intent
 	}
-	// ReadLog shows the output of an instance and of everything below it, or of all copies of its service.
+	// ReadLog shows the output of an instance and of everything below it. If Service is set, it shows the output of all
+	// replicas of the instance's service.
 	ReadLog struct {
 		Path    string
 		Service bool
@@ -148,11 +156,13 @@ type (
 	ShowStatus struct {
 		Text    i18n.Text
 		Problem bool
-		Cause   Intent // opens the place of the problem; nil for none
+		// Cause is the intent that opens the place of the problem. It may be nil.
+		Cause Intent
 	}
 	// Taken reports that the pane handled a key without any request. The root then does not handle Esc itself.
 	Taken struct{}
-	// Choose opens a dialog with options. Enter and the key Again choose the option At; Esc cancels.
+	// Choose opens a dialog with options. Enter chooses the option with the index At, and so does the key named by
+	// Again. Esc cancels.
 	Choose struct {
 		Title   i18n.Text
 		Lines   []i18n.Text
@@ -176,7 +186,8 @@ type (
 	Deletes struct{ Path string }
 )
 
-// Press runs the action of a key, or returns why it is disabled. It reports whether an action has this key.
+// Press runs the action that is bound to key and returns its intents. For a disabled action it returns a status message
+// with the reason. The second result reports whether any action has this key.
 func Press(actions []Action, key string) ([]Intent, bool) {
 	for _, a := range actions {
 		if a.Key != key || key == "" {
@@ -191,7 +202,7 @@ func Press(actions []Action, key string) ([]Intent, bool) {
 	return nil, false
 }
 
-// PressInMenu is Press for menus, in which a letter that no option has stands for the same letter in the other case.
+// PressInMenu is like Press, but it ignores the case of a letter if no option has exactly that key.
 func PressInMenu(options []Action, key string) ([]Intent, bool) {
 	if intents, ok := Press(options, key); ok {
 		return intents, true

@@ -12,35 +12,39 @@ import (
 	"github.com/roboconf/workbench/tui/traceback"
 )
 
-// Project is the notice with the files that programs may be made of.
+// Project is a notice that lists the source files of the project, which tracebacks may name.
 type Project struct {
 	Files traceback.Index
-	Model string // the folder of the workspace in the project; "" if they are the same
+	// Model is the folder of the workspace within the project, or "" if the workspace is the whole project.
+	Model string
 }
 
-// OpenSource is the intent Open for a place that a program has named. It is refused outside of the project.
+// OpenSource is like Open, but for a place that the output of a program has named. The root refuses places outside the
+// project.
 type OpenSource Open
 
-// The action of the root that opens the place in focus in the user's editor.
+// EditOutside and EditTitle are the ID and the title of the root's action that opens the focused place in the user's
+// own editor.
 const (
 	EditOutside           = "text.outside"
 	EditTitle   i18n.Text = "Open in your editor"
 )
 
-// EditAction returns the key of a pane for EditOutside; id is the prefix of its name.
+// EditAction returns the action with which a pane triggers EditOutside. id is the prefix of the action's ID.
 func EditAction(id string, off i18n.Text) Action {
 	return Action{ID: id + ".outside", Key: "E", Title: EditTitle, Off: off, Do: func() []Intent {
 		return []Intent{Act{EditOutside}}
 	}}
 }
 
-// FileOf returns the name in the project of the file of a frame that a component has printed; "" for other code.
+// FileOf returns the project file that a stack frame printed by a component refers to. It returns "" if the frame is
+// not in the user's code.
 func (p Project) FileOf(snap *workspace.Snapshot, component string, f traceback.Frame) string {
 	if snap == nil {
 		return ""
 	}
 
-	if spec := snap.Result.Images[component]; spec != nil { // one that is pulled may mount any folder
+	if spec := snap.Result.Images[component]; spec != nil { // an image that is pulled may mount any folder
 		return p.Files.Resolve(f, path.Clean(spec.Values[image.KeyBuild]))
 	}
 
@@ -51,7 +55,7 @@ func (p Project) FileOf(snap *workspace.Snapshot, component string, f traceback.
 	return p.Files.Resolve(f, path.Join(p.Model, snap.Result.Base, "graph", component))
 }
 
-// Named returns the place in the user's code that a line of a component names.
+// Named returns the place in the user's code that a line of a component's output refers to.
 func (p Project) Named(snap *workspace.Snapshot, component, text string) (at Open, found bool) {
 	f, named := traceback.Find(text)
 	if !named {
@@ -67,8 +71,9 @@ func (p Project) Named(snap *workspace.Snapshot, component, text string) (at Ope
 	return Open{File: inner, Line: f.Line}, file != ""
 }
 
-// Innermost returns the innermost frame of the user's code in the error around a line of the log, and the number of
-// its line. Without such a frame, that is the given one, and the place is empty.
+// Innermost looks at the traceback that contains the log line with the index around. It returns the place of the
+// innermost frame in the user's code, and the index of the log line that names it. If there is no such frame, it
+// returns an empty place and around.
 func (p Project) Innermost(snap *workspace.Snapshot, v *live.View, around int) (at Open, n int) {
 	s, _ := v.StatusOrOriginal(v.Log.At(around).Path)
 	n = around

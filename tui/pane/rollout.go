@@ -19,7 +19,7 @@ func RolloutStage(t *theme.Theme, r manager.RolloutStatus) string {
 	return t.TranslatePlain(present.RolloutStage(r))
 }
 
-// RolloutWait returns what the open rollout waits for and for how long, and its colour.
+// RolloutWait returns a text that says what the open rollout waits for and for how long, and the colour of that text.
 func RolloutWait(t *theme.Theme, v *live.View) (string, theme.Role) {
 	r := v.Rollout
 	text := t.TranslatePlain(present.RolloutWait(r, v.Time))
@@ -33,7 +33,7 @@ func RolloutWait(t *theme.Theme, v *live.View) (string, theme.Role) {
 	return text, theme.StateMoving
 }
 
-// RolloutLine returns the stage of the open rollout with what it waits for, and its colour.
+// RolloutLine returns a line with the stage of the open rollout and what it waits for, and the colour of that line.
 func RolloutLine(t *theme.Theme, v *live.View) (string, theme.Role) {
 	text, role := RolloutWait(t, v)
 	if text != "" {
@@ -42,7 +42,8 @@ func RolloutLine(t *theme.Theme, v *live.View) (string, theme.Role) {
 	return RolloutStage(t, v.Rollout) + text, role
 }
 
-// RolloutTag returns the part of an instance in a rollout, such as "new w13" or "surge", and its colour; "" for none.
+// RolloutTag returns a tag for the role of an instance in a rollout, such as "new w13" or "surge", and its colour. The
+// tag is empty if the instance has no such role.
 func RolloutTag(t *theme.Theme, s manager.Status) (string, theme.Role) {
 	tag := t.Translate(present.RolloutTag(s))
 	switch s.Age {
@@ -55,10 +56,10 @@ func RolloutTag(t *theme.Theme, s manager.Status) (string, theme.Role) {
 	return tag, theme.Link
 }
 
-// ServingTable returns the time line of a plan in the language of a theme, after an empty line and a heading; nil for
-// a plan without phases.
+// ServingTable returns the timeline of a plan in the language of a theme, preceded by an empty line and a heading. It
+// returns nil for a plan without phases.
 func ServingTable(t *theme.Theme, r api.Rehearsal, width int) []string {
-	const longerLabels = 5 // in French
+	const longerLabels = 5 // French labels need this many more columns
 	rows := present.Timeline(r, width-longerLabels, t.TranslatePlain)
 	if rows == nil {
 		return nil

@@ -10,7 +10,7 @@ import (
 // The intents that change the model in its text. The root applies each as one undo step, selects the result, and
 // updates a running simulation.
 type (
-	// Adds adds an instance of a component below Parent; "" for a root instance.
+	// Adds adds an instance of a component below Parent, or a root instance if Parent is empty.
 	Adds struct{ Parent, Component, Name string }
 	// Enlists adds an entry to a list of a component, such as "Tomcat.ip" to its "imports".
 	Enlists struct{ Component, List, Entry string }
@@ -26,11 +26,12 @@ type Pick struct {
 
 // Option is an entry of the list.
 type Option struct {
-	Title  i18n.Text // searched text
+	Title  i18n.Text // the text that is searched
 	Detail i18n.Text
-	Key    string    // equivalent key; "" for none
-	Off    i18n.Text // why it is disabled; "" if it is enabled
-	Do     func() []Intent
+	Key    string // the key that does the same, if any
+	// Off is the reason why the option is disabled, or "" if it is enabled.
+	Off i18n.Text
+	Do  func() []Intent
 }
 
 // HasSoftware reports whether an application has a component that is not a machine.

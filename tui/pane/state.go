@@ -14,7 +14,7 @@ type StateStyle struct {
 	Role        theme.Role
 }
 
-// StyleOf returns the look of a state.
+// StyleOf returns the appearance of a state.
 func StyleOf(t *theme.Theme, s lifecycle.State) StateStyle {
 	g := t.Glyphs()
 	style := StateStyle{g.NotDeployed, t.Translate(s.Words()), theme.StateNotDeployed}
@@ -42,7 +42,8 @@ func StyleOf(t *theme.Theme, s lifecycle.State) StateStyle {
 	return style
 }
 
-// InstanceStyle returns the look of an instance. If its machine is unreachable, the last known state is not shown.
+// InstanceStyle returns the appearance of an instance. If its machine is unreachable, the last known state is not
+// shown.
 func InstanceStyle(t *theme.Theme, s manager.Status) StateStyle {
 	style := StyleOf(t, s.State)
 	g := t.Glyphs()
@@ -73,20 +74,24 @@ func InstanceStyle(t *theme.Theme, s manager.Status) StateStyle {
 
 // JobRetries reports whether a job runs again after a failure.
 func JobRetries(s manager.Status) bool {
-	return s.Job && s.State == lifecycle.Starting && s.Failure != nil && !s.Failure.Next.IsZero()
+	hasNextAttempt := s.Failure != nil && !s.Failure.Next.IsZero()
+	return s.Job && s.State == lifecycle.Starting && hasNextAttempt
 }
 
-// Reason returns why an instance is in its state now, in the language of a theme; "" if there is nothing to say.
+// Reason returns why an instance is in its current state, in the language of a theme. It returns "" if there is nothing
+// to say.
 func Reason(t *theme.Theme, p *explain.Present, s manager.Status) string {
 	return t.TranslatePlain(p.Summary(s).Reason())
 }
 
 // Works reports whether an instance is started and reachable, and has not failed.
 func Works(s manager.Status) bool {
-	return s.State == lifecycle.DeployedStarted && s.Unreachable == nil && !s.Unknown && !explain.Failing(s)
+	isObserved := s.Unreachable == nil && !s.Unknown
+	return s.State == lifecycle.DeployedStarted && isObserved && !explain.Failing(s)
 }
 
-// StyleByName returns the look of a state by its name in a trace; "" is a removed instance.
+// StyleByName returns the appearance of a state, given its name in a trace. The empty name stands for a removed
+// instance.
 func StyleByName(t *theme.Theme, name string) StateStyle {
 	s, err := lifecycle.ParseState(name)
 	if err != nil {

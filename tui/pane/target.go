@@ -10,17 +10,18 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// Target is an instance with its operations. Panes that show instances offer the same ones, with the same keys.
+// Target is an instance on which the user can operate. All panes that show instances use it, so that they offer the
+// same operations with the same keys.
 type Target struct {
 	Path string
 	View *live.View
-	// Service makes the operations apply to all its copies; nil for one instance.
+	// Service makes the operations apply to all replicas of that service. It is nil for a single instance.
 	Service *services.Service
-	// Off explains why no operation is possible; "" if the run has the instance.
+	// Off is the reason why no operation is possible. It is empty if the run has the instance.
 	Off i18n.Text
 }
 
-// Actions returns the operations; id is the prefix of their names.
+// Actions returns the operations on the target. id is the prefix of their IDs.
 func (t Target) Actions(id string) []Action {
 	s, _ := t.View.Status(t.Path)
 	forService := t.forService()
@@ -65,10 +66,11 @@ func (t Target) Actions(id string) []Action {
 	}
 }
 
-// NoAddress is why an application cannot be opened in the browser.
+// NoAddress is the reason why an application cannot be opened in the browser.
 const NoAddress i18n.Text = "the application has no published address"
 
-// briefs returns the words for the keys that matter while real programs run, by the name of their action.
+// briefTitles returns the status bar titles of the keys that matter while real programs run, by the name of their
+// action.
 func (t Target) briefs(s manager.Status) map[string]i18n.Text {
 	switch {
 	case t.View == nil || !t.View.Real || t.Off != "":
@@ -85,7 +87,8 @@ func (t Target) briefs(s manager.Status) map[string]i18n.Text {
 	}
 }
 
-// OrCause returns an action that opens the cause of a failed recipe. Without such a failure it returns usual.
+// OrCause returns the action usual. If the recipe of the instance has failed, the action is changed to open the cause
+// of the failure.
 func (t Target) OrCause(usual Action) Action {
 	if s, _ := t.View.Status(t.Path); t.Off == "" && RecipeFailed(s) {
 		usual.Title = CauseTitle
@@ -96,7 +99,7 @@ func (t Target) OrCause(usual Action) Action {
 	return usual
 }
 
-// faults returns the menu of faults: those of its machine, and the crash of its service.
+// faultMenu returns the menu of the faults of the instance's machine. For a service, the menu also offers to kill it.
 func (t Target) faults(s manager.Status) Intent {
 	menu := BreakMachine(t.View.MachineOf(t.Path))
 	if s.Service {
@@ -106,7 +109,7 @@ func (t Target) faults(s manager.Status) Intent {
 	return menu
 }
 
-// silent explains why an instance has no logs.
+// whyNoLogs returns the reason why the instance has no logs, or "" if it has some.
 func (t Target) silent() i18n.Text {
 	if t.recorded() != "" {
 		return "a trace contains no logs"
@@ -118,7 +121,8 @@ func (t Target) silent() i18n.Text {
 	return ""
 }
 
-// recorded explains that the run is a recorded trace, on which no operation is possible.
+// whyNotLive returns a reason if the run is a recorded trace, on which no operation is possible. Otherwise it returns
+// "".
 func (t Target) recorded() i18n.Text {
 	if t.View != nil && t.View.Record != "" {
 		return "this is a trace: its machines no longer exist"
@@ -126,7 +130,7 @@ func (t Target) recorded() i18n.Text {
 	return ""
 }
 
-// closed explains why no shell can be opened on a machine.
+// whyNoShell returns the reason why no shell can be opened on the machine, or "" if one can.
 func (t Target) closed() i18n.Text {
 	if off := t.recorded(); off != "" {
 		return off
@@ -139,6 +143,7 @@ func (t Target) closed() i18n.Text {
 	return t.unmade()
 }
 
+// whyCannotBrowse returns the reason why the instance cannot be opened in the browser, or "" if it can.
 func (t Target) mute() i18n.Text {
 	switch {
 	case t.recorded() != "":
@@ -156,7 +161,7 @@ func (t Target) mute() i18n.Text {
 	return t.unmade()
 }
 
-// unmade explains why there is no machine.
+// whyNoMachine returns a reason if the machine of the instance is not deployed, and "" otherwise.
 func (t Target) unmade() i18n.Text {
 	if s, ok := t.View.Status(t.View.MachineOf(t.Path)); !ok || s.State == lifecycle.NotDeployed {
 		return "its machine is not deployed"

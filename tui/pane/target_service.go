@@ -14,14 +14,16 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// RestartInTurn is an intent: restart each copy of a service when the one before it works again.
+// RestartInTurn is an intent that restarts the replicas of a service one at a time. Each replica is restarted when the
+// previous one works again.
 type RestartInTurn struct {
 	Service string
 	Paths   []string
-	Omitted []string // the copies whose state allows no restart
+	Omitted []string // replicas whose state does not allow a restart
 }
 
-// forService returns the intents that replace those of one instance, by the name of their action.
+// serviceIntents returns the intents that act on all replicas of the service, by the name of their action. They replace
+// the intents for a single instance. The result is nil if the target is not a service.
 func (t Target) forService() map[string]Intent {
 	if t.Service == nil || t.View == nil || len(t.Service.Copies) == 0 {
 		return nil
@@ -37,7 +39,7 @@ func (t Target) forService() map[string]Intent {
 	}
 
 	var broken, working, omitted []string
-	var machine manager.Status // parents precede their children
+	var machine manager.Status // the machine of s, because parents precede their children
 	for _, s := range t.View.Statuses {
 		request := func(name string, off i18n.Text, state lifecycle.State) {
 			if off == "" {
@@ -47,7 +49,7 @@ func (t Target) forService() map[string]Intent {
 
 		if s.Machine {
 			machine = s
-		} else if own, member := isCopy[s.Path]; own || (member && !s.Job) { // a job on it may restore a backup
+		} else if own, member := isCopy[s.Path]; own || (member && !s.Job) { // a job on a replica may restore a backup
 			request("start", explain.NotStartable(s.State), lifecycle.DeployedStarted)
 		}
 
@@ -77,16 +79,19 @@ func (t Target) forService() map[string]Intent {
 	return t.serviceIntents(ops, slices.Concat(broken, working), omitted)
 }
 
+// intentsForOps turns the operations of each action into one intent, and adds the intents that restart the service and
+// show its logs.
 func (t Target) serviceIntents(ops map[string][]manager.Op, restarted, omitted []string) map[string]Intent {
 	intents := map[string]Intent{}
-	if len(restarted) > 1 || (len(restarted) == 1 && omitted != nil) {
+	hasSeveralReplicas := len(restarted) > 1 || (len(restarted) == 1 && omitted != nil)
+	if hasSeveralReplicas {
 		intents["restart"] = RestartInTurn{t.Service.Name, restarted, omitted}
 	} else if len(restarted) == 1 {
 		ops["restart"] = []manager.Op{manager.Restart{Path: restarted[0]}}
 	}
 
 	for name, list := range ops {
-		intents[name] = (OperateAll{list})
+		intents[name] = OperateAll{list}
 		if len(list) == 1 {
 			intents[name] = Operate{list[0]}
 		}
@@ -99,7 +104,8 @@ func (t Target) serviceIntents(ops map[string][]manager.Op, restarted, omitted [
 	return intents
 }
 
-// BuildOf returns the state of the build of an instance, or the age of its image; "" if its component is not built.
+// BuildOf returns the state of the build of an instance, or the age of its image. It returns "" if the component is not
+// built from source.
 func BuildOf(snap *workspace.Snapshot, v *live.View, path, component string) (i18n.Text, theme.Role) {
 	switch v.Builds[component] {
 	case live.Building:

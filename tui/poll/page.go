@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/internal/sanitize"
 )
 
-// statusError is an answer that shows no page.
+// statusError is an HTTP response whose status means that there is no page to show.
 type statusError struct {
 	code int
 	line string
@@ -21,11 +21,11 @@ type statusError struct {
 
 func (e statusError) Error() string { return e.line }
 
-// maxBytes is how much of a page is read.
+// maxBytes limits how much of a page is read.
 const maxBytes = 256 << 10
 
-// Read returns the text of a page without markup, control characters and empty lines, or why there is none.
-// It prefers a language such as "fr".
+// Read requests a page and returns its text without markup, control characters and empty lines. If there is no page, it
+// returns the reason. language is the preferred language, such as "fr".
 func Read(ctx context.Context, url, language string) (text string, failure i18n.Text) {
 	err := get(ctx, url, language, func(answer *http.Response) error {
 		if answer.StatusCode >= http.StatusMultipleChoices {
@@ -57,6 +57,7 @@ func Read(ctx context.Context, url, language string) (text string, failure i18n.
 	return strings.Join(lines, "\n"), ""
 }
 
+// stripMarkup returns the visible text of an HTML page, with line breaks in place of block elements.
 func withoutMarkup(page string) string {
 	const unseen = `<!--.*?-->|<script.*?</script>|<style.*?</style>|<title.*?</title>`
 	page = regexp.MustCompile(`(?is)`+unseen+`|</?(p|br|div|h\d|li|tr|pre)\b[^>]*>`).ReplaceAllString(page, "\n")

@@ -14,20 +14,25 @@ import (
 
 const (
 	shortestPeriod = 200 * time.Millisecond
-	// patience is above the time for which the balancers of the catalogue try a dead backend twice.
+	// requestTimeout is longer than the time that the balancers of the catalogue need to try a dead backend twice.
 	patience = 5 * time.Second
 )
 
-// Result is what some requests have shown.
+// Result summarizes a series of requests.
 type Result struct {
 	Requests, Failed int
-	Late             int           // those of Failed that got no answer in time
-	Outage           time.Duration // from the first request that failed to the last
-	Lasting          bool          // the last one failed
-	Slowest          time.Duration // of the others
+	// Late is the number of failed requests that got no response in time.
+	Late int
+	// Outage is the time from the first failed request to the last failed request.
+	Outage time.Duration
+	// Lasting reports whether the last request failed.
+	Lasting bool
+	// Slowest is the duration of the slowest successful request.
+	Slowest time.Duration
 }
 
-// Get sends one request. A missing or forbidden page fails too, because it shows nothing. A redirect is not followed.
+// Get sends one request and returns an error if it fails. A missing or forbidden page counts as a failure, because
+// visitors see nothing. Redirects are not followed.
 func Get(ctx context.Context, url string) error {
 	return get(ctx, url, "", func(answer *http.Response) error {
 		_, err := io.Copy(io.Discard, answer.Body)
@@ -35,6 +40,7 @@ func Get(ctx context.Context, url string) error {
 	})
 }
 
+// get sends one request on a new connection and passes the response to read, unless its status is an error.
 func get(ctx context.Context, url, language string, read func(*http.Response) error) error {
 	ctx, cancel := context.WithTimeout(ctx, patience)
 	defer cancel()
@@ -61,8 +67,9 @@ func get(ctx context.Context, url, language string, read func(*http.Response) er
 	return read(answer)
 }
 
-// During sends requests at a fixed rate for some time, and waits for their answers. usual is how long one takes: a rate
-// that overloads a program with one worker would look like an outage.
+// During calls get at a fixed rate for the duration d, and waits for all calls to return. usualLatency is how long one
+// request normally takes. It limits the rate, because overloading a program with a single worker would look like an
+// outage.
 func During(ctx context.Context, d, usual time.Duration, get func() error) (r Result) {
 	period := min(d, max(shortestPeriod, 3*usual))
 	answers := make([]struct {

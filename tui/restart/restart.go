@@ -1,4 +1,4 @@
-// Package restart decides when the next copy of a service may be restarted.
+// Package restart decides when the next replica of a service may be restarted.
 package restart
 
 import (
@@ -13,21 +13,26 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// Turns is the restart of some copies, one after the other.
+// Turns tracks the restart of several replicas, one after the other.
 type Turns struct {
 	Waiting []string
-	// awaited has the instances of the present copy, and since when they had their states before its restart.
+	// awaited contains the instances of the replica that is being restarted. The values are the times at which they had
+	// entered their states before the restart.
 	awaited map[string]time.Time
-	imports []link        // of those instances, before the restart
-	limit   time.Duration // the time of the run at which the wait for importers ends; 0 before that wait
+	// imports lists who imported from the awaited instances before the restart.
+	imports []link
+	// deadline is the time of the run at which the wait for the importers ends. It is 0 until that wait begins.
+	limit time.Duration
 }
 
+// importLink records that one instance imports from another.
 type link struct{ importer, exporter string }
 
-// patience is how long a failure may keep the importers from confirming a copy.
+// confirmTimeout is how long a failure may keep the importers from confirming a replica.
 const patience = time.Minute
 
-// Next returns the copy that is restarted now. One must be waiting.
+// Next takes the next replica from Waiting and returns its path, so that the caller can restart it. Waiting must not be
+// empty.
 func (t *Turns) Next(v *live.View) (path string) {
 	path = t.Waiting[0]
 	t.Waiting = t.Waiting[1:]
@@ -52,8 +57,8 @@ func (t *Turns) Next(v *live.View) (path string) {
 	return path
 }
 
-// Back reports whether the present copy works again, and its importers have applied that. stop is the reason to wait no
-// longer; "" for none.
+// Back reports whether the replica that was restarted last works again, and its importers have applied that. If the
+// caller should stop waiting, stopReason says why.
 func (t *Turns) Back(v *live.View) (back bool, stop i18n.Text) {
 	for path, before := range t.awaited {
 		if s, _ := v.Status(path); !pane.Works(s) || s.Restarting || s.Since.Equal(before) {
@@ -66,7 +71,7 @@ func (t *Turns) Back(v *live.View) (back bool, stop i18n.Text) {
 	}
 
 	switch v.Barrier.Cause {
-	case barrier.Working: // it hides Updating, and the tries of an instance that fails may never end
+	case barrier.Working: // this hides Updating, and a failing instance may be retried forever
 		if s, _ := v.Status(v.Barrier.Path); s.Failure != nil && v.Now >= t.limit {
 			return false, i18n.Textf("stopped: %s keeps failing", s.Path)
 		}
@@ -80,6 +85,7 @@ func (t *Turns) Back(v *live.View) (back bool, stop i18n.Text) {
 		has := slices.ContainsFunc(s.Imports, func(i message.Import) bool { return i.Path == l.exporter })
 		switch {
 		case !exists, has && pane.Works(s) && !s.UpdateFailed():
+			// The importer is gone, or it uses the replica again.
 		case s.UpdateFailed(), v.Now >= t.limit:
 			return false, i18n.Textf("stopped: %s has not taken %s back", l.importer, l.exporter)
 		default:
