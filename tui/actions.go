@@ -8,27 +8,27 @@ import (
 
 // globalActions returns the actions that are available everywhere, with the user's key bindings. An action of the
 // focused pane takes precedence over a global action with the same key.
-func (m *Model) globals() []pane.Action { return m.prefs.withKeys(m.everywhere()) }
+func (m *Model) globalActions() []pane.Action { return m.prefs.withKeys(m.defaultGlobalActions()) }
 
-// everywhere returns the global actions with their default keys.
-func (m *Model) everywhere() []pane.Action {
+// defaultGlobalActions returns the global actions with their default keys.
+func (m *Model) defaultGlobalActions() []pane.Action {
 	var all []pane.Action
-	for _, offered := range m.actions {
-		all = append(all, offered()...)
+	for _, actionsOf := range m.actions {
+		all = append(all, actionsOf()...)
 	}
 	return all
 }
 
 // newAction returns an action that calls do and has no intents. off is the reason why it is disabled, or "".
-func act(id, key string, title, off i18n.Text, do func()) pane.Action {
+func newAction(id, key string, title, off i18n.Text, do func()) pane.Action {
 	return pane.Action{ID: id, Key: key, Title: title, Off: off, Do: func() []pane.Intent {
 		do()
 		return nil
 	}}
 }
 
-// actionWithIntent returns an action with a single intent.
-func actionWithIntent(id, key string, title, off i18n.Text, intent pane.Intent) pane.Action {
+// newIntentAction returns an action with a single intent.
+func newIntentAction(id, key string, title, off i18n.Text, intent pane.Intent) pane.Action {
 	return pane.Action{
 		ID:    id,
 		Key:   key,
@@ -42,20 +42,20 @@ func actionWithIntent(id, key string, title, off i18n.Text, intent pane.Intent) 
 // pane uses the key.
 func (m *Model) listActions() []pane.Action {
 	return []pane.Action{
-		act("list.help", "?", "Help", "", m.help),
-		act("list.find", "/", "Find an instance", "", func() { m.palette("#") }),
-		act("list.command", ":", "Run a command", "", func() { m.palette(">") }),
-		act("list.quit", "q", "Show how to quit", "", func() { m.message = pane.ShowStatus{Text: "^Q quits"} }),
-		act("list.design", "1", "Design: files, text, picture", "", func() { m.actByID("lens.design") }),
-		act("list.run", "2", "Run: instances, picture, timeline", "", func() { m.actByID("lens.run") }),
-		act("list.promote", "3", "Promote: where it can go, what that needs, the plan", "", func() {
-			m.actByID("lens.promote")
+		newAction("list.help", "?", "Help", "", m.showHelp),
+		newAction("list.find", "/", "Find an instance", "", func() { m.openPalette("#") }),
+		newAction("list.command", ":", "Run a command", "", func() { m.openPalette(">") }),
+		newAction("list.quit", "q", "Show how to quit", "", func() { m.message = pane.ShowStatus{Text: "^Q quits"} }),
+		newAction("list.design", "1", "Design: files, text, picture", "", func() { m.runGlobalAction("lens.design") }),
+		newAction("list.run", "2", "Run: instances, picture, timeline", "", func() { m.runGlobalAction("lens.run") }),
+		newAction("list.promote", "3", "Promote: where it can go, what that needs, the plan", "", func() {
+			m.runGlobalAction("lens.promote")
 		}),
 	}
 }
 
 // acceptsText reports whether keys insert text in a pane.
-func types(p pane.Pane) bool {
+func acceptsText(p pane.Pane) bool {
 	t, ok := p.(interface{ Typing() bool })
 	return ok && t.Typing()
 }
@@ -63,62 +63,65 @@ func types(p pane.Pane) bool {
 // screenActions returns the global actions that change the layout, the focus or the appearance of the screen.
 func (m *Model) screenActions() []pane.Action {
 	return []pane.Action{
-		act("app.help", "f1", "Help", "", m.help),
-		act("app.palette", "ctrl+p", "Search or run a command", "", func() { m.palette("") }),
-		act("app.leader", "ctrl+k", "More keys", "", func() { m.push(overlay.NewLeader(m.sheet())) }),
-		act("app.next", "f6", "Next pane", "", func() { m.cycle(1) }),
-		act("app.previous", "shift+f6", "Previous pane", "", func() { m.cycle(-1) }),
-		act("app.zoom", "f4", "Full screen", m.zoomOff(), func() { m.layout.zoomed = !m.layout.zoomed }),
-		act("app.explorer", "ctrl+e", "Explorer", "", m.explorer),
-		act("app.both", "ctrl+t", "Show the same object in text and picture", "", m.both),
-		act(redrawID, redrawKey, "Redraw the screen", "", m.redraw),
-		act("app.back", "esc", "Back", "", m.back),
-		act("lens.design", "", "Design: files, text, picture", "", func() { m.lens(Design, "editor") }),
-		act("lens.run", "", "Run: instances, picture, timeline", "", func() { m.lens(Run, "instances") }),
-		act("lens.promote", "", "Promote: where it can go, what that needs, the plan", "", m.runs.showPromote),
-		act("app.theme", "", "Next theme: dark, light, plain, high contrast, as the terminal", "", m.prefs.nextTheme),
-		act("app.motion", "", m.prefs.motionTitle(), "", m.prefs.nextMotion),
-		act("app.mouse", "", m.prefs.mouseTitle(), "", m.prefs.nextMouse),
-		actionWithIntent("focus.files", "", "Go to the files", "", pane.Focus{Pane: "files"}),
-		actionWithIntent("focus.editor", "", "Go to the text", "", pane.Focus{Pane: "editor"}),
-		actionWithIntent("focus.topology", "", "Go to the picture", "", pane.Focus{Pane: "topology"}),
-		actionWithIntent("focus.instances", "", "Go to the instances", "", pane.Focus{Pane: "instances"}),
-		actionWithIntent("focus.problems", "", "Go to the problems", "", pane.Focus{Pane: "problems"}),
-		actionWithIntent("focus.weak", "", "Go to the weak points", "", pane.ShowWeakPoints{}),
-		actionWithIntent("focus.timeline", "", "Go to the timeline", "", pane.Focus{Pane: "timeline"}),
-		actionWithIntent("focus.rules", "", "Go to the rules", "", pane.Focus{Pane: "rules"}),
-		actionWithIntent("focus.logs", "", "Go to the logs", "", pane.Focus{Pane: "logs"}),
-		actionWithIntent("focus.commands", "",
+		newAction("app.help", "f1", "Help", "", m.showHelp),
+		newAction("app.palette", "ctrl+p", "Search or run a command", "", func() { m.openPalette("") }),
+		newAction("app.leader", "ctrl+k", "More keys", "", func() {
+			m.pushOverlay(overlay.NewLeader(m.leaderActions()))
+		}),
+		newAction("app.next", "f6", "Next pane", "", func() { m.cycleFocus(1) }),
+		newAction("app.previous", "shift+f6", "Previous pane", "", func() { m.cycleFocus(-1) }),
+		newAction("app.zoom", "f4", "Full screen", m.whyCannotZoom(), func() { m.layout.zoomed = !m.layout.zoomed }),
+		newAction("app.explorer", "ctrl+e", "Explorer", "", m.toggleExplorer),
+		newAction("app.both", "ctrl+t", "Show the same object in text and picture", "", m.toggleTextAndDiagram),
+		newAction(redrawID, redrawKey, "Redraw the screen", "", m.redraw),
+		newAction("app.back", "esc", "Back", "", m.handleEscape),
+		newAction("lens.design", "", "Design: files, text, picture", "", func() { m.switchLens(Design, "editor") }),
+		newAction("lens.run", "", "Run: instances, picture, timeline", "", func() { m.switchLens(Run, "instances") }),
+		newAction("lens.promote", "", "Promote: where it can go, what that needs, the plan", "", m.runs.showPromote),
+		newAction("app.theme", "",
+			"Next theme: dark, light, plain, high contrast, as the terminal", "", m.prefs.nextTheme),
+		newAction("app.motion", "", m.prefs.motionTitle(), "", m.prefs.toggleMotion),
+		newAction("app.mouse", "", m.prefs.mouseTitle(), "", m.prefs.toggleMouse),
+		newIntentAction("focus.files", "", "Go to the files", "", pane.Focus{Pane: "files"}),
+		newIntentAction("focus.editor", "", "Go to the text", "", pane.Focus{Pane: "editor"}),
+		newIntentAction("focus.topology", "", "Go to the picture", "", pane.Focus{Pane: "topology"}),
+		newIntentAction("focus.instances", "", "Go to the instances", "", pane.Focus{Pane: "instances"}),
+		newIntentAction("focus.problems", "", "Go to the problems", "", pane.Focus{Pane: "problems"}),
+		newIntentAction("focus.weak", "", "Go to the weak points", "", pane.ShowWeakPoints{}),
+		newIntentAction("focus.timeline", "", "Go to the timeline", "", pane.Focus{Pane: "timeline"}),
+		newIntentAction("focus.rules", "", "Go to the rules", "", pane.Focus{Pane: "rules"}),
+		newIntentAction("focus.logs", "", "Go to the logs", "", pane.Focus{Pane: "logs"}),
+		newIntentAction("focus.commands", "",
 			"Go to the commands: they do the same in a shell", "", pane.Focus{Pane: "commands"}),
-		actionWithIntent("focus.inspector", "", "Go to the inspector", "", pane.Focus{Pane: "inspector"}),
+		newIntentAction("focus.inspector", "", "Go to the inspector", "", pane.Focus{Pane: "inspector"}),
 	}
 }
 
 // whyCannotZoom returns the reason why the focused pane cannot be zoomed, or "" if it can.
-func (m *Model) zoomOff() i18n.Text {
-	if sizeOf(m.layout.w, m.layout.h) <= narrow {
+func (m *Model) whyCannotZoom() i18n.Text {
+	if sizeClassOf(m.layout.width, m.layout.height) <= narrowScreen {
 		return "a pane is already in full screen"
 	}
 	return ""
 }
 
 // workspaceActions returns the global actions that open and save files and applications, fix problems, and quit.
-func (m *Model) workActions() []pane.Action {
-	var clean, sound i18n.Text
+func (m *Model) workspaceActions() []pane.Action {
+	var saveOff, nextProblemOff i18n.Text
 	if len(m.snap.Dirty) == 0 {
-		clean = "everything is saved"
+		saveOff = "everything is saved"
 	}
 
 	if len(m.snap.Problems) == 0 {
-		sound = "there is no problem"
+		nextProblemOff = "there is no problem"
 	}
 
 	current := m.language.currentProblem()
-	remedy := i18n.Text("there is no problem here")
+	quickFixOff := i18n.Text("there is no problem here")
 	if current != nil {
-		remedy = ""
+		quickFixOff = ""
 		if len(m.language.fixes.Titles(m.snap, *current, m.cfg.Language)) == 0 {
-			remedy = "there is no quick fix for this problem"
+			quickFixOff = "there is no quick fix for this problem"
 		}
 	}
 
@@ -131,11 +134,11 @@ func (m *Model) workActions() []pane.Action {
 	}
 
 	return []pane.Action{
-		actionWithIntent("app.save", "ctrl+s", "Save all", clean, pane.Save{}),
-		act("app.open", "ctrl+o", "Open a file", "", m.openFile),
-		act("problems.next", "f8", "Next problem", sound, m.language.nextProblem),
-		{ID: "problems.cure", Key: "f7", Title: "Quick fix", Off: remedy, Do: fix},
-		actionWithIntent("app.folder", "", "Open a folder", m.apps.dirtyOff(), pane.Ask{
+		newIntentAction("app.save", "ctrl+s", "Save all", saveOff, pane.Save{}),
+		newAction("app.open", "ctrl+o", "Open a file", "", m.openFilePalette),
+		newAction("problems.next", "f8", "Next problem", nextProblemOff, m.language.nextProblem),
+		{ID: "problems.cure", Key: "f7", Title: "Quick fix", Off: quickFixOff, Do: fix},
+		newIntentAction("app.folder", "", "Open a folder", m.apps.whyUnsaved(), pane.Ask{
 			Title: "Open a folder",
 			Hint:  "its path",
 			Then: func(dir string) []pane.Intent {
@@ -143,38 +146,38 @@ func (m *Model) workActions() []pane.Action {
 				return nil
 			},
 		}),
-		act("app.switch", "", "Show another open application", m.apps.switchOff(), func() {
-			m.push(overlay.NewChoiceOf("Applications side by side", m.apps.others()))
+		newAction("app.switch", "", "Show another open application", m.apps.whyCannotSwitch(), func() {
+			m.pushOverlay(overlay.NewChoiceOf("Applications side by side", m.apps.otherApplicationItems()))
 		}),
-		act("app.welcome", "", "Open a sample", m.apps.dirtyOff(), m.first.show),
-		actionWithIntent("app.new", "", "New application",
-			pane.First(m.apps.createOff(), m.apps.dirtyOff()), m.apps.askNew()),
-		act("app.quit", "ctrl+q", "Quit", "", m.quit),
-		act("app.save-quit", "", "Save everything, then quit", "", func() {
-			m.texts.savedAll(func() { m.runs.confirmLeave(m.sessions.quitNow) })
+		newAction("app.welcome", "", "Open a sample", m.apps.whyUnsaved(), m.welcomeScreen.show),
+		newIntentAction("app.new", "", "New application",
+			pane.First(m.apps.whyCannotCreate(), m.apps.whyUnsaved()), m.apps.newApplicationPrompt()),
+		newAction("app.quit", "ctrl+q", "Quit", "", m.quit),
+		newAction("app.save-quit", "", "Save everything, then quit", "", func() {
+			m.files.saveAllThen(func() { m.runs.confirmLeave(m.sessions.quitNow) })
 		}),
 	}
 }
 
 // leaderActions returns the actions that follow the leader key ^K. A test checks that their letters are unique.
-func (m *Model) sheet() []pane.Action {
+func (m *Model) leaderActions() []pane.Action {
 	byID := map[string]pane.Action{}
-	for _, a := range m.globals() {
+	for _, a := range m.globalActions() {
 		byID[a.ID] = a
 	}
 
-	actions := make([]pane.Action, 0, len(leaders))
-	for _, l := range leaders {
+	actions := make([]pane.Action, 0, len(leaderKeys))
+	for _, l := range leaderKeys {
 		a := byID[l.id]
 		a.Key = m.prefs.keys.After(l.id, l.key)
 		actions = append(actions, a)
 	}
 
-	return append(actions, m.prefs.ownLeaders()...)
+	return append(actions, m.prefs.userLeaderActions()...)
 }
 
 // leaderKeys lists the keys that follow the leader key, in the order in which the leader sheet shows their actions.
-var leaders = []struct{ key, id string }{
+var leaderKeys = []struct{ key, id string }{
 	{"1", "lens.design"},
 	{"2", "lens.run"},
 	{"3", "lens.promote"},
@@ -231,66 +234,67 @@ var leaders = []struct{ key, id string }{
 }
 
 // showHelp lists the available actions, starting with the actions of the focused pane.
-func (m *Model) help() {
+func (m *Model) showHelp() {
 	focus := m.panes[m.layout.focus]
-	own := m.prefs.withKeys(focus.Actions())
+	paneActions := m.prefs.withKeys(focus.Actions())
 	taken := map[string]bool{}
-	for _, a := range own {
+	for _, a := range paneActions {
 		taken[a.Key] = true
 	}
 
 	var global []pane.Action
-	for _, a := range m.globals() {
+	for _, a := range m.globalActions() {
 		if !taken[a.Key] {
 			global = append(global, a)
 		}
 	}
 
-	m.push(overlay.Help([]overlay.Context{
-		{Title: focus.Title(), Actions: own},
+	m.pushOverlay(overlay.Help([]overlay.Context{
+		{Title: focus.Title(), Actions: paneActions},
 		{Title: "Everywhere", Actions: global},
-		{Title: m.prefs.withUserKeys("After ^K"), Actions: m.sheet()},
+		{Title: m.prefs.translateWithUserKeys("After ^K"), Actions: m.leaderActions()},
 	}))
 }
 
 // pushOverlay opens an overlay on top of all others.
-func (m *Model) push(l overlay.Overlay) {
-	overlay.Speak(l, m.th)
-	m.layers = append(m.layers, l)
+func (m *Model) pushOverlay(layer overlay.Overlay) {
+	overlay.Speak(layer, m.theme)
+	m.overlays = append(m.overlays, layer)
 }
 
 // textActions returns the actions that search all files and bring back earlier versions of their text.
 func (m *Model) textActions() []pane.Action {
-	var none i18n.Text
+	var lostOff i18n.Text
 	if len(m.sessions.drafts.lost) == 0 {
-		none = "nothing was left unsaved"
+		lostOff = "nothing was left unsaved"
 	}
 
 	return []pane.Action{
-		act("text.search", "", "Find in all files: also replace", "", m.language.searchAll),
-		act("text.next-hit", "", "Next hit in all files", m.language.hitsOff(), m.language.nextHit),
-		act("text.past", "", "Earlier texts: the versions of this file", m.language.textOff(), func() {
-			m.doAll(m.editor.Update(pane.Past{}))
+		newAction("text.search", "", "Find in all files: also replace", "", m.language.openSearch),
+		newAction("text.next-hit", "", "Next hit in all files", m.language.whyNoHits(), m.language.nextHit),
+		newAction("text.past", "", "Earlier texts: the versions of this file", m.language.whyNoFile(), func() {
+			m.dispatchAll(m.editor.Update(pane.Past{}))
 		}),
-		act("text.lost", "", "Unsaved text of an earlier time", none, m.sessions.offerLost),
+		newAction("text.lost", "", "Unsaved text of an earlier time", lostOff, m.sessions.offerLostDraft),
 	}
 }
 
 // settingsActions returns the actions that edit the settings, check this host and resize panes.
-func (m *Model) personalActions() []pane.Action {
-	var file i18n.Text
+func (m *Model) settingsActions() []pane.Action {
+	var editOff i18n.Text
 	if m.cfg.Settings.File == "" {
-		file = "this terminal has no file of settings"
+		editOff = "this terminal has no file of settings"
 	}
 
 	return []pane.Action{
-		act("app.settings", "", "Settings", "", m.prefs.showSettings),
-		act("app.settings-file", "", "Edit the file of settings", file, m.prefs.editSettings),
-		act("app.doctor", "", "This host: what it has, what it lacks", m.jobs.healthOff(), m.jobs.examine),
-		act("pane.wider", "", "Wider pane", m.fixed(), func() { m.grow(4, 0) }),
-		act("pane.narrower", "", "Narrower pane", m.fixed(), func() { m.grow(-4, 0) }),
-		act("pane.higher", "", "Taller pane", m.fixed(), func() { m.grow(0, 2) }),
-		act("pane.lower", "", "Shorter pane", m.fixed(), func() { m.grow(0, -2) }),
-		act("pane.usual", "", "Give all panes their usual sizes", "", func() { clear(m.layout.sizes) }),
+		newAction("app.settings", "", "Settings", "", m.prefs.showSettings),
+		newAction("app.settings-file", "", "Edit the file of settings", editOff, m.prefs.editSettings),
+		newAction("app.doctor", "", "This host: what it has, what it lacks",
+			m.jobs.whyCannotCheckHost(), m.jobs.checkHost),
+		newAction("pane.wider", "", "Wider pane", m.whyCannotResize(), func() { m.resizeFocusedPane(4, 0) }),
+		newAction("pane.narrower", "", "Narrower pane", m.whyCannotResize(), func() { m.resizeFocusedPane(-4, 0) }),
+		newAction("pane.higher", "", "Taller pane", m.whyCannotResize(), func() { m.resizeFocusedPane(0, 2) }),
+		newAction("pane.lower", "", "Shorter pane", m.whyCannotResize(), func() { m.resizeFocusedPane(0, -2) }),
+		newAction("pane.usual", "", "Give all panes their usual sizes", "", func() { clear(m.layout.sizes) }),
 	}
 }

@@ -101,7 +101,7 @@ func each(t *testing.T, do func(name string, d *desk)) {
 				d = opened(t)
 				happens(d)
 			}
-			d.m.focus(id)
+			d.m.focusPane(id)
 			d.Send(nil)
 			do(name+", "+id, d)
 		}
@@ -110,7 +110,7 @@ func each(t *testing.T, do func(name string, d *desk)) {
 
 // all returns the actions of the root, of all panes, and after the leader key.
 func (d *desk) all() []pane.Action {
-	actions := d.m.globals()
+	actions := d.m.globalActions()
 	for _, id := range paneOrder {
 		actions = append(actions, d.m.panes[id].Actions()...)
 	}
@@ -146,8 +146,8 @@ func TestKeysAreUnique(t *testing.T) {
 	contexts := func(d *desk) map[string][]pane.Action {
 		return map[string][]pane.Action{
 			"the pane":         d.m.panes[d.m.layout.focus].Actions(),
-			"everywhere":       d.m.globals(),
-			"after the leader": d.m.sheet(),
+			"everywhere":       d.m.globalActions(),
+			"after the leader": d.m.leaderActions(),
 		}
 	}
 
@@ -180,7 +180,7 @@ func TestKeysAreUnique(t *testing.T) {
 // No action of the editor and no global one has a letter as key, because letters insert text in the editor.
 func TestLettersAreFreeInTheEditor(t *testing.T) {
 	d := opened(t)
-	for _, a := range append(d.m.globals(), d.m.panes["editor"].Actions()...) {
+	for _, a := range append(d.m.globalActions(), d.m.panes["editor"].Actions()...) {
 		if len(a.Key) == 1 {
 			t.Errorf("%s is the key of %s", a.Key, a.ID)
 		}
@@ -190,9 +190,9 @@ func TestLettersAreFreeInTheEditor(t *testing.T) {
 // Each entry of the sheet after the leader key refers to an existing action.
 func TestSheetNamesActions(t *testing.T) {
 	d := opened(t)
-	for i, a := range d.m.sheet() {
-		if a.ID != leaders[i].id || a.Do == nil || a.Title == "" {
-			t.Errorf("%s after the leader key does %q", leaders[i].key, a.ID)
+	for i, a := range d.m.leaderActions() {
+		if a.ID != leaderKeys[i].id || a.Do == nil || a.Title == "" {
+			t.Errorf("%s after the leader key does %q", leaderKeys[i].key, a.ID)
 		}
 	}
 }
@@ -216,7 +216,7 @@ func TestEveryActionWorks(t *testing.T) {
 				if a.ID != planned.ID || a.Off != "" {
 					continue
 				}
-				d.m.doAll(a.Do())
+				d.m.dispatchAll(a.Do())
 				d.Send(tea.FocusMsg{})
 				d.Keys("down", "esc", "esc", "esc")
 			}
@@ -251,7 +251,7 @@ func TestDisabledActionsTellWhy(t *testing.T) {
 func TestOneNameForEachAction(t *testing.T) {
 	for _, lang := range []diag.Language{diag.English, diag.French} {
 		d := opened(t)
-		for _, a := range d.m.sheet() {
+		for _, a := range d.m.leaderActions() {
 			name := overlay.Name(locale.In(lang, a.Title))
 			if width := cell.Width(locale.In(lang, overlay.KeyName(a.Key)) + " " + name); width > 25 {
 				t.Errorf("%s: %q is cut in the sheet", a.ID, name)

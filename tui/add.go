@@ -23,17 +23,17 @@ import (
 )
 
 // addActions returns the actions that add software. Their titles contain the words that users search for.
-func (ap *applications) addActions() []pane.Action {
+func (ap *appController) addActions() []pane.Action {
 	const title = "Add a component: your application from its Procfile, a database, a cache, a package"
 	return []pane.Action{
-		act(pane.AddComponent, "", title, ap.runs.jobs.busy(), ap.addComponent),
-		actionWithIntent("app.add-service", "", "New component or service: a command, an image, a folder",
+		newAction(pane.AddComponent, "", title, ap.runs.jobs.whyBusy(), ap.addComponent),
+		newIntentAction("app.add-service", "", "New component or service: a command, an image, a folder",
 			"", topology.AddService{}),
 	}
 }
 
 // showAddHint tells the user how to add software if the application has none.
-func (ap *applications) adviseAdding() {
+func (ap *appController) showAddHint() {
 	switch r := ap.snap.Result; {
 	case pane.HasSoftware(r.App) || ap.message.Text != "":
 		// No hint is needed, or it would replace another message.
@@ -45,23 +45,23 @@ func (ap *applications) adviseAdding() {
 }
 
 // addComponent lets the user choose a package. The change is computed from the saved files, so it first asks to save.
-func (ap *applications) addComponent() {
+func (ap *appController) addComponent() {
 	r := ap.snap.Result
 	create := ap.cfg.CreateEmpty
 	switch {
-	case len(ap.unsaved()) > 0:
+	case len(ap.unsavedFiles()) > 0:
 		ap.whenSaved("Save these files, then add a component?", ap.addComponent)
 
 	case len(r.Files) == 0 && create != nil:
 		dir := ap.ws.Dir()
-		ap.do(pane.Confirm{
+		ap.dispatch(pane.Confirm{
 			Title: "Create an application in this folder?",
 			Yes:   true,
 			Lines: []i18n.Text{"It gets the folders descriptor, graph and instances.", "Your files stay as they are."},
 			Then: func() []pane.Intent {
 				ap.writeFiles("creating the application", func(context.Context) error { return create(dir) }, func() {
-					ap.ran("created the application", "new", "--empty", dir)
-					ap.runs.edits.beside(ap.snap.Result.FirstLine(ap.firstFile()))
+					ap.recordCommand("created the application", "new", "--empty", dir)
+					ap.runs.edits.showWithoutFocus(ap.snap.Result.FirstLine(ap.firstFile()))
 					ap.listPackages()
 				})
 				return nil
@@ -73,7 +73,7 @@ func (ap *applications) addComponent() {
 			Text:    "cannot add a component: correct the mistakes in the files first",
 			Problem: true,
 		}
-		ap.runs.focus("problems")
+		ap.runs.focusPane("problems")
 
 	default:
 		ap.listPackages()
@@ -81,7 +81,7 @@ func (ap *applications) addComponent() {
 }
 
 // writeFiles calls write in the background, rescans the folder, and calls then if both have succeeded.
-func (ap *applications) writeFiles(what i18n.Text, write func(context.Context) error, then func()) {
+func (ap *appController) writeFiles(what i18n.Text, write func(context.Context) error, then func()) {
 	ap.runs.changeFiles(what, func(ctx context.Context) (setup.Changes, error) {
 		return setup.Changes{}, write(ctx)
 	}, then)
@@ -89,31 +89,31 @@ func (ap *applications) writeFiles(what i18n.Text, write func(context.Context) e
 
 // listPackages reads the packages of the application in the background, and offers them to the user together with the
 // built-in packages.
-func (ap *applications) listPackages() {
+func (ap *appController) listPackages() {
 	ws := ap.ws
 	project := ap.projectDir()
-	ap.later(func() tea.Msg {
+	ap.queueCmd(func() tea.Msg {
 		var forms []*addForm
 		d, err := edit.Open(ws.Dir())
 		if err == nil {
 			forms = addForms(d, ws.Snapshot(), project)
 		}
 
-		return outcome(func() {
+		return callbackMsg(func() {
 			switch {
 			case ap.ws != ws:
 				// The user has opened another application in the meantime.
 			case err != nil:
-				ap.runs.failed("adding a component", err)
+				ap.runs.showFailure("adding a component", err)
 			default:
-				ap.offer("Add a component", forms)
+				ap.offerForms("Add a component", forms)
 			}
 		})
 	})
 }
 
 // offerForms lets the user choose one of the forms, and opens it.
-func (ap *applications) offer(title i18n.Text, forms []*addForm) {
+func (ap *appController) offerForms(title i18n.Text, forms []*addForm) {
 	var items []overlay.Item
 	for _, f := range forms {
 		items = append(items, overlay.Item{
@@ -126,7 +126,7 @@ func (ap *applications) offer(title i18n.Text, forms []*addForm) {
 		})
 	}
 
-	ap.push(overlay.NewChoiceOf(title, items))
+	ap.pushOverlay(overlay.NewChoiceOf(title, items))
 }
 
 // addForm asks the user for the options of a package or service, and recomputes the change after each answer.
@@ -136,33 +136,33 @@ type addForm struct {
 	// fields contains the fields with their initial values.
 	fields []overlay.Field
 	// skipPreview makes the button write the change without showing the files first.
-	atOnce bool
+	skipPreview bool
 	// buildEdit returns the edit that the answers describe, and the arguments of the equivalent "roboconf add" command.
-	request func(answers map[string]string) (do func(context.Context, *edit.Draft) error, args []string, err error)
+	buildEdit func(answers map[string]string) (do func(context.Context, *edit.Draft) error, args []string, err error)
 
-	ap      *applications
+	apps    *appController
 	form    *overlay.Form
 	answers map[string]string
 	// generation counts the computations, because only the result of the last one is shown.
-	asked int
+	generation int
 	// invalidField is the ID of the field whose change made the computation fail.
-	wrong  string
-	change *edit.Change
-	args   []string
+	invalidField string
+	change       *edit.Change
+	args         []string
 }
 
 // missingAnswerError reports a required field that has no value.
-type missingAnswer struct {
+type missingAnswerError struct {
 	field string
 	text  i18n.Text
 }
 
-func (m missingAnswer) Error() string    { return m.text.String() }
-func (m missingAnswer) Words() i18n.Text { return m.text }
+func (m missingAnswerError) Error() string    { return m.text.String() }
+func (m missingAnswerError) Words() i18n.Text { return m.text }
 
 // open shows the form and computes the change for its initial values.
-func (f *addForm) open(ap *applications) {
-	f.ap = ap
+func (f *addForm) open(ap *appController) {
+	f.apps = ap
 	f.answers = map[string]string{}
 	for _, field := range f.fields {
 		f.answers[field.ID] = field.Value
@@ -176,82 +176,82 @@ func (f *addForm) open(ap *applications) {
 	}
 
 	button := i18n.Text("Show the change")
-	accept := f.preview
-	if f.atOnce {
+	accept := f.showPreview
+	if f.skipPreview {
 		button = "Add"
-		accept = f.write
+		accept = f.writeChange
 	}
 
 	f.form = overlay.NewForm(title, button, "Computing the change...", overlay.FormActions{
-		Retry:  func() { f.compute(f.wrong) },
+		Retry:  func() { f.computeChange(f.invalidField) },
 		Accept: accept,
 		Change: func(id, value string) {
 			f.answers[id] = value
 			if id == sourceField && value != "" {
-				f.answers[id] = ap.expand(value)
+				f.answers[id] = ap.expandPath(value)
 			}
-			f.compute(id)
+			f.computeChange(id)
 		},
 	})
 
-	ap.push(f.form)
+	ap.pushOverlay(f.form)
 
-	if f.atOnce {
-		ap.adding = f.form
+	if f.skipPreview {
+		ap.serviceForm = f.form
 	}
 
-	f.compute("")
+	f.computeChange("")
 }
 
 // computeChange computes the change in the background. changedField is the ID of the field that the user has edited, or
 // "" for the initial values.
-func (f *addForm) compute(changed string) {
-	f.asked++
-	asked := f.asked
-	dir := f.ap.ws.Dir()
-	lang := f.ap.cfg.Language
+func (f *addForm) computeChange(changedField string) {
+	f.generation++
+	generation := f.generation
+	dir := f.apps.ws.Dir()
+	lang := f.apps.cfg.Language
 
-	do, args, err := f.request(maps.Clone(f.answers))
-	if _, missing := errors.AsType[missingAnswer](err); missing && changed == "" {
+	apply, args, err := f.buildEdit(maps.Clone(f.answers))
+	if _, missing := errors.AsType[missingAnswerError](err); missing && changedField == "" {
 		// Show the fields immediately, so that they are there for the next key.
-		f.form.Show(f.content(err))
+		f.form.Show(f.formContent(err))
 		return
 	}
 
-	f.ap.later(func() tea.Msg {
-		var c *edit.Change
+	f.apps.queueCmd(func() tea.Msg {
+		var change *edit.Change
 		if err == nil {
-			c, err = draft(dir, lang, do)
+			change, err = draftChange(dir, lang, apply)
 		}
 
-		return outcome(func() {
-			if asked != f.asked {
+		return callbackMsg(func() {
+			if generation != f.generation {
 				return
 			}
 
-			f.change = c
+			f.change = change
 			f.args = args
 
 			if err == nil {
-				f.wrong = ""
+				f.invalidField = ""
 			} else {
-				f.wrong = cmp.Or(f.wrong, changed)
+				f.invalidField = cmp.Or(f.invalidField, changedField)
 			}
 
-			f.form.Show(f.content(err))
+			f.form.Show(f.formContent(err))
 
-			if err != nil || len(c.Cautions) > 0 {
-				f.ap.typedAhead = nil
+			if err != nil || len(change.Cautions) > 0 {
+				f.apps.typedAhead = nil
 			}
 		})
 	})
 }
 
 // draftChange applies an edit to a draft of the application in dir and returns the resulting change. It writes nothing.
-func draft(dir string, lang diag.Language, do func(context.Context, *edit.Draft) error) (*edit.Change, error) {
+func draftChange(dir string, lang diag.Language, apply func(context.Context, *edit.Draft) error) (*edit.Change, error) {
 	d, err := edit.Open(dir)
 	if err == nil {
-		err = do(context.Background(), d)
+		err = apply(context.Background(), d)
 	}
 
 	if err != nil {
@@ -267,14 +267,14 @@ func draft(dir string, lang diag.Language, do func(context.Context, *edit.Draft)
 }
 
 // formContent returns the fields with the current answers, followed by the notes of the change or by err.
-func (f *addForm) content(err error) overlay.FormContent {
-	c := overlay.FormContent{Failed: err != nil, Wrong: f.wrong}
+func (f *addForm) formContent(err error) overlay.FormContent {
+	c := overlay.FormContent{Failed: err != nil, Wrong: f.invalidField}
 	for _, field := range f.fields {
 		field.Value = f.answers[field.ID]
 		c.Fields = append(c.Fields, field)
 	}
 
-	if m, ok := errors.AsType[missingAnswer](err); ok {
+	if m, ok := errors.AsType[missingAnswerError](err); ok {
 		c.Wrong = m.field
 		c.Empty = true
 	}
@@ -296,32 +296,32 @@ func (f *addForm) content(err error) overlay.FormContent {
 }
 
 // showPreview shows the change. Enter writes the whole change, whichever file is selected.
-func (f *addForm) preview() {
+func (f *addForm) showPreview() {
 	if len(f.change.Files) == 0 {
-		f.ap.message = pane.ShowStatus{Text: "nothing to change: the application has that already"}
+		f.apps.message = pane.ShowStatus{Text: "nothing to change: the application has that already"}
 		return
 	}
 
-	p := pane.Preview{
+	preview := pane.Preview{
 		Title:   "Write these changes?",
 		Accept:  "Write the files",
-		Sights:  sightsOf(f.change),
-		Options: []pane.Action{act("add.back", "b", "Back", "", func() { f.ap.push(f.form) })},
+		Sights:  previewItems(f.change),
+		Options: []pane.Action{newAction("add.back", "b", "Back", "", func() { f.apps.pushOverlay(f.form) })},
 	}
 
-	for i := range p.Sights {
-		p.Sights[i].Take = func() []pane.Intent {
-			f.write()
+	for i := range preview.Sights {
+		preview.Sights[i].Take = func() []pane.Intent {
+			f.writeChange()
 			return nil
 		}
 	}
 
-	f.ap.do(p)
+	f.apps.dispatch(preview)
 }
 
 // previewItems returns the items of the preview of a change: its summary, its files, and the folders that are copied as
 // a whole.
-func sightsOf(c *edit.Change) []pane.Sight {
+func previewItems(c *edit.Change) []pane.Sight {
 	summary := pane.Sight{Title: "Summary"}
 	for _, caution := range c.Cautions {
 		summary.Cautions = append(summary.Cautions, caution.MapRaw(oneLine))
@@ -358,12 +358,12 @@ func sightsOf(c *edit.Change) []pane.Sight {
 }
 
 // writeChange writes the change as one step that can be undone.
-func (f *addForm) write() {
-	ap := f.ap
+func (f *addForm) writeChange() {
+	ap := f.apps
 	c := f.change
-	if off := ap.writeOff(); off != "" {
+	if off := ap.whyCannotWrite(); off != "" {
 		ap.message = pane.ShowStatus{Text: off, Problem: true}
-		ap.push(f.form)
+		ap.pushOverlay(f.form)
 		return
 	}
 
@@ -373,7 +373,7 @@ func (f *addForm) write() {
 			return
 		}
 
-		ap.ran(c.Title, slices.Concat([]string{"add"}, f.args, []string{"--site", ap.ws.Dir()})...)
+		ap.recordCommand(c.Title, slices.Concat([]string{"add"}, f.args, []string{"--site", ap.ws.Dir()})...)
 
 		if ap.runs.run == nil {
 			ap.message.Text = i18n.Textf("%s; F5 runs the application, ^K u undoes it", c.Title)
@@ -383,7 +383,7 @@ func (f *addForm) write() {
 
 // undoWrittenChange restores the files as they were before c. It refuses if one of them was edited since. The step is
 // then dropped, so that it does not block earlier steps.
-func (ap *applications) undoAdding(step *undoStep, c *edit.Change) {
+func (ap *appController) undoWrittenChange(step *undoStep, c *edit.Change) {
 	base := ap.snap.Result.Base
 	for _, file := range c.Files {
 		if name := path.Join(base, file.Name); ap.snap.Dirty[name] {
@@ -391,20 +391,20 @@ func (ap *applications) undoAdding(step *undoStep, c *edit.Change) {
 				Text:    i18n.Textf("not undone: %s has unsaved text", name),
 				Problem: true,
 			}
-			step.off = false
+			step.undone = false
 			return
 		}
 	}
 
 	ap.writeFiles("undoing the change", c.Reversed().Write, func() {
 		ap.message = pane.ShowStatus{Text: i18n.Textf("undone: %s", step.title)}
-		ap.followFiles()
+		ap.applyWrittenFiles()
 	})
 }
 
 // applyWrittenFiles updates the run after files were written, unless live reload has already started to do so.
-func (ap *applications) followFiles() {
-	if !ap.runs.liveReload() {
-		ap.followText()
+func (ap *appController) applyWrittenFiles() {
+	if !ap.runs.isLiveReloadOn() {
+		ap.applyModelToRun()
 	}
 }

@@ -63,7 +63,7 @@ func addForms(d *edit.Draft, snap *workspace.Snapshot, project string) []*addFor
 	}
 
 	slices.SortFunc(forms[1:], func(a, b *addForm) int { return strings.Compare(a.name, b.name) })
-	return append(forms, ownForms(snap.Result, project)[:2]...)
+	return append(forms, customServiceForms(snap.Result, project)[:2]...)
 }
 
 // sourceFolders returns the folders of the application that have a Procfile. The paths are relative to the model, and
@@ -116,11 +116,11 @@ func appForm(d *edit.Draft, snap *workspace.Snapshot) *addForm {
 	}
 
 	f := &addForm{
-		name:    edit.AppPackage,
-		title:   "Your application",
-		detail:  "with its processes, behind a balancer",
-		fields:  []overlay.Field{source, name, form},
-		request: appRequest,
+		name:      edit.AppPackage,
+		title:     "Your application",
+		detail:    "with its processes, behind a balancer",
+		fields:    []overlay.Field{source, name, form},
+		buildEdit: buildAppEdit,
 	}
 
 	for _, field := range serviceFields {
@@ -156,22 +156,22 @@ func appForm(d *edit.Draft, snap *workspace.Snapshot) *addForm {
 
 // buildAppEdit returns the edit that adds the user's application as the answers describe it, and the arguments of the
 // equivalent "roboconf add" command.
-func appRequest(answers map[string]string) (func(context.Context, *edit.Draft) error, []string, error) {
-	a := edit.App{
+func buildAppEdit(answers map[string]string) (func(context.Context, *edit.Draft) error, []string, error) {
+	app := edit.App{
 		Name:     strings.TrimSpace(answers[nameField]),
 		Source:   answers[sourceField],
 		Form:     edit.Form(strings.TrimSpace(answers[formField])),
 		Balancer: strings.TrimSpace(answers[balancerField]),
-		Packages: listed(answers[packagesField]),
+		Packages: splitList(answers[packagesField]),
 		Port:     strings.TrimSpace(answers[portField]),
 	}
-	if a.Source == "" {
-		return nil, nil, missingAnswer{sourceField, "Type the path of the folder of your program."}
+	if app.Source == "" {
+		return nil, nil, missingAnswerError{sourceField, "Type the path of the folder of your program."}
 	}
 
 	if typed := strings.TrimSpace(answers[countField]); typed != "" {
-		a.Count, _ = strconv.Atoi(typed)
-		if a.Count < 1 {
+		app.Count, _ = strconv.Atoi(typed)
+		if app.Count < 1 {
 			return nil, nil, i18n.Errorf("the number of web processes is 1 or more")
 		}
 	}
@@ -180,7 +180,7 @@ func appRequest(answers map[string]string) (func(context.Context, *edit.Draft) e
 	for _, field := range serviceFields {
 		if name := strings.TrimSpace(answers[field.ID]); name != "" && name != noService {
 			needs = append(needs, name)
-			a.Needs = append(a.Needs, catalogue.Ref{Kind: catalogue.FromProgram, Location: name})
+			app.Needs = append(app.Needs, catalogue.Ref{Kind: catalogue.FromProgram, Location: name})
 		}
 	}
 
@@ -188,22 +188,22 @@ func appRequest(answers map[string]string) (func(context.Context, *edit.Draft) e
 	if needs == nil && slices.ContainsFunc(serviceFields, answered) {
 		// An empty list, unlike nil, keeps the edit from proposing services.
 		needs = []string{noService}
-		a.Needs = []catalogue.Ref{}
+		app.Needs = []catalogue.Ref{}
 	}
 
 	args := slices.Concat(
 		[]string{edit.AppPackage},
-		strings.Fields(a.Name),
-		flagWith(sourceField, a.Source),
-		flagWith(formField, string(a.Form)),
-		flagWith("needs", needs...),
-		flagWith(countField, strings.TrimSpace(answers[countField])),
-		flagWith(balancerField, a.Balancer),
-		flagWith(packagesField, a.Packages...),
-		flagWith(portField, a.Port),
+		strings.Fields(app.Name),
+		flagArgs(sourceField, app.Source),
+		flagArgs(formField, string(app.Form)),
+		flagArgs("needs", needs...),
+		flagArgs(countField, strings.TrimSpace(answers[countField])),
+		flagArgs(balancerField, app.Balancer),
+		flagArgs(packagesField, app.Packages...),
+		flagArgs(portField, app.Port),
 	)
 
-	return func(ctx context.Context, d *edit.Draft) error { return d.AddApp(ctx, a) }, args, nil
+	return func(ctx context.Context, d *edit.Draft) error { return d.AddApp(ctx, app) }, args, nil
 }
 
 // serviceForm returns the form for a package. It asks which components get a binding, and where the server runs.
@@ -214,33 +214,33 @@ func serviceForm(r *load.Result, p *catalogue.Package) *addForm {
 		f.fields = append(f.fields, consumerField(r))
 	}
 	if example.Machine != "" {
-		f.fields = append(f.fields, machineField(r, serverMachine))
+		f.fields = append(f.fields, machineField(r, serverMachineHint))
 	}
 
-	f.request = func(answers map[string]string) (func(context.Context, *edit.Draft) error, []string, error) {
+	f.buildEdit = func(answers map[string]string) (func(context.Context, *edit.Draft) error, []string, error) {
 		s := edit.Service{
 			Ref: catalogue.Ref{Kind: catalogue.FromProgram, Location: p.Name},
-			For: listed(answers[forField]),
+			For: splitList(answers[forField]),
 			On:  strings.TrimSpace(answers[onField]),
 		}
-		args := slices.Concat([]string{p.Name}, flagWith(forField, s.For...), flagWith(onField, s.On))
+		args := slices.Concat([]string{p.Name}, flagArgs(forField, s.For...), flagArgs(onField, s.On))
 		return func(ctx context.Context, d *edit.Draft) error { return d.Add(ctx, s) }, args, nil
 	}
 
 	return f
 }
 
-const serverMachine i18n.Text = "for its server; by default the one that has it, or a new one"
+const serverMachineHint i18n.Text = "for its server; by default the one that has it, or a new one"
 
 // machineField returns a field that offers the machines that can get one more instance.
 func machineField(r *load.Result, hint i18n.Text) overlay.Field {
-	on := overlay.Field{ID: onField, Label: "Machine", Hint: hint, Closed: true}
-	for at, i := range model.Walk(r.App.Instances) {
+	field := overlay.Field{ID: onField, Label: "Machine", Hint: hint, Closed: true}
+	for path, i := range model.Walk(r.App.Instances) {
 		if c := r.App.Graph.Component(i.Component); c != nil && r.App.Graph.IsMachine(c) && i.Count <= 1 {
-			on.Choices = append(on.Choices, overlay.Choice{Value: at, Detail: i18n.Raw(i.Component)})
+			field.Choices = append(field.Choices, overlay.Choice{Value: path, Detail: i18n.Raw(i.Component)})
 		}
 	}
-	return on
+	return field
 }
 
 // consumerField returns a field that offers the software components of the application. If all of them extend one
@@ -255,7 +255,7 @@ func consumerField(r *load.Result) overlay.Field {
 	field.Closed = true
 
 	g := r.App.Graph
-	var tops []string
+	var roots []string
 	for _, c := range g.Components() {
 		if g.IsMachine(c) || r.PackageOf(c.File) != nil {
 			continue
@@ -263,7 +263,7 @@ func consumerField(r *load.Result) overlay.Field {
 
 		choice := overlay.Choice{Value: c.Name}
 		if super := g.Component(c.Extends.Name); super == nil || r.PackageOf(super.File) != nil {
-			tops = append(tops, c.Name)
+			roots = append(roots, c.Name)
 		} else {
 			choice.Detail = i18n.Textf("extends %s", super.Name)
 		}
@@ -271,18 +271,18 @@ func consumerField(r *load.Result) overlay.Field {
 		field.Choices = append(field.Choices, choice)
 	}
 
-	if len(tops) == 1 {
-		field.Value = tops[0]
+	if len(roots) == 1 {
+		field.Value = roots[0]
 	}
 
 	return field
 }
 
 // splitList splits a list whose items are separated by commas or spaces.
-func listed(text string) []string { return strings.Fields(strings.ReplaceAll(text, ",", " ")) }
+func splitList(text string) []string { return strings.Fields(strings.ReplaceAll(text, ",", " ")) }
 
 // flagArgs returns the command line arguments for a flag with comma-separated values, or nil if there are no values.
-func flagWith(name string, values ...string) []string {
+func flagArgs(name string, values ...string) []string {
 	if value := strings.Join(values, ","); value != "" {
 		return []string{"--" + name, value}
 	}

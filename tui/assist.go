@@ -16,18 +16,18 @@ import (
 )
 
 // languageController provides the language features at the cursor: completion, rename, quick fixes and search.
-type language struct {
+type languageController struct {
 	*shared
-	texts *texts
-	edits *edits
+	files *fileController
+	edits *editController
 
-	problems *problems.Pane
-	fixes    pane.Fixes
-	trail    []source.Place // the places from which the user has jumped
-	search   *search        // the last search in all files, or nil
+	problems    *problems.Pane
+	fixes       pane.Fixes
+	jumpHistory []source.Place // the places from which the user has jumped
+	search      *searchDialog  // the last search in all files, or nil
 }
 
-func (lang *language) carryOut(intent pane.Intent) bool {
+func (lang *languageController) handleIntent(intent pane.Intent) bool {
 	r, mine := intent.(pane.Renames)
 	if mine {
 		lang.renameSelected(r)
@@ -35,30 +35,30 @@ func (lang *language) carryOut(intent pane.Intent) bool {
 	return mine
 }
 
-func (lang *language) forget() {
-	lang.trail = nil
+func (lang *languageController) reset() {
+	lang.jumpHistory = nil
 	lang.search = nil
 }
 
 // languageActions returns the actions for the name at the cursor.
-func (lang *language) languageActions() []pane.Action {
-	var none i18n.Text
+func (lang *languageController) languageActions() []pane.Action {
+	var noFileOff i18n.Text
 	if lang.editor.Place().File == "" {
-		none = "no file is open: ^O opens one"
+		noFileOff = "no file is open: ^O opens one"
 	}
 
-	foreign := none
-	if none == "" && assist.Of(lang.editor.Place().File) == nil {
-		foreign = "this file is not part of the model"
+	notModelOff := noFileOff
+	if noFileOff == "" && assist.Of(lang.editor.Place().File) == nil {
+		notModelOff = "this file is not part of the model"
 	}
 
-	code := lang.codeHere()
-	unknown := i18n.Text("")
+	code := lang.currentProblemCode()
+	explainOff := i18n.Text("")
 	if code == "" {
-		unknown = "there is no problem here"
+		explainOff = "there is no problem here"
 	}
 
-	rename := act("text.rename", "f2", "Rename", none, lang.rename)
+	rename := newAction("text.rename", "f2", "Rename", noFileOff, lang.renameAtCursor)
 	if lang.layout.focus == "files" {
 		for _, a := range lang.panes["files"].Actions() {
 			if a.ID == "files.rename" {
@@ -69,21 +69,23 @@ func (lang *language) languageActions() []pane.Action {
 	}
 
 	return []pane.Action{
-		act("text.hover", "f9", "What is this?", foreign, lang.hover),
-		act("text.definition", "f12", "Definition", none, lang.definition),
-		act("text.references", "shift+f12", "Where it is used", none, lang.references),
+		newAction("text.hover", "f9", "What is this?", notModelOff, lang.showHover),
+		newAction("text.definition", "f12", "Definition", noFileOff, lang.goToDefinition),
+		newAction("text.references", "shift+f12", "Where it is used", noFileOff, lang.goToReferences),
 		rename,
-		act("text.actions", "shift+f7", "Refactor here", none, lang.changes),
-		act("text.format", "", "Format the file", foreign, lang.format),
-		act("text.explain", "shift+f9", "What does this problem mean?", unknown, func() { lang.explainCode(code) }),
-		act("text.back", "", "Jump back: to where you came from", lang.backOff(), lang.comeBack),
-		act("text.take-back", "", "Undo everywhere: the last change in all files",
-			lang.edits.undoLastOff(), lang.edits.undoLast),
+		newAction("text.actions", "shift+f7", "Refactor here", noFileOff, lang.showRefactorings),
+		newAction("text.format", "", "Format the file", notModelOff, lang.formatFile),
+		newAction("text.explain", "shift+f9", "What does this problem mean?", explainOff, func() {
+			lang.explainCode(code)
+		}),
+		newAction("text.back", "", "Jump back: to where you came from", lang.whyCannotJumpBack(), lang.jumpBack),
+		newAction("text.take-back", "", "Undo everywhere: the last change in all files",
+			lang.edits.whyCannotUndo(), lang.edits.undoLast),
 	}
 }
 
 // showHover describes the word under the cursor.
-func (lang *language) hover() {
+func (lang *languageController) showHover() {
 	at := lang.editor.Place()
 	answer, ok := assist.Of(at.File).Hover(lang.querySnapshot(), at.File, at.Span.End)
 	if !ok {
@@ -91,23 +93,23 @@ func (lang *language) hover() {
 		return
 	}
 
-	lang.push(overlay.NewPage("What is this?", readable(answer.Markdown)))
+	lang.pushOverlay(overlay.NewPage("What is this?", markdownLines(answer.Markdown)))
 }
 
-// readable converts Markdown to the lines of a page.
-func readable(markdown string) []overlay.Line {
+// markdownLines converts Markdown to the lines of a page.
+func markdownLines(markdown string) []overlay.Line {
 	var lines []overlay.Line
-	code := false
+	inCode := false
 	for l := range strings.SplitSeq(strings.TrimSpace(markdown), "\n") {
 		if strings.HasPrefix(l, "```") {
-			code = !code
+			inCode = !inCode
 			continue
 		}
 
 		isBold := strings.HasPrefix(l, "**") && strings.HasSuffix(l, "**")
-		heading := !code && (strings.HasPrefix(l, "#") || isBold)
+		heading := !inCode && (strings.HasPrefix(l, "#") || isBold)
 
-		if !code {
+		if !inCode {
 			l = strings.NewReplacer("**", "", "`", "").Replace(strings.TrimLeft(l, "# "))
 		} else {
 			l = "    " + strings.ReplaceAll(l, "\t", "    ")
@@ -119,40 +121,40 @@ func readable(markdown string) []overlay.Line {
 	return lines
 }
 
-// definition jumps to the declaration of the name at the cursor, or lets the user choose between several.
-func (lang *language) definition() {
+// goToDefinition jumps to the declaration of the name at the cursor, or lets the user choose between several.
+func (lang *languageController) goToDefinition() {
 	at := lang.editor.Place()
-	lang.goTo("Where it is declared", assist.Definition(lang.querySnapshot(), at.File, at.Span.End),
+	lang.goToOrChoose("Where it is declared", assist.Definition(lang.querySnapshot(), at.File, at.Span.End),
 		"the name under the cursor is declared nowhere")
 }
 
-// references shows where the name at the cursor is used.
-func (lang *language) references() {
+// goToReferences shows where the name at the cursor is used.
+func (lang *languageController) goToReferences() {
 	at := lang.editor.Place()
-	lang.goTo("Where it is used", assist.References(lang.querySnapshot(), at.File, at.Span.End, true),
+	lang.goToOrChoose("Where it is used", assist.References(lang.querySnapshot(), at.File, at.Span.End, true),
 		"the cursor is on no name")
 }
 
 // goToOrChoose jumps to the only spot, or lets the user choose among several. If there is none, it shows emptyMessage.
-func (lang *language) goTo(title i18n.Text, spots []assist.Spot, none i18n.Text) {
+func (lang *languageController) goToOrChoose(title i18n.Text, spots []assist.Spot, emptyMessage i18n.Text) {
 	switch len(spots) {
 	case 0:
-		lang.message = pane.ShowStatus{Text: none, Problem: true}
+		lang.message = pane.ShowStatus{Text: emptyMessage, Problem: true}
 	case 1:
-		lang.jump(spots[0])
+		lang.jumpTo(spots[0])
 	default:
 		items := make([]overlay.Item, len(spots))
 		for i, s := range spots {
 			items[i] = lang.spotItem(s)
 		}
-		lang.push(overlay.NewChoiceOf(title, items))
+		lang.pushOverlay(overlay.NewChoiceOf(title, items))
 	}
 }
 
 // spotItem returns a list item that shows the line of a spot and jumps to it.
-func (lang *language) spotItem(s assist.Spot) overlay.Item {
+func (lang *languageController) spotItem(s assist.Spot) overlay.Item {
 	item := overlay.Item{Title: i18n.Raw(s.File), Do: func() []pane.Intent {
-		lang.jump(s)
+		lang.jumpTo(s)
 		return nil
 	}}
 
@@ -171,46 +173,46 @@ func (lang *language) spotItem(s assist.Spot) overlay.Item {
 }
 
 // jumpTo opens a spot in the editor and remembers the current place.
-func (lang *language) jump(s assist.Spot) {
+func (lang *languageController) jumpTo(s assist.Spot) {
 	if s.Dir != "" {
 		lang.message = pane.ShowStatus{Text: i18n.Textf("it is in another application: %s/%s", s.Dir, s.File)}
 		return
 	}
-	lang.depart()
-	lang.texts.openFile(pane.Open{File: s.File, Span: source.Span{Start: s.Span.Start, End: s.Span.Start}})
+	lang.rememberPlace()
+	lang.files.openFile(pane.Open{File: s.File, Span: source.Span{Start: s.Span.Start, End: s.Span.Start}})
 }
 
 // rememberPlace adds the current place to the history for jumpBack, unless it is already the last entry.
-func (lang *language) depart() {
+func (lang *languageController) rememberPlace() {
 	at := lang.editor.Place()
-	isLastEntry := len(lang.trail) > 0 && lang.trail[len(lang.trail)-1] == at
+	isLastEntry := len(lang.jumpHistory) > 0 && lang.jumpHistory[len(lang.jumpHistory)-1] == at
 	if at.File != "" && !isLastEntry {
-		lang.trail = append(lang.trail, at)
+		lang.jumpHistory = append(lang.jumpHistory, at)
 	}
 }
 
-func (lang *language) backOff() i18n.Text {
-	if len(lang.trail) == 0 {
+func (lang *languageController) whyCannotJumpBack() i18n.Text {
+	if len(lang.jumpHistory) == 0 {
 		return "there is no previous position"
 	}
 	return ""
 }
 
-// comeBack returns to the place before the last jump.
-func (lang *language) comeBack() {
-	last := lang.trail[len(lang.trail)-1]
-	lang.trail = lang.trail[:len(lang.trail)-1]
-	lang.texts.openFile(pane.Open{File: last.File, Span: last.Span})
+// jumpBack returns to the place before the last jump.
+func (lang *languageController) jumpBack() {
+	last := lang.jumpHistory[len(lang.jumpHistory)-1]
+	lang.jumpHistory = lang.jumpHistory[:len(lang.jumpHistory)-1]
+	lang.files.openFile(pane.Open{File: last.File, Span: last.Span})
 }
 
 // renameAtCursor asks for a new name for the object at the cursor, and changes the name everywhere.
-func (lang *language) rename() { lang.renameAt(lang.editor.Place(), func(string) {}) }
+func (lang *languageController) renameAtCursor() { lang.renameAt(lang.editor.Place(), func(string) {}) }
 
 // renameAt asks for a new name for the object at a place, and calls then after the change.
-func (lang *language) renameAt(at source.Place, then func(to string)) {
+func (lang *languageController) renameAt(at source.Place, then func(to string)) {
 	span, word, err := refactor.Renamable(lang.querySnapshot(), at.File, at.Span.End)
 	if err != nil {
-		lang.message = problem(err)
+		lang.message = errorStatus(err)
 		return
 	}
 
@@ -219,14 +221,14 @@ func (lang *language) renameAt(at source.Place, then func(to string)) {
 		return
 	}
 
-	lang.do(pane.Ask{
+	lang.dispatch(pane.Ask{
 		Title: i18n.Textf("Rename %s", word),
 		Hint:  "the new name, everywhere in the application",
 		Text:  word,
 		Then: func(to string) []pane.Intent {
 			to = strings.TrimSpace(to)
 			if to != "" && to != word {
-				lang.renameTo(source.Place{File: at.File, Span: span}, word, to, func() { then(to) })
+				lang.applyRename(source.Place{File: at.File, Span: span}, word, to, func() { then(to) })
 			}
 			return nil
 		},
@@ -235,31 +237,31 @@ func (lang *language) renameAt(at source.Place, then func(to string)) {
 
 // applyRename renames the object at a place in the whole application. If recipes mention the old name, it asks whether
 // to change them too.
-func (lang *language) renameTo(at source.Place, word, to string, then func()) {
-	r, err := refactor.Rename(lang.querySnapshot(), at.File, at.Span.Start, to)
+func (lang *languageController) applyRename(at source.Place, oldName, newName string, then func()) {
+	r, err := refactor.Rename(lang.querySnapshot(), at.File, at.Span.Start, newName)
 	if err != nil {
-		lang.message = problem(err)
+		lang.message = errorStatus(err)
 		return
 	}
 
-	title := i18n.Textf("%s is now called %s", word, to)
+	title := i18n.Textf("%s is now called %s", oldName, newName)
 
 	if len(r.Recipes) == 0 {
-		lang.edits.changeThen(title, r.Change, then)
+		lang.edits.applyChangeThen(title, r.Change, then)
 		return
 	}
 
-	all := r.Change
-	all.Edits = append(all.Edits[:len(all.Edits):len(all.Edits)], r.Recipes...)
-	lang.do(pane.Choose{
+	withRecipes := r.Change
+	withRecipes.Edits = append(withRecipes.Edits[:len(withRecipes.Edits):len(withRecipes.Edits)], r.Recipes...)
+	lang.dispatch(pane.Choose{
 		Title: "Recipes mention it too",
-		Lines: lang.mentions(r.Recipes),
+		Lines: lang.describeEdits(r.Recipes),
 		Options: []pane.Action{
-			act("rename.all", "a", "Rename in the recipes as well", "", func() {
-				lang.edits.changeThen(title, all, then)
+			newAction("rename.all", "a", "Rename in the recipes as well", "", func() {
+				lang.edits.applyChangeThen(title, withRecipes, then)
 			}),
-			act("rename.model", "m", "Rename in the model only", "", func() {
-				lang.edits.changeThen(title, r.Change, then)
+			newAction("rename.model", "m", "Rename in the model only", "", func() {
+				lang.edits.applyChangeThen(title, r.Change, then)
 			}),
 		},
 	})
@@ -267,7 +269,7 @@ func (lang *language) renameTo(at source.Place, word, to string, then func()) {
 
 // describeEdits returns the lines that the edits touch, so that the user can check them. A long list is cut after eight
 // lines.
-func (lang *language) mentions(edits []source.Edit) []i18n.Text {
+func (lang *languageController) describeEdits(edits []source.Edit) []i18n.Text {
 	const limit = 8
 	var out []i18n.Text
 	for _, e := range edits {
@@ -292,16 +294,16 @@ func (lang *language) mentions(edits []source.Edit) []i18n.Text {
 }
 
 // showRefactorings lists the possible changes at the cursor: quick fixes first, then refactorings.
-func (lang *language) changes() {
+func (lang *languageController) showRefactorings() {
 	at := lang.editor.Place()
 	var items []overlay.Item
 	for _, a := range refactor.Actions(lang.querySnapshot(), at.File, at.Span) {
 		title := i18n.Raw(a.Title.In(lang.cfg.Language))
 		do := func() []pane.Intent {
-			lang.edits.change(title, a.Change)
+			lang.edits.applyChange(title, a.Change)
 			return nil
 		}
-		items = append(items, overlay.Item{Title: title, Detail: kinds[a.Kind], Do: do})
+		items = append(items, overlay.Item{Title: title, Detail: refactoringLabels[a.Kind], Do: do})
 	}
 
 	if items == nil {
@@ -309,11 +311,11 @@ func (lang *language) changes() {
 		return
 	}
 
-	lang.push(overlay.NewChoiceOf("Refactor here", items))
+	lang.pushOverlay(overlay.NewChoiceOf("Refactor here", items))
 }
 
 // refactoringLabels contains the label that the list shows for each kind of change.
-var kinds = map[refactor.Kind]i18n.Text{
+var refactoringLabels = map[refactor.Kind]i18n.Text{
 	refactor.QuickFix: "fix",
 	refactor.FixFile:  "fix",
 	refactor.FixAll:   "fix",
@@ -323,8 +325,8 @@ var kinds = map[refactor.Kind]i18n.Text{
 	refactor.Rewrite:  "rewrite",
 }
 
-// format formats the current file.
-func (lang *language) format() {
+// formatFile formats the current file.
+func (lang *languageController) formatFile() {
 	file := lang.editor.Place().File
 	text, ok := lang.querySnapshot().Text(file)
 	if !ok {
@@ -336,19 +338,19 @@ func (lang *language) format() {
 		return
 	}
 
-	laid := assist.Of(file).Format(text)
-	if laid == text {
+	formatted := assist.Of(file).Format(text)
+	if formatted == text {
 		lang.message = pane.ShowStatus{Text: i18n.Textf("%s is already formatted", file)}
 		return
 	}
 
-	lang.texts.replace(file, text, laid)
-	lang.ran("formatted a file", "fmt", "-w", lang.file(file))
+	lang.files.replaceText(file, text, formatted)
+	lang.recordCommand("formatted a file", "fmt", "-w", lang.commandPath(file))
 	lang.message = pane.ShowStatus{Text: "formatted; ^Z undoes it"}
 }
 
 // currentProblemCode returns the code of the current problem, or "" if there is none.
-func (lang *language) codeHere() diag.Code {
+func (lang *languageController) currentProblemCode() diag.Code {
 	if p := lang.currentProblem(); p != nil {
 		return p.Code
 	}
@@ -356,23 +358,23 @@ func (lang *language) codeHere() diag.Code {
 }
 
 // explainCode opens the explanation of a code, with a wrong and a right example.
-func (lang *language) explainCode(code diag.Code) {
+func (lang *languageController) explainCode(code diag.Code) {
 	p, ok := page.Of(code)
 	if !ok {
 		lang.message = pane.ShowStatus{Text: i18n.Textf("there is no explanation of %s", string(code))}
 		return
 	}
 
-	lines := readable(p.In(lang.cfg.Language))
+	lines := markdownLines(p.In(lang.cfg.Language))
 	wrong, right := page.Headings(lang.cfg.Language)
-	lines = append(lines, example(wrong, p.ShownWrong, p.Wrong)...)
-	lines = append(lines, example(right, p.ShownRight, p.Right)...)
-	lang.ran("asked what a problem means", "explain", string(code))
-	lang.push(overlay.NewPage(i18n.Raw(string(code)), lines))
+	lines = append(lines, exampleLines(wrong, p.ShownWrong, p.Wrong)...)
+	lines = append(lines, exampleLines(right, p.ShownRight, p.Right)...)
+	lang.recordCommand("asked what a problem means", "explain", string(code))
+	lang.pushOverlay(overlay.NewPage(i18n.Raw(string(code)), lines))
 }
 
 // exampleLines returns a heading followed by the contents of the shown files, or nil if no file is shown.
-func example(title string, shown []string, files map[string]string) []overlay.Line {
+func exampleLines(title string, shown []string, files map[string]string) []overlay.Line {
 	if len(shown) == 0 {
 		return nil
 	}
@@ -390,7 +392,7 @@ func example(title string, shown []string, files map[string]string) []overlay.Li
 
 // currentProblem returns the problem that F7 fixes. That is the selected problem if the list has the focus, and
 // otherwise the first problem in the line of the cursor. It returns nil if there is none.
-func (lang *language) currentProblem() *diag.Problem {
+func (lang *languageController) currentProblem() *diag.Problem {
 	if lang.layout.focus == "problems" {
 		if p, ok := lang.problems.Chosen(); ok {
 			return &p
@@ -415,28 +417,28 @@ func (lang *language) currentProblem() *diag.Problem {
 }
 
 // nextProblem selects the next problem and shows its text.
-func (lang *language) nextProblem() {
+func (lang *languageController) nextProblem() {
 	p, ok := lang.problems.Step(1)
 	if !ok {
 		return
 	}
 
 	if p.Place.IsZero() {
-		lang.focus("problems")
+		lang.focusPane("problems")
 		return
 	}
 
 	at, _ := p.Spot()
-	lang.depart()
-	lang.texts.openFile(pane.Open{File: at.File, Span: at.Span})
+	lang.rememberPlace()
+	lang.files.openFile(pane.Open{File: at.File, Span: at.Span})
 	lang.message = pane.ShowStatus{Text: i18n.Raw(p.Message(lang.cfg.Language))}
 }
 
 // renameSelected renames the selected box of the topology.
-func (lang *language) renameSelected(r pane.Renames) {
+func (lang *languageController) renameSelected(r pane.Renames) {
 	sel := pane.Selected(r)
-	at := lang.declaration(sel)
-	text, ok := lang.text(at.File)
+	at := lang.declarationOf(sel)
+	text, ok := lang.modelText(at.File)
 	if !ok {
 		lang.message = pane.ShowStatus{Text: "no file declares it", Problem: true}
 		return
@@ -445,11 +447,11 @@ func (lang *language) renameSelected(r pane.Renames) {
 	word := at.Span.Of(text)
 	lang.renameAt(at, func(to string) {
 		if sel.Type != "" {
-			lang.selects(pane.Selected{Type: to})
+			lang.setSelection(pane.Selected{Type: to})
 			return
 		}
 		_, name, _ := strings.Cut(r.Instance[len(model.Parent(r.Instance)):], "/")
 		// An instance that is declared with a count keeps the index at the end of its name.
-		lang.selects(pane.Selected{Instance: model.Parent(r.Instance) + "/" + to + strings.TrimPrefix(name, word)})
+		lang.setSelection(pane.Selected{Instance: model.Parent(r.Instance) + "/" + to + strings.TrimPrefix(name, word)})
 	})
 }

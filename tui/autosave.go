@@ -15,60 +15,60 @@ import (
 
 // sessionController stores what would otherwise be lost when the program exits: unsaved text, open files and the
 // layout.
-type sessions struct {
+type sessionController struct {
 	*shared
-	edits  *edits
-	runs   *runs
+	edits  *editController
+	runs   *runController
 	drafts draftState
 }
 
 // draftState is the state of autosave.
 type draftState struct {
-	set    bool                // an autosave is scheduled
-	kept   *workspace.Snapshot // the snapshot of the last autosave
-	lost   []autosave.Draft    // unsaved text of earlier processes, newest first
-	taken  []autosave.Draft    // restored drafts, which are deleted after the next autosave
-	mute   bool                // a failure has already been reported
-	parted bool                // the user chose to quit without saving
+	scheduled     bool                // an autosave is scheduled
+	savedSnapshot *workspace.Snapshot // the snapshot of the last autosave
+	lost          []autosave.Draft    // unsaved text of earlier processes, newest first
+	restored      []autosave.Draft    // restored drafts, which are deleted after the next autosave
+	errorReported bool                // a failure has already been reported
+	discarded     bool                // the user chose to quit without saving
 }
 
 // autosaveDelay is the maximum time between an edit and the autosave.
 const autosaveDelay = time.Second
 
 // scheduleAutosave schedules an autosave if there is new unsaved text.
-func (ss *sessions) scheduleAutosave() {
-	if ss.cfg.Autosave == nil || ss.ws == nil {
+func (sc *sessionController) scheduleAutosave() {
+	if sc.cfg.Autosave == nil || sc.ws == nil {
 		return
 	}
-	if ss.drafts.set || ss.drafts.kept == ss.snap {
+	if sc.drafts.scheduled || sc.drafts.savedSnapshot == sc.snap {
 		return
 	}
 
-	ss.drafts.set = true
-	ss.later(ss.cfg.After(autosaveDelay, func(time.Time) tea.Msg { return outcome(ss.autosave) }))
+	sc.drafts.scheduled = true
+	sc.queueCmd(sc.cfg.After(autosaveDelay, func(time.Time) tea.Msg { return callbackMsg(sc.autosave) }))
 }
 
 // autosave stores the unsaved text in the background, and deletes the drafts that were restored.
-func (ss *sessions) autosave() {
-	ws := ss.ws
-	snap := ss.snap
+func (sc *sessionController) autosave() {
+	ws := sc.ws
+	snap := sc.snap
 
-	taken := ss.drafts.taken
-	ss.drafts.taken = nil
-	ss.later(func() tea.Msg {
-		err := ss.cfg.Autosave.Keep(ws)
-		for _, d := range taken {
+	restored := sc.drafts.restored
+	sc.drafts.restored = nil
+	sc.queueCmd(func() tea.Msg {
+		err := sc.cfg.Autosave.Keep(ws)
+		for _, d := range restored {
 			if err == nil {
-				err = ss.cfg.Autosave.Forget(d)
+				err = sc.cfg.Autosave.Forget(d)
 			}
 		}
 
-		return outcome(func() {
-			ss.drafts.set = false
-			ss.drafts.kept = snap
-			if err != nil && !ss.drafts.mute {
-				ss.drafts.mute = true
-				ss.message = problem(err)
+		return callbackMsg(func() {
+			sc.drafts.scheduled = false
+			sc.drafts.savedSnapshot = snap
+			if err != nil && !sc.drafts.errorReported {
+				sc.drafts.errorReported = true
+				sc.message = errorStatus(err)
 			}
 		})
 	})
@@ -76,149 +76,149 @@ func (ss *sessions) autosave() {
 
 // switchDrafts stores the unsaved text of the previous application. It then offers any unsaved text that earlier
 // processes have left for the next application.
-func (ss *sessions) switchDrafts(next *workspace.Workspace) {
-	shelf := ss.cfg.Autosave
-	before := ss.ws
-	if shelf == nil {
+func (sc *sessionController) switchDrafts(next *workspace.Workspace) {
+	store := sc.cfg.Autosave
+	previous := sc.ws
+	if store == nil {
 		return
 	}
 
-	ss.drafts.kept = next.Snapshot()
-	ss.drafts.lost = nil
-	ss.later(func() tea.Msg {
+	sc.drafts.savedSnapshot = next.Snapshot()
+	sc.drafts.lost = nil
+	sc.queueCmd(func() tea.Msg {
 		var err error
-		if before != nil {
-			err = shelf.Keep(before)
+		if previous != nil {
+			err = store.Keep(previous)
 		}
 
-		lost, unread := shelf.Lost(next)
-		return outcome(func() {
-			if err = errors.Join(err, unread); err != nil {
-				ss.message = problem(err)
+		lost, readErr := store.Lost(next)
+		return callbackMsg(func() {
+			if err = errors.Join(err, readErr); err != nil {
+				sc.message = errorStatus(err)
 			}
 
-			if ss.ws == next && len(lost) > 0 {
-				ss.drafts.lost = lost
-				ss.offerLost()
+			if sc.ws == next && len(lost) > 0 {
+				sc.drafts.lost = lost
+				sc.offerLostDraft()
 			}
 		})
 	})
 }
 
 // quitNow exits the program without storing unsaved text, because the user has discarded it.
-func (ss *sessions) quitNow() {
-	ss.drafts.parted = true
-	ss.later(tea.Quit)
+func (sc *sessionController) quitNow() {
+	sc.drafts.discarded = true
+	sc.queueCmd(tea.Quit)
 }
 
 // finalSave stores unsaved text after the event loop has ended, unless the user discarded it.
-func (ss *sessions) finalSave() error {
+func (sc *sessionController) finalSave() error {
 	switch {
-	case ss.cfg.Autosave == nil:
+	case sc.cfg.Autosave == nil:
 		return nil
-	case ss.drafts.parted:
-		return ss.cfg.Autosave.Leave()
-	case ss.ws == nil:
-		return ss.cfg.Autosave.Close()
+	case sc.drafts.discarded:
+		return sc.cfg.Autosave.Leave()
+	case sc.ws == nil:
+		return sc.cfg.Autosave.Close()
 	}
 
-	return errors.Join(ss.cfg.Autosave.Keep(ss.ws), ss.cfg.Autosave.Close())
+	return errors.Join(sc.cfg.Autosave.Keep(sc.ws), sc.cfg.Autosave.Close())
 }
 
 // offerLostDraft offers to restore the unsaved text of the most recent earlier process.
-func (ss *sessions) offerLost() {
-	d := ss.drafts.lost[0]
+func (sc *sessionController) offerLostDraft() {
+	d := sc.drafts.lost[0]
 	lines := []i18n.Text{i18n.Textf("The workbench ended on %s with unsaved changes:", d.When.Format(time.DateTime))}
 	for _, t := range d.Texts {
 		lines = append(lines, i18n.Textf("  %s", t.File))
 	}
 
-	ss.do(pane.Choose{Title: "Unsaved text of an earlier time", Lines: lines, Options: append([]pane.Action{
-		act("lost.look", "l", "Look at it first", "", func() { ss.previewRestore(d) }),
-	}, ss.lostOptions(d)...)})
+	sc.dispatch(pane.Choose{Title: "Unsaved text of an earlier time", Lines: lines, Options: append([]pane.Action{
+		newAction("lost.look", "l", "Look at it first", "", func() { sc.previewRestore(d) }),
+	}, sc.lostDraftOptions(d)...)})
 }
 
 // lostDraftOptions returns the dialog options that restore or delete a draft.
-func (ss *sessions) lostOptions(d autosave.Draft) []pane.Action {
+func (sc *sessionController) lostDraftOptions(d autosave.Draft) []pane.Action {
 	return []pane.Action{
-		act("lost.take", "t", "Restore it", "", func() { ss.takeLost(d) }),
-		act("lost.drop", "d", "Delete it", "", func() { ss.dropLost(d) }),
+		newAction("lost.take", "t", "Restore it", "", func() { sc.restoreLostDraft(d) }),
+		newAction("lost.drop", "d", "Delete it", "", func() { sc.deleteLostDraft(d) }),
 	}
 }
 
 // previewRestore shows the changes that restoring a draft would make.
-func (ss *sessions) previewRestore(d autosave.Draft) {
-	ws := ss.ws
-	ss.later(func() tea.Msg {
-		p := pane.Preview{Title: "Unsaved text of an earlier time", Options: ss.lostOptions(d)}
+func (sc *sessionController) previewRestore(d autosave.Draft) {
+	ws := sc.ws
+	sc.queueCmd(func() tea.Msg {
+		p := pane.Preview{Title: "Unsaved text of an earlier time", Options: sc.lostDraftOptions(d)}
 		for _, t := range d.Texts {
 			doc, _ := ws.Read(t.File) // a deleted file is restored completely
 			rows := text.Compare(doc.Text, t.Text, 3)
-			came, went := text.Tally(rows)
+			added, removed := text.Tally(rows)
 			p.Sights = append(p.Sights, pane.Sight{
 				Title:  i18n.Raw(t.File),
-				Detail: i18n.Textf("lines: +%d -%d", came, went),
+				Detail: i18n.Textf("lines: +%d -%d", added, removed),
 				Rows:   func() []text.Row { return rows },
 			})
 		}
 
-		return outcome(func() { ss.do(p) })
+		return callbackMsg(func() { sc.dispatch(p) })
 	})
 }
 
 // restoreLostDraft merges the text of a draft into the current files.
-func (ss *sessions) takeLost(d autosave.Draft) {
-	ws := ss.ws
-	ss.later(func() tea.Msg {
+func (sc *sessionController) restoreLostDraft(d autosave.Draft) {
+	ws := sc.ws
+	sc.queueCmd(func() tea.Msg {
 		change, _, conflicts := d.Back(ws)
-		return outcome(func() {
-			if ss.ws != ws {
+		return callbackMsg(func() {
+			if sc.ws != ws {
 				return
 			}
 
-			if err := ss.edits.changeAndShow("The unsaved text is back", change); err != nil {
-				ss.message = problem(err)
+			if err := sc.edits.applyAndShow("The unsaved text is back", change); err != nil {
+				sc.message = errorStatus(err)
 				return
 			}
 
 			if conflicts > 0 {
-				ss.message = pane.ShowStatus{
+				sc.message = pane.ShowStatus{
 					Text:    "The files changed since: where both did, both texts stand between the marks <<<<<<< and >>>>>>>.",
 					Problem: true,
 				}
 			}
 
-			ss.drafts.taken = append(ss.drafts.taken, d)
-			ss.answered(d)
+			sc.drafts.restored = append(sc.drafts.restored, d)
+			sc.offerNextDraft(d)
 		})
 	})
 }
 
 // deleteLostDraft deletes a stored draft.
-func (ss *sessions) dropLost(d autosave.Draft) {
-	ss.later(func() tea.Msg {
-		err := ss.cfg.Autosave.Forget(d)
-		return outcome(func() {
+func (sc *sessionController) deleteLostDraft(d autosave.Draft) {
+	sc.queueCmd(func() tea.Msg {
+		err := sc.cfg.Autosave.Forget(d)
+		return callbackMsg(func() {
 			if err != nil {
-				ss.message = problem(err)
+				sc.message = errorStatus(err)
 				return
 			}
-			ss.message = pane.ShowStatus{Text: "The unsaved text is dropped."}
-			ss.answered(d)
+			sc.message = pane.ShowStatus{Text: "The unsaved text is dropped."}
+			sc.offerNextDraft(d)
 		})
 	})
 }
 
 // offerNextDraft removes a draft that the user has decided about from the list, and offers the next one.
-func (ss *sessions) answered(d autosave.Draft) {
-	for i, other := range ss.drafts.lost {
+func (sc *sessionController) offerNextDraft(d autosave.Draft) {
+	for i, other := range sc.drafts.lost {
 		if other.When.Equal(d.When) {
-			ss.drafts.lost = append(ss.drafts.lost[:i:i], ss.drafts.lost[i+1:]...)
+			sc.drafts.lost = append(sc.drafts.lost[:i:i], sc.drafts.lost[i+1:]...)
 			break
 		}
 	}
 
-	if len(ss.drafts.lost) > 0 {
-		ss.offerLost()
+	if len(sc.drafts.lost) > 0 {
+		sc.offerLostDraft()
 	}
 }

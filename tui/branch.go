@@ -16,9 +16,9 @@ import (
 // branches contains the runs of one simulation, which share the beginning of their history. One run advances, and the
 // others are paused.
 type branches struct {
-	fresh func() session.World // creates a world in its initial state
-	name  i18n.Text            // the name of the run that advances
-	rest  []branch
+	newWorld func() session.World // creates a world in its initial state
+	name     i18n.Text            // the name of the run that advances
+	paused   []branch
 }
 
 // branch is a paused run.
@@ -28,97 +28,99 @@ type branch struct {
 }
 
 // branchFromPast continues the simulation from the displayed trace entry in a new branch, and applies a change to it.
-func (rs *runs) goOn(change ...scenario.Step) {
-	if off := rs.jobs.busy(); off != "" {
-		rs.message = pane.ShowStatus{Text: off}
+func (rc *runController) branchFromPast(change ...scenario.Step) {
+	if off := rc.jobs.whyBusy(); off != "" {
+		rc.message = pane.ShowStatus{Text: off}
 		return
 	}
 
-	if rs.past.record {
-		rs.playOn(change)
+	if rc.past.traceOnly {
+		rc.simulateFromRecord(change)
 		return
 	}
 
-	v := rs.past.view
+	v := rc.past.view
 	name := i18n.Textf("from %s", pane.Clock(v.Now))
 	for _, s := range change {
 		name = i18n.Join(", ", name, scenario.Describe(s))
 	}
 
-	again := rs.sim.Again(rs.branches.fresh, v.Past.Entry)
+	replay := rc.sim.Again(rc.branches.newWorld, v.Past.Entry)
 	var world session.World
-	rs.jobs.work(i18n.Textf("going back to %s", pane.Clock(v.Now)), func(ctx context.Context, _ func(i18n.Text)) error {
-		world = again()
+
+	title := i18n.Textf("going back to %s", pane.Clock(v.Now))
+	rc.jobs.start(title, func(ctx context.Context, _ func(i18n.Text)) error {
+		world = replay()
 		return ctx.Err()
 	}, func(error) {
-		rs.addBranch(rs.sim.Branch(world, v.App), name)
-		rs.perform(change)
+		rc.addBranch(rc.sim.Branch(world, v.App), name)
+		rc.executeSteps(change)
 	})
 }
 
 // executeSteps executes steps in the run: operations, faults and, in a simulation, loads. For a lab, the caller must
 // first ask the user with confirmSteps.
-func (rs *runs) perform(steps []scenario.Step) {
-	r := newRequest(rs.run)
-	rs.request = r
+func (rc *runController) executeSteps(steps []scenario.Step) {
+	r := newRequest(rc.run)
+	rc.request = r
 	for _, s := range steps {
 		switch s := s.(type) {
 		case scenario.Do:
 			if len(steps) == 1 {
 				r.path = pathOf(s.Op)
 			}
-			rs.run.Do(s.Op)
-			rs.ranStep("do", s)
+			rc.run.Do(s.Op)
+			rc.recordStepCommand("do", s)
 		case scenario.Break:
-			if err := rs.run.Break(s.Fault); err != nil {
-				rs.message = problem(err)
+			if err := rc.run.Break(s.Fault); err != nil {
+				rc.message = errorStatus(err)
 				return // later steps depend on this fault
 			}
-			rs.ranStep("fault", s)
-			r.expected = consent.RiskOf(nil, s) == consent.Disrupts
+			rc.recordStepCommand("fault", s)
+			r.expectsFailures = consent.RiskOf(nil, s) == consent.Disrupts
 		case scenario.Load:
-			if err := rs.sim.Load(s); err != nil {
-				rs.message = problem(err)
+			if err := rc.sim.Load(s); err != nil {
+				rc.message = errorStatus(err)
 				return
 			}
 		}
 
-		rs.showRun()
+		rc.showRun()
 	}
 }
 
 // addBranch makes a session the advancing run and pauses the previous one.
-func (rs *runs) addBranch(other *session.Session, name i18n.Text) {
-	rs.branches.rest = append(rs.branches.rest, branch{rs.sim, rs.branches.name})
-	rs.branches.name = name
-	rs.showSession(other)
-	rs.message = pane.ShowStatus{Text: i18n.Textf("another run goes on %s; ^K h leads back to the one before", name)}
+func (rc *runController) addBranch(other *session.Session, name i18n.Text) {
+	rc.branches.paused = append(rc.branches.paused, branch{rc.sim, rc.branches.name})
+	rc.branches.name = name
+	rc.showSession(other)
+	rc.message = pane.ShowStatus{Text: i18n.Textf("another run goes on %s; ^K h leads back to the one before", name)}
 }
 
 // showSession displays another session.
-func (rs *runs) showSession(s *session.Session) {
-	rs.sim = s
-	rs.run = s
-	rs.past = pastView{}
-	rs.run.Compare(rs.snap.Result.App)
-	rs.showRun()
+func (rc *runController) showSession(s *session.Session) {
+	rc.sim = s
+	rc.run = s
+	rc.past = pastView{}
+	rc.run.Compare(rc.snap.Result.App)
+	rc.showRun()
 }
 
 // offerBranchIfInPast offers to continue the simulation from the displayed entry with a change. It returns false if the
 // present is displayed, in which case the caller applies the change itself.
-func (rs *runs) changePast(change ...scenario.Step) bool {
-	if rs.past.view == nil {
+func (rc *runController) offerBranchIfInPast(change ...scenario.Step) bool {
+	if rc.past.view == nil {
 		return false
 	}
 
-	if off := rs.kind().Lacks(live.ChangePast); off != "" {
-		rs.message = pane.ShowStatus{Text: off}
+	if off := rc.kind().Lacks(live.ChangePast); off != "" {
+		rc.message = pane.ShowStatus{Text: off}
 		return true
 	}
 
-	kept := i18n.Text("The run as it is now is kept: ^K h leads back to it.")
-	if rs.past.record {
-		kept = "A simulation goes on from there; the file of the trace stays as it is."
+	note := i18n.Text("The run as it is now is kept: ^K h leads back to it.")
+	if rc.past.traceOnly {
+		note = "A simulation goes on from there; the file of the trace stays as it is."
 	}
 
 	var lines []i18n.Text
@@ -126,12 +128,12 @@ func (rs *runs) changePast(change ...scenario.Step) bool {
 		lines = append(lines, scenario.Describe(s))
 	}
 
-	rs.do(pane.Confirm{
-		Title: i18n.Textf("Go on from %s with a change?", pane.Clock(rs.past.view.Now)),
+	rc.dispatch(pane.Confirm{
+		Title: i18n.Textf("Go on from %s with a change?", pane.Clock(rc.past.view.Now)),
 		Yes:   true,
-		Lines: append(lines, "", rs.prefs.withUserKeys(kept)),
+		Lines: append(lines, "", rc.prefs.translateWithUserKeys(note)),
 		Then: func() []pane.Intent {
-			rs.goOn(change...)
+			rc.branchFromPast(change...)
 			return nil
 		},
 	})
@@ -140,52 +142,52 @@ func (rs *runs) changePast(change ...scenario.Step) bool {
 }
 
 // whyNoOtherBranch returns a reason if the simulation has only one run, and "" otherwise.
-func (rs *runs) branchesOff() i18n.Text {
-	if len(rs.branches.rest) == 0 {
+func (rc *runController) whyNoOtherBranch() i18n.Text {
+	if len(rc.branches.paused) == 0 {
 		return "there is one run; a change to its past makes another"
 	}
 	return ""
 }
 
 // chooseBranch lists the paused runs, newest first.
-func (rs *runs) chooseBranch() {
+func (rc *runController) chooseBranch() {
 	var options []pane.Action
-	for i := len(rs.branches.rest) - 1; i >= 0; i-- {
-		f := rs.branches.rest[i]
-		v := f.sim.View()
-		started := tallyOf(v).started
-		title := i18n.Textf("%s: %s, %d of %d started", f.name, pane.Clock(v.Now), started, len(v.Statuses))
-		options = append(options, act(fmt.Sprintf("fork.%d", i), "", title, "", func() { rs.switchBranch(i) }))
+	for i := len(rc.branches.paused) - 1; i >= 0; i-- {
+		paused := rc.branches.paused[i]
+		v := paused.sim.View()
+		started := countInstances(v).started
+		title := i18n.Textf("%s: %s, %d of %d started", paused.name, pane.Clock(v.Now), started, len(v.Statuses))
+		options = append(options, newAction(fmt.Sprintf("fork.%d", i), "", title, "", func() { rc.switchBranch(i) }))
 	}
 
-	rs.push(overlay.NewChoice(pane.Choose{
+	rc.pushOverlay(overlay.NewChoice(pane.Choose{
 		Title:   "Runs of this simulation",
-		Lines:   []i18n.Text{i18n.Textf("This one: %s", rs.branches.name)},
+		Lines:   []i18n.Text{i18n.Textf("This one: %s", rc.branches.name)},
 		Options: options,
 	}))
 }
 
 // switchBranch resumes a paused run and pauses the current one.
-func (rs *runs) switchBranch(i int) {
-	f := rs.branches.rest[i]
-	rs.branches.rest[i] = branch{rs.sim, rs.branches.name}
-	rs.branches.name = f.name
-	rs.showSession(f.sim)
-	rs.message = pane.ShowStatus{Text: i18n.Textf("this is the run %s", f.name)}
+func (rc *runController) switchBranch(i int) {
+	paused := rc.branches.paused[i]
+	rc.branches.paused[i] = branch{rc.sim, rc.branches.name}
+	rc.branches.name = paused.name
+	rc.showSession(paused.sim)
+	rc.message = pane.ShowStatus{Text: i18n.Textf("this is the run %s", paused.name)}
 }
 
 // endBranch ends the current run and resumes the newest paused one. It returns false if there is none.
-func (rs *runs) endBranch() bool {
-	last := len(rs.branches.rest) - 1
+func (rc *runController) endBranch() bool {
+	last := len(rc.branches.paused) - 1
 	if last < 0 {
 		return false
 	}
 
-	f := rs.branches.rest[last]
-	rs.branches.rest = rs.branches.rest[:last]
-	rs.branches.name = f.name
-	rs.showSession(f.sim)
-	rs.message = pane.ShowStatus{Text: i18n.Textf("that run has ended; this is the run %s", f.name)}
+	paused := rc.branches.paused[last]
+	rc.branches.paused = rc.branches.paused[:last]
+	rc.branches.name = paused.name
+	rc.showSession(paused.sim)
+	rc.message = pane.ShowStatus{Text: i18n.Textf("that run has ended; this is the run %s", paused.name)}
 
 	return true
 }

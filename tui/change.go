@@ -17,21 +17,21 @@ import (
 )
 
 // editController applies a change to several files as one step, and undoes such steps.
-type edits struct {
+type editController struct {
 	*shared
-	jobs  *jobs
-	texts *texts
+	jobs  *jobRunner
+	files *fileController
 
-	steps    []*undoStep // the most recent steps that can be undone
-	lastStep int
+	steps      []*undoStep // the most recent steps that can be undone
+	lastStepID int
 }
 
-func (ed *edits) carryOut(intent pane.Intent) bool {
+func (ed *editController) handleIntent(intent pane.Intent) bool {
 	switch i := intent.(type) {
 	case pane.ApplyFix:
-		ed.change(i18n.Raw(i.Fix.Title.In(ed.cfg.Language)), i.Fix.Change())
+		ed.applyChange(i18n.Raw(i.Fix.Title.In(ed.cfg.Language)), i.Fix.Change())
 	case pane.Turned:
-		ed.followUndo(i)
+		ed.propagateUndo(i)
 	case pane.Copies:
 		ed.copyInstance(i)
 	case pane.Deletes:
@@ -53,29 +53,31 @@ func (ed *edits) carryOut(intent pane.Intent) bool {
 	return true
 }
 
-func (ed *edits) forget() { ed.steps = nil }
+func (ed *editController) reset() { ed.steps = nil }
 
 // applyChange applies a change as one step. ^Z in any of its files undoes the whole step, and saving one of the files
 // saves all of them, including new and moved files.
-func (ed *edits) change(title i18n.Text, c source.Change) { ed.changeThen(title, c, func() {}) }
+func (ed *editController) applyChange(title i18n.Text, c source.Change) {
+	ed.applyChangeThen(title, c, func() {})
+}
 
 // applyChangeThen is like applyChange, but calls then after the change has been applied successfully.
-func (ed *edits) changeThen(title i18n.Text, c source.Change, then func()) {
+func (ed *editController) applyChangeThen(title i18n.Text, c source.Change, then func()) {
 	ws := ed.ws
 	c.Files = slices.Clone(c.Files)
 	for i, f := range c.Files {
 		c.Files[i].Text = locale.File(ed.cfg.Language, f.Text)
 	}
 
-	ed.later(func() tea.Msg {
-		err := editable(ws, c.Edits) // reads files, so it must not block the event loop
-		return outcome(func() {
+	ed.queueCmd(func() tea.Msg {
+		err := checkEditable(ws, c.Edits) // reads files, so it must not block the event loop
+		return callbackMsg(func() {
 			if ed.ws != ws {
 				return
 			}
 
 			if err == nil && len(c.Edits)+len(c.Files)+len(c.Moves) > 0 {
-				err = ed.changeAndShow(title, c)
+				err = ed.applyAndShow(title, c)
 			}
 
 			if err != nil {
@@ -86,36 +88,36 @@ func (ed *edits) changeThen(title i18n.Text, c source.Change, then func()) {
 			then()
 
 			for _, file := range c.UTF8 {
-				ed.recode(title, file)
+				ed.convertToUTF8(title, file)
 			}
 		})
 	})
 }
 
-// recode rewrites a file as UTF-8 on disk. Its text does not change, so nothing needs saving. ^K u undoes it.
-func (ed *edits) recode(title i18n.Text, file string) {
+// convertToUTF8 rewrites a file as UTF-8 on disk. Its text does not change, so nothing needs saving. ^K u undoes it.
+func (ed *editController) convertToUTF8(title i18n.Text, file string) {
 	ws := ed.ws
-	ed.later(func() tea.Msg {
-		snap, back, err := ws.Recode(file)
-		return outcome(func() {
+	ed.queueCmd(func() tea.Msg {
+		snap, undo, err := ws.Recode(file)
+		return callbackMsg(func() {
 			switch {
 			case ed.ws != ws:
 				return
 			case err != nil:
-				ed.message = problem(err)
+				ed.message = errorStatus(err)
 				return
 			}
 
-			ed.refresh(snap)
+			ed.setSnapshot(snap)
 			ed.message = pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", title)}
-			ed.record(&undoStep{title: title, back: func() {
-				ed.later(func() tea.Msg {
-					snap, err := back()
-					return outcome(func() {
-						ed.refresh(snap)
+			ed.pushUndoStep(&undoStep{title: title, undo: func() {
+				ed.queueCmd(func() tea.Msg {
+					snap, err := undo()
+					return callbackMsg(func() {
+						ed.setSnapshot(snap)
 						ed.message = pane.ShowStatus{Text: i18n.Textf("undone: %s", title)}
 						if err != nil {
-							ed.message = problem(err)
+							ed.message = errorStatus(err)
 						}
 					})
 				})
@@ -124,8 +126,8 @@ func (ed *edits) recode(title i18n.Text, file string) {
 	})
 }
 
-// editable returns an error if one of the files cannot be edited.
-func editable(ws *workspace.Workspace, edits []source.Edit) error {
+// checkEditable returns an error if one of the files cannot be edited.
+func checkEditable(ws *workspace.Workspace, edits []source.Edit) error {
 	snap := ws.Snapshot()
 	for _, e := range edits {
 		name := e.Place.File
@@ -150,38 +152,38 @@ type undoStep struct {
 	files []changedFile
 	moves []source.Move
 	// changesModel is true if the step changes the model, so that the run must be updated after it and after its undo.
-	shape bool
+	changesModel bool
 	// undo reverts a step that does not change text. It is nil for other steps.
-	back func()
-	off  bool
+	undo   func()
+	undone bool
 	// writtenImmediately marks the rename of a file or folder. Both the rename and its undo are written without a save.
-	atOnce bool
+	writtenImmediately bool
 }
 
 // updateNames changes the file names of a step to their names after the moves.
-func (d *undoStep) follow(moves []source.Move) {
-	for i := range d.files {
-		d.files[i].file = renamed(d.files[i].file, moves)
+func (step *undoStep) updateNames(moves []source.Move) {
+	for i := range step.files {
+		step.files[i].file = nameAfterMoves(step.files[i].file, moves)
 	}
 }
 
 // changedFile is a file that a step changed or created.
 type changedFile struct {
-	file          string // the current name
-	before, after string
-	made, program bool
+	file                string // the current name
+	before, after       string
+	created, executable bool
 }
 
-// record adds a step that can be undone.
-func (ed *edits) record(d *undoStep) {
+// pushUndoStep adds a step that can be undone.
+func (ed *editController) pushUndoStep(step *undoStep) {
 	const limit = 50 // older steps cannot be undone
-	ed.steps = append(ed.steps, d)
+	ed.steps = append(ed.steps, step)
 	ed.steps = ed.steps[max(0, len(ed.steps)-limit):]
 }
 
 // applyInMemory applies a change without saving it. The change is one action of the workspace, and one undo step in
 // each file.
-func (ed *edits) applyChange(title i18n.Text, c source.Change) (*undoStep, error) {
+func (ed *editController) applyInMemory(title i18n.Text, c source.Change) (*undoStep, error) {
 	before := ed.ws.Snapshot().FS
 
 	snap, err := ed.ws.Apply(c)
@@ -189,56 +191,62 @@ func (ed *edits) applyChange(title i18n.Text, c source.Change) (*undoStep, error
 		return nil, err
 	}
 
-	ed.lastStep++
-	d := &undoStep{id: ed.lastStep, title: title, moves: c.Moves}
-	known := map[string]bool{}
+	ed.lastStepID++
+	step := &undoStep{id: ed.lastStepID, title: title, moves: c.Moves}
+	seen := map[string]bool{}
 	for _, e := range c.Edits {
 		name := e.Place.File
-		if known[name] {
+		if seen[name] {
 			continue
 		}
 
-		known[name] = true
+		seen[name] = true
 
-		old, missing := fs.ReadFile(before, name)
-		now, _ := fs.ReadFile(snap.FS, renamed(name, c.Moves))
-		d.files = append(d.files, changedFile{
-			file:   name,
-			before: string(old),
-			after:  string(now),
-			made:   missing != nil,
+		old, readErr := fs.ReadFile(before, name)
+		current, _ := fs.ReadFile(snap.FS, nameAfterMoves(name, c.Moves))
+		step.files = append(step.files, changedFile{
+			file:    name,
+			before:  string(old),
+			after:   string(current),
+			created: readErr != nil,
 		})
 
 		ed.editor.Update(pane.Show{File: name, Text: string(old)})
-		ed.editor.Update(pane.Replace{File: name, Text: string(now), Act: d.id}) // the workspace already has this text
+		// The workspace already has this text.
+		ed.editor.Update(pane.Replace{File: name, Text: string(current), Act: step.id})
 	}
 
 	for _, f := range c.Files {
-		d.files = append(d.files, changedFile{file: f.Name, after: f.Text, made: true, program: f.Executable})
+		step.files = append(step.files, changedFile{
+			file:       f.Name,
+			after:      f.Text,
+			created:    true,
+			executable: f.Executable,
+		})
 	}
 
-	ed.record(d)
-	ed.moved(pane.Moved{Moves: c.Moves})
-	ed.refresh(snap)
+	ed.pushUndoStep(step)
+	ed.notifyMoved(pane.Moved{Moves: c.Moves})
+	ed.setSnapshot(snap)
 
-	return d, nil
+	return step, nil
 }
 
 // notifyMoved reports renamed and removed files to the undo steps and to all panes.
-func (ed *edits) moved(n pane.Moved) {
+func (ed *editController) notifyMoved(n pane.Moved) {
 	if len(n.Moves)+len(n.Gone) == 0 {
 		return
 	}
 
-	for _, d := range ed.steps {
-		d.follow(n.Moves)
+	for _, step := range ed.steps {
+		step.updateNames(n.Moves)
 	}
 
-	ed.notify(n)
+	ed.notifyPanes(n)
 }
 
-// renamed returns the name of a file after moves.
-func renamed(name string, moves []source.Move) string {
+// nameAfterMoves returns the name of a file after moves.
+func nameAfterMoves(name string, moves []source.Move) string {
 	for _, m := range moves {
 		if rest, below := strings.CutPrefix(name+"/", m.From+"/"); below && m.To != "" {
 			name = strings.TrimSuffix(m.To+"/"+rest, "/")
@@ -248,59 +256,59 @@ func renamed(name string, moves []source.Move) string {
 }
 
 // showPlace opens a place in the editor. If the topology has the focus, it keeps the focus.
-func (ed *edits) showPlace(o pane.Open) {
+func (ed *editController) showPlace(o pane.Open) {
 	if ed.layout.focus != "topology" {
-		ed.texts.openFile(o)
+		ed.files.openFile(o)
 	} else {
-		ed.beside(source.Place{File: o.File, Span: o.Span})
+		ed.showWithoutFocus(source.Place{File: o.File, Span: o.Span})
 	}
 }
 
 // showWithoutFocus shows a place in the editor without moving the focus.
-func (ed *edits) beside(at source.Place) {
-	if text, ok := ed.text(at.File); ok {
+func (ed *editController) showWithoutFocus(at source.Place) {
+	if text, ok := ed.modelText(at.File); ok {
 		ed.editor.Update(pane.Show{File: at.File, Text: text, Span: at.Span})
 	}
 }
 
-// changeAndShow applies a change. The editor stays in the current file if the change affects it, otherwise it shows
+// applyAndShow applies a change. The editor stays in the current file if the change affects it, otherwise it shows
 // the first changed place.
-func (ed *edits) changeAndShow(title i18n.Text, c source.Change) error {
-	at := ed.editor.Place()
+func (ed *editController) applyAndShow(title i18n.Text, c source.Change) error {
+	place := ed.editor.Place()
 
-	d, err := ed.applyChange(title, c)
+	step, err := ed.applyInMemory(title, c)
 	if err != nil {
 		return err
 	}
 
-	var here []source.Edit
+	var editsHere []source.Edit
 	for _, e := range c.Edits {
-		if e.Place.File == at.File {
-			here = append(here, e)
+		if e.Place.File == place.File {
+			editsHere = append(editsHere, e)
 		}
 	}
 
 	switch {
-	case len(here) > 0 && len(d.files)+len(d.moves) > 1:
-		at.Span = source.Span{Start: after(here, at.Span.End)}
+	case len(editsHere) > 0 && len(step.files)+len(step.moves) > 1:
+		place.Span = source.Span{Start: offsetAfterEdits(editsHere, place.Span.End)}
 	case len(c.Edits) > 0:
-		at = c.Edits[0].Place
+		place = c.Edits[0].Place
 	case len(c.Files) > 0:
-		at = source.Place{File: c.Files[0].Name}
+		place = source.Place{File: c.Files[0].Name}
 	}
 
-	if at.File != "" {
+	if place.File != "" {
 		ed.showPlace(pane.Open{
-			File: renamed(at.File, c.Moves),
-			Span: source.Span{Start: at.Span.Start, End: at.Span.Start},
+			File: nameAfterMoves(place.File, c.Moves),
+			Span: source.Span{Start: place.Span.Start, End: place.Span.Start},
 		})
 	}
 
 	switch {
-	case len(c.Files)+len(d.moves) > 0:
-		title = i18n.Textf("%s: %s", title, d.count())
-	case len(d.files) > 1:
-		title = i18n.Textf("%s, in %d files", title, len(d.files))
+	case len(c.Files)+len(step.moves) > 0:
+		title = i18n.Textf("%s: %s", title, step.describeCounts())
+	case len(step.files) > 1:
+		title = i18n.Textf("%s, in %d files", title, len(step.files))
 	}
 
 	ed.message = pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", title)}
@@ -312,26 +320,26 @@ func (ed *edits) changeAndShow(title i18n.Text, c source.Change) error {
 }
 
 // offsetAfterEdits returns where an offset in a text ends up after the edits.
-func after(edits []source.Edit, at int) int {
-	now := at
+func offsetAfterEdits(edits []source.Edit, offset int) int {
+	shifted := offset
 	for _, e := range edits {
 		switch s := e.Place.Span; {
-		case s.End <= at:
-			now += len(e.With) - s.Len()
-		case s.Start < at:
-			now += s.Start - at
+		case s.End <= offset:
+			shifted += len(e.With) - s.Len()
+		case s.Start < offset:
+			shifted += s.Start - offset
 		}
 	}
 
-	return now
+	return shifted
 }
 
 // describeCounts says how many files the step has changed, created and moved.
-func (d *undoStep) count() i18n.Text {
-	made := 0
-	for _, f := range d.files {
-		if f.made {
-			made++
+func (step *undoStep) describeCounts() i18n.Text {
+	created := 0
+	for _, f := range step.files {
+		if f.created {
+			created++
 		}
 	}
 
@@ -339,7 +347,7 @@ func (d *undoStep) count() i18n.Text {
 	for _, p := range []struct {
 		n    int
 		what i18n.Text
-	}{{len(d.files) - made, "%d changed"}, {made, "%d made"}, {len(d.moves), "%d moved"}} {
+	}{{len(step.files) - created, "%d changed"}, {created, "%d made"}, {len(step.moves), "%d moved"}} {
 		if p.n > 0 {
 			parts = append(parts, i18n.Textf(p.what, p.n))
 		}
@@ -349,17 +357,17 @@ func (d *undoStep) count() i18n.Text {
 }
 
 // lastUndoable returns the last step that is not undone, or nil.
-func (ed *edits) lastUndoable() *undoStep {
-	for _, d := range slices.Backward(ed.steps) {
-		if !d.off {
-			return d
+func (ed *editController) lastUndoable() *undoStep {
+	for _, step := range slices.Backward(ed.steps) {
+		if !step.undone {
+			return step
 		}
 	}
 	return nil
 }
 
 // whyCannotUndo returns a reason if there is no step to undo, and "" otherwise.
-func (ed *edits) undoLastOff() i18n.Text {
+func (ed *editController) whyCannotUndo() i18n.Text {
 	if ed.lastUndoable() == nil {
 		return "there is nothing to undo"
 	}
@@ -367,99 +375,101 @@ func (ed *edits) undoLastOff() i18n.Text {
 }
 
 // undoLast undoes the last change in all of its files.
-func (ed *edits) undoLast() {
-	d := ed.lastUndoable()
-	writesToDisk := d.back != nil || d.atOnce
-	if off := ed.jobs.busy(); writesToDisk && off != "" {
+func (ed *editController) undoLast() {
+	step := ed.lastUndoable()
+	writesToDisk := step.undo != nil || step.writtenImmediately
+	if off := ed.jobs.whyBusy(); writesToDisk && off != "" {
 		ed.message = pane.ShowStatus{Text: off}
 		return
 	}
 
-	if d.back != nil {
-		d.off = true
-		d.back()
+	if step.undo != nil {
+		step.undone = true
+		step.undo()
 		return
 	}
 
-	ed.toggle(d, false)
+	ed.undoOrRedo(step, false)
 }
 
 // propagateUndo applies an undo or redo in the editor to the other files of the step.
-func (ed *edits) followUndo(t pane.Turned) {
-	for _, d := range ed.steps {
-		if d.id == t.Act && d.off == t.On {
-			ed.toggle(d, t.On)
+func (ed *editController) propagateUndo(t pane.Turned) {
+	for _, step := range ed.steps {
+		if step.id == t.Act && step.undone == t.On {
+			ed.undoOrRedo(step, t.On)
 			return
 		}
 	}
 }
 
 // undoOrRedo undoes a step, or redoes it if redo is true.
-func (ed *edits) toggle(d *undoStep, on bool) {
-	if d.atOnce {
-		ed.toggleRename(d, on)
+func (ed *editController) undoOrRedo(step *undoStep, redo bool) {
+	if step.writtenImmediately {
+		ed.undoOrRedoRename(step, redo)
 	} else {
-		ed.turn(d, on)
+		ed.undoOrRedoInMemory(step, redo)
 	}
 }
 
 // undoOrRedoInMemory undoes or redoes a step in all of its files, and keeps later edits. If later edits have changed
 // the same words of a file, that file stays unchanged and the status bar names it.
-func (ed *edits) turn(d *undoStep, on bool) {
-	act, then, left := ed.toggled(d, on)
+func (ed *editController) undoOrRedoInMemory(step *undoStep, redo bool) {
+	act, intents, conflicts := ed.planUndoOrRedo(step, redo)
 	snap, err := ed.ws.Do(act)
 	if err != nil { // a folder could not be moved back: change only the texts
 		act.Moves = nil
 		snap, _ = ed.ws.Do(act)
 	}
 
-	d.off = !on
-	ed.moved(pane.Moved{Moves: act.Moves, Gone: act.Gone})
-	ed.refresh(snap)
-	ed.doAll(then)
+	step.undone = !redo
+	ed.notifyMoved(pane.Moved{Moves: act.Moves, Gone: act.Gone})
+	ed.setSnapshot(snap)
+	ed.dispatchAll(intents)
 
-	ed.message = pane.ShowStatus{Text: i18n.Textf("undone: %s", d.title)}
-	if on {
-		ed.message.Text = i18n.Textf("redone: %s", d.title)
+	ed.message = pane.ShowStatus{Text: i18n.Textf("undone: %s", step.title)}
+	if redo {
+		ed.message.Text = i18n.Textf("redone: %s", step.title)
 	}
 
-	if left != nil {
+	if conflicts != nil {
 		ed.message = pane.ShowStatus{
-			Text:    i18n.Textf("not undone, because they changed since: %s", strings.Join(left, ", ")),
+			Text:    i18n.Textf("not undone, because they changed since: %s", strings.Join(conflicts, ", ")),
 			Problem: true,
 		}
 	}
 
 	if err != nil {
-		ed.message = problem(err)
+		ed.message = errorStatus(err)
 	}
-	if d.shape {
-		ed.followText()
+	if step.changesModel {
+		ed.applyModelToRun()
 	}
 }
 
 // planUndoOrRedo returns the workspace action that undoes or redoes a step, the intents that the editor has returned,
 // and the files for which the step cannot be undone or redone.
-func (ed *edits) toggled(d *undoStep, on bool) (act workspace.Act, then []pane.Intent, left []string) {
-	act = workspace.Act{Texts: map[string]string{}, Programs: map[string]bool{}, Moves: d.moves}
-	if !on {
-		act.Moves = reversed(d.moves)
+func (ed *editController) planUndoOrRedo(
+	step *undoStep, redo bool,
+) (act workspace.Act, intents []pane.Intent, conflicts []string) {
+	act = workspace.Act{Texts: map[string]string{}, Programs: map[string]bool{}, Moves: step.moves}
+	if !redo {
+		act.Moves = reverseMoves(step.moves)
 	}
 
-	for _, f := range d.files {
-		data, missing := fs.ReadFile(ed.snap.FS, f.file)
-		now := string(data)
+	for _, f := range step.files {
+		data, readErr := fs.ReadFile(ed.snap.FS, f.file)
+		current := string(data)
 
-		if f.made {
+		if f.created {
 			switch {
-			case on && missing != nil:
+			case redo && readErr != nil:
 				act.Texts[f.file] = f.after
-				act.Programs[f.file] = f.program
-			case !on && missing == nil && (now == f.after || now == ""):
+				act.Programs[f.file] = f.executable
+			case !redo && readErr == nil && (current == f.after || current == ""):
 				// The file is empty if an undo in the editor has already removed its text.
 				act.Gone = append(act.Gone, f.file)
-			case !on && missing == nil:
-				left = append(left, f.file)
+			case !redo && readErr == nil:
+				conflicts = append(conflicts, f.file)
 			}
 
 			continue
@@ -467,25 +477,32 @@ func (ed *edits) toggled(d *undoStep, on bool) (act workspace.Act, then []pane.I
 
 		from := f.after
 		to := f.before
-		if on {
+		if redo {
 			from, to = to, from
 		}
 
-		text, more, done := ed.editor.Turn(editor.Turn{File: f.file, Now: now, From: from, To: to, Act: d.id, On: on})
+		text, editorIntents, done := ed.editor.Turn(editor.Turn{
+			File: f.file,
+			Now:  current,
+			From: from,
+			To:   to,
+			Act:  step.id,
+			On:   redo,
+		})
 		if !done {
-			left = append(left, f.file)
+			conflicts = append(conflicts, f.file)
 			continue
 		}
 
 		act.Texts[f.file] = text
-		then = append(then, more...)
+		intents = append(intents, editorIntents...)
 	}
 
-	return act, then, left
+	return act, intents, conflicts
 }
 
 // reverseMoves returns the moves that undo the given ones.
-func reversed(moves []source.Move) []source.Move {
+func reverseMoves(moves []source.Move) []source.Move {
 	var out []source.Move
 	for _, m := range slices.Backward(moves) {
 		if m.To != "" { // a move cannot restore a removed file

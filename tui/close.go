@@ -13,44 +13,44 @@ import (
 )
 
 // closeActions returns the actions that close or destroy a lab or an environment.
-func (rs *runs) closeActions() []pane.Action {
-	off := cmp.Or(rs.kind().Lacks(live.Close), rs.jobs.busy())
+func (rc *runController) closeActions() []pane.Action {
+	off := cmp.Or(rc.kind().Lacks(live.Close), rc.jobs.whyBusy())
 	return []pane.Action{
-		act("run.close", "", "Close the deployment: it keeps running", off, func() { rs.closeLab(func() {}) }),
-		act("run.destroy", "", "Destroy the deployment: remove its machines", off, rs.destroy),
+		newAction("run.close", "", "Close the deployment: it keeps running", off, func() { rc.closeLab(func() {}) }),
+		newAction("run.destroy", "", "Destroy the deployment: remove its machines", off, rc.destroy),
 	}
 }
 
 // askToCloseOrUndeploy handles Shift+F5 for a lab or an environment. The default answer removes nothing.
-func (rs *runs) askToEnd() {
-	where := rs.option.where()
-	keep := rs.labOption("end.close", "c", "Close: it keeps running", func() { rs.closeLab(func() {}) })
+func (rc *runController) askToCloseOrUndeploy() {
+	where := rc.labConfig.displayName()
+	keep := rc.labOption("end.close", "c", "Close: it keeps running", func() { rc.closeLab(func() {}) })
 
-	if rs.inEnvironment() {
-		rs.do(pane.Choose{Title: i18n.Textf("Close %s?", where), Options: []pane.Action{
+	if rc.inEnvironment() {
+		rc.dispatch(pane.Choose{Title: i18n.Textf("Close %s?", where), Options: []pane.Action{
 			keep,
-			rs.labOption("end.destroy", "x", "Destroy: remove its machines", rs.destroy),
-			act("end.stay", "n", "Cancel", "", func() {}),
+			rc.labOption("end.destroy", "x", "Destroy: remove its machines", rc.destroy),
+			newAction("end.stay", "n", "Cancel", "", func() {}),
 		}})
 		return
 	}
 
-	rs.do(pane.Choose{
+	rc.dispatch(pane.Choose{
 		Title: i18n.Textf("Undeploy everything in %s?", where),
-		Lines: consent.Destruction(rs.run.View()),
+		Lines: consent.Destruction(rc.run.View()),
 		Options: []pane.Action{
-			act("end.stay", "n", "No", "", func() {}),
-			rs.labOption("end.down", "y", "Yes", func() { rs.removeLab(func() {}) }),
+			newAction("end.stay", "n", "No", "", func() {}),
+			rc.labOption("end.down", "y", "Yes", func() { rc.removeLab(func() {}) }),
 			keep,
 		},
 	})
 }
 
 // labOption returns an option of a dialog that has no effect once the open lab has ended.
-func (rs *runs) labOption(id, key string, title i18n.Text, do func()) pane.Action {
-	lab := rs.lab
-	return act(id, key, title, "", func() {
-		if rs.lab == lab {
+func (rc *runController) labOption(id, key string, title i18n.Text, do func()) pane.Action {
+	lab := rc.lab
+	return newAction(id, key, title, "", func() {
+		if rc.lab == lab {
 			do()
 		}
 	})
@@ -58,92 +58,93 @@ func (rs *runs) labOption(id, key string, title i18n.Text, do func()) pane.Actio
 
 // destroy asks for confirmation, then removes everything that was deployed. For an environment, the user has to type
 // its name.
-func (rs *runs) destroy() {
+func (rc *runController) destroy() {
 	c := pane.Confirm{
-		Title: i18n.Textf("Destroy %s?", rs.option.where()),
-		Lines: consent.Destruction(rs.run.View()),
-		Name:  rs.option.Environment,
+		Title: i18n.Textf("Destroy %s?", rc.labConfig.displayName()),
+		Lines: consent.Destruction(rc.run.View()),
+		Name:  rc.labConfig.Environment,
 	}
-	rs.confirm(c, func() { rs.removeLab(func() {}) })
+	rc.confirmForRun(c, func() { rc.removeLab(func() {}) })
 }
 
 // confirmLeave disconnects from the open lab and calls then, which closes the application. An environment always keeps
 // running, and so does a lab that the user has not opened. For any other lab, the user decides.
-func (rs *runs) confirmLeave(then func()) {
-	if rs.askToLeave(func() { rs.confirmLeave(then) }) {
+func (rc *runController) confirmLeave(then func()) {
+	if rc.askToLeave(func() { rc.confirmLeave(then) }) {
 		return
 	}
 
-	if rs.lab == nil || rs.attached {
-		rs.closeLab(then)
+	if rc.lab == nil || rc.attached {
+		rc.closeLab(then)
 		return
 	}
 
-	c := pane.Choose{Title: i18n.Textf("Leave %s?", rs.option.where())}
-	stay := act("leave.stay", "n", "Cancel", "", func() {})
+	c := pane.Choose{Title: i18n.Textf("Leave %s?", rc.labConfig.displayName())}
+	stay := newAction("leave.stay", "n", "Cancel", "", func() {})
 
-	keepTitle := i18n.Textf("Keep the machines running; %s opens them again", rs.option.again())
-	keep := act("leave.keep", "k", keepTitle, "", func() { rs.closeLab(then) })
+	keepTitle := i18n.Textf("Keep the machines running; %s opens them again", rc.labConfig.reopenKeys())
+	keep := newAction("leave.keep", "k", keepTitle, "", func() { rc.closeLab(then) })
 
-	if rs.lostFile(rs.option) {
+	if rc.hasLostFile(rc.labConfig) {
 		keep.Title = "Close: it keeps running"
 	}
 
 	c.Options = []pane.Action{keep, stay}
 
-	if costs := present.Costs(rs.lab.View().Waiting()); costs != "" {
+	if costs := present.Costs(rc.lab.View().Waiting()); costs != "" {
 		c.Lines = []i18n.Text{costs}
 	}
 
-	if !rs.inEnvironment() {
-		down := rs.labOption("leave.down", "t", "Undeploy it", func() { rs.removeLab(then) })
-		c.Lines = consent.Losses(rs.run.View(), "")
+	if !rc.inEnvironment() {
+		down := rc.labOption("leave.down", "t", "Undeploy it", func() { rc.removeLab(then) })
+		c.Lines = consent.Losses(rc.run.View(), "")
 		c.Options = []pane.Action{stay, down, keep}
 	}
 
-	rs.do(c)
+	rc.dispatch(c)
 }
 
 // closeLab disconnects from the open lab, if there is one, then calls then. Its machines keep running.
-func (rs *runs) closeLab(then func()) {
-	if rs.lab == nil {
+func (rc *runController) closeLab(then func()) {
+	if rc.lab == nil {
 		then()
 		return
 	}
 
-	l := rs.option
-	after := rs.running(l, i18n.Textf("%s keeps running; %s opens it again", l.where(), l.again()))
+	l := rc.labConfig
+	usual := i18n.Textf("%s keeps running; %s opens it again", l.displayName(), l.reopenKeys())
+	doneMessage := rc.runningMessage(l, usual)
 
-	runs := !rs.lab.View().Empty()
-	rollout := rs.lab.View().Rollout
-	if !runs {
-		after = i18n.Textf("%s is closed", l.where())
+	isDeployed := !rc.lab.View().Empty()
+	rollout := rc.lab.View().Rollout
+	if !isDeployed {
+		doneMessage = i18n.Textf("%s is closed", l.displayName())
 	}
 
-	rs.endLab(i18n.Textf("leaving %s", l.where()), rs.lab.Leave(), after, func() {
-		rs.noteDeployed(l, runs)
-		rs.noteRollout(l, rollout)
+	rc.endLab(i18n.Textf("leaving %s", l.displayName()), rc.lab.Leave(), doneMessage, func() {
+		rc.setDeployed(l, isDeployed)
+		rc.trackRollout(l, rollout)
 		then()
 	})
 }
 
 // removeLab removes everything that the open lab created, then calls then.
-func (rs *runs) removeLab(then func()) {
-	l := rs.option
-	deployed := rs.deployed()
+func (rc *runController) removeLab(then func()) {
+	l := rc.labConfig
+	ref := rc.deploymentRef()
 
-	after := i18n.Textf("%s is undeployed; %s runs it again", l.where(), l.again())
-	if rs.lostFile(l) {
-		after = i18n.Textf("undeployed %s", l.where())
+	doneMessage := i18n.Textf("%s is undeployed; %s runs it again", l.displayName(), l.reopenKeys())
+	if rc.hasLostFile(l) {
+		doneMessage = i18n.Textf("undeployed %s", l.displayName())
 	}
 
-	rs.endLab(i18n.Textf("undeploying %s", l.where()), rs.lab.End(), after, func() {
-		rs.noteDeployed(l, false)
-		rs.panes["promote"].Update(promote.Destroyed{Lab: l.Name, Environment: l.Environment})
-		rs.ran(i18n.Textf("undeployed %s", l.where()), "down", deployed)
+	rc.endLab(i18n.Textf("undeploying %s", l.displayName()), rc.lab.End(), doneMessage, func() {
+		rc.setDeployed(l, false)
+		rc.panes["promote"].Update(promote.Destroyed{Lab: l.Name, Environment: l.Environment})
+		rc.recordCommand(i18n.Textf("undeployed %s", l.displayName()), "down", ref)
 
 		if l.Environment != "" {
-			rs.offerCleanup(l.Environment, false)
+			rc.offerCleanup(l.Environment, false)
 		}
 
 		then()
@@ -151,18 +152,18 @@ func (rs *runs) removeLab(then func()) {
 }
 
 // endLab runs the last task of a lab as a job. It then removes the run, shows doneMessage and calls then.
-func (rs *runs) endLab(what i18n.Text, last live.Work, after i18n.Text, then func()) {
-	rs.jobs.work(what, last, func(err error) {
+func (rc *runController) endLab(what i18n.Text, lastTask live.Work, doneMessage i18n.Text, then func()) {
+	rc.jobs.start(what, lastTask, func(err error) {
 		unclean, removed := errors.AsType[live.Unclean](err)
 		if err != nil && !removed {
-			rs.failed(what, err)
+			rc.showFailure(what, err)
 			return
 		}
 
-		rs.runEnded(after)
+		rc.endRun(doneMessage)
 
 		if removed {
-			rs.do(pane.Read{Title: "Removed, but not every recipe succeeded", Text: unclean.Words()})
+			rc.dispatch(pane.Read{Title: "Removed, but not every recipe succeeded", Text: unclean.Words()})
 		}
 
 		then()

@@ -8,47 +8,47 @@ import (
 )
 
 // inEnvironment reports whether the open run is an environment.
-func (rs *runs) inEnvironment() bool { return rs.option.Environment != "" }
+func (rc *runController) inEnvironment() bool { return rc.labConfig.Environment != "" }
 
 // confirmSteps asks the user for the confirmation that the steps need, and calls then to execute them. All operations
 // and faults that the user requests pass through it.
-func (rs *runs) confirmSteps(steps []scenario.Step, then func()) {
-	v := rs.run.View()
+func (rc *runController) confirmSteps(steps []scenario.Step, then func()) {
+	v := rc.run.View()
 	highest := consent.RiskOf(v, steps...)
-	if !rs.inEnvironment() || highest == consent.Reads {
+	if !rc.inEnvironment() || highest == consent.Reads {
 		then()
 		return
 	}
 
-	c := pane.Confirm{Title: i18n.Textf("Do this in %s?", rs.option.where())}
+	c := pane.Confirm{Title: i18n.Textf("Do this in %s?", rc.labConfig.displayName())}
 	for _, s := range steps {
 		c.Lines = append(append(c.Lines, scenario.Describe(s)), consent.Effects(v, s)...)
 	}
 
 	if highest == consent.Disrupts {
-		c.Name = rs.option.Environment
+		c.Name = rc.labConfig.Environment
 	}
 
-	rs.confirm(c, then)
+	rc.confirmForRun(c, then)
 }
 
 // showServerQuestion shows the server's latest question, unless it was already shown. The server asks about requests
 // that it considers riskier than the terminal did.
-func (rs *runs) askForServer() {
-	if q := rs.run.View().Question; q != nil && q != rs.asked {
-		rs.asked = q
-		title := i18n.Textf("Do this in %s?", rs.option.where())
-		rs.confirm(pane.Confirm{Title: title, Lines: []i18n.Text{q.Words}, Name: q.Name}, q.Retry)
+func (rc *runController) showServerQuestion() {
+	if q := rc.run.View().Question; q != nil && q != rc.lastQuestion {
+		rc.lastQuestion = q
+		title := i18n.Textf("Do this in %s?", rc.labConfig.displayName())
+		rc.confirmForRun(pane.Confirm{Title: title, Lines: []i18n.Text{q.Words}, Name: q.Name}, q.Retry)
 	}
 }
 
 // confirmForRun asks a question about the open run, and calls then if the user agrees and the run is still open. If c
 // has a name, the dialog accepts only that text. The name is sent to the server with the requests that then makes, and
 // with no others.
-func (rs *runs) confirm(c pane.Confirm, then func()) {
-	run := rs.run
+func (rc *runController) confirmForRun(c pane.Confirm, then func()) {
+	run := rc.run
 	c.Then = func() []pane.Intent {
-		if rs.run != run {
+		if rc.run != run {
 			return nil
 		}
 
@@ -61,11 +61,11 @@ func (rs *runs) confirm(c pane.Confirm, then func()) {
 		return nil
 	}
 
-	rs.do(c)
+	rc.dispatch(c)
 }
 
 // indentedLines returns one indented line for each name.
-func indented(names []string) (lines []i18n.Text) {
+func indentedLines(names []string) (lines []i18n.Text) {
 	for _, name := range names {
 		lines = append(lines, i18n.Raw("  "+name))
 	}

@@ -20,13 +20,13 @@ var consoleViews = map[string]api.ConsoleView{
 
 // consoleAction returns the action that opens the web console at the selected instance, with the view that matches the
 // focused pane.
-func (rs *runs) consoleAction() pane.Action {
-	off := rs.kind().Lacks(live.Console)
-	return act("run.console", "", "Open the web console", off, func() {
-		lab := rs.lab
-		browse := rs.cfg.Browse
-		page := api.ConsolePage{Path: rs.sel.Instance, View: consoleViews[rs.focusedID()]}
-		rs.later(func() tea.Msg {
+func (rc *runController) consoleAction() pane.Action {
+	off := rc.kind().Lacks(live.Console)
+	return newAction("run.console", "", "Open the web console", off, func() {
+		lab := rc.lab
+		browse := rc.cfg.Browse
+		page := api.ConsolePage{Path: rc.selection.Instance, View: consoleViews[rc.focusedID()]}
+		rc.queueCmd(func() tea.Msg {
 			url, err := lab.Console(context.Background(), page) // the request ends with the lab
 			if err == nil {
 				err = errors.ErrUnsupported
@@ -34,19 +34,19 @@ func (rs *runs) consoleAction() pane.Action {
 					err = browse(url)
 				}
 			}
-			return outcome(func() { rs.reportConsole(url, err) })
+			return callbackMsg(func() { rc.reportConsole(url, err) })
 		})
 	})
 }
 
 // reportConsole tells the user whether the console was opened, and offers to copy the link if no browser could be
 // started. It never shows the link, because the terminal may be on a projector.
-func (rs *runs) reportConsole(url string, err error) {
+func (rc *runController) reportConsole(url string, err error) {
 	switch {
 	case url == "":
-		rs.message = problem(err)
+		rc.message = errorStatus(err)
 	case err != nil:
-		rs.do(pane.Confirm{
+		rc.dispatch(pane.Confirm{
 			Title: "Copy the link to the console?",
 			Yes:   true,
 			Lines: []i18n.Text{
@@ -56,6 +56,6 @@ func (rs *runs) reportConsole(url string, err error) {
 			Then: func() []pane.Intent { return []pane.Intent{pane.Copy{Text: url}} },
 		})
 	default:
-		rs.message = pane.ShowStatus{Text: "opening the console in the browser"}
+		rc.message = pane.ShowStatus{Text: "opening the console in the browser"}
 	}
 }

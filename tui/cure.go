@@ -24,39 +24,39 @@ const remedyTimeout = 10 * time.Second
 
 // remedySearch is a search in progress. It ends when its page is closed.
 type remedySearch struct {
-	page overlay.Overlay
-	over atomic.Bool
+	page      overlay.Overlay
+	cancelled atomic.Bool
 }
 
 // cancelIfPage cancels the search if the overlay that was closed is its page. s may be nil.
-func (s *remedySearch) pageClosed(l overlay.Overlay) {
+func (s *remedySearch) cancelIfPage(l overlay.Overlay) {
 	if s != nil && s.page == l {
-		s.over.Store(true)
+		s.cancelled.Store(true)
 	}
 }
 
 // findRemedy searches in the background for the smallest change that lets an instance start, and adds the result to the
 // page that explains the problem.
-func (rs *runs) findRemedy(page *overlay.Page, path string) {
-	v := rs.current()
-	if s, there := v.Status(path); !there || s.State == lifecycle.DeployedStarted {
+func (rc *runController) findRemedy(page *overlay.Page, path string) {
+	v := rc.currentView()
+	if s, exists := v.Status(path); !exists || s.State == lifecycle.DeployedStarted {
 		return
 	}
 
 	heading := overlay.Line{Text: "The smallest fix", Heading: true}
 	page.Amend([]overlay.Line{{}, heading, {Text: "Searching with simulations; this may take a moment.", Off: true}})
 	s := &remedySearch{page: page}
-	rs.search = s
+	rc.remedySearch = s
 
-	trial := rs.trials()
+	newTrial := rc.trialFactory()
 	graph := v.App.Graph
-	now := rs.cfg.Now
-	rs.later(func() tea.Msg {
-		began := now()
-		c, found := whatif.Shortest(func() whatif.World { return trial() }, graph, path, func() bool {
-			return s.over.Load() || now().Sub(began) > remedyTimeout
+	now := rc.cfg.Now
+	rc.queueCmd(func() tea.Msg {
+		start := now()
+		fix, found := whatif.Shortest(func() whatif.World { return newTrial() }, graph, path, func() bool {
+			return s.cancelled.Load() || now().Sub(start) > remedyTimeout
 		})
-		return outcome(func() {
+		return callbackMsg(func() {
 			if !found {
 				page.Amend([]overlay.Line{
 					{}, heading, {Text: "The simulations found no change that lets it start.", Off: true},
@@ -64,35 +64,35 @@ func (rs *runs) findRemedy(page *overlay.Page, path string) {
 				return
 			}
 
-			lines := append([]overlay.Line{{}, heading}, rs.remedyLines(c)...)
+			lines := append([]overlay.Line{{}, heading}, rc.remedyLines(fix)...)
 
-			if v.Past != nil && rs.kind().Lacks(live.ChangePast) != "" {
+			if v.Past != nil && rc.kind().Lacks(live.ChangePast) != "" {
 				page.Amend(lines)
 				return
 			}
 
-			page.Amend(lines, act("why.cure", "d", "does it", "", func() { rs.applyRemedy(c) }))
+			page.Amend(lines, newAction("why.cure", "d", "does it", "", func() { rc.applyRemedy(fix) }))
 		})
 	})
 }
 
 // remedyLines describes a remedy and its reasons.
-func (rs *runs) remedyLines(c whatif.Fix) []overlay.Line {
+func (rc *runController) remedyLines(fix whatif.Fix) []overlay.Line {
 	var lines []overlay.Line
-	for i, one := range c.Changes {
-		text := remedyText(one)
-		if len(c.Changes) > 1 {
+	for i, change := range fix.Changes {
+		text := remedyText(change)
+		if len(fix.Changes) > 1 {
 			text = i18n.Textf("%d. %s", i+1, text)
 		}
 
 		lines = append(lines, overlay.Line{Text: text}, overlay.Line{
-			Text: i18n.Textf("because %s", one.Why),
+			Text: i18n.Textf("because %s", change.Why),
 			Off:  true,
 		})
 	}
 
 	return append(lines, overlay.Line{
-		Text: i18n.Textf("Tried in a simulation: it is started after %s.", span(c.After)),
+		Text: i18n.Textf("Tried in a simulation: it is started after %s.", formatDuration(fix.After)),
 		Off:  true,
 	})
 }
@@ -128,80 +128,80 @@ func remedyText(c whatif.Change) i18n.Text {
 
 // applyRemedy applies a remedy. Changes to the model are made in the files and then applied to the run. A remedy for
 // the past is applied in a new branch. Both can be undone.
-func (rs *runs) applyRemedy(c whatif.Fix) {
-	past := rs.past.view != nil
+func (rc *runController) applyRemedy(fix whatif.Fix) {
+	inPast := rc.past.view != nil
 	var steps []scenario.Step
 	var words []i18n.Text
-	for _, one := range c.Changes {
+	for _, change := range fix.Changes {
 		switch {
-		case past:
-			steps = append(steps, one.Steps...)
-		case one.Added != nil:
-			rs.edits.addInstance(pane.Adds{
-				Parent:    one.Added.Parent,
-				Component: one.Added.Component,
-				Name:      one.Added.Name,
+		case inPast:
+			steps = append(steps, change.Steps...)
+		case change.Added != nil:
+			rc.edits.addInstance(pane.Adds{
+				Parent:    change.Added.Parent,
+				Component: change.Added.Component,
+				Name:      change.Added.Name,
 			})
-		case one.Loosened != nil:
-			edits, err := refactor.Loosen(rs.snap.Result, one.Loosened.Component, one.Loosened.Prefix)
-			title := i18n.Textf("%s can do without %s now", one.Loosened.Component, one.Loosened.Prefix)
-			rs.edits.reshape(title, pane.Selected{}, edits, err)
+		case change.Loosened != nil:
+			edits, err := refactor.Loosen(rc.snap.Result, change.Loosened.Component, change.Loosened.Prefix)
+			title := i18n.Textf("%s can do without %s now", change.Loosened.Component, change.Loosened.Prefix)
+			rc.edits.applyModelEdits(title, pane.Selected{}, edits, err)
 		default:
-			steps = append(steps, one.Steps...)
-			words = append(words, remedyText(one))
+			steps = append(steps, change.Steps...)
+			words = append(words, remedyText(change))
 		}
 	}
 
 	switch {
-	case past:
-		rs.goOn(steps...)
-	case len(steps) > 0 && rs.run != nil:
-		rs.confirmSteps(steps, func() { rs.performUndoable(i18n.Join(", ", words...), steps) })
+	case inPast:
+		rc.branchFromPast(steps...)
+	case len(steps) > 0 && rc.run != nil:
+		rc.confirmSteps(steps, func() { rc.executeUndoable(i18n.Join(", ", words...), steps) })
 	}
 }
 
 // executeUndoable executes steps and records how to undo them. In a simulation, the undo returns to the state before
 // the steps. In a lab, it requests the previous states.
-func (rs *runs) performUndoable(title i18n.Text, steps []scenario.Step) {
-	before := rs.run.View()
-	run := rs.run
-	sim := rs.sim
-	back := func() {
-		if rs.run != run {
-			rs.message = pane.ShowStatus{Text: "another run is shown than the one that was asked", Problem: true}
+func (rc *runController) executeUndoable(title i18n.Text, steps []scenario.Step) {
+	before := rc.run.View()
+	run := rc.run
+	sim := rc.sim
+	undo := func() {
+		if rc.run != run {
+			rc.message = pane.ShowStatus{Text: "another run is shown than the one that was asked", Problem: true}
 			return
 		}
 
-		rs.operate(undoOps(before, steps)...)
+		rc.requestOperations(undoOps(before, steps)...)
 
-		if rs.top() == nil && !rs.message.Problem {
-			rs.message = pane.ShowStatus{Text: i18n.Textf("undoing: %s", title)}
+		if rc.topOverlay() == nil && !rc.message.Problem {
+			rc.message = pane.ShowStatus{Text: i18n.Textf("undoing: %s", title)}
 		}
 	}
 
 	if sim != nil {
-		back = func() {
-			if rs.sim != sim {
-				rs.message = pane.ShowStatus{Text: "another run is shown than the one that was asked", Problem: true}
+		undo = func() {
+			if rc.sim != sim {
+				rc.message = pane.ShowStatus{Text: "another run is shown than the one that was asked", Problem: true}
 				return
 			}
 
-			rs.current() // records the latest entries
-			rs.past.view = rs.past.tape.At(before.Len - 1)
-			rs.goOn()
+			rc.currentView() // records the latest entries
+			rc.past.view = rc.past.recording.At(before.Len - 1)
+			rc.branchFromPast()
 		}
 	}
 
-	rs.perform(steps)
+	rc.executeSteps(steps)
 
-	if rs.message.Problem {
+	if rc.message.Problem {
 		return
 	}
 
-	rs.message = pane.ShowStatus{Text: i18n.Textf("on its way: %s", title)}
+	rc.message = pane.ShowStatus{Text: i18n.Textf("on its way: %s", title)}
 	if sim != nil || len(undoOps(before, steps)) > 0 { // healing a machine cannot be undone
-		rs.edits.record(&undoStep{title: title, back: back})
-		rs.message.Text = i18n.Textf("%s; ^K u undoes it", rs.message.Text)
+		rc.edits.pushUndoStep(&undoStep{title: title, undo: undo})
+		rc.message.Text = i18n.Textf("%s; ^K u undoes it", rc.message.Text)
 	}
 }
 
@@ -210,27 +210,27 @@ func undoOps(before *live.View, steps []scenario.Step) []manager.Op {
 	var ops []manager.Op
 	for _, s := range steps {
 		d, _ := s.(scenario.Do)
-		top := ""
+		root := ""
 		switch op := d.Op.(type) {
 		case manager.Request:
-			top = op.Path
+			root = op.Path
 		case manager.DeployAndStart:
-			top = op.Path
+			root = op.Path
 		default:
 			continue
 		}
 
-		gone := "" // undeploying an instance also undeploys everything below it
+		undeployedPath := "" // undeploying an instance also undeploys everything below it
 		for _, s := range before.Statuses {
-			isAffected := s.Path == top || strings.HasPrefix(s.Path, top+"/")
-			isAlreadyUndeployed := gone != "" && strings.HasPrefix(s.Path, gone+"/")
+			isAffected := s.Path == root || strings.HasPrefix(s.Path, root+"/")
+			isAlreadyUndeployed := undeployedPath != "" && strings.HasPrefix(s.Path, undeployedPath+"/")
 			if !isAffected || isAlreadyUndeployed {
 				continue
 			}
 
 			switch s.State {
 			case lifecycle.NotDeployed:
-				gone = s.Path
+				undeployedPath = s.Path
 				ops = append(ops, manager.UndeployAll{Path: s.Path})
 			case lifecycle.DeployedStopped:
 				ops = append(ops, manager.Request{Path: s.Path, State: lifecycle.DeployedStopped})

@@ -27,22 +27,22 @@ func TestClosingThePageEndsTheSearch(t *testing.T) {
 	}
 
 	worlds := 0
-	d.m.runs.branches.fresh = func() session.World {
+	d.m.runs.branches.newWorld = func() session.World {
 		worlds++
 		return simulator.New(d.m.snap.Result.App, simulator.Options{Seed: 1})
 	}
 
 	for _, closed := range []bool{true, false} {
 		worlds = 0
-		d.m.runs.explain("/back/mysql")
+		d.m.runs.explainState("/back/mysql")
 		search := d.m.cmds[len(d.m.cmds)-1]
 		d.m.cmds = nil
 
 		if closed {
-			d.m.handle(tea.KeyPressMsg{Code: tea.KeyEscape})
+			d.m.handleMessage(tea.KeyPressMsg{Code: tea.KeyEscape})
 		}
 
-		d.m.handle(search())
+		d.m.handleMessage(search())
 		if closed != (worlds == 0) {
 			t.Errorf("closed %v: %d simulations", closed, worlds)
 		}

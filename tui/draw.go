@@ -32,10 +32,10 @@ type clickArea struct {
 func (a clickArea) contains(x, y int) bool { return y == a.y && x >= a.from && x < a.to }
 
 // handleAreaClick runs the action of the clickable area at a position. It returns false if there is no such area.
-func (m *Model) clickArea(x, y int) bool {
+func (m *Model) handleAreaClick(x, y int) bool {
 	for _, h := range m.clickAreas {
 		if h.contains(x, y) {
-			m.doAll(h.do())
+			m.dispatchAll(h.do())
 			return true
 		}
 	}
@@ -44,7 +44,7 @@ func (m *Model) clickArea(x, y int) bool {
 
 // View returns the frame. It draws only if something has changed.
 func (m *Model) View() tea.View {
-	v := m.face()
+	v := m.prepareView()
 
 	if m.frame == "" {
 		m.frame = m.grid.Render()
@@ -56,17 +56,17 @@ func (m *Model) View() tea.View {
 
 // prepareView redraws the grid if something has changed, and returns a view with the modes of the terminal. The view
 // has no content; the cells are in Grid.
-func (m *Model) face() tea.View {
-	if m.dirty || m.grid == nil {
+func (m *Model) prepareView() tea.View {
+	if m.needsRedraw || m.grid == nil {
 		m.draw()
-		m.dirty = false
+		m.needsRedraw = false
 		m.frame = ""
 	}
 
 	var v tea.View
 	v.AltScreen = true
 	v.Cursor = m.cursor
-	v.ReportFocus = m.prefs.rings()
+	v.ReportFocus = m.prefs.notificationsEnabled()
 
 	v.WindowTitle = "roboconf"
 	if m.ws != nil {
@@ -84,8 +84,8 @@ func (m *Model) face() tea.View {
 func (m *Model) Grid() *cell.Grid { return m.grid }
 
 func (m *Model) draw() {
-	if m.grid == nil || m.grid.Bounds() != (cell.Rect{W: m.layout.w, H: m.layout.h}) {
-		m.grid = cell.New(m.layout.w, m.layout.h)
+	if m.grid == nil || m.grid.Bounds() != (cell.Rect{W: m.layout.width, H: m.layout.height}) {
+		m.grid = cell.New(m.layout.width, m.layout.height)
 	}
 
 	m.grid.Clear()
@@ -93,26 +93,27 @@ func (m *Model) draw() {
 	m.cursor = nil
 
 	switch {
-	case sizeOf(m.layout.w, m.layout.h) == tiny:
+	case sizeClassOf(m.layout.width, m.layout.height) == tinyScreen:
 		m.drawTiny()
 	case m.apps.welcome != nil:
-		m.first.drawWelcome()
+		m.welcomeScreen.drawWelcome()
 	default:
 		m.drawPanes()
 	}
 
-	m.drawLayers()
+	m.drawOverlays()
 }
 
 // drawTiny shows a message if the screen is too small.
 func (m *Model) drawTiny() {
-	text := m.th.Translate("This terminal is %d by %d; the workbench needs 60 by 15.", m.layout.w, m.layout.h)
+	text := m.theme.Translate("This terminal is %d by %d; the workbench needs 60 by 15.",
+		m.layout.width, m.layout.height)
 	if m.snap != nil {
-		text += " " + m.th.Translate(i18n.Plural(len(m.snap.Problems), "%d problem", "%d problems")) + "."
+		text += " " + m.theme.Translate(i18n.Plural(len(m.snap.Problems), "%d problem", "%d problems")) + "."
 	}
 
-	for y, line := range cell.Wrap(text, max(m.layout.w, 1)) {
-		m.grid.Put(0, y, line, m.th.Style(theme.Text))
+	for y, line := range cell.Wrap(text, max(m.layout.width, 1)) {
+		m.grid.Put(0, y, line, m.theme.Style(theme.Text))
 	}
 }
 
@@ -128,7 +129,7 @@ func (m *Model) drawPanes() {
 				Y: s.area.Y,
 				W: 1,
 				H: s.area.H,
-			}, m.th.Glyphs().V, m.th.Style(theme.Border))
+			}, m.theme.Glyphs().V, m.theme.Style(theme.Border))
 		}
 	}
 
@@ -139,8 +140,8 @@ func (m *Model) drawPanes() {
 
 // drawTitle draws the first line: the application, the lenses and the state of the run.
 func (m *Model) drawTitle() {
-	t := m.th
-	m.grid.Fill(cell.Rect{W: m.layout.w, H: 1}, " ", t.Style(theme.Status))
+	t := m.theme
+	m.grid.Fill(cell.Rect{W: m.layout.width, H: 1}, " ", t.Style(theme.Status))
 
 	name := m.snap.Result.App.Descriptor.Name
 	if name == "" {
@@ -148,16 +149,16 @@ func (m *Model) drawTitle() {
 	}
 
 	address := m.titleAddress()
-	room := 0
+	addressWidth := 0
 	if address != "" {
-		room = cell.Width(address) + 2
+		addressWidth = cell.Width(address) + 2
 	}
 
-	name = cell.Cut(name, max(m.layout.w/3-room, m.layout.w/8), t.Glyphs().Ellipsis)
+	name = cell.Cut(name, max(m.layout.width/3-addressWidth, m.layout.width/8), t.Glyphs().Ellipsis)
 	x := m.grid.Put(1, 0, name, t.On(t.Style(theme.Strong), theme.Status)) + 2
-	at := m.drawRun(x+lensWidth(m.lensTitles(true))+room) - room
+	runStateX := m.drawRunState(x+lensWidth(m.lensTitles(true))+addressWidth) - addressWidth
 	titles := m.lensTitles(false)
-	if x+lensWidth(titles) >= at {
+	if x+lensWidth(titles) >= runStateX {
 		titles = m.lensTitles(true)
 	}
 
@@ -170,7 +171,7 @@ func (m *Model) drawTitle() {
 
 		to := m.grid.Put(x, 0, title, style)
 		m.clickAreas = append(m.clickAreas, clickArea{
-			0, x, to, func() []pane.Intent { return []pane.Intent{pane.Act{ID: lensActs[lens]}} },
+			0, x, to, func() []pane.Intent { return []pane.Intent{pane.Act{ID: lensActionIDs[lens]}} },
 		})
 		x = to + 1
 	}
@@ -179,11 +180,15 @@ func (m *Model) drawTitle() {
 }
 
 // lensActionIDs contains the ID of the action that selects each lens.
-var lensActs = [...]string{Design: "lens.design", Run: "lens.run", Promote: "lens.promote"}
+var lensActionIDs = [...]string{Design: "lens.design", Run: "lens.run", Promote: "lens.promote"}
 
 // lensTitles returns the titles of the lenses. If short is set, all lenses but the current one show only their number.
 func (m *Model) lensTitles(short bool) []string {
-	titles := []string{Design: m.th.Translate("Design"), Run: m.th.Translate("Run"), Promote: m.th.Translate("Promote")}
+	titles := []string{
+		Design:  m.theme.Translate("Design"),
+		Run:     m.theme.Translate("Run"),
+		Promote: m.theme.Translate("Promote"),
+	}
 	for i, title := range titles {
 		switch {
 		case m.layout.lens == Lens(i):
@@ -202,27 +207,27 @@ func lensWidth(titles []string) int { return cell.Width(strings.Join(titles, " "
 
 // drawRunState draws the state of the run at the right end of the title bar, no further left than the column left. It
 // returns the first column that it has used.
-func (m *Model) drawRun(left int) int {
-	t := m.th
-	text, role := m.problemCount()
-	if m.jobs.job != nil {
+func (m *Model) drawRunState(left int) int {
+	t := m.theme
+	text, role := m.problemCounts()
+	if m.jobs.current != nil {
 		run := ""
 		if m.runs.kind() == live.Deployment {
 			run = m.runSummary(m.runs.run.View(), 0) + "  "
 		}
-		text = run + m.jobs.progress(m.layout.w-left-cell.Width(run+text)-3) + "  " + text
-	} else if v := m.runs.current(); v != nil && v.Past != nil {
+		text = run + m.jobs.progressLine(m.layout.width-left-cell.Width(run+text)-3) + "  " + text
+	} else if v := m.runs.currentView(); v != nil && v.Past != nil {
 		text = t.Translate(m.runs.pastTitle(v))
 		role = theme.Match
 	} else if v != nil {
-		run := m.runSummary(v, max(m.layout.w/2-left, 16))
+		run := m.runSummary(v, max(m.layout.width/2-left, 16))
 		text = strings.TrimLeft(run+t.Translate(m.runHint(v))+"  "+text, " ")
 		reload := " " + t.Translate(m.runs.reloadTitle())
-		if reload != " " && m.runs.lag != lagging && cell.Width(strings.TrimSpace(text)) >= m.layout.w-left {
+		if reload != " " && m.runs.lag != lagging && cell.Width(strings.TrimSpace(text)) >= m.layout.width-left {
 			text = strings.Replace(text, reload, "", 1) // the rollout and the hint matter more than the setting
 		}
 	} else if deployed := m.runs.deployedTitle(); deployed != "" {
-		text = strings.TrimRight(cell.Cut(t.Translate(deployed), m.layout.w/3, t.Glyphs().Ellipsis)+"  "+text, " ")
+		text = strings.TrimRight(cell.Cut(t.Translate(deployed), m.layout.width/3, t.Glyphs().Ellipsis)+"  "+text, " ")
 	}
 
 	text = m.prefs.withKeyNames(text)
@@ -230,11 +235,11 @@ func (m *Model) drawRun(left int) int {
 	if role == theme.Match {
 		style = t.Style(role) // highlight that the past is shown
 	}
-	if cell.Width(text) >= m.layout.w-left {
-		text = cell.Cut(strings.TrimRight(text, " "), max(m.layout.w-left-1, 0), t.Glyphs().Ellipsis)
+	if cell.Width(text) >= m.layout.width-left {
+		text = cell.Cut(strings.TrimRight(text, " "), max(m.layout.width-left-1, 0), t.Glyphs().Ellipsis)
 	}
 
-	at := m.layout.w - cell.Width(text) - 1
+	at := m.layout.width - cell.Width(text) - 1
 	m.grid.Put(at, 0, text, style)
 	return at
 }
@@ -247,11 +252,11 @@ func (m *Model) runHint(v *live.View) i18n.Text {
 	switch {
 	case m.runs.lag == lagging:
 		return "  Shift+F4 reloads"
-	case behind && m.runs.choosesFirst():
+	case behind && m.runs.offersChoiceOnStart():
 		return "  F5 shows the plan"
 	case behind:
 		return "  F5 applies the text"
-	case m.runs.offersReload(v):
+	case m.runs.shouldOfferReload(v):
 		return "  Shift+F4 reloads"
 	}
 
@@ -261,11 +266,11 @@ func (m *Model) runHint(v *live.View) i18n.Text {
 // runSummary returns the name of a run, its pace, and the counts of its instances. The pace is cut to paceWidth
 // columns.
 func (m *Model) runSummary(v *live.View, paceWidth int) string {
-	t := m.th
-	g := m.th.Glyphs()
+	t := m.theme
+	g := m.theme.Glyphs()
 	run := t.Translate(v.Place)
-	if name := m.runs.option.Environment; name != "" {
-		run = cell.Cut(strings.ToUpper(name), m.layout.w/5, g.Ellipsis)
+	if name := m.runs.labConfig.Environment; name != "" {
+		run = cell.Cut(strings.ToUpper(name), m.layout.width/5, g.Ellipsis)
 	}
 
 	if m.runs.kind() == live.Simulation {
@@ -284,7 +289,7 @@ func (m *Model) runSummary(v *live.View, paceWidth int) string {
 		run += " " + t.Translate(reload)
 	}
 
-	n := tallyOf(v)
+	n := countInstances(v)
 	run += fmt.Sprintf("  %s%d/%d", g.Started, n.started, len(v.Statuses)-n.unknown)
 	for _, c := range []struct {
 		sign string
@@ -307,13 +312,13 @@ func (m *Model) runSummary(v *live.View, paceWidth int) string {
 }
 
 // problemCounts returns the number of problems of each level as text, and the colour of the most severe level.
-func (m *Model) problemCount() (string, theme.Role) {
+func (m *Model) problemCounts() (string, theme.Role) {
 	var n [3]int
 	for _, p := range m.snap.Problems {
 		n[p.Level()]++
 	}
 
-	g := m.th.Glyphs()
+	g := m.theme.Glyphs()
 	text := ""
 	role := theme.Text
 	for _, l := range []struct {
@@ -348,10 +353,10 @@ func (m *Model) drawSlot(s slot) {
 	}
 
 	if note == "" {
-		note = m.runs.moment(s.shown)
+		note = m.runs.pastNote(s.shown)
 	}
 
-	widget.Head(m.grid.Sub(cell.Rect{X: s.area.X, Y: s.area.Y, W: s.area.W, H: 1}), m.th, tabs, note, focused)
+	widget.Head(m.grid.Sub(cell.Rect{X: s.area.X, Y: s.area.Y, W: s.area.W, H: 1}), m.theme, tabs, note, focused)
 
 	for i, id := range s.panes {
 		focusTab := func() []pane.Intent { return []pane.Intent{pane.Focus{Pane: id}} }
@@ -361,16 +366,16 @@ func (m *Model) drawSlot(s slot) {
 	}
 
 	body := s.body()
-	at := pane.Point{}
+	cursor := pane.Point{}
 	m.panes[s.shown].Draw(m.grid.Sub(body), pane.Frame{
-		Theme:   m.th,
-		Focused: focused && len(m.layers) == 0,
-		Cursor:  &at,
+		Theme:   m.theme,
+		Focused: focused && len(m.overlays) == 0,
+		Cursor:  &cursor,
 	})
 
-	if focused && at.Show && len(m.layers) == 0 {
-		m.cursor = tea.NewCursor(body.X+at.X, body.Y+at.Y)
-		if at.Bar {
+	if focused && cursor.Show && len(m.overlays) == 0 {
+		m.cursor = tea.NewCursor(body.X+cursor.X, body.Y+cursor.Y)
+		if cursor.Bar {
 			m.cursor.Shape = tea.CursorBar
 		}
 	}
@@ -378,9 +383,9 @@ func (m *Model) drawSlot(s slot) {
 
 // drawStatus draws the last line: the current message or state, then the most useful keys.
 func (m *Model) drawStatus() {
-	t := m.th
-	y := m.layout.h - 1
-	m.grid.Fill(cell.Rect{Y: y, W: m.layout.w, H: 1}, " ", t.Style(theme.Status))
+	t := m.theme
+	y := m.layout.height - 1
+	m.grid.Fill(cell.Rect{Y: y, W: m.layout.width, H: 1}, " ", t.Style(theme.Status))
 	status := m.message.Text
 
 	role := theme.Text
@@ -389,33 +394,34 @@ func (m *Model) drawStatus() {
 	}
 
 	if status == "" {
-		status = m.state()
+		status = m.idleStatus()
 	}
-	if m.message.Cause != nil && m.top() == nil {
+	if m.message.Cause != nil && m.topOverlay() == nil {
 		status = i18n.Join("  ", status, m.causeHint())
 	}
 
-	room := m.layout.w - 2
-	keys := m.hints()
+	room := m.layout.width - 2
+	keys := m.keyHints()
 	if m.message.Text == "" {
-		room = max(m.layout.w/2, m.layout.w-2-m.keysWidth(keys))
-		if kept := slices.DeleteFunc(slices.Clone(keys), func(a pane.Action) bool { return !a.Main }); len(kept) > 0 {
-			room = min(room, max(m.layout.w-4-m.keysWidth(kept), 12))
+		room = max(m.layout.width/2, m.layout.width-2-m.keysWidth(keys))
+		mainKeys := slices.DeleteFunc(slices.Clone(keys), func(a pane.Action) bool { return !a.Main })
+		if len(mainKeys) > 0 {
+			room = min(room, max(m.layout.width-4-m.keysWidth(mainKeys), 12))
 		}
 	}
 
 	text := m.prefs.withKeyNames(t.Translate(status))
 	style := t.On(t.Style(role), theme.Status)
 	// A prompt leaves room for the reason why it asks again.
-	_, prompts := m.top().(*overlay.Prompt)
-	hasRoomAbove := m.top() == nil || prompts
+	_, isPrompt := m.topOverlay().(*overlay.Prompt)
+	hasRoomAbove := m.topOverlay() == nil || isPrompt
 	if m.message.Problem && hasRoomAbove && cell.Width(text) > room {
 		text = m.drawAboveStatus(cell.Wrap(text, room), style)
 	}
 
 	x := m.grid.Put(1, y, cell.Cut(text, room, t.Glyphs().Ellipsis), style) + 3
-	for x+m.keysWidth(keys) > m.layout.w && len(keys) > 0 {
-		keys = without(keys)
+	for x+m.keysWidth(keys) > m.layout.width && len(keys) > 0 {
+		keys = dropLastHint(keys)
 	}
 
 	m.drawKeys(y, keys, t.On(t.Style(theme.StatusKey), theme.Status), t.Style(theme.Status))
@@ -423,12 +429,12 @@ func (m *Model) drawStatus() {
 
 // drawKeys draws clickable keys with their titles at the end of a line, and returns their first column.
 func (m *Model) drawKeys(y int, keys []pane.Action, key, title cell.Style) int {
-	left := m.layout.w - m.keysWidth(keys)
+	left := m.layout.width - m.keysWidth(keys)
 	x := left
 	for _, a := range keys {
 		from := x
 		x = m.grid.Put(x, y, a.Key, key)
-		x = m.grid.Put(x+1, y, m.th.Translate(a.Title), title) + 2
+		x = m.grid.Put(x+1, y, m.theme.Translate(a.Title), title) + 2
 		m.clickAreas = append(m.clickAreas, clickArea{y, from, x - 1, a.Do})
 	}
 
@@ -437,7 +443,7 @@ func (m *Model) drawKeys(y int, keys []pane.Action, key, title cell.Style) int {
 
 // causeHint returns a hint about the key that opens the cause of the problem in the status bar. See opensCause.
 func (m *Model) causeHint() i18n.Text {
-	if types(m.panes[m.layout.focus]) {
+	if acceptsText(m.panes[m.layout.focus]) {
 		return "(F8 opens it)"
 	}
 	return "(Enter opens it)"
@@ -446,9 +452,9 @@ func (m *Model) causeHint() i18n.Text {
 // drawAboveStatus draws the first lines of a long error over the panes, and returns the rest for the status bar. The
 // error is not cut, because its reason is at its end.
 func (m *Model) drawAboveStatus(lines []string, style cell.Style) string {
-	above := min(len(lines)-1, m.layout.h/4)
-	top := m.layout.h - 1 - above
-	m.grid.Fill(cell.Rect{Y: top, W: m.layout.w, H: above}, " ", m.th.Style(theme.Status))
+	above := min(len(lines)-1, m.layout.height/4)
+	top := m.layout.height - 1 - above
+	m.grid.Fill(cell.Rect{Y: top, W: m.layout.width, H: above}, " ", m.theme.Style(theme.Status))
 	for i, line := range lines[:above] {
 		m.grid.Put(1, top+i, line, style)
 	}
@@ -457,14 +463,14 @@ func (m *Model) drawAboveStatus(lines []string, style cell.Style) string {
 }
 
 // idleStatus returns the text of the status bar when there is no message.
-func (m *Model) state() i18n.Text {
+func (m *Model) idleStatus() i18n.Text {
 	var parts []i18n.Text
 	if s, ok := m.panes[m.layout.focus].(pane.Stated); ok && s.State() != "" {
 		parts = append(parts, s.State())
-	} else if m.sel.Instance != "" {
-		parts = append(parts, i18n.Raw(m.sel.Instance))
-	} else if m.sel.Type != "" {
-		parts = append(parts, i18n.Raw(m.sel.Type))
+	} else if m.selection.Instance != "" {
+		parts = append(parts, i18n.Raw(m.selection.Instance))
+	} else if m.selection.Type != "" {
+		parts = append(parts, i18n.Raw(m.selection.Type))
 	}
 
 	switch n := len(m.snap.Dirty); {
@@ -476,7 +482,7 @@ func (m *Model) state() i18n.Text {
 		parts = append(parts, "saved")
 	}
 
-	if m.texts.watched {
+	if m.files.watched {
 		parts = append(parts, "watching")
 	}
 
@@ -484,8 +490,8 @@ func (m *Model) state() i18n.Text {
 }
 
 // keyHints returns the enabled actions for the status bar: first the actions of the focused pane, then global actions.
-func (m *Model) hints() []pane.Action {
-	if m.top() != nil {
+func (m *Model) keyHints() []pane.Action {
+	if m.topOverlay() != nil {
 		return nil // the overlay gets all keys, and shows its own
 	}
 
@@ -501,7 +507,7 @@ func (m *Model) hints() []pane.Action {
 	}
 
 	byID := map[string]pane.Action{}
-	for _, a := range m.globals() {
+	for _, a := range m.globalActions() {
 		if short[a.ID] != "" {
 			byID[a.ID] = a
 		}
@@ -509,7 +515,7 @@ func (m *Model) hints() []pane.Action {
 
 	var keys []pane.Action
 	if m.layout.focus != "editor" {
-		keys = m.paneHints()
+		keys = m.paneKeyHints()
 	}
 
 	for _, id := range order {
@@ -521,11 +527,11 @@ func (m *Model) hints() []pane.Action {
 	}
 
 	for i := range keys {
-		keys[i].Key = m.th.Translate(overlay.KeyName(keys[i].Key))
+		keys[i].Key = m.theme.Translate(overlay.KeyName(keys[i].Key))
 	}
 
 	if m.layout.focus == "editor" && external.Chosen(m.cfg.Getenv) != "" {
-		edit := act(pane.EditOutside, m.prefs.withKeyNames("^K E"), "[[key]]editor", "", m.editOutside)
+		edit := newAction(pane.EditOutside, m.prefs.withKeyNames("^K E"), "[[key]]editor", "", m.editExternally)
 		keys = slices.Insert(keys, min(len(keys), 2), edit)
 	}
 
@@ -535,10 +541,10 @@ func (m *Model) hints() []pane.Action {
 // paneKeyHints returns the enabled actions of the focused pane for the status bar, starting with the main ones. They
 // are followed by the actions with a brief title if there are any. Otherwise letter keys follow, up to four actions in
 // total.
-func (m *Model) paneHints() []pane.Action {
+func (m *Model) paneKeyHints() []pane.Action {
 	var main, briefs, letters []pane.Action
 	for _, a := range m.prefs.withKeys(m.panes[m.layout.focus].Actions()) {
-		a.Title = i18n.Raw(locale.Lower(m.th.Translate(a.Title)))
+		a.Title = i18n.Raw(locale.Lower(m.theme.Translate(a.Title)))
 		switch {
 		case a.Off != "" || a.Key == "":
 			// The action has no key that works now.
@@ -565,7 +571,7 @@ func (m *Model) paneHints() []pane.Action {
 }
 
 // dropLastHint returns the keys without the least important one, which is the last. Help is dropped last.
-func without(keys []pane.Action) []pane.Action {
+func dropLastHint(keys []pane.Action) []pane.Action {
 	last := len(keys) - 1
 	if keys[last].ID == "app.help" && last > 0 {
 		last--
@@ -577,29 +583,29 @@ func without(keys []pane.Action) []pane.Action {
 func (m *Model) keysWidth(keys []pane.Action) int {
 	n := 0
 	for _, a := range keys {
-		n += cell.Width(a.Key) + 1 + cell.Width(m.th.Translate(a.Title)) + 2
+		n += cell.Width(a.Key) + 1 + cell.Width(m.theme.Translate(a.Title)) + 2
 	}
 	return n
 }
 
 // drawOverlays draws the open overlays from the bottom up. Only the top one has the focus and the cursor.
-func (m *Model) drawLayers() {
-	for i, layer := range m.layers {
-		area := layer.Place(m.layout.w, m.layout.h)
-		at := pane.Point{}
-		last := i == len(m.layers)-1
-		layer.Draw(m.grid.Sub(area), pane.Frame{Theme: m.th, Focused: last, Cursor: &at})
-		if last && at.Show {
-			m.cursor = tea.NewCursor(area.X+at.X, area.Y+at.Y)
+func (m *Model) drawOverlays() {
+	for i, layer := range m.overlays {
+		area := layer.Place(m.layout.width, m.layout.height)
+		cursor := pane.Point{}
+		last := i == len(m.overlays)-1
+		layer.Draw(m.grid.Sub(area), pane.Frame{Theme: m.theme, Focused: last, Cursor: &cursor})
+		if last && cursor.Show {
+			m.cursor = tea.NewCursor(area.X+cursor.X, area.Y+cursor.Y)
 		}
 	}
 }
 
 // instanceCounts counts the instances of a run by state. Each instance counts once, except that an outdated instance
 // also counts as started.
-type tally struct{ started, waiting, failed, outdated, unknown int }
+type instanceCounts struct{ started, waiting, failed, outdated, unknown int }
 
-func tallyOf(v *live.View) (n tally) {
+func countInstances(v *live.View) (n instanceCounts) {
 	for _, s := range v.Statuses {
 		switch {
 		case s.Unknown:
@@ -623,4 +629,4 @@ func tallyOf(v *live.View) (n tally) {
 const redrawID, redrawKey = "app.redraw", "ctrl+l"
 
 // redraw draws the whole screen again, because another program may have written on it.
-func (m *Model) redraw() { m.later(func() tea.Msg { return overwritten{} }) }
+func (m *Model) redraw() { m.queueCmd(func() tea.Msg { return overwrittenMsg{} }) }

@@ -13,7 +13,7 @@ func (pf *preferences) editorPreferences() pane.Manner {
 // editorPreferenceActions returns the actions that change the editor's settings.
 func (pf *preferences) editorPreferenceActions() []pane.Action {
 	if pf.layout.focus == "logs" {
-		return []pane.Action{act("text.wrap", "", pf.logs().WrapTitle(), "", pf.logs().ToggleWrap)}
+		return []pane.Action{newAction("text.wrap", "", pf.logsPane().WrapTitle(), "", pf.logsPane().ToggleWrap)}
 	}
 
 	title := i18n.Text("Wrap long lines")
@@ -23,5 +23,5 @@ func (pf *preferences) editorPreferenceActions() []pane.Action {
 		next = "off"
 	}
 
-	return []pane.Action{act("text.wrap", "", title, "", func() { pf.set("wrap", next) })}
+	return []pane.Action{newAction("text.wrap", "", title, "", func() { pf.changeSetting("wrap", next) })}
 }

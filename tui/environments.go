@@ -20,27 +20,27 @@ import (
 )
 
 // environmentActions returns the action that adds an environment. Its title contains the words that users search for.
-func (rs *runs) environmentActions() []pane.Action {
-	off := rs.jobs.busy()
-	if rs.cfg.Setup == nil {
+func (rc *runController) environmentActions() []pane.Action {
+	off := rc.jobs.whyBusy()
+	if rc.cfg.Setup == nil {
 		off = promote.NoSetup
 	}
 
 	const title = "Add a destination: an environment to push to, in a cloud or on hosts"
-	return []pane.Action{act(promote.AddID, "", title, off, rs.chooseKind)}
+	return []pane.Action{newAction(promote.AddID, "", title, off, rc.chooseDestinationKind)}
 }
 
 // chooseDestinationKind lists the kinds of destinations. The container engine comes first, because it needs no account.
-func (rs *runs) chooseKind() {
-	if rs.plain {
-		rs.do(rs.kindMenu())
+func (rc *runController) chooseDestinationKind() {
+	if rc.plain {
+		rc.dispatch(rc.plainKindMenu())
 		return
 	}
 
 	list := pane.Pick{Title: "Add a destination"}
 	for _, k := range setup.Kinds() {
 		o := pane.Option{Title: k.Title, Do: func() []pane.Intent {
-			rs.fillIn(k)
+			rc.openDestinationForm(k)
 			return nil
 		}}
 
@@ -53,17 +53,18 @@ func (rs *runs) chooseKind() {
 		list.Options = slices.Insert(list.Options, at, o)
 	}
 
-	rs.do(list)
+	rc.dispatch(list)
 }
 
 // plainKindMenu returns the menu of kinds for the plain mode. Scripts rely on its letters and its order.
-func (rs *runs) kindMenu() pane.Choose {
+func (rc *runController) plainKindMenu() pane.Choose {
 	c := pane.Choose{Title: "Add a destination"}
 	taken := ""
 	for _, k := range setup.Kinds() {
 		key := strings.TrimLeft(k.Name, taken)[:1] // the first letter of the name that is not taken
 		taken += key
-		c.Options = append(c.Options, act("destination."+k.Name, key, k.Title, "", func() { rs.fillIn(k) }))
+		c.Options = append(c.Options,
+			newAction("destination."+k.Name, key, k.Title, "", func() { rc.openDestinationForm(k) }))
 	}
 
 	return c
@@ -72,7 +73,7 @@ func (rs *runs) kindMenu() pane.Choose {
 // destinationForm asks for the settings of a new environment.
 type destinationForm struct {
 	*overlay.Form
-	rs      *runs
+	runs    *runController
 	app     setup.Application
 	draft   setup.Draft
 	answers target.Answers
@@ -80,44 +81,44 @@ type destinationForm struct {
 }
 
 // openDestinationForm opens the form for a new environment of the given kind.
-func (rs *runs) fillIn(k setup.Kind) {
-	f := &destinationForm{rs: rs, app: rs.cfg.Setup(rs.ws.Dir()), draft: setup.Draft{Kind: k, Reviewed: true}}
+func (rc *runController) openDestinationForm(k setup.Kind) {
+	f := &destinationForm{runs: rc, app: rc.cfg.Setup(rc.ws.Dir()), draft: setup.Draft{Kind: k, Reviewed: true}}
 	f.Form = overlay.NewForm(k.Title, "Add it and show the plan", "Reading the defaults...", overlay.FormActions{
-		Retry:  f.propose,
-		Accept: f.write,
+		Retry:  f.updateDraft,
+		Accept: f.writeEnvironment,
 		Change: func(id, value string) {
 			setup.Answer(f.answers, target.Topic(id), value)
-			f.propose()
+			f.updateDraft()
 		},
 	})
 
 	f.answers = target.Answers{}
 	f.cancel = func() {}
-	rs.push(f)
-	f.propose()
+	rc.pushOverlay(f)
+	f.updateDraft()
 }
 
 // updateDraft computes the draft for the current answers in the background. It cancels the previous computation.
-func (f *destinationForm) propose() {
+func (f *destinationForm) updateDraft() {
 	f.cancel()
 	ctx, cancel := context.WithCancel(context.Background())
 	last := f.draft
 
 	answers := maps.Clone(f.answers)
 	f.cancel = cancel
-	f.rs.later(func() tea.Msg {
+	f.runs.queueCmd(func() tea.Msg {
 		d := f.app.Propose(ctx, last, answers)
-		return outcome(func() {
+		return callbackMsg(func() {
 			if ctx.Err() == nil {
 				f.draft = d
-				f.Show(f.content())
+				f.Show(f.formContent())
 			}
 		})
 	})
 }
 
 // formContent returns the draft as the content of the form. It removes escape sequences from the texts of the provider.
-func (f *destinationForm) content() (c overlay.FormContent) {
+func (f *destinationForm) formContent() (c overlay.FormContent) {
 	for _, field := range f.draft.Fields {
 		value, detail := field.Shown()
 		row := overlay.Field{
@@ -165,11 +166,11 @@ func (f *destinationForm) content() (c overlay.FormContent) {
 func oneLine(text string) string { return strings.ReplaceAll(sanitize.Plain(text), "\n", " ") }
 
 // writeEnvironment writes the files of the environment, then shows the plan for the new destination.
-func (f *destinationForm) write() {
-	rs := f.rs
+func (f *destinationForm) writeEnvironment() {
+	rc := f.runs
 	draft := f.draft
 	name := f.draft.Value(setup.TopicName)
-	command := []string{"env", "add", name, rs.ws.Dir(), "--on", draft.Kind.Name}
+	command := []string{"env", "add", name, rc.ws.Dir(), "--on", draft.Kind.Name}
 	for _, field := range draft.Fields {
 		// The form proposes a remote manager by itself, but the command in a script does not.
 		proposed := field.Topic == setup.TopicManager && field.Value != config.LocalManager
@@ -180,45 +181,45 @@ func (f *destinationForm) write() {
 	}
 
 	write := func(context.Context) (setup.Changes, error) { return f.app.Write(draft) }
-	rs.changeFiles(i18n.Textf("adding %s", name), write, func() {
-		rs.ran(i18n.Textf("added the destination %s", name), command...)
-		rs.showPromote()
-		rs.panes["promote"].Update(promote.Added(name))
-		rs.message = pane.ShowStatus{Text: i18n.Textf("added %s; e opens its files", name)}
+	rc.changeFiles(i18n.Textf("adding %s", name), write, func() {
+		rc.recordCommand(i18n.Textf("added the destination %s", name), command...)
+		rc.showPromote()
+		rc.panes["promote"].Update(promote.Added(name))
+		rc.message = pane.ShowStatus{Text: i18n.Textf("added %s; e opens its files", name)}
 	})
 }
 
 // changeFiles runs change as a job, and rescans the folder. If the change has succeeded, it calls then and shows the
 // notes of the change.
-func (rs *runs) changeFiles(
+func (rc *runController) changeFiles(
 	what i18n.Text, change func(context.Context) (setup.Changes, error), then func(),
 ) {
-	ws := rs.ws
-	var c setup.Changes
-	rs.jobs.work(what, func(ctx context.Context, _ func(i18n.Text)) (err error) {
-		c, err = change(ctx)
+	ws := rc.ws
+	var changes setup.Changes
+	rc.jobs.start(what, func(ctx context.Context, _ func(i18n.Text)) (err error) {
+		changes, err = change(ctx)
 		return err
 	}, func(err error) {
-		rs.later(func() tea.Msg {
-			_, changed, unread := ws.Rescan()
-			return outcome(func() {
-				rs.texts.rescanned(ws, changed, unread)
+		rc.queueCmd(func() tea.Msg {
+			_, changed, rescanErr := ws.Rescan()
+			return callbackMsg(func() {
+				rc.files.handleRescan(ws, changed, rescanErr)
 
-				if rs.ws != ws {
+				if rc.ws != ws {
 					return
 				}
 
 				if err != nil {
-					rs.failed(what, err)
+					rc.showFailure(what, err)
 					return
 				}
 
 				then()
 
-				if c.Notes != nil {
-					rs.do(pane.Read{
+				if changes.Notes != nil {
+					rc.dispatch(pane.Read{
 						Title: i18n.Textf("Done: %s", what),
-						Text:  i18n.Join("\n", i18n.RawAll(c.Notes)...),
+						Text:  i18n.Join("\n", i18n.RawAll(changes.Notes)...),
 					})
 				}
 			})
@@ -227,108 +228,108 @@ func (rs *runs) changeFiles(
 }
 
 // editEnvironment lets the user open one of the files of an environment.
-func (rs *runs) editEnvironment(name string) {
-	app := rs.cfg.Setup(rs.ws.Dir())
-	rs.later(func() tea.Msg {
+func (rc *runController) editEnvironment(name string) {
+	app := rc.cfg.Setup(rc.ws.Dir())
+	rc.queueCmd(func() tea.Msg {
 		files := app.Files(name)
-		return outcome(func() {
+		return callbackMsg(func() {
 			c := pane.Choose{
 				Title: i18n.Textf("The files of %s", name),
 				Lines: []i18n.Text{"After you save, ^K 3 shows the plan."},
 			}
 
 			for _, file := range files {
-				c.Options = append(c.Options, act("destination.file", "", i18n.Raw(file), "", func() {
-					rs.lens(Design, "editor")
-					rs.do(pane.Open{File: file})
+				c.Options = append(c.Options, newAction("destination.file", "", i18n.Raw(file), "", func() {
+					rc.switchLens(Design, "editor")
+					rc.dispatch(pane.Open{File: file})
 				}))
 			}
 
-			rs.do(c)
+			rc.dispatch(c)
 		})
 	})
 }
 
 // fetchPrices fetches the prices for an environment again.
-func (rs *runs) fetchPrices(name string) {
-	app := rs.cfg.Setup(rs.ws.Dir())
+func (rc *runController) fetchPrices(name string) {
+	app := rc.cfg.Setup(rc.ws.Dir())
 	fetch := func(ctx context.Context) (setup.Changes, error) { return app.FetchPrices(ctx, name) }
-	rs.askToSave(func() {
-		rs.changeFiles(i18n.Textf("fetching the prices for %s", name), fetch, func() {
-			rs.ran(i18n.Textf("fetched the prices for %s", name), "env", "prices", name, app.Dir)
-			rs.replan()
+	rc.askToSave(func() {
+		rc.changeFiles(i18n.Textf("fetching the prices for %s", name), fetch, func() {
+			rc.recordCommand(i18n.Textf("fetched the prices for %s", name), "env", "prices", name, app.Dir)
+			rc.replan()
 		})
 	})
 }
 
 // removeEnvironment deletes the files of an environment after a confirmation.
-func (rs *runs) removeEnvironment(name string) {
-	app := rs.cfg.Setup(rs.ws.Dir())
+func (rc *runController) removeEnvironment(name string) {
+	app := rc.cfg.Setup(rc.ws.Dir())
 	remove := func(ctx context.Context) (setup.Changes, error) { return app.Remove(ctx, name) }
 	lines := []i18n.Text{"Its file is deleted, and its target unless another destination uses it."}
-	rs.confirm(pane.Confirm{Title: i18n.Textf("Remove the destination %s?", name), Lines: lines}, func() {
-		rs.changeFiles(i18n.Textf("removing %s", name), remove, func() {
-			rs.ran(i18n.Textf("removed the destination %s", name), "env", "remove", name, app.Dir)
-			rs.replan()
-			rs.message = pane.ShowStatus{Text: i18n.Textf("removed the destination %s", name)}
+	rc.confirmForRun(pane.Confirm{Title: i18n.Textf("Remove the destination %s?", name), Lines: lines}, func() {
+		rc.changeFiles(i18n.Textf("removing %s", name), remove, func() {
+			rc.recordCommand(i18n.Textf("removed the destination %s", name), "env", "remove", name, app.Dir)
+			rc.replan()
+			rc.message = pane.ShowStatus{Text: i18n.Textf("removed the destination %s", name)}
 		})
 	})
 }
 
 // offerCleanup looks for the volumes that an environment has left behind, and offers to remove them. If there are none,
 // it says so only if the user has requested the cleanup.
-func (rs *runs) offerCleanup(name string, asked bool) {
-	if rs.cfg.Setup == nil {
+func (rc *runController) offerCleanup(name string, requested bool) {
+	if rc.cfg.Setup == nil {
 		return
 	}
 
-	ws := rs.ws
-	app := rs.cfg.Setup(rs.ws.Dir())
-	where := Lab{Environment: name}.where()
-	if asked {
-		rs.message = pane.ShowStatus{Text: i18n.Textf("looking for what is left in %s", where)}
+	ws := rc.ws
+	app := rc.cfg.Setup(rc.ws.Dir())
+	where := Lab{Environment: name}.displayName()
+	if requested {
+		rc.message = pane.ShowStatus{Text: i18n.Textf("looking for what is left in %s", where)}
 	}
 
-	rs.later(func() tea.Msg {
-		left, err := app.Leftovers(context.Background(), name)
-		return outcome(func() {
+	rc.queueCmd(func() tea.Msg {
+		leftovers, err := app.Leftovers(context.Background(), name)
+		return callbackMsg(func() {
 			switch {
-			case rs.ws != ws:
+			case rc.ws != ws:
 				// The user has opened another application in the meantime.
-			case len(left) > 0 && asked && rs.top() == nil:
-				rs.confirmCleanup(app, name, left)
-			case len(left) > 0: // a dialog that the user did not request would swallow keys
+			case len(leftovers) > 0 && requested && rc.topOverlay() == nil:
+				rc.confirmCleanup(app, name, leftovers)
+			case len(leftovers) > 0: // a dialog that the user did not request would swallow keys
 				text := i18n.Textf("volumes or other things are left in %s; ^K 3, then v removes them", where)
-				rs.message = pane.ShowStatus{Text: text}
-			case err != nil && asked:
-				rs.failed(i18n.Textf("looking for what is left in %s", where), err)
-			case asked:
-				rs.message = pane.ShowStatus{Text: i18n.Textf("nothing is left in %s", where)}
+				rc.message = pane.ShowStatus{Text: text}
+			case err != nil && requested:
+				rc.showFailure(i18n.Textf("looking for what is left in %s", where), err)
+			case requested:
+				rc.message = pane.ShowStatus{Text: i18n.Textf("nothing is left in %s", where)}
 			}
 		})
 	})
 }
 
 // confirmCleanup lists the leftovers of an environment, and removes them after the user has typed its name.
-func (rs *runs) confirmCleanup(app setup.Application, name string, left []setup.Leftover) {
-	where := Lab{Environment: name}.where()
+func (rc *runController) confirmCleanup(app setup.Application, name string, leftovers []setup.Leftover) {
+	where := Lab{Environment: name}.displayName()
 	c := pane.Confirm{Title: i18n.Textf("Remove what is left in %s?", where), Name: name}
 	c.Lines = []i18n.Text{"This is removed, with its data:"}
-	for _, l := range left {
+	for _, l := range leftovers {
 		c.Lines = append(c.Lines, i18n.Textf("  %s", oneLine(l.ID+"  "+l.Path)))
 	}
 
-	rs.message = pane.ShowStatus{}
-	rs.confirm(c, func() {
+	rc.message = pane.ShowStatus{}
+	rc.confirmForRun(c, func() {
 		what := i18n.Textf("cleaning %s", where)
-		clean := func(ctx context.Context, _ func(i18n.Text)) error { return app.Clean(ctx, name, left) }
-		rs.jobs.work(what, clean, func(err error) {
+		clean := func(ctx context.Context, _ func(i18n.Text)) error { return app.Clean(ctx, name, leftovers) }
+		rc.jobs.start(what, clean, func(err error) {
 			if err != nil {
-				rs.failed(what, err)
+				rc.showFailure(what, err)
 				return
 			}
-			rs.replan()
-			rs.message = pane.ShowStatus{Text: i18n.Textf("nothing is left in %s", where)}
+			rc.replan()
+			rc.message = pane.ShowStatus{Text: i18n.Textf("nothing is left in %s", where)}
 		})
 	})
 }

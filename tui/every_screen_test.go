@@ -35,10 +35,10 @@ import (
 var moreSituations = map[string]func(d *desk){
 	"first screen": func(d *desk) {
 		d.Keys("end")
-		d.m.actByID("app.welcome")
+		d.m.runGlobalAction("app.welcome")
 	},
 	"learn": func(d *desk) {
-		d.m.actByID("app.welcome")
+		d.m.runGlobalAction("app.welcome")
 		d.Keys("l")
 	},
 	"tour": func(d *desk) { d.m.lessons.beginTour() },
@@ -48,15 +48,15 @@ var moreSituations = map[string]func(d *desk){
 	},
 	"faults": func(d *desk) {
 		d.start()
-		d.m.selects(pane.Selected{Instance: "/back/mysql"})
-		d.m.focus("instances")
+		d.m.setSelection(pane.Selected{Instance: "/back/mysql"})
+		d.m.focusPane("instances")
 		d.Keys("t", "!", "k")
 		d.WaitRest()
-		d.m.selects(pane.Selected{Instance: "/app1/tomcat/guestbook"})
+		d.m.setSelection(pane.Selected{Instance: "/app1/tomcat/guestbook"})
 	},
 	"past": func(d *desk) {
 		d.start()
-		d.m.do(pane.Travel{Entry: 30})
+		d.m.dispatch(pane.Travel{Entry: 30})
 	},
 	"environment": func(d *desk) {
 		d.m.runs.openLab(d.m.cfg.Environment("staging"))
@@ -228,28 +228,28 @@ func (c *crawler) situation(s step) {
 	w := &walk{c: c, d: d, kind: d.kind(), ws: d.m.ws}
 	c.check(d, start)
 
-	if d.m.top() != nil {
+	if d.m.topOverlay() != nil {
 		c.scroll(d, start)
 		return
 	}
 
 	if d.m.apps.welcome != nil {
 		c.scroll(d, start)
-		c.actions(w, start, func(d *desk) []pane.Action { return d.m.first.welcomeActions() })
+		c.actions(w, start, func(d *desk) []pane.Action { return d.m.welcomeScreen.welcomeActions() })
 		return
 	}
 
-	for _, lens := range lensActs {
-		d.m.actByID(lens)
+	for _, lens := range lensActionIDs {
+		d.m.runGlobalAction(lens)
 
 		for _, id := range paneOrder {
 			r := start.then(lens+", "+id, func(d *desk) {
-				d.m.actByID(lens)
+				d.m.runGlobalAction(lens)
 				d.Send(nil)
-				d.m.focus(id)
+				d.m.focusPane(id)
 			})
 
-			d.m.focus(id)
+			d.m.focusPane(id)
 			d.Send(nil)
 			c.check(d, r)
 
@@ -260,14 +260,14 @@ func (c *crawler) situation(s step) {
 		}
 	}
 
-	c.actions(w, start, func(d *desk) []pane.Action { return d.m.globals() })
+	c.actions(w, start, func(d *desk) []pane.Action { return d.m.globalActions() })
 
 	for _, id := range paneOrder {
 		r := start.then(id, func(d *desk) {
 			if id == "promote" {
-				d.m.actByID("lens.promote")
+				d.m.runGlobalAction("lens.promote")
 			}
-			d.m.focus(id)
+			d.m.focusPane(id)
 		})
 		c.actions(w, r, func(d *desk) []pane.Action { return d.m.panes[id].Actions() })
 	}
@@ -300,7 +300,7 @@ func (c *crawler) actions(w *walk, r route, list func(d *desk) []pane.Action) {
 		next := r.then(planned.ID, func(d *desk) {
 			if at := find(d); at >= 0 {
 				d.m.message = pane.ShowStatus{} // as any key does
-				d.m.doAll(list(d)[at].Do())
+				d.m.dispatchAll(list(d)[at].Do())
 			}
 		})
 
@@ -313,17 +313,20 @@ func (c *crawler) actions(w *walk, r route, list func(d *desk) []pane.Action) {
 
 // options takes each option of an open overlay, and those of the overlays that open then. The leader's are actions.
 func (c *crawler) options(w *walk, r route) {
-	top := w.d.m.top()
+	top := w.d.m.topOverlay()
 	if _, leader := top.(*overlay.Leader); top == nil || leader || w.d.Ended {
 		return
 	}
 
-	title := overlay.Hear(top, w.d.m.th).Lines[0]
+	title := overlay.Hear(top, w.d.m.theme).Lines[0]
 	if c.first("scroll", title, r[len(r)-1].name) {
 		c.scroll(w.d, r)
 	}
 
-	shown := func(d *desk) bool { return d.m.top() != nil && overlay.Hear(d.m.top(), d.m.th).Lines[0] == title }
+	shown := func(d *desk) bool {
+		return d.m.topOverlay() != nil &&
+			overlay.Hear(d.m.topOverlay(), d.m.theme).Lines[0] == title
+	}
 	answers := answersFor(top, w.d)
 	for _, o := range top.Actions() {
 		if o.Off != "" || o.Key == "" || o.Key == "esc" || !c.first("option", title, o.ID, o.Key) {
@@ -349,7 +352,7 @@ func answersFor(top overlay.Overlay, d *desk) []string {
 	problem := "../" + strings.Repeat("zz ", 30) + "zz"
 	switch top.(type) {
 	case *overlay.Named:
-		return []string{problem, d.m.runs.option.Environment}
+		return []string{problem, d.m.runs.labConfig.Environment}
 	case *overlay.Prompt:
 		return []string{problem, "tomcat", "zz"} // the second one is a name of the application
 	}
@@ -388,21 +391,21 @@ func (c *crawler) typed(w *walk, r route, shown func(d *desk) bool, text string)
 
 // proposesFile reports whether the open prompt proposes a file in the current folder, where tests must not write.
 func proposesFile(d *desk) bool {
-	prompt, ok := d.m.top().(*overlay.Prompt)
+	prompt, ok := d.m.topOverlay().(*overlay.Prompt)
 	if !ok {
 		return false
 	}
 
-	file := overlay.Hear(prompt, d.m.th).Text
+	file := overlay.Hear(prompt, d.m.theme).Text
 	return filepath.Ext(file) != "" && filepath.Base(file) == file &&
 		// the title of a rename in the application
-		!strings.Contains(overlay.Hear(prompt, d.m.th).Lines[0].String(), file)
+		!strings.Contains(overlay.Hear(prompt, d.m.theme).Lines[0].String(), file)
 }
 
 // answer presses a key of an overlay. A proposed file goes to a temporary folder, not to the current one.
 func (c *crawler) answer(d *desk, key string) {
 	if proposesFile(d) {
-		d.Paste(filepath.Join(c.t.TempDir(), overlay.Hear(d.m.top(), d.m.th).Text))
+		d.Paste(filepath.Join(c.t.TempDir(), overlay.Hear(d.m.topOverlay(), d.m.theme).Text))
 	}
 	d.Keys(key)
 }
@@ -417,15 +420,16 @@ type walk struct {
 
 // kind distinguishes the states in which the same action may show something else.
 func (d *desk) kind() string {
-	rs := d.m.runs
-	return fmt.Sprint(d.m.apps.welcome != nil, rs.sim != nil, rs.lab != nil, rs.option.Environment, rs.past.away())
+	rc := d.m.runs
+	return fmt.Sprint(d.m.apps.welcome != nil, rc.sim != nil,
+		rc.lab != nil, rc.labConfig.Environment, rc.past.showsPast())
 }
 
 // reach returns a terminal at the end of a route: the shared one if arrived holds there, otherwise a new one.
 func (w *walk) reach(r route, arrived func(d *desk) bool) *desk {
 	if d := w.d; !d.Ended && d.kind() == w.kind && d.m.ws == w.ws {
-		for d.m.top() != nil {
-			d.m.drop(d.m.top())
+		for d.m.topOverlay() != nil {
+			d.m.closeOverlay(d.m.topOverlay())
 		}
 
 		for _, s := range r[1:] {
@@ -451,7 +455,7 @@ func (c *crawler) texts() {
 	r := route{{"tour", moreSituations["tour"]}}
 	for d := c.follow(r); d.m.lessons.tour != nil; d.Keys("ctrl+n") {
 		c.check(d, r)
-		words := strings.Fields(d.m.th.Translate(tourSteps[d.m.lessons.tour.at].text))
+		words := strings.Fields(d.m.theme.Translate(tourSteps[d.m.lessons.tour.step].text))
 		d.See(words[len(words)-1])
 		r = r.then("^N", func(d *desk) { d.Keys("ctrl+n") })
 	}
@@ -459,7 +463,7 @@ func (c *crawler) texts() {
 	d := c.follow(nil)
 	for i, e := range c.course.Exercises {
 		r := route{{e.Name, func(d *desk) {
-			d.m.lessons.study(i)
+			d.m.lessons.resumeExercise(i)
 			d.Send(nil)
 			d.Keys("h", "h", "h", "home")
 		}}}
@@ -478,17 +482,17 @@ func (c *crawler) names() {
 	for _, s := range []step{
 		{"rename in the editor", func(d *desk) {
 			at := strings.Index(d.m.snap.Result.Files["graph/main.graph"].Text, "HAProxy {") + 1
-			d.m.do(pane.Open{File: "graph/main.graph", Span: source.Span{Start: at, End: at}})
+			d.m.dispatch(pane.Open{File: "graph/main.graph", Span: source.Span{Start: at, End: at}})
 			d.Keys("f2")
 		}},
 		{"new script", func(d *desk) {
-			d.m.focus("files")
+			d.m.focusPane("files")
 			d.Keys("n", "s")
 		}},
 	} {
 		r := route{{"start", func(*desk) {}}, s}
 		d := c.follow(r)
-		if _, asks := d.m.top().(*overlay.Prompt); !asks {
+		if _, asks := d.m.topOverlay().(*overlay.Prompt); !asks {
 			c.t.Fatalf("%s: nothing asks for a name\n%s", r, d.Screen())
 		}
 		c.check(d, r)

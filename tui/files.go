@@ -23,21 +23,21 @@ import (
 
 // changeOnDisk runs change in the background. If it succeeds, the panes get the notice about moved files and then the
 // new snapshot, and then is called.
-func (ed *edits) onDisk(change func(*workspace.Workspace) error, moved pane.Moved, then func()) {
+func (ed *editController) changeOnDisk(change func(*workspace.Workspace) error, moved pane.Moved, then func()) {
 	ws := ed.ws
-	ed.later(func() tea.Msg {
+	ed.queueCmd(func() tea.Msg {
 		err := change(ws)
-		return outcome(func() {
+		return callbackMsg(func() {
 			switch {
 			case ed.ws != ws:
 				// The user has opened another application in the meantime.
 			case err != nil:
-				ed.message = problem(err)
+				ed.message = errorStatus(err)
 			default:
-				ed.moved(moved)
-				ed.refresh(ws.Snapshot())
+				ed.notifyMoved(moved)
+				ed.setSnapshot(ws.Snapshot())
 				then()
-				ed.applySaved()
+				ed.applySavedFiles()
 			}
 		})
 	})
@@ -45,19 +45,19 @@ func (ed *edits) onDisk(change func(*workspace.Workspace) error, moved pane.Move
 
 // rejectUnusableName reports whether a new file name contains a character with which other files could not refer to it.
 // If so, it tells the user.
-func (ed *edits) refuses(name string) bool {
-	sign := refactor.Unwritable(name)
-	if sign != "" {
-		text := i18n.Textf("choose a name without %s there: other files could not refer to it", strconv.Quote(sign))
+func (ed *editController) rejectUnusableName(name string) bool {
+	badChar := refactor.Unwritable(name)
+	if badChar != "" {
+		text := i18n.Textf("choose a name without %s there: other files could not refer to it", strconv.Quote(badChar))
 		ed.message = pane.ShowStatus{Text: text, Problem: true}
 	}
-	return sign != ""
+	return badChar != ""
 }
 
 // createFile creates a file with the initial text for its kind, and opens it. For an environment, it also creates the
 // target that the text names, unless that exists.
-func (ed *edits) createFile(name string) {
-	if ed.refuses(name) {
+func (ed *editController) createFile(name string) {
+	if ed.rejectUnusableName(name) {
 		return
 	}
 
@@ -78,7 +78,7 @@ func (ed *edits) createFile(name string) {
 		cursor = source.Span{Start: len(f.Text), End: len(f.Text)}
 	}
 
-	ed.onDisk(func(ws *workspace.Workspace) error {
+	ed.changeOnDisk(func(ws *workspace.Workspace) error {
 		_, err := ws.Create(f)
 		if err == nil && target.Name != "" {
 			_, err = ws.Create(target)
@@ -87,14 +87,14 @@ func (ed *edits) createFile(name string) {
 	}, pane.Moved{}, func() {
 		// The editor may still have a tab for a deleted file with this name, with another text.
 		ed.editor.Update(pane.Moved{Gone: []string{name}})
-		ed.texts.show(pane.Show{File: name, Text: f.Text, Span: cursor})
+		ed.files.showInEditor(pane.Show{File: name, Text: f.Text, Span: cursor})
 		ed.message = pane.ShowStatus{Text: done}
 	})
 }
 
 // renameFile moves a file or a folder. References to it are updated in the same step, both on disk and in unsaved text.
-func (ed *edits) renameFile(m source.Move) {
-	if ed.refuses(m.To) {
+func (ed *editController) renameFile(m source.Move) {
+	if ed.rejectUnusableName(m.To) {
 		return
 	}
 
@@ -104,23 +104,23 @@ func (ed *edits) renameFile(m source.Move) {
 	if !named || ed.snap.Free(m.To) != nil || ed.ws.Settled() != nil {
 		ed.moveFile(m, func() {
 			ed.message = pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", title)}
-			ed.record(&undoStep{title: title, moves: []source.Move{m}, atOnce: true})
+			ed.pushUndoStep(&undoStep{title: title, moves: []source.Move{m}, writtenImmediately: true})
 		})
 		return
 	}
 
-	ed.changeThen(title, c, func() {
-		d := ed.lastUndoable()
-		d.atOnce = true
-		ed.texts.explore(m.To)
-		ed.settle(d, m.To, pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", title)})
+	ed.applyChangeThen(title, c, func() {
+		step := ed.lastUndoable()
+		step.writtenImmediately = true
+		ed.files.revealInExplorer(m.To)
+		ed.persistRename(step, m.To, pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", title)})
 	})
 }
 
 // moveFile moves a file or a folder on the disk. It asks first if a deployment would lose its file.
-func (ed *edits) moveFile(m source.Move, then func()) {
+func (ed *editController) moveFile(m source.Move, then func()) {
 	move := func() []pane.Intent {
-		ed.onDisk(func(ws *workspace.Workspace) error {
+		ed.changeOnDisk(func(ws *workspace.Workspace) error {
 			_, err := ws.Rename(m)
 			return err
 		}, pane.Moved{Moves: []source.Move{m}}, func() {
@@ -131,19 +131,19 @@ func (ed *edits) moveFile(m source.Move, then func()) {
 		return nil
 	}
 
-	ed.warnOfDeployments(m.From, func(lines []i18n.Text) {
+	ed.findDeploymentWarnings(m.From, func(lines []i18n.Text) {
 		if lines == nil {
 			move()
 			return
 		}
 		lines = append(lines, "A new name is another environment.")
-		ed.do(pane.Confirm{Title: i18n.Textf("Rename %s?", m.From), Lines: lines, Then: move})
+		ed.dispatch(pane.Confirm{Title: i18n.Textf("Rename %s?", m.From), Lines: lines, Then: move})
 	})
 }
 
 // findDeploymentWarnings calls then with a warning for each environment whose file is at or below name, and which is or
 // may be deployed. It does not contact managers on other hosts.
-func (ed *edits) warnOfDeployments(name string, then func(lines []i18n.Text)) {
+func (ed *editController) findDeploymentWarnings(name string, then func(lines []i18n.Text)) {
 	ws := ed.ws
 
 	snap := ed.snap
@@ -156,17 +156,17 @@ func (ed *edits) warnOfDeployments(name string, then func(lines []i18n.Text)) {
 		return
 	}
 
-	ed.later(func() tea.Msg {
+	ed.queueCmd(func() tea.Msg {
 		var lines []i18n.Text
 		found := find(context.Background(), ws.Dir())
 		for _, e := range environments {
 			file, err := config.ReadEnvironment(snap.FS, e)
-			isRemote := err == nil && (file.Map[targetkeys.OneServer] == "true" ||
-				cmp.Or(file.Map[config.KeyManager], config.LocalManager) != config.LocalManager)
+			isOneServer := err == nil && file.Map[targetkeys.OneServer] == "true"
+			isRemote := err == nil && cmp.Or(file.Map[config.KeyManager], config.LocalManager) != config.LocalManager
 
 			if slices.ContainsFunc(found, func(d Deployment) bool { return d.Lab.Environment == e }) {
 				lines = append(lines, i18n.Textf("%s is deployed.", e))
-			} else if isRemote {
+			} else if isOneServer || isRemote {
 				lines = append(lines, i18n.Textf("%s may be deployed: its manager is on another host.", e))
 			}
 		}
@@ -176,7 +176,7 @@ func (ed *edits) warnOfDeployments(name string, then func(lines []i18n.Text)) {
 				"To end it, destroy it first: ^K 3, then x.")
 		}
 
-		return outcome(func() {
+		return callbackMsg(func() {
 			if ed.ws == ws {
 				then(lines)
 			}
@@ -186,42 +186,42 @@ func (ed *edits) warnOfDeployments(name string, then func(lines []i18n.Text)) {
 
 // undoOrRedoRename undoes or redoes the rename of a file, also on disk. If that has become impossible, the step is
 // dropped, so that it does not block earlier steps.
-func (ed *edits) toggleRename(d *undoStep, on bool) {
-	m := d.moves[0]
-	if !on {
+func (ed *editController) undoOrRedoRename(step *undoStep, redo bool) {
+	m := step.moves[0]
+	if !redo {
 		m = source.Move{From: m.To, To: m.From}
 	}
 
 	drop := func(text i18n.Text) {
 		ed.message = pane.ShowStatus{Text: text, Problem: true}
-		ed.steps = slices.DeleteFunc(ed.steps, func(other *undoStep) bool { return other == d })
+		ed.steps = slices.DeleteFunc(ed.steps, func(other *undoStep) bool { return other == step })
 	}
 
 	switch err := ed.ws.Settled(); {
 	case err != nil:
-		ed.message = problem(err)
+		ed.message = errorStatus(err)
 	case len(ed.snap.Below(m.From)) == 0:
 		drop(i18n.Textf("not undone: %s does not exist any more", m.From))
 	case ed.snap.Free(m.To) != nil:
 		drop(i18n.Textf("not undone: %s exists again, so %s keeps its name", m.To, m.From))
-	case len(d.files) == 0:
+	case len(step.files) == 0:
 		ed.moveFile(m, func() {
-			ed.message = pane.ShowStatus{Text: i18n.Textf("undone: %s", d.title)}
-			d.off = true
+			ed.message = pane.ShowStatus{Text: i18n.Textf("undone: %s", step.title)}
+			step.undone = true
 		})
 	default:
-		ed.turn(d, on)
-		ed.settle(d, m.To, ed.message)
+		ed.undoOrRedoInMemory(step, redo)
+		ed.persistRename(step, m.To, ed.message)
 	}
 }
 
 // persistRename writes a rename that was just made or undone in memory to disk, then shows doneMessage. file is the
 // current name of the renamed file. If the rename cannot be written, it is reverted in memory.
-func (ed *edits) settle(d *undoStep, file string, done pane.ShowStatus) {
+func (ed *editController) persistRename(step *undoStep, file string, doneMessage pane.ShowStatus) {
 	ws := ed.ws
 
-	files := slices.Clone(d.files)
-	off := d.off
+	files := slices.Clone(step.files)
+	undone := step.undone
 	adapt := func(name, saved string) string {
 		at := slices.IndexFunc(files, func(f changedFile) bool { return f.file == name })
 		if at < 0 {
@@ -230,7 +230,7 @@ func (ed *edits) settle(d *undoStep, file string, done pane.ShowStatus) {
 
 		from := files[at].before
 		to := files[at].after
-		if off {
+		if undone {
 			from, to = to, from
 		}
 
@@ -238,36 +238,36 @@ func (ed *edits) settle(d *undoStep, file string, done pane.ShowStatus) {
 			return merged
 		}
 
-		if !done.Problem {
-			done.Text = i18n.Textf("save %s: only its unsaved text names %s", name, path.Base(file))
+		if !doneMessage.Problem {
+			doneMessage.Text = i18n.Textf("save %s: only its unsaved text names %s", name, path.Base(file))
 		}
 
 		return saved
 	}
 
-	ed.later(func() tea.Msg {
+	ed.queueCmd(func() tea.Msg {
 		err := ws.Settle(file, adapt)
-		return outcome(func() {
+		return callbackMsg(func() {
 			if ed.ws != ws {
 				return
 			}
 
-			ed.refresh(ws.Snapshot())
+			ed.setSnapshot(ws.Snapshot())
 
 			if err != nil {
-				ed.turn(d, off)
-				ed.message = problem(err)
+				ed.undoOrRedoInMemory(step, undone)
+				ed.message = errorStatus(err)
 				return
 			}
 
-			ed.message = done
-			ed.applySaved()
+			ed.message = doneMessage
+			ed.applySavedFiles()
 		})
 	})
 }
 
 // confirmDelete lists what would be deleted with a file or a folder, and deletes it after confirmation.
-func (ed *edits) confirmDelete(name string) {
+func (ed *editController) confirmDelete(name string) {
 	if err := ed.snap.Result.Editable(name); err != nil {
 		ed.message = pane.ShowStatus{Text: i18n.Textf("delete %s: %v", name, err), Problem: true}
 		return
@@ -286,8 +286,8 @@ func (ed *edits) confirmDelete(name string) {
 		}
 	}
 
-	ed.warnOfDeployments(name, func(warnings []i18n.Text) {
-		ed.do(pane.Confirm{
+	ed.findDeploymentWarnings(name, func(warnings []i18n.Text) {
+		ed.dispatch(pane.Confirm{
 			Title: i18n.Textf("Delete %s?", name),
 			Lines: append(warnings, lines...),
 			Then: func() []pane.Intent {
@@ -299,40 +299,40 @@ func (ed *edits) confirmDelete(name string) {
 }
 
 // deleteFile deletes a file or a folder as a step that can be undone.
-func (ed *edits) deleteFile(name string) {
-	d := &undoStep{title: i18n.Textf("deleted %s", name)}
-	ed.onDisk(func(ws *workspace.Workspace) error {
+func (ed *editController) deleteFile(name string) {
+	step := &undoStep{title: i18n.Textf("deleted %s", name)}
+	ed.changeOnDisk(func(ws *workspace.Workspace) error {
 		restore, err := ws.Delete(name)
-		d.back = func() { ed.restoreFile(d, name, restore) }
+		step.undo = func() { ed.restoreFile(step, name, restore) }
 		return err
 	}, pane.Moved{Gone: ed.snap.Below(name)}, func() {
-		ed.message = pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", d.title)}
-		ed.record(d)
+		ed.message = pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", step.title)}
+		ed.pushUndoStep(step)
 	})
 }
 
 // restoreFile undoes a deletion. If that fails, the step can still be undone later. If the file is restored under
 // another name, the earlier steps are updated to that name.
-func (ed *edits) restoreFile(d *undoStep, name string, restore func() (string, error)) {
-	d.off = false
-	var as string
-	ed.onDisk(func(*workspace.Workspace) (err error) {
-		as, err = restore()
+func (ed *editController) restoreFile(step *undoStep, name string, restore func() (string, error)) {
+	step.undone = false
+	var restoredName string
+	ed.changeOnDisk(func(*workspace.Workspace) (err error) {
+		restoredName, err = restore()
 		return err
 	}, pane.Moved{}, func() {
-		ed.message = pane.ShowStatus{Text: i18n.Textf("undone: %s", d.title)}
-		d.off = true
+		ed.message = pane.ShowStatus{Text: i18n.Textf("undone: %s", step.title)}
+		step.undone = true
 
-		if as == name {
+		if restoredName == name {
 			return
 		}
 
-		ed.message.Text = i18n.Textf("restored as %s, because its name is used again", as)
-		aside := []source.Move{{From: name, To: as}}
-		for _, earlier := range ed.steps[:max(0, slices.Index(ed.steps, d))] {
-			earlier.follow(aside)
+		ed.message.Text = i18n.Textf("restored as %s, because its name is used again", restoredName)
+		moves := []source.Move{{From: name, To: restoredName}}
+		for _, earlier := range ed.steps[:max(0, slices.Index(ed.steps, step))] {
+			earlier.updateNames(moves)
 			for i, m := range earlier.moves {
-				earlier.moves[i].To = renamed(m.To, aside)
+				earlier.moves[i].To = nameAfterMoves(m.To, moves)
 			}
 		}
 	})

@@ -10,29 +10,29 @@ import (
 )
 
 // whyCannotCheckHost returns the reason why this host cannot be checked, or "" if it can.
-func (jb *jobs) healthOff() i18n.Text {
-	if jb.cfg.Health == nil {
+func (jr *jobRunner) whyCannotCheckHost() i18n.Text {
+	if jr.cfg.Health == nil {
 		return "this terminal knows nothing of its host"
 	}
-	return jb.busy()
+	return jr.whyBusy()
 }
 
 // checkHost checks in the background whether this host meets the requirements of the workbench, and shows the results
 // with solutions.
-func (jb *jobs) examine() {
+func (jr *jobRunner) checkHost() {
 	var needs []api.Requirement
-	jb.work("looking at this host", func(ctx context.Context, _ func(i18n.Text)) error {
-		needs = jb.cfg.Health(ctx)
+	jr.start("looking at this host", func(ctx context.Context, _ func(i18n.Text)) error {
+		needs = jr.cfg.Health(ctx)
 		return ctx.Err()
 	}, func(error) {
-		jb.ran("looked at this host", "doctor")
-		jb.push(overlay.NewPage("This host", jb.healthLines(needs)))
+		jr.recordCommand("looked at this host", "doctor")
+		jr.pushOverlay(overlay.NewPage("This host", jr.requirementLines(needs)))
 	})
 }
 
 // requirementLines returns a line for each requirement, followed by its solution if it has one.
-func (jb *jobs) healthLines(needs []api.Requirement) []overlay.Line {
-	g := jb.th.Glyphs()
+func (jr *jobRunner) requirementLines(needs []api.Requirement) []overlay.Line {
+	g := jr.theme.Glyphs()
 	var lines []overlay.Line
 	for _, n := range needs {
 		sign := g.Started

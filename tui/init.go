@@ -41,14 +41,14 @@ type InitPlan struct {
 }
 
 // initActions returns the action that creates or updates the model of a project.
-func (ap *applications) initActions() []pane.Action {
+func (ap *appController) initActions() []pane.Action {
 	const title = "Init: create or update the model of a project"
-	off := pane.First(ap.initOff(), ap.dirtyOff(), ap.runs.jobs.busy())
-	return []pane.Action{act("app.init", "", title, off, ap.askInit)}
+	off := pane.First(ap.whyCannotInit(), ap.whyUnsaved(), ap.runs.jobs.whyBusy())
+	return []pane.Action{newAction("app.init", "", title, off, ap.askInit)}
 }
 
 // whyCannotInit returns the reason why no project can be converted, or "" if one can.
-func (ap *applications) initOff() i18n.Text {
+func (ap *appController) whyCannotInit() i18n.Text {
 	if ap.cfg.Projects == nil {
 		return "this is not possible here"
 	}
@@ -56,77 +56,77 @@ func (ap *applications) initOff() i18n.Text {
 }
 
 // askInit asks for the folder of a project, unless the open application is the model of one.
-func (ap *applications) askInit() {
+func (ap *appController) askInit() {
 	if ap.ws != nil && ap.welcome == nil && workspace.RootOf(ap.ws.Dir()) != "" {
 		ap.offerInit(ap.ws.Dir())
 		return
 	}
 
-	ap.do(pane.Ask{
+	ap.dispatch(pane.Ask{
 		Title: "Init a project",
 		Hint:  "the folder of the project",
 		Text:  ".",
 		Then: func(dir string) []pane.Intent {
-			ap.offerInit(ap.expand(dir))
+			ap.offerInit(ap.expandPath(dir))
 			return nil
 		},
 	})
 }
 
 // offerInit converts a project in the background, shows the result, and asks before it writes the model.
-func (ap *applications) offerInit(dir string) { ap.planInit(dir, InitChoices{}) }
+func (ap *appController) offerInit(dir string) { ap.planInit(dir, InitChoices{}) }
 
 // planInit is like offerInit, but takes the answers that the user has given so far. It calls itself again after each
 // further answer.
-func (ap *applications) planInit(dir string, chosen InitChoices) {
+func (ap *appController) planInit(dir string, chosen InitChoices) {
 	plan := ap.cfg.Projects.Plan
 
-	again := func(chosen InitChoices) []pane.Intent {
+	replan := func(chosen InitChoices) []pane.Intent {
 		ap.planInit(dir, chosen)
 		return nil
 	}
 
-	ap.later(func() tea.Msg {
-		p, err := plan(context.Background(), dir, chosen)
-		lines := make([]i18n.Text, len(p.Report))
-		for i, line := range p.Report {
+	ap.queueCmd(func() tea.Msg {
+		initPlan, err := plan(context.Background(), dir, chosen)
+		lines := make([]i18n.Text, len(initPlan.Report))
+		for i, line := range initPlan.Report {
 			lines[i] = line.MapRaw(sanitize.Plain)
 		}
 
 		title := i18n.Text("Update the model, and keep your edits?")
-		if p.New {
+		if initPlan.New {
 			title = "Create the model of this project in roboconf/?"
-		} else if !p.Changed {
+		} else if !initPlan.Changed {
 			title = "The model needs no change. Go on?"
 		}
 
-		return outcome(func() {
+		return callbackMsg(func() {
 			switch {
-			case p.LacksStart:
-				ap.do(pane.Ask{
+			case initPlan.LacksStart:
+				ap.dispatch(pane.Ask{
 					Title: "How does the program start?",
 					Hint:  "the command that serves HTTP on $PORT",
-					Then:  func(line string) []pane.Intent { return again(InitChoices{App: chosen.App, Start: line}) },
+					Then:  func(line string) []pane.Intent { return replan(InitChoices{App: chosen.App, Start: line}) },
 				})
 
 			case err != nil:
 				ap.message = pane.ShowStatus{Text: i18n.FromError(err).MapRaw(sanitize.Plain), Problem: true}
 
-			case p.New && chosen.App == "" && len(p.Apps) > 1:
+			case initPlan.New && chosen.App == "" && len(initPlan.Apps) > 1:
 				pick := pane.Pick{Title: "Which program should run?"}
-				for _, app := range p.Apps {
-					choose := func() []pane.Intent { return again(InitChoices{App: app, Start: chosen.Start}) }
+				for _, app := range initPlan.Apps {
+					choose := func() []pane.Intent { return replan(InitChoices{App: app, Start: chosen.Start}) }
 					pick.Options = append(pick.Options, pane.Option{Title: i18n.Raw(sanitize.Plain(app)), Do: choose})
 				}
-				ap.do(pick)
+				ap.dispatch(pick)
 
 			default:
-				ap.do(pane.Confirm{
+				ap.dispatch(pane.Confirm{
 					Title: title,
 					Lines: lines,
 					Yes:   true,
 					Then: func() []pane.Intent {
-						ap.applyInit(p)
+						ap.applyInit(initPlan)
 						return nil
 					},
 				})
@@ -137,8 +137,8 @@ func (ap *applications) planInit(dir string, chosen InitChoices) {
 
 // applyInit writes the model of a project. If that model is the open application, it is rescanned. Otherwise it is
 // opened.
-func (ap *applications) applyInit(p InitPlan) {
-	done := func() { ap.ran("wrote the model", "init", p.Root) }
+func (ap *appController) applyInit(p InitPlan) {
+	done := func() { ap.recordCommand("wrote the model", "init", p.Root) }
 
 	if ap.ws != nil && ap.welcome == nil && workspace.RootOf(ap.ws.Dir()) == p.Root {
 		ap.writeFiles("writing the model", func(context.Context) error { return p.Apply() }, func() {
@@ -149,16 +149,16 @@ func (ap *applications) applyInit(p InitPlan) {
 	}
 
 	group := ap.cfg.Group
-	ap.later(func() tea.Msg {
+	ap.queueCmd(func() tea.Msg {
 		if err := p.Apply(); err != nil {
-			return outcome(func() { ap.opened(nil, err) })
+			return callbackMsg(func() { ap.handleOpened(nil, err) })
 		}
 
 		ws, err := group.Add(workspace.ModelOf(p.Root))
-		return outcome(func() {
+		return callbackMsg(func() {
 			done()
 			ap.message = pane.ShowStatus{Text: "wrote the model; ^K r runs it"}
-			ap.opened(ws, err)
+			ap.handleOpened(ws, err)
 		})
 	})
 }

@@ -9,38 +9,38 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-func (m *Model) doAll(intents []pane.Intent) {
+func (m *Model) dispatchAll(intents []pane.Intent) {
 	for _, i := range intents {
-		m.do(i)
+		m.dispatch(i)
 	}
 }
 
 // dispatch executes an intent. The root handles the intents about the screen, and passes the others on to its parts.
-func (m *Model) do(intent pane.Intent) {
+func (m *Model) dispatch(intent pane.Intent) {
 	switch i := intent.(type) {
 	case pane.Select:
-		m.selects(pane.Selected(i))
+		m.setSelection(pane.Selected(i))
 	case pane.Read:
-		m.push(overlay.NewPage(i.Title, []overlay.Line{{Text: i.Text}}))
+		m.pushOverlay(overlay.NewPage(i.Title, []overlay.Line{{Text: i.Text}}))
 	case pane.Ask:
-		m.push(overlay.NewPrompt(i))
+		m.pushOverlay(overlay.NewPrompt(i))
 	case pane.Confirm:
-		m.push(overlay.NewConfirm(i))
+		m.pushOverlay(overlay.NewConfirm(i))
 	case pane.Choose:
-		m.push(overlay.NewChoice(i))
+		m.pushOverlay(overlay.NewChoice(i))
 	case pane.Preview:
-		m.push(overlay.NewPreview(i))
+		m.pushOverlay(overlay.NewPreview(i))
 	case pane.Pick:
-		m.pick(i)
+		m.showPicker(i)
 	case pane.ShowStatus:
 		m.message = i
 	case pane.Focus:
-		m.focus(i.Pane)
+		m.focusPane(i.Pane)
 	case pane.Act:
-		m.actByID(i.ID)
+		m.runGlobalAction(i.ID)
 	default:
 		for _, p := range m.parts {
-			if p.carryOut(intent) {
+			if p.handleIntent(intent) {
 				return
 			}
 		}
@@ -48,36 +48,36 @@ func (m *Model) do(intent pane.Intent) {
 }
 
 // runGlobalAction runs the global action with the given ID, or shows why it is disabled.
-func (m *Model) actByID(id string) {
-	for _, a := range m.globals() {
+func (m *Model) runGlobalAction(id string) {
+	for _, a := range m.globalActions() {
 		if a.ID == id {
 			if a.Off != "" {
 				m.message = pane.Disabled(a.Title, a.Off)
 				return
 			}
-			m.doAll(a.Do())
+			m.dispatchAll(a.Do())
 			return
 		}
 	}
 }
 
 // setSelection sets the selection that all panes share.
-func (m *Model) selects(s pane.Selected) {
-	if s == m.sel {
+func (m *Model) setSelection(s pane.Selected) {
+	if s == m.selection {
 		return
 	}
 
-	m.sel = s
+	m.selection = s
 
 	if m.layout.focus == "topology" {
 		m.tree.ChooseService(s.Instance)
 	}
 
-	m.notify(s)
+	m.notifyPanes(s)
 }
 
-// unsaved returns the names of all files with unsaved changes, sorted.
-func (sh *shared) unsaved() []string { return slices.Sorted(maps.Keys(sh.snap.Dirty)) }
+// unsavedFiles returns the names of all files with unsaved changes, sorted.
+func (sh *shared) unsavedFiles() []string { return slices.Sorted(maps.Keys(sh.snap.Dirty)) }
 
 // Disk reports that files in a folder have changed.
 type Disk struct {
@@ -86,18 +86,18 @@ type Disk struct {
 	Source bool
 }
 
-// replace replaces the text of a file as one undo step. The file is opened in the editor for this.
-func (tx *texts) replace(file, old, text string) {
-	tx.editor.Update(pane.Show{File: file, Text: old})
-	tx.doAll(tx.editor.Update(pane.Replace{File: file, Text: text}))
-	tx.refresh(tx.ws.Edit(file, text))
+// replaceText replaces the text of a file as one undo step. The file is opened in the editor for this.
+func (fc *fileController) replaceText(file, old, text string) {
+	fc.editor.Update(pane.Show{File: file, Text: old})
+	fc.dispatchAll(fc.editor.Update(pane.Replace{File: file, Text: text}))
+	fc.setSnapshot(fc.ws.Edit(file, text))
 }
 
-// pick opens a list of options.
-func (m *Model) pick(p pane.Pick) {
+// showPicker opens a list of options.
+func (m *Model) showPicker(p pane.Pick) {
 	items := make([]overlay.Item, len(p.Options))
 	for i, o := range p.Options {
 		items[i] = overlay.Item{Title: o.Title, Detail: o.Detail, Key: o.Key, Off: o.Off, Do: o.Do}
 	}
-	m.push(overlay.NewChoiceOf(p.Title, items))
+	m.pushOverlay(overlay.NewChoiceOf(p.Title, items))
 }

@@ -18,53 +18,53 @@ import (
 )
 
 // jobRunner runs long tasks in the background.
-type jobs struct {
+type jobRunner struct {
 	*shared
-	prefs *preferences
-	job   *job // nil if no task is running
+	prefs   *preferences
+	current *job // nil if no task is running
 }
 
 // job is a long task that runs in the background. At most one job runs at a time.
 type job struct {
-	what     i18n.Text
-	cancel   context.CancelFunc
-	since    time.Time
-	progress lastText
+	title     i18n.Text
+	cancel    context.CancelFunc
+	startTime time.Time
+	progress  progressText
 	// buildProgress is the progress of the image builds that the job waits for.
-	build i18n.Text
+	buildProgress i18n.Text
 	// questionPane is the ID of the pane in which the user waits for the job's question, or "".
-	askedIn string
+	questionPane string
 	// abandoned is true if the result of the job is ignored.
-	replaced bool
+	abandoned bool
 }
 
 // statusText returns the most specific description of what the job is doing.
-func (j *job) doing() i18n.Text { return cmp.Or(j.build, j.progress.last(), j.what) }
+func (j *job) statusText() i18n.Text { return cmp.Or(j.buildProgress, j.progress.get(), j.title) }
 
 // updateBuildProgress shows the progress of image builds in place of the job's own progress.
-func (jb *jobs) followBuild(v *live.View) {
-	if j := jb.job; j != nil {
-		j.build = ""
+func (jr *jobRunner) updateBuildProgress(v *live.View) {
+	if j := jr.current; j != nil {
+		j.buildProgress = ""
 		if v.Building {
-			j.build = v.Pace
+			j.buildProgress = v.Pace
 		}
 	}
 }
 
 // progressText holds the latest progress message of a job. The job writes it, and the event loop reads it for each
 // frame.
-type lastText struct {
+type progressText struct {
 	mu   sync.Mutex
 	text i18n.Text
 }
 
-func (s *lastText) set(text i18n.Text) {
+func (s *progressText) set(text i18n.Text) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.text = text
 }
 
-func (s *lastText) last() i18n.Text {
+func (s *progressText) get() i18n.Text {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.text
@@ -72,31 +72,31 @@ func (s *lastText) last() i18n.Text {
 
 // start runs work as a job in the background and shows its progress. Afterwards the event loop calls then, unless the
 // user has cancelled the job. If work is nil, then is called immediately.
-func (jb *jobs) work(what i18n.Text, do live.Work, then func(error)) {
-	if do == nil {
+func (jr *jobRunner) start(title i18n.Text, work live.Work, then func(error)) {
+	if work == nil {
 		then(nil)
 		return
 	}
 
 	ctx, cancel := context.WithCancel(context.Background())
-	j := &job{what: what, cancel: cancel, since: jb.cfg.Now()}
-	jb.set(j)
-	jb.later(func() tea.Msg {
-		err := do(ctx, j.progress.set)
+	j := &job{title: title, cancel: cancel, startTime: jr.cfg.Now()}
+	jr.setCurrent(j)
+	jr.queueCmd(func() tea.Msg {
+		err := work(ctx, j.progress.set)
 		cancelled := ctx.Err() != nil
 		cancel()
-		return outcome(func() {
-			if j.replaced {
+		return callbackMsg(func() {
+			if j.abandoned {
 				return
 			}
 
-			if jb.job == j {
-				jb.set(nil)
-				jb.prefs.alertDone(j, err)
+			if jr.current == j {
+				jr.setCurrent(nil)
+				jr.prefs.notifyJobDone(j, err)
 			}
 
 			if cancelled && errors.Is(err, context.Canceled) {
-				jb.message = pane.ShowStatus{Text: i18n.Textf("%s: cancelled", what)}
+				jr.message = pane.ShowStatus{Text: i18n.Textf("%s: cancelled", title)}
 				return
 			}
 
@@ -106,56 +106,57 @@ func (jb *jobs) work(what i18n.Text, do live.Work, then func(error)) {
 }
 
 // abandon cancels the running job, if any, and ignores its result.
-func (jb *jobs) abandon() {
-	if j := jb.job; j != nil {
-		j.replaced = true
+func (jr *jobRunner) abandon() {
+	if j := jr.current; j != nil {
+		j.abandoned = true
 		j.cancel()
-		jb.set(nil)
+		jr.setCurrent(nil)
 	}
 }
 
 // setCurrent records the running job, which may be nil, and tells the Promote pane about it.
-func (jb *jobs) set(j *job) {
-	jb.job = j
-	busy := promote.Busy{Reason: jb.busy()}
+func (jr *jobRunner) setCurrent(j *job) {
+	jr.current = j
+	busy := promote.Busy{Reason: jr.whyBusy()}
 	if j != nil {
-		busy.Progress = j.doing
+		busy.Progress = j.statusText
 	}
 
-	jb.panes["promote"].Update(busy)
+	jr.panes["promote"].Update(busy)
 }
 
 // whyBusy returns the reason why no other job can start, or "" if one can.
-func (jb *jobs) busy() i18n.Text {
-	if jb.job == nil {
+func (jr *jobRunner) whyBusy() i18n.Text {
+	if jr.current == nil {
 		return ""
 	}
-	return i18n.Textf("%s goes on; Shift+F5 cancels it", jb.job.what)
+	return i18n.Textf("%s goes on; Shift+F5 cancels it", jr.current.title)
 }
 
 // progressLine describes the running job with a spinner, its latest message and, if it takes long, its duration. The
 // message is cut so that the line fits into width columns.
-func (jb *jobs) progress(room int) string {
-	since := jb.cfg.Now().Sub(jb.job.since)
-	doing := jb.job.doing()
-	signs := []string{
-		jb.th.Glyphs().Moving, jb.th.Glyphs().Started, jb.th.Glyphs().Moving, jb.th.Glyphs().NotDeployed,
+func (jr *jobRunner) progressLine(width int) string {
+	elapsed := jr.cfg.Now().Sub(jr.current.startTime)
+	status := jr.current.statusText()
+	spinner := []string{
+		jr.theme.Glyphs().Moving, jr.theme.Glyphs().Started, jr.theme.Glyphs().Moving, jr.theme.Glyphs().NotDeployed,
 	}
-	text := signs[int(since/(250*time.Millisecond))%len(signs)] + " " + jb.th.Translate(doing)
+	text := spinner[int(elapsed/(250*time.Millisecond))%len(spinner)] + " " + jr.theme.Translate(status)
 
-	end := ""
-	if since >= 2*time.Second {
-		end = fmt.Sprintf(" %ds", int(since.Seconds()))
-	}
-
-	shortest := 8 // the minimum width of the message
-	if jb.job.build != "" {
-		shortest = min(cell.Width(text), 40)
+	suffix := ""
+	if elapsed >= 2*time.Second {
+		suffix = fmt.Sprintf(" %ds", int(elapsed.Seconds()))
 	}
 
-	if hint := jb.prefs.withKeyNames(jb.th.Translate("Shift+F5 cancels")); room-cell.Width(end+hint)-2 >= shortest {
-		end += "  " + hint
+	minWidth := 8 // the minimum width of the message
+	if jr.current.buildProgress != "" {
+		minWidth = min(cell.Width(text), 40)
 	}
 
-	return cell.Cut(text, max(room-cell.Width(end), 1), jb.th.Glyphs().Ellipsis) + end
+	hint := jr.prefs.withKeyNames(jr.theme.Translate("Shift+F5 cancels"))
+	if width-cell.Width(suffix+hint)-2 >= minWidth {
+		suffix += "  " + hint
+	}
+
+	return cell.Cut(text, max(width-cell.Width(suffix), 1), jr.theme.Glyphs().Ellipsis) + suffix
 }

@@ -20,7 +20,7 @@ func TestWorkCanBeFollowedAndCancelled(t *testing.T) {
 
 	spoke := make(chan struct{})
 	then := errors.New("nobody came back")
-	d.m.jobs.work("making an image", func(ctx context.Context, progress func(i18n.Text)) error {
+	d.m.jobs.start("making an image", func(ctx context.Context, progress func(i18n.Text)) error {
 		progress("87 packages")
 		close(spoke)
 		<-ctx.Done()
@@ -31,7 +31,7 @@ func TestWorkCanBeFollowedAndCancelled(t *testing.T) {
 	d.m.cmds = nil
 
 	screen := func() string {
-		d.m.dirty = true
+		d.m.needsRedraw = true
 		d.m.View()
 		return d.m.Grid().Plain()
 	}
@@ -53,10 +53,10 @@ func TestWorkCanBeFollowedAndCancelled(t *testing.T) {
 		t.Errorf("F5 meanwhile: %q", off)
 	}
 
-	d.m.runs.stop()
+	d.m.runs.cancelOrStop()
 	d.m.Update(<-ended)
-	if d.m.jobs.job != nil || then == nil ||
+	if d.m.jobs.current != nil || then == nil ||
 		!strings.Contains(d.m.message.Text.String(), "making an image: cancelled") {
-		t.Errorf("cancelled: job %v, %v, told %q", d.m.jobs.job, then, d.m.message.Text)
+		t.Errorf("cancelled: job %v, %v, told %q", d.m.jobs.current, then, d.m.message.Text)
 	}
 }

@@ -54,7 +54,7 @@ func places(t *testing.T) []*keyContext {
 		d := opened(t)
 		in("Everywhere", nil)
 		situations[name](d)
-		in("Everywhere", d.m.globals())
+		in("Everywhere", d.m.globalActions())
 		for _, id := range paneOrder {
 			in("In the pane: "+id, d.m.panes[id].Actions())
 		}
@@ -62,8 +62,8 @@ func places(t *testing.T) []*keyContext {
 
 	in("In every pane where no text is typed, unless it has the key", opened(t).m.listActions())
 	d := opened(t)
-	d.m.first.show()
-	in("On the first screen", d.m.first.welcomeActions())
+	d.m.welcomeScreen.show()
+	in("On the first screen", d.m.welcomeScreen.welcomeActions())
 	in("In a list to choose from", overlay.NewPalette(nil, "").Actions())
 	in("In a question", overlay.NewPrompt(pane.Ask{}).Actions())
 	in("On a page to read", overlay.NewPage("", nil).Actions())
@@ -80,7 +80,7 @@ func TestFreshKeys(t *testing.T) {
 		"[settings.md](settings.md) says how.\n")
 
 	letters := map[string]string{}
-	for _, l := range leaders {
+	for _, l := range leaderKeys {
 		letters[l.id] = "`^K` `" + overlay.KeyName(l.key).String() + "`"
 	}
 

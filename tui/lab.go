@@ -42,7 +42,7 @@ type Lab struct {
 }
 
 // deployCommand returns the arguments of the roboconf command that deploys a folder to the lab.
-func (l Lab) command(dir string) []string {
+func (l Lab) deployCommand(dir string) []string {
 	if l.Environment != "" {
 		return []string{"push", "--to", l.Environment, dir}
 	}
@@ -50,10 +50,10 @@ func (l Lab) command(dir string) []string {
 }
 
 // displayName returns what messages call the lab: the name of its environment, or "the lab" on this host.
-func (l Lab) where() i18n.Text { return cmp.Or(i18n.Raw(l.Environment), "the lab") }
+func (l Lab) displayName() i18n.Text { return cmp.Or(i18n.Raw(l.Environment), "the lab") }
 
 // reopenKeys returns the keys that open the lab again.
-func (l Lab) again() string {
+func (l Lab) reopenKeys() string {
 	if l.Environment != "" {
 		return "^K 3"
 	}
@@ -61,11 +61,11 @@ func (l Lab) again() string {
 }
 
 // deploymentRef returns the argument by which commands refer to the open deployment.
-func (rs *runs) deployed() string {
-	if rs.option.Environment != "" {
-		return rs.ws.Dir() + "@" + rs.option.Environment
+func (rc *runController) deploymentRef() string {
+	if rc.labConfig.Environment != "" {
+		return rc.ws.Dir() + "@" + rc.labConfig.Environment
 	}
-	return rs.ws.Dir()
+	return rc.ws.Dir()
 }
 
 // News reports that a lab has a new view, or that it has ended. Listen sends it, and the model then calls Listen
@@ -87,32 +87,34 @@ func Listen(lab live.Lab) tea.Cmd {
 }
 
 // openLab opens a lab for the files of the application, and shows the plan.
-func (rs *runs) openLab(l Lab) { rs.inLab(l, func() { rs.propose(consent.Request{}) }) }
+func (rc *runController) openLab(l Lab) {
+	rc.withOpenLab(l, func() { rc.proposePlan(consent.Request{}) })
+}
 
 // isOpen reports whether l is the lab that is currently open.
-func (rs *runs) isOpen(l Lab) bool {
-	return rs.lab != nil && rs.option.Name == l.Name && rs.option.Environment == l.Environment
+func (rc *runController) isOpen(l Lab) bool {
+	return rc.lab != nil && rc.labConfig.Name == l.Name && rc.labConfig.Environment == l.Environment
 }
 
 // withOpenLab opens a lab if necessary, and calls then once it is open. Another open lab is closed first, and keeps
 // running.
-func (rs *runs) inLab(l Lab, then func()) {
+func (rc *runController) withOpenLab(l Lab, then func()) {
 	opened := func() {
-		rs.attached = false
-		if rs.layout.lens != Promote {
-			rs.lens(Run, "instances")
+		rc.attached = false
+		if rc.layout.lens != Promote {
+			rc.switchLens(Run, "instances")
 		}
 		then()
 	}
 
-	if rs.isOpen(l) {
+	if rc.isOpen(l) {
 		opened()
 		return
 	}
 
-	rs.closeLab(func() {
-		dir := rs.ws.Dir()
-		rs.openWith(l, func(ctx context.Context, progress func(i18n.Text)) (live.Lab, error) {
+	rc.closeLab(func() {
+		dir := rc.ws.Dir()
+		rc.openLabWith(l, func(ctx context.Context, progress func(i18n.Text)) (live.Lab, error) {
 			return l.Open(ctx, dir, progress)
 		}, opened)
 	})
@@ -120,161 +122,166 @@ func (rs *runs) inLab(l Lab, then func()) {
 
 // openLabWith opens a lab by calling open, then calls opened. If a server has to be created or changed for that, it
 // asks the user first.
-func (rs *runs) openWith(l Lab, open func(context.Context, func(i18n.Text)) (live.Lab, error), opened func()) {
-	ws := rs.ws
+func (rc *runController) openLabWith(
+	l Lab, open func(context.Context, func(i18n.Text)) (live.Lab, error), opened func(),
+) {
+	ws := rc.ws
 	var lab live.Lab
-	rs.jobs.work(i18n.Textf("opening %s", l.where()), func(ctx context.Context, progress func(i18n.Text)) (err error) {
+
+	title := i18n.Textf("opening %s", l.displayName())
+	rc.jobs.start(title, func(ctx context.Context, progress func(i18n.Text)) (err error) {
 		lab, err = open(ctx, progress)
 		return err
 	}, func(err error) {
 		switch server, asks := errors.AsType[*live.Unprepared](err); {
-		case asks && rs.ws == ws:
-			question := pane.Confirm{Title: i18n.Textf("Prepare the server of %s?", l.where())}
+		case asks && rc.ws == ws:
+			question := pane.Confirm{Title: i18n.Textf("Prepare the server of %s?", l.displayName())}
 			question.Lines = planline.Texts(live.Plan{Steps: server.Plan}.Lines(nil))
-			rs.confirm(question, func() { rs.openWith(l, server.Open, opened) })
+			rc.confirmForRun(question, func() { rc.openLabWith(l, server.Open, opened) })
 		case err != nil:
-			rs.failed(i18n.Textf("opening %s", l.where()), err)
-		case rs.ws != ws:
-			rs.discard(lab)
+			rc.showFailure(title, err)
+		case rc.ws != ws:
+			rc.discardLab(lab)
 		default:
-			rs.adopt(lab, l)
+			rc.adoptLab(lab, l)
 			opened()
 		}
 	})
 }
 
 // adoptLab makes a lab that was just opened the current run, in place of a simulation or a trace.
-func (rs *runs) adopt(lab live.Lab, l Lab) {
-	rs.clear()
-	rs.run = lab
-	rs.lab = lab
-	rs.option = l
-	rs.message = pane.ShowStatus{}
-	rs.state = deploymentStateOf(lab.View())
-	rs.lastOpen = &l.Environment
-	rs.refresh(rs.snap)
-	rs.later(rs.cfg.WaitForUpdate(lab))
-	rs.showOpen()
-	rs.followProject()
-	rs.fetchDrift()
-	rs.fetchBackups()
-	rs.watchDrift(lab, nil)
+func (rc *runController) adoptLab(lab live.Lab, l Lab) {
+	rc.clearRun()
+	rc.run = lab
+	rc.lab = lab
+	rc.labConfig = l
+	rc.message = pane.ShowStatus{}
+	rc.promoteState = deploymentStateOf(lab.View())
+	rc.lastOpen = &l.Environment
+	rc.setSnapshot(rc.snap)
+	rc.queueCmd(rc.cfg.WaitForUpdate(lab))
+	rc.showOpenLab()
+	rc.indexProjectFiles()
+	rc.fetchDrift()
+	rc.fetchBackups()
+	rc.watchDrift(lab, nil)
 }
 
 // handleLabUpdate handles a new view of the open lab, or the end of its connection.
-func (rs *runs) labUpdated(n News) {
-	if n.Lab != rs.lab {
+func (rc *runController) handleLabUpdate(n News) {
+	if n.Lab != rc.lab {
 		return
 	}
 
 	if n.Over {
-		if rs.jobs.job == nil {
-			ended := rs.option
-			rs.noteDeployed(ended, false)
-			if reason := rs.lab.View().Pace; ended.Environment == "" {
-				rs.runEnded(i18n.Textf("%s is over: %s", ended.where(), reason))
+		if rc.jobs.current == nil {
+			ended := rc.labConfig
+			rc.setDeployed(ended, false)
+			if reason := rc.lab.View().Pace; ended.Environment == "" {
+				rc.endRun(i18n.Textf("%s is over: %s", ended.displayName(), reason))
 			} else { // a restore or a newer program also stops the manager
-				rs.runEnded(i18n.Textf("the connection to %s has ended: %s", ended.where(), reason))
+				rc.endRun(i18n.Textf("the connection to %s has ended: %s", ended.displayName(), reason))
 			}
-			rs.findDeployments(&ended.Environment) // the machines may have outlived their manager
+			rc.findDeployments(&ended.Environment) // the machines may have outlived their manager
 		}
 
 		return
 	}
 
-	rs.run.Compare(rs.snap.Result.App)
-	rs.showRun()
-	rs.jobs.followBuild(rs.run.View())
-	rs.followSaves()
-	rs.askForServer()
-	rs.followReleases(rs.run.View())
-	rs.later(rs.cfg.WaitForUpdate(rs.lab))
+	rc.run.Compare(rc.snap.Result.App)
+	rc.showRun()
+	rc.jobs.updateBuildProgress(rc.run.View())
+	rc.handleLabSaves()
+	rc.showServerQuestion()
+	rc.refreshReleasesIfChanged(rc.run.View())
+	rc.queueCmd(rc.cfg.WaitForUpdate(rc.lab))
 }
 
 // endRun removes the run after it has ended, and shows the reason.
-func (rs *runs) runEnded(reason i18n.Text) {
-	rs.clear()
-	rs.showRun()
-	rs.panes["promote"].Update(promote.Closed{})
+func (rc *runController) endRun(reason i18n.Text) {
+	rc.clearRun()
+	rc.showRun()
+	rc.panes["promote"].Update(promote.Closed{})
 
-	if rs.layout.lens == Run {
-		rs.lens(Design, "editor")
+	if rc.layout.lens == Run {
+		rc.switchLens(Design, "editor")
 	}
-	if rs.layout.lens == Promote {
-		rs.runPreflight()
+	if rc.layout.lens == Promote {
+		rc.runPreflight()
 	}
 
-	rs.message = pane.ShowStatus{Text: reason}
+	rc.message = pane.ShowStatus{Text: reason}
 }
 
 // showFailure shows the complete error of a job in a window, because the solution is at the end of the message.
-func (rs *runs) failed(what i18n.Text, err error) {
-	rs.do(pane.Read{Title: i18n.Textf("Not done: %s", what), Text: i18n.FromError(err)})
+func (rc *runController) showFailure(what i18n.Text, err error) {
+	rc.dispatch(pane.Read{Title: i18n.Textf("Not done: %s", what), Text: i18n.FromError(err)})
 }
 
 // openShell opens a shell on a machine, or the shell or client of an instance. The shell has the terminal until it
 // exits.
-func (rs *runs) shell(path string) {
-	if rs.lab == nil {
-		rs.message = pane.ShowStatus{Text: pane.NothingRuns}
+func (rc *runController) openShell(path string) {
+	if rc.lab == nil {
+		rc.message = pane.ShowStatus{Text: pane.NothingRuns}
 		return
 	}
 
-	command, path := rs.run.View().ShellOf(path)
-	cmd, err := rs.lab.Shell(path)
+	command, path := rc.run.View().ShellOf(path)
+	cmd, err := rc.lab.Shell(path)
 	if err != nil {
-		rs.message = problem(err)
+		rc.message = errorStatus(err)
 		return
 	}
 
-	rs.ran("opened a shell", command, "--site", rs.deployed(), path)
+	rc.recordCommand("opened a shell", command, "--site", rc.deploymentRef(), path)
 
-	rs.later(rs.cfg.Exec(cmd, func(err error) tea.Msg {
-		return outcome(func() {
-			rs.message = pane.ShowStatus{Text: i18n.Textf("back from %s", path)}
+	rc.queueCmd(rc.cfg.Exec(cmd, func(err error) tea.Msg {
+		return callbackMsg(func() {
+			rc.message = pane.ShowStatus{Text: i18n.Textf("back from %s", path)}
 			if err != nil {
-				rs.message.Text = i18n.Textf("back from %s: the shell ended with %s", path, err)
+				rc.message.Text = i18n.Textf("back from %s: the shell ended with %s", path, err)
 			}
 		})
 	}))
 }
 
-// browse opens the address of an instance in the browser, or lets the user choose between several.
-func (rs *runs) browse(b pane.Browse) {
-	if rs.browseApplication(b) {
+// browseInstance opens the address of an instance in the browser, or lets the user choose between several.
+func (rc *runController) browseInstance(b pane.Browse) {
+	if rc.browseApplication(b) {
 		return
 	}
 
 	path := b.Path
 	var options []pane.Action
-	for i, address := range rs.run.View().Served(path) {
+	for i, address := range rc.run.View().Served(path) {
 		url := "http://" + address
-		options = append(options, act(fmt.Sprintf("browse.%d", i), "", i18n.Raw(url), "", func() { rs.visit(url) }))
+		options = append(options,
+			newAction(fmt.Sprintf("browse.%d", i), "", i18n.Raw(url), "", func() { rc.openInBrowser(url) }))
 	}
 
 	switch len(options) {
 	case 0:
-		rs.message = pane.ShowStatus{Text: i18n.Textf("%s exports no port", path)}
+		rc.message = pane.ShowStatus{Text: i18n.Textf("%s exports no port", path)}
 	case 1:
-		rs.doAll(options[0].Do())
+		rc.dispatchAll(options[0].Do())
 	default:
-		rs.do(pane.Choose{Title: i18n.Textf("Open what %s serves", path), Options: options})
+		rc.dispatch(pane.Choose{Title: i18n.Textf("Open what %s serves", path), Options: options})
 	}
 }
 
-// visit opens an address in the browser and shows it in the status bar.
-func (rs *runs) visit(url string) {
-	rs.message = pane.ShowStatus{Text: i18n.Raw(url)}
+// openInBrowser opens an address in the browser and shows it in the status bar.
+func (rc *runController) openInBrowser(url string) {
+	rc.message = pane.ShowStatus{Text: i18n.Raw(url)}
 
-	if rs.cfg.Browse == nil {
+	if rc.cfg.Browse == nil {
 		return
 	}
 
-	rs.later(func() tea.Msg {
-		err := rs.cfg.Browse(url)
-		return outcome(func() {
+	rc.queueCmd(func() tea.Msg {
+		err := rc.cfg.Browse(url)
+		return callbackMsg(func() {
 			if err != nil {
-				rs.message = problem(err)
+				rc.message = errorStatus(err)
 			}
 		})
 	})
@@ -282,33 +289,33 @@ func (rs *runs) visit(url string) {
 
 // recordStepCommand adds the command for an operation or a fault to the Commands pane. For a simulation, it adds a
 // command with the whole scenario.
-func (rs *runs) ranStep(command string, step scenario.Step) {
-	if rs.kind() == live.Simulation {
-		rs.noteScenario(scenario.Describe(step))
+func (rc *runController) recordStepCommand(command string, step scenario.Step) {
+	if rc.kind() == live.Simulation {
+		rc.recordScenarioCommand(scenario.Describe(step))
 		return
 	}
-	words := append([]string{command, "--site", rs.deployed()}, strings.Fields(step.String())...)
-	rs.ran(i18n.Textf("asked for: %s", scenario.Describe(step)), words...)
+	words := append([]string{command, "--site", rc.deploymentRef()}, strings.Fields(step.String())...)
+	rc.recordCommand(i18n.Textf("asked for: %s", scenario.Describe(step)), words...)
 }
 
 // recordScenarioCommand adds the command that repeats the whole simulation to the Commands pane. lastRequest describes
 // the latest request.
-func (rs *runs) noteScenario(last i18n.Text) {
+func (rc *runController) recordScenarioCommand(lastRequest i18n.Text) {
 	var lines []string
-	for _, step := range rs.sim.Story() {
+	for _, step := range rc.sim.Story() {
 		lines = append(lines, step.String())
 	}
 
 	const command = `printf '%%s\n' %s | roboconf sim --seed %d --scenario - %s`
-	rs.note(i18n.Textf("simulated: %s", last),
-		fmt.Sprintf(command, shellword.Join(lines...), rs.cfg.Seed, shellword.File(rs.ws.Dir())))
+	rc.recordShellLine(i18n.Textf("simulated: %s", lastRequest),
+		fmt.Sprintf(command, shellword.Join(lines...), rc.cfg.Seed, shellword.File(rc.ws.Dir())))
 }
 
-// readLog shows the output of an instance.
-func (rs *runs) readLog(r pane.ReadLog) {
-	rs.panes["logs"].Update(r)
-	rs.focus("logs")
-	if rs.kind() == live.Deployment {
-		rs.ran("read what was printed", "logs", "--site", rs.deployed(), r.Path)
+// showLogs shows the output of an instance.
+func (rc *runController) showLogs(r pane.ReadLog) {
+	rc.panes["logs"].Update(r)
+	rc.focusPane("logs")
+	if rc.kind() == live.Deployment {
+		rc.recordCommand("read what was printed", "logs", "--site", rc.deploymentRef(), r.Path)
 	}
 }

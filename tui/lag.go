@@ -11,10 +11,10 @@ import (
 )
 
 // lagState says whether files changed while a lab was closed. Live reload only sees later saves.
-type lag int
+type lagState int
 
 const (
-	noLag lag = iota
+	noLag lagState = iota
 	lagUnknown
 	lagging
 )
@@ -23,34 +23,34 @@ const lagNote i18n.Text = "the lab is behind your files; Shift+F4 brings it up t
 
 // checkLag compares a lab that was just opened with the saved files, and tells the user if it is behind. It does not
 // change the lab.
-func (rs *runs) fetchLag() {
-	lab := rs.lab
+func (rc *runController) checkLag() {
+	lab := rc.lab
 	versioned, ok := lab.(live.Versioned)
-	if !ok || !rs.inLocalLab() {
+	if !ok || !rc.inLocalLab() {
 		return
 	}
 
-	rs.lag = lagUnknown
-	rs.later(func() tea.Msg {
+	rc.lag = lagUnknown
+	rc.queueCmd(func() tea.Msg {
 		behind := versioned.IsBehind(context.Background())
-		return outcome(func() {
-			if !behind || rs.lab != lab || rs.lag != lagUnknown {
+		return callbackMsg(func() {
+			if !behind || rc.lab != lab || rc.lag != lagUnknown {
 				return
 			}
 
-			rs.lag = lagging
+			rc.lag = lagging
 
-			if !rs.message.Problem {
-				rs.message = pane.ShowStatus{Text: lagNote}
+			if !rc.message.Problem {
+				rc.message = pane.ShowStatus{Text: lagNote}
 			}
 		})
 	})
 }
 
 // clearLag notes that the lab is no longer behind the files, and removes the message about it.
-func (rs *runs) endLag() {
-	if rs.lag == lagging && !rs.message.Problem {
-		rs.message = pane.ShowStatus{}
+func (rc *runController) clearLag() {
+	if rc.lag == lagging && !rc.message.Problem {
+		rc.message = pane.ShowStatus{}
 	}
-	rs.lag = noLag
+	rc.lag = noLag
 }

@@ -15,27 +15,27 @@ const (
 )
 
 // sizeClass classifies the size of the screen.
-type size uint8
+type sizeClass uint8
 
 const (
-	tiny   size = iota // only a message is shown
-	narrow             // one pane is shown at a time
-	medium             // the explorer opens on request, and the topology is a tab beside the text
-	wide               // all panes are shown at once
+	tinyScreen   sizeClass = iota // only a message is shown
+	narrowScreen                  // one pane is shown at a time
+	mediumScreen                  // the explorer opens on request, and the topology is a tab beside the text
+	wideScreen                    // all panes are shown at once
 )
 
-// sizeOf returns the class of a screen size.
-func sizeOf(w, h int) size {
+// sizeClassOf returns the class of a screen size.
+func sizeClassOf(w, h int) sizeClass {
 	switch {
 	case w < 60 || h < 15:
-		return tiny
+		return tinyScreen
 	case w < 80:
-		return narrow
+		return narrowScreen
 	case w < 120:
-		return medium
+		return mediumScreen
 	}
 
-	return wide
+	return wideScreen
 }
 
 // slot is an area of the screen that holds several panes as tabs, of which one is visible.
@@ -53,7 +53,7 @@ func (s slot) body() cell.Rect {
 	return cell.Rect{X: s.area.X, Y: s.area.Y + 1, W: s.area.W, H: max(0, s.area.H-1)}
 }
 
-func (s slot) has(id string) bool {
+func (s slot) hasPane(id string) bool {
 	for _, p := range s.panes {
 		if p == id {
 			return true
@@ -63,23 +63,23 @@ func (s slot) has(id string) bool {
 }
 
 // layoutParams contains everything that the layout depends on.
-type arrangement struct {
-	w, h int
+type layoutParams struct {
+	width, height int
 	// reservedRows is the number of rows that are reserved below the panes.
-	below int
-	lens  Lens
+	reservedRows int
+	lens         Lens
 	// inLesson is true while an exercise is open.
-	lesson bool
+	inLesson bool
 	// cues lists the panes that the current step of the exercise refers to.
 	cues []string
 	// explorerOpen is true if the user has opened the explorer on a medium screen, or has not closed it on a wide one.
-	explorer bool
+	explorerOpen bool
 	// hasWeakPointsTab is true if the weak points have a tab.
-	weak bool
+	hasWeakPointsTab bool
 	// zoomed is true if the focused pane uses the whole screen.
 	zoomed bool
 	// bottomIsEmpty is true if the pane at the bottom has nothing to show.
-	vacant bool
+	bottomIsEmpty bool
 	// focus is the ID of the focused pane.
 	focus string
 	// shown maps the name of a slot to its selected tab.
@@ -90,17 +90,17 @@ type arrangement struct {
 
 // arrangeSlots returns the slots of a screen, in the order in which F6 visits them. The first and the last row are
 // reserved for the title bar and the status bar.
-func arrange(a arrangement) []slot {
-	area := cell.Rect{X: 0, Y: 1, W: a.w, H: a.h - 2 - a.below}
-	a.lesson = a.lesson || a.focus == "exercise"
+func arrangeSlots(a layoutParams) []slot {
+	area := cell.Rect{X: 0, Y: 1, W: a.width, H: a.height - 2 - a.reservedRows}
+	a.inLesson = a.inLesson || a.focus == "exercise"
 
 	promoting := a.focus == "promote" || (a.lens == Promote && a.focus != "exercise")
 	var slots []slot
-	switch kind := sizeOf(a.w, a.h); {
-	case kind == tiny:
+	switch class := sizeClassOf(a.width, a.height); {
+	case class == tinyScreen:
 		return nil
 
-	case kind == narrow:
+	case class == narrowScreen:
 		slots = []slot{
 			{
 				name: "all",
@@ -113,7 +113,7 @@ func arrange(a arrangement) []slot {
 			},
 		}
 
-		if a.lesson {
+		if a.inLesson {
 			slots[0].panes = append(slots[0].panes, "exercise")
 		}
 		if promoting {
@@ -123,62 +123,62 @@ func arrange(a arrangement) []slot {
 	case a.zoomed:
 		slots = []slot{{name: "zoom", area: area, panes: []string{a.focus}}}
 
-	case a.lesson:
+	case a.inLesson:
 		slots = lessonSlots(a, area)
 
 	case promoting:
 		slots = promoteSlots(a, area)
 
 	case a.lens == Run:
-		slots = runSlots(a, area, kind)
+		slots = runSlots(a, area, class)
 
 	default:
-		slots = designSlots(a, area, kind)
+		slots = designSlots(a, area, class)
 	}
 
 	for i := range slots {
-		slots[i].withWeakPoints(a)
-		slots[i].choose(a)
+		slots[i].addWeakPointsTab(a)
+		slots[i].selectVisiblePane(a)
 	}
 
-	showCue(a, slots)
+	showCuedPane(a, slots)
 	return slots
 }
 
 // selectVisiblePane selects which pane of the slot is shown: the focused pane, or else the pane that was selected last,
 // or else the first pane.
-func (s *slot) choose(a arrangement) {
+func (s *slot) selectVisiblePane(a layoutParams) {
 	s.shown = s.panes[0]
-	if chosen := a.shown[s.name]; s.has(chosen) {
+	if chosen := a.shown[s.name]; s.hasPane(chosen) {
 		s.shown = chosen
 	}
 
-	if s.has(a.focus) {
+	if s.hasPane(a.focus) {
 		s.shown = a.focus
 	}
 }
 
 // emptyPaneHeight is the height of a pane that only says why it is empty, including its header.
-const vacantHeight = 3
+const emptyPaneHeight = 3
 
 // bottomHeight returns the height of the panes at the bottom. The logs get most of the area while the user reads them.
-func (a arrangement) bottom(border string, usual int, area cell.Rect) int {
+func (a layoutParams) bottomHeight(border string, usual int, area cell.Rect) int {
 	switch {
-	case a.vacant:
-		usual = vacantHeight
-	case a.focus == "logs", a.lesson && a.focus == "weak":
+	case a.bottomIsEmpty:
+		usual = emptyPaneHeight
+	case a.focus == "logs", a.inLesson && a.focus == "weak":
 		usual = max(usual, area.H*2/3)
 	case a.lens == Run && (a.focus == "timeline" || a.focus == "rules"):
 		usual = max(usual, area.H*2/5)
 	}
 
-	return a.size(a.bottomEdge(border).name, usual, vacantHeight, area.H-6)
+	return a.adjustedSize(a.bottomEdge(border).name, usual, emptyPaneHeight, area.H-6)
 }
 
 // bottomEdge returns the border above the panes at the bottom. An empty pane has its own border, so that its size is
 // stored separately.
-func (a arrangement) bottomEdge(name string) edge {
-	if a.vacant {
+func (a layoutParams) bottomEdge(name string) edge {
+	if a.bottomIsEmpty {
 		name = "vacant"
 	}
 	return edge{name, -1}
@@ -186,10 +186,10 @@ func (a arrangement) bottomEdge(name string) edge {
 
 // updateSlots arranges the panes so that an empty pane at the bottom is small. While the user is in the editor, the
 // bottom pane neither shrinks nor grows over the cursor.
-func (m *Model) yieldRoom() {
-	first := len(m.slots) == 0
+func (m *Model) updateSlots() {
+	isFirstLayout := len(m.slots) == 0
 
-	m.slots = arrange(m.layout)
+	m.slots = arrangeSlots(m.layout)
 	if len(m.slots) < 2 {
 		return
 	}
@@ -198,36 +198,36 @@ func (m *Model) yieldRoom() {
 	last := len(m.slots) - 1
 	switch m.slots[last].shown {
 	case "problems":
-		next.vacant = m.snap == nil || len(m.snap.Problems) == 0
+		next.bottomIsEmpty = m.snap == nil || len(m.snap.Problems) == 0
 	case "timeline", "logs":
-		next.vacant = m.runs.current() == nil
+		next.bottomIsEmpty = m.runs.currentView() == nil
 	default:
-		next.vacant = false
+		next.bottomIsEmpty = false
 	}
 
-	if next.vacant == m.layout.vacant {
+	if next.bottomIsEmpty == m.layout.bottomIsEmpty {
 		return
 	}
 
-	slots := arrange(next)
-	growsBelowCursor := !next.vacant && (m.cursor == nil || m.cursor.Y < slots[last].area.Y)
-	if first || next.focus != "editor" || growsBelowCursor {
+	slots := arrangeSlots(next)
+	growsBelowCursor := !next.bottomIsEmpty && (m.cursor == nil || m.cursor.Y < slots[last].area.Y)
+	if isFirstLayout || next.focus != "editor" || growsBelowCursor {
 		m.layout = next
 		m.slots = slots
 	}
 }
 
 // designSlots returns the slots of the Design lens.
-func designSlots(a arrangement, area cell.Rect, kind size) []slot {
-	top, bottom := split(area, a.bottom("problems", clamp(area.H/4, 4, 12), area))
+func designSlots(a layoutParams, area cell.Rect, class sizeClass) []slot {
+	top, bottom := splitRows(area, a.bottomHeight("problems", clamp(area.H/4, 4, 12), area))
 	var slots []slot
 	var explorer edge
 	explorerHasFocus := a.focus == "files" || a.focus == "instances"
-	showsOnWide := kind == wide && a.explorer
-	showsOnMedium := kind == medium && (a.explorer || explorerHasFocus)
+	showsOnWide := class == wideScreen && a.explorerOpen
+	showsOnMedium := class == mediumScreen && (a.explorerOpen || explorerHasFocus)
 	if showsOnWide || showsOnMedium {
-		left, rest := column(top, a.size("explorer", clamp(area.W/5, 26, 40), 14, area.W/2))
-		upper, lower := split(left, a.size("tree", left.H*5/10, 3, left.H-3))
+		left, rest := splitColumns(top, a.adjustedSize("explorer", clamp(area.W/5, 26, 40), 14, area.W/2))
+		upper, lower := splitRows(left, a.adjustedSize("tree", left.H*5/10, 3, left.H-3))
 		slots = append(slots,
 			slot{name: "files", area: upper, panes: []string{"files"}},
 			slot{name: "instances", area: lower, panes: []string{"instances"}, top: edge{"tree", -1}})
@@ -235,8 +235,8 @@ func designSlots(a arrangement, area cell.Rect, kind size) []slot {
 		explorer = edge{"explorer", 1}
 	}
 
-	if kind == wide {
-		centre, right := column(top, top.W-a.size("picture", clamp(area.W*3/8, 40, 90), 20, top.W-30))
+	if class == wideScreen {
+		centre, right := splitColumns(top, top.W-a.adjustedSize("picture", clamp(area.W*3/8, 40, 90), 20, top.W-30))
 		slots = append(slots,
 			slot{name: "centre", area: centre, panes: []string{"editor"}, left: explorer},
 			slot{name: "right", area: right, panes: []string{"topology"}, left: edge{"picture", -1}})
@@ -253,9 +253,9 @@ func designSlots(a arrangement, area cell.Rect, kind size) []slot {
 }
 
 // runSlots returns the slots of the Run lens.
-func runSlots(a arrangement, area cell.Rect, kind size) []slot {
-	top, bottom := split(area, a.bottom("happened", clamp(area.H*3/10, 5, 24), area))
-	left, right := column(top, a.size("instances", clamp(area.W*2/5, 38, 70), 20, area.W-20))
+func runSlots(a layoutParams, area cell.Rect, class sizeClass) []slot {
+	top, bottom := splitRows(area, a.bottomHeight("happened", clamp(area.H*3/10, 5, 24), area))
+	left, right := splitColumns(top, a.adjustedSize("instances", clamp(area.W*2/5, 38, 70), 20, area.W-20))
 	happened := slot{
 		name:  "happened",
 		area:  bottom,
@@ -265,7 +265,7 @@ func runSlots(a arrangement, area cell.Rect, kind size) []slot {
 
 	picture := edge{"instances", 1}
 
-	if kind < wide || left.H < 20 {
+	if class < wideScreen || left.H < 20 {
 		return []slot{
 			{name: "instances", area: left, panes: []string{"instances", "files"}},
 			{name: "run", area: right, panes: []string{"topology", "inspector", "editor"}, left: picture},
@@ -273,7 +273,7 @@ func runSlots(a arrangement, area cell.Rect, kind size) []slot {
 		}
 	}
 
-	upper, lower := split(left, a.size("inspector", left.H/2, 3, left.H-3))
+	upper, lower := splitRows(left, a.adjustedSize("inspector", left.H/2, 3, left.H-3))
 	return []slot{
 		{name: "instances", area: upper, panes: []string{"instances", "files"}},
 		{name: "inspector", area: lower, panes: []string{"inspector"}, top: edge{"inspector", -1}},
@@ -283,25 +283,25 @@ func runSlots(a arrangement, area cell.Rect, kind size) []slot {
 }
 
 // minPlanHeight is the minimum number of rows in which a first plan for a cloud fits above other panes.
-const roomForPlan = 28
+const minPlanHeight = 28
 
 // promoteSlots returns the slots of the Promote lens.
-func promoteSlots(a arrangement, area cell.Rect) []slot {
-	if area.H < roomForPlan {
+func promoteSlots(a layoutParams, area cell.Rect) []slot {
+	if area.H < minPlanHeight {
 		only := slot{
 			name:  "promote",
 			area:  area,
 			panes: []string{"promote", "topology", "timeline", "logs", "problems"},
 		}
 
-		if !only.has(a.focus) && a.focus != "exercise" {
+		if !only.hasPane(a.focus) && a.focus != "exercise" {
 			only.panes = append(only.panes, a.focus)
 		}
 
 		return []slot{only}
 	}
 
-	top, bottom := split(area, a.bottom("planned", clamp(area.H/4, 4, 14), area))
+	top, bottom := splitRows(area, a.bottomHeight("planned", clamp(area.H/4, 4, 14), area))
 	return []slot{
 		{
 			name:  "promote",
@@ -318,14 +318,14 @@ func promoteSlots(a arrangement, area cell.Rect) []slot {
 }
 
 // splitRows splits an area into an upper part and a lower part of the given height.
-func split(r cell.Rect, lower int) (top, bottom cell.Rect) {
+func splitRows(r cell.Rect, lower int) (top, bottom cell.Rect) {
 	lower = clamp(lower, 0, r.H)
 	return cell.Rect{X: r.X, Y: r.Y, W: r.W, H: r.H - lower}, cell.Rect{X: r.X, Y: r.Y + r.H - lower, W: r.W, H: lower}
 }
 
 // splitColumns splits an area into a left part of the given width and a right part. One column between the parts is
 // reserved for a line.
-func column(r cell.Rect, left int) (a, b cell.Rect) {
+func splitColumns(r cell.Rect, left int) (a, b cell.Rect) {
 	left = clamp(left, 0, r.W-1)
 	return cell.Rect{X: r.X, Y: r.Y, W: left, H: r.H}, cell.Rect{X: r.X + left + 1, Y: r.Y, W: r.W - left - 1, H: r.H}
 }

@@ -15,19 +15,19 @@ import (
 )
 
 // lessonController controls the exercises and the tour.
-type lessons struct {
+type lessonController struct {
 	*shared
-	prefs   *preferences
-	runs    *runs
-	apps    *applications
-	weak    *weakPoints
-	learner learner
-	tour    *tourState // nil if there is no tour
+	prefs *preferences
+	runs  *runController
+	apps  *appController
+	weak  *weakPointController
+	state exerciseState
+	tour  *tourState // nil if there is no tour
 }
 
-func (ls *lessons) carryOut(pane.Intent) bool { return false }
+func (lc *lessonController) handleIntent(pane.Intent) bool { return false }
 
-func (ls *lessons) forget() { ls.tour = nil }
+func (lc *lessonController) reset() { lc.tour = nil }
 
 // Course contains the exercises and the progress of the user.
 type Course struct {
@@ -62,51 +62,51 @@ type Course struct {
 }
 
 // exerciseState is the state of the open exercises.
-type learner struct {
+type exerciseState struct {
 	// indexes maps the workspace of an exercise to the index of the exercise in the course.
-	at  map[*workspace.Workspace]int
-	now *exercise.Pane
+	indexes map[*workspace.Workspace]int
+	pane    *exercise.Pane
 
 	reported course.Progress
 	// polledLab is the lab whose page is being requested.
-	watched live.Lab
+	polledLab live.Lab
 	// leaveDecided is true once it is decided what happens to the containers.
-	leaving bool
+	leaveDecided bool
 	// resumed is true if the open exercise already had containers when it was opened.
 	resumed bool
 	// keepContainers is true if kept containers stay without a question, until an exercise needs the engine.
-	sparing bool
+	keepContainers bool
 }
 
 // updateExercise checks the open exercise against the state after the last message, and reports the progress.
-func (ls *lessons) follow() {
-	e := ls.current()
-	p := ls.learner.now
-	ls.layout.cues = nil
+func (lc *lessonController) updateExercise() {
+	e := lc.currentExercise()
+	p := lc.state.pane
+	lc.layout.cues = nil
 
 	if e == nil {
 		return
 	}
 
-	ls.doAll(p.Update(ls.observe(e)))
-	ls.layout.cues = e.Shows(p.StepsDone())
-	now := p.Progress()
-	now.Skipped = ls.cfg.Course.Notes[e.Name].Skipped && ls.cfg.Course.NoEngine != "" && !now.Solved
-	ls.report(now)
+	lc.dispatchAll(p.Update(lc.observe(e)))
+	lc.layout.cues = e.Shows(p.StepsDone())
+	progress := p.Progress()
+	progress.Skipped = lc.cfg.Course.Notes[e.Name].Skipped && lc.cfg.Course.NoEngine != "" && !progress.Solved
+	lc.reportProgress(progress)
 }
 
 // currentExercise returns the open exercise, or nil if there is none.
-func (ls *lessons) current() *course.Exercise {
-	if at, open := ls.learner.at[ls.ws]; open {
-		return ls.cfg.Course.Exercises[at]
+func (lc *lessonController) currentExercise() *course.Exercise {
+	if at, open := lc.state.indexes[lc.ws]; open {
+		return lc.cfg.Course.Exercises[at]
 	}
 	return nil
 }
 
 // saveNotes stores the notes of an exercise. It writes inside the event loop, because a later write must not overtake
 // it.
-func (ls *lessons) note(e *course.Exercise, n course.Notes) {
-	c := ls.cfg.Course
+func (lc *lessonController) saveNotes(e *course.Exercise, n course.Notes) {
+	c := lc.cfg.Course
 	if c.Notes == nil {
 		c.Notes = map[string]course.Notes{}
 	}
@@ -115,63 +115,63 @@ func (ls *lessons) note(e *course.Exercise, n course.Notes) {
 
 	if c.Note != nil {
 		if err := c.Note(e, n); err != nil {
-			ls.message = problem(err)
+			lc.message = errorStatus(err)
 		}
 	}
 }
 
 // reportProgress passes the progress to Course.Progress if it has changed.
-func (ls *lessons) report(p course.Progress) {
-	if report := ls.cfg.Course.Progress; report != nil && p != ls.learner.reported {
-		ls.learner.reported = p
+func (lc *lessonController) reportProgress(p course.Progress) {
+	if report := lc.cfg.Course.Progress; report != nil && p != lc.state.reported {
+		lc.state.reported = p
 		report(p)
 	}
 }
 
 // openAtStart opens the exercise or the list that the command line requests.
-func (ls *lessons) openAtStart() {
-	ls.learner.at = map[*workspace.Workspace]int{}
+func (lc *lessonController) openAtStart() {
+	lc.state.indexes = map[*workspace.Workspace]int{}
 
-	switch c := ls.cfg.Course; {
+	switch c := lc.cfg.Course; {
 	case c == nil:
 	case c.Begin > 0:
-		ls.study(c.Begin - 1)
+		lc.resumeExercise(c.Begin - 1)
 	case c.Choose:
-		ls.exercises()
-		ls.greetClass()
+		lc.showExerciseList()
+		lc.showClassIfJustJoined()
 	}
 }
 
 // renewExercisePane creates the pane for exercises. It contains the exercise whose folder is open, if any.
-func (ls *lessons) renewExercisePane() {
-	at, ok := ls.learner.at[ls.ws]
-	o := exercise.Options{Language: ls.cfg.Language, More: ls.lessonActions}
+func (lc *lessonController) renewExercisePane() {
+	index, ok := lc.state.indexes[lc.ws]
+	o := exercise.Options{Language: lc.cfg.Language, More: lc.lessonActions}
 	if ok {
-		e := ls.cfg.Course.Exercises[at]
+		e := lc.cfg.Course.Exercises[index]
 		o.Exercise = e
-		o.Number = at + 1
-		o.Of = len(ls.cfg.Course.Exercises)
-		o.Solved = ls.solved(e)
-		o.Success = func() { ls.solve(e) }
-		o.Reached = ls.cfg.Course.Notes[e.Name].Reached
-		o.Reach = func(lines []string) { ls.note(e, course.Notes{Reached: lines}) }
-		ls.layout.explorer = false
-		ls.layout.weak = ls.layout.weak || e.NeedsWeakPoints()
-		clear(ls.layout.shown) // forget the tabs of the previous exercise
+		o.Number = index + 1
+		o.Of = len(lc.cfg.Course.Exercises)
+		o.Solved = lc.isSolved(e)
+		o.Success = func() { lc.markSolved(e) }
+		o.Reached = lc.cfg.Course.Notes[e.Name].Reached
+		o.Reach = func(lines []string) { lc.saveNotes(e, course.Notes{Reached: lines}) }
+		lc.layout.explorerOpen = false
+		lc.layout.hasWeakPointsTab = lc.layout.hasWeakPointsTab || e.NeedsWeakPoints()
+		clear(lc.layout.shown) // forget the tabs of the previous exercise
 	}
 
-	ls.learner.leaving = false
-	ls.layout.cues = nil
-	ls.layout.lesson = ok
-	ls.learner.now = exercise.New(o)
-	ls.panes["exercise"] = ls.learner.now
+	lc.state.leaveDecided = false
+	lc.layout.cues = nil
+	lc.layout.inLesson = ok
+	lc.state.pane = exercise.New(o)
+	lc.panes["exercise"] = lc.state.pane
 }
 
-func (ls *lessons) solved(e *course.Exercise) bool { return ls.cfg.Course.Solved[e.Name] }
+func (lc *lessonController) isSolved(e *course.Exercise) bool { return lc.cfg.Course.Solved[e.Name] }
 
-// solve stores that an exercise is solved.
-func (ls *lessons) solve(e *course.Exercise) {
-	c := ls.cfg.Course
+// markSolved stores that an exercise is solved.
+func (lc *lessonController) markSolved(e *course.Exercise) {
+	c := lc.cfg.Course
 	if c.Solved == nil {
 		c.Solved = map[string]bool{}
 	}
@@ -182,166 +182,168 @@ func (ls *lessons) solve(e *course.Exercise) {
 		return
 	}
 
-	ls.later(func() tea.Msg {
+	lc.queueCmd(func() tea.Msg {
 		if err := c.Solve(e); err != nil {
-			return outcome(func() { ls.message = problem(err) })
+			return callbackMsg(func() { lc.message = errorStatus(err) })
 		}
 		return nil
 	})
 }
 
 // lessonActions returns the actions for the open exercise.
-func (ls *lessons) lessonActions() []pane.Action {
-	all := act("exercise.all", "a", "All exercises", ls.learnOff(), ls.exercises)
+func (lc *lessonController) lessonActions() []pane.Action {
+	all := newAction("exercise.all", "a", "All exercises", lc.whyNoExercises(), lc.showExerciseList)
 
-	at, open := ls.learner.at[ls.ws]
+	index, open := lc.state.indexes[lc.ws]
 	if !open {
 		return []pane.Action{all}
 	}
 
-	var last, unsolved i18n.Text
-	if at+1 == len(ls.cfg.Course.Exercises) {
-		last = "this is the last one"
+	var nextOff, solutionOff i18n.Text
+	if index+1 == len(lc.cfg.Course.Exercises) {
+		nextOff = "this is the last one"
 	}
 
-	if !ls.learner.now.Solved() {
-		unsolved = "solve the exercise first; h gives hints"
+	if !lc.state.pane.Solved() {
+		solutionOff = "solve the exercise first; h gives hints"
 	}
 
-	c := ls.cfg.Course
-	e := ls.cfg.Course.Exercises[at]
-	next := act("exercise.next", "n", "Next exercise", last, func() { ls.study(at + 1) })
-	if e.Engine && c.NoEngine != "" && !ls.solved(e) {
-		next = act("exercise.next", "n", "Skip the exercise", "", func() { ls.skip(at) })
+	c := lc.cfg.Course
+	e := lc.cfg.Course.Exercises[index]
+	next := newAction("exercise.next", "n", "Next exercise", nextOff, func() { lc.resumeExercise(index + 1) })
+	if e.Engine && c.NoEngine != "" && !lc.isSolved(e) {
+		next = newAction("exercise.next", "n", "Skip the exercise", "", func() { lc.skipExercise(index) })
 	}
 
 	return []pane.Action{
 		next,
-		act("exercise.reset", "r", "Begin again", "", func() {
-			ls.enter(at, c.Reset, "this is the beginning; u brings your work back")
+		newAction("exercise.reset", "r", "Begin again", "", func() {
+			lc.openExercise(index, c.Reset, "this is the beginning; u brings your work back")
 		}),
-		act("exercise.back", "u", "Bring my work back", "", func() {
+		newAction("exercise.back", "u", "Bring my work back", "", func() {
 			if c.WasReset != nil && !c.WasReset(e) { // the containers are left alone
-				ls.message = problem(course.ErrNotReset)
+				lc.message = errorStatus(course.ErrNotReset)
 				return
 			}
-			ls.enter(at, c.Back, "your work is back")
+			lc.openExercise(index, c.Back, "your work is back")
 		}),
-		act("exercise.solution", "s", "Solution", unsolved, func() {
-			ls.do(pane.Read{Title: "A solution", Text: i18n.Raw(e.Shown(ls.cfg.Language))})
+		newAction("exercise.solution", "s", "Solution", solutionOff, func() {
+			lc.dispatch(pane.Read{Title: "A solution", Text: i18n.Raw(e.Shown(lc.cfg.Language))})
 		}),
 		all,
 	}
 }
 
 // learnActions returns the global actions about exercises.
-func (ls *lessons) learnActions() []pane.Action {
-	if ls.layout.lesson {
-		return []pane.Action{actionWithIntent("learn", "", "Go to the exercise", "", pane.Focus{Pane: "exercise"})}
+func (lc *lessonController) learnActions() []pane.Action {
+	if lc.layout.inLesson {
+		return []pane.Action{newIntentAction("learn", "", "Go to the exercise", "", pane.Focus{Pane: "exercise"})}
 	}
-	return []pane.Action{act("learn", "", "Learn with exercises", ls.learnOff(), ls.exercises)}
+	return []pane.Action{newAction("learn", "", "Learn with exercises", lc.whyNoExercises(), lc.showExerciseList)}
 }
 
 // whyNoExercises returns a reason if there are no exercises, and "" otherwise.
-func (ls *lessons) learnOff() i18n.Text {
-	if ls.cfg.Course == nil && ls.cfg.LoadCourse == nil {
+func (lc *lessonController) whyNoExercises() i18n.Text {
+	if lc.cfg.Course == nil && lc.cfg.LoadCourse == nil {
 		return "there are no exercises"
 	}
 	return ""
 }
 
-// exercises opens the list of the exercises.
-func (ls *lessons) exercises() {
-	if ls.cfg.Course == nil {
-		ls.cfg.Course = ls.cfg.LoadCourse()
+// showExerciseList opens the list of the exercises.
+func (lc *lessonController) showExerciseList() {
+	if lc.cfg.Course == nil {
+		lc.cfg.Course = lc.cfg.LoadCourse()
 	}
 
 	var items []overlay.Item
-	for i, e := range ls.cfg.Course.Exercises {
-		detail := e.Label(ls.solved(e), ls.cfg.Course.Notes[e.Name].Skipped, ls.cfg.Course.NoEngine != "")
-		title := i18n.Textf("%2d  %s", i+1, e.In(ls.cfg.Language).Title)
+	for i, e := range lc.cfg.Course.Exercises {
+		detail := e.Label(lc.isSolved(e), lc.cfg.Course.Notes[e.Name].Skipped, lc.cfg.Course.NoEngine != "")
+		title := i18n.Textf("%2d  %s", i+1, e.In(lc.cfg.Language).Title)
 		items = append(items, overlay.Item{Title: title, Detail: detail, Do: func() []pane.Intent {
-			ls.study(i)
+			lc.resumeExercise(i)
 			return nil
 		}})
 	}
 
-	list := overlay.NewChoiceOf("Exercises", append(items, ls.classItems()...))
-	ls.push(list)
-	list.Select(ls.cfg.Course.Last)
+	list := overlay.NewChoiceOf("Exercises", append(items, lc.classItems()...))
+	lc.pushOverlay(list)
+	list.Select(lc.cfg.Course.Last)
 }
 
-// study opens an exercise with the user's work.
-func (ls *lessons) study(at int) { ls.enter(at, ls.cfg.Course.Open, "") }
+// resumeExercise opens an exercise with the user's work.
+func (lc *lessonController) resumeExercise(index int) { lc.openExercise(index, lc.cfg.Course.Open, "") }
 
 // switchExercise saves all files, removes the containers of the exercises in toUndeploy, and opens the requested
 // exercise.
-func (ls *lessons) switchTo(to entrance, gone []*course.Exercise) {
-	c := ls.cfg.Course
-	e := ls.cfg.Course.Exercises[to.at]
-	group := ls.cfg.Group
-	anew := to.said != ""
-	open := func(left error) tea.Msg {
-		dir, err := to.prepare(e)
+func (lc *lessonController) switchExercise(req exerciseRequest, toUndeploy []*course.Exercise) {
+	c := lc.cfg.Course
+	e := lc.cfg.Course.Exercises[req.index]
+	group := lc.cfg.Group
+	isReset := req.resetMessage != ""
+	open := func(undeployErr error) tea.Msg {
+		dir, err := req.prepare(e)
 		if err != nil {
-			return outcome(func() { ls.apps.opened(nil, i18n.Errorf("open the exercise %s: %w", e.Name, err)) })
+			return callbackMsg(func() {
+				lc.apps.handleOpened(nil, i18n.Errorf("open the exercise %s: %w", e.Name, err))
+			})
 		}
 
 		dir = workspace.ModelOf(dir)
 		group.Remove(dir) // the folder may contain other files now
 
 		ws, err := group.Add(dir)
-		return outcome(func() {
-			if anew {
+		return callbackMsg(func() {
+			if isReset {
 				delete(c.Notes, e.Name)
-				ls.apps.anew = ws
+				lc.apps.resetWorkspace = ws
 			}
 
-			ls.entered(ws, err, to)
+			lc.showOpenedExercise(ws, err, req)
 
-			if left != nil {
-				ls.message = problem(left)
+			if undeployErr != nil {
+				lc.message = errorStatus(undeployErr)
 			}
 		})
 	}
 
-	ls.closePractice(func() {
-		ls.apps.settled(func() {
-			ls.undeploy(gone, func(left error) {
-				if left != nil && anew { // leftover containers could solve the exercise
-					ls.runs.failed(removingContainers, left)
+	lc.closePractice(func() {
+		lc.apps.whenReadyToClose(func() {
+			lc.undeployExercises(toUndeploy, func(undeployErr error) {
+				if undeployErr != nil && isReset { // leftover containers could solve the exercise
+					lc.runs.showFailure(removingContainers, undeployErr)
 					return
 				}
-				ls.later(func() tea.Msg { return open(left) })
+				lc.queueCmd(func() tea.Msg { return open(undeployErr) })
 			})
 		})
 	})
 }
 
 // showOpenedExercise shows an exercise whose folder was just read, and closes the previous one.
-func (ls *lessons) entered(ws *workspace.Workspace, err error, to entrance) {
-	before := ls.ws
-	at := to.at
+func (lc *lessonController) showOpenedExercise(ws *workspace.Workspace, err error, req exerciseRequest) {
+	previous := lc.ws
+	index := req.index
 	if err == nil {
-		ls.learner.at[ws] = at
+		lc.state.indexes[ws] = index
 	}
 
-	ls.apps.opened(ws, err)
+	lc.apps.handleOpened(ws, err)
 
-	if ls.ws != ws || err != nil {
+	if lc.ws != ws || err != nil {
 		return
 	}
 
-	if _, exercise := ls.learner.at[before]; exercise && before.Dir() != ws.Dir() {
-		ls.cfg.Group.Remove(before.Dir())
+	if _, exercise := lc.state.indexes[previous]; exercise && previous.Dir() != ws.Dir() {
+		lc.cfg.Group.Remove(previous.Dir())
 	}
 
-	delete(ls.learner.at, before)
-	ls.cfg.Course.Last = at
-	ls.learner.resumed = to.resumes
-	ls.focus("exercise")
-	ls.prepareContainers()
-	ls.ran("opened an exercise", "learn", fmt.Sprint(at+1))
-	ls.message = pane.ShowStatus{Text: to.said}
-	ls.greetClass()
+	delete(lc.state.indexes, previous)
+	lc.cfg.Course.Last = index
+	lc.state.resumed = req.resumes
+	lc.focusPane("exercise")
+	lc.prepareContainers()
+	lc.recordCommand("opened an exercise", "learn", fmt.Sprint(index+1))
+	lc.message = pane.ShowStatus{Text: req.resetMessage}
+	lc.showClassIfJustJoined()
 }

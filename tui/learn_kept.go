@@ -11,91 +11,95 @@ import (
 )
 
 // exerciseRequest is a request to open an exercise.
-type entrance struct {
-	at      int
+type exerciseRequest struct {
+	index   int
 	prepare func(*course.Exercise) (dir string, err error)
 	// resetMessage is shown if prepare replaces the files of the exercise, in which case its containers are removed.
 	// Otherwise it is empty.
-	said i18n.Text
+	resetMessage i18n.Text
 	// resumes is true if the exercise already has containers, which are kept.
 	resumes bool
 }
 
 // openExercise opens the exercise with the given index, using prepare to get its folder. The only containers that are
 // removed without a question are the ones created since the current exercise was opened.
-func (ls *lessons) enter(at int, prepare func(*course.Exercise) (string, error), said i18n.Text) {
-	c := ls.cfg.Course
-	to := entrance{at: at, prepare: prepare, said: said}
+func (lc *lessonController) openExercise(
+	index int, prepare func(*course.Exercise) (string, error), resetMessage i18n.Text,
+) {
+	c := lc.cfg.Course
+	req := exerciseRequest{index: index, prepare: prepare, resetMessage: resetMessage}
 	if c.Engine == nil {
-		ls.switchTo(to, nil)
+		lc.switchExercise(req, nil)
 		return
 	}
 
-	ls.later(func() tea.Msg {
+	lc.queueCmd(func() tea.Msg {
 		deployed := c.Engine.Deployed(c.Exercises)
-		return outcome(func() { ls.enterBeside(to, deployed) })
+		return callbackMsg(func() { lc.openAmongDeployed(req, deployed) })
 	})
 }
 
 // openAmongDeployed continues openExercise once it is known which exercises have containers. It decides which
 // containers are removed, and which need a question.
-func (ls *lessons) enterBeside(to entrance, deployed []*course.Exercise) {
-	target := ls.cfg.Course.Exercises[to.at]
-	anew := to.said != ""
-	to.resumes = !anew && slices.Contains(deployed, target)
+func (lc *lessonController) openAmongDeployed(req exerciseRequest, deployed []*course.Exercise) {
+	target := lc.cfg.Course.Exercises[req.index]
+	isReset := req.resetMessage != ""
+	req.resumes = !isReset && slices.Contains(deployed, target)
 
-	var gone, kept []*course.Exercise
-	for _, e := range ls.cfg.Course.Exercises {
-		open := e == ls.current()
-		needsRemoval := (e == target) == anew
+	var toUndeploy, kept []*course.Exercise
+	for _, e := range lc.cfg.Course.Exercises {
+		isOpen := e == lc.currentExercise()
+		needsRemoval := (e == target) == isReset
 
 		switch {
 		case !needsRemoval:
 			// A reset only affects the target, and any other request affects only the other exercises.
-		case slices.Contains(deployed, e) && (!open || ls.learner.resumed):
+		case slices.Contains(deployed, e) && (!isOpen || lc.state.resumed):
 			kept = append(kept, e)
-		case open:
-			gone = append(gone, e)
+		case isOpen:
+			toUndeploy = append(toUndeploy, e)
 		}
 	}
 
-	if kept == nil || (ls.learner.sparing && !target.Engine) {
-		ls.switchTo(to, gone)
+	if kept == nil || (lc.state.keepContainers && !target.Engine) {
+		lc.switchExercise(req, toUndeploy)
 		return
 	}
 
-	ls.askAboutKept(to, gone, kept)
+	lc.askAboutKeptContainers(req, toUndeploy, kept)
 }
 
 // askAboutKeptContainers asks what happens to the containers that were kept from other exercises. The first option
 // removes nothing. The containers cannot stay while another exercise with containers is open, because it may need their
 // names and ports.
-func (ls *lessons) askAboutKept(to entrance, gone, kept []*course.Exercise) {
-	all := ls.cfg.Course.Exercises
-	q := pane.Choose{Title: "Remove the kept containers?"}
+func (lc *lessonController) askAboutKeptContainers(req exerciseRequest, toUndeploy, kept []*course.Exercise) {
+	all := lc.cfg.Course.Exercises
+	dialog := pane.Choose{Title: "Remove the kept containers?"}
 	for _, e := range kept {
-		q.Lines = append(q.Lines, i18n.Textf("Exercise %d still has containers.", slices.Index(all, e)+1))
+		dialog.Lines = append(dialog.Lines, i18n.Textf("Exercise %d still has containers.", slices.Index(all, e)+1))
 	}
 
 	first := slices.Index(all, kept[0])
-	keep := act("leave.keep", "k", i18n.Textf("Keep them, and go on with exercise %d", first+1), "", func() {
-		if kept[0] != ls.current() {
-			ls.study(first)
+	keep := newAction("leave.keep", "k", i18n.Textf("Keep them, and go on with exercise %d", first+1), "", func() {
+		if kept[0] != lc.currentExercise() {
+			lc.resumeExercise(first)
 		}
 	})
 
-	if !all[to.at].Engine {
-		keep = act("leave.keep", "k", "Keep them for later", "", func() {
-			ls.learner.sparing = true
-			ls.switchTo(to, gone)
+	if !all[req.index].Engine {
+		keep = newAction("leave.keep", "k", "Keep them for later", "", func() {
+			lc.state.keepContainers = true
+			lc.switchExercise(req, toUndeploy)
 		})
 	}
 
-	q.Options = []pane.Action{
+	dialog.Options = []pane.Action{
 		keep,
-		act("leave.down", "t", "Remove them, with their data", "", func() { ls.switchTo(to, append(gone, kept...)) }),
-		act("leave.stay", "n", "Cancel", "", func() {}),
+		newAction("leave.down", "t", "Remove them, with their data", "", func() {
+			lc.switchExercise(req, append(toUndeploy, kept...))
+		}),
+		newAction("leave.stay", "n", "Cancel", "", func() {}),
 	}
 
-	ls.do(q)
+	lc.dispatch(dialog)
 }

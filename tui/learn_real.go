@@ -33,72 +33,72 @@ type Engine interface {
 }
 
 // pagePollInterval is the time between two requests for the page of an exercise.
-const pagePause = time.Second
+const pagePollInterval = time.Second
 
 // prepareContainers looks for an engine if the open exercise needs one.
-func (ls *lessons) prepareContainers() {
-	c := ls.cfg.Course
-	if !ls.current().Engine || c.Engine == nil {
+func (lc *lessonController) prepareContainers() {
+	c := lc.cfg.Course
+	if !lc.currentExercise().Engine || c.Engine == nil {
 		return
 	}
 
-	ls.tree.ShowMachines(true)
+	lc.tree.ShowMachines(true)
 
-	ls.later(func() tea.Msg {
+	lc.queueCmd(func() tea.Msg {
 		reason := c.Engine.Missing(context.Background())
-		return outcome(func() { c.NoEngine = reason })
+		return callbackMsg(func() { c.NoEngine = reason })
 	})
 }
 
 // skipExercise marks the open exercise as skipped and opens the next one. After the last exercise it opens the list.
-func (ls *lessons) skip(at int) {
-	c := ls.cfg.Course
-	e := ls.current()
-	ls.note(e, course.Notes{Reached: c.Notes[e.Name].Reached, Skipped: true})
+func (lc *lessonController) skipExercise(index int) {
+	c := lc.cfg.Course
+	e := lc.currentExercise()
+	lc.saveNotes(e, course.Notes{Reached: c.Notes[e.Name].Reached, Skipped: true})
 
-	if at+1 < len(c.Exercises) {
-		ls.study(at + 1)
+	if index+1 < len(c.Exercises) {
+		lc.resumeExercise(index + 1)
 	} else {
-		ls.exercises()
+		lc.showExerciseList()
 	}
 }
 
 // observe returns the values that the conditions of an exercise are checked against. It starts polling a real run that
 // it has not seen before.
-func (ls *lessons) observe(e *course.Exercise) (o exercise.Observed) {
-	rs := ls.runs
-	c := ls.cfg.Course
+func (lc *lessonController) observe(e *course.Exercise) (o exercise.Observed) {
+	rc := lc.runs
+	c := lc.cfg.Course
 
-	if s := ls.weak.state; !s.Stale && ls.weak.environment == "" {
+	if s := lc.weak.state; !s.Stale && lc.weak.environment == "" {
 		o.Weak = s.Report
 	}
 
 	o.NoEngine = c.NoEngine
 
-	if !e.Engine || rs.run == nil {
+	if !e.Engine || rc.run == nil {
 		return o
 	}
 
-	v := rs.run.View()
+	v := rc.run.View()
 	o.View = v
 
-	if rs.lab == nil {
+	if rc.lab == nil {
 		return o
 	}
 
-	counts := v.Real && (rs.option.Containers || rs.inEnvironment())
-	if ls.learner.watched != rs.lab {
-		ls.learner.watched = rs.lab
-		ls.learner.leaving = false
-		if counts && c.Engine != nil {
+	onContainers := v.Real && (rc.labConfig.Containers || rc.inEnvironment())
+	if lc.state.polledLab != rc.lab {
+		lc.state.polledLab = rc.lab
+		lc.state.leaveDecided = false
+		if onContainers && c.Engine != nil {
 			c.NoEngine = ""
-			ls.watch(rs.lab, cmp.Or(e.Page, "/"))
+			lc.pollLab(rc.lab, cmp.Or(e.Page, "/"))
 		}
 	}
 
-	if counts {
-		o.Real = new(rs.observed)
-		o.Real.Environment = rs.option.Environment
+	if onContainers {
+		o.Real = new(rc.observed)
+		o.Real.Environment = rc.labConfig.Environment
 		isStable := !v.Empty() && isSettled(v) && !v.Rollout.Open()
 		o.Real.Settled = isStable && len(v.Faults) == 0
 	}
@@ -108,30 +108,30 @@ func (ls *lessons) observe(e *course.Exercise) (o exercise.Observed) {
 
 // pollLab repeatedly requests the releases and then the page while a lab is open. Because of this order, the page is
 // never older than the releases.
-func (ls *lessons) watch(lab live.Lab, path string) {
-	if ls.runs.lab != lab {
+func (lc *lessonController) pollLab(lab live.Lab, path string) {
+	if lc.runs.lab != lab {
 		return
 	}
 
-	engine := ls.cfg.Course.Engine
+	engine := lc.cfg.Course.Engine
 	address := strings.TrimSuffix(lab.View().Address(), "/")
 	if address != "" && !strings.Contains(address, "://") {
 		address = "http://" + address
 	}
 
-	again := func(time.Time) tea.Msg { return outcome(func() { ls.watch(lab, path) }) }
-	ls.later(func() tea.Msg {
+	again := func(time.Time) tea.Msg { return callbackMsg(func() { lc.pollLab(lab, path) }) }
+	lc.queueCmd(func() tea.Msg {
 		releases := releasesOf(lab)
 		page := course.Page{}
 		if address != "" {
 			page = engine.Page(context.Background(), address+path)
 		}
 
-		return outcome(func() {
-			if ls.runs.lab == lab {
-				ls.runs.observed.Releases = releases
-				ls.runs.observed.Page = page
-				ls.later(ls.cfg.After(pagePause, again))
+		return callbackMsg(func() {
+			if lc.runs.lab == lab {
+				lc.runs.observed.Releases = releases
+				lc.runs.observed.Page = page
+				lc.queueCmd(lc.cfg.After(pagePollInterval, again))
 			}
 		})
 	})
@@ -149,17 +149,17 @@ func releasesOf(lab live.Lab) (all []course.Release) {
 }
 
 // recordLoss records for the exercises what visitors have noticed of the loss of a machine.
-func (rs *runs) noteLoss(l weak.Loss, seen poll.Result) {
+func (rc *runController) recordLoss(l weak.Loss, seen poll.Result) {
 	if l.Kind == weak.Machine {
 		loss := course.Loss{Services: l.Services, Requests: seen.Requests, Failed: seen.Failed, Lasting: seen.Lasting}
-		rs.observed.Losses = append(rs.observed.Losses, loss)
+		rc.observed.Losses = append(rc.observed.Losses, loss)
 	}
 }
 
 // recordSave records for the exercises that a saved file has reached an instance.
-func (rs *runs) noteSave(s present.Save) {
+func (rc *runController) recordSave(s present.Save) {
 	if len(s.Files) > 0 && len(s.Problems) == 0 && len(slices.Concat(s.Results[:]...)) > 0 {
-		rs.observed.Reloaded = true
+		rc.observed.Reloaded = true
 	}
 }
 
@@ -167,58 +167,60 @@ func (rs *runs) noteSave(s present.Save) {
 func isPractice(l Lab) bool { return l.Environment == "" || l.Environment == course.Practice }
 
 // hasPracticeContainers reports whether the open exercise has containers, or is about to have some.
-func (ls *lessons) practises() bool {
-	e := ls.current()
-	rs := ls.runs
-	if e == nil || !e.Engine || ls.cfg.Course.Engine == nil {
+func (lc *lessonController) hasPracticeContainers() bool {
+	e := lc.currentExercise()
+	rc := lc.runs
+	if e == nil || !e.Engine || lc.cfg.Course.Engine == nil {
 		return false
 	}
 
-	isPracticeOpen := rs.lab != nil && isPractice(rs.option)
-	return isPracticeOpen || slices.ContainsFunc(rs.deployedIn, isPractice) || rs.jobs.job != nil
+	isPracticeOpen := rc.lab != nil && isPractice(rc.labConfig)
+	return isPracticeOpen || slices.ContainsFunc(rc.deployedIn, isPractice) || rc.jobs.current != nil
 }
 
 // closePractice disconnects from the containers of the exercise without a question, and calls then. Any other
 // environment stays open.
-func (ls *lessons) closePractice(then func()) {
+func (lc *lessonController) closePractice(then func()) {
 	decided := func() {
-		ls.learner.leaving = true
+		lc.state.leaveDecided = true
 		then()
 	}
 
-	if !ls.practises() || !isPractice(ls.runs.option) {
+	if !lc.hasPracticeContainers() || !isPractice(lc.runs.labConfig) {
 		decided()
 		return
 	}
 
-	ls.runs.jobs.abandon()
-	ls.runs.closeLab(decided)
+	lc.runs.jobs.abandon()
+	lc.runs.closeLab(decided)
 }
 
 // askToLeave asks what happens to the containers of the open exercise, and calls then afterwards. It returns false,
 // without calling then, if there is nothing to ask.
-func (ls *lessons) askToLeave(then func()) bool {
-	if ls.learner.leaving || !ls.practises() {
+func (lc *lessonController) askToLeave(then func()) bool {
+	if lc.state.leaveDecided || !lc.hasPracticeContainers() {
 		return false
 	}
 
 	remove := func() {
-		ls.undeploy([]*course.Exercise{ls.current()}, func(err error) {
+		lc.undeployExercises([]*course.Exercise{lc.currentExercise()}, func(err error) {
 			if err != nil {
-				ls.runs.failed(removingContainers, err)
+				lc.runs.showFailure(removingContainers, err)
 				return
 			}
 			then()
 		})
 	}
 
-	ls.do(pane.Choose{
+	lc.dispatch(pane.Choose{
 		Title: "Leave the exercise?",
 		Lines: []i18n.Text{"Your files are kept."},
 		Options: []pane.Action{
-			act("leave.down", "t", "Remove its containers and their data", "", func() { ls.closePractice(remove) }),
-			act("leave.keep", "k", "Keep them for later", "", func() { ls.closePractice(then) }),
-			act("leave.stay", "n", "Cancel", "", func() {}),
+			newAction("leave.down", "t", "Remove its containers and their data", "", func() {
+				lc.closePractice(remove)
+			}),
+			newAction("leave.keep", "k", "Keep them for later", "", func() { lc.closePractice(then) }),
+			newAction("leave.stay", "n", "Cancel", "", func() {}),
 		},
 	})
 
@@ -228,30 +230,30 @@ func (ls *lessons) askToLeave(then func()) bool {
 const removingContainers i18n.Text = "removing the containers of exercises"
 
 // undeployExercises removes the containers of the exercises that need an engine, and passes the result to then.
-func (ls *lessons) undeploy(of []*course.Exercise, then func(error)) {
-	engine := ls.cfg.Course.Engine
-	rs := ls.runs
-	of = slices.DeleteFunc(of, func(e *course.Exercise) bool { return !e.Engine })
+func (lc *lessonController) undeployExercises(exercises []*course.Exercise, then func(error)) {
+	engine := lc.cfg.Course.Engine
+	rc := lc.runs
+	exercises = slices.DeleteFunc(exercises, func(e *course.Exercise) bool { return !e.Engine })
 	switch {
-	case engine == nil || len(of) == 0:
+	case engine == nil || len(exercises) == 0:
 		then(nil)
 
-	case ls.ws == nil: // the welcome screen cannot show jobs
-		ls.later(func() tea.Msg {
-			err := engine.Undeploy(context.Background(), of)
-			return outcome(func() { then(err) })
+	case lc.ws == nil: // the welcome screen cannot show jobs
+		lc.queueCmd(func() tea.Msg {
+			err := engine.Undeploy(context.Background(), exercises)
+			return callbackMsg(func() { then(err) })
 		})
 
 	default:
-		ls.message = pane.ShowStatus{}
-		rs.jobs.abandon()
+		lc.message = pane.ShowStatus{}
+		rc.jobs.abandon()
 
-		remove := func(ctx context.Context, _ func(i18n.Text)) error { return engine.Undeploy(ctx, of) }
-		ls.learner.leaving = false // the user may cancel
-		rs.jobs.work(removingContainers, remove, func(err error) {
-			ls.learner.leaving = true
-			if err == nil && slices.Contains(of, ls.current()) {
-				rs.deployedIn = slices.DeleteFunc(rs.deployedIn, isPractice)
+		remove := func(ctx context.Context, _ func(i18n.Text)) error { return engine.Undeploy(ctx, exercises) }
+		lc.state.leaveDecided = false // the user may cancel
+		rc.jobs.start(removingContainers, remove, func(err error) {
+			lc.state.leaveDecided = true
+			if err == nil && slices.Contains(exercises, lc.currentExercise()) {
+				rc.deployedIn = slices.DeleteFunc(rc.deployedIn, isPractice)
 			}
 			then(err)
 		})

@@ -21,7 +21,7 @@ func TestKeysAreWrittenAsTyped(t *testing.T) {
 		known = append(known, keysOf(p.actions)...)
 	}
 
-	for _, l := range leaders {
+	for _, l := range leaderKeys {
 		known = append(known, "ctrl+k "+l.key)
 	}
 

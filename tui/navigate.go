@@ -6,21 +6,21 @@ import (
 )
 
 // toggleExplorer opens or closes the explorer.
-func (m *Model) explorer() {
-	if m.layout.lens == Run || sizeOf(m.layout.w, m.layout.h) == narrow {
-		m.focus("files")
+func (m *Model) toggleExplorer() {
+	if m.layout.lens == Run || sizeClassOf(m.layout.width, m.layout.height) == narrowScreen {
+		m.focusPane("files")
 		return
 	}
 
 	m.layout.zoomed = false
 
-	if m.layout.explorer {
+	if m.layout.explorerOpen {
 		m.hideExplorer()
 		return
 	}
 
-	m.layout.explorer = true
-	m.focus("files")
+	m.layout.explorerOpen = true
+	m.focusPane("files")
 }
 
 // quit exits the program. If there are unsaved changes, it asks first.
@@ -30,39 +30,43 @@ func (m *Model) quit() {
 		return
 	}
 
-	m.do(pane.Choose{Title: "Not everything is saved", Lines: i18n.RawAll(m.unsaved()), Options: []pane.Action{
-		act("quit.stay", "n", "Cancel", "", func() {}),
-		act("quit.save", "s", "Save, then quit", "", func() {
-			m.texts.savedAll(func() { m.runs.confirmLeave(m.sessions.quitNow) })
-		}),
-		act("quit.lose", "d", "Quit without saving", "", func() { m.runs.confirmLeave(m.sessions.quitNow) }),
-	}})
+	m.dispatch(pane.Choose{
+		Title: "Not everything is saved",
+		Lines: i18n.RawAll(m.unsavedFiles()),
+		Options: []pane.Action{
+			newAction("quit.stay", "n", "Cancel", "", func() {}),
+			newAction("quit.save", "s", "Save, then quit", "", func() {
+				m.files.saveAllThen(func() { m.runs.confirmLeave(m.sessions.quitNow) })
+			}),
+			newAction("quit.lose", "d", "Quit without saving", "", func() { m.runs.confirmLeave(m.sessions.quitNow) }),
+		},
+	})
 }
 
 // toggleTextAndDiagram shows the selected object in the topology. If the topology already has the focus, it shows the
 // declaration of the object instead.
-func (m *Model) both() {
+func (m *Model) toggleTextAndDiagram() {
 	if m.layout.focus != "topology" {
-		m.focus("topology")
+		m.focusPane("topology")
 		return
 	}
 
-	if place := m.declaration(m.sel); !place.IsZero() {
-		m.texts.openFile(pane.Open{File: place.File, Span: place.Span})
+	if place := m.declarationOf(m.selection); !place.IsZero() {
+		m.files.openFile(pane.Open{File: place.File, Span: place.Span})
 		return
 	}
 
-	m.focus("editor")
+	m.focusPane("editor")
 }
 
 // switchLens selects a lens and focuses a pane. The Run lens also selects an instance if none is selected, so that the
 // inspector is not empty.
-func (m *Model) lens(l Lens, focus string) {
+func (m *Model) switchLens(l Lens, focus string) {
 	m.layout.lens = l
 	m.layout.zoomed = false
-	m.focus(focus)
+	m.focusPane(focus)
 
-	if l == Run && m.sel.Instance == "" {
-		m.doAll(m.tree.Share())
+	if l == Run && m.selection.Instance == "" {
+		m.dispatchAll(m.tree.Share())
 	}
 }

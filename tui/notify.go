@@ -15,15 +15,15 @@ const notifyAfter = 10 * time.Second
 
 // notifyJobDone notifies the user that a long job has finished, if another window or the Design lens is active. The
 // settings define how; by default it does nothing.
-func (pf *preferences) alertDone(j *job, err error) {
-	isWatching := !pf.away && pf.layout.lens != Design
-	if pf.cfg.Now().Sub(j.since) < notifyAfter || isWatching {
+func (pf *preferences) notifyJobDone(j *job, err error) {
+	isWatching := !pf.unfocused && pf.layout.lens != Design
+	if pf.cfg.Now().Sub(j.startTime) < notifyAfter || isWatching {
 		return
 	}
 
-	result := i18n.Textf("ended: %s", j.what) // the instances that the job starts may still fail
+	result := i18n.Textf("ended: %s", j.title) // the instances that the job starts may still fail
 	if err != nil {
-		result = i18n.Textf("not done: %s", j.what)
+		result = i18n.Textf("not done: %s", j.title)
 	}
 
 	text := strings.Map(func(r rune) rune {
@@ -31,20 +31,20 @@ func (pf *preferences) alertDone(j *job, err error) {
 			return -1
 		}
 		return r
-	}, pf.th.Translate(result))
+	}, pf.theme.Translate(result))
 
 	switch pf.cfg.Preferences["notify"] {
 	case "bell":
-		pf.later(tea.Raw("\a"))
+		pf.queueCmd(tea.Raw("\a"))
 	case "osc9":
-		pf.later(tea.Raw("\x1b]9;" + text + "\a"))
+		pf.queueCmd(tea.Raw("\x1b]9;" + text + "\a"))
 	case "osc777":
-		pf.later(tea.Raw("\x1b]777;notify;roboconf;" + text + "\a"))
+		pf.queueCmd(tea.Raw("\x1b]777;notify;roboconf;" + text + "\a"))
 	}
 }
 
 // notificationsEnabled reports whether the user wants notifications, for which the terminal must report its focus.
-func (pf *preferences) rings() bool {
+func (pf *preferences) notificationsEnabled() bool {
 	how := pf.cfg.Preferences["notify"]
 	return how != "" && how != "off"
 }

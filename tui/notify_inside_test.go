@@ -40,8 +40,9 @@ func TestLongWorkCallsBack(t *testing.T) {
 			d.Send(tea.FocusMsg{})
 		}
 
-		d.m.jobs.work("opening the lab", func(context.Context, func(i18n.Text)) error { return tt.err }, func(error) {})
-		d.m.jobs.job.since = d.m.jobs.job.since.Add(-tt.last)
+		d.m.jobs.start("opening the lab",
+			func(context.Context, func(i18n.Text)) error { return tt.err }, func(error) {})
+		d.m.jobs.current.startTime = d.m.jobs.current.startTime.Add(-tt.last)
 		d.Send(nil)
 		if d.Raw != tt.want || d.m.View().ReportFocus != (tt.how != "" && tt.how != "off") {
 			t.Errorf("%+v: wrote %q", tt, d.Raw)

@@ -14,27 +14,27 @@ import (
 )
 
 // bindApplications lets the user choose the other applications of the deployment from which this one gets variables.
-func (rs *runs) bind() {
+func (rc *runController) bindApplications() {
 	var list []live.External
-	lab := rs.lab
-	rs.jobs.work("looking for other applications", func(ctx context.Context, _ func(i18n.Text)) (err error) {
+	lab := rc.lab
+	rc.jobs.start("looking for other applications", func(ctx context.Context, _ func(i18n.Text)) (err error) {
 		list, err = lab.Externals(ctx)
 		return err
 	}, func(err error) {
 		if err != nil {
-			rs.failed("looking for other applications", err)
+			rc.showFailure("looking for other applications", err)
 			return
 		}
-		rs.chooseBinding(list)
+		rc.chooseBinding(list)
 	})
 }
 
 // chooseBinding offers to add or remove a binding for each external import.
-func (rs *runs) chooseBinding(list []live.External) {
+func (rc *runController) chooseBinding(list []live.External) {
 	c := pane.Choose{Title: "Get variables of other applications"}
 	add := func(title i18n.Text, prefix string, apps []string) {
-		c.Options = append(c.Options, act(fmt.Sprintf("bind.%d", len(c.Options)), "", title, "", func() {
-			rs.operate(manager.Bind{Prefix: prefix, Apps: apps})
+		c.Options = append(c.Options, newAction(fmt.Sprintf("bind.%d", len(c.Options)), "", title, "", func() {
+			rc.requestOperations(manager.Bind{Prefix: prefix, Apps: apps})
 		}))
 	}
 
@@ -51,42 +51,42 @@ func (rs *runs) chooseBinding(list []live.External) {
 
 	switch {
 	case len(list) == 0:
-		rs.message = pane.ShowStatus{Text: "it imports nothing from other applications"}
+		rc.message = pane.ShowStatus{Text: "it imports nothing from other applications"}
 	case len(c.Options) == 0:
 		text := i18n.Textf("no application of the deployment exports %s; roboconf up --domain adds one", list[0].Prefix)
-		rs.message = pane.ShowStatus{Text: text, Problem: true}
+		rc.message = pane.ShowStatus{Text: text, Problem: true}
 	default:
-		rs.do(c)
+		rc.dispatch(c)
 	}
 }
 
 // setLoad sets what the probes of the simulation measure.
-func (rs *runs) setLoad(l scenario.Load) {
-	switch off := rs.kind().Lacks(live.SetLoad); {
-	case rs.current() == nil:
-		rs.message = pane.ShowStatus{Text: pane.NothingRuns}
+func (rc *runController) setLoad(l scenario.Load) {
+	switch off := rc.kind().Lacks(live.SetLoad); {
+	case rc.currentView() == nil:
+		rc.message = pane.ShowStatus{Text: pane.NothingRuns}
 	case off != "":
-		rs.message = pane.ShowStatus{Text: off, Problem: true}
-	case rs.changePast(l):
+		rc.message = pane.ShowStatus{Text: off, Problem: true}
+	case rc.offerBranchIfInPast(l):
 		// The past is displayed, so the user was offered a new branch.
 	default:
-		if err := rs.sim.Load(l); err != nil {
-			rs.message = problem(err)
+		if err := rc.sim.Load(l); err != nil {
+			rc.message = errorStatus(err)
 			return
 		}
-		rs.showRun()
+		rc.showRun()
 	}
 }
 
 // operationPrompt returns a dialog in which the user can type any operation, in the syntax of "roboconf do".
-func (rs *runs) askOperation() pane.Ask {
+func (rc *runController) operationPrompt() pane.Ask {
 	return pane.Ask{
 		Title: "Ask the manager",
 		Hint:  "as roboconf do takes it: resync, stop all, ping",
 		Then: func(line string) []pane.Intent {
 			op, err := operation.Read(line)
 			if err != nil {
-				return []pane.Intent{problem(err)}
+				return []pane.Intent{errorStatus(err)}
 			}
 			return []pane.Intent{pane.Operate{Op: op}}
 		},

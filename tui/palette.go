@@ -17,26 +17,26 @@ import (
 
 // openPalette opens the palette with an initial query. The palette finds files and commands and, after a prefix,
 // symbols, instances and lines.
-func (m *Model) palette(text string) {
-	m.findIn(overlay.Source{
+func (m *Model) openPalette(query string) {
+	m.openPaletteWith(overlay.Source{
 		Hint:  "No matching files or commands.",
 		Items: func(query string) []overlay.Item { return append(m.fileItems(query), m.commandItems()...) },
 		Last: func(query string) []overlay.Item {
 			if !strings.ContainsAny(query, "./") {
 				return nil
 			}
-			return m.createItem(query)
+			return m.createFileItems(query)
 		},
-	}, text)
+	}, query)
 }
 
 // openFilePalette opens the palette with only files, and offers to create a file that does not exist.
-func (m *Model) openFile() {
-	m.findIn(overlay.Source{Hint: "No matching files.", Items: m.fileItems, Last: m.createItem}, "")
+func (m *Model) openFilePalette() {
+	m.openPaletteWith(overlay.Source{Hint: "No matching files.", Items: m.fileItems, Last: m.createFileItems}, "")
 }
 
 // createFileItems returns the item that creates the file named by query, or nil if that file exists.
-func (m *Model) createItem(query string) []overlay.Item {
+func (m *Model) createFileItems(query string) []overlay.Item {
 	name := files.CleanName(query)
 	if name == "" || slices.Contains(m.snap.Files(), name) {
 		return nil
@@ -54,14 +54,14 @@ func (m *Model) createItem(query string) []overlay.Item {
 
 // openPaletteWith opens the palette with an initial query. defaultSource provides the items for a query without a
 // prefix.
-func (m *Model) findIn(plain overlay.Source, text string) {
-	m.push(overlay.NewPalette([]overlay.Source{
-		plain,
+func (m *Model) openPaletteWith(defaultSource overlay.Source, query string) {
+	m.pushOverlay(overlay.NewPalette([]overlay.Source{
+		defaultSource,
 		{Prefix: ">", Hint: "No matching commands.", Items: func(string) []overlay.Item { return m.commandItems() }},
 		{Prefix: "@", Hint: "No matching declarations.", Items: m.symbolItems, Fixed: true},
 		{Prefix: "#", Hint: "No matching instances.", Items: func(string) []overlay.Item { return m.instanceItems() }},
 		{Prefix: ":", Hint: "Type the number of a line.", Items: m.lineItems, Fixed: true},
-	}, text))
+	}, query))
 }
 
 // fileItems returns an item for each file. Packages have many files, so these are listed only if the query names their
@@ -97,7 +97,7 @@ func (m *Model) commandItems() []overlay.Item {
 
 	focused := m.panes[m.layout.focus]
 	add(focused.Title(), m.prefs.withKeys(focused.Actions()))
-	add("", m.globals())
+	add("", m.globalActions())
 
 	for _, id := range paneOrder {
 		if p := m.panes[id]; p != nil && p != focused {
@@ -139,11 +139,11 @@ func (m *Model) instanceItems() []overlay.Item {
 		})
 	}
 
-	for path, in := range model.Walk(m.snap.Result.App.Instances) {
-		add(path, in.Component)
+	for path, instance := range model.Walk(m.snap.Result.App.Instances) {
+		add(path, instance.Component)
 	}
 
-	if v := m.runs.current(); v != nil {
+	if v := m.runs.currentView(); v != nil {
 		for _, s := range v.Statuses {
 			if !listed[s.Path] { // a replica that a rollout or a command has created
 				add(s.Path, s.Component)
@@ -171,7 +171,7 @@ func (m *Model) lineItems(query string) []overlay.Item {
 	return []overlay.Item{{Title: i18n.Textf("Line %s", query), Detail: i18n.Raw(file), Do: func() []pane.Intent {
 		doc, err := m.ws.Read(file)
 		if err != nil {
-			return []pane.Intent{problem(err)}
+			return []pane.Intent{errorStatus(err)}
 		}
 
 		at := source.NewLines(doc.Text).Offset(source.Position{Line: n, Column: col})

@@ -24,25 +24,30 @@ var paneOrder = []string{
 
 // renewPanes creates the panes of an application. A new pane needs an entry here, in paneOrder and in layout.go.
 func (m *Model) renewPanes() {
-	ed := editor.New(editor.Options{Now: m.cfg.Now, Language: m.cfg.Language, Manner: m.prefs.editorPreferences()})
-	found := problems.New(m.cfg.Language)
-	m.editor = ed
-	m.language.problems = found
-	m.picture = topology.New()
+	editorPane := editor.New(editor.Options{
+		Now:      m.cfg.Now,
+		Language: m.cfg.Language,
+		Manner:   m.prefs.editorPreferences(),
+	})
+	problemsPane := problems.New(m.cfg.Language)
+	m.editor = editorPane
+	m.language.problems = problemsPane
+	m.diagram = topology.New()
 	m.tree = instances.New()
-	m.picture.SetClock(m.cfg.Now)
-	m.picture.Still(m.prefs.still())
+	m.diagram.SetClock(m.cfg.Now)
+	m.diagram.Still(m.prefs.isMotionReduced())
 
-	done, some := m.panes["commands"] // this pane keeps its list when another application is opened
-	if !some {
-		done = commands.New()
+	commandsPane, exists := m.panes["commands"] // this pane keeps its list when another application is opened
+	if !exists {
+		commandsPane = commands.New()
 	}
 
-	places := promote.New().WithSetup(m.cfg.Setup != nil)
+	promotePane := promote.New().WithSetup(m.cfg.Setup != nil)
 	m.panes = map[string]pane.Pane{}
 	for _, p := range []pane.Pane{
-		files.New(), ed, m.picture, m.tree, inspector.New(), found, timeline.New(), rules.New(), logs.New(),
-		places, done, &weakpoints.Pane{},
+		files.New(), editorPane, m.diagram, m.tree, inspector.New(),
+		problemsPane, timeline.New(), rules.New(), logs.New(),
+		promotePane, commandsPane, &weakpoints.Pane{},
 	} {
 		m.panes[p.ID()] = p
 	}

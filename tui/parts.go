@@ -36,42 +36,42 @@ import (
 
 // display shows and focuses panes and overlays.
 type display interface {
-	push(l overlay.Overlay)
-	drop(l overlay.Overlay)
-	top() overlay.Overlay
-	focus(id string)
+	pushOverlay(l overlay.Overlay)
+	closeOverlay(l overlay.Overlay)
+	topOverlay() overlay.Overlay
+	focusPane(id string)
 	focusedID() string
-	lens(l Lens, focus string)
+	switchLens(l Lens, focus string)
 }
 
 // dispatcher executes intents and sends notices to panes.
 type dispatcher interface {
-	do(intent pane.Intent)
-	doAll(intents []pane.Intent)
-	notify(notice tea.Msg)
-	everywhere() []pane.Action
+	dispatch(intent pane.Intent)
+	dispatchAll(intents []pane.Intent)
+	notifyPanes(notice tea.Msg)
+	defaultGlobalActions() []pane.Action
 }
 
 // opener changes what the terminal shows: the application, its snapshot or the selection.
 type opener interface {
-	open(ws *workspace.Workspace)
-	refresh(snap *workspace.Snapshot)
-	selects(s pane.Selected)
+	showApplication(ws *workspace.Workspace)
+	setSnapshot(snap *workspace.Snapshot)
+	setSelection(s pane.Selected)
 }
 
-// follower applies saved or changed files to the run.
-type follower interface {
-	applySaved()
-	followsSources() bool
-	followText()
+// runUpdater applies saved or changed files to the run.
+type runUpdater interface {
+	applySavedFiles()
+	labFollowsSources() bool
+	applyModelToRun()
 }
 
 // part is the interface between the root and a part.
 type part interface {
 	// handleIntent executes an intent that the part is responsible for. It returns false for other intents.
-	carryOut(intent pane.Intent) bool
+	handleIntent(intent pane.Intent) bool
 	// reset clears the state that belonged to the previous application.
-	forget()
+	reset()
 }
 
 // shared is the state that all parts read.
@@ -79,51 +79,51 @@ type shared struct {
 	display
 	dispatcher
 	opener
-	follower
+	runUpdater
 
 	cfg Config
 	// plain is true in the plain mode, which has no screen.
 	plain bool
 	// clipboard is called instead of copying to the system clipboard, unless it is nil.
-	clip    func(text string)
-	ws      *workspace.Workspace
-	snap    *workspace.Snapshot
-	sel     pane.Selected
-	message pane.ShowStatus // the message in the status bar
-	th      *theme.Theme
-	cmds    []tea.Cmd // commands for the event loop to run
+	clipboard func(text string)
+	ws        *workspace.Workspace
+	snap      *workspace.Snapshot
+	selection pane.Selected
+	message   pane.ShowStatus // the message in the status bar
+	theme     *theme.Theme
+	cmds      []tea.Cmd // commands for the event loop to run
 
 	panes   map[string]pane.Pane
 	editor  editorPane
-	picture *topology.Pane
+	diagram *topology.Pane
 	tree    *instances.Pane
 
-	layout     arrangement
-	grid       *cell.Grid
-	clickAreas []clickArea // clickable areas outside of panes
-	dirty      bool        // the frame must be drawn again
+	layout      layoutParams
+	grid        *cell.Grid
+	clickAreas  []clickArea // clickable areas outside of panes
+	needsRedraw bool        // the frame must be drawn again
 }
 
 // createParts creates the parts and connects them to each other.
-func (m *Model) connect(cfg Config) {
-	s := &shared{display: m, dispatcher: m, opener: m, follower: m, cfg: cfg, dirty: true}
+func (m *Model) createParts(cfg Config) {
+	s := &shared{display: m, dispatcher: m, opener: m, runUpdater: m, cfg: cfg, needsRedraw: true}
 	m.shared = s
 	m.prefs = &preferences{shared: s, dark: true, mouse: true}
-	m.jobs = &jobs{shared: s, prefs: m.prefs}
-	m.texts = &texts{shared: s}
-	m.edits = &edits{shared: s, jobs: m.jobs, texts: m.texts}
-	m.language = &language{shared: s, texts: m.texts, edits: m.edits}
-	m.runs = &runs{shared: s, prefs: m.prefs, jobs: m.jobs, texts: m.texts, edits: m.edits}
-	m.sessions = &sessions{shared: s, edits: m.edits, runs: m.runs}
-	m.apps = &applications{shared: s, texts: m.texts, runs: m.runs, sessions: m.sessions}
-	m.weak = &weakPoints{shared: s, apps: m.apps, runs: m.runs}
-	m.lessons = &lessons{shared: s, prefs: m.prefs, runs: m.runs, apps: m.apps, weak: m.weak}
+	m.jobs = &jobRunner{shared: s, prefs: m.prefs}
+	m.files = &fileController{shared: s}
+	m.edits = &editController{shared: s, jobs: m.jobs, files: m.files}
+	m.language = &languageController{shared: s, files: m.files, edits: m.edits}
+	m.runs = &runController{shared: s, prefs: m.prefs, jobs: m.jobs, files: m.files, edits: m.edits}
+	m.sessions = &sessionController{shared: s, edits: m.edits, runs: m.runs}
+	m.apps = &appController{shared: s, files: m.files, runs: m.runs, sessions: m.sessions}
+	m.weak = &weakPointController{shared: s, apps: m.apps, runs: m.runs}
+	m.lessons = &lessonController{shared: s, prefs: m.prefs, runs: m.runs, apps: m.apps, weak: m.weak}
 	m.runs.askToLeave = m.lessons.askToLeave
-	m.first = &firstScreen{shared: s, sessions: m.sessions, apps: m.apps, lessons: m.lessons}
-	m.parts = []part{m.texts, m.edits, m.language, m.runs, m.apps, m.weak, m.lessons}
+	m.welcomeScreen = &welcomeScreen{shared: s, sessions: m.sessions, apps: m.apps, lessons: m.lessons}
+	m.parts = []part{m.files, m.edits, m.language, m.runs, m.apps, m.weak, m.lessons}
 
 	m.actions = []func() []pane.Action{
-		m.workActions,
+		m.workspaceActions,
 		m.apps.addActions,
 		m.apps.initActions,
 		m.language.languageActions,
@@ -138,19 +138,19 @@ func (m *Model) connect(cfg Config) {
 		m.lessons.tourActions,
 		m.textActions,
 		m.prefs.editorPreferenceActions,
-		m.personalActions,
+		m.settingsActions,
 		m.serviceActions,
 		m.lessons.classActions,
 	}
 }
 
 // applySavedFiles and applyModelToRun forward the calls to the run controller.
-func (m *Model) applySaved() { m.runs.applySaved() }
-func (m *Model) followText() { m.runs.followText() }
+func (m *Model) applySavedFiles() { m.runs.applySavedFiles() }
+func (m *Model) applyModelToRun() { m.runs.applyModelToRun() }
 
 // declarationOf returns the position of the name in the declaration of an instance or a type. The result is zero if no
 // file declares it.
-func (sh *shared) declaration(s pane.Selected) source.Place {
+func (sh *shared) declarationOf(s pane.Selected) source.Place {
 	app := sh.snap.Result.App
 	if in := model.Find(app.Instances, s.Instance); s.Instance != "" && in != nil {
 		return in.Place(in.NameSpan)
@@ -186,14 +186,14 @@ func (sh *shared) firstFile() string {
 }
 
 // queueCmd adds a command that Bubble Tea runs in the background after the current message. A nil command is ignored.
-func (sh *shared) later(cmd tea.Cmd) {
+func (sh *shared) queueCmd(cmd tea.Cmd) {
 	if cmd != nil {
 		sh.cmds = append(sh.cmds, cmd)
 	}
 }
 
-// text returns the text of a file of the model, including unsaved changes.
-func (sh *shared) text(file string) (string, bool) {
+// modelText returns the text of a file of the model, including unsaved changes.
+func (sh *shared) modelText(file string) (string, bool) {
 	if f := sh.snap.Result.Files[file]; f != nil {
 		return f.Text, true
 	}
@@ -204,20 +204,20 @@ func (sh *shared) text(file string) (string, bool) {
 func (sh *shared) querySnapshot() langquery.Snapshot { return sh.snap.QuerySnapshot(sh.cfg.Language) }
 
 // printUnsavedFiles lists the files whose changes are lost because the input has ended.
-func (s *speech) unsaved() {
-	if s.p.m.ws == nil || len(s.p.m.snap.Dirty) == 0 {
+func (s *plainLoop) printUnsavedFiles() {
+	if s.plain.model.ws == nil || len(s.plain.model.snap.Dirty) == 0 {
 		return
 	}
-	s.p.report("Not saved, so lost: %s", strings.Join(s.p.m.unsaved(), ", "))
-	s.print()
+	s.plain.printf("Not saved, so lost: %s", strings.Join(s.plain.model.unsavedFiles(), ", "))
+	s.flushOutput()
 }
 
 // errorStatus returns the status bar message for an error.
-func problem(err error) pane.ShowStatus {
+func errorStatus(err error) pane.ShowStatus {
 	return pane.ShowStatus{Text: i18n.FromError(err), Problem: true}
 }
 
 // translateWithUserKeys translates a text, and replaces the default keys that it names with the user's keys.
-func (pf *preferences) withUserKeys(text i18n.Text) i18n.Text {
-	return i18n.Raw(pf.withKeyNames(pf.th.Translate(text)))
+func (pf *preferences) translateWithUserKeys(text i18n.Text) i18n.Text {
+	return i18n.Raw(pf.withKeyNames(pf.theme.Translate(text)))
 }

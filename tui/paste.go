@@ -25,12 +25,12 @@ const (
 )
 
 // keyEffect is what typing a letter does at the moment.
-type keyUse uint8
+type keyEffect uint8
 
 const (
-	harmless keyUse = iota // the letter fills a field, or does something that can be undone
-	inserts                // the letter inserts text into a file
-	commits                // the letter answers a question, or changes the disk or a deployment
+	keyIsHarmless keyEffect = iota // the letter fills a field, or does something that can be undone
+	keyInserts                     // the letter inserts text into a file
+	keyCommits                     // the letter answers a question, or changes the disk or a deployment
 )
 
 // pasteDetector recognises a paste in a terminal without bracketed paste, which sends the text as single keys.
@@ -39,11 +39,11 @@ const (
 // follows a key without a pause. In dialogs and deployments they would be commands, so it holds back every letter. If
 // more text follows just as fast, it is a paste.
 type pasteDetector struct {
-	idle  time.Duration     // how long the event loop has waited since the last key
-	held  []tea.KeyPressMsg // the key that was held back, and the keys that followed it
-	use   keyUse            // the effect of the first held key
-	burst []string          // the distinct texts of the held keys, up to burstKeys
-	keys  int               // the number of keys so far
+	idle     time.Duration     // how long the event loop has waited since the last key
+	held     []tea.KeyPressMsg // the key that was held back, and the keys that followed it
+	effect   keyEffect         // the effect of the first held key
+	burst    []string          // the distinct texts of the held keys, up to burstKeys
+	keyCount int               // the number of keys so far
 }
 
 // pastePause reports that the pause after a key is over. Its value is the keyCount of the detector after that key.
@@ -55,17 +55,17 @@ type pasteIgnored struct{}
 // step processes one message, and returns the messages that the model should get now. If wait is not zero, the caller
 // must send a pastePause with the current keyCount after that time. idle is how long the event loop has waited for the
 // message.
-func (d *pasteDetector) step(msg tea.Msg, idle time.Duration, use keyUse) (out []tea.Msg, wait time.Duration) {
+func (d *pasteDetector) step(msg tea.Msg, idle time.Duration, effect keyEffect) (out []tea.Msg, wait time.Duration) {
 	d.idle += idle
 
 	switch msg := msg.(type) {
 	case pastePause:
-		if int(msg) == d.keys {
+		if int(msg) == d.keyCount {
 			return d.flush(), 0
 		}
 		return nil, 0
 	case tea.KeyPressMsg:
-		return d.key(msg, use)
+		return d.handleKey(msg, effect)
 	case tea.PasteMsg, tea.MouseMsg:
 		return append(d.flush(), msg), 0
 	}
@@ -74,18 +74,18 @@ func (d *pasteDetector) step(msg tea.Msg, idle time.Duration, use keyUse) (out [
 }
 
 // handleKey is the part of step that decides whether a key is passed on or held back.
-func (d *pasteDetector) key(msg tea.KeyPressMsg, use keyUse) (out []tea.Msg, wait time.Duration) {
+func (d *pasteDetector) handleKey(msg tea.KeyPressMsg, effect keyEffect) (out []tea.Msg, wait time.Duration) {
 	idle := d.idle
 	text := pastedText(msg)
 	d.idle = 0
-	d.keys++
+	d.keyCount++
 
 	if text == "" {
 		return append(d.flush(), msg), 0
 	}
 
 	if d.held == nil {
-		d.use = use
+		d.effect = effect
 		d.burst = d.burst[:0]
 	}
 
@@ -94,12 +94,12 @@ func (d *pasteDetector) key(msg tea.KeyPressMsg, use keyUse) (out []tea.Msg, wai
 	}
 
 	isLineEnd := text == "\r" || text == "\n"
-	followsWithoutPause := d.keys > 1 && idle < pasteGap
+	followsWithoutPause := d.keyCount > 1 && idle < pasteGap
 
 	switch {
-	case d.use == commits && len(d.burst) < burstKeys:
+	case d.effect == keyCommits && len(d.burst) < burstKeys:
 		wait = burstGap
-	case d.use == commits, d.held != nil, use == inserts && followsWithoutPause && isLineEnd:
+	case d.effect == keyCommits, d.held != nil, effect == keyInserts && followsWithoutPause && isLineEnd:
 		wait = pasteGap
 	default:
 		return []tea.Msg{msg}, 0
@@ -120,9 +120,9 @@ func (d *pasteDetector) flush() (out []tea.Msg) {
 	d.held = nil
 
 	switch {
-	case d.use == commits && out != nil && len(d.burst) == burstKeys:
+	case d.effect == keyCommits && out != nil && len(d.burst) == burstKeys:
 		return []tea.Msg{pasteIgnored{}}
-	case d.use == inserts && strings.Trim(text.String(), "\r\n") != "":
+	case d.effect == keyInserts && strings.Trim(text.String(), "\r\n") != "":
 		return []tea.Msg{tea.PasteMsg{Content: text.String()}}
 	}
 
@@ -172,17 +172,18 @@ func pastedText(key tea.KeyPressMsg) string {
 }
 
 // currentKeyEffect returns what typing a letter would do now.
-func (m *Model) keyUse() keyUse {
-	switch _, asks := m.top().(*overlay.Dialog); {
+func (m *Model) currentKeyEffect() keyEffect {
+	switch _, asks := m.topOverlay().(*overlay.Dialog); {
 	case asks:
-		return commits
-	case m.top() != nil, m.apps.welcome != nil:
-		return harmless
+		return keyCommits
+	case m.topOverlay() != nil, m.apps.welcome != nil:
+		return keyIsHarmless
 	case m.layout.focus == "editor" && m.editor.Inserting():
-		return inserts
-	case m.layout.focus == "promote", m.layout.focus == "files", m.runs.lab != nil && !types(m.panes[m.layout.focus]):
-		return commits
+		return keyInserts
+	case m.layout.focus == "promote", m.layout.focus == "files",
+		m.runs.lab != nil && !acceptsText(m.panes[m.layout.focus]):
+		return keyCommits
 	}
 
-	return harmless
+	return keyIsHarmless
 }

@@ -17,20 +17,20 @@ func TestPasteWithoutBrackets(t *testing.T) {
 	for _, tt := range []struct {
 		keys string
 		gap  time.Duration
-		use  keyUse
+		use  keyEffect
 		want string
 	}{
-		{"a enter tab b enter c", fast, inserts, `a "\r\tb\rc"`},
-		{"a enter ctrl+j b ctrl+s", fast, inserts, `a "\r\nb" ctrl+s`},
-		{"a enter enter", fast, inserts, "a enter enter"},
-		{"a enter up", fast, inserts, "a enter up"},
-		{"a enter b", slow, inserts, "a enter b"},
-		{"a enter b", fast, harmless, "a enter b"},
-		{"q u e r y", fast, commits, "ignored"},
-		{"y e s enter f1", fast, commits, "ignored f1"},
-		{"q u e r y", slow, commits, "q u e r y"},
-		{"j j j j enter", fast, commits, "j j j j enter"},
-		{"s down t down w", fast, commits, "s down t down w"},
+		{"a enter tab b enter c", fast, keyInserts, `a "\r\tb\rc"`},
+		{"a enter ctrl+j b ctrl+s", fast, keyInserts, `a "\r\nb" ctrl+s`},
+		{"a enter enter", fast, keyInserts, "a enter enter"},
+		{"a enter up", fast, keyInserts, "a enter up"},
+		{"a enter b", slow, keyInserts, "a enter b"},
+		{"a enter b", fast, keyIsHarmless, "a enter b"},
+		{"q u e r y", fast, keyCommits, "ignored"},
+		{"y e s enter f1", fast, keyCommits, "ignored f1"},
+		{"q u e r y", slow, keyCommits, "q u e r y"},
+		{"j j j j enter", fast, keyCommits, "j j j j enter"},
+		{"s down t down w", fast, keyCommits, "s down t down w"},
 	} {
 		var d pasteDetector
 		var got []string
@@ -50,14 +50,14 @@ func TestPasteWithoutBrackets(t *testing.T) {
 		}
 
 		for key := range strings.FieldsSeq(tt.keys) {
-			step(pastePause(d.keys-1), 0) // the timer of an earlier key
+			step(pastePause(d.keyCount-1), 0) // the timer of an earlier key
 			step(tuitest.Press(key), tt.gap)
 			if tt.gap == slow {
-				step(pastePause(d.keys), 0)
+				step(pastePause(d.keyCount), 0)
 			}
 		}
 
-		step(pastePause(d.keys), pasteGap)
+		step(pastePause(d.keyCount), pasteGap)
 		if got := strings.Join(got, " "); got != tt.want {
 			t.Errorf("%s after %v each: got %s, want %s", tt.keys, tt.gap, got, tt.want)
 		}

@@ -22,32 +22,32 @@ import (
 // same actions. An input line is a command, or the answer to an open question; the result is printed as complete
 // lines.
 type Plain struct {
-	m     *Model
+	model *Model
 	theme *theme.Theme
 	out   []string // the lines that have not been printed yet
 
 	// printedQuestion is the last question that was printed.
-	asked overlay.Overlay
+	printedQuestion overlay.Overlay
 	// pendingAnswer contains the arguments of a command, which answer the question that the command opens.
-	rest string
+	pendingAnswer string
 	// trace is the trace of the current run.
 	trace *trace.Trace
 	// printedEntries is the number of trace entries that were already printed.
-	read int
+	printedEntries int
 	// idlePrinted is true once it was printed that the simulation is at rest.
-	still bool
+	idlePrinted bool
 	// printedProgress is the last progress message of a job that was printed.
-	job i18n.Text
+	printedProgress i18n.Text
 
 	// fullSpeed makes simulations run at full speed, because the input is not interactive.
-	hurry bool
+	fullSpeed bool
 	// program is a program that waits to get the terminal, or nil.
-	program *program
+	program *externalProgram
 	Ended   bool
 }
 
 // externalProgram is a program that runs in the terminal. then returns the message to send when it has exited.
-type program struct {
+type externalProgram struct {
 	cmd  *exec.Cmd
 	then func(error) tea.Msg
 }
@@ -57,7 +57,7 @@ type program struct {
 func NewPlain(cfg Config) *Plain {
 	p := &Plain{theme: theme.Quiet().Speaking(cfg.Language)}
 	cfg.Exec = func(cmd *exec.Cmd, then func(error) tea.Msg) tea.Cmd {
-		p.program = &program{cmd, then}
+		p.program = &externalProgram{cmd, then}
 		return nil
 	}
 
@@ -72,43 +72,43 @@ func NewPlain(cfg Config) *Plain {
 		}
 	}
 
-	p.m = New(cfg)
-	p.m.plain = true
+	p.model = New(cfg)
+	p.model.plain = true
 
-	p.m.th = p.theme
-	p.m.clip = p.print // copied text is printed on its own line
+	p.model.theme = p.theme
+	p.model.clipboard = p.print // copied text is printed on its own line
 
 	// Nothing is drawn, but only panes that fit on the screen can get the focus.
-	p.m.layout.w = 120
-	p.m.layout.h = 40
+	p.model.layout.width = 120
+	p.model.layout.height = 40
 	return p
 }
 
 // Begin prints which application is open, and how to continue.
 func (p *Plain) Begin() tea.Cmd {
-	c := p.m.cfg.Course
+	c := p.model.cfg.Course
 	switch {
-	case p.m.apps.welcome == nil:
-		p.opened()
-	case p.m.top() == nil && (c == nil || c.Begin == 0):
+	case p.model.apps.welcome == nil:
+		p.printOpenApplication()
+	case p.model.topOverlay() == nil && (c == nil || c.Begin == 0):
 		// There is neither a list of exercises to print nor an exercise that is being opened.
-		p.offer()
+		p.printSamples()
 	}
 
-	p.report("Type help for the commands, quit to exit.")
-	p.ask()
+	p.printf("Type help for the commands, quit to exit.")
+	p.printNewQuestion()
 
-	if p.m.texts.watched {
-		p.m.later(p.m.cfg.Watch(p.m.ws))
+	if p.model.files.watched {
+		p.model.queueCmd(p.model.cfg.Watch(p.model.ws))
 	}
 
-	return p.after()
+	return p.takeCmds()
 }
 
 // takeCmds returns the queued commands as one batch, and clears the queue.
-func (p *Plain) after() tea.Cmd {
-	cmds := p.m.cmds
-	p.m.cmds = nil
+func (p *Plain) takeCmds() tea.Cmd {
+	cmds := p.model.cmds
+	p.model.cmds = nil
 	return tea.Batch(cmds...)
 }
 
@@ -122,33 +122,33 @@ func (p *Plain) Update(msg tea.Msg) tea.Cmd {
 		return nil
 	}
 
-	ws := p.m.ws
-	_, cmd := p.m.Update(msg)
-	if p.m.ws != ws {
-		p.opened()
+	ws := p.model.ws
+	_, cmd := p.model.Update(msg)
+	if p.model.ws != ws {
+		p.printOpenApplication()
 	}
 
-	p.appendNews()
-	return tea.Batch(cmd, p.after()) // answering a question may have queued more commands
+	p.printUpdates()
+	return tea.Batch(cmd, p.takeCmds()) // answering a question may have queued more commands
 }
 
 // Type handles an input line.
 func (p *Plain) Type(line string) tea.Cmd {
 	// The arguments only answer a question that opens immediately, not a later one.
-	defer func() { p.rest = "" }()
+	defer func() { p.pendingAnswer = "" }()
 
-	m := p.m
-	return p.Update(outcome(func() {
+	m := p.model
+	return p.Update(callbackMsg(func() {
 		line = strings.TrimRight(line, " \t\r")
-		switch top := m.top(); {
+		switch top := m.topOverlay(); {
 		case top != nil:
-			p.answer(top, line)
+			p.answerQuestion(top, line)
 		case line == "":
 			// An empty line outside a question does nothing.
 		case m.apps.welcome != nil:
-			p.choose(line)
+			p.openSampleOrFolder(line)
 		default:
-			p.command(line)
+			p.runCommand(line)
 		}
 	}))
 }
@@ -156,7 +156,7 @@ func (p *Plain) Type(line string) tea.Cmd {
 // Busy reports whether something is in progress that will end: a job, a simulation that is not idle, or a lab in
 // which an instance is changing its state.
 func (p *Plain) Busy() bool {
-	return p.m.jobs.job != nil || (p.m.runs.run != nil && p.m.runs.run.Busy())
+	return p.model.jobs.current != nil || (p.model.runs.run != nil && p.model.runs.run.Busy())
 }
 
 // Take returns the lines to print, and clears them.
@@ -167,117 +167,117 @@ func (p *Plain) Take() []string {
 }
 
 // printf translates a sentence into the user's language and adds it to the output.
-func (p *Plain) report(text i18n.Text, args ...any) { p.print(p.theme.Translate(text, args...)) }
+func (p *Plain) printf(text i18n.Text, args ...any) { p.print(p.theme.Translate(text, args...)) }
 
 func (p *Plain) print(line string) { p.out = append(p.out, line) }
 
 // printPair adds a name and a text to the output, separated by the colon of the user's language. Both are already
 // translated.
-func (p *Plain) pair(name, sentence string) {
-	p.report("%s: %s", name, sentence)
+func (p *Plain) printPair(name, sentence string) {
+	p.printf("%s: %s", name, sentence)
 }
 
 // printOpenApplication prints the folder of the open application, with its numbers of files and problems.
-func (p *Plain) opened() {
-	m := p.m
+func (p *Plain) printOpenApplication() {
+	m := p.model
 	if m.ws == nil {
 		return
 	}
-	p.report("%s is open: %s, %s.", m.ws.Dir(),
+	p.printf("%s is open: %s, %s.", m.ws.Dir(),
 		i18n.Plural(len(m.snap.All), "%d file", "%d files"),
 		i18n.Plural(len(m.snap.Problems), "%d problem", "%d problems"))
 }
 
-// offer lists the samples of the welcome screen.
-func (p *Plain) offer() {
-	p.report("No application is open. Type the number of a sample, or the path of a folder.")
-	for i, s := range p.m.apps.welcome.samples {
+// printSamples lists the samples of the welcome screen.
+func (p *Plain) printSamples() {
+	p.printf("No application is open. Type the number of a sample, or the path of a folder.")
+	for i, s := range p.model.apps.welcome.samples {
 		p.out = append(p.out, fmt.Sprintf("%d  %s  %s", i+1, s.Name, p.theme.Translate(s.Title)))
 	}
 }
 
 // openSampleOrFolder handles an input line on the welcome screen. The line is "quit", the number or name of a sample,
 // or the path of a folder.
-func (p *Plain) choose(line string) {
-	w := p.m.apps.welcome
+func (p *Plain) openSampleOrFolder(line string) {
+	w := p.model.apps.welcome
 
 	if line == "quit" || p.theme.Translate("quit") == line {
-		p.m.later(tea.Quit)
+		p.model.queueCmd(tea.Quit)
 		return
 	}
 
 	for i, s := range w.samples {
 		if line == fmt.Sprint(i+1) || line == s.Name {
-			p.m.first.openSample(s)
+			p.model.welcomeScreen.openSample(s)
 			return
 		}
 	}
 
-	p.m.apps.openFolder(line)
+	p.model.apps.openFolder(line)
 }
 
 // printUpdates prints everything that is new since the last message: results, questions and events of the run.
-func (p *Plain) appendNews() {
-	m := p.m
-	if m.jobs.job != nil {
-		if text := m.jobs.job.progress.last(); text != "" && text != p.job {
-			p.job = text
-			p.report(text)
+func (p *Plain) printUpdates() {
+	m := p.model
+	if m.jobs.current != nil {
+		if text := m.jobs.current.progress.get(); text != "" && text != p.printedProgress {
+			p.printedProgress = text
+			p.printf(text)
 		}
 	}
 
-	p.happened()
+	p.printRunEvents()
 
 	if m.message.Text != "" {
-		p.report(m.message.Text)
+		p.printf(m.message.Text)
 		m.message = pane.ShowStatus{}
 	}
 
-	p.ask()
+	p.printNewQuestion()
 }
 
 // printNewQuestion prints a question that has just been opened, unless the arguments of the command answer it. A page
 // is closed after it was printed.
-func (p *Plain) ask() {
-	top := p.m.top()
-	// a form is printed once it has its content
+func (p *Plain) printNewQuestion() {
+	top := p.model.topOverlay()
+	// A form is printed once it has its content.
 	if form, ok := top.(interface{ Waiting() bool }); ok && form.Waiting() {
-		p.asked = nil
+		p.printedQuestion = nil
 		return
 	}
 
-	if top == p.asked {
+	if top == p.printedQuestion {
 		return
 	}
 
-	p.asked = top
+	p.printedQuestion = top
 
 	if top == nil {
 		return
 	}
 
 	heard := overlay.Hear(top, p.theme)
-	rest := p.rest
+	rest := p.pendingAnswer
 	isAnswered := rest != "" && (heard.Field || overlay.Chosen(p.theme, heard.Options, rest) >= 0)
 	if isAnswered {
-		p.rest = ""
-		p.answer(top, rest)
-		p.ask()
+		p.pendingAnswer = ""
+		p.answerQuestion(top, rest)
+		p.printNewQuestion()
 		return
 	}
 
-	p.question(heard)
+	p.printQuestion(heard)
 
 	if !heard.Field && len(heard.Options) == 0 {
-		p.m.drop(top)
-		p.asked = nil
+		p.model.closeOverlay(top)
+		p.printedQuestion = nil
 	}
 }
 
-// question prints a question and its possible answers.
-func (p *Plain) question(h overlay.Heard) {
+// printQuestion prints a question and its possible answers.
+func (p *Plain) printQuestion(h overlay.Heard) {
 	for _, line := range h.Lines {
-		p.report(line)
+		p.printf(line)
 	}
 
 	for i, o := range h.Options {
@@ -285,87 +285,87 @@ func (p *Plain) question(h overlay.Heard) {
 		if o.Key != "" {
 			key = o.Key
 		}
-		p.report(i18n.Join("  ", i18n.Raw(key), o.Title, o.Off))
+		p.printf(i18n.Join("  ", i18n.Raw(key), o.Title, o.Off))
 	}
 
 	switch {
 	case h.Text != "":
-		p.report("Type an answer; an empty line takes %s.", h.Text)
+		p.printf("Type an answer; an empty line takes %s.", h.Text)
 	case h.Field || len(h.Options) > 0:
-		p.report("Type an answer, or an empty line to cancel.")
+		p.printf("Type an answer, or an empty line to cancel.")
 	}
 }
 
-// answer sends a line to the open question.
-func (p *Plain) answer(top overlay.Overlay, line string) {
+// answerQuestion sends a line to the open question.
+func (p *Plain) answerQuestion(top overlay.Overlay, line string) {
 	intents, done := overlay.Answer(top, line)
 	switch {
 	case done:
-		p.m.drop(top)
+		p.model.closeOverlay(top)
 	case overlay.Hear(top, p.theme).Field:
-		p.asked = nil // print the remaining options again
+		p.printedQuestion = nil // print the remaining options again
 	case intents == nil:
-		p.report("%s is none of the answers; an empty line leaves the question.", line)
+		p.printf("%s is none of the answers; an empty line leaves the question.", line)
 	}
 
-	p.m.doAll(intents)
+	p.model.dispatchAll(intents)
 }
 
 // printRunEvents prints all new failures and the new states of instances, without intermediate states.
-func (p *Plain) happened() {
-	if p.m.runs.run == nil {
+func (p *Plain) printRunEvents() {
+	if p.model.runs.run == nil {
 		p.trace = nil
 		return
 	}
 
-	v := p.m.runs.run.View()
+	v := p.model.runs.run.View()
 	if v.Trace != p.trace {
 		p.trace = v.Trace
-		p.read = 0
-		p.still = false
-		if p.hurry && p.m.runs.sim != nil {
-			p.m.runs.sim.SetSpeed(0)
+		p.printedEntries = 0
+		p.idlePrinted = false
+		if p.fullSpeed && p.model.runs.sim != nil {
+			p.model.runs.sim.SetSpeed(0)
 		}
 	}
 
 	last := map[string]int{}
-	for i := p.read; i < v.Len; i++ {
+	for i := p.printedEntries; i < v.Len; i++ {
 		if e := v.Trace.At(i); e.Kind == trace.State {
 			last[e.Path] = i
 		}
 	}
 
-	for ; p.read < v.Len; p.read++ {
-		e := v.Trace.At(p.read)
-		isLatestState := e.Kind == trace.State && last[e.Path] == p.read
-		if e.Problem || (isLatestState && lasting(e.To)) {
-			p.event(e)
+	for ; p.printedEntries < v.Len; p.printedEntries++ {
+		e := v.Trace.At(p.printedEntries)
+		isLatestState := e.Kind == trace.State && last[e.Path] == p.printedEntries
+		if e.Problem || (isLatestState && isStableState(e.To)) {
+			p.printEntry(e)
 		}
 	}
 
-	p.rested(v)
+	p.printIfAtRest(v)
 }
 
 // printIfAtRest prints once that a simulation has become idle.
-func (p *Plain) rested(v *live.View) {
-	rest := p.m.runs.sim != nil && !p.m.runs.sim.Awake() && !p.m.runs.sim.Paused()
-	if rest && !p.still {
-		n := tallyOf(v)
-		p.report("At rest after %s: %d of %d started, %d waiting, %d failed.",
+func (p *Plain) printIfAtRest(v *live.View) {
+	atRest := p.model.runs.sim != nil && !p.model.runs.sim.Awake() && !p.model.runs.sim.Paused()
+	if atRest && !p.idlePrinted {
+		n := countInstances(v)
+		p.printf("At rest after %s: %d of %d started, %d waiting, %d failed.",
 			pane.Clock(v.Now), n.started, len(v.Statuses), n.waiting, n.failed)
 	}
 
-	p.still = rest
+	p.idlePrinted = atRest
 }
 
 // isStableState reports whether a state is not an intermediate one.
-func lasting(state string) bool {
+func isStableState(state string) bool {
 	s, err := lifecycle.ParseState(state)
 	return err != nil || !s.Transitive() // an error means no state: the instance was removed
 }
 
 // printEntry prints a trace entry as one line.
-func (p *Plain) event(e trace.Entry) {
+func (p *Plain) printEntry(e trace.Entry) {
 	what := p.theme.Translate(timeline.KindName(e.Kind))
 	if e.Kind == trace.State {
 		what = pane.StyleByName(p.theme, e.To).Word

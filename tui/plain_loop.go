@@ -17,38 +17,38 @@ import (
 
 // awaitMsg is the result of a command that only waits for the clock, the disk or a lab. It is the function that waits
 // for the next message.
-type await func() tea.Msg
+type awaitMsg func() tea.Msg
 
 // markAsWaiting wraps a command that only waits, so that it does not count as pending.
-func waiting(cmd tea.Cmd) tea.Cmd {
+func markAsWaiting(cmd tea.Cmd) tea.Cmd {
 	if cmd == nil {
 		return nil
 	}
-	return func() tea.Msg { return await(cmd) }
+	return func() tea.Msg { return awaitMsg(cmd) }
 }
 
 // cmdResult is the message that a command has returned.
-type result struct {
+type cmdResult struct {
 	msg tea.Msg
-	// the command is included in plainLoop.pending
+	// counted is true if the command is included in plainLoop.pending.
 	counted bool
 }
 
 // plainLoop is the event loop of a Plain. It reads lines, executes commands and prints the output.
-type speech struct {
-	p       *Plain
+type plainLoop struct {
+	plain   *Plain
 	ctx     context.Context
 	in      io.Reader
 	out     io.Writer
-	results chan result
+	results chan cmdResult
 	pending int // the number of running commands, except for commands that only wait
-	failure error
+	err     error
 }
 
 // Speak runs a terminal without a screen until the user quits, the input ends, or ctx is cancelled. If interactive is
 // set, each line is handled immediately, and events are printed in between. Otherwise the next line is read when the
 // previous one is finished, and simulations run at full speed.
-func Speak(ctx context.Context, cfg Config, in io.Reader, out io.Writer, talks bool) error {
+func Speak(ctx context.Context, cfg Config, in io.Reader, out io.Writer, interactive bool) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 
@@ -60,62 +60,62 @@ func Speak(ctx context.Context, cfg Config, in io.Reader, out io.Writer, talks b
 	}
 
 	watch := cfg.Watch
-	hear := cfg.WaitForUpdate
+	waitForUpdate := cfg.WaitForUpdate
 	if watch == nil {
 		watch = Watcher(ctx)
 	}
-	if hear == nil {
-		hear = Listen
+	if waitForUpdate == nil {
+		waitForUpdate = Listen
 	}
 
-	cfg.Watch = func(ws *workspace.Workspace) tea.Cmd { return waiting(watch(ws)) }
-	cfg.WaitForUpdate = func(l live.Lab) tea.Cmd { return waiting(hear(l)) }
-	cfg.After = func(d time.Duration, make func(time.Time) tea.Msg) tea.Cmd { return waiting(tea.Tick(d, make)) }
-	s := &speech{p: NewPlain(cfg), ctx: ctx, in: in, out: out, results: make(chan result)}
-	s.p.hurry = !talks
-	defer s.p.m.Abandon()
+	cfg.Watch = func(ws *workspace.Workspace) tea.Cmd { return markAsWaiting(watch(ws)) }
+	cfg.WaitForUpdate = func(l live.Lab) tea.Cmd { return markAsWaiting(waitForUpdate(l)) }
+	cfg.After = func(d time.Duration, make func(time.Time) tea.Msg) tea.Cmd { return markAsWaiting(tea.Tick(d, make)) }
+	s := &plainLoop{plain: NewPlain(cfg), ctx: ctx, in: in, out: out, results: make(chan cmdResult)}
+	s.plain.fullSpeed = !interactive
+	defer s.plain.model.Abandon()
 
-	s.do(s.p.Begin())
-	s.run(talks)
-	return s.failure
+	s.execute(s.plain.Begin())
+	s.run(interactive)
+	return s.err
 }
 
 // run is the event loop. It handles lines and results one at a time.
-func (s *speech) run(talks bool) {
-	wanted := make(chan struct{})
+func (s *plainLoop) run(interactive bool) {
+	lineRequests := make(chan struct{})
 	lines := make(chan string)
-	defer close(wanted)
+	defer close(lineRequests)
 
-	go read(s.ctx, s.in, wanted, lines)
+	go readLines(s.ctx, s.in, lineRequests, lines)
 
-	asked := false
-	over := false
-	for !s.p.Ended && s.failure == nil {
-		idle := s.pending == 0 && !s.p.Busy()
-		if over && idle {
-			s.unsaved()
+	lineRequested := false
+	inputEnded := false
+	for !s.plain.Ended && s.err == nil {
+		idle := s.pending == 0 && !s.plain.Busy()
+		if inputEnded && idle {
+			s.printUnsavedFiles()
 			return
 		}
 
-		ask := wanted
-		mustFinishFirst := !talks && !idle
-		if asked || over || mustFinishFirst {
-			ask = nil
+		requests := lineRequests
+		mustFinishFirst := !interactive && !idle
+		if lineRequested || inputEnded || mustFinishFirst {
+			requests = nil
 		}
 
 		select {
-		case ask <- struct{}{}:
-			asked = true
+		case requests <- struct{}{}:
+			lineRequested = true
 		case line, open := <-lines:
-			asked = false
+			lineRequested = false
 			if !open {
-				over = true
+				inputEnded = true
 				lines = nil
 				continue
 			}
-			s.do(s.p.Type(line))
+			s.execute(s.plain.Type(line))
 		case r := <-s.results:
-			s.receive(r)
+			s.handleResult(r)
 		case <-s.ctx.Done():
 			return
 		}
@@ -123,11 +123,11 @@ func (s *speech) run(talks bool) {
 }
 
 // readLines reads and sends one line for each request. In between, programs such as a shell can read the input.
-func read(ctx context.Context, in io.Reader, wanted <-chan struct{}, lines chan<- string) {
+func readLines(ctx context.Context, in io.Reader, requests <-chan struct{}, lines chan<- string) {
 	defer close(lines)
 
 	scanner := bufio.NewScanner(in)
-	for range wanted {
+	for range requests {
 		if !scanner.Scan() {
 			return
 		}
@@ -142,35 +142,35 @@ func read(ctx context.Context, in io.Reader, wanted <-chan struct{}, lines chan<
 
 // execute prints the pending output and starts cmd, which may be nil. If a program waits for the terminal, execute runs
 // it to its end.
-func (s *speech) do(cmd tea.Cmd) {
-	s.print()
+func (s *plainLoop) execute(cmd tea.Cmd) {
+	s.flushOutput()
 
 	if cmd != nil {
 		s.pending++
-		s.start(cmd, true)
+		s.startCmd(cmd, true)
 	}
 
-	if program := s.p.program; program != nil {
-		s.p.program = nil
+	if program := s.plain.program; program != nil {
+		s.plain.program = nil
 		program.cmd.Stdin = s.in
 		program.cmd.Stdout = s.out
 		program.cmd.Stderr = s.out
-		s.do(s.p.Update(program.then(program.cmd.Run())))
+		s.execute(s.plain.Update(program.then(program.cmd.Run())))
 	}
 }
 
 // startCmd runs a command in a goroutine and sends its result to the event loop.
-func (s *speech) start(cmd tea.Cmd, counted bool) {
+func (s *plainLoop) startCmd(cmd tea.Cmd, counted bool) {
 	go func() {
 		select {
-		case s.results <- result{cmd(), counted}:
+		case s.results <- cmdResult{cmd(), counted}:
 		case <-s.ctx.Done():
 		}
 	}()
 }
 
 // handleResult handles the message that a command has returned.
-func (s *speech) receive(r result) {
+func (s *plainLoop) handleResult(r cmdResult) {
 	if r.counted {
 		s.pending--
 	}
@@ -180,21 +180,21 @@ func (s *speech) receive(r result) {
 		for _, cmd := range msg {
 			if cmd != nil {
 				s.pending++
-				s.start(cmd, true)
+				s.startCmd(cmd, true)
 			}
 		}
-	case await:
-		s.start(tea.Cmd(msg), false)
+	case awaitMsg:
+		s.startCmd(tea.Cmd(msg), false)
 	default:
-		s.do(s.p.Update(msg))
+		s.execute(s.plain.Update(msg))
 	}
 }
 
 // flushOutput writes the lines that the terminal has collected.
-func (s *speech) print() {
-	for _, line := range s.p.Take() {
+func (s *plainLoop) flushOutput() {
+	for _, line := range s.plain.Take() {
 		if _, err := fmt.Fprintln(s.out, line); err != nil {
-			s.failure = i18n.Errorf("print an answer: %w", err)
+			s.err = i18n.Errorf("print an answer: %w", err)
 			return
 		}
 	}

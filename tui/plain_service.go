@@ -9,13 +9,13 @@ import (
 
 // selectServiceArg selects the service that is named after a command that edits the diagram, and returns the remaining
 // arguments. It returns false for an unknown service, because the edit would change another one.
-func (p *Plain) selectsService(id, words string) (rest string, ok bool) {
+func (p *Plain) selectServiceArg(id, words string) (rest string, ok bool) {
 	name, more, _ := strings.Cut(words, " ")
-	s := services.Of(p.m.snap.Result.App).Named(name)
+	s := services.Of(p.model.snap.Result.App).Named(name)
 	switch id {
 	case "topology.more", "topology.fewer", "topology.upgrade", "topology.remove", "topology.fix":
 		if s == nil {
-			p.report("there is no service %s%s", name, "")
+			p.printf("there is no service %s%s", name, "")
 			return "", false
 		}
 	case "topology.rename", "topology.import": // a single word is the answer to their question
@@ -26,6 +26,6 @@ func (p *Plain) selectsService(id, words string) (rest string, ok bool) {
 		return words, true
 	}
 
-	p.m.selects(pane.Selected{Instance: s.Copies[0].Path})
+	p.model.setSelection(pane.Selected{Instance: s.Copies[0].Path})
 	return strings.TrimSpace(more), true
 }

@@ -19,180 +19,224 @@ import (
 )
 
 // plainCommand is a command of the plain mode. Most commands are short names for actions.
-type plainWord struct {
-	word, french string
-	takes, about i18n.Text
+type plainCommand struct {
+	english, french        string
+	arguments, description i18n.Text
 	// actionID is the ID of the action that the command runs. If it is empty, run is called instead.
-	action string
-	do     func(p *Plain, rest string)
+	actionID string
+	run      func(p *Plain, rest string)
 }
 
-// plainWords returns the commands, in the order of the help.
-func plainWords() []plainWord {
-	return []plainWord{
-		{word: "help", french: "aide", about: "list these commands", do: func(p *Plain, _ string) { p.help() }},
+// plainCommands returns the commands, in the order of the help.
+func plainCommands() []plainCommand {
+	return []plainCommand{
 		{
-			word:   "actions",
-			french: "actions",
-			takes:  "[LETTERS]",
-			about:  "list everything that can be done, by its name",
-			do:     (*Plain).actions,
-		},
-		{word: "files", french: "fichiers", about: "list the files", do: func(p *Plain, _ string) { p.files() }},
-		{word: "open", french: "ouvrir", takes: "FILE[:LINE]", about: "read a file, from a line on", do: (*Plain).open},
-		{
-			word:   "line",
-			french: "ligne",
-			takes:  "NUMBER TEXT",
-			about:  "give a line of the open file another text",
-			do:     (*Plain).line,
-		},
-		{word: "save", french: "enregistrer", about: "save everything", action: "app.save"},
-		{
-			word:   "problems",
-			french: "problèmes",
-			about:  "read what is wrong in the files",
-			do:     func(p *Plain, _ string) { p.pane("problems", "") },
-		},
-		{word: "run", french: "lancer", about: "run the application, or apply the difference", action: "run.start"},
-		{word: "simulate", french: "simuler", about: "run the application as a simulation", do: (*Plain).simulate},
-		{word: "end", french: "terminer", about: "end the run, or cancel what lasts", action: "run.stop"},
-		{
-			word:   "status",
-			french: "état",
-			about:  "list the instances with their states",
-			do:     func(p *Plain, _ string) { p.status() },
-		},
-		{word: "about", french: "sur", takes: "PATH", about: "read what is known of an instance", do: (*Plain).about},
-		{
-			word:   "why",
-			french: "pourquoi",
-			takes:  "PATH",
-			about:  "say why an instance is as it is",
-			action: "instances.why",
-		},
-		{word: "start", french: "démarrer", takes: "PATH", about: "start an instance", action: "instances.start"},
-		{word: "stop", french: "arrêter", takes: "PATH", about: "stop an instance", action: "instances.stop"},
-		{
-			word:   "restart",
-			french: "redémarrer",
-			takes:  "PATH",
-			about:  "stop an instance, then start it again",
-			action: "instances.restart",
+			english:     "help",
+			french:      "aide",
+			description: "list these commands",
+			run:         func(p *Plain, _ string) { p.printHelp() },
 		},
 		{
-			word:   "deploy",
-			french: "déployer",
-			takes:  "PATH",
-			about:  "deploy and start everything below",
-			action: "instances.deploy",
+			english:     "actions",
+			french:      "actions",
+			arguments:   "[LETTERS]",
+			description: "list everything that can be done, by its name",
+			run:         (*Plain).printActions,
 		},
 		{
-			word:   "undeploy",
-			french: "retirer",
-			takes:  "PATH",
-			about:  "undeploy an instance",
-			action: "instances.undeploy",
+			english:     "files",
+			french:      "fichiers",
+			description: "list the files",
+			run:         func(p *Plain, _ string) { p.printFiles() },
 		},
 		{
-			word:   "break",
-			french: "casser",
-			takes:  "PATH [KEY]",
-			about:  "break or heal the machine of an instance",
-			action: "instances.break",
+			english:     "open",
+			french:      "ouvrir",
+			arguments:   "FILE[:LINE]",
+			description: "read a file, from a line on",
+			run:         (*Plain).printFile,
 		},
 		{
-			word:   "events",
-			french: "événements",
-			takes:  "[FILTER]",
-			about:  "read what happened in the run",
-			do:     func(p *Plain, rest string) { p.pane("timeline", rest) },
+			english:     "line",
+			french:      "ligne",
+			arguments:   "NUMBER TEXT",
+			description: "give a line of the open file another text",
+			run:         (*Plain).replaceLine,
+		},
+		{english: "save", french: "enregistrer", description: "save everything", actionID: "app.save"},
+		{
+			english:     "problems",
+			french:      "problèmes",
+			description: "read what is wrong in the files",
+			run:         func(p *Plain, _ string) { p.printPane("problems", "") },
 		},
 		{
-			word:   "logs",
-			french: "journaux",
-			takes:  "[FILTER]",
-			about:  "read what recipes and agents printed",
-			do:     func(p *Plain, rest string) { p.pane("logs", rest) },
+			english:     "run",
+			french:      "lancer",
+			description: "run the application, or apply the difference",
+			actionID:    "run.start",
 		},
 		{
-			word:   "read",
-			french: "lire",
-			takes:  "PANE",
-			about:  "read any pane",
-			do:     func(p *Plain, rest string) { p.pane(rest, "") },
+			english:     "simulate",
+			french:      "simuler",
+			description: "run the application as a simulation",
+			run:         (*Plain).simulate,
+		},
+		{english: "end", french: "terminer", description: "end the run, or cancel what lasts", actionID: "run.stop"},
+		{
+			english:     "status",
+			french:      "état",
+			description: "list the instances with their states",
+			run:         func(p *Plain, _ string) { p.printStatus() },
 		},
 		{
-			word:   "exercise",
-			french: "exercice",
-			about:  "read the exercise, and what is still to be done",
-			do:     func(p *Plain, _ string) { p.pane("exercise", "") },
+			english:     "about",
+			french:      "sur",
+			arguments:   "PATH",
+			description: "read what is known of an instance",
+			run:         (*Plain).printInstance,
 		},
-		{word: "quit", french: "quitter", about: "end", action: "app.quit"},
+		{
+			english:     "why",
+			french:      "pourquoi",
+			arguments:   "PATH",
+			description: "say why an instance is as it is",
+			actionID:    "instances.why",
+		},
+		{
+			english:     "start",
+			french:      "démarrer",
+			arguments:   "PATH",
+			description: "start an instance",
+			actionID:    "instances.start",
+		},
+		{
+			english:     "stop",
+			french:      "arrêter",
+			arguments:   "PATH",
+			description: "stop an instance",
+			actionID:    "instances.stop",
+		},
+		{
+			english:     "restart",
+			french:      "redémarrer",
+			arguments:   "PATH",
+			description: "stop an instance, then start it again",
+			actionID:    "instances.restart",
+		},
+		{
+			english:     "deploy",
+			french:      "déployer",
+			arguments:   "PATH",
+			description: "deploy and start everything below",
+			actionID:    "instances.deploy",
+		},
+		{
+			english:     "undeploy",
+			french:      "retirer",
+			arguments:   "PATH",
+			description: "undeploy an instance",
+			actionID:    "instances.undeploy",
+		},
+		{
+			english:     "break",
+			french:      "casser",
+			arguments:   "PATH [KEY]",
+			description: "break or heal the machine of an instance",
+			actionID:    "instances.break",
+		},
+		{
+			english:     "events",
+			french:      "événements",
+			arguments:   "[FILTER]",
+			description: "read what happened in the run",
+			run:         func(p *Plain, rest string) { p.printPane("timeline", rest) },
+		},
+		{
+			english:     "logs",
+			french:      "journaux",
+			arguments:   "[FILTER]",
+			description: "read what recipes and agents printed",
+			run:         func(p *Plain, rest string) { p.printPane("logs", rest) },
+		},
+		{
+			english:     "read",
+			french:      "lire",
+			arguments:   "PANE",
+			description: "read any pane",
+			run:         func(p *Plain, rest string) { p.printPane(rest, "") },
+		},
+		{
+			english:     "exercise",
+			french:      "exercice",
+			description: "read the exercise, and what is still to be done",
+			run:         func(p *Plain, _ string) { p.printPane("exercise", "") },
+		},
+		{english: "quit", french: "quitter", description: "end", actionID: "app.quit"},
 	}
 }
 
 // runCommand executes an input line. The line starts with a command in either language, or with the ID or the key of an
 // action.
-func (p *Plain) command(line string) {
+func (p *Plain) runCommand(line string) {
 	word, rest, _ := strings.Cut(line, " ")
 	rest = strings.TrimSpace(rest)
 
 	known := make([]string, 0, 100)
-	for _, w := range plainWords() {
-		known = append(known, p.word(w))
+	for _, w := range plainCommands() {
+		known = append(known, p.commandName(w))
 
 		switch {
-		case !strings.EqualFold(word, w.word) && overlay.Bare(word) != overlay.Bare(w.french):
+		case !strings.EqualFold(word, w.english) && overlay.Bare(word) != overlay.Bare(w.french):
 			// The line names another command.
-		case w.do != nil:
-			w.do(p, rest)
+		case w.run != nil:
+			w.run(p, rest)
 			return
 		default:
-			p.act(p.action(w.action), rest)
+			p.runAction(p.actionByID(w.actionID), rest)
 			return
 		}
 	}
 
-	for _, a := range p.all() {
+	for _, a := range p.allActions() {
 		known = append(known, a.ID)
 		isKey := strings.EqualFold(word, a.Key) || strings.EqualFold(word, overlay.KeyName(a.Key).String())
 		if a.ID == word || (isKey && len(a.Key) > 1) { // single letters are not accepted as keys
-			p.act(a, rest)
+			p.runAction(a, rest)
 			return
 		}
 	}
 
 	if names := near.Names(word, known); len(names) > 0 {
-		p.report("No command is called %s; did you mean %s?", word, strings.Join(names, ", "))
+		p.printf("No command is called %s; did you mean %s?", word, strings.Join(names, ", "))
 		return
 	}
 
-	p.report("Unknown command %s; type help.", word)
+	p.printf("Unknown command %s; type help.", word)
 }
 
 // simulate starts a simulation, or continues the open one.
 func (p *Plain) simulate(string) {
 	id := "run.simulate"
-	if p.m.runs.kind() == live.Simulation {
+	if p.model.runs.kind() == live.Simulation {
 		id = "run.start"
 	}
-	p.act(p.action(id), "")
+	p.runAction(p.actionByID(id), "")
 }
 
-// word returns the name of a command in the user's language. Names in both languages are accepted.
-func (p *Plain) word(w plainWord) string {
-	if p.m.cfg.Language == diag.French {
+// commandName returns the name of a command in the user's language. Names in both languages are accepted.
+func (p *Plain) commandName(w plainCommand) string {
+	if p.model.cfg.Language == diag.French {
 		return w.french
 	}
-	return w.word
+	return w.english
 }
 
-// all returns the global actions, then those of all panes.
-func (p *Plain) all() []pane.Action {
-	actions := p.m.globals()
+// allActions returns the global actions, then those of all panes.
+func (p *Plain) allActions() []pane.Action {
+	actions := p.model.globalActions()
 	for _, id := range paneOrder {
-		if pn := p.m.panes[id]; pn != nil {
+		if pn := p.model.panes[id]; pn != nil {
 			actions = append(actions, pn.Actions()...)
 		}
 	}
@@ -200,8 +244,8 @@ func (p *Plain) all() []pane.Action {
 }
 
 // actionByID returns the action with the given ID, or a disabled placeholder if there is none.
-func (p *Plain) action(id string) pane.Action {
-	for _, a := range p.all() {
+func (p *Plain) actionByID(id string) pane.Action {
+	for _, a := range p.allActions() {
 		if a.ID == id {
 			return a
 		}
@@ -211,74 +255,74 @@ func (p *Plain) action(id string) pane.Action {
 
 // runAction runs an action, or prints why it is disabled. If args starts with an instance or a service that the action
 // applies to, that is selected first. The remaining text answers the question that the action opens.
-func (p *Plain) act(a pane.Action, rest string) {
-	first, more, _ := strings.Cut(rest, " ")
+func (p *Plain) runAction(a pane.Action, args string) {
+	first, more, _ := strings.Cut(args, " ")
 	takesInstance := strings.HasPrefix(a.ID, "instances.") || a.ID == "run.why"
 	if first != "" && takesInstance {
-		if !p.selects(first) {
+		if !p.selectInstance(first) {
 			return
 		}
-		rest = strings.TrimSpace(more)
-		a = p.action(a.ID)
+		args = strings.TrimSpace(more)
+		a = p.actionByID(a.ID)
 	} else if first != "" && strings.HasPrefix(a.ID, "topology.") {
 		var known bool
-		rest, known = p.selectsService(a.ID, rest)
+		args, known = p.selectServiceArg(a.ID, args)
 		if !known {
 			return
 		}
-		a = p.action(a.ID)
+		a = p.actionByID(a.ID)
 	}
 
 	if a.Off != "" {
-		p.report("%s: %s", a.Title, a.Off)
+		p.printf("%s: %s", a.Title, a.Off)
 		return
 	}
 
-	p.rest = rest
-	p.m.doAll(a.Do())
+	p.pendingAnswer = args
+	p.model.dispatchAll(a.Do())
 
 	if id, focus := strings.CutPrefix(a.ID, "focus."); focus {
-		p.pane(id, "")
+		p.printPane(id, "")
 	}
 }
 
 // selectInstance selects the instance with the given path, or whose path ends with it. Unless exactly one instance
 // matches, it prints an error and returns false.
-func (p *Plain) selects(path string) bool {
+func (p *Plain) selectInstance(path string) bool {
 	var found []string
-	for _, in := range p.paths() {
-		if in == path {
-			found = []string{in}
+	for _, candidate := range p.instancePaths() {
+		if candidate == path {
+			found = []string{candidate}
 			break
 		}
 
-		if strings.HasSuffix(in, "/"+strings.TrimPrefix(path, "/")) {
-			found = append(found, in)
+		if strings.HasSuffix(candidate, "/"+strings.TrimPrefix(path, "/")) {
+			found = append(found, candidate)
 		}
 	}
 
 	switch len(found) {
 	case 0:
-		p.report("Unknown instance %s; type status.", path)
+		p.printf("Unknown instance %s; type status.", path)
 	case 1:
-		p.m.tree.ShowMachines(true) // a path never stands for its whole service
-		p.m.selects(pane.Selected{Instance: found[0]})
+		p.model.tree.ShowMachines(true) // a path never stands for its whole service
+		p.model.setSelection(pane.Selected{Instance: found[0]})
 	default:
-		p.report("Several instances match: %s", strings.Join(found, ", "))
+		p.printf("Several instances match: %s", strings.Join(found, ", "))
 	}
 
 	return len(found) == 1
 }
 
 // instancePaths returns the paths of the instances in the files, followed by the instances that exist only in the run.
-func (p *Plain) paths() []string {
+func (p *Plain) instancePaths() []string {
 	var all []string
-	for path := range model.Walk(p.m.snap.Result.App.Instances) {
+	for path := range model.Walk(p.model.snap.Result.App.Instances) {
 		all = append(all, path)
 	}
 
-	if p.m.runs.run != nil {
-		for _, s := range p.m.runs.run.View().Statuses {
+	if p.model.runs.run != nil {
+		for _, s := range p.model.runs.run.View().Statuses {
 			if !slices.Contains(all, s.Path) {
 				all = append(all, s.Path)
 			}
@@ -288,18 +332,19 @@ func (p *Plain) paths() []string {
 	return all
 }
 
-func (p *Plain) help() {
-	for _, w := range plainWords() {
-		p.pair(strings.TrimSpace(p.word(w)+" "+p.theme.Translate(w.takes)), p.theme.Translate(w.about))
+func (p *Plain) printHelp() {
+	for _, w := range plainCommands() {
+		p.printPair(strings.TrimSpace(p.commandName(w)+" "+p.theme.Translate(w.arguments)),
+			p.theme.Translate(w.description))
 	}
-	p.report("The name of an action, or its key, does it too: run.faster, F8. The end of a path is enough.")
+	p.printf("The name of an action, or its key, does it too: run.faster, F8. The end of a path is enough.")
 }
 
 // printActions lists the actions whose ID or title contains filter.
-func (p *Plain) actions(letters string) {
-	for _, a := range p.all() {
+func (p *Plain) printActions(filter string) {
+	for _, a := range p.allActions() {
 		title := p.theme.Translate(a.Title)
-		if !strings.Contains(overlay.Bare(a.ID+" "+title), overlay.Bare(letters)) {
+		if !strings.Contains(overlay.Bare(a.ID+" "+title), overlay.Bare(filter)) {
 			continue
 		}
 
@@ -307,20 +352,20 @@ func (p *Plain) actions(letters string) {
 			title += " (" + p.theme.Translate(a.Off) + ")"
 		}
 
-		p.pair(a.ID, title)
+		p.printPair(a.ID, title)
 	}
 }
 
 // printFiles lists the files, and says which are unsaved or have problems.
-func (p *Plain) files() {
+func (p *Plain) printFiles() {
 	problems := map[string]int{}
-	for _, pr := range p.m.snap.Problems {
+	for _, pr := range p.model.snap.Problems {
 		problems[pr.Place.File]++
 	}
 
-	for _, name := range p.m.snap.Files() {
+	for _, name := range p.model.snap.Files() {
 		line := i18n.Raw(name)
-		if p.m.snap.Dirty[name] {
+		if p.model.snap.Dirty[name] {
 			line = i18n.Join("  ", line, "not saved")
 		}
 
@@ -328,100 +373,100 @@ func (p *Plain) files() {
 			line = i18n.Join("  ", line, i18n.Plural(n, "%d problem", "%d problems"))
 		}
 
-		p.report(line)
+		p.printf(line)
 	}
 }
 
 // linesPerPage is the number of lines of a file that are printed at once.
-const portion = 20
+const linesPerPage = 20
 
 // printFile opens the file that args names as FILE[:LINE], and prints it from that line on. Without a name, it
 // continues with the open file.
-func (p *Plain) open(rest string) {
-	name, number, _ := strings.Cut(rest, ":")
+func (p *Plain) printFile(args string) {
+	name, number, _ := strings.Cut(args, ":")
 	from := 1
 	if number != "" {
 		if _, err := fmt.Sscan(number, &from); err != nil || from < 1 {
-			p.report("%s is no line: give a number.", number)
+			p.printf("%s is no line: give a number.", number)
 			return
 		}
 	}
 
 	if name == "" {
-		name = p.m.editor.Place().File
+		name = p.model.editor.Place().File
 	}
 
-	doc, err := p.m.ws.Read(name)
+	doc, err := p.model.ws.Read(name)
 	if err != nil {
-		p.report(i18n.FromError(err))
+		p.printf(i18n.FromError(err))
 		return
 	}
 
 	at := source.NewLines(doc.Text).Offset(source.Position{Line: from, Column: 1})
-	p.m.texts.openFile(pane.Open{File: name, Span: source.Span{Start: at, End: at}})
+	p.model.files.openFile(pane.Open{File: name, Span: source.Span{Start: at, End: at}})
 
 	if doc.ReadOnly != "" {
-		p.report(doc.ReadOnly)
+		p.printf(doc.ReadOnly)
 	}
 
 	lines := strings.Split(strings.TrimSuffix(doc.Text, "\n"), "\n")
-	to := min(len(lines), from-1+portion)
+	to := min(len(lines), from-1+linesPerPage)
 	for i := from - 1; i < to; i++ {
 		p.out = append(p.out, fmt.Sprintf("%d  %s", i+1, lines[i]))
 	}
 
 	if to < len(lines) {
-		p.report("There is more: open %s:%d", name, to+1)
+		p.printf("There is more: open %s:%d", name, to+1)
 	}
 }
 
 // replaceLine replaces a line of the open file. args is the line number followed by the new text. The action
 // editor.undo reverts the change.
-func (p *Plain) line(rest string) {
-	number, text, _ := strings.Cut(rest, " ")
-	file := p.m.editor.Place().File
+func (p *Plain) replaceLine(args string) {
+	number, text, _ := strings.Cut(args, " ")
+	file := p.model.editor.Place().File
 	n := 0
 
-	doc, err := p.m.ws.Read(file)
+	doc, err := p.model.ws.Read(file)
 	if err != nil {
-		p.report(i18n.FromError(err))
+		p.printf(i18n.FromError(err))
 		return
 	}
 
 	if doc.ReadOnly != "" {
-		p.report(doc.ReadOnly)
+		p.printf(doc.ReadOnly)
 		return
 	}
 
 	lines := strings.Split(doc.Text, "\n")
 	if _, err := fmt.Sscan(number, &n); err != nil || n < 1 || n > len(lines) {
-		p.report("Give the number of a line of %s, from 1 to %d, then its text.", file, len(lines))
+		p.printf("Give the number of a line of %s, from 1 to %d, then its text.", file, len(lines))
 		return
 	}
 
-	if was := lines[n-1]; text == strings.TrimLeft(text, " \t") {
-		text = was[:len(was)-len(strings.TrimLeft(was, " \t"))] + text // keep the indentation
+	if oldLine := lines[n-1]; text == strings.TrimLeft(text, " \t") {
+		text = oldLine[:len(oldLine)-len(strings.TrimLeft(oldLine, " \t"))] + text // keep the indentation
 	}
 
 	lines[n-1] = text
-	now := strings.Join(lines, "\n")
-	p.m.texts.replace(file, doc.Text, now)
+	newText := strings.Join(lines, "\n")
+	p.model.files.replaceText(file, doc.Text, newText)
 
-	at := source.NewLines(now).Offset(source.Position{Line: n, Column: 1})
-	p.m.texts.openFile(pane.Open{File: file, Span: source.Span{Start: at, End: at}})
-	p.report("%s: %s; editor.undo takes it back",
-		file, i18n.Plural(len(p.m.snap.Problems), "%d problem", "%d problems"))
+	at := source.NewLines(newText).Offset(source.Position{Line: n, Column: 1})
+	p.model.files.openFile(pane.Open{File: file, Span: source.Span{Start: at, End: at}})
+	p.printf("%s: %s; editor.undo takes it back",
+		file, i18n.Plural(len(p.model.snap.Problems), "%d problem", "%d problems"))
 }
 
 // printStatus lists the instances with their states, followed by the state of a rollout.
-func (p *Plain) status() {
-	if p.m.runs.run == nil {
-		p.report(pane.NothingRuns)
-		p.out = append(p.out, p.paths()...)
+func (p *Plain) printStatus() {
+	if p.model.runs.run == nil {
+		p.printf(pane.NothingRuns)
+		p.out = append(p.out, p.instancePaths()...)
 		return
 	}
 
-	v := p.m.runs.run.View()
+	v := p.model.runs.run.View()
 	present := v.Present()
 	for _, s := range v.Statuses {
 		line := pane.InstanceStyle(p.theme, s).Word
@@ -433,7 +478,7 @@ func (p *Plain) status() {
 			line += ", " + reason
 		}
 
-		p.pair(s.Path, line)
+		p.printPair(s.Path, line)
 	}
 
 	if v.Rollout.HasSteps() {
@@ -443,18 +488,18 @@ func (p *Plain) status() {
 }
 
 // printInstance prints the inspector for an instance, or for the current selection if path is empty.
-func (p *Plain) about(path string) {
-	if path == "" || p.selects(path) {
-		p.pane("inspector", "")
+func (p *Plain) printInstance(path string) {
+	if path == "" || p.selectInstance(path) {
+		p.printPane("inspector", "")
 	}
 }
 
 // printPane prints the contents of a pane, after applying a filter if there is one. The pane is drawn without symbols,
 // and so wide that nothing is cut.
-func (p *Plain) pane(id, filter string) {
-	pn := p.m.panes[id]
+func (p *Plain) printPane(id, filter string) {
+	pn := p.model.panes[id]
 	if pn == nil {
-		p.report("No pane is called %s: there are %s", id, strings.Join(paneOrder, ", "))
+		p.printf("No pane is called %s: there are %s", id, strings.Join(paneOrder, ", "))
 		return
 	}
 
@@ -466,9 +511,9 @@ func (p *Plain) pane(id, filter string) {
 		}
 	}
 
-	if told, speaks := pn.(interface{ Spoken() []i18n.Text }); speaks {
-		for _, line := range told.Spoken() {
-			p.report(line)
+	if spoken, ok := pn.(interface{ Spoken() []i18n.Text }); ok {
+		for _, line := range spoken.Spoken() {
+			p.printf(line)
 		}
 		return
 	}

@@ -16,288 +16,295 @@ import (
 
 // proposePlan computes the plan that updates the run, and passes it to reviewPlan. A simulation returns the plan
 // immediately, while a lab has to check its files and machines.
-func (rs *runs) propose(q consent.Request) {
-	if !rs.checkModel("cannot apply: %s") {
+func (rc *runController) proposePlan(planRequest consent.Request) {
+	if !rc.checkModel("cannot apply: %s") {
 		return
 	}
 
-	rs.forgetError()
+	rc.clearErrorMessage()
 
-	run := rs.run
-	save := rs.texts.savedAll
+	run := rc.run
+	save := rc.files.saveAllThen
 	switch {
-	case rs.kind() == live.Simulation:
-		plan, err := rs.planner(q)(context.Background())
-		rs.jobs.work("simulating the rollout", rs.sim.Rehearse(rs.branches.fresh, &plan), func(rehearsalErr error) {
-			if rs.run == run {
-				rs.review(q, plan, errors.Join(err, rehearsalErr))
+	case rc.kind() == live.Simulation:
+		plan, err := rc.planFuncFor(planRequest)(context.Background())
+		rc.jobs.start("simulating the rollout", rc.sim.Rehearse(rc.branches.newWorld, &plan), func(rehearsalErr error) {
+			if rc.run == run {
+				rc.reviewPlan(planRequest, plan, errors.Join(err, rehearsalErr))
 			}
 		})
 		return
-	case rs.inEnvironment():
-		save = rs.askToSave
+	case rc.inEnvironment():
+		save = rc.askToSave
 	default:
-		q.Saved = append(q.Saved, rs.unsaved()...)
+		planRequest.Saved = append(planRequest.Saved, rc.unsavedFiles()...)
 	}
 
 	save(func() {
-		if rs.run == run {
-			rs.proposeInLab(q)
+		if rc.run == run {
+			rc.proposePlanInLab(planRequest)
 		}
 	})
 }
 
-// planner returns the function that computes the plan that the user asked for.
-func (rs *runs) planner(q consent.Request) func(context.Context) (live.Plan, error) {
+// planFuncFor returns the function that computes the plan that the user asked for.
+func (rc *runController) planFuncFor(planRequest consent.Request) func(context.Context) (live.Plan, error) {
 	switch {
-	case q.Back:
-		lab := rs.lab
-		return func(ctx context.Context) (live.Plan, error) { return lab.ProposeBack(ctx, q.Release) }
-	case q.AtOnce:
-		return rs.run.ProposeAtOnce(rs.snap.Result.App)
-	case q.Seen == nil && rs.liveReload():
-		return rs.lab.ProposeReload
+	case planRequest.Back:
+		lab := rc.lab
+		return func(ctx context.Context) (live.Plan, error) { return lab.ProposeBack(ctx, planRequest.Release) }
+	case planRequest.AtOnce:
+		return rc.run.ProposeAtOnce(rc.snap.Result.App)
+	case planRequest.Seen == nil && rc.isLiveReloadOn():
+		return rc.lab.ProposeReload
 	}
 
-	return rs.run.Propose(rs.snap.Result.App)
+	return rc.run.Propose(rc.snap.Result.App)
 }
 
 // planJobTitle returns the title of the job that computes the plan for a request.
-func planning(q consent.Request) i18n.Text {
-	if q.Back && q.Release == 0 {
+func planJobTitle(planRequest consent.Request) i18n.Text {
+	if planRequest.Back && planRequest.Release == 0 {
 		return "looking for the last good version"
 	}
 	return "looking at the difference"
 }
 
 // proposePlanInLab computes the plan that brings the open lab to the saved files, or to its last good version.
-func (rs *runs) proposeInLab(q consent.Request) {
+func (rc *runController) proposePlanInLab(planRequest consent.Request) {
 	var plan live.Plan
-	run := rs.run
-	find := rs.planner(q)
+	run := rc.run
+	computePlan := rc.planFuncFor(planRequest)
 
-	if !q.Back {
-		rs.reloadDue = noReload // this plan already includes the saved files
+	if !planRequest.Back {
+		rc.reloadDue = noReload // this plan already includes the saved files
 	}
 
-	rs.jobs.work(planning(q), func(ctx context.Context, _ func(i18n.Text)) (err error) {
-		plan, err = find(ctx)
-		if q.FreePorts && plan.WithFreePorts != nil {
+	rc.jobs.start(planJobTitle(planRequest), func(ctx context.Context, _ func(i18n.Text)) (err error) {
+		plan, err = computePlan(ctx)
+		if planRequest.FreePorts && plan.WithFreePorts != nil {
 			plan, err = plan.WithFreePorts(ctx)
 		}
 		return err
 	}, func(err error) {
 		switch {
-		case rs.run != run:
+		case rc.run != run:
 			// The run has ended in the meantime.
-		case q.Back:
-			rs.review(q, plan, err)
+		case planRequest.Back:
+			rc.reviewPlan(planRequest, plan, err)
 		case api.Arg(err, "role") == string(api.Author):
-			rs.lens(Run, "instances")
-			rs.message = pane.ShowStatus{Text: "your token may look at this deployment, but not apply files"}
+			rc.switchLens(Run, "instances")
+			rc.message = pane.ShowStatus{Text: "your token may look at this deployment, but not apply files"}
 		default:
-			rs.showOpenPlan(plan, err)
-			rs.review(q, plan, err)
+			rc.showOpenLabPlan(plan, err)
+			rc.reviewPlan(planRequest, plan, err)
 		}
 	})
 
-	if rs.inEnvironment() && rs.layout.focus != "editor" {
-		rs.jobs.job.askedIn = rs.layout.focus
+	if rc.inEnvironment() && rc.layout.focus != "editor" {
+		rc.jobs.current.questionPane = rc.layout.focus
 	}
 }
 
 // replaceOutdatedPlan computes a new plan after the lab has refused an outdated one, and asks the user again.
-func (rs *runs) proposeAgain(old *consent.Approval, restarted bool) {
-	rs.panes["promote"].Update(promote.Doing(nil))
+func (rc *runController) replaceOutdatedPlan(old *consent.Approval, restarted bool) {
+	rc.panes["promote"].Update(promote.Doing(nil))
 
 	if !restarted {
-		rs.message = problem(live.ErrOtherPlan)
+		rc.message = errorStatus(live.ErrOtherPlan)
 	}
 
-	if rs.kind() != live.Deployment {
+	if rc.kind() != live.Deployment {
 		return
 	}
 
-	q := old.Outdated(restarted)
-	if q.Back {
-		rs.runPreflight()
+	planRequest := old.Outdated(restarted)
+	if planRequest.Back {
+		rc.runPreflight()
 	}
 
-	rs.proposeInLab(q)
+	rc.proposePlanInLab(planRequest)
 }
 
 // reviewPlan executes a computed plan if the user has already agreed to it, and shows it otherwise.
-func (rs *runs) review(q consent.Request, p live.Plan, err error) {
+func (rc *runController) reviewPlan(planRequest consent.Request, plan live.Plan, err error) {
 	switch {
 	case err != nil:
-		rs.failed(planning(q), err)
+		rc.showFailure(planJobTitle(planRequest), err)
 
-	case len(p.Steps) > 0:
-		at := consent.Destination{
-			Name:        rs.option.where(),
-			Kind:        rs.kind(),
-			Environment: rs.inEnvironment(),
-			Empty:       rs.run.View().Empty(),
+	case len(plan.Steps) > 0:
+		destination := consent.Destination{
+			Name:        rc.labConfig.displayName(),
+			Kind:        rc.kind(),
+			Environment: rc.inEnvironment(),
+			Empty:       rc.run.View().Empty(),
 		}
 
-		r := consent.NewReview(q, p, at)
-		if a := r.Agreed(); a != nil {
-			rs.accept(a)
+		review := consent.NewReview(planRequest, plan, destination)
+		if a := review.Agreed(); a != nil {
+			rc.acceptPlan(a)
 			return
 		}
 
-		rs.showPlan(r, p)
+		rc.showPlan(review, plan)
 
-	case q.Release != 0:
-		rs.message = pane.ShowStatus{Text: i18n.Textf("the files of release %d are deployed already", q.Release)}
+	case planRequest.Release != 0:
+		rc.message = pane.ShowStatus{
+			Text: i18n.Textf("the files of release %d are deployed already", planRequest.Release),
+		}
 
-	case q.Back:
-		rs.message = pane.ShowStatus{Text: "the last good version is the one that runs"}
+	case planRequest.Back:
+		rc.message = pane.ShowStatus{Text: "the last good version is the one that runs"}
 
-	case len(q.Saved) > 0:
-		rs.message = pane.ShowStatus{
-			Text: i18n.Textf("saved %s; nothing to apply", i18n.Plural(len(q.Saved), "%d file", "%d files")),
+	case len(planRequest.Saved) > 0:
+		rc.message = pane.ShowStatus{
+			Text: i18n.Textf("saved %s; nothing to apply", i18n.Plural(len(planRequest.Saved), "%d file", "%d files")),
 		}
 
 	default:
-		rs.planEmpty()
+		rc.handleEmptyPlan()
 	}
 }
 
 // showPlan opens the dialog for a plan. If the plan has a conflict, the dialog offers the ways to get a rollout.
-func (rs *runs) showPlan(r *consent.Review, p live.Plan) {
-	const frame, widest = 6, 110
-	rs.drop(rs.planDialog) // the previous plan is out of date
-	defer func() { rs.planDialog = rs.top() }()
+func (rc *runController) showPlan(review *consent.Review, plan live.Plan) {
+	const frame, maxWidth = 6, 110
+	rc.closeOverlay(rc.planDialog) // the previous plan is out of date
+	defer func() { rc.planDialog = rc.topOverlay() }()
 
-	d := r.Show(i18n.RawAll(pane.ServingTable(rs.th, p.Timeline, min(rs.layout.w-frame, widest))))
-	lines := planline.Texts(planline.Align(d.Lines, rs.th.TranslatePlain))
-	if d.Asks {
-		rs.confirm(pane.Confirm{Title: d.Title, Lines: lines, Name: d.Name, Yes: d.Yes}, func() {
-			if a := r.Confirm(d.Name); a != nil { // the dialog accepts no other name
-				rs.accept(a)
+	dialog := review.Show(i18n.RawAll(pane.ServingTable(rc.theme, plan.Timeline, min(rc.layout.width-frame, maxWidth))))
+	lines := planline.Texts(planline.Align(dialog.Lines, rc.theme.TranslatePlain))
+	if dialog.Asks {
+		rc.confirmForRun(pane.Confirm{Title: dialog.Title, Lines: lines, Name: dialog.Name, Yes: dialog.Yes}, func() {
+			if a := review.Confirm(dialog.Name); a != nil { // the dialog accepts no other name
+				rc.acceptPlan(a)
 			}
 		})
 		return
 	}
 
-	c := pane.Choose{Title: d.Title, Lines: lines}
-	if p.Conflict && !p.Back {
-		c.Options = append(c.Options, act("plan.edit", "e", "Edit the rollout file", "", rs.editRollout))
-		if !p.AtOnce {
-			c.Options = append(c.Options, rs.atOnceAction("a"))
+	c := pane.Choose{Title: dialog.Title, Lines: lines}
+	if plan.Conflict && !plan.Back {
+		c.Options = append(c.Options, newAction("plan.edit", "e", "Edit the rollout file", "", rc.editRollout))
+		if !plan.AtOnce {
+			c.Options = append(c.Options, rc.atOnceAction("a"))
 		}
 	}
 
-	if p.WithFreePorts != nil {
-		take := func() {
-			if rs.kind() == live.Deployment { // the deployment may have ended in the meantime
-				rs.proposeInLab(consent.Request{AtOnce: p.AtOnce, Back: p.Back, Release: p.Release, FreePorts: true})
+	if plan.WithFreePorts != nil {
+		takeFreePort := func() {
+			if rc.kind() == live.Deployment { // the deployment may have ended in the meantime
+				rc.proposePlanInLab(consent.Request{
+					AtOnce:    plan.AtOnce,
+					Back:      plan.Back,
+					Release:   plan.Release,
+					FreePorts: true,
+				})
 			}
 		}
-		c.Options = append(c.Options, act("plan.free-ports", "f", "Take a free port", "", take))
+		c.Options = append(c.Options, newAction("plan.free-ports", "f", "Take a free port", "", takeFreePort))
 	}
 
-	c.Options = append(c.Options, act("plan.close", "esc", "Close", "", func() {}))
-	rs.do(c)
+	c.Options = append(c.Options, newAction("plan.close", "esc", "Close", "", func() {}))
+	rc.dispatch(c)
 }
 
 // acceptPlan executes an approved plan. If the plan needs a restart of the manager, the lab is opened again first. If
 // the plan is out of date by then, the manager is not restarted, and the new plan is shown.
-func (rs *runs) accept(a *consent.Approval) {
-	if a.Plan().Restart == nil {
-		rs.apply(a)
+func (rc *runController) acceptPlan(approval *consent.Approval) {
+	if approval.Plan().Restart == nil {
+		rc.applyPlan(approval)
 		return
 	}
 
-	l := rs.option
-	restarted := rs.option
+	original := rc.labConfig
+	restarted := rc.labConfig
 	outdated := false
 	restarted.Open = func(ctx context.Context, dir string, progress func(i18n.Text)) (live.Lab, error) {
-		lab, err := a.Restart(ctx, progress)
+		lab, err := approval.Restart(ctx, progress)
 		outdated = errors.Is(err, live.ErrOtherPlan)
 		if outdated {
-			return l.Open(ctx, dir, progress)
+			return original.Open(ctx, dir, progress)
 		}
 
 		return lab, err
 	}
 
-	rs.closeLab(func() {
-		rs.inLab(restarted, func() {
-			rs.option = l
+	rc.closeLab(func() {
+		rc.withOpenLab(restarted, func() {
+			rc.labConfig = original
 			if outdated {
-				rs.proposeAgain(a, false)
+				rc.replaceOutdatedPlan(approval, false)
 				return
 			}
-			rs.apply(a)
+			rc.applyPlan(approval)
 		})
 	})
 }
 
 // applyPlan sends an approved plan to the run. The lab must already have the manager that the plan needs.
-func (rs *runs) apply(a *consent.Approval) {
-	p := a.Plan()
-	r := newRequest(rs.run)
+func (rc *runController) applyPlan(approval *consent.Approval) {
+	plan := approval.Plan()
+	request := newRequest(rc.run)
 
-	if rs.kind() == live.Deployment {
-		rs.panes["promote"].Update(promote.Doing(p.Steps))
-		rs.panes["promote"].Update(promote.Phased(p.Ordered))
+	if rc.kind() == live.Deployment {
+		rc.panes["promote"].Update(promote.Doing(plan.Steps))
+		rc.panes["promote"].Update(promote.Phased(plan.Ordered))
 	}
 
-	rs.request = nil
-	rs.jobs.work("applying the plan", a.Apply(rs.run), func(err error) {
-		rs.panes["promote"].Update(promote.Applied{Err: err})
-		rs.fetchBackups()
-		rs.showRun()
+	rc.request = nil
+	rc.jobs.start("applying the plan", approval.Apply(rc.run), func(err error) {
+		rc.panes["promote"].Update(promote.Applied{Err: err})
+		rc.fetchBackups()
+		rc.showRun()
 
 		switch {
-		case rs.kind() == live.Simulation: // the simulation executes the steps in virtual time
-			rs.message = pane.ShowStatus{
-				Text: i18n.Textf("applying %s", i18n.Plural(p.Doable, "%d step", "%d steps")),
+		case rc.kind() == live.Simulation: // the simulation executes the steps in virtual time
+			rc.message = pane.ShowStatus{
+				Text: i18n.Textf("applying %s", i18n.Plural(plan.Doable, "%d step", "%d steps")),
 			}
-			rs.request = r
-			rs.applied()
+			rc.request = request
+			rc.checkSimulatedPlan()
 			return
 
 		case errors.Is(err, live.ErrOtherPlan):
-			rs.proposeAgain(a, p.Restart != nil)
+			rc.replaceOutdatedPlan(approval, plan.Restart != nil)
 			return
 
 		case err != nil:
-			rs.failed("all of the plan", err)
+			rc.showFailure("all of the plan", err)
 			return
 
-		case p.Release != 0:
-			rs.ran(i18n.Textf("back to release %d", p.Release), "back",
-				"--release", strconv.Itoa(p.Release), rs.deployed())
+		case plan.Release != 0:
+			rc.recordCommand(i18n.Textf("back to release %d", plan.Release), "back",
+				"--release", strconv.Itoa(plan.Release), rc.deploymentRef())
 
-		case p.Back:
-			rs.ran("asked for the last good version", "back", rs.deployed())
+		case plan.Back:
+			rc.recordCommand("asked for the last good version", "back", rc.deploymentRef())
 
 		default:
-			command := rs.option.command(rs.ws.Dir())
-			if p.AtOnce {
+			command := rc.labConfig.deployCommand(rc.ws.Dir())
+			if plan.AtOnce {
 				command = append(command, "--at-once")
 			}
-			rs.ran(i18n.Textf("sent the files to %s", rs.option.where()), command...)
+			rc.recordCommand(i18n.Textf("sent the files to %s", rc.labConfig.displayName()), command...)
 		}
 
-		rs.request = r
-		rs.planAccepted(p.Doable)
+		rc.request = request
+		rc.handlePlanAccepted(plan.Doable)
 	})
 }
 
 // checkSimulatedPlan reports the result once the manager of a simulation has accepted or refused the steps of a plan.
-func (rs *runs) applied() {
-	switch steps, over, err := rs.sim.Applied(); {
+func (rc *runController) checkSimulatedPlan() {
+	switch steps, over, err := rc.sim.Applied(); {
 	case !over:
 		// The steps are still in progress.
 	case err != nil:
-		rs.request = nil
-		rs.message = pane.ShowStatus{}
-		rs.failed("all of the plan", err)
+		rc.request = nil
+		rc.message = pane.ShowStatus{}
+		rc.showFailure("all of the plan", err)
 	default:
-		rs.planAccepted(steps)
+		rc.handlePlanAccepted(steps)
 	}
 }

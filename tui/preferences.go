@@ -24,9 +24,9 @@ type preferences struct {
 	keys       settings.Keys
 	dark       bool
 	colors     colorprofile.Profile // the colour profile of the terminal
-	theme      string               // the selected theme, or "" for the theme that fits the terminal
+	themeName  string               // the selected theme, or "" for the theme that fits the terminal
 	mouse      bool                 // false if the terminal handles the mouse itself
-	away       bool                 // another window has the focus
+	unfocused  bool                 // another window has the focus
 }
 
 // Settings is the user's settings file. As a message, it reports that the file has changed.
@@ -38,7 +38,7 @@ type Settings struct {
 
 // loadSettings applies a settings file and returns its problems. Without a file, the preferences of the configuration
 // are used.
-func (pf *preferences) read(s Settings) []settings.Problem {
+func (pf *preferences) loadSettings(s Settings) []settings.Problem {
 	pf.cfg.Settings = s
 	var problems []settings.Problem
 	if s.File != "" {
@@ -49,30 +49,30 @@ func (pf *preferences) read(s Settings) []settings.Problem {
 		maps.Copy(pf.cfg.Preferences, pf.configured.Values)
 	}
 
-	pf.apply()
-	return append(problems, pf.bind()...)
+	pf.applySettings()
+	return append(problems, pf.bindKeys()...)
 }
 
-// apply updates everything that depends on settings.
-func (pf *preferences) apply() {
+// applySettings updates everything that depends on settings.
+func (pf *preferences) applySettings() {
 	pf.mouse = pf.cfg.Preferences["mouse"] != "off"
-	pf.theme = pf.cfg.Preferences["theme"]
-	pf.retheme()
+	pf.themeName = pf.cfg.Preferences["theme"]
+	pf.updateTheme()
 
 	if pf.panes != nil {
-		pf.picture.Still(pf.still())
+		pf.diagram.Still(pf.isMotionReduced())
 		pf.editor.Update(pf.editorPreferences())
 	}
 }
 
 // reloadSettings applies a changed settings file, shows its first problem, and waits for the next change.
-func (pf *preferences) reread(s Settings) {
+func (pf *preferences) reloadSettings(s Settings) {
 	if pf.cfg.WaitForSettings != nil {
-		pf.later(pf.cfg.WaitForSettings())
+		pf.queueCmd(pf.cfg.WaitForSettings())
 	}
 
 	if s.Err != nil {
-		pf.message = problem(s.Err)
+		pf.message = errorStatus(s.Err)
 		return
 	}
 
@@ -80,28 +80,28 @@ func (pf *preferences) reread(s Settings) {
 		return
 	}
 
-	habits := maps.Clone(pf.cfg.Preferences)
-	keys := pf.configured.Keys
-	problems := pf.read(s)
+	oldPreferences := maps.Clone(pf.cfg.Preferences)
+	oldKeys := pf.configured.Keys
+	problems := pf.loadSettings(s)
 	switch {
 	case len(problems) > 0:
-		pf.report(problems)
-	case !maps.Equal(habits, pf.cfg.Preferences) || !slices.Equal(keys, pf.configured.Keys):
+		pf.reportProblems(problems)
+	case !maps.Equal(oldPreferences, pf.cfg.Preferences) || !slices.Equal(oldKeys, pf.configured.Keys):
 		pf.message = pane.ShowStatus{Text: "the settings were read again"}
 	}
 }
 
-// problems returns the problems of the settings file.
-func (pf *preferences) problems() []settings.Problem {
+// settingsProblems returns the problems of the settings file.
+func (pf *preferences) settingsProblems() []settings.Problem {
 	if pf.cfg.Settings.Err != nil {
 		return []settings.Problem{{Text: i18n.FromError(pf.cfg.Settings.Err)}}
 	}
 	_, problems := settings.Read(pf.cfg.Settings.Text)
-	return append(problems, pf.bind()...)
+	return append(problems, pf.bindKeys()...)
 }
 
-// report shows the first problem of the settings, and the number of others.
-func (pf *preferences) report(problems []settings.Problem) {
+// reportProblems shows the first problem of the settings, and the number of others.
+func (pf *preferences) reportProblems(problems []settings.Problem) {
 	text := problems[0].Words()
 	if more := len(problems) - 1; more > 0 {
 		text = i18n.Textf("%s (%d more: ^P settings)", text, more)
@@ -111,13 +111,13 @@ func (pf *preferences) report(problems []settings.Problem) {
 
 // bindKeys applies the user's key bindings and returns their problems. It is called for each application, because the
 // newly created panes list all their actions.
-func (pf *preferences) bind() []settings.Problem {
+func (pf *preferences) bindKeys() []settings.Problem {
 	if pf.panes == nil {
 		return nil
 	}
 
 	if pf.actions == nil {
-		pf.actions = pf.allKeyed()
+		pf.actions = pf.bindableActions()
 	}
 
 	var problems []settings.Problem
@@ -125,10 +125,10 @@ func (pf *preferences) bind() []settings.Problem {
 	return problems
 }
 
-// allKeyed returns all actions that can have a key.
-func (pf *preferences) allKeyed() []settings.Action {
+// bindableActions returns all actions that can have a key.
+func (pf *preferences) bindableActions() []settings.Action {
 	letters := map[string]string{}
-	for _, l := range leaders {
+	for _, l := range leaderKeys {
 		letters[l.id] = l.key
 	}
 
@@ -145,7 +145,7 @@ func (pf *preferences) allKeyed() []settings.Action {
 		}
 	}
 
-	add("", true, pf.everywhere())
+	add("", true, pf.defaultGlobalActions())
 
 	for _, id := range paneOrder {
 		if p := pf.panes[id]; p != nil {
@@ -162,12 +162,12 @@ func (pf *preferences) withKeys(actions []pane.Action) []pane.Action {
 		return actions
 	}
 
-	own := slices.Clone(actions)
-	for i := range own {
-		own[i].Key = pf.keys.Of(own[i].ID, own[i].Key)
+	bound := slices.Clone(actions)
+	for i := range bound {
+		bound[i].Key = pf.keys.Of(bound[i].ID, bound[i].Key)
 	}
 
-	return own
+	return bound
 }
 
 // withKeyNames replaces default keys in a text by the user's keys.
@@ -177,18 +177,18 @@ func (pf *preferences) withKeyNames(text string) string {
 
 // runBoundAction runs the action of the focused pane that is bound to the pressed key. It returns false if there is
 // none.
-func (pf *preferences) pressed(focus pane.Pane, msg tea.KeyPressMsg) bool {
+func (pf *preferences) runBoundAction(focus pane.Pane, msg tea.KeyPressMsg) bool {
 	key := msg.String()
-	usual := focus.Actions()
-	for i, a := range pf.withKeys(usual) {
+	defaults := focus.Actions()
+	for i, a := range pf.withKeys(defaults) {
 		switch {
 		case a.Key != key:
 			continue
-		case usual[i].Key == key:
-			pf.doAll(focus.Update(msg))
+		case defaults[i].Key == key:
+			pf.dispatchAll(focus.Update(msg))
 		default:
 			intents, _ := pane.Press([]pane.Action{a}, key)
-			pf.doAll(intents)
+			pf.dispatchAll(intents)
 		}
 
 		return true
@@ -199,18 +199,18 @@ func (pf *preferences) pressed(focus pane.Pane, msg tea.KeyPressMsg) bool {
 
 // interceptUnboundKey reports whether the settings have removed this key from an action of the pane, and tells the user
 // if so. The pane must not receive the key in that case.
-func (pf *preferences) pressedRemoved(focus pane.Pane, key string) bool {
+func (pf *preferences) interceptUnboundKey(focus pane.Pane, key string) bool {
 	if !pf.keys.Any() || key == "esc" {
 		return false
 	}
 
 	for _, a := range focus.Actions() {
-		if now := pf.keys.Of(a.ID, a.Key); a.Key == key && now != key {
+		if boundKey := pf.keys.Of(a.ID, a.Key); a.Key == key && boundKey != key {
 			pf.message = pane.ShowStatus{
 				Text: i18n.Textf("%s does nothing here by your settings", overlay.KeyName(key)),
 			}
-			if now != "" {
-				pf.message.Text = i18n.Textf("%s is on %s by your settings", a.Title, overlay.KeyName(now))
+			if boundKey != "" {
+				pf.message.Text = i18n.Textf("%s is on %s by your settings", a.Title, overlay.KeyName(boundKey))
 			}
 			return true
 		}
@@ -220,15 +220,15 @@ func (pf *preferences) pressedRemoved(focus pane.Pane, key string) bool {
 }
 
 // userLeaderActions returns the actions that follow the leader key only because the user's settings say so.
-func (pf *preferences) ownLeaders() []pane.Action {
-	var own []pane.Action
+func (pf *preferences) userLeaderActions() []pane.Action {
+	var result []pane.Action
 	for _, a := range pf.actions {
 		key := pf.keys.After(a.ID, a.Leader)
 		if a.Leader != "" || key == "" {
 			continue
 		}
 
-		actions := pf.everywhere()
+		actions := pf.defaultGlobalActions()
 		if a.Place != "" {
 			actions = pf.panes[a.Place].Actions()
 		}
@@ -236,19 +236,19 @@ func (pf *preferences) ownLeaders() []pane.Action {
 		for _, found := range actions {
 			if found.ID == a.ID {
 				found.Key = key
-				own = append(own, found)
+				result = append(result, found)
 			}
 		}
 	}
 
-	return own
+	return result
 }
 
 // showSettings lists all settings with their values, and the problems of the file. Selecting one asks for a new
 // value.
 func (pf *preferences) showSettings() {
 	var items []overlay.Item
-	for _, p := range pf.problems() {
+	for _, p := range pf.settingsProblems() {
 		items = append(items, overlay.Item{
 			Title: i18n.FromError(p),
 			Do: func() []pane.Intent {
@@ -259,20 +259,20 @@ func (pf *preferences) showSettings() {
 	}
 
 	for _, s := range settings.All {
-		now := cmp.Or(pf.cfg.Preferences[s.Name], s.Usual())
+		current := cmp.Or(pf.cfg.Preferences[s.Name], s.Usual())
 		items = append(items, overlay.Item{
-			Title:  i18n.Textf("%s = %s", s.Name, now),
+			Title:  i18n.Textf("%s = %s", s.Name, current),
 			Detail: s.Title,
 			Do: func() []pane.Intent {
-				return []pane.Intent{pf.settingChoices(s, now)}
+				return []pane.Intent{pf.settingChoices(s, current)}
 			},
 		})
 	}
 
 	for _, a := range pf.actions {
-		if now := pf.keys.Of(a.ID, a.Key); now != a.Key {
+		if current := pf.keys.Of(a.ID, a.Key); current != a.Key {
 			items = append(items, overlay.Item{
-				Title:  i18n.Raw(settings.KeyOf + a.ID + " = " + cmp.Or(now, "none")),
+				Title:  i18n.Raw(settings.KeyOf + a.ID + " = " + cmp.Or(current, "none")),
 				Detail: i18n.Textf("usually %s", cmp.Or(overlay.KeyName(a.Key), "none")),
 				Do: func() []pane.Intent {
 					pf.editSettings()
@@ -282,28 +282,28 @@ func (pf *preferences) showSettings() {
 		}
 	}
 
-	pf.push(overlay.NewChoiceOf("Settings", items))
+	pf.pushOverlay(overlay.NewChoiceOf("Settings", items))
 }
 
 // settingChoices returns a dialog for the value of a setting.
-func (pf *preferences) settingChoices(s settings.Setting, now string) pane.Intent {
+func (pf *preferences) settingChoices(s settings.Setting, current string) pane.Intent {
 	c := pane.Choose{Title: i18n.Textf("%s: %s", s.Name, s.Title)}
 	for i, v := range s.Values {
-		if v.Word == now {
+		if v.Word == current {
 			c.At = i
 		}
 		title := i18n.Textf("%s: %s", v.Word, v.Means)
 		c.Options = append(c.Options,
-			act("settings."+v.Word, fmt.Sprint(i+1), title, "", func() { pf.set(s.Name, v.Word) }))
+			newAction("settings."+v.Word, fmt.Sprint(i+1), title, "", func() { pf.changeSetting(s.Name, v.Word) }))
 	}
 
 	return c
 }
 
-// set changes a setting, and stores it.
-func (pf *preferences) set(name, value string) {
-	pf.keep(name, value)
-	pf.apply()
+// changeSetting changes a setting, and stores it.
+func (pf *preferences) changeSetting(name, value string) {
+	pf.savePreference(name, value)
+	pf.applySettings()
 	pf.message = pane.ShowStatus{Text: i18n.Textf("%s = %s", name, value)}
 }
 
@@ -315,41 +315,41 @@ func (pf *preferences) editSettings() {
 // nextTheme selects the next theme.
 func (pf *preferences) nextTheme() {
 	words := settings.All[0].Values
-	at := slices.IndexFunc(words, func(v settings.Value) bool { return v.Word == pf.theme })
-	pf.set("theme", words[(max(at, 0)+1)%len(words)].Word)
+	at := slices.IndexFunc(words, func(v settings.Value) bool { return v.Word == pf.themeName })
+	pf.changeSetting("theme", words[(max(at, 0)+1)%len(words)].Word)
 
-	pf.message = pane.ShowStatus{Text: i18n.Textf("theme: %s", pf.theme)}
-	if pf.theme == "auto" {
-		pf.message.Text = i18n.Textf("theme: %s, as the terminal is", pf.th.Name())
+	pf.message = pane.ShowStatus{Text: i18n.Textf("theme: %s", pf.themeName)}
+	if pf.themeName == "auto" {
+		pf.message.Text = i18n.Textf("theme: %s, as the terminal is", pf.theme.Name())
 	}
 }
 
-func (pf *preferences) nextMouse() {
+func (pf *preferences) toggleMouse() {
 	if pf.mouse {
-		pf.set("mouse", "off")
+		pf.changeSetting("mouse", "off")
 		return
 	}
-	pf.set("mouse", "on")
+	pf.changeSetting("mouse", "on")
 }
 
-// still reports whether animations are disabled.
-func (pf *preferences) still() bool { return pf.cfg.Preferences["motion"] == "less" }
+// isMotionReduced reports whether animations are disabled.
+func (pf *preferences) isMotionReduced() bool { return pf.cfg.Preferences["motion"] == "less" }
 
 func (pf *preferences) motionTitle() i18n.Text {
-	if pf.still() {
+	if pf.isMotionReduced() {
 		return "Animate messages on the picture"
 	}
 	return "Less motion: messages highlight their connection"
 }
 
-func (pf *preferences) nextMotion() {
+func (pf *preferences) toggleMotion() {
 	next := "less"
-	if pf.still() {
+	if pf.isMotionReduced() {
 		next = "all"
 	}
 
-	pf.keep("motion", next)
-	pf.picture.Still(pf.still())
+	pf.savePreference("motion", next)
+	pf.diagram.Still(pf.isMotionReduced())
 }
 
 func (pf *preferences) mouseTitle() i18n.Text {
@@ -360,26 +360,26 @@ func (pf *preferences) mouseTitle() i18n.Text {
 }
 
 // updateTheme selects the theme that matches the settings and the terminal.
-func (pf *preferences) retheme() {
-	pf.th = theme.Choose(pf.cfg.Getenv, pf.dark)
-	switch pf.theme {
+func (pf *preferences) updateTheme() {
+	pf.theme = theme.Choose(pf.cfg.Getenv, pf.dark)
+	switch pf.themeName {
 	case "dark", "light":
-		pf.th = theme.Choose(pf.cfg.Getenv, pf.theme == "dark")
+		pf.theme = theme.Choose(pf.cfg.Getenv, pf.themeName == "dark")
 	case "plain":
-		pf.th = theme.Plain().WithGlyphs(pf.th.Glyphs())
+		pf.theme = theme.Plain().WithGlyphs(pf.theme.Glyphs())
 	case "contrast":
-		pf.th = theme.Contrast(pf.dark).WithGlyphs(pf.th.Glyphs())
+		pf.theme = theme.Contrast(pf.dark).WithGlyphs(pf.theme.Glyphs())
 	case "ascii":
-		pf.th = theme.ASCII()
+		pf.theme = theme.ASCII()
 	}
 
-	pf.th = pf.th.In(pf.colors).Speaking(pf.cfg.Language)
-	pf.dirty = true
+	pf.theme = pf.theme.In(pf.colors).Speaking(pf.cfg.Language)
+	pf.needsRedraw = true
 }
 
 // savePreference changes a preference and stores it in the background. A failure is only shown, because the user can
 // choose again.
-func (pf *preferences) keep(name, value string) {
+func (pf *preferences) savePreference(name, value string) {
 	if pf.cfg.Preferences[name] == value {
 		return
 	}
@@ -390,9 +390,9 @@ func (pf *preferences) keep(name, value string) {
 		return
 	}
 
-	pf.later(func() tea.Msg {
+	pf.queueCmd(func() tea.Msg {
 		if err := pf.cfg.SavePreference(name, value); err != nil {
-			return outcome(func() { pf.message = problem(err) })
+			return callbackMsg(func() { pf.message = errorStatus(err) })
 		}
 		return nil
 	})

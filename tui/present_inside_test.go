@@ -15,7 +15,7 @@ func (m *Model) Present() *live.View {
 }
 
 // StepsDone returns how many steps of the open exercise are done.
-func (m *Model) StepsDone() int { return m.lessons.learner.now.StepsDone() }
+func (m *Model) StepsDone() int { return m.lessons.state.pane.StepsDone() }
 
 // Cells is a model that draws its cells as in [Show]. It does not render them as a string too, which costs much time
 // and which a driver does not read.
@@ -26,4 +26,4 @@ func (c Cells) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	return c, cmd
 }
 
-func (c Cells) View() tea.View { return c.face() }
+func (c Cells) View() tea.View { return c.prepareView() }

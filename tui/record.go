@@ -46,15 +46,15 @@ func ReadRecord(file string) (Record, error) {
 }
 
 // askWhereToSave asks for the name of a trace file.
-func (rs *runs) askWhereToSave() {
-	rs.do(pane.Ask{
+func (rc *runController) askWhereToSave() {
+	rc.dispatch(pane.Ask{
 		Title: "Save the trace of this run",
 		Hint:  "the file",
 		Text:  "run.jsonl",
 		Then: func(file string) []pane.Intent {
 			file = strings.TrimSpace(file)
 			if file != "" {
-				rs.saveTrace(file, false)
+				rc.saveTrace(file, false)
 			}
 			return nil
 		},
@@ -62,16 +62,20 @@ func (rs *runs) askWhereToSave() {
 }
 
 // saveTrace writes the trace of the run. It replaces an existing file only if the user agrees.
-func (rs *runs) saveTrace(file string, replace bool) {
-	t := rs.past.tape.Whole()
-	rs.later(func() tea.Msg {
+func (rc *runController) saveTrace(file string, replace bool) {
+	t := rc.past.recording.Whole()
+	rc.queueCmd(func() tea.Msg {
 		if _, err := os.Stat(file); !replace && !errors.Is(err, os.ErrNotExist) {
-			return outcome(func() {
+			return callbackMsg(func() {
 				lines := []i18n.Text{"There is such a file already."}
-				rs.do(pane.Confirm{Title: i18n.Textf("Replace %s?", file), Lines: lines, Then: func() []pane.Intent {
-					rs.saveTrace(file, true)
-					return nil
-				}})
+				rc.dispatch(pane.Confirm{
+					Title: i18n.Textf("Replace %s?", file),
+					Lines: lines,
+					Then: func() []pane.Intent {
+						rc.saveTrace(file, true)
+						return nil
+					},
+				})
 			})
 		}
 
@@ -81,42 +85,42 @@ func (rs *runs) saveTrace(file string, replace bool) {
 			err = workspace.ReplaceFile(file, b.String())
 		}
 
-		return outcome(func() {
-			rs.message = pane.ShowStatus{
+		return callbackMsg(func() {
+			rc.message = pane.ShowStatus{
 				Text: i18n.Textf("saved %s in %s", i18n.Plural(t.Len(), "%d event", "%d events"), file),
 			}
 			if err != nil {
-				rs.message = problem(err)
+				rc.message = errorStatus(err)
 			}
 		})
 	})
 }
 
-// recordOff explains why no trace can be opened; "" if one can.
-func (rs *runs) recordOff() i18n.Text {
-	if rs.run != nil {
+// whyCannotOpenTrace returns the reason why no trace can be opened, or "" if one can.
+func (rc *runController) whyCannotOpenTrace() i18n.Text {
+	if rc.run != nil {
 		return "end the run first"
 	}
-	return rs.jobs.busy()
+	return rc.jobs.whyBusy()
 }
 
-// askWhatToOpen asks for a trace file, reads it outside of the loop, and shows it.
-func (rs *runs) askWhatToOpen() {
-	rs.do(pane.Ask{
+// askWhatToOpen asks for a trace file, reads it in the background, and shows it.
+func (rc *runController) askWhatToOpen() {
+	rc.dispatch(pane.Ask{
 		Title: "Open the trace of a run",
 		Hint:  "a file of roboconf sim --trace, or one saved here",
 		Text:  "run.jsonl",
 		Then: func(file string) []pane.Intent {
 			var r Record
-			rs.jobs.work("reading the trace", func(context.Context, func(i18n.Text)) (err error) {
+			rc.jobs.start("reading the trace", func(context.Context, func(i18n.Text)) (err error) {
 				r, err = ReadRecord(strings.TrimSpace(file))
 				return err
 			}, func(err error) {
 				if err != nil {
-					rs.message = problem(err)
+					rc.message = errorStatus(err)
 					return
 				}
-				rs.play(r)
+				rc.showRecord(r)
 			})
 
 			return nil
@@ -125,47 +129,49 @@ func (rs *runs) askWhatToOpen() {
 }
 
 // showRecord shows a recorded run at its end. The user can then go to each of its entries.
-func (rs *runs) play(r Record) {
-	if !rs.checkModel("cannot show a trace: %s") {
+func (rc *runController) showRecord(r Record) {
+	if !rc.checkModel("cannot show a trace: %s") {
 		return
 	}
 
-	app := rs.snap.Result.App
-	rs.past = pastView{record: true}
-	rs.past.tape.Take(history.Record(r.Name, r.Trace, app))
-	rs.past.view = rs.past.tape.At(r.Trace.Len() - 1)
-	rs.lens(Run, "timeline")
-	rs.showRun()
+	app := rc.snap.Result.App
+	rc.past = pastView{traceOnly: true}
+	rc.past.recording.Take(history.Record(r.Name, r.Trace, app))
+	rc.past.view = rc.past.recording.At(r.Trace.Len() - 1)
+	rc.switchLens(Run, "timeline")
+	rc.showRun()
 
 	events := i18n.Plural(r.Trace.Len(), "%d event", "%d events")
-	rs.message = pane.ShowStatus{
+	rc.message = pane.ShowStatus{
 		Text: i18n.Textf("%s: %s; Enter goes to one, F5 goes on, Shift+F5 closes", r.Name, events),
 	}
 	if strangers := history.Strangers(r.Trace, app); len(strangers) > 0 {
 		text := i18n.Textf("this application does not have what the trace tells of: %s", strings.Join(strangers, ", "))
-		rs.message = pane.ShowStatus{Text: text, Problem: true}
+		rc.message = pane.ShowStatus{Text: text, Problem: true}
 	}
 }
 
 // simulateFromRecord creates a simulation with the states of the displayed entry of a recorded run, and applies a
 // change to it.
-func (rs *runs) playOn(change []scenario.Step) {
-	v := rs.past.view
-	ws := rs.ws
+func (rc *runController) simulateFromRecord(change []scenario.Step) {
+	v := rc.past.view
+	ws := rc.ws
 
-	cfg := rs.cfg
+	cfg := rc.cfg
 	var o simulator.Options
-	fresh := func() session.World { return cfg.NewWorld(v.App, o) }
+	newWorld := func() session.World { return cfg.NewWorld(v.App, o) }
 	var w session.World
-	rs.jobs.work(i18n.Textf("going back to %s", pane.Clock(v.Now)), func(ctx context.Context, _ func(i18n.Text)) error {
+
+	title := i18n.Textf("going back to %s", pane.Clock(v.Now))
+	rc.jobs.start(title, func(ctx context.Context, _ func(i18n.Text)) error {
 		o, _ = simulationOptions(cfg, ws) // the valid lines of a profile are used even if others have errors
-		w = fresh()
+		w = newWorld()
 		whatif.Bring(w, v.Statuses, nil)
 		return ctx.Err()
 	}, func(error) {
-		rs.branches = branches{fresh: fresh, name: i18n.Textf("from %s of %s", pane.Clock(v.Now), v.Record)}
-		rs.showSession(session.New(w, v.App, firstSpeed))
-		rs.message = pane.ShowStatus{Text: i18n.Textf("a simulation goes on %s", rs.branches.name)}
-		rs.perform(change)
+		rc.branches = branches{newWorld: newWorld, name: i18n.Textf("from %s of %s", pane.Clock(v.Now), v.Record)}
+		rc.showSession(session.New(w, v.App, initialSpeed))
+		rc.message = pane.ShowStatus{Text: i18n.Textf("a simulation goes on %s", rc.branches.name)}
+		rc.executeSteps(change)
 	})
 }

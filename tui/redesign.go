@@ -19,54 +19,54 @@ type editFunc = func(context.Context, *edit.Draft) error
 // editApplication computes a change in the background, lets the user confirm its cautions, and writes it as one step
 // that can be undone. The status bar shows the title that apply has passed to Draft.Entitle. Edits that arrive in the
 // meantime are queued.
-func (ap *applications) redesign(do editFunc) {
-	if ap.designing {
-		ap.designs = append(ap.designs, do)
+func (ap *appController) editApplication(apply editFunc) {
+	if ap.editInProgress {
+		ap.pendingEdits = append(ap.pendingEdits, apply)
 		return
 	}
 
 	ap.whenSaved("Save these files, then change the application?", func() {
-		var c *edit.Change
+		var change *edit.Change
 		dir := ap.ws.Dir()
 		lang := ap.cfg.Language
-		ap.designStep(func() (err error) {
-			c, err = draft(dir, lang, do)
+		ap.runEditStep(func() (err error) {
+			change, err = draftChange(dir, lang, apply)
 			return err
 		}, func() {
-			if len(c.Cautions) == 0 {
-				ap.writeChange(c, nil)
+			if len(change.Cautions) == 0 {
+				ap.writeChange(change, nil)
 				return
 			}
 
 			ask := pane.Confirm{Title: "Change the application?", Then: func() []pane.Intent {
-				ap.writeChange(c, nil)
+				ap.writeChange(change, nil)
 				return nil
 			}}
 
-			if c.Title != "" {
-				ask.Lines = []i18n.Text{i18n.Textf("If you agree: %s", c.Title.MapRaw(oneLine))}
+			if change.Title != "" {
+				ask.Lines = []i18n.Text{i18n.Textf("If you agree: %s", change.Title.MapRaw(oneLine))}
 			}
 
-			for _, caution := range c.Cautions {
+			for _, caution := range change.Cautions {
 				ask.Lines = append(ask.Lines, i18n.Textf("! %s", caution.MapRaw(oneLine)))
 			}
 
-			ap.designs = nil
-			ap.do(ask)
+			ap.pendingEdits = nil
+			ap.dispatch(ask)
 		})
 	})
 }
 
 // whenSaved calls then once all text is saved, because changes are computed from the files on disk. It asks before it
 // saves.
-func (ap *applications) whenSaved(question i18n.Text, then func()) {
-	if files := ap.unsaved(); len(files) > 0 {
-		ap.do(pane.Confirm{
+func (ap *appController) whenSaved(question i18n.Text, then func()) {
+	if files := ap.unsavedFiles(); len(files) > 0 {
+		ap.dispatch(pane.Confirm{
 			Title: question,
-			Lines: indented(files),
+			Lines: indentedLines(files),
 			Yes:   true,
 			Then: func() []pane.Intent {
-				ap.texts.savedAll(then)
+				ap.files.saveAllThen(then)
 				return nil
 			},
 		})
@@ -79,30 +79,30 @@ func (ap *applications) whenSaved(question i18n.Text, then func()) {
 
 // runEditStep runs work in the background, calls then if it succeeds, and continues with the next pending edit. An
 // error drops the pending edits.
-func (ap *applications) designStep(work func() error, then func()) {
+func (ap *appController) runEditStep(work func() error, then func()) {
 	ws := ap.ws
-	ap.designing = true
-	ap.later(func() tea.Msg {
+	ap.editInProgress = true
+	ap.queueCmd(func() tea.Msg {
 		err := work()
-		return outcome(func() {
-			ap.designing = false
+		return callbackMsg(func() {
+			ap.editInProgress = false
 
 			if ap.ws != ws || err != nil {
-				ap.designs = nil
+				ap.pendingEdits = nil
 			}
 
 			switch {
 			case ap.ws != ws:
 				// The user has opened another application in the meantime.
 			case err != nil:
-				ap.do(pane.Read{Title: "Nothing was changed", Text: i18n.FromError(err).MapRaw(sanitize.Plain)})
+				ap.dispatch(pane.Read{Title: "Nothing was changed", Text: i18n.FromError(err).MapRaw(sanitize.Plain)})
 			default:
 				then()
 			}
 
-			if waiting := ap.designs; !ap.designing && len(waiting) > 0 {
-				ap.designs = waiting[1:]
-				ap.redesign(waiting[0])
+			if waiting := ap.pendingEdits; !ap.editInProgress && len(waiting) > 0 {
+				ap.pendingEdits = waiting[1:]
+				ap.editApplication(waiting[0])
 			}
 		})
 	})
@@ -110,59 +110,59 @@ func (ap *applications) designStep(work func() error, then func()) {
 
 // whyCannotWrite returns the reason why no change can be written now, or "". A running reload does not prevent a
 // change, because the next reload replaces it.
-func (ap *applications) writeOff() i18n.Text {
-	if ap.runs.jobs.job == ap.runs.reloading {
+func (ap *appController) whyCannotWrite() i18n.Text {
+	if ap.runs.jobs.current == ap.runs.reloadJob {
 		return ""
 	}
-	return ap.runs.jobs.busy()
+	return ap.runs.jobs.whyBusy()
 }
 
 // writeChange writes a change as one step that can be undone, selects its subject, and updates the run. then may be
 // nil.
-func (ap *applications) writeChange(c *edit.Change, then func()) {
+func (ap *appController) writeChange(c *edit.Change, then func()) {
 	if len(c.Files) == 0 {
 		ap.message = pane.ShowStatus{Text: "nothing to change: the application has that already"}
 		return
 	}
 
-	if off := ap.writeOff(); off != "" {
+	if off := ap.whyCannotWrite(); off != "" {
 		ap.message = pane.ShowStatus{Text: off, Problem: true}
 		ap.typedAhead = nil
 		return
 	}
 
 	var changed []workspace.Change
-	var unread error
+	var rescanErr error
 
 	ws := ap.ws
 	step := &undoStep{title: cmp.Or(c.Title, "changed the application").MapRaw(oneLine)}
-	step.back = func() { ap.undoAdding(step, c) }
-	ap.designStep(func() error {
+	step.undo = func() { ap.undoWrittenChange(step, c) }
+	ap.runEditStep(func() error {
 		err := c.Write(context.Background())
 		if err == nil {
-			_, changed, unread = ws.Rescan()
+			_, changed, rescanErr = ws.Rescan()
 		}
 		return err
 	}, func() {
-		ap.texts.rescanned(ws, changed, nil)
+		ap.files.handleRescan(ws, changed, nil)
 		ap.message = pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", step.title)}
 		if c.Code != "" {
 			ap.message.Text = i18n.Textf("%s; ^O opens it", step.title)
 		}
 
-		ap.runs.edits.record(step)
+		ap.runs.edits.pushUndoStep(step)
 
 		if c.Subject != "" {
-			ap.selects(pane.Selected{Instance: c.Subject})
+			ap.setSelection(pane.Selected{Instance: c.Subject})
 		}
 		if then != nil {
 			then()
 		}
 
-		ap.followFiles()
+		ap.applyWrittenFiles()
 
-		if unread != nil {
-			ap.message = problem(unread)
+		if rescanErr != nil {
+			ap.message = errorStatus(rescanErr)
 		}
 	})
 }

@@ -33,27 +33,27 @@ const (
 )
 
 // reloadActions returns the actions of live reload.
-func (rs *runs) reloadActions() []pane.Action {
-	var never i18n.Text
+func (rc *runController) reloadActions() []pane.Action {
+	var environmentOff i18n.Text
 
 	title := i18n.Text("Turn live reload on: saved files reach the lab at once")
-	if settings.LiveReload(rs.cfg.Preferences) {
+	if settings.LiveReload(rc.cfg.Preferences) {
 		title = "Turn live reload off: the lab changes only on request"
 	}
 
-	if rs.inEnvironment() {
-		never = "an environment is never reloaded: F5 shows the plan"
+	if rc.inEnvironment() {
+		environmentOff = "an environment is never reloaded: F5 shows the plan"
 	}
 
-	now := cmp.Or(rs.kind().Lacks(live.Reload), never)
+	reloadOff := cmp.Or(rc.kind().Lacks(live.Reload), environmentOff)
 	return []pane.Action{
-		act("run.reload", "shift+f4", "Reload now: save, then upgrade the outdated instances", now, func() {
-			rs.texts.savedAll(func() { rs.reloadDue = reloadWanted })
+		newAction("run.reload", "shift+f4", "Reload now: save, then upgrade the outdated instances", reloadOff, func() {
+			rc.files.saveAllThen(func() { rc.reloadDue = reloadWanted })
 		}),
-		act("run.eager", "shift+f2", title, never, rs.toggleLiveReload),
-		act("run.migrate", "", "Run migrations again", now, func() {
-			if saver, ok := rs.lab.(live.Saver); ok {
-				rs.message = pane.ShowStatus{Text: "running the migrations"}
+		newAction("run.eager", "shift+f2", title, environmentOff, rc.toggleLiveReload),
+		newAction("run.migrate", "", "Run migrations again", reloadOff, func() {
+			if saver, ok := rc.lab.(live.Saver); ok {
+				rc.message = pane.ShowStatus{Text: "running the migrations"}
 				saver.Migrate()
 			}
 		}),
@@ -61,104 +61,108 @@ func (rs *runs) reloadActions() []pane.Action {
 }
 
 // inLocalLab reports whether the open run is a lab of this host.
-func (rs *runs) inLocalLab() bool { return rs.kind() == live.Deployment && !rs.inEnvironment() }
+func (rc *runController) inLocalLab() bool {
+	return rc.kind() == live.Deployment && !rc.inEnvironment()
+}
 
 // isLiveReloadOn reports whether saved files are applied to the open run immediately.
-func (rs *runs) liveReload() bool { return rs.inLocalLab() && settings.LiveReload(rs.cfg.Preferences) }
+func (rc *runController) isLiveReloadOn() bool {
+	return rc.inLocalLab() && settings.LiveReload(rc.cfg.Preferences)
+}
 
 // handleLabSaves shows what the lab has done with the files that were saved in its project. If a saved file needs a
 // build, it reloads the lab.
-func (rs *runs) followSaves() {
-	saver, ok := rs.lab.(live.Saver)
+func (rc *runController) handleLabSaves() {
+	saver, ok := rc.lab.(live.Saver)
 	if !ok {
 		return
 	}
 
-	saves := saver.FollowSaves(rs.liveReload())
+	saves := saver.FollowSaves(rc.isLiveReloadOn())
 	if len(saves) > 0 {
-		rs.followProject()
+		rc.indexProjectFiles()
 	}
 
 	for _, s := range saves {
 		if s.Rebuild {
-			rs.rebuilt = s
-			rs.applySaved()
+			rc.pendingRebuild = s
+			rc.applySavedFiles()
 			continue
 		}
 
-		rs.noteSave(s)
-		rs.message = pane.ShowStatus{Text: s.Line().MapRaw(sanitize.Plain), Problem: len(s.Problems) > 0}
-		rs.request = nil
+		rc.recordSave(s)
+		rc.message = pane.ShowStatus{Text: s.Line().MapRaw(sanitize.Plain), Problem: len(s.Problems) > 0}
+		rc.request = nil
 	}
 }
 
-func (rs *runs) toggleLiveReload() {
-	defer rs.followSaves()
+func (rc *runController) toggleLiveReload() {
+	defer rc.handleLabSaves()
 
-	if settings.LiveReload(rs.cfg.Preferences) {
-		rs.prefs.keep(settings.LiveReloadName, "off")
-		rs.reloadDue = noReload
-		rs.message = pane.ShowStatus{Text: "live reload is off"}
+	if settings.LiveReload(rc.cfg.Preferences) {
+		rc.prefs.savePreference(settings.LiveReloadName, "off")
+		rc.reloadDue = noReload
+		rc.message = pane.ShowStatus{Text: "live reload is off"}
 		return
 	}
 
-	rs.prefs.keep(settings.LiveReloadName, "on")
-	rs.message = pane.ShowStatus{Text: "live reload is on"}
-	rs.applySaved()
+	rc.prefs.savePreference(settings.LiveReloadName, "on")
+	rc.message = pane.ShowStatus{Text: "live reload is on"}
+	rc.applySavedFiles()
 
-	if rs.reloadDue == reloadSaved {
-		rs.reloadDue = reloadWanted
+	if rc.reloadDue == reloadSaved {
+		rc.reloadDue = reloadWanted
 	}
 }
 
 // reloadTitle returns the text about live reload for the title bar, or "" unless a lab on this host is open.
-func (rs *runs) reloadTitle() i18n.Text {
+func (rc *runController) reloadTitle() i18n.Text {
 	switch {
-	case rs.reloadWaits():
+	case rc.isReloadWaiting():
 		return "reload waits"
-	case rs.lag == lagging:
+	case rc.lag == lagging:
 		return "is behind"
-	case rs.liveReload():
+	case rc.isLiveReloadOn():
 		return "live reload"
-	case rs.inLocalLab():
+	case rc.inLocalLab():
 		return "reload off"
 	}
 
 	return ""
 }
 
-// reloadWaits reports whether a reload waits for unsaved text, which may belong to the same change.
-func (rs *runs) reloadWaits() bool {
-	return rs.reloadDue != noReload && rs.inLocalLab() && len(rs.snap.Dirty) > 0
+// isReloadWaiting reports whether a reload waits for unsaved text, which may belong to the same change.
+func (rc *runController) isReloadWaiting() bool {
+	return rc.reloadDue != noReload && rc.inLocalLab() && len(rc.snap.Dirty) > 0
 }
 
 // shouldOfferReload reports whether the lab has outdated instances that nothing is about to upgrade.
-func (rs *runs) offersReload(v *live.View) bool {
-	return rs.inLocalLab() && !v.Rollout.HasSteps() && slices.ContainsFunc(v.Statuses, func(s manager.Status) bool {
+func (rc *runController) shouldOfferReload(v *live.View) bool {
+	return rc.inLocalLab() && !v.Rollout.HasSteps() && slices.ContainsFunc(v.Statuses, func(s manager.Status) bool {
 		return explain.Needs(s) != message.UpToDate
 	})
 }
 
 // applySavedFiles reacts to a change of the saved files in a lab on this host. It reloads the lab, or marks the
 // instances that a reload would upgrade. It never makes the first deployment.
-func (rs *runs) applySaved() {
+func (rc *runController) applySavedFiles() {
 	deployed := func(s manager.Status) bool { return s.State != lifecycle.NotDeployed || s.Failure != nil }
-	switch lab := rs.lab; {
-	case !rs.inLocalLab():
+	switch lab := rc.lab; {
+	case !rc.inLocalLab():
 		// Only a lab on this host follows the saved files.
-	case rs.jobs.job == nil && !slices.ContainsFunc(lab.View().Statuses, deployed):
+	case rc.jobs.current == nil && !slices.ContainsFunc(lab.View().Statuses, deployed):
 		// Nothing is deployed yet.
-	case rs.liveReload() && rs.yields():
+	case rc.isLiveReloadOn() && rc.yieldToOtherProcess():
 		// Another process reloads the lab.
-	case rs.liveReload():
-		rs.reloadDue = max(rs.reloadDue, reloadSaved)
-		if rs.reloadWaits() && !rs.message.Problem {
-			rs.reloadNote = i18n.Textf("the reload waits for unsaved text; ^K s saves it: %s",
-				strings.Join(rs.unsaved(), ", "))
-			rs.message = pane.ShowStatus{Text: rs.reloadNote}
+	case rc.isLiveReloadOn():
+		rc.reloadDue = max(rc.reloadDue, reloadSaved)
+		if rc.isReloadWaiting() && !rc.message.Problem {
+			rc.reloadNote = i18n.Textf("the reload waits for unsaved text; ^K s saves it: %s",
+				strings.Join(rc.unsavedFiles(), ", "))
+			rc.message = pane.ShowStatus{Text: rc.reloadNote}
 		}
 	default:
-		rs.later(func() tea.Msg {
+		rc.queueCmd(func() tea.Msg {
 			_, _ = lab.ProposeReload(context.Background()) // the next plan that the user requests reports the error
 			return nil
 		})
@@ -166,15 +170,15 @@ func (rs *runs) applySaved() {
 }
 
 // yieldToOtherProcess reports whether another process applies the saved files to the lab, and tells the user if so.
-func (rs *runs) yields() bool {
-	saver, ok := rs.lab.(live.Saver)
+func (rc *runController) yieldToOtherProcess() bool {
+	saver, ok := rc.lab.(live.Saver)
 	if !ok {
 		return false
 	}
 
 	other := saver.Yields()
-	if other != "" && !rs.message.Problem {
-		rs.message = pane.ShowStatus{Text: other}
+	if other != "" && !rc.message.Problem {
+		rc.message = pane.ShowStatus{Text: other}
 	}
 
 	return other != ""
@@ -182,90 +186,90 @@ func (rs *runs) yields() bool {
 
 // reloadIfDue starts the reload that is due. It replaces a reload that is still running, but waits for any other job
 // and for unsaved text.
-func (rs *runs) reloadIfDue() {
-	cause := rs.reloadDue
-	isOtherJobRunning := rs.jobs.job != nil && rs.jobs.job != rs.reloading
-	if cause == noReload || rs.reloadWaits() || isOtherJobRunning {
+func (rc *runController) reloadIfDue() {
+	cause := rc.reloadDue
+	isOtherJobRunning := rc.jobs.current != nil && rc.jobs.current != rc.reloadJob
+	if cause == noReload || rc.isReloadWaiting() || isOtherJobRunning {
 		return
 	}
 
-	rs.reloadDue = noReload
+	rc.reloadDue = noReload
 
-	if !rs.inLocalLab() {
+	if !rc.inLocalLab() {
 		return
 	}
 
-	if err := session.Refusal(rs.snap.Problems); err != nil {
-		rs.message = pane.ShowStatus{Text: i18n.Textf("not reloaded: %s", err), Problem: true}
-		if at := rs.snap.Problems[slices.IndexFunc(rs.snap.Problems, check.Blocks)].Place; !at.IsZero() {
-			rs.message.Cause = pane.Open{File: at.File, Span: at.Span}
+	if err := session.Refusal(rc.snap.Problems); err != nil {
+		rc.message = pane.ShowStatus{Text: i18n.Textf("not reloaded: %s", err), Problem: true}
+		if at := rc.snap.Problems[slices.IndexFunc(rc.snap.Problems, check.Blocks)].Place; !at.IsZero() {
+			rc.message.Cause = pane.Open{File: at.File, Span: at.Span}
 		}
 		return
 	}
 
-	rs.jobs.abandon()
-	rs.reload(cause)
+	rc.jobs.abandon()
+	rc.reloadLab(cause)
 }
 
-// reload applies the saved files to the lab and upgrades its instances. A plan that needs a confirmation is shown
+// reloadLab applies the saved files to the lab and upgrades its instances. A plan that needs a confirmation is shown
 // instead.
-func (rs *runs) reload(cause reloadCause) {
+func (rc *runController) reloadLab(cause reloadCause) {
 	var plan live.Plan
-	lab := rs.lab
+	lab := rc.lab
 	applied := false
 
-	r := newRequest(rs.run)
-	r.save = rs.rebuilt
-	rs.rebuilt = present.Save{}
-	rs.request = r
+	r := newRequest(rc.run)
+	r.save = rc.pendingRebuild
+	rc.pendingRebuild = present.Save{}
+	rc.request = r
 
-	if rs.message.Problem || rs.message.Text == rs.reloadNote {
-		rs.message = pane.ShowStatus{}
+	if rc.message.Problem || rc.message.Text == rc.reloadNote {
+		rc.message = pane.ShowStatus{}
 	}
 
-	rs.jobs.work("reloading", func(ctx context.Context, progress func(i18n.Text)) (err error) {
+	rc.jobs.start("reloading", func(ctx context.Context, progress func(i18n.Text)) (err error) {
 		plan, applied, err = consent.Reload(ctx, lab, cause == reloadWanted, progress)
 		return err
 	}, func(err error) {
-		if rs.lab != lab {
+		if rc.lab != lab {
 			return
 		}
 
-		rs.drop(rs.planDialog) // the dialog asks about earlier files
+		rc.closeOverlay(rc.planDialog) // the dialog asks about earlier files
 
 		switch {
 		case applied:
-			rs.reloaded(r, plan, err)
+			rc.reportReload(r, plan, err)
 		case err != nil:
-			rs.message = pane.ShowStatus{Text: i18n.Textf("not reloaded: %s", i18n.FromError(err)), Problem: true}
+			rc.message = pane.ShowStatus{Text: i18n.Textf("not reloaded: %s", i18n.FromError(err)), Problem: true}
 		case len(plan.Steps) > 0:
-			rs.review(consent.Request{Unrequested: true}, plan, nil)
+			rc.reviewPlan(consent.Request{Unrequested: true}, plan, nil)
 		default:
-			rs.endLag()
+			rc.clearLag()
 		}
 	})
 
-	rs.reloading = rs.jobs.job
+	rc.reloadJob = rc.jobs.current
 }
 
 // reportReload shows the result of a reload in the status bar, because a dialog would swallow the keys of a user who is
 // typing.
-func (rs *runs) reloaded(r *request, p live.Plan, err error) {
-	rs.ran("reloaded the lab", append(rs.option.command(rs.ws.Dir()), "--restart")...)
-	rs.request = r
+func (rc *runController) reportReload(r *request, p live.Plan, err error) {
+	rc.recordCommand("reloaded the lab", append(rc.labConfig.deployCommand(rc.ws.Dir()), "--restart")...)
+	rc.request = r
 
 	switch {
 	case err == nil:
-		rs.planAccepted(p.Doable)
+		rc.handlePlanAccepted(p.Doable)
 	case !r.failed:
-		rs.message = pane.ShowStatus{Text: i18n.Textf("not reloaded: %s", i18n.FromError(err)), Problem: true}
+		rc.message = pane.ShowStatus{Text: i18n.Textf("not reloaded: %s", i18n.FromError(err)), Problem: true}
 	}
 
-	rs.showRun() // a failed instance replaces the message
+	rc.showRun() // a failed instance replaces the message
 }
 
 // labFollowsSources reports whether the open lab applies saved source files of recipes without a plan.
-func (m *Model) followsSources() bool {
+func (m *Model) labFollowsSources() bool {
 	saver, ok := m.runs.lab.(live.Saver)
-	return ok && m.runs.liveReload() && saver.FollowsSources()
+	return ok && m.runs.isLiveReloadOn() && saver.FollowsSources()
 }

@@ -3,4 +3,4 @@
 package tui
 
 // handleSuspend does nothing, because this system does not suspend processes.
-func handleStops(func() bool, func()) (end func()) { return func() {} }
+func handleSuspend(func() bool, func()) (end func()) { return func() {} }

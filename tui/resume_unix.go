@@ -12,7 +12,7 @@ import (
 
 // handleSuspend calls release before SIGTSTP suspends the process, and resume when the process continues. release
 // returns false if another program has the terminal. The returned function removes the signal handler.
-func handleStops(release func() bool, resume func()) (end func()) {
+func handleSuspend(release func() bool, resume func()) (end func()) {
 	signals := make(chan os.Signal, 2)
 	signal.Notify(signals, syscall.SIGTSTP, syscall.SIGCONT)
 	go func() {
@@ -20,7 +20,7 @@ func handleStops(release func() bool, resume func()) (end func()) {
 			switch {
 			case sig == syscall.SIGCONT:
 				resume()
-			case release() || isJob(): // ^Z in the other program suspends both, if a shell can continue them
+			case release() || isShellJob(): // ^Z in the other program suspends both, if a shell can continue them
 				// The Go runtime keeps its handler of SIGTSTP after Notify, so only SIGSTOP stops the process.
 				_ = syscall.Kill(os.Getpid(), syscall.SIGSTOP) // a process may always signal itself
 			}
@@ -35,7 +35,7 @@ func handleStops(release func() bool, resume func()) (end func()) {
 
 // isShellJob reports whether a shell with job control has started the process, which is the case if its process group
 // differs from the group of the session leader.
-func isJob() bool {
+func isShellJob() bool {
 	session, err := unix.Getsid(0)
 	group, groupErr := unix.Getpgid(0)
 	return err == nil && groupErr == nil && session != group

@@ -24,15 +24,15 @@ import (
 
 // rolloutActions returns the actions that control the open rollout. Promoting is called "Next stage", because a lens is
 // already named Promote.
-func (rs *runs) rolloutActions() []pane.Action {
+func (rc *runController) rolloutActions() []pane.Action {
 	var r manager.RolloutStatus
-	if v := rs.current(); v != nil {
+	if v := rc.currentView(); v != nil {
 		r = v.Rollout
 	}
 
 	control := func(id string, title i18n.Text, op manager.Op) pane.Action {
 		off := explain.NotForRollout(r, op).MapRaw(sanitize.Plain)
-		return actionWithIntent(id, "", title, off, pane.Operate{Op: op})
+		return newIntentAction(id, "", title, off, pane.Operate{Op: op})
 	}
 
 	return []pane.Action{
@@ -40,50 +40,50 @@ func (rs *runs) rolloutActions() []pane.Action {
 		control("rollout.continue", "Continue the rollout", manager.ContinueRollout{}),
 		control("rollout.promote", "Next stage: promote the rollout", manager.PromoteRollout{}),
 		control("rollout.abort", "Abort the rollout", manager.AbortRollout{}),
-		rs.atOnceAction(""),
+		rc.atOnceAction(""),
 	}
 }
 
 // atOnceAction returns the action that shows the plan of a full update.
-func (rs *runs) atOnceAction(key string) pane.Action {
-	off := rs.jobs.busy()
-	if rs.run == nil {
+func (rc *runController) atOnceAction(key string) pane.Action {
+	off := rc.jobs.whyBusy()
+	if rc.run == nil {
 		off = pane.NothingRuns
-	} else if rs.past.view != nil {
+	} else if rc.past.view != nil {
 		off = "time is paused while you look at the past"
 	}
 
 	const title = "Apply at once: stop all that changes, then upgrade it"
-	return act("rollout.at-once", key, title, off, func() { rs.propose(consent.Request{AtOnce: true}) })
+	return newAction("rollout.at-once", key, title, off, func() { rc.proposePlan(consent.Request{AtOnce: true}) })
 }
 
 // editRollout opens the rollout file of the open environment, or else the rollout file of the application.
-func (rs *runs) editRollout() {
-	ws := rs.ws
-	own := ".roboconf/environments/" + rs.option.Environment + ".rollout"
-	file := path.Join(rs.snap.Result.Base, model.RolloutFile)
-	rs.later(func() tea.Msg {
+func (rc *runController) editRollout() {
+	ws := rc.ws
+	own := ".roboconf/environments/" + rc.labConfig.Environment + ".rollout"
+	file := path.Join(rc.snap.Result.Base, model.RolloutFile)
+	rc.queueCmd(func() tea.Msg {
 		if _, err := ws.Read(own); err == nil {
 			file = own
 		}
-		return outcome(func() { rs.do(pane.Open{File: file}) })
+		return callbackMsg(func() { rc.dispatch(pane.Open{File: file}) })
 	})
 }
 
 // rolloutBarHeight returns the number of rows of the rollout bar. The bar shows the stage, the table of a gate, what
 // the rollout waits for, and the keys.
 func (m *Model) rolloutBarHeight() int {
-	if sides := len(m.gate().Sides); sides > 0 {
+	if sides := len(m.visibleGate().Sides); sides > 0 {
 		return 4 + sides
 	}
 	return 3
 }
 
 // visibleGate returns the comparison at the current gate, cut to the components that fit below the panes.
-func (m *Model) gate() api.Gate {
-	v := m.runs.current()
+func (m *Model) visibleGate() api.Gate {
+	v := m.runs.currentView()
 	g := v.Gate
-	n := min(len(v.Gate.Sides), m.layout.h/10)
+	n := min(len(v.Gate.Sides), m.layout.height/10)
 	if n > 0 && !g.Sides[n-1].New { // do not separate an old side from the new side that follows it
 		n--
 	}
@@ -99,17 +99,17 @@ func (m *Model) gate() api.Gate {
 
 // drawRolloutBar draws an ordered rollout below the panes.
 func (m *Model) drawRolloutBar() {
-	v := m.runs.current()
-	t := m.th
-	w := m.layout.w
+	v := m.runs.currentView()
+	t := m.theme
+	w := m.layout.width
 
 	if !v.InOrderedRollout() {
 		return
 	}
 
-	top := m.layout.h - 1 - m.layout.below
+	top := m.layout.height - 1 - m.layout.reservedRows
 	height := m.rolloutBarHeight()
-	gate := m.gate()
+	gate := m.visibleGate()
 	bar := m.grid.Sub(cell.Rect{Y: top, W: w, H: height})
 	stage := present.RolloutStage(v.Rollout).MapRaw(sanitize.Plain)
 	widget.Head(bar, t, []widget.Tab{{Title: stage, Active: true}}, "", false)
@@ -134,7 +134,7 @@ func (m *Model) drawRolloutBar() {
 
 // drawRolloutKeys draws the available actions of the rollout at the end of a line, and returns their first column.
 func (m *Model) drawRolloutKeys(y int) int {
-	t := m.th
+	t := m.theme
 
 	short := map[string]i18n.Text{
 		"rollout.pause":    "pause",
@@ -143,7 +143,7 @@ func (m *Model) drawRolloutKeys(y int) int {
 		"rollout.abort":    "abort",
 	}
 
-	keys := slices.DeleteFunc(m.sheet(), func(a pane.Action) bool { return short[a.ID] == "" || a.Off != "" })
+	keys := slices.DeleteFunc(m.leaderActions(), func(a pane.Action) bool { return short[a.ID] == "" || a.Off != "" })
 	for i, a := range keys {
 		keys[i].Title = short[a.ID]
 		if a.Key != "" {
@@ -152,7 +152,7 @@ func (m *Model) drawRolloutKeys(y int) int {
 	}
 
 	left := m.drawKeys(y, keys, t.Style(theme.Link), t.Style(theme.Text))
-	if r := m.runs.current().Rollout; r.NoReturn != "" || r.Returning {
+	if r := m.runs.currentView().Rollout; r.NoReturn != "" || r.Returning {
 		note := t.Translate("no way back")
 		if r.Returning {
 			note = t.Translate("this is the way back")

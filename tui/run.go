@@ -18,47 +18,47 @@ import (
 )
 
 // modeChecksPerSecond is how often Bubble Tea checks the modes of the terminal.
-const looks = 20
+const modeChecksPerSecond = 20
 
-// repaint requests that the frame is drawn again, because other output has overwritten it.
-type repaint struct{}
+// repaintMsg requests that the frame is drawn again, because other output has overwritten it.
+type repaintMsg struct{}
 
-// overwritten reports that the content of the terminal is unknown.
-type overwritten struct{}
+// overwrittenMsg reports that the content of the terminal is unknown.
+type overwrittenMsg struct{}
 
-// resumed reports that the process continues after it was stopped. A shell has set its own modes in the meantime.
-type resumed struct{}
+// resumedMsg reports that the process continues after it was stopped. A shell has set its own modes in the meantime.
+type resumedMsg struct{}
 
 // screenModel wraps a Model and writes its frames directly to the screen. Bubble Tea only gets the modes of the
 // terminal.
-type stage struct {
+type screenModel struct {
 	*Model
-	on    *screen.Screen
-	in    io.Reader
-	paste pasteDetector
-	drawn time.Time // when the event loop began to wait for the next message
+	screen    *screen.Screen
+	in        io.Reader
+	paste     pasteDetector
+	idleSince time.Time // when the event loop began to wait for the next message
 }
 
 // Update passes the message to the screen and to the model.
-func (s *stage) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
+func (s *screenModel) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 	switch msg.(type) {
-	case resumed:
-		_ = s.on.Resume(s.in, s.face()) // fails only if the terminal was closed, which also ends the input
-		return s, s.size                // a suspended job gets no signal about a new size
-	case overwritten:
-		s.on.Invalidate()
+	case resumedMsg:
+		_ = s.screen.Resume(s.in, s.prepareView()) // fails only if the terminal was closed, which also ends the input
+		return s, s.readWindowSize                 // a suspended job gets no signal about a new size
+	case overwrittenMsg:
+		s.screen.Invalidate()
 	}
 
-	s.on.Hear(msg)
+	s.screen.Hear(msg)
 	var cmds []tea.Cmd
 	for _, msg := range splitEscape(msg) {
-		msgs, wait := s.paste.step(msg, time.Since(s.drawn), s.keyUse())
+		msgs, wait := s.paste.step(msg, time.Since(s.idleSince), s.currentKeyEffect())
 		for _, msg := range msgs {
 			_, cmd := s.Model.Update(msg)
 			cmds = append(cmds, cmd)
 		}
 
-		if pause := pastePause(s.paste.keys); wait > 0 {
+		if pause := pastePause(s.paste.keyCount); wait > 0 {
 			cmds = append(cmds, tea.Tick(wait, func(time.Time) tea.Msg { return pause }))
 		}
 	}
@@ -68,8 +68,8 @@ func (s *stage) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 
 // readWindowSize reads the size of the terminal. It replaces tea.RequestWindowSize, because two concurrent requests are
 // a data race (Bubble Tea 2.0.9, checkResize in tty.go).
-func (s *stage) size() tea.Msg {
-	if f, ok := s.on.Output().(term.File); ok {
+func (s *screenModel) readWindowSize() tea.Msg {
+	if f, ok := s.screen.Output().(term.File); ok {
 		if width, height, err := term.GetSize(f.Fd()); err == nil {
 			return tea.WindowSizeMsg{Width: width, Height: height}
 		}
@@ -79,12 +79,12 @@ func (s *stage) size() tea.Msg {
 
 // View draws the frame and returns the modes for Bubble Tea. A write error is ignored, because the input then ends
 // too.
-func (s *stage) View() tea.View {
-	v := s.face()
-	_ = s.on.Show(s.grid, v.Cursor)
+func (s *screenModel) View() tea.View {
+	v := s.prepareView()
+	_ = s.screen.Show(s.grid, v.Cursor)
 	v.AltScreen = false
 	v.Cursor = nil
-	s.drawn = time.Now()
+	s.idleSince = time.Now()
 
 	return v
 }
@@ -128,21 +128,23 @@ func Show(ctx context.Context, cfg Config, in io.Reader, out io.Writer) error {
 	// Signals only cancel ctx. If the program also had a signal handler of its own, the two handlers could wait for
 	// each other forever.
 	var program *tea.Program
-	on := screen.Over(out, os.Environ(), func() { program.Send(repaint{}) })
-	program = tea.NewProgram(&stage{Model: m, on: on, in: in},
+	scr := screen.Over(out, os.Environ(), func() { program.Send(repaintMsg{}) })
+	program = tea.NewProgram(&screenModel{Model: m, screen: scr, in: in},
 		tea.WithContext(ctx), tea.WithoutSignalHandler(),
-		tea.WithInput(in), tea.WithOutput(on.Output()), tea.WithFPS(looks))
+		tea.WithInput(in), tea.WithOutput(scr.Output()), tea.WithFPS(modeChecksPerSecond))
 	defer m.Abandon()
 
 	restore := inputRestorer(in)
 
 	// Send runs in a goroutine, because it blocks while another program has the terminal.
-	removeHandler := handleStops(func() bool { return on.Suspend(restore) }, func() { go program.Send(resumed{}) })
+	removeHandler := handleSuspend(func() bool {
+		return scr.Suspend(restore)
+	}, func() { go program.Send(resumedMsg{}) })
 	defer removeHandler()
 
 	_, err := program.Run()
-	on.Leave()
-	kept := m.sessions.finalSave()
+	scr.Leave()
+	saveErr := m.sessions.finalSave()
 
 	switch {
 	case errors.Is(err, tea.ErrProgramPanic):
@@ -153,5 +155,5 @@ func Show(ctx context.Context, cfg Config, in io.Reader, out io.Writer) error {
 		err = i18n.Errorf("run the terminal: %w", err)
 	}
 
-	return errors.Join(err, kept)
+	return errors.Join(err, saveErr)
 }

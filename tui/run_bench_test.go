@@ -24,11 +24,11 @@ func BenchmarkKeyToBytes(b *testing.B) {
 	for _, n := range []int{100, 1000, 10000} {
 		b.Run(fmt.Sprint(n), func(b *testing.B) {
 			s := staged(b, gen.WithRecipes(gen.Application(n, n*9/10)))
-			s.do(pane.Open{File: "graph/part0.graph", Span: source.Span{Start: 5, End: 5}})
+			s.dispatch(pane.Open{File: "graph/part0.graph", Span: source.Span{Start: 5, End: 5}})
 			keys := []tea.KeyPressMsg{{Code: 'x', Text: "x"}, {Code: tea.KeyBackspace}}
 			s.Update(keys[0])
 
-			if len(s.texts.unsaved()) != 1 {
+			if len(s.files.unsavedFiles()) != 1 {
 				b.Fatal("the key changes no text")
 			}
 
@@ -49,7 +49,7 @@ func BenchmarkKeyToBytes(b *testing.B) {
 }
 
 // staged returns a terminal that shows an application.
-func staged(b *testing.B, files map[string]string) *stage {
+func staged(b *testing.B, files map[string]string) *screenModel {
 	dir := b.TempDir()
 	for name, text := range files {
 		file := filepath.Join(dir, filepath.FromSlash(name))
@@ -67,9 +67,9 @@ func staged(b *testing.B, files map[string]string) *stage {
 		b.Fatal(err)
 	}
 
-	s := &stage{
-		Model: New(Config{Workspace: ws}),
-		on:    screen.Over(io.Discard, []string{"TERM=xterm-256color"}, func() {}),
+	s := &screenModel{
+		Model:  New(Config{Workspace: ws}),
+		screen: screen.Over(io.Discard, []string{"TERM=xterm-256color"}, func() {}),
 	}
 
 	s.Update(tea.ColorProfileMsg{Profile: colorprofile.TrueColor})

@@ -27,12 +27,12 @@ import (
 
 // runController starts, changes and ends the run of the application, which is a simulation or a deployment on real
 // machines.
-type runs struct {
+type runController struct {
 	*shared
 	prefs *preferences
-	jobs  *jobs
-	texts *texts
-	edits *edits
+	jobs  *jobRunner
+	files *fileController
+	edits *editController
 
 	// run is the open run, or nil.
 	run live.Run
@@ -41,7 +41,7 @@ type runs struct {
 	// lab is set if the run is a deployment, and controls its connection.
 	lab live.Lab
 	// labConfig is the configuration with which lab was opened.
-	option Lab
+	labConfig Lab
 	// attached is true if lab was found running, and the user has not chosen it since.
 	attached bool
 	// past is the past state that is shown.
@@ -49,26 +49,26 @@ type runs struct {
 	// branches contains all runs of the simulation.
 	branches branches
 	// remedySearch is the last search for a remedy, or nil.
-	search *remedySearch
+	remedySearch *remedySearch
 	// request is the request whose result the status bar waits for, or nil.
 	request *request
 	// lastQuestion is the last question of the server that was shown.
-	asked *live.Question
+	lastQuestion *live.Question
 
 	// pendingRebuild is a save in the project that the next reload builds.
-	rebuilt present.Save
+	pendingRebuild present.Save
 	// lag says whether a lab that was opened without a plan is behind the files.
-	lag lag
+	lag lagState
 	// reloadDue is the cause of the reload that starts as soon as possible.
 	reloadDue reloadCause
 	// reloadNote is the last message about a waiting reload.
 	reloadNote i18n.Text
 	// promoteState is the state of the deployment for which the Promote pane has its plan and releases.
-	state deploymentState
+	promoteState deploymentState
 	// planQuery is the computation that the Promote pane waits for, or nil.
 	planQuery *planQuery
 	// reloadJob is the job of the last reload.
-	reloading *job
+	reloadJob *job
 	// planDialog is the last dialog that showed a plan. It may be closed.
 	planDialog overlay.Overlay
 	// destinationQueries counts the requests for destinations, because only the last answer is shown.
@@ -80,7 +80,7 @@ type runs struct {
 	// restart is the restart of a service that is in progress, or nil.
 	restart *serviceRestart
 	// checkScheduled is true while a check of deployedIn is scheduled.
-	rechecks bool
+	checkScheduled bool
 
 	// observed contains what exercises have observed about lab.
 	observed course.Real
@@ -95,58 +95,60 @@ type runs struct {
 	lastOpen *string
 }
 
-func (rs *runs) carryOut(intent pane.Intent) bool {
+func (rc *runController) handleIntent(intent pane.Intent) bool {
 	switch i := intent.(type) {
 	case pane.Operate:
-		rs.operate(i.Op)
+		rc.requestOperations(i.Op)
 	case pane.OperateAll:
-		rs.operate(i.Ops...)
+		rc.requestOperations(i.Ops...)
 	case pane.RestartInTurn:
-		rs.restartInTurn(i)
+		rc.restartInTurn(i)
 	case pane.Break:
-		rs.injectFault(i)
+		rc.injectFault(i)
 	case pane.Load:
-		rs.setLoad(i.Load)
+		rc.setLoad(i.Load)
 	case pane.ReadLog:
-		rs.readLog(i)
+		rc.showLogs(i)
 	case pane.Browse:
-		rs.browse(i)
+		rc.browseInstance(i)
 	case pane.Shell:
-		rs.shell(i.Path)
+		rc.openShell(i.Path)
 	case pane.Explain:
-		rs.explain(i.Path)
+		rc.explainState(i.Path)
 	case pane.ShowCause:
-		rs.showCause(i.Path)
+		rc.showCause(i.Path)
 	case pane.Travel:
-		rs.goToMoment(i.Entry)
+		rc.goToMoment(i.Entry)
 	case pane.Compare:
-		rs.compare(i)
+		rc.showComparison(i)
 	case promote.RefreshDestinations:
-		rs.replan()
+		rc.replan()
 	case promote.Go:
-		rs.promote(i)
+		rc.applyDisplayedPlan(i)
 	case promote.Back:
-		rs.atDestination(i.DestinationID, func() { rs.proposeInLab(consent.Request{Back: true, Release: i.Release}) })
+		rc.withDestination(i.DestinationID, func() {
+			rc.proposePlanInLab(consent.Request{Back: true, Release: i.Release})
+		})
 	case promote.Open:
-		rs.openDestination(i.DestinationID)
+		rc.openDestination(i.DestinationID)
 	case promote.Replan:
-		rs.fetchPlan()
+		rc.fetchPlan()
 	case promote.Compare:
-		rs.fetchDiff(int(i))
+		rc.fetchDiff(int(i))
 	case promote.Destroy:
-		rs.atDestination(i.DestinationID, rs.destroy)
+		rc.withDestination(i.DestinationID, rc.destroy)
 	case promote.Edit:
-		rs.editEnvironment(string(i))
+		rc.editEnvironment(string(i))
 	case promote.FetchPrices:
-		rs.fetchPrices(string(i))
+		rc.fetchPrices(string(i))
 	case promote.Clean:
-		rs.offerCleanup(string(i), true)
+		rc.offerCleanup(string(i), true)
 	case promote.Remove:
-		rs.removeEnvironment(string(i))
+		rc.removeEnvironment(string(i))
 	case promote.ShowBackupKey:
-		rs.showBackupKey()
+		rc.showBackupKey()
 	case promote.Resolve:
-		rs.resolveDrift(i)
+		rc.resolveDrift(i)
 	default:
 		return false
 	}
@@ -154,163 +156,165 @@ func (rs *runs) carryOut(intent pane.Intent) bool {
 	return true
 }
 
-func (rs *runs) forget() {
-	rs.clear()
-	rs.sources = nil
-	rs.deployedIn = nil
-	rs.rollouts = map[string]manager.RolloutStatus{}
-	rs.lastOpen = nil
+func (rc *runController) reset() {
+	rc.clearRun()
+	rc.sources = nil
+	rc.deployedIn = nil
+	rc.rollouts = map[string]manager.RolloutStatus{}
+	rc.lastOpen = nil
 }
 
 // kind returns the kind of the open run.
-func (rs *runs) kind() live.Kind { return live.KindOf(rs.run) }
+func (rc *runController) kind() live.Kind { return live.KindOf(rc.run) }
 
-// clear removes the open run.
-func (rs *runs) clear() {
-	rs.run = nil
-	rs.sim = nil
-	rs.lab = nil
-	rs.option = Lab{}
-	rs.past = pastView{}
-	rs.branches = branches{}
-	rs.attached = false
-	rs.request = nil
-	rs.restart = nil
-	rs.reloadDue = noReload
-	rs.lag = noLag
-	rs.observed = course.Real{}
-	rs.drop(rs.planDialog)
+// clearRun removes the open run.
+func (rc *runController) clearRun() {
+	rc.run = nil
+	rc.sim = nil
+	rc.lab = nil
+	rc.labConfig = Lab{}
+	rc.past = pastView{}
+	rc.branches = branches{}
+	rc.attached = false
+	rc.request = nil
+	rc.restart = nil
+	rc.reloadDue = noReload
+	rc.lag = noLag
+	rc.observed = course.Real{}
+	rc.closeOverlay(rc.planDialog)
 }
 
 // initialSpeed is the speed of a new simulation. At this speed, deploying a small application takes a few seconds.
-const firstSpeed session.Speed = 5
+const initialSpeed session.Speed = 5
 
 // startOrApply handles F5. Depending on the state, it starts a run, applies the changes, or continues from the past.
-func (rs *runs) start() {
+func (rc *runController) startOrApply() {
 	switch {
-	case rs.branchesOnStart():
-		rs.goOn()
-	case rs.run == nil, rs.choosesFirst():
-		rs.begin()
-	case rs.mayDiffer():
-		rs.propose(consent.Request{})
+	case rc.branchesOnStart():
+		rc.branchFromPast()
+	case rc.run == nil, rc.offersChoiceOnStart():
+		rc.chooseRun()
+	case rc.mayDiffer():
+		rc.proposePlan(consent.Request{})
 	default:
-		rs.sim.Pause(false)
-		rs.showRun()
+		rc.sim.Pause(false)
+		rc.showRun()
 	}
 }
 
 // branchesOnStart reports whether F5 continues from the past moment that is shown.
-func (rs *runs) branchesOnStart() bool {
-	return rs.past.view != nil && rs.kind().Lacks(live.Branch) == ""
+func (rc *runController) branchesOnStart() bool {
+	return rc.past.view != nil && rc.kind().Lacks(live.Branch) == ""
 }
 
 // mayDiffer reports whether the run may differ from the files. For a deployment, only a plan can tell.
-func (rs *runs) mayDiffer() bool { return rs.kind() == live.Deployment || rs.run.View().Behind }
+func (rc *runController) mayDiffer() bool {
+	return rc.kind() == live.Deployment || rc.run.View().Behind
+}
 
 // offersChoiceOnStart reports whether F5 offers the plan of the open lab among the other runs, instead of showing it
 // immediately.
-func (rs *runs) choosesFirst() bool { return rs.attached || rs.inEnvironment() }
+func (rc *runController) offersChoiceOnStart() bool { return rc.attached || rc.inEnvironment() }
 
 // checkModel reports whether the model can be run. If not, it shows the problems, using refusalFormat with a %s for
 // them.
-func (rs *runs) checkModel(refusal i18n.Text) bool {
-	err := session.Refusal(rs.snap.Problems)
+func (rc *runController) checkModel(refusalFormat i18n.Text) bool {
+	err := session.Refusal(rc.snap.Problems)
 	if err != nil {
-		rs.message = pane.ShowStatus{Text: i18n.Textf(refusal, err), Problem: true}
-		rs.focus("problems")
+		rc.message = pane.ShowStatus{Text: i18n.Textf(refusalFormat, err), Problem: true}
+		rc.focusPane("problems")
 	}
 	return err == nil
 }
 
 // chooseRun lets the user choose between a simulation, the labs and the open environment. The default is the open run,
 // then the deployed lab, then the last choice. If there are no labs, it starts a simulation.
-func (rs *runs) begin() {
+func (rc *runController) chooseRun() {
 	switch {
-	case !rs.checkModel("cannot run: %s"):
+	case !rc.checkModel("cannot run: %s"):
 		return
-	case len(rs.cfg.Labs) == 0 && rs.kind() != live.Deployment:
-		rs.simulate()
+	case len(rc.cfg.Labs) == 0 && rc.kind() != live.Deployment:
+		rc.startSimulation()
 		return
 	}
 
-	if rs.cfg.PrepareLab != nil && rs.kind() != live.Deployment {
-		rs.later(func() tea.Msg {
-			rs.cfg.PrepareLab()
+	if rc.cfg.PrepareLab != nil && rc.kind() != live.Deployment {
+		rc.queueCmd(func() tea.Msg {
+			rc.cfg.PrepareLab()
 			return nil
 		})
 	}
 
 	c := pane.Choose{
-		Title: i18n.Textf("Run %s", rs.snap.Result.App.Descriptor.Name),
+		Title: i18n.Textf("Run %s", rc.snap.Result.App.Descriptor.Name),
 		Again: "f5",
 		Options: []pane.Action{
-			act("run.simulate", "s", "Simulation: virtual time, nothing is made", "", rs.chooseSimulation),
+			newAction("run.simulate", "s", "Simulation: virtual time, nothing is made", "", rc.chooseSimulation),
 		},
 	}
 
-	usual := rs.cfg.Preferences["run"]
-	if at := slices.IndexFunc(rs.deployedIn, func(l Lab) bool { return l.Environment == "" }); at >= 0 {
-		usual = rs.deployedIn[at].Name
+	defaultLab := rc.cfg.Preferences["run"]
+	if at := slices.IndexFunc(rc.deployedIn, func(l Lab) bool { return l.Environment == "" }); at >= 0 {
+		defaultLab = rc.deployedIn[at].Name
 	}
 
-	for i, l := range rs.cfg.Labs {
-		c.Options = append(c.Options, act("run."+l.Name, l.Key, l.Title, rs.labOff(l), func() {
-			rs.prefs.keep("run", l.Name)
-			c := consent.Request{Saved: rs.unsaved(), Chosen: true}
-			rs.texts.savedAll(func() { rs.inLab(l, func() { rs.propose(c) }) })
+	for i, l := range rc.cfg.Labs {
+		c.Options = append(c.Options, newAction("run."+l.Name, l.Key, l.Title, rc.whyCannotUseLab(l), func() {
+			rc.prefs.savePreference("run", l.Name)
+			c := consent.Request{Saved: rc.unsavedFiles(), Chosen: true}
+			rc.files.saveAllThen(func() { rc.withOpenLab(l, func() { rc.proposePlan(c) }) })
 		}))
 
-		if l.Name == usual {
+		if l.Name == defaultLab {
 			c.At = i + 1
 		}
 	}
 
-	if rs.kind() == live.Deployment {
-		c.Lines = []i18n.Text{i18n.Textf("%s keeps running if you choose another run.", rs.option.where())}
+	if rc.kind() == live.Deployment {
+		c.Lines = []i18n.Text{i18n.Textf("%s keeps running if you choose another run.", rc.labConfig.displayName())}
 	}
 
-	if slices.ContainsFunc(rs.cfg.Labs, func(l Lab) bool { return rs.labOff(l) != "" }) {
+	if slices.ContainsFunc(rc.cfg.Labs, func(l Lab) bool { return rc.whyCannotUseLab(l) != "" }) {
 		c.Lines = append(c.Lines, "For another kind of lab, destroy this one first: open it in Promote, then x.")
-		rs.forgetRemovedLab()
+		rc.forgetRemovedLab()
 	}
 
-	if len(rs.snap.Dirty) > 0 && len(rs.cfg.Labs) > 0 {
+	if len(rc.snap.Dirty) > 0 && len(rc.cfg.Labs) > 0 {
 		c.Lines = append(c.Lines, "Choosing a lab saves your unsaved text.")
 	}
 
-	if l := rs.option; rs.choosesFirst() {
-		if !rs.attached || !rs.inEnvironment() { // never preselect an environment that the user has not chosen
+	if l := rc.labConfig; rc.offersChoiceOnStart() {
+		if !rc.attached || !rc.inEnvironment() { // never preselect an environment that the user has not chosen
 			c.At = len(c.Options)
 		}
-		title := i18n.Textf("Show the plan for %s", l.where())
-		c.Options = append(c.Options, rs.labOption("run.plan", "e", title, func() { rs.openLab(l) }))
+		title := i18n.Textf("Show the plan for %s", l.displayName())
+		c.Options = append(c.Options, rc.labOption("run.plan", "e", title, func() { rc.openLab(l) }))
 	}
 
-	rs.do(c)
+	rc.dispatch(c)
 }
 
 // chooseSimulation starts a simulation. An open lab is closed first, and keeps running.
-func (rs *runs) chooseSimulation() {
-	if rs.checkModel("cannot run: %s") {
-		rs.prefs.keep("run", "simulation")
-		rs.closeLab(rs.simulate)
+func (rc *runController) chooseSimulation() {
+	if rc.checkModel("cannot run: %s") {
+		rc.prefs.savePreference("run", "simulation")
+		rc.closeLab(rc.startSimulation)
 	}
 }
 
 // startSimulation reads the profile of the project in the background, then starts a simulation.
-func (rs *runs) simulate() {
-	ws := rs.ws
-	rs.later(func() tea.Msg {
-		o, err := simulationOptions(rs.cfg, ws)
-		return outcome(func() {
+func (rc *runController) startSimulation() {
+	ws := rc.ws
+	rc.queueCmd(func() tea.Msg {
+		o, err := simulationOptions(rc.cfg, ws)
+		return callbackMsg(func() {
 			switch {
-			case rs.ws != ws:
+			case rc.ws != ws:
 				// The user has opened another application in the meantime.
-			case rs.attached: // a lab was attached in the meantime
-				rs.closeLab(rs.simulate)
-			case rs.run == nil:
-				rs.launch(o, err)
+			case rc.attached: // a lab was attached in the meantime
+				rc.closeLab(rc.startSimulation)
+			case rc.run == nil:
+				rc.launchSimulation(o, err)
 			}
 		})
 	})
@@ -344,35 +348,35 @@ func profileOf(ws *workspace.Workspace) (*profile.Profile, error) {
 
 // launchSimulation creates a simulation, deploys the whole application, and shows the run. optionsErr is an error from
 // reading the options, which is only shown.
-func (rs *runs) launch(o simulator.Options, mistakes error) {
-	if err := session.Refusal(rs.snap.Problems); err != nil {
+func (rc *runController) launchSimulation(o simulator.Options, optionsErr error) {
+	if err := session.Refusal(rc.snap.Problems); err != nil {
 		return // an error was introduced in the meantime
 	}
 
-	rs.clear()
-	app := rs.snap.Result.App
-	rs.branches = branches{name: "from the beginning", fresh: func() session.World {
-		return rs.cfg.NewWorld(app, o)
+	rc.clearRun()
+	app := rc.snap.Result.App
+	rc.branches = branches{name: "from the beginning", newWorld: func() session.World {
+		return rc.cfg.NewWorld(app, o)
 	}}
-	rs.sim = session.New(rs.branches.fresh(), app, firstSpeed)
-	rs.run = rs.sim
+	rc.sim = session.New(rc.branches.newWorld(), app, initialSpeed)
+	rc.run = rc.sim
 
-	if rs.layout.lesson { // exercises are about machines
-		rs.tree.ShowMachines(true)
+	if rc.layout.inLesson { // exercises are about machines
+		rc.tree.ShowMachines(true)
 	}
 
-	rs.run.Do(manager.DeployAndStart{})
-	rs.ran("simulated the application", "sim", "--seed", fmt.Sprint(rs.cfg.Seed), rs.ws.Dir())
-	rs.lens(Run, "instances")
-	rs.showRun()
+	rc.run.Do(manager.DeployAndStart{})
+	rc.recordCommand("simulated the application", "sim", "--seed", fmt.Sprint(rc.cfg.Seed), rc.ws.Dir())
+	rc.switchLens(Run, "instances")
+	rc.showRun()
 
-	if mistakes != nil {
-		rs.message = pane.ShowStatus{Text: firstLine(mistakes), Problem: true}
+	if optionsErr != nil {
+		rc.message = pane.ShowStatus{Text: firstProfileError(optionsErr), Problem: true}
 	}
 }
 
 // firstProfileError returns the text of the first profile error in err, or the text of err if it contains none.
-func firstLine(err error) i18n.Text {
+func firstProfileError(err error) i18n.Text {
 	var first *profile.Error
 	if errors.As(err, &first) {
 		return i18n.FromError(first)
@@ -381,148 +385,148 @@ func firstLine(err error) i18n.Text {
 }
 
 // cancelOrStop cancels the current job if there is one, and otherwise ends the run. For a lab, it asks first.
-func (rs *runs) stop() {
+func (rc *runController) cancelOrStop() {
 	switch {
-	case rs.jobs.job != nil:
-		rs.jobs.job.cancel()
-		rs.message = pane.ShowStatus{Text: i18n.Textf("%s: cancelling", rs.jobs.job.what)}
-	case rs.kind() == live.Deployment:
-		rs.askToEnd()
-	case rs.past.record:
-		rs.runEnded("the trace is closed")
-	case rs.endBranch():
+	case rc.jobs.current != nil:
+		rc.jobs.current.cancel()
+		rc.message = pane.ShowStatus{Text: i18n.Textf("%s: cancelling", rc.jobs.current.title)}
+	case rc.kind() == live.Deployment:
+		rc.askToCloseOrUndeploy()
+	case rc.past.traceOnly:
+		rc.endRun("the trace is closed")
+	case rc.endBranch():
 		// The previous branch of the simulation continues.
 	default:
-		rs.runEnded("the simulation has ended; F5 starts a new one")
+		rc.endRun("the simulation has ended; F5 starts a new one")
 	}
 }
 
 // changeSpeed makes the simulation faster or slower by a number of levels.
-func (rs *runs) pace(by int) {
-	rs.sim.SetSpeed(rs.sim.Next(by))
-	rs.showRun()
-	rs.message = pane.ShowStatus{Text: i18n.Textf("speed %s", rs.sim.Speed().String())}
+func (rc *runController) changeSpeed(by int) {
+	rc.sim.SetSpeed(rc.sim.Next(by))
+	rc.showRun()
+	rc.message = pane.ShowStatus{Text: i18n.Textf("speed %s", rc.sim.Speed().String())}
 }
 
-// operate requests operations, in order. Undeploying needs a confirmation in every run.
-func (rs *runs) operate(ops ...manager.Op) {
+// requestOperations requests operations, in order. Undeploying needs a confirmation in every run.
+func (rc *runController) requestOperations(ops ...manager.Op) {
 	steps := make([]scenario.Step, len(ops))
 	for i, op := range ops {
 		steps[i] = scenario.Do{Op: op}
 	}
 
-	if !rs.changeable(steps...) {
+	if !rc.checkChangeable(steps...) {
 		return
 	}
 
-	do := func() { rs.perform(steps) }
+	do := func() { rc.executeSteps(steps) }
 
 	var paths []string
 	var losses []i18n.Text
 	for _, op := range ops {
 		if path, ok := consent.Undeployed(op); ok {
 			paths = append(paths, cmp.Or(path, "/"))
-			losses = append(losses, consent.Losses(rs.run.View(), path)...)
+			losses = append(losses, consent.Losses(rc.run.View(), path)...)
 		}
 	}
 
-	if paths != nil && !rs.inEnvironment() {
-		rs.confirm(pane.Confirm{Title: i18n.Textf("Undeploy %s?", strings.Join(paths, ", ")), Lines: losses}, do)
+	if paths != nil && !rc.inEnvironment() {
+		rc.confirmForRun(pane.Confirm{Title: i18n.Textf("Undeploy %s?", strings.Join(paths, ", ")), Lines: losses}, do)
 		return
 	}
 
-	rs.confirmSteps(steps, do)
+	rc.confirmSteps(steps, do)
 }
 
 // injectFault injects a fault into the run, or ends one.
-func (rs *runs) injectFault(b pane.Break) {
-	if steps := []scenario.Step{scenario.Break{Fault: b.Fault}}; rs.changeable(steps...) {
-		rs.confirmSteps(steps, func() { rs.perform(steps) })
+func (rc *runController) injectFault(b pane.Break) {
+	if steps := []scenario.Step{scenario.Break{Fault: b.Fault}}; rc.checkChangeable(steps...) {
+		rc.confirmSteps(steps, func() { rc.executeSteps(steps) })
 	}
 }
 
 // checkChangeable reports whether steps can be executed in the present of the run. If not, it shows the reason, or
 // offers to change the past.
-func (rs *runs) changeable(steps ...scenario.Step) bool {
-	if rs.current() == nil {
-		rs.message = pane.ShowStatus{Text: pane.NothingRuns}
+func (rc *runController) checkChangeable(steps ...scenario.Step) bool {
+	if rc.currentView() == nil {
+		rc.message = pane.ShowStatus{Text: pane.NothingRuns}
 		return false
 	}
-	return len(steps) > 0 && !rs.changePast(steps...)
+	return len(steps) > 0 && !rc.offerBranchIfInPast(steps...)
 }
 
 // runActions returns the actions that start, control and stop the run.
-func (rs *runs) runActions() []pane.Action {
-	var none, still i18n.Text
-	if rs.run == nil {
-		none = pane.NothingRuns
+func (rc *runController) runActions() []pane.Action {
+	var noRunOff, stepOff i18n.Text
+	if rc.run == nil {
+		noRunOff = pane.NothingRuns
 	}
 
-	virtual := cmp.Or(none, rs.kind().Lacks(live.Pause))
-	if rs.past.view != nil {
-		virtual = pane.First(virtual, "time is paused while you look at the past")
+	timeOff := cmp.Or(noRunOff, rc.kind().Lacks(live.Pause))
+	if rc.past.view != nil {
+		timeOff = pane.First(timeOff, "time is paused while you look at the past")
 	}
 
-	still = virtual
-	if rs.sim != nil && !rs.sim.Paused() {
-		still = "pause first"
+	stepOff = timeOff
+	if rc.sim != nil && !rc.sim.Paused() {
+		stepOff = "pause first"
 	}
 
-	title, off := rs.startTitle()
-	unbindable := cmp.Or(rs.kind().Lacks(live.Bind), rs.jobs.busy())
+	title, off := rc.startTitle()
+	bindOff := cmp.Or(rc.kind().Lacks(live.Bind), rc.jobs.whyBusy())
 
-	var reason i18n.Text
-	if rs.current() == nil {
-		reason = pane.NothingRuns
+	var explainOff i18n.Text
+	if rc.currentView() == nil {
+		explainOff = pane.NothingRuns
 	}
-	if reason == "" && rs.sel.Instance == "" {
-		reason = "no instance is selected"
+	if explainOff == "" && rc.selection.Instance == "" {
+		explainOff = "no instance is selected"
 	}
 
 	return []pane.Action{
-		act("run.start", "f5", title, off, rs.start),
-		act("run.simulate", "", "Simulate the application", rs.simulateOff(), rs.chooseSimulation),
-		rs.stopAction(none),
-		act("run.pause", "", rs.pauseTitle(), virtual, func() {
-			rs.sim.Pause(!rs.sim.Paused())
-			rs.showRun()
+		newAction("run.start", "f5", title, off, rc.startOrApply),
+		newAction("run.simulate", "", "Simulate the application", rc.whyCannotSimulate(), rc.chooseSimulation),
+		rc.stopAction(noRunOff),
+		newAction("run.pause", "", rc.pauseTitle(), timeOff, func() {
+			rc.sim.Pause(!rc.sim.Paused())
+			rc.showRun()
 		}),
-		act("run.step", "", "Next event", still, func() {
-			rs.sim.Step()
-			rs.showRun()
+		newAction("run.step", "", "Next event", stepOff, func() {
+			rc.sim.Step()
+			rc.showRun()
 		}),
-		act("run.faster", "", "Faster", virtual, func() { rs.pace(1) }),
-		act("run.slower", "", "Slower", virtual, func() { rs.pace(-1) }),
-		actionWithIntent("run.broker", "", "Faults of the broker", none, pane.BreakBroker()),
-		actionWithIntent("run.operation", "", "Ask the manager for any operation", none, rs.askOperation()),
-		act("run.bind", "", "Bind to other applications", unbindable, rs.bind),
-		actionWithIntent("run.why", "", "Explain its state", reason, pane.Explain{Path: rs.sel.Instance}),
-		rs.consoleAction(),
+		newAction("run.faster", "", "Faster", timeOff, func() { rc.changeSpeed(1) }),
+		newAction("run.slower", "", "Slower", timeOff, func() { rc.changeSpeed(-1) }),
+		newIntentAction("run.broker", "", "Faults of the broker", noRunOff, pane.BreakBroker()),
+		newIntentAction("run.operation", "", "Ask the manager for any operation", noRunOff, rc.operationPrompt()),
+		newAction("run.bind", "", "Bind to other applications", bindOff, rc.bindApplications),
+		newIntentAction("run.why", "", "Explain its state", explainOff, pane.Explain{Path: rc.selection.Instance}),
+		rc.consoleAction(),
 	}
 }
 
-// simulateOff explains why no simulation can be started; "" if one can.
-func (rs *runs) simulateOff() i18n.Text {
-	if rs.kind() == live.Simulation {
+// whyCannotSimulate returns the reason why no simulation can be started, or "" if one can.
+func (rc *runController) whyCannotSimulate() i18n.Text {
+	if rc.kind() == live.Simulation {
 		return "a simulation is already open"
 	}
-	return rs.jobs.busy()
+	return rc.jobs.whyBusy()
 }
 
 // startTitle returns the title of the F5 action, and the reason if it is disabled.
-func (rs *runs) startTitle() (title, off i18n.Text) {
+func (rc *runController) startTitle() (title, off i18n.Text) {
 	switch {
-	case rs.jobs.job != nil:
-		return "Run the application", rs.jobs.busy()
-	case rs.branchesOnStart():
+	case rc.jobs.current != nil:
+		return "Run the application", rc.jobs.whyBusy()
+	case rc.branchesOnStart():
 		return "Go on from this moment", ""
-	case rs.run == nil, rs.attached:
+	case rc.run == nil, rc.attached:
 		return "Run the application", ""
-	case rs.inLocalLab() && len(rs.snap.Dirty) > 0:
+	case rc.inLocalLab() && len(rc.snap.Dirty) > 0:
 		return "Save and apply changes", ""
-	case rs.mayDiffer():
+	case rc.mayDiffer():
 		return "Apply changes", ""
-	case rs.sim.Paused():
+	case rc.sim.Paused():
 		return "Go on", ""
 	}
 
@@ -530,48 +534,50 @@ func (rs *runs) startTitle() (title, off i18n.Text) {
 }
 
 // stopAction returns the action that cancels a job or ends the run.
-func (rs *runs) stopAction(none i18n.Text) pane.Action {
+func (rc *runController) stopAction(noRunOff i18n.Text) pane.Action {
 	switch {
-	case rs.jobs.job != nil:
-		return act("run.stop", "shift+f5", i18n.Textf("Cancel: %s", rs.jobs.job.what), "", rs.stop)
-	case rs.past.record:
-		return act("run.stop", "shift+f5", "Close the trace", "", rs.stop)
-	case len(rs.branches.rest) > 0:
-		return act("run.stop", "shift+f5", "End this run, return to the one before", none, rs.stop)
-	case rs.inEnvironment():
-		return act("run.stop", "shift+f5", i18n.Textf("Close %s", rs.option.where()), "", rs.stop)
-	case rs.kind() == live.Deployment:
-		return act("run.stop", "shift+f5", i18n.Textf("Undeploy %s", rs.option.where()), "", rs.stop)
+	case rc.jobs.current != nil:
+		return newAction("run.stop", "shift+f5", i18n.Textf("Cancel: %s", rc.jobs.current.title), "", rc.cancelOrStop)
+	case rc.past.traceOnly:
+		return newAction("run.stop", "shift+f5", "Close the trace", "", rc.cancelOrStop)
+	case len(rc.branches.paused) > 0:
+		return newAction("run.stop", "shift+f5", "End this run, return to the one before", noRunOff, rc.cancelOrStop)
+	case rc.inEnvironment():
+		title := i18n.Textf("Close %s", rc.labConfig.displayName())
+		return newAction("run.stop", "shift+f5", title, "", rc.cancelOrStop)
+	case rc.kind() == live.Deployment:
+		title := i18n.Textf("Undeploy %s", rc.labConfig.displayName())
+		return newAction("run.stop", "shift+f5", title, "", rc.cancelOrStop)
 	}
 
-	return act("run.stop", "shift+f5", "Stop the simulation", none, rs.stop)
+	return newAction("run.stop", "shift+f5", "Stop the simulation", noRunOff, rc.cancelOrStop)
 }
 
-func (rs *runs) pauseTitle() i18n.Text {
-	if rs.sim != nil && rs.sim.Paused() {
+func (rc *runController) pauseTitle() i18n.Text {
+	if rc.sim != nil && rc.sim.Paused() {
 		return "Go on"
 	}
 	return "Pause"
 }
 
 // showRun sends the displayed state of the run to all panes.
-func (rs *runs) showRun() {
-	rs.notify(pane.Running{View: rs.current()})
-	rs.followRequest()
-	rs.followRestart()
+func (rc *runController) showRun() {
+	rc.notifyPanes(pane.Running{View: rc.currentView()})
+	rc.updateRequestStatus()
+	rc.continueRestart()
 }
 
 // applyModelToRun applies the changed files to the run, unless they have severe problems. An environment is never
 // updated this way.
-func (rs *runs) followText() {
-	if rs.run == nil || rs.inEnvironment() || !rs.run.View().Behind {
+func (rc *runController) applyModelToRun() {
+	if rc.run == nil || rc.inEnvironment() || !rc.run.View().Behind {
 		return
 	}
 
-	if err := session.Refusal(rs.snap.Problems); err != nil {
-		rs.message.Text = i18n.Textf("%s. The run does not get it yet: %s", rs.message.Text, err)
+	if err := session.Refusal(rc.snap.Problems); err != nil {
+		rc.message.Text = i18n.Textf("%s. The run does not get it yet: %s", rc.message.Text, err)
 		return
 	}
 
-	rs.propose(consent.Request{})
+	rc.proposePlan(consent.Request{})
 }

@@ -37,8 +37,8 @@ func (c *crawler) check(d *desk, r route) {
 		fail("%q and %q share a cell", pair[0], pair[1])
 	}
 
-	if d.m.top() == nil && d.m.apps.welcome == nil {
-		title := cell.Cut(d.m.th.Translate(d.m.panes[d.m.layout.focus].Title()), 8, "")
+	if d.m.topOverlay() == nil && d.m.apps.welcome == nil {
+		title := cell.Cut(d.m.theme.Translate(d.m.panes[d.m.layout.focus].Title()), 8, "")
 		if !strings.Contains(d.Screen(), " "+title) {
 			fail("the title %q of the focused pane is not shown", title)
 		}
@@ -67,7 +67,7 @@ func (c *crawler) checkError(d *desk, r route) {
 		return
 	}
 
-	text := d.m.th.Translate(d.m.message.Text)
+	text := d.m.theme.Translate(d.m.message.Text)
 	joined := func(text string) string { return strings.Join(strings.Fields(text), "") }
 	if !strings.Contains(joined(d.Screen()), joined(d.m.prefs.withKeyNames(text))) {
 		c.t.Errorf("%s: %q is cut\n%s", r, text, d.Screen())
@@ -125,11 +125,13 @@ func (a area) hints() []tuitest.Text {
 // overlay and the last line.
 func (d *desk) areas(texts []tuitest.Text) []area {
 	var areas []area
-	switch top := d.m.top(); {
+	switch top := d.m.topOverlay(); {
 	case top != nil:
 		areas = d.overlayAreas(top)
 	case d.m.apps.welcome != nil:
-		areas = []area{{name: "the first screen", rect: d.m.grid.Bounds(), keys: keysOf(d.m.first.welcomeActions())}}
+		areas = []area{
+			{name: "the first screen", rect: d.m.grid.Bounds(), keys: keysOf(d.m.welcomeScreen.welcomeActions())},
+		}
 	default:
 		areas = d.paneAreas()
 	}
@@ -158,7 +160,7 @@ func (d *desk) overlayAreas(top overlay.Overlay) []area {
 
 	switch top.(type) {
 	case *overlay.Page: // help lists the keys of all panes
-		body.keys = append(d.allKeys(), keysOf(d.m.sheet())...)
+		body.keys = append(d.allKeys(), keysOf(d.m.leaderActions())...)
 		return []area{footer, body, status}
 	case *overlay.Dialog: // exercise 17 answers with this key
 		if d.m.cfg.Language == diag.French && slices.Contains(own, "y") {
@@ -182,7 +184,7 @@ func (d *desk) paneAreas() (areas []area) {
 	}
 
 	if d.m.lessons.tour != nil {
-		tour := cell.Rect{Y: 23 - d.m.layout.below, W: 80, H: d.m.layout.below}
+		tour := cell.Rect{Y: 23 - d.m.layout.reservedRows, W: 80, H: d.m.layout.reservedRows}
 		areas = append(areas, area{name: "the tour", rect: tour, keys: d.allKeys()})
 	}
 
@@ -209,8 +211,8 @@ func (d *desk) globalKeys() []string {
 		return nil
 	}
 
-	keys := keysOf(d.m.globals())
-	for _, key := range keysOf(d.m.sheet()) {
+	keys := keysOf(d.m.globalActions())
+	for _, key := range keysOf(d.m.leaderActions()) {
 		keys = append(keys, "ctrl+k "+key)
 	}
 
@@ -244,7 +246,7 @@ func (c *crawler) works(shown *desk, r route, a area, key string) bool {
 		}
 
 		if a.pane != "" {
-			d.m.focus(a.pane)
+			d.m.focusPane(a.pane)
 		}
 
 		d.Send(nil)

@@ -18,112 +18,114 @@ import (
 )
 
 // searchDialog finds a text in all files and replaces the selected hits. It keeps its state when it is closed.
-type search struct {
-	m          *language
-	what, with widget.Input
-	second     bool
-	cases      bool
-	found      filesearch.Found
-	of         *workspace.Snapshot // the snapshot that was searched
-	without    map[int]bool        // the indexes of the hits that are not replaced
-	list       widget.List
+type searchDialog struct {
+	lang                     *languageController
+	queryInput, replaceInput widget.Input
+	replaceFocused           bool
+	matchCase                bool
+	found                    filesearch.Found
+	searchedSnapshot         *workspace.Snapshot // the snapshot that was searched
+	excluded                 map[int]bool        // the indexes of the hits that are not replaced
+	list                     widget.List
 }
 
 // maxHits limits the listed hits.
 const maxHits = 2000
 
-// searchAll opens the search. Text selected in one line becomes the query.
-func (lang *language) searchAll() {
+// openSearch opens the search. Text selected in one line becomes the query.
+func (lang *languageController) openSearch() {
 	if lang.search == nil {
-		lang.search = &search{m: lang}
+		lang.search = &searchDialog{lang: lang}
 	}
 
 	s := lang.search
 	at := lang.editor.Place()
 	if text, ok := lang.querySnapshot().Text(at.File); ok && at.Span.End <= len(text) {
 		if word := at.Span.Of(text); word != "" && !strings.Contains(word, "\n") {
-			s.what.Text = word
+			s.queryInput.Text = word
 		}
 	}
 
-	s.what.Propose(s.what.Text)
-	s.second = false
-	lang.push(s)
+	s.queryInput.Propose(s.queryInput.Text)
+	s.replaceFocused = false
+	lang.pushOverlay(s)
 	s.startSearch()
 }
 
-func (s *search) query() text.Query { return text.Query{Text: s.what.Text, Case: s.cases} }
+func (s *searchDialog) query() text.Query {
+	return text.Query{Text: s.queryInput.Text, Case: s.matchCase}
+}
 
 // startSearch searches in the background, unless the result is already known.
-func (s *search) startSearch() {
+func (s *searchDialog) startSearch() {
 	q := s.query()
-	m := s.m
-	if s.found.Query == q && s.of == m.snap {
+	lang := s.lang
+	if s.found.Query == q && s.searchedSnapshot == lang.snap {
 		return
 	}
 
-	ws := m.ws
-	snap := m.snap
-	m.later(func() tea.Msg {
+	ws := lang.ws
+	snap := lang.snap
+	lang.queueCmd(func() tea.Msg {
 		found := filesearch.In(ws, q, maxHits)
-		return outcome(func() {
-			if m.ws == ws && s.query() == q {
-				s.of = snap
-				s.take(found)
+		return callbackMsg(func() {
+			if lang.ws == ws && s.query() == q {
+				s.searchedSnapshot = snap
+				s.showResult(found)
 			}
 		})
 	})
 }
 
 // showResult shows the hits of a search. The selection is kept if the query is the same.
-func (s *search) take(found filesearch.Found) {
-	again := s.found.Query == found.Query
-	if !again || len(s.found.Hits) != len(found.Hits) {
-		s.without = map[int]bool{}
+func (s *searchDialog) showResult(found filesearch.Found) {
+	sameQuery := s.found.Query == found.Query
+	if !sameQuery || len(s.found.Hits) != len(found.Hits) {
+		s.excluded = map[int]bool{}
 	}
 
 	s.found = found
 	s.list.Resize(len(found.Hits))
 
-	if !again {
+	if !sameQuery {
 		s.list.Select(0)
 	}
 }
 
 // Update handles keys, pasted text and clicks.
-func (s *search) Update(msg tea.Msg) ([]pane.Intent, bool) {
+func (s *searchDialog) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	defer s.startSearch() // the query or the files may have changed
 
 	switch msg := msg.(type) {
 	case tea.KeyPressMsg:
-		return s.key(msg)
+		return s.handleKey(msg)
 	case tea.PasteMsg:
-		s.field().Update(msg)
+		s.focusedField().Update(msg)
 	case tea.MouseWheelMsg:
 		s.list.Scroll(pane.Wheel(msg))
 	case tea.MouseClickMsg:
 		if s.list.Click(msg.Y - listTop - 1) {
-			return s.goThere()
+			return s.openSelectedHit()
 		}
 	}
 
 	return nil, false
 }
 
-func (s *search) field() *widget.Input {
-	if s.second {
-		return &s.with
+func (s *searchDialog) focusedField() *widget.Input {
+	if s.replaceFocused {
+		return &s.replaceInput
 	}
-	return &s.what
+	return &s.queryInput
 }
 
 // handleKey handles a key, and reports whether the dialog closes.
-func (s *search) key(msg tea.KeyPressMsg) ([]pane.Intent, bool) {
+func (s *searchDialog) handleKey(msg tea.KeyPressMsg) ([]pane.Intent, bool) {
 	switch key := msg.String(); key {
 	case "esc":
 		return nil, true
 	case "tab", "shift+tab":
-		s.second = !s.second
+		s.replaceFocused = !s.replaceFocused
 	case "up", "down", "pgup", "pgdown":
 		s.list.Key(key)
 	default:
@@ -134,29 +136,29 @@ func (s *search) key(msg tea.KeyPressMsg) ([]pane.Intent, bool) {
 				return []pane.Intent{pane.Disabled(a.Title, a.Off)}, false
 			}
 		}
-		s.field().Update(msg)
+		s.focusedField().Update(msg)
 	}
 
 	return nil, false
 }
 
 // Actions returns the actions of the search.
-func (s *search) Actions() []pane.Action {
-	var none, off i18n.Text
+func (s *searchDialog) Actions() []pane.Action {
+	var noHitsOff, replaceOff i18n.Text
 	if len(s.found.Hits) == 0 {
-		none = "nothing is found"
+		noHitsOff = "nothing is found"
 	}
 
-	change, n := s.found.Replaced(s.with.Text, s.without)
+	change, n := s.found.Replaced(s.replaceInput.Text, s.excluded)
 	switch {
-	case none != "":
-		off = none
+	case noHitsOff != "":
+		replaceOff = noHitsOff
 	case s.found.More:
-		off = "there are too many hits; type more of the text"
+		replaceOff = "there are too many hits; type more of the text"
 	case n == 0:
-		off = "all matches are excluded, or already replaced"
-	case s.of != s.m.snap:
-		off = "the texts changed meanwhile; look at the new list, then press again"
+		replaceOff = "all matches are excluded, or already replaced"
+	case s.searchedSnapshot != s.lang.snap:
+		replaceOff = "the texts changed meanwhile; look at the new list, then press again"
 	}
 
 	return []pane.Action{
@@ -164,49 +166,51 @@ func (s *search) Actions() []pane.Action {
 			ID:    "search.go",
 			Key:   "enter",
 			Title: "Go there",
-			Off:   none,
+			Off:   noHitsOff,
 			Do: func() []pane.Intent {
-				intents, _ := s.goThere()
+				intents, _ := s.openSelectedHit()
 				return intents
 			},
 		},
-		act("search.replace", "ctrl+r", "Replace all", off, func() { s.replace(change, n) }),
-		act("search.without", "ctrl+x", "Exclude or include this match", none, func() {
-			s.without[s.list.At] = !s.without[s.list.At]
+		newAction("search.replace", "ctrl+r", "Replace all", replaceOff, func() { s.replaceAll(change, n) }),
+		newAction("search.without", "ctrl+x", "Exclude or include this match", noHitsOff, func() {
+			s.excluded[s.list.At] = !s.excluded[s.list.At]
 			s.list.Move(1)
 		}),
-		act("search.case", "ctrl+l", "Upper and lower case differ, or not", "", func() { s.cases = !s.cases }),
+		newAction("search.case", "ctrl+l", "Upper and lower case differ, or not", "", func() {
+			s.matchCase = !s.matchCase
+		}),
 	}
 }
 
-// goThere shows the selected hit in the editor.
-func (s *search) goThere() ([]pane.Intent, bool) {
+// openSelectedHit shows the selected hit in the editor.
+func (s *searchDialog) openSelectedHit() ([]pane.Intent, bool) {
 	if s.list.At >= len(s.found.Hits) {
 		return nil, false
 	}
-	s.m.visitHit(s.found.Hits[s.list.At])
+	s.lang.visitHit(s.found.Hits[s.list.At])
 	return nil, true
 }
 
 // visitHit opens a hit in the editor and remembers the current place.
-func (lang *language) visitHit(h filesearch.Hit) {
+func (lang *languageController) visitHit(h filesearch.Hit) {
 	if at := lang.editor.Place(); at.File != "" {
-		lang.trail = append(lang.trail, at)
+		lang.jumpHistory = append(lang.jumpHistory, at)
 	}
-	lang.texts.openFile(pane.Open{File: h.File, Span: source.Span{Start: h.Span.Start, End: h.Span.Start}})
+	lang.files.openFile(pane.Open{File: h.File, Span: source.Span{Start: h.Span.Start, End: h.Span.Start}})
 	text := i18n.Textf("hit %d of %d; ^K / shows the list again", lang.search.list.At+1, len(lang.search.found.Hits))
 	lang.message = pane.ShowStatus{Text: text}
 }
 
 // nextHit shows the next hit of the last search, in any file.
-func (lang *language) nextHit() {
+func (lang *languageController) nextHit() {
 	s := lang.search
 	s.list.Select((s.list.At + 1) % len(s.found.Hits))
 	lang.visitHit(s.found.Hits[s.list.At])
 }
 
 // whyNoHits returns a reason if the last search has no hits, and "" otherwise.
-func (lang *language) hitsOff() i18n.Text {
+func (lang *languageController) whyNoHits() i18n.Text {
 	if lang.search == nil || len(lang.search.found.Hits) == 0 {
 		return "nothing was found in all files yet"
 	}
@@ -214,7 +218,7 @@ func (lang *language) hitsOff() i18n.Text {
 }
 
 // whyNoFile returns a reason if no file is open in the editor, and "" otherwise.
-func (lang *language) textOff() i18n.Text {
+func (lang *languageController) whyNoFile() i18n.Text {
 	if lang.editor.Place().File == "" {
 		return "no file is open: ^O opens one"
 	}
@@ -225,23 +229,23 @@ func (lang *language) textOff() i18n.Text {
 const listTop = 3
 
 // Place returns a rectangle that covers almost the whole screen.
-func (s *search) Place(w, h int) cell.Rect {
+func (s *searchDialog) Place(w, h int) cell.Rect {
 	return cell.Rect{X: max(0, (w-130)/2), Y: 1, W: min(w, 130), H: h - 2}
 }
 
 // Draw draws the fields, the hits, and the effect of replacing the selected one.
-func (s *search) Draw(g *cell.Grid, f pane.Frame) {
+func (s *searchDialog) Draw(g *cell.Grid, f pane.Frame) {
 	t := f.Theme
-	in := widget.Box(g, t, "Find in all files")
-	w, h := in.Size()
-	s.drawFields(in, f)
-	in.Fill(cell.Rect{Y: listTop - 1, W: w, H: 1}, t.Glyphs().H, t.Style(theme.Border))
+	inner := widget.Box(g, t, "Find in all files")
+	w, h := inner.Size()
+	s.drawFields(inner, f)
+	inner.Fill(cell.Rect{Y: listTop - 1, W: w, H: 1}, t.Glyphs().H, t.Style(theme.Border))
 
-	foot := 3
-	rows := in.Sub(cell.Rect{Y: listTop, W: w, H: h - listTop - foot - 1})
+	footerHeight := 3
+	rows := inner.Sub(cell.Rect{Y: listTop, W: w, H: h - listTop - footerHeight - 1})
 	if len(s.found.Hits) == 0 {
 		hint := i18n.Text("No file has this text.")
-		if s.what.Text == "" {
+		if s.queryInput.Text == "" {
 			hint = "Type what to look for, in every file of the folder."
 		}
 		rows.Put(1, 0, t.Translate(hint), t.Style(theme.Muted))
@@ -250,43 +254,44 @@ func (s *search) Draw(g *cell.Grid, f pane.Frame) {
 	s.drawHits(rows, t)
 
 	if len(s.found.Hits) > 0 {
-		in.Fill(cell.Rect{Y: h - foot - 1, W: w, H: 1}, t.Glyphs().H, t.Style(theme.Border))
-		s.drawChange(in.Sub(cell.Rect{Y: h - foot, W: w, H: foot - 1}), t)
+		inner.Fill(cell.Rect{Y: h - footerHeight - 1, W: w, H: 1}, t.Glyphs().H, t.Style(theme.Border))
+		s.drawChange(inner.Sub(cell.Rect{Y: h - footerHeight, W: w, H: footerHeight - 1}), t)
 	}
 
 	keys := i18n.Join("  ", "Enter goes there", "Tab field", "^R replaces all", "^X leaves out", "^L case", "Esc")
-	in.Put(1, h-1, cell.Cut(t.Translate(keys), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+	inner.Put(1, h-1, cell.Cut(t.Translate(keys), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 }
 
-func (s *search) drawFields(in *cell.Grid, f pane.Frame) {
-	w, _ := in.Size()
+func (s *searchDialog) drawFields(g *cell.Grid, f pane.Frame) {
+	w, _ := g.Size()
 	t := f.Theme
-	tally := f.Theme.Translate(s.tally())
+	hitCount := f.Theme.Translate(s.hitCountText())
 
-	cases := t.Translate("ignore case")
-	if s.cases {
-		cases = t.Translate("match case")
+	caseLabel := t.Translate("ignore case")
+	if s.matchCase {
+		caseLabel = t.Translate("match case")
 	}
 
-	label := cell.Width(t.Translate("Replace")) + 3
-	room := max(8, w-label-max(cell.Width(tally), cell.Width(cases))-4)
-	for y, field := range []*widget.Input{&s.what, &s.with} {
-		in.Put(1, y, t.Translate([...]i18n.Text{"Find", "Replace"}[y]), t.Style(theme.Link))
-		at := field.Draw(in.Sub(cell.Rect{X: label, Y: y, W: room, H: 1}), t, [...]i18n.Text{"a text", "with"}[y])
-		if f.Cursor != nil && (y == 1) == s.second {
-			*f.Cursor = pane.Point{X: label + 1 + at, Y: y + 1, Show: true}
+	labelWidth := cell.Width(t.Translate("Replace")) + 3
+	fieldWidth := max(8, w-labelWidth-max(cell.Width(hitCount), cell.Width(caseLabel))-4)
+	for y, field := range []*widget.Input{&s.queryInput, &s.replaceInput} {
+		g.Put(1, y, t.Translate([...]i18n.Text{"Find", "Replace"}[y]), t.Style(theme.Link))
+		placeholder := [...]i18n.Text{"a text", "with"}[y]
+		at := field.Draw(g.Sub(cell.Rect{X: labelWidth, Y: y, W: fieldWidth, H: 1}), t, placeholder)
+		if f.Cursor != nil && (y == 1) == s.replaceFocused {
+			*f.Cursor = pane.Point{X: labelWidth + 1 + at, Y: y + 1, Show: true}
 		}
 	}
 
-	in.Put(w-cell.Width(tally)-1, 0, tally, t.Style(theme.Muted))
-	in.Put(w-cell.Width(cases)-1, 1, cases, t.Style(theme.Muted))
+	g.Put(w-cell.Width(hitCount)-1, 0, hitCount, t.Style(theme.Muted))
+	g.Put(w-cell.Width(caseLabel)-1, 1, caseLabel, t.Style(theme.Muted))
 }
 
 // hitCountText describes the number of hits and files.
-func (s *search) tally() i18n.Text {
+func (s *searchDialog) hitCountText() i18n.Text {
 	n := len(s.found.Hits)
 	switch {
-	case s.what.Text == "":
+	case s.queryInput.Text == "":
 		return ""
 	case s.found.More:
 		return i18n.Textf("more than %d", n)
@@ -295,14 +300,14 @@ func (s *search) tally() i18n.Text {
 	return i18n.Textf("%s  %s", i18n.Plural(n, "%d hit", "%d hits"), i18n.Plural(s.found.Files, "%d file", "%d files"))
 }
 
-func (s *search) drawHits(g *cell.Grid, t *theme.Theme) {
+func (s *searchDialog) drawHits(g *cell.Grid, t *theme.Theme) {
 	w, h := g.Size()
 	from, to := s.list.Fit(h)
 	names := make([]string, 0, h)
 	widest := 0
 	for i := from; i < to; i++ {
 		name := fmt.Sprintf("%s:%d", s.found.Hits[i].File, s.found.Hits[i].Line)
-		if s.without[i] || s.found.Hits[i].Locked {
+		if s.excluded[i] || s.found.Hits[i].Locked {
 			name = "(" + name + ")"
 		}
 		names = append(names, cell.Cut(name, w*2/5, t.Glyphs().Ellipsis))
@@ -311,7 +316,7 @@ func (s *search) drawHits(g *cell.Grid, t *theme.Theme) {
 
 	for i := from; i < to; i++ {
 		style := t.Style(theme.Text)
-		if s.without[i] || s.found.Hits[i].Locked {
+		if s.excluded[i] || s.found.Hits[i].Locked {
 			style = t.Style(theme.Muted)
 		}
 
@@ -337,28 +342,28 @@ func drawHit(g *cell.Grid, t *theme.Theme, h filesearch.Hit, style cell.Style) {
 }
 
 // drawChange draws the line of the selected hit before and after the replacement.
-func (s *search) drawChange(g *cell.Grid, t *theme.Theme) {
+func (s *searchDialog) drawChange(g *cell.Grid, t *theme.Theme) {
 	w, _ := g.Size()
 	put := func(y int, sign string, h filesearch.Hit, role theme.Role) {
 		g.Put(1, y, sign, t.Style(role))
 		drawHit(g.Sub(cell.Rect{X: 3, Y: y, W: w - 4, H: 1}), t, h, t.Style(role))
 	}
 
-	now := s.found.Hits[s.list.At]
+	hit := s.found.Hits[s.list.At]
 	var reason i18n.Text
 	switch {
-	case now.Locked:
+	case hit.Locked:
 		reason = "This file cannot be changed here: it is not in UTF-8, or too long."
-	case s.without[s.list.At]:
+	case s.excluded[s.list.At]:
 		reason = "This hit is left out: it stays as it is."
-	case s.with.Text == "" && !s.second:
+	case s.replaceInput.Text == "" && !s.replaceFocused:
 		reason = "Press Tab, then type the replacement."
 	default:
-		put(0, "-", now, theme.Severe)
-		put(1, "+", now.Replaced(s.with.Text), theme.Good)
+		put(0, "-", hit, theme.Severe)
+		put(1, "+", hit.Replaced(s.replaceInput.Text), theme.Good)
 		return
 	}
 
-	put(0, " ", now, theme.Text)
+	put(0, " ", hit, theme.Text)
 	g.Put(3, 1, cell.Cut(t.Translate(reason), w-4, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 }

@@ -20,43 +20,44 @@ import (
 
 // serviceActions returns the actions about the user's own program.
 func (m *Model) serviceActions() []pane.Action {
-	var none i18n.Text
-	if m.runs.current().Address() == "" {
-		none = pane.NoAddress
+	var browseOff i18n.Text
+	if m.runs.currentView().Address() == "" {
+		browseOff = pane.NoAddress
 	}
 
 	return []pane.Action{
-		actionWithIntent("run.browse", "", "Visit the application", none, pane.Browse{}),
-		act(pane.EditOutside, "", pane.EditTitle, "", m.editOutside),
+		newIntentAction("run.browse", "", "Visit the application", browseOff, pane.Browse{}),
+		newAction(pane.EditOutside, "", pane.EditTitle, "", m.editExternally),
 	}
 }
 
 // logsPane returns the pane that shows the logs.
-func (sh *shared) logs() *logs.Pane { return sh.panes["logs"].(*logs.Pane) }
+func (sh *shared) logsPane() *logs.Pane { return sh.panes["logs"].(*logs.Pane) }
 
 // markLogsRead marks the errors in the focused logs as read after a key or a click, which shows that the user is
 // present.
-func (m *Model) markRead(msg tea.Msg) {
+func (m *Model) markLogsRead(msg tea.Msg) {
 	switch msg.(type) {
 	case tea.KeyPressMsg, tea.MouseClickMsg, tea.MouseWheelMsg:
-		if m.layout.focus == "logs" && m.runs.lab != nil && m.top() == nil {
-			m.logs().MarkRead()
+		if m.layout.focus == "logs" && m.runs.lab != nil && m.topOverlay() == nil {
+			m.logsPane().MarkRead()
 		}
 	}
 }
 
 // titleAddress returns the address of the application, shortened to fit the title bar. It returns "" if there is none.
 func (m *Model) titleAddress() string {
-	address := m.runs.current().Address()
-	if _, rest, isURL := strings.Cut(address, "://"); isURL && sizeOf(m.layout.w, m.layout.h) < wide {
+	address := m.runs.currentView().Address()
+	_, rest, isURL := strings.Cut(address, "://")
+	if isURL && sizeClassOf(m.layout.width, m.layout.height) < wideScreen {
 		address = strings.TrimSuffix(rest, "/")
 	}
-	return cell.Cut(address, m.layout.w/2, m.th.Glyphs().Ellipsis)
+	return cell.Cut(address, m.layout.width/2, m.theme.Glyphs().Ellipsis)
 }
 
 // drawAddress draws the address in the title, as a link.
 func (m *Model) drawAddress(x int, address string) {
-	to := m.grid.Put(x, 0, address, m.th.On(m.th.Style(theme.Link), theme.Status))
+	to := m.grid.Put(x, 0, address, m.theme.On(m.theme.Style(theme.Link), theme.Status))
 	m.clickAreas = append(m.clickAreas, clickArea{
 		0, x, to, func() []pane.Intent { return []pane.Intent{pane.Browse{}} },
 	})
@@ -64,14 +65,14 @@ func (m *Model) drawAddress(x int, address string) {
 
 // browseApplication opens the site that the machine of an instance publishes, or else the address of the application.
 // It returns false if there is no such address, or if the instance is in a lab and has ports of its own.
-func (rs *runs) browseApplication(b pane.Browse) bool {
-	v := rs.run.View()
+func (rc *runController) browseApplication(b pane.Browse) bool {
+	v := rc.run.View()
 	url := api.MainEndpoint(v.Machines[v.MachineOf(b.Path)].Endpoints)
 	if !strings.Contains(url, "://") {
 		url = cmp.Or(v.Address(), url)
 	}
 
-	isLabInstance := b.Path != "" && !b.Service && !rs.inEnvironment()
+	isLabInstance := b.Path != "" && !b.Service && !rc.inEnvironment()
 	if url == "" || (isLabInstance && len(v.Served(b.Path)) > 0) {
 		return false
 	}
@@ -80,14 +81,14 @@ func (rs *runs) browseApplication(b pane.Browse) bool {
 		url = "http://" + url
 	}
 
-	rs.visit(url)
+	rc.openInBrowser(url)
 	return true
 }
 
 // serviceRestart is a restart of the replicas of a service, one at a time. A failure or any other request ends it.
 type serviceRestart struct {
 	restart.Turns
-	of      pane.RestartInTurn
+	intent  pane.RestartInTurn
 	request *request
 }
 
@@ -99,64 +100,64 @@ func restartSteps(paths ...string) (steps []scenario.Step) {
 }
 
 // restartInTurn starts to restart the replicas of a service, after one confirmation for all of them.
-func (rs *runs) restartInTurn(r pane.RestartInTurn) {
-	if steps := restartSteps(r.Paths...); rs.changeable(steps...) {
-		rs.confirmSteps(steps, func() {
-			rs.restartNext(&serviceRestart{Turns: restart.Turns{Waiting: r.Paths}, of: r})
+func (rc *runController) restartInTurn(r pane.RestartInTurn) {
+	if steps := restartSteps(r.Paths...); rc.checkChangeable(steps...) {
+		rc.confirmSteps(steps, func() {
+			rc.restartNext(&serviceRestart{Turns: restart.Turns{Waiting: r.Paths}, intent: r})
 		})
 	}
 }
 
 // restartNext restarts the next replica. In an environment, the user has typed its name once for all replicas.
-func (rs *runs) restartNext(r *serviceRestart) {
-	path := r.Next(rs.run.View())
-	all := len(r.of.Paths)
-	rs.restart = nil
-	rs.message = pane.ShowStatus{
-		Text: i18n.Textf("restarting %s: copy %d of %d", r.of.Service, all-len(r.Waiting), all),
+func (rc *runController) restartNext(r *serviceRestart) {
+	path := r.Next(rc.run.View())
+	total := len(r.intent.Paths)
+	rc.restart = nil
+	rc.message = pane.ShowStatus{
+		Text: i18n.Textf("restarting %s: copy %d of %d", r.intent.Service, total-len(r.Waiting), total),
 	}
-	rs.run.Confirm(rs.option.Environment)
-	defer rs.run.Confirm("")
+	rc.run.Confirm(rc.labConfig.Environment)
+	defer rc.run.Confirm("")
 
-	rs.perform(restartSteps(path))
-	rs.restart = r
-	r.request = rs.request
+	rc.executeSteps(restartSteps(path))
+	rc.restart = r
+	r.request = rc.request
 }
 
 // continueRestart restarts the next replica of a service once the previous one works again, or ends the restart.
-func (rs *runs) followRestart() {
-	r := rs.restart
+func (rc *runController) continueRestart() {
+	r := rc.restart
 	if r == nil {
 		return
 	}
 
-	switch back, stop := r.Back(rs.run.View()); {
-	case rs.request == nil || rs.request != r.request || r.request.failed:
-		rs.endRestart(r)
-	case stop != "":
-		rs.message = pane.ShowStatus{Text: stop, Problem: true}
-		rs.endRestart(r)
-	case !back:
+	switch recovered, stopReason := r.Back(rc.run.View()); {
+	case rc.request == nil || rc.request != r.request || r.request.failed:
+		rc.endRestart(r)
+	case stopReason != "":
+		rc.message = pane.ShowStatus{Text: stopReason, Problem: true}
+		rc.endRestart(r)
+	case !recovered:
 		// The replica does not work yet.
 	case len(r.Waiting) > 0:
-		rs.restartNext(r)
+		rc.restartNext(r)
 	default:
-		rs.message = pane.ShowStatus{Text: i18n.Textf("restarted the copies of %s", r.of.Service)}
-		rs.endRestart(r)
+		rc.message = pane.ShowStatus{Text: i18n.Textf("restarted the copies of %s", r.intent.Service)}
+		rc.endRestart(r)
 	}
 }
 
 // endRestart ends a restart and names the replicas that were not restarted. That text replaces the current message, or
 // is appended to it if it reports a failure.
-func (rs *runs) endRestart(r *serviceRestart) {
-	rs.restart = nil
+func (rc *runController) endRestart(r *serviceRestart) {
+	rc.restart = nil
 
-	if left := slices.Concat(r.Waiting, r.of.Omitted); len(left) > 0 {
+	if left := slices.Concat(r.Waiting, r.intent.Omitted); len(left) > 0 {
 		text := i18n.Textf("not restarted: %s", api.Few(left))
-		if rs.message.Problem {
-			text = i18n.Join("; ", rs.message.Text, text)
+		if rc.message.Problem {
+			text = i18n.Join("; ", rc.message.Text, text)
 		}
-		rs.message.Text = text
-		rs.message.Problem = true
+		rc.message.Text = text
+		rc.message.Problem = true
 	}
 }

@@ -32,51 +32,51 @@ type sessionState struct {
 const sessionFormat = 1
 
 // currentState returns the state to store. A simulation ends when the terminal exits, so its lens is not stored.
-func (ss *sessions) sessionState() sessionState {
-	d := sessionState{
+func (sc *sessionController) currentState() sessionState {
+	state := sessionState{
 		Format: sessionFormat,
-		Lens:   ss.layout.lens,
-		Focus:  ss.layout.focus,
-		Shown:  maps.Clone(ss.layout.shown),
-		Sizes:  maps.Clone(ss.layout.sizes),
-		Files:  ss.editor.Opened(),
+		Lens:   sc.layout.lens,
+		Focus:  sc.layout.focus,
+		Shown:  maps.Clone(sc.layout.shown),
+		Sizes:  maps.Clone(sc.layout.sizes),
+		Files:  sc.editor.Opened(),
 	}
 
-	if sizeOf(ss.layout.w, ss.layout.h) == wide {
-		d.Explorer = &ss.layout.explorer
+	if sizeClassOf(sc.layout.width, sc.layout.height) == wideScreen {
+		state.Explorer = &sc.layout.explorerOpen
 	}
 
-	last := ss.runs.lastOpen
+	last := sc.runs.lastOpen
 	isLast := func(l Lab) bool { return last != nil && l.Environment == *last }
-	if ss.runs.lab != nil || slices.ContainsFunc(ss.runs.deployedIn, isLast) {
-		d.Open = last
+	if sc.runs.lab != nil || slices.ContainsFunc(sc.runs.deployedIn, isLast) {
+		state.Open = last
 	}
 
-	isPromoteEmpty := d.Lens == Promote && d.Open == nil
-	isRunLost := ss.runs.kind() != live.Deployment && d.Lens == Run
+	isPromoteEmpty := state.Lens == Promote && state.Open == nil
+	isRunLost := sc.runs.kind() != live.Deployment && state.Lens == Run
 	if isPromoteEmpty || isRunLost {
-		d.Lens = Design
-		d.Focus = "editor"
+		state.Lens = Design
+		state.Focus = "editor"
 	}
 
-	return d
+	return state
 }
 
 // prepareSave returns a function that saves the session, which the caller runs outside the event loop. It returns nil
 // if sessions are not stored.
-func (ss *sessions) saveWork() func() error {
-	if ss.cfg.SaveSession == nil || ss.ws == nil {
+func (sc *sessionController) prepareSave() func() error {
+	if sc.cfg.SaveSession == nil || sc.ws == nil {
 		return nil
 	}
 
-	dir := ss.ws.Dir()
-	cfg := ss.cfg
-	data, err := json.Marshal(ss.sessionState())
+	dir := sc.ws.Dir()
+	cfg := sc.cfg
+	data, err := json.Marshal(sc.currentState())
 	return func() error {
 		if err != nil {
 			return err
 		}
-		if cfg.LoadSession != nil && readSession(cfg.LoadSession(dir)).isNewer() {
+		if cfg.LoadSession != nil && decodeSession(cfg.LoadSession(dir)).isNewer() {
 			return nil // do not replace the session of a newer version; the user was told when it was opened
 		}
 
@@ -85,11 +85,11 @@ func (ss *sessions) saveWork() func() error {
 }
 
 // saveState saves the session in the background.
-func (ss *sessions) saveState() {
-	if work := ss.saveWork(); work != nil {
-		ss.later(func() tea.Msg {
+func (sc *sessionController) saveState() {
+	if work := sc.prepareSave(); work != nil {
+		sc.queueCmd(func() tea.Msg {
 			if err := work(); err != nil {
-				return outcome(func() { ss.message = problem(err) })
+				return callbackMsg(func() { sc.message = errorStatus(err) })
 			}
 			return nil
 		})
@@ -98,108 +98,108 @@ func (ss *sessions) saveState() {
 
 // loadSessionState returns the stored session of a folder. It returns the zero value if there is none or the settings
 // disable it.
-func loadedState(cfg Config, dir string) (d sessionState) {
+func loadSessionState(cfg Config, dir string) (state sessionState) {
 	if cfg.LoadSession == nil || cfg.Preferences["session"] == "fresh" {
-		return d
+		return state
 	}
-	return readSession(cfg.LoadSession(dir))
+	return decodeSession(cfg.LoadSession(dir))
 }
 
-// readSession decodes a stored session. For a newer format, it returns only the version.
-func readSession(data []byte) (d sessionState) {
-	if err := json.Unmarshal(data, &d); err != nil {
+// decodeSession decodes a stored session. For a newer format, it returns only the version.
+func decodeSession(data []byte) (state sessionState) {
+	if err := json.Unmarshal(data, &state); err != nil {
 		return sessionState{} // an unreadable session is ignored
 	}
 
-	if d.isNewer() {
-		return sessionState{Format: d.Format}
+	if state.isNewer() {
+		return sessionState{Format: state.Format}
 	}
 
-	return d
+	return state
 }
 
 // isNewer reports whether a newer version of the program has stored the session.
 func (d sessionState) isNewer() bool { return d.Format > sessionFormat }
 
 // loadState reads the stored session in the background, and restores it.
-func (ss *sessions) loadState(ws *workspace.Workspace) {
-	cfg := ss.cfg
-	cfg.Preferences = maps.Clone(ss.cfg.Preferences)
-	ss.later(func() tea.Msg {
-		d := loadedState(cfg, ws.Dir())
-		return outcome(func() {
-			if ss.ws == ws {
-				ss.restore(d)
+func (sc *sessionController) loadState(ws *workspace.Workspace) {
+	cfg := sc.cfg
+	cfg.Preferences = maps.Clone(sc.cfg.Preferences)
+	sc.queueCmd(func() tea.Msg {
+		d := loadSessionState(cfg, ws.Dir())
+		return callbackMsg(func() {
+			if sc.ws == ws {
+				sc.restoreState(d)
 			}
 		})
 	})
 }
 
 // restoreState restores the layout and opens the files of a session. Files that no longer exist are skipped.
-func (ss *sessions) restore(d sessionState) {
-	if d.isNewer() {
-		ss.message = pane.ShowStatus{
+func (sc *sessionController) restoreState(state sessionState) {
+	if state.isNewer() {
+		sc.message = pane.ShowStatus{
 			Text:    "the last session was saved by a newer version of roboconf: it is not restored, and not replaced",
 			Problem: true,
 		}
 	}
 
-	if d.Shown == nil {
+	if state.Shown == nil {
 		return
 	}
 
-	maps.Copy(ss.layout.shown, d.Shown)
-	clear(ss.layout.sizes)
-	maps.Copy(ss.layout.sizes, d.Sizes)
+	maps.Copy(sc.layout.shown, state.Shown)
+	clear(sc.layout.sizes)
+	maps.Copy(sc.layout.sizes, state.Sizes)
 
-	if d.Explorer != nil {
-		ss.layout.explorer = *d.Explorer
+	if state.Explorer != nil {
+		sc.layout.explorerOpen = *state.Explorer
 	}
 
-	ws := ss.ws
+	ws := sc.ws
 
 	then := func() {
-		if d.Lens == Promote {
-			ss.runs.lens(Promote, "promote")
-			ss.runs.runPreflight()
-		} else if d.Lens <= Run {
-			ss.layout.lens = d.Lens
+		if state.Lens == Promote {
+			sc.runs.switchLens(Promote, "promote")
+			sc.runs.runPreflight()
+		} else if state.Lens <= Run {
+			sc.layout.lens = state.Lens
 		}
 
-		if !ss.layout.lesson { // the exercise keeps the focus, so that n and h do not reach a file
-			ss.focus(cmp.Or(d.Focus, "editor"))
+		if !sc.layout.inLesson { // the exercise keeps the focus, so that n and h do not reach a file
+			sc.focusPane(cmp.Or(state.Focus, "editor"))
 		}
 	}
 
 	var texts []pane.Show
-	for _, f := range d.Files {
-		text, known := ss.text(f.File)
+	for _, f := range state.Files {
+		text, known := sc.modelText(f.File)
 		if !known {
-			ss.later(ss.reopen(ws, d.Files, then))
+			sc.queueCmd(sc.readSessionFiles(ws, state.Files, then))
 			return
 		}
 		texts = append(texts, pane.Show{File: f.File, Text: text})
 	}
 
-	ss.reopened(d.Files, texts, then)
+	sc.openSessionFiles(state.Files, texts, then)
 }
 
 // readSessionFiles returns a command that reads the files of a session and then opens them. It is needed because not
 // all files are part of the model.
-func (ss *sessions) reopen(ws *workspace.Workspace, files []editor.Opened, then func()) tea.Cmd {
+func (sc *sessionController) readSessionFiles(ws *workspace.Workspace, files []editor.Opened, then func()) tea.Cmd {
 	return func() tea.Msg {
-		var there []editor.Opened
+		var existing []editor.Opened
 		var texts []pane.Show
 		for _, f := range files {
 			if doc, err := ws.Read(f.File); err == nil {
-				there = append(there, f)
+				existing = append(existing, f)
 				texts = append(texts, pane.Show{File: f.File, Text: doc.Text, ReadOnly: doc.ReadOnly})
 			}
 		}
 
-		return outcome(func() {
-			if ss.ws == ws {
-				ss.reopened(there, texts, then)
+		return callbackMsg(func() {
+			if sc.ws == ws {
+				sc.openSessionFiles(existing, texts, then)
 			}
 		})
 	}
@@ -207,22 +207,22 @@ func (ss *sessions) reopen(ws *workspace.Workspace, files []editor.Opened, then 
 
 // openSessionFiles opens the files of a session in the editor at their stored places, and calls then. texts contains
 // the text of each file.
-func (ss *sessions) reopened(files []editor.Opened, texts []pane.Show, then func()) {
+func (sc *sessionController) openSessionFiles(files []editor.Opened, texts []pane.Show, then func()) {
 	if len(files) > 0 { // the graph is already open, but may have been closed in the stored session
-		ss.editor.Update(pane.Moved{Gone: []string{ss.firstFile()}})
+		sc.editor.Update(pane.Moved{Gone: []string{sc.firstFile()}})
 	}
 
 	front := 0
 	for i, s := range texts {
-		ss.doAll(ss.editor.Update(s))
-		ss.doAll(ss.editor.Return(files[i]))
+		sc.dispatchAll(sc.editor.Update(s))
+		sc.dispatchAll(sc.editor.Return(files[i]))
 		if files[i].Front {
 			front = i
 		}
 	}
 
 	if len(texts) > 0 {
-		ss.notify(texts[front])
+		sc.notifyPanes(texts[front])
 	}
 
 	then()

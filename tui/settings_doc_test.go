@@ -82,7 +82,7 @@ func TestWhatIsKeptIsASetting(t *testing.T) {
 	kept := func(n ast.Node) ast.Expr {
 		switch n := n.(type) {
 		case *ast.CallExpr:
-			if f, ok := n.Fun.(*ast.SelectorExpr); ok && f.Sel.Name == "keep" {
+			if f, ok := n.Fun.(*ast.SelectorExpr); ok && f.Sel.Name == "savePreference" {
 				return n.Args[0]
 			}
 		case *ast.IndexExpr:

@@ -9,63 +9,64 @@ import (
 )
 
 // copyInstance adds a copy of an instance to the files and to the run.
-func (ed *edits) copyInstance(c pane.Copies) {
+func (ed *editController) copyInstance(c pane.Copies) {
 	edits, err := refactor.Copy(ed.snap.Result, c.Path, c.Name)
 	path := model.Parent(c.Path) + "/" + c.Name
-	ed.reshape(i18n.Textf("added %s to the text", path), pane.Selected{Instance: path}, edits, err)
+	ed.applyModelEdits(i18n.Textf("added %s to the text", path), pane.Selected{Instance: path}, edits, err)
 }
 
 // deleteInstance removes an instance from the files and, after confirmation, from the run.
-func (ed *edits) deleteInstance(d pane.Deletes) {
+func (ed *editController) deleteInstance(d pane.Deletes) {
 	edits, err := refactor.Delete(ed.snap.Result, d.Path)
 	title := i18n.Textf("removed %s from the text", d.Path)
-	ed.reshape(title, pane.Selected{Instance: model.Parent(d.Path)}, edits, err)
+	ed.applyModelEdits(title, pane.Selected{Instance: model.Parent(d.Path)}, edits, err)
 }
 
 // addInstance adds an instance to the files and to the run.
-func (ed *edits) addInstance(a pane.Adds) {
+func (ed *editController) addInstance(a pane.Adds) {
 	c, err := refactor.Instantiate(ed.snap.Result, a.Parent, a.Component, a.Name)
 	for _, f := range c.Files { // a new file is created when the text is saved
 		c.Edits = append(c.Edits, source.Edit{Place: source.Place{File: f.Name}, With: f.Text})
 	}
 
 	path := a.Parent + "/" + a.Name
-	ed.reshape(i18n.Textf("added %s to the text", path), pane.Selected{Instance: path}, c.Edits, err)
+	ed.applyModelEdits(i18n.Textf("added %s to the text", path), pane.Selected{Instance: path}, c.Edits, err)
 }
 
 // addToList adds an import or a child to a component.
-func (ed *edits) addToList(e pane.Enlists) {
+func (ed *editController) addToList(e pane.Enlists) {
 	edits, err := refactor.Enlist(ed.snap.Result, e.Component, e.List, e.Entry)
-	ed.reshape(i18n.Textf("%s is among the %s of %s now", e.Entry, e.List, e.Component), pane.Selected{}, edits, err)
+	title := i18n.Textf("%s is among the %s of %s now", e.Entry, e.List, e.Component)
+	ed.applyModelEdits(title, pane.Selected{}, edits, err)
 	if err == nil {
-		ed.beside(edits[0].Place)
+		ed.showWithoutFocus(edits[0].Place)
 	}
 }
 
 // applyModelEdits applies edits as one step that can be undone, selects the result, and updates the run. err is the
 // error from computing the edits; if it is not nil, it is shown instead.
-func (ed *edits) reshape(title i18n.Text, then pane.Selected, edits []source.Edit, err error) {
+func (ed *editController) applyModelEdits(title i18n.Text, selection pane.Selected, edits []source.Edit, err error) {
 	if err == nil {
-		err = editable(ed.ws, edits)
+		err = checkEditable(ed.ws, edits)
 	}
 
-	var d *undoStep
+	var step *undoStep
 	if err == nil {
-		d, err = ed.applyChange(title, source.Change{Edits: edits})
+		step, err = ed.applyInMemory(title, source.Change{Edits: edits})
 	}
 
 	if err != nil {
-		ed.message = problem(err)
+		ed.message = errorStatus(err)
 		return
 	}
 
-	d.shape = true
+	step.changesModel = true
 
-	if then != (pane.Selected{}) {
-		ed.selects(then)
-		ed.beside(ed.declaration(then))
+	if selection != (pane.Selected{}) {
+		ed.setSelection(selection)
+		ed.showWithoutFocus(ed.declarationOf(selection))
 	}
 
 	ed.message = pane.ShowStatus{Text: i18n.Textf("%s; ^K u undoes it", title)}
-	ed.followText()
+	ed.applyModelToRun()
 }

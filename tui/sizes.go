@@ -14,28 +14,28 @@ type edge struct {
 }
 
 // adjustedSize returns a default size plus the user's adjustment, limited to a range.
-func (a arrangement) size(name string, usual, low, high int) int {
+func (a layoutParams) adjustedSize(name string, usual, low, high int) int {
 	return clamp(usual+a.sizes[name], min(low, usual), max(usual, high))
 }
 
 // draggedBorder is the border that the user drags with the mouse, with its last position.
-type border struct {
+type draggedBorder struct {
 	edge
-	upright bool
-	at      int
+	vertical bool
+	position int
 }
 
 // dragBorder moves a border with the mouse. It returns false if no border is being dragged.
-func (m *Model) drag(msg tea.MouseMsg) bool {
-	at := msg.Mouse()
+func (m *Model) dragBorder(msg tea.MouseMsg) bool {
+	mouse := msg.Mouse()
 	switch msg.(type) {
 	case tea.MouseClickMsg:
-		m.border = m.borderAt(at.X, at.Y)
+		m.border = m.borderAt(mouse.X, mouse.Y)
 		return m.border.name != ""
 
 	case tea.MouseReleaseMsg:
 		held := m.border.name != ""
-		m.border = border{}
+		m.border = draggedBorder{}
 		return held
 
 	case tea.MouseMotionMsg:
@@ -43,12 +43,12 @@ func (m *Model) drag(msg tea.MouseMsg) bool {
 			return false
 		}
 
-		to := at.Y
-		if m.border.upright {
-			to = at.X
+		to := mouse.Y
+		if m.border.vertical {
+			to = mouse.X
 		}
-		if m.move(m.border.edge, to-m.border.at) {
-			m.border.at = to
+		if m.moveBorder(m.border.edge, to-m.border.position) {
+			m.border.position = to
 		}
 
 		return true
@@ -58,10 +58,10 @@ func (m *Model) drag(msg tea.MouseMsg) bool {
 }
 
 // borderAt returns the border at a cell: the line to the left of a pane, or an unused part of its header.
-func (m *Model) borderAt(x, y int) border {
+func (m *Model) borderAt(x, y int) draggedBorder {
 	for _, h := range m.clickAreas {
 		if h.contains(x, y) {
-			return border{}
+			return draggedBorder{}
 		}
 	}
 
@@ -71,20 +71,20 @@ func (m *Model) borderAt(x, y int) border {
 
 		switch {
 		case s.left.name != "" && x == s.area.X-1 && isInRows:
-			return border{s.left, true, x}
+			return draggedBorder{s.left, true, x}
 		case s.top.name != "" && y == s.area.Y && isInColumns:
-			return border{s.top, false, y}
+			return draggedBorder{s.top, false, y}
 		}
 	}
 
-	return border{}
+	return draggedBorder{}
 }
 
 // moveBorder moves a border by a number of cells to the right or down. It returns false if there is no room.
-func (m *Model) move(e edge, by int) bool {
-	before := arrange(m.layout)
+func (m *Model) moveBorder(e edge, by int) bool {
+	before := arrangeSlots(m.layout)
 	m.layout.sizes[e.name] += e.sign * by
-	for i, s := range arrange(m.layout) {
+	for i, s := range arrangeSlots(m.layout) {
 		if s.area != before[i].area {
 			return true
 		}
@@ -95,7 +95,7 @@ func (m *Model) move(e edge, by int) bool {
 }
 
 // resizeFocusedPane enlarges the focused pane, or shrinks it if the arguments are negative.
-func (m *Model) grow(wider, higher int) {
+func (m *Model) resizeFocusedPane(wider, higher int) {
 	for _, s := range m.slots {
 		if s.shown != m.layout.focus {
 			continue
@@ -107,26 +107,26 @@ func (m *Model) grow(wider, higher int) {
 
 			switch {
 			case wider != 0 && next.left.name != "" && isToTheRight:
-				m.move(next.left, wider)
+				m.moveBorder(next.left, wider)
 				return
 			case higher != 0 && next.top.name != "" && isBelow:
-				m.move(next.top, higher)
+				m.moveBorder(next.top, higher)
 				return
 			}
 		}
 
 		if wider != 0 && s.left.name != "" {
-			m.move(s.left, -wider)
+			m.moveBorder(s.left, -wider)
 		}
 		if higher != 0 && s.top.name != "" {
-			m.move(s.top, -higher)
+			m.moveBorder(s.top, -higher)
 		}
 	}
 }
 
 // whyCannotResize returns the reason why the size of the focused pane cannot be changed, or "" if it can.
-func (m *Model) fixed() i18n.Text {
-	if m.layout.zoomed || sizeOf(m.layout.w, m.layout.h) <= narrow {
+func (m *Model) whyCannotResize() i18n.Text {
+	if m.layout.zoomed || sizeClassOf(m.layout.width, m.layout.height) <= narrowScreen {
 		return "one pane has the whole screen"
 	}
 	return ""

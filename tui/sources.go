@@ -23,14 +23,14 @@ import (
 
 // indexProjectFiles lists the project files that tracebacks may name. It also rereads the open ones, because nothing
 // else watches them.
-func (rs *runs) followProject() {
-	if slices.ContainsFunc(rs.editor.Opened(), func(o editor.Opened) bool { return workspace.IsAbove(o.File) }) {
-		rs.texts.rescanQuietly()
+func (rc *runController) indexProjectFiles() {
+	if slices.ContainsFunc(rc.editor.Opened(), func(o editor.Opened) bool { return workspace.IsAbove(o.File) }) {
+		rc.files.rescanQuietly()
 	}
 
-	ws := rs.ws
-	files := rs.snap.All
-	rs.later(func() tea.Msg {
+	ws := rc.ws
+	files := rc.snap.All
+	rc.queueCmd(func() tea.Msg {
 		var p pane.Project
 		if ws.Project() != ws.Dir() {
 			files, _ = gitfiles.List(context.Background(), ws.Project()) // builds report the error
@@ -38,13 +38,13 @@ func (rs *runs) followProject() {
 		}
 
 		p.Files = traceback.NewIndex(files)
-		return outcome(func() {
-			if rs.ws == ws {
-				rs.project = p
+		return callbackMsg(func() {
+			if rc.ws == ws {
+				rc.project = p
 				if p.Model != "" {
-					rs.sources = files
+					rc.sources = files
 				}
-				rs.notify(p)
+				rc.notifyPanes(p)
 			}
 		})
 	})
@@ -52,8 +52,8 @@ func (rs *runs) followProject() {
 
 // sourceItems returns palette items for the project files around the model. There may be many, so the query must not be
 // empty.
-func (rs *runs) sourceItems(query string) (items []overlay.Item) {
-	for _, name := range rs.sources {
+func (rc *runController) sourceItems(query string) (items []overlay.Item) {
+	for _, name := range rc.sources {
 		if query != "" && !strings.HasPrefix(name, workspace.ModelFolder+"/") {
 			open := pane.OpenSource{File: "../" + name}
 			do := func() []pane.Intent { return []pane.Intent{open} }
@@ -65,15 +65,15 @@ func (rs *runs) sourceItems(query string) (items []overlay.Item) {
 }
 
 // rescanQuietly rereads the files. It keeps the result of a save in the status bar, unless there is unsaved text.
-func (tx *texts) rescanQuietly() {
-	ws := tx.ws
-	tx.later(func() tea.Msg {
+func (fc *fileController) rescanQuietly() {
+	ws := fc.ws
+	fc.queueCmd(func() tea.Msg {
 		_, changes, err := ws.Rescan()
-		return outcome(func() {
-			before := tx.message
-			tx.rescanned(ws, changes, err)
-			if err == nil && len(tx.snap.Dirty) == 0 {
-				tx.message = before
+		return callbackMsg(func() {
+			before := fc.message
+			fc.handleRescan(ws, changes, err)
+			if err == nil && len(fc.snap.Dirty) == 0 {
+				fc.message = before
 			}
 		})
 	})
@@ -81,36 +81,36 @@ func (tx *texts) rescanQuietly() {
 
 // causeOf returns the place where an instance has failed. Unless the agent has reported a line of a recipe, the place
 // is taken from a recent traceback.
-func (rs *runs) causeOf(s manager.Status) (at pane.Open, found bool) {
-	v := rs.current()
-	at, found = pane.RecipeOf(rs.snap, s.Component).Cause(s.Failure)
+func (rc *runController) causeOf(s manager.Status) (place pane.Open, found bool) {
+	v := rc.currentView()
+	place, found = pane.RecipeOf(rc.snap, s.Component).Cause(s.Failure)
 
 	n, ok := v.Log.LastFrame(s.Path)
-	vague := at.Line == 0 || filepath.Ext(at.File) == ".properties"
+	vague := place.Line == 0 || filepath.Ext(place.File) == ".properties"
 	if ok && vague && s.Failure.Time.Sub(v.Log.At(n).Time) < time.Minute {
-		if frame, _ := rs.project.Innermost(rs.snap, v, n); frame.File != "" {
+		if frame, _ := rc.project.Innermost(rc.snap, v, n); frame.File != "" {
 			return frame, true
 		}
 	}
 
-	return at, found
+	return place, found
 }
 
 // readSource calls then with the current text of a file, provided that the file is in the project.
-func (tx *texts) readSource(file string, then func(workspace.Doc)) {
-	ws := tx.ws
-	tx.later(func() tea.Msg {
+func (fc *fileController) readSource(file string, then func(workspace.Doc)) {
+	ws := fc.ws
+	fc.queueCmd(func() tea.Msg {
 		if err := ws.Contains(file); err != nil {
-			return outcome(func() { tx.message = problem(i18n.Errorf("open %s: %w", file, err)) })
+			return callbackMsg(func() { fc.message = errorStatus(i18n.Errorf("open %s: %w", file, err)) })
 		}
 
-		_, changes, unscanned := ws.Rescan()
+		_, changes, rescanErr := ws.Rescan()
 		doc, err := ws.Read(file)
-		return outcome(func() {
-			tx.rescanned(ws, changes, unscanned)
+		return callbackMsg(func() {
+			fc.handleRescan(ws, changes, rescanErr)
 			if err != nil {
-				tx.message = problem(err)
-			} else if tx.ws == ws {
+				fc.message = errorStatus(err)
+			} else if fc.ws == ws {
 				then(doc)
 			}
 		})
@@ -118,22 +118,22 @@ func (tx *texts) readSource(file string, then func(workspace.Doc)) {
 }
 
 // openSource opens a project file in the editor, and zooms the editor if there is little room.
-func (tx *texts) openSource(o pane.Open) {
-	tx.readSource(o.File, func(doc workspace.Doc) {
-		tx.show(pane.Show{File: o.File, Text: doc.Text, Span: spanIn(doc.Text, o), ReadOnly: doc.ReadOnly})
-		isEditorNarrow := tx.layout.lens == Run && sizeOf(tx.layout.w, tx.layout.h) == medium
+func (fc *fileController) openSource(o pane.Open) {
+	fc.readSource(o.File, func(doc workspace.Doc) {
+		fc.showInEditor(pane.Show{File: o.File, Text: doc.Text, Span: spanIn(doc.Text, o), ReadOnly: doc.ReadOnly})
+		isEditorNarrow := fc.layout.lens == Run && sizeClassOf(fc.layout.width, fc.layout.height) == mediumScreen
 		if isEditorNarrow && !strings.HasPrefix(o.File, "graph/") {
-			tx.layout.zoomed = !tx.layout.lesson // half of the screen is too narrow for code
+			fc.layout.zoomed = !fc.layout.inLesson // half of the screen is too narrow for code
 		}
 	})
 }
 
 // placeInFocus returns the place of the cursor, of the selected problem or line, or of the selection.
 func (m *Model) placeInFocus() pane.Open {
-	place := m.declaration(m.sel)
-	switch s, _ := m.runs.current().Status(m.sel.Instance); {
+	place := m.declarationOf(m.selection)
+	switch s, _ := m.runs.currentView().Status(m.selection.Instance); {
 	case m.layout.focus == "logs":
-		return m.logs().Source()
+		return m.logsPane().Source()
 	case m.layout.focus == "problems" && m.language.currentProblem() != nil:
 		place, _ = m.language.currentProblem().Spot()
 	case m.layout.focus == "editor" || place.IsZero():
@@ -149,13 +149,13 @@ func (m *Model) placeInFocus() pane.Open {
 
 // editExternally opens the focused place in the user's own editor. It saves the file first, so that the line numbers
 // match.
-func (m *Model) editOutside() {
+func (m *Model) editExternally() {
 	at := m.placeInFocus()
-	tx := m.texts
+	fc := m.files
 	open := func() {
-		tx.readSource(at.File, func(doc workspace.Doc) {
+		fc.readSource(at.File, func(doc workspace.Doc) {
 			line := cmp.Or(at.Line, 1+strings.Count(doc.Text[:min(at.Span.Start, len(doc.Text))], "\n"))
-			tx.runEditor(filepath.Join(tx.ws.Dir(), at.File), line, func() { tx.later(tx.rescan(tx.ws)) })
+			fc.runEditor(filepath.Join(fc.ws.Dir(), at.File), line, func() { fc.queueCmd(fc.rescanCmd(fc.ws)) })
 		})
 	}
 
@@ -165,10 +165,10 @@ func (m *Model) editOutside() {
 	case m.snap.Packaged(at.File) != "":
 		m.message = pane.ShowStatus{Text: m.snap.Packaged(at.File), Problem: true}
 	case m.snap.Dirty[at.File]:
-		m.later(tx.saveOne(at.File, false, func() {
+		m.queueCmd(fc.saveFileCmd(at.File, false, func() {
 			open()
-			if tx.needsPlan(at.File) {
-				m.applySaved()
+			if fc.needsPlan(at.File) {
+				m.applySavedFiles()
 			}
 		}))
 	default:
@@ -181,8 +181,8 @@ const noPlace i18n.Text = "no file of the project is named here"
 // runEditor hands the terminal to the user's editor, and calls then when the editor has exited.
 func (sh *shared) runEditor(file string, line int, then func()) {
 	cmd, name := external.Editor(sh.cfg.Getenv, file, line)
-	sh.later(sh.cfg.Exec(cmd, func(err error) tea.Msg {
-		return outcome(func() {
+	sh.queueCmd(sh.cfg.Exec(cmd, func(err error) tea.Msg {
+		return callbackMsg(func() {
 			then()
 
 			if err != nil {

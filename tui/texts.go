@@ -21,29 +21,29 @@ import (
 )
 
 // fileController opens and saves files, and notices when they change on disk.
-type texts struct {
+type fileController struct {
 	*shared
 	watched bool // the folder is watched
 }
 
-func (tx *texts) carryOut(intent pane.Intent) bool {
+func (fc *fileController) handleIntent(intent pane.Intent) bool {
 	switch i := intent.(type) {
 	case pane.Open:
-		tx.openFile(i)
+		fc.openFile(i)
 	case pane.OpenSource:
-		tx.openSource(pane.Open(i))
+		fc.openSource(pane.Open(i))
 	case pane.Edited:
-		tx.refresh(tx.ws.Edit(i.File, i.Text))
+		fc.setSnapshot(fc.ws.Edit(i.File, i.Text))
 	case pane.Rebased:
-		tx.rebase(i)
+		fc.rebase(i)
 	case pane.Revert:
-		tx.refresh(tx.ws.Revert(i.File))
+		fc.setSnapshot(fc.ws.Revert(i.File))
 	case pane.Save:
-		tx.save(i.File, false)
+		fc.save(i.File, false)
 	case pane.Write:
-		tx.write(i, false)
+		fc.writeDocument(i, false)
 	case pane.Copy:
-		tx.copy(i.Text)
+		fc.copyToClipboard(i.Text)
 	default:
 		return false
 	}
@@ -51,32 +51,32 @@ func (tx *texts) carryOut(intent pane.Intent) bool {
 	return true
 }
 
-func (tx *texts) forget() { tx.watched = tx.cfg.Watch != nil }
+func (fc *fileController) reset() { fc.watched = fc.cfg.Watch != nil }
 
 // openFile opens a file in the editor. The text of a model file is already in memory. Other files, and files that may
 // be read-only, are read in the background.
-func (tx *texts) openFile(o pane.Open) {
-	if f := tx.snap.Result.Files[o.File]; f != nil && utf8.ValidString(f.Text) && !strings.Contains(f.Text, "\x00") {
-		tx.show(pane.Show{File: o.File, Text: f.Text, Span: spanIn(f.Text, o)})
+func (fc *fileController) openFile(o pane.Open) {
+	if f := fc.snap.Result.Files[o.File]; f != nil && utf8.ValidString(f.Text) && !strings.Contains(f.Text, "\x00") {
+		fc.showInEditor(pane.Show{File: o.File, Text: f.Text, Span: spanIn(f.Text, o)})
 		return
 	}
 
-	ws := tx.ws
-	tx.later(func() tea.Msg {
+	ws := fc.ws
+	fc.queueCmd(func() tea.Msg {
 		doc, err := ws.Read(o.File)
-		info, missing := fs.Stat(ws.Snapshot().FS, o.File)
-		return outcome(func() {
-			if missing == nil && info.IsDir() {
-				tx.explore(o.File)
+		info, statErr := fs.Stat(ws.Snapshot().FS, o.File)
+		return callbackMsg(func() {
+			if statErr == nil && info.IsDir() {
+				fc.revealInExplorer(o.File)
 				return
 			}
 
 			if err != nil {
-				tx.message = problem(err)
+				fc.message = errorStatus(err)
 				return
 			}
 
-			tx.show(pane.Show{File: o.File, Text: doc.Text, Span: spanIn(doc.Text, o), ReadOnly: doc.ReadOnly})
+			fc.showInEditor(pane.Show{File: o.File, Text: doc.Text, Span: spanIn(doc.Text, o), ReadOnly: doc.ReadOnly})
 		})
 	})
 }
@@ -96,35 +96,35 @@ func spanIn(text string, o pane.Open) source.Span {
 }
 
 // showInEditor shows a file in the editor and moves the focus there.
-func (tx *texts) show(s pane.Show) {
-	tx.notify(s)
-	tx.focus("editor")
+func (fc *fileController) showInEditor(s pane.Show) {
+	fc.notifyPanes(s)
+	fc.focusPane("editor")
 }
 
 // rebase records which text on disk the unsaved text is based on. If the file has changed again since, saving still
 // asks.
-func (tx *texts) rebase(r pane.Rebased) {
-	tx.refresh(tx.ws.Rebase(r.File, r.Base, r.Gone))
+func (fc *fileController) rebase(r pane.Rebased) {
+	fc.setSnapshot(fc.ws.Rebase(r.File, r.Base, r.Gone))
 }
 
 // save saves one file in the background, or all unsaved files if file is empty. force overwrites changes on disk.
-func (tx *texts) save(file string, force bool) {
+func (fc *fileController) save(file string, force bool) {
 	files := []string{file}
 	if file == "" {
-		files = tx.unsaved()
+		files = fc.unsavedFiles()
 	}
 
 	for _, f := range files {
-		tx.later(tx.saveOne(f, force, nil))
+		fc.queueCmd(fc.saveFileCmd(f, force, nil))
 	}
 }
 
-// saveOne returns a command that saves a file together with the files changed in the same step. It calls then if this
-// succeeds.
-func (tx *texts) saveOne(file string, force bool, then func()) tea.Cmd {
-	ws := tx.ws
+// saveFileCmd returns a command that saves a file together with the files changed in the same step. It calls then if
+// this succeeds.
+func (fc *fileController) saveFileCmd(file string, force bool, then func()) tea.Cmd {
+	ws := fc.ws
 	for _, f := range ws.Together(file) {
-		tx.formatOnSave(f)
+		fc.formatOnSave(f)
 	}
 
 	return func() tea.Msg {
@@ -135,14 +135,14 @@ func (tx *texts) saveOne(file string, force bool, then func()) tea.Cmd {
 			}
 		}
 
-		before := ws.Form(file)
+		oldForm := ws.Form(file)
 		_, err := ws.Save(file, force)
-		now := ws.Form(file)
-		return outcome(func() {
-			tx.saved(ws, file, written, err, then)
-			if err == nil && tx.ws == ws && now.Encoding != before.Encoding {
-				tx.message = pane.ShowStatus{
-					Text: i18n.Textf("saved %s as %s; it was %s", file, now.Encoding, before.Encoding),
+		newForm := ws.Form(file)
+		return callbackMsg(func() {
+			fc.handleSaveResult(ws, file, written, err, then)
+			if err == nil && fc.ws == ws && newForm.Encoding != oldForm.Encoding {
+				fc.message = pane.ShowStatus{
+					Text: i18n.Textf("saved %s as %s; it was %s", file, newForm.Encoding, oldForm.Encoding),
 				}
 			}
 		})
@@ -151,30 +151,32 @@ func (tx *texts) saveOne(file string, force bool, then func()) tea.Cmd {
 
 // handleSaveResult reports the result of saving a file. After a successful save it calls then, or updates the lab if
 // then is nil.
-func (tx *texts) saved(ws *workspace.Workspace, file string, written []pane.Saved, err error, then func()) {
-	if tx.ws != ws {
+func (fc *fileController) handleSaveResult(
+	ws *workspace.Workspace, file string, written []pane.Saved, err error, then func(),
+) {
+	if fc.ws != ws {
 		return
 	}
 
-	var at *fs.PathError
+	var pathErr *fs.PathError
 	switch {
-	case errors.Is(err, workspace.ErrChanged) && errors.As(err, &at):
-		tx.askOverwrite(at.Path) // the path may be another of the files that are saved together
+	case errors.Is(err, workspace.ErrChanged) && errors.As(err, &pathErr):
+		fc.askOverwrite(pathErr.Path) // the path may be another of the files that are saved together
 
 	case err != nil:
-		tx.message = problem(err)
+		fc.message = errorStatus(err)
 
 	default:
-		tx.message = pane.ShowStatus{Text: i18n.Textf("saved %s", file)}
+		fc.message = pane.ShowStatus{Text: i18n.Textf("saved %s", file)}
 		if n := len(written) - 1; n > 0 {
 			others := i18n.Plural(n, "%d file", "%d files")
-			tx.message.Text = i18n.Textf("saved %s, with %s changed together", file, others)
+			fc.message.Text = i18n.Textf("saved %s, with %s changed together", file, others)
 		}
 
-		tx.refresh(tx.ws.Snapshot())
+		fc.setSnapshot(fc.ws.Snapshot())
 
 		for _, s := range written {
-			tx.notify(s)
+			fc.notifyPanes(s)
 		}
 
 		if then != nil {
@@ -182,52 +184,52 @@ func (tx *texts) saved(ws *workspace.Workspace, file string, written []pane.Save
 			return
 		}
 
-		if len(written) > 1 || tx.needsPlan(file) {
-			tx.applySaved()
+		if len(written) > 1 || fc.needsPlan(file) {
+			fc.applySavedFiles()
 		}
 	}
 }
 
 // askOverwrite asks what to do about a file that another program has changed since it was read.
-func (tx *texts) askOverwrite(file string) {
-	tx.push(overlay.NewChoice(pane.Choose{
+func (fc *fileController) askOverwrite(file string) {
+	fc.pushOverlay(overlay.NewChoice(pane.Choose{
 		Title: "Changed on disk",
 		Lines: []i18n.Text{i18n.Textf("%s was changed by another program. Your text does not hold that change.", file)},
 		Options: []pane.Action{
-			act("changed.look", "l", "Look at what changed first", "", func() {
-				tx.later(tx.compareWithDisk(tx.ws, file))
+			newAction("changed.look", "l", "Look at what changed first", "", func() {
+				fc.queueCmd(fc.compareWithDisk(fc.ws, file))
 			}),
-			act("changed.overwrite", "o", "Overwrite it with your text", "", func() { tx.save(file, true) }),
+			newAction("changed.overwrite", "o", "Overwrite it with your text", "", func() { fc.save(file, true) }),
 		},
 	}))
 }
 
-// rescan returns a command that reads the folder again.
-func (tx *texts) rescan(ws *workspace.Workspace) tea.Cmd {
+// rescanCmd returns a command that reads the folder again.
+func (fc *fileController) rescanCmd(ws *workspace.Workspace) tea.Cmd {
 	return func() tea.Msg {
 		_, changes, err := ws.Rescan()
-		return outcome(func() { tx.rescanned(ws, changes, err) })
+		return callbackMsg(func() { fc.handleRescan(ws, changes, err) })
 	}
 }
 
 // compareWithDisk returns a command that rescans the folder and compares the unsaved text of a file with its text on
 // disk, unless the two could be merged.
-func (tx *texts) compareWithDisk(ws *workspace.Workspace, file string) tea.Cmd {
+func (fc *fileController) compareWithDisk(ws *workspace.Workspace, file string) tea.Cmd {
 	return func() tea.Msg {
 		_, changes, err := ws.Rescan()
-		doc, unread := ws.Read(file)
-		return outcome(func() {
-			tx.rescanned(ws, changes, err)
+		doc, readErr := ws.Read(file)
+		return callbackMsg(func() {
+			fc.handleRescan(ws, changes, err)
 
-			if tx.ws != ws || err != nil || unread != nil {
+			if fc.ws != ws || err != nil || readErr != nil {
 				return
 			}
 
-			tx.show(pane.Show{File: file, Text: doc.Text})
+			fc.showInEditor(pane.Show{File: file, Text: doc.Text})
 
-			for _, a := range tx.editor.Actions() {
+			for _, a := range fc.editor.Actions() {
 				if a.ID == "editor.compare" && a.Off == "" {
-					tx.doAll(a.Do())
+					fc.dispatchAll(a.Do())
 				}
 			}
 		})
@@ -235,75 +237,75 @@ func (tx *texts) compareWithDisk(ws *workspace.Workspace, file string) tea.Cmd {
 }
 
 // handleRescan passes the result of rescanning a folder to the panes, and updates the lab if a change needs a plan.
-func (tx *texts) rescanned(ws *workspace.Workspace, changes []workspace.Change, err error) {
-	if tx.ws != ws {
+func (fc *fileController) handleRescan(ws *workspace.Workspace, changes []workspace.Change, err error) {
+	if fc.ws != ws {
 		return
 	}
 
 	if err != nil {
-		tx.message = problem(err)
+		fc.message = errorStatus(err)
 		return
 	}
 
-	tx.refresh(ws.Snapshot())
+	fc.setSnapshot(ws.Snapshot())
 
 	if len(changes) > 0 {
-		tx.notify(pane.Disk{Changes: changes})
+		fc.notifyPanes(pane.Disk{Changes: changes})
 	}
 
-	counts := func(c workspace.Change) bool { return !config.IsEnvironmental(c.File) && tx.needsPlan(c.File) }
-	if slices.ContainsFunc(changes, counts) {
-		tx.applySaved()
+	affectsLab := func(c workspace.Change) bool { return !config.IsEnvironmental(c.File) && fc.needsPlan(c.File) }
+	if slices.ContainsFunc(changes, affectsLab) {
+		fc.applySavedFiles()
 	}
 }
 
 // needsPlan reports whether a change to a file reaches the lab only through a plan, rather than automatically.
-func (tx *texts) needsPlan(file string) bool {
+func (fc *fileController) needsPlan(file string) bool {
 	if workspace.IsAbove(file) { // it is treated like a save in another editor
 		return false
 	}
 
-	if r := tx.snap.Result; tx.followsSources() && path.Clean(r.Base) == "." && !r.Stored()(file, false) {
+	if r := fc.snap.Result; fc.labFollowsSources() && path.Clean(r.Base) == "." && !r.Stored()(file, false) {
 		return false
 	}
 
-	return !sources.OnlyOfImages(tx.ws.Dir(), tx.snap.Result, file)
+	return !sources.OnlyOfImages(fc.ws.Dir(), fc.snap.Result, file)
 }
 
 // handleDiskChange rescans the folder, and waits for the next change.
-func (tx *texts) diskChanged(d Disk) {
-	if d.Workspace != tx.ws {
+func (fc *fileController) handleDiskChange(d Disk) {
+	if d.Workspace != fc.ws {
 		return
 	}
 
-	tx.later(tx.rescan(tx.ws))
+	fc.queueCmd(fc.rescanCmd(fc.ws))
 
-	if d.Source && !tx.followsSources() { // the workspace contains neither hidden files nor files outside its folder
-		tx.applySaved()
+	if d.Source && !fc.labFollowsSources() { // the workspace contains neither hidden files nor files outside its folder
+		fc.applySavedFiles()
 	}
-	if tx.cfg.Watch != nil {
-		tx.later(tx.cfg.Watch(tx.ws))
+	if fc.cfg.Watch != nil {
+		fc.queueCmd(fc.cfg.Watch(fc.ws))
 	}
 }
 
 // formatOnSave formats a file before it is saved, if the settings say so. It can be undone separately.
-func (tx *texts) formatOnSave(file string) {
+func (fc *fileController) formatOnSave(file string) {
 	language := assist.Of(file)
-	if tx.cfg.Preferences["format"] != "saved" || language == nil {
+	if fc.cfg.Preferences["format"] != "saved" || language == nil {
 		return
 	}
 
-	if text, ok := tx.text(file); ok {
-		if laid := language.Format(text); laid != text {
-			tx.doAll(tx.editor.Update(pane.Replace{File: file, Text: laid}))
+	if text, ok := fc.modelText(file); ok {
+		if formatted := language.Format(text); formatted != text {
+			fc.dispatchAll(fc.editor.Update(pane.Replace{File: file, Text: formatted}))
 		}
 	}
 }
 
-// savedAll saves everything, then calls then.
-func (tx *texts) savedAll(then func()) {
-	if files := tx.unsaved(); len(files) > 0 {
-		tx.later(tx.saveOne(files[0], false, func() { tx.savedAll(then) }))
+// saveAllThen saves everything, then calls then.
+func (fc *fileController) saveAllThen(then func()) {
+	if files := fc.unsavedFiles(); len(files) > 0 {
+		fc.queueCmd(fc.saveFileCmd(files[0], false, func() { fc.saveAllThen(then) }))
 		return
 	}
 	then()
@@ -311,35 +313,35 @@ func (tx *texts) savedAll(then func()) {
 
 // copyToClipboard copies a text to the clipboard of the terminal, which gives no confirmation, and to the clipboard of
 // this host.
-func (tx *texts) copy(text string) {
-	if tx.clip != nil {
-		tx.clip(text)
-		tx.message = pane.ShowStatus{Text: "copied"}
+func (fc *fileController) copyToClipboard(text string) {
+	if fc.clipboard != nil {
+		fc.clipboard(text)
+		fc.message = pane.ShowStatus{Text: "copied"}
 		return
 	}
 
-	tx.later(tea.SetClipboard(text))
+	fc.queueCmd(tea.SetClipboard(text))
 
-	tx.message = pane.ShowStatus{Text: "sent to the clipboard of the terminal"}
-	put := tx.cfg.Copy
-	tx.later(func() tea.Msg {
-		if put(text) != nil {
+	fc.message = pane.ShowStatus{Text: "sent to the clipboard of the terminal"}
+	copyToHost := fc.cfg.Copy
+	fc.queueCmd(func() tea.Msg {
+		if copyToHost(text) != nil {
 			return nil
 		}
-		return outcome(func() { tx.message = pane.ShowStatus{Text: "copied"} })
+		return callbackMsg(func() { fc.message = pane.ShowStatus{Text: "copied"} })
 	})
 }
 
 // replaceAll applies the replacement of n hits as one step that can be undone.
-func (s *search) replace(c source.Change, n int) {
-	s.m.edits.change(i18n.Plural(n, "%d place replaced", "%d places replaced"), c)
+func (s *searchDialog) replaceAll(c source.Change, n int) {
+	s.lang.edits.applyChange(i18n.Plural(n, "%d place replaced", "%d places replaced"), c)
 }
 
-// explore selects a folder, or a file that the editor cannot show, in the explorer.
-func (tx *texts) explore(path string) {
-	if tx.layout.lens == Design && sizeOf(tx.layout.w, tx.layout.h) > narrow {
-		tx.layout.explorer = true
+// revealInExplorer selects a folder, or a file that the editor cannot show, in the explorer.
+func (fc *fileController) revealInExplorer(path string) {
+	if fc.layout.lens == Design && sizeClassOf(fc.layout.width, fc.layout.height) > narrowScreen {
+		fc.layout.explorerOpen = true
 	}
-	tx.panes["files"].Update(pane.Reveal{Path: path})
-	tx.focus("files")
+	fc.panes["files"].Update(pane.Reveal{Path: path})
+	fc.focusPane("files")
 }

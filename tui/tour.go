@@ -24,42 +24,45 @@ type Tour struct {
 
 // tourState is the current step of the tour.
 type tourState struct {
-	at   int
+	step int
 	done bool // the user has completed the step
 }
 
 // tourStep is a step of the tour.
 type tourStep struct {
 	text i18n.Text
-	done func(m *lessons) bool
+	done func(lc *lessonController) bool
 }
 
 // tourSteps are the steps, in order. Each has one task, and its completion is detected.
 var tourSteps = []tourStep{
 	{
 		"Files, text, picture: three panes for one application. F6 goes from one to the next: go to the picture.",
-		func(m *lessons) bool { return m.layout.focus == "topology" },
+		func(lc *lessonController) bool { return lc.layout.focus == "topology" },
 	},
 	{
 		"Choose a box with the arrows. Text, tree and picture always show the same.",
-		func(m *lessons) bool { return m.sel.Instance != "" },
+		func(lc *lessonController) bool { return lc.selection.Instance != "" },
 	},
 	{
 		"F5, then s, simulates the whole deployment: nothing is made for it. Wait until all of it is started.",
-		func(m *lessons) bool { return m.notStarted() == 0 },
+		func(lc *lessonController) bool { return lc.countNotStarted() == 0 },
 	},
 	{
 		"Now the database fails. Press ^K i, select mysql, then press t to stop it.",
-		func(m *lessons) bool { return m.notStarted() > 0 },
+		func(lc *lessonController) bool { return lc.countNotStarted() > 0 },
 	},
-	{"The guest books lost what they need. Select one, then press w to see why.", (*lessons).answering},
+	{
+		"The guest books lost what they need. Select one, then press w to see why.",
+		(*lessonController).isExplanationOpen,
+	},
 	{
 		"Select mysql, then press s to start it. The rest starts by itself.",
-		func(m *lessons) bool { return m.notStarted() == 0 },
+		func(lc *lessonController) bool { return lc.countNotStarted() == 0 },
 	},
 	{
 		"That is all. F1 tells what can be done where you are, ^P finds everything by its name, ^K 3 shows where this can go for real.",
-		func(*lessons) bool { return true },
+		func(*lessonController) bool { return true },
 	},
 }
 
@@ -67,13 +70,13 @@ var tourSteps = []tourStep{
 const tourHeight = 3
 
 // countNotStarted returns the number of instances of the run that are not started, or -1 if nothing runs.
-func (ls *lessons) notStarted() int {
-	if ls.runs.run == nil {
+func (lc *lessonController) countNotStarted() int {
+	if lc.runs.run == nil {
 		return -1
 	}
 
 	n := 0
-	for _, s := range ls.runs.run.View().Statuses {
+	for _, s := range lc.runs.run.View().Statuses {
 		if s.State != lifecycle.DeployedStarted {
 			n++
 		}
@@ -83,34 +86,34 @@ func (ls *lessons) notStarted() int {
 }
 
 // isExplanationOpen reports whether a page with an explanation is open.
-func (ls *lessons) answering() bool {
-	_, page := ls.top().(*overlay.Page)
-	return page && ls.runs.run != nil
+func (lc *lessonController) isExplanationOpen() bool {
+	_, page := lc.topOverlay().(*overlay.Page)
+	return page && lc.runs.run != nil
 }
 
 // tourActions returns the actions that start, continue and end the tour.
-func (ls *lessons) tourActions() []pane.Action {
-	var off, on i18n.Text
-	if ls.cfg.Tour == nil {
-		off = "there is no tour"
+func (lc *lessonController) tourActions() []pane.Action {
+	var beginOff, notOnTourOff i18n.Text
+	if lc.cfg.Tour == nil {
+		beginOff = "there is no tour"
 	}
 
-	if ls.tour == nil {
-		on = "you are not on the tour"
+	if lc.tour == nil {
+		notOnTourOff = "you are not on the tour"
 	}
 
 	return []pane.Action{
-		act("tour.begin", "", "Take the tour", off, func() { ls.apps.settled(ls.beginTour) }),
-		act("tour.next", "ctrl+n", "Next step of the tour", on, ls.nextTourStep),
-		act("tour.end", "", "End the tour", on, ls.endTour),
+		newAction("tour.begin", "", "Take the tour", beginOff, func() { lc.apps.whenReadyToClose(lc.beginTour) }),
+		newAction("tour.next", "ctrl+n", "Next step of the tour", notOnTourOff, lc.nextTourStep),
+		newAction("tour.end", "", "End the tour", notOnTourOff, lc.endTour),
 	}
 }
 
 // beginTour opens the application of the tour.
-func (ls *lessons) beginTour() {
-	open := ls.cfg.Tour.Open
-	group := ls.cfg.Group
-	ls.later(func() tea.Msg {
+func (lc *lessonController) beginTour() {
+	open := lc.cfg.Tour.Open
+	group := lc.cfg.Group
+	lc.queueCmd(func() tea.Msg {
 		dir, err := open()
 		var ws *workspace.Workspace
 		if err == nil {
@@ -118,80 +121,81 @@ func (ls *lessons) beginTour() {
 			ws, err = group.Add(dir)
 		}
 
-		return outcome(func() {
-			ls.apps.opened(ws, err)
-			if err == nil && ls.ws == ws {
-				ls.tour = &tourState{}
+		return callbackMsg(func() {
+			lc.apps.handleOpened(ws, err)
+			if err == nil && lc.ws == ws {
+				lc.tour = &tourState{}
 			}
 		})
 	})
 }
 
 // nextTourStep continues with the next step, even if the current one is not completed.
-func (ls *lessons) nextTourStep() {
-	if ls.tour.at+1 == len(tourSteps) {
-		ls.endTour()
+func (lc *lessonController) nextTourStep() {
+	if lc.tour.step+1 == len(tourSteps) {
+		lc.endTour()
 		return
 	}
-	ls.tour = &tourState{at: ls.tour.at + 1}
+	lc.tour = &tourState{step: lc.tour.step + 1}
 }
 
 // endTour ends the tour and stores that it should not be offered again.
-func (ls *lessons) endTour() {
-	ls.tour = nil
-	ls.tourTaken()
+func (lc *lessonController) endTour() {
+	lc.tour = nil
+	lc.markTourTaken()
 }
 
 // markTourTaken stores that the user has taken the tour, unless that is already stored.
-func (ls *lessons) tourTaken() {
-	t := ls.cfg.Tour
+func (lc *lessonController) markTourTaken() {
+	t := lc.cfg.Tour
 	if t.Taken {
 		return
 	}
 
 	t.Taken = true
 
-	ls.later(func() tea.Msg {
+	lc.queueCmd(func() tea.Msg {
 		if err := t.Take(); err != nil {
-			return outcome(func() { ls.message = problem(err) })
+			return callbackMsg(func() { lc.message = errorStatus(err) })
 		}
 		return nil
 	})
 }
 
 // checkTourStep checks whether the user has completed the current step.
-func (ls *lessons) checkTourStep() {
-	if ls.tour != nil && !ls.tour.done && tourSteps[ls.tour.at].done(ls) {
-		ls.tour.done = true
-		ls.dirty = true
+func (lc *lessonController) checkTourStep() {
+	if lc.tour != nil && !lc.tour.done && tourSteps[lc.tour.step].done(lc) {
+		lc.tour.done = true
+		lc.needsRedraw = true
 	}
 }
 
 // drawTour draws the current step below the panes.
-func (ls *lessons) drawTour() {
-	if ls.tour == nil {
+func (lc *lessonController) drawTour() {
+	if lc.tour == nil {
 		return
 	}
 
-	t := ls.th
-	top := ls.layout.h - 1 - tourHeight
-	strip := ls.grid.Sub(cell.Rect{Y: top, W: ls.layout.w, H: tourHeight})
+	t := lc.theme
+	top := lc.layout.height - 1 - tourHeight
+	strip := lc.grid.Sub(cell.Rect{Y: top, W: lc.layout.width, H: tourHeight})
 
 	note := i18n.Text("^N goes on, ^K 0 ends the tour")
 	switch {
-	case ls.tour.at+1 == len(tourSteps):
+	case lc.tour.step+1 == len(tourSteps):
 		note = "^N ends the tour"
-	case ls.tour.done:
+	case lc.tour.done:
 		note = "done: ^N goes on"
 	}
 
-	tabs := []widget.Tab{{Title: i18n.Textf("Tour, step %d of %d", ls.tour.at+1, len(tourSteps)), Active: true}}
-	widget.Head(strip, t, tabs, ls.prefs.withUserKeys(note), true)
-	ls.clickAreas = append(ls.clickAreas, clickArea{
-		top, 0, ls.layout.w, func() []pane.Intent { return []pane.Intent{pane.Act{ID: "tour.next"}} },
+	tabs := []widget.Tab{{Title: i18n.Textf("Tour, step %d of %d", lc.tour.step+1, len(tourSteps)), Active: true}}
+	widget.Head(strip, t, tabs, lc.prefs.translateWithUserKeys(note), true)
+	lc.clickAreas = append(lc.clickAreas, clickArea{
+		top, 0, lc.layout.width, func() []pane.Intent { return []pane.Intent{pane.Act{ID: "tour.next"}} },
 	})
 
-	for i, line := range cell.Wrap(ls.prefs.withKeyNames(t.Translate(tourSteps[ls.tour.at].text)), ls.layout.w-3) {
+	text := lc.prefs.withKeyNames(t.Translate(tourSteps[lc.tour.step].text))
+	for i, line := range cell.Wrap(text, lc.layout.width-3) {
 		strip.Put(2, i+1, line, t.Style(theme.Text))
 	}
 }

@@ -137,29 +137,29 @@ type Config struct {
 // use it.
 type Model struct {
 	*shared
-	prefs    *preferences
-	jobs     *jobs
-	texts    *texts
-	edits    *edits
-	language *language
-	runs     *runs
-	weak     *weakPoints
-	sessions *sessions
-	apps     *applications
-	lessons  *lessons
-	first    *firstScreen
-	parts    []part                 // the parts that execute intents
-	actions  []func() []pane.Action // the global actions of each part, in the order of the help
+	prefs         *preferences
+	jobs          *jobRunner
+	files         *fileController
+	edits         *editController
+	language      *languageController
+	runs          *runController
+	weak          *weakPointController
+	sessions      *sessionController
+	apps          *appController
+	lessons       *lessonController
+	welcomeScreen *welcomeScreen
+	parts         []part                 // the parts that execute intents
+	actions       []func() []pane.Action // the global actions of each part, in the order of the help
 
-	slots   []slot
-	layers  []overlay.Overlay
-	grabbed string // the pane in which a mouse button was pressed
-	border  border // the border that the user drags with the mouse
+	slots     []slot
+	overlays  []overlay.Overlay
+	mousePane string        // the pane in which a mouse button was pressed
+	border    draggedBorder // the border that the user drags with the mouse
 
-	ticking bool
-	ticked  time.Time
-	frame   string
-	cursor  *tea.Cursor
+	frameScheduled bool
+	lastFrameTime  time.Time
+	frame          string
+	cursor         *tea.Cursor
 }
 
 // editorPane is the interface between the root and the editor.
@@ -205,22 +205,22 @@ func New(cfg Config) *Model {
 	}
 
 	m := &Model{}
-	m.connect(cfg)
-	m.layout = arrangement{explorer: true, focus: "editor", shown: map[string]string{}, sizes: map[string]int{}}
-	m.prefs.read(cfg.Settings)
+	m.createParts(cfg)
+	m.layout = layoutParams{explorerOpen: true, focus: "editor", shown: map[string]string{}, sizes: map[string]int{}}
+	m.prefs.loadSettings(cfg.Settings)
 
 	if cfg.Workspace == nil {
-		m.first.show()
+		m.welcomeScreen.show()
 	} else {
-		m.open(cfg.Workspace)
-		m.sessions.restore(loadedState(cfg, cfg.Workspace.Dir()))
+		m.showApplication(cfg.Workspace)
+		m.sessions.restoreState(loadSessionState(cfg, cfg.Workspace.Dir()))
 		if cfg.Record != nil {
-			m.runs.play(*cfg.Record)
+			m.runs.showRecord(*cfg.Record)
 		}
 	}
 
-	if problems := m.prefs.problems(); len(problems) > 0 {
-		m.prefs.report(problems)
+	if problems := m.prefs.settingsProblems(); len(problems) > 0 {
+		m.prefs.reportProblems(problems)
 	}
 
 	m.lessons.openAtStart()
@@ -233,70 +233,70 @@ func New(cfg Config) *Model {
 }
 
 // showApplication switches to another application. It recreates all panes and resets all parts.
-func (m *Model) open(ws *workspace.Workspace) {
+func (m *Model) showApplication(ws *workspace.Workspace) {
 	m.sessions.switchDrafts(ws)
 	m.ws = ws
-	m.layers = nil
-	m.sel = pane.Selected{}
+	m.overlays = nil
+	m.selection = pane.Selected{}
 	m.apps.welcome = nil
 
 	for _, p := range m.parts {
-		p.forget()
+		p.reset()
 	}
 
 	m.renewPanes()
 	m.layout.lens = Design
 	m.layout.zoomed = false
 	m.layout.focus = "editor"
-	m.layout.explorer = sizeOf(m.layout.w, m.layout.h) == wide
+	m.layout.explorerOpen = sizeClassOf(m.layout.width, m.layout.height) == wideScreen
 	m.lessons.renewExercisePane()
-	m.ran("opened the application", ws.Dir())
-	m.apps.remember(ws.Dir())
-	m.refresh(ws.Snapshot())
-	m.prefs.bind()
+	m.recordCommand("opened the application", ws.Dir())
+	m.apps.addToRecent(ws.Dir())
+	m.setSnapshot(ws.Snapshot())
+	m.prefs.bindKeys()
 
 	if first := m.firstFile(); first != "" {
-		m.do(pane.Open{File: first})
+		m.dispatch(pane.Open{File: first})
 	}
 
 	m.runs.findDeployments(nil)
 
 	if ws.Project() != ws.Dir() {
-		m.runs.followProject()
+		m.runs.indexProjectFiles()
 	}
 
-	m.apps.adviseAdding()
-	m.rearrange()
+	m.apps.showAddHint()
+	m.updateLayout()
 }
 
 // setSnapshot sends a new snapshot to all panes, and compares the run with it.
-func (m *Model) refresh(snap *workspace.Snapshot) {
+func (m *Model) setSnapshot(snap *workspace.Snapshot) {
 	m.snap = snap
 	if m.runs.run != nil {
 		m.runs.run.Compare(snap.Result.App)
 		m.runs.showRun()
 	}
-	m.notify(pane.Snapshot{Now: snap})
+	m.notifyPanes(pane.Snapshot{Now: snap})
 }
 
-// notify sends a notice to all panes.
-func (m *Model) notify(notice tea.Msg) {
+// notifyPanes sends a notice to all panes.
+func (m *Model) notifyPanes(notice tea.Msg) {
 	for _, id := range paneOrder {
 		if p := m.panes[id]; p != nil {
-			m.doAll(p.Update(notice))
+			m.dispatchAll(p.Update(notice))
 		}
 	}
 }
 
 // Abandon cancels running work and saves the session. The caller calls it after the event loop has ended.
 func (m *Model) Abandon() {
-	m.weak.forget()
+	m.weak.reset()
 
-	if m.jobs.job != nil {
-		m.jobs.job.cancel()
+	if m.jobs.current != nil {
+		m.jobs.current.cancel()
 	}
 
-	if work := m.sessions.saveWork(); work != nil {
+	if work := m.sessions.prepareSave(); work != nil {
 		work()
 	}
 }

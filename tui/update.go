@@ -13,7 +13,7 @@ import (
 // Init asks the terminal for its background colour, and starts to watch for changes.
 func (m *Model) Init() tea.Cmd {
 	cmds := []tea.Cmd{tea.RequestBackgroundColor}
-	if m.texts.watched {
+	if m.files.watched {
 		cmds = append(cmds, m.cfg.Watch(m.ws))
 	}
 
@@ -24,18 +24,18 @@ func (m *Model) Init() tea.Cmd {
 	return tea.Batch(cmds...)
 }
 
-// Update handles a message. It returns the commands that must run outside of the loop.
+// Update handles a message. It returns the commands that must run in the background.
 func (m *Model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
-	m.handleInTurn(msg)
-	m.markRead(msg)
+	m.handleOrQueue(msg)
+	m.markLogsRead(msg)
 	m.runs.reloadIfDue()
-	m.weak.follow()
+	m.weak.updateAnalysis()
 	m.lessons.checkTourStep()
-	m.lessons.follow()
-	m.rearrange()
+	m.lessons.updateExercise()
+	m.updateLayout()
 	m.measureIfShown()
-	m.runs.recheckDeployed()
-	m.pulse()
+	m.runs.scheduleDeployedCheck()
+	m.scheduleFrame()
 	m.sessions.scheduleAutosave()
 
 	cmds := m.cmds
@@ -45,56 +45,56 @@ func (m *Model) Update(msg tea.Msg) (tea.Model, tea.Cmd) {
 }
 
 // handleMessage passes a message to the code that is responsible for its type.
-func (m *Model) handle(msg tea.Msg) {
-	m.dirty = true
+func (m *Model) handleMessage(msg tea.Msg) {
+	m.needsRedraw = true
 	switch msg := msg.(type) {
 	case tea.WindowSizeMsg:
 		m.resize(msg.Width, msg.Height)
 	case tea.BackgroundColorMsg:
 		m.prefs.dark = msg.IsDark()
-		m.prefs.retheme()
+		m.prefs.updateTheme()
 	case tea.ColorProfileMsg:
 		m.prefs.colors = msg.Profile
-		m.prefs.retheme()
+		m.prefs.updateTheme()
 	case tea.KeyPressMsg:
 		cause := m.message.Cause
 		m.message = pane.ShowStatus{}
 		if cause != nil && m.opensCause(msg.String()) {
-			m.do(cause)
+			m.dispatch(cause)
 			return
 		}
-		m.key(msg)
+		m.handleKey(msg)
 	case tea.PasteMsg:
-		m.paste(msg)
+		m.handlePaste(msg)
 	case pasteIgnored:
-		m.do(pane.ShowStatus{Text: "pasted text was ignored, because letters are commands here"})
+		m.dispatch(pane.ShowStatus{Text: "pasted text was ignored, because letters are commands here"})
 	case tea.MouseMsg:
-		m.pointer(msg)
-	case tick:
-		m.advance(msg)
+		m.handleMouse(msg)
+	case frameTick:
+		m.advanceFrame(msg)
 	case News:
-		m.runs.labUpdated(msg)
+		m.runs.handleLabUpdate(msg)
 	case Disk:
-		m.texts.diskChanged(msg)
+		m.files.handleDiskChange(msg)
 	case Settings:
-		m.prefs.reread(msg)
-	case outcome:
+		m.prefs.reloadSettings(msg)
+	case callbackMsg:
 		msg()
 	case tea.FocusMsg:
-		m.prefs.away = false
-		m.dirty = false
+		m.prefs.unfocused = false
+		m.needsRedraw = false
 	case tea.BlurMsg:
-		m.prefs.away = true
-		m.dirty = false
+		m.prefs.unfocused = true
+		m.needsRedraw = false
 	default:
-		m.dirty = false
+		m.needsRedraw = false
 	}
 }
 
 // opensCause reports whether a key opens the cause of the problem in the status bar. That is true of the key for the
 // next problem, and of Enter where it does not insert text.
 func (m *Model) opensCause(key string) bool {
-	if m.top() != nil {
+	if m.topOverlay() != nil {
 		return false
 	}
 
@@ -102,37 +102,37 @@ func (m *Model) opensCause(key string) bool {
 		return true
 	}
 
-	return key == "enter" && !types(m.panes[m.layout.focus])
+	return key == "enter" && !acceptsText(m.panes[m.layout.focus])
 }
 
 // resize changes the size of the screen. The explorer opens when the screen becomes wide; on smaller ones it opens on
 // request.
 func (m *Model) resize(w, h int) {
-	before := sizeOf(m.layout.w, m.layout.h)
-	m.layout.w = w
-	m.layout.h = h
+	oldClass := sizeClassOf(m.layout.width, m.layout.height)
+	m.layout.width = w
+	m.layout.height = h
 
-	if now := sizeOf(w, h); now != before && now != tiny {
-		m.layout.explorer = now == wide && !m.layout.lesson
+	if newClass := sizeClassOf(w, h); newClass != oldClass && newClass != tinyScreen {
+		m.layout.explorerOpen = newClass == wideScreen && !m.layout.inLesson
 	}
 }
 
 // callbackMsg is a message that carries a function. A background command returns one to apply its result inside the
 // event loop.
-type outcome func()
+type callbackMsg func()
 
-// rearrange computes the layout of the panes again.
-func (m *Model) rearrange() {
-	m.layout.below = 0
+// updateLayout computes the layout of the panes again.
+func (m *Model) updateLayout() {
+	m.layout.reservedRows = 0
 	if m.lessons.tour != nil {
-		m.layout.below = tourHeight
+		m.layout.reservedRows = tourHeight
 	}
 
-	if m.runs.current().InOrderedRollout() {
-		m.layout.below += m.rolloutBarHeight()
+	if m.runs.currentView().InOrderedRollout() {
+		m.layout.reservedRows += m.rolloutBarHeight()
 	}
 
-	m.yieldRoom()
+	m.updateSlots()
 
 	for _, s := range m.slots {
 		m.layout.shown[s.name] = s.shown
@@ -141,96 +141,96 @@ func (m *Model) rearrange() {
 
 // handleKey passes a key to the top overlay. If there is no overlay, the key goes to the first of these that uses it:
 // an action of the focused pane, a global action, or the focused pane as typed text.
-func (m *Model) key(msg tea.KeyPressMsg) {
+func (m *Model) handleKey(msg tea.KeyPressMsg) {
 	key := msg.String()
 	redraws := key == m.prefs.keys.Of(redrawID, redrawKey)
 	if redraws { // this works in every dialog, although the search field also uses the key
 		m.redraw()
 	}
 
-	if top := m.top(); top != nil {
-		m.layer(top, msg)
+	if top := m.topOverlay(); top != nil {
+		m.updateOverlay(top, msg)
 		return
 	}
 
 	if m.apps.welcome != nil {
-		m.first.welcomed(msg)
+		m.welcomeScreen.handleInput(msg)
 		return
 	}
 
 	focus := m.panes[m.layout.focus]
-	if m.prefs.pressed(focus, msg) {
+	if m.prefs.runBoundAction(focus, msg) {
 		return
 	}
 
 	if key != "esc" && !redraws { // Esc goes to the pane first, because the pane may have something to close
-		if intents, ok := pane.Press(m.globals(), key); ok {
-			m.doAll(intents)
+		if intents, ok := pane.Press(m.globalActions(), key); ok {
+			m.dispatchAll(intents)
 			return
 		}
 	}
 
-	if m.prefs.pressedRemoved(focus, key) {
+	if m.prefs.interceptUnboundKey(focus, key) {
 		return
 	}
 
-	if !types(focus) {
+	if !acceptsText(focus) {
 		if intents, ok := pane.Press(m.listActions(), key); ok {
-			m.doAll(intents)
+			m.dispatchAll(intents)
 			return
 		}
 	}
 
 	intents := focus.Update(msg)
-	m.doAll(intents)
+	m.dispatchAll(intents)
 	if key == "esc" && len(intents) == 0 {
-		m.back()
+		m.handleEscape()
 	}
 	if key == "ctrl+c" && len(intents) == 0 {
-		m.do(pane.ShowStatus{Text: "^Q quits"})
+		m.dispatch(pane.ShowStatus{Text: "^Q quits"})
 	}
 }
 
 // topOverlay returns the overlay that receives the keys, or nil if none is open.
-func (m *Model) top() overlay.Overlay {
-	if len(m.layers) == 0 {
+func (m *Model) topOverlay() overlay.Overlay {
+	if len(m.overlays) == 0 {
 		return nil
 	}
-	return m.layers[len(m.layers)-1]
+	return m.overlays[len(m.overlays)-1]
 }
 
 // updateOverlay passes a message to an overlay, and closes the overlay if it is done.
-func (m *Model) layer(top overlay.Overlay, msg tea.Msg) {
+func (m *Model) updateOverlay(top overlay.Overlay, msg tea.Msg) {
 	intents, done := top.Update(msg)
 	if done {
-		m.drop(top)
+		m.closeOverlay(top)
 	}
-	m.doAll(intents)
+	m.dispatchAll(intents)
 }
 
 // closeOverlay removes an overlay if it is open, and cancels its background work.
-func (m *Model) drop(l overlay.Overlay) {
-	m.runs.search.pageClosed(l)
+func (m *Model) closeOverlay(layer overlay.Overlay) {
+	m.runs.remedySearch.cancelIfPage(layer)
 
-	if form, ok := l.(*destinationForm); ok {
+	if form, ok := layer.(*destinationForm); ok {
 		form.cancel()
 	}
 
-	for i, other := range m.layers {
-		if other == l {
-			m.layers = append(m.layers[:i], m.layers[i+1:]...)
+	for i, other := range m.overlays {
+		if other == layer {
+			m.overlays = append(m.overlays[:i], m.overlays[i+1:]...)
 			return
 		}
 	}
 }
 
 // handleEscape returns to the present, restores the size of a zoomed pane, or closes the explorer.
-func (m *Model) back() {
-	explorerIsTemporary := sizeOf(m.layout.w, m.layout.h) == medium && m.layout.lens == Design
-	explorerIsVisible := m.layout.explorer || m.inExplorer()
+func (m *Model) handleEscape() {
+	explorerIsTemporary := sizeClassOf(m.layout.width, m.layout.height) == mediumScreen && m.layout.lens == Design
+	explorerIsVisible := m.layout.explorerOpen || m.explorerHasFocus()
 
 	switch {
-	case m.runs.past.away():
+	case m.runs.past.showsPast():
 		m.runs.goToMoment(-1)
 	case m.layout.zoomed:
 		m.layout.zoomed = false
@@ -239,17 +239,19 @@ func (m *Model) back() {
 	}
 }
 
-func (m *Model) inExplorer() bool { return m.layout.focus == "files" || m.layout.focus == "instances" }
+func (m *Model) explorerHasFocus() bool {
+	return m.layout.focus == "files" || m.layout.focus == "instances"
+}
 
 func (m *Model) hideExplorer() {
-	m.layout.explorer = false
-	if m.inExplorer() {
-		m.focus("editor")
+	m.layout.explorerOpen = false
+	if m.explorerHasFocus() {
+		m.focusPane("editor")
 	}
 }
 
-// focus moves the focus to a pane and makes it visible.
-func (m *Model) focus(id string) {
+// focusPane moves the focus to a pane and makes it visible.
+func (m *Model) focusPane(id string) {
 	if m.panes[id] == nil {
 		return
 	}
@@ -258,195 +260,195 @@ func (m *Model) focus(id string) {
 		m.layout.zoomed = false
 	}
 
-	leavesExplorer := m.inExplorer() && id != "files" && id != "instances"
-	if leavesExplorer && sizeOf(m.layout.w, m.layout.h) == medium && m.layout.lens == Design {
-		m.layout.explorer = false
+	leavesExplorer := m.explorerHasFocus() && id != "files" && id != "instances"
+	if leavesExplorer && sizeClassOf(m.layout.width, m.layout.height) == mediumScreen && m.layout.lens == Design {
+		m.layout.explorerOpen = false
 	}
 
 	m.layout.focus = id
-	m.rearrange()
+	m.updateLayout()
 
 	// The keys of this pane apply to the selected row, so it needs a selection.
-	if id == "instances" && m.sel.Instance == "" {
-		m.doAll(m.tree.Share())
+	if id == "instances" && m.selection.Instance == "" {
+		m.dispatchAll(m.tree.Share())
 	}
 }
 
 // cycleFocus moves the focus forwards or backwards among all visible panes and their tabs.
-func (m *Model) cycle(by int) {
-	a := m.layout
-	a.zoomed = false
-	a.cues = nil
+func (m *Model) cycleFocus(by int) {
+	layout := m.layout
+	layout.zoomed = false
+	layout.cues = nil
 
-	var all []string
-	for _, s := range arrange(a) {
-		all = append(all, s.panes...)
+	var paneIDs []string
+	for _, s := range arrangeSlots(layout) {
+		paneIDs = append(paneIDs, s.panes...)
 	}
 
-	for i, id := range all {
+	for i, id := range paneIDs {
 		if id == m.layout.focus {
 			zoomed := m.layout.zoomed
-			m.focus(all[(i+by+len(all))%len(all)])
+			m.focusPane(paneIDs[(i+by+len(paneIDs))%len(paneIDs)])
 			m.layout.zoomed = zoomed
 			return
 		}
 	}
 
-	m.focus("editor")
+	m.focusPane("editor")
 }
 
 // handlePaste passes pasted text to the top overlay, or else to the focused pane.
-func (m *Model) paste(msg tea.PasteMsg) {
-	if top := m.top(); top != nil {
-		m.layer(top, msg)
+func (m *Model) handlePaste(msg tea.PasteMsg) {
+	if top := m.topOverlay(); top != nil {
+		m.updateOverlay(top, msg)
 		return
 	}
 
 	if p := m.panes[m.layout.focus]; p != nil {
-		m.doAll(p.Update(msg))
+		m.dispatchAll(p.Update(msg))
 	}
 }
 
 // handleMouse passes a mouse message to the overlay, tab or pane under the pointer. The pane in which a button was
 // pressed gets all movements until the button is released.
-func (m *Model) pointer(msg tea.MouseMsg) {
-	at := msg.Mouse()
+func (m *Model) handleMouse(msg tea.MouseMsg) {
+	mouse := msg.Mouse()
 
-	if top := m.top(); top != nil {
-		m.pointLayer(top, msg)
+	if top := m.topOverlay(); top != nil {
+		m.sendMouseToOverlay(top, msg)
 		return
 	}
 
 	if m.apps.welcome != nil {
-		m.first.welcomed(msg)
+		m.welcomeScreen.handleInput(msg)
 		return
 	}
 
-	if m.drag(msg) {
+	if m.dragBorder(msg) {
 		return
 	}
 
 	switch msg.(type) {
 	case tea.MouseClickMsg:
-		if m.clickArea(at.X, at.Y) {
+		if m.handleAreaClick(mouse.X, mouse.Y) {
 			return
 		}
 
 		for _, s := range m.slots {
-			if s.body().Contains(at.X, at.Y) {
-				m.focus(s.shown)
-				m.grabbed = s.shown
-				m.point(s, msg)
+			if s.body().Contains(mouse.X, mouse.Y) {
+				m.focusPane(s.shown)
+				m.mousePane = s.shown
+				m.sendMouseToPane(s, msg)
 			}
 		}
 
 	case tea.MouseWheelMsg:
 		for _, s := range m.slots {
-			if s.area.Contains(at.X, at.Y) {
-				m.point(s, msg)
+			if s.area.Contains(mouse.X, mouse.Y) {
+				m.sendMouseToPane(s, msg)
 			}
 		}
 
 	default:
 		for _, s := range m.slots {
-			if s.shown == m.grabbed {
-				m.point(s, msg)
+			if s.shown == m.mousePane {
+				m.sendMouseToPane(s, msg)
 			}
 		}
 
 		if _, released := msg.(tea.MouseReleaseMsg); released {
-			m.grabbed = ""
+			m.mousePane = ""
 		}
 	}
 }
 
-// point passes a mouse message to the pane of a slot, with coordinates relative to it.
-func (m *Model) point(s slot, msg tea.MouseMsg) {
+// sendMouseToPane passes a mouse message to the pane of a slot, with coordinates relative to it.
+func (m *Model) sendMouseToPane(s slot, msg tea.MouseMsg) {
 	if p := m.panes[s.shown]; p != nil {
-		m.doAll(p.Update(shifted(msg, s.body())))
+		m.dispatchAll(p.Update(relativeMouseMsg(msg, s.body())))
 	}
 }
 
 // sendMouseToOverlay passes a mouse message to an overlay. A click outside the overlay closes it.
-func (m *Model) pointLayer(top overlay.Overlay, msg tea.MouseMsg) {
-	place := top.Place(m.layout.w, m.layout.h)
-	at := msg.Mouse()
-	if _, click := msg.(tea.MouseClickMsg); click && !place.Contains(at.X, at.Y) {
-		m.drop(top)
+func (m *Model) sendMouseToOverlay(top overlay.Overlay, msg tea.MouseMsg) {
+	place := top.Place(m.layout.width, m.layout.height)
+	mouse := msg.Mouse()
+	if _, click := msg.(tea.MouseClickMsg); click && !place.Contains(mouse.X, mouse.Y) {
+		m.closeOverlay(top)
 		return
 	}
 
-	m.layer(top, shifted(msg, place))
+	m.updateOverlay(top, relativeMouseMsg(msg, place))
 }
 
 // relativeMouseMsg returns a mouse message with coordinates relative to r.
-func shifted(msg tea.MouseMsg, r cell.Rect) tea.Msg {
-	at := msg.Mouse()
-	at.X -= r.X
-	at.Y -= r.Y
+func relativeMouseMsg(msg tea.MouseMsg, r cell.Rect) tea.Msg {
+	mouse := msg.Mouse()
+	mouse.X -= r.X
+	mouse.Y -= r.Y
 
 	switch msg.(type) {
 	case tea.MouseClickMsg:
-		return tea.MouseClickMsg(at)
+		return tea.MouseClickMsg(mouse)
 	case tea.MouseReleaseMsg:
-		return tea.MouseReleaseMsg(at)
+		return tea.MouseReleaseMsg(mouse)
 	case tea.MouseWheelMsg:
-		return tea.MouseWheelMsg(at)
+		return tea.MouseWheelMsg(mouse)
 	}
 
-	return tea.MouseMotionMsg(at)
+	return tea.MouseMotionMsg(mouse)
 }
 
 // frameInterval is the time between two frames during animations.
 const frameInterval = 33 * time.Millisecond
 
-// tick reports that it is time for the next frame.
-type tick struct{ at time.Time }
+// frameTick reports that it is time for the next frame.
+type frameTick struct{ at time.Time }
 
 // isAnimating reports whether the screen changes without input, because of a simulation, a job or a message that moves
 // in the topology.
-func (m *Model) alive() bool {
-	return m.runs.advancing() || m.jobs.job != nil || (m.picture != nil && m.picture.Moving())
+func (m *Model) isAnimating() bool {
+	return m.runs.isTimeAdvancing() || m.jobs.current != nil || (m.diagram != nil && m.diagram.Moving())
 }
 
 // scheduleFrame schedules the next frame if the screen changes without input. An idle program draws nothing.
-func (m *Model) pulse() {
-	if m.ticking || !m.alive() {
+func (m *Model) scheduleFrame() {
+	if m.frameScheduled || !m.isAnimating() {
 		return
 	}
-	m.ticking = true
-	m.later(m.cfg.After(frameInterval, func(t time.Time) tea.Msg { return tick{t} }))
+	m.frameScheduled = true
+	m.queueCmd(m.cfg.After(frameInterval, func(t time.Time) tea.Msg { return frameTick{t} }))
 }
 
 // advanceFrame passes the real time since the last frame to the simulation and the topology. After a pause, that time
 // is limited to a few frames.
-func (m *Model) advance(t tick) {
-	m.ticking = false
+func (m *Model) advanceFrame(t frameTick) {
+	m.frameScheduled = false
 
-	if !m.alive() {
-		m.ticked = time.Time{}
-		m.dirty = false
+	if !m.isAnimating() {
+		m.lastFrameTime = time.Time{}
+		m.needsRedraw = false
 		return
 	}
 
 	passed := frameInterval
-	if !m.ticked.IsZero() {
-		passed = max(0, min(t.at.Sub(m.ticked), 4*frameInterval))
+	if !m.lastFrameTime.IsZero() {
+		passed = max(0, min(t.at.Sub(m.lastFrameTime), 4*frameInterval))
 	}
 
-	m.ticked = t.at
+	m.lastFrameTime = t.at
 
-	if m.runs.advancing() {
+	if m.runs.isTimeAdvancing() {
 		m.runs.sim.Advance(passed)
-		m.runs.applied()
+		m.runs.checkSimulatedPlan()
 		m.runs.run.Compare(m.snap.Result.App)
 		m.runs.showRun()
 	}
 
-	if m.picture != nil {
-		m.picture.Pass(passed)
+	if m.diagram != nil {
+		m.diagram.Pass(passed)
 	}
-	if !m.alive() {
-		m.ticked = time.Time{}
+	if !m.isAnimating() {
+		m.lastFrameTime = time.Time{}
 	}
 }

@@ -16,6 +16,6 @@ func (m *Model) measureIfShown() {
 	shows := func(s slot) bool {
 		return s.shown == "inspector" || (s.shown == "instances" && m.layout.lens != Design)
 	}
-	isShown := m.apps.welcome == nil && (slices.ContainsFunc(m.slots, shows) || m.runs.current().InOrderedRollout())
+	isShown := m.apps.welcome == nil && (slices.ContainsFunc(m.slots, shows) || m.runs.currentView().InOrderedRollout())
 	meter.Measure(isShown)
 }

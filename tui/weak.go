@@ -26,42 +26,42 @@ const (
 	// maxAnalyzed is the number of instances up to which the analysis takes a few seconds at most.
 	maxAnalyzed = 200
 	// minWeakPointsHeight is the screen height below which the list of weak points takes the whole screen.
-	roomForWeakPoints = 40
+	minWeakPointsHeight = 40
 )
 
 // weakPointController keeps the weak points of the files up to date in the background.
-type weakPoints struct {
+type weakPointController struct {
 	*shared
-	apps *applications
-	runs *runs
+	apps *appController
+	runs *runController
 
-	environment string // the analyzed environment, or "" for the lab
-	seen        *workspace.Snapshot
-	accepted    []string
-	cancel      context.CancelFunc // cancels the analysis of lastSnapshot
-	subject     *weak.Subject      // the subject of the report in state
-	state       weakpoints.State
-	watch       func() // checks on a fault that is played in a simulation
-	playing     bool   // a fault is being played in a lab
-	page        string // the path that is requested during a fault, without its first slash
+	environment  string // the analyzed environment, or "" for the lab
+	lastSnapshot *workspace.Snapshot
+	accepted     []string
+	cancel       context.CancelFunc // cancels the analysis of lastSnapshot
+	subject      *weak.Subject      // the subject of the report in state
+	state        weakpoints.State
+	checkFault   func() // checks on a fault that is played in a simulation
+	playing      bool   // a fault is being played in a lab
+	page         string // the path that is requested during a fault, without its first slash
 }
 
-func (wp *weakPoints) forget() {
+func (wp *weakPointController) reset() {
 	if wp.cancel != nil {
 		wp.cancel()
 	}
-	*wp = weakPoints{shared: wp.shared, apps: wp.apps, runs: wp.runs}
+	*wp = weakPointController{shared: wp.shared, apps: wp.apps, runs: wp.runs}
 }
 
-func (wp *weakPoints) carryOut(intent pane.Intent) bool {
+func (wp *weakPointController) handleIntent(intent pane.Intent) bool {
 	switch i := intent.(type) {
 	case pane.ShowWeakPoints:
 		wp.panes[weakpoints.ID].Update(i)
-		wp.focus(weakpoints.ID)
-		wp.layout.zoomed = wp.layout.h < roomForWeakPoints && !wp.layout.lesson
+		wp.focusPane(weakpoints.ID)
+		wp.layout.zoomed = wp.layout.height < minWeakPointsHeight && !wp.layout.inLesson
 
 	case pane.FixWeakPoint:
-		wp.layout.weak = true
+		wp.layout.hasWeakPointsTab = true
 		_, fix, _ := wp.state.Of(i.Service)
 		if off := wp.state.FixOff(fix); off != "" {
 			wp.message = pane.ShowStatus{Text: off}
@@ -73,7 +73,7 @@ func (wp *weakPoints) carryOut(intent pane.Intent) bool {
 		wp.askAndFix(i.Fix)
 
 	case weakpoints.Play:
-		wp.play(i.Loss)
+		wp.playLoss(i.Loss)
 
 	case weakpoints.PlayOnPage:
 		wp.askForPage(i.Loss, "Which page do visitors request?")
@@ -84,7 +84,7 @@ func (wp *weakPoints) carryOut(intent pane.Intent) bool {
 			wp.message = pane.ShowStatus{Text: "there is no environment; ^K 3 adds one"}
 		}
 		wp.environment = places[(slices.Index(places, wp.environment)+1)%len(places)]
-		wp.seen = nil
+		wp.lastSnapshot = nil
 
 	default:
 		return false
@@ -94,20 +94,20 @@ func (wp *weakPoints) carryOut(intent pane.Intent) bool {
 }
 
 // updateAnalysis starts an analysis if the last message has changed its input, and cancels the previous analysis.
-func (wp *weakPoints) follow() {
-	wp.layout.weak = wp.layout.weak || wp.cfg.WeakPoints || wp.layout.focus == weakpoints.ID
-	if !wp.layout.weak {
+func (wp *weakPointController) updateAnalysis() {
+	wp.layout.hasWeakPointsTab = wp.layout.hasWeakPointsTab || wp.cfg.WeakPoints || wp.layout.focus == weakpoints.ID
+	if !wp.layout.hasWeakPointsTab {
 		return
 	}
 
-	if wp.watch != nil {
-		wp.watch()
+	if wp.checkFault != nil {
+		wp.checkFault()
 	}
 
-	before := wp.seen
+	before := wp.lastSnapshot
 	accepted := wp.acceptedRules()
-	wp.seen = wp.snap
-	if wp.snap == nil || (sameModel(before, wp.snap) && slices.Equal(accepted, wp.accepted)) {
+	wp.lastSnapshot = wp.snap
+	if wp.snap == nil || (isSameModel(before, wp.snap) && slices.Equal(accepted, wp.accepted)) {
 		return
 	}
 
@@ -121,7 +121,7 @@ func (wp *weakPoints) follow() {
 
 	if stale := wp.state; !stale.Stale {
 		stale.Stale = true
-		wp.show(stale)
+		wp.showState(stale)
 	}
 
 	if before == nil || wp.layout.focus != "editor" {
@@ -129,59 +129,62 @@ func (wp *weakPoints) follow() {
 		return
 	}
 
-	wp.later(wp.cfg.After(typingPause, func(time.Time) tea.Msg { return unlessOver(ctx, func() { wp.analyze(ctx) }) }))
+	wp.queueCmd(wp.cfg.After(typingPause, func(time.Time) tea.Msg {
+		return callbackUnlessCancelled(ctx, func() { wp.analyze(ctx) })
+	}))
 }
 
 // callbackUnlessCancelled returns a message that calls then, unless ctx is cancelled before the message is handled.
-func unlessOver(ctx context.Context, then func()) tea.Msg {
+func callbackUnlessCancelled(ctx context.Context, then func()) tea.Msg {
 	if ctx.Err() != nil {
 		return nil
 	}
 
-	return outcome(func() {
+	return callbackMsg(func() {
 		if ctx.Err() == nil {
 			then()
 		}
 	})
 }
 
-// sameModel reports whether two snapshots differ at most in the text of files that no simulation reads.
-func sameModel(before, now *workspace.Snapshot) bool {
-	if before == nil || before == now {
-		return before == now
+// isSameModel reports whether two snapshots differ at most in the text of files that no simulation reads.
+func isSameModel(before, after *workspace.Snapshot) bool {
+	if before == nil || before == after {
+		return before == after
 	}
 
-	files, ok := now.FS.(load.Successor)
-	if !ok || !now.Result.SameFiles(before.Result) || check.Blocked(now.Problems) != check.Blocked(before.Problems) {
+	files, ok := after.FS.(load.Successor)
+	if !ok || !after.Result.SameFiles(before.Result) ||
+		check.Blocked(after.Problems) != check.Blocked(before.Problems) {
 		return false
 	}
 
 	names, known := files.Changed(before.FS)
 	return known && !slices.ContainsFunc(names, func(name string) bool {
-		_, inside := now.Result.SplitRecipePath(name)
+		_, inside := after.Result.SplitRecipePath(name)
 		return !strings.HasPrefix(inside, "files/")
 	})
 }
 
 // acceptedRules returns the rules that are active in the run, provided that the run is in the analyzed environment.
-func (wp *weakPoints) acceptedRules() []string {
-	if wp.runs.run == nil || wp.runs.option.Environment != wp.environment {
+func (wp *weakPointController) acceptedRules() []string {
+	if wp.runs.run == nil || wp.runs.labConfig.Environment != wp.environment {
 		return nil
 	}
 	return weak.Accepted(wp.runs.run.View().Automation)
 }
 
 // showState sends the state of the analysis to the list of weak points, and its marks to all panes.
-func (wp *weakPoints) show(s weakpoints.State) {
+func (wp *weakPointController) showState(s weakpoints.State) {
 	wp.state = s
-	wp.dirty = true
+	wp.needsRedraw = true
 	wp.panes[weakpoints.ID].Update(s)
-	wp.notify(s.Marks())
+	wp.notifyPanes(s.Marks())
 }
 
 // analyze finds the weak points in the background, and then their fixes. It reuses the last report if the subject has
 // not changed.
-func (wp *weakPoints) analyze(ctx context.Context) {
+func (wp *weakPointController) analyze(ctx context.Context) {
 	snap := wp.snap
 	dir := wp.ws.Dir()
 
@@ -189,7 +192,7 @@ func (wp *weakPoints) analyze(ctx context.Context) {
 	previous := wp.subject
 	state := wp.state
 	o := weak.Options{Environment: wp.environment, Accepted: wp.accepted, Seed: cfg.Seed, MaxInstances: maxAnalyzed}
-	wp.later(func() tea.Msg {
+	wp.queueCmd(func() tea.Msg {
 		if cfg.ReadLimits != nil {
 			o.Limits, _ = cfg.ReadLimits(dir) // the Problems pane shows the errors of that file
 		}
@@ -210,14 +213,14 @@ func (wp *weakPoints) analyze(ctx context.Context) {
 			state.Report.Prices = cfg.Prices(dir, s, state.Report)
 		}
 
-		return unlessOver(ctx, func() {
+		return callbackUnlessCancelled(ctx, func() {
 			wp.subject = s
 
 			if changed {
 				wp.panes[weakpoints.ID].Update(weakpoints.Played{})
 			}
 
-			wp.show(state)
+			wp.showState(state)
 
 			if state.Fixing {
 				wp.findFixes(ctx, snap, s, *state.Report)
@@ -227,39 +230,45 @@ func (wp *weakPoints) analyze(ctx context.Context) {
 }
 
 // findFixes searches in the background for fixes to the weak points of a report, and shows them.
-func (wp *weakPoints) findFixes(ctx context.Context, snap *workspace.Snapshot, s *weak.Subject, r weak.Report) {
+func (wp *weakPointController) findFixes(
+	ctx context.Context, snap *workspace.Snapshot, s *weak.Subject, r weak.Report,
+) {
 	dir := wp.ws.Dir()
-	wp.later(func() tea.Msg {
+	wp.queueCmd(func() tea.Msg {
 		r.Fixes = harden.Application{Dir: dir, Snapshot: snap, Subject: s}.Fixes(ctx, &r)
-		return unlessOver(ctx, func() { wp.show(weakpoints.State{Report: &r}) })
+		return callbackUnlessCancelled(ctx, func() { wp.showState(weakpoints.State{Report: &r}) })
 	})
 }
 
 // askAndFix applies a fix. It first asks for confirmation if the fix is risky, or for a location if it adds backups.
-func (wp *weakPoints) askAndFix(f weak.Fix) {
+func (wp *weakPointController) askAndFix(f weak.Fix) {
 	if f.Risky() {
 		ask := pane.Confirm{Title: "Change the application?", Lines: append([]i18n.Text{f.Title()}, f.Cautions()...)}
 		ask.Then = func() []pane.Intent {
-			wp.fix(f, "")
+			wp.applyFix(f, "")
 			return nil
 		}
-		wp.do(ask)
+		wp.dispatch(ask)
 		return
 	}
 
 	if f.Remedy != weak.AddBackup {
-		wp.fix(f, "")
+		wp.applyFix(f, "")
 		return
 	}
 
-	wp.do(pane.Ask{Title: "Where do the backups go?", Hint: f.Cautions()[0], Then: func(place string) []pane.Intent {
-		wp.fix(f, place)
-		return nil
-	}})
+	wp.dispatch(pane.Ask{
+		Title: "Where do the backups go?",
+		Hint:  f.Cautions()[0],
+		Then: func(place string) []pane.Intent {
+			wp.applyFix(f, place)
+			return nil
+		},
+	})
 }
 
-// fix applies a fix as one step that can be undone.
-func (wp *weakPoints) fix(f weak.Fix, backups string) {
+// applyFix applies a fix as one step that can be undone.
+func (wp *weakPointController) applyFix(f weak.Fix, backups string) {
 	if off := wp.state.FixOff(&f); off != "" || wp.subject == nil { // the files changed while the user was asked
 		wp.message = pane.ShowStatus{Text: pane.First(off, wp.state.Failure)}
 		return
@@ -270,15 +279,15 @@ func (wp *weakPoints) fix(f weak.Fix, backups string) {
 		app.IsBackupPlace = wp.cfg.Setup(app.Dir).IsBackupPlace
 	}
 
-	wp.apps.redesign(func(ctx context.Context, d *edit.Draft) error { return app.Edit(ctx, d, f, backups) })
+	wp.apps.editApplication(func(ctx context.Context, d *edit.Draft) error { return app.Edit(ctx, d, f, backups) })
 }
 
 // addWeakPointsTab adds the tab of the weak points after the tab of the problems.
-func (s *slot) withWeakPoints(a arrangement) {
+func (s *slot) addWeakPointsTab(a layoutParams) {
 	at := slices.Index(s.panes, "problems")
-	isWanted := a.weak || a.focus == weakpoints.ID
+	isWanted := a.hasWeakPointsTab || a.focus == weakpoints.ID
 	hasRoom := at >= 0 && s.name != "zoom"
-	if isWanted && hasRoom && !s.has(weakpoints.ID) {
+	if isWanted && hasRoom && !s.hasPane(weakpoints.ID) {
 		s.panes = slices.Insert(slices.Clone(s.panes), at+1, weakpoints.ID)
 	}
 }

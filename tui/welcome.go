@@ -17,15 +17,15 @@ import (
 )
 
 // welcomeScreen lists the user's applications and the samples. It is shown while no application is open.
-type firstScreen struct {
+type welcomeScreen struct {
 	*shared
-	sessions *sessions
-	apps     *applications
-	lessons  *lessons
+	sessions *sessionController
+	apps     *appController
+	lessons  *lessonController
 }
 
-// welcome is the state of the welcome screen.
-type welcome struct {
+// welcomeState is the state of the welcome screen.
+type welcomeState struct {
 	recent  []Recent
 	samples []Sample
 	list    widget.List // the recent applications, followed by the samples
@@ -37,15 +37,15 @@ type welcome struct {
 }
 
 // show shows the welcome screen, and adds the recent applications as soon as they are known.
-func (fs *firstScreen) show() {
-	w := &welcome{samples: fs.cfg.Samples}
+func (scr *welcomeScreen) show() {
+	w := &welcomeState{samples: scr.cfg.Samples}
 	w.list.Resize(len(w.samples))
-	fs.apps.welcome = w
+	scr.apps.welcome = w
 
-	if list := fs.cfg.Recent; list != nil {
-		fs.later(func() tea.Msg {
+	if list := scr.cfg.Recent; list != nil {
+		scr.queueCmd(func() tea.Msg {
 			recent := list()
-			return outcome(func() {
+			return callbackMsg(func() {
 				w.recent = recent
 				w.list.Resize(len(recent) + len(w.samples))
 				if w.moved {
@@ -56,13 +56,13 @@ func (fs *firstScreen) show() {
 	}
 }
 
-// welcomed handles keys and the mouse on the welcome screen.
-func (fs *firstScreen) welcomed(msg tea.Msg) {
-	w := fs.apps.welcome
+// handleInput handles keys and the mouse on the welcome screen.
+func (scr *welcomeScreen) handleInput(msg tea.Msg) {
+	w := scr.apps.welcome
 	switch msg := msg.(type) {
 	case tea.KeyPressMsg:
-		intents, ok := pane.PressInMenu(fs.welcomeActions(), msg.String())
-		fs.doAll(intents)
+		intents, ok := pane.PressInMenu(scr.welcomeActions(), msg.String())
+		scr.dispatchAll(intents)
 		if !ok && w.list.Key(msg.String()) {
 			w.moved = true
 		}
@@ -73,67 +73,71 @@ func (fs *firstScreen) welcomed(msg tea.Msg) {
 		line := w.lines.Top + msg.Y - w.area.Y
 		if w.area.Contains(msg.X, msg.Y) && line < len(w.items) && w.items[line] >= 0 {
 			w.list.Select(w.items[line])
-			fs.openSelected()
+			scr.openSelected()
 		}
 	}
 }
 
 // welcomeActions returns the actions of the welcome screen.
-func (fs *firstScreen) welcomeActions() []pane.Action {
-	var none i18n.Text
-	if fs.apps.welcome.list.Len == 0 {
-		none = "the list is empty"
+func (scr *welcomeScreen) welcomeActions() []pane.Action {
+	var openOff i18n.Text
+	if scr.apps.welcome.list.Len == 0 {
+		openOff = "the list is empty"
 	}
 
 	actions := []pane.Action{
-		act("welcome.sample", "enter", "Open", none, fs.openSelected),
-		actionWithIntent("welcome.new", "n", "New application", fs.apps.createOff(), fs.apps.askNew()),
-		act("welcome.init", "i", "Init a project", fs.apps.initOff(), fs.apps.askInit),
-		actionWithIntent("welcome.folder", "o", "Open a folder", "", pane.Ask{
+		newAction("welcome.sample", "enter", "Open", openOff, scr.openSelected),
+		newIntentAction("welcome.new", "n", "New application",
+			scr.apps.whyCannotCreate(), scr.apps.newApplicationPrompt()),
+		newAction("welcome.init", "i", "Init a project", scr.apps.whyCannotInit(), scr.apps.askInit),
+		newIntentAction("welcome.folder", "o", "Open a folder", "", pane.Ask{
 			Title: "Open a folder",
 			Hint:  "its path",
 			Then: func(dir string) []pane.Intent {
-				fs.apps.openFolder(dir)
+				scr.apps.openFolder(dir)
 				return nil
 			},
 		}),
-		act("welcome.learn", "l", "Learn with exercises", fs.lessons.learnOff(), fs.lessons.exercises),
-		act("welcome.tour", "t", "Take the tour", fs.lessons.tourActions()[0].Off, fs.lessons.beginTour),
-		act("welcome.quit", "q", "Quit", "", fs.sessions.quitNow),
-		act("welcome.leave", "ctrl+q", "Quit", "", func() { fs.later(tea.Quit) }),
+		newAction("welcome.learn", "l", "Learn with exercises",
+			scr.lessons.whyNoExercises(), scr.lessons.showExerciseList),
+		newAction("welcome.tour", "t", "Take the tour", scr.lessons.tourActions()[0].Off, scr.lessons.beginTour),
+		newAction("welcome.quit", "q", "Quit", "", scr.sessions.quitNow),
+		newAction("welcome.leave", "ctrl+q", "Quit", "", func() { scr.queueCmd(tea.Quit) }),
 	}
 
-	if fs.ws != nil {
-		actions = append(actions, act("welcome.back", "esc", "Go back", "", func() { fs.apps.welcome = nil }))
+	if scr.ws != nil {
+		actions = append(actions, newAction("welcome.back", "esc", "Go back", "", func() { scr.apps.welcome = nil }))
 	}
 
 	return actions
 }
 
 // openSelected opens the recent application or the sample that is selected.
-func (fs *firstScreen) openSelected() {
-	w := fs.apps.welcome
+func (scr *welcomeScreen) openSelected() {
+	w := scr.apps.welcome
 	if at := w.list.At; at < len(w.recent) {
-		fs.apps.openFolder(w.recent[at].Dir)
+		scr.apps.openFolder(w.recent[at].Dir)
 	} else {
-		fs.openSample(w.samples[at-len(w.recent)])
+		scr.openSample(w.samples[at-len(w.recent)])
 	}
 }
 
 // openSample copies a sample and opens it.
-func (fs *firstScreen) openSample(s Sample) {
-	group := fs.cfg.Group
-	fs.message = pane.ShowStatus{Text: i18n.Textf("Opening %s…", s.Name)}
-	fs.later(func() tea.Msg {
+func (scr *welcomeScreen) openSample(s Sample) {
+	group := scr.cfg.Group
+	scr.message = pane.ShowStatus{Text: i18n.Textf("Opening %s…", s.Name)}
+	scr.queueCmd(func() tea.Msg {
 		dir, err := s.Open()
 		if err != nil {
-			return outcome(func() { fs.apps.opened(nil, i18n.Errorf("open the sample %s: %w", s.Name, err)) })
+			return callbackMsg(func() {
+				scr.apps.handleOpened(nil, i18n.Errorf("open the sample %s: %w", s.Name, err))
+			})
 		}
 
 		ws, err := group.Add(dir)
-		return outcome(func() {
-			fs.message = pane.ShowStatus{}
-			fs.apps.opened(ws, err)
+		return callbackMsg(func() {
+			scr.message = pane.ShowStatus{}
+			scr.apps.handleOpened(ws, err)
 		})
 	})
 }
@@ -143,47 +147,47 @@ const welcomeWidth = 100
 
 // drawWelcome draws the title, the list, a message and the keys, each in its own rows. While an overlay is open, which
 // gets all keys, it draws only the last row.
-func (fs *firstScreen) drawWelcome() {
-	t := fs.th
-	width, h := fs.grid.Size()
+func (scr *welcomeScreen) drawWelcome() {
+	t := scr.theme
+	width, h := scr.grid.Size()
 	area := cell.Rect{X: max(1, (width-welcomeWidth)/2), Y: 1, W: min(width-2, welcomeWidth), H: h - 1}
-	g := fs.grid.Sub(area)
+	g := scr.grid.Sub(area)
 
 	role := theme.Text
-	if fs.message.Problem {
+	if scr.message.Problem {
 		role = theme.Warning
 	}
 
-	if fs.top() != nil {
-		text := fs.message.Text
-		if _, list := fs.top().(*overlay.Palette); list && text == "" { // other overlays show their keys
+	if scr.topOverlay() != nil {
+		text := scr.message.Text
+		if _, list := scr.topOverlay().(*overlay.Palette); list && text == "" { // other overlays show their keys
 			text = "Enter: OK, Esc: cancel"
 		}
 		g.Put(1, area.H-1, cell.Cut(t.Translate(text), area.W-1, t.Glyphs().Ellipsis), t.Style(role))
 		return
 	}
 
-	top := fs.drawIntroduction(g)
+	top := scr.drawIntroduction(g)
 
-	bottom := fs.drawKeys(g)
-	message := cell.Wrap(t.Translate(fs.message.Text), area.W-1)
+	bottom := scr.drawKeys(g)
+	message := cell.Wrap(t.Translate(scr.message.Text), area.W-1)
 	message = message[:min(len(message), 3)]
 	bottom -= len(message)
 	for i, line := range message {
 		g.Put(1, bottom+i, line, t.Style(role))
 	}
 
-	fs.apps.welcome.area = cell.Rect{X: area.X, Y: area.Y + top, W: area.W, H: max(bottom-top, 0)}
-	fs.drawList(fs.grid.Sub(fs.apps.welcome.area))
+	scr.apps.welcome.area = cell.Rect{X: area.X, Y: area.Y + top, W: area.W, H: max(bottom-top, 0)}
+	scr.drawList(scr.grid.Sub(scr.apps.welcome.area))
 }
 
 // drawIntroduction draws the title and a note, and returns the first row of the list.
-func (fs *firstScreen) drawIntroduction(g *cell.Grid) int {
-	t := fs.th
+func (scr *welcomeScreen) drawIntroduction(g *cell.Grid) int {
+	t := scr.theme
 	y := 1
 	w, _ := g.Size()
 	x := g.Put(1, 0, "Roboconf Workbench", t.Style(theme.TitleFocused))
-	g.Put(x+2, 0, cell.Cut(fs.cfg.Version, w-x-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+	g.Put(x+2, 0, cell.Cut(scr.cfg.Version, w-x-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 
 	paragraph := func(text i18n.Text, role theme.Role) {
 		for _, line := range cell.Wrap(t.Translate(text), w-1) {
@@ -195,9 +199,9 @@ func (fs *firstScreen) drawIntroduction(g *cell.Grid) int {
 	paragraph("Design a distributed application, then simulate it before any machine exists.", theme.Text)
 
 	switch {
-	case fs.apps.welcome.list.Len == 0:
+	case scr.apps.welcome.list.Len == 0:
 		paragraph("This program carries no sample; o opens a folder.", theme.Muted)
-	case fs.cfg.Tour != nil && !fs.cfg.Tour.Taken:
+	case scr.cfg.Tour != nil && !scr.cfg.Tour.Taken:
 		paragraph("New here? Press t for a tour of a few minutes.", theme.Link)
 	}
 
@@ -205,12 +209,12 @@ func (fs *firstScreen) drawIntroduction(g *cell.Grid) int {
 }
 
 // drawKeys draws the enabled keys in the last rows, and returns the first row that it has used.
-func (fs *firstScreen) drawKeys(g *cell.Grid) int {
-	t := fs.th
+func (scr *welcomeScreen) drawKeys(g *cell.Grid) int {
+	t := scr.theme
 	w, h := g.Size()
 	var rows [][]pane.Action
 	x := w
-	for _, a := range fs.welcomeActions() {
+	for _, a := range scr.welcomeActions() {
 		if a.Off != "" || a.ID == "welcome.leave" { // it does the same as q
 			continue
 		}
@@ -242,9 +246,9 @@ func (fs *firstScreen) drawKeys(g *cell.Grid) int {
 type welcomeLine struct{ heading, name, state, title, dir string }
 
 // listLines returns the lines of the list, and updates the items of the welcome screen.
-func (fs *firstScreen) listLines() (lines []welcomeLine) {
-	w := fs.apps.welcome
-	t := fs.th
+func (scr *welcomeScreen) listLines() (lines []welcomeLine) {
+	w := scr.apps.welcome
+	t := scr.theme
 
 	w.items = w.items[:0]
 	add := func(item int, l welcomeLine) {
@@ -258,12 +262,12 @@ func (fs *firstScreen) listLines() (lines []welcomeLine) {
 		}
 
 		dir := r.Dir
-		home := fs.cfg.Getenv("HOME")
+		home := scr.cfg.Getenv("HOME")
 		if rest, below := strings.CutPrefix(dir, home+"/"); below && home != "" {
 			dir = "~/" + rest
 		}
 
-		add(i, welcomeLine{name: filepath.Base(r.Dir), state: deployedIn(t, r), dir: dir})
+		add(i, welcomeLine{name: filepath.Base(r.Dir), state: describeDeployments(t, r), dir: dir})
 	}
 
 	for i, s := range w.samples {
@@ -280,7 +284,7 @@ func (fs *firstScreen) listLines() (lines []welcomeLine) {
 }
 
 // describeDeployments says where an application is deployed. It returns "" if it is deployed nowhere.
-func deployedIn(t *theme.Theme, r Recent) string {
+func describeDeployments(t *theme.Theme, r Recent) string {
 	names := func(environments []string) string {
 		var list []string
 		for _, name := range environments {
@@ -302,19 +306,19 @@ func deployedIn(t *theme.Theme, r Recent) string {
 }
 
 // drawList draws the visible part of the list.
-func (fs *firstScreen) drawList(g *cell.Grid) {
-	w := fs.apps.welcome
-	t := fs.th
-	lines := fs.listLines()
+func (scr *welcomeScreen) drawList(g *cell.Grid) {
+	w := scr.apps.welcome
+	t := scr.theme
+	lines := scr.listLines()
 	width, h := g.Size()
 
 	// The last column is for the scroll bar.
 	width--
-	dots := t.Glyphs().Ellipsis
+	ellipsis := t.Glyphs().Ellipsis
 
-	names := 0
+	nameWidth := 0
 	for _, l := range lines {
-		names = max(names, min(cell.Width(l.name), width/4))
+		nameWidth = max(nameWidth, min(cell.Width(l.name), width/4))
 	}
 
 	selected := slices.Index(w.items, w.list.At)
@@ -326,15 +330,15 @@ func (fs *firstScreen) drawList(g *cell.Grid) {
 
 	from, to := w.lines.Fit(h)
 	for y, l := range lines[from:to] {
-		g.Put(1, y, cell.Cut(l.heading, width-1, dots), t.Style(theme.Muted))
-		g.Put(3, y, cell.Cut(l.name, names, dots), t.Style(theme.Strong))
+		g.Put(1, y, cell.Cut(l.heading, width-1, ellipsis), t.Style(theme.Muted))
+		g.Put(3, y, cell.Cut(l.name, nameWidth, ellipsis), t.Style(theme.Strong))
 
-		x := g.Put(names+5, y, cell.Cut(l.title, width-names-5, dots), t.Style(theme.Text))
+		x := g.Put(nameWidth+5, y, cell.Cut(l.title, width-nameWidth-5, ellipsis), t.Style(theme.Text))
 		if l.state != "" {
-			x = g.Put(x, y, cell.Cut(l.state, width-x, dots), t.Style(theme.Link)) + 2
+			x = g.Put(x, y, cell.Cut(l.state, width-x, ellipsis), t.Style(theme.Link)) + 2
 		}
 
-		g.Put(x, y, cell.CutStart(l.dir, width-x, dots), t.Style(theme.Muted))
+		g.Put(x, y, cell.CutStart(l.dir, width-x, ellipsis), t.Style(theme.Muted))
 
 		if from+y == selected {
 			widget.Row(g.Sub(cell.Rect{W: width, H: h}), y, t, true)

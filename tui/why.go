@@ -9,34 +9,34 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// explain shows why an instance is in its state.
-func (rs *runs) explain(path string) {
-	if rs.current() == nil {
-		rs.message = pane.ShowStatus{Text: pane.NothingRuns}
+// explainState shows why an instance is in its state.
+func (rc *runController) explainState(path string) {
+	if rc.currentView() == nil {
+		rc.message = pane.ShowStatus{Text: pane.NothingRuns}
 		return
 	}
 
-	rs.ran("asked why", "why", rs.deployed(), path)
+	rc.recordCommand("asked why", "why", rc.deploymentRef(), path)
 
-	page := overlay.NewPage(i18n.Textf("Why is %s so?", path), rs.explanationLines(path))
-	failed := rs.failedBehind(path)
+	page := overlay.NewPage(i18n.Textf("Why is %s so?", path), rc.explanationLines(path))
+	failed := rc.findFailedRecipe(path)
 	if failed != "" {
-		page.OnEnter(actionWithIntent("why.open", "", "open the recipe", "", pane.ShowCause{Path: failed}))
+		page.OnEnter(newIntentAction("why.open", "", "open the recipe", "", pane.ShowCause{Path: failed}))
 	}
 
-	rs.push(page)
+	rc.pushOverlay(page)
 
 	// A simulation does not know why a real recipe fails or takes long.
-	s, _ := rs.current().Status(path)
+	s, _ := rc.currentView().Status(path)
 	isWaiting := failed == "" && !s.State.Transitive()
-	if !rs.current().Real || isWaiting {
-		rs.findRemedy(page, path)
+	if !rc.currentView().Real || isWaiting {
+		rc.findRemedy(page, path)
 	}
 }
 
 // explanationLines returns the explanation: the state of the instance, what it waits for, and what to do.
-func (rs *runs) explanationLines(path string) []overlay.Line {
-	v := rs.current()
+func (rc *runController) explanationLines(path string) []overlay.Line {
+	v := rc.currentView()
 	s, ok := v.Status(path)
 	if !ok {
 		return []overlay.Line{{Text: i18n.Textf("%s is not in the run.", path)}}
@@ -60,8 +60,10 @@ func (rs *runs) explanationLines(path string) []overlay.Line {
 	if pane.JobRetries(s) {
 		lines = append(lines, overlay.Line{Text: i18n.Textf("the try before: %s", failureMessage(s).Text)})
 	}
-	if explain.Needs(s) != message.UpToDate && rs.offersReload(v) {
-		lines = append(lines, overlay.Line{Text: i18n.Textf("→ %s", rs.prefs.withUserKeys("Shift+F4 reloads"))})
+	if explain.Needs(s) != message.UpToDate && rc.shouldOfferReload(v) {
+		lines = append(lines, overlay.Line{
+			Text: i18n.Textf("→ %s", rc.prefs.translateWithUserKeys("Shift+F4 reloads")),
+		})
 	}
 
 	return lines
@@ -69,8 +71,8 @@ func (rs *runs) explanationLines(path string) []overlay.Line {
 
 // findFailedRecipe returns the first instance with a failed recipe in the explanation of an instance, or "" if there is
 // none.
-func (rs *runs) failedBehind(path string) string {
-	v := rs.current()
+func (rc *runController) findFailedRecipe(path string) string {
+	v := rc.currentView()
 	for _, l := range v.Present().Why(path).Outline() {
 		if s, _ := v.Status(l.Failed); pane.RecipeFailed(s) {
 			return s.Path
@@ -80,16 +82,16 @@ func (rs *runs) failedBehind(path string) string {
 }
 
 // showCause opens the recipe of a failed instance where it failed.
-func (rs *runs) showCause(path string) {
-	s, _ := rs.current().Status(path)
+func (rc *runController) showCause(path string) {
+	s, _ := rc.currentView().Status(path)
 	if s.Failure != nil {
-		if at, found := rs.causeOf(s); found {
-			rs.do(pane.OpenSource(at))
-			rs.message = failureMessage(s)
-			rs.message.Cause = nil
+		if at, found := rc.causeOf(s); found {
+			rc.dispatch(pane.OpenSource(at))
+			rc.message = failureMessage(s)
+			rc.message.Cause = nil
 			return
 		}
 	}
 
-	rs.message = pane.ShowStatus{Text: "no file of its recipe belongs to this failure"}
+	rc.message = pane.ShowStatus{Text: "no file of its recipe belongs to this failure"}
 }

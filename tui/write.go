@@ -15,24 +15,24 @@ import (
 
 // writeDocument writes a document in the background. It asks before it replaces an existing file, unless overwrite is
 // set.
-func (tx *texts) write(w pane.Write, over bool) {
-	tx.later(func() tea.Msg {
-		file, err := store(w, over)
-		return outcome(func() {
+func (fc *fileController) writeDocument(w pane.Write, overwrite bool) {
+	fc.queueCmd(func() tea.Msg {
+		file, err := writeDocumentFile(w, overwrite)
+		return callbackMsg(func() {
 			switch {
 			case errors.Is(err, fs.ErrExist):
-				tx.do(pane.Confirm{
+				fc.dispatch(pane.Confirm{
 					Title: i18n.Textf("Replace %s?", file),
 					Lines: []i18n.Text{"Its content will be lost."},
 					Then: func() []pane.Intent {
-						tx.write(w, true)
+						fc.writeDocument(w, true)
 						return nil
 					},
 				})
 			case err != nil:
-				tx.message = problem(err)
+				fc.message = errorStatus(err)
 			default:
-				tx.message = pane.ShowStatus{Text: i18n.Textf("wrote %s", file)}
+				fc.message = pane.ShowStatus{Text: i18n.Textf("wrote %s", file)}
 			}
 		})
 	})
@@ -40,7 +40,7 @@ func (tx *texts) write(w pane.Write, over bool) {
 
 // writeDocumentFile writes a document and returns the absolute path of its file. It generates the whole document before
 // it opens the file, so that an error does not destroy an existing file.
-func store(w pane.Write, over bool) (file string, err error) {
+func writeDocumentFile(w pane.Write, overwrite bool) (file string, err error) {
 	if file, err = filepath.Abs(w.File); err != nil {
 		return w.File, i18n.Errorf("write %s: %w", w.File, err)
 	}
@@ -50,12 +50,12 @@ func store(w pane.Write, over bool) (file string, err error) {
 		return file, i18n.Errorf("write %s: %w", file, err)
 	}
 
-	how := os.O_WRONLY | os.O_CREATE | os.O_EXCL
-	if over {
-		how = os.O_WRONLY | os.O_CREATE | os.O_TRUNC
+	flags := os.O_WRONLY | os.O_CREATE | os.O_EXCL
+	if overwrite {
+		flags = os.O_WRONLY | os.O_CREATE | os.O_TRUNC
 	}
 
-	f, err := os.OpenFile(file, how, 0o644)
+	f, err := os.OpenFile(file, flags, 0o644)
 	if err != nil {
 		return file, i18n.Errorf("write: %w", err)
 	}

@@ -62,7 +62,7 @@ func RecipeOf(snap *workspace.Snapshot, component string) Recipe {
 }
 
 // addFolder adds the files in dir, a folder of the model. Their names in the recipe get the prefix recipeDir.
-func (r *Recipe) addFolder(dir, below string) {
+func (r *Recipe) addFolder(dir, recipeDir string) {
 	prefix := strings.TrimPrefix(path.Join(r.snap.Result.Base, dir)+"/", "./")
 	first, _ := slices.BinarySearch(r.snap.All, prefix)
 	for _, name := range r.snap.All[first:] {
@@ -75,7 +75,7 @@ func (r *Recipe) addFolder(dir, below string) {
 			continue
 		}
 
-		file = path.Join(below, file)
+		file = path.Join(recipeDir, file)
 		if file == load.RecipeFile {
 			r.settings = append(r.settings, name)
 		}
@@ -89,14 +89,14 @@ func (r *Recipe) addFolder(dir, below string) {
 
 // Cause returns the place in the recipe that caused a failure. It prefers the place that the output of the failure
 // names, then the script of the failed operation, and finally the line of recipe.properties that defines the service.
-func (r Recipe) Cause(f *lifecycle.Failure) (at Open, found bool) {
+func (r Recipe) Cause(f *lifecycle.Failure) (place Open, found bool) {
 	if slices.Contains(r.files, f.Cause.File) {
 		return Open{File: r.paths[f.Cause.File], Line: f.Cause.Line}, true
 	}
 
-	at, found = r.Named(f.Cause.Output)
+	place, found = r.Named(f.Cause.Output)
 	if found {
-		return at, true
+		return place, true
 	}
 
 	for _, file := range r.files {
@@ -115,12 +115,12 @@ func (r Recipe) Cause(f *lifecycle.Failure) (at Open, found bool) {
 		keys = []string{"packages", "user"}
 	}
 
-	return r.setting(keys)
+	return r.findSetting(keys)
 }
 
 // findSetting returns the place of the first of the keys that recipe.properties defines. If it defines none of them,
 // the result is the run script or recipe.properties itself, without a line.
-func (r Recipe) setting(keys []string) (Open, bool) {
+func (r Recipe) findSetting(keys []string) (Open, bool) {
 	for _, key := range keys {
 		for _, file := range r.settings {
 			text, _ := fs.ReadFile(r.snap.FS, file) // an unreadable file has no matching line

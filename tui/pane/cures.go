@@ -24,7 +24,7 @@ func (c *Fixes) Of(snap *workspace.Snapshot, p diag.Problem, lang diag.Language)
 		return p.Fixes
 	}
 
-	if c.snap != snap || !c.about(p) || c.problem.Place != p.Place {
+	if c.snap != snap || !c.isForProblem(p) || c.problem.Place != p.Place {
 		*c = Fixes{snap, p, refactor.Fixes(snap.QuerySnapshot(lang), p)}
 	}
 
@@ -35,7 +35,7 @@ func (c *Fixes) Of(snap *workspace.Snapshot, p diag.Problem, lang diag.Language)
 // change, because each fix is tried on the whole file before it is offered.
 func (c *Fixes) Titles(snap *workspace.Snapshot, p diag.Problem, lang diag.Language) (titles []string) {
 	fixes := c.fixes
-	if !c.about(p) || !c.outlives(snap, p) {
+	if !c.isForProblem(p) || !c.isValidFor(snap, p) {
 		fixes = c.Of(snap, p, lang)
 	}
 
@@ -47,15 +47,15 @@ func (c *Fixes) Titles(snap *workspace.Snapshot, p diag.Problem, lang diag.Langu
 }
 
 // isForProblem reports whether the cache holds the fixes of p. The problem may have moved within its file.
-func (c *Fixes) about(p diag.Problem) bool {
+func (c *Fixes) isForProblem(p diag.Problem) bool {
 	old := c.problem
-	return old.Code == p.Code && old.On == p.On &&
-		old.Place.File == p.Place.File && slices.Equal(old.Details, p.Details)
+	isSameKind := old.Code == p.Code && old.On == p.On
+	return isSameKind && old.Place.File == p.Place.File && slices.Equal(old.Details, p.Details)
 }
 
 // isValidFor reports whether the cached fixes also apply to a later snapshot. That can only be true for a problem in a
 // graph file or an instances file.
-func (c *Fixes) outlives(snap *workspace.Snapshot, p diag.Problem) bool {
+func (c *Fixes) isValidFor(snap *workspace.Snapshot, p diag.Problem) bool {
 	isLaterSnapshot := c.snap != nil && snap != nil && snap != c.snap
 	if !isLaterSnapshot || snap.Result == nil {
 		return false

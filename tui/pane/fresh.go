@@ -7,8 +7,8 @@ import (
 
 // Fresh returns the requested name if it is free. Otherwise it returns the first free name that differs from it in the
 // trailing number.
-func Fresh(request string, taken func(name string) bool) string {
-	if !taken(request) {
+func Fresh(request string, isTaken func(name string) bool) string {
+	if !isTaken(request) {
 		return request
 	}
 
@@ -18,7 +18,7 @@ func Fresh(request string, taken func(name string) bool) string {
 	}
 
 	for n := 2; ; n++ {
-		if name := stem + strconv.Itoa(n); !taken(name) {
+		if name := stem + strconv.Itoa(n); !isTaken(name) {
 			return name
 		}
 	}

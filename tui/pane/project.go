@@ -56,10 +56,10 @@ func (p Project) FileOf(snap *workspace.Snapshot, component string, f traceback.
 }
 
 // Named returns the place in the user's code that a line of a component's output refers to.
-func (p Project) Named(snap *workspace.Snapshot, component, text string) (at Open, found bool) {
-	f, named := traceback.Find(text)
-	if !named {
-		return at, false
+func (p Project) Named(snap *workspace.Snapshot, component, text string) (place Open, found bool) {
+	f, hasFrame := traceback.Find(text)
+	if !hasFrame {
+		return place, false
 	}
 
 	file := p.FileOf(snap, component, f)
@@ -74,24 +74,24 @@ func (p Project) Named(snap *workspace.Snapshot, component, text string) (at Ope
 // Innermost looks at the traceback that contains the log line with the index around. It returns the place of the
 // innermost frame in the user's code, and the index of the log line that names it. If there is no such frame, it
 // returns an empty place and around.
-func (p Project) Innermost(snap *workspace.Snapshot, v *live.View, around int) (at Open, n int) {
+func (p Project) Innermost(snap *workspace.Snapshot, v *live.View, around int) (innermost Open, lineIndex int) {
 	s, _ := v.StatusOrOriginal(v.Log.At(around).Path)
-	n = around
+	lineIndex = around
 
-	wanted := true
+	searching := true
 	for k, line := range v.Log.ErrorAt(around) {
-		wanted = wanted || traceback.IsCause(line.Text)
-		if !wanted {
+		searching = searching || traceback.IsCause(line.Text)
+		if !searching {
 			continue
 		}
 
-		if place, own := p.Named(snap, s.Component, line.Text); own {
+		if place, inUserCode := p.Named(snap, s.Component, line.Text); inUserCode {
 			f, _ := traceback.Find(line.Text)
-			at = place
-			n = k
-			wanted = f.InnermostLast()
+			innermost = place
+			lineIndex = k
+			searching = f.InnermostLast()
 		}
 	}
 
-	return at, n
+	return innermost, lineIndex
 }

@@ -24,12 +24,12 @@ type Target struct {
 // Actions returns the operations on the target. id is the prefix of their IDs.
 func (t Target) Actions(id string) []Action {
 	s, _ := t.View.Status(t.Path)
-	forService := t.forService()
-	briefs := t.briefs(s)
-	wanted := func(name, key string, title, off i18n.Text, intents ...Intent) Action {
-		if all := forService[name]; all != nil {
+	forService := t.serviceIntents()
+	briefs := t.briefTitles(s)
+	newAction := func(name, key string, title, off i18n.Text, intents ...Intent) Action {
+		if serviceIntent := forService[name]; serviceIntent != nil {
 			off = ""
-			intents = []Intent{all}
+			intents = []Intent{serviceIntent}
 		}
 
 		return Action{
@@ -51,17 +51,20 @@ func (t Target) Actions(id string) []Action {
 	edit := EditAction(id, "")
 	edit.Brief = briefs["outside"]
 	return []Action{
-		wanted("why", "w", "Explain its state", "", Explain{Path: t.Path}),
-		wanted("start", "s", "Start", explain.NotStartable(s.State), request(lifecycle.DeployedStarted)),
-		wanted("stop", "t", "Stop", explain.NotStoppable(s.State, s.Machine), request(lifecycle.DeployedStopped)),
-		wanted("deploy", "d", "Deploy and start all below", "", Operate{Op: manager.DeployAndStart{Path: t.Path}}),
-		wanted("undeploy", "u", "Undeploy", explain.NotDeployed(s.State), undeploy),
-		wanted("restart", "S", "Restart", explain.NotStoppable(s.State, s.Machine),
+		newAction("why", "w", "Explain its state", "", Explain{Path: t.Path}),
+		newAction("start", "s", "Start", explain.NotStartable(s.State), request(lifecycle.DeployedStarted)),
+		newAction("stop", "t", "Stop", explain.NotStoppable(s.State, s.Machine), request(lifecycle.DeployedStopped)),
+		newAction("deploy", "d", "Deploy and start all below", "", Operate{Op: manager.DeployAndStart{Path: t.Path}}),
+		newAction("undeploy", "u", "Undeploy", explain.NotDeployed(s.State), undeploy),
+		newAction("restart", "S", "Restart", explain.NotStoppable(s.State, s.Machine),
 			Operate{Op: manager.Restart{Path: t.Path}}),
-		wanted("log", "o", "Show its logs", t.silent(), ReadLog{Path: t.Path}),
-		wanted("shell", "x", "Shell on its machine", t.closed(), Shell{Path: t.Path}),
-		wanted("browse", "b", "Open in the browser", t.mute(), Browse{Path: t.Path, Service: t.Service != nil}),
-		wanted("break", "!", "Faults of its machine", t.unmade(), t.faults(s)),
+		newAction("log", "o", "Show its logs", t.whyNoLogs(), ReadLog{Path: t.Path}),
+		newAction("shell", "x", "Shell on its machine", t.whyNoShell(), Shell{Path: t.Path}),
+		newAction("browse", "b", "Open in the browser", t.whyCannotBrowse(), Browse{
+			Path:    t.Path,
+			Service: t.Service != nil,
+		}),
+		newAction("break", "!", "Faults of its machine", t.whyNoMachine(), t.faultMenu(s)),
 		edit,
 	}
 }
@@ -71,7 +74,7 @@ const NoAddress i18n.Text = "the application has no published address"
 
 // briefTitles returns the status bar titles of the keys that matter while real programs run, by the name of their
 // action.
-func (t Target) briefs(s manager.Status) map[string]i18n.Text {
+func (t Target) briefTitles(s manager.Status) map[string]i18n.Text {
 	switch {
 	case t.View == nil || !t.View.Real || t.Off != "":
 		return nil
@@ -100,18 +103,18 @@ func (t Target) OrCause(usual Action) Action {
 }
 
 // faultMenu returns the menu of the faults of the instance's machine. For a service, the menu also offers to kill it.
-func (t Target) faults(s manager.Status) Intent {
+func (t Target) faultMenu(s manager.Status) Intent {
 	menu := BreakMachine(t.View.MachineOf(t.Path))
 	if s.Service {
 		menu.Options = append(menu.Options,
-			breaking("x", i18n.Textf("Kill the service %s", t.Path), fault.Crash{Machine: t.Path}))
+			faultOption("x", i18n.Textf("Kill the service %s", t.Path), fault.Crash{Machine: t.Path}))
 	}
 	return menu
 }
 
 // whyNoLogs returns the reason why the instance has no logs, or "" if it has some.
-func (t Target) silent() i18n.Text {
-	if t.recorded() != "" {
+func (t Target) whyNoLogs() i18n.Text {
+	if t.whyNotLive() != "" {
 		return "a trace contains no logs"
 	}
 	if t.View.Simulated() {
@@ -123,7 +126,7 @@ func (t Target) silent() i18n.Text {
 
 // whyNotLive returns a reason if the run is a recorded trace, on which no operation is possible. Otherwise it returns
 // "".
-func (t Target) recorded() i18n.Text {
+func (t Target) whyNotLive() i18n.Text {
 	if t.View != nil && t.View.Record != "" {
 		return "this is a trace: its machines no longer exist"
 	}
@@ -131,8 +134,8 @@ func (t Target) recorded() i18n.Text {
 }
 
 // whyNoShell returns the reason why no shell can be opened on the machine, or "" if one can.
-func (t Target) closed() i18n.Text {
-	if off := t.recorded(); off != "" {
+func (t Target) whyNoShell() i18n.Text {
+	if off := t.whyNotLive(); off != "" {
 		return off
 	}
 
@@ -140,14 +143,14 @@ func (t Target) closed() i18n.Text {
 		return "simulated machines have no shell; use the lab"
 	}
 
-	return t.unmade()
+	return t.whyNoMachine()
 }
 
 // whyCannotBrowse returns the reason why the instance cannot be opened in the browser, or "" if it can.
-func (t Target) mute() i18n.Text {
+func (t Target) whyCannotBrowse() i18n.Text {
 	switch {
-	case t.recorded() != "":
-		return t.recorded()
+	case t.whyNotLive() != "":
+		return t.whyNotLive()
 	case t.View.Simulated():
 		return "a simulation has nothing to open; use the lab"
 	case t.View != nil && !t.View.Real:
@@ -158,11 +161,11 @@ func (t Target) mute() i18n.Text {
 		return "it exports no port"
 	}
 
-	return t.unmade()
+	return t.whyNoMachine()
 }
 
 // whyNoMachine returns a reason if the machine of the instance is not deployed, and "" otherwise.
-func (t Target) unmade() i18n.Text {
+func (t Target) whyNoMachine() i18n.Text {
 	if s, ok := t.View.Status(t.View.MachineOf(t.Path)); !ok || s.State == lifecycle.NotDeployed {
 		return "its machine is not deployed"
 	}

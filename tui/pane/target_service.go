@@ -24,17 +24,17 @@ type RestartInTurn struct {
 
 // serviceIntents returns the intents that act on all replicas of the service, by the name of their action. They replace
 // the intents for a single instance. The result is nil if the target is not a service.
-func (t Target) forService() map[string]Intent {
+func (t Target) serviceIntents() map[string]Intent {
 	if t.Service == nil || t.View == nil || len(t.Service.Copies) == 0 {
 		return nil
 	}
 
 	ops := map[string][]manager.Op{}
-	isCopy := map[string]bool{}
+	isReplica := map[string]bool{} // true for a replica, false for its parts
 	for _, c := range t.Service.Copies {
-		isCopy[c.Path] = true
+		isReplica[c.Path] = true
 		for _, part := range c.Parts {
-			isCopy[part] = false
+			isReplica[part] = false
 		}
 	}
 
@@ -49,11 +49,12 @@ func (t Target) forService() map[string]Intent {
 
 		if s.Machine {
 			machine = s
-		} else if own, member := isCopy[s.Path]; own || (member && !s.Job) { // a job on a replica may restore a backup
+		} else if isRoot, isMember := isReplica[s.Path]; isRoot || (isMember && !s.Job) {
+			// Jobs on a replica are left out, because one of them may restore a backup.
 			request("start", explain.NotStartable(s.State), lifecycle.DeployedStarted)
 		}
 
-		if !isCopy[s.Path] {
+		if !isReplica[s.Path] {
 			continue
 		}
 
@@ -76,12 +77,12 @@ func (t Target) forService() map[string]Intent {
 		}
 	}
 
-	return t.serviceIntents(ops, slices.Concat(broken, working), omitted)
+	return t.intentsForOps(ops, slices.Concat(broken, working), omitted)
 }
 
 // intentsForOps turns the operations of each action into one intent, and adds the intents that restart the service and
 // show its logs.
-func (t Target) serviceIntents(ops map[string][]manager.Op, restarted, omitted []string) map[string]Intent {
+func (t Target) intentsForOps(ops map[string][]manager.Op, restarted, omitted []string) map[string]Intent {
 	intents := map[string]Intent{}
 	hasSeveralReplicas := len(restarted) > 1 || (len(restarted) == 1 && omitted != nil)
 	if hasSeveralReplicas {
@@ -97,7 +98,7 @@ func (t Target) serviceIntents(ops map[string][]manager.Op, restarted, omitted [
 		}
 	}
 
-	if t.silent() == "" {
+	if t.whyNoLogs() == "" {
 		intents["log"] = ReadLog{Path: t.Service.Copies[0].Path, Service: true}
 	}
 

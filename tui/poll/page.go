@@ -15,11 +15,11 @@ import (
 
 // statusError is an HTTP response whose status means that there is no page to show.
 type statusError struct {
-	code int
-	line string
+	code   int
+	status string
 }
 
-func (e statusError) Error() string { return e.line }
+func (e statusError) Error() string { return e.status }
 
 // maxBytes limits how much of a page is read.
 const maxBytes = 256 << 10
@@ -27,15 +27,15 @@ const maxBytes = 256 << 10
 // Read requests a page and returns its text without markup, control characters and empty lines. If there is no page, it
 // returns the reason. language is the preferred language, such as "fr".
 func Read(ctx context.Context, url, language string) (text string, failure i18n.Text) {
-	err := get(ctx, url, language, func(answer *http.Response) error {
-		if answer.StatusCode >= http.StatusMultipleChoices {
-			return statusError{answer.StatusCode, answer.Status}
+	err := get(ctx, url, language, func(response *http.Response) error {
+		if response.StatusCode >= http.StatusMultipleChoices {
+			return statusError{response.StatusCode, response.Status}
 		}
 
-		body, err := io.ReadAll(io.LimitReader(answer.Body, maxBytes))
+		body, err := io.ReadAll(io.LimitReader(response.Body, maxBytes))
 		text = string(body)
-		if strings.Contains(answer.Header.Get("Content-Type"), "html") {
-			text = withoutMarkup(text)
+		if strings.Contains(response.Header.Get("Content-Type"), "html") {
+			text = stripMarkup(text)
 		}
 
 		return err
@@ -58,9 +58,9 @@ func Read(ctx context.Context, url, language string) (text string, failure i18n.
 }
 
 // stripMarkup returns the visible text of an HTML page, with line breaks in place of block elements.
-func withoutMarkup(page string) string {
-	const unseen = `<!--.*?-->|<script.*?</script>|<style.*?</style>|<title.*?</title>`
-	page = regexp.MustCompile(`(?is)`+unseen+`|</?(p|br|div|h\d|li|tr|pre)\b[^>]*>`).ReplaceAllString(page, "\n")
+func stripMarkup(page string) string {
+	const invisible = `<!--.*?-->|<script.*?</script>|<style.*?</style>|<title.*?</title>`
+	page = regexp.MustCompile(`(?is)`+invisible+`|</?(p|br|div|h\d|li|tr|pre)\b[^>]*>`).ReplaceAllString(page, "\n")
 	page = regexp.MustCompile(`(?i)<t[dh]\b[^>]*>`).ReplaceAllString(page, " ")
 	return html.UnescapeString(regexp.MustCompile(`<[^>]*>`).ReplaceAllString(page, ""))
 }

@@ -15,7 +15,7 @@ import (
 const (
 	shortestPeriod = 200 * time.Millisecond
 	// requestTimeout is longer than the time that the balancers of the catalogue need to try a dead backend twice.
-	patience = 5 * time.Second
+	requestTimeout = 5 * time.Second
 )
 
 // Result summarizes a series of requests.
@@ -34,15 +34,15 @@ type Result struct {
 // Get sends one request and returns an error if it fails. A missing or forbidden page counts as a failure, because
 // visitors see nothing. Redirects are not followed.
 func Get(ctx context.Context, url string) error {
-	return get(ctx, url, "", func(answer *http.Response) error {
-		_, err := io.Copy(io.Discard, answer.Body)
+	return get(ctx, url, "", func(response *http.Response) error {
+		_, err := io.Copy(io.Discard, response.Body)
 		return err
 	})
 }
 
 // get sends one request on a new connection and passes the response to read, unless its status is an error.
 func get(ctx context.Context, url, language string, read func(*http.Response) error) error {
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, requestTimeout)
 	defer cancel()
 
 	request, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
@@ -54,43 +54,43 @@ func get(ctx context.Context, url, language string, read func(*http.Response) er
 		request.Header.Set("Accept-Language", language)
 	}
 
-	answer, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
+	response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
 	if err != nil {
 		return err
 	}
-	defer answer.Body.Close()
+	defer response.Body.Close()
 
-	if answer.StatusCode >= http.StatusBadRequest {
-		return statusError{answer.StatusCode, answer.Status}
+	if response.StatusCode >= http.StatusBadRequest {
+		return statusError{response.StatusCode, response.Status}
 	}
 
-	return read(answer)
+	return read(response)
 }
 
 // During calls get at a fixed rate for the duration d, and waits for all calls to return. usualLatency is how long one
 // request normally takes. It limits the rate, because overloading a program with a single worker would look like an
 // outage.
-func During(ctx context.Context, d, usual time.Duration, get func() error) (r Result) {
-	period := min(d, max(shortestPeriod, 3*usual))
-	answers := make([]struct {
+func During(ctx context.Context, d, usualLatency time.Duration, get func() error) (r Result) {
+	period := min(d, max(shortestPeriod, 3*usualLatency))
+	responses := make([]struct {
 		took time.Duration
 		err  error
 	}, d/period)
 
-	var open sync.WaitGroup
-	for ; r.Requests < len(answers) && ctx.Err() == nil; r.Requests++ {
-		a := &answers[r.Requests]
-		began := time.Now()
-		open.Go(func() {
+	var pending sync.WaitGroup
+	for ; r.Requests < len(responses) && ctx.Err() == nil; r.Requests++ {
+		a := &responses[r.Requests]
+		start := time.Now()
+		pending.Go(func() {
 			a.err = get()
-			a.took = time.Since(began)
+			a.took = time.Since(start)
 		})
 		time.Sleep(period)
 	}
 
-	open.Wait()
-	first := 0
-	for k, a := range answers[:r.Requests] {
+	pending.Wait()
+	firstFailure := 0
+	for k, a := range responses[:r.Requests] {
 		r.Lasting = a.err != nil
 		if !r.Lasting {
 			r.Slowest = max(r.Slowest, a.took)
@@ -103,10 +103,10 @@ func During(ctx context.Context, d, usual time.Duration, get func() error) (r Re
 
 		r.Failed++
 		if r.Failed == 1 {
-			first = k
+			firstFailure = k
 		}
 
-		r.Outage = time.Duration(k-first+1) * period
+		r.Outage = time.Duration(k-firstFailure+1) * period
 	}
 
 	return r
@@ -116,7 +116,7 @@ func During(ctx context.Context, d, usual time.Duration, get func() error) (r Re
 func (r Result) Words() i18n.Text {
 	switch {
 	case r.Late > 0 && r.Late == r.Failed:
-		return i18n.Textf("%d of %d requests had no answer within %.0f s", r.Late, r.Requests, patience.Seconds())
+		return i18n.Textf("%d of %d requests had no answer within %.0f s", r.Late, r.Requests, requestTimeout.Seconds())
 	case r.Lasting:
 		return i18n.Textf("%d of %d requests failed, up to the last one", r.Failed, r.Requests)
 	case r.Failed > 0:

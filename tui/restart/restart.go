@@ -20,16 +20,16 @@ type Turns struct {
 	// entered their states before the restart.
 	awaited map[string]time.Time
 	// imports lists who imported from the awaited instances before the restart.
-	imports []link
+	imports []importLink
 	// deadline is the time of the run at which the wait for the importers ends. It is 0 until that wait begins.
-	limit time.Duration
+	deadline time.Duration
 }
 
 // importLink records that one instance imports from another.
-type link struct{ importer, exporter string }
+type importLink struct{ importer, exporter string }
 
 // confirmTimeout is how long a failure may keep the importers from confirming a replica.
-const patience = time.Minute
+const confirmTimeout = time.Minute
 
 // Next takes the next replica from Waiting and returns its path, so that the caller can restart it. Waiting must not be
 // empty.
@@ -45,11 +45,11 @@ func (t *Turns) Next(v *live.View) (path string) {
 	}
 
 	t.imports = nil
-	t.limit = 0
+	t.deadline = 0
 	for _, s := range v.Statuses {
 		for _, i := range s.Imports {
 			if _, awaited := t.awaited[i.Path]; awaited && pane.Works(s) && !s.Job {
-				t.imports = append(t.imports, link{s.Path, i.Path})
+				t.imports = append(t.imports, importLink{s.Path, i.Path})
 			}
 		}
 	}
@@ -59,20 +59,20 @@ func (t *Turns) Next(v *live.View) (path string) {
 
 // Back reports whether the replica that was restarted last works again, and its importers have applied that. If the
 // caller should stop waiting, stopReason says why.
-func (t *Turns) Back(v *live.View) (back bool, stop i18n.Text) {
+func (t *Turns) Back(v *live.View) (recovered bool, stopReason i18n.Text) {
 	for path, before := range t.awaited {
 		if s, _ := v.Status(path); !pane.Works(s) || s.Restarting || s.Since.Equal(before) {
 			return false, ""
 		}
 	}
 
-	if t.limit == 0 {
-		t.limit = v.Now + patience
+	if t.deadline == 0 {
+		t.deadline = v.Now + confirmTimeout
 	}
 
 	switch v.Barrier.Cause {
 	case barrier.Working: // this hides Updating, and a failing instance may be retried forever
-		if s, _ := v.Status(v.Barrier.Path); s.Failure != nil && v.Now >= t.limit {
+		if s, _ := v.Status(v.Barrier.Path); s.Failure != nil && v.Now >= t.deadline {
 			return false, i18n.Textf("stopped: %s keeps failing", s.Path)
 		}
 		return false, ""
@@ -82,11 +82,11 @@ func (t *Turns) Back(v *live.View) (back bool, stop i18n.Text) {
 
 	for _, l := range t.imports { // the failure of any other instance hides these causes
 		s, exists := v.Status(l.importer)
-		has := slices.ContainsFunc(s.Imports, func(i message.Import) bool { return i.Path == l.exporter })
+		hasImport := slices.ContainsFunc(s.Imports, func(i message.Import) bool { return i.Path == l.exporter })
 		switch {
-		case !exists, has && pane.Works(s) && !s.UpdateFailed():
+		case !exists, hasImport && pane.Works(s) && !s.UpdateFailed():
 			// The importer is gone, or it uses the replica again.
-		case s.UpdateFailed(), v.Now >= t.limit:
+		case s.UpdateFailed(), v.Now >= t.deadline:
 			return false, i18n.Textf("stopped: %s has not taken %s back", l.importer, l.exporter)
 		default:
 			return false, ""
