@@ -9,7 +9,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/roboconf/workbench/editor/scaffold"
+	"github.com/roboconf/workbench/catalogue/scaffold"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/model/diag"

@@ -10,7 +10,7 @@ import (
 
 	tea "charm.land/bubbletea/v2"
 
-	"github.com/roboconf/workbench/editor/scaffold"
+	"github.com/roboconf/workbench/catalogue/scaffold"
 	"github.com/roboconf/workbench/internal/cell"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/catalogue/scaffold"
 	"github.com/roboconf/workbench/editor/detect"
-	"github.com/roboconf/workbench/editor/scaffold"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/tui"

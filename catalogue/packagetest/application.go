@@ -16,8 +16,8 @@ import (
 
 	"github.com/roboconf/workbench/catalogue"
 	"github.com/roboconf/workbench/catalogue/edit"
+	"github.com/roboconf/workbench/catalogue/scaffold"
 	"github.com/roboconf/workbench/editor/refactor"
-	"github.com/roboconf/workbench/editor/scaffold"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"

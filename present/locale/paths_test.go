@@ -12,7 +12,7 @@ import (
 var (
 	// studentPaths matches the code whose messages a student reads.
 	studentPaths = regexp.MustCompile(`^(cmd/roboconf/internal/(appdir|appfiles|authoring|display|envs|operate|` +
-		`projects|reach|up|userconfig|variables|workbench)|catalogue(/edit)?|editor/(compose|detect.*|merge|scaffold)|` +
+		`projects|reach|up|userconfig|variables|workbench)|catalogue(/edit|/scaffold)?|editor/(compose|detect.*|merge)|` +
 		`internal/gitfiles|model/(external|image|textfile)|present|runtime/(build|deployment|sources|status)|` +
 		`tui(/lab|/session|/overlay|/pane/.*)?)/\w+\.go$`)
 	// englishForGood matches the ways to make a message that cannot be translated.

@@ -97,10 +97,17 @@ var mayReach = []importRule{
 		catalogue/... editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg`},
 	{"catalogue/edit", "commands and the terminal share it, so it knows only files", language + conversion + `
 		catalogue/... editor/langquery editor/names editor/refactor editor/text github.com/rivo/uniseg model/services`},
+	{"catalogue/harden", "commands and the terminal share it, so it knows neither", world + weakPoints + sourceParts +
+		conversion + `
+		catalogue/... editor/... samples github.com/rivo/uniseg`},
 	{"catalogue/packagetest", "it is a client of the API, like a command", world + apiTypes + conversion + `
 		catalogue/... editor/compose editor/merge editor/langquery editor/names editor/refactor editor/text
 		github.com/rivo/uniseg
-		editor/workspace internal/codec/javaprops editor/scaffold runtime/api/client runtime/plugin/mustache samples`},
+		editor/workspace internal/codec/javaprops runtime/api/client runtime/plugin/mustache samples`},
+	{"catalogue/scaffold", "it writes files, then checks them", language + conversion + `
+		catalogue catalogue/edit editor/names editor/refactor
+		editor/compose editor/text editor/workspace editor/langquery github.com/rivo/uniseg internal/sys/atomicfile
+		internal/codec/javaprops samples editor/merge model/services`},
 	{"cmd/roboconf", "cmd connects everything", world + engine + conversion + cells + `
 		docs/reference docs/start cmd/roboconf/internal/...
 		github.com/emersion/... simulator/calibrate simulator/explore simulator/rehearsal simulator/weak
@@ -176,8 +183,6 @@ var mayReach = []importRule{
 		editor/detect/... internal/testing/golden internal/shellword github.com/rogpeppe/go-internal
 		github.com/pelletier/go-toml/v2 github.com/Masterminds/semver/v3 golang.org/x/mod go.yaml.in/yaml/v4`},
 	{"editor/filesearch", noScreen, language + "editor/langquery editor/text editor/workspace github.com/rivo/uniseg"},
-	{"editor/harden", noScreen, world + weakPoints + sourceParts + conversion + `
-		catalogue/... editor/... samples github.com/rivo/uniseg`},
 	{"editor/langquery", noScreen, language},
 	{"editor/lsp/...", "the language server does not know the terminal", language + `
 		editor/... github.com/fsnotify/fsnotify github.com/sahilm/fuzzy github.com/rivo/uniseg`},
@@ -249,10 +254,6 @@ var mayReach = []importRule{
 	{"internal/config/profiletext", "checks and the simulator share it", "model/source model/diag model/textfile"},
 	{"internal/proxy", "it forwards bytes of any protocol", ""},
 	{"cmd/roboconf/internal/resolved", "it reads a model", "model model/source"},
-	{"editor/scaffold", "it writes files, then checks them", language + conversion + `
-		catalogue catalogue/edit editor/names editor/refactor
-		editor/compose editor/text editor/workspace editor/langquery github.com/rivo/uniseg internal/sys/atomicfile
-		internal/codec/javaprops samples editor/merge model/services`},
 	{"internal/secret", leaf, ""},
 	{"internal/secretenv", leaf, ""},
 	{"internal/testing/manualtest", "it types commands into a shell", "internal/testing/testenv internal/testing/wait"},
@@ -269,7 +270,7 @@ var mayReach = []importRule{
 		"cmd/roboconf/internal/userconfig", "cmd passes it to the terminal",
 		sourceParts + world + apiTypes + cells + conversion + `
 		simulator/rehearsal simulator/weak model/external
-		catalogue/... course/... editor/... editor/scaffold runtime/plan/... runtime/plugin/mustache samples tui/... diagram/...
+		catalogue/... course/... editor/... runtime/plan/... runtime/plugin/mustache samples tui/... diagram/...
 		runtime/environment runtime/environment/setup internal/codec/javaprops
 		github.com/fsnotify/fsnotify github.com/sahilm/fuzzy golang.org/x/image`,
 	},

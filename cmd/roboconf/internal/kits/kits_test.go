@@ -16,12 +16,12 @@ import (
 
 	"github.com/roboconf/workbench/catalogue"
 	"github.com/roboconf/workbench/catalogue/edit"
+	"github.com/roboconf/workbench/catalogue/scaffold"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/kitfile"
 	"github.com/roboconf/workbench/course"
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/docker/transfer"
-	"github.com/roboconf/workbench/editor/scaffold"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/platform/container"

@@ -11,10 +11,10 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/catalogue"
+	"github.com/roboconf/workbench/catalogue/scaffold"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/course"
 	"github.com/roboconf/workbench/docker"
-	"github.com/roboconf/workbench/editor/scaffold"
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/trust"

@@ -6,10 +6,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"github.com/roboconf/workbench/catalogue/scaffold"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/appdir"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/editor/compose"
-	"github.com/roboconf/workbench/editor/scaffold"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/samples"
 )

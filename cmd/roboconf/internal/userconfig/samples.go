@@ -5,7 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"github.com/roboconf/workbench/editor/scaffold"
+	"github.com/roboconf/workbench/catalogue/scaffold"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/samples"

@@ -10,10 +10,10 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/catalogue/edit"
+	"github.com/roboconf/workbench/catalogue/scaffold"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/backups"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/imaging"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
-	"github.com/roboconf/workbench/editor/scaffold"
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/model"

@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/catalogue/scaffold"
 	"github.com/roboconf/workbench/docker"
-	"github.com/roboconf/workbench/editor/scaffold"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/build"
