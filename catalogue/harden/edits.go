@@ -18,7 +18,7 @@ import (
 	"github.com/roboconf/workbench/simulator/weak"
 )
 
-// Edit makes the change of a fix in a draft of the application. backups is the place for weak.AddBackup.
+// Edit applies a fix to a draft of the application. backups is the backup destination for weak.AddBackup.
 func (a Application) Edit(ctx context.Context, d *edit.Draft, f weak.Fix, backups string) error {
 	service := a.Subject.Services.Named(f.Service)
 	d.Entitle("", "fixed: %s", f.Title())
@@ -46,7 +46,8 @@ func (a Application) Edit(ctx context.Context, d *edit.Draft, f weak.Fix, backup
 	return d.AddRepairRule()
 }
 
-// addVolume repeats the volumes that a machine has, because its own list replaces that of its target.
+// addVolume gives each replica of a service a volume for its data. It repeats the volumes that a machine already has,
+// because the machine's list replaces its target's list.
 func (a Application) addVolume(d *edit.Draft, s *services.Service) error {
 	for _, c := range s.Copies {
 		folder := a.Subject.DataFolder(c)
@@ -56,11 +57,11 @@ func (a Application) addVolume(d *edit.Draft, s *services.Service) error {
 		}
 
 		key := "machine.volumes"
-		if _, older := machine.Data[model.DockerVolumes]; older {
+		if _, usesDockerKey := machine.Data[model.DockerVolumes]; usesDockerKey {
 			key = model.DockerVolumes
 		}
 
-		if _, own := machine.Data[key]; !own && slices.ContainsFunc(a.Snapshot.Settings, a.namesVolumes) {
+		if _, hasOwnList := machine.Data[key]; !hasOwnList && slices.ContainsFunc(a.Snapshot.Settings, a.namesVolumes) {
 			return i18n.Errorf("a volume of %s would hide those that a target names", s.Name)
 		}
 
@@ -78,7 +79,7 @@ func (a Application) addVolume(d *edit.Draft, s *services.Service) error {
 	return nil
 }
 
-// namesVolumes reports whether a file of settings gives volumes to machines.
+// declaresVolumes reports whether a settings file gives volumes to machines.
 func (a Application) namesVolumes(file string) bool {
 	text, _, _ := textfile.Read(a.Snapshot.FS, file) // the check reports a file that cannot be read
 	return slices.ContainsFunc(properties.Parse(text).Entries, func(e properties.Entry) bool {

@@ -11,18 +11,19 @@ import (
 )
 
 var (
-	// codeFile matches the names of sources, of lists of libraries, and of Dockerfiles.
+	// codeFile matches the names of source files, dependency lists and Dockerfiles.
 	codeFile = regexp.MustCompile(`\.(py|[cm]?js|ts|rb|php|go|java|kt|cs|rs|ex|prisma|properties)$|Dockerfile|` +
 		`^(package\.json|requirements\.txt|Gemfile|pom\.xml)$`)
-	// keepsFiles matches embedded databases, the uploads of usual frameworks, and the volumes of a Dockerfile.
+	// storageSigns matches embedded databases, the file uploads of common frameworks, and the volumes of a Dockerfile.
 	keepsFiles = regexp.MustCompile(`(?m)(?i:sqlite|jdbc:h2:file|lowdb|tinydb|bbolt|request\.files|upload_(folder|dir))|` +
 		`MEDIA_ROOT|multer|move_uploaded_file|UploadFile|FormFile|MultipartFile|has_(one|many)_attached|^VOLUME\s`)
-	// foreignFolder matches the folders without code of the running program.
+	// ignoredFolder matches the folders that contain no code of the running program.
 	foreignFolder = regexp.MustCompile(`^(\..+|node_modules|vendor|venv|tests?|roboconf)$`)
 )
 
-// suspect returns why an image may keep data that its recipe does not show: the file whose code seems to, or the name
-// of an image or a folder whose code cannot be read. It returns "" if there is no such sign.
+// findUndeclaredStorage looks for a sign that the image of a component stores data that its recipe does not declare. It
+// returns the file whose code seems to store data, or the name of an image or folder whose code cannot be read. It
+// returns "" if there is no such sign.
 func (a Application) suspect(component string) (found string) {
 	const maxFiles, largest = 3000, 1 << 18
 

@@ -15,16 +15,16 @@ import (
 	"github.com/roboconf/workbench/simulator/weak"
 )
 
-// Application is a snapshot with its subject.
+// Application is a snapshot of an application together with the input of its weak point analysis.
 type Application struct {
 	Dir      string
 	Snapshot *workspace.Snapshot
 	Subject  *weak.Subject
-	// IsBackupPlace reports whether backups can go to an address; nil accepts all.
+	// IsBackupPlace reports whether an address is a valid backup destination. If it is nil, all addresses are valid.
 	IsBackupPlace func(string) bool
 }
 
-// Subject returns what the analysis needs of a snapshot.
+// Subject returns the input of the weak point analysis for a snapshot.
 func Subject(snap *workspace.Snapshot, o weak.Options) (*weak.Subject, error) {
 	if check.Blocked(snap.Problems) || !snap.Result.HasGraph {
 		return nil, i18n.Errorf("the files have errors, so nothing can be simulated")
@@ -32,7 +32,7 @@ func Subject(snap *workspace.Snapshot, o weak.Options) (*weak.Subject, error) {
 	return weak.Read(snap.FS, snap.Result, o)
 }
 
-// Fixes returns the fixes that help against the weak points of a report in a simulation, those for data first.
+// Fixes returns the fixes that improve the weak points of a report in a simulation. Fixes that protect data come first.
 func (a Application) Fixes(ctx context.Context, r *weak.Report) (list []weak.Fix) {
 	for _, remedy := range []weak.Remedy{
 		weak.AddVolume, weak.AddBackup, weak.AddRestart, weak.AddCopy, weak.AddRepair,
@@ -59,7 +59,7 @@ func (a Application) Fixes(ctx context.Context, r *weak.Report) (list []weak.Fix
 	return list
 }
 
-// suits reports whether a fix is worth a simulation for a loss, and endangers no data.
+// isCandidate reports whether a fix is worth simulating for a loss, and endangers no data.
 func (a Application) suits(r *weak.Report, f weak.Fix, l weak.Loss) bool {
 	if f.Service != "" && (l.Kind == weak.Server || !slices.Contains(l.Services, f.Service)) {
 		return false
@@ -71,32 +71,35 @@ func (a Application) suits(r *weak.Report, f weak.Fix, l weak.Loss) bool {
 			return d.Service == f.Service && d.Fate == weak.Lost
 		})
 	case weak.AddBackup:
-		return l.Kind == weak.Server && l.Loses(weak.Lost) && a.Subject.OneServer && r.Backup == nil
+		losesServerData := l.Kind == weak.Server && l.Loses(weak.Lost)
+		return losesServerData && a.Subject.OneServer && r.Backup == nil
 	case weak.AddRestart:
-		return l.Kind == weak.Process && l.NeedsHelp() && !l.Unwatched && !a.Subject.Restarts(l)
+		processNeedsHelp := l.Kind == weak.Process && l.NeedsHelp()
+		return processNeedsHelp && !l.Unwatched && !a.Subject.Restarts(l)
 	case weak.AddCopy:
 		return l.Noticed() && a.copyable(a.Subject.Services.Named(f.Service))
 	}
 
-	// A repair gives up the disk of any machine that is only silent, and its rule is for all environments.
+	// A repair gives up the disk of any machine that is merely silent, and its rule applies to all environments.
 	losesData := func(l weak.Loss) bool { return l.Kind == weak.Machine && l.Loses(weak.Lost) }
-	return l.Kind == weak.Machine && l.NeedsHelp() &&
-		l.OnceAccepted == nil && !slices.ContainsFunc(r.Losses, losesData) &&
+	needsRepair := l.Kind == weak.Machine && l.NeedsHelp() && l.OnceAccepted == nil
+	return needsRepair && !slices.ContainsFunc(r.Losses, losesData) &&
 		!slices.ContainsFunc(a.Subject.Services.Services, a.Subject.HasBareData)
 }
 
-// copyable reports whether a balancer could share the requests of a service with a second copy. No service of its
-// machine may have data, because that may be copied too.
+// canReplicate reports whether a balancer could share the requests of a service with a second replica. No service on
+// its machine may have data, because that service may be replicated too.
 func (a Application) copyable(s *services.Service) bool {
 	sharesData := func(other services.Service) bool {
 		return a.Subject.HasData(&other) &&
 			slices.ContainsFunc(other.Copies, func(c services.Copy) bool { return c.Machine == s.Copies[0].Machine })
 	}
-	return len(s.Copies) == 1 && !s.Job && s.Kind == "" && a.Subject.CanBeBalanced(s) &&
+	isSingleProgram := len(s.Copies) == 1 && !s.Job && s.Kind == ""
+	return isSingleProgram && a.Subject.CanBeBalanced(s) &&
 		!slices.ContainsFunc(a.Subject.Services.Services, sharesData)
 }
 
-// with returns the subject that a fix would give. An edit that needs a confirmation is an error.
+// subjectWithFix returns the subject as it would be after a fix. It returns an error if the edit needs a confirmation.
 func (a Application) with(ctx context.Context, f weak.Fix) (*weak.Subject, error) {
 	files, err := load.Model(a.Snapshot.FS)
 	if err != nil {
@@ -123,7 +126,8 @@ func (a Application) with(ctx context.Context, f weak.Fix) (*weak.Subject, error
 	return weak.Read(d.FS(), d.Model(), o)
 }
 
-// try simulates the files with a fix, and notes what that gains. A fix whose edit or simulation fails is no fix.
+// evaluateFix simulates the application with a fix, records the results in f, and reports whether the fix helps. A fix
+// whose edit or simulation fails does not help.
 func (a Application) try(ctx context.Context, r *weak.Report, f *weak.Fix) bool {
 	before := slices.DeleteFunc(slices.Clone(r.Losses), func(l weak.Loss) bool { return !a.suits(r, *f, l) })
 	if len(before) == 0 {
@@ -151,7 +155,8 @@ func (a Application) try(ctx context.Context, r *weak.Report, f *weak.Fix) bool 
 
 	for _, s := range a.Subject.Services.Services {
 		touched := (f.Remedy == weak.AddCopy && s.Name == f.Service) || f.Remedy == weak.AddRepair
-		if touched && f.Suspect == "" && !s.Job && !a.Subject.HasData(&s) {
+		mayBeStateless := touched && f.Suspect == "" && !s.Job
+		if mayBeStateless && !a.Subject.HasData(&s) {
 			f.Suspect = a.suspect(s.Component)
 		}
 	}

@@ -17,43 +17,47 @@ import (
 )
 
 const (
-	// baselineFile has what init generated last, relative to the model. It tells the user's edits from the project's.
+	// baselineFile stores what init generated last, so that the user's edits can be told from changes of the project.
+	// The path is relative to the model.
 	baselineFile = ".roboconf/init.json"
-	// Format 1 is from before programs were recognised. Such a model keeps its meaning until the user chooses more.
+	// Format 1 predates the detection of programs. Such a model keeps its meaning until the user makes further choices.
 	plainFormat, baselineFormat = 1, 2
 )
 
 // baseline is the content of baselineFile.
 type baseline struct {
 	Format int `json:"format"`
-	// Name is kept, because another clone of the project may be in a folder with another name.
+	// Name is stored, because another clone of the project may be in a folder with a different name.
 	Name string `json:"name"`
-	// From are the files that the user chose, relative to the project.
+	// From lists the files that the user chose, relative to the project.
 	From []string `json:"from,omitempty"`
-	// ShellFiles are those that COMPOSE_FILE of the shell selected, relative to the project.
+	// ShellFiles lists the files that the shell's COMPOSE_FILE selected, relative to the project.
 	ShellFiles []string `json:"shellFiles,omitempty"`
 	Port       uint16   `json:"port,omitempty"`
 	App        string   `json:"app,omitempty"`
 	Start      string   `json:"start,omitempty"`
 	Keep       []string `json:"keep,omitempty"`
-	// Balancer is chosen once, because a change closes the port for a moment.
+	// Balancer is chosen only once, because changing it closes the port for a moment.
 	Balancer compose.Balancer `json:"balancer,omitempty"`
-	// PortRanges is set for new models. Earlier ones keep their fixed ports.
+	// PortRanges is set for new models. Older models keep their fixed ports.
 	PortRanges bool `json:"portRanges,omitempty"`
-	// LabDotenv is set for new models. The environments of earlier ones go on reading .env.
+	// LabDotenv is set for new models. The environments of older models continue to read .env.
 	LabDotenv bool `json:"labDotenv,omitempty"`
-	// AppendOnly is set for new models. An earlier Redis stays as it is, because a rollback would outdate that file.
+	// AppendOnly is set for new models. The Redis of an older model is left unchanged, because a rollback would make
+	// its append-only file outdated.
 	AppendOnly bool `json:"appendOnly,omitempty"`
-	// Needs are the services that the user chose; nil for those that are proposed.
+	// Needs lists the services that the user chose. If it is nil, the proposed services are used.
 	Needs []detect.Service `json:"needs,omitzero"`
-	// Packages are those that init has added. It does not add them again.
+	// Packages lists the packages that init has added. Init does not add them again.
 	Packages []detect.Service `json:"packages,omitempty"`
-	// Local has the servers that were made for a fixed address in the code. They stay when the code no longer has it.
+	// Local holds the servers that were created for a hard-coded address. They stay when the code no longer has the
+	// address.
 	Local map[detect.Service]detect.Local `json:"local,omitempty"`
-	// Files has the lines of each file, so that version control shows small differences.
+	// Files holds the lines of each generated file, so that version control shows small differences.
 	Files map[string][]string `json:"files"`
 
-	listed []string // the files that COMPOSE_FILE selects now; see follow
+	// listed holds the files that COMPOSE_FILE currently selects; see withListing.
+	listed []string
 }
 
 func readBaseline(model string) (b baseline, err error) {
@@ -92,6 +96,7 @@ func readBaseline(model string) (b baseline, err error) {
 	return b, nil
 }
 
+// fileTexts returns the text of each generated file by its name.
 func (b baseline) texts() map[string]string {
 	texts := map[string]string{}
 	for name, lines := range b.Files {
@@ -100,7 +105,8 @@ func (b baseline) texts() map[string]string {
 	return texts
 }
 
-// debian returns the release of the first run. It stays, because the data of a database fit only one.
+// debianRelease returns the Debian release of the first run. The release never changes, because the data of a database
+// fit only one release.
 func (b baseline) debian() debian.Release {
 	if b.Files == nil {
 		return debian.Newest
@@ -118,7 +124,7 @@ func (b baseline) encode() string {
 	return text.String()
 }
 
-// with returns the choices of the last time, with the new ones.
+// withOptions returns the choices of the previous run, updated with the user's new options.
 func (b baseline) with(root string, o InitOptions) (baseline, error) {
 	if o.Reset {
 		b = baseline{
@@ -130,12 +136,14 @@ func (b baseline) with(root string, o InitOptions) (baseline, error) {
 			AppendOnly: b.AppendOnly,
 		}
 	}
+
 	b.LabDotenv = b.LabDotenv || b.Files == nil
 	b.AppendOnly = b.AppendOnly || b.Files == nil
 	if b.Format == 0 {
 		b.Balancer = compose.ProposeBalancer
 		b.PortRanges = true
 	}
+
 	if o.Balancer != "" {
 		var err error
 		b.Balancer, err = compose.ParseBalancer(o.Balancer)
@@ -143,13 +151,17 @@ func (b baseline) with(root string, o InitOptions) (baseline, error) {
 			return b, i18n.Errorf("--balancer: %w", err)
 		}
 	}
+
 	b.Port = cmp.Or(o.Port, b.Port)
 	b.App = cmp.Or(o.App, b.App)
 	b.Start = cmp.Or(o.Start, b.Start)
 	b.Keep = slices.Compact(slices.Sorted(slices.Values(slices.Concat(b.Keep, o.Keep))))
-	if b.Format != plainFormat || len(o.From)+len(o.Needs) > 0 || compose.Find(root) == "" {
+
+	hasNewChoices := len(o.From)+len(o.Needs) > 0
+	if b.Format != plainFormat || hasNewChoices || compose.Find(root) == "" {
 		b.Format = baselineFormat
 	}
+
 	if len(o.Needs) > 0 {
 		var err error
 		b.Needs, err = detect.ParseNeeds(o.Needs)
@@ -157,23 +169,28 @@ func (b baseline) with(root string, o InitOptions) (baseline, error) {
 			return b, i18n.Errorf("--needs: %w", err)
 		}
 	}
+
 	if len(o.From) > 0 {
 		b.From = nil
 		b.App = o.App
 	}
+
 	for _, file := range o.From {
 		if file == "-" {
 			return b, i18n.Errorf("--from needs a file, because init reads it again when the project changes")
 		}
+
 		if _, err := os.Stat(file); err != nil && !filepath.IsAbs(file) {
 			file = filepath.Join(root, file)
 		}
+
 		absRoot, rootErr := filepath.Abs(root)
 		abs, fileErr := filepath.Abs(file)
 		name, err := filepath.Rel(absRoot, abs)
 		if err = errors.Join(rootErr, fileErr, err); err != nil {
 			return b, i18n.Errorf("find %s: %w", file, err)
 		}
+
 		b.From = append(b.From, filepath.ToSlash(name))
 	}
 

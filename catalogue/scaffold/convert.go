@@ -20,26 +20,26 @@ import (
 	"github.com/roboconf/workbench/model/packages"
 )
 
-// Find returns the file that marks a folder as a project: a Compose file, a Dockerfile, a manifest or a Procfile; "" if
-// there is none. Source files alone do not count, because any folder may have some.
+// Find returns the file that marks a folder as a project: a Compose file, a Dockerfile, a manifest or a Procfile. It
+// returns "" if there is none. Source files alone do not count, because any folder may contain some.
 func Find(dir string) string {
 	return cmp.Or(compose.Find(dir), edit.FindManifest(os.DirFS(dir), false))
 }
 
-// FindSource is Find for source files, such as app.py or index.html.
+// FindSource is like Find, but looks for source files such as app.py or index.html.
 func FindSource(dir string) string { return edit.FindManifest(os.DirFS(dir), true) }
 
-// isManifest reports whether a language recognises a file by its name.
+// isManifest reports whether name is a Procfile or the manifest of a known language.
 func isManifest(name string) bool {
 	return name == packages.Procfile || slices.ContainsFunc(all.Languages(), func(l detect.Language) bool {
 		return len((&detect.Project{Files: []string{name}}).Glob(l.Manifests...)) > 0
 	})
 }
 
-// lookup returns a variable of the shell.
+// lookupEnvFunc returns a variable of the shell.
 type lookup = func(name string) (string, bool)
 
-// convert reads the files of the project.
+// convert converts the files of the project into an application, using the choices in b.
 func (b baseline) convert(ctx context.Context, root string, env lookup) (*compose.Application, error) {
 	from := compose.Source{
 		Root:      root,
@@ -75,8 +75,8 @@ func (b baseline) convert(ctx context.Context, root string, env lookup) (*compos
 		from.Files = append(from.Files, filepath.Join(root, filepath.FromSlash(name)))
 	}
 
-	if chosenCompose := len(b.From) > 0 && len(names) > 0 &&
-		!compose.IsDockerfile(names[0]); b.Format != plainFormat && !chosenCompose {
+	choseComposeFile := len(b.From) > 0 && len(names) > 0 && !compose.IsDockerfile(names[0])
+	if b.Format != plainFormat && !choseComposeFile {
 		from.Describe = func(dockerfile string) (*compose.Program, error) {
 			return b.describe(ctx, root, manifest, dockerfile)
 		}
@@ -90,7 +90,8 @@ func (b baseline) convert(ctx context.Context, root string, env lookup) (*compos
 	return app, err
 }
 
-// describe recognises the program of a project.
+// detectProgram detects the program of a project. If the project has a Dockerfile, it only detects the services that
+// the program needs.
 func (b baseline) describe(ctx context.Context, root, manifest, dockerfile string) (*compose.Program, error) {
 	files, err := gitfiles.Files(ctx, root, workspace.ModelFolder)
 	if err != nil && dockerfile == "" { // the project's own Dockerfile has no such limits
@@ -130,19 +131,18 @@ func (b baseline) describe(ctx context.Context, root, manifest, dockerfile strin
 	return p, err
 }
 
-// maxCandidates limits the files that an error proposes.
+// maxCandidates is the maximum number of files or folders that an error suggests.
 const maxCandidates = 6
 
-// nothingToConvert returns the error for a folder without a program, with what to do instead.
+// noProgramError returns the error for a folder without a program, with advice on what to do instead.
 func nothingToConvert(root string) error {
 	var projects []string
 	candidates := compose.Variants(root)
 	entries, _ := os.ReadDir(root) // the error below is true in any case
 	for _, e := range entries {
 		dir := filepath.Join(root, e.Name())
-
-		if !e.IsDir() || e.Name() == "node_modules" ||
-			(strings.HasPrefix(e.Name(), ".") && e.Name() != ".devcontainer") {
+		isHidden := strings.HasPrefix(e.Name(), ".") && e.Name() != ".devcontainer"
+		if !e.IsDir() || e.Name() == "node_modules" || isHidden {
 			continue
 		}
 

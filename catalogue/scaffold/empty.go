@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/model/rollout"
 )
 
-// emptyFiles are those of an application with one type of machines and nothing on it.
+// emptyFiles are the files of an application that has one machine type and no software.
 var emptyFiles = map[string]string{
 	"descriptor/application.properties": "name = Empty\nversion = 1.0\ndsl-id = roboconf-1.0\n\ngraph-entry-point = main.graph\n",
 	"descriptor/application.rollout":    rollout.Starter,
@@ -18,15 +18,15 @@ var emptyFiles = map[string]string{
 	"graph/VM/target.properties":        "id = empty-docker\nname = Containers for the empty sample\nhandler = docker\n",
 }
 
-// Empty creates an application without software that is named after its folder. The folder may exist, and have other
-// files such as a source tree.
+// Empty creates an application without software and names it after its folder. The folder may already exist and contain
+// other files, such as a source tree.
 func Empty(dir string) error {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
 		return err
 	}
 
-	if _, missing := os.Stat(dir); missing != nil {
+	if _, statErr := os.Stat(dir); statErr != nil {
 		err = createEmpty(dir, filepath.Base(abs))
 	} else {
 		err = addEmpty(abs)
@@ -48,7 +48,7 @@ func createEmpty(dir, name string) error {
 	})
 }
 
-// addEmpty adds the folders of a model to one that exists.
+// addEmpty adds the folders of an empty model to an existing folder.
 func addEmpty(dir string) error {
 	for _, name := range append([]string{"scheduler"}, folders...) {
 		if _, err := os.Lstat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {

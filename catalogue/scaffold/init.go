@@ -22,20 +22,20 @@ import (
 	"github.com/roboconf/workbench/model/packages"
 )
 
-// InitOptions are the choices of a user. Those that are not set are as last time.
+// InitOptions are the user's choices for init. An option that is not set keeps its value from the previous run.
 type InitOptions struct {
-	// From are the files to convert, relative to the current folder or else to the project.
+	// From lists the files to convert, relative to the current folder or else to the project.
 	From []string
-	// Port is compose.Source.Port.
+	// Port is passed on as compose.Source.Port.
 	Port uint16
-	// App, Start and Keep are those of detect.Choices, and Needs the words of detect.ParseNeeds.
+	// App, Start and Keep are passed on in detect.Choices. Needs is parsed by detect.ParseNeeds.
 	App, Start  string
 	Keep, Needs []string
-	// Balancer is a word of compose.ParseBalancer.
+	// Balancer is parsed by compose.ParseBalancer.
 	Balancer string
-	// Reset forgets the choices of the last time.
+	// Reset discards the choices of the previous run.
 	Reset bool
-	// Language is that of the comments in new files.
+	// Language is the language of the comments in new files.
 	Language diag.Language
 	// LookupEnv returns a variable of the shell.
 	LookupEnv func(name string) (string, bool)
@@ -47,21 +47,21 @@ type Plan struct {
 	Model string
 	New   bool
 	App   *compose.Application
-	// Changes are those of an existing model, sorted by name.
+	// Changes lists the changes to an existing model, sorted by file name.
 	Changes []Change
 	// Conflicts name the parts that both the user and the project changed. The user's version stays.
 	Conflicts []i18n.Text
 
-	packages []detect.Service // those to add
-	balancer compose.Balancer // the one to add
+	packages []detect.Service // the packages to add
+	balancer compose.Balancer // the balancer to add
 	baseline baseline
 	language diag.Language
 }
 
-// Change is the change of a file. An empty text stands for a file that does not exist.
+// Change describes a change to one file. An empty text means that the file does not exist.
 type Change struct{ Name, Before, After string }
 
-// PlanInit converts the files of a project, and merges the result with the model that it has. It writes nothing.
+// PlanInit converts the files of a project and merges the result with the existing model. It writes nothing.
 func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 	if info, err := os.Stat(root); err != nil {
 		return nil, i18n.Errorf("open %s: %w", root, errors.Unwrap(err))
@@ -80,6 +80,7 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 	p.New = errors.Is(listErr, fs.ErrNotExist) || (listErr == nil && len(entries) == 0)
 	switch {
 	case p.New:
+		// There is no baseline to read yet.
 	case listErr != nil || errors.Is(err, fs.ErrNotExist):
 		return nil, i18n.Errorf("%s exists, and init did not write it; move it away first", p.Model)
 	case err != nil:
@@ -116,20 +117,23 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 	return p, p.merge(old.texts(), textsOf(p.App))
 }
 
-// check returns an error for a choice that the result does not follow.
+// checkApplied returns an error if the user made a choice that does not apply to the converted application.
 func (o InitOptions) check(app *compose.Application) error {
 	built := app.Language != "" || slices.ContainsFunc(app.Sources, compose.IsDockerfile)
 	balancer, _ := compose.ParseBalancer(o.Balancer) // the baseline has checked it
+	balancerIgnored := balancer != compose.NoBalancer && balancer != app.Balancer
+	hasDockerfileOptions := o.Start+o.App != "" || len(o.Keep) > 0
+
 	switch {
-	case balancer != compose.NoBalancer && balancer != app.Balancer && !built:
+	case balancerIgnored && !built:
 		return i18n.Errorf("--balancer is not for the services of %s", app.Sources[0])
-	case balancer != compose.NoBalancer && balancer != app.Balancer:
+	case balancerIgnored:
 		return i18n.Errorf("--balancer is for a program with one HTTP port, and %s describes none", app.Sources[0])
 	case o.Port != 0 && !built:
 		return i18n.Errorf("--port is for a program; %s names its ports itself", app.Sources[0])
 	case len(o.Needs) > 0 && !built:
 		return i18n.Errorf("--needs is for a program; %s names its services itself", app.Sources[0])
-	case (o.Start+o.App != "" || len(o.Keep) > 0) && app.Language == "":
+	case hasDockerfileOptions && app.Language == "":
 		return i18n.Errorf("--start, --app and --keep are for a generated Dockerfile, and the project has %s",
 			app.Sources[0])
 	}
@@ -137,7 +141,7 @@ func (o InitOptions) check(app *compose.Application) error {
 	return nil
 }
 
-// planPackages finds the packages that the program needs, and that init has not added before.
+// planPackages finds the packages that the program needs and that init has not added before.
 func (p *Plan) planPackages(old baseline) {
 	if p.App.Balancer != old.Balancer {
 		p.balancer = p.App.Balancer
@@ -158,8 +162,10 @@ func (p *Plan) planPackages(old baseline) {
 	p.baseline.Packages = slices.Compact(slices.Sorted(slices.Values(slices.Concat(old.Packages, p.packages))))
 
 	for _, s := range old.Packages {
-		if !slices.ContainsFunc(p.App.Bindings, func(b compose.Binding) bool { return b.Service == s && !b.Added }) &&
-			p.has(s) {
+		isNeeded := slices.ContainsFunc(p.App.Bindings, func(b compose.Binding) bool {
+			return b.Service == s && !b.Added
+		})
+		if !isNeeded && p.has(s) {
 			p.Conflicts = append(p.Conflicts,
 				i18n.Textf("%s stays with its data, though the program no longer gets it; "+
 					"to remove it: roboconf packages remove %[1]s", s))
@@ -208,8 +214,8 @@ func (p *Plan) addPackages(ctx context.Context, dir string) error {
 	return c.Write(ctx)
 }
 
-// Apply writes the model. A new one appears at once or not at all. In an existing one each file is replaced at once and
-// the baseline last, so that another run completes an interrupted one.
+// Apply writes the model. A new model is created atomically. In an existing model, each file is replaced atomically and
+// the baseline is written last, so that another run completes an interrupted run.
 func (p *Plan) Apply(ctx context.Context) error {
 	if p.New {
 		if err := p.create(ctx); err != nil {
@@ -246,10 +252,10 @@ func (p *Plan) replace(name, text string) error {
 func (p *Plan) create(ctx context.Context) error {
 	files := textsOf(p.App)
 	files[baselineFile] = p.baseline.encode()
-	_ = os.Remove(p.Model) // an empty folder
+	_ = os.Remove(p.Model) // the folder may exist and be empty
 	return create(p.Model, p.App.Name, func(tmp string) error {
 		for _, name := range folders {
-			_ = os.Remove(filepath.Join(tmp, name)) // version control would not keep empty ones
+			_ = os.Remove(filepath.Join(tmp, name)) // version control would not keep empty folders
 		}
 
 		if err := writeAll(tmp, files); err != nil {
@@ -264,11 +270,11 @@ func (p *Plan) create(ctx context.Context) error {
 	})
 }
 
-// replace gives a file a text, or removes it for an empty one.
+// writeOrRemove writes text to a file, or removes the file if text is empty.
 func replace(file, text string) error {
 	if text == "" {
 		err := os.Remove(file)
-		_ = os.Remove(filepath.Dir(file)) // it stays if it has other files
+		_ = os.Remove(filepath.Dir(file)) // the folder stays if it contains other files
 		return err
 	}
 
@@ -279,8 +285,8 @@ func replace(file, text string) error {
 	return atomicfile.Write(file, []byte(text), 0o644)
 }
 
-// Outdated returns why a model that init wrote no longer matches its project; "" if it does, and for other
-// models.
+// Outdated returns the reason why a model that init wrote no longer matches its project. It returns "" if the model
+// still matches, or if init did not write it.
 func Outdated(ctx context.Context, model string, env lookup) i18n.Text {
 	b, err := readBaseline(model)
 	root := workspace.RootOf(model)
@@ -291,7 +297,8 @@ func Outdated(ctx context.Context, model string, env lookup) i18n.Text {
 	listing, _ := compose.OwnListing(root, env) // the conversion reports a .env that cannot be read
 	b, err = b.follow(root, listing)
 	generated := b.Files["Dockerfile"] != nil
-	// the model may have replaced them
+
+	// The model may have replaced the files from which it was converted.
 	if len(b.From)+len(b.listed) == 0 && !generated && compose.FindUsual(root) == "" {
 		return ""
 	}
@@ -300,12 +307,13 @@ func Outdated(ctx context.Context, model string, env lookup) i18n.Text {
 	if err == nil {
 		app, err = b.convert(ctx, root, env)
 	}
+
 	switch {
 	case err != nil:
 		return i18n.Textf("the files of the project changed, and cannot be converted now (%v)", err)
 	case maps.Equal(textsOf(app), b.texts()):
 		return ""
-	case app.Language != "": // its code counts too
+	case app.Language != "": // the source code affects the model too
 		return i18n.Textf("the model no longer matches the files of the project, in %s",
 			strings.Join(merge.Changed(b.texts(), textsOf(app)), ", "))
 	}

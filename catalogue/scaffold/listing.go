@@ -5,11 +5,11 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// follow returns the choices with the files that COMPOSE_FILE selects now. Those of --from come first, as docker
-// compose -f does.
+// withListing returns the choices with the files that COMPOSE_FILE currently selects. Files named with --from take
+// precedence, as with docker compose -f.
 //
-// The files that a shell has selected are remembered. Otherwise the next command in another terminal would call the
-// model outdated, and offer to remove their services.
+// The files that a shell has selected are remembered. Otherwise the next command in another terminal would report the
+// model as outdated, and offer to remove the services of these files.
 func (b baseline) follow(root string, listing compose.Listing) (baseline, error) {
 	if len(b.From) > 0 {
 		b.ShellFiles = nil
@@ -26,10 +26,11 @@ func (b baseline) follow(root string, listing compose.Listing) (baseline, error)
 	if listing.FromShell {
 		b.ShellFiles = listing.Files
 	}
+
 	return b, listing.Check(root)
 }
 
-// checkShellFiles returns an error if a remembered file is gone.
+// checkShellFiles returns an error if a remembered file no longer exists.
 func (b baseline) checkShellFiles(root string) error {
 	for _, name := range b.ShellFiles {
 		if (compose.Listing{Files: []string{name}}).Check(root) != nil {

@@ -91,6 +91,7 @@ func Summary(app *compose.Application) []i18n.Text {
 	return append(lines, Findings(app)...)
 }
 
+// translatedTools returns the application's language and tools as a translatable list.
 func toolsOf(app *compose.Application) i18n.Text {
 	var tools []i18n.Text
 	for name := range strings.SplitSeq(app.Language, ", ") { // as the Dockerfile stores them
@@ -99,11 +100,12 @@ func toolsOf(app *compose.Application) i18n.Text {
 	return i18n.Join(", ", tools...)
 }
 
+// loadDescription describes a job that loads a file into an empty database.
 func loading(s compose.Service) i18n.Text {
 	return i18n.Textf("load %s if there are no tables", s.Loads)
 }
 
-// shortened returns the beginning of a command, so that its row fits on a screen of 80 columns.
+// truncateCommand shortens a command, so that its row fits on a screen of 80 columns.
 func shortened(command string) string {
 	if runes := []rune(command); len(runes) > 56 {
 		return string(runes[:53]) + "..."
@@ -111,7 +113,8 @@ func shortened(command string) string {
 	return command
 }
 
-// bindings returns the lines that name the services of the program, with the reason and the variables of each.
+// bindingLines returns the lines that list the services of the program, with the reason and the variables for each
+// service.
 func bindings(app *compose.Application) (lines []i18n.Text) {
 	title := i18n.Text("services:")
 	for _, b := range app.Bindings {
@@ -130,11 +133,11 @@ func bindings(app *compose.Application) (lines []i18n.Text) {
 	return append([]i18n.Text{title}, lines...)
 }
 
-// namedServices is how many services one finding names.
+// maxNamedServices is the maximum number of services that one finding names.
 const namedServices = 4
 
-// Findings returns a line for each thing that was changed or left out. One that several services share is at the line
-// of the first. What the user must do comes last, next to the prompt.
+// Findings returns a line for each thing that the conversion changed or left out. A finding that several services share
+// has the position of the first service. Findings that need an action by the user come last, next to the prompt.
 func Findings(app *compose.Application) (lines []i18n.Text) {
 	type finding struct {
 		compose.Note
@@ -183,7 +186,7 @@ func readme(app *compose.Application) i18n.Text {
 		"## The conversion\n\n    %s\n", "# "+app.Name, i18n.Join("\n    ", Summary(app)...))
 }
 
-// Report returns the summary of the conversion, and for an existing model the difference.
+// Report returns the summary of the conversion, followed by the diff and the conflicts for an existing model.
 func (p *Plan) Report() []i18n.Text {
 	lines := Summary(p.App)
 	for _, c := range p.Changes {
@@ -194,7 +197,7 @@ func (p *Plan) Report() []i18n.Text {
 	}
 
 	for _, conflict := range p.Conflicts {
-		french := strings.Split(locale.In(diag.French, conflict), "\n") // it has the same line breaks
+		french := strings.Split(locale.In(diag.French, conflict), "\n") // the translation has the same line breaks
 		for n, line := range strings.Split(conflict.String(), "\n") {
 			lines = append(lines, i18n.Bilingual(i18n.Raw(line), i18n.Raw(french[min(n, len(french)-1)])))
 		}
@@ -203,7 +206,7 @@ func (p *Plan) Report() []i18n.Text {
 	return lines
 }
 
-// Outcome says in one line what Apply did, or would do.
+// Outcome returns one line that says what Apply did or would do.
 func (p *Plan) Outcome(applied bool) i18n.Text {
 	model := p.Model + string(filepath.Separator)
 	switch {

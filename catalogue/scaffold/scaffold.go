@@ -21,18 +21,18 @@ import (
 	"github.com/roboconf/workbench/samples"
 )
 
-// folders are created in every new project.
+// modelFolders are created in every new application.
 var folders = []string{"descriptor", "graph", "instances", "commands", "rules.autonomic", "probes"}
 
-// gitAttributes is the file .gitattributes of a new model. With core.autocrlf, git would otherwise give each colleague
-// other bytes, and so another version of every recipe (gitattributes(5)).
+// gitAttributes is the .gitattributes file of a new model. With core.autocrlf, git would otherwise give each colleague
+// different bytes, and so a different version of every recipe (gitattributes(5)).
 const gitAttributes = "# Line ends are part of the version of a recipe, so they are LF on every system.\n" +
 	"* text=auto eol=lf\n"
 
 // DefaultSample is what a new application contains by default.
 const DefaultSample = "hello"
 
-// FromSample creates a copy of a sample that is named after its folder.
+// FromSample copies a sample into dir and names the new application after that folder.
 func FromSample(dir, from string) error {
 	sample, err := samples.Find(from)
 	if err != nil {
@@ -46,14 +46,14 @@ func FromSample(dir, from string) error {
 	return nil
 }
 
-// WithParents is Empty for the workbench, which has no other way to create the folders above it. After an
-// error, those that it created are removed.
+// WithParents is like Empty, but also creates missing parent folders, because the workbench has no other way to create
+// them. After an error, it removes the folders that it created.
 func WithParents(dir string) (err error) {
 	missing := missingParents(dir)
 	defer func() {
 		for _, parent := range missing {
 			if err != nil {
-				_ = os.Remove(parent) // it stays if another program has used it since
+				_ = os.Remove(parent) // the folder stays if another program has used it since
 			}
 		}
 	}()
@@ -78,7 +78,7 @@ func missingParents(dir string) []string {
 	return append([]string{parent}, missingParents(parent)...)
 }
 
-// Copy creates a copy of a sample with this application name; "" keeps the name of the sample.
+// Copy copies a sample into dir under the given application name. An empty name keeps the name of the sample.
 func Copy(dir string, sample samples.Sample, name string) error {
 	return create(dir, name, func(tmp string) error {
 		if err := copyFiles(tmp, sample.FS); err != nil || name == "" {
@@ -88,8 +88,9 @@ func Copy(dir string, sample samples.Sample, name string) error {
 	})
 }
 
-// claim renames the title of the README and the IDs of the targets of a copied sample. Otherwise all copies would
-// share the IDs by which the manager knows their targets. As a new application, the copy gets the newest Debian.
+// personalizeSample puts the application's name into the README title and the target IDs of a copied sample. Otherwise
+// all copies would share the IDs by which the manager knows their targets. As a new application, the copy also gets the
+// newest Debian.
 func claim(dir, sample, name string) error {
 	files, err := filepath.Glob(filepath.Join(dir, "graph", "*", "target.properties"))
 	if err != nil {
@@ -97,7 +98,7 @@ func claim(dir, sample, name string) error {
 	}
 
 	id := cmp.Or(strings.Trim(notInID.ReplaceAllString(strings.ToLower(name), "-"), "-"), "application")
-	id = model.TargetID(id) // it leaves room for "-docker"
+	id = model.TargetID(id) // this leaves room for "-docker"
 
 	const containers = "\nhandler = docker\n"
 	names := strings.NewReplacer("id = "+sample+"-", "id = "+id+"-", "for the "+sample+" sample", "for "+name,
@@ -124,7 +125,7 @@ func claim(dir, sample, name string) error {
 // notInID matches characters that are not allowed in the ID of a target.
 var notInID = regexp.MustCompile(`[^a-z0-9]+`)
 
-// create fills and checks a temporary folder, then moves it to its place, so that an error leaves nothing behind.
+// createAtomically fills and checks a temporary folder, then moves it to dir, so that an error leaves nothing behind.
 func create(dir, name string, fill func(dir string) error) error {
 	if _, err := os.Lstat(dir); err == nil {
 		return i18n.Errorf("it already exists; choose another name")
@@ -197,7 +198,7 @@ func copyFiles(dir string, from fs.FS) error {
 
 var nameLine = regexp.MustCompile(`(?m)^name = .*$`)
 
-// rename sets the name of the application, or returns why the name is invalid.
+// setAppName sets the name in the application's descriptor. It returns an error if the name is invalid.
 func rename(dir, name string) error {
 	file := filepath.Join(dir, "descriptor", "application.properties")
 	text, err := os.ReadFile(file)
@@ -220,7 +221,7 @@ func rename(dir, name string) error {
 	return nil
 }
 
-// FromCompose creates an application that was converted from Compose files. Its README has the report.
+// FromCompose creates an application that was converted from Compose files. Its README contains the conversion report.
 func FromCompose(dir string, app *compose.Application, lang diag.Language) error {
 	files := textsOf(app)
 	files["README.md"] = locale.In(lang, readme(app))
@@ -231,7 +232,7 @@ func FromCompose(dir string, app *compose.Application, lang diag.Language) error
 	return nil
 }
 
-// textsOf returns the files of an application by name.
+// fileTexts returns the text of each file of an application by its name.
 func textsOf(app *compose.Application) map[string]string {
 	texts := map[string]string{}
 	for _, f := range app.Files {
@@ -241,7 +242,7 @@ func textsOf(app *compose.Application) map[string]string {
 }
 
 func writeAll(dir string, files map[string]string) error {
-	for name, text := range files { // any order: each has its own name
+	for name, text := range files { // the order does not matter, because the names differ
 		to := filepath.Join(dir, filepath.FromSlash(name))
 		if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o755), os.WriteFile(to, []byte(text), 0o644)); err != nil {
 			return err

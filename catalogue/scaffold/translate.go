@@ -11,12 +11,12 @@ import (
 	"github.com/roboconf/workbench/present/locale"
 )
 
-// commented matches the files of a new application that may have our comments. Packages are not among them, because
-// the lock file has their checksums.
+// translatedPatterns match the files of a new application that may contain generated comments. Packages are left out,
+// because the lock file has their checksums.
 var commented = strings.Fields(`.gitattributes README.md packages.lock *Dockerfile* descriptor/* graph/* graph/*/*
 	instances/* commands/* rules.autonomic/* probes/* scenarios/*`)
 
-// Translate puts our comments in an application that was just created into a language.
+// Translate translates the generated comments of a newly created application.
 func Translate(dir string, lang diag.Language) error {
 	if lang == diag.English {
 		return nil

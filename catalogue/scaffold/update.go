@@ -11,7 +11,8 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// merge finds the changes that bring the model from what was generated before to what is generated now.
+// planChanges merges the difference between the previously and the newly generated files into the user's files, and
+// records the resulting changes and conflicts.
 func (p *Plan) merge(before, now map[string]string) error {
 	for _, name := range merge.Changed(before, now) {
 		file := filepath.Join(p.Model, filepath.FromSlash(name))

@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/properties"
 )
 
-// volumes returns the names of the volumes that init generated last, by their folders in the container.
+// volumeNames returns the names of the volumes that init generated last, keyed by their folder in the container.
 func (b baseline) volumes() map[string]string {
 	names := map[string]string{}
 	texts := b.texts()

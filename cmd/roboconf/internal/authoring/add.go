@@ -19,7 +19,7 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// changeOptions are those of all commands that change the packages of an application.
+// changeOptions are the options of all commands that change the packages of an application.
 type changeOptions struct {
 	site        string
 	yes, dryRun bool
@@ -43,7 +43,8 @@ func (o changeOptions) open() (*edit.Draft, error) {
 	return edit.Open(o.site)
 }
 
-// change shows what a function does to the files, then writes that. It asks first if ask is set, or after a caution.
+// previewAndWrite applies do to a draft of the application, prints the diff, and writes the files. It asks for
+// confirmation first if ask is set or if the change has cautions.
 func (o changeOptions) change(ctx context.Context, s cli.Streams, ask bool, do func(*edit.Draft) error) error {
 	d, err := o.open()
 	if err != nil {
@@ -73,6 +74,7 @@ func (o changeOptions) change(ctx context.Context, s cli.Streams, ask bool, do f
 		s.Notify("%s", s.ErrStyles().Sign(theme.Severe, s.Text("! %s", caution)))
 	}
 
+	needsConfirmation := ask || len(c.Cautions) > 0
 	switch {
 	case len(c.Files) == 0:
 		s.Notify("nothing to change")
@@ -80,7 +82,7 @@ func (o changeOptions) change(ctx context.Context, s cli.Streams, ask bool, do f
 	case o.dryRun:
 		s.Notify("dry run: nothing was written")
 		return nil
-	case !o.yes && (ask || len(c.Cautions) > 0):
+	case !o.yes && needsConfirmation:
 		if err := cli.Confirm(ctx, s, "Write these changes?"); errors.Is(err, cli.ErrRefused) {
 			return err
 		} else if err != nil {
@@ -116,7 +118,7 @@ func paintDiff(s cli.Streams, diff string) string {
 	return out.String()
 }
 
-// parseRefs parses packages as a user names them, for the application in dir.
+// parseRefs parses the package references that a user typed, for the application in dir.
 func parseRefs(words []string, dir string) (refs []catalogue.Ref, err error) {
 	for _, word := range words {
 		ref, err := catalogue.ParseRef(strings.TrimSpace(word))
@@ -139,7 +141,7 @@ func completePackages(s cli.Streams) cobra.CompletionFunc {
 	}
 }
 
-// AddCommand returns roboconf add.
+// AddCommand returns the command roboconf add.
 func AddCommand(s cli.Streams) *cobra.Command {
 	var o changeOptions
 	var service edit.Service
@@ -218,10 +220,10 @@ with the dependencies, as after roboconf init, and the drivers among them sugges
 	f.StringSliceVar(&o.app.Packages, "packages", nil, "Debian packages, besides those of an Aptfile and the language")
 	f.IntVar(&o.app.Count, "count", 0, "number of web processes (default 1)")
 	f.StringArrayVar(&o.cron, "cron", nil, "NAME=EXPRESSION: run this line at these times, instead of always")
-	f.StringVar(&o.app.Balancer, "balancer",
-		"", "haproxy, nginx or none (default: the one of the application, else haproxy)")
-	f.StringVar(&o.app.Port, "port",
-		"", "port of the host for the balancer, or a range (default: a free one from 8080)")
+	f.StringVar(&o.app.Balancer, "balancer", "",
+		"haproxy, nginx or none (default: the one of the application, else haproxy)")
+	f.StringVar(&o.app.Port, "port", "",
+		"port of the host for the balancer, or a range (default: a free one from 8080)")
 	f.StringVar(&o.app.On, "on", "", "path of a machine for all processes, instead of new ones")
 	cli.CompleteWords(cmd, "needs", "sql", "cache", "amqp", "mqtt", "ldap", "none")
 	cli.CompleteWords(cmd, "form", string(edit.SourceForm), string(edit.ImageForm))
@@ -252,7 +254,7 @@ func (o addAppOptions) run(ctx context.Context, d *edit.Draft) (err error) {
 		a.Cron[strings.TrimSpace(name)] = strings.TrimSpace(times)
 	}
 
-	if _, missing := os.Stat(a.Source); missing == nil { // otherwise it may be a folder of the application
+	if _, statErr := os.Stat(a.Source); statErr == nil { // otherwise it may be a folder of the application
 		a.Source, err = filepath.Abs(a.Source)
 		if err != nil {
 			return err

@@ -38,7 +38,7 @@ type checkOptions struct {
 	codes  []string
 	max    int
 
-	only []diag.Code // parsed codes
+	only []diag.Code // the parsed form of codes
 }
 
 // levels are the values of --level.
@@ -58,7 +58,7 @@ checked with "puppet parser validate". An application can configure its checks i
 
 Exit code: 0 no severe finding, 1 severe findings (with --strict: or warnings), 2 the check could not run.`
 
-// CheckCommand returns roboconf check.
+// CheckCommand returns the command roboconf check.
 func CheckCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var o checkOptions
 	cmd := &cobra.Command{
@@ -144,7 +144,7 @@ func (o checkOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir
 	return o.verdict(all)
 }
 
-// gather returns a checker for the applications in the folders.
+// newChecker returns a checker for the applications in the folders.
 func (o checkOptions) gather(ctx context.Context, dirs []string) (*checker.Checker, error) {
 	all, err := applications(ctx, dirs)
 	if err != nil {
@@ -197,7 +197,7 @@ func (o checkOptions) report(s cli.Streams, h *reach.Host, all []checker.Result)
 	return p.Text(all)
 }
 
-// printer returns a printer of findings that writes to the streams.
+// newPrinter returns a printer that writes findings to the streams.
 func printer(s cli.Streams) report.Printer {
 	return report.Printer{
 		Out:      s.Out,
@@ -209,7 +209,7 @@ func printer(s cli.Streams) report.Printer {
 	}
 }
 
-// validate rejects options that cannot be combined, and parses the others.
+// validate rejects options that cannot be combined, and parses the codes.
 func (o *checkOptions) validate(lang diag.Language) error {
 	if _, known := levels[o.level]; !known {
 		return i18n.Errorf("unknown level %q: use one of %s", o.level,
@@ -241,7 +241,7 @@ func (o *checkOptions) validate(lang diag.Language) error {
 	return nil
 }
 
-// verdict returns an error if there are findings that must fail the command (DIA-53), shown or not.
+// exitError returns an error if any finding must fail the command (DIA-53), whether or not the finding is shown.
 func (o checkOptions) verdict(all []checker.Result) error {
 	for _, c := range all {
 		if diag.Has(c.Problems, o.failing()) {
@@ -251,7 +251,7 @@ func (o checkOptions) verdict(all []checker.Result) error {
 	return nil
 }
 
-// failing returns the lowest level that makes the command fail (DIA-53).
+// failureLevel returns the lowest level that makes the command fail (DIA-53).
 func (o checkOptions) failing() diag.Level {
 	if o.strict {
 		return diag.Warning
@@ -259,7 +259,7 @@ func (o checkOptions) failing() diag.Level {
 	return diag.Severe
 }
 
-// applications returns the folders to check. A folder that is not an application is replaced by all applications
+// findApplications returns the folders to check. A folder that is not an application is replaced by all applications
 // below it.
 func applications(ctx context.Context, dirs []string) (all []string, err error) {
 	for _, dir := range dirs {

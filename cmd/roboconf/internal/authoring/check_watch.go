@@ -14,7 +14,8 @@ import (
 // clearScreen clears the terminal, including the scrollback.
 const clearScreen = "\x1b[H\x1b[2J\x1b[3J"
 
-// follow checks at each value of looks, and prints only changed results. It returns the verdict of the last check.
+// watchAndReport checks the applications again after each scan, and prints the results only if they changed. It returns
+// the exit error of the last check.
 func (o checkOptions) follow(
 	ctx context.Context, s cli.Streams, h *reach.Host, g *checker.Checker, scans <-chan watch.Rescan,
 ) error {

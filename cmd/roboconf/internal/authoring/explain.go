@@ -15,14 +15,15 @@ import (
 
 type explainOptions struct{ format string }
 
-// explainers print explanations of codes, by name of the format. Without codes, they print the list of all codes.
+// explainers maps each format to the function that prints the explanations of codes. Without codes, the functions list
+// all codes.
 var explainers = map[string]func(s cli.Streams, codes []diag.Code) error{
 	"text":     func(s cli.Streams, codes []diag.Code) error { return printer(s).Explain(codes) },
 	"json":     explainJSON,
 	"markdown": func(s cli.Streams, codes []diag.Code) error { return printer(s).ExplainMarkdown(codes) },
 }
 
-// ExplainCommand returns roboconf explain.
+// ExplainCommand returns the command roboconf explain.
 func ExplainCommand(s cli.Streams) *cobra.Command {
 	var o explainOptions
 	cmd := &cobra.Command{
@@ -57,7 +58,7 @@ func (o explainOptions) run(s cli.Streams, args []string) error {
 	return explainers[o.format](s, codes)
 }
 
-// findCode parses a code in any letter case, with hyphens or underscores.
+// parseCode parses a code in any letter case, with hyphens or underscores.
 func findCode(word string, lang diag.Language) (diag.Code, error) {
 	code := diag.Code(strings.ToUpper(strings.ReplaceAll(word, "-", "_")))
 	if diag.Known(code) {

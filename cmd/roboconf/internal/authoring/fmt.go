@@ -28,11 +28,11 @@ import (
 )
 
 type fmtOptions struct {
-	write bool // -w: write to the files instead of out
+	write bool // -w: write to the files instead of the standard output
 	check bool // only print the names of files that would change
 }
 
-// FmtCommand returns roboconf fmt.
+// FmtCommand returns the command roboconf fmt.
 func FmtCommand(s cli.Streams) *cobra.Command {
 	var o fmtOptions
 	cmd := &cobra.Command{
@@ -92,7 +92,7 @@ func (o fmtOptions) run(ctx context.Context, s cli.Streams, paths []string) erro
 	return nil
 }
 
-// one formats one file; false if it has errors or is not formatted.
+// formatFile formats one file. It returns false if the file has errors, or if --check finds that it is not formatted.
 func (o fmtOptions) one(ctx context.Context, s cli.Streams, file string) (bool, error) {
 	before, form, err := cli.ReadText(ctx, s, file)
 	if err != nil {
@@ -135,8 +135,8 @@ func (o fmtOptions) one(ctx context.Context, s cli.Streams, file string) (bool, 
 	return true, err
 }
 
-// firstError returns the first severe problem of a text as "LINE:COLUMN sentence". Such a file is not changed
-// (DSL-31).
+// firstError returns the first severe problem of a text as "LINE:COLUMN: message". A file with such a problem is not
+// changed (DSL-31).
 func firstError(text string, lang diag.Language) (string, bool) {
 	tree := syntax.Parse(text)
 	for _, e := range tree.Errors() {
@@ -150,8 +150,8 @@ func firstError(text string, lang diag.Language) (string, bool) {
 	return "", false
 }
 
-// isModel reports whether a file is in the language of graph and instances. It is the default for the standard input
-// and unknown extensions.
+// isGraphLanguage reports whether a file is in the language of graph and instance files, which is the default for the
+// standard input and for unknown extensions.
 func isModel(file string) bool {
 	switch languageOfFile(file).(type) {
 	case nil, graph.Language:
@@ -185,18 +185,19 @@ func languageOfFile(file string) langquery.Language {
 	}
 }
 
-// laidOut are the extensions of the files that can be formatted.
+// formattableExts holds the extensions of the files that can be formatted.
 var laidOut = map[string]bool{
 	".graph": true, ".instances": true, ".commands": true, ".drl": true, ".measures": true, ".rollout": true,
 }
 
-// hasLayout reports whether a file in a folder is formatted. Of .properties files, only those of the model are.
+// isFormattable reports whether a file found in a folder should be formatted. A .properties file is only formatted if
+// it belongs to the model.
 func hasLayout(file string) bool {
 	ext := strings.ToLower(filepath.Ext(file))
 	return laidOut[ext] || (ext == ".properties" && languageOfFile(file) != nil)
 }
 
-// modelFiles replaces each folder by its files that can be formatted, sorted, without hidden ones and packages.
+// expandFolders replaces each folder in paths by its formattable files, sorted. Hidden files and packages are left out.
 func modelFiles(paths []string) ([]string, error) {
 	var files []string
 	for _, path := range paths {
@@ -228,7 +229,8 @@ func filesBelow(dir string) ([]string, error) {
 		case err != nil:
 			return i18n.Errorf("read %s: %w", path, cli.Cause(err))
 		case d.IsDir() && hidden && d.Name() == config.Folder:
-			for _, name := range config.Rollouts(os.DirFS(filepath.Dir(path)), "")[1:] { // those of environments
+			// the rollout files of environments
+			for _, name := range config.Rollouts(os.DirFS(filepath.Dir(path)), "")[1:] {
 				files = append(files, filepath.Join(filepath.Dir(path), name))
 			}
 			return filepath.SkipDir

@@ -26,7 +26,7 @@ type graphOptions struct {
 // zooms are the levels of detail, from low to high.
 var zooms = []string{"machines", "names", "details"}
 
-// GraphCommand returns roboconf graph.
+// GraphCommand returns the command roboconf graph.
 func GraphCommand(s cli.Streams) *cobra.Command {
 	var o graphOptions
 	cmd := &cobra.Command{

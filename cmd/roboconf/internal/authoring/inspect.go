@@ -24,7 +24,7 @@ import (
 
 type inspectOptions struct{ format string }
 
-// InspectCommand returns roboconf inspect.
+// InspectCommand returns the command roboconf inspect.
 func InspectCommand(s cli.Streams) *cobra.Command {
 	var o inspectOptions
 	cmd := &cobra.Command{
@@ -56,9 +56,12 @@ func (o inspectOptions) run(ctx context.Context, s cli.Streams, dir string) erro
 	return writeModel(s, resolved.Of(app))
 }
 
-// readableAny loads a folder like readable, or converts a Compose file in memory; "-" is the standard input.
+// loadApplication loads an application folder, or converts a Compose file in memory. The name "-" stands for the
+// standard input.
 func readableAny(ctx context.Context, s cli.Streams, name string) (*model.Application, error) {
-	if info, err := os.Stat(name); name != "-" && (err != nil || info.IsDir()) {
+	info, err := os.Stat(name)
+	isFile := err == nil && !info.IsDir()
+	if name != "-" && !isFile {
 		return appfiles.Read(s, name)
 	}
 
@@ -81,10 +84,13 @@ func writeModel(s cli.Streams, v resolved.Model) error {
 	for _, name := range sortedKeys(v.Components) {
 		c := v.Components[name]
 		installer := cmp.Or(c.Installer, s.Text("no installer"))
-		b.WriteString(s.Styles().Tree(s.Styles().Paint(theme.Strong, name)+" ("+installer+")",
-			slices.Concat(
-				list("facets", c.Facets), list("children", c.Children),
-				list("imports", importLines(c.Imports)), list("exports", exportLines(c.Exports)))))
+		lines := slices.Concat(
+			list("facets", c.Facets),
+			list("children", c.Children),
+			list("imports", importLines(c.Imports)),
+			list("exports", exportLines(c.Exports)),
+		)
+		b.WriteString(s.Styles().Tree(s.Styles().Paint(theme.Strong, name)+" ("+installer+")", lines))
 	}
 
 	if len(v.Instances) > 0 {
@@ -101,7 +107,7 @@ func writeModel(s cli.Streams, v resolved.Model) error {
 	return err
 }
 
-// list returns a line with a title and items; none without items.
+// titledLine returns one line with a title and its items, or nil if there are no items.
 func list(title string, items []string) []string {
 	if len(items) == 0 {
 		return nil

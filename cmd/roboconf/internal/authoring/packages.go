@@ -19,7 +19,7 @@ import (
 	"github.com/roboconf/workbench/model/packages"
 )
 
-// PackagesCommand returns roboconf packages.
+// PackagesCommand returns the command roboconf packages.
 func PackagesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	var o changeOptions
 	var format string
@@ -47,11 +47,14 @@ func PackagesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
-// openIfAny is open for commands that also work outside of an application; the draft is then nil.
+// openDraftIfAny is like openDraft, but returns a nil draft outside of an application.
 func (o changeOptions) openIfAny() (*edit.Draft, error) {
-	if info, err := os.Stat(appdir.Current() + "/descriptor"); o.site == "" && (err != nil || !info.IsDir()) {
+	info, err := os.Stat(appdir.Current() + "/descriptor")
+	inApplication := err == nil && info.IsDir()
+	if o.site == "" && !inApplication {
 		return nil, nil
 	}
+
 	return o.open()
 }
 
@@ -107,9 +110,8 @@ func showPackageCommand(s cli.Streams) *cobra.Command {
 				return err
 			}
 
+			// Prefer the application's copy of the package to the one in the catalogue.
 			var p *catalogue.Package
-
-			// else the program has it
 			if d, _ := o.openIfAny(); d != nil && ref.Tag == "" && d.Model().Package(args[0]) != nil {
 				p, err = d.Package(args[0])
 			} else {
@@ -191,7 +193,7 @@ func removePackageCommand(s cli.Streams) *cobra.Command {
 	return cmd
 }
 
-// eachPackage returns a change that calls do for each name.
+// forEachPackage returns a change that calls do for each name.
 func eachPackage(names []string, do func(*edit.Draft, string) error) func(*edit.Draft) error {
 	return func(d *edit.Draft) error {
 		for _, name := range slices.Compact(names) {

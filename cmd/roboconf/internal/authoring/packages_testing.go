@@ -47,7 +47,7 @@ func testPackagesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 	return cmd
 }
 
-// fetch returns the packages to test.
+// fetchPackages returns the packages to test.
 func (o testPackagesOptions) fetch(ctx context.Context, args []string) (list []*catalogue.Package, err error) {
 	if o.all == (len(args) > 0) {
 		return nil, i18n.Errorf("either name packages, such as postgresql or ./search, or use --all")
@@ -124,6 +124,7 @@ func (o testPackagesOptions) run(ctx context.Context, s cli.Streams, h *reach.Ho
 	return nil
 }
 
+// reportKept tells the user where a test application was kept, and how to remove its machines.
 func reportKept(s cli.Streams, summary packagetest.Summary) {
 	if summary.Kept == "" {
 		return
@@ -146,15 +147,16 @@ func printStep(s cli.Streams, r packagetest.Result) {
 	}
 
 	outcome := s.Styles().Paint(role, fmt.Sprintf("%-7s", r.Outcome))
-	fmt.Fprintln(s.Cleaned().Out, strings.TrimRight(fmt.Sprintf("  %s %-8s %6s  %s", outcome, r.Step, took, r.Text),
-		" "))
+	row := fmt.Sprintf("  %s %-8s %6s  %s", outcome, r.Step, took, r.Text)
+	fmt.Fprintln(s.Cleaned().Out, strings.TrimRight(row, " "))
 
 	for _, line := range r.Lines {
 		fmt.Fprintln(s.Cleaned().Out, "    | "+line)
 	}
 }
 
-// connectTest returns the deployment of a temporary application, until ctx ends.
+// connectTestDeployment connects to the deployment of a temporary application. The connection is closed when ctx is
+// done.
 func connectTest(ctx context.Context, h *reach.Host, dir string) (d packagetest.Deployment, err error) {
 	g, err := h.LocalGateway(dir)
 	if err != nil {
@@ -163,7 +165,7 @@ func connectTest(ctx context.Context, h *reach.Host, dir string) (d packagetest.
 
 	g.Folder = true
 	c, disconnect := g.Connect()
-	context.AfterFunc(ctx, func() { _ = disconnect() }) // it has no manager of its own
+	context.AfterFunc(ctx, func() { _ = disconnect() }) // the gateway has no manager of its own
 	return packagetest.Deployment{
 		Client: c,
 		Folder: func() (string, error) {
