@@ -11,14 +11,13 @@ import (
 	"github.com/compose-spec/compose-go/v2/loader"
 )
 
-// folderProject returns the name of a project that is named after its folder.
+// projectNameForFolder returns the name that Compose gives to a project in dir by default.
 func folderProject(dir string) string {
 	return cmp.Or(loader.NormalizeProjectName(filepath.Base(dir)), "app")
 }
 
-// applicationName returns the name of a new application for a project in a folder. Compose drops the letters outside
-// of ASCII from the name of a folder. A hash replaces them, because projects with one name share their data on a
-// server.
+// applicationName returns the name of a new application for a project in dir. Compose drops non-ASCII letters from the
+// name of a folder. A hash is added in that case, because projects with the same name share their data on a server.
 func applicationName(project, dir string) string {
 	folder := filepath.Base(dir)
 	lostLetters := strings.ContainsFunc(folder, func(r rune) bool { return r > unicode.MaxASCII })

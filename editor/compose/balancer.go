@@ -13,10 +13,11 @@ import (
 	"github.com/roboconf/workbench/model/image"
 )
 
-// Balancer names the package that publishes the port of the web process, so that a successor can start beside it.
+// Balancer names the package that publishes the port of the web process, so that a new version of the process can start
+// beside the old one.
 type Balancer string
 
-// The balancers. ProposeBalancer is HAProxy for a program that is known to speak HTTP, and that can run twice.
+// The balancers. ProposeBalancer selects HAProxy if the program is known to speak HTTP and can run twice.
 const (
 	NoBalancer      Balancer = ""
 	ProposeBalancer Balancer = "propose"
@@ -24,10 +25,10 @@ const (
 	Nginx           Balancer = "nginx"
 )
 
-// balancerComponents has the component of each package. Both listen on port 80.
+// balancerComponents maps each balancer package to its component. Both components listen on port 80.
 var balancerComponents = map[Balancer]string{HAProxy: "HAProxy", Nginx: "Nginx"}
 
-// ParseBalancer returns the balancer that a user names.
+// ParseBalancer returns the balancer with the given name.
 func ParseBalancer(name string) (Balancer, error) {
 	if b := Balancer(strings.ToLower(name)); balancerComponents[b] != "" {
 		return b, nil
@@ -37,7 +38,7 @@ func ParseBalancer(name string) (Balancer, error) {
 	return NoBalancer, nil
 }
 
-// chooseBalancer decides whether the web process of a program, which has that name, gets a balancer.
+// chooseBalancer decides whether the program's web process gets a balancer. web is the name of that process.
 func (c *conversion) chooseBalancer(web string) {
 	s := c.project.Services[web]
 	b := c.source.Balancer
@@ -55,11 +56,12 @@ func (c *conversion) chooseBalancer(web string) {
 	}
 }
 
+// mayHoldDatabase reports whether a volume may contain a database rather than plain files.
 func mayHoldDatabase(v types.ServiceVolumeConfig) bool {
 	return !image.Volume{Source: v.Source, Target: v.Target}.NamedForPlainFiles()
 }
 
-// publishPorts sets the key by which clients reach a service.
+// publishPorts sets the recipe key through which clients reach a service.
 func (c *conversion) publishPorts(s *service) {
 	s.backend = c.program != nil && c.program.balanced == s.Name
 	if s.backend {
@@ -69,7 +71,8 @@ func (c *conversion) publishPorts(s *service) {
 	}
 }
 
-// The time limit is long, because a program in development may wait at a breakpoint.
+// balancerInstance is the template for the instances of the balancer. The timeout is long, because a program in
+// development may wait at a breakpoint.
 const balancerInstance = `
 # It keeps the port open while the web process is replaced.
 instance of %s {
@@ -83,7 +86,7 @@ instance of %s {
 }
 `
 
-// balancerOf returns the definitions of the balancer in front of a service.
+// balancerDefinitions returns the graph and instance definitions of the balancer in front of a service.
 func (c *conversion) balancerOf(web *service) (graph, instances string) {
 	isTaken := func(name string) bool {
 		return slices.ContainsFunc(c.services, func(s *service) bool {

@@ -15,23 +15,25 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Binding is a service that the program gets.
+// Binding connects the program to a service that it needs.
 type Binding struct {
 	detect.Need
-	// Server is the service of the application that provides it; "" if its package must be added for ProgramComponent.
+	// Server is the name of the application's service that meets the need. It is "" if a package must be added for
+	// ProgramComponent instead.
 	Server string
-	// Added is set if that service is no part of the Compose file.
+	// Added is set if Server is not part of the Compose file.
 	Added bool
-	// Variables are sorted.
+	// Variables holds the sorted names of the variables that the program gets for the service.
 	Variables []string
-	// Addresses are those at which the program reaches the server on its own machine, such as localhost:5432.
+	// Addresses lists where the program reaches the server on its own machine, such as localhost:5432.
 	Addresses []string
 }
 
 // ProgramComponent is the component that all processes of the program extend.
 const ProgramComponent = "Program"
 
-// setVariables sets the variables of the description. Those of the shell and of .env win.
+// setProgramVariables sets the variables of the program's description on the template service. Values from the shell
+// and from .env take precedence.
 func (c *conversion) setVariables(like *types.ServiceConfig) {
 	p := c.program
 	for _, name := range sortedKeys(p.Env) {
@@ -44,7 +46,7 @@ func (c *conversion) setVariables(like *types.ServiceConfig) {
 	}
 }
 
-// shareSecrets lets the first process export a random value for each secret, and the others import it.
+// shareSecrets makes the first process export a random value for each secret, and the other processes import it.
 func (c *conversion) shareSecrets() {
 	var owner *service
 	for _, name := range c.program.processes {
@@ -68,8 +70,9 @@ func (c *conversion) shareSecrets() {
 	}
 }
 
-// servers has the images that provide a service (their pages on Docker Hub): the scheme of their URL, their port, and
-// for each part of that URL the variables of the image, then its default.
+// serverImages describes the images that provide a service, following their pages on Docker Hub. Each entry has the URL
+// scheme and the port. The other parts of the URL are lists separated by spaces: the variables of the image, then the
+// default value.
 var servers = map[detect.Service]struct{ scheme, port, user, password, database string }{
 	detect.PostgreSQL: {
 		"postgresql", "5432", "POSTGRES_USER postgres", "POSTGRES_PASSWORD ", "POSTGRES_DB POSTGRES_USER postgres",
@@ -89,10 +92,10 @@ var servers = map[detect.Service]struct{ scheme, port, user, password, database 
 	},
 }
 
-// serviceOf returns what a service of the Compose file provides; "" if it is no known server.
+// providedService returns what a service of the Compose file provides, or "" if it is not a known server.
 func (c *conversion) serviceOf(s types.ServiceConfig) detect.Service {
 	name, _, _ := strings.Cut(path.Base(c.resolve(s.Image)), ":")
-	provided, _ := detect.ServiceNamed(name) // "" for others
+	provided, _ := detect.ServiceNamed(name) // "" for other images
 	if _, known := servers[provided]; !known {
 		return ""
 	}
@@ -100,18 +103,20 @@ func (c *conversion) serviceOf(s types.ServiceConfig) detect.Service {
 	return provided
 }
 
-// addMissingProgram adds the project's program to Compose files that only have its servers, as many projects use them.
+// addMissingProgram adds the project's program if the Compose files contain only its servers, as is common.
 func (c *conversion) addMissingProgram() error {
 	hasServer := false
-	for _, s := range c.project.Services { // any order: the result is the same
+	for _, s := range c.project.Services { // the order does not affect the result
 		mountsCode := slices.ContainsFunc(s.Volumes, func(v types.ServiceVolumeConfig) bool {
 			return v.Type == types.VolumeTypeBind
 		})
-		if s.Build != nil || (mountsCode && c.serviceOf(s) == "") ||
-			(c.serviceOf(s) == "" && !isCompanion(c.resolve(s.Image))) {
+		isServer := c.serviceOf(s) != ""
+		mayBeProgram := !isServer && (mountsCode || !isCompanion(c.resolve(s.Image)))
+		if s.Build != nil || mayBeProgram {
 			return nil
 		}
-		hasServer = hasServer || c.serviceOf(s) != ""
+
+		hasServer = hasServer || isServer
 	}
 
 	if !hasServer || c.source.Describe == nil {
@@ -134,13 +139,14 @@ func (c *conversion) addMissingProgram() error {
 	return c.addProgram(*p)
 }
 
-// isCompanion reports whether an image is a usual tool beside the servers of a developer.
+// isDeveloperTool reports whether an image is a tool that developers commonly run beside their servers.
 func isCompanion(image string) bool {
-	return slices.ContainsFunc(strings.Fields("admin mailhog mailpit mailcatcher maildev mongo-express redisinsight minio elasticsearch"),
-		func(word string) bool { return strings.Contains(image, word) })
+	tools := strings.Fields("admin mailhog mailpit mailcatcher maildev mongo-express redisinsight minio elasticsearch")
+	return slices.ContainsFunc(tools, func(word string) bool { return strings.Contains(image, word) })
 }
 
-// bindServices gives the program its services: those of the Compose file, images, or packages.
+// bindServices connects the program to the services that it needs. Each service comes from the Compose file, from an
+// added image, or from a package.
 func (c *conversion) bindServices(like *types.ServiceConfig) error {
 	p := c.program
 	for _, need := range p.Needs {
@@ -179,7 +185,7 @@ func (c *conversion) bindServices(like *types.ServiceConfig) error {
 
 			c.file(schemaFile, text)
 			p.schema = &process{name: detect.SchemaProcess, loads: need.Schema, variables: types.MappingWithEquals{}}
-			for name, text := range need.Service.SchemaVariables() { // any order: each has its own name
+			for name, text := range need.Service.SchemaVariables() { // the order does not matter
 				p.schema.variables[name] = new(value(text))
 			}
 		}
@@ -190,7 +196,7 @@ func (c *conversion) bindServices(like *types.ServiceConfig) error {
 	return nil
 }
 
-// served returns the function that fills the placeholders of a binding with the settings of a server.
+// placeholderFiller returns a function that fills the placeholders of a binding with the settings of a server.
 func (c *conversion) served(provided detect.Service, s types.ServiceConfig) func(string) string {
 	server := servers[provided]
 
@@ -239,7 +245,8 @@ func (c *conversion) served(provided detect.Service, s types.ServiceConfig) func
 	}
 }
 
-// ServerURL returns the URL of the image of a server that has some variables; "" if the server is not known.
+// ServerURL returns the URL of a server whose image runs on host with the given variables. It returns "" if the server
+// is not known.
 func ServerURL(provided detect.Service, host string, variables map[string]string) string {
 	if _, known := servers[provided]; !known {
 		return ""
@@ -249,7 +256,7 @@ func ServerURL(provided detect.Service, host string, variables map[string]string
 	s.Name = host
 
 	s.Environment = types.MappingWithEquals{}
-	for name, value := range variables { // any order: each has its own name
+	for name, value := range variables { // the order does not matter
 		s.Environment[name] = &value
 	}
 

@@ -78,7 +78,7 @@ func (c *conversion) convertBuild(s *service) {
 	}
 }
 
-// undotted removes ./ from a path that cannot be taken for anything else.
+// trimDotSlash removes a leading ./ from a path, unless the rest could be mistaken for something else.
 func undotted(name string) string {
 	if rest, cut := strings.CutPrefix(name, "./"); cut && rest != "" && !strings.ContainsAny(rest[:1], "$~") {
 		return rest
@@ -86,7 +86,7 @@ func undotted(name string) string {
 	return name
 }
 
-// contextService returns the service whose image is a context of a build; nil if the context is none.
+// contextService returns the service whose image a build context refers to, or nil if the context is not a service.
 func (c *conversion) contextService(context string) *service {
 	if name, ok := strings.CutPrefix(context, types.ServicePrefix); ok {
 		return c.named(name)
@@ -94,7 +94,8 @@ func (c *conversion) contextService(context string) *service {
 	return nil
 }
 
-// dockerfileOf returns the Dockerfile of a service, or nil if it cannot be read. file is "" if its path is not known.
+// serviceDockerfile returns the parsed Dockerfile of a service, or nil if it cannot be read. file is "" if the path of
+// the Dockerfile is not known.
 func (c *conversion) dockerfileOf(s *service) (d *dockerfile, file string) {
 	if s.Build == nil || (c.isProcess(s) && c.program.isGenerated()) {
 		return nil, ""
@@ -112,9 +113,10 @@ func (c *conversion) dockerfileOf(s *service) (d *dockerfile, file string) {
 			file = filepath.Join(dir, file)
 		}
 
-		// The client of Docker tries this name too (docker/cli, cli/command/image/build/context.go).
-		if lower := filepath.Join(dir, "dockerfile"); file == filepath.Join(dir, "Dockerfile") &&
-			!isFile(file) && isFile(lower) {
+		// The Docker client tries this name too (docker/cli, cli/command/image/build/context.go).
+		lower := filepath.Join(dir, "dockerfile")
+		isDefault := file == filepath.Join(dir, "Dockerfile")
+		if isDefault && !isFile(file) && isFile(lower) {
 			file = lower
 		}
 
@@ -134,14 +136,14 @@ func (c *conversion) dockerfileOf(s *service) (d *dockerfile, file string) {
 	return parseDockerfile(text, args, c.resolve(s.Build.Target)), file
 }
 
-// resolve returns a written value with the values that its variables have now.
+// resolveVariables replaces the variables in a written value with their current values.
 func (r *reader) resolve(written string) string {
 	value, _ := r.substitute(written, func(string) (string, bool) { return "", false }) // loading has validated it
 	return value
 }
 
-// orderBuilds finds the builds that each image needs: its contexts, those that make it or its bases, and those of its
-// dependencies. The later ones give way where they would close a cycle.
+// orderBuilds finds the builds that must precede each image: its contexts, the builds that produce the image or its
+// bases, and the builds of its dependencies. Where that would close a cycle, the later constraint is dropped.
 func (c *conversion) orderBuilds() {
 	makers := map[string]*service{}
 	for _, s := range slices.Backward(c.services) {
@@ -173,7 +175,7 @@ func (c *conversion) orderBuilds() {
 
 	for _, s := range c.services {
 		for _, d := range s.imports {
-			if d.on.copies > 0 && !c.isProcess(s) { // processes have one image, which is built once
+			if d.on.copies > 0 && !c.isProcess(s) { // processes share one image, which is built once
 				s.buildAfter(d.on)
 			}
 		}
@@ -182,14 +184,18 @@ func (c *conversion) orderBuilds() {
 
 func tagOf(reference string) string { return strings.TrimSuffix(reference, ":latest") }
 
+// addBuildDependency records that s is built after other, if both are built and no cycle results.
 func (s *service) buildAfter(other *service) {
-	if other != nil && s.Build != nil && other.Build != nil && !slices.Contains(s.builtAfter, other) &&
-		!other.needsBuild(s, map[*service]bool{}) {
+	if other == nil || s.Build == nil || other.Build == nil {
+		return
+	}
+
+	if !slices.Contains(s.builtAfter, other) && !other.needsBuild(s, map[*service]bool{}) {
 		s.builtAfter = append(s.builtAfter, other)
 	}
 }
 
-// needsBuild reports whether a service is another one, or is built after it.
+// dependsOnBuild reports whether s is other, or is built after other, directly or indirectly.
 func (s *service) needsBuild(other *service, seen map[*service]bool) bool {
 	if s == other || seen[s] {
 		return s == other

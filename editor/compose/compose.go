@@ -1,7 +1,7 @@
 // Package compose converts Compose files, a Dockerfile or the description of a program to an application.
 //
-// Each service becomes a component that is an image (package model/image). Values stay as written, so that no value of
-// .env or of the shell is copied, except where the structure of the model depends on it.
+// Each service becomes a component that is an image (package model/image). Values stay as written, so that no value
+// from .env or from the shell is copied, except where the structure of the model depends on the value.
 package compose
 
 import (
@@ -25,41 +25,42 @@ import (
 
 // Source names the files to read, and says where the model will be.
 type Source struct {
-	// Files are merged in order, as docker compose -f does; "-" is the standard input. Paths in them are relative to
-	// the folder of the first one. For a single file with a usual name, the override file beside it is read too.
+	// Files are merged in order, as with docker compose -f. The name "-" stands for the standard input. Paths in the
+	// files are relative to the folder of the first file. For a single file with a default name, the override file
+	// beside it is read too.
 	Files []string
-	// Listed means that Files are those of a Listing. No override file is read then, and the variables of .env in Root
-	// come before those beside the first file.
+	// Listed means that Files come from a Listing. No override file is read then, and the .env in Root takes precedence
+	// over the .env beside the first file.
 	Listed bool
 	// Stdin is read for "-".
 	Stdin io.Reader
-	// Root is the folder at which the paths of the result start; "" for the folder of the first file.
+	// Root is the folder to which the paths in the result are relative. It defaults to the folder of the first file.
 	Root string
-	// Model is the folder that will have the result; "" for Root.
+	// Model is the folder that will contain the result. It defaults to Root.
 	Model string
-	// LookupEnv returns a variable of the shell; nil if there are none.
+	// LookupEnv returns a variable of the shell. If it is nil, there are no such variables.
 	LookupEnv func(name string) (string, bool)
-	// Port is the port on which the program of a Dockerfile listens; 0 to look for it.
+	// Port is the port on which the program of a Dockerfile listens. If it is 0, the port is detected.
 	Port uint16
-	// FixedPorts publishes the program at its usual ports only, not at the first free ones from there.
+	// FixedPorts publishes the program exactly at its usual ports, instead of the first free ports from there on.
 	FixedPorts bool
 	// DotenvEverywhere lets environments read .env, not only the lab.
 	DotenvEverywhere bool
-	// RedisDumpsOnly gives a Redis that is added no append-only file.
+	// RedisDumpsOnly turns off the append-only file of a Redis server that the conversion adds.
 	RedisDumpsOnly bool
-	// Describe returns the project's own program, with the given Dockerfile; "" to generate one. It is called without
-	// Files, for a Dockerfile, and for Compose files that only have servers. If it is nil, these are converted as they
-	// are.
+	// Describe returns the project's own program, built with the given Dockerfile, or with a generated one if the
+	// argument is "". It is called if there are no Files, for a Dockerfile, and for Compose files that contain only
+	// servers. If it is nil, such files are converted as they are.
 	Describe func(dockerfile string) (*Program, error)
-	// Shared asks for ProgramComponent also if the program has no service.
+	// Shared generates ProgramComponent even if the program needs no service.
 	Shared bool
-	// Balancer is the one for the web process of the program.
+	// Balancer is the balancer for the program's web process.
 	Balancer Balancer
 	// Debian is the release of the machines that run recipes.
 	Debian debian.Release
 }
 
-// withFolders returns the source with absolute folders. dir is that of the first file.
+// withAbsoluteFolders returns the source with Root and Model made absolute. dir is the folder of the first file.
 func (s Source) withFolders(dir string) (_ Source, err error) {
 	s.Root, err = filepath.Abs(cmp.Or(s.Root, dir))
 	if err == nil {
@@ -68,7 +69,7 @@ func (s Source) withFolders(dir string) (_ Source, err error) {
 	return s, err
 }
 
-// shownFrom returns the folder to which the names of files in notes are relative: Root, if dir is inside of it.
+// displayBase returns the folder to which the file names in notes are relative: Root if it contains dir, otherwise dir.
 func (s Source) shownFrom(dir string) string {
 	if filepath.IsLocal(relative(s.Root, dir)) {
 		return s.Root
@@ -86,38 +87,40 @@ type Application struct {
 	Notes []Note
 	// Services describe the result, sorted by name.
 	Services []Service
-	// Language describes a generated Dockerfile; "" if there is none. Apps are the programs among which one was chosen.
+	// Language describes the generated Dockerfile, or is "" if none was generated. Apps lists the programs among which
+	// one was chosen.
 	Language string
 	Apps     []string
-	// Data are the files and folders of the project that stay in a volume.
+	// Data lists the files and folders of the project that are kept in a volume.
 	Data []string
 	// Bindings are the services of the project's own program.
 	Bindings []Binding
-	// Balancer is the package that must be added for its web process.
+	// Balancer is the package that must be added for the program's web process.
 	Balancer Balancer
-	// Sources are the files that were read, as notes name them.
+	// Sources lists the files that were read, under the names that notes use.
 	Sources []string
-	// Secrets is empty.
+	// Secrets is always empty.
 	//
-	// Deprecated: a value that is secret stays where the project has it.
+	// Deprecated: a secret value stays where the project keeps it.
 	Secrets []string
-	// StopsFirst means that the process behind the balancer gets no temporary copy, because it may have a database.
+	// StopsFirst means that the process behind the balancer gets no temporary replica, because it may have a database.
 	StopsFirst bool
 }
 
 // Service describes a converted service.
 type Service struct {
 	Name, Component string
-	// Image and Build are the values of these keys.
+	// Image and Build are the values of the recipe keys with these names.
 	Image, Build string
-	// Command is the line of a process whose Dockerfile is generated.
+	// Command is the command line of a process whose Dockerfile is generated.
 	Command string
 	// Loads is the file that a generated job loads into an empty database. Such a job has no Command.
 	Loads string
-	// Copies is the number of its instances.
+	// Copies is the number of instances of the service.
 	Copies int
 	Job    bool
-	// Ports are those that it publishes, and Mounts its folders and files of the host, in the short syntax of Compose.
+	// Ports lists the published ports, and Mounts the mounted folders and files of the host, in the short syntax of
+	// Compose.
 	Ports, Mounts []string
 }
 
@@ -137,13 +140,13 @@ type Note struct {
 // Reason returns Text as a value that can be translated.
 func (n Note) Reason() i18n.Text { return cmp.Or(n.words, i18n.Raw(n.Text)) }
 
-// blanks are joined in a note, because values may have several lines.
+// whitespace matches the runs of white space that a note collapses, because values may span several lines.
 var blanks = regexp.MustCompile(`\s+`)
 
 // Fate says how a part of a Compose file was converted.
 type Fate string
 
-// The fates, from good to bad. Idle is that of a key that does not affect the application.
+// The fates, from best to worst. Idle is the fate of a key that does not affect the application.
 const (
 	Idle    Fate = "nothing to carry over"
 	Kept    Fate = "kept"
@@ -152,7 +155,7 @@ const (
 	Left    Fate = "left out"
 )
 
-// Offered is the fate of no note.
+// Offered is not used in any note.
 //
 // Deprecated: images run as they are, so no package is offered in their place.
 const Offered Fate = "offered"
@@ -163,7 +166,8 @@ func Read(ctx context.Context, file, name string) (*Application, error) {
 }
 
 // ReadFrom converts Compose files, with the files that they include or extend, or one Dockerfile. name is the name of
-// the application; "" uses the name of the project. The error names the line, service and key that cannot be read.
+// the application, and defaults to the name of the project. An error names the line, service and key that cannot be
+// read.
 func ReadFrom(ctx context.Context, from Source, name string) (*Application, error) {
 	switch {
 	case len(from.Files) == 0 && from.Describe != nil:
@@ -198,15 +202,15 @@ func ReadFrom(ctx context.Context, from Source, name string) (*Application, erro
 	return c.run()
 }
 
-// conversion converts one project.
+// conversion holds the state of the conversion of one project.
 type conversion struct {
 	*reader
 	project  *types.Project
 	services []*service // sorted by name
-	program  *program   // nil if Compose files describe all
+	program  *program   // nil if the Compose files describe everything
 	app      *Application
-	refused  error // the first setting that Compose refuses when it starts a service
-	// filled has the values of variables whose {{name}} the conversion has written itself.
+	refused  error // the first setting that Compose would refuse when starting a service
+	// agentTemplates holds the values of variables in which the conversion itself has written {{name}}.
 	filled map[string]bool
 }
 
@@ -256,11 +260,12 @@ func (c *conversion) run() (*Application, error) {
 	return c.app, nil
 }
 
-// note adds a line to the report, at the line of a key. service is "" for a key of the file.
+// note adds a note to the report, positioned at the line of a key. service is "" for a top-level key.
 func (c *conversion) note(service string, fate Fate, key string, format i18n.Text, args ...any) {
 	c.noteAt(c.lines.find(service, key), service, fate, key, format, args...)
 }
 
+// noteAt adds a note with the given position to the report, unless the report already has it.
 func (c *conversion) noteAt(at Position, service string, fate Fate, key string, format i18n.Text, args ...any) {
 	text := i18n.Textf(format, args...).MapRaw(func(value string) string { return blanks.ReplaceAllString(value, " ") })
 	words := strings.Fields(text.String())
@@ -270,7 +275,7 @@ func (c *conversion) noteAt(at Position, service string, fate Fate, key string, 
 	}
 }
 
-// refuse ends the conversion with an error, unless the service has no instance.
+// refuse makes the conversion fail because of a key. For a service without instances, it only adds a note.
 func (c *conversion) refuse(s *service, key string, reason i18n.Text) {
 	if s.copies == 0 {
 		c.note(s.Name, ToDo, key, "%s", reason)
@@ -284,20 +289,20 @@ type service struct {
 	types.ServiceConfig
 	component, machine, instance string
 	copies                       int
-	port                         int // the first one of the container; 0 if it has none
+	port                         int // the first port of the container, or 0
 	imports                      []dependency
-	// secrets are the random variables that it exports, and variables those that it imports.
+	// secrets are the random variables that the service exports, and importedVariables the variables that it imports.
 	secrets, variables         []string
 	builtAfter                 []*service
-	job                        bool // its program ends, and others wait for its success
+	job                        bool // its program exits, and other services wait for its success
 	backend                    bool // a balancer publishes its port
 	published, volumes, mounts []string
-	// keys are those of its recipe, and order is the order in which they were set.
+	// keys holds the keys of the service's recipe, and keyOrder the order in which they were set.
 	keys  map[string]string
 	order []string
 }
 
-// put sets a key of the recipe.
+// setKey sets a key of the recipe.
 func (s *service) put(key, value string) {
 	if _, ok := s.keys[key]; !ok {
 		s.order = append(s.order, key)
@@ -305,14 +310,14 @@ func (s *service) put(key, value string) {
 	s.keys[key] = value
 }
 
-// set is put for a key that is left out without a value.
+// setNonEmpty sets a key of the recipe, unless the value is empty.
 func (s *service) set(key, value string) {
 	if value != "" {
 		s.put(key, value)
 	}
 }
 
-// named returns a service; nil if there is none.
+// findService returns the service with the given name, or nil.
 func (c *conversion) named(name string) *service {
 	at, found := slices.BinarySearchFunc(c.services, name, func(s *service, name string) int {
 		return strings.Compare(s.Name, name)
@@ -323,7 +328,7 @@ func (c *conversion) named(name string) *service {
 	return c.services[at]
 }
 
-// relative returns a path from a folder, with slashes. Both are absolute.
+// relativePath returns the path of to relative to the folder from, with slashes. Both arguments are absolute.
 func relative(from, to string) string {
 	if rel, err := filepath.Rel(from, to); err == nil {
 		return filepath.ToSlash(rel)

@@ -7,16 +7,16 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 )
 
-// dependency is a service that another one needs.
+// dependency is a service that another service needs.
 type dependency struct {
 	on       *service
 	optional bool
-	// plain means that it waits for the start only, not for health or the end.
+	// startOnly means that the dependent service waits only for the start, not for health or completion.
 	plain bool
 }
 
-// count sets the number of machines of each service. A service with a profile has none (compose-spec, 15-profiles.md),
-// unless the profile is selected, or another service needs it.
+// countReplicas sets the number of machines of each service. A service with a profile has none (compose-spec,
+// 15-profiles.md), unless the profile is selected or another service needs it.
 func (c *conversion) count() {
 	selected, _ := c.lookup(profilesVariable)
 	profiles := strings.FieldsFunc(selected, func(r rune) bool { return r == ',' || r == ' ' })
@@ -58,7 +58,7 @@ func (c *conversion) count() {
 }
 
 // readDependencies converts depends_on and links to imports (compose-spec, 05-services.md). A service whose success
-// another one waits for is a job. The library has refused cycles.
+// another service waits for is a job. The library has already rejected cycles.
 func (c *conversion) readDependencies(s *service) {
 	need := func(name string, d types.ServiceDependency) {
 		on := c.named(name)
@@ -85,7 +85,8 @@ func (c *conversion) readDependencies(s *service) {
 	}
 }
 
-// aliases returns the names of a service. Its own is one of them, so that another number of copies changes no machine.
+// networkAliases returns the network names of a service. They include its own name, so that changing the number of
+// replicas changes no machine.
 func (c *conversion) aliases(s *service) (names []string) {
 	names = []string{s.Name, s.ContainerName}
 	for _, network := range sortedKeys(s.Networks) {
@@ -132,12 +133,13 @@ func (c *conversion) noteNetworks() {
 	for _, name := range used {
 		n := c.project.Networks[name]
 		key := "networks." + name
+		hasCustomDriver := n.Driver != "" && n.Driver != "bridge"
 		switch {
 		case bool(n.External):
 			c.note("", Left, key, "this external network is not joined, so its other containers are not reached")
 		case n.Internal:
 			c.note("", Left, key, "internal is left out, so its services reach the outside")
-		case (n.Driver != "" && n.Driver != "bridge") || len(n.DriverOpts)+len(n.Ipam.Config) > 0:
+		case hasCustomDriver || len(n.DriverOpts)+len(n.Ipam.Config) > 0:
 			c.note("", Left, key, "its driver and addresses are left out: the engine chooses them")
 		}
 	}

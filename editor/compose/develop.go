@@ -6,7 +6,7 @@ import (
 	"github.com/roboconf/workbench/model/image"
 )
 
-// convertWatch sets the keys that say what a save does (compose-spec, develop.md).
+// convertWatch sets the keys that define what happens when the user saves a file (compose-spec, develop.md).
 func (c *conversion) convertWatch(s *service) {
 	if s.Develop == nil {
 		return
@@ -26,7 +26,9 @@ func (c *conversion) convertWatch(s *service) {
 		s.set(image.KeyWatchIgnore+name, list(rule.Ignore))
 		s.set(image.KeyWatchExec+name, command(rule.Exec.Command))
 
-		if e := rule.Exec; e.User != "" || e.WorkingDir != "" || e.Privileged || len(e.Environment) > 0 {
+		e := rule.Exec
+		hasExecOptions := e.User != "" || e.WorkingDir != "" || e.Privileged || len(e.Environment) > 0
+		if hasExecOptions {
 			c.note(s.Name, Left, "develop", "exec runs with the user, the folder and the variables of the program")
 		}
 	}

@@ -11,19 +11,20 @@ import (
 
 // dockerfile is what a Dockerfile says about its image (Dockerfile reference).
 type dockerfile struct {
-	// stage is the one that is built.
+	// stage is the stage that is built.
 	stage
-	// images are the bases of all stages, and the images that they copy from.
+	// images lists the base images of all stages, and the images that the stages copy from.
 	images []string
-	// err is the first line that Docker cannot read; nil for none. The other fields have what could still be found.
+	// err describes the first line that Docker cannot read, if any. The other fields then hold what could still be
+	// parsed.
 	err error
 }
 
-// stage is a stage of a build, with what it inherits from earlier ones.
+// stage is a build stage, including what it inherits from earlier stages.
 type stage struct {
-	base string // the image below it
-	line int    // of its FROM; 0 if the file has none
-	// env and args have the values of ENV and ARG.
+	base string // the base image
+	line int    // the line of its FROM, or 0 if the file has none
+	// env and args hold the values set by ENV and ARG.
 	env, args map[string]instruction
 	// exposed has one entry for each port.
 	exposed             []instruction
@@ -31,13 +32,13 @@ type stage struct {
 }
 
 // instruction is the value that an instruction sets, with its line. The words of a command are separated by spaces,
-// also if it is a JSON array.
+// even if the command is a JSON array.
 type instruction struct {
 	text string
 	line int
 }
 
-// parseDockerfile reads a Dockerfile for the given arguments of a build. target is "" for the last stage.
+// parseDockerfile parses a Dockerfile with the given build arguments. An empty target selects the last stage.
 func parseDockerfile(text string, given map[string]string, target string) *dockerfile {
 	instructions, err := dockersyntax.Parse(text)
 	d := &dockerfile{err: err}
@@ -74,7 +75,7 @@ func parseDockerfile(text string, given map[string]string, target string) *docke
 	return d
 }
 
-// apply adds an instruction to a stage. global has the arguments before the first stage.
+// applyInstruction applies an instruction to the stage. global holds the arguments declared before the first stage.
 func (s *stage) apply(i dockersyntax.Instruction, global *stage, given map[string]string) {
 	switch i.Keyword {
 	case "ARG":
@@ -88,7 +89,7 @@ func (s *stage) apply(i dockersyntax.Instruction, global *stage, given map[strin
 		}
 
 	case "ENV":
-		changed := map[string]instruction{} // the variables of an ENV have the values from before it
+		changed := map[string]instruction{} // all values in one ENV see the variables from before it
 		for _, item := range i.Args {
 			name, word, _ := strings.Cut(item, "=")
 			changed[name] = instruction{s.expand(i, word), i.Line}
@@ -124,6 +125,7 @@ func (s *stage) expandCommand(line string) string {
 
 // startsS6 reports whether the entry point is that of s6-overlay.
 func (s *stage) startsS6() bool {
-	return s.entrypoint.text == "/init" ||
-		(s.entrypoint.line == 0 && (strings.Contains(s.base, "linuxserver/") || strings.Contains(s.base, "s6-overlay")))
+	isS6Base := strings.Contains(s.base, "linuxserver/") || strings.Contains(s.base, "s6-overlay")
+	inheritsS6 := s.entrypoint.line == 0 && isS6Base
+	return s.entrypoint.text == "/init" || inheritsS6
 }

@@ -24,14 +24,14 @@ func serviceKeys() []string {
 	return keys
 }
 
-// field is a field of a type of the library, with its key in a file.
+// yamlField is a struct field of the Compose library, with its key in a file.
 type field struct {
 	key   string
 	index []int
 	typ   reflect.Type
 }
 
-// fieldsOf returns the fields of a structure that a file can contain, including embedded ones, without extensions
+// yamlFields returns the fields of a struct that a file can contain, including embedded fields but not extensions
 // (x-...).
 func fieldsOf(t reflect.Type) []field {
 	var all []field
@@ -40,6 +40,7 @@ func fieldsOf(t reflect.Type) []field {
 		key, rest, _ := strings.Cut(f.Tag.Get("yaml"), ",")
 		switch {
 		case !f.IsExported() || key == "-" || f.Type == reflect.TypeFor[types.Extensions]():
+			// The field is not a key of a file.
 		case key == "" && strings.Contains(rest, "inline"):
 			for _, inner := range fieldsOf(f.Type) {
 				inner.index = append([]int{i}, inner.index...)
@@ -56,7 +57,7 @@ func fieldsOf(t reflect.Type) []field {
 	return all
 }
 
-// structure returns the structure type to which a value refers, through pointers, lists and maps; nil if there is none.
+// structType returns the struct type that t refers to through pointers, slices and maps, or nil if there is none.
 func structure(t reflect.Type) reflect.Type {
 	for {
 		switch t.Kind() {
@@ -70,7 +71,7 @@ func structure(t reflect.Type) reflect.Type {
 	}
 }
 
-// structures returns the structures to which a value refers, in the order of lists and names.
+// structValues returns the structs that a value refers to, in slice order or sorted by map key.
 func structures(v reflect.Value) (found []reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
@@ -94,8 +95,8 @@ func structures(v reflect.Value) (found []reflect.Value) {
 	return found
 }
 
-// noteFields adds notes for the keys of a structure, as defined in a table. Keys that are not in the table are reported
-// as lost.
+// convertFields treats each non-empty field of a struct as the table defines. Keys that are not in the table are
+// reported as left out.
 func (c *conversion) noteFields(s *service, table map[string]treatment, path string, v reflect.Value) {
 	for _, f := range fieldsOf(v.Type()) {
 		value := v.FieldByIndex(f.index)
@@ -105,7 +106,8 @@ func (c *conversion) noteFields(s *service, table map[string]treatment, path str
 
 		at := strings.TrimPrefix(path+"."+f.key, ".")
 		t, known := table[at]
-		if structure(f.typ) != nil && (!known || (t.Fate == "" && !t.whole)) {
+		hasSubkeyTreatments := !known || (t.Fate == "" && !t.whole)
+		if structure(f.typ) != nil && hasSubkeyTreatments {
 			for _, inner := range structures(value) {
 				c.noteFields(s, table, at, inner)
 			}
@@ -120,6 +122,7 @@ func (c *conversion) noteFields(s *service, table map[string]treatment, path str
 	}
 }
 
+// applyTreatment sets the container option or adds the note that t defines for a key. s is nil for a top-level key.
 func (c *conversion) treat(s *service, key string, t treatment, value reflect.Value) {
 	name := ""
 	if s != nil {
@@ -128,6 +131,7 @@ func (c *conversion) treat(s *service, key string, t treatment, value reflect.Va
 
 	switch {
 	case t.Fate == "" || t.Fate == Idle || slices.Contains(t.usual, fmt.Sprint(value)):
+		// The key is converted elsewhere, has no effect, or has a harmless value.
 	case t.only != "" && fmt.Sprint(value) != t.only:
 		c.note(name, Left, key, "%v is left out: %s", value, i18n.FromKey(t.Text))
 	case t.option != "":
@@ -141,7 +145,7 @@ func (c *conversion) treat(s *service, key string, t treatment, value reflect.Va
 	}
 }
 
-// empty reports whether a value is empty, so that nothing is lost without it.
+// isEmpty reports whether a value is empty, so that nothing is lost without it.
 func empty(v reflect.Value) bool {
 	switch v.Kind() {
 	case reflect.Slice, reflect.Map:
@@ -153,7 +157,7 @@ func empty(v reflect.Value) bool {
 	}
 }
 
-// optionText writes a value for an option of a container (docker/option.go).
+// optionText formats a value as a container option (docker/option.go).
 func optionText(v reflect.Value) string {
 	switch value := reflect.Indirect(v).Interface().(type) {
 	case types.HostsList:
@@ -212,7 +216,8 @@ func assignments(m map[string]string) string {
 	return strings.Join(list, ",")
 }
 
-// setOption sets an option of the container. Folders in memory come from tmpfs, and from volumes of that type.
+// setOption sets a container option. Values for tmpfs are appended, because they come both from the key tmpfs and from
+// volumes of that type.
 func (s *service) setOption(name, value string) {
 	if before := s.keys[image.KeyOption+name]; name == "tmpfs" && before != "" {
 		value = before + "," + value
@@ -220,6 +225,6 @@ func (s *service) setOption(name, value string) {
 	s.set(image.KeyOption+name, value)
 }
 
-// nano returns a number of processors in billionths. It is rounded to thousandths, because the library stores only
-// about seven digits.
+// formatNanoCPUs formats a number of CPUs in billionths. The number is rounded to thousandths, because the library
+// stores only about seven digits.
 func nano(cpus float32) string { return fmt.Sprint(int64(math.Round(float64(cpus)*1e3)) * 1e6) }

@@ -13,11 +13,11 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// usualNames are the files that Compose looks for, in its order (compose-go, cli/options.go: DefaultFileNames).
+// defaultFileNames are the files that Compose looks for, in its order (compose-go, cli/options.go: DefaultFileNames).
 var usualNames = []string{"compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"}
 
-// Find returns the name of the file in a folder that describes its containers: a Compose file, else a Dockerfile; "" if
-// there is none. If COMPOSE_FILE is set for that folder, it returns the first file of that variable.
+// Find returns the name of the file that describes the containers of a folder: a Compose file, or else a Dockerfile. It
+// returns "" if there is none. If COMPOSE_FILE is set for the folder, it returns the first file in that variable.
 func Find(dir string) string {
 	listing, _ := OwnListing(dir, os.LookupEnv) // the conversion reports a .env that cannot be read
 	if len(listing.Files) > 0 {
@@ -26,12 +26,12 @@ func Find(dir string) string {
 	return FindUsual(dir)
 }
 
-// FindUsual is Find without COMPOSE_FILE.
+// FindUsual is like Find, but ignores COMPOSE_FILE.
 func FindUsual(dir string) string {
 	return cmp.Or(firstFile(dir, usualNames...), FindDockerfile(dir))
 }
 
-// FindDockerfile is Find without Compose files.
+// FindDockerfile is like Find, but ignores Compose files.
 func FindDockerfile(dir string) string {
 	return firstFile(dir, "Dockerfile", "Containerfile", "dockerfile")
 }
@@ -47,9 +47,11 @@ func firstFile(dir string, names ...string) string {
 
 // Variants returns the names of all files in a folder that look like a Compose file or a Dockerfile, sorted.
 func Variants(dir string) (names []string) {
-	entries, _ := os.ReadDir(dir) // a folder that cannot be read has none
+	entries, _ := os.ReadDir(dir) // an unreadable folder has no variants
 	for _, e := range entries {
-		if name := e.Name(); !e.IsDir() && (IsDockerfile(name) || (isYAML(name) && strings.Contains(name, "compose"))) {
+		name := e.Name()
+		isComposeFile := isYAML(name) && strings.Contains(name, "compose")
+		if !e.IsDir() && (IsDockerfile(name) || isComposeFile) {
 			names = append(names, name)
 		}
 	}
@@ -59,8 +61,8 @@ func Variants(dir string) (names []string) {
 // IsDockerfile reports whether a file is named like a Dockerfile: Dockerfile.dev, web.dockerfile, Containerfile.
 func IsDockerfile(file string) bool {
 	name := strings.ToLower(filepath.Base(file))
-	return !isYAML(name) && !strings.HasSuffix(name, ".dockerignore") &&
-		(strings.Contains(name, "dockerfile") || strings.Contains(name, "containerfile"))
+	hasDockerfileName := strings.Contains(name, "dockerfile") || strings.Contains(name, "containerfile")
+	return hasDockerfileName && !isYAML(name) && !strings.HasSuffix(name, ".dockerignore")
 }
 
 func isYAML(name string) bool {
@@ -72,8 +74,8 @@ func isFile(name string) bool {
 	return err == nil && !info.IsDir()
 }
 
-// override returns the file that Compose merges into one with a usual name (compose-go, cli/options.go:
-// DefaultOverrideFileNames).
+// findOverrideFile returns the override file, if any, that Compose merges into a file with a default name (compose-go,
+// cli/options.go: DefaultOverrideFileNames).
 func override(file string) []string {
 	if !slices.Contains(usualNames, filepath.Base(file)) {
 		return nil
@@ -90,7 +92,7 @@ func override(file string) []string {
 	return nil
 }
 
-// sampleOf returns the file that a project offers in place of a missing file of variables; "" if there is none.
+// findEnvSample returns the sample that a project provides for a missing env file, or "" if there is none.
 func sampleOf(file string) string {
 	dir, name := filepath.Split(file)
 	stem := strings.TrimSuffix(name, ".env")
@@ -109,7 +111,7 @@ func sampleOf(file string) string {
 	return ""
 }
 
-// copyAdvice says how to get a missing file of variables.
+// missingEnvAdvice tells the user how to create a missing env file.
 func (c *conversion) copyAdvice(file string) i18n.Text {
 	if sample := sampleOf(file); sample != "" {
 		return i18n.Textf("create it from the sample: cp %s %s", c.lines.shown(sample), c.lines.shown(file))
@@ -117,7 +119,7 @@ func (c *conversion) copyAdvice(file string) i18n.Text {
 	return "create it"
 }
 
-// noteFiles names the Compose files that were not read, and a .env that a plan will not read.
+// noteUnreadFiles reports the Compose files that were not read, and a .env that a plan will not read.
 func (c *conversion) noteFiles() {
 	var unread []string
 	for _, name := range Variants(c.dir) {
@@ -136,7 +138,7 @@ func (c *conversion) noteFiles() {
 	c.noteOtherDotenv()
 }
 
-// noteOtherDotenv reports a .env beside the first Compose file, if that is not in the root of the project.
+// noteOtherDotenv reports a .env beside the first Compose file, if that file is not in the root of the project.
 func (c *conversion) noteOtherDotenv() {
 	file := filepath.Join(c.dir, ".env")
 	inRoot := filepath.Join(c.source.Root, ".env")
@@ -150,13 +152,15 @@ func (c *conversion) noteOtherDotenv() {
 		c.noteAt(at, "", ToDo, "", "a plan reads .env in %s only; copy these variables into that file", root)
 		return
 	}
+
 	c.noteAt(at, "", ToDo, "", "a plan reads .env in %s only; link it there: ln -s %s %s",
 		root, relative(c.source.Root, file), c.lines.shown(inRoot))
 }
 
 const resolvedNow i18n.Text = "the model has the value that its variables have now; after they change, convert again"
 
-// noteVariables reports the variables that a plan will lack, and those that were replaced now.
+// noteVariables reports the variables that a plan will lack, and the variables that the conversion has replaced with
+// their current values.
 func (c *conversion) noteVariables() {
 	advice := i18n.Text("set it in .env or in the shell")
 	if file := filepath.Join(c.dir, ".env"); !isFile(file) && sampleOf(file) != "" {
@@ -181,8 +185,12 @@ func (c *conversion) noteVariables() {
 		_, services := child(f.root, "services", 0)
 		scalars(services, "services", func(at tree.Path, scalar *yaml.Node) {
 			parts := at.Parts()
-			if len(parts) < 3 || !hasVariable(scalar.Value) || strings.HasPrefix(parts[2], "x-") ||
-				ofService[parts[2]].Fate == Left || keepsVariables(tree.NewPath(parts[2:]...)) {
+			if len(parts) < 3 || !hasVariable(scalar.Value) {
+				return
+			}
+
+			isIgnored := strings.HasPrefix(parts[2], "x-") || ofService[parts[2]].Fate == Left
+			if isIgnored || keepsVariables(tree.NewPath(parts[2:]...)) {
 				return
 			}
 
@@ -192,7 +200,7 @@ func (c *conversion) noteVariables() {
 	}
 }
 
-// noteForeign reports a variable of an included file whose files of variables were not found.
+// noteIncludedVariable reports a variable of an included file whose env files were not found.
 func (c *conversion) noteForeign(at Position, variable string) {
 	c.noteAt(at, "", ToDo, "", "%s has its value from the variables of an included file, which a plan does not read; "+
 		"set it in .env or in the shell", variable)

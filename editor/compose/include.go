@@ -8,8 +8,8 @@ import (
 	"go.yaml.in/yaml/v4"
 )
 
-// variableFiles returns the files that include gives to the Compose file of a service for its variables (compose-spec,
-// 14-include.md), from the outermost include. The library does not say which it read.
+// variableFiles returns the env files that include passes to the Compose file of a service (compose-spec,
+// 14-include.md), starting with the outermost include. The library does not report which files it read.
 func (c *conversion) variableFiles(s *service) (files []string) {
 	var visited []string
 	for file := c.fileOf(s); file != "" && !slices.Contains(visited, file); {
@@ -29,7 +29,7 @@ func (c *conversion) variableFiles(s *service) (files []string) {
 	return items
 }
 
-// fileOf returns the included file that defines a service; "" if there is none.
+// includedFileOf returns the included file that defines a service, or "" if there is none.
 func (c *conversion) fileOf(s *service) string {
 	for _, f := range c.lines.files {
 		if _, depth, _ := descend(f.root, []string{"services", s.Name}); f.included && depth == 2 {
@@ -39,8 +39,8 @@ func (c *conversion) fileOf(s *service) string {
 	return ""
 }
 
-// includer returns the file that includes another one, and the files of variables that it gives to it, the strongest
-// first; "" if there is none.
+// findIncluder returns the file that includes the given file, and the env files that it passes on, highest precedence
+// first. It returns "" if there is no such file.
 func (c *conversion) includer(included string) (file string, given []string) {
 	for _, f := range c.lines.files {
 		file := filepath.Join(c.lines.base, f.name)
@@ -82,7 +82,7 @@ func (c *conversion) includer(included string) (file string, given []string) {
 	return "", nil
 }
 
-// pathsIn returns the absolute paths of a string or a list.
+// absolutePaths returns the paths in a YAML string or list, resolved against dir.
 func (c *conversion) pathsIn(dir string, node *yaml.Node) (paths []string) {
 	scalars(node, "", func(_ tree.Path, scalar *yaml.Node) {
 		if path := c.resolve(scalar.Value); filepath.IsAbs(path) {

@@ -7,23 +7,34 @@ type treatment struct {
 	// Fate is "" for a key that other code of this package converts and reports.
 	Fate Fate
 	Text string
-	// option is the name of the option of the container, see image.KeyOption.
+	// option is the name of the container option; see image.KeyOption.
 	option string
-	// only is the one value that the option can have; "" if it can have any.
+	// onlyValue is the only value that the option can have, or "" if it can have any value.
 	only string
-	// consent means that the option opens the host to the container.
+	// needsConsent means that the option gives the container access to the host.
 	consent bool
-	// usual are values that need no note.
+	// harmlessValues lists the values that need no note.
 	usual []string
-	// whole means that other code handles all keys below it.
+	// coversSubkeys means that other code handles all keys below this key.
 	whole bool
 }
 
-func own(text string) treatment     { return treatment{Text: text} }
-func all(text string) treatment     { return treatment{Text: text, whole: true} }
+// handled is the treatment of a key that other code converts. Its subkeys have their own treatments.
+func own(text string) treatment { return treatment{Text: text} }
+
+// handledFully is the treatment of a key that other code converts with all its subkeys.
+func all(text string) treatment { return treatment{Text: text, whole: true} }
+
+// leftOut is the treatment of a key that cannot be converted, for the given reason.
 func left(text i18n.Text) treatment { return treatment{Fate: Left, Text: i18n.Key(text)} }
-func idle(text string) treatment    { return treatment{Fate: Idle, Text: text} }
-func option(name string) treatment  { return treatment{Fate: Kept, option: name} }
+
+// noEffect is the treatment of a key that does not affect the application.
+func idle(text string) treatment { return treatment{Fate: Idle, Text: text} }
+
+// asOption is the treatment of a key that becomes the named container option.
+func option(name string) treatment { return treatment{Fate: Kept, option: name} }
+
+// except returns the treatment with values that need no note.
 func (t treatment) but(v ...string) treatment {
 	t.usual = v
 	return t
@@ -34,7 +45,7 @@ func (t treatment) asked() treatment {
 	return t
 }
 
-// ofHost is the option for a namespace, which a container can share with the host only.
+// hostNamespace is the treatment of a namespace, which a container can share only with the host.
 func ofHost(name string) treatment {
 	text := i18n.Key("only that of the host can be shared")
 	return treatment{Fate: Kept, option: name, only: "host", consent: true, Text: text}
@@ -47,8 +58,8 @@ const (
 	rootOfAgent = "the agent of the machine needs the privileges of root"
 )
 
-// ofService defines how the keys of a service are converted (compose-spec, 05-services.md, deploy.md, build.md). A key
-// that is missing here has its subkeys here. A test checks that all keys of the library are covered.
+// serviceTreatments defines how the keys of a service are converted (compose-spec, 05-services.md, deploy.md,
+// build.md). If a key is not listed, its subkeys are. A test checks that all keys of the library are covered.
 var ofService = map[string]treatment{
 	"annotations":         option("annotations"),
 	"attach":              idle("it selects whose output is shown"),
@@ -209,7 +220,7 @@ var ofService = map[string]treatment{
 	"deploy.resources.reservations.pids":              left(noNodes),
 }
 
-// ofFile defines how the other keys of a Compose file are converted.
+// topLevelTreatments defines how the top-level keys of a Compose file are converted.
 var ofFile = map[string]treatment{
 	"configs":  all("converted for the services that use them"),
 	"include":  all("their services are included"),

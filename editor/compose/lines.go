@@ -13,7 +13,7 @@ import (
 // Position is a line of a file of the project.
 type Position struct {
 	File string
-	Line int // from 1; 0 for the whole file
+	Line int // starts at 1; 0 stands for the whole file
 }
 
 // String returns FILE:LINE.
@@ -24,10 +24,10 @@ func (p Position) String() string {
 	return fmt.Sprintf("%s:%d", p.File, p.Line)
 }
 
-// lines finds the keys of Compose files, because the library keeps no positions.
+// lineIndex finds the lines of keys in Compose files, because the library keeps no positions.
 type lines struct {
 	base  string     // the folder to which names are relative
-	files []yamlFile // the one whose keys win comes last
+	files []yamlFile // in order of increasing precedence
 }
 
 type yamlFile struct {
@@ -36,7 +36,7 @@ type yamlFile struct {
 	included bool
 }
 
-// shown returns the name of a file for a note.
+// displayName returns the name of a file as notes show it.
 func (l *lines) shown(name string) string {
 	abs, err := filepath.Abs(name)
 	if name == "-" || err != nil {
@@ -45,6 +45,7 @@ func (l *lines) shown(name string) string {
 	return relative(l.base, abs)
 }
 
+// addFile parses a file and adds it to the index, unless it is already there.
 func (l *lines) add(name, text string, included bool) {
 	f := yamlFile{name: l.shown(name), included: included}
 	if slices.ContainsFunc(l.files, func(other yamlFile) bool { return other.name == f.name }) {
@@ -63,11 +64,11 @@ func (l *lines) add(name, text string, included bool) {
 	}
 }
 
-// find returns the line of a key of a service, or of the file if service is "". If the key is not written, it returns
-// the nearest one above it.
+// findKey returns the position of a key of a service, or of a top-level key if service is "". If the key is not
+// written, it returns the position of the nearest parent key.
 func (l *lines) find(service, key string) Position { return l.findItem(service, key, "") }
 
-// findItem is find for the first item of a key that contains a text.
+// findItem is like findKey, but returns the position of the key's first item that contains text.
 func (l *lines) findItem(service, key, text string) (at Position) {
 	keys := strings.SplitN(key, ".", 2)
 	if service != "" {
@@ -97,7 +98,8 @@ func (l *lines) findItem(service, key, text string) (at Position) {
 	return at
 }
 
-// descend follows keys as far as they exist. It returns the line of the last one, their number, and its value.
+// followKeys follows a path of keys as far as it exists. It returns the line of the last key found, the number of keys
+// found, and the value of the last one.
 func descend(node *yaml.Node, keys []string) (line, depth int, value *yaml.Node) {
 	for _, name := range keys {
 		key, value := child(node, name, 0)
@@ -115,7 +117,7 @@ func descend(node *yaml.Node, keys []string) (line, depth int, value *yaml.Node)
 // maxMerges limits how deep merge keys are followed, because they can form a cycle.
 const maxMerges = 4
 
-// child returns a key of a mapping with its value, also from the mappings that it merges; nil if there is none.
+// lookupKey returns a key of a mapping with its value, or nil. It also searches the mappings merged into it.
 func child(node *yaml.Node, name string, merges int) (key, value *yaml.Node) {
 	if node != nil && node.Alias != nil {
 		node = node.Alias
@@ -146,7 +148,7 @@ func child(node *yaml.Node, name string, merges int) (key, value *yaml.Node) {
 	return nil, nil
 }
 
-// firstScalar returns the line of the first matching scalar at or below a node; 0 if there is none.
+// firstScalarLine returns the line of the first matching scalar at or below a node, or 0 if there is none.
 func firstScalar(node *yaml.Node, matches func(string) bool) (line int) {
 	if node != nil && node.Alias != nil {
 		node = node.Alias
@@ -161,10 +163,11 @@ func firstScalar(node *yaml.Node, matches func(string) bool) (line int) {
 	return line
 }
 
-// scalars visits the values at or below a node. It follows no alias.
+// walkScalars calls visit for each scalar value at or below a node. It does not follow aliases.
 func scalars(node *yaml.Node, at tree.Path, visit func(tree.Path, *yaml.Node)) {
 	switch {
 	case node == nil:
+		// There is nothing to visit.
 	case node.Kind == yaml.ScalarNode:
 		visit(at, node)
 	case node.Kind == yaml.SequenceNode:
@@ -178,7 +181,7 @@ func scalars(node *yaml.Node, at tree.Path, visit func(tree.Path, *yaml.Node)) {
 	}
 }
 
-// variable returns the first line that uses a variable.
+// findVariable returns the position of the first line that uses a variable.
 func (l *lines) variable(name string) Position {
 	for _, f := range slices.Backward(l.files) {
 		line := firstScalar(f.root, func(value string) bool {

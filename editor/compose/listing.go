@@ -18,17 +18,17 @@ const (
 	separatorVariable = "COMPOSE_PATH_SEPARATOR"
 )
 
-// Listing has the Compose files that the variable COMPOSE_FILE selects. They replace those with the usual names.
+// Listing holds the Compose files that the variable COMPOSE_FILE selects. They replace the files with default names.
 type Listing struct {
 	// Files are merged in order. They are relative to the project and have slashes. Nil means that the variable is
 	// unset.
 	Files []string
-	// FromShell reports whether the variable is that of the shell, and not that of .env.
+	// FromShell reports whether the variable comes from the shell rather than from .env.
 	FromShell bool
 }
 
-// ReadListing returns the files that docker compose would read in a folder because of COMPOSE_FILE. The variable of
-// the shell comes before that of .env. shell may be nil.
+// ReadListing returns the files that COMPOSE_FILE makes docker compose read in a folder. The shell's variable takes
+// precedence over .env. shell may be nil.
 func ReadListing(dir string, shell func(name string) (string, bool)) (Listing, error) {
 	if shell == nil {
 		shell = func(string) (string, bool) { return "", false }
@@ -57,11 +57,12 @@ func ReadListing(dir string, shell func(name string) (string, bool)) (Listing, e
 			listing.Files = append(listing.Files, filepath.ToSlash(filepath.Clean(name)))
 		}
 	}
+
 	return listing, nil
 }
 
-// composeSettings returns the variables of a .env that may select files. Other files are not parsed, because a project
-// without Compose may have a .env in another dialect.
+// readComposeSettings returns the variables of a .env file if it may select Compose files. Any other .env is not
+// parsed, because a project without Compose may have a .env in another dialect.
 func composeSettings(file string, shell func(string) (string, bool)) (types.Mapping, error) {
 	settings := types.Mapping{}
 	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
@@ -75,7 +76,7 @@ func composeSettings(file string, shell func(string) (string, bool)) (types.Mapp
 	return settings, variables(file, "", settings, shellThen(shell, settings))
 }
 
-// shellThen returns a function that looks a variable up in the shell, then among those of a file.
+// lookupShellFirst returns a function that looks up a variable in the shell, then in the variables of a file.
 func shellThen(shell func(string) (string, bool), file types.Mapping) func(string) (string, bool) {
 	return func(name string) (string, bool) {
 		if value, found := shell(name); found {
@@ -85,7 +86,7 @@ func shellThen(shell func(string) (string, bool), file types.Mapping) func(strin
 	}
 }
 
-// Check returns an error if the project in a folder lacks one of the files.
+// Check returns an error if one of the files is missing from the project in dir.
 func (l Listing) Check(dir string) error {
 	for _, name := range l.Files {
 		if isFile(filepath.Join(dir, filepath.FromSlash(name))) {
@@ -103,8 +104,8 @@ func (l Listing) Check(dir string) error {
 	return nil
 }
 
-// OwnListing is ReadListing for a folder that the user did not ask to convert. A shell has the same variable in every
-// folder, so it only counts if its first file is inside of this one.
+// OwnListing is like ReadListing, but for a folder that the user did not ask to convert. The shell's variable is the
+// same in every folder, so it only counts if its first file is inside dir.
 func OwnListing(dir string, shell func(name string) (string, bool)) (Listing, error) {
 	listing, err := ReadListing(dir, shell)
 	if err != nil || !listing.FromShell || len(listing.Files) == 0 {

@@ -27,48 +27,56 @@ import (
 // reader loads Compose files and keeps their variables as written.
 type reader struct {
 	source  Source
-	dir     string // of the first file, absolute
+	dir     string // the absolute folder of the first file
 	details types.ConfigDetails
 	dotenv  types.Mapping
 	lines   *lines
-	// missing are the variables without value or default, with true for those that the file requires.
+	// missingVars holds the variables that have no value and no default. An entry is true if the file requires the
+	// variable.
 	missing map[string]bool
-	// foreign are the variables whose values only an included file has.
+	// includeOnlyVars holds the variables that have a value only in an included file.
 	foreign map[string]bool
-	// last is the text of the latest substitution, and included has the variables that include gave to its file.
+	// lastWritten is the input of the latest substitution, and includedVars holds the variables that include passed to
+	// the file of that text.
 	last     string
 	included template.Mapping
-	// paths are those that the library must not resolve, see keepPath.
+	// paths holds the paths that the library must not resolve; see keepPath.
 	paths []writtenPath
 }
 
-// open returns a reader for the files, with the variables of .env.
+// newReader returns a reader for the source's files, with the variables of .env.
 func open(s Source) (*reader, error) {
 	if len(s.Files) == 0 {
 		return nil, i18n.Errorf("read a Compose file: none is named")
 	}
+
 	dir, err := filepath.Abs(filepath.Dir(s.Files[0]))
 	if err != nil {
 		return nil, i18n.Errorf("find the folder of %s: %w", s.Files[0], err)
 	}
+
 	r := &reader{dir: dir, missing: map[string]bool{}, foreign: map[string]bool{}}
 	r.source, err = s.withFolders(dir)
 	if err != nil {
 		return nil, err
 	}
+
 	r.lines = &lines{base: r.source.shownFrom(dir)}
 	files := s.Files
 	if len(files) == 1 && !s.Listed {
 		files = slices.Concat(files, override(files[0]))
 	}
+
 	for _, name := range files {
 		text, err := s.text(name)
 		if err != nil {
 			return nil, i18n.Errorf("read %s: %w", name, reason(err))
 		}
+
 		r.details.ConfigFiles = append(r.details.ConfigFiles, types.ConfigFile{Filename: name, Content: []byte(text)})
 		r.lines.add(name, text, false)
 	}
+
 	r.details.WorkingDir = dir
 	r.dotenv, err = surroundings(filepath.Join(dir, ".env"))
 	if err != nil || !s.Listed {
@@ -80,7 +88,7 @@ func open(s Source) (*reader, error) {
 	return r, err
 }
 
-// lookup returns a variable of the shell, or else of .env.
+// lookupVariable returns a variable of the shell, or else of .env.
 func (r *reader) lookup(name string) (string, bool) {
 	if r.source.LookupEnv != nil {
 		if value, known := r.source.LookupEnv(name); known {
@@ -90,17 +98,21 @@ func (r *reader) lookup(name string) (string, bool) {
 	return r.dotenv.Resolve(name)
 }
 
-// surroundings returns the variables of the .env file; none if it does not exist, or is a folder such as a virtualenv.
+// readDotenv returns the variables of a .env file. There are none if the file does not exist, or is a folder such as a
+// virtualenv.
 func surroundings(file string) (types.Mapping, error) {
-	if info, err := os.Stat(file); errors.Is(err, fs.ErrNotExist) || (err == nil && info.IsDir()) {
+	info, err := os.Stat(file)
+	isFolder := err == nil && info.IsDir()
+	if errors.Is(err, fs.ErrNotExist) || isFolder {
 		return types.Mapping{}, nil
 	}
+
 	env := types.Mapping{}
 	return env, variables(file, "", env, env.Resolve)
 }
 
-// oddities describes the first odd character in the files, such as a no-break space, because YAML reads it as a letter;
-// "" if there is none.
+// oddCharacterHint describes the first odd character in the files, such as a no-break space, because YAML reads it as a
+// letter. It returns "" if there is none.
 func (r *reader) oddities() i18n.Text {
 	for _, f := range r.details.ConfigFiles {
 		text := string(f.Content)
@@ -114,6 +126,7 @@ func (r *reader) oddities() i18n.Text {
 	return ""
 }
 
+// unwrapPathError removes the operation and the path from a file error.
 func reason(err error) error {
 	var pe *fs.PathError
 	if errors.As(err, &pe) {
@@ -122,9 +135,9 @@ func reason(err error) error {
 	return err
 }
 
-// load validates the files as Compose does, then reads them without the defaults that Compose adds.
+// loadProject validates the files as Compose does, then loads them without the defaults that Compose adds.
 func (r *reader) load(ctx context.Context) (*types.Project, error) {
-	logrus.SetOutput(io.Discard) // the library writes warnings there; the notes contain the important ones
+	logrus.SetOutput(io.Discard) // the library logs warnings; the notes contain the important ones
 
 	whole, err := guarded(ctx, loader.LoadWithContext, r.fresh(), r.options)
 	if err != nil {
@@ -144,8 +157,8 @@ func (r *reader) load(ctx context.Context) (*types.Project, error) {
 	return project, nil
 }
 
-// guarded calls a loader of the library, which panics for some values of a wrong type, such as an empty context of a
-// build (absContextPath in its package paths).
+// loadRecovering calls a loader of the library and turns a panic into an error. The library panics for some values of
+// the wrong type, such as an empty build context (absContextPath in its package paths).
 func guarded[T any](
 	ctx context.Context, load func(context.Context, types.ConfigDetails, ...func(*loader.Options)) (T, error),
 	details types.ConfigDetails, options ...func(*loader.Options),
@@ -158,20 +171,21 @@ func guarded[T any](
 	return load(ctx, details, options...)
 }
 
-// fresh returns the files without variables, because the library would copy their values into the project.
+// detailsWithoutEnv returns the files without variables, because the library would copy their values into the project.
 func (r *reader) fresh() types.ConfigDetails {
 	details := r.details
 	details.Environment = types.Mapping{}
 	return details
 }
 
+// setLoaderOptions configures the library to load all profiles and to keep variables as written.
 func (r *reader) options(o *loader.Options) {
 	named, _ := r.lookup(projectVariable)
 	o.SetProjectName(cmp.Or(loader.NormalizeProjectName(cmp.Or(named, filepath.Base(r.dir))), "app"), named != "")
 	o.Profiles = []string{"*"}
 	o.ResourceLoaders = []loader.ResourceLoader{others{r.dir, r.lines}}
 
-	// these files may be missing here
+	// The env files and label files may be missing here.
 	o.SkipResolveEnvironment = true
 	o.SkipResolveLabels = true
 
@@ -184,8 +198,8 @@ func (r *reader) options(o *loader.Options) {
 	o.Interpolate.TypeCastMapping = r.casts(o.Interpolate.TypeCastMapping)
 }
 
-// blame returns the service and key that cause an error. The library often names neither, so each key is read
-// separately.
+// locateError returns an error that names the service and key that cause problem. The library often names neither, so
+// each key is loaded separately.
 func (r *reader) blame(ctx context.Context, problem error) error {
 	names := r.names()
 	fail := func(err error) error { return i18n.Errorf("read %s: %w%s", names, err, r.oddities()) }
@@ -237,6 +251,7 @@ func (r *reader) errorAt(service, key string, format i18n.Text, args ...any) err
 	return i18n.Errorf("read %s: %s%s", r.lines.find(service, key), i18n.Textf(format, args...), r.oddities())
 }
 
+// suggestKey returns a hint with a service key similar to key, or "" if there is none.
 func meant(key string) i18n.Text {
 	if names := near.Names(key, serviceKeys()); len(names) > 0 {
 		return i18n.Textf("; did you mean %s?", names[0])
@@ -256,7 +271,7 @@ func (r *reader) names() string {
 	return strings.Join(names, ", ")
 }
 
-// without returns the names of variables without a value.
+// missingVariablesHint returns a hint that names the variables in value that have no value, or "" if there are none.
 func (r *reader) without(value any) i18n.Text {
 	var names []string
 	for _, name := range sortedKeys(r.missing) {
@@ -272,7 +287,8 @@ func (r *reader) without(value any) i18n.Text {
 	return i18n.Textf("; neither .env nor the shell gives a value to %s", strings.Join(names, ", "))
 }
 
-// located removes the path of the key from an error of the library: services.web.ports.0, or 'services[web].ports[0]'.
+// splitKeyPath splits an error of the library into the path of the key and the rest. The library writes paths as
+// services.web.ports.0 or 'services[web].ports[0]'.
 func located(service, key, text string) (at, rest string) {
 	service = regexp.QuoteMeta(service)
 	key = regexp.QuoteMeta(key)
@@ -284,11 +300,11 @@ func located(service, key, text string) (at, rest string) {
 	return key, text
 }
 
-// ahead matches the text before the actual error: the step of the library, the file.
+// errorPrefix matches the text before the actual error, which names the step of the library and the file.
 var ahead = regexp.MustCompile(`^(?:(?:validating|failed to parse) [^:]*: |` +
 	`decoding failed due to the following error\(s\):)?\s*`)
 
-// clean returns the actual error, because the callers name the file, the service and the key.
+// trimErrorPrefix returns an error without its errorPrefix, because the callers name the file, the service and the key.
 func clean(err error) error {
 	if text := ahead.ReplaceAllString(err.Error(), ""); text != "" {
 		return i18n.Errorf(i18n.Merge(strings.ReplaceAll(text, "\n", " "), i18n.FromError(err)))

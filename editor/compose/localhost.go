@@ -10,11 +10,12 @@ import (
 	"github.com/roboconf/workbench/editor/detect"
 )
 
-// addServer adds the image of a server with the account that the program expects, and returns its name. Only the
-// machines of the application reach it. The variables and folders are those of the images' pages on Docker Hub.
+// addServer adds a service that runs the image of a server with the account that the program expects, and returns its
+// name. Only the machines of the application can reach it. The variables and folders follow the images' pages on Docker
+// Hub.
 func (c *conversion) addServer(provided detect.Service, l detect.Local) string {
 	name := string(provided)
-	if provided.Facet() != "" { // the application may have its package too
+	if provided.Facet() != "" { // the application may also have the package of that name
 		name = "local-" + name
 	}
 
@@ -46,8 +47,11 @@ func (c *conversion) addServer(provided detect.Service, l detect.Local) string {
 			set("MARIADB_RANDOM_ROOT_PASSWORD", "yes")
 			set("MARIADB_USER", l.User)
 			set("MARIADB_PASSWORD", cmp.Or(l.Password, l.User))
-		} else if set("MARIADB_ROOT_PASSWORD", l.Password); l.Password == "" {
-			set("MARIADB_ALLOW_EMPTY_ROOT_PASSWORD", "yes")
+		} else {
+			set("MARIADB_ROOT_PASSWORD", l.Password)
+			if l.Password == "" {
+				set("MARIADB_ALLOW_EMPTY_ROOT_PASSWORD", "yes")
+			}
 		}
 
 	case detect.Redis:
@@ -85,12 +89,12 @@ func (c *conversion) addServer(provided detect.Service, l detect.Local) string {
 	return s.Name
 }
 
-// avoidServerPorts gives the program another port than those at which it looks for its servers, unless the user chose
-// it.
+// avoidServerPorts moves the program's port away from the ports at which it looks for its servers, unless the user
+// chose the port.
 func (c *conversion) avoidServerPorts() {
 	p := c.program
 	var taken []int
-	for _, s := range c.project.Services { // any order: the list is only searched
+	for _, s := range c.project.Services { // the order does not matter, because the list is only searched
 		for _, port := range s.Ports {
 			if c.serviceOf(s) != "" {
 				taken = append(taken, portNumber(c.resolve(port.Published)))
@@ -103,8 +107,8 @@ func (c *conversion) avoidServerPorts() {
 	}
 }
 
-// relayServer lets the program reach a server on localhost, as on the machine of its developers: at the port that the
-// Compose file publishes, else at that of the code, else at the usual one.
+// relayServer lets the program reach a server on localhost, as it does on a developer's machine. The port is the one
+// that the Compose file publishes, or else the port in the code, or else the server's default port.
 func (c *conversion) relayServer(b *Binding) {
 	p := c.program
 
@@ -121,8 +125,10 @@ func (c *conversion) relayServer(b *Binding) {
 	}
 
 	address := fmt.Sprint("localhost:", port)
-	if port != int(p.Port) &&
-		!slices.ContainsFunc(c.app.Bindings, func(o Binding) bool { return slices.Contains(o.Addresses, address) }) {
+	isRelayed := slices.ContainsFunc(c.app.Bindings, func(o Binding) bool {
+		return slices.Contains(o.Addresses, address)
+	})
+	if port != int(p.Port) && !isRelayed {
 		b.Addresses = []string{address}
 		p.localhost = append(p.localhost, fmt.Sprintf("%d:%s:%d", port, b.Server, inner))
 	}

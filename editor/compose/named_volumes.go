@@ -13,8 +13,8 @@ import (
 	"github.com/roboconf/workbench/model/image"
 )
 
-// addNamedVolume adds a mount of an entry of the top-level volumes (compose-spec, 07-volumes.md). rest is its target
-// with the options.
+// addNamedVolume mounts an entry of the top-level volumes (compose-spec, 07-volumes.md). targetAndOptions is the part
+// of the short syntax after the source.
 func (c *conversion) addNamedVolume(s *service, at Position, v types.ServiceVolumeConfig, rest string) {
 	name := c.volumeName(v.Source)
 
@@ -31,7 +31,8 @@ func (c *conversion) volumeName(entry string) string {
 	collides := slices.ContainsFunc(sortedKeys(c.project.Volumes), func(other string) bool {
 		return other != entry && trim(other) == name
 	})
-	if name == entry || (name != "" && !collides) {
+	canBeTrimmed := name != "" && !collides
+	if name == entry || canBeTrimmed {
 		return name
 	}
 
@@ -40,7 +41,7 @@ func (c *conversion) volumeName(entry string) string {
 	return fmt.Sprintf("%s-%x", cmp.Or(name, "volume"), sum[:3])
 }
 
-// volumeDefinition converts an entry, and notes what differs from Compose.
+// volumeDefinition converts an entry of the top-level volumes, and notes what differs from Compose.
 func (c *conversion) volumeDefinition(entry string) image.VolumeDefinition {
 	v, declared := c.project.Volumes[entry]
 	key := "volumes." + entry
@@ -54,12 +55,14 @@ func (c *conversion) volumeDefinition(entry string) image.VolumeDefinition {
 	if v.Driver != "local" {
 		d.Driver = v.Driver
 	}
+
 	for option, value := range v.DriverOpts {
 		if strings.Contains(value, pathMark) {
 			value, _ = c.pathOf(value)
 		}
 		d.Options[option] = value
 	}
+
 	if folder := v.DriverOpts[image.DeviceOption]; d.BindPath() != "" && !strings.Contains(folder, pathMark) {
 		d.Options[image.DeviceOption], _ = c.pathOf(folder)
 	}
@@ -78,7 +81,7 @@ func (c *conversion) volumeDefinition(entry string) image.VolumeDefinition {
 	return d
 }
 
-// keepDriverOption keeps a value of driver_opts as written. It may be a path, which starts at the folder of its file.
+// keepDriverOption keeps a value of driver_opts as written. The value may be a path relative to the folder of its file.
 func (r *reader) keepDriverOption(resolved string) any {
 	if r.last != "" && isHostPath(r.last, resolved) {
 		return r.keepPath(r.last, resolved)

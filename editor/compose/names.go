@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// machineComponent is the component that all machines extend. It has the only target.
+// machineComponent is the component that all machines extend. It is the only component with a target.
 const machineComponent = "Container"
 
 var notInNames = regexp.MustCompile(`[^A-Za-z0-9]+`)
@@ -70,7 +70,7 @@ func (c *conversion) nameServices() {
 	c.nameInstances()
 }
 
-// nameInstances gives each instance a name of its own. Services whose name is valid keep it, and come first.
+// nameInstances gives each instance a unique name. Services whose name is already valid are named first, and keep it.
 func (c *conversion) nameInstances() {
 	taken := map[string]bool{}
 	for _, valid := range []bool{true, false} {
@@ -93,7 +93,7 @@ func (c *conversion) nameInstances() {
 	}
 }
 
-// copyNames returns the names of the instances that a name with a count stands for.
+// replicaNames returns name, followed by the numbered instance names that it expands to for a count.
 func copyNames(name string, count int) []string {
 	names := []string{name}
 	for n := 1; count > 1 && n <= min(count, 1000); n++ {
@@ -102,10 +102,12 @@ func copyNames(name string, count int) []string {
 	return names
 }
 
-// instanceName returns the name of a service as a valid name of an instance, which starts with a letter.
+// instanceName turns the name of a service into a valid instance name, which starts with a letter.
 func instanceName(service string) string {
 	name := strings.ReplaceAll(service, ".", "-")
-	if c := name[0]; c != '_' && (c < 'a' || c > 'z') && (c < 'A' || c > 'Z') {
+	first := name[0]
+	isLetter := (first >= 'a' && first <= 'z') || (first >= 'A' && first <= 'Z')
+	if first != '_' && !isLetter {
 		name = "s" + name
 	}
 	return name

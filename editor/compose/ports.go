@@ -15,24 +15,24 @@ import (
 const (
 	// defaultPort is given to a program as PORT if nothing names its port.
 	defaultPort = 8080
-	// Ports below firstFreePort need privileges on the host, so they are published portShift higher.
+	// Ports below firstUnprivilegedPort need privileges on the host, so they are published portShift higher.
 	firstFreePort, portShift = 1024, 8000
 )
 
-// withPort returns the web service with its published ports. process is its line of the Procfile, if it has one.
+// withWebPorts returns the web service with its published ports. process is its line in the Procfile, if it has one.
 func (c *conversion) withPort(s types.ServiceConfig, d *dockerfile, process instruction) types.ServiceConfig {
 	ports := d.ports(process)
 	if c.source.Port != 0 {
 		ports = []string{strconv.Itoa(int(c.source.Port))}
 	}
 
-	tell := len(ports) == 0 || process.line > 0 || c.source.Port != 0 ||
-		(d.env["PORT"].line == 0 && portVariable.MatchString(d.entrypoint.text+d.command.text))
+	usesUnsetPort := d.env["PORT"].line == 0 && portVariable.MatchString(d.entrypoint.text+d.command.text)
+	tell := len(ports) == 0 || process.line > 0 || c.source.Port != 0 || usesUnsetPort
 
 	if len(ports) == 0 {
 		ports = []string{strconv.Itoa(defaultPort)}
-		c.noteAt(Position{c.program.dockerfile, d.line}, "", Changed,
-			"", "no EXPOSE names a port, so the program gets "+
+		c.noteAt(Position{c.program.dockerfile, d.line}, "", Changed, "",
+			"no EXPOSE names a port, so the program gets "+
 				"PORT=%d, which is published; if it listens on another one, run roboconf init --port NUMBER",
 			defaultPort)
 	}
@@ -44,7 +44,8 @@ func (c *conversion) withPort(s types.ServiceConfig, d *dockerfile, process inst
 	return c.publish(s, ports)
 }
 
-// PortsFrom returns the ports of the host among which a deployment takes the first free one, for a usual port.
+// PortsFrom returns the range of host ports that starts at the given port. A deployment takes the first free port in
+// it.
 func PortsFrom(usual uint16) string {
 	const others = 99 // enough for a class on one host
 	if usual < firstFreePort {
@@ -53,7 +54,7 @@ func PortsFrom(usual uint16) string {
 	return fmt.Sprintf("%d-%d", usual, min(int(usual)+others, math.MaxUint16))
 }
 
-// publish returns a service whose ports are published, on ports that no other service has.
+// withPublishedPorts returns the service with the given ports published on host ports that no other service uses.
 func (c *conversion) publish(s types.ServiceConfig, ports []string) types.ServiceConfig {
 	var taken []int
 	for _, name := range sortedKeys(c.project.Services) {
@@ -94,19 +95,19 @@ func (c *conversion) publish(s types.ServiceConfig, ports []string) types.Servic
 
 var (
 	portVariable = regexp.MustCompile(`\$\{?PORT\b`)
-	// portInCommand matches an option that names a port, an address with one, and the servers that take it alone.
+	// portInCommand matches an option that names a port, an address with a port, and the servers that take a bare port.
 	portInCommand = regexp.MustCompile(`(?:--?(?:[\w.-]*[.-])?port[= ]|(?:^| )-[pl] ?|PORT=|PORT:-|` +
 		`(?:^|[ =]|//)(?:[\d.]+|\[::\]|localhost|\*|\+)?:|http\.server |runserver )([0-9]{2,5})\b`)
 )
 
-// basePorts are the ports that official images expose, by the last part of their name.
+// basePorts maps the last part of the name of an official image to the port that the image exposes.
 var basePorts = map[string]string{
 	"nginx": "80", "httpd": "80", "caddy": "80", "wordpress": "80", "drupal": "80", "openresty": "80",
 	"nginx-unprivileged": "8080", "tomcat": "8080", "jetty": "8080", "aspnet": "8080", "ghost": "2368",
 }
 
-// ports returns the ports on which the program listens, as PORT[/PROTOCOL]; none if nothing names them. process
-// replaces the command, if it has a line.
+// listeningPorts returns the ports on which the program listens, as PORT[/PROTOCOL], or none if nothing names them. If
+// process has a line number, it replaces the image's command.
 func (d *dockerfile) ports(process instruction) (ports []string) {
 	line := d.entrypoint.text + " " + d.command.text
 	if process.line > 0 {

@@ -22,37 +22,38 @@ import (
 type Program struct {
 	*detect.Description
 	Project *detect.Project
-	// Dockerfile is the project's own one, as an absolute path; "" to generate one. With it, only the services count.
+	// Dockerfile is the absolute path of the project's own Dockerfile, or "" to generate one. If it is set, only the
+	// services of the description are used.
 	Dockerfile string
 }
 
 // generatedFile is the name of a generated Dockerfile in the model.
 const generatedFile = "Dockerfile"
 
-// schemaFile is that of the job that creates the tables.
+// schemaFile is the name of the Dockerfile for the job that creates the tables.
 const schemaFile = generatedFile + "." + detect.SchemaProcess
 
-// program is a Program in a conversion.
+// program holds the state of a Program during a conversion.
 type program struct {
 	Program
-	dockerfile string // as notes name it
-	// processes are the names of its services, and web is the one that serves HTTP; "" for none.
+	dockerfile string // the name that notes use
+	// processes lists the names of the program's services, and web names the one that serves HTTP, if any.
 	processes []string
 	web       string
-	balanced  string            // the process behind the balancer; "" for none
-	loaded    map[string]string // by job: see Service.Loads
-	commands  map[string]string // of the processes, if the Dockerfile is generated
-	// facets are those that all processes import, and secrets the variables that the first process generates.
+	balanced  string            // the process behind the balancer, if any
+	loaded    map[string]string // the SQL file of each job; see Service.Loads
+	commands  map[string]string // the command of each process, if the Dockerfile is generated
+	// facets lists the facets that all processes import, and secrets the variables that the first process generates.
 	facets, secrets []string
-	// localhost has the items of image.KeyLocalhost for all processes.
+	// localhost holds the items of image.KeyLocalhost for all processes.
 	localhost []string
-	// schema is the job that creates the tables; nil for none.
+	// schema is the job that creates the tables, or nil.
 	schema *process
 }
 
 func (p *program) isGenerated() bool { return p.Dockerfile == "" }
 
-// readProgram converts a project that has no Compose file. file is its Dockerfile; "" to generate one.
+// readProgram converts a project that has no Compose file. file is its Dockerfile, or "" to generate one.
 func readProgram(from Source, file, name string) (_ *Application, err error) {
 	dir := from.Root
 	if file != "" {
@@ -93,7 +94,7 @@ func readProgram(from Source, file, name string) (_ *Application, err error) {
 	return c.run()
 }
 
-// addProgram adds a service that builds a program, or one for each line of its Procfile.
+// addProgram adds a service that builds the program, or one service for each line of its Procfile.
 func (c *conversion) addProgram(described Program) error {
 	p := &program{Program: described, commands: map[string]string{}}
 	c.program = p
@@ -139,13 +140,18 @@ func (c *conversion) addProgram(described Program) error {
 	}
 
 	for _, f := range p.Project.Findings {
-		c.noteAt(Position(f.At), "", map[bool]Fate{false: Changed, true: ToDo}[f.Urgent], "", "%s", f.Text)
+		fate := Changed
+		if f.Urgent {
+			fate = ToDo
+		}
+		c.noteAt(Position(f.At), "", fate, "", "%s", f.Text)
 	}
 
 	return nil
 }
 
-// readDockerfile returns the Dockerfile of the program with its path. It writes a generated one.
+// readDockerfile returns the program's parsed Dockerfile and its path. A generated Dockerfile is added to the files of
+// the application.
 func (c *conversion) readDockerfile() (d *dockerfile, file string, err error) {
 	p := c.program
 	text := ""
@@ -180,11 +186,12 @@ func (c *conversion) readDockerfile() (d *dockerfile, file string, err error) {
 	return d, file, nil
 }
 
-// process is a process of the program. Without a command, it runs that of the image.
+// process is a process of the program. Without a command, it runs the image's command.
 type process struct {
 	name, command string
 	at            Position
-	// loads is the SQL file of the job that creates the tables, and variables are those of its client.
+	// sqlFile is the file loaded by the job that creates the tables, and variables configure that job's database
+	// client.
 	loads     string
 	variables types.MappingWithEquals
 }
@@ -220,11 +227,11 @@ func (c *conversion) readProcesses() (list []process, err error) {
 		put(process{name: detect.ReleaseProcess, command: p.Release})
 	}
 
+	hasMainProcess := slices.ContainsFunc(list, func(have process) bool { return have.name != detect.ReleaseProcess })
 	switch {
 	case p.Start != "" && p.Worker:
 		put(process{name: "worker"})
-	case p.Start != "" ||
-		!slices.ContainsFunc(list, func(have process) bool { return have.name != detect.ReleaseProcess }):
+	case p.Start != "" || !hasMainProcess:
 		put(process{name: detect.WebProcess})
 	}
 
@@ -232,13 +239,13 @@ func (c *conversion) readProcesses() (list []process, err error) {
 }
 
 var (
-	// needsShell matches what only a shell understands in a command.
+	// shellSyntax matches the parts of a command that only a shell understands.
 	needsShell = regexp.MustCompile("[$&|;<>*?`()~]|^\\w+=")
-	// wrapper matches the entry points that run their arguments.
+	// wrapperEntrypoint matches the entry points that run their arguments.
 	wrapper = regexp.MustCompile(`entry|tini|dumb-init|\.sh\b|/env\b|bundle exec`)
 )
 
-// addProcesses adds a service for each process. like is the service that they copy.
+// addProcesses adds a service for each process, as a copy of base.
 func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list []process) {
 	p := c.program
 
@@ -259,7 +266,7 @@ func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list 
 		c.setCommand(&s, d, next.command)
 
 		if p.isGenerated() {
-			_, server, _ := strings.Cut(p.Start, " && exec ") // what comes before only prepares it
+			_, server, _ := strings.Cut(p.Start, " && exec ") // the commands before it only prepare the server
 			p.commands[s.Name] = cmp.Or(next.command, server, p.Start)
 		}
 
@@ -287,7 +294,9 @@ func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list 
 
 		case next.name == detect.WebProcess && p.isGenerated():
 			port := strconv.Itoa(int(p.Port))
-			s, p.web, s.Environment["PORT"] = c.publish(s, []string{port}), s.Name, &port
+			s = c.publish(s, []string{port})
+			s.Environment["PORT"] = &port
+			p.web = s.Name
 
 		case next.name == detect.WebProcess:
 			s = c.withPort(s, d, instruction{next.command, next.at.Line})
@@ -297,7 +306,7 @@ func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list 
 			release = s.Name
 
 		case next.command == "":
-			s.Restart = types.RestartPolicyOnFailure // it may be a script that ends
+			s.Restart = types.RestartPolicyOnFailure // it may be a script that exits
 
 		case image.IsInteractive(next.name):
 			s.Scale = new(0)
@@ -315,7 +324,7 @@ func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list 
 	}
 }
 
-// freeName returns a name that no service has.
+// freeServiceName returns name, prefixed with "app-" until no service has that name.
 func (c *conversion) freeName(name string) string {
 	if _, taken := c.project.Services[name]; taken {
 		return c.freeName("app-" + name)
@@ -323,6 +332,7 @@ func (c *conversion) freeName(name string) string {
 	return name
 }
 
+// setCommand makes a service run a command line. It clears an entry point that would not run the command.
 func (c *conversion) setCommand(s *types.ServiceConfig, d *dockerfile, line string) {
 	switch {
 	case line == "":

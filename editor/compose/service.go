@@ -22,7 +22,7 @@ import (
 	"github.com/roboconf/workbench/model/properties"
 )
 
-// convert sets the keys of the recipe of a service, and adds notes about them.
+// convertService sets the recipe keys of a service, and adds notes about them.
 func (c *conversion) convert(s *service) {
 	c.note(s.Name, Kept, "service", "component %s on %s", s.component, s.machine)
 	c.convertImage(s)
@@ -56,7 +56,7 @@ func (c *conversion) convert(s *service) {
 	c.refuseInvalid(s)
 }
 
-// composeKeys are the keys of a service for those of a recipe that have another name, by their first part.
+// composeKeys maps the first part of a recipe key to the Compose key, where their names differ.
 var composeKeys = map[string]string{
 	image.KeyWorkdir:    "working_dir",
 	image.KeyHealth:     "healthcheck",
@@ -64,7 +64,8 @@ var composeKeys = map[string]string{
 	image.KeyAliases:    "networks",
 }
 
-// refuseInvalid refuses the values that no recipe may have, because check could name no line of the project for them.
+// refuseInvalid refuses the values that no recipe may have, because roboconf check could not name a line of the project
+// for them.
 func (c *conversion) refuseInvalid(s *service) {
 	f := properties.Parse(c.recipe(s))
 	_, problems := load.CheckPolicy(load.RecipeFile, f)
@@ -84,8 +85,8 @@ func (s *service) setFlag(key string, on bool) {
 	}
 }
 
-// assign sets a key for each variable with a value, and lists the others in the key pass. Names are part of the
-// structure, so variables in them are replaced.
+// setVariableKeys sets a key with the prefix for each variable that has a value, and lists the other variables under
+// passKey. Names are part of the model's structure, so variables within them are replaced.
 func (c *conversion) assign(s *service, prefix, pass string, variables types.MappingWithEquals) {
 	var passed []string
 	for _, written := range sortedKeys(variables) {
@@ -93,6 +94,7 @@ func (c *conversion) assign(s *service, prefix, pass string, variables types.Map
 		name, inName, assigned := strings.Cut(c.resolve(name), "=")
 		switch value := variables[written]; {
 		case name == "" || (included && variables[name] != nil):
+			// The name is empty, or another entry gives the variable a value.
 		case value != nil:
 			s.put(prefix+name, strings.TrimSuffix(*value, passMark))
 		case assigned:
@@ -112,7 +114,7 @@ func (c *conversion) assign(s *service, prefix, pass string, variables types.Map
 	s.set(pass, list(passed))
 }
 
-// array returns a JSON array of strings.
+// jsonArray formats items as a JSON array of strings.
 func array(items []string) string {
 	quoted := make([]string, len(items))
 	for i, item := range items {
@@ -126,7 +128,7 @@ func array(items []string) string {
 	return "[" + strings.Join(quoted, ", ") + "]"
 }
 
-// list returns the value that image.Items splits into items.
+// formatList formats items as a value that image.Items splits into the same items.
 func list(items []string) string {
 	if plain := strings.Join(items, ", "); slices.Equal(image.Items(plain), items) {
 		return plain
@@ -134,7 +136,7 @@ func list(items []string) string {
 	return array(items)
 }
 
-// command returns the value of a command or an entry point; "" keeps that of the image.
+// formatCommand formats a command or an entry point for a recipe. An empty result keeps the image's default.
 func command(words types.ShellCommand) string {
 	switch {
 	case words == nil:
@@ -160,8 +162,8 @@ func (c *conversion) convertEnvironment(s *service) {
 			c.note(s.Name, ToDo, "env_file", "%s is missing; %s", c.lines.shown(onDisk), c.copyAdvice(onDisk))
 		}
 
-		if filepath.Base(onDisk) == ".env" && !c.source.DotenvEverywhere &&
-			(c.program == nil || !c.program.KeepsDotenv) {
+		keepsDotenv := c.source.DotenvEverywhere || (c.program != nil && c.program.KeepsDotenv)
+		if filepath.Base(onDisk) == ".env" && !keepsDotenv {
 			name = image.Lab + name
 		}
 
@@ -188,7 +190,8 @@ func (c *conversion) convertPorts(s *service) {
 
 		s.port = cmp.Or(s.port, int(p.Target))
 		parts := splitOutside(item)
-		if n := len(parts); s.copies > 1 && p.Published != "" && !strings.Contains(p.Published, "-") && n > 1 {
+		hasFixedHostPort := p.Published != "" && !strings.Contains(p.Published, "-")
+		if n := len(parts); s.copies > 1 && hasFixedHostPort && n > 1 {
 			c.noteAt(c.lines.findItem(s.Name, "ports", item), s.Name, Changed, "ports",
 				"%d copies cannot share the port %s of the host, so each gets a free one", s.copies, parts[n-2])
 			parts[n-2] = ""
@@ -216,7 +219,7 @@ func (c *conversion) convertPorts(s *service) {
 	}
 }
 
-// portNumber returns the first port of PORT[-LAST][/PROTOCOL]; 0 if there is none.
+// portNumber returns the first port of PORT[-LAST][/PROTOCOL], or 0 if there is none.
 func portNumber(text string) int {
 	text, _, _ = strings.Cut(text, "/")
 	text, _, _ = strings.Cut(text, "-")
@@ -282,8 +285,8 @@ func (c *conversion) convertHealth(s *service) {
 	s.set(image.KeyHealthStartInterval, duration(h.StartInterval))
 }
 
-// duration returns the value of a duration; "" if it is missing or 0, which means the default. A longer one than a
-// recipe accepts is cut, because files use it to say "never".
+// formatDuration formats a duration for a recipe. It returns "" for a missing or zero duration, which means the
+// default. A duration above the limit of recipes is capped, because Compose files use such values to mean "never".
 func duration(d *types.Duration) string {
 	switch {
 	case d == nil || *d <= 0:
@@ -294,7 +297,7 @@ func duration(d *types.Duration) string {
 	return fmt.Sprintf("%dms", max(time.Duration(*d).Milliseconds(), 1))
 }
 
-// convertLifecycle sets when the program starts, starts again and stops.
+// convertLifecycle sets the keys that define when the program starts, restarts and stops.
 func (c *conversion) convertLifecycle(s *service) {
 	var after []string
 	for _, d := range s.imports {
@@ -308,7 +311,7 @@ func (c *conversion) convertLifecycle(s *service) {
 
 	restart := s.Restart
 	delay := ""
-	if s.Deploy != nil && s.Deploy.RestartPolicy != nil { // it wins in Compose too
+	if s.Deploy != nil && s.Deploy.RestartPolicy != nil { // it takes precedence in Compose too
 		p := s.Deploy.RestartPolicy
 		restart = cmp.Or(p.Condition, "any")
 		delay = duration(p.Delay)

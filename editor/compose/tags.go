@@ -7,14 +7,14 @@ import (
 	"github.com/roboconf/workbench/model/image"
 )
 
-// fill returns a value, and records that its {{name}} are meant for the agent.
+// markAgentTemplate records that the {{name}} tags in a value are meant for the agent, and returns the value.
 func (c *conversion) fill(value string) string {
 	c.filled[value] = true
 	return value
 }
 
-// literalVariables returns the variables of a service in which the user has written {{name}}. That is text for
-// Compose, so the agent must not fill it in.
+// literalVariables returns the variables of a service in which the user has written {{name}}. Compose treats that as
+// plain text, so the agent must not fill it in.
 func (c *conversion) literalVariables(s *service) (names []string) {
 	for _, key := range s.order {
 		name, isVariable := strings.CutPrefix(key, image.KeyEnv)

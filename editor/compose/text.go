@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// text reads a file that the user named, or the standard input. It may be a pipe.
+// readInput reads a file that the user named, or the standard input. The file may be a pipe.
 func (s Source) text(name string) (string, error) {
 	in := s.Stdin
 	if name != "-" {
@@ -37,7 +37,7 @@ func (s Source) text(name string) (string, error) {
 	return legible(textfile.ReadAll(in, 0))
 }
 
-// legible converts a text to the form that the libraries of Compose need.
+// normalizeText converts a text to the form that the Compose libraries need.
 func legible(text string, form textfile.Form, err error) (string, error) {
 	if err == nil {
 		err = form.Err()
@@ -45,7 +45,7 @@ func legible(text string, form textfile.Form, err error) (string, error) {
 	return strings.TrimPrefix(textfile.EndLines(text), "\uFEFF"), err
 }
 
-// variables adds the variables of a file to those that are already known.
+// readEnvFile adds the variables of a file to known.
 func variables(file, format string, known types.Mapping, lookup dotenv.LookupFn) error {
 	text, err := legible(textfile.ReadFile(file))
 	if err != nil {
@@ -54,11 +54,11 @@ func variables(file, format string, known types.Mapping, lookup dotenv.LookupFn)
 	return dotenv.ParseWithFormat(strings.NewReader(text), file, known, lookup, format)
 }
 
-// others rejects files that a Compose file includes or extends if the library would misread their encoding: it opens
-// them itself, and supports only UTF-8 and UTF-16.
+// encodingGuard is a resource loader that rejects an included or extended file if the library would misread its
+// encoding. The library opens such files itself, and supports only UTF-8 and UTF-16.
 type others struct {
 	dir   string
-	lines *lines // gets the files that can be read
+	lines *lines // receives the files that can be read
 }
 
 func (o others) path(name string) string {
@@ -79,7 +79,7 @@ func (o others) Accept(name string) bool {
 	return err == nil && (form.Encoding == textfile.Windows1252 || !form.Readable())
 }
 
-// Load returns the error for a file.
+// Load returns the error that rejects a file.
 func (o others) Load(_ context.Context, name string) (string, error) {
 	return "", i18n.Errorf("%s is not saved as UTF-8; save it so", o.path(name))
 }
@@ -87,7 +87,7 @@ func (o others) Load(_ context.Context, name string) (string, error) {
 // Dir is never called, because nothing is loaded.
 func (o others) Dir(string) string { return o.dir }
 
-// readText reads a file of the project. It refuses a pipe or a device, which may never end.
+// readText reads a file of the project. It refuses a pipe or a device, because reading them may never finish.
 func readText(file string) (string, error) {
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 		return "", i18n.Errorf("it is not a regular file")

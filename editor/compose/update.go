@@ -37,7 +37,7 @@ func (c *conversion) convertFailureAction(s *service) {
 	}
 }
 
-// rolloutText returns the rollout file, with the lines that stand for the update_config of the services.
+// rolloutText returns the text of the rollout file, including the lines converted from the services' update_config.
 func (c *conversion) rolloutText() string {
 	lines := ""
 	for _, s := range c.services {

@@ -18,8 +18,8 @@ const (
 
 var variableName = regexp.MustCompile(`^\$\{?([A-Za-z_][A-Za-z0-9_]*)`)
 
-// substitute replaces the variables of a text (compose-spec, 12-interpolation.md). included has those of an included
-// file. A required variable without a value is empty, because its value is only needed for a plan.
+// substitute replaces the variables in a text (compose-spec, 12-interpolation.md). included holds the variables of an
+// included file. A required variable without a value becomes empty, because its value is only needed for a plan.
 func (r *reader) substitute(text string, included template.Mapping) (string, error) {
 	if n := nesting(text); n > deepest {
 		return "", i18n.Errorf("a variable has defaults in defaults, %d deep, and at most %d are read", n, deepest)
@@ -48,7 +48,8 @@ func (r *reader) substitute(text string, included template.Mapping) (string, err
 
 			value, applied, err := template.DefaultReplacementAppliedFunc(part, values, c)
 			_, required := errors.AsType[*template.MissingRequiredError](err)
-			if name := variableName.FindStringSubmatch(part); name != nil && (required || (err == nil && !applied)) {
+			isMissing := required || (err == nil && !applied)
+			if name := variableName.FindStringSubmatch(part); name != nil && isMissing {
 				r.missing[name[1]] = r.missing[name[1]] || required
 				value = ""
 				err = nil
@@ -65,10 +66,10 @@ func (r *reader) substitute(text string, included template.Mapping) (string, err
 // hasVariable reports whether a text has a dollar sign that is not escaped.
 func hasVariable(text string) bool { return strings.Contains(strings.ReplaceAll(text, "$$", ""), "$") }
 
-// literal escapes the dollar signs of a text that has no variables.
+// escapeDollars escapes the dollar signs in a text, so that they do not start variables.
 func literal(text string) string { return strings.ReplaceAll(text, "$", "$$") }
 
-// splitOutside splits a text at the colons that are not inside of ${...}.
+// splitAtColons splits a text at the colons that are not inside ${...}.
 func splitOutside(text string) (parts []string) {
 	start := 0
 	for i := 0; i < len(text); i++ {
@@ -84,11 +85,11 @@ func splitOutside(text string) (parts []string) {
 	return append(parts, text[start:])
 }
 
-// deepest limits how deep variables may be nested in defaults, because the library reads all inner ones again for each
-// level.
+// maxNesting limits how deep variables may be nested in defaults, because the library reads all inner variables again
+// at each level.
 const deepest = 50
 
-// nesting returns the greatest depth of nested variables in a text.
+// nestingDepth returns the greatest depth of nested variables in a text.
 func nesting(text string) (maximum int) {
 	depth := 0
 	for i := range len(text) {
@@ -104,7 +105,8 @@ func nesting(text string) (maximum int) {
 	return maximum
 }
 
-// closing returns the end of the first ${...} of a text. The pattern of the library would extend it to the last brace.
+// endOfVariable returns the index after the first ${...} in a text, or 0. The library's pattern would extend the
+// variable to the last brace.
 func closing(text string) int {
 	depth := 0
 	for i, c := range text {

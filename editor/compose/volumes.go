@@ -51,7 +51,8 @@ func (c *conversion) convertVolume(s *service, v types.ServiceVolumeConfig) {
 	if !isShort {
 		rest = v.Target + volumeOptions(v)
 	}
-	if v.Source == "" && len(rest) > 2 && rest[1:3] == ":/" { // the library takes it for a drive of Windows
+
+	if v.Source == "" && len(rest) > 2 && rest[1:3] == ":/" { // the library mistakes it for a Windows drive
 		c.refuse(s, "volumes", i18n.Textf("%s: the name of a volume needs at least two characters", rest))
 	}
 	if !path.IsAbs(rest) && !strings.HasPrefix(rest, "$") {
@@ -83,7 +84,7 @@ func (c *conversion) addVolume(s *service, at Position, item string) bool {
 	return true
 }
 
-// mount adds a path of the host. rest is its target with the options.
+// addHostMount mounts a path of the host. targetAndOptions is the part of the short syntax after the source.
 func (c *conversion) mount(s *service, at Position, source, rest string) {
 	written, onDisk := c.pathOf(source)
 	if !c.addVolume(s, at, written+":"+rest) {
@@ -92,7 +93,8 @@ func (c *conversion) mount(s *service, at Position, source, rest string) {
 
 	s.mounts = append(s.mounts, written+":"+rest)
 
-	if strings.HasPrefix(written, "~") || (onDisk != "" && !filepath.IsLocal(relative(c.source.Root, onDisk))) {
+	isOutside := onDisk != "" && !filepath.IsLocal(relative(c.source.Root, onDisk))
+	if strings.HasPrefix(written, "~") || isOutside {
 		c.noteAt(at, s.Name, Changed, "volumes", "%s is outside of the project, so up asks for your consent", written)
 	}
 }
@@ -149,7 +151,8 @@ func (c *conversion) convertFiles(s *service) {
 	}
 }
 
-// setFile sets the keys of a file with a content. A relative target starts at folder.
+// setFile sets the keys that give the program a file with the given content. A relative target is resolved against
+// folder.
 func (s *service) setFile(folder string, use types.FileReferenceConfig, content string) {
 	at := cmp.Or(use.Target, use.Source)
 
@@ -171,7 +174,8 @@ func (s *service) setFile(folder string, use types.FileReferenceConfig, content 
 	}
 }
 
-// content returns where a secret or a config has its content from; "" if that is outside of the project.
+// contentSource returns the recipe value that says where a secret or a config gets its content. It returns "" if the
+// content comes from outside the project.
 func (c *conversion) content(s *service, section, name string, f types.FileObjectConfig) string {
 	key := section + "." + name
 	switch {

@@ -31,7 +31,7 @@ func (c *conversion) file(name, text string) {
 	c.app.Files = append(c.app.Files, source.File{Name: name, Text: text})
 }
 
-// write generates the files of the application.
+// generateFiles generates the files of the application.
 func (c *conversion) write() {
 	graph := "# What all machines have in common.\n" + machineComponent + " {\n\tinstaller: target;\n}\n"
 	instances := ""
@@ -89,7 +89,7 @@ func (c *conversion) write() {
 	c.file(TargetFile, fmt.Sprintf(targetText, model.TargetID(id))+c.source.Debian.Line())
 }
 
-// components returns the definitions of its component and its machine.
+// componentDefinitions returns the graph definitions of the service's component and machine.
 func (s *service) components(extendsProgram bool) string {
 	var b strings.Builder
 	kind := "installer: script"
@@ -128,7 +128,7 @@ func (s *service) components(extendsProgram bool) string {
 	return b.String() + "}\n"
 }
 
-// instances returns the definitions of its instances; "" if it has none.
+// instanceDefinitions returns the definitions of the service's instances, or "" if it has none.
 func (s *service) instances() string {
 	count := ""
 	switch {
@@ -145,7 +145,7 @@ func (s *service) instances() string {
 // projectName matches the variable that Compose sets itself, or an escaped dollar sign.
 var projectName = regexp.MustCompile(`\$(\$|` + projectVariable + `\b|\{` + projectVariable + `(:?[-?][^{}]*)?\})`)
 
-// recipe returns the text of its recipe.properties.
+// recipeText returns the text of a service's recipe.properties.
 func (c *conversion) recipe(s *service) string {
 	var b strings.Builder
 	for _, key := range s.order {
@@ -160,18 +160,19 @@ func (c *conversion) recipe(s *service) string {
 	return b.String()
 }
 
-// escapes writes the characters of a value that would end its line as \uXXXX, because check takes \n for a mistake.
+// valueEscaper writes the characters that would end the line of a value as \uXXXX, because roboconf check treats \n as
+// a mistake.
 var escapes = strings.NewReplacer(`\`, `\\`, "\n", `\u000a`, "\r", `\u000d`, "\t", `\u0009`, "\f", `\u000c`,
 	"\u0085", `\u0085`, "\u2028", `\u2028`, "\u2029", `\u2029`)
 
-// outerBlank matches the blanks that a reader would skip, or an editor remove.
+// outerBlank matches a leading or trailing space, which a parser would skip or an editor would remove.
 var outerBlank = regexp.MustCompile(`^ | $`)
 
-// property returns the line of a property.
+// formatProperty returns the line for a key and its value in a properties file.
 func property(key, value string) string {
 	value = outerBlank.ReplaceAllLiteralString(escapes.Replace(value), `\u0020`)
 	if strings.Contains(value, " ") && strings.ContainsAny(value[:1], `"'`) && strings.HasSuffix(value, value[:1]) {
-		value = fmt.Sprintf(`\u%04x%s`, value[0], value[1:]) // the quotes are meant
+		value = fmt.Sprintf(`\u%04x%s`, value[0], value[1:]) // the quotes are part of the value
 	}
 	return strings.TrimSuffix(strings.TrimSuffix(javaprops.Encode(key, "", ""), "\n")+value, " ") + "\n"
 }

@@ -15,11 +15,11 @@ import (
 	"github.com/compose-spec/compose-go/v2/types"
 )
 
-// The library replaces variables before it merges and validates files. It calls the cast of a key right after the
-// substitution of its value (compose-go, interpolation.go), so the casts of this file can give back what was written.
+// The library replaces variables before it merges and validates files. It calls the cast of a key immediately after
+// substituting the key's value (compose-go, interpolation.go), so the casts in this file can restore the written text.
 
-// The keys of a service that keep their variables, by the form of their values. No key may match two of them, because
-// the library tries them in any order; * also matches the items of a list.
+// The keys of a service that keep their variables, grouped by the form of their values. No key may match two patterns,
+// because the library tries them in any order. A * also matches the items of a list.
 var (
 	writtenTexts = strings.Fields(`image user working_dir hostname container_name stop_signal platform runtime
 		labels.* annotations.* command.[] entrypoint.[] healthcheck.test healthcheck.test.[] networks.*.aliases.[]
@@ -37,17 +37,18 @@ func keepsVariables(key tree.Path) bool {
 }
 
 const (
-	// lineMark is the first word of a command that was written as one string, which is the second word.
+	// lineMark is the first word of a command that was written as one string. That string is the second word.
 	lineMark = "\x00line"
-	// passMark ends a text that the library must not take for the name of a variable.
+	// passMark is appended to a text that the library must not mistake for the name of a variable.
 	passMark = "\x00pass"
-	// pathMark begins the last element of a path, before its index in reader.paths.
+	// pathMark starts the last element of a placeholder path, and is followed by an index into reader.paths.
 	pathMark = "\x00path"
-	// shortSyntax is the extension of a port with its text, and of a volume with the text after its source.
+	// shortSyntax is the extension key that carries the written text of a port, or the text after the source of a
+	// volume.
 	shortSyntax = "x-short-syntax"
 )
 
-// casts returns those of the library, and those that keep values as written.
+// withKeepingCasts returns the library's casts together with the casts that keep values as written.
 func (r *reader) casts(library map[tree.Path]interpolation.Cast) map[tree.Path]interpolation.Cast {
 	casts := maps.Clone(library)
 	add := func(keys []string, cast func(value string) any) {
@@ -79,8 +80,8 @@ func (r *reader) casts(library map[tree.Path]interpolation.Cast) map[tree.Path]i
 	return casts
 }
 
-// keepVariable keeps a value or an item of environment. The library would give an item without a value the one that an
-// included file has, so such a name gets passMark.
+// keepVariable keeps a value or an item of environment as written. The library would fill an item without a value from
+// the variables of an included file, so such a name gets passMark.
 func (r *reader) keepVariable(string) any {
 	if _, known := r.included(r.last); known {
 		return r.last + passMark
@@ -90,13 +91,13 @@ func (r *reader) keepVariable(string) any {
 
 var contextName = regexp.MustCompile(`^[\w.:/-]+=`)
 
-// keepContext keeps a value or an item of additional_contexts.
+// keepContext keeps a value or an item of additional_contexts as written.
 func (r *reader) keepContext(resolved string) any {
 	name := contextName.FindString(r.last)
 	return name + r.keepPath(strings.TrimPrefix(r.last, name), strings.TrimPrefix(resolved, name))
 }
 
-// keepPort returns the long syntax of the first port of an item, which carries the whole item.
+// keepPort converts an item of ports to the long syntax of its first port, with the whole item in shortSyntax.
 func (r *reader) keepPort(resolved string) (any, error) {
 	ports, err := types.ParsePortConfig(resolved)
 	if err != nil || len(ports) == 0 {
@@ -118,7 +119,7 @@ func (r *reader) keepPort(resolved string) (any, error) {
 	return long, nil
 }
 
-// keepVolume returns the long syntax of a volume, which carries the text after its source.
+// keepVolume converts a volume to the long syntax, with the text after its source in shortSyntax.
 func (r *reader) keepVolume(resolved string) (any, error) {
 	parts := splitOutside(r.last)
 	if !strings.Contains(r.last, "$") {
@@ -151,18 +152,19 @@ func (r *reader) keepVolume(resolved string) (any, error) {
 }
 
 var (
-	// currentFolder matches the variable that Compose gets from the shell in the folder of the file.
+	// currentFolder matches a leading $PWD, which Compose gets from the shell in the folder of the file.
 	currentFolder = regexp.MustCompile(`^\$(PWD|\{PWD(:?[-?][^{}]*)?\})(/|$)`)
 	driveLetter   = regexp.MustCompile(`^[A-Za-z]:[\\/]`)
 )
 
-// isHostPath reports whether the source of a volume is a path. A variable without a value counts as one.
+// isHostPath reports whether the source of a volume is a path. A variable without a value counts as a path.
 func isHostPath(written, resolved string) bool {
 	return resolved == "" || strings.ContainsAny(resolved[:1], "/.~") || driveLetter.MatchString(resolved) ||
 		currentFolder.MatchString(written)
 }
 
-// keepSource keeps the source of a volume if it is a path. A name must be resolved, because the file declares it.
+// keepSource keeps the source of a volume as written if it is a path. A volume name must be resolved, because the file
+// declares it.
 func (r *reader) keepSource(written, resolved string) string {
 	if isHostPath(written, resolved) {
 		return r.keepPath(written, resolved)
@@ -170,10 +172,11 @@ func (r *reader) keepSource(written, resolved string) string {
 	return resolved
 }
 
-// writtenPath is a path with variables, or one that does not start at the folder of its file.
+// writtenPath is a path that contains variables, or that is not relative to the folder of its file.
 type writtenPath struct{ written, resolved string }
 
-// keepPath returns a relative path that stands for a written one. The library puts the folder of its file before it.
+// keepPath returns a relative path that stands in for a written path. The library prepends the folder of the file to
+// it.
 func (r *reader) keepPath(written, resolved string) string {
 	if currentFolder.MatchString(written) {
 		written = currentFolder.ReplaceAllString(written, "./")
@@ -190,7 +193,7 @@ func (r *reader) keepPath(written, resolved string) string {
 
 var markedPath = regexp.MustCompile(`\./` + pathMark + `\d+`)
 
-// unmarked returns a message of the library with the paths as they are written.
+// restorePaths replaces the placeholder paths in a message of the library with the paths as written.
 func (r *reader) unmarked(text string) string {
 	return markedPath.ReplaceAllStringFunc(text, func(marked string) string {
 		written, _ := r.pathOf(marked)
@@ -198,15 +201,17 @@ func (r *reader) unmarked(text string) string {
 	})
 }
 
-// isRemote reports whether the context of a build is no folder.
+// isRemote reports whether a build context is something other than a local folder.
 func isRemote(context string) bool {
 	return strings.Contains(context, "://") || strings.HasPrefix(context, "git@") ||
 		strings.HasPrefix(context, "github.com/") || strings.HasPrefix(context, types.ServicePrefix)
 }
 
-// pathOf returns a path of the loaded project as the recipe has it, and where it is now; "" if that is unknown.
+// recipePath returns a path of the loaded project in the form that the recipe uses, and its current location on disk.
+// onDisk is "" if the location is unknown.
 func (r *reader) pathOf(loaded string) (written, onDisk string) {
-	if isRemote(loaded) || (driveLetter.MatchString(loaded) && !filepath.IsAbs(loaded)) {
+	isForeignDrive := driveLetter.MatchString(loaded) && !filepath.IsAbs(loaded)
+	if isRemote(loaded) || isForeignDrive {
 		return loaded, ""
 	}
 
@@ -216,7 +221,8 @@ func (r *reader) pathOf(loaded string) (written, onDisk string) {
 
 	folder, index, kept := strings.Cut(loaded, pathMark)
 	n, err := strconv.Atoi(index)
-	if !kept || err != nil || n < 0 || n >= len(r.paths) {
+	isPlaceholder := kept && err == nil && n >= 0 && n < len(r.paths)
+	if !isPlaceholder {
 		return dotted(literal(relative(r.source.Root, loaded))), loaded
 	}
 
@@ -225,6 +231,7 @@ func (r *reader) pathOf(loaded string) (written, onDisk string) {
 	case p.resolved == "" || strings.HasPrefix(p.resolved, "~") || isRemote(p.resolved):
 		return p.written, ""
 	case !path.IsAbs(p.resolved):
+		// A relative path is joined to its folder below.
 	case !hasVariable(p.written) && filepath.IsLocal(relative(r.source.Root, p.resolved)):
 		return dotted(literal(relative(r.source.Root, p.resolved))), p.resolved
 	default:
@@ -239,7 +246,7 @@ func (r *reader) pathOf(loaded string) (written, onDisk string) {
 	return written, filepath.Join(folder, p.resolved)
 }
 
-// dotted makes a relative path begin with ./ or ../, which tells it from the name of a volume.
+// addDotSlash makes a relative path start with ./ or ../, which distinguishes it from the name of a volume.
 func dotted(name string) string {
 	if first, _, _ := strings.Cut(name, "/"); first == "." || first == ".." || first == "" {
 		return name
