@@ -61,7 +61,8 @@ func (a Application) addVolume(d *edit.Draft, s *services.Service) error {
 			key = model.DockerVolumes
 		}
 
-		if _, hasOwnList := machine.Data[key]; !hasOwnList && slices.ContainsFunc(a.Snapshot.Settings, a.namesVolumes) {
+		if _, hasOwnList := machine.Data[key]; !hasOwnList &&
+			slices.ContainsFunc(a.Snapshot.Settings, a.declaresVolumes) {
 			return i18n.Errorf("a volume of %s would hide those that a target names", s.Name)
 		}
 
@@ -80,7 +81,7 @@ func (a Application) addVolume(d *edit.Draft, s *services.Service) error {
 }
 
 // declaresVolumes reports whether a settings file gives volumes to machines.
-func (a Application) namesVolumes(file string) bool {
+func (a Application) declaresVolumes(file string) bool {
 	text, _, _ := textfile.Read(a.Snapshot.FS, file) // the check reports a file that cannot be read
 	return slices.ContainsFunc(properties.Parse(text).Entries, func(e properties.Entry) bool {
 		return model.DockerName(e.Key) == model.DockerVolumes

@@ -15,17 +15,17 @@ var (
 	codeFile = regexp.MustCompile(`\.(py|[cm]?js|ts|rb|php|go|java|kt|cs|rs|ex|prisma|properties)$|Dockerfile|` +
 		`^(package\.json|requirements\.txt|Gemfile|pom\.xml)$`)
 	// storageSigns matches embedded databases, the file uploads of common frameworks, and the volumes of a Dockerfile.
-	keepsFiles = regexp.MustCompile(`(?m)(?i:sqlite|jdbc:h2:file|lowdb|tinydb|bbolt|request\.files|upload_(folder|dir))|` +
+	storageSigns = regexp.MustCompile(`(?m)(?i:sqlite|jdbc:h2:file|lowdb|tinydb|bbolt|request\.files|upload_(folder|dir))|` +
 		`MEDIA_ROOT|multer|move_uploaded_file|UploadFile|FormFile|MultipartFile|has_(one|many)_attached|^VOLUME\s`)
 	// ignoredFolder matches the folders that contain no code of the running program.
-	foreignFolder = regexp.MustCompile(`^(\..+|node_modules|vendor|venv|tests?|roboconf)$`)
+	ignoredFolder = regexp.MustCompile(`^(\..+|node_modules|vendor|venv|tests?|roboconf)$`)
 )
 
 // findUndeclaredStorage looks for a sign that the image of a component stores data that its recipe does not declare. It
 // returns the file whose code seems to store data, or the name of an image or folder whose code cannot be read. It
 // returns "" if there is no such sign.
-func (a Application) suspect(component string) (found string) {
-	const maxFiles, largest = 3000, 1 << 18
+func (a Application) findUndeclaredStorage(component string) (found string) {
+	const maxFiles, maxFileSize = 3000, 1 << 18
 
 	spec := a.Snapshot.Result.Images[component]
 	if spec == nil {
@@ -51,18 +51,18 @@ func (a Application) suspect(component string) (found string) {
 			return err
 		case count > maxFiles:
 			return fs.ErrInvalid
-		case e.IsDir() && foreignFolder.MatchString(e.Name()):
+		case e.IsDir() && ignoredFolder.MatchString(e.Name()):
 			return fs.SkipDir
 		case !e.Type().IsRegular() || !codeFile.MatchString(e.Name()):
 			return nil
 		}
 
-		if info, err := e.Info(); err != nil || info.Size() > largest {
+		if info, err := e.Info(); err != nil || info.Size() > maxFileSize {
 			return err
 		}
 
 		code, err := fs.ReadFile(files, name)
-		if keepsFiles.Match(code) {
+		if storageSigns.Match(code) {
 			found = filepath.ToSlash(filepath.Join(build, name))
 			return fs.SkipAll
 		}

@@ -50,7 +50,7 @@ func (a Application) Fixes(ctx context.Context, r *weak.Report) (list []weak.Fix
 			if name != "" {
 				f.Name += ":" + name
 			}
-			if ctx.Err() == nil && a.try(ctx, r, &f) {
+			if ctx.Err() == nil && a.evaluateFix(ctx, r, &f) {
 				list = append(list, f)
 			}
 		}
@@ -60,7 +60,7 @@ func (a Application) Fixes(ctx context.Context, r *weak.Report) (list []weak.Fix
 }
 
 // isCandidate reports whether a fix is worth simulating for a loss, and endangers no data.
-func (a Application) suits(r *weak.Report, f weak.Fix, l weak.Loss) bool {
+func (a Application) isCandidate(r *weak.Report, f weak.Fix, l weak.Loss) bool {
 	if f.Service != "" && (l.Kind == weak.Server || !slices.Contains(l.Services, f.Service)) {
 		return false
 	}
@@ -77,7 +77,7 @@ func (a Application) suits(r *weak.Report, f weak.Fix, l weak.Loss) bool {
 		processNeedsHelp := l.Kind == weak.Process && l.NeedsHelp()
 		return processNeedsHelp && !l.Unwatched && !a.Subject.Restarts(l)
 	case weak.AddCopy:
-		return l.Noticed() && a.copyable(a.Subject.Services.Named(f.Service))
+		return l.Noticed() && a.canReplicate(a.Subject.Services.Named(f.Service))
 	}
 
 	// A repair gives up the disk of any machine that is merely silent, and its rule applies to all environments.
@@ -89,7 +89,7 @@ func (a Application) suits(r *weak.Report, f weak.Fix, l weak.Loss) bool {
 
 // canReplicate reports whether a balancer could share the requests of a service with a second replica. No service on
 // its machine may have data, because that service may be replicated too.
-func (a Application) copyable(s *services.Service) bool {
+func (a Application) canReplicate(s *services.Service) bool {
 	sharesData := func(other services.Service) bool {
 		return a.Subject.HasData(&other) &&
 			slices.ContainsFunc(other.Copies, func(c services.Copy) bool { return c.Machine == s.Copies[0].Machine })
@@ -100,7 +100,7 @@ func (a Application) copyable(s *services.Service) bool {
 }
 
 // subjectWithFix returns the subject as it would be after a fix. It returns an error if the edit needs a confirmation.
-func (a Application) with(ctx context.Context, f weak.Fix) (*weak.Subject, error) {
+func (a Application) subjectWithFix(ctx context.Context, f weak.Fix) (*weak.Subject, error) {
 	files, err := load.Model(a.Snapshot.FS)
 	if err != nil {
 		return nil, err
@@ -128,28 +128,28 @@ func (a Application) with(ctx context.Context, f weak.Fix) (*weak.Subject, error
 
 // evaluateFix simulates the application with a fix, records the results in f, and reports whether the fix helps. A fix
 // whose edit or simulation fails does not help.
-func (a Application) try(ctx context.Context, r *weak.Report, f *weak.Fix) bool {
-	before := slices.DeleteFunc(slices.Clone(r.Losses), func(l weak.Loss) bool { return !a.suits(r, *f, l) })
+func (a Application) evaluateFix(ctx context.Context, r *weak.Report, f *weak.Fix) bool {
+	before := slices.DeleteFunc(slices.Clone(r.Losses), func(l weak.Loss) bool { return !a.isCandidate(r, *f, l) })
 	if len(before) == 0 {
 		return false
 	}
 
-	fixed, err := a.with(ctx, *f)
+	fixed, err := a.subjectWithFix(ctx, *f)
 	if err != nil {
 		return false
 	}
 
-	among := func(list []weak.Loss, l weak.Loss) int { return slices.IndexFunc(list, l.Same) }
+	indexOf := func(list []weak.Loss, l weak.Loss) int { return slices.IndexFunc(list, l.Same) }
 	after, err := fixed.Simulate(ctx, slices.DeleteFunc(fixed.Losses(), func(l weak.Loss) bool {
-		return among(before, l) < 0 && among(r.Losses, l) >= 0
+		return indexOf(before, l) < 0 && indexOf(r.Losses, l) >= 0
 	}))
 	for _, l := range after {
-		at := among(before, l)
+		index := indexOf(before, l)
 		switch {
-		case at < 0 && l.Weak():
+		case index < 0 && l.Weak():
 			f.Adds = append(f.Adds, l)
-		case at >= 0 && l.Better(before[at]):
-			f.Gains = append(f.Gains, weak.Gain{Before: before[at], After: l})
+		case index >= 0 && l.Better(before[index]):
+			f.Gains = append(f.Gains, weak.Gain{Before: before[index], After: l})
 		}
 	}
 
@@ -157,7 +157,7 @@ func (a Application) try(ctx context.Context, r *weak.Report, f *weak.Fix) bool 
 		touched := (f.Remedy == weak.AddCopy && s.Name == f.Service) || f.Remedy == weak.AddRepair
 		mayBeStateless := touched && f.Suspect == "" && !s.Job
 		if mayBeStateless && !a.Subject.HasData(&s) {
-			f.Suspect = a.suspect(s.Component)
+			f.Suspect = a.findUndeclaredStorage(s.Component)
 		}
 	}
 

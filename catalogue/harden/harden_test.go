@@ -142,7 +142,7 @@ func TestCodeThatKeepsFilesIsSuspect(t *testing.T) {
 		}))
 
 		must(t, err)
-		if got := (Application{Dir: ws.Dir(), Snapshot: ws.Snapshot()}).suspect("Web"); got != want {
+		if got := (Application{Dir: ws.Dir(), Snapshot: ws.Snapshot()}).findUndeclaredStorage("Web"); got != want {
 			t.Errorf("%s: %q", recipe, got)
 		}
 	}

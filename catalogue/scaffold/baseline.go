@@ -97,7 +97,7 @@ func readBaseline(model string) (b baseline, err error) {
 }
 
 // fileTexts returns the text of each generated file by its name.
-func (b baseline) texts() map[string]string {
+func (b baseline) fileTexts() map[string]string {
 	texts := map[string]string{}
 	for name, lines := range b.Files {
 		texts[name] = strings.Join(lines, "\n")
@@ -107,11 +107,11 @@ func (b baseline) texts() map[string]string {
 
 // debianRelease returns the Debian release of the first run. The release never changes, because the data of a database
 // fit only one release.
-func (b baseline) debian() debian.Release {
+func (b baseline) debianRelease() debian.Release {
 	if b.Files == nil {
 		return debian.Newest
 	}
-	return debian.Numbered(properties.Parse(b.texts()[compose.TargetFile]).Value(debian.Key))
+	return debian.Numbered(properties.Parse(b.fileTexts()[compose.TargetFile]).Value(debian.Key))
 }
 
 func (b baseline) encode() string {
@@ -125,7 +125,7 @@ func (b baseline) encode() string {
 }
 
 // withOptions returns the choices of the previous run, updated with the user's new options.
-func (b baseline) with(root string, o InitOptions) (baseline, error) {
+func (b baseline) withOptions(root string, o InitOptions) (baseline, error) {
 	if o.Reset {
 		b = baseline{
 			Name:       b.Name,
@@ -198,5 +198,5 @@ func (b baseline) with(root string, o InitOptions) (baseline, error) {
 	if err != nil && len(b.From) == 0 {
 		return b, err
 	}
-	return b.follow(root, listing)
+	return b.withListing(root, listing)
 }

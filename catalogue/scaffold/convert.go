@@ -37,30 +37,30 @@ func isManifest(name string) bool {
 }
 
 // lookupEnvFunc returns a variable of the shell.
-type lookup = func(name string) (string, bool)
+type lookupEnvFunc = func(name string) (string, bool)
 
 // convert converts the files of the project into an application, using the choices in b.
-func (b baseline) convert(ctx context.Context, root string, env lookup) (*compose.Application, error) {
-	from := compose.Source{
+func (b baseline) convert(ctx context.Context, root string, env lookupEnvFunc) (*compose.Application, error) {
+	source := compose.Source{
 		Root:      root,
 		Model:     filepath.Join(root, workspace.ModelFolder),
 		LookupEnv: env,
 		Port:      b.Port,
 		Shared:    len(b.Packages) > 0,
 		Balancer:  b.Balancer,
-		Debian:    b.debian(),
+		Debian:    b.debianRelease(),
 	}
 
-	from.FixedPorts = !b.PortRanges
-	from.DotenvEverywhere = !b.LabDotenv
-	from.RedisDumpsOnly = !b.AppendOnly
+	source.FixedPorts = !b.PortRanges
+	source.DotenvEverywhere = !b.LabDotenv
+	source.RedisDumpsOnly = !b.AppendOnly
 
 	names := b.From
 	manifest := ""
 	switch {
 	case len(b.listed) > 0:
 		names = b.listed
-		from.Listed = true
+		source.Listed = true
 	case len(names) == 0:
 		names = strings.Fields(compose.FindUsual(root))
 	case len(names) == 1 && isManifest(names[0]):
@@ -72,19 +72,19 @@ func (b baseline) convert(ctx context.Context, root string, env lookup) (*compos
 	}
 
 	for _, name := range names {
-		from.Files = append(from.Files, filepath.Join(root, filepath.FromSlash(name)))
+		source.Files = append(source.Files, filepath.Join(root, filepath.FromSlash(name)))
 	}
 
 	choseComposeFile := len(b.From) > 0 && len(names) > 0 && !compose.IsDockerfile(names[0])
 	if b.Format != plainFormat && !choseComposeFile {
-		from.Describe = func(dockerfile string) (*compose.Program, error) {
-			return b.describe(ctx, root, manifest, dockerfile)
+		source.Describe = func(dockerfile string) (*compose.Program, error) {
+			return b.detectProgram(ctx, root, manifest, dockerfile)
 		}
 	}
 
-	app, err := compose.ReadFrom(ctx, from, b.Name)
+	app, err := compose.ReadFrom(ctx, source, b.Name)
 	if errors.Is(err, detect.ErrNoProgram) {
-		return nil, nothingToConvert(root)
+		return nil, noProgramError(root)
 	}
 
 	return app, err
@@ -92,7 +92,7 @@ func (b baseline) convert(ctx context.Context, root string, env lookup) (*compos
 
 // detectProgram detects the program of a project. If the project has a Dockerfile, it only detects the services that
 // the program needs.
-func (b baseline) describe(ctx context.Context, root, manifest, dockerfile string) (*compose.Program, error) {
+func (b baseline) detectProgram(ctx context.Context, root, manifest, dockerfile string) (*compose.Program, error) {
 	files, err := gitfiles.Files(ctx, root, workspace.ModelFolder)
 	if err != nil && dockerfile == "" { // the project's own Dockerfile has no such limits
 		return nil, err
@@ -113,8 +113,8 @@ func (b baseline) describe(ctx context.Context, root, manifest, dockerfile strin
 		Local:    b.Local,
 	}
 
-	choices.Debian = b.debian()
-	choices.Volumes = b.volumes()
+	choices.Debian = b.debianRelease()
+	choices.Volumes = b.volumeNames()
 	p := &compose.Program{Project: detect.NewProject(os.DirFS(root), names, choices), Dockerfile: dockerfile}
 
 	if dockerfile != "" {
@@ -135,7 +135,7 @@ func (b baseline) describe(ctx context.Context, root, manifest, dockerfile strin
 const maxCandidates = 6
 
 // noProgramError returns the error for a folder without a program, with advice on what to do instead.
-func nothingToConvert(root string) error {
+func noProgramError(root string) error {
 	var projects []string
 	candidates := compose.Variants(root)
 	entries, _ := os.ReadDir(root) // the error below is true in any case

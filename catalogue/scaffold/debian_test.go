@@ -12,7 +12,7 @@ import (
 func TestInitKeepsTheReleaseOfItsFirstRun(t *testing.T) {
 	root := filepath.Join(t.TempDir(), "shop")
 	files := map[string]string{"Procfile": "web: gunicorn app:app\n", "requirements.txt": "gunicorn\n", "app.py": "\n"}
-	if err := writeAll(root, files); err != nil {
+	if err := writeFiles(root, files); err != nil {
 		t.Fatal(err)
 	}
 
@@ -39,7 +39,7 @@ func TestInitKeepsTheReleaseOfItsFirstRun(t *testing.T) {
 	for _, name := range []string{compose.TargetFile, "Dockerfile", baselineFile} {
 		text, _ := os.ReadFile(filepath.Join(first.Model, name))
 		old := previous.Replace(string(text))
-		if err := first.replace(name, old); err != nil || old == string(text) {
+		if err := first.updateFile(name, old); err != nil || old == string(text) {
 			t.Fatalf("%s does not name Debian 13: %v", name, err)
 		}
 	}

@@ -39,7 +39,7 @@ volumes: {data: {}}
 				return d
 			}
 
-			must(writeAll(root, files))
+			must(writeFiles(root, files))
 			d := initialised()
 			must(d.AddOwn(ctx, edit.Own{Command: "python3 app.py work", Needs: []string{"redis"}}))
 			must(d.SetCount(ctx, "web", 2))

@@ -40,17 +40,17 @@ func Empty(dir string) error {
 }
 
 func createEmpty(dir, name string) error {
-	return create(dir, name, func(tmp string) error {
-		if err := writeAll(tmp, emptyFiles); err != nil {
+	return createAtomically(dir, name, func(tmp string) error {
+		if err := writeFiles(tmp, emptyFiles); err != nil {
 			return err
 		}
-		return claim(tmp, "empty", name)
+		return personalizeSample(tmp, "empty", name)
 	})
 }
 
 // addEmpty adds the folders of an empty model to an existing folder.
 func addEmpty(dir string) error {
-	for _, name := range append([]string{"scheduler"}, folders...) {
+	for _, name := range append([]string{"scheduler"}, modelFolders...) {
 		if _, err := os.Lstat(filepath.Join(dir, name)); !errors.Is(err, fs.ErrNotExist) {
 			return i18n.Errorf("it has %s already, a name that the model needs; "+
 				"roboconf init keeps the model in a folder of its own", name)

@@ -87,7 +87,7 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 		return nil, err
 	}
 
-	p.baseline, err = old.with(root, o)
+	p.baseline, err = old.withOptions(root, o)
 	if err != nil {
 		return nil, err
 	}
@@ -97,7 +97,7 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 		return nil, err
 	}
 
-	if err := o.check(p.App); err != nil {
+	if err := o.checkApplied(p.App); err != nil {
 		return nil, err
 	}
 
@@ -114,24 +114,24 @@ func PlanInit(ctx context.Context, root string, o InitOptions) (*Plan, error) {
 		return p, nil
 	}
 
-	return p, p.merge(old.texts(), textsOf(p.App))
+	return p, p.planChanges(old.fileTexts(), fileTexts(p.App))
 }
 
 // checkApplied returns an error if the user made a choice that does not apply to the converted application.
-func (o InitOptions) check(app *compose.Application) error {
-	built := app.Language != "" || slices.ContainsFunc(app.Sources, compose.IsDockerfile)
+func (o InitOptions) checkApplied(app *compose.Application) error {
+	isProgram := app.Language != "" || slices.ContainsFunc(app.Sources, compose.IsDockerfile)
 	balancer, _ := compose.ParseBalancer(o.Balancer) // the baseline has checked it
 	balancerIgnored := balancer != compose.NoBalancer && balancer != app.Balancer
 	hasDockerfileOptions := o.Start+o.App != "" || len(o.Keep) > 0
 
 	switch {
-	case balancerIgnored && !built:
+	case balancerIgnored && !isProgram:
 		return i18n.Errorf("--balancer is not for the services of %s", app.Sources[0])
 	case balancerIgnored:
 		return i18n.Errorf("--balancer is for a program with one HTTP port, and %s describes none", app.Sources[0])
-	case o.Port != 0 && !built:
+	case o.Port != 0 && !isProgram:
 		return i18n.Errorf("--port is for a program; %s names its ports itself", app.Sources[0])
-	case len(o.Needs) > 0 && !built:
+	case len(o.Needs) > 0 && !isProgram:
 		return i18n.Errorf("--needs is for a program; %s names its services itself", app.Sources[0])
 	case hasDockerfileOptions && app.Language == "":
 		return i18n.Errorf("--start, --app and --keep are for a generated Dockerfile, and the project has %s",
@@ -153,7 +153,7 @@ func (p *Plan) planPackages(old baseline) {
 			p.baseline.Local[b.Service] = *b.Local
 		}
 
-		wantedAgain := slices.Contains(p.baseline.Needs, b.Service) && !p.has(b.Service)
+		wantedAgain := slices.Contains(p.baseline.Needs, b.Service) && !p.hasPackage(b.Service)
 		if b.Server == "" && (wantedAgain || !slices.Contains(old.Packages, b.Service)) {
 			p.packages = append(p.packages, b.Service)
 		}
@@ -165,7 +165,7 @@ func (p *Plan) planPackages(old baseline) {
 		isNeeded := slices.ContainsFunc(p.App.Bindings, func(b compose.Binding) bool {
 			return b.Service == s && !b.Added
 		})
-		if !isNeeded && p.has(s) {
+		if !isNeeded && p.hasPackage(s) {
 			p.Conflicts = append(p.Conflicts,
 				i18n.Textf("%s stays with its data, though the program no longer gets it; "+
 					"to remove it: roboconf packages remove %[1]s", s))
@@ -173,7 +173,7 @@ func (p *Plan) planPackages(old baseline) {
 	}
 }
 
-func (p *Plan) has(s detect.Service) bool {
+func (p *Plan) hasPackage(s detect.Service) bool {
 	_, err := os.Stat(filepath.Join(p.Model, packages.Dir, string(s)))
 	return err == nil
 }
@@ -218,14 +218,14 @@ func (p *Plan) addPackages(ctx context.Context, dir string) error {
 // the baseline is written last, so that another run completes an interrupted run.
 func (p *Plan) Apply(ctx context.Context) error {
 	if p.New {
-		if err := p.create(ctx); err != nil {
+		if err := p.createModel(ctx); err != nil {
 			return i18n.Errorf("create %s: %w", p.Model, err)
 		}
 		return nil
 	}
 
 	for _, c := range p.Changes {
-		if err := p.replace(c.Name, c.After); err != nil {
+		if err := p.updateFile(c.Name, c.After); err != nil {
 			return err
 		}
 	}
@@ -238,27 +238,27 @@ func (p *Plan) Apply(ctx context.Context) error {
 		return nil
 	}
 
-	return p.replace(baselineFile, p.baseline.encode())
+	return p.updateFile(baselineFile, p.baseline.encode())
 }
 
-func (p *Plan) replace(name, text string) error {
+func (p *Plan) updateFile(name, text string) error {
 	file := filepath.Join(p.Model, filepath.FromSlash(name))
-	if err := replace(file, text); err != nil {
+	if err := writeOrRemove(file, text); err != nil {
 		return i18n.Errorf("update %s: %w", file, err)
 	}
 	return nil
 }
 
-func (p *Plan) create(ctx context.Context) error {
-	files := textsOf(p.App)
+func (p *Plan) createModel(ctx context.Context) error {
+	files := fileTexts(p.App)
 	files[baselineFile] = p.baseline.encode()
 	_ = os.Remove(p.Model) // the folder may exist and be empty
-	return create(p.Model, p.App.Name, func(tmp string) error {
-		for _, name := range folders {
+	return createAtomically(p.Model, p.App.Name, func(tmp string) error {
+		for _, name := range modelFolders {
 			_ = os.Remove(filepath.Join(tmp, name)) // version control would not keep empty folders
 		}
 
-		if err := writeAll(tmp, files); err != nil {
+		if err := writeFiles(tmp, files); err != nil {
 			return err
 		}
 
@@ -271,7 +271,7 @@ func (p *Plan) create(ctx context.Context) error {
 }
 
 // writeOrRemove writes text to a file, or removes the file if text is empty.
-func replace(file, text string) error {
+func writeOrRemove(file, text string) error {
 	if text == "" {
 		err := os.Remove(file)
 		_ = os.Remove(filepath.Dir(file)) // the folder stays if it contains other files
@@ -287,7 +287,7 @@ func replace(file, text string) error {
 
 // Outdated returns the reason why a model that init wrote no longer matches its project. It returns "" if the model
 // still matches, or if init did not write it.
-func Outdated(ctx context.Context, model string, env lookup) i18n.Text {
+func Outdated(ctx context.Context, model string, env lookupEnvFunc) i18n.Text {
 	b, err := readBaseline(model)
 	root := workspace.RootOf(model)
 	if err != nil || root == "" {
@@ -295,7 +295,7 @@ func Outdated(ctx context.Context, model string, env lookup) i18n.Text {
 	}
 
 	listing, _ := compose.OwnListing(root, env) // the conversion reports a .env that cannot be read
-	b, err = b.follow(root, listing)
+	b, err = b.withListing(root, listing)
 	generated := b.Files["Dockerfile"] != nil
 
 	// The model may have replaced the files from which it was converted.
@@ -311,11 +311,11 @@ func Outdated(ctx context.Context, model string, env lookup) i18n.Text {
 	switch {
 	case err != nil:
 		return i18n.Textf("the files of the project changed, and cannot be converted now (%v)", err)
-	case maps.Equal(textsOf(app), b.texts()):
+	case maps.Equal(fileTexts(app), b.fileTexts()):
 		return ""
 	case app.Language != "": // the source code affects the model too
 		return i18n.Textf("the model no longer matches the files of the project, in %s",
-			strings.Join(merge.Changed(b.texts(), textsOf(app)), ", "))
+			strings.Join(merge.Changed(b.fileTexts(), fileTexts(app)), ", "))
 	}
 	return i18n.Textf("the model no longer matches %s", i18n.Join(" and ", i18n.RawAll(app.Sources)...))
 }

@@ -10,7 +10,7 @@ import (
 //
 // The files that a shell has selected are remembered. Otherwise the next command in another terminal would report the
 // model as outdated, and offer to remove the services of these files.
-func (b baseline) follow(root string, listing compose.Listing) (baseline, error) {
+func (b baseline) withListing(root string, listing compose.Listing) (baseline, error) {
 	if len(b.From) > 0 {
 		b.ShellFiles = nil
 		return b, nil

@@ -24,13 +24,13 @@ func composeProject(t *testing.T, more map[string]string) string {
 	maps.DeleteFunc(files, func(_, text string) bool { return text == "" })
 
 	root := filepath.Join(t.TempDir(), "shop")
-	if err := writeAll(root, files); err != nil {
+	if err := writeFiles(root, files); err != nil {
 		t.Fatal(err)
 	}
 	return root
 }
 
-func shellWith(variables map[string]string) lookup {
+func shellWith(variables map[string]string) lookupEnvFunc {
 	return func(name string) (string, bool) {
 		value, found := variables[name]
 		return value, found

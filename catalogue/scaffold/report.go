@@ -19,16 +19,16 @@ import (
 // Summary returns the lines that describe a conversion: its services, their mounts, and the findings.
 func Summary(app *compose.Application) []i18n.Text {
 	var b strings.Builder
-	var last []i18n.Text // the last column, which is translated
+	var lastColumn []i18n.Text // the last column, which is translated
 	w := tabwriter.NewWriter(&b, 0, 0, 2, ' ', 0)
 	for _, s := range app.Services {
 		from := s.Image
 		details := i18n.RawAll(s.Ports)
 
 		if s.Loads != "" {
-			from = shortened(loading(s).String())
+			from = truncateCommand(loadDescription(s).String())
 		} else if s.Command != "" {
-			from = shortened(s.Command)
+			from = truncateCommand(s.Command)
 		} else if s.Build != "" {
 			from = "build " + s.Build
 		}
@@ -43,25 +43,25 @@ func Summary(app *compose.Application) []i18n.Text {
 		}
 
 		fmt.Fprintf(w, "  %s\t%s\t\n", s.Name, strings.ReplaceAll(from, "\n", " "))
-		last = append(last, i18n.Join(", ", details...))
+		lastColumn = append(lastColumn, i18n.Join(", ", details...))
 	}
 
 	_ = w.Flush() // a builder does not fail
 
 	title := i18n.Textf("%s, from %s:", app.Name, i18n.Join(" and ", i18n.RawAll(app.Sources)...))
-	lines := []i18n.Text{i18n.Join(" ", title, toolsOf(app))}
-	for n, row := range strings.Split(b.String(), "\n")[:len(last)] {
-		if last[n] == "" {
+	lines := []i18n.Text{i18n.Join(" ", title, translatedTools(app))}
+	for n, row := range strings.Split(b.String(), "\n")[:len(lastColumn)] {
+		if lastColumn[n] == "" {
 			row = strings.TrimRight(row, " ")
 		}
 
 		cells := i18n.Raw(row)
-		load := loading(app.Services[n])
+		load := loadDescription(app.Services[n])
 		if before, after, ok := strings.Cut(row, load.String()); ok {
 			cells = i18n.Join("", i18n.Raw(before), load, i18n.Raw(after))
 		}
 
-		lines = append(lines, i18n.Join("", cells, last[n]))
+		lines = append(lines, i18n.Join("", cells, lastColumn[n]))
 	}
 
 	if app.StopsFirst {
@@ -72,7 +72,7 @@ func Summary(app *compose.Application) []i18n.Text {
 			i18n.Textf("%s keeps the port open during a change (to do without: --balancer none)", app.Balancer))
 	}
 
-	lines = append(lines, bindings(app)...)
+	lines = append(lines, bindingLines(app)...)
 	if len(app.Data) > 0 {
 		lines = append(lines, i18n.Textf("kept in volumes: %s", strings.Join(app.Data, ", ")))
 	}
@@ -92,7 +92,7 @@ func Summary(app *compose.Application) []i18n.Text {
 }
 
 // translatedTools returns the application's language and tools as a translatable list.
-func toolsOf(app *compose.Application) i18n.Text {
+func translatedTools(app *compose.Application) i18n.Text {
 	var tools []i18n.Text
 	for name := range strings.SplitSeq(app.Language, ", ") { // as the Dockerfile stores them
 		tools = append(tools, locale.Restore(name))
@@ -101,12 +101,12 @@ func toolsOf(app *compose.Application) i18n.Text {
 }
 
 // loadDescription describes a job that loads a file into an empty database.
-func loading(s compose.Service) i18n.Text {
+func loadDescription(s compose.Service) i18n.Text {
 	return i18n.Textf("load %s if there are no tables", s.Loads)
 }
 
 // truncateCommand shortens a command, so that its row fits on a screen of 80 columns.
-func shortened(command string) string {
+func truncateCommand(command string) string {
 	if runes := []rune(command); len(runes) > 56 {
 		return string(runes[:53]) + "..."
 	}
@@ -115,7 +115,7 @@ func shortened(command string) string {
 
 // bindingLines returns the lines that list the services of the program, with the reason and the variables for each
 // service.
-func bindings(app *compose.Application) (lines []i18n.Text) {
+func bindingLines(app *compose.Application) (lines []i18n.Text) {
 	title := i18n.Text("services:")
 	for _, b := range app.Bindings {
 		line := i18n.Raw("  " + cmp.Or(b.Server, string(b.Service)))
@@ -134,7 +134,7 @@ func bindings(app *compose.Application) (lines []i18n.Text) {
 }
 
 // maxNamedServices is the maximum number of services that one finding names.
-const namedServices = 4
+const maxNamedServices = 4
 
 // Findings returns a line for each thing that the conversion changed or left out. A finding that several services share
 // has the position of the first service. Findings that need an action by the user come last, next to the prompt.
@@ -144,29 +144,29 @@ func Findings(app *compose.Application) (lines []i18n.Text) {
 		services []string
 	}
 
-	var all []finding
+	var findings []finding
 	for _, n := range app.Notes {
-		at := slices.IndexFunc(all, func(f finding) bool { return f.Key == n.Key && f.Text == n.Text })
+		index := slices.IndexFunc(findings, func(f finding) bool { return f.Key == n.Key && f.Text == n.Text })
 
 		if n.Fate == compose.Kept || n.Fate == compose.Idle {
 			continue
 		}
 
-		if at < 0 {
-			at = len(all)
-			all = append(all, finding{Note: n})
+		if index < 0 {
+			index = len(findings)
+			findings = append(findings, finding{Note: n})
 		}
 
-		if n.Service != "" && !slices.Contains(all[at].services, n.Service) {
-			all[at].services = append(all[at].services, n.Service)
+		if n.Service != "" && !slices.Contains(findings[index].services, n.Service) {
+			findings[index].services = append(findings[index].services, n.Service)
 		}
 	}
 
 	var urgent []i18n.Text
-	for _, f := range all {
+	for _, f := range findings {
 		services := i18n.RawAll(f.services)
-		if more := len(f.services) - namedServices; more > 0 {
-			services = append(services[:namedServices], i18n.Textf("%d more", more))
+		if more := len(f.services) - maxNamedServices; more > 0 {
+			services = append(services[:maxNamedServices], i18n.Textf("%d more", more))
 		}
 
 		line := i18n.Join(": ", i18n.Raw(f.At.String()), i18n.Join(", ", services...), i18n.Raw(f.Key), f.Reason())
@@ -180,7 +180,7 @@ func Findings(app *compose.Application) (lines []i18n.Text) {
 	return append(lines, urgent...)
 }
 
-func readme(app *compose.Application) i18n.Text {
+func readmeText(app *compose.Application) i18n.Text {
 	return i18n.Textf("%s\n\nEach service is a component on its own machine. Its settings are in "+
 		"`graph/COMPONENT/recipe.properties`.\n\n    roboconf check .\n    roboconf sim .\n    roboconf up .\n\n"+
 		"## The conversion\n\n    %s\n", "# "+app.Name, i18n.Join("\n    ", Summary(app)...))

@@ -22,7 +22,7 @@ import (
 )
 
 // modelFolders are created in every new application.
-var folders = []string{"descriptor", "graph", "instances", "commands", "rules.autonomic", "probes"}
+var modelFolders = []string{"descriptor", "graph", "instances", "commands", "rules.autonomic", "probes"}
 
 // gitAttributes is the .gitattributes file of a new model. With core.autocrlf, git would otherwise give each colleague
 // different bytes, and so a different version of every recipe (gitattributes(5)).
@@ -80,18 +80,18 @@ func missingParents(dir string) []string {
 
 // Copy copies a sample into dir under the given application name. An empty name keeps the name of the sample.
 func Copy(dir string, sample samples.Sample, name string) error {
-	return create(dir, name, func(tmp string) error {
+	return createAtomically(dir, name, func(tmp string) error {
 		if err := copyFiles(tmp, sample.FS); err != nil || name == "" {
 			return err
 		}
-		return claim(tmp, sample.Name, name)
+		return personalizeSample(tmp, sample.Name, name)
 	})
 }
 
 // personalizeSample puts the application's name into the README title and the target IDs of a copied sample. Otherwise
 // all copies would share the IDs by which the manager knows their targets. As a new application, the copy also gets the
 // newest Debian.
-func claim(dir, sample, name string) error {
+func personalizeSample(dir, sample, name string) error {
 	files, err := filepath.Glob(filepath.Join(dir, "graph", "*", "target.properties"))
 	if err != nil {
 		return err
@@ -101,7 +101,7 @@ func claim(dir, sample, name string) error {
 	id = model.TargetID(id) // this leaves room for "-docker"
 
 	const containers = "\nhandler = docker\n"
-	names := strings.NewReplacer("id = "+sample+"-", "id = "+id+"-", "for the "+sample+" sample", "for "+name,
+	replacer := strings.NewReplacer("id = "+sample+"-", "id = "+id+"-", "for the "+sample+" sample", "for "+name,
 		"# "+sample+"\n", "# "+name+"\n",
 		containers+debian.Key+" = 12\n", containers+debian.Newest.Line(), containers, containers+debian.Newest.Line())
 	for _, file := range append(files, filepath.Join(dir, "README.md")) {
@@ -111,7 +111,7 @@ func claim(dir, sample, name string) error {
 		}
 
 		if err == nil {
-			err = os.WriteFile(file, []byte(names.Replace(string(text))), 0o644)
+			err = os.WriteFile(file, []byte(replacer.Replace(string(text))), 0o644)
 		}
 
 		if err != nil {
@@ -126,7 +126,7 @@ func claim(dir, sample, name string) error {
 var notInID = regexp.MustCompile(`[^a-z0-9]+`)
 
 // createAtomically fills and checks a temporary folder, then moves it to dir, so that an error leaves nothing behind.
-func create(dir, name string, fill func(dir string) error) error {
+func createAtomically(dir, name string, fill func(dir string) error) error {
 	if _, err := os.Lstat(dir); err == nil {
 		return i18n.Errorf("it already exists; choose another name")
 	} else if !errors.Is(err, fs.ErrNotExist) {
@@ -152,7 +152,7 @@ func create(dir, name string, fill func(dir string) error) error {
 	}
 
 	if name != "" {
-		if err := rename(tmp, name); err != nil {
+		if err := setAppName(tmp, name); err != nil {
 			return err
 		}
 	}
@@ -161,7 +161,7 @@ func create(dir, name string, fill func(dir string) error) error {
 }
 
 func makeFolders(dir string) error {
-	for _, name := range folders {
+	for _, name := range modelFolders {
 		if err := os.Mkdir(filepath.Join(dir, name), 0o755); err != nil {
 			return err
 		}
@@ -199,7 +199,7 @@ func copyFiles(dir string, from fs.FS) error {
 var nameLine = regexp.MustCompile(`(?m)^name = .*$`)
 
 // setAppName sets the name in the application's descriptor. It returns an error if the name is invalid.
-func rename(dir, name string) error {
+func setAppName(dir, name string) error {
 	file := filepath.Join(dir, "descriptor", "application.properties")
 	text, err := os.ReadFile(file)
 	if err != nil {
@@ -223,9 +223,9 @@ func rename(dir, name string) error {
 
 // FromCompose creates an application that was converted from Compose files. Its README contains the conversion report.
 func FromCompose(dir string, app *compose.Application, lang diag.Language) error {
-	files := textsOf(app)
-	files["README.md"] = locale.In(lang, readme(app))
-	if err := create(dir, app.Name, func(tmp string) error { return writeAll(tmp, files) }); err != nil {
+	files := fileTexts(app)
+	files["README.md"] = locale.In(lang, readmeText(app))
+	if err := createAtomically(dir, app.Name, func(tmp string) error { return writeFiles(tmp, files) }); err != nil {
 		return i18n.Errorf("create %s: %w", dir, err)
 	}
 
@@ -233,7 +233,7 @@ func FromCompose(dir string, app *compose.Application, lang diag.Language) error
 }
 
 // fileTexts returns the text of each file of an application by its name.
-func textsOf(app *compose.Application) map[string]string {
+func fileTexts(app *compose.Application) map[string]string {
 	texts := map[string]string{}
 	for _, f := range app.Files {
 		texts[f.Name] = f.Text
@@ -241,7 +241,7 @@ func textsOf(app *compose.Application) map[string]string {
 	return texts
 }
 
-func writeAll(dir string, files map[string]string) error {
+func writeFiles(dir string, files map[string]string) error {
 	for name, text := range files { // the order does not matter, because the names differ
 		to := filepath.Join(dir, filepath.FromSlash(name))
 		if err := errors.Join(os.MkdirAll(filepath.Dir(to), 0o755), os.WriteFile(to, []byte(text), 0o644)); err != nil {

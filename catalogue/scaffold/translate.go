@@ -13,7 +13,7 @@ import (
 
 // translatedPatterns match the files of a new application that may contain generated comments. Packages are left out,
 // because the lock file has their checksums.
-var commented = strings.Fields(`.gitattributes README.md packages.lock *Dockerfile* descriptor/* graph/* graph/*/*
+var translatedPatterns = strings.Fields(`.gitattributes README.md packages.lock *Dockerfile* descriptor/* graph/* graph/*/*
 	instances/* commands/* rules.autonomic/* probes/* scenarios/*`)
 
 // Translate translates the generated comments of a newly created application.
@@ -22,7 +22,7 @@ func Translate(dir string, lang diag.Language) error {
 		return nil
 	}
 
-	for _, pattern := range commented {
+	for _, pattern := range translatedPatterns {
 		names, _ := fs.Glob(os.DirFS(dir), pattern) // the patterns are valid
 		for _, name := range names {
 			if err := translateFile(filepath.Join(dir, name), lang); err != nil {

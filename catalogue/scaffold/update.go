@@ -13,10 +13,10 @@ import (
 
 // planChanges merges the difference between the previously and the newly generated files into the user's files, and
 // records the resulting changes and conflicts.
-func (p *Plan) merge(before, now map[string]string) error {
-	for _, name := range merge.Changed(before, now) {
+func (p *Plan) planChanges(before, after map[string]string) error {
+	for _, name := range merge.Changed(before, after) {
 		file := filepath.Join(p.Model, filepath.FromSlash(name))
-		own, form, err := textfile.ReadFile(file)
+		current, form, err := textfile.ReadFile(file)
 		if err == nil {
 			err = form.Err()
 		}
@@ -25,9 +25,9 @@ func (p *Plan) merge(before, now map[string]string) error {
 			return i18n.Errorf("read %s: %w", file, err)
 		}
 
-		merged, conflicts := merge.File(name, before[name], own, now[name])
-		if merged != own {
-			p.Changes = append(p.Changes, Change{name, own, merged})
+		merged, conflicts := merge.File(name, before[name], current, after[name])
+		if merged != current {
+			p.Changes = append(p.Changes, Change{name, current, merged})
 		}
 
 		for _, conflict := range conflicts {

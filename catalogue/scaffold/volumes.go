@@ -12,9 +12,9 @@ import (
 )
 
 // volumeNames returns the names of the volumes that init generated last, keyed by their folder in the container.
-func (b baseline) volumes() map[string]string {
+func (b baseline) volumeNames() map[string]string {
 	names := map[string]string{}
-	texts := b.texts()
+	texts := b.fileTexts()
 	for _, file := range slices.Sorted(maps.Keys(texts)) {
 		if path.Base(file) != load.RecipeFile {
 			continue

@@ -12,7 +12,7 @@ import (
 )
 
 // projectNameForFolder returns the name that Compose gives to a project in dir by default.
-func folderProject(dir string) string {
+func projectNameForFolder(dir string) string {
 	return cmp.Or(loader.NormalizeProjectName(filepath.Base(dir)), "app")
 }
 
@@ -21,7 +21,7 @@ func folderProject(dir string) string {
 func applicationName(project, dir string) string {
 	folder := filepath.Base(dir)
 	lostLetters := strings.ContainsFunc(folder, func(r rune) bool { return r > unicode.MaxASCII })
-	if !lostLetters || project != folderProject(dir) {
+	if !lostLetters || project != projectNameForFolder(dir) {
 		return project
 	}
 

@@ -51,7 +51,7 @@ func (c *conversion) chooseBalancer(web string) {
 
 	if b != NoBalancer && len(s.Ports) == 1 && s.Ports[0].Protocol == "" {
 		c.app.Balancer = b
-		c.program.balanced = web
+		c.program.balancedProcess = web
 		c.app.StopsFirst = slices.ContainsFunc(s.Volumes, mayHoldDatabase)
 	}
 }
@@ -63,11 +63,11 @@ func mayHoldDatabase(v types.ServiceVolumeConfig) bool {
 
 // publishPorts sets the recipe key through which clients reach a service.
 func (c *conversion) publishPorts(s *service) {
-	s.backend = c.program != nil && c.program.balanced == s.Name
-	if s.backend {
-		s.put(image.KeyWeb, strconv.Itoa(s.port))
+	s.isBackend = c.program != nil && c.program.balancedProcess == s.Name
+	if s.isBackend {
+		s.setKey(image.KeyWeb, strconv.Itoa(s.port))
 	} else {
-		s.set(image.KeyPorts, list(s.published))
+		s.setNonEmpty(image.KeyPorts, formatList(s.publishedPorts))
 	}
 }
 
@@ -87,7 +87,7 @@ instance of %s {
 `
 
 // balancerDefinitions returns the graph and instance definitions of the balancer in front of a service.
-func (c *conversion) balancerOf(web *service) (graph, instances string) {
+func (c *conversion) balancerDefinitions(web *service) (graph, instances string) {
 	isTaken := func(name string) bool {
 		return slices.ContainsFunc(c.services, func(s *service) bool {
 			return name == s.instance || name == s.machine || name == s.component

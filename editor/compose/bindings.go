@@ -34,14 +34,14 @@ const ProgramComponent = "Program"
 
 // setProgramVariables sets the variables of the program's description on the template service. Values from the shell
 // and from .env take precedence.
-func (c *conversion) setVariables(like *types.ServiceConfig) {
+func (c *conversion) setProgramVariables(base *types.ServiceConfig) {
 	p := c.program
 	for _, name := range sortedKeys(p.Env) {
-		value := literal(p.Env[name])
+		value := escapeDollars(p.Env[name])
 		if strings.HasPrefix(p.Env[name], detect.Secret) {
 			p.secrets = append(p.secrets, name)
 		} else {
-			like.Environment[name] = new("${" + name + ":-" + value + "}")
+			base.Environment[name] = new("${" + name + ":-" + value + "}")
 		}
 	}
 }
@@ -50,21 +50,21 @@ func (c *conversion) setVariables(like *types.ServiceConfig) {
 func (c *conversion) shareSecrets() {
 	var owner *service
 	for _, name := range c.program.processes {
-		s := c.named(name)
+		s := c.findService(name)
 		for _, secret := range c.program.secrets {
 			variable := secret
 			if owner == nil {
 				s.secrets = append(s.secrets, secret)
 			} else {
 				variable = owner.component + "_0_" + secret
-				s.variables = append(s.variables, owner.component+"."+secret)
+				s.importedVariables = append(s.importedVariables, owner.component+"."+secret)
 			}
 
-			rest := literal(strings.TrimPrefix(c.program.Env[secret], detect.Secret))
-			s.Environment[secret] = new(c.fill("${" + secret + ":-{{" + variable + "}}" + rest + "}"))
+			rest := escapeDollars(strings.TrimPrefix(c.program.Env[secret], detect.Secret))
+			s.Environment[secret] = new(c.markAgentTemplate("${" + secret + ":-{{" + variable + "}}" + rest + "}"))
 		}
 
-		if owner == nil && s.copies > 0 {
+		if owner == nil && s.replicas > 0 {
 			owner = s
 		}
 	}
@@ -73,7 +73,7 @@ func (c *conversion) shareSecrets() {
 // serverImages describes the images that provide a service, following their pages on Docker Hub. Each entry has the URL
 // scheme and the port. The other parts of the URL are lists separated by spaces: the variables of the image, then the
 // default value.
-var servers = map[detect.Service]struct{ scheme, port, user, password, database string }{
+var serverImages = map[detect.Service]struct{ scheme, port, user, password, database string }{
 	detect.PostgreSQL: {
 		"postgresql", "5432", "POSTGRES_USER postgres", "POSTGRES_PASSWORD ", "POSTGRES_DB POSTGRES_USER postgres",
 	},
@@ -93,10 +93,10 @@ var servers = map[detect.Service]struct{ scheme, port, user, password, database 
 }
 
 // providedService returns what a service of the Compose file provides, or "" if it is not a known server.
-func (c *conversion) serviceOf(s types.ServiceConfig) detect.Service {
-	name, _, _ := strings.Cut(path.Base(c.resolve(s.Image)), ":")
+func (c *conversion) providedService(s types.ServiceConfig) detect.Service {
+	name, _, _ := strings.Cut(path.Base(c.resolveVariables(s.Image)), ":")
 	provided, _ := detect.ServiceNamed(name) // "" for other images
-	if _, known := servers[provided]; !known {
+	if _, known := serverImages[provided]; !known {
 		return ""
 	}
 
@@ -110,8 +110,8 @@ func (c *conversion) addMissingProgram() error {
 		mountsCode := slices.ContainsFunc(s.Volumes, func(v types.ServiceVolumeConfig) bool {
 			return v.Type == types.VolumeTypeBind
 		})
-		isServer := c.serviceOf(s) != ""
-		mayBeProgram := !isServer && (mountsCode || !isCompanion(c.resolve(s.Image)))
+		isServer := c.providedService(s) != ""
+		mayBeProgram := !isServer && (mountsCode || !isDeveloperTool(c.resolveVariables(s.Image)))
 		if s.Build != nil || mayBeProgram {
 			return nil
 		}
@@ -140,19 +140,19 @@ func (c *conversion) addMissingProgram() error {
 }
 
 // isDeveloperTool reports whether an image is a tool that developers commonly run beside their servers.
-func isCompanion(image string) bool {
+func isDeveloperTool(image string) bool {
 	tools := strings.Fields("admin mailhog mailpit mailcatcher maildev mongo-express redisinsight minio elasticsearch")
 	return slices.ContainsFunc(tools, func(word string) bool { return strings.Contains(image, word) })
 }
 
 // bindServices connects the program to the services that it needs. Each service comes from the Compose file, from an
 // added image, or from a package.
-func (c *conversion) bindServices(like *types.ServiceConfig) error {
+func (c *conversion) bindServices(base *types.ServiceConfig) error {
 	p := c.program
 	for _, need := range p.Needs {
 		b := Binding{Need: need}
 		for _, name := range slices.Backward(sortedKeys(c.project.Services)) {
-			if c.serviceOf(c.project.Services[name]) == need.Service {
+			if c.providedService(c.project.Services[name]) == need.Service {
 				b.Server = name
 			}
 		}
@@ -162,19 +162,19 @@ func (c *conversion) bindServices(like *types.ServiceConfig) error {
 			b.Server = c.addServer(need.Service, *cmp.Or(need.Local, &detect.Local{}))
 		}
 
-		value := func(text string) string { return c.fill(need.Service.Imported(text)) }
+		fillPlaceholders := func(text string) string { return c.markAgentTemplate(need.Service.Imported(text)) }
 		if b.Server == "" {
 			p.facets = append(p.facets, need.Service.Facet())
 		} else {
-			value = c.served(need.Service, c.project.Services[b.Server])
-			like.DependsOn[b.Server] = types.ServiceDependency{Condition: types.ServiceConditionHealthy, Required: true}
+			fillPlaceholders = c.placeholderFiller(need.Service, c.project.Services[b.Server])
+			base.DependsOn[b.Server] = types.ServiceDependency{Condition: types.ServiceConditionHealthy, Required: true}
 			c.relayServer(&b)
 		}
 
 		variables := p.Bindings(p.Project, need.Service)
 		b.Variables = sortedKeys(variables)
 		for _, name := range b.Variables {
-			like.Environment[name] = new(value(variables[name]))
+			base.Environment[name] = new(fillPlaceholders(variables[name]))
 		}
 
 		if need.Schema != "" {
@@ -183,10 +183,10 @@ func (c *conversion) bindServices(like *types.ServiceConfig) error {
 				return err
 			}
 
-			c.file(schemaFile, text)
-			p.schema = &process{name: detect.SchemaProcess, loads: need.Schema, variables: types.MappingWithEquals{}}
+			c.addFile(schemaFile, text)
+			p.schema = &process{name: detect.SchemaProcess, sqlFile: need.Schema, variables: types.MappingWithEquals{}}
 			for name, text := range need.Service.SchemaVariables() { // the order does not matter
-				p.schema.variables[name] = new(value(text))
+				p.schema.variables[name] = new(fillPlaceholders(text))
 			}
 		}
 
@@ -197,8 +197,8 @@ func (c *conversion) bindServices(like *types.ServiceConfig) error {
 }
 
 // placeholderFiller returns a function that fills the placeholders of a binding with the settings of a server.
-func (c *conversion) served(provided detect.Service, s types.ServiceConfig) func(string) string {
-	server := servers[provided]
+func (c *conversion) placeholderFiller(provided detect.Service, s types.ServiceConfig) func(string) string {
+	server := serverImages[provided]
 
 	setting := func(list string) string {
 		names := strings.Split(list, " ")
@@ -225,17 +225,17 @@ func (c *conversion) served(provided detect.Service, s types.ServiceConfig) func
 		return strings.ReplaceAll(url.QueryEscape(strings.ReplaceAll(parts[part], "$$", "$")), "+", "%20")
 	}
 
-	whole := server.scheme + "://{host}:{port}/{database}"
+	urlPattern := server.scheme + "://{host}:{port}/{database}"
 	if parts["user"] != "" {
-		whole = server.scheme + "://{user}:{password}@{host}:{port}/{database}"
+		urlPattern = server.scheme + "://{user}:{password}@{host}:{port}/{database}"
 	}
 
 	if provided == detect.MongoDB && parts["user"] != "" {
-		whole += "?authSource=admin"
+		urlPattern += "?authSource=admin"
 	}
 
 	return func(text string) string {
-		text = strings.ReplaceAll(text, "{url}", whole)
+		text = strings.ReplaceAll(text, "{url}", urlPattern)
 		return detect.Fill(text, func(part string) string {
 			if strings.Contains(text, "://") && (part == "user" || part == "password") {
 				return escaped(part)
@@ -248,7 +248,7 @@ func (c *conversion) served(provided detect.Service, s types.ServiceConfig) func
 // ServerURL returns the URL of a server whose image runs on host with the given variables. It returns "" if the server
 // is not known.
 func ServerURL(provided detect.Service, host string, variables map[string]string) string {
-	if _, known := servers[provided]; !known {
+	if _, known := serverImages[provided]; !known {
 		return ""
 	}
 
@@ -260,5 +260,5 @@ func ServerURL(provided detect.Service, host string, variables map[string]string
 		s.Environment[name] = &value
 	}
 
-	return new(conversion).served(provided, s)("{url}")
+	return new(conversion).placeholderFiller(provided, s)("{url}")
 }

@@ -61,7 +61,7 @@ type Source struct {
 }
 
 // withAbsoluteFolders returns the source with Root and Model made absolute. dir is the folder of the first file.
-func (s Source) withFolders(dir string) (_ Source, err error) {
+func (s Source) withAbsoluteFolders(dir string) (_ Source, err error) {
 	s.Root, err = filepath.Abs(cmp.Or(s.Root, dir))
 	if err == nil {
 		s.Model, err = filepath.Abs(cmp.Or(s.Model, s.Root))
@@ -70,8 +70,8 @@ func (s Source) withFolders(dir string) (_ Source, err error) {
 }
 
 // displayBase returns the folder to which the file names in notes are relative: Root if it contains dir, otherwise dir.
-func (s Source) shownFrom(dir string) string {
-	if filepath.IsLocal(relative(s.Root, dir)) {
+func (s Source) displayBase(dir string) string {
+	if filepath.IsLocal(relativePath(s.Root, dir)) {
 		return s.Root
 	}
 	return dir
@@ -134,14 +134,14 @@ type Note struct {
 	// At is where the key is written.
 	At Position
 
-	words i18n.Text
+	reason i18n.Text
 }
 
 // Reason returns Text as a value that can be translated.
-func (n Note) Reason() i18n.Text { return cmp.Or(n.words, i18n.Raw(n.Text)) }
+func (n Note) Reason() i18n.Text { return cmp.Or(n.reason, i18n.Raw(n.Text)) }
 
 // whitespace matches the runs of white space that a note collapses, because values may span several lines.
-var blanks = regexp.MustCompile(`\s+`)
+var whitespace = regexp.MustCompile(`\s+`)
 
 // Fate says how a part of a Compose file was converted.
 type Fate string
@@ -173,26 +173,26 @@ func ReadFrom(ctx context.Context, from Source, name string) (*Application, erro
 	case len(from.Files) == 0 && from.Describe != nil:
 		return readProgram(from, "", name)
 	case len(from.Files) > 1 && slices.ContainsFunc(from.Files, IsDockerfile):
-		return nil, i18n.Errorf("read %s: %w", strings.Join(from.Files, ", "), errSeveral)
+		return nil, i18n.Errorf("read %s: %w", strings.Join(from.Files, ", "), errDockerfileNotAlone)
 	case slices.ContainsFunc(from.Files, IsDockerfile):
 		return readProgram(from, from.Files[0], name)
 	}
 
-	r, err := open(from)
+	r, err := newReader(from)
 	if err != nil {
 		return nil, err
 	}
 
-	project, err := r.load(ctx)
+	project, err := r.loadProject(ctx)
 	if err != nil {
 		return nil, err
 	}
 	if len(project.Services) == 0 {
-		return nil, i18n.Errorf("read %s: it has no service", r.names())
+		return nil, i18n.Errorf("read %s: it has no service", r.fileNames())
 	}
 
 	c := newConversion(r, project, name)
-	c.noteFiles()
+	c.noteUnreadFiles()
 	c.noteVariables()
 
 	if err := c.addMissingProgram(); err != nil {
@@ -205,26 +205,26 @@ func ReadFrom(ctx context.Context, from Source, name string) (*Application, erro
 // conversion holds the state of the conversion of one project.
 type conversion struct {
 	*reader
-	project  *types.Project
-	services []*service // sorted by name
-	program  *program   // nil if the Compose files describe everything
-	app      *Application
-	refused  error // the first setting that Compose would refuse when starting a service
+	project    *types.Project
+	services   []*service // sorted by name
+	program    *program   // nil if the Compose files describe everything
+	app        *Application
+	refusalErr error // the first setting that Compose would refuse when starting a service
 	// agentTemplates holds the values of variables in which the conversion itself has written {{name}}.
-	filled map[string]bool
+	agentTemplates map[string]bool
 }
 
 func newConversion(r *reader, project *types.Project, name string) *conversion {
 	app := &Application{Name: cmp.Or(name, applicationName(project.Name, r.dir))}
 	for _, f := range r.details.ConfigFiles {
-		app.Sources = append(app.Sources, r.lines.shown(f.Filename))
+		app.Sources = append(app.Sources, r.lines.displayName(f.Filename))
 	}
-	return &conversion{reader: r, project: project, app: app, filled: map[string]bool{}}
+	return &conversion{reader: r, project: project, app: app, agentTemplates: map[string]bool{}}
 }
 
 func (c *conversion) run() (*Application, error) {
 	c.nameServices()
-	c.count()
+	c.countReplicas()
 
 	for _, s := range c.services {
 		c.readDependencies(s)
@@ -237,24 +237,24 @@ func (c *conversion) run() (*Application, error) {
 	}
 
 	for _, s := range c.services {
-		c.convert(s)
+		c.convertService(s)
 	}
 
-	if c.refused != nil {
-		return nil, c.refused
+	if c.refusalErr != nil {
+		return nil, c.refusalErr
 	}
 
-	c.noteFields(nil, ofFile, "", reflect.ValueOf(*c.project))
+	c.convertFields(nil, topLevelTreatments, "", reflect.ValueOf(*c.project))
 	c.noteNetworks()
 
 	if !slices.ContainsFunc(c.services, func(s *service) bool { return s.keys[image.KeyVariableFiles] != "" }) {
-		for _, name := range sortedKeys(c.foreign) {
-			c.noteForeign(c.lines.variable(name), name)
+		for _, name := range sortedKeys(c.includeOnlyVars) {
+			c.noteIncludedVariable(c.lines.findVariable(name), name)
 		}
 	}
 
 	slices.SortStableFunc(c.app.Notes, func(a, b Note) int { return strings.Compare(a.Service, b.Service) })
-	c.write()
+	c.generateFiles()
 	slices.SortFunc(c.app.Files, func(a, b source.File) int { return strings.Compare(a.Name, b.Name) })
 
 	return c.app, nil
@@ -262,14 +262,16 @@ func (c *conversion) run() (*Application, error) {
 
 // note adds a note to the report, positioned at the line of a key. service is "" for a top-level key.
 func (c *conversion) note(service string, fate Fate, key string, format i18n.Text, args ...any) {
-	c.noteAt(c.lines.find(service, key), service, fate, key, format, args...)
+	c.noteAt(c.lines.findKey(service, key), service, fate, key, format, args...)
 }
 
 // noteAt adds a note with the given position to the report, unless the report already has it.
 func (c *conversion) noteAt(at Position, service string, fate Fate, key string, format i18n.Text, args ...any) {
-	text := i18n.Textf(format, args...).MapRaw(func(value string) string { return blanks.ReplaceAllString(value, " ") })
+	text := i18n.Textf(format, args...).MapRaw(func(value string) string {
+		return whitespace.ReplaceAllString(value, " ")
+	})
 	words := strings.Fields(text.String())
-	n := Note{Service: service, Fate: fate, Key: key, Text: strings.Join(words, " "), At: at, words: text}
+	n := Note{Service: service, Fate: fate, Key: key, Text: strings.Join(words, " "), At: at, reason: text}
 	if !slices.Contains(c.app.Notes, n) {
 		c.app.Notes = append(c.app.Notes, n)
 	}
@@ -277,10 +279,10 @@ func (c *conversion) noteAt(at Position, service string, fate Fate, key string, 
 
 // refuse makes the conversion fail because of a key. For a service without instances, it only adds a note.
 func (c *conversion) refuse(s *service, key string, reason i18n.Text) {
-	if s.copies == 0 {
+	if s.replicas == 0 {
 		c.note(s.Name, ToDo, key, "%s", reason)
-	} else if c.refused == nil {
-		c.refused = c.errorAt(s.Name, key, "service %s: %s", s.Name, reason)
+	} else if c.refusalErr == nil {
+		c.refusalErr = c.errorAt(s.Name, key, "service %s: %s", s.Name, reason)
 	}
 }
 
@@ -288,37 +290,37 @@ func (c *conversion) refuse(s *service, key string, reason i18n.Text) {
 type service struct {
 	types.ServiceConfig
 	component, machine, instance string
-	copies                       int
+	replicas                     int
 	port                         int // the first port of the container, or 0
 	imports                      []dependency
 	// secrets are the random variables that the service exports, and importedVariables the variables that it imports.
-	secrets, variables         []string
-	builtAfter                 []*service
-	job                        bool // its program exits, and other services wait for its success
-	backend                    bool // a balancer publishes its port
-	published, volumes, mounts []string
+	secrets, importedVariables      []string
+	builtAfter                      []*service
+	isJob                           bool // its program exits, and other services wait for its success
+	isBackend                       bool // a balancer publishes its port
+	publishedPorts, volumes, mounts []string
 	// keys holds the keys of the service's recipe, and keyOrder the order in which they were set.
-	keys  map[string]string
-	order []string
+	keys     map[string]string
+	keyOrder []string
 }
 
 // setKey sets a key of the recipe.
-func (s *service) put(key, value string) {
+func (s *service) setKey(key, value string) {
 	if _, ok := s.keys[key]; !ok {
-		s.order = append(s.order, key)
+		s.keyOrder = append(s.keyOrder, key)
 	}
 	s.keys[key] = value
 }
 
 // setNonEmpty sets a key of the recipe, unless the value is empty.
-func (s *service) set(key, value string) {
+func (s *service) setNonEmpty(key, value string) {
 	if value != "" {
-		s.put(key, value)
+		s.setKey(key, value)
 	}
 }
 
 // findService returns the service with the given name, or nil.
-func (c *conversion) named(name string) *service {
+func (c *conversion) findService(name string) *service {
 	at, found := slices.BinarySearchFunc(c.services, name, func(s *service, name string) int {
 		return strings.Compare(s.Name, name)
 	})
@@ -329,13 +331,13 @@ func (c *conversion) named(name string) *service {
 }
 
 // relativePath returns the path of to relative to the folder from, with slashes. Both arguments are absolute.
-func relative(from, to string) string {
+func relativePath(from, to string) string {
 	if rel, err := filepath.Rel(from, to); err == nil {
 		return filepath.ToSlash(rel)
 	}
 	return filepath.ToSlash(to)
 }
 
-var errSeveral = i18n.Errorf("a Dockerfile cannot be merged with other files; name it alone")
+var errDockerfileNotAlone = i18n.Errorf("a Dockerfile cannot be merged with other files; name it alone")
 
 func sortedKeys[V any](m map[string]V) []string { return slices.Sorted(maps.Keys(m)) }

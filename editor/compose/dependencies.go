@@ -9,21 +9,21 @@ import (
 
 // dependency is a service that another service needs.
 type dependency struct {
-	on       *service
+	service  *service
 	optional bool
 	// startOnly means that the dependent service waits only for the start, not for health or completion.
-	plain bool
+	startOnly bool
 }
 
 // countReplicas sets the number of machines of each service. A service with a profile has none (compose-spec,
 // 15-profiles.md), unless the profile is selected or another service needs it.
-func (c *conversion) count() {
-	selected, _ := c.lookup(profilesVariable)
+func (c *conversion) countReplicas() {
+	selected, _ := c.lookupVariable(profilesVariable)
 	profiles := strings.FieldsFunc(selected, func(r rune) bool { return r == ',' || r == ' ' })
 
 	running := map[*service]bool{nil: true}
-	var run func(s *service)
-	run = func(s *service) {
+	var markRunning func(s *service)
+	markRunning = func(s *service) {
 		if running[s] {
 			return
 		}
@@ -32,21 +32,21 @@ func (c *conversion) count() {
 
 		for name, d := range s.DependsOn {
 			if d.Required {
-				run(c.named(name))
+				markRunning(c.findService(name))
 			}
 		}
 	}
 
 	for _, s := range c.services {
 		if s.HasProfile(profiles) {
-			run(s)
+			markRunning(s)
 		}
 	}
 
 	for _, s := range c.services {
-		s.copies = s.GetScale()
+		s.replicas = s.GetScale()
 		if !running[s] {
-			s.copies = 0
+			s.replicas = 0
 			c.note(s.Name, Changed, "profiles", "it has no instance; to run it, set %s=%s in .env and convert again",
 				profilesVariable, s.Profiles[0])
 		}
@@ -60,34 +60,35 @@ func (c *conversion) count() {
 // readDependencies converts depends_on and links to imports (compose-spec, 05-services.md). A service whose success
 // another service waits for is a job. The library has already rejected cycles.
 func (c *conversion) readDependencies(s *service) {
-	need := func(name string, d types.ServiceDependency) {
-		on := c.named(name)
-		if on == nil || on == s || slices.ContainsFunc(s.imports, func(d dependency) bool { return d.on == on }) {
+	addImport := func(name string, d types.ServiceDependency) {
+		needed := c.findService(name)
+		if needed == nil || needed == s ||
+			slices.ContainsFunc(s.imports, func(d dependency) bool { return d.service == needed }) {
 			return
 		}
 
 		completed := d.Condition == types.ServiceConditionCompletedSuccessfully
-		on.job = on.job || completed
+		needed.isJob = needed.isJob || completed
 		s.imports = append(s.imports, dependency{
-			on:       on,
-			optional: !d.Required || (on.copies == 0 && s.copies > 0),
-			plain:    !completed && d.Condition != types.ServiceConditionHealthy,
+			service:   needed,
+			optional:  !d.Required || (needed.replicas == 0 && s.replicas > 0),
+			startOnly: !completed && d.Condition != types.ServiceConditionHealthy,
 		})
 	}
 
 	for _, name := range sortedKeys(s.DependsOn) {
-		need(name, s.DependsOn[name])
+		addImport(name, s.DependsOn[name])
 	}
 
 	for _, link := range slices.Concat(s.Links, s.VolumesFrom) {
 		name, _, _ := strings.Cut(link, ":")
-		need(name, types.ServiceDependency{Required: true})
+		addImport(name, types.ServiceDependency{Required: true})
 	}
 }
 
 // networkAliases returns the network names of a service. They include its own name, so that changing the number of
 // replicas changes no machine.
-func (c *conversion) aliases(s *service) (names []string) {
+func (c *conversion) networkAliases(s *service) (names []string) {
 	names = []string{s.Name, s.ContainerName}
 	for _, network := range sortedKeys(s.Networks) {
 		if n := s.Networks[network]; n != nil {

@@ -16,15 +16,15 @@ func (c *conversion) convertWatch(s *service) {
 		name := strconv.Itoa(n + 1)
 
 		action := image.WatchAction(rule.Action)
-		value, _ := c.pathOf(rule.Path)
+		value, _ := c.recipePath(rule.Path)
 		if action.Copies() {
 			value += ":" + rule.Target
 		}
 
-		s.set(image.KeyWatch+name, string(action)+" "+value)
-		s.set(image.KeyWatchInclude+name, list(rule.Include))
-		s.set(image.KeyWatchIgnore+name, list(rule.Ignore))
-		s.set(image.KeyWatchExec+name, command(rule.Exec.Command))
+		s.setNonEmpty(image.KeyWatch+name, string(action)+" "+value)
+		s.setNonEmpty(image.KeyWatchInclude+name, formatList(rule.Include))
+		s.setNonEmpty(image.KeyWatchIgnore+name, formatList(rule.Ignore))
+		s.setNonEmpty(image.KeyWatchExec+name, formatCommand(rule.Exec.Command))
 
 		e := rule.Exec
 		hasExecOptions := e.User != "" || e.WorkingDir != "" || e.Privileged || len(e.Environment) > 0

@@ -39,18 +39,18 @@ type instruction struct {
 }
 
 // parseDockerfile parses a Dockerfile with the given build arguments. An empty target selects the last stage.
-func parseDockerfile(text string, given map[string]string, target string) *dockerfile {
+func parseDockerfile(text string, buildArgs map[string]string, target string) *dockerfile {
 	instructions, err := dockersyntax.Parse(text)
 	d := &dockerfile{err: err}
 	global := &stage{env: map[string]instruction{}, args: map[string]instruction{}}
-	named := map[string]*stage{}
+	stagesByName := map[string]*stage{}
 	current := global
 
 	for _, i := range instructions {
 		switch {
 		case i.Keyword == "FROM" && len(i.Args) > 0:
 			next := stage{base: global.expand(i, i.Args[0]), env: map[string]instruction{}}
-			if earlier := named[strings.ToLower(next.base)]; earlier != nil {
+			if earlier := stagesByName[strings.ToLower(next.base)]; earlier != nil {
 				next = *earlier
 				next.env = maps.Clone(next.env)
 				next.exposed = slices.Clone(next.exposed)
@@ -62,21 +62,21 @@ func parseDockerfile(text string, given map[string]string, target string) *docke
 			next.args = map[string]instruction{}
 			current = &next
 			if len(i.Args) > 2 {
-				named[strings.ToLower(i.Args[2])] = current
+				stagesByName[strings.ToLower(i.Args[2])] = current
 			}
 		case i.Keyword == "COPY" && i.Flag("from") != "":
 			d.images = append(d.images, i.Flag("from"))
 		default:
-			current.apply(i, global, given)
+			current.applyInstruction(i, global, buildArgs)
 		}
 	}
 
-	d.stage = *cmp.Or(named[strings.ToLower(target)], current)
+	d.stage = *cmp.Or(stagesByName[strings.ToLower(target)], current)
 	return d
 }
 
 // applyInstruction applies an instruction to the stage. global holds the arguments declared before the first stage.
-func (s *stage) apply(i dockersyntax.Instruction, global *stage, given map[string]string) {
+func (s *stage) applyInstruction(i dockersyntax.Instruction, global *stage, buildArgs map[string]string) {
 	switch i.Keyword {
 	case "ARG":
 		for _, item := range i.Args {
@@ -85,7 +85,7 @@ func (s *stage) apply(i dockersyntax.Instruction, global *stage, given map[strin
 			if hasDefault {
 				value = s.expand(i, word)
 			}
-			s.args[name] = instruction{cmp.Or(given[name], value), i.Line}
+			s.args[name] = instruction{cmp.Or(buildArgs[name], value), i.Line}
 		}
 
 	case "ENV":

@@ -16,7 +16,7 @@ import (
 // serviceKeys returns the possible keys of a service, sorted.
 func serviceKeys() []string {
 	var keys []string
-	for _, f := range fieldsOf(reflect.TypeFor[types.ServiceConfig]()) {
+	for _, f := range yamlFields(reflect.TypeFor[types.ServiceConfig]()) {
 		keys = append(keys, f.key)
 	}
 
@@ -25,7 +25,7 @@ func serviceKeys() []string {
 }
 
 // yamlField is a struct field of the Compose library, with its key in a file.
-type field struct {
+type yamlField struct {
 	key   string
 	index []int
 	typ   reflect.Type
@@ -33,8 +33,8 @@ type field struct {
 
 // yamlFields returns the fields of a struct that a file can contain, including embedded fields but not extensions
 // (x-...).
-func fieldsOf(t reflect.Type) []field {
-	var all []field
+func yamlFields(t reflect.Type) []yamlField {
+	var all []yamlField
 	for i := range t.NumField() {
 		f := t.Field(i)
 		key, rest, _ := strings.Cut(f.Tag.Get("yaml"), ",")
@@ -42,7 +42,7 @@ func fieldsOf(t reflect.Type) []field {
 		case !f.IsExported() || key == "-" || f.Type == reflect.TypeFor[types.Extensions]():
 			// The field is not a key of a file.
 		case key == "" && strings.Contains(rest, "inline"):
-			for _, inner := range fieldsOf(f.Type) {
+			for _, inner := range yamlFields(f.Type) {
 				inner.index = append([]int{i}, inner.index...)
 				all = append(all, inner)
 			}
@@ -50,7 +50,7 @@ func fieldsOf(t reflect.Type) []field {
 			if key == "" {
 				key = strings.ToLower(f.Name)
 			}
-			all = append(all, field{key, []int{i}, f.Type})
+			all = append(all, yamlField{key, []int{i}, f.Type})
 		}
 	}
 
@@ -58,7 +58,7 @@ func fieldsOf(t reflect.Type) []field {
 }
 
 // structType returns the struct type that t refers to through pointers, slices and maps, or nil if there is none.
-func structure(t reflect.Type) reflect.Type {
+func structType(t reflect.Type) reflect.Type {
 	for {
 		switch t.Kind() {
 		case reflect.Struct:
@@ -72,23 +72,23 @@ func structure(t reflect.Type) reflect.Type {
 }
 
 // structValues returns the structs that a value refers to, in slice order or sorted by map key.
-func structures(v reflect.Value) (found []reflect.Value) {
+func structValues(v reflect.Value) (found []reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
 		return []reflect.Value{v}
 	case reflect.Pointer:
 		if !v.IsNil() {
-			return structures(v.Elem())
+			return structValues(v.Elem())
 		}
 	case reflect.Slice:
 		for i := range v.Len() {
-			found = append(found, structures(v.Index(i))...)
+			found = append(found, structValues(v.Index(i))...)
 		}
 	case reflect.Map:
 		keys := v.MapKeys()
 		slices.SortFunc(keys, func(a, b reflect.Value) int { return strings.Compare(a.String(), b.String()) })
 		for _, key := range keys {
-			found = append(found, structures(v.MapIndex(key))...)
+			found = append(found, structValues(v.MapIndex(key))...)
 		}
 	}
 
@@ -97,46 +97,46 @@ func structures(v reflect.Value) (found []reflect.Value) {
 
 // convertFields treats each non-empty field of a struct as the table defines. Keys that are not in the table are
 // reported as left out.
-func (c *conversion) noteFields(s *service, table map[string]treatment, path string, v reflect.Value) {
-	for _, f := range fieldsOf(v.Type()) {
+func (c *conversion) convertFields(s *service, table map[string]treatment, path string, v reflect.Value) {
+	for _, f := range yamlFields(v.Type()) {
 		value := v.FieldByIndex(f.index)
-		if empty(value) || (path == "" && f.key == "name") {
+		if isEmpty(value) || (path == "" && f.key == "name") {
 			continue
 		}
 
-		at := strings.TrimPrefix(path+"."+f.key, ".")
-		t, known := table[at]
-		hasSubkeyTreatments := !known || (t.Fate == "" && !t.whole)
-		if structure(f.typ) != nil && hasSubkeyTreatments {
-			for _, inner := range structures(value) {
-				c.noteFields(s, table, at, inner)
+		key := strings.TrimPrefix(path+"."+f.key, ".")
+		t, known := table[key]
+		hasSubkeyTreatments := !known || (t.Fate == "" && !t.coversSubkeys)
+		if structType(f.typ) != nil && hasSubkeyTreatments {
+			for _, inner := range structValues(value) {
+				c.convertFields(s, table, key, inner)
 			}
 			continue
 		}
 
 		if !known {
-			t = left("has no counterpart in the model")
+			t = leftOut("has no counterpart in the model")
 		}
 
-		c.treat(s, at, t, value)
+		c.applyTreatment(s, key, t, value)
 	}
 }
 
 // applyTreatment sets the container option or adds the note that t defines for a key. s is nil for a top-level key.
-func (c *conversion) treat(s *service, key string, t treatment, value reflect.Value) {
+func (c *conversion) applyTreatment(s *service, key string, t treatment, value reflect.Value) {
 	name := ""
 	if s != nil {
 		name = s.Name
 	}
 
 	switch {
-	case t.Fate == "" || t.Fate == Idle || slices.Contains(t.usual, fmt.Sprint(value)):
+	case t.Fate == "" || t.Fate == Idle || slices.Contains(t.harmlessValues, fmt.Sprint(value)):
 		// The key is converted elsewhere, has no effect, or has a harmless value.
-	case t.only != "" && fmt.Sprint(value) != t.only:
+	case t.onlyValue != "" && fmt.Sprint(value) != t.onlyValue:
 		c.note(name, Left, key, "%v is left out: %s", value, i18n.FromKey(t.Text))
 	case t.option != "":
 		s.setOption(t.option, optionText(value))
-		if t.consent {
+		if t.needsConsent {
 			c.note(name, Changed, key, "it gives access to this host, so up asks for your consent")
 		}
 	default:
@@ -146,7 +146,7 @@ func (c *conversion) treat(s *service, key string, t treatment, value reflect.Va
 }
 
 // isEmpty reports whether a value is empty, so that nothing is lost without it.
-func empty(v reflect.Value) bool {
+func isEmpty(v reflect.Value) bool {
 	switch v.Kind() {
 	case reflect.Slice, reflect.Map:
 		return v.Len() == 0
@@ -172,10 +172,10 @@ func optionText(v reflect.Value) string {
 		return strings.Join(value, ",")
 
 	case types.Mapping:
-		return assignments(value)
+		return formatAssignments(value)
 
 	case map[string]string:
-		return assignments(value)
+		return formatAssignments(value)
 
 	case []types.DeviceMapping:
 		var devices []string
@@ -192,23 +192,23 @@ func optionText(v reflect.Value) string {
 				limits[name] = fmt.Sprintf("%d:%d", l.Soft, l.Hard)
 			}
 		}
-		return assignments(limits)
+		return formatAssignments(limits)
 
 	case types.UnitBytes:
 		return fmt.Sprint(int64(value))
 
 	case types.NanoCPUs:
-		return nano(float32(value))
+		return formatNanoCPUs(float32(value))
 
 	case float32:
-		return nano(value)
+		return formatNanoCPUs(value)
 
 	default:
 		return fmt.Sprint(value)
 	}
 }
 
-func assignments(m map[string]string) string {
+func formatAssignments(m map[string]string) string {
 	var list []string
 	for _, name := range sortedKeys(m) {
 		list = append(list, name+"="+m[name])
@@ -222,9 +222,11 @@ func (s *service) setOption(name, value string) {
 	if before := s.keys[image.KeyOption+name]; name == "tmpfs" && before != "" {
 		value = before + "," + value
 	}
-	s.set(image.KeyOption+name, value)
+	s.setNonEmpty(image.KeyOption+name, value)
 }
 
 // formatNanoCPUs formats a number of CPUs in billionths. The number is rounded to thousandths, because the library
 // stores only about seven digits.
-func nano(cpus float32) string { return fmt.Sprint(int64(math.Round(float64(cpus)*1e3)) * 1e6) }
+func formatNanoCPUs(cpus float32) string {
+	return fmt.Sprint(int64(math.Round(float64(cpus)*1e3)) * 1e6)
+}

@@ -19,20 +19,20 @@ func TestEveryFieldOfTheLibraryHasItsTreatment(t *testing.T) {
 		table map[string]treatment
 		typ   reflect.Type
 	}{
-		"service": {ofService, reflect.TypeFor[types.ServiceConfig]()},
-		"file":    {ofFile, reflect.TypeFor[types.Project]()},
+		"service": {serviceTreatments, reflect.TypeFor[types.ServiceConfig]()},
+		"file":    {topLevelTreatments, reflect.TypeFor[types.Project]()},
 	} {
 		seen := map[string]bool{"include": true, "version": true, "x-...": true} // the library resolves these itself
 		var scan func(path string, typ reflect.Type)
 		scan = func(path string, typ reflect.Type) {
-			for _, f := range fieldsOf(typ) {
+			for _, f := range yamlFields(typ) {
 				at := strings.TrimPrefix(path+"."+f.key, ".")
 				entry, known := walk.table[at]
 
-				inner := structure(f.typ)
+				inner := structType(f.typ)
 				seen[at] = true
 				switch {
-				case inner != nil && (!known || (entry.Fate == "" && !entry.whole)):
+				case inner != nil && (!known || (entry.Fate == "" && !entry.coversSubkeys)):
 					scan(at, inner)
 				case !known && at != "name":
 					t.Errorf("%s: nothing says what becomes of %s", name, at)
@@ -55,7 +55,12 @@ func TestEveryKeyOfAServiceIsTold(t *testing.T) {
 		other := types.ServiceConfig{Name: "other"}
 		other.Image = "x"
 
-		r := &reader{dir: "/project", source: Source{Root: "/project"}, lines: &lines{}, missing: map[string]bool{}}
+		r := &reader{
+			dir:         "/project",
+			source:      Source{Root: "/project"},
+			lines:       &lineIndex{},
+			missingVars: map[string]bool{},
+		}
 		return newConversion(r, &types.Project{
 			Name:     "demo",
 			Services: types.Services{"one": s, "other": other},
@@ -70,8 +75,9 @@ func TestEveryKeyOfAServiceIsTold(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	for _, f := range fieldsOf(reflect.TypeFor[types.ServiceConfig]()) {
-		if f.key == "name" || f.key == "scale" || f.key == "expose" || ofService[f.key].Fate == Idle { // numbers
+	for _, f := range yamlFields(reflect.TypeFor[types.ServiceConfig]()) {
+		// numbers
+		if f.key == "name" || f.key == "scale" || f.key == "expose" || serviceTreatments[f.key].Fate == Idle {
 			continue
 		}
 
@@ -117,7 +123,7 @@ func fill(v reflect.Value, depth int) {
 		v.SetMapIndex(reflect.ValueOf("other").Convert(v.Type().Key()), value)
 
 	case reflect.Struct:
-		for _, f := range fieldsOf(v.Type()) {
+		for _, f := range yamlFields(v.Type()) {
 			if f.key != "disable" && depth < 6 { // a disabled health check counts as missing
 				fill(v.FieldByIndex(f.index), depth+1)
 			}
@@ -135,14 +141,14 @@ func TestFreshTable(t *testing.T) {
 			text = "`option." + t.option + "`"
 		}
 
-		if t.only != "" {
-			text += ", for `" + t.only + "` only"
+		if t.onlyValue != "" {
+			text += ", for `" + t.onlyValue + "` only"
 		}
 		if fate == "" {
 			fate = Kept
 		}
-		if len(t.usual) > 0 {
-			text += "; equivalent here: `" + strings.Join(t.usual, "`, `") + "`"
+		if len(t.harmlessValues) > 0 {
+			text += "; equivalent here: `" + strings.Join(t.harmlessValues, "`, `") + "`"
 		}
 
 		fmt.Fprintf(&b, "| `%s` | %s | %s |\n", key, fate, text)
@@ -150,14 +156,14 @@ func TestFreshTable(t *testing.T) {
 
 	b.WriteString("| Key | Result | Details |\n| --- | --- | --- |\n")
 
-	for _, key := range sortedKeys(ofFile) {
-		row(key, ofFile[key])
+	for _, key := range sortedKeys(topLevelTreatments) {
+		row(key, topLevelTreatments[key])
 	}
 
 	b.WriteString("\n| Key of a service | Result | Details |\n| --- | --- | --- |\n")
 
-	for _, key := range sortedKeys(ofService) {
-		row(key, ofService[key])
+	for _, key := range sortedKeys(serviceTreatments) {
+		row(key, serviceTreatments[key])
 	}
 
 	const path, begin, end = "../../docs/reference/compose-keys.md",

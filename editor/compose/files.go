@@ -14,7 +14,7 @@ import (
 )
 
 // defaultFileNames are the files that Compose looks for, in its order (compose-go, cli/options.go: DefaultFileNames).
-var usualNames = []string{"compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"}
+var defaultFileNames = []string{"compose.yaml", "compose.yml", "docker-compose.yml", "docker-compose.yaml"}
 
 // Find returns the name of the file that describes the containers of a folder: a Compose file, or else a Dockerfile. It
 // returns "" if there is none. If COMPOSE_FILE is set for the folder, it returns the first file in that variable.
@@ -28,15 +28,15 @@ func Find(dir string) string {
 
 // FindUsual is like Find, but ignores COMPOSE_FILE.
 func FindUsual(dir string) string {
-	return cmp.Or(firstFile(dir, usualNames...), FindDockerfile(dir))
+	return cmp.Or(firstExistingFile(dir, defaultFileNames...), FindDockerfile(dir))
 }
 
 // FindDockerfile is like Find, but ignores Compose files.
 func FindDockerfile(dir string) string {
-	return firstFile(dir, "Dockerfile", "Containerfile", "dockerfile")
+	return firstExistingFile(dir, "Dockerfile", "Containerfile", "dockerfile")
 }
 
-func firstFile(dir string, names ...string) string {
+func firstExistingFile(dir string, names ...string) string {
 	for _, name := range names {
 		if isFile(filepath.Join(dir, name)) {
 			return name
@@ -76,8 +76,8 @@ func isFile(name string) bool {
 
 // findOverrideFile returns the override file, if any, that Compose merges into a file with a default name (compose-go,
 // cli/options.go: DefaultOverrideFileNames).
-func override(file string) []string {
-	if !slices.Contains(usualNames, filepath.Base(file)) {
+func findOverrideFile(file string) []string {
+	if !slices.Contains(defaultFileNames, filepath.Base(file)) {
 		return nil
 	}
 
@@ -93,7 +93,7 @@ func override(file string) []string {
 }
 
 // findEnvSample returns the sample that a project provides for a missing env file, or "" if there is none.
-func sampleOf(file string) string {
+func findEnvSample(file string) string {
 	dir, name := filepath.Split(file)
 	stem := strings.TrimSuffix(name, ".env")
 	for _, base := range []string{name, stem, strings.TrimPrefix(name, "."), ".env", "env", ""} {
@@ -112,25 +112,25 @@ func sampleOf(file string) string {
 }
 
 // missingEnvAdvice tells the user how to create a missing env file.
-func (c *conversion) copyAdvice(file string) i18n.Text {
-	if sample := sampleOf(file); sample != "" {
-		return i18n.Textf("create it from the sample: cp %s %s", c.lines.shown(sample), c.lines.shown(file))
+func (c *conversion) missingEnvAdvice(file string) i18n.Text {
+	if sample := findEnvSample(file); sample != "" {
+		return i18n.Textf("create it from the sample: cp %s %s", c.lines.displayName(sample), c.lines.displayName(file))
 	}
 	return "create it"
 }
 
 // noteUnreadFiles reports the Compose files that were not read, and a .env that a plan will not read.
-func (c *conversion) noteFiles() {
+func (c *conversion) noteUnreadFiles() {
 	var unread []string
 	for _, name := range Variants(c.dir) {
-		name = c.lines.shown(filepath.Join(c.dir, name))
+		name = c.lines.displayName(filepath.Join(c.dir, name))
 		if isYAML(name) && !slices.ContainsFunc(c.lines.files, func(f yamlFile) bool { return f.name == name }) {
 			unread = append(unread, name)
 		}
 	}
 
-	if whole := c.lines.find("", "-"); len(unread) > 0 && c.source.Files[0] != "-" {
-		c.noteAt(whole, "", Changed, "",
+	if at := c.lines.findKey("", "-"); len(unread) > 0 && c.source.Files[0] != "-" {
+		c.noteAt(at, "", Changed, "",
 			"not read: %s; to choose the files, name each of them as with docker compose -f",
 			strings.Join(unread, ", "))
 	}
@@ -146,62 +146,62 @@ func (c *conversion) noteOtherDotenv() {
 		return
 	}
 
-	at := Position{File: c.lines.shown(file)}
-	root := c.lines.shown(c.source.Root)
+	at := Position{File: c.lines.displayName(file)}
+	root := c.lines.displayName(c.source.Root)
 	if c.source.Listed && isFile(inRoot) {
 		c.noteAt(at, "", ToDo, "", "a plan reads .env in %s only; copy these variables into that file", root)
 		return
 	}
 
 	c.noteAt(at, "", ToDo, "", "a plan reads .env in %s only; link it there: ln -s %s %s",
-		root, relative(c.source.Root, file), c.lines.shown(inRoot))
+		root, relativePath(c.source.Root, file), c.lines.displayName(inRoot))
 }
 
-const resolvedNow i18n.Text = "the model has the value that its variables have now; after they change, convert again"
+const resolvedNowNote i18n.Text = "the model has the value that its variables have now; after they change, convert again"
 
 // noteVariables reports the variables that a plan will lack, and the variables that the conversion has replaced with
 // their current values.
 func (c *conversion) noteVariables() {
 	advice := i18n.Text("set it in .env or in the shell")
-	if file := filepath.Join(c.dir, ".env"); !isFile(file) && sampleOf(file) != "" {
-		advice = i18n.Textf(".env is missing, %s", c.copyAdvice(file))
+	if file := filepath.Join(c.dir, ".env"); !isFile(file) && findEnvSample(file) != "" {
+		advice = i18n.Textf(".env is missing, %s", c.missingEnvAdvice(file))
 	}
 
 	var empty []string
-	for _, name := range sortedKeys(c.missing) {
-		if c.missing[name] {
-			c.noteAt(c.lines.variable(name), "", ToDo, "", "%s is required and has no value; %s", name, advice)
+	for _, name := range sortedKeys(c.missingVars) {
+		if c.missingVars[name] {
+			c.noteAt(c.lines.findVariable(name), "", ToDo, "", "%s is required and has no value; %s", name, advice)
 		} else {
 			empty = append(empty, name)
 		}
 	}
 
 	if len(empty) > 0 {
-		c.noteAt(c.lines.variable(empty[0]), "", Changed, "", "without a value, and so empty: %s; %s",
+		c.noteAt(c.lines.findVariable(empty[0]), "", Changed, "", "without a value, and so empty: %s; %s",
 			strings.Join(empty, ", "), advice)
 	}
 
 	for _, f := range c.lines.files {
-		_, services := child(f.root, "services", 0)
-		scalars(services, "services", func(at tree.Path, scalar *yaml.Node) {
+		_, services := lookupKey(f.root, "services", 0)
+		walkScalars(services, "services", func(at tree.Path, scalar *yaml.Node) {
 			parts := at.Parts()
 			if len(parts) < 3 || !hasVariable(scalar.Value) {
 				return
 			}
 
-			isIgnored := strings.HasPrefix(parts[2], "x-") || ofService[parts[2]].Fate == Left
+			isIgnored := strings.HasPrefix(parts[2], "x-") || serviceTreatments[parts[2]].Fate == Left
 			if isIgnored || keepsVariables(tree.NewPath(parts[2:]...)) {
 				return
 			}
 
 			key := strings.ReplaceAll(tree.NewPath(parts[2:]...).String(), ".[]", "")
-			c.noteAt(Position{f.name, scalar.Line}, tree.Path(parts[1]).String(), Changed, key, resolvedNow)
+			c.noteAt(Position{f.name, scalar.Line}, tree.Path(parts[1]).String(), Changed, key, resolvedNowNote)
 		})
 	}
 }
 
 // noteIncludedVariable reports a variable of an included file whose env files were not found.
-func (c *conversion) noteForeign(at Position, variable string) {
+func (c *conversion) noteIncludedVariable(at Position, variable string) {
 	c.noteAt(at, "", ToDo, "", "%s has its value from the variables of an included file, which a plan does not read; "+
 		"set it in .env or in the shell", variable)
 }

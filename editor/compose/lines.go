@@ -25,7 +25,7 @@ func (p Position) String() string {
 }
 
 // lineIndex finds the lines of keys in Compose files, because the library keeps no positions.
-type lines struct {
+type lineIndex struct {
 	base  string     // the folder to which names are relative
 	files []yamlFile // in order of increasing precedence
 }
@@ -37,17 +37,17 @@ type yamlFile struct {
 }
 
 // displayName returns the name of a file as notes show it.
-func (l *lines) shown(name string) string {
+func (l *lineIndex) displayName(name string) string {
 	abs, err := filepath.Abs(name)
 	if name == "-" || err != nil {
 		return "the standard input"
 	}
-	return relative(l.base, abs)
+	return relativePath(l.base, abs)
 }
 
 // addFile parses a file and adds it to the index, unless it is already there.
-func (l *lines) add(name, text string, included bool) {
-	f := yamlFile{name: l.shown(name), included: included}
+func (l *lineIndex) addFile(name, text string, included bool) {
+	f := yamlFile{name: l.displayName(name), included: included}
 	if slices.ContainsFunc(l.files, func(other yamlFile) bool { return other.name == f.name }) {
 		return
 	}
@@ -66,10 +66,10 @@ func (l *lines) add(name, text string, included bool) {
 
 // findKey returns the position of a key of a service, or of a top-level key if service is "". If the key is not
 // written, it returns the position of the nearest parent key.
-func (l *lines) find(service, key string) Position { return l.findItem(service, key, "") }
+func (l *lineIndex) findKey(service, key string) Position { return l.findItem(service, key, "") }
 
 // findItem is like findKey, but returns the position of the key's first item that contains text.
-func (l *lines) findItem(service, key, text string) (at Position) {
+func (l *lineIndex) findItem(service, key, text string) (at Position) {
 	keys := strings.SplitN(key, ".", 2)
 	if service != "" {
 		keys = append([]string{"services", service}, strings.Split(key, ".")...)
@@ -81,9 +81,10 @@ func (l *lines) findItem(service, key, text string) (at Position) {
 			at.File = f.name
 		}
 
-		line, depth, node := descend(f.root, keys)
+		line, depth, node := followKeys(f.root, keys)
 		if depth == len(keys) && text != "" {
-			if item := firstScalar(node, func(value string) bool { return strings.Contains(value, text) }); item > 0 {
+			if item := firstScalarLine(node,
+				func(value string) bool { return strings.Contains(value, text) }); item > 0 {
 				line = item
 				depth++
 			}
@@ -100,9 +101,9 @@ func (l *lines) findItem(service, key, text string) (at Position) {
 
 // followKeys follows a path of keys as far as it exists. It returns the line of the last key found, the number of keys
 // found, and the value of the last one.
-func descend(node *yaml.Node, keys []string) (line, depth int, value *yaml.Node) {
+func followKeys(node *yaml.Node, keys []string) (line, depth int, value *yaml.Node) {
 	for _, name := range keys {
-		key, value := child(node, name, 0)
+		key, value := lookupKey(node, name, 0)
 		if key == nil {
 			break
 		}
@@ -118,7 +119,7 @@ func descend(node *yaml.Node, keys []string) (line, depth int, value *yaml.Node)
 const maxMerges = 4
 
 // lookupKey returns a key of a mapping with its value, or nil. It also searches the mappings merged into it.
-func child(node *yaml.Node, name string, merges int) (key, value *yaml.Node) {
+func lookupKey(node *yaml.Node, name string, merges int) (key, value *yaml.Node) {
 	if node != nil && node.Alias != nil {
 		node = node.Alias
 	}
@@ -140,7 +141,7 @@ func child(node *yaml.Node, name string, merges int) (key, value *yaml.Node) {
 	}
 
 	for _, other := range merged {
-		if key, value := child(other, name, merges+1); key != nil {
+		if key, value := lookupKey(other, name, merges+1); key != nil {
 			return key, value
 		}
 	}
@@ -149,12 +150,12 @@ func child(node *yaml.Node, name string, merges int) (key, value *yaml.Node) {
 }
 
 // firstScalarLine returns the line of the first matching scalar at or below a node, or 0 if there is none.
-func firstScalar(node *yaml.Node, matches func(string) bool) (line int) {
+func firstScalarLine(node *yaml.Node, matches func(string) bool) (line int) {
 	if node != nil && node.Alias != nil {
 		node = node.Alias
 	}
 
-	scalars(node, "", func(_ tree.Path, scalar *yaml.Node) {
+	walkScalars(node, "", func(_ tree.Path, scalar *yaml.Node) {
 		if line == 0 && matches(scalar.Value) {
 			line = scalar.Line
 		}
@@ -164,7 +165,7 @@ func firstScalar(node *yaml.Node, matches func(string) bool) (line int) {
 }
 
 // walkScalars calls visit for each scalar value at or below a node. It does not follow aliases.
-func scalars(node *yaml.Node, at tree.Path, visit func(tree.Path, *yaml.Node)) {
+func walkScalars(node *yaml.Node, at tree.Path, visit func(tree.Path, *yaml.Node)) {
 	switch {
 	case node == nil:
 		// There is nothing to visit.
@@ -172,19 +173,19 @@ func scalars(node *yaml.Node, at tree.Path, visit func(tree.Path, *yaml.Node)) {
 		visit(at, node)
 	case node.Kind == yaml.SequenceNode:
 		for _, item := range node.Content {
-			scalars(item, at.Next(tree.PathMatchList), visit)
+			walkScalars(item, at.Next(tree.PathMatchList), visit)
 		}
 	case node.Kind == yaml.MappingNode:
 		for pair := range slices.Chunk(node.Content, 2) {
-			scalars(pair[1], at.Next(pair[0].Value), visit)
+			walkScalars(pair[1], at.Next(pair[0].Value), visit)
 		}
 	}
 }
 
 // findVariable returns the position of the first line that uses a variable.
-func (l *lines) variable(name string) Position {
+func (l *lineIndex) findVariable(name string) Position {
 	for _, f := range slices.Backward(l.files) {
-		line := firstScalar(f.root, func(value string) bool {
+		line := firstScalarLine(f.root, func(value string) bool {
 			return strings.Contains(value, "${"+name) || strings.Contains(value, "$"+name)
 		})
 		if line > 0 {
@@ -192,5 +193,5 @@ func (l *lines) variable(name string) Position {
 		}
 	}
 
-	return l.find("", "include")
+	return l.findKey("", "include")
 }

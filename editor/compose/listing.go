@@ -34,11 +34,11 @@ func ReadListing(dir string, shell func(name string) (string, bool)) (Listing, e
 		shell = func(string) (string, bool) { return "", false }
 	}
 
-	dotenv, err := composeSettings(filepath.Join(dir, ".env"), shell)
+	dotenv, err := readComposeSettings(filepath.Join(dir, ".env"), shell)
 	if err != nil {
 		return Listing{}, err
 	}
-	lookup := shellThen(shell, dotenv)
+	lookup := lookupShellFirst(shell, dotenv)
 
 	root, err := filepath.Abs(dir)
 	if err != nil {
@@ -51,7 +51,7 @@ func ReadListing(dir string, shell func(name string) (string, bool)) (Listing, e
 	separator, _ := lookup(separatorVariable)
 	for name := range strings.SplitSeq(value, cmp.Or(separator, string(os.PathListSeparator))) {
 		if filepath.IsAbs(name) {
-			name = relative(root, name)
+			name = relativePath(root, name)
 		}
 		if name != "" {
 			listing.Files = append(listing.Files, filepath.ToSlash(filepath.Clean(name)))
@@ -63,21 +63,21 @@ func ReadListing(dir string, shell func(name string) (string, bool)) (Listing, e
 
 // readComposeSettings returns the variables of a .env file if it may select Compose files. Any other .env is not
 // parsed, because a project without Compose may have a .env in another dialect.
-func composeSettings(file string, shell func(string) (string, bool)) (types.Mapping, error) {
+func readComposeSettings(file string, shell func(string) (string, bool)) (types.Mapping, error) {
 	settings := types.Mapping{}
 	if info, err := os.Stat(file); err != nil || !info.Mode().IsRegular() {
 		return settings, nil
 	}
 
-	text, _ := legible(textfile.ReadFile(file)) // the conversion reports a file that it needs and cannot read
+	text, _ := normalizeText(textfile.ReadFile(file)) // the conversion reports a file that it needs and cannot read
 	if !strings.Contains(text, fileVariable) && !strings.Contains(text, separatorVariable) {
 		return settings, nil
 	}
-	return settings, variables(file, "", settings, shellThen(shell, settings))
+	return settings, readEnvFile(file, "", settings, lookupShellFirst(shell, settings))
 }
 
 // lookupShellFirst returns a function that looks up a variable in the shell, then in the variables of a file.
-func shellThen(shell func(string) (string, bool), file types.Mapping) func(string) (string, bool) {
+func lookupShellFirst(shell func(string) (string, bool), file types.Mapping) func(string) (string, bool) {
 	return func(name string) (string, bool) {
 		if value, found := shell(name); found {
 			return value, true

@@ -30,22 +30,22 @@ type reader struct {
 	dir     string // the absolute folder of the first file
 	details types.ConfigDetails
 	dotenv  types.Mapping
-	lines   *lines
+	lines   *lineIndex
 	// missingVars holds the variables that have no value and no default. An entry is true if the file requires the
 	// variable.
-	missing map[string]bool
+	missingVars map[string]bool
 	// includeOnlyVars holds the variables that have a value only in an included file.
-	foreign map[string]bool
+	includeOnlyVars map[string]bool
 	// lastWritten is the input of the latest substitution, and includedVars holds the variables that include passed to
 	// the file of that text.
-	last     string
-	included template.Mapping
+	lastWritten  string
+	includedVars template.Mapping
 	// paths holds the paths that the library must not resolve; see keepPath.
 	paths []writtenPath
 }
 
 // newReader returns a reader for the source's files, with the variables of .env.
-func open(s Source) (*reader, error) {
+func newReader(s Source) (*reader, error) {
 	if len(s.Files) == 0 {
 		return nil, i18n.Errorf("read a Compose file: none is named")
 	}
@@ -55,41 +55,41 @@ func open(s Source) (*reader, error) {
 		return nil, i18n.Errorf("find the folder of %s: %w", s.Files[0], err)
 	}
 
-	r := &reader{dir: dir, missing: map[string]bool{}, foreign: map[string]bool{}}
-	r.source, err = s.withFolders(dir)
+	r := &reader{dir: dir, missingVars: map[string]bool{}, includeOnlyVars: map[string]bool{}}
+	r.source, err = s.withAbsoluteFolders(dir)
 	if err != nil {
 		return nil, err
 	}
 
-	r.lines = &lines{base: r.source.shownFrom(dir)}
+	r.lines = &lineIndex{base: r.source.displayBase(dir)}
 	files := s.Files
 	if len(files) == 1 && !s.Listed {
-		files = slices.Concat(files, override(files[0]))
+		files = slices.Concat(files, findOverrideFile(files[0]))
 	}
 
 	for _, name := range files {
-		text, err := s.text(name)
+		text, err := s.readInput(name)
 		if err != nil {
-			return nil, i18n.Errorf("read %s: %w", name, reason(err))
+			return nil, i18n.Errorf("read %s: %w", name, unwrapPathError(err))
 		}
 
 		r.details.ConfigFiles = append(r.details.ConfigFiles, types.ConfigFile{Filename: name, Content: []byte(text)})
-		r.lines.add(name, text, false)
+		r.lines.addFile(name, text, false)
 	}
 
 	r.details.WorkingDir = dir
-	r.dotenv, err = surroundings(filepath.Join(dir, ".env"))
+	r.dotenv, err = readDotenv(filepath.Join(dir, ".env"))
 	if err != nil || !s.Listed {
 		return r, err
 	}
 
-	inRoot, err := surroundings(filepath.Join(r.source.Root, ".env"))
+	inRoot, err := readDotenv(filepath.Join(r.source.Root, ".env"))
 	maps.Copy(r.dotenv, inRoot)
 	return r, err
 }
 
 // lookupVariable returns a variable of the shell, or else of .env.
-func (r *reader) lookup(name string) (string, bool) {
+func (r *reader) lookupVariable(name string) (string, bool) {
 	if r.source.LookupEnv != nil {
 		if value, known := r.source.LookupEnv(name); known {
 			return value, true
@@ -100,7 +100,7 @@ func (r *reader) lookup(name string) (string, bool) {
 
 // readDotenv returns the variables of a .env file. There are none if the file does not exist, or is a folder such as a
 // virtualenv.
-func surroundings(file string) (types.Mapping, error) {
+func readDotenv(file string) (types.Mapping, error) {
 	info, err := os.Stat(file)
 	isFolder := err == nil && info.IsDir()
 	if errors.Is(err, fs.ErrNotExist) || isFolder {
@@ -108,12 +108,12 @@ func surroundings(file string) (types.Mapping, error) {
 	}
 
 	env := types.Mapping{}
-	return env, variables(file, "", env, env.Resolve)
+	return env, readEnvFile(file, "", env, env.Resolve)
 }
 
 // oddCharacterHint describes the first odd character in the files, such as a no-break space, because YAML reads it as a
 // letter. It returns "" if there is none.
-func (r *reader) oddities() i18n.Text {
+func (r *reader) oddCharacterHint() i18n.Text {
 	for _, f := range r.details.ConfigFiles {
 		text := string(f.Content)
 		for _, odd := range textfile.Odds(text) {
@@ -127,7 +127,7 @@ func (r *reader) oddities() i18n.Text {
 }
 
 // unwrapPathError removes the operation and the path from a file error.
-func reason(err error) error {
+func unwrapPathError(err error) error {
 	var pe *fs.PathError
 	if errors.As(err, &pe) {
 		return pe.Err
@@ -136,30 +136,32 @@ func reason(err error) error {
 }
 
 // loadProject validates the files as Compose does, then loads them without the defaults that Compose adds.
-func (r *reader) load(ctx context.Context) (*types.Project, error) {
+func (r *reader) loadProject(ctx context.Context) (*types.Project, error) {
 	logrus.SetOutput(io.Discard) // the library logs warnings; the notes contain the important ones
 
-	whole, err := guarded(ctx, loader.LoadWithContext, r.fresh(), r.options)
+	validated, err := loadRecovering(ctx, loader.LoadWithContext, r.detailsWithoutEnv(), r.setLoaderOptions)
 	if err != nil {
-		return nil, r.blame(ctx, err)
+		return nil, r.locateError(ctx, err)
 	}
 
-	project, err := guarded(ctx, loader.LoadWithContext, r.fresh(), r.options, func(o *loader.Options) {
+	project, err := loadRecovering(ctx, loader.LoadWithContext, r.detailsWithoutEnv(), r.setLoaderOptions, func(
+		o *loader.Options,
+	) {
 		o.SkipNormalization = true
 		o.SkipDefaultValues = true
 		o.SkipConsistencyCheck = true
 	})
 	if err != nil {
-		return nil, r.blame(ctx, err)
+		return nil, r.locateError(ctx, err)
 	}
 
-	project.Name = whole.Name
+	project.Name = validated.Name
 	return project, nil
 }
 
 // loadRecovering calls a loader of the library and turns a panic into an error. The library panics for some values of
 // the wrong type, such as an empty build context (absContextPath in its package paths).
-func guarded[T any](
+func loadRecovering[T any](
 	ctx context.Context, load func(context.Context, types.ConfigDetails, ...func(*loader.Options)) (T, error),
 	details types.ConfigDetails, options ...func(*loader.Options),
 ) (result T, err error) {
@@ -172,47 +174,47 @@ func guarded[T any](
 }
 
 // detailsWithoutEnv returns the files without variables, because the library would copy their values into the project.
-func (r *reader) fresh() types.ConfigDetails {
+func (r *reader) detailsWithoutEnv() types.ConfigDetails {
 	details := r.details
 	details.Environment = types.Mapping{}
 	return details
 }
 
 // setLoaderOptions configures the library to load all profiles and to keep variables as written.
-func (r *reader) options(o *loader.Options) {
-	named, _ := r.lookup(projectVariable)
+func (r *reader) setLoaderOptions(o *loader.Options) {
+	named, _ := r.lookupVariable(projectVariable)
 	o.SetProjectName(cmp.Or(loader.NormalizeProjectName(cmp.Or(named, filepath.Base(r.dir))), "app"), named != "")
 	o.Profiles = []string{"*"}
-	o.ResourceLoaders = []loader.ResourceLoader{others{r.dir, r.lines}}
+	o.ResourceLoaders = []loader.ResourceLoader{encodingGuard{r.dir, r.lines}}
 
 	// The env files and label files may be missing here.
 	o.SkipResolveEnvironment = true
 	o.SkipResolveLabels = true
 
 	o.Interpolate.Substitute = func(text string, values template.Mapping) (string, error) {
-		r.last = text
-		r.included = values
+		r.lastWritten = text
+		r.includedVars = values
 		return r.substitute(text, values)
 	}
 
-	o.Interpolate.TypeCastMapping = r.casts(o.Interpolate.TypeCastMapping)
+	o.Interpolate.TypeCastMapping = r.withKeepingCasts(o.Interpolate.TypeCastMapping)
 }
 
 // locateError returns an error that names the service and key that cause problem. The library often names neither, so
 // each key is loaded separately.
-func (r *reader) blame(ctx context.Context, problem error) error {
-	names := r.names()
-	fail := func(err error) error { return i18n.Errorf("read %s: %w%s", names, err, r.oddities()) }
+func (r *reader) locateError(ctx context.Context, problem error) error {
+	names := r.fileNames()
+	fail := func(err error) error { return i18n.Errorf("read %s: %w%s", names, err, r.oddCharacterHint()) }
 
-	raw, err := guarded(ctx, loader.LoadModelWithContext, r.fresh(), func(o *loader.Options) {
-		r.options(o)
+	raw, err := loadRecovering(ctx, loader.LoadModelWithContext, r.detailsWithoutEnv(), func(o *loader.Options) {
+		r.setLoaderOptions(o)
 		o.SkipValidation = true
 		o.SkipNormalization = true
 		o.SkipInterpolation = true
 		o.ResolvePaths = false
 	})
 	if err != nil {
-		return fail(clean(problem))
+		return fail(trimErrorPrefix(problem))
 	}
 
 	services, _ := raw["services"].(map[string]any)
@@ -220,46 +222,48 @@ func (r *reader) blame(ctx context.Context, problem error) error {
 		service, _ := services[name].(map[string]any)
 		for _, key := range sortedKeys(service) {
 			if !strings.HasPrefix(key, "x-") && !slices.Contains(serviceKeys(), key) {
-				return r.errorAt(name, key, "service %s: %s is no key of a service%s", name, key, meant(key))
+				return r.errorAt(name, key, "service %s: %s is no key of a service%s", name, key, suggestKey(key))
 			}
 
-			alone := map[string]any{"image": "x"}
-			alone[key] = service[key]
-			details := r.fresh()
+			minimalService := map[string]any{"image": "x"}
+			minimalService[key] = service[key]
+			details := r.detailsWithoutEnv()
 			file := types.ConfigFile{Filename: names, Content: []byte{}}
-			file.Config = map[string]any{"services": map[string]any{name: alone}}
+			file.Config = map[string]any{"services": map[string]any{name: minimalService}}
 			details.ConfigFiles = []types.ConfigFile{file}
 
-			_, err := guarded(ctx, loader.LoadWithContext, details, func(o *loader.Options) {
-				r.options(o)
+			_, err := loadRecovering(ctx, loader.LoadWithContext, details, func(o *loader.Options) {
+				r.setLoaderOptions(o)
 				o.SkipNormalization = true
 				o.SkipConsistencyCheck = true
 				o.SkipExtends = true
 			})
 			if err != nil {
-				at, text := located(name, key, clean(err).Error())
-				return r.errorAt(name, key, "service %s, %s: %s%s", name, at, text, r.without(service[key]))
+				at, text := splitKeyPath(name, key, trimErrorPrefix(err).Error())
+				return r.errorAt(name, key, "service %s, %s: %s%s",
+					name, at, text, r.missingVariablesHint(service[key]))
 			}
 		}
 	}
 
-	return fail(i18n.Errorf("%s%s", r.unmarked(clean(problem).Error()), r.without(raw)))
+	return fail(i18n.Errorf("%s%s", r.restorePaths(trimErrorPrefix(problem).Error()), r.missingVariablesHint(raw)))
 }
 
 // errorAt returns an error at the line of a key of a service.
 func (r *reader) errorAt(service, key string, format i18n.Text, args ...any) error {
-	return i18n.Errorf("read %s: %s%s", r.lines.find(service, key), i18n.Textf(format, args...), r.oddities())
+	return i18n.Errorf("read %s: %s%s",
+		r.lines.findKey(service, key), i18n.Textf(format, args...), r.oddCharacterHint())
 }
 
 // suggestKey returns a hint with a service key similar to key, or "" if there is none.
-func meant(key string) i18n.Text {
+func suggestKey(key string) i18n.Text {
 	if names := near.Names(key, serviceKeys()); len(names) > 0 {
 		return i18n.Textf("; did you mean %s?", names[0])
 	}
 	return ""
 }
 
-func (r *reader) names() string {
+func (r *reader) fileNames() string {
 	var names []string
 	for _, f := range r.details.ConfigFiles {
 		if f.Filename == "-" {
@@ -272,9 +276,9 @@ func (r *reader) names() string {
 }
 
 // missingVariablesHint returns a hint that names the variables in value that have no value, or "" if there are none.
-func (r *reader) without(value any) i18n.Text {
+func (r *reader) missingVariablesHint(value any) i18n.Text {
 	var names []string
-	for _, name := range sortedKeys(r.missing) {
+	for _, name := range sortedKeys(r.missingVars) {
 		if text := fmt.Sprint(value); strings.Contains(text, "${"+name) || strings.Contains(text, "$"+name) {
 			names = append(names, name)
 		}
@@ -289,7 +293,7 @@ func (r *reader) without(value any) i18n.Text {
 
 // splitKeyPath splits an error of the library into the path of the key and the rest. The library writes paths as
 // services.web.ports.0 or 'services[web].ports[0]'.
-func located(service, key, text string) (at, rest string) {
+func splitKeyPath(service, key, text string) (at, rest string) {
 	service = regexp.QuoteMeta(service)
 	key = regexp.QuoteMeta(key)
 	path := regexp.MustCompile(`'?services[.\[]` + service + `\]?\.(` + key + `[^ ':]*)'?:? `)
@@ -301,12 +305,12 @@ func located(service, key, text string) (at, rest string) {
 }
 
 // errorPrefix matches the text before the actual error, which names the step of the library and the file.
-var ahead = regexp.MustCompile(`^(?:(?:validating|failed to parse) [^:]*: |` +
+var errorPrefix = regexp.MustCompile(`^(?:(?:validating|failed to parse) [^:]*: |` +
 	`decoding failed due to the following error\(s\):)?\s*`)
 
 // trimErrorPrefix returns an error without its errorPrefix, because the callers name the file, the service and the key.
-func clean(err error) error {
-	if text := ahead.ReplaceAllString(err.Error(), ""); text != "" {
+func trimErrorPrefix(err error) error {
+	if text := errorPrefix.ReplaceAllString(err.Error(), ""); text != "" {
 		return i18n.Errorf(i18n.Merge(strings.ReplaceAll(text, "\n", " "), i18n.FromError(err)))
 	}
 	return err

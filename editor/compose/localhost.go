@@ -13,78 +13,78 @@ import (
 // addServer adds a service that runs the image of a server with the account that the program expects, and returns its
 // name. Only the machines of the application can reach it. The variables and folders follow the images' pages on Docker
 // Hub.
-func (c *conversion) addServer(provided detect.Service, l detect.Local) string {
+func (c *conversion) addServer(provided detect.Service, local detect.Local) string {
 	name := string(provided)
 	if provided.Facet() != "" { // the application may also have the package of that name
 		name = "local-" + name
 	}
 
-	s := types.ServiceConfig{Name: c.freeName(name)}
+	s := types.ServiceConfig{Name: c.freeServiceName(name)}
 	s.Restart = types.RestartPolicyAlways
 
 	s.Environment = types.MappingWithEquals{}
 	set := func(name, value string) {
 		if value != "" {
-			s.Environment[name] = new(literal(value))
+			s.Environment[name] = new(escapeDollars(value))
 		}
 	}
 
-	data := ""
+	dataDir := ""
 	switch provided {
 	case detect.PostgreSQL:
 		s.Image = "postgres:17"
-		data = "/var/lib/postgresql/data"
+		dataDir = "/var/lib/postgresql/data"
 		set("POSTGRES_HOST_AUTH_METHOD", "trust")
-		set("POSTGRES_USER", l.User)
-		set("POSTGRES_DB", l.Database)
+		set("POSTGRES_USER", local.User)
+		set("POSTGRES_DB", local.Database)
 
 	case detect.MariaDB:
 		s.Image = "mariadb:11"
-		data = "/var/lib/mysql"
-		set("MARIADB_DATABASE", cmp.Or(l.Database, "app"))
+		dataDir = "/var/lib/mysql"
+		set("MARIADB_DATABASE", cmp.Or(local.Database, "app"))
 
-		if l.User != "" && l.User != "root" {
+		if local.User != "" && local.User != "root" {
 			set("MARIADB_RANDOM_ROOT_PASSWORD", "yes")
-			set("MARIADB_USER", l.User)
-			set("MARIADB_PASSWORD", cmp.Or(l.Password, l.User))
+			set("MARIADB_USER", local.User)
+			set("MARIADB_PASSWORD", cmp.Or(local.Password, local.User))
 		} else {
-			set("MARIADB_ROOT_PASSWORD", l.Password)
-			if l.Password == "" {
+			set("MARIADB_ROOT_PASSWORD", local.Password)
+			if local.Password == "" {
 				set("MARIADB_ALLOW_EMPTY_ROOT_PASSWORD", "yes")
 			}
 		}
 
 	case detect.Redis:
 		s.Image = "redis:7"
-		data = "/data"
+		dataDir = "/data"
 		if !c.source.RedisDumpsOnly {
 			s.Command = []string{lineMark, DurableCommand(s.Image)}
 		}
 
 	case detect.RabbitMQ:
 		s.Image = "rabbitmq:4"
-		data = "/var/lib/rabbitmq"
-		set("RABBITMQ_DEFAULT_USER", l.User)
-		set("RABBITMQ_DEFAULT_PASS", l.Password)
-		set("RABBITMQ_DEFAULT_VHOST", l.Database)
+		dataDir = "/var/lib/rabbitmq"
+		set("RABBITMQ_DEFAULT_USER", local.User)
+		set("RABBITMQ_DEFAULT_PASS", local.Password)
+		set("RABBITMQ_DEFAULT_VHOST", local.Database)
 
 	default:
 		s.Image = "mongo:8"
-		data = "/data/db"
+		dataDir = "/data/db"
 
-		if l.Legacy {
+		if local.Legacy {
 			s.Image = "mongo:4.4"
 		}
 
-		if l.Password != "" {
-			set("MONGO_INITDB_ROOT_USERNAME", l.User)
-			set("MONGO_INITDB_ROOT_PASSWORD", l.Password)
+		if local.Password != "" {
+			set("MONGO_INITDB_ROOT_USERNAME", local.User)
+			set("MONGO_INITDB_ROOT_PASSWORD", local.Password)
 		}
 
-		set("MONGO_INITDB_DATABASE", l.Database)
+		set("MONGO_INITDB_DATABASE", local.Database)
 	}
 
-	s.Volumes = []types.ServiceVolumeConfig{{Type: types.VolumeTypeVolume, Source: s.Name, Target: data}}
+	s.Volumes = []types.ServiceVolumeConfig{{Type: types.VolumeTypeVolume, Source: s.Name, Target: dataDir}}
 	c.project.Services[s.Name] = s
 	return s.Name
 }
@@ -96,8 +96,8 @@ func (c *conversion) avoidServerPorts() {
 	var taken []int
 	for _, s := range c.project.Services { // the order does not matter, because the list is only searched
 		for _, port := range s.Ports {
-			if c.serviceOf(s) != "" {
-				taken = append(taken, portNumber(c.resolve(port.Published)))
+			if c.providedService(s) != "" {
+				taken = append(taken, portNumber(c.resolveVariables(port.Published)))
 			}
 		}
 	}
@@ -112,15 +112,15 @@ func (c *conversion) avoidServerPorts() {
 func (c *conversion) relayServer(b *Binding) {
 	p := c.program
 
-	inner := portNumber(servers[b.Service].port)
-	port := inner
+	containerPort := portNumber(serverImages[b.Service].port)
+	port := containerPort
 	if b.Local != nil {
 		port = cmp.Or(int(b.Local.Port), port)
 	}
 
 	for _, published := range c.project.Services[b.Server].Ports {
-		if int(published.Target) == inner {
-			port = cmp.Or(portNumber(c.resolve(published.Published)), port)
+		if int(published.Target) == containerPort {
+			port = cmp.Or(portNumber(c.resolveVariables(published.Published)), port)
 		}
 	}
 
@@ -130,6 +130,6 @@ func (c *conversion) relayServer(b *Binding) {
 	})
 	if port != int(p.Port) && !isRelayed {
 		b.Addresses = []string{address}
-		p.localhost = append(p.localhost, fmt.Sprintf("%d:%s:%d", port, b.Server, inner))
+		p.localhost = append(p.localhost, fmt.Sprintf("%d:%s:%d", port, b.Server, containerPort))
 	}
 }

@@ -15,11 +15,11 @@ import (
 
 // addNamedVolume mounts an entry of the top-level volumes (compose-spec, 07-volumes.md). targetAndOptions is the part
 // of the short syntax after the source.
-func (c *conversion) addNamedVolume(s *service, at Position, v types.ServiceVolumeConfig, rest string) {
+func (c *conversion) addNamedVolume(s *service, at Position, v types.ServiceVolumeConfig, targetAndOptions string) {
 	name := c.volumeName(v.Source)
 
-	if c.addVolume(s, at, name+":"+rest) {
-		s.set(image.KeyVolume+name, list(c.volumeDefinition(v.Source).Items()))
+	if c.addVolume(s, at, name+":"+targetAndOptions) {
+		s.setNonEmpty(image.KeyVolume+name, formatList(c.volumeDefinition(v.Source).Items()))
 	}
 }
 
@@ -58,18 +58,18 @@ func (c *conversion) volumeDefinition(entry string) image.VolumeDefinition {
 
 	for option, value := range v.DriverOpts {
 		if strings.Contains(value, pathMark) {
-			value, _ = c.pathOf(value)
+			value, _ = c.recipePath(value)
 		}
 		d.Options[option] = value
 	}
 
 	if folder := v.DriverOpts[image.DeviceOption]; d.BindPath() != "" && !strings.Contains(folder, pathMark) {
-		d.Options[image.DeviceOption], _ = c.pathOf(folder)
+		d.Options[image.DeviceOption], _ = c.recipePath(folder)
 	}
 
 	// A plan finds the volumes of Compose by the name of the application or its folder.
 	isFound := c.project.Name == loader.NormalizeProjectName(c.app.Name) ||
-		c.project.Name == folderProject(c.source.Root)
+		c.project.Name == projectNameForFolder(c.source.Root)
 	switch {
 	case d.Name != "":
 		c.note("", Changed, key, "the lab uses the volume %s with your consent, and never removes it; "+
@@ -83,9 +83,9 @@ func (c *conversion) volumeDefinition(entry string) image.VolumeDefinition {
 
 // keepDriverOption keeps a value of driver_opts as written. The value may be a path relative to the folder of its file.
 func (r *reader) keepDriverOption(resolved string) any {
-	if r.last != "" && isHostPath(r.last, resolved) {
-		return r.keepPath(r.last, resolved)
+	if r.lastWritten != "" && isHostPath(r.lastWritten, resolved) {
+		return r.keepPath(r.lastWritten, resolved)
 	}
 
-	return r.last
+	return r.lastWritten
 }

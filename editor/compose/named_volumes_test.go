@@ -67,7 +67,7 @@ volumes:
 func TestFoldersInAnyScriptGetDifferentNames(t *testing.T) {
 	nameOf := func(folder string) string {
 		dir := filepath.Join("/home", folder)
-		return applicationName(folderProject(dir), dir)
+		return applicationName(projectNameForFolder(dir), dir)
 	}
 
 	folders := map[string]string{}

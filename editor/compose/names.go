@@ -15,12 +15,12 @@ import (
 // machineComponent is the component that all machines extend. It is the only component with a target.
 const machineComponent = "Container"
 
-var notInNames = regexp.MustCompile(`[^A-Za-z0-9]+`)
+var nonAlphanumeric = regexp.MustCompile(`[^A-Za-z0-9]+`)
 
 // componentName returns the name of the component for a service: web-app becomes WebApp.
 func componentName(service string) string {
 	var b strings.Builder
-	for _, part := range notInNames.Split(service, -1) {
+	for _, part := range nonAlphanumeric.Split(service, -1) {
 		if part != "" {
 			b.WriteString(strings.ToUpper(part[:1]) + part[1:])
 		}
@@ -49,7 +49,8 @@ func (c *conversion) nameServices() {
 
 	for _, name := range sortedKeys(c.project.Services) {
 		if c.project.Services[name].Provider != nil {
-			c.note(name, Left, "provider", "the service is left out: %s", i18n.FromKey(ofService["provider"].Text))
+			c.note(name, Left, "provider", "the service is left out: %s",
+				i18n.FromKey(serviceTreatments["provider"].Text))
 			continue
 		}
 
@@ -80,11 +81,12 @@ func (c *conversion) nameInstances() {
 				continue
 			}
 
-			for slices.ContainsFunc(copyNames(request, s.GetScale()), func(name string) bool { return taken[name] }) {
+			for slices.ContainsFunc(replicaNames(request, s.GetScale()),
+				func(name string) bool { return taken[name] }) {
 				request += "_"
 			}
 
-			for _, name := range copyNames(request, s.GetScale()) {
+			for _, name := range replicaNames(request, s.GetScale()) {
 				taken[name] = true
 			}
 
@@ -94,7 +96,7 @@ func (c *conversion) nameInstances() {
 }
 
 // replicaNames returns name, followed by the numbered instance names that it expands to for a count.
-func copyNames(name string, count int) []string {
+func replicaNames(name string, count int) []string {
 	names := []string{name}
 	for n := 1; count > 1 && n <= min(count, 1000); n++ {
 		names = append(names, fmt.Sprintf("%s%0*d", name, len(strconv.Itoa(count)), n))

@@ -16,18 +16,18 @@ const (
 	// defaultPort is given to a program as PORT if nothing names its port.
 	defaultPort = 8080
 	// Ports below firstUnprivilegedPort need privileges on the host, so they are published portShift higher.
-	firstFreePort, portShift = 1024, 8000
+	firstUnprivilegedPort, portShift = 1024, 8000
 )
 
 // withWebPorts returns the web service with its published ports. process is its line in the Procfile, if it has one.
-func (c *conversion) withPort(s types.ServiceConfig, d *dockerfile, process instruction) types.ServiceConfig {
-	ports := d.ports(process)
+func (c *conversion) withWebPorts(s types.ServiceConfig, d *dockerfile, process instruction) types.ServiceConfig {
+	ports := d.listeningPorts(process)
 	if c.source.Port != 0 {
 		ports = []string{strconv.Itoa(int(c.source.Port))}
 	}
 
 	usesUnsetPort := d.env["PORT"].line == 0 && portVariable.MatchString(d.entrypoint.text+d.command.text)
-	tell := len(ports) == 0 || process.line > 0 || c.source.Port != 0 || usesUnsetPort
+	setsPortVariable := len(ports) == 0 || process.line > 0 || c.source.Port != 0 || usesUnsetPort
 
 	if len(ports) == 0 {
 		ports = []string{strconv.Itoa(defaultPort)}
@@ -37,42 +37,42 @@ func (c *conversion) withPort(s types.ServiceConfig, d *dockerfile, process inst
 			defaultPort)
 	}
 
-	if tell {
+	if setsPortVariable {
 		s.Environment["PORT"] = new(strconv.Itoa(portNumber(ports[0])))
 	}
 
-	return c.publish(s, ports)
+	return c.withPublishedPorts(s, ports)
 }
 
 // PortsFrom returns the range of host ports that starts at the given port. A deployment takes the first free port in
 // it.
 func PortsFrom(usual uint16) string {
 	const others = 99 // enough for a class on one host
-	if usual < firstFreePort {
+	if usual < firstUnprivilegedPort {
 		return strconv.Itoa(int(usual))
 	}
 	return fmt.Sprintf("%d-%d", usual, min(int(usual)+others, math.MaxUint16))
 }
 
 // withPublishedPorts returns the service with the given ports published on host ports that no other service uses.
-func (c *conversion) publish(s types.ServiceConfig, ports []string) types.ServiceConfig {
+func (c *conversion) withPublishedPorts(s types.ServiceConfig, ports []string) types.ServiceConfig {
 	var taken []int
 	for _, name := range sortedKeys(c.project.Services) {
 		for _, p := range c.project.Services[name].Ports {
-			taken = append(taken, portNumber(c.resolve(p.Published)))
+			taken = append(taken, portNumber(c.resolveVariables(p.Published)))
 		}
 	}
 
 	for _, port := range ports {
-		inner := portNumber(port)
+		containerPort := portNumber(port)
 		_, protocol, _ := strings.Cut(strings.ToLower(port), "/")
 
-		host := inner
-		if inner < firstFreePort {
+		host := containerPort
+		if containerPort < firstUnprivilegedPort {
 			host += portShift
 		}
 
-		isHost := func(p string) bool { return portNumber(p) == host && host != inner }
+		isHost := func(p string) bool { return portNumber(p) == host && host != containerPort }
 		for (protocol != "udp" && slices.Contains(taken, host)) || slices.ContainsFunc(ports, isHost) {
 			host++
 		}
@@ -84,7 +84,7 @@ func (c *conversion) publish(s types.ServiceConfig, ports []string) types.Servic
 		}
 
 		s.Ports = append(s.Ports, types.ServicePortConfig{
-			Target:    uint32(inner),
+			Target:    uint32(containerPort),
 			Published: published,
 			Protocol:  protocol,
 		})
@@ -108,7 +108,7 @@ var basePorts = map[string]string{
 
 // listeningPorts returns the ports on which the program listens, as PORT[/PROTOCOL], or none if nothing names them. If
 // process has a line number, it replaces the image's command.
-func (d *dockerfile) ports(process instruction) (ports []string) {
+func (d *dockerfile) listeningPorts(process instruction) (ports []string) {
 	line := d.entrypoint.text + " " + d.command.text
 	if process.line > 0 {
 		line = process.text

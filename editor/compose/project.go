@@ -38,11 +38,11 @@ type program struct {
 	Program
 	dockerfile string // the name that notes use
 	// processes lists the names of the program's services, and web names the one that serves HTTP, if any.
-	processes []string
-	web       string
-	balanced  string            // the process behind the balancer, if any
-	loaded    map[string]string // the SQL file of each job; see Service.Loads
-	commands  map[string]string // the command of each process, if the Dockerfile is generated
+	processes       []string
+	web             string
+	balancedProcess string            // the process behind the balancer, if any
+	sqlFiles        map[string]string // the SQL file of each job; see Service.Loads
+	commands        map[string]string // the command of each process, if the Dockerfile is generated
 	// facets lists the facets that all processes import, and secrets the variables that the first process generates.
 	facets, secrets []string
 	// localhost holds the items of image.KeyLocalhost for all processes.
@@ -63,13 +63,13 @@ func readProgram(from Source, file, name string) (_ *Application, err error) {
 		dir = filepath.Dir(file)
 	}
 
-	if from, err = from.withFolders(dir); err != nil {
+	if from, err = from.withAbsoluteFolders(dir); err != nil {
 		return nil, err
 	}
 
 	context := from.Root
 	if file != "" {
-		context = from.shownFrom(dir)
+		context = from.displayBase(dir)
 	}
 
 	p := &Program{Description: &detect.Description{}, Project: &detect.Project{}, Dockerfile: file}
@@ -79,7 +79,7 @@ func readProgram(from Source, file, name string) (_ *Application, err error) {
 		}
 	}
 
-	r := &reader{source: from, dir: context, lines: &lines{base: context}, missing: map[string]bool{}}
+	r := &reader{source: from, dir: context, lines: &lineIndex{base: context}, missingVars: map[string]bool{}}
 
 	project := &types.Project{
 		Name:     cmp.Or(loader.NormalizeProjectName(filepath.Base(context)), "app"),
@@ -106,25 +106,25 @@ func (c *conversion) addProgram(described Program) error {
 	}
 
 	env := filepath.Join(c.dir, ".env")
-	like := types.ServiceConfig{}
-	like.Restart = types.RestartPolicyAlways
-	like.EnvFiles = []types.EnvFile{{Path: env}}
-	like.Build = &types.BuildConfig{Context: c.dir, Dockerfile: literal(relative(c.dir, file))}
-	like.Environment = types.MappingWithEquals{}
-	like.DependsOn = types.DependsOnConfig{}
-	c.setVariables(&like)
+	base := types.ServiceConfig{}
+	base.Restart = types.RestartPolicyAlways
+	base.EnvFiles = []types.EnvFile{{Path: env}}
+	base.Build = &types.BuildConfig{Context: c.dir, Dockerfile: escapeDollars(relativePath(c.dir, file))}
+	base.Environment = types.MappingWithEquals{}
+	base.DependsOn = types.DependsOnConfig{}
+	c.setProgramVariables(&base)
 
-	if err := c.bindServices(&like); err != nil {
+	if err := c.bindServices(&base); err != nil {
 		return err
 	}
 
 	c.app.Data = p.Data
 
 	for _, v := range p.Volumes() {
-		like.Volumes = append(like.Volumes, types.ServiceVolumeConfig{
+		base.Volumes = append(base.Volumes, types.ServiceVolumeConfig{
 			Type:   types.VolumeTypeVolume,
 			Source: v.Name,
-			Target: literal(v.Dir),
+			Target: escapeDollars(v.Dir),
 		})
 	}
 
@@ -133,10 +133,10 @@ func (c *conversion) addProgram(described Program) error {
 		return err
 	}
 
-	c.addProcesses(like, d, processes)
+	c.addProcesses(base, d, processes)
 
-	if !isFile(env) && sampleOf(env) != "" {
-		c.note("", Changed, "", "the program gets the variables of .env, which is missing; %s", c.copyAdvice(env))
+	if !isFile(env) && findEnvSample(env) != "" {
+		c.note("", Changed, "", "the program gets the variables of .env, which is missing; %s", c.missingEnvAdvice(env))
 	}
 
 	for _, f := range p.Project.Findings {
@@ -159,20 +159,20 @@ func (c *conversion) readDockerfile() (d *dockerfile, file string, err error) {
 	if p.isGenerated() {
 		file = filepath.Join(c.source.Model, generatedFile)
 		text, err = p.Description.Dockerfile()
-		c.file(generatedFile, text)
+		c.addFile(generatedFile, text)
 		c.app.Language = strings.Join(p.Summary, ", ")
 		c.app.Apps = p.Project.Apps
 		c.app.Sources = append(c.app.Sources, p.Project.Manifest)
 	} else {
 		text, err = readText(file)
-		c.lines.add(file, "", false)
-		c.app.Sources = append(c.app.Sources, c.lines.shown(file))
+		c.lines.addFile(file, "", false)
+		c.app.Sources = append(c.app.Sources, c.lines.displayName(file))
 	}
 
-	p.dockerfile = c.lines.shown(file)
+	p.dockerfile = c.lines.displayName(file)
 
 	if err != nil {
-		return nil, "", i18n.Errorf("read %s: %w", p.dockerfile, reason(err))
+		return nil, "", i18n.Errorf("read %s: %w", p.dockerfile, unwrapPathError(err))
 	}
 
 	d = parseDockerfile(text, nil, "")
@@ -192,82 +192,86 @@ type process struct {
 	at            Position
 	// sqlFile is the file loaded by the job that creates the tables, and variables configure that job's database
 	// client.
-	loads     string
+	sqlFile   string
 	variables types.MappingWithEquals
 }
 
 // readProcesses returns the lines of the Procfile, and the processes that the description adds.
-func (c *conversion) readProcesses() (list []process, err error) {
+func (c *conversion) readProcesses() (processes []process, err error) {
 	p := c.program
 
 	file := filepath.Join(c.dir, packages.Procfile)
 	text := ""
 	if isFile(file) {
 		if text, err = readText(file); err != nil {
-			return nil, i18n.Errorf("read %s: %w", file, reason(err))
+			return nil, i18n.Errorf("read %s: %w", file, unwrapPathError(err))
 		}
 
-		if !slices.Contains(c.app.Sources, c.lines.shown(file)) {
-			c.app.Sources = append(c.app.Sources, c.lines.shown(file))
+		if !slices.Contains(c.app.Sources, c.lines.displayName(file)) {
+			c.app.Sources = append(c.app.Sources, c.lines.displayName(file))
 		}
 	}
 
-	put := func(next process) {
-		list = append(slices.DeleteFunc(list, func(have process) bool { return have.name == next.name }), next)
+	addOrReplace := func(next process) {
+		processes = append(slices.DeleteFunc(processes, func(other process) bool { return other.name == next.name }),
+			next)
 	}
 	for _, e := range packages.ParseProcfile(text) {
-		if at := (Position{c.lines.shown(file), e.Line}); e.Name == "" {
+		if at := (Position{c.lines.displayName(file), e.Line}); e.Name == "" {
 			c.noteAt(at, "", Left, "", "this line is left out: it is not NAME: COMMAND")
 		} else {
-			put(process{name: e.Name, command: e.Command, at: at})
+			addOrReplace(process{name: e.Name, command: e.Command, at: at})
 		}
 	}
 
 	if p.Release != "" {
-		put(process{name: detect.ReleaseProcess, command: p.Release})
+		addOrReplace(process{name: detect.ReleaseProcess, command: p.Release})
 	}
 
-	hasMainProcess := slices.ContainsFunc(list, func(have process) bool { return have.name != detect.ReleaseProcess })
+	hasMainProcess := slices.ContainsFunc(processes, func(other process) bool {
+		return other.name != detect.ReleaseProcess
+	})
 	switch {
 	case p.Start != "" && p.Worker:
-		put(process{name: "worker"})
+		addOrReplace(process{name: "worker"})
 	case p.Start != "" || !hasMainProcess:
-		put(process{name: detect.WebProcess})
+		addOrReplace(process{name: detect.WebProcess})
 	}
 
-	return list, nil
+	return processes, nil
 }
 
 var (
 	// shellSyntax matches the parts of a command that only a shell understands.
-	needsShell = regexp.MustCompile("[$&|;<>*?`()~]|^\\w+=")
+	shellSyntax = regexp.MustCompile("[$&|;<>*?`()~]|^\\w+=")
 	// wrapperEntrypoint matches the entry points that run their arguments.
-	wrapper = regexp.MustCompile(`entry|tini|dumb-init|\.sh\b|/env\b|bundle exec`)
+	wrapperEntrypoint = regexp.MustCompile(`entry|tini|dumb-init|\.sh\b|/env\b|bundle exec`)
 )
 
 // addProcesses adds a service for each process, as a copy of base.
-func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list []process) {
+func (c *conversion) addProcesses(base types.ServiceConfig, d *dockerfile, processes []process) {
 	p := c.program
 
-	if at := slices.IndexFunc(list, func(have process) bool { return have.name == detect.ReleaseProcess }); at >= 0 {
-		list = slices.Concat(list[at:at+1], list[:at], list[at+1:])
+	if at := slices.IndexFunc(processes,
+		func(other process) bool { return other.name == detect.ReleaseProcess }); at >= 0 {
+		processes = slices.Concat(processes[at:at+1], processes[:at], processes[at+1:])
 	}
 
 	if p.schema != nil {
-		list = slices.Insert(list, 0, *p.schema)
+		processes = slices.Insert(processes, 0, *p.schema)
 	}
 
 	release := ""
-	for _, next := range list {
-		s := like
-		s.Environment = maps.Clone(like.Environment)
-		s.DependsOn = maps.Clone(like.DependsOn)
-		s.Name = c.freeName(next.name)
-		c.setCommand(&s, d, next.command)
+	for _, proc := range processes {
+		s := base
+		s.Environment = maps.Clone(base.Environment)
+		s.DependsOn = maps.Clone(base.DependsOn)
+		s.Name = c.freeServiceName(proc.name)
+		c.setCommand(&s, d, proc.command)
 
 		if p.isGenerated() {
 			_, server, _ := strings.Cut(p.Start, " && exec ") // the commands before it only prepare the server
-			p.commands[s.Name] = cmp.Or(next.command, server, p.Start)
+			p.commands[s.Name] = cmp.Or(proc.command, server, p.Start)
 		}
 
 		if release != "" {
@@ -278,56 +282,56 @@ func (c *conversion) addProcesses(like types.ServiceConfig, d *dockerfile, list 
 		}
 
 		switch {
-		case next.loads != "":
+		case proc.sqlFile != "":
 			s.Build = &types.BuildConfig{
 				Context:    c.dir,
-				Dockerfile: literal(relative(c.dir, filepath.Join(c.source.Model, schemaFile))),
+				Dockerfile: escapeDollars(relativePath(c.dir, filepath.Join(c.source.Model, schemaFile))),
 			}
 
-			s.Environment = next.variables
+			s.Environment = proc.variables
 			s.EnvFiles = nil
 			s.Volumes = nil
 			s.Restart = ""
 			release = s.Name
 			p.commands[s.Name] = ""
-			p.loaded = map[string]string{s.Name: next.loads}
+			p.sqlFiles = map[string]string{s.Name: proc.sqlFile}
 
-		case next.name == detect.WebProcess && p.isGenerated():
+		case proc.name == detect.WebProcess && p.isGenerated():
 			port := strconv.Itoa(int(p.Port))
-			s = c.publish(s, []string{port})
+			s = c.withPublishedPorts(s, []string{port})
 			s.Environment["PORT"] = &port
 			p.web = s.Name
 
-		case next.name == detect.WebProcess:
-			s = c.withPort(s, d, instruction{next.command, next.at.Line})
+		case proc.name == detect.WebProcess:
+			s = c.withWebPorts(s, d, instruction{proc.command, proc.at.Line})
 
-		case next.name == detect.ReleaseProcess:
+		case proc.name == detect.ReleaseProcess:
 			s.Restart = ""
 			release = s.Name
 
-		case next.command == "":
+		case proc.command == "":
 			s.Restart = types.RestartPolicyOnFailure // it may be a script that exits
 
-		case image.IsInteractive(next.name):
+		case image.IsInteractive(proc.name):
 			s.Scale = new(0)
-			c.noteAt(next.at, s.Name, Changed, "",
+			c.noteAt(proc.at, s.Name, Changed, "",
 				"it has no instance, because it needs a terminal; run it with: roboconf exec %s -- %s",
-				detect.WebProcess, next.command)
+				detect.WebProcess, proc.command)
 		}
 
 		p.processes = append(p.processes, s.Name)
 		c.project.Services[s.Name] = s
 
-		if next.name == detect.WebProcess {
+		if proc.name == detect.WebProcess {
 			c.chooseBalancer(s.Name)
 		}
 	}
 }
 
 // freeServiceName returns name, prefixed with "app-" until no service has that name.
-func (c *conversion) freeName(name string) string {
+func (c *conversion) freeServiceName(name string) string {
 	if _, taken := c.project.Services[name]; taken {
-		return c.freeName("app-" + name)
+		return c.freeServiceName("app-" + name)
 	}
 	return name
 }
@@ -337,17 +341,17 @@ func (c *conversion) setCommand(s *types.ServiceConfig, d *dockerfile, line stri
 	switch {
 	case line == "":
 		return
-	case !needsShell.MatchString(line):
+	case !shellSyntax.MatchString(line):
 		s.Command = []string{lineMark, line}
 	case c.program.isGenerated():
 		for _, word := range detect.Command(line) {
-			s.Command = append(s.Command, literal(word))
+			s.Command = append(s.Command, escapeDollars(word))
 		}
 	default:
-		s.Command = []string{"/bin/sh", "-c", literal(line)}
+		s.Command = []string{"/bin/sh", "-c", escapeDollars(line)}
 	}
 
-	if d.entrypoint.line > 0 && !wrapper.MatchString(d.entrypoint.text) {
+	if d.entrypoint.line > 0 && !wrapperEntrypoint.MatchString(d.entrypoint.text) {
 		s.Entrypoint = []string{}
 	}
 }
@@ -359,10 +363,10 @@ func (c *conversion) isProcess(s *service) bool {
 
 // convertGenerated sets the keys of a process whose Dockerfile is generated.
 func (c *conversion) convertGenerated(s *service) {
-	s.put(image.KeyBuildFiles, "git")
-	s.put(image.KeyBuildMirrors, "true")
+	s.setKey(image.KeyBuildFiles, "git")
+	s.setKey(image.KeyBuildMirrors, "true")
 	if s.Name == c.program.web {
-		s.put(image.KeyWeb, strconv.Itoa(int(c.program.Port)))
-		s.set(image.KeyWebHost, c.program.Host)
+		s.setKey(image.KeyWeb, strconv.Itoa(int(c.program.Port)))
+		s.setNonEmpty(image.KeyWebHost, c.program.Host)
 	}
 }

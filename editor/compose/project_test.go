@@ -95,7 +95,7 @@ func FuzzDockerfile(f *testing.F) {
 	f.Add("ARG A=1\nFROM x:$A AS b\nENV B=\"$A\" C=${B:-2}\nRUN <<E\nE\nCOPY --from=y a b\nEXPOSE $C \\\n 2\nCMD [\"a\"]")
 
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, port := range parseDockerfile(text, nil, "").ports(instruction{}) {
+		for _, port := range parseDockerfile(text, nil, "").listeningPorts(instruction{}) {
 			if portNumber(port) == 0 {
 				t.Errorf("%q is no port", port)
 			}

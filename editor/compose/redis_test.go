@@ -11,7 +11,7 @@ import (
 
 func TestAnAddedRedisAppendsToItsDump(t *testing.T) {
 	c := &conversion{reader: &reader{}, project: &types.Project{Services: types.Services{}}}
-	got := command(c.project.Services[c.addServer(detect.Redis, detect.Local{})].Command)
+	got := formatCommand(c.project.Services[c.addServer(detect.Redis, detect.Local{})].Command)
 	if !strings.Contains(got, "ln dump.rdb appendonly.aof") || !strings.Contains(got, "redis-server --appendonly yes") {
 		t.Errorf("its command is %q", got)
 	}

@@ -23,36 +23,36 @@ import (
 )
 
 // convertService sets the recipe keys of a service, and adds notes about them.
-func (c *conversion) convert(s *service) {
+func (c *conversion) convertService(s *service) {
 	c.note(s.Name, Kept, "service", "component %s on %s", s.component, s.machine)
 	c.convertImage(s)
 	c.convertWatch(s)
-	s.set(image.KeyEntrypoint, command(s.Entrypoint))
-	s.set(image.KeyCommand, command(s.Command))
-	s.set(image.KeyWorkdir, s.WorkingDir)
-	s.set(load.KeyUser, s.User)
+	s.setNonEmpty(image.KeyEntrypoint, formatCommand(s.Entrypoint))
+	s.setNonEmpty(image.KeyCommand, formatCommand(s.Command))
+	s.setNonEmpty(image.KeyWorkdir, s.WorkingDir)
+	s.setNonEmpty(load.KeyUser, s.User)
 	s.setFlag(image.KeyTTY, s.Tty)
 	s.setFlag(image.KeyStdin, s.StdinOpen)
 	c.convertEnvironment(s)
 	c.convertPorts(s)
 	c.convertVolumes(s)
 	c.convertFiles(s)
-	s.set(image.KeyVolumes, list(s.volumes))
-	s.set(image.KeyHostname, s.Hostname)
-	s.set(image.KeyAliases, list(c.aliases(s)))
+	s.setNonEmpty(image.KeyVolumes, formatList(s.volumes))
+	s.setNonEmpty(image.KeyHostname, s.Hostname)
+	s.setNonEmpty(image.KeyAliases, formatList(c.networkAliases(s)))
 	c.convertHealth(s)
 	c.convertLifecycle(s)
 	c.convertFailureAction(s)
 
 	for _, written := range sortedKeys(s.Labels) {
-		name, inName, _ := strings.Cut(c.resolve(written), "=")
-		s.put(image.KeyLabel+name, cmp.Or(s.Labels[written], literal(inName)))
-		if inName != "" {
-			c.note(s.Name, Changed, "labels", "%s: %s", written, resolvedNow)
+		name, inlineValue, _ := strings.Cut(c.resolveVariables(written), "=")
+		s.setKey(image.KeyLabel+name, cmp.Or(s.Labels[written], escapeDollars(inlineValue)))
+		if inlineValue != "" {
+			c.note(s.Name, Changed, "labels", "%s: %s", written, resolvedNowNote)
 		}
 	}
 
-	c.noteFields(s, ofService, "", reflect.ValueOf(s.ServiceConfig))
+	c.convertFields(s, serviceTreatments, "", reflect.ValueOf(s.ServiceConfig))
 	c.refuseInvalid(s)
 }
 
@@ -67,55 +67,55 @@ var composeKeys = map[string]string{
 // refuseInvalid refuses the values that no recipe may have, because roboconf check could not name a line of the project
 // for them.
 func (c *conversion) refuseInvalid(s *service) {
-	f := properties.Parse(c.recipe(s))
+	f := properties.Parse(c.recipeText(s))
 	_, problems := load.CheckPolicy(load.RecipeFile, f)
 	for _, p := range problems {
 		at := slices.IndexFunc(f.Entries, func(e properties.Entry) bool { return f.LineOf(e).End > p.Place.Span.Start })
 		if p.Level() == diag.Severe && at >= 0 {
 			key, _, _ := strings.Cut(f.Entries[at].Key, ".")
 			c.refuse(s, cmp.Or(composeKeys[key], key), diag.Translatable(p.Message))
-			s.order = slices.DeleteFunc(s.order, func(key string) bool { return key == f.Entries[at].Key })
+			s.keyOrder = slices.DeleteFunc(s.keyOrder, func(key string) bool { return key == f.Entries[at].Key })
 		}
 	}
 }
 
 func (s *service) setFlag(key string, on bool) {
 	if on {
-		s.put(key, "true")
+		s.setKey(key, "true")
 	}
 }
 
 // setVariableKeys sets a key with the prefix for each variable that has a value, and lists the other variables under
 // passKey. Names are part of the model's structure, so variables within them are replaced.
-func (c *conversion) assign(s *service, prefix, pass string, variables types.MappingWithEquals) {
+func (c *conversion) setVariableKeys(s *service, prefix, passKey string, variables types.MappingWithEquals) {
 	var passed []string
 	for _, written := range sortedKeys(variables) {
 		name, included := strings.CutSuffix(written, passMark)
-		name, inName, assigned := strings.Cut(c.resolve(name), "=")
+		name, inlineValue, assigned := strings.Cut(c.resolveVariables(name), "=")
 		switch value := variables[written]; {
 		case name == "" || (included && variables[name] != nil):
 			// The name is empty, or another entry gives the variable a value.
 		case value != nil:
-			s.put(prefix+name, strings.TrimSuffix(*value, passMark))
+			s.setKey(prefix+name, strings.TrimSuffix(*value, passMark))
 		case assigned:
-			s.put(prefix+name, literal(inName))
+			s.setKey(prefix+name, escapeDollars(inlineValue))
 		default:
 			passed = append(passed, name)
-			if _, known := c.lookup(name); included && !known && c.variableFiles(s) == nil {
-				c.noteForeign(c.lines.find(s.Name, "environment"), name)
+			if _, known := c.lookupVariable(name); included && !known && c.variableFiles(s) == nil {
+				c.noteIncludedVariable(c.lines.findKey(s.Name, "environment"), name)
 			}
 		}
 
 		if hasVariable(written) {
-			c.note(s.Name, Changed, "environment", "%s: %s", written, resolvedNow)
+			c.note(s.Name, Changed, "environment", "%s: %s", written, resolvedNowNote)
 		}
 	}
 
-	s.set(pass, list(passed))
+	s.setNonEmpty(passKey, formatList(passed))
 }
 
 // jsonArray formats items as a JSON array of strings.
-func array(items []string) string {
+func jsonArray(items []string) string {
 	quoted := make([]string, len(items))
 	for i, item := range items {
 		var b strings.Builder
@@ -129,29 +129,29 @@ func array(items []string) string {
 }
 
 // formatList formats items as a value that image.Items splits into the same items.
-func list(items []string) string {
+func formatList(items []string) string {
 	if plain := strings.Join(items, ", "); slices.Equal(image.Items(plain), items) {
 		return plain
 	}
-	return array(items)
+	return jsonArray(items)
 }
 
 // formatCommand formats a command or an entry point for a recipe. An empty result keeps the image's default.
-func command(words types.ShellCommand) string {
+func formatCommand(words types.ShellCommand) string {
 	switch {
 	case words == nil:
 		return ""
 	case len(words) == 2 && words[0] == lineMark:
-		return cmp.Or(strings.TrimSpace(words[1]), array(nil))
+		return cmp.Or(strings.TrimSpace(words[1]), jsonArray(nil))
 	}
-	return array(words)
+	return jsonArray(words)
 }
 
 func (c *conversion) convertEnvironment(s *service) {
 	var files []string
 	for _, f := range s.EnvFiles {
-		name, onDisk := c.pathOf(f.Path)
-		name = undotted(name)
+		name, onDisk := c.recipePath(f.Path)
+		name = trimDotSlash(name)
 		if f.Format == "raw" {
 			name = image.Raw + name
 		}
@@ -159,7 +159,8 @@ func (c *conversion) convertEnvironment(s *service) {
 		if !f.Required {
 			name = image.Optional + name
 		} else if onDisk != "" && !isFile(onDisk) {
-			c.note(s.Name, ToDo, "env_file", "%s is missing; %s", c.lines.shown(onDisk), c.copyAdvice(onDisk))
+			c.note(s.Name, ToDo, "env_file", "%s is missing; %s",
+				c.lines.displayName(onDisk), c.missingEnvAdvice(onDisk))
 		}
 
 		keepsDotenv := c.source.DotenvEverywhere || (c.program != nil && c.program.KeepsDotenv)
@@ -170,10 +171,10 @@ func (c *conversion) convertEnvironment(s *service) {
 		files = append(files, name)
 	}
 
-	s.set(image.KeyEnvFiles, list(files))
-	s.set(image.KeyVariableFiles, list(c.variableFiles(s)))
-	c.assign(s, image.KeyEnv, image.KeyEnvPass, s.Environment)
-	s.set(image.KeyEnvLiteral, list(c.literalVariables(s)))
+	s.setNonEmpty(image.KeyEnvFiles, formatList(files))
+	s.setNonEmpty(image.KeyVariableFiles, formatList(c.variableFiles(s)))
+	c.setVariableKeys(s, image.KeyEnv, image.KeyEnvPass, s.Environment)
+	s.setNonEmpty(image.KeyEnvLiteral, formatList(c.literalVariables(s)))
 }
 
 // idleCommand matches the commands that only keep a container alive.
@@ -185,15 +186,15 @@ func (c *conversion) convertPorts(s *service) {
 	for _, p := range s.Ports {
 		item, isShort := p.Extensions[shortSyntax].(string)
 		if !isShort {
-			item = shortPort(p)
+			item = formatShortPort(p)
 		}
 
 		s.port = cmp.Or(s.port, int(p.Target))
-		parts := splitOutside(item)
+		parts := splitAtColons(item)
 		hasFixedHostPort := p.Published != "" && !strings.Contains(p.Published, "-")
-		if n := len(parts); s.copies > 1 && hasFixedHostPort && n > 1 {
+		if n := len(parts); s.replicas > 1 && hasFixedHostPort && n > 1 {
 			c.noteAt(c.lines.findItem(s.Name, "ports", item), s.Name, Changed, "ports",
-				"%d copies cannot share the port %s of the host, so each gets a free one", s.copies, parts[n-2])
+				"%d copies cannot share the port %s of the host, so each gets a free one", s.replicas, parts[n-2])
 			parts[n-2] = ""
 			item = strings.TrimPrefix(strings.Join(parts, ":"), ":")
 		}
@@ -203,7 +204,7 @@ func (c *conversion) convertPorts(s *service) {
 			continue
 		}
 
-		s.published = append(s.published, item)
+		s.publishedPorts = append(s.publishedPorts, item)
 	}
 
 	c.publishPorts(s)
@@ -215,7 +216,7 @@ func (c *conversion) convertPorts(s *service) {
 	line := strings.Join(slices.Concat(s.Entrypoint, s.Command), " ")
 	line = strings.Join(strings.Fields(strings.NewReplacer(`"`, "", "'", "", lineMark, "").Replace(line)), " ")
 	if len(s.Ports)+len(s.Expose) > 0 && idleCommand.MatchString(line) && s.HealthCheck == nil {
-		s.set(load.KeyReady, "none")
+		s.setNonEmpty(load.KeyReady, "none")
 	}
 }
 
@@ -231,8 +232,8 @@ func portNumber(text string) int {
 	return int(n)
 }
 
-// shortPort returns the short syntax of a port.
-func shortPort(p types.ServicePortConfig) string {
+// formatShortPort returns the short syntax of a port.
+func formatShortPort(p types.ServicePortConfig) string {
 	item := strconv.Itoa(int(p.Target))
 	if p.Published != "" || p.HostIP != "" {
 		item = p.Published + ":" + item
@@ -257,16 +258,16 @@ func (c *conversion) convertHealth(s *service) {
 	case h == nil:
 		return
 	case h.Disable || (len(h.Test) > 0 && h.Test[0] == "NONE"):
-		s.set(image.KeyHealth, image.NoHealth)
+		s.setNonEmpty(image.KeyHealth, image.NoHealth)
 		return
 	case len(h.Test) > 1 && h.Test[0] == "CMD":
-		s.set(image.KeyHealth, array(h.Test[1:]))
+		s.setNonEmpty(image.KeyHealth, jsonArray(h.Test[1:]))
 	case len(h.Test) > 1:
 		line := strings.TrimSpace(strings.Join(h.Test[1:], " "))
 		if line == image.NoHealth || strings.HasPrefix(line, `["`) || len(h.Test) > 2 {
-			line = array(append([]string{"/bin/sh", "-c"}, h.Test[1:]...))
+			line = jsonArray(append([]string{"/bin/sh", "-c"}, h.Test[1:]...))
 		}
-		s.set(image.KeyHealth, line)
+		s.setNonEmpty(image.KeyHealth, line)
 	}
 
 	if h.StartInterval != nil && h.StartPeriod == nil {
@@ -274,20 +275,20 @@ func (c *conversion) convertHealth(s *service) {
 			"healthcheck.start_interval requires healthcheck.start_period to be set")
 	}
 
-	s.set(image.KeyHealthInterval, duration(h.Interval))
-	s.set(image.KeyHealthTimeout, duration(h.Timeout))
+	s.setNonEmpty(image.KeyHealthInterval, formatDuration(h.Interval))
+	s.setNonEmpty(image.KeyHealthTimeout, formatDuration(h.Timeout))
 
 	if h.Retries != nil && *h.Retries > 0 {
-		s.set(image.KeyHealthRetries, fmt.Sprint(*h.Retries))
+		s.setNonEmpty(image.KeyHealthRetries, fmt.Sprint(*h.Retries))
 	}
 
-	s.set(image.KeyHealthStartPeriod, duration(h.StartPeriod))
-	s.set(image.KeyHealthStartInterval, duration(h.StartInterval))
+	s.setNonEmpty(image.KeyHealthStartPeriod, formatDuration(h.StartPeriod))
+	s.setNonEmpty(image.KeyHealthStartInterval, formatDuration(h.StartInterval))
 }
 
 // formatDuration formats a duration for a recipe. It returns "" for a missing or zero duration, which means the
 // default. A duration above the limit of recipes is capped, because Compose files use such values to mean "never".
-func duration(d *types.Duration) string {
+func formatDuration(d *types.Duration) string {
 	switch {
 	case d == nil || *d <= 0:
 		return ""
@@ -301,20 +302,20 @@ func duration(d *types.Duration) string {
 func (c *conversion) convertLifecycle(s *service) {
 	var after []string
 	for _, d := range s.imports {
-		if d.plain {
-			after = append(after, d.on.component)
+		if d.startOnly {
+			after = append(after, d.service.component)
 		}
 	}
 
-	s.set(image.KeyStartAfter, list(after))
-	s.setFlag(load.KeyJob, s.job)
+	s.setNonEmpty(image.KeyStartAfter, formatList(after))
+	s.setFlag(load.KeyJob, s.isJob)
 
 	restart := s.Restart
 	delay := ""
 	if s.Deploy != nil && s.Deploy.RestartPolicy != nil { // it takes precedence in Compose too
 		p := s.Deploy.RestartPolicy
 		restart = cmp.Or(p.Condition, "any")
-		delay = duration(p.Delay)
+		delay = formatDuration(p.Delay)
 		if restart == load.RestartOnFailure && p.MaxAttempts != nil {
 			restart += fmt.Sprint(":", *p.MaxAttempts)
 		}
@@ -334,17 +335,17 @@ func (c *conversion) convertLifecycle(s *service) {
 		restart = load.RestartNo
 	}
 
-	if s.job && restart == image.RestartAlways {
+	if s.isJob && restart == image.RestartAlways {
 		restart = load.RestartNo
 		c.note(s.Name, Changed, "restart", "other services wait for its end, so it is a job, which runs once")
 	}
 
-	s.set(image.KeyRestart, restart)
-	s.set(load.KeyRestartDelay, delay)
-	s.set(image.KeyStopSignal, s.StopSignal)
+	s.setNonEmpty(image.KeyRestart, restart)
+	s.setNonEmpty(load.KeyRestartDelay, delay)
+	s.setNonEmpty(image.KeyStopSignal, s.StopSignal)
 
 	if d := s.StopGracePeriod; d != nil {
-		s.set(load.KeyTimeout+"stop", cmp.Or(duration(d), "1ms"))
+		s.setNonEmpty(load.KeyTimeout+"stop", cmp.Or(formatDuration(d), "1ms"))
 	}
 }
 

@@ -8,12 +8,12 @@ import (
 )
 
 func TestTagsOfTheUserAreLiteral(t *testing.T) {
-	c := &conversion{filled: map[string]bool{}}
+	c := &conversion{agentTemplates: map[string]bool{}}
 	s := &service{keys: map[string]string{}}
-	s.put(image.KeyEnv+"GREETING", "Hello {{ ip }}")
-	s.put(image.KeyEnv+"PLAIN", "{ip}")
-	s.put(image.KeyEnv+"DATABASE_URL", c.fill("{{sql_0_url}}"))
-	s.put(image.KeyCommand, "echo {{ip}}")
+	s.setKey(image.KeyEnv+"GREETING", "Hello {{ ip }}")
+	s.setKey(image.KeyEnv+"PLAIN", "{ip}")
+	s.setKey(image.KeyEnv+"DATABASE_URL", c.markAgentTemplate("{{sql_0_url}}"))
+	s.setKey(image.KeyCommand, "echo {{ip}}")
 
 	got := c.literalVariables(s)
 	want := []string{"GREETING"}

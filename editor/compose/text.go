@@ -14,7 +14,7 @@ import (
 )
 
 // readInput reads a file that the user named, or the standard input. The file may be a pipe.
-func (s Source) text(name string) (string, error) {
+func (s Source) readInput(name string) (string, error) {
 	in := s.Stdin
 	if name != "-" {
 		if info, err := os.Stat(name); err == nil && info.IsDir() {
@@ -34,11 +34,11 @@ func (s Source) text(name string) (string, error) {
 		return "", i18n.Errorf("there is no standard input")
 	}
 
-	return legible(textfile.ReadAll(in, 0))
+	return normalizeText(textfile.ReadAll(in, 0))
 }
 
 // normalizeText converts a text to the form that the Compose libraries need.
-func legible(text string, form textfile.Form, err error) (string, error) {
+func normalizeText(text string, form textfile.Form, err error) (string, error) {
 	if err == nil {
 		err = form.Err()
 	}
@@ -46,51 +46,51 @@ func legible(text string, form textfile.Form, err error) (string, error) {
 }
 
 // readEnvFile adds the variables of a file to known.
-func variables(file, format string, known types.Mapping, lookup dotenv.LookupFn) error {
-	text, err := legible(textfile.ReadFile(file))
+func readEnvFile(file, format string, known types.Mapping, lookup dotenv.LookupFn) error {
+	text, err := normalizeText(textfile.ReadFile(file))
 	if err != nil {
-		return i18n.Errorf("read %s: %w", file, reason(err))
+		return i18n.Errorf("read %s: %w", file, unwrapPathError(err))
 	}
 	return dotenv.ParseWithFormat(strings.NewReader(text), file, known, lookup, format)
 }
 
 // encodingGuard is a resource loader that rejects an included or extended file if the library would misread its
 // encoding. The library opens such files itself, and supports only UTF-8 and UTF-16.
-type others struct {
+type encodingGuard struct {
 	dir   string
-	lines *lines // receives the files that can be read
+	lines *lineIndex // receives the files that can be read
 }
 
-func (o others) path(name string) string {
+func (g encodingGuard) absPath(name string) string {
 	if filepath.IsAbs(name) {
 		return name
 	}
-	return filepath.Join(o.dir, name)
+	return filepath.Join(g.dir, name)
 }
 
 // Accept returns true for a file that Load must reject.
-func (o others) Accept(name string) bool {
-	if info, err := os.Stat(o.path(name)); err != nil || !info.Mode().IsRegular() || !isYAML(name) {
+func (g encodingGuard) Accept(name string) bool {
+	if info, err := os.Stat(g.absPath(name)); err != nil || !info.Mode().IsRegular() || !isYAML(name) {
 		return false
 	}
 
-	text, form, err := textfile.ReadFile(o.path(name))
-	o.lines.add(o.path(name), textfile.EndLines(text), true)
+	text, form, err := textfile.ReadFile(g.absPath(name))
+	g.lines.addFile(g.absPath(name), textfile.EndLines(text), true)
 	return err == nil && (form.Encoding == textfile.Windows1252 || !form.Readable())
 }
 
 // Load returns the error that rejects a file.
-func (o others) Load(_ context.Context, name string) (string, error) {
-	return "", i18n.Errorf("%s is not saved as UTF-8; save it so", o.path(name))
+func (g encodingGuard) Load(_ context.Context, name string) (string, error) {
+	return "", i18n.Errorf("%s is not saved as UTF-8; save it so", g.absPath(name))
 }
 
 // Dir is never called, because nothing is loaded.
-func (o others) Dir(string) string { return o.dir }
+func (g encodingGuard) Dir(string) string { return g.dir }
 
 // readText reads a file of the project. It refuses a pipe or a device, because reading them may never finish.
 func readText(file string) (string, error) {
 	if info, err := os.Stat(file); err == nil && !info.Mode().IsRegular() {
 		return "", i18n.Errorf("it is not a regular file")
 	}
-	return legible(textfile.ReadFile(file))
+	return normalizeText(textfile.ReadFile(file))
 }

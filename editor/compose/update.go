@@ -29,9 +29,9 @@ func (c *conversion) convertFailureAction(s *service) {
 
 	switch update.FailureAction {
 	case image.FailureRollback, image.FailurePause:
-		s.set(image.KeyFailureAction, update.FailureAction)
+		s.setNonEmpty(image.KeyFailureAction, update.FailureAction)
 	case "continue":
-		s.set(image.KeyFailureAction, image.FailurePause)
+		s.setNonEmpty(image.KeyFailureAction, image.FailurePause)
 		c.note(s.Name, Changed, "deploy.update_config.failure_action",
 			"a failed update pauses; roboconf do continue rollout goes on")
 	}
@@ -53,16 +53,16 @@ func (c *conversion) rolloutText() string {
 // rolloutLines returns the lines of the rollout file for the update_config of a service.
 func (s *service) rolloutLines() string {
 	update := s.updateConfig()
-	if update == nil || s.job || s.copies <= 0 {
+	if update == nil || s.isJob || s.replicas <= 0 {
 		return ""
 	}
 
 	batch := 1
 	if update.Parallelism != nil {
-		batch = int(min(*update.Parallelism, uint64(s.copies)))
+		batch = int(min(*update.Parallelism, uint64(s.replicas)))
 	}
 	if batch == 0 { // all at once
-		batch = s.copies
+		batch = s.replicas
 	}
 
 	lines := ""
@@ -70,13 +70,13 @@ func (s *service) rolloutLines() string {
 		lines += fmt.Sprintf("surge %s by %d\n", s.component, batch)
 	}
 
-	ordersReplicas := update.Parallelism != nil && s.copies > 1
+	ordersReplicas := update.Parallelism != nil && s.replicas > 1
 	if update.Order == "stop-first" || ordersReplicas {
 		lines += fmt.Sprintf("roll %s by %d\n", s.component, batch)
 	}
 
 	wait := time.Duration(update.Monitor)
-	if batch < s.copies { // the delay is between two batches
+	if batch < s.replicas { // the delay is between two batches
 		wait = max(wait, time.Duration(update.Delay))
 	}
 	if wait >= time.Second {

@@ -114,7 +114,7 @@ func TestValuesOfDotenvStayOutOfTheModel(t *testing.T) {
 
 			all := fmt.Sprint(app)
 			if copied != strings.Contains(all, "hunter2") ||
-				copied != strings.Contains(report(app), resolvedNow.String()) ||
+				copied != strings.Contains(report(app), resolvedNowNote.String()) ||
 				strings.Contains(all, `\=hunter2`) {
 				t.Errorf("%s: %s", keys, all)
 			}

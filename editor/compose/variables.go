@@ -21,18 +21,18 @@ var variableName = regexp.MustCompile(`^\$\{?([A-Za-z_][A-Za-z0-9_]*)`)
 // substitute replaces the variables in a text (compose-spec, 12-interpolation.md). included holds the variables of an
 // included file. A required variable without a value becomes empty, because its value is only needed for a plan.
 func (r *reader) substitute(text string, included template.Mapping) (string, error) {
-	if n := nesting(text); n > deepest {
-		return "", i18n.Errorf("a variable has defaults in defaults, %d deep, and at most %d are read", n, deepest)
+	if n := nestingDepth(text); n > maxNesting {
+		return "", i18n.Errorf("a variable has defaults in defaults, %d deep, and at most %d are read", n, maxNesting)
 	}
 
 	values := func(name string) (string, bool) {
-		if value, known := r.lookup(name); known || name == "PWD" {
+		if value, known := r.lookupVariable(name); known || name == "PWD" {
 			return value, true
 		}
 
 		value, known := included(name)
 		if known && name != projectVariable {
-			r.foreign[name] = true
+			r.includeOnlyVars[name] = true
 		}
 
 		return value, known
@@ -41,7 +41,7 @@ func (r *reader) substitute(text string, included template.Mapping) (string, err
 	return template.SubstituteWithOptions(text, values, template.WithoutLogging, template.WithReplacementFunction(
 		func(part string, values template.Mapping, c *template.Config) (string, error) {
 			rest := ""
-			if end := closing(part); end > 0 {
+			if end := endOfVariable(part); end > 0 {
 				rest = part[end:]
 				part = part[:end]
 			}
@@ -50,7 +50,7 @@ func (r *reader) substitute(text string, included template.Mapping) (string, err
 			_, required := errors.AsType[*template.MissingRequiredError](err)
 			isMissing := required || (err == nil && !applied)
 			if name := variableName.FindStringSubmatch(part); name != nil && isMissing {
-				r.missing[name[1]] = r.missing[name[1]] || required
+				r.missingVars[name[1]] = r.missingVars[name[1]] || required
 				value = ""
 				err = nil
 			}
@@ -67,15 +67,15 @@ func (r *reader) substitute(text string, included template.Mapping) (string, err
 func hasVariable(text string) bool { return strings.Contains(strings.ReplaceAll(text, "$$", ""), "$") }
 
 // escapeDollars escapes the dollar signs in a text, so that they do not start variables.
-func literal(text string) string { return strings.ReplaceAll(text, "$", "$$") }
+func escapeDollars(text string) string { return strings.ReplaceAll(text, "$", "$$") }
 
 // splitAtColons splits a text at the colons that are not inside ${...}.
-func splitOutside(text string) (parts []string) {
+func splitAtColons(text string) (parts []string) {
 	start := 0
 	for i := 0; i < len(text); i++ {
 		switch {
 		case strings.HasPrefix(text[i:], "${"):
-			i += max(closing(text[i:])-1, 0)
+			i += max(endOfVariable(text[i:])-1, 0)
 		case text[i] == ':':
 			parts = append(parts, text[start:i])
 			start = i + 1
@@ -87,10 +87,10 @@ func splitOutside(text string) (parts []string) {
 
 // maxNesting limits how deep variables may be nested in defaults, because the library reads all inner variables again
 // at each level.
-const deepest = 50
+const maxNesting = 50
 
 // nestingDepth returns the greatest depth of nested variables in a text.
-func nesting(text string) (maximum int) {
+func nestingDepth(text string) (maximum int) {
 	depth := 0
 	for i := range len(text) {
 		switch {
@@ -107,7 +107,7 @@ func nesting(text string) (maximum int) {
 
 // endOfVariable returns the index after the first ${...} in a text, or 0. The library's pattern would extend the
 // variable to the last brace.
-func closing(text string) int {
+func endOfVariable(text string) int {
 	depth := 0
 	for i, c := range text {
 		switch c {

@@ -22,7 +22,7 @@ func (c *conversion) convertVolumes(s *service) {
 
 	for _, from := range s.VolumesFrom {
 		name, mode, _ := strings.Cut(from, ":")
-		other := c.named(name)
+		other := c.findService(name)
 		if other == nil {
 			c.note(s.Name, Left, "volumes_from", "%s is left out: it is no service of the application", from)
 			continue
@@ -47,30 +47,31 @@ func (c *conversion) convertVolumes(s *service) {
 
 func (c *conversion) convertVolume(s *service, v types.ServiceVolumeConfig) {
 	at := c.lines.findItem(s.Name, "volumes", v.Target)
-	rest, isShort := v.Extensions[shortSyntax].(string)
+	targetAndOptions, isShort := v.Extensions[shortSyntax].(string)
 	if !isShort {
-		rest = v.Target + volumeOptions(v)
+		targetAndOptions = v.Target + volumeOptions(v)
 	}
 
-	if v.Source == "" && len(rest) > 2 && rest[1:3] == ":/" { // the library mistakes it for a Windows drive
-		c.refuse(s, "volumes", i18n.Textf("%s: the name of a volume needs at least two characters", rest))
+	// the library mistakes it for a Windows drive
+	if v.Source == "" && len(targetAndOptions) > 2 && targetAndOptions[1:3] == ":/" {
+		c.refuse(s, "volumes", i18n.Textf("%s: the name of a volume needs at least two characters", targetAndOptions))
 	}
-	if !path.IsAbs(rest) && !strings.HasPrefix(rest, "$") {
-		rest = "/" + rest // as the engine reads it
+	if !path.IsAbs(targetAndOptions) && !strings.HasPrefix(targetAndOptions, "$") {
+		targetAndOptions = "/" + targetAndOptions // as the engine reads it
 	}
 
 	switch {
 	case v.Type == types.VolumeTypeTmpfs:
 		s.setOption("tmpfs", v.Target+tmpfsOptions(v))
 	case v.Type == types.VolumeTypeBind:
-		c.mount(s, at, v.Source, rest)
+		c.addHostMount(s, at, v.Source, targetAndOptions)
 	case v.Type != types.VolumeTypeVolume:
 		c.noteAt(at, s.Name, Left, "volumes", "%s is left out: a machine mounts nothing of the type %s",
 			v.Target, v.Type)
 	case v.Source == "":
-		c.addVolume(s, at, splitOutside(rest)[0])
+		c.addVolume(s, at, splitAtColons(targetAndOptions)[0])
 	default:
-		c.addNamedVolume(s, at, v, rest)
+		c.addNamedVolume(s, at, v, targetAndOptions)
 	}
 }
 
@@ -85,15 +86,15 @@ func (c *conversion) addVolume(s *service, at Position, item string) bool {
 }
 
 // addHostMount mounts a path of the host. targetAndOptions is the part of the short syntax after the source.
-func (c *conversion) mount(s *service, at Position, source, rest string) {
-	written, onDisk := c.pathOf(source)
-	if !c.addVolume(s, at, written+":"+rest) {
+func (c *conversion) addHostMount(s *service, at Position, source, targetAndOptions string) {
+	written, onDisk := c.recipePath(source)
+	if !c.addVolume(s, at, written+":"+targetAndOptions) {
 		return
 	}
 
-	s.mounts = append(s.mounts, written+":"+rest)
+	s.mounts = append(s.mounts, written+":"+targetAndOptions)
 
-	isOutside := onDisk != "" && !filepath.IsLocal(relative(c.source.Root, onDisk))
+	isOutside := onDisk != "" && !filepath.IsLocal(relativePath(c.source.Root, onDisk))
 	if strings.HasPrefix(written, "~") || isOutside {
 		c.noteAt(at, s.Name, Changed, "volumes", "%s is outside of the project, so up asks for your consent", written)
 	}
@@ -109,7 +110,7 @@ func volumeOptions(v types.ServiceVolumeConfig) string {
 		options = append(options, "nocopy")
 	}
 	if v.Volume != nil && v.Volume.Subpath != "" {
-		options = append(options, image.SubpathOption+literal(path.Clean(v.Volume.Subpath)))
+		options = append(options, image.SubpathOption+escapeDollars(path.Clean(v.Volume.Subpath)))
 	}
 
 	if b := v.Bind; b != nil {
@@ -136,16 +137,16 @@ func tmpfsOptions(v types.ServiceVolumeConfig) string {
 // 08-configs.md).
 func (c *conversion) convertFiles(s *service) {
 	for _, use := range s.Secrets {
-		from := c.content(s, "secrets", use.Source, types.FileObjectConfig(c.project.Secrets[use.Source]))
+		from := c.contentSource(s, "secrets", use.Source, types.FileObjectConfig(c.project.Secrets[use.Source]))
 		s.setFile("/run/secrets", types.FileReferenceConfig(use), from)
 	}
 
 	for _, use := range s.Configs {
 		config := types.FileObjectConfig(c.project.Configs[use.Source])
-		if from := c.content(s, "configs", use.Source, config); config.File == "" {
+		if from := c.contentSource(s, "configs", use.Source, config); config.File == "" {
 			s.setFile("/", types.FileReferenceConfig(use), from)
 		} else {
-			c.mount(s, c.lines.find(s.Name, "configs"), config.File,
+			c.addHostMount(s, c.lines.findKey(s.Name, "configs"), config.File,
 				path.Join("/", cmp.Or(use.Target, use.Source))+":ro")
 		}
 	}
@@ -154,40 +155,40 @@ func (c *conversion) convertFiles(s *service) {
 // setFile sets the keys that give the program a file with the given content. A relative target is resolved against
 // folder.
 func (s *service) setFile(folder string, use types.FileReferenceConfig, content string) {
-	at := cmp.Or(use.Target, use.Source)
+	target := cmp.Or(use.Target, use.Source)
 
 	if content == "" {
 		return
 	}
 
-	if !path.IsAbs(at) {
-		at = path.Join(folder, at)
+	if !path.IsAbs(target) {
+		target = path.Join(folder, target)
 	}
 
-	s.set(image.KeyFile+at, content)
+	s.setNonEmpty(image.KeyFile+target, content)
 
 	if use.UID+use.GID != "" {
-		s.set(image.KeyFileOwner+at, cmp.Or(use.UID, "0")+":"+cmp.Or(use.GID, "0"))
+		s.setNonEmpty(image.KeyFileOwner+target, cmp.Or(use.UID, "0")+":"+cmp.Or(use.GID, "0"))
 	}
 	if use.Mode != nil {
-		s.set(image.KeyFileMode+at, fmt.Sprintf("%04o", *use.Mode&0o777))
+		s.setNonEmpty(image.KeyFileMode+target, fmt.Sprintf("%04o", *use.Mode&0o777))
 	}
 }
 
 // contentSource returns the recipe value that says where a secret or a config gets its content. It returns "" if the
 // content comes from outside the project.
-func (c *conversion) content(s *service, section, name string, f types.FileObjectConfig) string {
+func (c *conversion) contentSource(s *service, section, name string, f types.FileObjectConfig) string {
 	key := section + "." + name
 	switch {
 	case f.File != "":
-		written, onDisk := c.pathOf(f.File)
+		written, onDisk := c.recipePath(f.File)
 		if onDisk != "" && !exists(onDisk) {
-			c.note("", ToDo, key, "%s is missing; create it", c.lines.shown(onDisk))
+			c.note("", ToDo, key, "%s is missing; create it", c.lines.displayName(onDisk))
 		}
-		return image.FromFile + undotted(written)
+		return image.FromFile + trimDotSlash(written)
 	case f.Environment != "":
-		if _, known := c.lookup(f.Environment); !known && f.Content != "" && c.variableFiles(s) == nil {
-			c.noteForeign(c.lines.find("", key), f.Environment)
+		if _, known := c.lookupVariable(f.Environment); !known && f.Content != "" && c.variableFiles(s) == nil {
+			c.noteIncludedVariable(c.lines.findKey("", key), f.Environment)
 		} else if !known && f.Content == "" {
 			c.note("", ToDo, key, "%s has no value; set it in .env or in the shell", f.Environment)
 		}

@@ -27,12 +27,12 @@ const (
 // TargetFile is the file that describes all machines.
 const TargetFile = "graph/" + machineComponent + "/target.properties"
 
-func (c *conversion) file(name, text string) {
+func (c *conversion) addFile(name, text string) {
 	c.app.Files = append(c.app.Files, source.File{Name: name, Text: text})
 }
 
 // generateFiles generates the files of the application.
-func (c *conversion) write() {
+func (c *conversion) generateFiles() {
 	graph := "# What all machines have in common.\n" + machineComponent + " {\n\tinstaller: target;\n}\n"
 	instances := ""
 
@@ -48,56 +48,56 @@ func (c *conversion) write() {
 	}
 
 	for _, s := range c.services {
-		if s.backend {
-			machine, instance := c.balancerOf(s)
+		if s.isBackend {
+			machine, instance := c.balancerDefinitions(s)
 			graph += machine
 			instances += instance
 		}
 
-		graph += s.components(shared && c.isProcess(s))
-		instances += s.instances()
-		c.file("graph/"+s.component+"/"+load.RecipeFile, c.recipe(s))
+		graph += s.componentDefinitions(shared && c.isProcess(s))
+		instances += s.instanceDefinitions()
+		c.addFile("graph/"+s.component+"/"+load.RecipeFile, c.recipeText(s))
 
 		c.app.Services = append(c.app.Services, Service{
 			Name:      s.Name,
 			Component: s.component,
 			Image:     s.keys[image.KeyImage],
 			Build:     s.keys[image.KeyBuild],
-			Copies:    s.copies,
-			Job:       s.job,
-			Ports:     s.published,
+			Copies:    s.replicas,
+			Job:       s.isJob,
+			Ports:     s.publishedPorts,
 			Mounts:    s.mounts,
 		})
 
 		if c.program != nil {
 			added := &c.app.Services[len(c.app.Services)-1]
 			added.Command = c.program.commands[s.Name]
-			added.Loads = c.program.loaded[s.Name]
+			added.Loads = c.program.sqlFiles[s.Name]
 		}
 	}
 
 	descriptor := fmt.Sprintf(descriptorText, c.app.Name)
 	if instances != "" {
 		descriptor += "instance-entry-point = main.instances\n"
-		c.file("instances/main.instances", "# One machine for each service.\n"+instances)
+		c.addFile("instances/main.instances", "# One machine for each service.\n"+instances)
 	}
 
-	c.file("descriptor/application.properties", descriptor)
-	c.file(model.RolloutFile, c.rolloutText())
-	c.file("graph/main.graph", graph)
-	id := strings.Trim(strings.ToLower(notInNames.ReplaceAllString(c.app.Name, "-"))+"-containers", "-")
-	c.file(TargetFile, fmt.Sprintf(targetText, model.TargetID(id))+c.source.Debian.Line())
+	c.addFile("descriptor/application.properties", descriptor)
+	c.addFile(model.RolloutFile, c.rolloutText())
+	c.addFile("graph/main.graph", graph)
+	id := strings.Trim(strings.ToLower(nonAlphanumeric.ReplaceAllString(c.app.Name, "-"))+"-containers", "-")
+	c.addFile(TargetFile, fmt.Sprintf(targetText, model.TargetID(id))+c.source.Debian.Line())
 }
 
 // componentDefinitions returns the graph definitions of the service's component and machine.
-func (s *service) components(extendsProgram bool) string {
+func (s *service) componentDefinitions(extendsProgram bool) string {
 	var b strings.Builder
 	kind := "installer: script"
 	if extendsProgram {
 		kind = "extends: " + ProgramComponent
 	}
 
-	if s.backend {
+	if s.isBackend {
 		kind += ";\n\tfacets: http-backend"
 	}
 
@@ -113,9 +113,9 @@ func (s *service) components(extendsProgram bool) string {
 	}
 
 	b.WriteString(";\n")
-	imports := slices.Clone(s.variables)
+	imports := slices.Clone(s.importedVariables)
 	for _, d := range s.imports {
-		imports = append(imports, d.on.component+".ip")
+		imports = append(imports, d.service.component+".ip")
 		if d.optional {
 			imports[len(imports)-1] += " (optional)"
 		}
@@ -129,27 +129,30 @@ func (s *service) components(extendsProgram bool) string {
 }
 
 // instanceDefinitions returns the definitions of the service's instances, or "" if it has none.
-func (s *service) instances() string {
+func (s *service) instanceDefinitions() string {
 	count := ""
 	switch {
-	case s.copies <= 0:
+	case s.replicas <= 0:
 		return ""
-	case s.copies > 1:
-		count = fmt.Sprintf("\tcount: %d;\n", s.copies)
+	case s.replicas > 1:
+		count = fmt.Sprintf("\tcount: %d;\n", s.replicas)
 	}
 
 	return fmt.Sprintf("\ninstance of %s {\n\tname: %s;\n%s\n\tinstance of %s {\n\t\tname: %[2]s;\n\t}\n}\n",
 		s.machine, s.instance, count, s.component)
 }
 
-// projectName matches the variable that Compose sets itself, or an escaped dollar sign.
-var projectName = regexp.MustCompile(`\$(\$|` + projectVariable + `\b|\{` + projectVariable + `(:?[-?][^{}]*)?\})`)
+// projectNameVariable matches the variable that Compose sets itself, or an escaped dollar sign.
+var projectNameVariable = regexp.MustCompile(`\$(\$|` +
+	projectVariable + `\b|\{` + projectVariable + `(:?[-?][^{}]*)?\})`)
 
 // recipeText returns the text of a service's recipe.properties.
-func (c *conversion) recipe(s *service) string {
+func (c *conversion) recipeText(s *service) string {
 	var b strings.Builder
-	for _, key := range s.order {
-		b.WriteString(property(key, projectName.ReplaceAllStringFunc(s.keys[key], func(match string) string {
+	for _, key := range s.keyOrder {
+		b.WriteString(formatProperty(key, projectNameVariable.ReplaceAllStringFunc(s.keys[key], func(
+			match string,
+		) string {
 			if match == "$$" {
 				return match
 			}
@@ -162,15 +165,15 @@ func (c *conversion) recipe(s *service) string {
 
 // valueEscaper writes the characters that would end the line of a value as \uXXXX, because roboconf check treats \n as
 // a mistake.
-var escapes = strings.NewReplacer(`\`, `\\`, "\n", `\u000a`, "\r", `\u000d`, "\t", `\u0009`, "\f", `\u000c`,
+var valueEscaper = strings.NewReplacer(`\`, `\\`, "\n", `\u000a`, "\r", `\u000d`, "\t", `\u0009`, "\f", `\u000c`,
 	"\u0085", `\u0085`, "\u2028", `\u2028`, "\u2029", `\u2029`)
 
 // outerBlank matches a leading or trailing space, which a parser would skip or an editor would remove.
 var outerBlank = regexp.MustCompile(`^ | $`)
 
 // formatProperty returns the line for a key and its value in a properties file.
-func property(key, value string) string {
-	value = outerBlank.ReplaceAllLiteralString(escapes.Replace(value), `\u0020`)
+func formatProperty(key, value string) string {
+	value = outerBlank.ReplaceAllLiteralString(valueEscaper.Replace(value), `\u0020`)
 	if strings.Contains(value, " ") && strings.ContainsAny(value[:1], `"'`) && strings.HasSuffix(value, value[:1]) {
 		value = fmt.Sprintf(`\u%04x%s`, value[0], value[1:]) // the quotes are part of the value
 	}

@@ -49,7 +49,7 @@ const (
 )
 
 // withKeepingCasts returns the library's casts together with the casts that keep values as written.
-func (r *reader) casts(library map[tree.Path]interpolation.Cast) map[tree.Path]interpolation.Cast {
+func (r *reader) withKeepingCasts(library map[tree.Path]interpolation.Cast) map[tree.Path]interpolation.Cast {
 	casts := maps.Clone(library)
 	add := func(keys []string, cast func(value string) any) {
 		for _, key := range keys {
@@ -57,22 +57,22 @@ func (r *reader) casts(library map[tree.Path]interpolation.Cast) map[tree.Path]i
 		}
 	}
 
-	ofServices := func(keys ...string) (paths []string) {
+	servicePaths := func(keys ...string) (paths []string) {
 		for _, key := range keys {
 			paths = append(paths, "services.*."+key)
 		}
 		return paths
 	}
 
-	add(append(ofServices(writtenTexts...), "configs.*.content"), func(string) any { return r.last })
-	add(ofServices("environment.*"), r.keepVariable)
-	add(ofServices("build.additional_contexts.*"), r.keepContext)
-	add(ofServices(writtenLines...), func(string) any { return []any{lineMark, r.last} })
-	add(append(ofServices(writtenPaths...), "secrets.*.file", "configs.*.file"), func(value string) any {
-		return r.keepPath(r.last, value)
+	add(append(servicePaths(writtenTexts...), "configs.*.content"), func(string) any { return r.lastWritten })
+	add(servicePaths("environment.*"), r.keepVariable)
+	add(servicePaths("build.additional_contexts.*"), r.keepContext)
+	add(servicePaths(writtenLines...), func(string) any { return []any{lineMark, r.lastWritten} })
+	add(append(servicePaths(writtenPaths...), "secrets.*.file", "configs.*.file"), func(value string) any {
+		return r.keepPath(r.lastWritten, value)
 	})
-	add(ofServices("volumes.[].source"), func(value string) any { return r.keepSource(r.last, value) })
-	add([]string{"volumes.*.name", "volumes.*.external.name"}, func(string) any { return r.last })
+	add(servicePaths("volumes.[].source"), func(value string) any { return r.keepSource(r.lastWritten, value) })
+	add([]string{"volumes.*.name", "volumes.*.external.name"}, func(string) any { return r.lastWritten })
 	add([]string{"volumes.*.driver_opts.*"}, r.keepDriverOption)
 	casts["services.*.ports.[]"] = r.keepPort
 	casts["services.*.volumes.[]"] = r.keepVolume
@@ -83,32 +83,32 @@ func (r *reader) casts(library map[tree.Path]interpolation.Cast) map[tree.Path]i
 // keepVariable keeps a value or an item of environment as written. The library would fill an item without a value from
 // the variables of an included file, so such a name gets passMark.
 func (r *reader) keepVariable(string) any {
-	if _, known := r.included(r.last); known {
-		return r.last + passMark
+	if _, known := r.includedVars(r.lastWritten); known {
+		return r.lastWritten + passMark
 	}
-	return r.last
+	return r.lastWritten
 }
 
 var contextName = regexp.MustCompile(`^[\w.:/-]+=`)
 
 // keepContext keeps a value or an item of additional_contexts as written.
 func (r *reader) keepContext(resolved string) any {
-	name := contextName.FindString(r.last)
-	return name + r.keepPath(strings.TrimPrefix(r.last, name), strings.TrimPrefix(resolved, name))
+	name := contextName.FindString(r.lastWritten)
+	return name + r.keepPath(strings.TrimPrefix(r.lastWritten, name), strings.TrimPrefix(resolved, name))
 }
 
 // keepPort converts an item of ports to the long syntax of its first port, with the whole item in shortSyntax.
 func (r *reader) keepPort(resolved string) (any, error) {
 	ports, err := types.ParsePortConfig(resolved)
 	if err != nil || len(ports) == 0 {
-		if !hasVariable(r.last) {
+		if !hasVariable(r.lastWritten) {
 			return resolved, nil // the library reports it
 		}
-		ports = []types.ServicePortConfig{{Published: r.last, Protocol: "tcp"}}
+		ports = []types.ServicePortConfig{{Published: r.lastWritten, Protocol: "tcp"}}
 	}
 
 	p := ports[0]
-	long := map[string]any{"target": int(p.Target), "protocol": p.Protocol, shortSyntax: r.last}
+	long := map[string]any{"target": int(p.Target), "protocol": p.Protocol, shortSyntax: r.lastWritten}
 	if p.Published != "" {
 		long["published"] = p.Published
 	}
@@ -121,8 +121,8 @@ func (r *reader) keepPort(resolved string) (any, error) {
 
 // keepVolume converts a volume to the long syntax, with the text after its source in shortSyntax.
 func (r *reader) keepVolume(resolved string) (any, error) {
-	parts := splitOutside(r.last)
-	if !strings.Contains(r.last, "$") {
+	parts := splitAtColons(r.lastWritten)
+	if !strings.Contains(r.lastWritten, "$") {
 		v, err := format.ParseVolume(resolved)
 		if err != nil || v.Source == "" {
 			return resolved, nil // the library reports it, or it is anonymous
@@ -131,7 +131,7 @@ func (r *reader) keepVolume(resolved string) (any, error) {
 	}
 
 	if len(parts) == 1 {
-		return map[string]any{"type": types.VolumeTypeVolume, "target": r.last}, nil
+		return map[string]any{"type": types.VolumeTypeVolume, "target": r.lastWritten}, nil
 	}
 
 	source, err := r.substitute(parts[0], func(string) (string, bool) { return "", false })
@@ -194,9 +194,9 @@ func (r *reader) keepPath(written, resolved string) string {
 var markedPath = regexp.MustCompile(`\./` + pathMark + `\d+`)
 
 // restorePaths replaces the placeholder paths in a message of the library with the paths as written.
-func (r *reader) unmarked(text string) string {
+func (r *reader) restorePaths(text string) string {
 	return markedPath.ReplaceAllStringFunc(text, func(marked string) string {
-		written, _ := r.pathOf(marked)
+		written, _ := r.recipePath(marked)
 		return written
 	})
 }
@@ -209,7 +209,7 @@ func isRemote(context string) bool {
 
 // recipePath returns a path of the loaded project in the form that the recipe uses, and its current location on disk.
 // onDisk is "" if the location is unknown.
-func (r *reader) pathOf(loaded string) (written, onDisk string) {
+func (r *reader) recipePath(loaded string) (written, onDisk string) {
 	isForeignDrive := driveLetter.MatchString(loaded) && !filepath.IsAbs(loaded)
 	if isRemote(loaded) || isForeignDrive {
 		return loaded, ""
@@ -223,7 +223,7 @@ func (r *reader) pathOf(loaded string) (written, onDisk string) {
 	n, err := strconv.Atoi(index)
 	isPlaceholder := kept && err == nil && n >= 0 && n < len(r.paths)
 	if !isPlaceholder {
-		return dotted(literal(relative(r.source.Root, loaded))), loaded
+		return addDotSlash(escapeDollars(relativePath(r.source.Root, loaded))), loaded
 	}
 
 	p := r.paths[n]
@@ -232,22 +232,23 @@ func (r *reader) pathOf(loaded string) (written, onDisk string) {
 		return p.written, ""
 	case !path.IsAbs(p.resolved):
 		// A relative path is joined to its folder below.
-	case !hasVariable(p.written) && filepath.IsLocal(relative(r.source.Root, p.resolved)):
-		return dotted(literal(relative(r.source.Root, p.resolved))), p.resolved
+	case !hasVariable(p.written) && filepath.IsLocal(relativePath(r.source.Root, p.resolved)):
+		return addDotSlash(escapeDollars(relativePath(r.source.Root, p.resolved))), p.resolved
 	default:
 		return p.written, p.resolved
 	}
 
 	written = p.written
-	if relative(r.source.Root, folder) != "." {
-		written = dotted(literal(relative(r.source.Root, folder))) + "/" + strings.TrimPrefix(written, "./")
+	if relativePath(r.source.Root, folder) != "." {
+		written = addDotSlash(escapeDollars(relativePath(r.source.Root, folder))) +
+			"/" + strings.TrimPrefix(written, "./")
 	}
 
 	return written, filepath.Join(folder, p.resolved)
 }
 
 // addDotSlash makes a relative path start with ./ or ../, which distinguishes it from the name of a volume.
-func dotted(name string) string {
+func addDotSlash(name string) string {
 	if first, _, _ := strings.Cut(name, "/"); first == "." || first == ".." || first == "" {
 		return name
 	}

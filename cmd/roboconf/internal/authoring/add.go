@@ -25,13 +25,13 @@ type changeOptions struct {
 	yes, dryRun bool
 }
 
-func (o *changeOptions) flags(cmd *cobra.Command) {
+func (o *changeOptions) addFlags(cmd *cobra.Command) {
 	cmd.Flags().StringVar(&o.site, "site", "", "folder of the application (default: this folder)")
 	cmd.Flags().BoolVarP(&o.yes, "yes", "y", false, "do not ask")
 	cmd.Flags().BoolVarP(&o.dryRun, "dry-run", "n", false, "show the change, and write nothing")
 }
 
-func (o changeOptions) open() (*edit.Draft, error) {
+func (o changeOptions) openDraft() (*edit.Draft, error) {
 	if o.site == "" {
 		return edit.Open(appdir.Current())
 	}
@@ -45,8 +45,8 @@ func (o changeOptions) open() (*edit.Draft, error) {
 
 // previewAndWrite applies do to a draft of the application, prints the diff, and writes the files. It asks for
 // confirmation first if ask is set or if the change has cautions.
-func (o changeOptions) change(ctx context.Context, s cli.Streams, ask bool, do func(*edit.Draft) error) error {
-	d, err := o.open()
+func (o changeOptions) previewAndWrite(ctx context.Context, s cli.Streams, ask bool, do func(*edit.Draft) error) error {
+	d, err := o.openDraft()
 	if err != nil {
 		return err
 	}
@@ -158,7 +158,7 @@ func AddCommand(s cli.Streams) *cobra.Command {
 		Args:              cli.MinimumNArgs(1),
 		ValidArgsFunction: completePackages(s),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return o.change(cmd.Context(), s, false, func(d *edit.Draft) error {
+			return o.previewAndWrite(cmd.Context(), s, false, func(d *edit.Draft) error {
 				refs, err := parseRefs(args, d.Dir())
 				for _, service.Ref = range refs {
 					if err == nil {
@@ -174,7 +174,7 @@ func AddCommand(s cli.Streams) *cobra.Command {
 		"components that get a binding (default: those that import its facet and have none)")
 	cmd.Flags().StringVar(&service.On, "on", "", "path of a machine for the server, instead of a new one")
 	cmd.Flags().StringVar(&service.As, "as", "", "name of the new machine, also for a second server")
-	o.flags(cmd)
+	o.addFlags(cmd)
 	cmd.AddCommand(addAppCommand(s))
 
 	return cmd
@@ -206,7 +206,9 @@ with the dependencies, as after roboconf init, and the drivers among them sugges
 			if cmd.Flags().Changed("count") && o.app.Count < 1 {
 				return i18n.Errorf("--count is the number of web processes, 1 or more")
 			}
-			return o.change(cmd.Context(), s, false, func(d *edit.Draft) error { return o.run(cmd.Context(), d) })
+			return o.previewAndWrite(cmd.Context(), s, false, func(d *edit.Draft) error {
+				return o.run(cmd.Context(), d)
+			})
 		},
 	}
 
@@ -228,7 +230,7 @@ with the dependencies, as after roboconf init, and the drivers among them sugges
 	cli.CompleteWords(cmd, "needs", "sql", "cache", "amqp", "mqtt", "ldap", "none")
 	cli.CompleteWords(cmd, "form", string(edit.SourceForm), string(edit.ImageForm))
 	cli.CompleteWords(cmd, "balancer", "haproxy", "nginx", edit.NoBalancer)
-	o.flags(cmd)
+	o.addFlags(cmd)
 
 	return cmd
 }

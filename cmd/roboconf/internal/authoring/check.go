@@ -38,7 +38,7 @@ type checkOptions struct {
 	codes  []string
 	max    int
 
-	only []diag.Code // the parsed form of codes
+	parsedCodes []diag.Code // the parsed form of codes
 }
 
 // levels are the values of --level.
@@ -73,11 +73,11 @@ func CheckCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		},
 	}
 
-	o.flags(cmd, s)
+	o.addFlags(cmd, s)
 	return cmd
 }
 
-func (o *checkOptions) flags(cmd *cobra.Command, s cli.Streams) {
+func (o *checkOptions) addFlags(cmd *cobra.Command, s cli.Streams) {
 	f := cmd.Flags()
 	cli.FormatFlag(cmd, &o.format, "text, json (one line per folder), sarif (2.1.0) or github (annotations)",
 		"text", "json", "sarif", "github")
@@ -97,9 +97,9 @@ func (o *checkOptions) flags(cmd *cobra.Command, s cli.Streams) {
 	cli.CompleteWords(cmd, "level", "severe", "warning", "hint")
 
 	err := cmd.RegisterFlagCompletionFunc("code", func(
-		_ *cobra.Command, _ []string, begun string,
+		_ *cobra.Command, _ []string, prefix string,
 	) ([]string, cobra.ShellCompDirective) {
-		return completeCodes(nil, begun, s.Language()), cobra.ShellCompDirectiveNoFileComp
+		return completeCodes(nil, prefix, s.Language()), cobra.ShellCompDirectiveNoFileComp
 	})
 	if err != nil {
 		panic(err) // the flag was just defined
@@ -111,13 +111,13 @@ func (o checkOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir
 		return err
 	}
 
-	g, err := o.gather(ctx, dirs)
+	chk, err := o.newChecker(ctx, dirs)
 	if err != nil {
 		return err
 	}
 
 	if o.fix {
-		if err := o.applyFixes(ctx, s, g); err != nil {
+		if err := o.applyFixes(ctx, s, chk); err != nil {
 			return err
 		}
 	}
@@ -127,39 +127,39 @@ func (o checkOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, dir
 	}
 
 	if o.watch {
-		return o.follow(ctx, s, h, g, g.Watch(ctx))
+		return o.watchAndReport(ctx, s, h, chk, chk.Watch(ctx))
 	}
 
-	all, err := cli.Interruptible(ctx, g.Check)
+	results, err := cli.Interruptible(ctx, chk.Check)
 	if err != nil {
 		return err
 	}
 
 	if !o.dryRun {
-		if err := o.report(s, h, all); err != nil {
+		if err := o.printFindings(s, h, results); err != nil {
 			return err
 		}
 	}
 
-	return o.verdict(all)
+	return o.exitError(results)
 }
 
 // newChecker returns a checker for the applications in the folders.
-func (o checkOptions) gather(ctx context.Context, dirs []string) (*checker.Checker, error) {
-	all, err := applications(ctx, dirs)
+func (o checkOptions) newChecker(ctx context.Context, dirs []string) (*checker.Checker, error) {
+	appDirs, err := findApplications(ctx, dirs)
 	if err != nil {
 		return nil, err
 	}
-	return checker.New(ctx, all, load.Options{Options: decl.Options{Strict: o.strict}, Recipe: o.recipe})
+	return checker.New(ctx, appDirs, load.Options{Options: decl.Options{Strict: o.strict}, Recipe: o.recipe})
 }
 
-func (o checkOptions) applyFixes(ctx context.Context, s cli.Streams, g *checker.Checker) error {
-	if _, err := cli.Interruptible(ctx, g.Check); err != nil {
+func (o checkOptions) applyFixes(ctx context.Context, s cli.Streams, chk *checker.Checker) error {
+	if _, err := cli.Interruptible(ctx, chk.Check); err != nil {
 		return err
 	}
 
-	return g.Fix(ctx, checker.FixOptions{
-		Codes:    o.only,
+	return chk.Fix(ctx, checker.FixOptions{
+		Codes:    o.parsedCodes,
 		DryRun:   o.dryRun,
 		Patch:    s.Out,
 		Language: s.Language(),
@@ -167,26 +167,26 @@ func (o checkOptions) applyFixes(ctx context.Context, s cli.Streams, g *checker.
 	})
 }
 
-// report prints the findings of all folders in the requested format.
-func (o checkOptions) report(s cli.Streams, h *reach.Host, all []checker.Result) error {
-	all = checker.Filter{Level: levels[o.level], Codes: o.only, Max: o.max}.Apply(all)
-	p := printer(s)
+// printFindings prints the findings of all folders in the requested format.
+func (o checkOptions) printFindings(s cli.Streams, h *reach.Host, results []checker.Result) error {
+	results = checker.Filter{Level: levels[o.level], Codes: o.parsedCodes, Max: o.max}.Apply(results)
+	p := newPrinter(s)
 	p.ByCode = o.byCode
-	p.Fold = !o.all && len(o.only) == 0
+	p.Fold = !o.all && len(o.parsedCodes) == 0
 	p.Fixed = o.fix
 	p.Max = o.max
 
 	switch o.format {
 	case "github":
-		return p.GitHub(all)
+		return p.GitHub(results)
 	case "sarif":
 		code := cli.ExitFine
-		if o.verdict(all) != nil {
+		if o.exitError(results) != nil {
 			code = cli.ExitProblems
 		}
-		return cli.WriteJSON(s.Out, report.SARIF(all, p.Language, h.Version, code), "  ")
+		return cli.WriteJSON(s.Out, report.SARIF(results, p.Language, h.Version, code), "  ")
 	case "json":
-		for _, c := range all {
+		for _, c := range results {
 			if err := cli.WriteJSON(s.Out, report.JSON(c, p.Language), ""); err != nil {
 				return err
 			}
@@ -194,11 +194,11 @@ func (o checkOptions) report(s cli.Streams, h *reach.Host, all []checker.Result)
 		return nil
 	}
 
-	return p.Text(all)
+	return p.Text(results)
 }
 
 // newPrinter returns a printer that writes findings to the streams.
-func printer(s cli.Streams) report.Printer {
+func newPrinter(s cli.Streams) report.Printer {
 	return report.Printer{
 		Out:      s.Out,
 		Summary:  func(format string, args ...any) { s.Notify("%s", fmt.Sprintf(format, args...)) },
@@ -217,11 +217,11 @@ func (o *checkOptions) validate(lang diag.Language) error {
 	}
 
 	for _, word := range o.codes {
-		code, err := findCode(word, lang)
+		code, err := parseCode(word, lang)
 		if err != nil {
 			return err
 		}
-		o.only = append(o.only, code)
+		o.parsedCodes = append(o.parsedCodes, code)
 	}
 
 	switch {
@@ -242,9 +242,9 @@ func (o *checkOptions) validate(lang diag.Language) error {
 }
 
 // exitError returns an error if any finding must fail the command (DIA-53), whether or not the finding is shown.
-func (o checkOptions) verdict(all []checker.Result) error {
-	for _, c := range all {
-		if diag.Has(c.Problems, o.failing()) {
+func (o checkOptions) exitError(results []checker.Result) error {
+	for _, c := range results {
+		if diag.Has(c.Problems, o.failureLevel()) {
 			return cli.ErrProblems
 		}
 	}
@@ -252,7 +252,7 @@ func (o checkOptions) verdict(all []checker.Result) error {
 }
 
 // failureLevel returns the lowest level that makes the command fail (DIA-53).
-func (o checkOptions) failing() diag.Level {
+func (o checkOptions) failureLevel() diag.Level {
 	if o.strict {
 		return diag.Warning
 	}
@@ -261,13 +261,13 @@ func (o checkOptions) failing() diag.Level {
 
 // findApplications returns the folders to check. A folder that is not an application is replaced by all applications
 // below it.
-func applications(ctx context.Context, dirs []string) (all []string, err error) {
+func findApplications(ctx context.Context, dirs []string) (appDirs []string, err error) {
 	for _, dir := range dirs {
 		if err := appdir.CheckFolder(dir); err != nil {
 			return nil, err
 		}
 
-		below := []string{workspace.ProjectOf(dir)}
+		candidates := []string{workspace.ProjectOf(dir)}
 		if !looksLikeApplication(dir) {
 			found, err := cli.Interruptible(ctx, func() []string {
 				found, _ := workspace.Discover(dir) // the folder itself can be read
@@ -278,18 +278,18 @@ func applications(ctx context.Context, dirs []string) (all []string, err error) 
 			}
 
 			if len(found) > 0 {
-				below = found
+				candidates = found
 			}
 		}
 
-		for _, one := range below {
-			if !slices.Contains(all, one) {
-				all = append(all, one)
+		for _, appDir := range candidates {
+			if !slices.Contains(appDirs, appDir) {
+				appDirs = append(appDirs, appDir)
 			}
 		}
 	}
 
-	return all, nil
+	return appDirs, nil
 }
 
 // looksLikeApplication reports whether a folder has one of the subfolders of an application, even if it is empty or

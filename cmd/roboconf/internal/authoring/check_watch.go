@@ -16,15 +16,15 @@ const clearScreen = "\x1b[H\x1b[2J\x1b[3J"
 
 // watchAndReport checks the applications again after each scan, and prints the results only if they changed. It returns
 // the exit error of the last check.
-func (o checkOptions) follow(
-	ctx context.Context, s cli.Streams, h *reach.Host, g *checker.Checker, scans <-chan watch.Rescan,
+func (o checkOptions) watchAndReport(
+	ctx context.Context, s cli.Streams, h *reach.Host, chk *checker.Checker, scans <-chan watch.Rescan,
 ) error {
-	all, err := cli.Interruptible(ctx, g.Check)
+	results, err := cli.Interruptible(ctx, chk.Check)
 	if err != nil {
 		return err
 	}
 
-	if err := o.report(s, h, all); err != nil {
+	if err := o.printFindings(s, h, results); err != nil {
 		return err
 	}
 
@@ -33,11 +33,11 @@ func (o checkOptions) follow(
 	for {
 		select {
 		case <-ctx.Done():
-			return o.verdict(all)
+			return o.exitError(results)
 
 		case scan, open := <-scans:
 			if !open {
-				return o.verdict(all)
+				return o.exitError(results)
 			}
 
 			if scan.Polling != "" && scan.Polling != polling {
@@ -47,11 +47,11 @@ func (o checkOptions) follow(
 			polling = scan.Polling
 		}
 
-		now, err := cli.Interruptible(ctx, g.Check)
+		latest, err := cli.Interruptible(ctx, chk.Check)
 		if err != nil {
-			return o.verdict(all) // interrupted
+			return o.exitError(results) // interrupted
 		}
-		if checker.Same(all, now) {
+		if checker.Same(results, latest) {
 			continue
 		}
 
@@ -59,11 +59,11 @@ func (o checkOptions) follow(
 			fmt.Fprint(s.Out, clearScreen)
 		}
 
-		if err := o.report(s, h, now); err != nil {
+		if err := o.printFindings(s, h, latest); err != nil {
 			return err
 		}
 
-		s.Notify("%s", checker.Difference(s.Language(), all, now))
-		all = now
+		s.Notify("%s", checker.Difference(s.Language(), results, latest))
+		results = latest
 	}
 }

@@ -48,7 +48,7 @@ func startWatching(t *testing.T, graph string, scans <-chan watch.Rescan) *watch
 	s := cli.Streams{Out: &w.said, Err: &w.said}
 
 	o := checkOptions{format: "text", level: "hint", watch: true}
-	g, err := o.gather(ctx, []string{w.dir})
+	g, err := o.newChecker(ctx, []string{w.dir})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -57,7 +57,7 @@ func startWatching(t *testing.T, graph string, scans <-chan watch.Rescan) *watch
 		if scans == nil {
 			scans = g.Watch(ctx)
 		}
-		w.done <- o.follow(ctx, s, reachtest.Host(), g, scans)
+		w.done <- o.watchAndReport(ctx, s, reachtest.Host(), g, scans)
 		w.said.End(errors.New("the check has ended"))
 	}()
 

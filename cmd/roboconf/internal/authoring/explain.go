@@ -18,9 +18,9 @@ type explainOptions struct{ format string }
 // explainers maps each format to the function that prints the explanations of codes. Without codes, the functions list
 // all codes.
 var explainers = map[string]func(s cli.Streams, codes []diag.Code) error{
-	"text":     func(s cli.Streams, codes []diag.Code) error { return printer(s).Explain(codes) },
+	"text":     func(s cli.Streams, codes []diag.Code) error { return newPrinter(s).Explain(codes) },
 	"json":     explainJSON,
-	"markdown": func(s cli.Streams, codes []diag.Code) error { return printer(s).ExplainMarkdown(codes) },
+	"markdown": func(s cli.Streams, codes []diag.Code) error { return newPrinter(s).ExplainMarkdown(codes) },
 }
 
 // ExplainCommand returns the command roboconf explain.
@@ -36,8 +36,8 @@ func ExplainCommand(s cli.Streams) *cobra.Command {
 		RunE: func(_ *cobra.Command, args []string) error {
 			return o.run(s, args)
 		},
-		ValidArgsFunction: func(_ *cobra.Command, given []string, begun string) ([]string, cobra.ShellCompDirective) {
-			return completeCodes(given, begun, s.Language()), cobra.ShellCompDirectiveNoFileComp
+		ValidArgsFunction: func(_ *cobra.Command, given []string, prefix string) ([]string, cobra.ShellCompDirective) {
+			return completeCodes(given, prefix, s.Language()), cobra.ShellCompDirectiveNoFileComp
 		},
 	}
 
@@ -48,7 +48,7 @@ func ExplainCommand(s cli.Streams) *cobra.Command {
 func (o explainOptions) run(s cli.Streams, args []string) error {
 	codes := make([]diag.Code, len(args))
 	for i, word := range args {
-		code, err := findCode(word, s.Language())
+		code, err := parseCode(word, s.Language())
 		if err != nil {
 			return err
 		}
@@ -59,7 +59,7 @@ func (o explainOptions) run(s cli.Streams, args []string) error {
 }
 
 // parseCode parses a code in any letter case, with hyphens or underscores.
-func findCode(word string, lang diag.Language) (diag.Code, error) {
+func parseCode(word string, lang diag.Language) (diag.Code, error) {
 	code := diag.Code(strings.ToUpper(strings.ReplaceAll(word, "-", "_")))
 	if diag.Known(code) {
 		return code, nil
@@ -81,9 +81,9 @@ func codeNames() (names []string) {
 }
 
 // completeCodes returns the completions of a code, with descriptions.
-func completeCodes(given []string, begun string, lang diag.Language) (out []string) {
+func completeCodes(given []string, prefix string, lang diag.Language) (out []string) {
 	for code := range diag.Codes() {
-		if strings.HasPrefix(string(code), strings.ToUpper(begun)) && !slices.Contains(given, string(code)) {
+		if strings.HasPrefix(string(code), strings.ToUpper(prefix)) && !slices.Contains(given, string(code)) {
 			out = append(out, string(code)+"\t"+diag.FirstSentence(code, lang))
 		}
 	}

@@ -66,26 +66,26 @@ func (o fmtOptions) run(ctx context.Context, s cli.Streams, paths []string) erro
 		}
 	}
 
-	files, err := modelFiles(paths)
+	files, err := expandFolders(paths)
 	if err != nil {
 		return err
 	}
 
-	bad := false
+	failed := false
 	for _, file := range files {
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
 
-		ok, err := o.one(ctx, s, file)
+		ok, err := o.formatFile(ctx, s, file)
 		if err != nil {
 			return err
 		}
 
-		bad = bad || !ok
+		failed = failed || !ok
 	}
 
-	if bad {
+	if failed {
 		return cli.ErrProblems
 	}
 
@@ -93,13 +93,13 @@ func (o fmtOptions) run(ctx context.Context, s cli.Streams, paths []string) erro
 }
 
 // formatFile formats one file. It returns false if the file has errors, or if --check finds that it is not formatted.
-func (o fmtOptions) one(ctx context.Context, s cli.Streams, file string) (bool, error) {
+func (o fmtOptions) formatFile(ctx context.Context, s cli.Streams, file string) (bool, error) {
 	before, form, err := cli.ReadText(ctx, s, file)
 	if err != nil {
 		return false, err
 	}
 
-	if isModel(file) {
+	if isGraphLanguage(file) {
 		if place, broken := firstError(before, s.Language()); broken {
 			s.Notify("%s:%s (not formatted)", file, place)
 			return false, nil
@@ -115,7 +115,7 @@ func (o fmtOptions) one(ctx context.Context, s cli.Streams, file string) (bool, 
 		}
 	}
 
-	after := formatter(file)(before)
+	after := formatterFor(file)(before)
 	switch {
 	case o.check:
 		if after != before {
@@ -152,7 +152,7 @@ func firstError(text string, lang diag.Language) (string, bool) {
 
 // isGraphLanguage reports whether a file is in the language of graph and instance files, which is the default for the
 // standard input and for unknown extensions.
-func isModel(file string) bool {
+func isGraphLanguage(file string) bool {
 	switch languageOfFile(file).(type) {
 	case nil, graph.Language:
 		return true
@@ -160,7 +160,7 @@ func isModel(file string) bool {
 	return false
 }
 
-func formatter(file string) func(string) string {
+func formatterFor(file string) func(string) string {
 	if l := languageOfFile(file); l != nil {
 		return l.Format
 	}
@@ -186,19 +186,19 @@ func languageOfFile(file string) langquery.Language {
 }
 
 // formattableExts holds the extensions of the files that can be formatted.
-var laidOut = map[string]bool{
+var formattableExts = map[string]bool{
 	".graph": true, ".instances": true, ".commands": true, ".drl": true, ".measures": true, ".rollout": true,
 }
 
 // isFormattable reports whether a file found in a folder should be formatted. A .properties file is only formatted if
 // it belongs to the model.
-func hasLayout(file string) bool {
+func isFormattable(file string) bool {
 	ext := strings.ToLower(filepath.Ext(file))
-	return laidOut[ext] || (ext == ".properties" && languageOfFile(file) != nil)
+	return formattableExts[ext] || (ext == ".properties" && languageOfFile(file) != nil)
 }
 
 // expandFolders replaces each folder in paths by its formattable files, sorted. Hidden files and packages are left out.
-func modelFiles(paths []string) ([]string, error) {
+func expandFolders(paths []string) ([]string, error) {
 	var files []string
 	for _, path := range paths {
 		info, err := os.Stat(path)
@@ -210,7 +210,7 @@ func modelFiles(paths []string) ([]string, error) {
 		case !info.IsDir():
 			files = append(files, path)
 		default:
-			below, err := filesBelow(path)
+			below, err := findFormattableFiles(path)
 			if err != nil {
 				return nil, err
 			}
@@ -221,7 +221,7 @@ func modelFiles(paths []string) ([]string, error) {
 	return files, nil
 }
 
-func filesBelow(dir string) ([]string, error) {
+func findFormattableFiles(dir string) ([]string, error) {
 	var files []string
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		hidden := textfile.IsHidden(d.Name()) && path != dir
@@ -245,7 +245,7 @@ func filesBelow(dir string) ([]string, error) {
 			return nil
 		}
 
-		if hasLayout(path) {
+		if isFormattable(path) {
 			files = append(files, path)
 		}
 

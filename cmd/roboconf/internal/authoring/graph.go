@@ -78,7 +78,7 @@ func (o graphOptions) run(ctx context.Context, s cli.Streams, dir string) error 
 		return i18n.Errorf("draw a PNG image: a terminal cannot show it; write it to a file with > NAME.png")
 	}
 
-	app, err := readableAny(ctx, s, dir)
+	app, err := loadApplication(ctx, s, dir)
 	if err != nil {
 		return err
 	}
@@ -90,12 +90,18 @@ func (o graphOptions) run(ctx context.Context, s cli.Streams, dir string) error 
 	}
 
 	title := cmp.Or(app.Descriptor.DisplayName, app.Descriptor.Name, dir)
-	how := export.Options{Title: title, Zoom: diagram.Zoom(zoom), Width: o.width, ASCII: o.ascii, Overview: o.services}
+	options := export.Options{
+		Title:    title,
+		Zoom:     diagram.Zoom(zoom),
+		Width:    o.width,
+		ASCII:    o.ascii,
+		Overview: o.services,
+	}
 	key := scene.Key{App: app, Types: o.types}
 
 	if o.services {
-		return write(s.Out, key.Fold(i18n.Text.String).Graph, how)
+		return write(s.Out, key.Fold(i18n.Text.String).Graph, options)
 	}
 
-	return write(s.Out, key.Graph(), how)
+	return write(s.Out, key.Graph(), options)
 }

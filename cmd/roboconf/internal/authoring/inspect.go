@@ -44,7 +44,7 @@ func InspectCommand(s cli.Streams) *cobra.Command {
 }
 
 func (o inspectOptions) run(ctx context.Context, s cli.Streams, dir string) error {
-	app, err := readableAny(ctx, s, dir)
+	app, err := loadApplication(ctx, s, dir)
 	if err != nil {
 		return err
 	}
@@ -58,7 +58,7 @@ func (o inspectOptions) run(ctx context.Context, s cli.Streams, dir string) erro
 
 // loadApplication loads an application folder, or converts a Compose file in memory. The name "-" stands for the
 // standard input.
-func readableAny(ctx context.Context, s cli.Streams, name string) (*model.Application, error) {
+func loadApplication(ctx context.Context, s cli.Streams, name string) (*model.Application, error) {
 	info, err := os.Stat(name)
 	isFile := err == nil && !info.IsDir()
 	if name != "-" && !isFile {
@@ -85,10 +85,10 @@ func writeModel(s cli.Streams, v resolved.Model) error {
 		c := v.Components[name]
 		installer := cmp.Or(c.Installer, s.Text("no installer"))
 		lines := slices.Concat(
-			list("facets", c.Facets),
-			list("children", c.Children),
-			list("imports", importLines(c.Imports)),
-			list("exports", exportLines(c.Exports)),
+			titledLine("facets", c.Facets),
+			titledLine("children", c.Children),
+			titledLine("imports", importLines(c.Imports)),
+			titledLine("exports", exportLines(c.Exports)),
 		)
 		b.WriteString(s.Styles().Tree(s.Styles().Paint(theme.Strong, name)+" ("+installer+")", lines))
 	}
@@ -100,7 +100,7 @@ func writeModel(s cli.Streams, v resolved.Model) error {
 	for _, path := range sortedKeys(v.Instances) {
 		i := v.Instances[path]
 		b.WriteString(s.Styles().Tree(s.Styles().Paint(theme.Strong, path)+" ("+i.Component+")",
-			list("exports", exportLines(i.Exports))))
+			titledLine("exports", exportLines(i.Exports))))
 	}
 
 	_, err := io.WriteString(s.Out, b.String())
@@ -108,7 +108,7 @@ func writeModel(s cli.Streams, v resolved.Model) error {
 }
 
 // titledLine returns one line with a title and its items, or nil if there are no items.
-func list(title string, items []string) []string {
+func titledLine(title string, items []string) []string {
 	if len(items) == 0 {
 		return nil
 	}

@@ -31,7 +31,7 @@ func PackagesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 		Example: "  roboconf packages\n  roboconf packages show postgresql",
 		Args:    cli.UnknownSubcommand,
 		RunE: func(*cobra.Command, []string) error {
-			d, err := o.openIfAny()
+			d, err := o.openDraftIfAny()
 			if err != nil {
 				return err
 			}
@@ -48,14 +48,14 @@ func PackagesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 }
 
 // openDraftIfAny is like openDraft, but returns a nil draft outside of an application.
-func (o changeOptions) openIfAny() (*edit.Draft, error) {
+func (o changeOptions) openDraftIfAny() (*edit.Draft, error) {
 	info, err := os.Stat(appdir.Current() + "/descriptor")
 	inApplication := err == nil && info.IsDir()
 	if o.site == "" && !inApplication {
 		return nil, nil
 	}
 
-	return o.open()
+	return o.openDraft()
 }
 
 func listPackages(s cli.Streams, list []edit.Entry, format string) error {
@@ -112,7 +112,7 @@ func showPackageCommand(s cli.Streams) *cobra.Command {
 
 			// Prefer the application's copy of the package to the one in the catalogue.
 			var p *catalogue.Package
-			if d, _ := o.openIfAny(); d != nil && ref.Tag == "" && d.Model().Package(args[0]) != nil {
+			if d, _ := o.openDraftIfAny(); d != nil && ref.Tag == "" && d.Model().Package(args[0]) != nil {
 				p, err = d.Package(args[0])
 			} else {
 				p, err = catalogue.Fetch(cmd.Context(), ref, ".")
@@ -143,7 +143,7 @@ func upgradeCommand(s cli.Streams) *cobra.Command {
 			"overridden, and instances that will restart. Then it asks. A folder or a git tag in place of a name changes the source.",
 		Example: "  roboconf packages upgrade\n  roboconf packages upgrade search@2.0.0",
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return o.change(cmd.Context(), s, true, func(d *edit.Draft) error {
+			return o.previewAndWrite(cmd.Context(), s, true, func(d *edit.Draft) error {
 				refs, err := parseRefs(args, d.Dir())
 				if err != nil {
 					return err
@@ -153,7 +153,7 @@ func upgradeCommand(s cli.Streams) *cobra.Command {
 		},
 	}
 
-	o.flags(cmd)
+	o.addFlags(cmd)
 	return cmd
 }
 
@@ -167,11 +167,11 @@ func restoreCommand(s cli.Streams) *cobra.Command {
 		Args:    cli.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			restore := func(d *edit.Draft, name string) error { return d.Restore(cmd.Context(), name) }
-			return o.change(cmd.Context(), s, true, eachPackage(args, restore))
+			return o.previewAndWrite(cmd.Context(), s, true, forEachPackage(args, restore))
 		},
 	}
 
-	o.flags(cmd)
+	o.addFlags(cmd)
 	return cmd
 }
 
@@ -185,16 +185,16 @@ func removePackageCommand(s cli.Streams) *cobra.Command {
 		Example: "  roboconf packages remove redis",
 		Args:    cli.MinimumNArgs(1),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			return o.change(cmd.Context(), s, true, eachPackage(args, (*edit.Draft).Remove))
+			return o.previewAndWrite(cmd.Context(), s, true, forEachPackage(args, (*edit.Draft).Remove))
 		},
 	}
 
-	o.flags(cmd)
+	o.addFlags(cmd)
 	return cmd
 }
 
 // forEachPackage returns a change that calls do for each name.
-func eachPackage(names []string, do func(*edit.Draft, string) error) func(*edit.Draft) error {
+func forEachPackage(names []string, do func(*edit.Draft, string) error) func(*edit.Draft) error {
 	return func(d *edit.Draft) error {
 		for _, name := range slices.Compact(names) {
 			if err := do(d, strings.ToLower(name)); err != nil {

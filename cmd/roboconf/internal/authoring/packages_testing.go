@@ -48,7 +48,7 @@ func testPackagesCommand(s cli.Streams, h *reach.Host) *cobra.Command {
 }
 
 // fetchPackages returns the packages to test.
-func (o testPackagesOptions) fetch(ctx context.Context, args []string) (list []*catalogue.Package, err error) {
+func (o testPackagesOptions) fetchPackages(ctx context.Context, args []string) (list []*catalogue.Package, err error) {
 	if o.all == (len(args) > 0) {
 		return nil, i18n.Errorf("either name packages, such as postgresql or ./search, or use --all")
 	}
@@ -73,23 +73,23 @@ func (o testPackagesOptions) fetch(ctx context.Context, args []string) (list []*
 }
 
 func (o testPackagesOptions) run(ctx context.Context, s cli.Streams, h *reach.Host, args []string) error {
-	list, err := o.fetch(ctx, args)
+	list, err := o.fetchPackages(ctx, args)
 	if err != nil {
 		return err
 	}
 
 	options := packagetest.Options{Keep: o.keep, Report: func(r packagetest.Result) { printStep(s, r) }}
-	var noEngine error
+	var engineErr error
 	if !o.noContainers {
-		if _, noEngine = container.Platform().FindEngine(ctx, platform.Deployment{}); noEngine == nil {
+		if _, engineErr = container.Platform().FindEngine(ctx, platform.Deployment{}); engineErr == nil {
 			options.Connect = func(ctx context.Context, dir string) (packagetest.Deployment, error) {
-				return connectTest(ctx, h, dir)
+				return connectTestDeployment(ctx, h, dir)
 			}
 		}
 	}
 
 	var failed []string
-	begun := time.Now()
+	start := time.Now()
 	for _, p := range list {
 		fmt.Fprintln(s.Out, s.Styles().Paint(theme.Strong, p.Name+" "+p.Version.String()))
 		summary, err := packagetest.Run(ctx, p, options)
@@ -104,7 +104,7 @@ func (o testPackagesOptions) run(ctx context.Context, s cli.Streams, h *reach.Ho
 	}
 
 	text := s.Text("%d of %d passed in %s",
-		len(list)-len(failed), len(list), time.Since(begun).Round(100*time.Millisecond))
+		len(list)-len(failed), len(list), time.Since(start).Round(100*time.Millisecond))
 	if options.Connect == nil {
 		text += s.Text(", by check and simulation only")
 	}
@@ -116,9 +116,9 @@ func (o testPackagesOptions) run(ctx context.Context, s cli.Streams, h *reach.Ho
 
 	fmt.Fprintln(s.Out, text)
 
-	if noEngine != nil {
+	if engineErr != nil {
 		return i18n.Errorf("no recipe was run, because that needs containers (--no-containers leaves it out): %w",
-			noEngine)
+			engineErr)
 	}
 
 	return nil
@@ -132,8 +132,8 @@ func reportKept(s cli.Streams, summary packagetest.Summary) {
 
 	s.Notify("the application is kept in %s", summary.Kept)
 
-	if of := appdir.SelectorOf(summary.Kept, ""); summary.Deployed {
-		s.Notify("see %s; to remove its machines: %s --volumes", of.Command("status"), of.Removal())
+	if selector := appdir.SelectorOf(summary.Kept, ""); summary.Deployed {
+		s.Notify("see %s; to remove its machines: %s --volumes", selector.Command("status"), selector.Removal())
 	}
 }
 
@@ -157,7 +157,7 @@ func printStep(s cli.Streams, r packagetest.Result) {
 
 // connectTestDeployment connects to the deployment of a temporary application. The connection is closed when ctx is
 // done.
-func connectTest(ctx context.Context, h *reach.Host, dir string) (d packagetest.Deployment, err error) {
+func connectTestDeployment(ctx context.Context, h *reach.Host, dir string) (d packagetest.Deployment, err error) {
 	g, err := h.LocalGateway(dir)
 	if err != nil {
 		return d, err
