@@ -2,25 +2,31 @@ package detect
 
 import "slices"
 
-// Assets is how a project in another language installs the packages of Node that its pages need.
+// Assets describes how a project in another language installs the Node packages that its pages need.
 type Assets struct {
 	// Setup installs Debian's Node and the package manager, as root.
 	Setup Step
 	// Install installs the packages, before the source is copied.
 	Install Step
-	// Build is the line that runs the script build; "" if there is none.
+	// Build is the command that runs the script "build", or "" if there is no such script.
 	Build string
 }
 
-// Assets reads package.json. The result is empty if that has no dependencies, or lacks a script that is required.
+// Assets reads package.json and returns the steps that install and build the assets. The result is empty if the file
+// has no dependencies, or if requiresScript is set and the file has no script "build".
 func (p *Project) Assets(requiresScript bool) Assets {
 	var manifest struct{ Dependencies, DevDependencies, Scripts map[string]string }
-	if !p.JSON("package.json", &manifest) || len(manifest.Dependencies)+len(manifest.DevDependencies) == 0 ||
-		(requiresScript && manifest.Scripts["build"] == "") {
+	if !p.JSON("package.json", &manifest) {
 		return Assets{}
 	}
 
-	// The choice of the language has noted that this file is not built.
+	hasDependencies := len(manifest.Dependencies)+len(manifest.DevDependencies) > 0
+	lacksScript := requiresScript && manifest.Scripts["build"] == ""
+	if !hasDependencies || lacksScript {
+		return Assets{}
+	}
+
+	// Remove the finding of chooseLanguage, which says that this file is not built.
 	p.Findings = slices.DeleteFunc(p.Findings, func(f Finding) bool { return f.At == SourceLine{File: "package.json"} })
 
 	manager := "npm"

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Commands returns the commands that the user named, that of the web process first.
+// Commands returns the commands that the user named, starting with the command of the web process.
 func (p *Project) Commands() (lines []string) {
 	if p.Start != "" {
 		lines = append(lines, p.Start)
@@ -30,7 +30,8 @@ func (p *Project) HasProcess() bool {
 	return p.Start != "" || p.Processes[WebProcess] != "" || p.hasWorkers()
 }
 
-// Code is Text for a file that the build may not need. It returns "" for one that is large or no text.
+// Code is like Text, but for a file that the build may not need. It returns "" for a large or binary file, and never
+// fails the project.
 func (p *Project) Code(name string) string {
 	if info, err := fs.Stat(p.fsys, name); err != nil || info.Size() > largestSearched {
 		return ""
@@ -39,7 +40,7 @@ func (p *Project) Code(name string) string {
 	return text
 }
 
-// Interpreter returns the name of the program that the first line of a script names; "" for another file.
+// Interpreter returns the name of the program in the #! line of a script, or "" if the file is not a script.
 func (p *Project) Interpreter(name string) string {
 	first, _, _ := strings.Cut(p.Code(name), "\n")
 	if line, ok := strings.CutPrefix(first, "#!"); ok {
@@ -53,7 +54,7 @@ func (p *Project) Interpreter(name string) string {
 	return ""
 }
 
-// CopyInPlace copies files of the project, each into its own folder.
+// CopyInPlace copies files of the project to the same relative paths in the image.
 func CopyInPlace(names ...string) (all Step) {
 	byDir := map[string][]string{}
 	for _, name := range slices.Compact(slices.Sorted(slices.Values(names))) {
@@ -67,10 +68,10 @@ func CopyInPlace(names ...string) (all Step) {
 	return all
 }
 
-// NeedOneDatabase is Need for a program that may have drivers for several SQL databases, and uses one. It proposes the
-// first of them, or none if the program has an embedded one too.
+// NeedOneDatabase is like Need, but for a program that may have drivers for several SQL databases and uses only one. It
+// proposes the first of them, or none if the program also has an embedded database.
 func (d *Description) NeedOneDatabase(n Need, embedded bool) {
-	if n.Service.IsSQL() && (embedded || slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service.IsSQL() })) {
+	if n.Service.IsSQL() && (embedded || d.needsSQL()) {
 		d.alternatives = append(d.alternatives, n)
 	} else {
 		d.Need(n.Service, n.Driver, n.At)
@@ -82,8 +83,7 @@ func (p *Project) noteAlternatives(d *Description) {
 	for _, n := range d.alternatives {
 		if p.Needs == nil && !slices.ContainsFunc(d.Needs, func(have Need) bool { return have.Service == n.Service }) {
 			p.Note(n.At, "%s is taken for an alternative to another database; to use it: roboconf init --needs %s",
-				n.Driver,
-				n.Service)
+				n.Driver, n.Service)
 		}
 	}
 }

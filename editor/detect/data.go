@@ -8,15 +8,15 @@ import (
 	"strings"
 )
 
-// DataDir is the folder of an image that has the files among the Data of its description. All processes share it as a
+// DataDir is the folder in the image that holds the files listed in Description.Data. All processes share it as a
 // volume.
 const DataDir = "/home/" + AppUser + "/data"
 
-// databaseFile matches the name of such a file in quotes, in a URL, or as the value of a setting.
+// databaseFile matches the name of a database file in quotes, in a URL, or as the value of a setting.
 var databaseFile = regexp.MustCompile("(?m)(?:[\"'`]|:///|sqlite:|file:|database: )" +
 	"(?:\\./)?(/?(?:\\.\\./)*[\\w-][\\w./-]*\\.(?:db|sqlite3?))(?:[\"'`?]|$)")
 
-// besideFile matches a line whose path begins at the folder of its file, and not at that of the program.
+// relativeToFile matches a line whose path is relative to the folder of its source file, not to the program's folder.
 var besideFile = regexp.MustCompile(`(?i)__dirname|__file__|__dir__|basedir|root_path|import\.meta`)
 
 var (
@@ -24,7 +24,8 @@ var (
 	constant     = regexp.MustCompile(`^(?:const )?(\w+) *= *["'][\w.-]+\.\w+["'];?$`)
 )
 
-// baseLine returns the line at a place, with the definition of its base folder if that is a variable of the same file.
+// lineWithBaseDir returns a source line, followed by the definition of its base folder if that is a variable in the
+// same file.
 func (p *Project) baseLine(at SourceLine) string {
 	line := p.LineAt(at)
 	if m := constant.FindStringSubmatch(line); m != nil { // another line may join it to a folder
@@ -38,10 +39,11 @@ func (p *Project) baseLine(at SourceLine) string {
 	return line
 }
 
-// isAbove reports whether a file is right above the project, which is the root of the image.
+// isInParentDir reports whether a file is directly in the parent folder of the project, which is the root of the image.
 func isAbove(name string) bool { return path.Dir(name) == ".." }
 
-// baseOf returns the folder at which the path in a line of a file begins. Each dirname and parent goes up.
+// baseDirOf returns the folder to which the path in a source line is relative. Each dirname and parent goes up one
+// level.
 func baseOf(file, line string) string {
 	ups := strings.Count(line, "dirname(") + strings.Count(line, ".parent")
 	if strings.Contains(line, "__file__") || strings.Contains(line, "import.meta.url") {
@@ -50,7 +52,7 @@ func baseOf(file, line string) string {
 	return path.Join(path.Dir(file), strings.Repeat("../", max(ups, 0)))
 }
 
-// findData adds the files and folders in which the code keeps data, because a new image would lose them.
+// findData adds the files and folders in which the code keeps data to d.Data, because a new image would lose them.
 func (p *Project) findData(d *Description) {
 	add := func(at SourceLine, name string) {
 		folder := name[len(strings.TrimSuffix(name, "/")):]
@@ -61,21 +63,25 @@ func (p *Project) findData(d *Description) {
 
 		name = path.Clean(name) + folder
 		known := func(have string) bool {
-			return path.Base(have) == path.Base(name) || (strings.HasSuffix(have, "/") && strings.HasPrefix(name, have))
+			isInsideOther := strings.HasSuffix(have, "/") && strings.HasPrefix(name, have)
+			return path.Base(have) == path.Base(name) || isInsideOther
 		}
-		if (filepath.IsLocal(name) || (isAbove(name) && folder == "")) && !slices.ContainsFunc(d.Data, known) {
+		isFileAbove := isAbove(name) && folder == ""
+		canBeKept := filepath.IsLocal(name) || isFileAbove
+		if canBeKept && !slices.ContainsFunc(d.Data, known) {
 			d.Data = append(d.Data, name)
 		}
 	}
 
 	for _, name := range p.Keep {
 		name = path.Clean(name)
+		looksLikeNewFolder := !p.Has(name) && path.Ext(name) == ""
 		if !filepath.IsLocal(name) || name == "." {
 			p.Fail(SourceLine{File: "--keep " + name}, "name a file or a folder inside the project")
 		} else if p.hasCode(name) {
 			p.Fail(SourceLine{File: "--keep " + name},
 				"a volume would hide the changes of its source files; name the files with data")
-		} else if p.HasDir(name) || (!p.Has(name) && path.Ext(name) == "") {
+		} else if p.HasDir(name) || looksLikeNewFolder {
 			name += "/"
 		}
 
@@ -94,7 +100,7 @@ func (p *Project) findData(d *Description) {
 
 	if p.codeHas("sqlite") {
 		for _, m := range p.Search(databaseFile) {
-			if !strings.HasPrefix(m.Groups[1], "django.") { // the name of its backend
+			if !strings.HasPrefix(m.Groups[1], "django.") { // the name of Django's database backend
 				add(m.At, m.Groups[1])
 			}
 		}
@@ -107,15 +113,15 @@ func (p *Project) findData(d *Description) {
 	}
 }
 
-// codeHas reports whether the code has a word, in any case.
+// codeContains reports whether the code contains a word, ignoring case.
 func (p *Project) codeHas(word string) bool {
 	return slices.ContainsFunc(p.codeFiles(), func(name string) bool {
 		return strings.Contains(strings.ToLower(p.Code(name)), word)
 	})
 }
 
-// hasCode reports whether a folder with that path, or with that end, has source files. A volume would hide their
-// changes.
+// dirHasCode reports whether a folder whose path ends with dir contains source files. A volume would hide changes to
+// them.
 func (p *Project) hasCode(dir string) bool {
 	dir = "/" + strings.TrimLeft(dir, "./") + "/"
 	return slices.ContainsFunc(p.Files, func(name string) bool {
@@ -123,35 +129,35 @@ func (p *Project) hasCode(dir string) bool {
 	})
 }
 
-// parts matches the parts of a path before its last one, as they are passed to a function that joins them.
+// leadingPathParts matches the parts of a path before the last one, as they are passed to a function that joins them.
 const parts = `(?:["'][\w./-]+["']\s*[,/]\s*)*`
 
 var (
 	uploadFolder = regexp.MustCompile(`(` + parts + `["'](?:[\w./-]*/)?uploads?/?["'])`)
-	// route matches a line in which such a name is no folder of the disk.
+	// notADiskFolder matches a line in which an upload name does not refer to a folder on disk, such as a route.
 	route = regexp.MustCompile(`[(=]\s*["']/[\w/-]*uploads?/?["']|["']upload["']|` +
 		`upload_to|url_for|render\(|^\s*path\(|(?i:route|prefix|bucket|collection|table)`)
-	// writes matches the calls that write a whole file. One of its groups is the first argument.
+	// writeCall matches the calls that write a whole file. One of its groups is the first argument.
 	writes = regexp.MustCompile(`(?:[wW]riteFile|appendFile|writeJson)\w*\(\s*([^,(\n]+(?:\([^)\n]*\))?),|` +
 		`\bopen\(\s*([^,\n]+),\s*(?:mode=)?["'][wa]|\b(?:FileSync|JSONFile\w*|TinyDB)\(\s*([^,)\n]+)`)
 	dataFile = regexp.MustCompile(parts + `["'][\w./-]+\.(?:jsonl?|csv|pkl|pickle)["']`)
-	// tooling matches the files that only developers run.
+	// toolingFile matches the files that only developers run.
 	tooling = regexp.MustCompile(`(?i)script|tool|build|seed|setup|generate|gulp|\.config\.`)
 	word    = regexp.MustCompile(`^\w+$`)
 	notPath = regexp.MustCompile(`["']\s*[,/]\s*["']`)
 )
 
-// joined returns the path of parts in quotes.
+// joinQuotedParts joins a list of quoted parts into one path.
 func joined(quoted string) string {
 	return path.Clean(strings.Trim(notPath.ReplaceAllString(quoted, "/"), `"'`))
 }
 
-// writtenFile returns the first file of JSON or CSV that a source file writes, by its name or by a constant; "" for
-// none.
+// findWrittenFile returns the first JSON, CSV or pickle file that a source file writes, named directly or by a
+// constant. It returns "" if there is none.
 func (p *Project) writtenFile(source string) (SourceLine, string) {
 	text := p.Code(source)
-	if tooling.MatchString(source) || !slices.ContainsFunc([]string{".json", ".csv", ".pkl", ".pickle"},
-		func(end string) bool { return strings.Contains(text, end) }) {
+	isMentioned := func(ext string) bool { return strings.Contains(text, ext) }
+	if tooling.MatchString(source) || !slices.ContainsFunc([]string{".json", ".csv", ".pkl", ".pickle"}, isMentioned) {
 		return SourceLine{}, ""
 	}
 
@@ -185,8 +191,8 @@ func (d *Description) splitData() (files, folders []string) {
 	return files, folders
 }
 
-// keepData returns the steps that create the folders of Data for their user, and replace each file by a link into
-// DataDir.
+// dataSteps returns the steps that create the folders of Data for the program's user, and replace each file of Data by
+// a link into DataDir.
 func (d *Description) keepData() Step {
 	files, folders := d.splitData()
 	var lines, links []string

@@ -18,14 +18,13 @@ import (
 
 // Language recognises the projects of one language.
 type Language struct {
-	// Name is its name in messages.
+	// Name is the name of the language in messages.
 	Name string
-	// Manifests are patterns of the files at the root that mark such a project. The first one that matches is named to
-	// users.
+	// Manifests are patterns for the files at the root that mark such a project. The first match is shown to the user.
 	Manifests []string
-	// Programs are those of a Procfile line that belong to the language. They decide between several manifests.
+	// Programs are the programs in a Procfile line that belong to the language. They decide between several manifests.
 	Programs []string
-	// Weak is set if its manifests are only source files, which projects of other languages have too.
+	// Weak is set if the manifests are only source files, which projects in other languages may have too.
 	Weak bool
 	// Describe reads a project. It reports what is wrong with Project.Fail, and may then return nil.
 	Describe func(p *Project) *Description
@@ -33,40 +32,43 @@ type Language struct {
 
 // Description says how a project is built and started.
 type Description struct {
-	// Summary has the language with its version, then the tools and the framework: "Python 3.13", "uv", "Django".
+	// Summary lists the language with its version, then the tools and the framework: "Python 3.13", "uv", "Django".
 	Summary []string
-	// Stages are those of the Dockerfile. The last one is the image: its folder is AppDir, and its user is AppUser.
+	// Stages are the stages of the Dockerfile. The last stage is the image: its folder is AppDir, and its user is
+	// AppUser.
 	Stages []Stage
 	// Installs reports whether the build installs libraries or compiles, so that the source alone would not run.
 	Installs bool
-	// KeepsDotenv is set if the .env that git sees is a part of the source, and not the settings of one developer.
+	// KeepsDotenv is set if the .env that git sees is part of the source, and not the settings of one developer.
 	KeepsDotenv bool
 
-	// Start is the line of a shell that starts the program, with $PORT for its port; "" if it is not known. A Procfile
+	// Start is the shell command that starts the program, with $PORT for its port, or "" if it is not known. A Procfile
 	// or the user's choice replaces it.
 	Start string
-	// Worker is set if that program serves no HTTP.
+	// Worker is set if the program serves no HTTP.
 	Worker bool
-	// Port is the value of PORT; 0 for DefaultPort.
+	// Port is the value of PORT. It defaults to DefaultPort.
 	Port uint16
-	// Host is the name under which it answers, if it refuses 127.0.0.1.
+	// Host is the host name under which the program answers, if it refuses 127.0.0.1.
 	Host string
-	// Release is a line that runs to its end before the program starts, such as a migration. That of a Procfile
-	// replaces it.
+	// Release is a command that runs to completion before the program starts, such as a migration. The release line of
+	// a Procfile replaces it.
 	Release string
-	// Setup is a command that creates the tables, and may delete their rows. It only runs for a new database of SQLite.
+	// Setup is a command that creates the tables, and may delete their rows. It only runs for a new SQLite database.
 	Setup string
-	// Env has variables for all processes that are no part of the image. The user's own values win. See Secret.
+	// Env holds variables for all processes that are not part of the image. The user's own values take precedence. See
+	// Secret.
 	Env map[string]string
 
-	// Needs are the services that its drivers suggest.
+	// Needs lists the services that the program's drivers suggest.
 	Needs []Need
-	// LegacyMongoDB is set if its driver sends OP_QUERY, which servers refuse since 5.1.
+	// LegacyMongoDB is set if the program's driver sends OP_QUERY, which MongoDB has refused since 5.1.
 	LegacyMongoDB bool
-	// Variables has the variables that the framework reads for a service, besides or in place of the usual ones. Their
-	// values have the placeholders of Service.
+	// Variables holds the variables that the framework reads for a service, besides or in place of the usual variables.
+	// Their values contain the placeholders of Service.
 	Variables map[Service]map[string]string
-	// Data are the files in which the program keeps data, and such folders with a final slash. They move to a volume.
+	// Data lists the files and folders in which the program keeps data. Folders have a trailing slash. They all move to
+	// a volume.
 	Data []string
 
 	alternatives   []Need
@@ -77,25 +79,27 @@ type Description struct {
 // DefaultPort is the port of a program whose language has no usual one.
 const DefaultPort = 8080
 
-// Choices are what the user said about a project.
+// Choices are the user's decisions about a project.
 type Choices struct {
-	// Manifest is the file whose language is meant; "" to look for one.
+	// Manifest is the file that selects the language. If it is "", a manifest is searched for.
 	Manifest string
 	// App names one of several programs, see Project.ChooseApp.
 	App string
 	// Start is the command of the web process.
 	Start string
-	// Keep are more files and folders with data, see Description.Data.
+	// Keep lists additional files and folders with data; see Description.Data.
 	Keep []string
-	// Port replaces that of the description.
+	// Port replaces the port of the description.
 	Port uint16
-	// Needs replace the services that are proposed, unless they are nil.
+	// Needs replaces the proposed services, unless it is nil.
 	Needs []Service
-	// Local has what the code once expected of its servers. It still holds, because these servers have the data.
+	// Local holds what the code previously expected of its servers. It still applies, because these servers have the
+	// data.
 	Local map[Service]Local
 	// Debian is the release of plain images and of fallbacks.
 	Debian debian.Release
-	// Volumes are the names that an existing model has for volumes, by their folders in the container. They stay.
+	// Volumes holds the volume names of an existing model, keyed by their folder in the container. These names are
+	// kept.
 	Volumes map[string]string
 }
 
@@ -112,7 +116,7 @@ func (e *NoStartError) Words() i18n.Text {
 	return i18n.Textf("%s makes this a %s project, but nothing says how it starts", e.Manifest, e.Language)
 }
 
-// Describe returns the description of a project by the first of the languages that fits.
+// Describe returns the description of a project, made by the first language that matches it.
 func Describe(languages []Language, p *Project) (*Description, error) {
 	l, err := p.choose(languages)
 	if err != nil {
@@ -155,8 +159,8 @@ func Describe(languages []Language, p *Project) (*Description, error) {
 	return d, p.err
 }
 
-// Services returns a description with only the services of a project, for one that has its own Dockerfile. That decides
-// how it is built, so nothing is an error or a finding.
+// Services returns a description with only the services of a project that has its own Dockerfile. That Dockerfile
+// decides how the project is built, so nothing is an error or a finding.
 func Services(languages []Language, p *Project) *Description {
 	d := &Description{}
 	if l, err := p.choose(languages); err == nil {
@@ -176,7 +180,7 @@ func Services(languages []Language, p *Project) *Description {
 	return d
 }
 
-// applyProcfile replaces the commands that a language found by those that the user wrote.
+// applyProcfile replaces the commands that a language found with the commands that the user wrote.
 func (p *Project) applyProcfile(d *Description) {
 	if line := cmp.Or(p.Start, p.Processes[WebProcess]); line != "" {
 		d.Start = line
@@ -194,7 +198,7 @@ func (p *Project) hasWorkers() bool {
 	})
 }
 
-// choose returns the language of a project, and sets its Manifest.
+// chooseLanguage returns the language of a project, and sets p.Manifest.
 func (p *Project) choose(languages []Language) (Language, error) {
 	type match struct {
 		Language

@@ -24,13 +24,14 @@ const (
 type Stage struct {
 	// From is an official image that is based on Debian or Ubuntu, or the Name of an earlier stage.
 	From, Name string
-	// Fallback has the packages of Debian that replace the image where no registry answers, the runtime first. It is
-	// empty but not nil for plain Debian, and nil for an earlier stage.
+	// Fallback lists the Debian packages that replace the image where no registry is reachable, the runtime first. It
+	// is empty but not nil for plain Debian, and nil if From is an earlier stage.
 	Fallback []string
 	Steps    []Step
 }
 
-// Step is zero or more instructions. The functions that return one keep the texts of a project from becoming syntax.
+// Step is zero or more instructions. The functions that return a Step quote texts from the project, so that they cannot
+// become syntax.
 type Step struct{ lines []string }
 
 func instruction(format string, args ...any) Step {
@@ -45,7 +46,7 @@ func Steps(steps ...Step) (all Step) {
 	return all
 }
 
-// If returns steps only under a condition.
+// If returns the steps if condition is true, and an empty step otherwise.
 func If(condition bool, steps ...Step) Step {
 	if !condition {
 		return Step{}
@@ -53,8 +54,8 @@ func If(condition bool, steps ...Step) Step {
 	return Steps(steps...)
 }
 
-// Line returns a line of a shell. Each %s of the format takes one word, which is quoted. The format must have no text
-// of the project.
+// Line formats a shell command line. Each %s in the format takes one word, which is quoted. The format must contain no
+// text from the project.
 func Line(format string, words ...string) string {
 	var line strings.Builder
 	for _, word := range words {
@@ -65,11 +66,11 @@ func Line(format string, words ...string) string {
 	return line.String() + format
 }
 
-// Run runs lines of a shell, one after the other. Texts of the project get into them by Line.
+// Run runs shell command lines one after the other. Texts from the project must be inserted with Line.
 func Run(lines ...string) Step { return RunCached("", lines...) }
 
-// RunCached is Run with a folder that the builder keeps between builds. Only root is sure to be able to write it,
-// because Docker 20.10 ignores its mode.
+// RunCached is like Run, with a cache folder that the builder keeps between builds. Only root is sure to have
+// permission to write to it, because Docker 20.10 ignores its mode.
 func RunCached(cache string, lines ...string) Step {
 	lines = slices.DeleteFunc(slices.Clone(lines), func(line string) bool { return line == "" })
 	if len(lines) == 0 {
@@ -89,7 +90,8 @@ func RunCached(cache string, lines ...string) Step {
 		s.lines = append(s.lines, " && "+line+` \`)
 	}
 
-	s.lines[0], s.lines[len(lines)-1] = "RUN "+lines[0]+` \`, " && "+lines[len(lines)-1]
+	s.lines[0] = "RUN " + lines[0] + ` \`
+	s.lines[len(lines)-1] = " && " + lines[len(lines)-1]
 	return s
 }
 
@@ -105,22 +107,26 @@ func WriteFile(name string, lines ...string) Step {
 // Apt installs Debian packages, as root.
 func Apt(names ...string) Step {
 	names = slices.Compact(slices.Sorted(slices.Values(names)))
-	return If(len(names) > 0,
-		Run("apt-get update", "apt-get install -y --no-install-recommends "+shellword.Join(names...),
-			"rm -rf /var/lib/apt/lists/*"))
+	return If(len(names) > 0, Run(
+		"apt-get update",
+		"apt-get install -y --no-install-recommends "+shellword.Join(names...),
+		"rm -rf /var/lib/apt/lists/*",
+	))
 }
 
 // AsAppUser creates AppUser, who owns a home and AppDir. The steps after it run there, as that user.
 func AsAppUser() Step {
-	return Steps(Run(Line("useradd --create-home %s", AppUser),
-		Line("install -d -o %s -g %s %s", AppUser, AppUser, AppDir)),
-		instruction("WORKDIR %s", AppDir), instruction("USER %s", AppUser))
+	return Steps(
+		Run(Line("useradd --create-home %s", AppUser), Line("install -d -o %s -g %s %s", AppUser, AppUser, AppDir)),
+		instruction("WORKDIR %s", AppDir),
+		instruction("USER %s", AppUser),
+	)
 }
 
 // AsBuilder prepares a stage that only builds. The steps after it run in AppDir as root, so they can use RunCached.
 func AsBuilder() Step { return Steps(Run(Line("useradd %s", AppUser)), Workdir(AppDir)) }
 
-// StopSignal sets the signal that asks the program to end.
+// StopSignal sets the signal that asks the program to stop.
 func StopSignal(name string) Step { return instruction("STOPSIGNAL %s", name) }
 
 // Workdir changes the folder of the following steps, and of the program.
@@ -129,7 +135,7 @@ func Workdir(dir string) Step { return instruction("WORKDIR %s", quoted(dir)) }
 // Comment explains the next step.
 func Comment(text string) Step { return instruction("# %s", text) }
 
-// Env sets variables of the image. It takes names and values in turn.
+// Env sets variables of the image. It takes alternating names and values.
 func Env(pairs ...string) Step {
 	line := "ENV"
 	for pair := range slices.Chunk(pairs, 2) {
@@ -138,14 +144,14 @@ func Env(pairs ...string) Step {
 	return If(len(pairs) > 0, instruction("%s", line))
 }
 
-// Path puts folders first into PATH.
+// Path prepends folders to PATH.
 func Path(dirs ...string) Step {
 	return instruction("ENV PATH=%s:$PATH", quoted(strings.Join(dirs, ":")))
 }
 
 var plainWord = regexp.MustCompile(`^[\w./@+][\w./@+:,=-]*$`)
 
-// quoted returns a text as a word of ENV or WORKDIR (Dockerfile reference, "Environment replacement").
+// quoteWord quotes a text as one word of ENV or WORKDIR (Dockerfile reference, "Environment replacement").
 func quoted(text string) string {
 	if plainWord.MatchString(text) {
 		return text
@@ -156,10 +162,10 @@ func quoted(text string) string {
 // Copy copies files or folders of the project for AppUser. The last path is the destination.
 func Copy(paths ...string) Step { return CopyFrom("", paths...) }
 
-// wildcards escapes what COPY takes for a pattern (Dockerfile reference, "Pattern matching").
+// wildcardEscaper escapes the characters that COPY treats as a pattern (Dockerfile reference, "Pattern matching").
 var wildcards = strings.NewReplacer("[", "[[]", "*", "[*]", "?", "[?]")
 
-// CopyFrom is Copy from an earlier stage.
+// CopyFrom is like Copy, but copies from an earlier stage.
 func CopyFrom(stage string, paths ...string) Step {
 	flags := "--chown=" + AppUser + ":" + AppUser
 	words := strings.Join(paths, " ")
@@ -182,7 +188,7 @@ func CopyFrom(stage string, paths ...string) Step {
 	return If(len(paths) > 1, instruction("COPY %s %s", flags, words))
 }
 
-// array returns words as a JSON array.
+// jsonArray formats words as a JSON array.
 func array(words []string) string {
 	items := make([]string, len(words))
 	for n, word := range words {
@@ -196,16 +202,17 @@ func array(words []string) string {
 	return "[" + strings.Join(items, ", ") + "]"
 }
 
-// compound matches a line that exec cannot run: one with several commands, or with an assignment first.
+// compoundCommand matches a line that exec cannot run, because it has several commands or starts with an assignment.
 var compound = regexp.MustCompile("[&|;()`\n]|^\\w+=|^(exec|cd|if|for|while|source|\\.) ")
 
 var inQuotes = regexp.MustCompile(`\\.|'[^']*'|"(?:[^"\\]|\\.)*"`)
 
-// Command returns the words that run a line. A single command replaces its shell, so that it gets the signal to stop.
+// Command returns the words that run a command line. A single command replaces its shell, so that it receives the stop
+// signal.
 func Command(line string) []string {
 	words := strings.Fields(line)
-	if !slices.ContainsFunc(words, func(word string) bool { return shellword.Join(word) != word }) &&
-		!compound.MatchString(line) {
+	needsQuoting := slices.ContainsFunc(words, func(word string) bool { return shellword.Join(word) != word })
+	if !needsQuoting && !compound.MatchString(line) {
 		return words
 	}
 
@@ -219,12 +226,14 @@ func Command(line string) []string {
 // Dockerfile returns the text of the Dockerfile.
 func (d *Description) Dockerfile() (string, error) {
 	return dockerfileOf(strings.Join(d.Summary, ", "), d.debian, d.Stages,
-		d.keepData(), instruction("LABEL %s=true", image.LabelKeepFiles),
+		d.keepData(),
+		instruction("LABEL %s=true", image.LabelKeepFiles),
 		If(!d.Worker, instruction("ENV PORT=%d", d.Port), instruction("EXPOSE %d", d.Port)),
-		If(d.Start != "", instruction("CMD %s", array(Command(d.Start)))))
+		If(d.Start != "", instruction("CMD %s", array(Command(d.Start)))),
+	)
 }
 
-// dockerfileOf returns the text of some stages, with more steps at its end.
+// renderDockerfile returns the text of a Dockerfile with the given stages, followed by the steps in last.
 func dockerfileOf(title string, r debian.Release, stages []Stage, last ...Step) (string, error) {
 	lines := []string{"# " + title + ". Written by roboconf, which keeps your edits."}
 	r = fallbackRelease(r, stages)

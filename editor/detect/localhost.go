@@ -9,14 +9,15 @@ import (
 	"strings"
 )
 
-// Local is what a program expects of a server that it looks for on its own machine. Empty fields have the defaults of
-// the server.
+// Local is what a program expects of a server that it looks for on its own machine. Empty fields mean the server's
+// defaults.
 type Local struct {
 	Port     uint16 `json:"port,omitempty"`
 	User     string `json:"user,omitempty"`
 	Password string `json:"password,omitempty"`
 	Database string `json:"database,omitempty"`
-	// Legacy is set if its driver needs an old server. At is then empty unless the address is fixed too.
+	// Legacy is set if the program's driver needs an old server. At is then empty, unless the address is hard-coded
+	// too.
 	Legacy bool       `json:"legacy,omitempty"`
 	At     SourceLine `json:"-"`
 }
@@ -30,9 +31,10 @@ var (
 	// The groups of localURL are the server, the user, the password, the port and the database.
 	localURL = regexp.MustCompile(schemes + `[\w+]*://(?:([^\s:@/]*)(?::([^\s/]*))?@)?` +
 		loopback + `(?::(\d+))?(?:/([\w-]+))?`)
-	// localDSN has the same for Go's MySQL driver, whose default is localhost (its README, "DSN"). It has no server.
+	// localDSN has the groups of localURL for Go's MySQL driver, whose default is localhost (its README, "DSN"). The
+	// group for the server is empty.
 	localDSN = regexp.MustCompile(`()"(\w+)(?::([^\s"]*))?@(?:(?:tcp)?\(` + loopback + `(?::(\d+))?\))?/([\w-]+)`)
-	// localHost matches a setting with the host. Those of the account are in the lines around it.
+	// localHost matches a setting with the host. The settings of the account are in the lines around it.
 	localHost    = regexp.MustCompile(`(?i)host(?:name)?["']?\]?\s*(?:=>|:=|[:=])\s*["']?` + loopback)
 	localSetting = regexp.MustCompile(`(?i)(user(?:name)?|pass(?:w(?:or)?d)?|database|db_?(?:name)?|(?-i:NAME|\bName)|port)` +
 		`(?:["']?\]?\s*(?:=>|:=|[:=])\s*(?:"([^"\n]*)"|'([^'\n]*)'|(\d+))|=([\w.-]+)(?:[ "']|$))`)
@@ -40,14 +42,14 @@ var (
 	localRedis = regexp.MustCompile(`(?:redis\.createClient|Redis|[rR]edisStore)\(\s*(?:\)|(?:host\s*=\s*)?["']` +
 		loopback + `)|` +
 		loopback + `:6379`)
-	// hasDefault matches a line in which that address only stands in for a variable.
+	// hasDefault matches a line in which the address is only the default of a variable.
 	hasDefault = regexp.MustCompile(`(?i)(env\w*|config\w*|get\w*|fetch)\W+\w+\W*,|` +
 		`\|\||\?\?|\bor\b|default["']?\s*=|\$\{\w+:|^\s*(#|//|\*)`)
-	// computed matches a value that the program puts together.
+	// computedValue matches a value that the program builds at run time.
 	computed = regexp.MustCompile("[\"'`{}$]|%[sv(]")
 )
 
-// findLocalServers notes the services that the code looks for on its own machine, without a variable for their URL.
+// findLocalServers records the services that the code looks for on its own machine, without a variable for their URL.
 func (p *Project) findLocalServers(d *Description) {
 	for n, need := range d.Needs {
 		if before, known := p.Local[need.Service]; known {
@@ -61,7 +63,7 @@ func (p *Project) findLocalServers(d *Description) {
 			l = p.findLocal(need.Service)
 		}
 
-		// A constant for the fixed address often has the name of a variable.
+		// A constant for the hard-coded address often has the same name as a variable.
 		if l != nil && slices.ContainsFunc(urls, func(name string) bool {
 			return p.mentions(name) && !strings.Contains(p.LineAt(l.At), name)
 		}) {
@@ -77,7 +79,8 @@ func (p *Project) findLocalServers(d *Description) {
 	}
 }
 
-// findLocal returns the first fixed address of a service, if possible not that of its tests; nil if the code has none.
+// findHardCodedAddress returns the first hard-coded address of a service, preferably not for a test database. It
+// returns nil if the code has none.
 func (p *Project) findLocal(s Service) *Local {
 	var all []Local
 	for _, m := range slices.Concat(p.searchFixed(localURL), p.searchFixed(localDSN)) {
@@ -114,21 +117,26 @@ func (p *Project) findLocal(s Service) *Local {
 
 var sourceSuffixes = []string{".py", ".js", ".mjs", ".cjs", ".ts", ".go", ".rb"}
 
-// searchFixed returns the matches in the code that are no defaults of variables.
+// searchHardCoded returns the matches in the code that are not defaults of variables.
 func (p *Project) searchFixed(pattern *regexp.Regexp) []Match {
 	return slices.DeleteFunc(p.Search(pattern, append([]string{".json"}, sourceSuffixes...)...), func(m Match) bool {
 		return hasDefault.MatchString(p.LineAt(m.At))
 	})
 }
 
-// settingsAround returns the settings of a connection near a line. The nearest one of each kind counts.
+// connectionSettingsNear returns the connection settings near a line. The nearest setting of each kind is used.
 func (p *Project) settingsAround(at SourceLine) Local {
 	l := Local{At: at}
-	ended := map[bool]bool{} // whether the block has ended above, and below
+	var endedAbove, endedBelow bool
 	for _, distance := range []int{0, 1, -1, 2, -2, 3, -3, 4, -4, 5, -5} {
 		line := p.LineAt(SourceLine{at.File, at.Line + distance})
-		ended[distance > 0] = ended[distance > 0] || strings.HasPrefix(strings.TrimSpace(line), "}")
-		if ended[distance > 0] || hasDefault.MatchString(line) {
+		blockEnded := &endedAbove
+		if distance > 0 {
+			blockEnded = &endedBelow
+		}
+
+		*blockEnded = *blockEnded || strings.HasPrefix(strings.TrimSpace(line), "}")
+		if *blockEnded || hasDefault.MatchString(line) {
 			continue
 		}
 
@@ -137,6 +145,7 @@ func (p *Project) settingsAround(at SourceLine) Local {
 			value := cmp.Or(m[2:]...)
 			switch {
 			case computed.MatchString(value):
+				// The value is only known at run time.
 			case key == "port":
 				l.Port = cmp.Or(l.Port, databasePort(value))
 			case strings.HasPrefix(key, "user"):
@@ -152,7 +161,8 @@ func (p *Project) settingsAround(at SourceLine) Local {
 	return l
 }
 
-// databasePort returns a port near that of PostgreSQL or MySQL; 0 for others, which may be the program's own.
+// parseDatabasePort returns a port that is near the default port of PostgreSQL or MySQL. It returns 0 for other ports,
+// which may be the program's own.
 func databasePort(text string) uint16 {
 	if port := portOf(text); port/100 == 54 || port/100 == 33 {
 		return port
@@ -168,7 +178,7 @@ func portOf(text string) uint16 {
 	return uint16(port)
 }
 
-// urlPart decodes the user or the password of a URL; "" if the program computes it.
+// decodeURLPart decodes the user or the password of a URL. It returns "" if the program computes the value.
 func urlPart(text string) string {
 	if computed.MatchString(text) {
 		return ""

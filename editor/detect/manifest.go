@@ -14,12 +14,14 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// JSON decodes a file into a pointer. It returns false if the file is missing, or broken, which is a failure. Comments
-// are skipped, and a value of an unexpected type is left out.
+// JSON decodes a file into a pointer. It returns false if the file is missing or invalid. An invalid file also fails
+// the project. Comments are skipped, and a value of an unexpected type is left out.
 func (p *Project) JSON(name string, into any) bool {
 	text := withoutComments(p.Text(name))
 	err := json.Unmarshal([]byte(text), into)
-	if invalid, ok := errors.AsType[*json.UnmarshalTypeError](err); (ok && invalid.Field != "") || err == nil {
+	invalid, isTypeError := errors.AsType[*json.UnmarshalTypeError](err)
+	isFieldError := isTypeError && invalid.Field != ""
+	if err == nil || isFieldError {
 		return true
 	}
 
@@ -34,7 +36,7 @@ func (p *Project) JSON(name string, into any) bool {
 
 var stringOrComment = regexp.MustCompile(`(?s)"(?:[^"\\\n]|\\.)*"|//[^\n]*|/\*.*?\*/`)
 
-// withoutComments removes the comments of JSON, and keeps its lines.
+// stripJSONComments removes the comments from JSON, and keeps the line numbers.
 func withoutComments(text string) string {
 	return stringOrComment.ReplaceAllStringFunc(text, func(match string) string {
 		if match[0] == '"' {
@@ -44,7 +46,8 @@ func withoutComments(text string) string {
 	})
 }
 
-// TOML decodes a file into a pointer. It returns false if the file is missing, or broken, which is a failure.
+// TOML decodes a file into a pointer. It returns false if the file is missing or invalid. An invalid file also fails
+// the project.
 func (p *Project) TOML(name string, into any) bool {
 	err := toml.Unmarshal([]byte(p.Text(name)), into)
 	if err != nil {
@@ -58,7 +61,8 @@ func (p *Project) TOML(name string, into any) bool {
 	return err == nil && p.Has(name)
 }
 
-// XML decodes a file into a pointer. It returns false if the file is missing, or broken, which is a failure.
+// XML decodes a file into a pointer. It returns false if the file is missing or invalid. An invalid file also fails the
+// project.
 func (p *Project) XML(name string, into any) bool {
 	d := xml.NewDecoder(strings.NewReader(p.Text(name)))
 	d.Entity = xml.HTMLEntity
@@ -81,9 +85,9 @@ func (p *Project) WarnUnlessUTF8(name, tool string) {
 	}
 }
 
-// Declared returns the version of a runtime that the project declares outside of its manifest; "" for none. It is the
-// first word of the first of the files, such as .nvmrc, or else the entry of one of the tools in the file of asdf or
-// mise.
+// Declared returns the runtime version that the project declares outside of its manifest, or "" if there is none. The
+// version is the first word in the first of the files, such as .nvmrc, or else the entry for one of the tools in the
+// file of asdf or mise.
 func (p *Project) Declared(files []string, tools ...string) (string, SourceLine) {
 	for _, name := range append(slices.Clone(files), ".tool-versions") {
 		for n, line := range strings.Split(p.Text(name), "\n") {

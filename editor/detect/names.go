@@ -13,16 +13,15 @@ func (p *Project) Reads(names ...string) {
 	p.words = nil
 }
 
-// capitals returns the whole words in capitals that the code has.
+// upperCaseWords returns the set of upper-case words in the code.
 func (p *Project) capitals() map[string]bool {
 	if p.words == nil {
+		isSeparator := func(r rune) bool { return r != '_' && !unicode.IsUpper(r) }
+
 		p.words = map[string]bool{}
 		for _, file := range p.codeFiles() {
 			text, _ := p.read(file) // the build may not need it
-			for word := range strings.FieldsFuncSeq(text, func(r rune) bool {
-				return r != '_' &&
-					!unicode.IsUpper(r)
-			}) {
+			for word := range strings.FieldsFuncSeq(text, isSeparator) {
 				p.words[word] = true
 			}
 		}
@@ -35,10 +34,10 @@ func (p *Project) capitals() map[string]bool {
 	return p.words
 }
 
-// mentions reports whether the code has a name in capitals as a whole word.
+// mentionsName reports whether the code contains an upper-case name as a whole word.
 func (p *Project) mentions(name string) bool { return p.capitals()[name] }
 
-// mentioned returns those of these names that match a pattern, sorted.
+// namesMatching returns the upper-case words in the code that match a pattern, sorted.
 func (p *Project) mentioned(pattern *regexp.Regexp) (names []string) {
 	for name := range p.capitals() {
 		if pattern.MatchString(name) {
@@ -49,23 +48,30 @@ func (p *Project) mentioned(pattern *regexp.Regexp) (names []string) {
 	return names
 }
 
-// reading matches what stands before the name of a variable that is read: a call, environ[, env. or ${.
+// variableReadPrefix matches what precedes the name of a variable that is read: a call, environ[, env. or ${.
 var reading = regexp.MustCompile(`(?i)((\(|env(iron)?\[)\s*["']|env\.|\$\{)$`)
 
-// reads reports whether the code reads a variable from its environment in one of the usual ways.
+// readsVariable reports whether the code reads a variable from its environment in one of the usual ways.
 func (p *Project) reads(name string) bool {
-	const longest = 40 // of a match of reading
-	return slices.Contains(p.settings, name) ||
-		(p.mentions(name) && slices.ContainsFunc(p.codeFiles(), func(file string) bool {
-			text, _ := p.read(file) // the build may not need it
-			parts := strings.Split(text, name)
-			for n, after := range parts[1:] {
-				whole := after == "" || !word.MatchString(after[:1])
-				if whole && reading.MatchString(parts[n][max(0, len(parts[n])-longest):]) {
-					return true
-				}
-			}
+	const maxPrefixLength = 40 // the longest match of variableReadPrefix
 
-			return false
-		}))
+	if slices.Contains(p.settings, name) {
+		return true
+	}
+	if !p.mentions(name) {
+		return false
+	}
+
+	return slices.ContainsFunc(p.codeFiles(), func(file string) bool {
+		text, _ := p.read(file) // the build may not need it
+		parts := strings.Split(text, name)
+		for n, after := range parts[1:] {
+			isWholeWord := after == "" || !word.MatchString(after[:1])
+			if isWholeWord && reading.MatchString(parts[n][max(0, len(parts[n])-maxPrefixLength):]) {
+				return true
+			}
+		}
+
+		return false
+	})
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// The processes of a Procfile with a meaning of their own.
+// The Procfile processes that have a special meaning.
 const (
 	WebProcess     = "web"
 	ReleaseProcess = "release"
@@ -24,15 +24,15 @@ const (
 
 const procfile = packages.Procfile
 
-// Project reads the files that a build will get, and collects findings. After a failure its methods go on, and return
-// empty values.
+// Project reads the files that a build will get, and collects findings. After a failure, its methods continue and
+// return empty values.
 type Project struct {
 	Choices
 	// Chosen reports whether the user named the Manifest.
 	Chosen bool
-	// Files are sorted, and have slashes.
+	// Files holds the sorted paths of the files, with slashes.
 	Files []string
-	// Processes has the commands of the Procfile by their names.
+	// Processes maps the process names in the Procfile to their commands.
 	Processes map[string]string
 	// Findings are in the order in which they were made.
 	Findings []Finding
@@ -42,8 +42,8 @@ type Project struct {
 	fsys  fs.FS
 	texts map[string]string
 	code  []string        // the files that Search reads; nil until it is called
-	words map[string]bool // those in capitals, in these files; nil until they are needed
-	// settings are the variables that the code reads without naming them, see Reads.
+	words map[string]bool // the upper-case words in these files; nil until they are needed
+	// implicitVariables are the variables that the code reads without naming them; see Reads.
 	settings []string
 	err      error
 }
@@ -51,7 +51,7 @@ type Project struct {
 // SourceLine is a line of a file of the project.
 type SourceLine struct {
 	File string
-	Line int // from 1; 0 for the whole file
+	Line int // starts at 1; 0 stands for the whole file
 }
 
 // String returns FILE:LINE.
@@ -66,11 +66,11 @@ func (p SourceLine) String() string {
 type Finding struct {
 	At   SourceLine
 	Text i18n.Text
-	// Urgent is set if the program will hardly work until the user acts.
+	// Urgent is set if the program is unlikely to work until the user acts.
 	Urgent bool
 }
 
-// NewProject returns a project with these files of a folder.
+// NewProject returns a project that consists of the given files in fsys.
 func NewProject(fsys fs.FS, files []string, c Choices) *Project {
 	p := &Project{Choices: c, Files: files, Processes: map[string]string{}, fsys: fsys, texts: map[string]string{}}
 	p.Chosen = c.Manifest != ""
@@ -95,7 +95,7 @@ func (p *Project) HasDir(dir string) bool {
 	return at < len(p.Files) && strings.HasPrefix(p.Files[at], dir+"/")
 }
 
-// First returns the first of some files that the project has; "" for none.
+// First returns the first of the given files that the project has, or "".
 func (p *Project) First(names ...string) string {
 	if at := slices.IndexFunc(names, p.Has); at >= 0 {
 		return names[at]
@@ -125,7 +125,7 @@ func (p *Project) Glob(patterns ...string) (names []string) {
 	return names
 }
 
-// Text returns a file as UTF-8 with LF and without a byte order mark; "" if the project does not have it.
+// Text returns a file as UTF-8 with LF and without a byte order mark, or "" if the project does not have the file.
 func (p *Project) Text(name string) string {
 	text, err := p.read(name)
 	if err != nil {
@@ -152,12 +152,12 @@ func (p *Project) read(name string) (string, error) {
 	return p.texts[name], nil
 }
 
-// Find returns the first line of a file that has a text; the whole file if there is none.
+// Find returns the first line of a file that contains text, or the whole file if there is no such line.
 func (p *Project) Find(name, text string) SourceLine {
 	return placeOf(name, p.Text(name), strings.Index(p.Text(name), text))
 }
 
-// LineAt returns the line at a place; "" for a whole file.
+// LineAt returns the text of a source line, or "" if at stands for a whole file.
 func (p *Project) LineAt(at SourceLine) string {
 	n := 0
 	for line := range strings.SplitSeq(p.Code(at.File), "\n") {
@@ -180,27 +180,27 @@ func placeOf(name, text string, offset int) SourceLine {
 // Match is a match of Search.
 type Match struct {
 	At SourceLine
-	// Groups has the whole match, then its groups.
+	// Groups holds the whole match, followed by its groups.
 	Groups []string
 }
 
-// Search reads at most this many files and bytes, so that a large project takes no longer.
+// Search reads a limited number of files and bytes, so that a large project does not take longer.
 const maxSearched, largestSearched, bytesSearched = 600, 128 << 10, 1 << 20
 
 var (
 	codeFile = regexp.MustCompile(`\.(py|[cm]?[jt]s|go|java|kt|rb|php|properties|ya?ml|prisma|sh)$|(^|/)\.?env[._-]\w+$|` +
 		`^(\.?(example|sample))?\.env$|^(config|ormconfig|database|default)\.json$`)
-	// otherCode matches tests, examples and the code of others.
+	// ignoredCode matches tests, examples and third-party code.
 	otherCode = regexp.MustCompile(`(^|/)(\.[^/]+|node_modules|vendor|venv|site-packages|__tests__|tests?|spec|e2e|testdata|` +
 		`docs?|examples?|migrations|static|assets|dist)/|(^|/)(test_|conftest)|[._](test|spec|min)\.\w+$|lock\.`)
 )
 
-// Search returns the matches in the program's own code and settings, in the files whose names end with one of the
-// suffixes, or in all of them. Files nearer to the root come first.
+// Search returns the matches of a pattern in the program's own code and settings. If suffixes are given, it only
+// searches the files whose names end with one of them. Files nearer to the root come first.
 func (p *Project) Search(pattern *regexp.Regexp, suffixes ...string) (matches []Match) {
 	for _, name := range p.codeFiles() {
-		if len(suffixes) > 0 &&
-			!slices.ContainsFunc(suffixes, func(s string) bool { return strings.HasSuffix(name, s) }) {
+		hasSuffix := func(suffix string) bool { return strings.HasSuffix(name, suffix) }
+		if len(suffixes) > 0 && !slices.ContainsFunc(suffixes, hasSuffix) {
 			continue
 		}
 
@@ -217,6 +217,7 @@ func (p *Project) Search(pattern *regexp.Regexp, suffixes ...string) (matches []
 	return matches
 }
 
+// codeFiles returns the files that Search reads, starting with the files nearest to the root.
 func (p *Project) codeFiles() []string {
 	if p.code != nil {
 		return p.code
@@ -236,7 +237,8 @@ func (p *Project) codeFiles() []string {
 		}
 
 		if info, err := fs.Stat(p.fsys, name); err == nil && info.Size() <= largestSearched {
-			p.code, left = append(p.code, name), left-info.Size()
+			p.code = append(p.code, name)
+			left -= info.Size()
 		}
 	}
 
@@ -259,14 +261,15 @@ func (p *Project) add(f Finding) {
 	}
 }
 
-// Fail refuses the project. The first failure counts.
+// Fail rejects the project. Only the first failure is kept.
 func (p *Project) Fail(at SourceLine, format i18n.Text, args ...any) {
 	if p.err == nil {
 		p.err = i18n.Errorf("%s: %s", at, i18n.Textf(format, args...))
 	}
 }
 
-// ChooseApp returns the one of several programs that the user chose, or else the first, which a finding names.
+// ChooseApp returns the program that the user chose among names. Without a choice it returns the first program, and
+// adds a finding if there are others.
 func (p *Project) ChooseApp(at SourceLine, names []string) string {
 	p.Apps = names
 

@@ -24,22 +24,23 @@ const (
 	OpenLDAP   Service = "openldap"
 )
 
-// kind describes a service.
+// serviceInfo holds the names and variables of a service.
 type kind struct {
 	Service
-	// facet is the one that its package provides; "" if there is no package.
+	// facet is the facet that the service's package provides, or "" if there is no package.
 	facet string
-	// aliases are its other names in --needs, in the add-ons of app.json, and as an image.
+	// aliases are the service's other names in --needs, in the add-ons of app.json, and as an image.
 	aliases string
-	// urls are the variables for its URL. The first one is always set, the others if the project names them.
+	// urlVariables are the variables for the service's URL. The first is always set, the others only if the project
+	// names them.
 	urls string
-	// prefixes begin the variables for the parts of that URL, such as DB_HOST.
+	// prefixes are the prefixes of the variables for the parts of the URL, such as DB_ in DB_HOST.
 	prefixes string
 }
 
 const sqlURLs = "DATABASE_URL DATABASE_URI DB_URL DB_URI SQLALCHEMY_DATABASE_URI SQLALCHEMY_DATABASE_URL DB_CONNECTION_STRING "
 
-// kinds are in the order in which their variables are set, so a later one wins.
+// serviceInfos are in the order in which their variables are set, so a later service overrides an earlier one.
 var kinds = []kind{
 	{
 		MariaDB,
@@ -78,16 +79,16 @@ func (s Service) index() int {
 	return slices.IndexFunc(kinds, func(k kind) bool { return k.Service == s })
 }
 
-// Facet returns the facet that a program imports from the package of a service; "" if it has no package.
+// Facet returns the facet that a program imports from the package of a service, or "" if the service has no package.
 func (s Service) Facet() string { return kinds[s.index()].facet }
 
-// URLVariable returns the variable that always has the URL of a service.
+// URLVariable returns the variable that always holds the URL of a service.
 func (s Service) URLVariable() string { return strings.Fields(kinds[s.index()].urls)[0] }
 
 // IsSQL reports whether a service is a relational database.
 func (s Service) IsSQL() bool { return s == PostgreSQL || s == MariaDB }
 
-// ServiceNamed returns the service with a name, a facet or the name of an image.
+// ServiceNamed returns the service with the given name, facet or image name.
 func ServiceNamed(name string) (Service, error) {
 	var known []string
 	for _, k := range kinds {
@@ -106,7 +107,8 @@ func ParseNeeds(words []string) ([]Service, error) {
 	for _, word := range words {
 		word = strings.ToLower(strings.TrimSpace(word))
 		if word != "none" {
-			s, err := ServiceNamed(strings.TrimPrefix(word, "local-")) // as the summary names a server for localhost
+			// the summary shows this prefix for a local server
+			s, err := ServiceNamed(strings.TrimPrefix(word, "local-"))
 			if err != nil {
 				return nil, i18n.Errorf("%w, or none", err)
 			}
@@ -126,9 +128,9 @@ type Need struct {
 	Service Service
 	Driver  string // "" if the user asked for it
 	At      SourceLine
-	// Local is set if the code looks for the service on its own machine.
+	// Local is set if the code looks for the service on localhost.
 	Local *Local
-	// Schema is the SQL file that creates its tables; "" if the program does that, or has none.
+	// Schema is the SQL file that creates the tables. It is "" if the program creates them itself, or has none.
 	Schema string
 }
 
@@ -143,19 +145,22 @@ func (d *Description) needsSQL() bool {
 	return slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service.IsSQL() })
 }
 
-// settleNeeds replaces the proposals by the user's choice. Of two relational databases it keeps one.
+// finalizeNeeds replaces the proposed services with the user's choice. If both relational databases are proposed, it
+// keeps PostgreSQL.
 func (p *Project) settleNeeds(d *Description) {
+	mariaDBIndex := slices.IndexFunc(d.Needs, func(n Need) bool { return n.Service == MariaDB })
+	hasPostgreSQL := slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service == PostgreSQL })
+
 	if p.Needs != nil {
 		d.Needs = nil
 		for _, s := range p.Needs {
 			d.Need(s, "", SourceLine{})
 		}
-	} else if at := slices.IndexFunc(d.Needs, func(n Need) bool { return n.Service == MariaDB }); at >= 0 &&
-		slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service == PostgreSQL }) {
-		p.Note(d.Needs[at].At,
+	} else if mariaDBIndex >= 0 && hasPostgreSQL {
+		p.Note(d.Needs[mariaDBIndex].At,
 			"%s gets no server, because there is PostgreSQL; to choose: roboconf init --needs mariadb",
-			d.Needs[at].Driver)
-		d.Needs = slices.Delete(d.Needs, at, at+1)
+			d.Needs[mariaDBIndex].Driver)
+		d.Needs = slices.Delete(d.Needs, mariaDBIndex, mariaDBIndex+1)
 	}
 
 	p.noteAlternatives(d)

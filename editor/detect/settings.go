@@ -44,8 +44,8 @@ var loadsDotenv = regexp.MustCompile(`godotenv|--env-file[ =]|loadEnvFile\(|SetC
 // parsesDotenv matches the calls that return the values of .env, and ignore the environment.
 var parsesDotenv = regexp.MustCompile(`dotenv_values\((["']\.env["'])?\)`)
 
-// provideDotenv adds an empty .env for a program that demands the file. Its variables come by the environment, so for a
-// program that only reads the file, its start writes them there.
+// provideDotenv adds an empty .env for a program that requires the file. The program's variables are passed in the
+// environment, so if it only reads the file, its start command writes them into .env.
 func (p *Project) provideDotenv(d *Description) {
 	if d.Start != "" && len(p.Search(parsesDotenv, ".py")) > 0 {
 		d.Start = "env >.env && " + d.Start
@@ -53,11 +53,16 @@ func (p *Project) provideDotenv(d *Description) {
 
 	commands := strings.Join(p.Commands(), "\n") + d.Start + p.Code("package.json")
 	p.findPublicVariables(d)
-	if d.KeepsDotenv ||
-		(!loadsDotenv.MatchString(commands) && !slices.ContainsFunc(p.codeFiles(), func(name string) bool {
-			text := p.Code(name)
-			return (strings.Contains(text, ".env") || strings.Contains(text, "otenv")) && loadsDotenv.MatchString(text)
-		})) {
+	if d.KeepsDotenv {
+		return
+	}
+
+	fileLoadsDotenv := func(name string) bool {
+		text := p.Code(name)
+		mentionsDotenv := strings.Contains(text, ".env") || strings.Contains(text, "otenv")
+		return mentionsDotenv && loadsDotenv.MatchString(text)
+	}
+	if !loadsDotenv.MatchString(commands) && !slices.ContainsFunc(p.codeFiles(), fileLoadsDotenv) {
 		return
 	}
 
@@ -68,7 +73,7 @@ func (p *Project) provideDotenv(d *Description) {
 
 var assignment = regexp.MustCompile(`(?m)^\s*(export\s+)?\w+\s*=`)
 
-// findPublicVariables keeps a .env for the build if it only has variables for pages.
+// findPublicVariables keeps a .env for the build if it only contains public variables for web pages.
 func (p *Project) findPublicVariables(d *Description) {
 	if d.KeepsDotenv || !p.Has(".env") || !p.Has("package.json") {
 		return
@@ -127,13 +132,15 @@ func (p *Project) readAppJSON(d *Description) {
 			_ = json.Unmarshal(app.Env[name], &v) // an entry of another form has no value
 		}
 
+		isRequired := *cmp.Or(v.Required, new(true))
 		switch {
 		case !variableName.MatchString(name):
+			// This cannot be the name of a variable.
 		case v.Generator == "secret":
 			d.setEnv(name, Secret)
 		case v.Value != "" && !strings.ContainsAny(v.Value, "{}"):
 			d.setEnv(name, v.Value)
-		case *cmp.Or(v.Required, new(true)) && d.Env[name] == "":
+		case isRequired && d.Env[name] == "":
 			missing = append(missing, name)
 		}
 	}
@@ -144,10 +151,10 @@ func (p *Project) readAppJSON(d *Description) {
 	}
 }
 
-// debianName matches the name of a package, with a version (Debian Policy 5.6.1).
+// debianName matches the name of a package, with an optional version (Debian Policy 5.6.1).
 var debianName = regexp.MustCompile(`^[a-z0-9][a-z0-9+.-]+(=[\w.+:~-]+)?$`)
 
-// readAptfile installs the packages of an Aptfile in each stage that begins with an image.
+// readAptfile installs the packages of an Aptfile in each stage that starts from an image.
 func (p *Project) readAptfile(d *Description) {
 	var names []string
 	for _, e := range packages.ParseAptfile(p.Text(packages.Aptfile)) {

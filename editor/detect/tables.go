@@ -8,10 +8,13 @@ import (
 	"github.com/roboconf/workbench/model/debian"
 )
 
-// settleRelease keeps the migration that a language found only if the user runs none, and only for a database of the
-// application, because .env may name one with real data. Without a migration, it looks for another way to get tables.
+// finalizeRelease keeps the migration that a language found only if the user runs none, and only if the database
+// belongs to the application, because .env may name a database with real data. Without a migration, it looks for
+// another way to create the tables.
 func (p *Project) settleRelease(d *Description, hasDriver bool) {
 	inFiles := len(d.Data) > 0 && !hasDriver
+	canRunSetup := d.Setup != "" && inFiles && len(d.Needs) == 0
+
 	switch line := p.Processes[ReleaseProcess]; {
 	case line != "" || slices.ContainsFunc(p.Commands(), migration.MatchString):
 		d.Release = line
@@ -19,7 +22,7 @@ func (p *Project) settleRelease(d *Description, hasDriver bool) {
 		p.Note(SourceLine{File: p.Manifest}, "no migration runs, because the application has no database of its own; "+
 			"for one, write into a Procfile: release: %s", d.Release)
 		d.Release = ""
-	case d.Release == "" && d.Setup != "" && inFiles && len(d.Needs) == 0 && p.keepsPlainSQLite(d):
+	case d.Release == "" && canRunSetup && p.keepsPlainSQLite(d):
 		d.Release = d.setupOnce()
 	case d.Release == "" && !migration.MatchString(d.Start):
 		for n, need := range d.Needs {
@@ -35,13 +38,14 @@ var (
 	hasSQLite = regexp.MustCompile(`\.(db|sqlite3?)$|^instance/$`)
 )
 
-// keepsPlainSQLite reports whether a volume will have a file that setupOnce recognises. An encrypted one has no header.
+// keepsPlainSQLite reports whether a volume will contain a file that setupOnceCommand recognises. An encrypted database
+// has no header.
 func (p *Project) keepsPlainSQLite(d *Description) bool {
 	return slices.ContainsFunc(d.Data, hasSQLite.MatchString) && p.codeHas("sqlite") && !p.codeHas("cipher")
 }
 
-// setupOnce returns a line that runs Setup while no volume has a database, whatever its name (SQLite, "Database File
-// Format", 1.3.1).
+// setupOnceCommand returns a command that runs Setup only if no volume contains a database, whatever its name (SQLite,
+// "Database File Format", 1.3.1).
 func (d *Description) setupOnce() string {
 	line := "grep -rq '^SQLite format'"
 	for _, v := range d.Volumes() {
@@ -58,7 +62,7 @@ var (
 	// makesTables matches code that creates its tables, or lets a library do that.
 	makesTables = regexp.MustCompile(`(?i)create table|\.sql\b["'\n]|\.sync\(|synchronize["']?: *true|migrat(e|ion)|create_all|` +
 		`ddl-auto|sql\.init\.mode`)
-	// notSchema matches the files that a tool applies in turn, and those of tests.
+	// notSchema matches test files, and the files that a migration tool applies.
 	notSchema = regexp.MustCompile(`(?i)migrat|changelog|test|^(vendor|node_modules)/`)
 	// foreignSyntax matches what only other databases understand.
 	foreignSyntax = map[Service]*regexp.Regexp{
@@ -67,7 +71,7 @@ var (
 	}
 )
 
-// findSchema returns the one SQL file that users would load by hand; "" for none.
+// findSchema returns the single SQL file that users would load by hand, or "" if there is none.
 func (p *Project) findSchema(s Service) string {
 	files := slices.DeleteFunc(p.Glob("*.sql", "*/*.sql", "*/*/*.sql"), func(name string) bool {
 		return notSchema.MatchString(name) || !createTable.MatchString(p.Code(name)) ||
@@ -77,9 +81,11 @@ func (p *Project) findSchema(s Service) string {
 	readme := p.First("README.md", "Readme.md", "readme.md", "README.rst", "README.txt", "README")
 	byHand := createTable.FindString(p.Code(readme))
 	code := append([]string{".java", ".kt", ".php", ".properties", ".json", "application.yml"}, sourceSuffixes...)
-	if (len(files) == 0 && byHand == "") || len(p.Search(makesTables, code...)) > 0 {
+	hasSchema := len(files) > 0 || byHand != ""
+	if !hasSchema || len(p.Search(makesTables, code...)) > 0 {
 		return ""
-	} else if len(files) == 0 {
+	}
+	if len(files) == 0 {
 		p.Warn(p.Find(readme, byHand),
 			"nothing creates these tables; save the statements as schema.sql, and run roboconf init again")
 		return ""
@@ -88,8 +94,7 @@ func (p *Project) findSchema(s Service) string {
 	at := slices.IndexFunc(files, func(name string) bool { return path.Base(name) == "schema.sql" })
 	if at < 0 && len(files) > 1 {
 		p.Note(SourceLine{File: files[0]},
-			"no tables are created, because %s has some too; name the right file schema.sql",
-			files[1])
+			"no tables are created, because %s has some too; name the right file schema.sql", files[1])
 		return ""
 	}
 
@@ -117,11 +122,11 @@ func (s Service) SchemaVariables() map[string]string {
 // sqlClient says how a shell loads a file into a database.
 type sqlClient struct {
 	debian, command string
-	// tables is the query for the number of tables.
+	// countTables is the query for the number of tables.
 	tables string
-	// edits is a script of sed for what dumps have, and this server or account does not accept.
+	// sedScript rewrites the parts of a dump that this server or account does not accept.
 	edits string
-	// undo is a line that removes what a failed file has created; "" if that is one transaction.
+	// undoCommand removes what a failed file has created. It is "" if the file is loaded in one transaction.
 	undo string
 }
 
@@ -145,12 +150,13 @@ var sqlClients = map[Service]sqlClient{
 	},
 }
 
-// leftOut matches the statements about databases and accounts, which exist already, and about tables that do not.
+// skippedStatements matches the statements about databases and accounts, which already exist, and about tables that do
+// not exist yet.
 const leftOut = `(create|drop|alter)\s+(database|user|role)\s|drop table |use\s+\S+\s*;|` +
 	`grant .* on .* to |flush privileges|alter .* owner to `
 
-// SchemaDockerfile returns the Dockerfile of SchemaProcess. It only loads into a database without tables, so a
-// failure must leave none.
+// SchemaDockerfile returns the Dockerfile of SchemaProcess. The job only loads into a database without tables, so a
+// failure must leave no table behind.
 func (n Need) SchemaDockerfile(r debian.Release) (string, error) {
 	c := sqlClients[n.Service]
 	script := []string{

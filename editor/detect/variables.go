@@ -7,20 +7,20 @@ import (
 	"strings"
 )
 
-// passedToDriver matches a variable that the code passes as the URL to the driver of MongoDB.
+// passedToDriver matches a variable that the code passes as the URL to the MongoDB driver.
 var passedToDriver = regexp.MustCompile(`(?:mongoose\s*\.connect|MongoClient(?:\.connect)?)\(\s*` +
 	`(?:process\.env\.|os\.(?:getenv\(|environ\[|environ\.get\()["'])([A-Z_]+)\b`)
 
 var (
-	// withURL matches a variable with a URL as its default in the code, or as its value in a sample of .env.
+	// variableWithURL matches a variable with a URL as its default in the code, or as its value in a sample .env.
 	withURL = regexp.MustCompile(`(?m)(?:^(?:export )?([A-Z_]+)=|env\.([A-Z_]+)\s*(?:\|\||\?\?)|\(\s*["']([A-Z_]+)["'](?:,|\) or))` +
 		"\\s*(?:default=)?[\"'`]?" + schemes + `[\w+]*://`)
-	// mongoURL matches the names for the URL of MongoDB, which has no usual one.
+	// mongoURL matches the variable names for the URL of MongoDB, which has no standard name.
 	mongoURL = regexp.MustCompile(`^(MONGO|ATLAS)\w*(UR[IL]|STRING|CONNECT(ION)?)$`)
 )
 
-// urlVariables returns the variables that may have the URL of a service, the usual one first. Unusual ones only count
-// if the code has no other, because they may be for a second server.
+// urlVariables returns the variables that may hold the URL of a service, the usual variable first. Unusual variables
+// only count if the code reads no usual one, because they may be meant for a second server.
 func (d *Description) urlVariables(p *Project, s Service) []string {
 	names := strings.Fields(kinds[s.index()].urls)
 	if s == MongoDB {
@@ -53,26 +53,30 @@ func (d *Description) urlVariables(p *Project, s Service) []string {
 
 func isForTests(variable string) bool { return strings.Contains(variable, "TEST") }
 
-// ownPrefix matches a variable such as SHOP_DB_USER. Its group is what the other parts begin with.
+// customPrefix matches a variable such as SHOP_DB_USER. Its group is the prefix of the related variables.
 var ownPrefix = regexp.MustCompile(`^(\w*(?:DB|DATABASE|POSTGRES|POSTGRESQL|MYSQL)_)USER(?:NAME)?$`)
 
-// prefixes returns what the variables for the parts of a URL begin with. Code without a usual variable for its database
-// may have one prefix of its own.
+// variablePrefixes returns the prefixes of the variables for the parts of a URL. Code that reads no usual variable for
+// its database may have one custom prefix.
 func (p *Project) prefixes(s Service) []string {
 	k := kinds[s.index()]
 	usual := strings.Fields(k.prefixes)
 	own := slices.DeleteFunc(p.mentioned(ownPrefix), func(name string) bool {
 		return isForTests(name) || strings.Contains(name, "MONGO") || !p.reads(name)
 	})
-	if s.IsSQL() && len(own) == 1 && !slices.ContainsFunc(strings.Fields(k.urls), p.reads) &&
-		!slices.ContainsFunc(usual, func(prefix string) bool { return p.reads(prefix + "USER") }) {
-		return append(usual, ownPrefix.FindStringSubmatch(own[0])[1])
+	if !s.IsSQL() || len(own) != 1 {
+		return usual
 	}
 
-	return usual
+	readsUser := func(prefix string) bool { return p.reads(prefix + "USER") }
+	if slices.ContainsFunc(strings.Fields(k.urls), p.reads) || slices.ContainsFunc(usual, readsUser) {
+		return usual
+	}
+
+	return append(usual, ownPrefix.FindStringSubmatch(own[0])[1])
 }
 
-// suffixes end the variables for the parts of a URL.
+// variableSuffixes maps the suffix of a variable to the placeholder for that part of a URL.
 var suffixes = map[string]string{
 	"HOST":     "{host}",
 	"HOSTNAME": "{host}",
@@ -89,8 +93,8 @@ var suffixes = map[string]string{
 	"DB":       "{database}",
 }
 
-// Bindings returns the variables that give a service to the program: the usual URL, those of its framework, and the
-// usual ones that its code names.
+// Bindings returns the variables that connect the program to a service: the usual URL variable, the variables of the
+// framework, and the usual variables that the code names.
 func (d *Description) Bindings(p *Project, s Service) map[string]string {
 	variables := map[string]string{}
 
@@ -106,15 +110,16 @@ func (d *Description) Bindings(p *Project, s Service) map[string]string {
 		}
 	}
 
-	// Without a URL, the drivers of PostgreSQL read these themselves (its manual, "Environment Variables").
+	// Without a URL, PostgreSQL drivers read the PG variables themselves (its manual, "Environment Variables").
 	implicit := s == PostgreSQL && len(variables) == 0 &&
 		!slices.ContainsFunc(slices.Collect(maps.Values(d.Variables[s])), placeholder.MatchString)
 	for _, prefix := range p.prefixes(s) {
-		for suffix, part := range suffixes { // any order: each has its own name
+		for suffix, part := range suffixes { // the order does not matter
 			name := prefix + suffix
 			byDriver := implicit &&
 				slices.Contains([]string{"PGHOST", "PGPORT", "PGUSER", "PGPASSWORD", "PGDATABASE"}, name)
-			if byDriver || (p.mentions(name) && (part != "{database}" || s.IsSQL())) {
+			applies := part != "{database}" || s.IsSQL()
+			if byDriver || (p.mentions(name) && applies) {
 				variables[name] = part
 			}
 		}
@@ -127,13 +132,13 @@ func (d *Description) Bindings(p *Project, s Service) map[string]string {
 
 var placeholder = regexp.MustCompile(`\{(url|host|port|database|user|password)\}`)
 
-// Fill replaces the placeholders in the value of a binding. value gets their names.
+// Fill replaces the placeholders in the value of a binding. It calls value with the name of each placeholder.
 func Fill(text string, value func(part string) string) string {
 	return placeholder.ReplaceAllStringFunc(text, func(match string) string { return value(strings.Trim(match, "{}")) })
 }
 
-// Imported returns the value of a binding for a recipe, with the variables that it imports from the package of the
-// service.
+// Imported returns the value of a binding for a recipe. Its placeholders become the variables that the recipe imports
+// from the service's package.
 func (s Service) Imported(text string) string {
 	return Fill(text, func(part string) string {
 		return "{{" + s.Facet() + "_0_" + strings.Replace(part, "host", "ip", 1) + "}}"

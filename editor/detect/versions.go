@@ -8,11 +8,11 @@ import (
 	"github.com/Masterminds/semver/v3"
 )
 
-// highestPatch is above the patches that Ruby and PHP have had.
+// highestPatch is higher than any patch number that Ruby and PHP have had.
 const highestPatch = 45
 
-// ChooseVersion returns the tag for the first of some versions X.Y that all ranges allow; "" for none. The tag has a
-// patch only if the ranges forbid the newest one.
+// ChooseVersion returns the tag for the first of the X.Y versions that all ranges allow, or "" if there is none. The
+// tag has a patch number only if the ranges forbid the newest patch.
 func ChooseVersion(versions []string, ranges ...*semver.Constraints) string {
 	for _, version := range versions {
 		v := semver.MustParse(version)
@@ -20,6 +20,7 @@ func ChooseVersion(versions []string, ranges ...*semver.Constraints) string {
 			tried := semver.New(v.Major(), v.Minor(), uint64(patch), "", "")
 			switch {
 			case slices.ContainsFunc(ranges, func(r *semver.Constraints) bool { return !r.Check(tried) }):
+				// A range forbids this patch, so try the next lower one.
 			case patch == highestPatch:
 				return version
 			default:
@@ -33,7 +34,7 @@ func ChooseVersion(versions []string, ranges ...*semver.Constraints) string {
 
 var minorVersion = regexp.MustCompile(`^(?:[a-z]+-)?(\d+(?:\.\d+)?)(?:\.|-|$)`)
 
-// MinorRange returns the range of all patches of a version such as ruby-3.3.1; nil if the text is none.
+// MinorRange returns the range of all patches of a version such as ruby-3.3.1, or nil if the text is not a version.
 func MinorRange(version string) *semver.Constraints {
 	m := minorVersion.FindStringSubmatch(version)
 	if m == nil {

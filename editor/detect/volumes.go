@@ -10,11 +10,11 @@ import (
 	"unicode"
 )
 
-// Volume is a named volume of all processes.
+// Volume is a named volume that all processes share.
 type Volume struct{ Name, Dir string }
 
 // Volumes returns the volumes for Data: one for all files, and one for each folder. A new volume is filled from the
-// image, so what is committed is its first content.
+// image, so the committed files are its initial content.
 func (d *Description) Volumes() (list []Volume) {
 	files, folders := d.splitData()
 	if len(files) > 0 {
@@ -27,8 +27,8 @@ func (d *Description) Volumes() (list []Volume) {
 	return list
 }
 
-// volumeName returns the name of the volume for one of the folders. A folder keeps the name that a model has for it.
-// Any other one gets a name that no other folder has, with a hash of its path if its letters do not ensure that.
+// volumeName returns the name of the volume for one of the folders. A folder keeps the name that an existing model has
+// for it. Any other folder gets a unique name, with a hash of its path if its letters alone are not unique.
 func (d *Description) volumeName(dir string, folders []string) string {
 	if name := d.earlierVolumes[path.Join(AppDir, dir)]; name != "" {
 		return name
@@ -36,12 +36,12 @@ func (d *Description) volumeName(dir string, folders []string) string {
 
 	name := plainVolumeName(dir)
 	isTaken := slices.ContainsFunc(folders, func(other string) bool {
-		return other != dir &&
-			plainVolumeName(other) == name
+		return other != dir && plainVolumeName(other) == name
 	})
 	for _, earlier := range d.earlierVolumes {
 		isTaken = isTaken || earlier == name
 	}
+
 	isASCII := !strings.ContainsFunc(dir, func(r rune) bool { return r > unicode.MaxASCII })
 	if isASCII && !isTaken {
 		return name
@@ -58,7 +58,7 @@ func plainVolumeName(dir string) string {
 	return "data-" + notInVolume.ReplaceAllString(strings.ToLower(dir), "-")
 }
 
-// warnOfSharedVolumes reports the folders to which an existing model gives one volume.
+// warnOfSharedVolumes reports the folders to which an existing model gives the same volume.
 func (p *Project) warnOfSharedVolumes(d *Description) {
 	first := map[string]string{}
 	for _, v := range d.Volumes() {

@@ -13,8 +13,8 @@ import (
 	"github.com/roboconf/workbench/editor/detect/static"
 )
 
-// Languages returns the languages in the order in which they are tried. Node comes after those that use it for their
-// assets, and those without a manifest come last.
+// Languages returns the languages in the order in which they are tried. Node comes after the languages that use it for
+// their assets, and languages without a manifest come last.
 func Languages() []detect.Language {
 	return []detect.Language{
 		php.Language,

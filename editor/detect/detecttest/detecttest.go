@@ -69,8 +69,8 @@ func Fuzz(f *testing.F, languages ...detect.Language) {
 			archive.Files[file%uint(len(archive.Files))].Data = data
 		}
 
-		if dockerfile, rest := describe(languages, &archive,
-			func(text string) []byte { return []byte(text) }); dockerfile+rest == "" {
+		dockerfile, rest := describe(languages, &archive, func(text string) []byte { return []byte(text) })
+		if dockerfile+rest == "" {
 			t.Error("there is neither a Dockerfile nor an error")
 		}
 	})
@@ -85,7 +85,7 @@ func asUTF16(text string) (data []byte) {
 	return data
 }
 
-// describe returns the Dockerfile of a project, and the rest of its description or its error.
+// describeArchive returns the Dockerfile of a project, and the rest of its description or its error.
 func describe(languages []detect.Language, archive *txtar.Archive, save func(string) []byte) (dockerfile, rest string) {
 	fsys := fstest.MapFS{}
 	for _, f := range archive.Files {

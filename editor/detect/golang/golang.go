@@ -21,7 +21,7 @@ var Language = detect.Language{
 	Describe:  Describe,
 }
 
-// drivers has the services by the paths of their modules, without a major version.
+// drivers maps module paths, without a major version, to the services that the modules connect to.
 var drivers = map[string]detect.Service{
 	"github.com/lib/pq": detect.PostgreSQL, "github.com/jackc/pgx": detect.PostgreSQL,
 	"gorm.io/driver/postgres": detect.PostgreSQL, "github.com/go-pg/pg": detect.PostgreSQL,
@@ -34,7 +34,7 @@ var drivers = map[string]detect.Service{
 	"github.com/rabbitmq/amqp091-go": detect.RabbitMQ, "github.com/streadway/amqp": detect.RabbitMQ,
 }
 
-// Describe describes a module, a workspace, or files of Go without either.
+// Describe describes a module, a workspace, or Go files without either.
 func Describe(p *detect.Project) *detect.Description {
 	w := readWorkspace(p)
 	v := chooseVersion(p, w)
@@ -49,12 +49,15 @@ func Describe(p *detect.Project) *detect.Description {
 	web := cmp.Or(p.Start, p.Processes[detect.WebProcess])
 	outputs, runsGo := namedOutputs(p, programs, p.Commands()...)
 	d := &detect.Description{Summary: []string{"Go " + v.name()}, Installs: true}
-	if ofWeb, _ := namedOutputs(p, programs, web); len(outputs) == 0 ||
-		(len(ofWeb) == 0 && (web != "" || !p.HasProcess())) {
+	// A main program must be chosen unless the user's commands already name all that runs.
+	webOutputs, _ := namedOutputs(p, programs, web)
+	needsWebProgram := web != "" || !p.HasProcess()
+	if len(outputs) == 0 || (needsWebProgram && len(webOutputs) == 0) {
 		unnamed := slices.DeleteFunc(slices.Clone(programs), func(pr program) bool {
 			return slices.ContainsFunc(outputs, func(o output) bool { return o.program == pr })
 		})
-		if (len(unnamed) > 0 && programs[0].serves != surely) || slices.Contains(unnamed, programs[0]) {
+		mayPreferUnnamed := len(unnamed) > 0 && programs[0].serves != surely
+		if mayPreferUnnamed || slices.Contains(unnamed, programs[0]) {
 			programs = unnamed
 		}
 
@@ -87,7 +90,7 @@ func proposeServices(p *detect.Project, w workspace, d *detect.Description) {
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(drivers)) {
-		if len(w.modules) == 0 && imports(p, name) { // go mod tidy will add it
+		if len(w.modules) == 0 && imports(p, name) { // go mod tidy will add the module
 			w.requires = append(w.requires, requirement{path: name, at: detect.SourceLine{File: p.Manifest}})
 		}
 	}
@@ -100,7 +103,7 @@ func proposeServices(p *detect.Project, w workspace, d *detect.Description) {
 			d.NeedOneDatabase(detect.Need{Service: service, Driver: r.path, At: r.at}, embedded)
 		}
 
-		if r.path == "github.com/lib/pq" { // unlike other drivers, it demands TLS by default
+		if r.path == "github.com/lib/pq" { // unlike other drivers, it requires TLS by default
 			d.Variables = map[detect.Service]map[string]string{detect.PostgreSQL: {"PGSSLMODE": "disable"}}
 		}
 	}
@@ -108,15 +111,16 @@ func proposeServices(p *detect.Project, w workspace, d *detect.Description) {
 
 var gormDialect = regexp.MustCompile(`"github\.com/jinzhu/gorm/dialects/(\w+)"`)
 
-// imports reports whether the code imports a module. go get marks a module as indirect until go mod tidy has run.
+// importsModule reports whether the code imports a module. The mark in go.mod is not enough, because go get marks a
+// module as indirect until go mod tidy has run.
 func imports(p *detect.Project, module string) bool {
 	return len(p.Search(regexp.MustCompile(`"`+regexp.QuoteMeta(module)+`["/]`), ".go")) > 0
 }
 
 var hostedImport = regexp.MustCompile(`(?m)^(?:import)?\s(?:[\w.]+ )?"(\w+\.\w+/[\w.-]+/[\w.-]+)(?:/([\w./-]+))?"$`)
 
-// guessModule returns the path under which a project without go.mod imports its own packages. Under another one, the
-// build would download them, and ignore their files.
+// guessModulePath returns the path under which a project without go.mod imports its own packages. With any other path,
+// the build would download these packages and ignore their files.
 func guessModule(p *detect.Project) string {
 	var own, foreign []string
 	for _, m := range p.Search(hostedImport, ".go") {
@@ -131,7 +135,7 @@ func guessModule(p *detect.Project) string {
 	return append(own, "app")[0]
 }
 
-// output is a program with the file that it is built into.
+// buildOutput is a program with the file that it is built into.
 type output struct {
 	program
 	file string
@@ -139,12 +143,13 @@ type output struct {
 
 var word = regexp.MustCompile(`[\w./-]+`)
 
-// namedOutputs returns the programs that some commands name, also in their scripts, and whether they call go itself. A
-// bare name is built into bin, as Heroku's buildpack does.
+// findNamedOutputs returns the programs that the command lines name, directly or in their scripts, and whether they
+// call go itself. A bare name is built into bin, as in Heroku's buildpack.
 func namedOutputs(p *detect.Project, programs []program, lines ...string) (outputs []output, runsGo bool) {
 	for _, w := range word.FindAllString(strings.Join(lines, " "), -1) {
-		if name := path.Clean(w); strings.HasSuffix(name, ".sh") ||
-			(path.Ext(name) == "" && p.Interpreter(name) != "") {
+		name := path.Clean(w)
+		isScript := strings.HasSuffix(name, ".sh") || (path.Ext(name) == "" && p.Interpreter(name) != "")
+		if isScript {
 			lines = append(lines, p.Text(name))
 		}
 	}
@@ -170,21 +175,24 @@ func programWords(script string) (words []string) {
 	return words
 }
 
-// fileOf returns the file below the program's folder that a word of a command runs; "" if the build cannot write it.
+// outputFileFor returns the file in the program's folder that a word of a command runs, or "" if the build cannot write
+// that file.
 func fileOf(p *detect.Project, word string) string {
 	file := path.Clean(strings.TrimPrefix(word, detect.AppDir+"/"))
 	if !strings.Contains(word, "/") {
 		file = "bin/" + word
 	}
 
-	if path.IsAbs(file) || strings.HasPrefix(file, "..") || file == "." || p.HasDir(file) {
+	isOutside := path.IsAbs(file) || strings.HasPrefix(file, "..")
+	if isOutside || file == "." || p.HasDir(file) {
 		return ""
 	}
 
 	return file
 }
 
-// unknownProgram returns the file that the first command expects from the build, such as ./out; "" for none.
+// expectedOutputFile returns the file that the first command expects from the build, such as ./out, or "" if there is
+// none.
 func unknownProgram(p *detect.Project) string {
 	words := programWords(strings.Join(p.Commands(), "\n"))
 	if len(words) == 0 || !p.HasProcess() ||
@@ -199,11 +207,12 @@ func unknownProgram(p *detect.Project) string {
 	return ""
 }
 
-// stages returns the stage that compiles and the one that runs. A command that calls go keeps the first one.
+// buildStages returns a stage that compiles and a stage that runs. If a command calls go, the first stage is the image.
 func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo bool) []detect.Stage {
 	flags := ""
 	vendored := p.Has("vendor/modules.txt")
-	if !vendored && !w.isWorkspace && len(w.requires) > 0 && !p.Has("go.sum") {
+	needsSums := !vendored && !w.isWorkspace && len(w.requires) > 0
+	if needsSums && !p.Has("go.sum") {
 		p.Note(detect.SourceLine{File: goMod},
 			"go.sum is missing, so the modules are not pinned to their content; run go mod tidy, and commit it")
 		flags = " -mod=mod"
@@ -222,15 +231,16 @@ func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo 
 		copies = append(copies, detect.CopyFrom("build", path.Join(detect.AppDir, o.file), o.file))
 	}
 
+	downloadsModules := !vendored && len(w.requires) > 0
 	build := detect.Stage{
 		From:     fmt.Sprintf("golang:%s-%s", v.name(), v.debian(p.Debian).Codename()),
 		Name:     "build",
 		Fallback: []string{"golang-go", "gcc", "git", "libc6-dev"},
 		Steps: []detect.Step{
-			detect.If(runsGo, detect.AsAppUser()), detect.If(!runsGo, detect.AsBuilder()),
+			detect.If(runsGo, detect.AsAppUser()),
+			detect.If(!runsGo, detect.AsBuilder()),
 			detect.Env("GOTOOLCHAIN", "auto"),
-			detect.If(!vendored &&
-				len(w.requires) > 0, detect.CopyInPlace(w.manifests...), detect.Run("go mod download")),
+			detect.If(downloadsModules, detect.CopyInPlace(w.manifests...), detect.Run("go mod download")),
 			detect.Copy(".", "."),
 			detect.RunCached("/root/.cache/go-build", compile...),
 		},

@@ -18,15 +18,15 @@ import (
 
 const goMod, goWork = "go.mod", "go.work"
 
-// workspace is what go.work and the files go.mod say.
+// workspace holds the content of go.work and the go.mod files.
 type workspace struct {
 	isWorkspace bool
-	// modules has the paths of the main modules by their folders.
+	// modules maps the folder of each main module to its module path.
 	modules map[string]string
 	// manifests are the files that go mod download reads.
 	manifests []string
 	requires  []requirement
-	// versions are those of the lines go and toolchain.
+	// versions holds the versions in the go and toolchain lines.
 	versions []declared
 }
 
@@ -93,7 +93,7 @@ func (w *workspace) readModule(p *detect.Project, dir string) {
 	}
 }
 
-// add takes the lines that go.mod and go.work share.
+// addDirectives records the directives that go.mod and go.work have in common.
 func (w *workspace) add(p *detect.Project, name, sums string,
 	minimum *modfile.Go, toolchain *modfile.Toolchain, replaces []*modfile.Replace,
 ) {
@@ -145,20 +145,22 @@ func failAt(p *detect.Project, name string, err error) {
 	p.Fail(at, "go cannot read this: %v", err)
 }
 
-// version is the N of Go 1.N. If a project needs a newer patch than the image has, go downloads it.
+// version is the N of Go 1.N. If a project needs a newer patch release than the image has, go downloads it.
 type version int
 
-// oldest is the first Go that can do so; it builds all older modules. newest is the last known one.
+// oldestVersion is the first Go that can download a toolchain, and it builds all older modules. newestVersion is the
+// latest known version.
 const oldest, usual, newest version = 21, 26, 27
 
-// highestPatch is above the patches that Go has had.
+// highestPatch is higher than any patch number that Go has had.
 const highestPatch = 20
 
 func (v version) name() string { return fmt.Sprintf("1.%d", v) }
 
-// debian returns the release of both stages. That of the fallback is preferred, so that cgo finds its glibc in any mix.
+// debianRelease returns the release for both stages. The fallback's release is preferred, so that cgo finds its glibc
+// in any mix of images and fallbacks.
 func (v version) debian(fallback debian.Release) debian.Release {
-	const firstOnTrixie = 24 // the tags of the image golang
+	const firstOnTrixie = 24 // according to the tags of the golang image
 	switch {
 	case v > newest:
 		return debian.Trixie
@@ -195,12 +197,13 @@ func chooseVersion(p *detect.Project, w workspace) version {
 		var minor, patch int
 		m := versionText.FindStringSubmatch(d.text)
 		if m != nil {
-			minor, _ = strconv.Atoi(m[2]) // too large a number becomes the largest one
-			patch, _ = strconv.Atoi(m[3]) // it may be missing
+			minor, _ = strconv.Atoi(m[2]) // an overflow yields the largest int
+			patch, _ = strconv.Atoi(m[3]) // the patch may be missing
 		}
 
 		chosen = max(chosen, version(minor))
-		if m == nil || m[1] != "1" || chosen > newest+2 || patch > highestPatch {
+		exists := m != nil && m[1] == "1" && chosen <= newest+2 && patch <= highestPatch
+		if !exists {
 			p.Fail(d.at, "Go %s does not exist; name a version such as %s",
 				strings.TrimPrefix(d.text, "go"), usual.name())
 		}

@@ -28,13 +28,13 @@ const (
 
 // program is a main package.
 type program struct {
-	// name is the one that go install gives it.
+	// name is the name that go install gives the program.
 	name, dir string
 	serves    likelihood
 }
 
 var (
-	// skipped matches the files that the pattern ./... leaves out, and tests (go help packages).
+	// skippedFile matches tests and the files that the pattern ./... leaves out (go help packages).
 	skipped = regexp.MustCompile(`(^|/)([._][^/]*|testdata|vendor|node_modules)(/|$)|_(test|windows|darwin|js|wasm)\.go$`)
 	// sideFolder matches the folders of programs that only help developers.
 	sideFolder = regexp.MustCompile(`(^|/)(examples?|samples?|tools?|scripts?|hack|contrib|docs?|tests?|e2e|gen\w*)(/|$)`)
@@ -46,7 +46,7 @@ var (
 const frameworks = `github\.com/(gin-gonic/gin|labstack/echo|gofiber/fiber|go-chi/chi|` +
 	`beego|gobuffalo/buffalo|kataras/iris|pocketbase)`
 
-// source reads the packages of the main modules.
+// packageReader reads the packages of the main modules.
 type source struct {
 	project *detect.Project
 	modules map[string]string
@@ -59,7 +59,7 @@ type goPackage struct {
 	imports         []string
 }
 
-// findPrograms returns the programs of a project, the one that most likely serves it first.
+// findPrograms returns the programs of a project, starting with the most likely server.
 func findPrograms(p *detect.Project, w workspace) (programs []program) {
 	s := source{p, w.modules, map[string][]string{}, map[string]goPackage{}}
 	if len(s.modules) == 0 {
@@ -101,9 +101,12 @@ func findPrograms(p *detect.Project, w workspace) (programs []program) {
 	return programs
 }
 
+// rank scores how likely the program is the project's server. Each sign outweighs all later signs together.
 func (pr program) rank() (rank int) {
 	for _, sign := range []bool{
-		!sideFolder.MatchString(pr.dir), pr.serves == surely, pr.dir == ".",
+		!sideFolder.MatchString(pr.dir),
+		pr.serves == surely,
+		pr.dir == ".",
 		serverName.MatchString(pr.name),
 	} {
 		rank *= 2
@@ -115,7 +118,7 @@ func (pr program) rank() (rank int) {
 	return rank
 }
 
-// importPath returns the path of the package in a folder; "" if that belongs to no main module.
+// importPath returns the import path of the package in a folder, or "" if it belongs to no main module.
 func (s source) importPath(dir string) string {
 	for root, below := dir, ""; ; root, below = path.Dir(root), path.Join(path.Base(root), below) {
 		if name, isMain := s.modules[root]; isMain {
@@ -138,11 +141,12 @@ func (s source) declaresMain(dir string) bool {
 	return false
 }
 
-// header returns the package and the imports of a file; "" if a build for Linux leaves it out.
+// parseHeader returns the package name and the imports of a file. The name is "" if a build for Linux leaves the file
+// out.
 func (s source) header(name string) (declared string, imports []string) {
 	text := s.project.Code(name)
 
-	// the compiler reports what is wrong
+	// Errors are ignored, because the compiler reports them.
 	file, _ := parser.ParseFile(token.NewFileSet(), name, text, parser.ImportsOnly)
 	for line := range strings.SplitSeq(text[:max(0, min(int(file.Package)-1, len(text)))], "\n") {
 		if condition, err := constraint.Parse(line); err == nil && !condition.Eval(isSet) {
@@ -159,6 +163,7 @@ func (s source) header(name string) (declared string, imports []string) {
 	return file.Name.Name, imports
 }
 
+// isBuildTagSet reports whether a build tag is satisfied in the image.
 func isSet(tag string) bool {
 	return slices.Contains([]string{"linux", "unix", "amd64", "arm64", "cgo", "gc"}, tag) ||
 		strings.HasPrefix(tag, "go1.")
@@ -185,7 +190,7 @@ func (s source) load(dir string) goPackage {
 	return found
 }
 
-// listens reports whether a package opens a port, or a package of the project that it imports.
+// opensPort reports whether a package, or a package of the project that it imports, opens a port.
 func (s source) listens(dir string, seen map[string]bool) bool {
 	if seen[dir] {
 		return false
@@ -195,8 +200,8 @@ func (s source) listens(dir string, seen map[string]bool) bool {
 	found := s.load(dir)
 	return found.listens || slices.ContainsFunc(found.imports, func(imported string) bool {
 		for root, name := range s.modules {
-			if below, inside := strings.CutPrefix(imported+"/", name+"/"); inside &&
-				s.listens(path.Join(root, below), seen) {
+			below, inside := strings.CutPrefix(imported+"/", name+"/")
+			if inside && s.listens(path.Join(root, below), seen) {
 				return true
 			}
 		}

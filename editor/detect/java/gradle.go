@@ -13,12 +13,12 @@ import (
 
 const wrapper = "gradle/wrapper/gradle-wrapper"
 
-// gradle reads build scripts by patterns, because they are programs.
+// gradle reads build scripts with patterns, because the scripts are programs.
 type gradle struct {
 	project  *detect.Project
 	all      []module
 	declared []declared
-	major    int // of the wrapper; 0 if it is not known
+	major    int // the wrapper's major version, or 0 if it is not known
 }
 
 var (
@@ -28,7 +28,7 @@ var (
 	wrapperVersion = regexp.MustCompile(`(?m)^distributionUrl.*gradle-(\d+)\.`)
 	javaVersion    = regexp.MustCompile(`(?:JavaLanguageVersion\.of|jvmToolchain|sourceCompatibility)[\s=("']+` +
 		`(?:JavaVersion\.(?:VERSION_|toVersion[("']+))?(\d[\d._]*)`)
-	// dependencyLine has the artifact of "group:artifact", or the name in a version catalog.
+	// dependencyLine captures the artifact of "group:artifact", or the name in a version catalog.
 	dependencyLine = regexp.MustCompile(`\b(?:implementation|api|runtimeOnly|compile|runtime)[\s(]+` +
 		`(?:["'][\w.-]+:([\w.-]+)|libs\.([\w.]+))`)
 	stageTask = regexp.MustCompile(`\b(task|register|create)\W+stage\b`)
@@ -55,7 +55,7 @@ func readGradle(p *detect.Project) *gradle {
 	}
 
 	if m := wrapperVersion.FindStringSubmatch(p.Text(wrapper + ".properties")); m != nil {
-		g.major, _ = strconv.Atoi(m[1]) // too large a number becomes the largest one
+		g.major, _ = strconv.Atoi(m[1]) // an overflow yields the largest int
 	}
 
 	// Gradle 9 needs Java 17, and Gradle 6 does not run on it (Gradle's "Compatibility Matrix").
@@ -90,11 +90,12 @@ func (g *gradle) read(file string) {
 			dependency{found[1] + strings.ReplaceAll(found[2], ".", "-"), g.project.Find(file, found[0])})
 	}
 
-	// The script of the root may apply Spring's plugin to all projects.
+	// The root script may apply the Spring plugin to all projects.
 	hasSpring := springPlugin.MatchString(text) || (m.framework.name == spring.name &&
 		springPlugin.MatchString(g.text(g.project.First("build.gradle", "build.gradle.kts"))))
 	switch {
 	case !g.project.HasDir(path.Join(m.dir, "src")):
+		// Without sources, the module stays a library.
 	case quarkusPlugin.MatchString(text):
 		m.form = quarkusApp
 	case hasSpring && findMainClass(g.project, m.dir) != "":
@@ -112,11 +113,13 @@ func (g *gradle) read(file string) {
 
 // tasks returns the tasks that build a module, or all of them. Heroku's buildpack calls the task stage.
 func (g *gradle) tasks(m *module) string {
+	commandsUseInstall := m == nil && strings.Contains(strings.Join(g.project.Commands(), " "), "build/install/")
+	isScript := m != nil && m.form == script
+
 	switch {
 	case m == nil && slices.ContainsFunc(g.all, func(m module) bool { return stageTask.MatchString(g.text(m.file)) }):
 		return "stage"
-	case m == nil && strings.Contains(strings.Join(g.project.Commands(), " "), "build/install/"), m != nil &&
-		m.form == script:
+	case commandsUseInstall || isScript:
 		return "installDist"
 	case m != nil && m.form == archive && strings.Contains(g.text(m.file), "shadow"):
 		return "shadowJar"
@@ -126,7 +129,7 @@ func (g *gradle) tasks(m *module) string {
 }
 
 func (g *gradle) stage(built *module, java int) detect.Stage {
-	// The jar of the wrapper is called, because its script often lacks its mode or has CRLF.
+	// The wrapper's jar is called directly, because its script often is not executable or has CRLF line endings.
 	s := detect.Stage{From: fmt.Sprintf("eclipse-temurin:%d-jdk", java), Name: "build", Fallback: []string{jdk}}
 	line := "java -cp " + wrapper + ".jar org.gradle.wrapper.GradleWrapperMain"
 	if !g.project.Has(wrapper + ".jar") {

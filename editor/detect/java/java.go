@@ -20,10 +20,10 @@ var Language = detect.Language{
 	Manifests: []string{pomFile, "build.gradle", "build.gradle.kts", "settings.gradle", "settings.gradle.kts"},
 }
 
-// jdk is the only one that Debian 12 has.
+// jdk is the only JDK that Debian 12 has.
 const jdk = "openjdk-17-jdk-headless"
 
-// form is the way in which a module is packed and started.
+// packaging is the way in which a module is packaged and started.
 type form int
 
 const (
@@ -44,21 +44,21 @@ type module struct {
 	dependencies []dependency
 }
 
-// dependency is one that the program has when it runs.
+// dependency is a runtime dependency of the program.
 type dependency struct {
 	artifact string
 	at       detect.SourceLine
 }
 
-// tool is Maven or Gradle, with the files of one project.
+// buildTool is Maven or Gradle, with the files of one project.
 type tool interface {
 	name() string
 	modules() []module
 	// versions returns the versions of Java that the build declares.
 	versions() []declared
-	// stage returns the stage that builds a module, or all of them for nil.
+	// buildStage returns the stage that builds a module, or all modules if m is nil.
 	stage(m *module, java int) detect.Stage
-	// output is the folder of a module that has the results.
+	// outputDir returns the folder of a module that holds the build results.
 	output() string
 }
 
@@ -85,7 +85,8 @@ func describe(p *detect.Project) *detect.Description {
 		Steps:    []detect.Step{detect.AsAppUser(), detect.CopyFrom("build", detect.AppDir, ".")},
 	}
 
-	if (p.Start == "" && p.HasProcess()) || m.form == library { // the commands name the files of any module
+	usesProcfile := p.Start == "" && p.HasProcess()
+	if usesProcfile || m.form == library { // the commands may name the files of any module
 		d.Stages = []detect.Stage{t.stage(nil, java), run}
 		checkCommands(p, d, m)
 		return d
@@ -94,7 +95,8 @@ func describe(p *detect.Project) *detect.Description {
 	build := t.stage(&m, java)
 	var finish detect.Step
 	finish, d.Start = start(m, path.Join(m.dir, t.output()))
-	build.Steps, d.Worker = append(build.Steps, finish), !serves(p, m, t.modules())
+	build.Steps = append(build.Steps, finish)
+	d.Worker = !serves(p, m, t.modules())
 
 	if m.form == webArchive {
 		d.Stages = append(d.Stages, tomcatStage(p, m, java))
@@ -105,7 +107,7 @@ func describe(p *detect.Project) *detect.Description {
 	return d
 }
 
-// compile returns the steps of a stage that builds. Neither tool can fetch all that it needs without the source.
+// compileSteps returns the steps of a build stage. Neither tool can fetch all that it needs without the source.
 func compile(cache, line string) []detect.Step {
 	return []detect.Step{
 		detect.AsBuilder(), detect.Copy(".", "."),
@@ -113,14 +115,14 @@ func compile(cache, line string) []detect.Step {
 	}
 }
 
-// start returns the step that gives the result of a module a known name, and the line that starts it.
+// startCommand returns the step that gives the module's build result a known name, and the command that starts it.
 func start(m module, output string) (finish detect.Step, line string) {
 	java := "java "
 	if m.framework.port != "" {
 		java += "-D" + m.framework.port + "=$PORT "
 	}
 
-	// Of the archives of a module, the one with the dependencies is the largest.
+	// Among the archives of a module, the archive with the dependencies is the largest.
 	largest := func(pattern, link string) detect.Step {
 		return detect.Run(detect.Line(`ln -sf "$(ls -S %s/`+pattern+` | head -n 1)" `+link, output))
 	}
@@ -137,9 +139,8 @@ func start(m module, output string) (finish detect.Step, line string) {
 	case quarkusApp:
 		return detect.Step{}, detect.Line(java+"-jar %s", output+"/quarkus-app/quarkus-run.jar")
 	case script:
-		return detect.Run(detect.Line(`ln -sf "$(ls %s/install/*/bin/* | grep -v '\.bat$' | head -n 1)" app.sh`,
-				output)),
-			"./app.sh"
+		link := detect.Line(`ln -sf "$(ls %s/install/*/bin/* | grep -v '\.bat$' | head -n 1)" app.sh`, output)
+		return detect.Run(link), "./app.sh"
 	default:
 		return detect.Step{}, detect.Line(java+"-cp %s %s", output+"/classes:"+output+"/dependency/*", m.mainClass)
 	}
@@ -147,7 +148,7 @@ func start(m module, output string) (finish detect.Step, line string) {
 
 var oldServlets = regexp.MustCompile(`javax\.servlet|javax\.ws\.rs|javaee-(web-)?api|(xmlns\.jcp\.org|java\.sun\.com)/`)
 
-// tomcatStage fetches Tomcat from the repository of Maven, with app.war as its only application.
+// tomcatStage returns a stage that fetches Tomcat from the Maven repository, with app.war as its only application.
 // Tomcat 10 renamed javax to jakarta, and needs Java 11.
 func tomcatStage(p *detect.Project, m module, java int) detect.Stage {
 	version := "10.1.59"
@@ -166,11 +167,11 @@ func tomcatStage(p *detect.Project, m module, java int) detect.Stage {
 	return s
 }
 
-// checkCommands gives the user's commands the port, and warns of those that need the tools of the build.
+// checkCommands passes the port to the user's commands, and warns about commands that need the build tools.
 func checkCommands(p *detect.Project, d *detect.Description, m module) {
 	if m.framework.port != "" {
-		d.Env = map[string]string{strings.ToUpper(strings.ReplaceAll(m.framework.port, ".",
-			"_")): fmt.Sprint(cmp.Or(p.Port, detect.DefaultPort))}
+		variable := strings.ToUpper(strings.ReplaceAll(m.framework.port, ".", "_"))
+		d.Env = map[string]string{variable: fmt.Sprint(cmp.Or(p.Port, detect.DefaultPort))}
 	}
 
 	for word := range strings.FieldsSeq(strings.Join(p.Commands(), " ")) {
@@ -181,7 +182,7 @@ func checkCommands(p *detect.Project, d *detect.Description, m module) {
 	}
 }
 
-// chooseModule returns the module that runs; a library if none can.
+// chooseModule returns the module that runs, or a library if no module can run.
 func chooseModule(p *detect.Project, all []module) module {
 	programs := slices.DeleteFunc(slices.Clone(all), func(m module) bool { return m.form == library })
 	if len(programs) == 0 {
@@ -190,7 +191,8 @@ func chooseModule(p *detect.Project, all []module) module {
 
 	rank := func(m module) (rank int) {
 		for _, sign := range []bool{
-			strings.Contains(strings.Join(p.Commands(), " "), m.dir+"/"), serves(p, m, nil),
+			strings.Contains(strings.Join(p.Commands(), " "), m.dir+"/"),
+			serves(p, m, nil),
 			m.form != classes,
 		} {
 			rank *= 2
@@ -222,18 +224,22 @@ var (
 	opensPort = regexp.MustCompile(`HttpServer|ServerSocket|"PORT"|[pP]ort\(|@(Rest)?Controller`)
 )
 
-// serves reports whether a module may serve HTTP, by itself or through other modules.
+// mayServeHTTP reports whether a module may serve HTTP, by itself or through other modules.
 func serves(p *detect.Project, m module, others []module) bool {
-	return m.form == webArchive ||
-		slices.ContainsFunc(m.dependencies, func(d dependency) bool { return webLibrary.MatchString(d.artifact) }) ||
-		slices.ContainsFunc(sources(p, m.dir), func(name string) bool { return opensPort.MatchString(p.Code(name)) }) ||
-		slices.ContainsFunc(others, func(other module) bool { return other.form == library && serves(p, other, nil) })
+	isWebLibrary := func(d dependency) bool { return webLibrary.MatchString(d.artifact) }
+	if m.form == webArchive || slices.ContainsFunc(m.dependencies, isWebLibrary) {
+		return true
+	}
+
+	fileOpensPort := func(name string) bool { return opensPort.MatchString(p.Code(name)) }
+	isServingLibrary := func(other module) bool { return other.form == library && serves(p, other, nil) }
+	return slices.ContainsFunc(sources(p, m.dir), fileOpensPort) || slices.ContainsFunc(others, isServingLibrary)
 }
 
-// maxSources is the number of files that are read of one module.
+// maxSources is the maximum number of files that are read in one module.
 const maxSources = 300
 
-// sources returns the code of a module, the files nearest to its root first.
+// sourceFiles returns the source files of a module, starting with the files nearest to its root.
 func sources(p *detect.Project, dir string) (names []string) {
 	prefix := path.Join(dir, "src/main") + "/"
 	at, _ := slices.BinarySearch(p.Files, prefix)
@@ -253,7 +259,8 @@ var (
 	mainName    = regexp.MustCompile(`(Main|App|Application|Server)(Kt)?$`)
 )
 
-// findMainClass returns a class of a module that has a method main, preferably one with a usual name; "" for none.
+// findMainClass returns a class of the module that has a main method, preferably one with a common name. It returns ""
+// if there is none.
 func findMainClass(p *detect.Project, dir string) (first string) {
 	for _, name := range sources(p, dir) {
 		if !mainMethod.MatchString(p.Code(name)) {

@@ -16,7 +16,7 @@ import (
 const (
 	pomFile    = "pom.xml"
 	mavenCache = "/root/.m2/repository"
-	// mvn is that of the image, because a project's mvnw often lacks its mode or has CRLF.
+	// mvn runs the image's Maven, because a project's mvnw often is not executable or has CRLF line endings.
 	mvn = "mvn -B -ntp"
 )
 
@@ -48,12 +48,12 @@ type plugin struct {
 	Text     string   `xml:",innerxml"`
 }
 
-// inherited is what a module has from the modules above it.
+// effectivePOM holds the settings of a module together with what it inherits from the modules above it.
 type inherited struct {
 	properties       map[string]string
 	plugins, managed []plugin
 	dependencies     []dependency
-	hasParent        bool // one outside of the project
+	hasParent        bool // a parent outside of the project
 	springParent     bool
 }
 
@@ -62,7 +62,7 @@ type maven struct {
 	all      []module
 	declared []declared
 	seen     map[string]bool
-	// bare is set if nothing chooses the compiler's plugin or its source level.
+	// usesDefaultCompiler is set if nothing chooses the version of the compiler plugin or its source level.
 	bare bool
 }
 
@@ -77,7 +77,7 @@ func (m *maven) output() string       { return "target" }
 func (m *maven) modules() []module    { return m.all }
 func (m *maven) versions() []declared { return m.declared }
 
-// read adds a module and those below it.
+// readModule adds a module and its submodules.
 func (m *maven) read(file string, in inherited) {
 	var own pom
 	if m.seen[file] || !m.project.XML(file, &own) {
@@ -117,8 +117,7 @@ func (m *maven) read(file string, in inherited) {
 
 		if !m.project.Has(below) {
 			m.project.Fail(m.project.Find(file, "<module>"+name),
-				"the module's file %s does not exist, or git ignores it",
-				below)
+				"the module's file %s does not exist, or git ignores it", below)
 		}
 
 		m.read(below, in)
@@ -128,7 +127,8 @@ func (m *maven) read(file string, in inherited) {
 func (m *maven) readVersion(file string, in inherited) {
 	compiler := in.plugin("maven-compiler-plugin")
 	source := cmp.Or(compiler.Source, in.properties["maven.compiler.source"])
-	m.bare = m.bare || (file == pomFile && !in.hasParent && compiler.Version == "" && source == "")
+	isUnconfiguredRoot := file == pomFile && !in.hasParent && compiler.Version == "" && source == ""
+	m.bare = m.bare || isUnconfiguredRoot
 
 	text := in.expand(cmp.Or(compiler.Release, in.properties["maven.compiler.release"], source,
 		in.properties["java.version"]))
@@ -137,7 +137,7 @@ func (m *maven) readVersion(file string, in inherited) {
 	}
 }
 
-// plugin returns all that is said about a plugin.
+// mergedPlugin merges all declarations of a plugin.
 func (in inherited) plugin(artifact string) (all plugin) {
 	for _, p := range slices.Concat(in.plugins, in.managed) {
 		if p.Artifact == artifact {
@@ -151,15 +151,16 @@ func (in inherited) plugin(artifact string) (all plugin) {
 	return all
 }
 
-// packs reports whether the build runs a goal of a plugin.
+// runsGoal reports whether the build runs a goal of a plugin.
 func (in inherited) packs(artifact, goal string) bool {
-	return slices.ContainsFunc(in.plugins, func(p plugin) bool { return p.Artifact == artifact }) &&
-		(slices.Contains(in.plugin(artifact).Goals, goal) || (goal == "repackage" && in.springParent))
+	isDeclared := slices.ContainsFunc(in.plugins, func(p plugin) bool { return p.Artifact == artifact })
+	isInheritedGoal := goal == "repackage" && in.springParent
+	return isDeclared && (isInheritedGoal || slices.Contains(in.plugin(artifact).Goals, goal))
 }
 
 var reference = regexp.MustCompile(`\$\{[^}]+\}`)
 
-// expand replaces the known properties of a text, also where one names another.
+// expandProperties replaces the known properties in a text, including properties that refer to others.
 func (in inherited) expand(text string) string {
 	for n := 0; n < 4 && len(text) < 1000; n++ {
 		text = reference.ReplaceAllStringFunc(text, func(ref string) string {
@@ -175,8 +176,8 @@ func (m *maven) module(file string, own pom, in inherited) module {
 	found := module{dir: path.Dir(file), file: file, dependencies: in.dependencies}
 	var named, artifacts string
 	for _, p := range in.plugins {
-		if element := mainElement.FindStringSubmatch(p.Text); element != nil &&
-			!strings.Contains(in.expand(element[1]), "${") {
+		element := mainElement.FindStringSubmatch(p.Text)
+		if element != nil && !strings.Contains(in.expand(element[1]), "${") {
 			named = in.expand(element[1])
 		}
 	}
@@ -185,10 +186,15 @@ func (m *maven) module(file string, own pom, in inherited) module {
 		artifacts += d.artifact + " "
 	}
 
-	found.framework, found.mainClass = frameworkOf(artifacts), cmp.Or(named, findMainClass(m.project, found.dir))
+	found.framework = frameworkOf(artifacts)
+	found.mainClass = cmp.Or(named, findMainClass(m.project, found.dir))
+
 	hasMain := func(artifact, goal string) bool {
 		return in.packs(artifact, goal) && mainElement.MatchString(in.plugin(artifact).Text)
 	}
+	assemblesFatJar := hasMain("maven-assembly-plugin", "single") &&
+		strings.Contains(in.plugin("maven-assembly-plugin").Text, "jar-with-dependencies")
+
 	switch {
 	case in.packs("quarkus-maven-plugin", "build") || own.Packaging == "quarkus":
 		found.form = quarkusApp
@@ -198,9 +204,7 @@ func (m *maven) module(file string, own pom, in inherited) module {
 		found.framework = spring
 	case own.Packaging == "war":
 		found.form = webArchive
-	case hasMain("maven-shade-plugin", "shade") ||
-		(hasMain("maven-assembly-plugin", "single") &&
-			strings.Contains(in.plugin("maven-assembly-plugin").Text, "jar-with-dependencies")):
+	case hasMain("maven-shade-plugin", "shade") || assemblesFatJar:
 		found.form = archive
 	case found.mainClass != "":
 		found.form = classes
@@ -215,7 +219,7 @@ func mavenBase(java int) detect.Stage {
 
 func (m *maven) stage(built *module, java int) detect.Stage {
 	line := mvn + " -DskipTests"
-	if m.bare { // the Maven of the fallback would compile for Java 5
+	if m.bare { // the fallback's Maven would compile for Java 5
 		line += fmt.Sprintf(" -Dmaven.compiler.source=%d -Dmaven.compiler.target=%[1]d", java)
 	}
 

@@ -13,12 +13,13 @@ import (
 // framework has the names of the settings that a framework reads.
 type framework struct {
 	name string
-	// port is a system property. The others are variables.
+	// port names a system property. The other fields name environment variables.
 	port, url, user, password string
 	others                    map[detect.Service][]string
 }
 
-// The variables are the documented properties in upper case. Spring renamed those of Redis in 3.0, of MongoDB in 4.0.
+// The variables are the documented properties in upper case. Spring renamed the Redis properties in 3.0, and the
+// MongoDB properties in 4.0.
 var (
 	spring = framework{
 		"Spring Boot", "server.port", "SPRING_DATASOURCE_URL",
@@ -121,7 +122,7 @@ func proposeServices(p *detect.Project, d *detect.Description, m module, all []m
 	d.Variables = m.framework.variables(mysql)
 }
 
-// keepH2 moves the folder of a database of H2 to the volume.
+// keepH2Data moves the folder of an H2 database to a volume.
 func keepH2(p *detect.Project, d *detect.Description, file string, at detect.SourceLine) {
 	if dir := path.Dir(path.Clean(file)); strings.HasPrefix(file, "./") && dir != "." && !strings.Contains(dir, "..") {
 		d.Data = append(d.Data, dir+"/")
@@ -131,8 +132,8 @@ func keepH2(p *detect.Project, d *detect.Description, file string, at detect.Sou
 	}
 }
 
-// variables returns those of a framework, and those that Heroku documents for JDBC.
-// The scheme of MariaDB depends on the driver.
+// serviceVariables returns the framework's variables for each service, and the variables that Heroku documents for
+// JDBC. mysqlScheme is the URL scheme for MariaDB, which depends on the driver.
 func (f framework) variables(mysql string) map[detect.Service]map[string]string {
 	all := map[detect.Service]map[string]string{}
 	for service, scheme := range map[detect.Service]string{detect.PostgreSQL: "postgresql", detect.MariaDB: mysql} {

@@ -13,20 +13,22 @@ type declared struct {
 	at   detect.SourceLine
 }
 
-// usual is the version of a project that declares none, and that of the fallback. newest is the last known one.
+// defaultVersion is the version for a project that declares none, and for the fallback. newestVersion is the latest
+// known version.
 const usual, newest = 17, 27
 
-// longTerm has the versions whose images are kept up to date.
+// ltsVersions lists the versions whose images are kept up to date.
 var longTerm = []int{8, 11, 17, 21, 25}
 
 var (
 	// versionText matches 21, 1.8, and texts such as temurin-21.0.2 or VERSION_1_8.
 	versionText = regexp.MustCompile(`(?:^|[-_])(?:1[._])?(\d+)`)
-	// runtimeLine matches the line of Heroku's system.properties, and that of SDKMAN.
+	// runtimeLine matches the Java line in Heroku's system.properties and in SDKMAN's .sdkmanrc.
 	runtimeLine = regexp.MustCompile(`(?m)^[ \t]*java(?:\.runtime\.version)?[ \t]*[=:][ \t]*(\S+)`)
 )
 
-// chooseVersion returns the first version with an image that is as new as all that the project declares.
+// chooseVersion returns the oldest version with an image that is at least as new as every version that the project
+// declares.
 func chooseVersion(p *detect.Project, all []declared) int {
 	if text, at := p.Declared([]string{".java-version"}, "java"); versionText.MatchString(text) {
 		all = append(all, declared{text, at})
@@ -46,7 +48,7 @@ func chooseVersion(p *detect.Project, all []declared) int {
 	for _, d := range all {
 		var version int
 		if m := versionText.FindStringSubmatch(d.text); m != nil {
-			version, _ = strconv.Atoi(m[1]) // too large a number becomes the largest one
+			version, _ = strconv.Atoi(m[1]) // an overflow yields the largest int
 		}
 
 		highest = max(highest, version)

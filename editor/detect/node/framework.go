@@ -12,23 +12,23 @@ import (
 	"github.com/roboconf/workbench/editor/detect/static"
 )
 
-// framework says how a package is built and served. Its paths start at that package.
+// framework describes how a package is built and served. Its paths are relative to that package.
 type framework struct {
 	name string
-	// build is the command for a package without a script "build".
+	// build is the build command for a package without a script "build".
 	build string
-	// variables are those of the build, as names and values in turn.
+	// buildVariables holds the variables of the build, as alternating names and values.
 	variables []string
 
-	// site has the pages that the build makes, if it makes no server.
+	// site describes the pages that the build generates, if it generates no server.
 	site *static.Site
-	// start runs the server that the build makes.
+	// start runs the server that the build generates.
 	start string
-	// script is the one that does so, if it is not "start".
+	// startScript is the script that runs the server, if it is not "start".
 	script string
-	// bundle is the folder of a server that needs no other files.
+	// bundleDir is the folder of a server that needs no other files.
 	bundle string
-	// program is a package that start needs, and that the project may lack.
+	// extraPackage is a package that start needs, and that the project may lack.
 	program string
 }
 
@@ -38,8 +38,8 @@ func singlePage(dir, base string) *static.Site {
 	return &static.Site{Dir: dir, Base: base, SinglePage: true}
 }
 
-// frameworks are tried in this order, so that a bundler comes after those that use it. The folders and commands are
-// those of the page about deployment in each manual.
+// frameworks are tried in this order, so that a bundler comes after the frameworks that use it. The folders and
+// commands follow the deployment page of each manual.
 var frameworks = []struct {
 	packages []string
 	read     func(p *project, m *manifest) framework
@@ -96,7 +96,7 @@ var frameworks = []struct {
 
 var urlPath = regexp.MustCompile(`^(?:https?://[^/]+)?(/[^/].*)`)
 
-// frameworkOf returns the framework of a package. Its name is "" if there is none.
+// detectFramework returns the framework of a package. Its name is "" if there is none.
 func (p *project) frameworkOf(m *manifest) framework {
 	for _, f := range frameworks {
 		// A member of a workspace may use the bundler of the root.
@@ -109,7 +109,7 @@ func (p *project) frameworkOf(m *manifest) framework {
 	return framework{}
 }
 
-// buildFlag returns the value of an option in the script "build"; "" for none.
+// buildFlag returns the value of an option in the script "build", or "" if it is not set.
 func (p *project) buildFlag(m *manifest, names ...string) string {
 	for _, c := range p.commands(m, m.Scripts["build"]) {
 		if value := c.flag(names...); value != "" {
@@ -216,10 +216,11 @@ func (p *project) svelteKit(m *manifest) framework {
 		f.site = pages(cmp.Or(option(config, "pages"), "build"), option(config, "base"))
 		f.site.SinglePage = option(config, "fallback") == "index.html"
 		return f
-	case "auto": // it takes adapter-node where it finds the variable of Google's buildpacks
+	case "auto": // it uses adapter-node if it finds the variable of Google's buildpacks
 		f.variables = []string{"GCP_BUILDPACKS", "true"}
 		p.Note(at, "adapter-auto installs adapter-node in each build; use @sveltejs/adapter-node to save time")
 	case "node", "":
+		// The build already generates a server for Node.
 	default:
 		p.Warn(at, "this adapter makes no server for Node; use @sveltejs/adapter-node")
 	}
@@ -258,7 +259,7 @@ func (p *project) tanStack(m *manifest) framework {
 		return nitro("TanStack Start", "vite build")
 	}
 
-	// Without Nitro the build only exports a handler. The folder of srvx starts at that file.
+	// Without Nitro, the build only exports a handler. The folder passed to srvx is relative to that file.
 	return framework{
 		name:    "TanStack Start",
 		build:   "vite build",
@@ -267,7 +268,7 @@ func (p *project) tanStack(m *manifest) framework {
 	}
 }
 
-// angular reads angular.json (angular.dev, "Angular workspace configuration").
+// detectAngular reads angular.json (angular.dev, "Angular workspace configuration").
 func (p *project) angular(m *manifest) framework {
 	type target struct {
 		Builder string
@@ -315,10 +316,11 @@ func (p *project) angular(m *manifest) framework {
 			variables: []string{"NG_CLI_ANALYTICS", "false"},
 		}
 
+		hasSSR := build.Options.SSR != nil && build.Options.SSR != false
 		switch {
 		case !strings.HasSuffix(build.Builder, ":application"):
 			f.site = singlePage(dir, build.Options.BaseHref)
-		case build.Options.SSR != nil && build.Options.SSR != false && build.Options.OutputMode != "static":
+		case hasSSR && build.Options.OutputMode != "static":
 			f.start = detect.Line("node %s", path.Join(dir, "server/server.mjs"))
 		default:
 			f.site = singlePage(path.Join(dir, browser), build.Options.BaseHref)

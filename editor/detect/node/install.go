@@ -25,13 +25,13 @@ var (
 
 // installation says how the dependencies are installed.
 type installation struct {
-	// sourceFirst is set if it needs more of the project than its manifests.
+	// sourceFirst is set if the installation needs more of the project than its manifests.
 	sourceFirst bool
-	// removed are the hooks of the root that do not run with it, because the source is not there yet.
+	// removedHooks lists the root's hooks that do not run during the installation, because the source is not there yet.
 	removed []string
-	// later are the lines that run those of them that matter, once it is there.
+	// deferredLines are the commands that run the relevant removed hooks once the source is there.
 	later []string
-	// hooked is set if a hook may need devDependencies, and may change node_modules.
+	// hasComplexHook is set if a hook may need devDependencies, and may change node_modules.
 	hooked bool
 }
 
@@ -54,7 +54,8 @@ func (p *project) planInstallation() (i installation) {
 			}
 
 			all := p.commands(m, m.Scripts[name])
-			if m != p.root || !removable || (name == "preinstall" && !only(all, developerHook)) {
+			mustRunFirst := name == "preinstall" && !only(all, developerHook)
+			if m != p.root || !removable || mustRunFirst {
 				i.sourceFirst = true
 				i.hooked = true
 				continue
@@ -68,15 +69,16 @@ func (p *project) planInstallation() (i installation) {
 			}
 		}
 
-		// A manager links only the programs that exist.
-		i.sourceFirst = p.hasLocalPath(m) || i.sourceFirst || (m != p.root && m.Bin != nil) ||
-			p.Has(m.path("binding.gyp")) ||
+		// A package manager links only the programs that exist.
+		linksPrograms := m != p.root && m.Bin != nil
+		hasLocalPath := p.hasLocalPath(m) // it also adds findings, so it is always called
+		i.sourceFirst = i.sourceFirst || hasLocalPath || linksPrograms || p.Has(m.path("binding.gyp")) ||
 			strings.Contains(p.Text(m.file), `"injected"`)
 	}
 
 	i.sourceFirst = i.sourceFirst || strings.Contains(p.Text(pnpmWorkspace), "injectWorkspacePackages: true") ||
 		strings.Contains(p.Text(".yarnrc"), "yarn-offline-mirror")
-	if p.hasCommittedPackages() { // a later copy would mix them with the installed ones
+	if p.hasCommittedPackages() { // a later copy would mix them with the installed packages
 		i.sourceFirst = true
 		p.Note(detect.SourceLine{File: p.root.file},
 			"git sees node_modules, so each change installs again; let git ignore that folder")
@@ -85,14 +87,15 @@ func (p *project) planInstallation() (i installation) {
 	return i
 }
 
-// hasCommittedPackages reports whether the source has installed dependencies.
+// hasCommittedPackages reports whether the source contains installed dependencies.
 func (p *project) hasCommittedPackages() bool {
 	return slices.ContainsFunc(slices.Collect(maps.Keys(p.root.all())), func(name string) bool {
 		return p.HasDir("node_modules/" + name)
 	})
 }
 
-// hasLocalPath reports whether a package depends on a file or folder. It fails for one outside of the project.
+// checkLocalPaths reports whether a package depends on a file or folder. It warns about paths that are not in the
+// project.
 func (p *project) hasLocalPath(m *manifest) (ok bool) {
 	all := m.all()
 	for _, name := range slices.Sorted(maps.Keys(all)) {
@@ -123,6 +126,7 @@ func (p *project) copyManifests() detect.Step {
 	case yarn:
 		files = append(files, ".yarnrc", ".yarnrc.yml")
 	case npm:
+		// npm reads no further files.
 	}
 
 	files = append(files, patchFile.FindAllString(p.Text(p.root.file)+p.Text(pnpmWorkspace), -1)...)
@@ -139,7 +143,7 @@ func (p *project) copyManifests() detect.Step {
 		detect.If(p.manager.tool == yarn && p.HasDir(".yarn"), detect.Copy(".yarn", ".yarn")))
 }
 
-// install returns the steps that install dependencies. With sourceFirst they copy the source too.
+// installSteps returns the steps that install the dependencies. With sourceFirst, they copy the source too.
 func (p *project) install(i installation, s scope) detect.Step {
 	files := p.copyManifests()
 	remove := ""
@@ -154,6 +158,7 @@ func (p *project) install(i installation, s scope) detect.Step {
 	return detect.Steps(files, p.runInstall(remove, s))
 }
 
+// runInstall returns the step that runs the command before, installs the dependencies, and removes the caches.
 func (p *project) runInstall(before string, s scope) detect.Step {
 	headers := ""
 	if p.compiles() { // node-gyp would download the headers that the image has
@@ -162,7 +167,7 @@ func (p *project) runInstall(before string, s scope) detect.Step {
 	return detect.Run(before, headers, p.installLine(s), "rm -rf "+p.manager.caches())
 }
 
-// nativeModules compile themselves if their download of a binary fails, or always.
+// nativeModules are compiled during the installation, either always or if the download of a binary fails.
 var nativeModules = strings.Fields(`node-gyp nan node-addon-api bcrypt sqlite3 better-sqlite3 connect-sqlite3 node-sass
 	canvas pg-native libpq re2 node-pty isolated-vm zeromq node-rdkafka @discordjs/opus sodium
 	zlib-sync libxmljs libxmljs2`)
@@ -172,7 +177,7 @@ var (
 	gitRange     = regexp.MustCompile(`^(git[+:@]|github:|gitlab:|bitbucket:|[\w-]+/[\w.-]+(#.*)?$|https:.*\.git\b)`)
 )
 
-// compiles reports whether the installation may need a compiler.
+// needsCompiler reports whether the installation may need a compiler.
 func (p *project) compiles() bool {
 	m, _ := p.user(nativeModules...)
 	return m != nil || p.Has("binding.gyp") || lockedNative.MatchString(p.Text(p.manager.lock))
@@ -186,7 +191,7 @@ func (p *project) needsGit() bool {
 		})
 }
 
-// systemPackages has the Debian packages that a dependency needs to run, and to be compiled.
+// systemPackages lists the Debian packages that a dependency needs to run and to be compiled.
 var systemPackages = []struct {
 	packages   []string
 	run, build string
@@ -201,8 +206,8 @@ var systemPackages = []struct {
 	},
 }
 
-// debianPackages returns the packages that the program needs, and those that its compilation needs. The full image
-// of Node has the latter.
+// debianPackages returns the packages that the program needs to run, and the packages needed to compile it. The full
+// Node image already contains the latter.
 func (p *project) debianPackages() (run, build []string) {
 	for _, s := range systemPackages {
 		if m, _ := p.user(s.packages...); m != nil {
@@ -214,7 +219,7 @@ func (p *project) debianPackages() (run, build []string) {
 }
 
 var (
-	// programPackages has the packages whose program has another name.
+	// programPackages maps a program to its package, where their names differ.
 	programPackages = map[string]string{
 		"tsc": "typescript", "nest": "@nestjs/cli", "ng": "@angular/cli", "sequelize": "sequelize-cli",
 		"babel-node": "@babel/node", "remix-serve": "@remix-run/serve", "react-router-serve": "@react-router/serve",
@@ -241,11 +246,10 @@ func (p *project) needsDevDependencies(commands []command, built bool) bool {
 			program = name
 		}
 
-		// An unknown program may come from any package. ts-node also needs the compiler, and the types.
-		if (!slices.Contains(systemPrograms, program) && c.in.needs(program)+p.root.needs(program) == "") ||
-			program == "ts-node" ||
-			slices.ContainsFunc(c.words[1:],
-				func(word string) bool { return onlyDev(word) || onlyDev(path.Dir(word)) }) {
+		// An unknown program may come from any package. ts-node also needs the compiler and the types.
+		isUnknown := !slices.Contains(systemPrograms, program) && c.in.needs(program)+p.root.needs(program) == ""
+		namesDevDependency := func(word string) bool { return onlyDev(word) || onlyDev(path.Dir(word)) }
+		if isUnknown || program == "ts-node" || slices.ContainsFunc(c.words[1:], namesDevDependency) {
 			return true
 		}
 	}
@@ -260,9 +264,12 @@ func (p *project) needsDevDependencies(commands []command, built bool) bool {
 		text += p.Code(p.fileOf(c))
 	}
 
-	return slices.ContainsFunc(topImport.FindAllStringSubmatch(text, -1),
-		func(found []string) bool { return onlyDev(found[1]) }) ||
-		(!built && slices.ContainsFunc(p.Search(topImport, ".js", ".mjs", ".cjs"), func(m detect.Match) bool {
-			return !toolFile.MatchString(m.At.File) && onlyDev(m.Groups[1])
-		}))
+	importsDevDependency := func(found []string) bool { return onlyDev(found[1]) }
+	if slices.ContainsFunc(topImport.FindAllStringSubmatch(text, -1), importsDevDependency) {
+		return true
+	}
+
+	return !built && slices.ContainsFunc(p.Search(topImport, ".js", ".mjs", ".cjs"), func(m detect.Match) bool {
+		return !toolFile.MatchString(m.At.File) && onlyDev(m.Groups[1])
+	})
 }

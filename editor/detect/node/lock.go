@@ -12,29 +12,32 @@ import (
 	"github.com/roboconf/workbench/editor/detect"
 )
 
-// locked returns the dependencies that a lock file has for a package, with the ranges that it was made for.
+// lockedDependencies returns the dependencies that a lock file has for a package, with the ranges that it was made for.
 type locked func(m *manifest) map[string]string
 
-// lockAgrees reports whether the lock file was made for the present dependencies. If not, it adds a finding.
+// checkLockFile reports whether the lock file was made for the current dependencies. If not, it adds a finding.
 func (p *project) lockAgrees(pm manager) bool {
 	if at := p.Find(pm.lock, "\n<<<<<<< "); at.Line > 0 {
 		p.Fail(detect.SourceLine{File: pm.lock, Line: at.Line + 1},
 			"a merge left a conflict; run %s install, and commit the result", pm.tool)
 	}
 
-	read := map[tool]func(string) locked{npm: p.npmLock, pnpm: p.pnpmLock, yarn: p.yarnLock}[pm.tool](pm.lock)
+	readers := map[tool]func(string) locked{npm: p.npmLock, pnpm: p.pnpmLock, yarn: p.yarnLock}
+	read := readers[pm.tool](pm.lock)
 	for _, m := range p.packages() {
 		want := m.all()
 		have := read(m)
 		for _, name := range slices.Sorted(maps.Keys(want)) {
-			if got, ok := have[name]; !ok || (got != want[name] && !p.overridden(name)) {
+			got, ok := have[name]
+			isOutdated := !ok || (got != want[name] && !p.overridden(name))
+			if isOutdated {
 				p.Note(p.at(m, name), "%s lacks %s %s, so versions may change with each build; run %s install, "+
 					"and commit the result", pm.lock, name, want[name], pm.tool)
 				return false
 			}
 		}
 
-		// Only pnpm refuses a lock file that has more.
+		// Only pnpm refuses a lock file with extra packages.
 		if pm.tool == pnpm && len(have) > len(want) && !strings.Contains(p.Text(m.file), "peerDependencies") {
 			p.Note(detect.SourceLine{File: pm.lock}, "it has packages that %s no longer names; run pnpm install, "+
 				"and commit the result", m.file)
@@ -47,12 +50,13 @@ func (p *project) lockAgrees(pm manager) bool {
 
 var overrides = regexp.MustCompile(`(?s)\b(?:overrides|resolutions)"?:(.*)`)
 
-// overridden reports whether the project may replace the range of a dependency.
+// mayBeOverridden reports whether the project may replace the range of a dependency.
 func (p *project) overridden(name string) bool {
 	return strings.Contains(group(overrides, p.Text(p.root.file))+group(overrides, p.Text(pnpmWorkspace)), name)
 }
 
-// npmLock reads a package-lock.json. Format 1 has no ranges, so there a version stands for those that allow it.
+// readNPMLock reads a package-lock.json. Format 1 has no ranges, so there a version satisfies every range that allows
+// it.
 func (p *project) npmLock(name string) locked {
 	var lock struct {
 		Packages     map[string]*manifest
@@ -70,7 +74,8 @@ func (p *project) npmLock(name string) locked {
 			entry, ok := lock.Dependencies[name]
 			allowed, badRange := semver.NewConstraint(wanted)
 			got, badVersion := semver.NewVersion(entry.Version)
-			return !ok || (badRange == nil && badVersion == nil && !allowed.Check(got))
+			isOutOfRange := badRange == nil && badVersion == nil && !allowed.Check(got)
+			return !ok || isOutOfRange
 		})
 
 		return have
@@ -85,7 +90,7 @@ type pnpmImporter struct {
 	Optional     map[string]any    `yaml:"optionalDependencies"`
 }
 
-// pnpmLock reads a pnpm-lock.yaml (github.com/pnpm/spec). Without a workspace, formats before 9 have no importers.
+// readPNPMLock reads a pnpm-lock.yaml (github.com/pnpm/spec). Without a workspace, formats before 9 have no importers.
 func (p *project) pnpmLock(name string) locked {
 	documents := strings.Split(p.Text(name), "\n---\n")
 	head, _, _ := strings.Cut(documents[len(documents)-1], "\npackages:")
@@ -119,7 +124,7 @@ func (p *project) pnpmLock(name string) locked {
 	}
 }
 
-// yarnLock reads a yarn.lock. Each entry begins with a line of the NAME@RANGE that it stands for.
+// readYarnLock reads a yarn.lock. Each entry starts with a line that lists the NAME@RANGE that it resolves.
 func (p *project) yarnLock(name string) locked {
 	entries := map[string]bool{}
 	for line := range strings.Lines(p.Text(name)) {
@@ -135,8 +140,12 @@ func (p *project) yarnLock(name string) locked {
 		have := m.all()
 		maps.DeleteFunc(have, func(name, wanted string) bool {
 			member := slices.ContainsFunc(p.members, func(m *manifest) bool { return m.Name == name })
-			return !entries[name+"@"+wanted] && !entries[name+"@npm:"+wanted] && !member && !p.overridden(name) &&
-				!strings.HasPrefix(wanted, "catalog:")
+			isLocked := entries[name+"@"+wanted] || entries[name+"@npm:"+wanted]
+			if isLocked || member {
+				return false
+			}
+
+			return !p.overridden(name) && !strings.HasPrefix(wanted, "catalog:")
 		})
 		return have
 	}

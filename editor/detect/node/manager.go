@@ -29,19 +29,19 @@ var lockFiles = map[tool][]string{
 	npm:  {"npm-shrinkwrap.json", "package-lock.json"},
 }
 
-// manager is the package manager of a project.
+// packageManager is the package manager of a project.
 type manager struct {
 	tool  tool
 	major uint64
-	// install is the package that provides it, with its range; "" for the npm of the image.
+	// installSpec is the package that provides the manager, with its range. It is "" for the image's npm.
 	install string
-	// lock is its lock file; "" for none.
+	// lockFile is the name of the lock file, or "" if there is none.
 	lock string
 	// frozen is set if the lock file agrees with the manifests.
 	frozen bool
 }
 
-// berry reports whether it is Yarn 2 or later, which shares little with Yarn 1.
+// isYarnBerry reports whether the manager is Yarn 2 or later, which shares little with Yarn 1.
 func (m manager) berry() bool { return m.tool == yarn && m.major > 1 }
 
 func (p *project) chooseManager() manager {
@@ -49,6 +49,7 @@ func (p *project) chooseManager() manager {
 	for _, other := range tools {
 		switch lock := p.First(lockFiles[other]...); {
 		case lock == "":
+			// This tool has no lock file.
 		case t == "":
 			t = other
 		case t != other:
@@ -84,11 +85,12 @@ func (p *project) chooseManager() manager {
 	}
 
 	_, inexact := semver.StrictNewVersion(wanted)
+	fitsBundledNPM := m.major == usual && inexact != nil
 	switch {
-	case t == npm && ((m.major == usual && inexact != nil) || m.major < 6):
+	case t == npm && (fitsBundledNPM || m.major < 6):
 		m.major = usual
 	case m.berry() && yarnPath.MatchString(p.Text(".yarnrc.yml")):
-		m.install = "yarn@1" // it starts the release that the project has
+		m.install = "yarn@1" // Yarn 1 starts the release that the project contains
 	case m.berry():
 		m.install = "@yarnpkg/cli-dist@" + wanted
 	default:
@@ -99,7 +101,7 @@ func (p *project) chooseManager() manager {
 	return m
 }
 
-// majorsFrom returns a major version, then the newer ones, then the older ones.
+// majorsFrom returns the major versions to try: first itself, then newer versions, then older versions.
 func majorsFrom(first uint64) (majors []uint64) {
 	for n := range uint64(8) {
 		majors = append(majors, first+n)
@@ -155,7 +157,7 @@ var (
 	yarnFormats = map[string]uint64{"4": 2, "5": 3, "6": 3}
 )
 
-// usualMajor returns the major version of a manager that fits its lock file and Node.
+// defaultMajor returns the major version of a package manager that fits its lock file and the Node version.
 func (p *project) usualMajor(m manager) uint64 {
 	switch m.tool {
 	case npm:
@@ -178,14 +180,16 @@ func (p *project) usualMajor(m manager) uint64 {
 		return major
 	}
 
-	if format := group(yarnFormat, p.Text(m.lock)); format != "" || (m.lock == "" && p.Has(".yarnrc.yml")) {
+	format := group(yarnFormat, p.Text(m.lock))
+	hasOnlyBerryConfig := m.lock == "" && p.Has(".yarnrc.yml")
+	if format != "" || hasOnlyBerryConfig {
 		return cmp.Or(yarnFormats[format], 4)
 	}
 
 	return 1
 }
 
-// bundledNPM returns the major version of the npm that comes with one of Node.
+// bundledNPM returns the major version of the npm that comes with a major version of Node.
 func bundledNPM(node uint64) uint64 {
 	switch {
 	case node >= 24:
@@ -199,7 +203,7 @@ func bundledNPM(node uint64) uint64 {
 	return 6
 }
 
-// group returns the first group of the first match in a text; "" for none.
+// firstGroup returns the first group of the first match in a text, or "" if there is no match.
 func group(pattern *regexp.Regexp, text string) string {
 	if found := pattern.FindStringSubmatch(text); found != nil {
 		return found[1]
@@ -209,7 +213,7 @@ func group(pattern *regexp.Regexp, text string) string {
 
 var nodeLinker = regexp.MustCompile(`(?m)^nodeLinker:\s*["']?(node-modules|pnpm)`)
 
-// plugAndPlay reports whether there is no node_modules, so that only programs that Yarn starts find their packages.
+// usesPlugAndPlay reports whether there is no node_modules, so that only programs that Yarn starts find their packages.
 func (p *project) plugAndPlay() bool {
 	return p.manager.berry() && !nodeLinker.MatchString(p.Text(".yarnrc.yml"))
 }
@@ -220,11 +224,11 @@ type scope int
 const (
 	everything scope = iota
 	production
-	// rest adds the devDependencies to those of production.
+	// remainingDeps adds the devDependencies to the production dependencies.
 	rest
 )
 
-// installLine returns the command that installs dependencies.
+// installCommand returns the command that installs the dependencies.
 func (p *project) installLine(s scope) string {
 	m := p.manager
 	words := []string{string(m.tool), "install"}
@@ -243,7 +247,7 @@ func (p *project) installLine(s scope) string {
 		add(s == production && m.major > 6, "--omit=dev")
 		add(s == production && m.major <= 6, "--production")
 
-		// npm 6, which wrote such a file, did not install peer dependencies.
+		// npm 6, which wrote lock files of format 1, did not install peer dependencies.
 		add(m.major > 6 && npmFormat1.MatchString(p.Text(m.lock)), "--legacy-peer-deps")
 		add(true, "--no-audit --no-fund")
 
@@ -259,7 +263,7 @@ func (p *project) installLine(s scope) string {
 	default:
 		add(s == production, "--production")
 		add(m.frozen, "--frozen-lockfile")
-		// Its 30 s run out while it unpacks large packages on a busy machine (yarnpkg/yarn, issue 8242).
+		// Yarn's default of 30 s expires while it unpacks large packages on a busy machine (yarnpkg/yarn, issue 8242).
 		add(true, "--network-timeout 300000")
 	}
 
@@ -268,12 +272,12 @@ func (p *project) installLine(s scope) string {
 
 var npmFormat1 = regexp.MustCompile(`"lockfileVersion":\s*1\b`)
 
-// caches returns the folders in which the manager keeps what it downloads.
+// cacheDirs returns the folders in which the manager keeps its downloads.
 func (m manager) caches() string {
 	return map[tool]string{npm: "~/.npm", pnpm: "~/.local/share/pnpm", yarn: "~/.yarn"}[m.tool] + " ~/.cache"
 }
 
-// variables returns the settings of the manager, as names and values in turn.
+// envVariables returns the settings of the manager, as alternating names and values.
 func (m manager) variables() []string {
 	switch {
 	case m.berry(): // the packages stay in the project, where Plug'n'Play reads them

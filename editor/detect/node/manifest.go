@@ -33,7 +33,7 @@ type manifest struct {
 	Workspaces json.RawMessage
 }
 
-// all returns the dependencies of every kind with their ranges.
+// allDependencies returns the dependencies of every kind with their ranges.
 func (m *manifest) all() map[string]string {
 	all := map[string]string{}
 	maps.Copy(all, m.DevDependencies)
@@ -42,10 +42,10 @@ func (m *manifest) all() map[string]string {
 	return all
 }
 
-// uses returns the first of some packages that is a dependency of any kind; "" for none.
+// findDependency returns the first of the names that is a dependency of any kind, or "".
 func (m *manifest) uses(names ...string) string { return firstKey(m.all(), names) }
 
-// needs is uses without the devDependencies.
+// findRuntimeDependency is like findDependency, but ignores the devDependencies.
 func (m *manifest) needs(names ...string) string {
 	if name := firstKey(m.Dependencies, names); name != "" {
 		return name
@@ -62,10 +62,10 @@ func firstKey(in map[string]string, names []string) string {
 	return ""
 }
 
-// path returns the name that a file of the package has in the project.
+// path returns the path that a file of the package has in the project.
 func (m *manifest) path(name string) string { return path.Join(m.dir, name) }
 
-// at returns the line of a key or a dependency.
+// lineOf returns the line of a key or a dependency in a manifest.
 func (p *project) at(m *manifest, key string) detect.SourceLine {
 	if at := p.Find(m.file, `"`+key+`"`); at.Line > 0 {
 		return at
@@ -73,7 +73,7 @@ func (p *project) at(m *manifest, key string) detect.SourceLine {
 	return p.Find(m.file, key)
 }
 
-// manifestIn returns the manifest of a folder; nil for none.
+// manifestIn returns the manifest of a folder, or nil if it has none.
 func (p *project) manifestIn(dir string) *manifest {
 	if m, known := p.manifests[dir]; known {
 		return m
@@ -111,10 +111,11 @@ func (p *project) decodeYAML(name, text string, into any) {
 
 var json5Token = regexp.MustCompile(`(?s)"(?:[^"\\]|\\.)*"|'(?:[^'\\]|\\.)*'|//[^\n]*|/\*.*?\*/|[:\t]`)
 
-// requote turns the inside of single quotes into that of double quotes.
+// requote converts the content of a single-quoted string to the content of a double-quoted string.
 var requote = strings.NewReplacer(`\\`, `\\`, `\'`, `'`, `\"`, `\"`, `"`, `\"`)
 
-// json5AsYAML returns JSON5 in the flow style of YAML, which also has bare keys and final commas. It keeps the lines.
+// json5AsYAML converts JSON5 to the flow style of YAML, which also allows bare keys and trailing commas. It keeps the
+// line numbers.
 func json5AsYAML(text string) string {
 	return json5Token.ReplaceAllStringFunc(text, func(token string) string {
 		switch token[0] {
@@ -167,17 +168,18 @@ func (p *project) readWorkspace() (members []*manifest) {
 var wildcards = strings.NewReplacer(`\*\*/`, `(.*/)?`, `/\*\*`, `(/.*)?`, `\*\*`, `.*`, `\*`, `[^/]*`,
 	`\{`, `(`, `,`, `|`, `\}`, `)`)
 
-// matches reports whether a folder matches a pattern with *, ** and braces.
+// matchesGlob reports whether a folder matches a pattern with *, ** and braces.
 func matches(pattern, dir string) bool {
 	// A malformed pattern matches nothing.
 	matched, _ := regexp.MatchString("^("+wildcards.Replace(regexp.QuoteMeta(path.Clean(pattern)))+")$", dir)
 	return matched
 }
 
-// packages returns the root and the members of its workspace.
+// allPackages returns the root and the members of its workspace.
 func (p *project) packages() []*manifest { return append([]*manifest{p.root}, p.members...) }
 
-// withLibraries returns the members of the workspace that a package depends on, each after its own, then the package.
+// withLibraries returns the workspace members that a package depends on, each after its own dependencies, followed by
+// the package itself.
 func (p *project) withLibraries(m *manifest) (sorted []*manifest) {
 	seen := map[*manifest]bool{}
 	var visit func(*manifest)
@@ -197,7 +199,7 @@ func (p *project) withLibraries(m *manifest) (sorted []*manifest) {
 	return sorted
 }
 
-// user returns the first package of the workspace that uses one of some packages, and that one.
+// findDependent returns the first package of the workspace that depends on one of the names, and that name.
 func (p *project) user(names ...string) (*manifest, string) {
 	for _, m := range append([]*manifest{p.app}, p.packages()...) {
 		if name := m.uses(names...); name != "" {
@@ -207,8 +209,8 @@ func (p *project) user(names ...string) (*manifest, string) {
 	return nil, ""
 }
 
-// config returns the name of a package's file of settings in JavaScript or TypeScript, such as "vite.config", and its
-// text without the lines that are comments.
+// readConfig returns the name of a package's JavaScript or TypeScript configuration file, such as "vite.config", and
+// its text without comment lines.
 func (p *project) config(m *manifest, stem string) (name, text string) {
 	for _, suffix := range []string{".js", ".mjs", ".cjs", ".ts", ".mts"} {
 		if name := m.path(stem + suffix); p.Has(name) {
@@ -220,10 +222,10 @@ func (p *project) config(m *manifest, stem string) (name, text string) {
 
 var commentLine = regexp.MustCompile(`(?m)^[ \t]*(//|/?\*).*`)
 
-// constant matches a text in quotes, which may be a path from the folder of its file, or a truth value.
+// constantValue matches a boolean or a quoted string, which may be a path relative to the folder of its file.
 const constant = `(?:(?:path\.)?(?:resolve|join)\(\s*__dirname,\s*)?(?:"([^"\n]*)"|'([^'\n]*)'|(true|false)\b)`
 
-// option returns the first value of a key in such settings that is a constant; "" for none.
+// configValue returns the first constant value of a key in the text of a configuration file, or "".
 func option(text, key string) string {
 	found := regexp.MustCompile(`\b` + key + `["']?\s*:\s*` + constant).FindStringSubmatch(text)
 	if found == nil {

@@ -27,14 +27,15 @@ type project struct {
 
 	root    *manifest
 	members []*manifest
-	// app is the package that runs. entry is the one whose scripts build and start it: the same, or the root.
+	// app is the package that runs. entry is the package whose scripts build and start it, which is either app or the
+	// root.
 	app, entry *manifest
 	framework  framework
 	version    version
 	manager    manager
 }
 
-// usualPort is the port that most programs for Node take without PORT.
+// usualPort is the port that most Node programs use without PORT.
 const usualPort = 3000
 
 func describe(files *detect.Project) *detect.Description {
@@ -69,10 +70,12 @@ func describe(files *detect.Project) *detect.Description {
 	return d
 }
 
-// isFinished reports whether the project has the pages of a site as they are served, so that Node is only for tools.
+// isPrebuilt reports whether the project contains the pages of a site as they are served, so that Node is only used for
+// tools.
 func (p *project) isFinished(site *static.Site) bool {
-	return p.framework.name == "" && p.buildScript(p.entry) == "" && (site.Dir == "." || p.HasDir(site.Dir)) &&
-		!strings.Contains(p.Code(path.Join(site.Dir, "index.html")), "node_modules/")
+	hasBuild := p.framework.name != "" || p.buildScript(p.entry) != ""
+	hasFolder := site.Dir == "." || p.HasDir(site.Dir)
+	return !hasBuild && hasFolder && !strings.Contains(p.Code(path.Join(site.Dir, "index.html")), "node_modules/")
 }
 
 func (p *project) describeSite(site *static.Site) *detect.Description {
@@ -122,22 +125,23 @@ func (p *project) describeProgram() *detect.Description {
 
 	p.checkCommands(lines, commands)
 	build := p.buildLines(commands)
-	if name := p.First("client/package.json", "frontend/package.json"); name != "" && len(build)+len(p.members) == 0 &&
-		p.root.Scripts["postinstall"] == "" {
+	hasNoBuild := len(build)+len(p.members) == 0 && p.root.Scripts["postinstall"] == ""
+	if name := p.First("client/package.json", "frontend/package.json"); name != "" && hasNoBuild {
 		p.Note(detect.SourceLine{File: name},
 			"it is not built; if the program serves its pages, add to the scripts of package.json: "+
 				`"build": "cd %s && npm install && npm run build"`, path.Dir(name))
 	}
 
 	d.Stages = p.programStages(lines, commands, build, d.Env["NODE_ENV"] != "")
-	d.Installs = len(build) > 0 || len(p.members) > 0 || p.manager.tool != npm || p.planInstallation().hooked ||
-		len(p.root.Dependencies)+len(p.root.OptionalDependencies) > 0 ||
+	needsMoreThanNPM := len(build) > 0 || len(p.members) > 0 || p.manager.tool != npm
+	hasDependencies := len(p.root.Dependencies)+len(p.root.OptionalDependencies) > 0
+	d.Installs = needsMoreThanNPM || p.planInstallation().hooked || hasDependencies ||
 		(p.hasDevDependencies() && p.needsDevDependencies(commands, false))
 
 	return d
 }
 
-// relative returns a line of inFolder with a folder that commands can follow.
+// withRelativeDirs makes the folders in a line from inFolder relative, so that expandCommands can follow them.
 func relative(line string) string { return strings.ReplaceAll(line, "cd "+detect.AppDir+"/", "cd ") }
 
 var daemonizes = regexp.MustCompile(`^(pm2|forever) start\b`)
@@ -167,12 +171,12 @@ func (p *project) checkCommands(lines []string, commands []command) {
 	}
 }
 
-// buildScript returns the name of the script that builds a package; "" for none.
+// buildScript returns the name of the script that builds a package, or "" if there is none.
 func (p *project) buildScript(m *manifest) string {
 	return firstKey(m.Scripts, []string{"heroku-postbuild", "build"})
 }
 
-// buildLines returns the lines that build the program that some commands run.
+// buildCommands returns the command lines that build the program which the given commands run.
 func (p *project) buildLines(commands []command) (lines []string) {
 	dir := "."
 	add := func(m *manifest, line string) {
@@ -185,7 +189,7 @@ func (p *project) buildLines(commands []command) (lines []string) {
 
 	if m, schema := p.prismaSchema(); m != nil {
 		if _, config := p.config(m, "prisma.config"); prismaVariable.MatchString(config) {
-			// Prisma 7 wants the variable for each command, also for those that do not connect.
+			// Prisma 7 requires the variable for every command, even for commands that do not connect.
 			url := group(prismaProvider, p.Text(schema)) + "://unused"
 			lines = append(lines, detect.Line("export %s=%s", group(prismaVariable, config), url))
 		}
@@ -193,7 +197,8 @@ func (p *project) buildLines(commands []command) (lines []string) {
 	}
 
 	targets := p.withLibraries(p.app)
-	if p.buildScript(p.root) != "" && (p.entry == p.root || p.buildScript(p.app)+p.framework.build == "") {
+	rootBuildsApp := p.entry == p.root || p.buildScript(p.app)+p.framework.build == ""
+	if p.buildScript(p.root) != "" && rootBuildsApp {
 		targets = []*manifest{p.root}
 	} else if p.app == p.root {
 		targets = p.buildOrder(commands)
@@ -203,13 +208,15 @@ func (p *project) buildLines(commands []command) (lines []string) {
 		missing := slices.ContainsFunc(commands, func(c command) bool {
 			return p.fileOf(c) != "" && !p.Has(p.fileOf(c))
 		})
+		needsFrameworkBuild := p.framework.build != "" && (p.framework.site == nil || commands == nil)
+
 		switch script := p.buildScript(m); {
 		case script != "":
 			add(m, p.runLine(script))
 			if runs(p.commands(m, m.Scripts[script]), migration) {
 				p.Warn(p.at(m, script), "the build has no database; migrate in a Procfile, as release: COMMAND")
 			}
-		case m == p.app && p.framework.build != "" && (p.framework.site == nil || commands == nil):
+		case m == p.app && needsFrameworkBuild:
 			add(m, p.programLine(p.framework.build))
 		case m == p.app && missing && m.uses("typescript") != "":
 			add(m, p.programLine("tsc"))

@@ -11,7 +11,7 @@ import (
 
 // command is a program that a script runs.
 type command struct {
-	// in is the package in whose folder it runs.
+	// pkg is the package in whose folder the command runs.
 	in *manifest
 	// words are the program and its arguments, without variables and wrappers such as npx.
 	words []string
@@ -19,11 +19,12 @@ type command struct {
 
 func (c command) String() string { return strings.Join(c.words, " ") }
 
-// flag returns the value of the first option with one of some names; "" for none.
+// flagValue returns the value of the first option that has one of the names, or "".
 func (c command) flag(names ...string) string {
 	for n, word := range c.words {
 		switch flag, value, joined := strings.Cut(word, "="); {
 		case !slices.Contains(names, flag):
+			// This is another word.
 		case joined:
 			return value
 		case n+1 < len(c.words):
@@ -40,7 +41,7 @@ var (
 	wrappers   = []string{"exec", "env", "cross-env", "npx", "-y", "--yes"}
 )
 
-// wordsOf returns the words of a simple command, from its program on.
+// commandWords returns the words of a simple command, starting at its program.
 func wordsOf(text string) []string {
 	words := strings.Fields(strings.NewReplacer(`"`, "", "'", "").Replace(text))
 	for len(words) > 0 && (assignment.MatchString(words[0]) || slices.Contains(wrappers, words[0])) {
@@ -54,8 +55,8 @@ func wordsOf(text string) []string {
 	return words
 }
 
-// commands returns what a line runs in a package, with the scripts that it calls. It is no shell, so the result
-// only serves to recognise programs.
+// expandCommands returns the commands that a line runs in a package, including the commands of the scripts that it
+// calls. It is not a shell, so the result only serves to recognise programs.
 func (p *project) commands(m *manifest, line string) (all []command) {
 	type script struct {
 		in   *manifest
@@ -69,6 +70,7 @@ func (p *project) commands(m *manifest, line string) (all []command) {
 			words := wordsOf(text)
 			switch in, name, _ := p.call(m, words); {
 			case len(words) == 0:
+				// The command is empty.
 			case len(words) == 2 && words[0] == "cd" && p.manifestIn(m.path(words[1])) != nil:
 				m = p.manifestIn(m.path(words[1]))
 			case in == nil:
@@ -84,16 +86,16 @@ func (p *project) commands(m *manifest, line string) (all []command) {
 	return all
 }
 
-// runs reports whether one of some commands matches a pattern.
+// anyCommandMatches reports whether one of the commands matches a pattern.
 func runs(all []command, pattern *regexp.Regexp) bool {
 	return slices.ContainsFunc(all, func(c command) bool { return pattern.MatchString(c.String()) })
 }
 
-// selectors are the options by which the managers run a script of another package.
+// packageSelectors are the options with which the package managers run a script of another package.
 var selectors = []string{"--prefix", "--cwd", "-C", "--dir", "--filter", "-F", "--workspace", "-w", "workspace"}
 
-// call returns the script that words call through a manager, and its package; nil for none. plain is set if
-// there are no other arguments.
+// parseScriptCall returns the script that the words call through a package manager, and the package of that script. pkg
+// is nil if they call none. isPlain is set if there are no other arguments.
 func (p *project) call(m *manifest, words []string) (in *manifest, script string, plain bool) {
 	if len(words) < 2 || !slices.Contains(tools, tool(words[0])) {
 		return nil, "", false
@@ -109,6 +111,7 @@ func (p *project) call(m *manifest, words []string) (in *manifest, script string
 			}
 			m = p.selected(m, value)
 		case flag == "run" || flag == "run-script":
+			// The name of the script follows.
 		case script == "" && !strings.HasPrefix(flag, "-"):
 			script = words[n]
 		default:
@@ -123,7 +126,8 @@ func (p *project) call(m *manifest, words []string) (in *manifest, script string
 	return m, script, plain
 }
 
-// selected returns the package with a name, or in a folder below another one; nil for none.
+// selectPackage returns the package with the given name, or in the folder of that name below from. It returns nil if
+// there is none.
 func (p *project) selected(from *manifest, name string) *manifest {
 	if at := slices.IndexFunc(p.members, func(m *manifest) bool { return m.Name == name }); at >= 0 {
 		return p.members[at]
@@ -138,8 +142,8 @@ var (
 	managerVariable = regexp.MustCompile(`\bnpm_(package|config|lifecycle|execpath)`)
 )
 
-// direct returns a line that does what a script does, in the folder of its package. Where it can, it leaves the
-// manager out, because not all of them pass on the signal to stop and wait for the program.
+// directCommand returns a line that does what a script does, in the folder of its package. Where possible, it bypasses
+// the package manager, because not all managers forward the stop signal and wait for the program.
 func (p *project) direct(m *manifest, script string) string {
 	if p.plugAndPlay() || len(p.Search(managerVariable)) > 0 {
 		return p.runLine(script)
@@ -147,6 +151,8 @@ func (p *project) direct(m *manifest, script string) string {
 	return p.inline(m, script, 5)
 }
 
+// inlineScript returns the text of a script, with calls of other scripts inlined up to depth. It returns a call through
+// the package manager if the script cannot be inlined.
 func (p *project) inline(m *manifest, script string, depth int) string {
 	line := strings.TrimSpace(m.Scripts[script])
 	if depth == 0 || m.Scripts["post"+script] != "" || managerVariable.MatchString(line) {
@@ -163,7 +169,7 @@ func (p *project) inline(m *manifest, script string, depth int) string {
 	return line
 }
 
-// inlineLast joins commands, and replaces a call of a script at their end by that script.
+// inlineLastCall joins commands, and replaces a script call at their end with the text of that script.
 func (p *project) inlineLast(m *manifest, chain []string, depth int) string {
 	for n := range chain {
 		chain[n] = strings.TrimSpace(chain[n])
@@ -173,7 +179,8 @@ func (p *project) inlineLast(m *manifest, chain []string, depth int) string {
 	}
 
 	last := &chain[len(chain)-1]
-	if rest, found := strings.CutPrefix(*last, "cross-env "); found { // it is for Windows, and often a devDependency
+	// it is only for Windows, and often a devDependency
+	if rest, found := strings.CutPrefix(*last, "cross-env "); found {
 		*last = rest
 	}
 
@@ -187,12 +194,12 @@ func (p *project) inlineLast(m *manifest, chain []string, depth int) string {
 	return strings.Join(chain, " && ")
 }
 
-// runLine returns the line by which the manager runs a script.
+// runScriptCommand returns the command with which the package manager runs a script.
 func (p *project) runLine(script string) string {
 	return detect.Line("%s run %s", string(p.manager.tool), script)
 }
 
-// programLine returns a line that runs a program of the dependencies, or node.
+// programCommand returns a line that runs node or a program from the dependencies.
 func (p *project) programLine(line string) string {
 	if p.plugAndPlay() {
 		return "yarn " + line
@@ -200,7 +207,7 @@ func (p *project) programLine(line string) string {
 	return line
 }
 
-// inFolder returns a line that runs another one in the folder of a package.
+// inFolder returns a line that runs the given line in the folder of a package.
 func inFolder(m *manifest, line string) string {
 	if m.dir == "." || line == "" {
 		return line

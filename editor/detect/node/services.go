@@ -35,7 +35,7 @@ var (
 	}
 )
 
-// running returns the packages whose code may run.
+// runtimePackages returns the packages whose code may run.
 func (p *project) running() []*manifest {
 	if p.app == p.root {
 		return p.packages()
@@ -43,18 +43,19 @@ func (p *project) running() []*manifest {
 	return append(p.withLibraries(p.app), p.root)
 }
 
-// prismaSchema returns the schema of Prisma with its package; nil if the program has none.
+// prismaSchema returns the Prisma schema and its package, or nil if the program has none.
 func (p *project) prismaSchema() (*manifest, string) {
 	for _, m := range p.running() {
 		name := p.First(m.path("prisma/schema.prisma"), m.path("schema.prisma"), m.path("prisma/schema/schema.prisma"))
-		if name != "" && (m.uses("prisma") != "" || p.root.uses("prisma") != "") {
+		usesPrisma := m.uses("prisma") != "" || p.root.uses("prisma") != ""
+		if name != "" && usesPrisma {
 			return m, name
 		}
 	}
 	return nil, ""
 }
 
-// addServices proposes the services that the drivers suggest.
+// proposeServices proposes the services that the drivers suggest.
 func (p *project) addServices(d *detect.Description) {
 	embedded := p.app.needs("sqlite3", "better-sqlite3") != ""
 	for _, driver := range drivers {
@@ -95,7 +96,7 @@ func (p *project) addServices(d *detect.Description) {
 	}
 }
 
-// lockedLegacy matches a driver of MongoDB before 3.2 in the lock file of npm or Yarn.
+// lockedLegacyDriver matches a MongoDB driver older than 3.2 in the lock file of npm or Yarn.
 var lockedLegacy = regexp.MustCompile(`/[^@/]+/mongodb/-/mongodb-([12]|3\.[01])\.`)
 
 // hasLegacyMongoDB reports whether the driver is older than 3.2, which came with Mongoose 5.5.
@@ -113,11 +114,11 @@ var (
 	productionVariable = regexp.MustCompile(`(?s)\bproduction["']?\s*:.*(use_env_variable|env\b)`)
 )
 
-// chooseSettings keeps NODE_ENV at development if Sequelize or Knex select their database by it, and the settings for
-// production are missing or still those of the template.
+// chooseNodeEnv keeps NODE_ENV at development if Sequelize or Knex select their database by it, and the production
+// settings are missing or unchanged from the template.
 func (p *project) chooseSettings(d *detect.Description) {
-	for _, m := range p.Search(developmentSettings, "config.json",
-		"config.js", "database.json", "database.js", "knexfile.js") {
+	configFiles := []string{"config.json", "config.js", "database.json", "database.js", "knexfile.js"}
+	for _, m := range p.Search(developmentSettings, configFiles...) {
 		if p.app.uses("sequelize", "knex") != "" && !productionVariable.MatchString(p.Code(m.At.File)) {
 			d.Env = map[string]string{"NODE_ENV": "development"}
 			p.Note(m.At,
@@ -129,7 +130,7 @@ func (p *project) chooseSettings(d *detect.Description) {
 
 var setupScript = regexp.MustCompile(`(?i)^((init|setup|create)\W?(\w+\W)?(db|database)|(db|database)\W?(init|setup|create))$`)
 
-// setupLine returns the command that creates the tables; "" for none.
+// setupCommand returns the command that creates the tables, or "" if there is none.
 func (p *project) setupLine() string {
 	for _, script := range slices.Sorted(maps.Keys(p.root.Scripts)) {
 		if setupScript.MatchString(script) {
@@ -150,7 +151,8 @@ var (
 	migration   = regexp.MustCompile(`\bmigrat(e|ion)|\bdb push`)
 )
 
-// releaseLine returns the line that migrates the database; "" if there is none, or the start does it.
+// releaseCommand returns the command that migrates the database. It returns "" if there is none, or if the start
+// command migrates.
 func (p *project) releaseLine(start []command) string {
 	if runs(start, migration) {
 		return ""
@@ -171,16 +173,19 @@ func (p *project) releaseLine(start []command) string {
 
 	knexfile, _ := p.config(m, "knexfile")
 	drizzle, drizzleConfig := p.config(m, "drizzle.config")
+	hasMigrations := p.HasDir(m.path("migrations"))
+	hasSequelizeFiles := hasMigrations || p.Has(m.path(".sequelizerc"))
+
 	line := ""
-	switch has := p.HasDir(m.path("migrations")); {
-	case knexfile != "" && m.uses("knex") != "" && (has || strings.Contains(p.Text(knexfile), "directory")):
+	switch {
+	case knexfile != "" && m.uses("knex") != "" && (hasMigrations || strings.Contains(p.Text(knexfile), "directory")):
 		line = "knex migrate:latest"
-	case m.uses("sequelize-cli") != "" && (has || p.Has(m.path(".sequelizerc"))):
+	case m.uses("sequelize-cli") != "" && hasSequelizeFiles:
 		line = "sequelize db:migrate"
-	case m.uses("sequelize") != "" && (has || p.Has(m.path(".sequelizerc"))) && len(p.Search(syncsModels)) == 0:
+	case m.uses("sequelize") != "" && hasSequelizeFiles && len(p.Search(syncsModels)) == 0:
 		p.Warn(p.at(m, "sequelize"), "no migration runs, because sequelize-cli is no dependency; add it")
 		return ""
-	case m.uses("node-pg-migrate") != "" && has:
+	case m.uses("node-pg-migrate") != "" && hasMigrations:
 		line = "node-pg-migrate up"
 	case m.uses("drizzle-kit") != "" && drizzle != "" &&
 		p.HasDir(m.path(cmp.Or(option(drizzleConfig, "out"), "drizzle"))):

@@ -8,20 +8,22 @@ import (
 	"github.com/roboconf/workbench/editor/detect"
 )
 
-// prefix is the folder of the package manager. The user can write to it, and it comes before that of the image.
+// globalPrefix is the folder into which the package manager is installed. The program's user can write to it, and it
+// comes before the image's folder in PATH.
 const prefix = "/home/" + detect.AppUser + "/.local"
 
-// needsTools reports whether the installation needs the full image, which has compilers and git.
+// needsBuildTools reports whether the installation needs the full image, which has compilers and git.
 func (p *project) needsTools() bool { return p.compiles() || p.needsGit() }
 
-// stage returns a stage with Node and the manager, then some steps. installs is set if they install dependencies.
+// newStage returns a stage with Node and the package manager, followed by steps. installs is set if the steps install
+// dependencies.
 func (p *project) stage(name string, installs bool, steps ...detect.Step) detect.Stage {
 	s := detect.Stage{From: "node:" + p.version.tag, Name: name, Fallback: []string{"nodejs", "npm"}}
 	run, build := p.debianPackages()
 	if installs && p.needsTools() {
 		s.Fallback = slices.Concat(s.Fallback, []string{"libnode-dev", "g++", "make", "python3", "git"}, build)
 		run = nil
-	} else if p.version.tag == "16" && len(run) > 0 { // the usual image is of Debian 10, whose packages have moved
+	} else if p.version.tag == "16" && len(run) > 0 { // the default image uses Debian 10, whose packages have moved
 		s.From += "-bookworm-slim"
 	} else {
 		s.From += "-slim"
@@ -53,17 +55,17 @@ func (p *project) stage(name string, installs bool, steps ...detect.Step) detect
 	return s
 }
 
-// build returns the steps that copy the source, and run the hooks and some lines.
+// buildSteps returns the steps that copy the source, and run the deferred hooks and the given lines.
 func (p *project) build(i installation, lines []string) detect.Step {
 	lines = slices.Concat(i.later, lines)
 	if p.version.legacySSL && len(lines) > 0 {
 		lines = append([]string{"export NODE_OPTIONS=--openssl-legacy-provider"}, lines...)
 	}
-	// The second copy brings back the hooks of package.json.
+	// The second copy restores the hooks of package.json.
 	return detect.Steps(detect.If(!i.sourceFirst || len(i.removed) > 0, detect.Copy(".", ".")), detect.Run(lines...))
 }
 
-// cleanLine returns the line that removes the caches of the build, and on request the dependencies.
+// cleanupCommand returns the command that removes the caches of the build, and optionally the dependencies.
 func (p *project) cleanLine(dependencies bool) string {
 	words := []string{"rm -rf", p.manager.caches()}
 	add := func(condition bool, format, dir string) {
@@ -89,8 +91,8 @@ func (p *project) hasDevDependencies() bool {
 	return slices.ContainsFunc(p.packages(), func(m *manifest) bool { return len(m.DevDependencies) > 0 })
 }
 
-// programStages returns the stages of a program that some lines run, with their commands, and that others build. A
-// program in development gets its devDependencies.
+// programStages returns the stages of a program. lines are the command lines that run it, commands their expansion, and
+// build the lines that build it. A program in development mode gets its devDependencies.
 func (p *project) programStages(lines []string, commands []command, build []string, development bool) []detect.Stage {
 	i := p.planInstallation()
 	builds := len(build)+len(i.later) > 0
@@ -98,15 +100,18 @@ func (p *project) programStages(lines []string, commands []command, build []stri
 	managed := slices.ContainsFunc(strings.Fields(strings.Join(lines, " ")), func(word string) bool {
 		return slices.Contains(tools, tool(word))
 	})
-	if managed { // a manager passes the signal to stop to its shell; bash becomes the program, which sh does not
+	// A package manager sends the stop signal to its shell. bash replaces itself with the program, but sh does not.
+	if managed {
 		settings = append(settings, "npm_config_script_shell", "/bin/bash", "npm_config_update_notifier", "false")
 	}
+
 	env := detect.Steps(p.createEnvFiles(commands), detect.Env(settings...))
 
 	bundle := p.app.path(p.framework.bundle)
 	outside := func(c command) bool {
 		return len(c.words) != 2 || c.words[0] != "node" || !strings.HasPrefix(c.in.path(c.words[1]), bundle+"/")
 	}
+
 	if p.framework.bundle != "" && !managed && !slices.ContainsFunc(commands, outside) {
 		plain := *p
 		plain.manager = manager{}
@@ -117,17 +122,21 @@ func (p *project) programStages(lines []string, commands []command, build []stri
 	}
 
 	prisma, _ := p.prismaSchema() // its client is generated into node_modules
+	buildsFromSource := builds && i.sourceFirst
+	cannotOmitDev := p.manager.berry() || i.hooked || prisma != nil || buildsFromSource || development
+
 	s := production
-	if !p.hasDevDependencies() || p.manager.berry() || i.hooked || prisma != nil || (builds && i.sourceFirst) ||
-		development || p.needsDevDependencies(commands, builds) {
+	if !p.hasDevDependencies() || cannotOmitDev || p.needsDevDependencies(commands, builds) {
 		s = everything
 	}
 	if builds && s == production {
 		return p.separateBuild(i, build, env)
 	}
+
 	if builds {
 		build = append(build, p.cleanLine(false))
 	}
+
 	install := p.install(i, s)
 	source := p.build(i, build)
 	switch {
@@ -142,13 +151,14 @@ func (p *project) programStages(lines []string, commands []command, build []stri
 	}
 }
 
-// createEnvFiles returns the step that creates the files of --env-file that git ignores, because Node ends without
-// them.
+// createEnvFiles returns the step that creates the --env-file files that git ignores, because Node exits without them.
 func (p *project) createEnvFiles(commands []command) detect.Step {
 	var lines []string
 	for _, c := range commands {
 		name := c.flag("--env-file")
-		if name != "" && !strings.Contains(name, "$") && (!p.Has(c.in.path(name)) || c.in.path(name) == ".env") {
+		isLiteral := name != "" && !strings.Contains(name, "$")
+		isMissingInImage := !p.Has(c.in.path(name)) || c.in.path(name) == ".env"
+		if isLiteral && isMissingInImage {
 			name = path.Join(detect.AppDir, c.in.path(name))
 			lines = append(lines, detect.Line("mkdir -p %s && touch %s", path.Dir(name), name))
 		}
@@ -159,7 +169,7 @@ func (p *project) createEnvFiles(commands []command) detect.Step {
 
 func copyApp(stage string) detect.Step { return detect.CopyFrom(stage, detect.AppDir, ".") }
 
-// separateBuild returns stages in which only the build has the devDependencies.
+// stagesWithSeparateBuild returns stages in which only the build has the devDependencies.
 func (p *project) separateBuild(i installation, build []string, env detect.Step) []detect.Stage {
 	last := detect.Stage{From: "dependencies", Steps: []detect.Step{copyApp("build"), env}}
 	if p.needsTools() {

@@ -12,13 +12,13 @@ import (
 )
 
 var (
-	// developmentServer matches the commands that serve for a developer, or that build at each start.
+	// developmentServer matches the commands that run a development server, or that build at each start.
 	developmentServer = regexp.MustCompile(`^(vite( (dev|serve|preview)\b.*| -.*)?|(next|nuxt)( -.*)?|` +
 		`(next|nuxt|nuxi|astro|remix|react-router|vinxi|svelte-kit) (dev|vite:dev|preview)\b.*|` +
 		`(react-scripts|react-app-rewired|craco|docusaurus|nest) start\b.*|gatsby (develop|serve)\b.*|` +
 		`(ng|vue-cli-service|webpack|webpack-cli|docusaurus) serve\b.*|webpack-dev-server\b.*|` +
 		`parcel( (serve\b|-|\S*\.html).*)?|eleventy .*--serve.*)$`)
-	// frameworkServer matches the servers of frameworks that can also make pages without one.
+	// frameworkServer matches the servers of frameworks that can also generate pages without a server.
 	frameworkServer = regexp.MustCompile(`^(next start|react-router-serve|remix-serve)\b`)
 	// fileServers serve a folder.
 	fileServers = []string{"serve", "http-server", "live-server", "lite-server", "browser-sync", "sirv"}
@@ -26,8 +26,8 @@ var (
 	taskRunners = []string{"turbo", "nx", "lerna", "pnpm", "yarn", "npm"}
 	// interpreters run a file of the project.
 	interpreters = []string{"node", "nodemon", "ts-node", "tsx", "babel-node"}
-	// watcher matches a script that only restarts a file when it changes, and then outlives its crash. Its group is
-	// that file; "" for the main one.
+	// nodemonScript matches a script that only restarts a file when it changes, and keeps running after the file
+	// crashes. Its group is that file, or "" for the main file.
 	watcher = regexp.MustCompile(`^(?:npx |[./]*node_modules/\.bin/)?nodemon` + watchOptions +
 		`( (?:\./)?\w[\w/-]*| [\w.][\w./-]*\.[cm]?js| \.)?` + watchOptions + `$`)
 )
@@ -35,15 +35,15 @@ var (
 // watchOptions matches the options of nodemon that only say what it watches (nodemon --help options).
 const watchOptions = `(?: (?:-[wei]|--watch|--ext|--ignore|--delay) [^\s&|;]+| -L)*`
 
-// otherStarts are the usual names of a script that starts a program which has no "start".
+// otherStartScripts are the usual names of the start script in a package that has no script "start".
 var otherStarts = strings.Fields("start:prod prod server serve dev start:dev devStart devstart")
 
-// servers are packages that listen for their users.
+// serverPackages are packages that listen for requests.
 var servers = strings.Fields(`express fastify koa hono @hapi/hapi hapi restify polka h3 micro connect sails egg
 	@nestjs/core @adonisjs/core @feathersjs/feathers @loopback/core loopback @strapi/strapi @keystone-6/core
 	@apollo/server apollo-server graphql-yoga socket.io ws json-server parse-server probot @slack/bolt`)
 
-// lastCommand returns the command with which the script "start" of a package ends. It has no words if there is none.
+// lastStartCommand returns the last command of a package's script "start". It has no words if there is none.
 func (p *project) lastCommand(m *manifest) command {
 	all := p.commands(m, m.Scripts["start"])
 	if len(all) == 0 {
@@ -52,14 +52,15 @@ func (p *project) lastCommand(m *manifest) command {
 	return all[len(all)-1]
 }
 
-// chooseApp sets the package that runs, and the one whose scripts build and start it.
+// chooseApp sets the package that runs, and the package whose scripts build and start it.
 func (p *project) chooseApp() {
 	p.app = p.root
 	p.entry = p.root
 
 	last := p.lastCommand(p.root)
 	runner := len(last.words) > 0 && slices.Contains(taskRunners, last.words[0])
-	if p.App == "" && (len(p.Commands()) > 0 || (len(last.words) > 0 && !runner)) {
+	rootStartsProgram := len(last.words) > 0 && !runner
+	if p.App == "" && (len(p.Commands()) > 0 || rootStartsProgram) {
 		if slices.Contains(p.members, last.in) {
 			p.app = last.in
 		}
@@ -71,8 +72,11 @@ func (p *project) chooseApp() {
 		imported := slices.ContainsFunc(p.members, func(other *manifest) bool { return other.uses(m.Name) != "" })
 		starts := m.Scripts["start"] != "" || p.frameworkOf(m).name != "" ||
 			(m.needs(servers...) != "" && p.mainFile(m) != "")
+		isLibrary := imported && m.dir != p.App
+
 		switch {
-		case !starts || (imported && m.dir != p.App):
+		case !starts || isLibrary:
+			// This member is not an application.
 		case sideFolder.MatchString(m.dir):
 			examples = append(examples, m.dir)
 		default:
@@ -80,7 +84,7 @@ func (p *project) chooseApp() {
 		}
 	}
 
-	// Nx has the frameworks of all applications among the dependencies of the root.
+	// Nx lists the frameworks of all applications among the dependencies of the root.
 	own := p.frameworkOf(p.root).name != "" && !p.Has("nx.json")
 	apps = append(apps, examples...)
 	if len(apps) > 0 && (p.App != "" || !own) {
@@ -91,28 +95,31 @@ func (p *project) chooseApp() {
 
 var sideFolder = regexp.MustCompile(`(^|/)(docs?|examples?|playground|storybook|e2e|tests?)(/|$)`)
 
-// site returns the pages of a project that needs no server of its own; nil for any other.
+// findStaticSite returns the pages of a project that needs no server of its own, or nil for any other project.
 func (p *project) site() *static.Site {
 	last := p.lastCommand(p.entry)
 	serves := len(last.words) > 0 && slices.Contains(fileServers, last.words[0])
+	servesOnlyPages := serves || developmentServer.MatchString(last.String()) ||
+		frameworkServer.MatchString(last.String())
+	dependsOnFileServer := serves && p.app.needs(last.words[0]) != ""
+
 	switch {
 	case len(p.Commands()) > 0:
 		return nil
 	case len(last.words) == 0 && p.app.needs(servers...) != "" && p.mainFile(p.app) != "":
 		return nil
-	case len(last.words) > 0 && !serves && !developmentServer.MatchString(last.String()) &&
-		!frameworkServer.MatchString(last.String()):
+	case len(last.words) > 0 && !servesOnlyPages:
 		return nil
 	case p.framework.site != nil:
 		site := *p.framework.site
 		root, _ := static.Root(p.Project)
 		site.Dir = cmp.Or(root, p.app.path(site.Dir))
 		return &site
-	case p.framework.name != "" || (serves && p.app.needs(last.words[0]) != ""):
+	case p.framework.name != "" || dependsOnFileServer:
 		return nil
 	case serves && len(last.words) > 1:
-		single := (slices.Contains(last.words, "-s") && last.words[0] != "http-server") ||
-			slices.Contains(last.words, "--single")
+		hasShortFlag := slices.Contains(last.words, "-s") && last.words[0] != "http-server"
+		single := hasShortFlag || slices.Contains(last.words, "--single")
 		for _, word := range last.words[1:] {
 			if dir := last.in.path(word); dir == "." || p.HasDir(dir) || buildFolder.MatchString(dir) {
 				return &static.Site{Dir: dir, SinglePage: single}
@@ -128,9 +135,10 @@ func (p *project) site() *static.Site {
 	main := p.mainFile(p.app)
 
 	// The main file is a program unless the page loads it.
-	program := main != "" && !strings.Contains(p.Code(path.Join(dir, "index.html")), path.Base(main)) &&
+	isProgram := main != "" && !strings.Contains(p.Code(path.Join(dir, "index.html")), path.Base(main)) &&
 		(len(p.app.Dependencies) > 0 || listens.MatchString(p.Code(main)))
-	if dir == "" || (len(last.words) == 0 && program) {
+	startsMainFile := len(last.words) == 0 && isProgram
+	if dir == "" || startsMainFile {
 		return nil
 	}
 
@@ -144,15 +152,17 @@ func (p *project) site() *static.Site {
 
 var buildFolder = regexp.MustCompile(`(^|/)(dist|build|out|public|_site)(/|$)`)
 
-// startLine returns the line that starts the program, from the root of the project; "" if it is not known.
+// startCommand returns the command that starts the program from the root of the project, or "" if it is not known.
 func (p *project) startLine() string {
 	last := p.lastCommand(p.entry)
 	f := p.framework
-	forDevelopers := developmentServer.MatchString(last.String())
-	switch script := p.entry.Scripts["start"]; {
-	case (script == "" || forDevelopers) && f.script != "":
+	script := p.entry.Scripts["start"]
+	lacksProductionStart := script == "" || developmentServer.MatchString(last.String())
+
+	switch {
+	case lacksProductionStart && f.script != "":
 		return inFolder(p.app, p.direct(p.app, f.script))
-	case (script == "" || forDevelopers) && f.start != "":
+	case lacksProductionStart && f.start != "":
 		return inFolder(p.app, p.programLine(f.start))
 	case p.unwatched(script) != "":
 		return p.unwatched(script)
@@ -171,7 +181,7 @@ func (p *project) startLine() string {
 	}
 
 	program := "node"
-	if strings.HasSuffix(main, "ts") { // without these, Node 22.18 and later strip the types
+	if strings.HasSuffix(main, "ts") { // without these tools, Node 22.18 and later strip the types
 		program = cmp.Or(p.app.uses("tsx", "ts-node"), program)
 	}
 
@@ -183,27 +193,32 @@ func (p *project) startLine() string {
 	return inFolder(p.app, p.programLine(detect.Line("%s %s", program, name)))
 }
 
-// unwatched returns the line that runs the file which a script gives to nodemon; "" for another script.
+// withoutNodemon returns a command that directly runs the file that a script passes to nodemon. It returns "" for any
+// other script.
 func (p *project) unwatched(script string) string {
 	file := cmp.Or(strings.TrimSpace(group(watcher, script)), strings.TrimPrefix(p.mainFile(p.entry), p.entry.dir+"/"))
 	settings := p.Code(p.entry.path("nodemon.json")) + p.Text(p.entry.file)
-	if !watcher.MatchString(script) || file == "" || file[0] == '-' ||
-		path.Ext(file) == ".ts" || p.Has(p.entry.path(file+".ts")) ||
-		strings.Contains(settings, `"exec`) {
+	if !watcher.MatchString(script) || file == "" || file[0] == '-' {
+		return ""
+	}
+
+	isTypeScript := path.Ext(file) == ".ts" || p.Has(p.entry.path(file+".ts"))
+	if isTypeScript || strings.Contains(settings, `"exec`) {
 		return ""
 	}
 
 	return inFolder(p.entry, p.programLine(detect.Line("node %s", file)))
 }
 
-// mainFile returns the file that starts a package without a script; "" for none.
+// mainFile returns the file that starts a package without a script, or "" if there is none.
 func (p *project) mainFile(m *manifest) string {
 	if main := m.path(m.Main); m.Main != "" {
 		if name := p.First(main, main+".js", main+"/index.js"); name != "" {
 			return name
 		}
 
-		if (m.Scripts["build"] != "" || p.Has(m.path("tsconfig.json"))) && compiled.MatchString(main) {
+		hasBuild := m.Scripts["build"] != "" || p.Has(m.path("tsconfig.json"))
+		if hasBuild && compiled.MatchString(main) {
 			return main
 		}
 	}
@@ -225,7 +240,8 @@ func (p *project) mainFile(m *manifest) string {
 
 var compiled = regexp.MustCompile(`(^|/)(dist|build|lib|out)/`)
 
-// fileOf returns the file that a command interprets, which may be a result of the build; "" for any other command.
+// interpretedFile returns the file that a command interprets, which may be a result of the build. It returns "" for any
+// other command.
 func (p *project) fileOf(c command) string {
 	if len(c.words) < 2 || !slices.Contains(interpreters, c.words[0]) {
 		return ""
@@ -243,7 +259,7 @@ func (p *project) fileOf(c command) string {
 
 var listens = regexp.MustCompile(`\blisten\b|create(Secure)?Server|\bserve\(|\bPORT\b`)
 
-// isWorker reports whether it is clear that a command serves nothing.
+// isWorker reports whether a command clearly serves nothing.
 func (p *project) isWorker(c command) bool {
 	file := p.fileOf(c)
 	if m, _ := p.user(servers...); m != nil || file == "" || p.framework.name != "" {

@@ -13,29 +13,31 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// lastMinor has the newest minor version of each major version of Node (nodejs.org/dist). Those that still get
-// releases, and the next ones, have some room, so that a project may be newer than this table.
+// lastMinor holds the newest minor version of each major version of Node (nodejs.org/dist). Majors that still get
+// releases, and upcoming majors, have some headroom, so that a project may be newer than this table.
 var lastMinor = map[uint64]uint64{
 	0: 12, 4: 9, 5: 12, 6: 17, 7: 10, 8: 17, 9: 11, 10: 24, 11: 15, 12: 22, 13: 14, 14: 21, 15: 14, 16: 20, 17: 9,
 	18: 20, 19: 9, 20: 20, 21: 7, 22: 30, 23: 11, 24: 35, 25: 9, 26: 35, 27: 35, 28: 35,
 }
 
-// preferred has the major versions in the order in which a range gets them: those with long-term support first.
+// preferredMajors lists the major versions in the order in which they are tried for a range. Versions with long-term
+// support come first.
 var preferred = []uint64{
 	24, 26, 22, 20, 18, 16, 14, 12, 10, 25, 23, 21, 19, 17, 15, 13, 11, 27, 28, 9, 8, 7, 6, 5, 4, 0,
 }
 
-// oldestMajor is the first version whose npm has "ci". The images of older ones have a format that Docker dropped.
+// oldestMajor is the first version whose npm has "ci". The images of older versions have a format that Docker has
+// dropped.
 const oldestMajor = 10
 
-// aliases has the names that nvm and asdf have for versions.
+// versionAliases maps the version names of nvm and asdf to ranges.
 var aliases = map[string]string{
 	"*": "*", "lts": "*", "system": "*", "default": "*", "node": "26", "latest": "26", "current": "26", "stable": "26",
 	"argon": "4", "boron": "6", "carbon": "8", "dubnium": "10", "erbium": "12", "fermium": "14", "gallium": "16",
 	"hydrogen": "18", "iron": "20", "jod": "22", "krypton": "24",
 }
 
-// oldPins names the newest Node with which old major versions of a package still build or load.
+// legacyLimits lists the newest Node with which old major versions of a package still build or load.
 var oldPins = []struct {
 	name       string
 	upTo, node uint64
@@ -70,11 +72,11 @@ type version struct {
 	major uint64
 	// tag is the version as the image names it: "24", "22.19" or "22.19.0".
 	tag string
-	// legacySSL is set if the build has a webpack that needs MD4, which Node has only on request since 17.
+	// needsLegacySSL is set if the build has a webpack that needs MD4, which Node provides only on request since 17.
 	legacySSL bool
 }
 
-// declaredVersion returns the range of Node that the project declares, and its place.
+// declaredVersion returns the Node range that the project declares, and the line that declares it.
 func (p *project) declaredVersion() (string, detect.SourceLine) {
 	if text, at := p.Declared([]string{".nvmrc", ".node-version", p.app.path(".nvmrc")}, "nodejs", "node"); text != "" {
 		return text, at
@@ -138,10 +140,11 @@ func (p *project) chooseVersion() version {
 
 var engineStrict = regexp.MustCompile(`(?m)^(engine-strict\s*=|engineStrict:)\s*true`)
 
-// oldPin returns the dependency that needs the oldest Node, that version, and its place. Without one, it returns
-// the usual version.
+// findLegacyLimit returns the dependency that needs the oldest Node, that Node version, and the line of the dependency.
+// If there is no such dependency, it returns the default version.
 func (p *project) oldPin() (pin i18n.Text, node uint64, at detect.SourceLine) {
-	// npm 7 of 2020 rewrites that format. Libraries of that time call functions that Node 22 and 23 have removed.
+	// npm 7, from 2020, rewrites lock files of format 1. Libraries of that time call functions that Node 22 and 23 have
+	// removed.
 	node = preferred[0]
 	if strings.Contains(p.Text("package-lock.json"), `"lockfileVersion": 1,`) {
 		pin = "the lock file"
@@ -149,7 +152,7 @@ func (p *project) oldPin() (pin i18n.Text, node uint64, at detect.SourceLine) {
 		at = p.Find("package-lock.json", "lockfileVersion")
 	} else if p.hasCommittedPackages() &&
 		p.First("node_modules/.package-lock.json", "yarn.lock", "pnpm-lock.yaml") == "" {
-		// npm 7 writes that hidden file
+		// npm 7 and later would have written the hidden lock file.
 		pin = i18n.Raw("node_modules")
 		node = 20
 		at = detect.SourceLine{File: p.root.file}
@@ -170,7 +173,7 @@ func (p *project) oldPin() (pin i18n.Text, node uint64, at detect.SourceLine) {
 
 var oneMajor = regexp.MustCompile(`^[~^=v ]*(\d+)[^| ]*$`)
 
-// majorOf returns the major version of a range that allows only one.
+// singleMajor returns the major version of a range that allows only one major version.
 func majorOf(text string) (uint64, bool) {
 	found := oneMajor.FindStringSubmatch(text)
 	if found == nil {
@@ -181,7 +184,7 @@ func majorOf(text string) (uint64, bool) {
 	return major, err == nil
 }
 
-// newestMinor returns the newest minor version, up to a last one, of which a range allows a patch.
+// newestMinor returns the newest minor version, up to last, of which the range allows a patch.
 func newestMinor(allowed *semver.Constraints, major, last uint64) (uint64, bool) {
 	for n := range last + 1 {
 		for patch := range uint64(50) {

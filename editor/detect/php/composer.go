@@ -12,7 +12,7 @@ import (
 
 const manifestFile, lockFile = "composer.json", "composer.lock"
 
-// composer has the parts of both files that matter here (getcomposer.org/doc/04-schema.md).
+// composer holds the relevant parts of composer.json and composer.lock (getcomposer.org/doc/04-schema.md).
 type composer struct {
 	manifest struct {
 		Require map[string]string
@@ -33,7 +33,7 @@ func readComposer(p *detect.Project) (c composer) {
 
 func (c composer) requires(name string) bool { return c.manifest.Require[name] != "" }
 
-// versions are in the order in which a range gets them. 8.6 and 8.7 are expected.
+// versions are in the order in which they are tried for a range. 8.6 and 8.7 are expected releases.
 var versions = []string{"8.4", "8.5", "8.3", "8.2", "8.1", "8.0", "7.4", "7.3", "7.2", "8.6", "8.7"}
 
 var (
@@ -42,25 +42,26 @@ var (
 	stability   = regexp.MustCompile(`@\w+`)
 )
 
-// parseRange reads a range of Composer, for which ~8.1 allows 8.4 (getcomposer.org/doc/articles/versions.md).
+// parseRange parses a Composer range, in which ~8.1 allows 8.4 (getcomposer.org/doc/articles/versions.md).
 func parseRange(text string) (*semver.Constraints, error) {
 	text = alternative.ReplaceAllString(stability.ReplaceAllString(text, ""), " || ")
 	return semver.NewConstraint(tilde.ReplaceAllString(text, "^$1$2"))
 }
 
-// chooseVersion returns the tag of a PHP that the project and its locked packages allow.
+// chooseVersion returns the tag of a PHP version that the project and its locked packages allow.
 func (c composer) chooseVersion(p *detect.Project) string {
 	var ranges []*semver.Constraints
+	fitsRanges := func(r *semver.Constraints) bool { return detect.ChooseVersion(versions, append(ranges, r)...) != "" }
 	require := func(r *semver.Constraints, text string, at detect.SourceLine) {
 		if r == nil || detect.ChooseVersion(versions, r) == "" {
 			p.Fail(at, "there is no usable image of PHP %s; name a version such as %s", text, versions[0])
-		} else if detect.ChooseVersion(versions, append(ranges, r)...) != "" {
+		} else if fitsRanges(r) {
 			ranges = append(ranges, r)
 		}
 	}
 
 	if text := c.manifest.Require["php"]; text != "" {
-		r, _ := parseRange(text) // nil is refused
+		r, _ := parseRange(text) // require rejects a nil range
 		require(r, text, p.Find(manifestFile, `"php"`))
 	}
 
@@ -69,14 +70,12 @@ func (c composer) chooseVersion(p *detect.Project) string {
 	}
 
 	for _, locked := range c.lock.Packages {
-		if r, err := parseRange(locked.Require["php"]); err == nil &&
-			detect.ChooseVersion(versions, append(ranges, r)...) != "" {
+		if r, err := parseRange(locked.Require["php"]); err == nil && fitsRanges(r) {
 			ranges = append(ranges, r)
 		}
 	}
 
-	if r := detect.MinorRange(c.manifest.Config.Platform.PHP); r != nil &&
-		detect.ChooseVersion(versions, append(ranges, r)...) != "" {
+	if r := detect.MinorRange(c.manifest.Config.Platform.PHP); r != nil && fitsRanges(r) {
 		ranges = append(ranges, r)
 	}
 
@@ -85,8 +84,8 @@ func (c composer) chooseVersion(p *detect.Project) string {
 
 var localRepository = regexp.MustCompile(`"type"\s*:\s*"(path|artifact)"|"patches(-file)?"`)
 
-// install returns the steps that install the packages and copy the source. The scripts need the source, so a second
-// call runs them.
+// installSteps returns the steps that install the packages, run beforeSource, and copy the source. Composer's scripts
+// need the source, so a second call runs them.
 func (c composer) install(p *detect.Project, between detect.Step) detect.Step {
 	if !p.Has(manifestFile) {
 		return detect.Steps(between, detect.Copy(".", "."))
@@ -103,11 +102,11 @@ func (c composer) install(p *detect.Project, between detect.Step) detect.Step {
 			detect.CopyInPlace(p.Glob(manifestFile, lockFile, "symfony.lock")...),
 			detect.Run(install+" --no-scripts --no-autoloader", "composer clear-cache")),
 		between, detect.Copy(".", "."), detect.Run(install+" --optimize-autoloader"),
-		// as Heroku does
+		// Heroku runs this script too.
 		detect.If(c.manifest.Scripts.Compile != nil, detect.Run("composer run-script --no-dev compile")))
 }
 
-// packages returns the libraries that the project requires.
+// requiredPackages returns the libraries that the project requires.
 func (c composer) packages() (names []string) {
 	for name := range c.manifest.Require {
 		if strings.Contains(name, "/") {

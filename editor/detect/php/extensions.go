@@ -11,12 +11,13 @@ import (
 
 // extension says how an extension is installed.
 type extension struct {
-	// headers are the packages with which the image compiles it, and debian is its own package, without "php-".
+	// headers lists the packages needed to compile the extension in the image. debian is the extension's Debian
+	// package, without "php-".
 	headers, debian string
 	pecl            bool
 }
 
-// builtIn has the extensions of the official image.
+// builtInExtensions lists the extensions of the official image.
 var builtIn = strings.Fields(`core ctype curl date dom fileinfo filter hash iconv json libxml mbstring mysqlnd openssl
 	pcre pdo pdo_sqlite phar posix random readline reflection session simplexml sodium spl sqlite3 standard tokenizer
 	xml xmlreader xmlwriter zend-opcache zlib`)
@@ -41,7 +42,7 @@ var extensions = map[string]extension{
 	"mongodb":   {headers: "libssl-dev", debian: "mongodb", pecl: true},
 }
 
-// drivers has the services by the extensions and packages that reach them.
+// drivers maps extensions and packages to the services that they connect to.
 var drivers = map[string]detect.Service{
 	"pgsql": detect.PostgreSQL, "pdo_pgsql": detect.PostgreSQL, "mysqli": detect.MariaDB, "pdo_mysql": detect.MariaDB,
 	"redis": detect.Redis, "predis/predis": detect.Redis, "memcached": detect.Memcached,
@@ -49,7 +50,7 @@ var drivers = map[string]detect.Service{
 	"mongodb": detect.MongoDB, "mongodb/mongodb": detect.MongoDB,
 }
 
-// calls matches the use of an extension. Its groups are those of called.
+// extensionCall matches the use of an extension. Its groups correspond to calledExtensions.
 var (
 	calls = regexp.MustCompile(`(\bmysqli(?:_connect)?\s*\()|(["']mysql:)|(\bpg_connect\()|` +
 		`(["']pgsql:)|(new \\?Redis\b)|(\bimagecreate)`)
@@ -57,12 +58,14 @@ var (
 )
 
 // findExtensions returns the extensions that the project declares or calls, and proposes their services unless a
-// framework has chosen.
+// framework has already chosen them.
 func findExtensions(p *detect.Project, c composer, d *detect.Description) map[string]detect.SourceLine {
 	wanted := map[string]detect.SourceLine{}
 	hasChosen := d.Release != ""
 	propose := func(driver string, at detect.SourceLine) {
-		if service, known := drivers[driver]; known && !(hasChosen && service.IsSQL()) {
+		service, known := drivers[driver]
+		isDecided := hasChosen && service.IsSQL()
+		if known && !isDecided {
 			d.NeedOneDatabase(detect.Need{Service: service, Driver: driver, At: at}, false)
 		}
 	}
@@ -77,8 +80,8 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 
 	for _, locked := range c.lock.Packages {
 		for name := range locked.Require {
-			if short, isExtension := strings.CutPrefix(strings.ToLower(name), "ext-"); isExtension &&
-				wanted[short].File == "" {
+			short, isExtension := strings.CutPrefix(strings.ToLower(name), "ext-")
+			if isExtension && wanted[short].File == "" {
 				wanted[short] = p.Find(lockFile, `"`+name+`"`)
 			}
 		}
@@ -93,7 +96,8 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 	// A framework does not declare the driver of a service, because its settings choose one.
 	services := slices.Clone(p.Needs)
 	for _, n := range d.Needs {
-		if (p.Needs == nil && n.Driver != "mysqli" && n.Driver != "pgsql") || hasChosen {
+		hasNativeDriver := n.Driver == "mysqli" || n.Driver == "pgsql"
+		if hasChosen || (p.Needs == nil && !hasNativeDriver) {
 			services = append(services, n.Service)
 		}
 	}
@@ -105,7 +109,8 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 	}
 
 	for service, name := range usual {
-		if slices.Contains(services, service) && (service != detect.Redis || !c.requires("predis/predis")) {
+		usesPredis := service == detect.Redis && c.requires("predis/predis")
+		if slices.Contains(services, service) && !usesPredis {
 			wanted[name] = detect.SourceLine{}
 		}
 	}
@@ -113,8 +118,8 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 	return wanted
 }
 
-// installExtensions returns the step that gives the official image extensions and Composer, and the packages of Debian
-// that do the same for the fallback.
+// installExtensions returns the step that adds the extensions and Composer to the official image, and the equivalent
+// Debian packages for the fallback.
 func installExtensions(p *detect.Project, wanted map[string]detect.SourceLine, version string,
 	withComposer bool,
 ) (detect.Step, []string) {

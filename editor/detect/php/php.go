@@ -31,7 +31,7 @@ var Pages = detect.Language{
 	},
 }
 
-// roots are the usual document roots, in the order in which they are tried.
+// documentRoots are the usual document roots, in the order in which they are tried.
 var roots = []string{"public", "web", "webroot", "public_html", "htdocs", "www", "html", "."}
 
 const apacheConfig, apache = "/etc/apache2/app.conf", "apache2 -f " + apacheConfig + " -D FOREGROUND"
@@ -68,10 +68,15 @@ func describe(p *detect.Project) *detect.Description {
 	setup, fallback := installExtensions(p, wanted, version, p.Has(manifestFile))
 	onlyApache := serves && !slices.ContainsFunc(p.Commands(), func(line string) bool { return line != apache })
 	d.Stages = []detect.Stage{{From: "php:" + version + "-apache", Fallback: fallback, Steps: []detect.Step{
-		setup, assets.Setup, detect.If(serves, configureApache(p, root)),
-		// The image has SIGWINCH, with which Apache finishes its requests. Other programs ignore it.
-		detect.If(onlyApache, detect.StopSignal("SIGWINCH")), detect.If(!onlyApache, detect.StopSignal("SIGTERM")),
-		detect.AsAppUser(), detect.Env(f.env...), c.install(p, assets.Install),
+		setup,
+		assets.Setup,
+		detect.If(serves, configureApache(p, root)),
+		// The image's stop signal is SIGWINCH, which makes Apache finish its requests. Other programs ignore it.
+		detect.If(onlyApache, detect.StopSignal("SIGWINCH")),
+		detect.If(!onlyApache, detect.StopSignal("SIGTERM")),
+		detect.AsAppUser(),
+		detect.Env(f.env...),
+		c.install(p, assets.Install),
 		detect.Run(append(f.build, assets.Build)...),
 	}}}
 
@@ -82,7 +87,8 @@ func describe(p *detect.Project) *detect.Description {
 var herokuServer = regexp.MustCompile(`(?:\$\(composer config bin-dir\)/|[\w./]*/)?heroku-php-(apache2|nginx)` +
 	`((?: +-\w +\S+)*)(?: +([^\s;&|]+))?`)
 
-// documentRoot returns the folder that Apache serves. In the Procfile, it replaces Heroku's command by Apache's.
+// findDocumentRoot returns the folder that Apache serves. It also replaces Heroku's server command in the Procfile with
+// Apache's command.
 func documentRoot(p *detect.Project) (root string, serves bool) {
 	line := p.Processes[detect.WebProcess]
 	if m := herokuServer.FindStringSubmatch(line); m != nil {
@@ -110,7 +116,8 @@ func documentRoot(p *detect.Project) (root string, serves bool) {
 	return "", false
 }
 
-// configureApache writes settings that need no root, and that are the same for the image and for Debian.
+// configureApache returns the steps that write Apache's settings. The settings need no root privileges, and are the
+// same for the image and for Debian.
 func configureApache(p *detect.Project, root string) detect.Step {
 	lines := []string{
 		"Include mods-enabled/*.load", "Include mods-enabled/*.conf", "Listen ${PORT}", "ServerName localhost",
@@ -137,7 +144,7 @@ var (
 	laravelDatabase = regexp.MustCompile(`(?m)^DB_CONNECTION=["']?(\w+)|env\('DB_CONNECTION', *'(\w+)'`)
 	laravelRedis    = regexp.MustCompile(`(?m)^(CACHE_STORE|CACHE_DRIVER|QUEUE_CONNECTION|SESSION_DRIVER)=["']?redis`)
 	symfonyDatabase = regexp.MustCompile(`(?m)^DATABASE_URL=["']?(\w+)(?:.*%kernel\.project_dir%/([\w/-]+)/)?`)
-	// schemes has the services by the names that the frameworks and PDO have for them.
+	// databaseSchemes maps the database names used by the frameworks and PDO to services.
 	schemes = map[string]detect.Service{
 		"pgsql": detect.PostgreSQL, "postgres": detect.PostgreSQL, "postgresql": detect.PostgreSQL,
 		"mysql": detect.MariaDB, "mariadb": detect.MariaDB,
@@ -208,7 +215,7 @@ func describeSymfony(p *detect.Project, c composer, d *detect.Description) frame
 
 	f := framework{env: []string{"APP_ENV", "prod"}}
 	d.KeepsDotenv = p.Has(".env")
-	if !d.KeepsDotenv { // its runtime refuses to start without that file
+	if !d.KeepsDotenv { // Symfony's runtime refuses to start without that file
 		f.env = append(f.env, "APP_RUNTIME_OPTIONS", `{"disable_dotenv":true}`)
 	}
 

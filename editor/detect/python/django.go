@@ -19,7 +19,7 @@ var (
 	debugOn     = regexp.MustCompile(`(?m)^DEBUG\s*=\s*True`)
 )
 
-// findDjango looks for manage.py, and serves its project.
+// findDjango looks for manage.py, describes how to serve its project, and reports whether it found one.
 func (p *project) findDjango() bool {
 	found := slices.DeleteFunc(p.Glob("manage.py", "*/manage.py"), func(name string) bool {
 		return !strings.Contains(strings.ToLower(p.Text(name)), "django")
@@ -33,8 +33,8 @@ func (p *project) findDjango() bool {
 	search := func(pattern *regexp.Regexp) []detect.Match {
 		return slices.DeleteFunc(p.Search(pattern, ".py"), func(m detect.Match) bool {
 			line := p.LineAt(m.At)
-			return (dir != "." && !strings.HasPrefix(m.At.File, dir+"/")) ||
-				strings.HasPrefix(strings.TrimSpace(line), "#")
+			isOutside := dir != "." && !strings.HasPrefix(m.At.File, dir+"/")
+			return isOutside || strings.HasPrefix(strings.TrimSpace(line), "#")
 		})
 	}
 
@@ -66,7 +66,7 @@ func (p *project) findDjango() bool {
 	if roots := search(staticRoot); len(roots) > 0 && len(search(staticApp)) > 0 {
 		call := manageInBuild(manage, search(demanded))
 		line := call + " collectstatic --noinput"
-		always := func(m detect.Match) bool { // an indented setting has a condition
+		always := func(m detect.Match) bool { // an indented setting is conditional
 			return commonSettings.MatchString(m.At.File) && strings.HasPrefix(p.LineAt(m.At), m.Groups[0])
 		}
 		if !slices.ContainsFunc(roots, always) {
@@ -86,7 +86,7 @@ func (p *project) findDjango() bool {
 	return true
 }
 
-// commonSettings matches the files of settings that apply everywhere, and not only in production.
+// commonSettings matches the settings files that apply everywhere, not only in production.
 var commonSettings = regexp.MustCompile(`(^|/)(settings|base|common)\.py$`)
 
 var sqliteEngine = regexp.MustCompile(`db\.sqlite3`)
@@ -100,10 +100,10 @@ var (
 	hostList  = regexp.MustCompile(`^\[\s*["'][^(]*\]\s*(#.*)?$`)
 )
 
-// allowHosts lets Django answer at the address of a lab, or says what it needs for that.
+// allowHosts lets Django answer at the address of a lab, or tells the user what to change for that.
 func (p *project) allowHosts(settings []detect.Match) {
-	if len(settings) == 0 ||
-		slices.ContainsFunc(settings, func(m detect.Match) bool { return loopback.MatchString(m.Groups[1]) }) {
+	allowsLoopback := func(m detect.Match) bool { return loopback.MatchString(m.Groups[1]) }
+	if len(settings) == 0 || slices.ContainsFunc(settings, allowsLoopback) {
 		return
 	}
 
@@ -124,28 +124,28 @@ func (p *project) allowHosts(settings []detect.Match) {
 	}
 }
 
-// noteDefault adds a finding about the command, unless the user wrote another one.
+// noteAboutDefaultStart adds a finding about the default start command, unless the user wrote another command.
 func (p *project) noteDefault(file string, text i18n.Text) {
 	if p.Start == "" && p.Processes[detect.WebProcess] == "" {
 		p.Note(detect.SourceLine{File: file}, "%s", text)
 	}
 }
 
-// demanded matches the reading of a variable without a default: by os, django-environ, environs or python-decouple.
+// requiredVariable matches code that reads a variable without a default, with os, django-environ, environs or
+// python-decouple.
 var demanded = regexp.MustCompile(`(?:environ\[|getenv\(|environ\.get\(|\benv(?:\.\w+)?\(|\bconfig\()` +
 	`["']([A-Z]\w*)["'](?:, *cast=\w+)?[\])]`)
 
-// manageInBuild returns the command that runs manage.py in the build, with throwaway values for the variables that the
-// settings demand.
+// buildTimeManageCommand returns the command that runs manage.py during the build, with throwaway values for the
+// variables that the settings require.
 func manageInBuild(manage string, reads []detect.Match) string {
 	var variables []string
 	for _, m := range reads {
-		// it is a text, a number, a boolean and a list
 		name := m.Groups[1]
-		value := "1"
-		optional := strings.Contains(m.Groups[0], "get")
+		value := "1" // valid as a string, a number, a boolean and a list
+		isOptional := strings.Contains(m.Groups[0], "get") && !strings.Contains(name, "SECRET_KEY")
 		switch {
-		case !strings.Contains(m.At.File, "settings") || (optional && !strings.Contains(name, "SECRET_KEY")):
+		case !strings.Contains(m.At.File, "settings") || isOptional:
 			continue
 		case strings.Contains(name, "DATABASE_URL"):
 			value = "sqlite://:memory:"

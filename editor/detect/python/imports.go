@@ -9,8 +9,8 @@ import (
 	"github.com/roboconf/workbench/editor/detect"
 )
 
-// wellKnown are the libraries that a program without a manifest often imports, as LIBRARY or MODULE=LIBRARY. The names
-// of others are not guessed, because a library of that name may be a stranger's.
+// wellKnownLibraries are the libraries that a program without a manifest often imports, as LIBRARY or MODULE=LIBRARY.
+// Other names are not guessed, because a library of that name may belong to a stranger.
 var wellKnown = strings.Fields(`aiohttp bottle django fastapi flask flask-cors flask-login flask-migrate flask-sqlalchemy
 	flask-wtf jinja2 numpy pandas pydantic pymongo pymysql redis requests sqlalchemy starlette streamlit tornado uvicorn
 	werkzeug wtforms dotenv=python-dotenv psycopg2=psycopg2-binary yaml=pyyaml bcrypt celery flask-admin flask-bcrypt
@@ -18,7 +18,7 @@ var wellKnown = strings.Fields(`aiohttp bottle django fastapi flask flask-cors f
 	flask-socketio httpx itsdangerous markdown marshmallow passlib pydantic-settings pytz sqlmodel jwt=pyjwt pil=pillow
 	decouple=python-decouple mysql=mysql-connector-python rest-framework=djangorestframework`)
 
-// standard are the usual modules of the standard library (sys.stdlib_module_names).
+// standardModules are the usual modules of the standard library (sys.stdlib_module_names).
 var standard = strings.Fields(`__future__ abc argparse array ast asyncio atexit base64 binascii bisect bz2 calendar cmath cmd
 	codecs collections concurrent configparser contextlib contextvars copy csv ctypes curses dataclasses datetime dbm decimal
 	difflib email enum errno fcntl fnmatch fractions ftplib functools gc getopt getpass gettext glob gzip hashlib heapq hmac html
@@ -30,13 +30,14 @@ var standard = strings.Fields(`__future__ abc argparse array ast asyncio atexit 
 
 var importLine = regexp.MustCompile(`(?m)^(?:from|import) +(\w+)`)
 
-// onDemand are the libraries that FastAPI imports when a program uses these features (its manual, "Dependencies").
+// onDemandLibraries are the libraries that FastAPI imports when a program uses these features (its manual,
+// "Dependencies").
 var onDemand = map[string]*regexp.Regexp{
 	"jinja2":           regexp.MustCompile(`Jinja2Templates`),
 	"python-multipart": regexp.MustCompile(`\b(Form\(|UploadFile|request\.form\()`),
 }
 
-// guessLibraries adds the well-known libraries that a program without a manifest imports, and names the others.
+// guessLibraries adds the well-known libraries that a program without a manifest imports, and warns about the others.
 func (p *project) guessLibraries() {
 	var unknown []string
 	var first detect.SourceLine
@@ -46,9 +47,13 @@ func (p *project) guessLibraries() {
 		at := slices.IndexFunc(wellKnown, func(entry string) bool {
 			return strings.HasPrefix(entry+"=", normal(module)+"=")
 		})
+		isProjectModule := p.Has(module+".py") || p.HasDir(module) || p.Has(beside+".py") || p.HasDir(beside)
+
 		switch {
-		case p.Has(module+".py") || p.HasDir(module) || p.Has(beside+".py") || p.HasDir(beside):
+		case isProjectModule:
+		// The project contains the module.
 		case slices.Contains(standard, module) || slices.Contains(unknown, module):
+			// The module needs no installation, or is already reported.
 		case at < 0:
 			unknown = append(unknown, module)
 			if len(unknown) == 1 {

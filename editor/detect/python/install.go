@@ -11,24 +11,24 @@ import (
 	"github.com/roboconf/workbench/editor/detect"
 )
 
-// installer says how the libraries get into the virtual environment.
+// installer describes how the libraries are installed into the virtual environment.
 type installer struct {
 	name string
-	// tool installs the installer, and lines install the libraries from files.
+	// toolCommand installs the installer itself, and lines install the libraries listed in files.
 	tool         string
 	files, lines []string
 	// needsSource is set if the lines need the whole project.
 	needsSource bool
-	// own installs the project itself; "" if it is no package.
+	// projectCommand installs the project itself. It is "" if the project is not a package.
 	own string
-	// add installs the libraries that follow it.
+	// addCommand installs the libraries that are appended to it.
 	add string
-	// git is set if a library comes from a repository, and stale if the lock file lacks one.
+	// needsGit is set if a library comes from a repository, and hasStaleLock if the lock file lacks a library.
 	git, stale bool
 }
 
 const (
-	// createVenv uses the pip of the base, because a copy of it would take seconds and megabytes.
+	// createVenv uses the pip of the base image, because a copy of it would take seconds and megabytes.
 	createVenv = "python -m venv --without-pip --system-site-packages .venv"
 	pipInstall = "python -m pip install --no-cache-dir"
 )
@@ -38,8 +38,8 @@ func installTool(requirement string) string {
 	return detect.Line("PIP_BREAK_SYSTEM_PACKAGES=1 "+pipInstall+" --user %s", requirement)
 }
 
-// chooseInstaller reads the libraries. A lock file wins, then requirements, because many projects have a pyproject.toml
-// only for their tools.
+// chooseInstaller picks the installer and reads the libraries. A lock file takes precedence, then a requirements file,
+// because many projects have a pyproject.toml only for their tools.
 func (p *project) chooseInstaller(m manifest) {
 	p.installer.add = pipInstall
 	file := p.First("requirements.txt", "requirements/production.txt", "requirements/prod.txt", "requirements-prod.txt",
@@ -48,16 +48,19 @@ func (p *project) chooseInstaller(m manifest) {
 		file = p.Manifest
 	}
 
-	switch chosen := p.Chosen && p.Manifest == file; {
-	case chosen:
+	userChose := func(name string) bool { return p.Chosen && p.Manifest == name }
+	prefersPipfile := file == "" || p.Has("Pipfile.lock") || userChose(pipfile)
+
+	switch {
+	case userChose(file):
 		p.usePip(file)
 	case p.Has("uv.lock") && p.Has(pyproject):
 		p.useUV(m)
 	case p.Has("poetry.lock") && p.Has(pyproject):
 		p.usePoetry(m)
-	case p.Has(pipfile) && (file == "" || p.Has("Pipfile.lock") || (p.Chosen && p.Manifest == pipfile)):
+	case p.Has(pipfile) && prefersPipfile:
 		p.usePipenv()
-	case file != "" && !(p.Chosen && p.Manifest == pyproject):
+	case file != "" && !userChose(pyproject):
 		p.usePip(file)
 	case m.Tool.Poetry != nil:
 		p.usePoetry(m)
@@ -123,11 +126,13 @@ func (p *project) useUV(m manifest) {
 
 	uv := m.Tool.UV
 	frozen := strings.HasSuffix(sync, "--frozen")
-	i.needsSource = local ||
-		(!frozen && (len(m.Project.Dynamic) > 0 || (uv != nil && (uv.Workspace != nil || len(uv.Sources) > 0))))
+	hasUVSources := uv != nil && (uv.Workspace != nil || len(uv.Sources) > 0)
+	resolvesFromSource := len(m.Project.Dynamic) > 0 || hasUVSources
+	i.needsSource = local || (!frozen && resolvesFromSource)
 
 	i.lines = []string{sync + " --no-install-project"}
-	if m.BuildSystem != nil || (uv != nil && uv.Package) {
+	isUVPackage := uv != nil && uv.Package
+	if m.BuildSystem != nil || isUVPackage {
 		i.own = sync + " --inexact"
 	} else if len(m.Project.Dependencies)+len(m.Project.Dynamic) == 0 {
 		i.lines = []string{createVenv}
@@ -146,7 +151,8 @@ func (p *project) usePoetry(m manifest) {
 
 	install := "poetry install --no-cache --only main --no-root"
 	if p.Has("poetry.lock") {
-		// Poetry refuses a lock file whose hash is not that of the manifest. Locking again keeps the versions that fit.
+		// Poetry refuses a lock file whose hash does not match the manifest. Locking again keeps the versions that
+		// still fit.
 		i.files = append(i.files, "poetry.lock")
 		install = fmt.Sprintf("{ %s || { poetry lock --no-cache && %[1]s; }; }", install)
 	}
@@ -206,8 +212,8 @@ func (p *project) usePipenv() {
 		names = append(names, normal(name))
 	}
 
-	if at := slices.IndexFunc(p.libraries, func(l library) bool { return !slices.Contains(names, l.name) }); at >= 0 &&
-		locked {
+	at := slices.IndexFunc(p.libraries, func(l library) bool { return !slices.Contains(names, l.name) })
+	if at >= 0 && locked {
 		p.Warn(p.libraries[at].at, "Pipfile.lock lacks %s, so the build resolves all again; update that file",
 			p.libraries[at].name)
 		locked = false
@@ -249,8 +255,8 @@ func (p *project) usePackage(m manifest) {
 		i.git = strings.Contains(strings.Join(list, " "), "git+")
 	}
 
-	if m.BuildSystem != nil || p.Has("setup.py") || len(m.Project.Scripts) > 0 ||
-		slices.Contains(m.Project.Dynamic, "dependencies") {
+	isPackage := m.BuildSystem != nil || p.Has("setup.py") || len(m.Project.Scripts) > 0
+	if isPackage || slices.Contains(m.Project.Dynamic, "dependencies") {
 		i.own = pipInstall + " -e ."
 	}
 }

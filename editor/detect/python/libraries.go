@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/editor/detect"
 )
 
-// native has the Debian packages that libraries need to be compiled and to run (their installation guides).
+// nativeLibraries lists the Debian packages that libraries need to be compiled and to run (their installation guides).
 var native = []struct{ library, build, run string }{
 	{"psycopg2", "libpq-dev", "libpq5"},
 	{"psycopg-c", "libpq-dev", "libpq5"},
@@ -66,7 +66,7 @@ func (p *project) systemPackages() (build, run []string) {
 
 var compiledExtra = regexp.MustCompile(`\bc\b`)
 
-// addMissing adds the libraries that the project needs and does not declare.
+// addMissingLibraries adds the libraries that the project needs and does not declare.
 func (p *project) addMissing() {
 	words := strings.Fields(p.Start + " " + p.Text("Procfile"))
 	if p.Start == "" && p.Processes[detect.WebProcess] == "" {
@@ -89,12 +89,15 @@ func (p *project) addMissing() {
 	}
 
 	plugins := older("flask", "2.1") && p.uses("flask-migrate")
-	if !p.uses("setuptools") && (older("gunicorn", "20.1") || plugins || len(p.Search(resourcesImport, ".py")) > 0) {
+	needsResources := older("gunicorn", "20.1") || plugins
+	if !p.uses("setuptools") && (needsResources || len(p.Search(resourcesImport, ".py")) > 0) {
 		p.added = append(p.added, "setuptools<81")
 	}
 
-	// These releases of Flask allow later libraries than they can use (Flask issues 4455, 4494 and 5279).
-	if l := p.library("flask"); l != nil && !l.indirect && !p.uses("werkzeug") && before(l.pin, "2.3") {
+	// These releases of Flask allow newer libraries than they can use (Flask issues 4455, 4494 and 5279).
+	l := p.library("flask")
+	isOldFlask := l != nil && !l.indirect && before(l.pin, "2.3")
+	if isOldFlask && !p.uses("werkzeug") {
 		limits := []string{"werkzeug<3"}
 		if before(l.pin, "2.0") {
 			limits = []string{"werkzeug<2", "jinja2<3", "itsdangerous<2", "markupsafe<2.1"}
@@ -156,13 +159,14 @@ func (p *project) proposeServices() {
 
 		p.d.Need(driver.service, l.name, l.at)
 
-		// Before 2.1, SQLAlchemy takes psycopg2 for postgresql://, which other libraries understand too.
-		plain := strings.HasSuffix(driver.dialect, "psycopg2") &&
-			alchemy != nil && alchemy.name == "sqlalchemy" && before(alchemy.pin, "2.1")
-		if driver.dialect != "" && alchemy != nil && !plain && !p.uses("django") {
+		// Before 2.1, SQLAlchemy uses psycopg2 for postgresql://, which other libraries understand too.
+		isOldAlchemy := alchemy != nil && alchemy.name == "sqlalchemy" && before(alchemy.pin, "2.1")
+		plainURLWorks := isOldAlchemy && strings.HasSuffix(driver.dialect, "psycopg2")
+		needsDialect := driver.dialect != "" && alchemy != nil && !plainURLWorks
+		if needsDialect && !p.uses("django") {
 			url := driver.dialect + "://{user}:{password}@{host}:{port}/{database}"
 			p.d.Variables[driver.service] = map[string]string{"DATABASE_URL": url}
-		} else if driver.service.IsSQL() && (plain || p.uses("dj-database-url", "django-environ")) {
+		} else if driver.service.IsSQL() && (plainURLWorks || p.uses("dj-database-url", "django-environ")) {
 			p.d.Variables[driver.service] = map[string]string{"DATABASE_URL": "{url}"}
 		}
 	}
@@ -177,7 +181,8 @@ func (p *project) proposeServices() {
 		p.d.Need(detect.RabbitMQ, l.name, l.at)
 	}
 
-	if (p.uses("flask-sqlalchemy") && !p.HasDir("instance")) || len(p.Search(instancePath, ".py")) > 0 {
+	createsInstanceDir := p.uses("flask-sqlalchemy") && !p.HasDir("instance")
+	if createsInstanceDir || len(p.Search(instancePath, ".py")) > 0 {
 		p.d.Data = append(p.d.Data, "instance/") // Flask's manual, "Instance Folders"
 	} else if p.uses("flask-sqlalchemy") {
 		for _, m := range p.Search(relativeDatabase, ".py") {
@@ -197,10 +202,14 @@ var (
 	envPrefix     = regexp.MustCompile(`env_prefix\s*=\s*["'](\w+)`)
 )
 
-// readSettings records the variables that pydantic reads: the fields of a class, in any case, after its env_prefix.
+// readPydanticSettings records the variables that pydantic reads: the fields of a settings class, in any letter case,
+// after its env_prefix.
 func (p *project) readSettings() {
 	for _, class := range p.Search(settingsClass, ".py") {
-		prefix := append(envPrefix.FindStringSubmatch(class.Groups[1]), "", "")[1]
+		prefix := ""
+		if m := envPrefix.FindStringSubmatch(class.Groups[1]); m != nil {
+			prefix = m[1]
+		}
 		for _, field := range settingsField.FindAllStringSubmatch(class.Groups[1], -1) {
 			p.Reads(strings.ToUpper(prefix + field[1]))
 		}

@@ -21,10 +21,11 @@ const (
 type library struct {
 	name   string // normalised
 	extras string
-	// pin is its version if that is fixed, or else the highest one that is allowed; "" if any will do.
+	// pin is the library's version if it is fixed, or else the highest allowed version. It is "" if any version will
+	// do.
 	pin string
 	at  detect.SourceLine
-	// indirect is set if only a lock file has it.
+	// indirect is set if only a lock file lists the library.
 	indirect bool
 }
 
@@ -35,10 +36,10 @@ var (
 	separators  = regexp.MustCompile(`[-_.]+`)
 )
 
-// normal returns the normal form of the name of a library (PEP 503).
+// normalizeName returns the normal form of the name of a library (PEP 503).
 func normal(name string) string { return separators.ReplaceAllString(strings.ToLower(name), "-") }
 
-// declare adds the library of a specifier. It returns false if the text is none.
+// declareLibrary adds the library of a specifier. It returns false if the text is not a specifier.
 func (p *project) declare(specifier string, at detect.SourceLine) bool {
 	m := requirement.FindStringSubmatch(strings.TrimSpace(specifier))
 	if m == nil {
@@ -55,7 +56,7 @@ func (p *project) declare(specifier string, at detect.SourceLine) bool {
 	return true
 }
 
-// lock records the version that a lock file has for a library.
+// recordLockedVersion records the version that a lock file has for a library.
 func (p *project) lock(file, name, version string) {
 	if at := slices.IndexFunc(p.libraries, func(l library) bool { return l.name == normal(name) }); at >= 0 {
 		p.libraries[at].pin = version
@@ -69,7 +70,7 @@ func (p *project) lock(file, name, version string) {
 	}
 }
 
-// library returns the first of some libraries that the project has; nil for none.
+// findLibrary returns the first of the named libraries that the project has, or nil.
 func (p *project) library(names ...string) *library {
 	for _, name := range names {
 		if at := slices.IndexFunc(p.libraries, func(l library) bool { return l.name == name }); at >= 0 {
@@ -79,7 +80,8 @@ func (p *project) library(names ...string) *library {
 	return nil
 }
 
-// direct is library without those that only a lock file has, because that lists the tools of developers too.
+// findDirectLibrary is like findLibrary, but ignores libraries that only a lock file lists, because it lists
+// development tools too.
 func (p *project) direct(names ...string) *library {
 	for _, name := range names {
 		if l := p.library(name); l != nil && !l.indirect {
@@ -122,7 +124,7 @@ func (p *project) readPyproject() (m manifest) {
 	return m
 }
 
-// declareAll adds the libraries of a pyproject.toml.
+// declarePyprojectLibraries adds the libraries of a pyproject.toml.
 func (p *project) declareAll(m manifest) {
 	p.WarnUnlessUTF8(pyproject, "an installer")
 
@@ -137,7 +139,7 @@ func (p *project) declareAll(m manifest) {
 	}
 }
 
-// declareTable adds the libraries of a table of Poetry or Pipenv.
+// declareTableLibraries adds the libraries in a table of Poetry or Pipenv.
 func (p *project) declareTable(file string, table map[string]any) {
 	for _, name := range slices.Sorted(maps.Keys(table)) {
 		value, _ := json.Marshal(table[name]) // it only has to show the extras and the source
@@ -152,13 +154,13 @@ func (p *project) declareTable(file string, table map[string]any) {
 	}
 }
 
-// locked is a library in uv.lock or poetry.lock.
+// lockedPackage is a library in uv.lock or poetry.lock.
 type locked struct {
 	Name, Version string
 	Source        struct{ Editable, Directory, Path, Type, Git string }
 }
 
-// readLock reads uv.lock or poetry.lock, and returns whether it has a library from a folder of the project.
+// readLockFile reads uv.lock or poetry.lock, and reports whether it has a library from a folder of the project.
 func (p *project) readLock(file string) (local bool) {
 	var lock struct{ Package []locked }
 	p.TOML(file, &lock)
@@ -179,13 +181,15 @@ func (p *project) readLock(file string) (local bool) {
 		p.lock(file, l.Name, l.Version)
 		p.installer.git = p.installer.git || l.Source.Git != "" || l.Source.Type == "git"
 		dir := cmp.Or(l.Source.Editable, l.Source.Directory, l.Source.Path)
-		local = local || (dir != "" && dir != ".") || l.Source.Type == "directory" || l.Source.Type == "file"
+		isInSubfolder := dir != "" && dir != "."
+		hasLocalType := l.Source.Type == "directory" || l.Source.Type == "file"
+		local = local || isInSubfolder || hasLocalType
 	}
 
 	return local
 }
 
-// otherSystems are the libraries that pip freeze lists on Windows or macOS, and that Linux cannot install.
+// nonLinuxLibrary matches the libraries that pip freeze lists on Windows or macOS, and that Linux cannot install.
 var otherSystems = regexp.MustCompile(`^(pywin32|pypiwin32|pywinpty|windows-curses|twisted-iocpsupport|python-magic-bin|` +
 	`pyobjc(-.*)?|pkg-resources)$`)
 
@@ -204,7 +208,7 @@ var (
 	inFolder = regexp.MustCompile(`^((-e|--editable|-f|--find-links)[\s=]*)?(\.|file:|[\w-]+/)|^[\w.-]+\.(whl|tar\.gz|zip)$|@ *file:`)
 )
 
-// readRequirements reads a file with those that it includes (pip's manual, "Requirements File Format").
+// readRequirements reads a requirements file and the files that it includes (pip's manual, "Requirements File Format").
 func (p *project) readRequirements(file string, r *requirements) {
 	if slices.Contains(r.files, file) {
 		return
@@ -216,6 +220,8 @@ func (p *project) readRequirements(file string, r *requirements) {
 		at := detect.SourceLine{File: file, Line: n + 1}
 		line = strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(comment.ReplaceAllString(line, "")), `\`))
 		p.installer.git = p.installer.git || strings.Contains(line, "git+")
+		isBareURL := strings.Contains(line, "://") && !strings.Contains(line, " @ ")
+
 		switch m := included.FindStringSubmatch(line); {
 		case m != nil && !strings.Contains(m[2], "://"):
 			other := path.Join(path.Dir(file), m[2])
@@ -236,8 +242,8 @@ func (p *project) readRequirements(file string, r *requirements) {
 		case inFolder.MatchString(line):
 			r.local = true
 
-		case line == "" || line[0] == '-' || line[0] == ';' ||
-			(strings.Contains(line, "://") && !strings.Contains(line, " @ ")):
+		case line == "" || line[0] == '-' || line[0] == ';' || isBareURL:
+			// The line names no library.
 
 		case !p.declare(line, at):
 			p.Fail(at, "%q is no requirement; write NAME or NAME==VERSION", line)

@@ -10,7 +10,8 @@ import (
 	"github.com/roboconf/workbench/editor/detect"
 )
 
-// findProgram sets the command. It looks for Django, the object of another framework, a script, then a usual file.
+// findProgram sets the start command. It looks for Django, the application object of another framework, a script, and
+// finally a file with a usual name.
 func (p *project) findProgram(m manifest) {
 	if p.findDjango() || p.findApplication() {
 		return
@@ -44,15 +45,16 @@ var (
 	listens = regexp.MustCompile(`serve_forever|run_app\(|\.listen\(|start_server\(|websockets\.serve|["']PORT["']`)
 )
 
-// choose returns one of several programs. If the user wrote the command, there is nothing to choose.
+// chooseProgram returns one of several programs. If the user wrote the command, there is nothing to choose.
 func (p *project) choose(names []string) string {
-	if p.Start != "" || (len(p.Processes) > 0 && p.App == "") {
+	usesProcfile := len(p.Processes) > 0 && p.App == ""
+	if p.Start != "" || usesProcfile {
 		return names[0]
 	}
 	return p.ChooseApp(detect.SourceLine{File: p.Manifest}, names)
 }
 
-// scripts returns the commands that a package installs.
+// installedScripts returns the commands that a package installs.
 func (p *project) scripts(m manifest) []string {
 	names := slices.Collect(maps.Keys(m.Project.Scripts))
 	if m.Tool.Poetry != nil {
@@ -68,7 +70,8 @@ var (
 	mainGuard  = regexp.MustCompile(`__name__\s*==\s*["']__main__`)
 )
 
-// mainFiles returns the files that may be the program: the first with a usual name, or else those at the root.
+// mainFiles returns the files that may be the program: the first file with a usual name, or else the scripts at the
+// root.
 func (p *project) mainFiles() (files []string) {
 	for _, dir := range []string{"", "src/", "app/"} {
 		for _, name := range usualNames {
@@ -92,7 +95,7 @@ func (p *project) mainFiles() (files []string) {
 	return files
 }
 
-// frameworks are the classes of applications, with the library that has them, and whether they speak ASGI.
+// frameworks maps application classes to the name of their framework, and whether it speaks ASGI.
 var frameworks = map[string]struct {
 	name string
 	asgi bool
@@ -120,11 +123,12 @@ var (
 	// Discovery").
 	factory    = regexp.MustCompile(`(?m)^def ((?:create|make|get)_app\w*)\((?:\s*\w+[^=,()]*=[^,()]*,?)*\s*\)`)
 	runsItself = regexp.MustCompile(`\.run\(|\bserve\(`)
-	// setsUp matches what a program often does only when it is run as a script.
+	// setupCall matches what a program often does only when it is run as a script.
 	setsUp = regexp.MustCompile(`create_all\(|\b(?:init|setup|create|seed|migrate)\w*\(|socketio\.run\(`)
 )
 
-// findApplication looks for the object of a framework, and serves it.
+// findApplication looks for the application object of a framework, describes how to serve it, and reports whether it
+// found one.
 func (p *project) findApplication() bool {
 	created := p.Search(creation, ".py")
 	if len(created) == 0 {
@@ -142,9 +146,9 @@ func (p *project) findApplication() bool {
 	file, object, _ := strings.Cut(p.choose(targets), ":")
 	dir, module := p.moduleOf(file)
 	script := p.Text(file)
-	if at := mainGuard.FindStringIndex(script); (at != nil && setsUp.MatchString(script[at[1]:]) &&
-		runsItself.MatchString(script[at[1]:])) ||
-		unguardedRun.MatchString(script) {
+	guard := mainGuard.FindStringIndex(script)
+	setsUpAsScript := guard != nil && setsUp.MatchString(script[guard[1]:]) && runsItself.MatchString(script[guard[1]:])
+	if setsUpAsScript || unguardedRun.MatchString(script) {
 		p.d.Start = detect.Line("python %s", file)
 		if p.Start == "" && len(p.Processes) == 0 {
 			p.Note(detect.SourceLine{File: file},
@@ -166,12 +170,13 @@ func (p *project) findApplication() bool {
 
 var unguardedRun = regexp.MustCompile(`(?m)^(app|application)\.run\(`)
 
-// gunicorn returns the line that serves a WSGI application. With PORT, gunicorn binds to 0.0.0.0 (its setting "bind").
-// It has threads, because one idle connection of a browser would block its only worker.
+// gunicornCommand returns the command that serves a WSGI application. With PORT, gunicorn binds to 0.0.0.0 (its setting
+// "bind"). It uses threads, because one idle browser connection would block its only worker.
 func gunicorn(target, dir string) string {
 	return detect.Line("gunicorn %s --threads 4", target) + option("--pythonpath", dir)
 }
 
+// dirOption returns a flag with a folder as its value, or "" for the current folder.
 func option(flag, value string) string {
 	if value == "." {
 		return ""
@@ -179,8 +184,8 @@ func option(flag, value string) string {
 	return detect.Line(" "+flag+" %s", value)
 }
 
-// targets returns the applications as FILE:OBJECT. A file that gets one from elsewhere wins, because it is the one that
-// adds the routes.
+// findAppTargets returns the applications as FILE:OBJECT. A file that gets its application from elsewhere takes
+// precedence, because that file adds the routes.
 func (p *project) targets(created []detect.Match) (targets []string) {
 	rank := func(target string) int {
 		file, _, _ := strings.Cut(target, ":")
@@ -190,9 +195,11 @@ func (p *project) targets(created []detect.Match) (targets []string) {
 
 	for _, m := range p.Search(fromFactory, ".py") {
 		name := strings.TrimSuffix(path.Base(m.At.File), ".py")
-		entry := slices.Contains(usualNames, name) || m.Groups[1] != "" ||
+		callsFactory := m.Groups[1] != ""
+		isEntryFile := slices.Contains(usualNames, name) ||
 			(mainGuard.MatchString(p.Text(m.At.File)) && !strings.Contains(m.At.File, "/"))
-		if entry && (m.Groups[1] != "" || runsItself.MatchString(p.Text(m.At.File)) || strings.HasSuffix(name, "sgi")) {
+		servesImportedApp := runsItself.MatchString(p.Text(m.At.File)) || strings.HasSuffix(name, "sgi")
+		if callsFactory || (isEntryFile && servesImportedApp) {
 			targets = append(targets, m.At.File+":"+m.Groups[1]+m.Groups[2])
 		}
 	}
@@ -213,12 +220,12 @@ func (p *project) targets(created []detect.Match) (targets []string) {
 	return slices.Compact(targets)
 }
 
-// moduleOf returns the name under which a file is imported, and the folder in which that name begins.
+// importNameOf returns the name under which a file is imported, and the folder to which that name is relative.
 func (p *project) moduleOf(file string) (dir, module string) {
 	dir = path.Dir(file)
 	own := regexp.MustCompile(`(?m)^(?:from|import) +(?:\.|` + regexp.QuoteMeta(path.Base(dir)) + `\b)`)
-	if dir != "." && own.MatchString(p.Text(file)) &&
-		!p.Has(dir+"/__init__.py") && !p.Has(dir+"/"+path.Base(dir)+".py") {
+	importsOwnPackage := dir != "." && own.MatchString(p.Text(file))
+	if importsOwnPackage && !p.Has(dir+"/__init__.py") && !p.Has(dir+"/"+path.Base(dir)+".py") {
 		dir = path.Dir(dir) // a package without __init__.py
 	}
 

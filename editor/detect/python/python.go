@@ -39,14 +39,14 @@ type project struct {
 	*detect.Project
 	d       *detect.Description
 	version version
-	// libraries are those that it declares, and then those of its lock file.
+	// libraries lists the libraries that the project declares, followed by the libraries of its lock file.
 	libraries []library
 	installer installer
-	// added are the libraries that it needs and does not declare.
+	// addedLibraries lists the libraries that the project needs and does not declare.
 	added []string
-	// prepare runs when the source is there.
+	// prepareCommands run once the source has been copied.
 	prepare []string
-	// createsTables is set if the release calls tablesScript.
+	// createsTables is set if the release command calls tablesScript.
 	createsTables bool
 }
 
@@ -74,12 +74,13 @@ func describe(files *detect.Project) *detect.Description {
 	return p.d
 }
 
-// compileLibrary makes a start three times faster. The official image has no .pyc files (docker-library/python,
-// Dockerfile of 3.13-slim), and only root can write them. It is the first step, so that all projects share its layer.
+// compileStdlib makes the program start three times faster. The official image has no .pyc files
+// (docker-library/python, Dockerfile of 3.13-slim), and only root can write them. It is the first step, so that all
+// projects share its layer.
 var compileLibrary = detect.Steps(detect.Comment("Without this, each start compiles the standard library again."),
 	detect.Run(`python -c "import compileall, os; compileall.compile_dir(os.path.dirname(os.__file__), quiet=2)"`))
 
-// stages returns one stage, or two if a library is compiled, so that the image has no compiler.
+// buildStages returns one stage, or two if a library must be compiled, so that the image has no compiler.
 func (p *project) stages() []detect.Stage {
 	base := detect.Stage{
 		From:     "python:" + p.version.String() + "-slim",
@@ -116,7 +117,7 @@ func (p *project) stages() []detect.Stage {
 	return []detect.Stage{builder, base}
 }
 
-// installSteps returns the steps that install the libraries, and those that add the source.
+// installSteps returns the steps that install the libraries, and the steps that add the source.
 func (p *project) installSteps() (install, source detect.Step) {
 	i := p.installer
 	lines := slices.Clone(i.lines)

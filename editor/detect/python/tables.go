@@ -12,32 +12,38 @@ import (
 
 var (
 	setupFile = regexp.MustCompile(`^((init|setup|create|build)_?(db|database|tables)|(db|database)_?(init|setup|create))\.py$`)
-	// setupCommand matches a command of Flask with such a name, in its decorator or as the name of its function.
+	// setupCommand matches a Flask command that initialises the database, by the name in its decorator or the name of
+	// its function.
 	setupCommand = regexp.MustCompile(`\.command\((?:["']((?:init|create)[-_]?db)["']|\)\s*(?:@.*\s*)*def ((?:init|create)_?db)\()`)
 	alchemyModel = regexp.MustCompile(`\bdb\.Model\b`)
 )
 
-// findTables sets what creates the tables of an application, which is an object of a file. creator is the file that
-// makes it.
+// findTableSetup sets the command that creates the tables of an application. The application is an object in file, and
+// creator is the file that creates it.
 func (p *project) findTables(file, object, creator string) {
 	app := file
 
-	// Flask finds these itself, and before 1.0 takes no name after a file
+	// Flask finds these objects itself, and before 1.0 it accepts no name after a file.
 	if object != "app" && object != "create_app()" {
 		app += ":" + object
 	}
 
-	switch code := p.Text(file) + p.Text(creator); {
+	code := p.Text(file) + p.Text(creator)
+	callsCreateAll := strings.Contains(code, "create_all(") && !strings.Contains(code, ".command(")
+	createsTablesAtStart := callsCreateAll &&
+		(len(p.Commands()) == 0 || strings.Contains(mainGuard.Split(code, 2)[0], "create_all("))
+
+	switch {
 	case p.uses("flask-migrate") && p.Has("migrations/env.py"):
-		// only that registers it
+		// In such a project, only manage.py registers the extension.
 		if !strings.Contains(code, "Migrate") && strings.Contains(p.Code("manage.py"), "Migrate(app") {
 			app = "manage.py"
 		}
 		p.d.Release = detect.Line("FLASK_APP=%s flask db upgrade", app)
 	case p.uses("alembic") && p.Has("alembic.ini"):
 		p.d.Release = "alembic upgrade head"
-	case strings.Contains(code, "create_all(") && !strings.Contains(code, ".command(") && (len(p.Commands()) == 0 ||
-		strings.Contains(mainGuard.Split(code, 2)[0], "create_all(")), unguardedRun.MatchString(code):
+	case createsTablesAtStart || unguardedRun.MatchString(code):
+		// The program creates its tables itself, or importing it would start its server.
 	case p.uses("flask-sqlalchemy") && len(p.Search(alchemyModel, ".py")) > 0:
 		p.d.Release = detect.Line("python %s %s", tablesScript, app)
 		p.createsTables = true
@@ -55,8 +61,8 @@ func (p *project) findTables(file, object, creator string) {
 
 const tablesScript = "/home/" + detect.AppUser + "/create_tables.py"
 
-// writeTablesScript returns the step that writes that script. Before Flask-SQLAlchemy 3, the extension is a state that
-// has the object as db.
+// writeTablesScript returns the step that writes tablesScript. Before Flask-SQLAlchemy 3, the extension is a state
+// object whose field db holds the database.
 func (p *project) writeTablesScript() detect.Step {
 	return detect.If(p.createsTables && p.Processes[detect.ReleaseProcess] == "",
 		detect.Comment("The project has no migrations. This creates missing tables, and changes no others."),
@@ -70,18 +76,21 @@ func (p *project) writeTablesScript() detect.Step {
 
 var djangoModel = regexp.MustCompile(`(?m)^class \w+\(.*(models\.Model|AbstractUser|AbstractBaseUser)\b`)
 
-// migrateDjango returns the line that migrates a project of Django. It first writes the migrations of the installed
-// applications that have none, because many projects do not commit them. It writes no later ones, which could drop
-// data.
+// djangoMigrateCommand returns the command that migrates a Django project. It first generates the migrations of
+// installed applications that have none, because many projects do not commit them. It generates no later migrations,
+// because they could drop data.
 func (p *project) migrateDjango(manage string, models []detect.Match) string {
 	var apps []string
 	first := ""
 	for _, m := range models {
 		dir := path.Dir(m.At.File)
 		name := path.Base(dir)
-		if path.Base(m.At.File) != "models.py" || slices.Contains(apps, name) ||
-			len(p.Glob(dir+"/migrations/[0-9]*.py")) > 0 ||
-			!identifier.MatchString(name) || strings.Contains(p.Code(dir+"/apps.py"), "label") {
+		if path.Base(m.At.File) != "models.py" || slices.Contains(apps, name) {
+			continue
+		}
+
+		hasMigrations := len(p.Glob(dir+"/migrations/[0-9]*.py")) > 0
+		if hasMigrations || !identifier.MatchString(name) || strings.Contains(p.Code(dir+"/apps.py"), "label") {
 			continue
 		}
 

@@ -9,13 +9,13 @@ import (
 	"strings"
 )
 
-// version is a line of releases, such as 3.13. The tag of the image gives its newest patch.
+// version is a release series, such as 3.13. The tag of the image selects its newest patch.
 type version struct{ major, minor int }
 
 func (v version) String() string { return fmt.Sprintf("%d.%d", v.major, v.minor) }
 
-// Minor versions of Python 3. The usual one has wheels for nearly all libraries. Up to latestAccepted, a version may
-// have been released after this program.
+// Minor versions of Python 3. defaultMinor has wheels for nearly all libraries. Versions up to latestAccepted may have
+// been released after this program.
 const oldest, usual, newest, latestAccepted = 6, 13, 14, 17
 
 var (
@@ -24,7 +24,7 @@ var (
 	declaredVersion = regexp.MustCompile(`^(?i:c?python[-@]?)?(\d+)(?:\.(\d+)(?:\.\d+)?(?:[-+abrt/].*)?)?$`)
 )
 
-// chooseVersion takes the version of a version file, or else the best one that the manifest allows.
+// chooseVersion takes the version from a version file, or else the best version that the manifest allows.
 func (p *project) chooseVersion(m manifest) {
 	text, at := p.Declared([]string{".python-version", "runtime.txt"}, "python")
 	if text == "" && p.installer.name == "Pipenv" {
@@ -43,7 +43,9 @@ func (p *project) chooseVersion(m manifest) {
 		p.version.major, _ = strconv.Atoi(parts[1])
 		p.version.minor, _ = strconv.Atoi(parts[2])
 
-		if v := p.version; v.major == 2 || (v.major == 3 && v.minor < oldest) {
+		v := p.version
+		isTooOld := v.major == 2 || (v.major == 3 && v.minor < oldest)
+		if isTooOld {
 			p.Fail(at, "Python %s is too old to be built; name 3.%d or later", v, oldest)
 		} else if v.major != 3 || v.minor > latestAccepted {
 			p.Fail(at, "Python %s does not exist; name a version from 3.%d to 3.%d", v, oldest, newest)
@@ -71,7 +73,7 @@ func (p *project) chooseInRange(m manifest) {
 
 	preferred, old := p.versionOfPins()
 
-	// Older versions come before newer ones, because they have more wheels.
+	// Older versions come before newer versions, because they have more wheels.
 	var candidates []int
 	for minor := preferred; minor >= oldest; minor-- {
 		candidates = append(candidates, minor)
@@ -88,7 +90,7 @@ func (p *project) chooseInRange(m manifest) {
 		return
 	}
 
-	p.version = (version{3, candidates[at]})
+	p.version = version{3, candidates[at]}
 	if old != nil && p.version.minor < usual {
 		p.Note(old.at,
 			"no version of Python is declared, and %s %s is of the age of %s; to choose, write it into .python-version",
@@ -98,14 +100,14 @@ func (p *project) chooseInRange(m manifest) {
 
 var clause = regexp.MustCompile(`(===|==|~=|!=|<=|>=|<|>|\^|~|=)?\s*(\d+)(?:\.(\d+|\*))?(?:\.(\d+|\*))?`)
 
-// allows reports whether a range of PEP 440 or of Poetry has a release of a minor version of Python 3.
+// rangeAllowsMinor reports whether a PEP 440 or Poetry range allows a release of a minor version of Python 3.
 func allows(allowed string, minor int) bool {
 	const patches = 40
 	for alternative := range strings.SplitSeq(allowed, "||") {
 		clauses := clause.FindAllStringSubmatch(alternative, -1)
 		for patch := range patches {
-			if !slices.ContainsFunc(clauses,
-				func(c []string) bool { return !holds(c[1], c[2:], []int{3, minor, patch}) }) {
+			isViolated := func(c []string) bool { return !holds(c[1], c[2:], []int{3, minor, patch}) }
+			if !slices.ContainsFunc(clauses, isViolated) {
 				return true
 			}
 		}
@@ -114,7 +116,7 @@ func allows(allowed string, minor int) bool {
 	return false
 }
 
-// holds reports whether a release satisfies one clause.
+// satisfiesClause reports whether a release satisfies one clause of a range.
 func holds(operator string, parts []string, release []int) bool {
 	var bound []int
 	for _, part := range parts {
@@ -147,8 +149,8 @@ func holds(operator string, parts []string, release []int) bool {
 	return same(len(bound))
 }
 
-// firstReleases has, for libraries that depend on the version of Python, their first release that installs from a wheel
-// and runs on 3.8, 3.9 and so on up to the usual version (their files and changelogs on PyPI).
+// firstReleases covers the libraries that depend on the Python version. For Python 3.8, 3.9 and so on up to the default
+// version, it lists their first release that installs from a wheel and runs (their files and changelogs on PyPI).
 var firstReleases = map[string]string{
 	"aiohttp":            "0 3.7 3.8 3.8.3 3.9 3.10.5",
 	"asyncpg":            "0 0.21 0.24 0.27 0.29 0.30",
@@ -187,7 +189,8 @@ var firstReleases = map[string]string{
 	"yarl":               "0 1.6.1 1.7 1.8.2 1.9.3 1.10",
 }
 
-// versionOfPins returns the newest minor version on which the pinned libraries work, and the one that limits it.
+// newestMinorForPins returns the newest minor version on which the pinned libraries work, and the library that limits
+// it.
 func (p *project) versionOfPins() (minor int, old *library) {
 	const first = 8
 	minor = usual
@@ -196,7 +199,7 @@ func (p *project) versionOfPins() (minor int, old *library) {
 		if l.name == "pydantic" && !before(l.pin, "2") {
 			releases = strings.Fields("2 2 2 2 2.4 2.8") // it pins pydantic-core
 		} else if l.name == "fastapi" && strings.Contains(l.extras, "all") {
-			releases = strings.Fields("0 0 0.75.2") // before, it demands PyYAML 5
+			releases = strings.Fields("0 0 0.75.2") // earlier releases require PyYAML 5
 		}
 
 		at := slices.IndexFunc(releases, func(release string) bool { return before(l.pin, release) })
@@ -213,11 +216,11 @@ func (p *project) versionOfPins() (minor int, old *library) {
 
 var number = regexp.MustCompile(`\d+`)
 
-// before reports whether a pin is older than a release. A library without a pin is not.
+// isOlderThan reports whether a pin is older than a release. It returns false for an empty pin.
 func before(pin, release string) bool {
 	numbers := func(text string) (list []int) {
 		for _, digits := range number.FindAllString(text, 3) {
-			n, _ := strconv.Atoi(digits) // the largest number for too many digits
+			n, _ := strconv.Atoi(digits) // an overflow yields the largest int
 			list = append(list, n)
 		}
 		return append(list, 0, 0, 0)[:3]

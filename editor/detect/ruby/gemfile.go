@@ -14,11 +14,11 @@ import (
 
 const gemfile, lockfile = "Gemfile", "Gemfile.lock"
 
-// bundle is what the Gemfile and its lock say. The Gemfile is a program, so it is read by patterns.
+// bundle holds the content of the Gemfile and its lock file. The Gemfile is a program, so it is read with patterns.
 type bundle struct {
-	// direct has the gems that the Gemfile names outside of the groups for development.
+	// direct holds the gems that the Gemfile names outside of the development groups.
 	direct map[string]detect.SourceLine
-	// locked has the versions of all gems.
+	// locked holds the versions of all gems.
 	locked map[string]string
 }
 
@@ -33,7 +33,7 @@ func readBundle(p *detect.Project) bundle {
 	p.WarnUnlessUTF8(gemfile, "Bundler")
 
 	b := bundle{map[string]detect.SourceLine{}, map[string]string{}}
-	var end string // the line that ends a group for development
+	var end string // the line that closes the current development group
 	for n, line := range strings.Split(p.Text(gemfile), "\n") {
 		line, _, _ = strings.Cut(line, "#")
 		line = strings.TrimRight(line, " \t")
@@ -62,15 +62,15 @@ func readBundle(p *detect.Project) bundle {
 	return b
 }
 
-// has reports whether one of some gems is installed, also for another one.
+// includesGem reports whether one of the gems is installed, directly or as a dependency of another gem.
 func (b bundle) has(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return b.names(name) || b.locked[name] != "" })
 }
 
-// names reports whether the program itself asks for a gem.
+// declaresGem reports whether the Gemfile itself asks for a gem.
 func (b bundle) names(gem string) bool { return b.direct[gem].File != "" }
 
-// versions are in the order in which a range gets them. 4.1 and 4.2 are expected.
+// versions are in the order in which they are tried for a range. 4.1 and 4.2 are expected releases.
 var versions = []string{"3.4", "4.0", "3.3", "3.2", "3.1", "3.0", "2.7", "2.6", "2.5", "2.4", "2.3", "4.1", "4.2"}
 
 var (
@@ -80,18 +80,19 @@ var (
 	pessimistic = regexp.MustCompile(`~>\s*(\d+\.\d+)\s*(,|$)`)
 )
 
-// chooseVersion returns the tag of Ruby. Bundler refuses any version that the Gemfile does not allow, so that decides,
-// and the other files choose within it.
+// chooseVersion returns the tag of the Ruby image. Bundler refuses any version that the Gemfile does not allow, so the
+// Gemfile decides, and the other files choose within its range.
 func chooseVersion(p *detect.Project) string {
 	text, at := p.Declared([]string{".ruby-version"}, "ruby")
 	if m := lockedRuby.FindStringSubmatch(p.Text(lockfile)); m != nil && (text == "" || text == "latest") {
-		text, at = m[1], p.Find(lockfile, "RUBY VERSION")
+		text = m[1]
+		at = p.Find(lockfile, "RUBY VERSION")
 	}
 
 	text = strings.TrimPrefix(text, "ruby-")
 	preferred := detect.MinorRange(text)
-	if text != "" && text != "latest" &&
-		(preferred == nil || text[0] > '9' || detect.ChooseVersion(versions, preferred) == "") {
+	isSpecific := text != "" && text != "latest"
+	if isSpecific && (preferred == nil || text[0] > '9' || detect.ChooseVersion(versions, preferred) == "") {
 		p.Fail(at, "there is no image of Ruby %s; name a version such as %s", text, versions[0])
 	}
 
@@ -121,7 +122,7 @@ func chooseVersion(p *detect.Project) string {
 	return tag
 }
 
-// libraries has the packages of Debian that a gem needs to be compiled, and to run.
+// nativeLibraries lists the Debian packages that a gem needs to be compiled and to run.
 var libraries = []struct{ gem, build, run string }{
 	{"pg", "libpq-dev", "libpq5"},
 	{"mysql2", "default-libmysqlclient-dev", "libmariadb3"},
@@ -137,7 +138,7 @@ var libraries = []struct{ gem, build, run string }{
 	{"curb", "libcurl4-openssl-dev", "libcurl4"},
 }
 
-// packages returns the packages of Debian for the build, and for the image.
+// debianPackages returns the Debian packages for the build and for the image.
 func (b bundle) packages(p *detect.Project) (build, run []string) {
 	build = []string{"build-essential", "git", "libyaml-dev", "pkg-config"}
 	for _, l := range libraries {
@@ -165,8 +166,8 @@ var (
 	variable = regexp.MustCompile(`(?m)^[^#\n]*\bENV(?:\[|\.fetch\()["'](\w+)`)
 )
 
-// variables returns the step that sets the variables of app.json that the Gemfile reads, because the build and the
-// program must choose the same gems.
+// gemfileVariables returns the step that sets the variables from app.json that the Gemfile reads, because the build and
+// the program must choose the same gems.
 func variables(p *detect.Project) detect.Step {
 	var app struct{ Env map[string]any }                 // a value is a text or an object
 	_ = json.Unmarshal([]byte(p.Code("app.json")), &app) // a file of another form has no variables
@@ -188,12 +189,11 @@ func variables(p *detect.Project) detect.Step {
 	return detect.Env(pairs...)
 }
 
-// install returns the steps that install the gems and copy the source.
+// installSteps returns the steps that install the gems, run beforeSource, and copy the source.
 func install(p *detect.Project, between detect.Step) detect.Step {
 	if !p.Has(lockfile) {
 		p.Note(detect.SourceLine{File: gemfile},
-			"%s is missing, so the gems are not pinned; run bundle install, and commit it",
-			lockfile)
+			"%s is missing, so the gems are not pinned; run bundle install, and commit it", lockfile)
 	}
 
 	text := rubyFile.ReplaceAllString(p.Text(gemfile), "#")

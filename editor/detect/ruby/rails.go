@@ -13,7 +13,7 @@ func isRails(p *detect.Project) bool {
 	return strings.Contains(p.Code(application), "Rails::Application")
 }
 
-// enabled returns the line that sets an option of Rails to true; no line if there is none.
+// findEnabledOption returns the line that sets a Rails option to true, if there is one.
 func enabled(p *detect.Project, option string) (at detect.SourceLine, found bool) {
 	pattern := regexp.MustCompile(`(?m)^[ \t]*config\.` + option + `[ \t]*=[ \t]*true`)
 	for _, name := range []string{production, application} {
@@ -28,8 +28,8 @@ func enabled(p *detect.Project, option string) (at detect.SourceLine, found bool
 	return detect.SourceLine{}, false
 }
 
-// describeRails fills a description, and returns what compiles the assets. Rails is called through Bundler, because
-// bin/rails often lacks its mode.
+// describeRails fills in the description of a Rails project, and returns the steps that compile its assets. Rails is
+// called through Bundler, because bin/rails often is not executable.
 func describeRails(p *detect.Project, b bundle, d *detect.Description) (assets detect.Assets, compile detect.Step) {
 	d.Summary = append(d.Summary, "Rails")
 	d.Start = "bundle exec rails server -b 0.0.0.0 -p $PORT"
@@ -48,9 +48,10 @@ func describeRails(p *detect.Project, b bundle, d *detect.Description) (assets d
 	}
 
 	checkSettings(p, b)
+
 	var precompile string
-	if _, isAPI := enabled(p, "api_only"); !isAPI &&
-		b.has("propshaft", "sprockets-rails", "webpacker", "shakapacker", "vite_rails") {
+	_, isAPI := enabled(p, "api_only")
+	if !isAPI && b.has("propshaft", "sprockets-rails", "webpacker", "shakapacker", "vite_rails") {
 		assets = p.Assets(false)
 		precompile = "SECRET_KEY_BASE=unused bundle exec rake assets:precompile"
 	}

@@ -60,7 +60,7 @@ func describe(p *detect.Project) *detect.Description {
 	return d
 }
 
-// servers has the lines that start config.ru, by their gems.
+// rackServers lists the commands that start config.ru, by their gems.
 var servers = []struct{ gem, line string }{
 	{"puma", "puma -b tcp://0.0.0.0:$PORT"},
 	{"unicorn", "unicorn -p $PORT"},
@@ -74,7 +74,7 @@ var (
 	opensPort      = regexp.MustCompile(`TCPServer|WEBrick|\bPORT\b`)
 )
 
-// findStart sets the command of a project that is not Rails.
+// findStartCommand sets the start command of a project that does not use Rails.
 func findStart(p *detect.Project, b bundle, d *detect.Description) {
 	program := p.First("app.rb", "server.rb", "main.rb", "web.rb", "bot.rb")
 	if all := p.Glob("*.rb"); program == "" && len(all) == 1 {
@@ -130,7 +130,7 @@ const databases = "config/database.yml"
 
 var (
 	adapter = regexp.MustCompile(`(?m)^\s*adapter:.*\b(postg|mysql|trilogy|sqlite)`)
-	// solid matches the further databases of Rails 8.
+	// solidDatabase matches the additional databases of Rails 8.
 	solid = regexp.MustCompile(`(?m)^  (cache|queue|cable):`)
 )
 
@@ -153,7 +153,7 @@ func proposeServices(p *detect.Project, b bundle, d *detect.Description) {
 		}
 	}
 
-	// Active Record and Sequel take the scheme for the name of the gem.
+	// Active Record and Sequel treat the scheme as the name of the gem.
 	mysql := "mysql2"
 	if b.names("trilogy") {
 		mysql = "trilogy"

@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/editor/detect/golang"
 )
 
-// The files that are started if there is no Procfile. Those of browserFiles may also belong to a page.
+// The files that are started if there is no Procfile. The files in browserFiles may also belong to a page.
 var (
 	programFiles = []string{
 		"start.sh", "run.sh", "server.sh", "server.js", "server.mjs", "server.rb", "app.rb", "main.rb", "main.go",
@@ -34,7 +34,7 @@ var Language = detect.Language{
 // JavaScript recognises the files that are programs only if there is no page. It comes after static pages.
 var JavaScript = detect.Language{Name: "script", Manifests: browserFiles, Weak: true, Describe: describe}
 
-// interpreter runs the files with some extensions.
+// interpreter describes a program that runs the files with certain extensions.
 type interpreter struct {
 	name, image string
 	// programs and extensions are separated by spaces. The first program starts a file.
@@ -49,7 +49,7 @@ var interpreters = []interpreter{
 	{"Java 21", "eclipse-temurin:21-jdk", "java", ".java", "openjdk-17-jdk-headless"},
 }
 
-// tools are programs that scripts often call, and that are packages of Debian with the same name.
+// debianTools are programs that scripts often call, and that have Debian packages of the same name.
 var tools = []string{"busybox", "curl", "git", "jq", "make", "perl", "socat", "sqlite3", "wget", "zsh"}
 
 var (
@@ -69,7 +69,8 @@ func describe(p *detect.Project) *detect.Description {
 
 	d := &detect.Description{}
 	if !p.HasProcess() && file != "" {
-		d.Start, d.Worker = startOf(p, file), len(p.Search(opensPort)) == 0 && !opensPort.MatchString(p.Code(file))
+		d.Start = startOf(p, file)
+		d.Worker = len(p.Search(opensPort)) == 0 && !opensPort.MatchString(p.Code(file))
 	}
 
 	words, scripts := calledBy(p, append(p.Commands(), d.Start))
@@ -119,7 +120,7 @@ func (i interpreter) isAmong(words []string) bool {
 	})
 }
 
-// startOf returns the line that runs a file.
+// startCommand returns the command that runs a file.
 func startOf(p *detect.Project, file string) string {
 	for _, i := range interpreters {
 		if slices.Contains(strings.Fields(i.extensions), path.Ext(file)) {
@@ -129,7 +130,7 @@ func startOf(p *detect.Project, file string) string {
 	return detect.Line("%s %s", cmp.Or(p.Interpreter(file), "bash"), file)
 }
 
-// calledBy returns the words of some commands and of the shell scripts that they name, and the scripts among
+// collectCalls returns the words of the command lines and of the shell scripts that they name, and the scripts among
 // these words.
 func calledBy(p *detect.Project, lines []string) (words, scripts []string) {
 	for n := 0; n < len(lines); n++ {
@@ -161,7 +162,7 @@ var (
 	gemImport = regexp.MustCompile(`(?m)^require[ (]+["'](sinatra|webrick|rack|roda|puma|pg|redis|sequel|sqlite3)[/"']`)
 )
 
-// checkImports warns of libraries that nothing installs.
+// checkImports warns about libraries that nothing installs.
 func checkImports(p *detect.Project) {
 	if p.Has("Aptfile") || p.HasDir("node_modules") {
 		return

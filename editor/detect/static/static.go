@@ -22,7 +22,7 @@ const (
 	configFile = home + "/nginx.conf"
 )
 
-// indexes are the usual places of a start page. docs/ is last, because it is the site only if nothing else is.
+// indexFiles are the usual places of a start page. docs/ is last, because it is the site only if nothing else is.
 var indexes = []string{
 	"index.html", "index.htm", "public/index.html", "dist/index.html", "build/index.html", "_site/index.html",
 	"site/index.html", "www/index.html", "public_html/index.html", "html/index.html", "static/index.html",
@@ -39,7 +39,7 @@ var Language = detect.Language{
 	},
 }
 
-// Folder returns the folder of a project that has its pages; "" for none.
+// Folder returns the folder that contains the pages of a project, or "" if there is none.
 func Folder(p *detect.Project) string {
 	switch root, at := Root(p); {
 	case root == "." || p.HasDir(root):
@@ -55,7 +55,7 @@ func Folder(p *detect.Project) string {
 	return ""
 }
 
-// Root returns the folder that the Staticfile names; "" for none.
+// Root returns the folder that the Staticfile names, or "" if it names none.
 func Root(p *detect.Project) (string, detect.SourceLine) {
 	root, at := setting(p, "root")
 	if root == "" {
@@ -70,7 +70,7 @@ func Root(p *detect.Project) (string, detect.SourceLine) {
 	return root, at
 }
 
-// setting returns a value of the Staticfile; "" for none.
+// readSetting returns a value from the Staticfile, or "" if it is not set.
 func setting(p *detect.Project, key string) (string, detect.SourceLine) {
 	for n, line := range strings.Split(p.Text(staticfile), "\n") {
 		if value, found := strings.CutPrefix(line, key+":"); found {
@@ -83,23 +83,24 @@ func setting(p *detect.Project, key string) (string, detect.SourceLine) {
 
 // Site is a folder of pages.
 type Site struct {
-	// Dir is the folder, from the root of the project.
+	// Dir is the folder, relative to the root of the project.
 	Dir string
-	// Build is the stage that makes the folder, with the project in detect.AppDir; nil if the project has the folder.
+	// Build is the stage that generates the folder, with the project in detect.AppDir. It is nil if the project
+	// contains the folder.
 	Build *detect.Stage
-	// SinglePage is set if index.html answers for unknown paths. A Staticfile can say otherwise.
+	// SinglePage is set if index.html is served for unknown paths. A Staticfile can override it.
 	SinglePage bool
 	// Base is the path below which the pages expect to be, such as /shop.
 	Base string
 }
 
-// Describe returns the description of a project that is this site.
+// Describe returns the description of a project that consists of this site.
 func (s Site) Describe(p *detect.Project) *detect.Description {
 	d := &detect.Description{
 		Summary: []string{"static pages", "nginx"},
 		// nginx reads no variables in its settings.
 		Start: `sed "s/@PORT@/$PORT/" ` + configFile + " >/tmp/nginx.conf && exec nginx -e stderr -c /tmp/nginx.conf",
-		// No other form of a program has a server for the pages.
+		// Only an image provides a server for the pages.
 		Installs: true,
 	}
 
@@ -122,7 +123,7 @@ func (s Site) Describe(p *detect.Project) *detect.Description {
 
 var plainPath = regexp.MustCompile(`^(/[\w-][\w.-]*)+$`)
 
-// config returns the settings of nginx. They need no root, because nginx writes only below /tmp.
+// nginxConfig returns the lines of nginx.conf. They need no root privileges, because nginx writes only below /tmp.
 func (s Site) config(p *detect.Project) []string {
 	lines := []string{
 		"daemon off; pid /tmp/nginx.pid; error_log stderr; events {}",
