@@ -33,10 +33,10 @@ func (p *Project) HasProcess() bool {
 // Code is like Text, but for a file that the build may not need. It returns "" for a large or binary file, and never
 // fails the project.
 func (p *Project) Code(name string) string {
-	if info, err := fs.Stat(p.fsys, name); err != nil || info.Size() > largestSearched {
+	if info, err := fs.Stat(p.fsys, name); err != nil || info.Size() > maxFileSize {
 		return ""
 	}
-	text, _ := p.read(name)
+	text, _ := p.readText(name)
 	return text
 }
 
@@ -81,7 +81,8 @@ func (d *Description) NeedOneDatabase(n Need, embedded bool) {
 // noteAlternatives adds a finding for each database that NeedOneDatabase left out, and that nothing else proposed.
 func (p *Project) noteAlternatives(d *Description) {
 	for _, n := range d.alternatives {
-		if p.Needs == nil && !slices.ContainsFunc(d.Needs, func(have Need) bool { return have.Service == n.Service }) {
+		if p.Needs == nil &&
+			!slices.ContainsFunc(d.Needs, func(other Need) bool { return other.Service == n.Service }) {
 			p.Note(n.At, "%s is taken for an alternative to another database; to use it: roboconf init --needs %s",
 				n.Driver, n.Service)
 		}

@@ -17,18 +17,18 @@ var databaseFile = regexp.MustCompile("(?m)(?:[\"'`]|:///|sqlite:|file:|database
 	"(?:\\./)?(/?(?:\\.\\./)*[\\w-][\\w./-]*\\.(?:db|sqlite3?))(?:[\"'`?]|$)")
 
 // relativeToFile matches a line whose path is relative to the folder of its source file, not to the program's folder.
-var besideFile = regexp.MustCompile(`(?i)__dirname|__file__|__dir__|basedir|root_path|import\.meta`)
+var relativeToFile = regexp.MustCompile(`(?i)__dirname|__file__|__dir__|basedir|root_path|import\.meta`)
 
 var (
-	baseVariable = regexp.MustCompile(`(?i)\bbase_?(dir|path)\b`)
-	constant     = regexp.MustCompile(`^(?:const )?(\w+) *= *["'][\w.-]+\.\w+["'];?$`)
+	baseVariable     = regexp.MustCompile(`(?i)\bbase_?(dir|path)\b`)
+	fileNameConstant = regexp.MustCompile(`^(?:const )?(\w+) *= *["'][\w.-]+\.\w+["'];?$`)
 )
 
 // lineWithBaseDir returns a source line, followed by the definition of its base folder if that is a variable in the
 // same file.
-func (p *Project) baseLine(at SourceLine) string {
+func (p *Project) lineWithBaseDir(at SourceLine) string {
 	line := p.LineAt(at)
-	if m := constant.FindStringSubmatch(line); m != nil { // another line may join it to a folder
+	if m := fileNameConstant.FindStringSubmatch(line); m != nil { // another line may join it to a folder
 		line += regexp.MustCompile(`.*(?:join\w*\(|resolve\(| / ).*\b` + m[1] + `\b.*`).FindString(p.Code(at.File))
 	}
 
@@ -40,11 +40,11 @@ func (p *Project) baseLine(at SourceLine) string {
 }
 
 // isInParentDir reports whether a file is directly in the parent folder of the project, which is the root of the image.
-func isAbove(name string) bool { return path.Dir(name) == ".." }
+func isInParentDir(name string) bool { return path.Dir(name) == ".." }
 
 // baseDirOf returns the folder to which the path in a source line is relative. Each dirname and parent goes up one
 // level.
-func baseOf(file, line string) string {
+func baseDirOf(file, line string) string {
 	ups := strings.Count(line, "dirname(") + strings.Count(line, ".parent")
 	if strings.Contains(line, "__file__") || strings.Contains(line, "import.meta.url") {
 		ups-- // the first one leads to the folder of the file
@@ -55,20 +55,20 @@ func baseOf(file, line string) string {
 // findData adds the files and folders in which the code keeps data to d.Data, because a new image would lose them.
 func (p *Project) findData(d *Description) {
 	add := func(at SourceLine, name string) {
-		folder := name[len(strings.TrimSuffix(name, "/")):]
+		trailingSlash := name[len(strings.TrimSuffix(name, "/")):]
 		name = strings.TrimPrefix(name, "/")
-		if besideFile.MatchString(p.baseLine(at)) {
-			name = path.Join(baseOf(at.File, p.baseLine(at)), name)
+		if relativeToFile.MatchString(p.lineWithBaseDir(at)) {
+			name = path.Join(baseDirOf(at.File, p.lineWithBaseDir(at)), name)
 		}
 
-		name = path.Clean(name) + folder
-		known := func(have string) bool {
-			isInsideOther := strings.HasSuffix(have, "/") && strings.HasPrefix(name, have)
-			return path.Base(have) == path.Base(name) || isInsideOther
+		name = path.Clean(name) + trailingSlash
+		covers := func(other string) bool {
+			isInsideOther := strings.HasSuffix(other, "/") && strings.HasPrefix(name, other)
+			return path.Base(other) == path.Base(name) || isInsideOther
 		}
-		isFileAbove := isAbove(name) && folder == ""
+		isFileAbove := isInParentDir(name) && trailingSlash == ""
 		canBeKept := filepath.IsLocal(name) || isFileAbove
-		if canBeKept && !slices.ContainsFunc(d.Data, known) {
+		if canBeKept && !slices.ContainsFunc(d.Data, covers) {
 			d.Data = append(d.Data, name)
 		}
 	}
@@ -78,7 +78,7 @@ func (p *Project) findData(d *Description) {
 		looksLikeNewFolder := !p.Has(name) && path.Ext(name) == ""
 		if !filepath.IsLocal(name) || name == "." {
 			p.Fail(SourceLine{File: "--keep " + name}, "name a file or a folder inside the project")
-		} else if p.hasCode(name) {
+		} else if p.dirHasCode(name) {
 			p.Fail(SourceLine{File: "--keep " + name},
 				"a volume would hide the changes of its source files; name the files with data")
 		} else if p.HasDir(name) || looksLikeNewFolder {
@@ -90,15 +90,15 @@ func (p *Project) findData(d *Description) {
 		}
 	}
 
-	if p.codeHas("upload") {
+	if p.codeContains("upload") {
 		for _, m := range p.Search(uploadFolder) {
-			if dir := joined(m.Groups[1]); !p.hasCode(dir) && !route.MatchString(p.LineAt(m.At)) {
+			if dir := joinQuotedParts(m.Groups[1]); !p.dirHasCode(dir) && !notADiskFolder.MatchString(p.LineAt(m.At)) {
 				add(m.At, dir+"/")
 			}
 		}
 	}
 
-	if p.codeHas("sqlite") {
+	if p.codeContains("sqlite") {
 		for _, m := range p.Search(databaseFile) {
 			if !strings.HasPrefix(m.Groups[1], "django.") { // the name of Django's database backend
 				add(m.At, m.Groups[1])
@@ -107,14 +107,14 @@ func (p *Project) findData(d *Description) {
 	}
 
 	for _, name := range p.codeFiles() {
-		if at, file := p.writtenFile(name); file != "" {
+		if at, file := p.findWrittenFile(name); file != "" {
 			add(at, file)
 		}
 	}
 }
 
 // codeContains reports whether the code contains a word, ignoring case.
-func (p *Project) codeHas(word string) bool {
+func (p *Project) codeContains(word string) bool {
 	return slices.ContainsFunc(p.codeFiles(), func(name string) bool {
 		return strings.Contains(strings.ToLower(p.Code(name)), word)
 	})
@@ -122,7 +122,7 @@ func (p *Project) codeHas(word string) bool {
 
 // dirHasCode reports whether a folder whose path ends with dir contains source files. A volume would hide changes to
 // them.
-func (p *Project) hasCode(dir string) bool {
+func (p *Project) dirHasCode(dir string) bool {
 	dir = "/" + strings.TrimLeft(dir, "./") + "/"
 	return slices.ContainsFunc(p.Files, func(name string) bool {
 		return strings.Contains("/"+name, dir) && codeFile.MatchString(path.Base(name))
@@ -130,41 +130,42 @@ func (p *Project) hasCode(dir string) bool {
 }
 
 // leadingPathParts matches the parts of a path before the last one, as they are passed to a function that joins them.
-const parts = `(?:["'][\w./-]+["']\s*[,/]\s*)*`
+const leadingPathParts = `(?:["'][\w./-]+["']\s*[,/]\s*)*`
 
 var (
-	uploadFolder = regexp.MustCompile(`(` + parts + `["'](?:[\w./-]*/)?uploads?/?["'])`)
+	uploadFolder = regexp.MustCompile(`(` + leadingPathParts + `["'](?:[\w./-]*/)?uploads?/?["'])`)
 	// notADiskFolder matches a line in which an upload name does not refer to a folder on disk, such as a route.
-	route = regexp.MustCompile(`[(=]\s*["']/[\w/-]*uploads?/?["']|["']upload["']|` +
+	notADiskFolder = regexp.MustCompile(`[(=]\s*["']/[\w/-]*uploads?/?["']|["']upload["']|` +
 		`upload_to|url_for|render\(|^\s*path\(|(?i:route|prefix|bucket|collection|table)`)
 	// writeCall matches the calls that write a whole file. One of its groups is the first argument.
-	writes = regexp.MustCompile(`(?:[wW]riteFile|appendFile|writeJson)\w*\(\s*([^,(\n]+(?:\([^)\n]*\))?),|` +
+	writeCall = regexp.MustCompile(`(?:[wW]riteFile|appendFile|writeJson)\w*\(\s*([^,(\n]+(?:\([^)\n]*\))?),|` +
 		`\bopen\(\s*([^,\n]+),\s*(?:mode=)?["'][wa]|\b(?:FileSync|JSONFile\w*|TinyDB)\(\s*([^,)\n]+)`)
-	dataFile = regexp.MustCompile(parts + `["'][\w./-]+\.(?:jsonl?|csv|pkl|pickle)["']`)
+	dataFile = regexp.MustCompile(leadingPathParts + `["'][\w./-]+\.(?:jsonl?|csv|pkl|pickle)["']`)
 	// toolingFile matches the files that only developers run.
-	tooling = regexp.MustCompile(`(?i)script|tool|build|seed|setup|generate|gulp|\.config\.`)
-	word    = regexp.MustCompile(`^\w+$`)
-	notPath = regexp.MustCompile(`["']\s*[,/]\s*["']`)
+	toolingFile   = regexp.MustCompile(`(?i)script|tool|build|seed|setup|generate|gulp|\.config\.`)
+	singleWord    = regexp.MustCompile(`^\w+$`)
+	partSeparator = regexp.MustCompile(`["']\s*[,/]\s*["']`)
 )
 
 // joinQuotedParts joins a list of quoted parts into one path.
-func joined(quoted string) string {
-	return path.Clean(strings.Trim(notPath.ReplaceAllString(quoted, "/"), `"'`))
+func joinQuotedParts(quoted string) string {
+	return path.Clean(strings.Trim(partSeparator.ReplaceAllString(quoted, "/"), `"'`))
 }
 
 // findWrittenFile returns the first JSON, CSV or pickle file that a source file writes, named directly or by a
 // constant. It returns "" if there is none.
-func (p *Project) writtenFile(source string) (SourceLine, string) {
+func (p *Project) findWrittenFile(source string) (SourceLine, string) {
 	text := p.Code(source)
 	isMentioned := func(ext string) bool { return strings.Contains(text, ext) }
-	if tooling.MatchString(source) || !slices.ContainsFunc([]string{".json", ".csv", ".pkl", ".pickle"}, isMentioned) {
+	if toolingFile.MatchString(source) ||
+		!slices.ContainsFunc([]string{".json", ".csv", ".pkl", ".pickle"}, isMentioned) {
 		return SourceLine{}, ""
 	}
 
-	for _, call := range writes.FindAllStringSubmatchIndex(text, -1) {
+	for _, call := range writeCall.FindAllStringSubmatchIndex(text, -1) {
 		argument := text[max(call[2], call[4], call[6]):max(call[3], call[5], call[7])]
 		offset := call[0]
-		if word.MatchString(argument) {
+		if singleWord.MatchString(argument) {
 			if set := regexp.MustCompile(`\b` + argument + `\s*=.*`).FindStringIndex(text); set != nil {
 				argument = text[set[0]:set[1]]
 				offset = set[0]
@@ -172,7 +173,7 @@ func (p *Project) writtenFile(source string) (SourceLine, string) {
 		}
 
 		if name := dataFile.FindString(argument); name != "" && !strings.Contains(name, "package") {
-			return placeOf(source, text, offset), joined(name)
+			return lineAtOffset(source, text, offset), joinQuotedParts(name)
 		}
 	}
 
@@ -193,16 +194,16 @@ func (d *Description) splitData() (files, folders []string) {
 
 // dataSteps returns the steps that create the folders of Data for the program's user, and replace each file of Data by
 // a link into DataDir.
-func (d *Description) keepData() Step {
+func (d *Description) dataSteps() Step {
 	files, folders := d.splitData()
 	var lines, links []string
 	for _, name := range files {
-		if isAbove(name) {
+		if isInParentDir(name) {
 			links = append(links, Line("ln -s %s /", path.Join(DataDir, path.Base(name))))
 		}
 	}
 
-	files = slices.DeleteFunc(files, isAbove)
+	files = slices.DeleteFunc(files, isInParentDir)
 
 	if links != nil {
 		lines = append(lines, "mkdir -p "+DataDir)

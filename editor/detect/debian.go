@@ -10,13 +10,13 @@ import (
 
 // bookwormImage matches the images of Debian 12, and the images of language versions that are not newer than the
 // versions in Debian 12.
-var ofBookworm = regexp.MustCompile(`bookworm|^(python:(2|3\.(\d|1[01]))|node:(\d|1[0-8])|ruby:(2|3\.[01])|` +
+var bookwormImage = regexp.MustCompile(`bookworm|^(python:(2|3\.(\d|1[01]))|node:(\d|1[0-8])|ruby:(2|3\.[01])|` +
 	`php:(7|8\.[0-2])|eclipse-temurin:(\d|1[0-7]))\b`)
 
 // fallbackRelease returns the Debian release for the fallbacks of all stages. They share one release, because one stage
 // runs what another has built.
 func fallbackRelease(wanted debian.Release, stages []Stage) debian.Release {
-	if slices.ContainsFunc(stages, func(s Stage) bool { return ofBookworm.MatchString(s.From) }) {
+	if slices.ContainsFunc(stages, func(s Stage) bool { return bookwormImage.MatchString(s.From) }) {
 		return debian.Bookworm
 	}
 	return wanted
@@ -31,11 +31,11 @@ func fallbackComment(r debian.Release, packages []string) string {
 	return strings.TrimSpace("# fallback on " + r.String() + ": " + strings.ReplaceAll(list, "openjdk-17-", "default-"))
 }
 
-var fallbackOn = regexp.MustCompile(`(?m)^# fallback on Debian (\d+):`)
+var fallbackReleaseComment = regexp.MustCompile(`(?m)^# fallback on Debian (\d+):`)
 
 // DebianOf returns the value of Choices.Debian with which a Dockerfile was generated.
 func DebianOf(dockerfile string) debian.Release {
-	if found := fallbackOn.FindStringSubmatch(dockerfile); found != nil {
+	if found := fallbackReleaseComment.FindStringSubmatch(dockerfile); found != nil {
 		return debian.Numbered(found[1])
 	}
 	return debian.Bookworm

@@ -16,7 +16,7 @@ func TestOldLanguagesFallBackOnDebian12(t *testing.T) {
 		},
 	} {
 		for _, from := range images {
-			text, err := dockerfileOf("", debian.Trixie, []Stage{{From: from, Fallback: []string{}}})
+			text, err := renderDockerfile("", debian.Trixie, []Stage{{From: from, Fallback: []string{}}})
 			if err != nil || DebianOf(text) != want {
 				t.Errorf("want %s: %v\n%s", want, err, text)
 			}

@@ -71,9 +71,9 @@ type Description struct {
 	// a volume.
 	Data []string
 
-	alternatives   []Need
-	debian         debian.Release
-	earlierVolumes map[string]string // see Choices.Volumes
+	alternatives    []Need
+	debian          debian.Release
+	existingVolumes map[string]string // see Choices.Volumes
 }
 
 // DefaultPort is the port of a program whose language has no usual one.
@@ -118,7 +118,7 @@ func (e *NoStartError) Words() i18n.Text {
 
 // Describe returns the description of a project, made by the first language that matches it.
 func Describe(languages []Language, p *Project) (*Description, error) {
-	l, err := p.choose(languages)
+	l, err := p.chooseLanguage(languages)
 	if err != nil {
 		return nil, err
 	}
@@ -145,12 +145,12 @@ func Describe(languages []Language, p *Project) (*Description, error) {
 	p.readAptfile(d)
 	p.provideDotenv(d)
 	p.findData(d)
-	d.earlierVolumes = p.Choices.Volumes
+	d.existingVolumes = p.Choices.Volumes
 	p.warnOfSharedVolumes(d)
 
 	hasDriver := d.needsSQL()
-	p.settleNeeds(d)
-	p.settleRelease(d, hasDriver)
+	p.finalizeNeeds(d)
+	p.finalizeRelease(d, hasDriver)
 
 	if p.err == nil {
 		_, p.err = d.Dockerfile()
@@ -163,11 +163,11 @@ func Describe(languages []Language, p *Project) (*Description, error) {
 // decides how the project is built, so nothing is an error or a finding.
 func Services(languages []Language, p *Project) *Description {
 	d := &Description{}
-	if l, err := p.choose(languages); err == nil {
-		if whole := l.Describe(p); whole != nil {
-			d.Needs = whole.Needs
-			d.Variables = whole.Variables
-			d.LegacyMongoDB = whole.LegacyMongoDB
+	if l, err := p.chooseLanguage(languages); err == nil {
+		if full := l.Describe(p); full != nil {
+			d.Needs = full.Needs
+			d.Variables = full.Variables
+			d.LegacyMongoDB = full.LegacyMongoDB
 		}
 	}
 
@@ -175,7 +175,7 @@ func Services(languages []Language, p *Project) *Description {
 	p.Findings = nil
 	p.Apps = nil
 	d.Env = nil
-	p.settleNeeds(d)
+	p.finalizeNeeds(d)
 
 	return d
 }
@@ -199,7 +199,7 @@ func (p *Project) hasWorkers() bool {
 }
 
 // chooseLanguage returns the language of a project, and sets p.Manifest.
-func (p *Project) choose(languages []Language) (Language, error) {
+func (p *Project) chooseLanguage(languages []Language) (Language, error) {
 	type match struct {
 		Language
 		manifest string
@@ -231,20 +231,20 @@ func (p *Project) choose(languages []Language) (Language, error) {
 	}
 
 	words := strings.Fields(cmp.Or(p.Start, p.Processes[WebProcess], p.Text(procfile)))
-	at := max(0, slices.IndexFunc(found, func(m match) bool {
+	index := max(0, slices.IndexFunc(found, func(m match) bool {
 		return slices.ContainsFunc(words, func(word string) bool {
 			return slices.Contains(m.Programs, path.Base(word))
 		})
 	}))
 
-	p.Manifest = found[at].manifest
+	p.Manifest = found[index].manifest
 
 	for _, other := range found {
-		if other.Name != found[at].Name && !other.Weak {
+		if other.Name != found[index].Name && !other.Weak {
 			p.Note(SourceLine{File: other.manifest}, "it is not built, because this is taken for a %s project; "+
-				"if it is %s: roboconf init --from %s", found[at].Name, other.Name, other.manifest)
+				"if it is %s: roboconf init --from %s", found[index].Name, other.Name, other.manifest)
 		}
 	}
 
-	return found[at].Language, nil
+	return found[index].Language, nil
 }

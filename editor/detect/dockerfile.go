@@ -130,7 +130,7 @@ func AsBuilder() Step { return Steps(Run(Line("useradd %s", AppUser)), Workdir(A
 func StopSignal(name string) Step { return instruction("STOPSIGNAL %s", name) }
 
 // Workdir changes the folder of the following steps, and of the program.
-func Workdir(dir string) Step { return instruction("WORKDIR %s", quoted(dir)) }
+func Workdir(dir string) Step { return instruction("WORKDIR %s", quoteWord(dir)) }
 
 // Comment explains the next step.
 func Comment(text string) Step { return instruction("# %s", text) }
@@ -139,20 +139,20 @@ func Comment(text string) Step { return instruction("# %s", text) }
 func Env(pairs ...string) Step {
 	line := "ENV"
 	for pair := range slices.Chunk(pairs, 2) {
-		line += " " + pair[0] + "=" + quoted(pair[1])
+		line += " " + pair[0] + "=" + quoteWord(pair[1])
 	}
 	return If(len(pairs) > 0, instruction("%s", line))
 }
 
 // Path prepends folders to PATH.
 func Path(dirs ...string) Step {
-	return instruction("ENV PATH=%s:$PATH", quoted(strings.Join(dirs, ":")))
+	return instruction("ENV PATH=%s:$PATH", quoteWord(strings.Join(dirs, ":")))
 }
 
 var plainWord = regexp.MustCompile(`^[\w./@+][\w./@+:,=-]*$`)
 
 // quoteWord quotes a text as one word of ENV or WORKDIR (Dockerfile reference, "Environment replacement").
-func quoted(text string) string {
+func quoteWord(text string) string {
 	if plainWord.MatchString(text) {
 		return text
 	}
@@ -163,7 +163,7 @@ func quoted(text string) string {
 func Copy(paths ...string) Step { return CopyFrom("", paths...) }
 
 // wildcardEscaper escapes the characters that COPY treats as a pattern (Dockerfile reference, "Pattern matching").
-var wildcards = strings.NewReplacer("[", "[[]", "*", "[*]", "?", "[?]")
+var wildcardEscaper = strings.NewReplacer("[", "[[]", "*", "[*]", "?", "[?]")
 
 // CopyFrom is like Copy, but copies from an earlier stage.
 func CopyFrom(stage string, paths ...string) Step {
@@ -178,18 +178,18 @@ func CopyFrom(stage string, paths ...string) Step {
 		paths = slices.Clone(paths)
 		for n, name := range paths {
 			if n < len(paths)-1 {
-				name = wildcards.Replace(name)
+				name = wildcardEscaper.Replace(name)
 			}
 			paths[n] = strings.NewReplacer(`\`, `\\`, `"`, `\"`, `'`, `\'`, `$`, `\$`).Replace(name)
 		}
-		words = array(paths)
+		words = jsonArray(paths)
 	}
 
 	return If(len(paths) > 1, instruction("COPY %s %s", flags, words))
 }
 
 // jsonArray formats words as a JSON array.
-func array(words []string) string {
+func jsonArray(words []string) string {
 	items := make([]string, len(words))
 	for n, word := range words {
 		var item strings.Builder
@@ -203,20 +203,20 @@ func array(words []string) string {
 }
 
 // compoundCommand matches a line that exec cannot run, because it has several commands or starts with an assignment.
-var compound = regexp.MustCompile("[&|;()`\n]|^\\w+=|^(exec|cd|if|for|while|source|\\.) ")
+var compoundCommand = regexp.MustCompile("[&|;()`\n]|^\\w+=|^(exec|cd|if|for|while|source|\\.) ")
 
-var inQuotes = regexp.MustCompile(`\\.|'[^']*'|"(?:[^"\\]|\\.)*"`)
+var quotedText = regexp.MustCompile(`\\.|'[^']*'|"(?:[^"\\]|\\.)*"`)
 
 // Command returns the words that run a command line. A single command replaces its shell, so that it receives the stop
 // signal.
 func Command(line string) []string {
 	words := strings.Fields(line)
 	needsQuoting := slices.ContainsFunc(words, func(word string) bool { return shellword.Join(word) != word })
-	if !needsQuoting && !compound.MatchString(line) {
+	if !needsQuoting && !compoundCommand.MatchString(line) {
 		return words
 	}
 
-	if !compound.MatchString(inQuotes.ReplaceAllString(line, "''")) {
+	if !compoundCommand.MatchString(quotedText.ReplaceAllString(line, "''")) {
 		line = "exec " + line
 	}
 
@@ -225,16 +225,16 @@ func Command(line string) []string {
 
 // Dockerfile returns the text of the Dockerfile.
 func (d *Description) Dockerfile() (string, error) {
-	return dockerfileOf(strings.Join(d.Summary, ", "), d.debian, d.Stages,
-		d.keepData(),
+	return renderDockerfile(strings.Join(d.Summary, ", "), d.debian, d.Stages,
+		d.dataSteps(),
 		instruction("LABEL %s=true", image.LabelKeepFiles),
 		If(!d.Worker, instruction("ENV PORT=%d", d.Port), instruction("EXPOSE %d", d.Port)),
-		If(d.Start != "", instruction("CMD %s", array(Command(d.Start)))),
+		If(d.Start != "", instruction("CMD %s", jsonArray(Command(d.Start)))),
 	)
 }
 
 // renderDockerfile returns the text of a Dockerfile with the given stages, followed by the steps in last.
-func dockerfileOf(title string, r debian.Release, stages []Stage, last ...Step) (string, error) {
+func renderDockerfile(title string, r debian.Release, stages []Stage, last ...Step) (string, error) {
 	lines := []string{"# " + title + ". Written by roboconf, which keeps your edits."}
 	r = fallbackRelease(r, stages)
 	for _, s := range stages {

@@ -46,26 +46,26 @@ var (
 	hasDefault = regexp.MustCompile(`(?i)(env\w*|config\w*|get\w*|fetch)\W+\w+\W*,|` +
 		`\|\||\?\?|\bor\b|default["']?\s*=|\$\{\w+:|^\s*(#|//|\*)`)
 	// computedValue matches a value that the program builds at run time.
-	computed = regexp.MustCompile("[\"'`{}$]|%[sv(]")
+	computedValue = regexp.MustCompile("[\"'`{}$]|%[sv(]")
 )
 
 // findLocalServers records the services that the code looks for on its own machine, without a variable for their URL.
 func (p *Project) findLocalServers(d *Description) {
 	for n, need := range d.Needs {
-		if before, known := p.Local[need.Service]; known {
-			d.Needs[n].Local = &before
+		if previous, known := p.Local[need.Service]; known {
+			d.Needs[n].Local = &previous
 			continue
 		}
 
 		var l *Local
 		urls := d.urlVariables(p, need.Service)
-		if !slices.ContainsFunc(urls, p.reads) {
-			l = p.findLocal(need.Service)
+		if !slices.ContainsFunc(urls, p.readsVariable) {
+			l = p.findHardCodedAddress(need.Service)
 		}
 
 		// A constant for the hard-coded address often has the same name as a variable.
 		if l != nil && slices.ContainsFunc(urls, func(name string) bool {
-			return p.mentions(name) && !strings.Contains(p.LineAt(l.At), name)
+			return p.mentionsName(name) && !strings.Contains(p.LineAt(l.At), name)
 		}) {
 			l = nil
 		}
@@ -81,14 +81,14 @@ func (p *Project) findLocalServers(d *Description) {
 
 // findHardCodedAddress returns the first hard-coded address of a service, preferably not for a test database. It
 // returns nil if the code has none.
-func (p *Project) findLocal(s Service) *Local {
-	var all []Local
-	for _, m := range slices.Concat(p.searchFixed(localURL), p.searchFixed(localDSN)) {
+func (p *Project) findHardCodedAddress(s Service) *Local {
+	var addresses []Local
+	for _, m := range slices.Concat(p.searchHardCoded(localURL), p.searchHardCoded(localDSN)) {
 		if named, _ := ServiceNamed(cmp.Or(m.Groups[1], "mysql")); named == s {
-			all = append(all, Local{
-				Port:     portOf(m.Groups[4]),
-				User:     urlPart(m.Groups[2]),
-				Password: urlPart(m.Groups[3]),
+			addresses = append(addresses, Local{
+				Port:     parsePort(m.Groups[4]),
+				User:     decodeURLPart(m.Groups[2]),
+				Password: decodeURLPart(m.Groups[3]),
 				Database: m.Groups[5],
 				At:       m.At,
 			})
@@ -97,35 +97,36 @@ func (p *Project) findLocal(s Service) *Local {
 
 	switch {
 	case s == Redis:
-		for _, m := range p.searchFixed(localRedis) {
-			all = append(all, Local{At: m.At})
+		for _, m := range p.searchHardCoded(localRedis) {
+			addresses = append(addresses, Local{At: m.At})
 		}
 	case s.IsSQL():
-		for _, m := range p.searchFixed(localHost) {
-			if l := p.settingsAround(m.At); l.User+l.Database != "" { // otherwise the program listens there
-				all = append(all, l)
+		for _, m := range p.searchHardCoded(localHost) {
+			if l := p.connectionSettingsNear(m.At); l.User+l.Database != "" { // otherwise the program listens there
+				addresses = append(addresses, l)
 			}
 		}
 	}
 
-	if all == nil {
+	if addresses == nil {
 		return nil
 	}
 
-	return &all[max(0, slices.IndexFunc(all, func(l Local) bool { return !strings.Contains(l.Database, "test") }))]
+	return &addresses[max(0,
+		slices.IndexFunc(addresses, func(l Local) bool { return !strings.Contains(l.Database, "test") }))]
 }
 
 var sourceSuffixes = []string{".py", ".js", ".mjs", ".cjs", ".ts", ".go", ".rb"}
 
 // searchHardCoded returns the matches in the code that are not defaults of variables.
-func (p *Project) searchFixed(pattern *regexp.Regexp) []Match {
+func (p *Project) searchHardCoded(pattern *regexp.Regexp) []Match {
 	return slices.DeleteFunc(p.Search(pattern, append([]string{".json"}, sourceSuffixes...)...), func(m Match) bool {
 		return hasDefault.MatchString(p.LineAt(m.At))
 	})
 }
 
 // connectionSettingsNear returns the connection settings near a line. The nearest setting of each kind is used.
-func (p *Project) settingsAround(at SourceLine) Local {
+func (p *Project) connectionSettingsNear(at SourceLine) Local {
 	l := Local{At: at}
 	var endedAbove, endedBelow bool
 	for _, distance := range []int{0, 1, -1, 2, -2, 3, -3, 4, -4, 5, -5} {
@@ -144,10 +145,10 @@ func (p *Project) settingsAround(at SourceLine) Local {
 			key := strings.ToLower(m[1])
 			value := cmp.Or(m[2:]...)
 			switch {
-			case computed.MatchString(value):
+			case computedValue.MatchString(value):
 				// The value is only known at run time.
 			case key == "port":
-				l.Port = cmp.Or(l.Port, databasePort(value))
+				l.Port = cmp.Or(l.Port, parseDatabasePort(value))
 			case strings.HasPrefix(key, "user"):
 				l.User = cmp.Or(l.User, value)
 			case strings.HasPrefix(key, "pass"):
@@ -163,14 +164,14 @@ func (p *Project) settingsAround(at SourceLine) Local {
 
 // parseDatabasePort returns a port that is near the default port of PostgreSQL or MySQL. It returns 0 for other ports,
 // which may be the program's own.
-func databasePort(text string) uint16 {
-	if port := portOf(text); port/100 == 54 || port/100 == 33 {
+func parseDatabasePort(text string) uint16 {
+	if port := parsePort(text); port/100 == 54 || port/100 == 33 {
 		return port
 	}
 	return 0
 }
 
-func portOf(text string) uint16 {
+func parsePort(text string) uint16 {
 	port, err := strconv.ParseUint(text, 10, 16)
 	if err != nil {
 		return 0
@@ -179,8 +180,8 @@ func portOf(text string) uint16 {
 }
 
 // decodeURLPart decodes the user or the password of a URL. It returns "" if the program computes the value.
-func urlPart(text string) string {
-	if computed.MatchString(text) {
+func decodeURLPart(text string) string {
+	if computedValue.MatchString(text) {
 		return ""
 	}
 

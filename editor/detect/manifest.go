@@ -17,7 +17,7 @@ import (
 // JSON decodes a file into a pointer. It returns false if the file is missing or invalid. An invalid file also fails
 // the project. Comments are skipped, and a value of an unexpected type is left out.
 func (p *Project) JSON(name string, into any) bool {
-	text := withoutComments(p.Text(name))
+	text := stripJSONComments(p.Text(name))
 	err := json.Unmarshal([]byte(text), into)
 	invalid, isTypeError := errors.AsType[*json.UnmarshalTypeError](err)
 	isFieldError := isTypeError && invalid.Field != ""
@@ -26,7 +26,7 @@ func (p *Project) JSON(name string, into any) bool {
 	}
 
 	if syntax, ok := errors.AsType[*json.SyntaxError](err); ok && p.Has(name) {
-		p.Fail(placeOf(name, text, int(syntax.Offset)-1), "this is not valid JSON: %v", err)
+		p.Fail(lineAtOffset(name, text, int(syntax.Offset)-1), "this is not valid JSON: %v", err)
 	} else if p.Has(name) {
 		p.Fail(SourceLine{File: name}, "this is no JSON object")
 	}
@@ -37,7 +37,7 @@ func (p *Project) JSON(name string, into any) bool {
 var stringOrComment = regexp.MustCompile(`(?s)"(?:[^"\\\n]|\\.)*"|//[^\n]*|/\*.*?\*/`)
 
 // stripJSONComments removes the comments from JSON, and keeps the line numbers.
-func withoutComments(text string) string {
+func stripJSONComments(text string) string {
 	return stringOrComment.ReplaceAllStringFunc(text, func(match string) string {
 		if match[0] == '"' {
 			return match

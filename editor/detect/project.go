@@ -39,13 +39,13 @@ type Project struct {
 	// Apps are the programs among which ChooseApp chose.
 	Apps []string
 
-	fsys  fs.FS
-	texts map[string]string
-	code  []string        // the files that Search reads; nil until it is called
-	words map[string]bool // the upper-case words in these files; nil until they are needed
+	fsys          fs.FS
+	textCache     map[string]string
+	searchedFiles []string        // the files that Search reads; nil until it is called
+	words         map[string]bool // the upper-case words in these files; nil until they are needed
 	// implicitVariables are the variables that the code reads without naming them; see Reads.
-	settings []string
-	err      error
+	implicitVariables []string
+	err               error
 }
 
 // SourceLine is a line of a file of the project.
@@ -72,7 +72,7 @@ type Finding struct {
 
 // NewProject returns a project that consists of the given files in fsys.
 func NewProject(fsys fs.FS, files []string, c Choices) *Project {
-	p := &Project{Choices: c, Files: files, Processes: map[string]string{}, fsys: fsys, texts: map[string]string{}}
+	p := &Project{Choices: c, Files: files, Processes: map[string]string{}, fsys: fsys, textCache: map[string]string{}}
 	p.Chosen = c.Manifest != ""
 	for _, e := range packages.ParseProcfile(p.Text(procfile)) {
 		if e.Name != "" {
@@ -127,15 +127,15 @@ func (p *Project) Glob(patterns ...string) (names []string) {
 
 // Text returns a file as UTF-8 with LF and without a byte order mark, or "" if the project does not have the file.
 func (p *Project) Text(name string) string {
-	text, err := p.read(name)
+	text, err := p.readText(name)
 	if err != nil {
 		p.Fail(SourceLine{File: name}, "%v", err)
 	}
 	return text
 }
 
-func (p *Project) read(name string) (string, error) {
-	if text, known := p.texts[name]; known || !p.Has(name) {
+func (p *Project) readText(name string) (string, error) {
+	if text, known := p.textCache[name]; known || !p.Has(name) {
 		return text, nil
 	}
 
@@ -148,13 +148,13 @@ func (p *Project) read(name string) (string, error) {
 		return "", err
 	}
 
-	p.texts[name] = strings.TrimPrefix(strings.ReplaceAll(textfile.EndLines(text), "\r\n", "\n"), "\uFEFF")
-	return p.texts[name], nil
+	p.textCache[name] = strings.TrimPrefix(strings.ReplaceAll(textfile.EndLines(text), "\r\n", "\n"), "\uFEFF")
+	return p.textCache[name], nil
 }
 
 // Find returns the first line of a file that contains text, or the whole file if there is no such line.
 func (p *Project) Find(name, text string) SourceLine {
-	return placeOf(name, p.Text(name), strings.Index(p.Text(name), text))
+	return lineAtOffset(name, p.Text(name), strings.Index(p.Text(name), text))
 }
 
 // LineAt returns the text of a source line, or "" if at stands for a whole file.
@@ -170,7 +170,7 @@ func (p *Project) LineAt(at SourceLine) string {
 	return ""
 }
 
-func placeOf(name, text string, offset int) SourceLine {
+func lineAtOffset(name, text string, offset int) SourceLine {
 	if offset < 0 {
 		return SourceLine{File: name}
 	}
@@ -185,13 +185,13 @@ type Match struct {
 }
 
 // Search reads a limited number of files and bytes, so that a large project does not take longer.
-const maxSearched, largestSearched, bytesSearched = 600, 128 << 10, 1 << 20
+const maxSearchedFiles, maxFileSize, maxSearchedBytes = 600, 128 << 10, 1 << 20
 
 var (
 	codeFile = regexp.MustCompile(`\.(py|[cm]?[jt]s|go|java|kt|rb|php|properties|ya?ml|prisma|sh)$|(^|/)\.?env[._-]\w+$|` +
 		`^(\.?(example|sample))?\.env$|^(config|ormconfig|database|default)\.json$`)
 	// ignoredCode matches tests, examples and third-party code.
-	otherCode = regexp.MustCompile(`(^|/)(\.[^/]+|node_modules|vendor|venv|site-packages|__tests__|tests?|spec|e2e|testdata|` +
+	ignoredCode = regexp.MustCompile(`(^|/)(\.[^/]+|node_modules|vendor|venv|site-packages|__tests__|tests?|spec|e2e|testdata|` +
 		`docs?|examples?|migrations|static|assets|dist)/|(^|/)(test_|conftest)|[._](test|spec|min)\.\w+$|lock\.`)
 )
 
@@ -204,9 +204,9 @@ func (p *Project) Search(pattern *regexp.Regexp, suffixes ...string) (matches []
 			continue
 		}
 
-		text, _ := p.read(name) // the build may not need it
+		text, _ := p.readText(name) // the build may not need it
 		for _, at := range pattern.FindAllStringSubmatchIndex(text, 100) {
-			m := Match{At: placeOf(name, text, at[0])}
+			m := Match{At: lineAtOffset(name, text, at[0])}
 			for n := 0; n < len(at); n += 2 {
 				m.Groups = append(m.Groups, text[max(at[n], 0):max(at[n+1], 0)])
 			}
@@ -219,43 +219,43 @@ func (p *Project) Search(pattern *regexp.Regexp, suffixes ...string) (matches []
 
 // codeFiles returns the files that Search reads, starting with the files nearest to the root.
 func (p *Project) codeFiles() []string {
-	if p.code != nil {
-		return p.code
+	if p.searchedFiles != nil {
+		return p.searchedFiles
 	}
 
 	names := slices.Clone(p.Files)
 	slices.SortStableFunc(names, func(a, b string) int { return strings.Count(a, "/") - strings.Count(b, "/") })
-	p.code = []string{}
+	p.searchedFiles = []string{}
 
-	left := int64(bytesSearched)
+	bytesLeft := int64(maxSearchedBytes)
 	for _, name := range names {
-		if len(p.code) == maxSearched || left <= 0 {
+		if len(p.searchedFiles) == maxSearchedFiles || bytesLeft <= 0 {
 			break
 		}
-		if !codeFile.MatchString(path.Base(name)) || otherCode.MatchString(name) {
+		if !codeFile.MatchString(path.Base(name)) || ignoredCode.MatchString(name) {
 			continue
 		}
 
-		if info, err := fs.Stat(p.fsys, name); err == nil && info.Size() <= largestSearched {
-			p.code = append(p.code, name)
-			left -= info.Size()
+		if info, err := fs.Stat(p.fsys, name); err == nil && info.Size() <= maxFileSize {
+			p.searchedFiles = append(p.searchedFiles, name)
+			bytesLeft -= info.Size()
 		}
 	}
 
-	return p.code
+	return p.searchedFiles
 }
 
 // Note adds a finding about something that was assumed or left out.
 func (p *Project) Note(at SourceLine, format i18n.Text, args ...any) {
-	p.add(Finding{at, i18n.Textf(format, args...), false})
+	p.addFinding(Finding{at, i18n.Textf(format, args...), false})
 }
 
 // Warn adds a finding on which the user must act.
 func (p *Project) Warn(at SourceLine, format i18n.Text, args ...any) {
-	p.add(Finding{at, i18n.Textf(format, args...), true})
+	p.addFinding(Finding{at, i18n.Textf(format, args...), true})
 }
 
-func (p *Project) add(f Finding) {
+func (p *Project) addFinding(f Finding) {
 	if !slices.Contains(p.Findings, f) {
 		p.Findings = append(p.Findings, f)
 	}

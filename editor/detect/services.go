@@ -25,7 +25,7 @@ const (
 )
 
 // serviceInfo holds the names and variables of a service.
-type kind struct {
+type serviceInfo struct {
 	Service
 	// facet is the facet that the service's package provides, or "" if there is no package.
 	facet string
@@ -33,7 +33,7 @@ type kind struct {
 	aliases string
 	// urlVariables are the variables for the service's URL. The first is always set, the others only if the project
 	// names them.
-	urls string
+	urlVariables string
 	// prefixes are the prefixes of the variables for the parts of the URL, such as DB_ in DB_HOST.
 	prefixes string
 }
@@ -41,7 +41,7 @@ type kind struct {
 const sqlURLs = "DATABASE_URL DATABASE_URI DB_URL DB_URI SQLALCHEMY_DATABASE_URI SQLALCHEMY_DATABASE_URL DB_CONNECTION_STRING "
 
 // serviceInfos are in the order in which their variables are set, so a later service overrides an earlier one.
-var kinds = []kind{
+var serviceInfos = []serviceInfo{
 	{
 		MariaDB,
 		"mysql",
@@ -76,14 +76,14 @@ var kinds = []kind{
 }
 
 func (s Service) index() int {
-	return slices.IndexFunc(kinds, func(k kind) bool { return k.Service == s })
+	return slices.IndexFunc(serviceInfos, func(info serviceInfo) bool { return info.Service == s })
 }
 
 // Facet returns the facet that a program imports from the package of a service, or "" if the service has no package.
-func (s Service) Facet() string { return kinds[s.index()].facet }
+func (s Service) Facet() string { return serviceInfos[s.index()].facet }
 
 // URLVariable returns the variable that always holds the URL of a service.
-func (s Service) URLVariable() string { return strings.Fields(kinds[s.index()].urls)[0] }
+func (s Service) URLVariable() string { return strings.Fields(serviceInfos[s.index()].urlVariables)[0] }
 
 // IsSQL reports whether a service is a relational database.
 func (s Service) IsSQL() bool { return s == PostgreSQL || s == MariaDB }
@@ -91,11 +91,11 @@ func (s Service) IsSQL() bool { return s == PostgreSQL || s == MariaDB }
 // ServiceNamed returns the service with the given name, facet or image name.
 func ServiceNamed(name string) (Service, error) {
 	var known []string
-	for _, k := range kinds {
-		if name == string(k.Service) || slices.Contains(strings.Fields(k.aliases), name) {
-			return k.Service, nil
+	for _, info := range serviceInfos {
+		if name == string(info.Service) || slices.Contains(strings.Fields(info.aliases), name) {
+			return info.Service, nil
 		}
-		known = append(known, string(k.Service))
+		known = append(known, string(info.Service))
 	}
 
 	return "", i18n.Errorf("there is no service %q; choose among %s", name, strings.Join(known, ", "))
@@ -147,7 +147,7 @@ func (d *Description) needsSQL() bool {
 
 // finalizeNeeds replaces the proposed services with the user's choice. If both relational databases are proposed, it
 // keeps PostgreSQL.
-func (p *Project) settleNeeds(d *Description) {
+func (p *Project) finalizeNeeds(d *Description) {
 	mariaDBIndex := slices.IndexFunc(d.Needs, func(n Need) bool { return n.Service == MariaDB })
 	hasPostgreSQL := slices.ContainsFunc(d.Needs, func(n Need) bool { return n.Service == PostgreSQL })
 

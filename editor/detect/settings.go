@@ -32,7 +32,7 @@ var secretNames = []string{
 // findSecrets adds the secrets that the code reads from its environment.
 func (p *Project) findSecrets(d *Description) {
 	for _, name := range secretNames {
-		if p.reads(name) {
+		if p.readsVariable(name) {
 			d.setEnv(name, Secret)
 		}
 	}
@@ -103,7 +103,7 @@ func (p *Project) readAppJSON(d *Description) {
 		Addons []json.RawMessage
 		Env    map[string]json.RawMessage
 	}
-	if text, _ := p.read(appJSON); json.Unmarshal([]byte(withoutComments(text)), &app) != nil {
+	if text, _ := p.readText(appJSON); json.Unmarshal([]byte(stripJSONComments(text)), &app) != nil {
 		return
 	}
 

@@ -11,20 +11,20 @@ import (
 // finalizeRelease keeps the migration that a language found only if the user runs none, and only if the database
 // belongs to the application, because .env may name a database with real data. Without a migration, it looks for
 // another way to create the tables.
-func (p *Project) settleRelease(d *Description, hasDriver bool) {
-	inFiles := len(d.Data) > 0 && !hasDriver
-	canRunSetup := d.Setup != "" && inFiles && len(d.Needs) == 0
+func (p *Project) finalizeRelease(d *Description, hasDriver bool) {
+	keepsDataInFiles := len(d.Data) > 0 && !hasDriver
+	canRunSetup := d.Setup != "" && keepsDataInFiles && len(d.Needs) == 0
 
 	switch line := p.Processes[ReleaseProcess]; {
-	case line != "" || slices.ContainsFunc(p.Commands(), migration.MatchString):
+	case line != "" || slices.ContainsFunc(p.Commands(), migrationCommand.MatchString):
 		d.Release = line
-	case d.Release != "" && !d.needsSQL() && !inFiles:
+	case d.Release != "" && !d.needsSQL() && !keepsDataInFiles:
 		p.Note(SourceLine{File: p.Manifest}, "no migration runs, because the application has no database of its own; "+
 			"for one, write into a Procfile: release: %s", d.Release)
 		d.Release = ""
 	case d.Release == "" && canRunSetup && p.keepsPlainSQLite(d):
-		d.Release = d.setupOnce()
-	case d.Release == "" && !migration.MatchString(d.Start):
+		d.Release = d.setupOnceCommand()
+	case d.Release == "" && !migrationCommand.MatchString(d.Start):
 		for n, need := range d.Needs {
 			if need.Service.IsSQL() {
 				d.Needs[n].Schema = p.findSchema(need.Service)
@@ -34,19 +34,19 @@ func (p *Project) settleRelease(d *Description, hasDriver bool) {
 }
 
 var (
-	migration = regexp.MustCompile(`migrate|upgrade|db:prepare`)
-	hasSQLite = regexp.MustCompile(`\.(db|sqlite3?)$|^instance/$`)
+	migrationCommand = regexp.MustCompile(`migrate|upgrade|db:prepare`)
+	sqlitePath       = regexp.MustCompile(`\.(db|sqlite3?)$|^instance/$`)
 )
 
 // keepsPlainSQLite reports whether a volume will contain a file that setupOnceCommand recognises. An encrypted database
 // has no header.
 func (p *Project) keepsPlainSQLite(d *Description) bool {
-	return slices.ContainsFunc(d.Data, hasSQLite.MatchString) && p.codeHas("sqlite") && !p.codeHas("cipher")
+	return slices.ContainsFunc(d.Data, sqlitePath.MatchString) && p.codeContains("sqlite") && !p.codeContains("cipher")
 }
 
 // setupOnceCommand returns a command that runs Setup only if no volume contains a database, whatever its name (SQLite,
 // "Database File Format", 1.3.1).
-func (d *Description) setupOnce() string {
+func (d *Description) setupOnceCommand() string {
 	line := "grep -rq '^SQLite format'"
 	for _, v := range d.Volumes() {
 		line += Line(" %s", v.Dir)
@@ -79,14 +79,14 @@ func (p *Project) findSchema(s Service) string {
 	})
 
 	readme := p.First("README.md", "Readme.md", "readme.md", "README.rst", "README.txt", "README")
-	byHand := createTable.FindString(p.Code(readme))
-	code := append([]string{".java", ".kt", ".php", ".properties", ".json", "application.yml"}, sourceSuffixes...)
-	hasSchema := len(files) > 0 || byHand != ""
-	if !hasSchema || len(p.Search(makesTables, code...)) > 0 {
+	readmeStatement := createTable.FindString(p.Code(readme))
+	suffixes := append([]string{".java", ".kt", ".php", ".properties", ".json", "application.yml"}, sourceSuffixes...)
+	hasSchema := len(files) > 0 || readmeStatement != ""
+	if !hasSchema || len(p.Search(makesTables, suffixes...)) > 0 {
 		return ""
 	}
 	if len(files) == 0 {
-		p.Warn(p.Find(readme, byHand),
+		p.Warn(p.Find(readme, readmeStatement),
 			"nothing creates these tables; save the statements as schema.sql, and run roboconf init again")
 		return ""
 	}
@@ -121,38 +121,38 @@ func (s Service) SchemaVariables() map[string]string {
 
 // sqlClient says how a shell loads a file into a database.
 type sqlClient struct {
-	debian, command string
+	debianPackage, command string
 	// countTables is the query for the number of tables.
-	tables string
+	countTables string
 	// sedScript rewrites the parts of a dump that this server or account does not accept.
-	edits string
+	sedScript string
 	// undoCommand removes what a failed file has created. It is "" if the file is loaded in one transaction.
-	undo string
+	undoCommand string
 }
 
 const ownTables = " FROM information_schema.tables WHERE table_schema = database()"
 
 var sqlClients = map[Service]sqlClient{
 	PostgreSQL: {
-		debian:  "postgresql-client",
-		command: "psql -qtA --single-transaction -v ON_ERROR_STOP=1 -f -",
-		tables:  "SELECT count(*) FROM pg_stat_user_tables",
-		edits:   `/^.c(onnect)? |^SET transaction_timeout/d`,
+		debianPackage: "postgresql-client",
+		command:       "psql -qtA --single-transaction -v ON_ERROR_STOP=1 -f -",
+		countTables:   "SELECT count(*) FROM pg_stat_user_tables",
+		sedScript:     `/^.c(onnect)? |^SET transaction_timeout/d`,
 	},
 	MariaDB: {
-		debian:  "mariadb-client-core",
-		command: `mariadb -N --default-character-set=utf8mb4 -u "$MYSQL_USER" "$MYSQL_DATABASE"`,
-		tables:  "SELECT count(*)" + ownTables,
-		edits: `s/utf8mb4_0900_ai_ci/utf8mb4_unicode_ci/g; s/^(create|drop) schema/\1 database/I; ` +
+		debianPackage: "mariadb-client-core",
+		command:       `mariadb -N --default-character-set=utf8mb4 -u "$MYSQL_USER" "$MYSQL_DATABASE"`,
+		countTables:   "SELECT count(*)" + ownTables,
+		sedScript: `s/utf8mb4_0900_ai_ci/utf8mb4_unicode_ci/g; s/^(create|drop) schema/\1 database/I; ` +
 			`s/((table|exists|into|references) +)\x60[^\x60]+\x60\./\1/I`,
-		undo: `echo "SELECT table_type, table_name` + ownTables + `" | sql | ` +
+		undoCommand: `echo "SELECT table_type, table_name` + ownTables + `" | sql | ` +
 			`sed -E "s/^(BASE )?(.*)\t(.*)/SET foreign_key_checks = 0; DROP \2 \x60\3\x60;/" | sql`,
 	},
 }
 
 // skippedStatements matches the statements about databases and accounts, which already exist, and about tables that do
 // not exist yet.
-const leftOut = `(create|drop|alter)\s+(database|user|role)\s|drop table |use\s+\S+\s*;|` +
+const skippedStatements = `(create|drop|alter)\s+(database|user|role)\s|drop table |use\s+\S+\s*;|` +
 	`grant .* on .* to |flush privileges|alter .* owner to `
 
 // SchemaDockerfile returns the Dockerfile of SchemaProcess. The job only loads into a database without tables, so a
@@ -161,22 +161,22 @@ func (n Need) SchemaDockerfile(r debian.Release) (string, error) {
 	c := sqlClients[n.Service]
 	script := []string{
 		"sql() { " + c.command + "; }",
-		`tables=$(echo "` + c.tables + `" | sql) || exit`,
+		`tables=$(echo "` + c.countTables + `" | sql) || exit`,
 		`[ "$tables" = 0 ] || { echo "nothing is loaded, because the database has tables"; exit 0; }`,
-		`sed -E -e "1s/^\xEF\xBB\xBF//; ` + c.edits + `" \`,
-		`  -e "/^\s*(` + leftOut + `)/I{:a; /;/!{\$d; N; ba}; s/[^;]*;//}" \`,
+		`sed -E -e "1s/^\xEF\xBB\xBF//; ` + c.sedScript + `" \`,
+		`  -e "/^\s*(` + skippedStatements + `)/I{:a; /;/!{\$d; N; ba}; s/[^;]*;//}" \`,
 		`  schema.sql | sql >/dev/null && exit`,
 	}
 
-	if c.undo != "" {
-		script = append(script, c.undo, "exit 1")
+	if c.undoCommand != "" {
+		script = append(script, c.undoCommand, "exit 1")
 	}
 
 	const title = "This fills a database that has no tables"
-	return dockerfileOf(title, r, []Stage{{From: r.Image(), Fallback: []string{}, Steps: []Step{
-		Apt(c.debian), AsAppUser(),
+	return renderDockerfile(title, r, []Stage{{From: r.Image(), Fallback: []string{}, Steps: []Step{
+		Apt(c.debianPackage), AsAppUser(),
 		Comment("Statements about databases and accounts are left out."),
 		WriteFile("load.sh", script...), Copy(n.Schema, "schema.sql"),
-		instruction("CMD %s", array([]string{"sh", "load.sh"})),
+		instruction("CMD %s", jsonArray([]string{"sh", "load.sh"})),
 	}}})
 }

@@ -18,7 +18,7 @@ func TestSchemaFile(t *testing.T) {
 		{[]string{"a.sql", table, "Procfile", "release: make tables"}, ""},
 	} {
 		d := &Description{Needs: []Need{{Service: PostgreSQL}}}
-		projectOf(c.files...).settleRelease(d, true)
+		projectOf(c.files...).finalizeRelease(d, true)
 		if d.Needs[0].Schema != c.want {
 			t.Errorf("in %q the schema is %q, want %q", c.files, d.Needs[0].Schema, c.want)
 		}
@@ -42,7 +42,7 @@ func TestSetupOnlyRunsForSQLite(t *testing.T) {
 		{Description{Data: []string{"a.json"}}, false, ""},
 	} {
 		c.d.Setup = "setup"
-		projectOf("a.py", "import sqlite3").settleRelease(&c.d, c.hasDriver)
+		projectOf("a.py", "import sqlite3").finalizeRelease(&c.d, c.hasDriver)
 		if c.d.Release != c.want {
 			t.Errorf("%+v: want the release %q", c, c.want)
 		}
@@ -50,7 +50,7 @@ func TestSetupOnlyRunsForSQLite(t *testing.T) {
 
 	for _, code := range []string{"import shelve", "from sqlcipher3 import dbapi2 as sqlite"} {
 		d := &Description{Data: []string{"a.db"}, Setup: "setup"}
-		projectOf("a.py", code).settleRelease(d, false)
+		projectOf("a.py", code).finalizeRelease(d, false)
 		if d.Release != "" {
 			t.Errorf("with %s the release is %q", code, d.Release)
 		}

@@ -13,8 +13,9 @@ var passedToDriver = regexp.MustCompile(`(?:mongoose\s*\.connect|MongoClient(?:\
 
 var (
 	// variableWithURL matches a variable with a URL as its default in the code, or as its value in a sample .env.
-	withURL = regexp.MustCompile(`(?m)(?:^(?:export )?([A-Z_]+)=|env\.([A-Z_]+)\s*(?:\|\||\?\?)|\(\s*["']([A-Z_]+)["'](?:,|\) or))` +
-		"\\s*(?:default=)?[\"'`]?" + schemes + `[\w+]*://`)
+	variableWithURL = regexp.MustCompile(
+		`(?m)(?:^(?:export )?([A-Z_]+)=|env\.([A-Z_]+)\s*(?:\|\||\?\?)|\(\s*["']([A-Z_]+)["'](?:,|\) or))` +
+			"\\s*(?:default=)?[\"'`]?" + schemes + `[\w+]*://`)
 	// mongoURL matches the variable names for the URL of MongoDB, which has no standard name.
 	mongoURL = regexp.MustCompile(`^(MONGO|ATLAS)\w*(UR[IL]|STRING|CONNECT(ION)?)$`)
 )
@@ -22,62 +23,63 @@ var (
 // urlVariables returns the variables that may hold the URL of a service, the usual variable first. Unusual variables
 // only count if the code reads no usual one, because they may be meant for a second server.
 func (d *Description) urlVariables(p *Project, s Service) []string {
-	names := strings.Fields(kinds[s.index()].urls)
+	names := strings.Fields(serviceInfos[s.index()].urlVariables)
 	if s == MongoDB {
 		for _, m := range p.Search(passedToDriver) {
 			names = append(names, m.Groups[1])
 		}
 	}
 
-	if slices.ContainsFunc(names, p.reads) {
+	if slices.ContainsFunc(names, p.readsVariable) {
 		return names
 	}
 
 	var unusual []string
-	for _, m := range p.Search(withURL) {
+	for _, m := range p.Search(variableWithURL) {
 		if named, _ := ServiceNamed(m.Groups[4]); named == s {
 			unusual = append(unusual, m.Groups[1]+m.Groups[2]+m.Groups[3])
 		}
 	}
 
 	if s == MongoDB {
-		unusual = append(unusual, p.mentioned(mongoURL)...)
-		if !d.needsSQL() && !p.codeHas("sqlite") {
+		unusual = append(unusual, p.namesMatching(mongoURL)...)
+		if !d.needsSQL() && !p.codeContains("sqlite") {
 			unusual = append(unusual, strings.Fields(sqlURLs)...)
 		}
 	}
 
 	return append(names,
-		slices.DeleteFunc(unusual, func(name string) bool { return isForTests(name) || !p.mentions(name) })...)
+		slices.DeleteFunc(unusual, func(name string) bool { return isForTests(name) || !p.mentionsName(name) })...)
 }
 
 func isForTests(variable string) bool { return strings.Contains(variable, "TEST") }
 
 // customPrefix matches a variable such as SHOP_DB_USER. Its group is the prefix of the related variables.
-var ownPrefix = regexp.MustCompile(`^(\w*(?:DB|DATABASE|POSTGRES|POSTGRESQL|MYSQL)_)USER(?:NAME)?$`)
+var customPrefix = regexp.MustCompile(`^(\w*(?:DB|DATABASE|POSTGRES|POSTGRESQL|MYSQL)_)USER(?:NAME)?$`)
 
 // variablePrefixes returns the prefixes of the variables for the parts of a URL. Code that reads no usual variable for
 // its database may have one custom prefix.
-func (p *Project) prefixes(s Service) []string {
-	k := kinds[s.index()]
-	usual := strings.Fields(k.prefixes)
-	own := slices.DeleteFunc(p.mentioned(ownPrefix), func(name string) bool {
-		return isForTests(name) || strings.Contains(name, "MONGO") || !p.reads(name)
+func (p *Project) variablePrefixes(s Service) []string {
+	info := serviceInfos[s.index()]
+	usualPrefixes := strings.Fields(info.prefixes)
+	customVariables := slices.DeleteFunc(p.namesMatching(customPrefix), func(name string) bool {
+		return isForTests(name) || strings.Contains(name, "MONGO") || !p.readsVariable(name)
 	})
-	if !s.IsSQL() || len(own) != 1 {
-		return usual
+	if !s.IsSQL() || len(customVariables) != 1 {
+		return usualPrefixes
 	}
 
-	readsUser := func(prefix string) bool { return p.reads(prefix + "USER") }
-	if slices.ContainsFunc(strings.Fields(k.urls), p.reads) || slices.ContainsFunc(usual, readsUser) {
-		return usual
+	readsUser := func(prefix string) bool { return p.readsVariable(prefix + "USER") }
+	if slices.ContainsFunc(strings.Fields(info.urlVariables), p.readsVariable) ||
+		slices.ContainsFunc(usualPrefixes, readsUser) {
+		return usualPrefixes
 	}
 
-	return append(usual, ownPrefix.FindStringSubmatch(own[0])[1])
+	return append(usualPrefixes, customPrefix.FindStringSubmatch(customVariables[0])[1])
 }
 
 // variableSuffixes maps the suffix of a variable to the placeholder for that part of a URL.
-var suffixes = map[string]string{
+var variableSuffixes = map[string]string{
 	"HOST":     "{host}",
 	"HOSTNAME": "{host}",
 	"SERVER":   "{host}",
@@ -100,12 +102,12 @@ func (d *Description) Bindings(p *Project, s Service) map[string]string {
 
 	urls := d.urlVariables(p, s)
 	url := "{url}"
-	if own, ok := d.Variables[s][urls[0]]; ok {
-		url = own
+	if frameworkURL, ok := d.Variables[s][urls[0]]; ok {
+		url = frameworkURL
 	}
 
 	for _, name := range urls {
-		if p.mentions(name) {
+		if p.mentionsName(name) {
 			variables[name] = url
 		}
 	}
@@ -113,13 +115,13 @@ func (d *Description) Bindings(p *Project, s Service) map[string]string {
 	// Without a URL, PostgreSQL drivers read the PG variables themselves (its manual, "Environment Variables").
 	implicit := s == PostgreSQL && len(variables) == 0 &&
 		!slices.ContainsFunc(slices.Collect(maps.Values(d.Variables[s])), placeholder.MatchString)
-	for _, prefix := range p.prefixes(s) {
-		for suffix, part := range suffixes { // the order does not matter
+	for _, prefix := range p.variablePrefixes(s) {
+		for suffix, part := range variableSuffixes { // the order does not matter
 			name := prefix + suffix
 			byDriver := implicit &&
 				slices.Contains([]string{"PGHOST", "PGPORT", "PGUSER", "PGPASSWORD", "PGDATABASE"}, name)
 			applies := part != "{database}" || s.IsSQL()
-			if byDriver || (p.mentions(name) && applies) {
+			if byDriver || (p.mentionsName(name) && applies) {
 				variables[name] = part
 			}
 		}

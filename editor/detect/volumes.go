@@ -30,7 +30,7 @@ func (d *Description) Volumes() (list []Volume) {
 // volumeName returns the name of the volume for one of the folders. A folder keeps the name that an existing model has
 // for it. Any other folder gets a unique name, with a hash of its path if its letters alone are not unique.
 func (d *Description) volumeName(dir string, folders []string) string {
-	if name := d.earlierVolumes[path.Join(AppDir, dir)]; name != "" {
+	if name := d.existingVolumes[path.Join(AppDir, dir)]; name != "" {
 		return name
 	}
 
@@ -38,7 +38,7 @@ func (d *Description) volumeName(dir string, folders []string) string {
 	isTaken := slices.ContainsFunc(folders, func(other string) bool {
 		return other != dir && plainVolumeName(other) == name
 	})
-	for _, earlier := range d.earlierVolumes {
+	for _, earlier := range d.existingVolumes {
 		isTaken = isTaken || earlier == name
 	}
 

@@ -34,10 +34,10 @@ func Run(t *testing.T, languages ...detect.Language) {
 				t.Fatal(err)
 			}
 
-			dockerfile, rest := describe(languages, archive, func(text string) []byte { return []byte(text) })
+			dockerfile, rest := describeArchive(languages, archive, func(text string) []byte { return []byte(text) })
 			golden.Equal(t, name+".golden", []byte(dockerfile+rest))
 			for form, save := range map[string]func(string) []byte{"CRLF and a mark": asWindows, "UTF-16": asUTF16} {
-				if got, rest := describe(languages, archive, save); got != dockerfile {
+				if got, rest := describeArchive(languages, archive, save); got != dockerfile {
 					t.Errorf("with %s, the result is:\n%s%s", form, got, rest)
 				}
 			}
@@ -69,7 +69,7 @@ func Fuzz(f *testing.F, languages ...detect.Language) {
 			archive.Files[file%uint(len(archive.Files))].Data = data
 		}
 
-		dockerfile, rest := describe(languages, &archive, func(text string) []byte { return []byte(text) })
+		dockerfile, rest := describeArchive(languages, &archive, func(text string) []byte { return []byte(text) })
 		if dockerfile+rest == "" {
 			t.Error("there is neither a Dockerfile nor an error")
 		}
@@ -86,7 +86,9 @@ func asUTF16(text string) (data []byte) {
 }
 
 // describeArchive returns the Dockerfile of a project, and the rest of its description or its error.
-func describe(languages []detect.Language, archive *txtar.Archive, save func(string) []byte) (dockerfile, rest string) {
+func describeArchive(
+	languages []detect.Language, archive *txtar.Archive, save func(string) []byte,
+) (dockerfile, rest string) {
 	fsys := fstest.MapFS{}
 	for _, f := range archive.Files {
 		fsys[f.Name] = &fstest.MapFile{Data: save(string(f.Data))}

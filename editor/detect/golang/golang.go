@@ -47,14 +47,14 @@ func Describe(p *detect.Project) *detect.Description {
 	}
 
 	web := cmp.Or(p.Start, p.Processes[detect.WebProcess])
-	outputs, runsGo := namedOutputs(p, programs, p.Commands()...)
+	outputs, runsGo := findNamedOutputs(p, programs, p.Commands()...)
 	d := &detect.Description{Summary: []string{"Go " + v.name()}, Installs: true}
 	// A main program must be chosen unless the user's commands already name all that runs.
-	webOutputs, _ := namedOutputs(p, programs, web)
+	webOutputs, _ := findNamedOutputs(p, programs, web)
 	needsWebProgram := web != "" || !p.HasProcess()
 	if len(outputs) == 0 || (needsWebProgram && len(webOutputs) == 0) {
 		unnamed := slices.DeleteFunc(slices.Clone(programs), func(pr program) bool {
-			return slices.ContainsFunc(outputs, func(o output) bool { return o.program == pr })
+			return slices.ContainsFunc(outputs, func(o buildOutput) bool { return o.program == pr })
 		})
 		mayPreferUnnamed := len(unnamed) > 0 && programs[0].serves != surely
 		if mayPreferUnnamed || slices.Contains(unnamed, programs[0]) {
@@ -67,7 +67,7 @@ func Describe(p *detect.Project) *detect.Description {
 		}
 
 		chosen := programs[slices.Index(names, p.ChooseApp(detect.SourceLine{File: p.Manifest}, names))]
-		main := output{chosen, cmp.Or(unknownProgram(p), "bin/"+chosen.name)}
+		main := buildOutput{chosen, cmp.Or(expectedOutputFile(p), "bin/"+chosen.name)}
 		if !slices.Contains(outputs, main) {
 			outputs = slices.Insert(outputs, 0, main)
 		}
@@ -77,7 +77,7 @@ func Describe(p *detect.Project) *detect.Description {
 	}
 
 	proposeServices(p, w, d)
-	d.Stages = stages(p, w, v, outputs, runsGo)
+	d.Stages = buildStages(p, w, v, outputs, runsGo)
 	return d
 }
 
@@ -90,7 +90,7 @@ func proposeServices(p *detect.Project, w workspace, d *detect.Description) {
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(drivers)) {
-		if len(w.modules) == 0 && imports(p, name) { // go mod tidy will add the module
+		if len(w.modules) == 0 && importsModule(p, name) { // go mod tidy will add the module
 			w.requires = append(w.requires, requirement{path: name, at: detect.SourceLine{File: p.Manifest}})
 		}
 	}
@@ -99,7 +99,7 @@ func proposeServices(p *detect.Project, w workspace, d *detect.Description) {
 		return r.direct && strings.Contains(r.path, "sqlite")
 	})
 	for _, r := range w.requires {
-		if service, known := drivers[r.path]; known && (r.direct || imports(p, r.path)) {
+		if service, known := drivers[r.path]; known && (r.direct || importsModule(p, r.path)) {
 			d.NeedOneDatabase(detect.Need{Service: service, Driver: r.path, At: r.at}, embedded)
 		}
 
@@ -113,7 +113,7 @@ var gormDialect = regexp.MustCompile(`"github\.com/jinzhu/gorm/dialects/(\w+)"`)
 
 // importsModule reports whether the code imports a module. The mark in go.mod is not enough, because go get marks a
 // module as indirect until go mod tidy has run.
-func imports(p *detect.Project, module string) bool {
+func importsModule(p *detect.Project, module string) bool {
 	return len(p.Search(regexp.MustCompile(`"`+regexp.QuoteMeta(module)+`["/]`), ".go")) > 0
 }
 
@@ -121,32 +121,32 @@ var hostedImport = regexp.MustCompile(`(?m)^(?:import)?\s(?:[\w.]+ )?"(\w+\.\w+/
 
 // guessModulePath returns the path under which a project without go.mod imports its own packages. With any other path,
 // the build would download these packages and ignore their files.
-func guessModule(p *detect.Project) string {
-	var own, foreign []string
+func guessModulePath(p *detect.Project) string {
+	var ownPaths, foreignPaths []string
 	for _, m := range p.Search(hostedImport, ".go") {
 		if m.Groups[2] != "" && p.HasDir(m.Groups[2]) && path.Dir(m.At.File) != m.Groups[2] {
-			own = append(own, m.Groups[1])
+			ownPaths = append(ownPaths, m.Groups[1])
 		} else {
-			foreign = append(foreign, m.Groups[1])
+			foreignPaths = append(foreignPaths, m.Groups[1])
 		}
 	}
 
-	own = slices.DeleteFunc(own, func(name string) bool { return slices.Contains(foreign, name) })
-	return append(own, "app")[0]
+	ownPaths = slices.DeleteFunc(ownPaths, func(name string) bool { return slices.Contains(foreignPaths, name) })
+	return append(ownPaths, "app")[0]
 }
 
 // buildOutput is a program with the file that it is built into.
-type output struct {
+type buildOutput struct {
 	program
 	file string
 }
 
-var word = regexp.MustCompile(`[\w./-]+`)
+var wordPattern = regexp.MustCompile(`[\w./-]+`)
 
 // findNamedOutputs returns the programs that the command lines name, directly or in their scripts, and whether they
 // call go itself. A bare name is built into bin, as in Heroku's buildpack.
-func namedOutputs(p *detect.Project, programs []program, lines ...string) (outputs []output, runsGo bool) {
-	for _, w := range word.FindAllString(strings.Join(lines, " "), -1) {
+func findNamedOutputs(p *detect.Project, programs []program, lines ...string) (outputs []buildOutput, runsGo bool) {
+	for _, w := range wordPattern.FindAllString(strings.Join(lines, " "), -1) {
 		name := path.Clean(w)
 		isScript := strings.HasSuffix(name, ".sh") || (path.Ext(name) == "" && p.Interpreter(name) != "")
 		if isScript {
@@ -157,8 +157,9 @@ func namedOutputs(p *detect.Project, programs []program, lines ...string) (outpu
 	for _, w := range programWords(strings.Join(lines, "\n")) {
 		runsGo = runsGo || w == "go"
 		at := slices.IndexFunc(programs, func(pr program) bool { return pr.name == path.Base(w) })
-		if file := fileOf(p, w); at >= 0 && file != "" && !slices.Contains(outputs, output{programs[at], file}) {
-			outputs = append(outputs, output{programs[at], file})
+		if file := outputFileFor(p, w); at >= 0 && file != "" &&
+			!slices.Contains(outputs, buildOutput{programs[at], file}) {
+			outputs = append(outputs, buildOutput{programs[at], file})
 		}
 	}
 
@@ -177,7 +178,7 @@ func programWords(script string) (words []string) {
 
 // outputFileFor returns the file in the program's folder that a word of a command runs, or "" if the build cannot write
 // that file.
-func fileOf(p *detect.Project, word string) string {
+func outputFileFor(p *detect.Project, word string) string {
 	file := path.Clean(strings.TrimPrefix(word, detect.AppDir+"/"))
 	if !strings.Contains(word, "/") {
 		file = "bin/" + word
@@ -193,14 +194,14 @@ func fileOf(p *detect.Project, word string) string {
 
 // expectedOutputFile returns the file that the first command expects from the build, such as ./out, or "" if there is
 // none.
-func unknownProgram(p *detect.Project) string {
+func expectedOutputFile(p *detect.Project) string {
 	words := programWords(strings.Join(p.Commands(), "\n"))
 	if len(words) == 0 || !p.HasProcess() ||
 		slices.Contains(strings.Fields("go sh bash cd echo set export"), words[0]) {
 		return ""
 	}
 
-	if file := fileOf(p, words[0]); p.Interpreter(file) == "" && !strings.HasSuffix(file, ".sh") {
+	if file := outputFileFor(p, words[0]); p.Interpreter(file) == "" && !strings.HasSuffix(file, ".sh") {
 		return file
 	}
 
@@ -208,7 +209,7 @@ func unknownProgram(p *detect.Project) string {
 }
 
 // buildStages returns a stage that compiles and a stage that runs. If a command calls go, the first stage is the image.
-func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo bool) []detect.Stage {
+func buildStages(p *detect.Project, w workspace, v version, outputs []buildOutput, runsGo bool) []detect.Stage {
 	flags := ""
 	vendored := p.Has("vendor/modules.txt")
 	needsSums := !vendored && !w.isWorkspace && len(w.requires) > 0
@@ -222,7 +223,7 @@ func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo 
 	var copies []detect.Step
 
 	if len(w.modules) == 0 {
-		compile = []string{detect.Line("go mod init %s", guessModule(p)), "go mod tidy"}
+		compile = []string{detect.Line("go mod init %s", guessModulePath(p)), "go mod tidy"}
 	}
 
 	for _, o := range outputs {
@@ -233,7 +234,7 @@ func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo 
 
 	downloadsModules := !vendored && len(w.requires) > 0
 	build := detect.Stage{
-		From:     fmt.Sprintf("golang:%s-%s", v.name(), v.debian(p.Debian).Codename()),
+		From:     fmt.Sprintf("golang:%s-%s", v.name(), v.debianRelease(p.Debian).Codename()),
 		Name:     "build",
 		Fallback: []string{"golang-go", "gcc", "git", "libc6-dev"},
 		Steps: []detect.Step{
@@ -257,7 +258,7 @@ func stages(p *detect.Project, w workspace, v version, outputs []output, runsGo 
 		return []detect.Stage{build}
 	}
 
-	return []detect.Stage{build, {From: v.debian(p.Debian).Image(), Fallback: []string{}, Steps: []detect.Step{
+	return []detect.Stage{build, {From: v.debianRelease(p.Debian).Image(), Fallback: []string{}, Steps: []detect.Step{
 		detect.Apt("ca-certificates", "tzdata"), detect.AsAppUser(),
 		detect.Comment("The program may read templates and other files of the project."),
 		detect.Copy(".", "."), detect.Steps(copies...), bin,

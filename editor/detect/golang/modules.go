@@ -27,7 +27,7 @@ type workspace struct {
 	manifests []string
 	requires  []requirement
 	// versions holds the versions in the go and toolchain lines.
-	versions []declared
+	versions []declaredVersion
 }
 
 type requirement struct {
@@ -36,7 +36,7 @@ type requirement struct {
 	at     detect.SourceLine
 }
 
-type declared struct {
+type declaredVersion struct {
 	text string
 	at   detect.SourceLine
 }
@@ -54,11 +54,11 @@ func readWorkspace(p *detect.Project) workspace {
 
 	work, err := modfile.ParseWork(goWork, []byte(p.Text(goWork)), nil)
 	if err != nil {
-		failAt(p, goWork, err)
+		failWithParseError(p, goWork, err)
 		return w
 	}
 
-	w.add(p, goWork, "go.work.sum", work.Go, work.Toolchain, work.Replace)
+	w.addDirectives(p, goWork, "go.work.sum", work.Go, work.Toolchain, work.Replace)
 
 	for _, use := range work.Use {
 		if dir, found := moduleDir(p, goWork, use.Path, use.Syntax); found {
@@ -75,7 +75,7 @@ func (w *workspace) readModule(p *detect.Project, dir string) {
 
 	mod, err := modfile.Parse(name, []byte(p.Text(name)), nil)
 	if err != nil {
-		failAt(p, name, err)
+		failWithParseError(p, name, err)
 		return
 	}
 
@@ -85,16 +85,16 @@ func (w *workspace) readModule(p *detect.Project, dir string) {
 	}
 
 	w.modules[dir] = mod.Module.Mod.Path
-	w.add(p, name, path.Join(dir, "go.sum"), mod.Go, mod.Toolchain, mod.Replace)
+	w.addDirectives(p, name, path.Join(dir, "go.sum"), mod.Go, mod.Toolchain, mod.Replace)
 
 	for _, r := range mod.Require {
 		prefix, _, _ := module.SplitPathVersion(r.Mod.Path)
-		w.requires = append(w.requires, requirement{prefix, !r.Indirect, placeOf(name, r.Syntax)})
+		w.requires = append(w.requires, requirement{prefix, !r.Indirect, sourceLineOf(name, r.Syntax)})
 	}
 }
 
 // addDirectives records the directives that go.mod and go.work have in common.
-func (w *workspace) add(p *detect.Project, name, sums string,
+func (w *workspace) addDirectives(p *detect.Project, name, sums string,
 	minimum *modfile.Go, toolchain *modfile.Toolchain, replaces []*modfile.Replace,
 ) {
 	w.manifests = append(w.manifests, name)
@@ -103,10 +103,10 @@ func (w *workspace) add(p *detect.Project, name, sums string,
 	}
 
 	if minimum != nil {
-		w.versions = append(w.versions, declared{minimum.Version, placeOf(name, minimum.Syntax)})
+		w.versions = append(w.versions, declaredVersion{minimum.Version, sourceLineOf(name, minimum.Syntax)})
 	}
 	if toolchain != nil && toolchain.Name != "default" {
-		w.versions = append(w.versions, declared{toolchain.Name, placeOf(name, toolchain.Syntax)})
+		w.versions = append(w.versions, declaredVersion{toolchain.Name, sourceLineOf(name, toolchain.Syntax)})
 	}
 
 	for _, r := range replaces {
@@ -125,18 +125,18 @@ func moduleDir(p *detect.Project, file, named string, line *modfile.Line) (dir s
 	dir = path.Join(path.Dir(file), named)
 	found = !path.IsAbs(named) && p.Has(path.Join(dir, goMod))
 	if !found {
-		p.Warn(placeOf(file, line), "%s is no module among the project's files, so the build lacks it; "+
+		p.Warn(sourceLineOf(file, line), "%s is no module among the project's files, so the build lacks it; "+
 			"move it into the project, or run go mod vendor", named)
 	}
 
 	return dir, found
 }
 
-func placeOf(file string, line *modfile.Line) detect.SourceLine {
+func sourceLineOf(file string, line *modfile.Line) detect.SourceLine {
 	return detect.SourceLine{File: file, Line: line.Start.Line}
 }
 
-func failAt(p *detect.Project, name string, err error) {
+func failWithParseError(p *detect.Project, name string, err error) {
 	at := detect.SourceLine{File: name}
 	if list, ok := errors.AsType[modfile.ErrorList](err); ok && len(list) > 0 {
 		at.Line = list[0].Pos.Line
@@ -150,7 +150,7 @@ type version int
 
 // oldestVersion is the first Go that can download a toolchain, and it builds all older modules. newestVersion is the
 // latest known version.
-const oldest, usual, newest version = 21, 26, 27
+const oldestVersion, defaultVersion, newestVersion version = 21, 26, 27
 
 // highestPatch is higher than any patch number that Go has had.
 const highestPatch = 20
@@ -159,10 +159,10 @@ func (v version) name() string { return fmt.Sprintf("1.%d", v) }
 
 // debianRelease returns the release for both stages. The fallback's release is preferred, so that cgo finds its glibc
 // in any mix of images and fallbacks.
-func (v version) debian(fallback debian.Release) debian.Release {
+func (v version) debianRelease(fallback debian.Release) debian.Release {
 	const firstOnTrixie = 24 // according to the tags of the golang image
 	switch {
-	case v > newest:
+	case v > newestVersion:
 		return debian.Trixie
 	case v < firstOnTrixie:
 		return debian.Bookworm
@@ -172,28 +172,28 @@ func (v version) debian(fallback debian.Release) debian.Release {
 }
 
 var (
-	versionText = regexp.MustCompile(`^(?:go|v)?(\d+)\.(\d+)(?:\.(\d+))?`)
-	heroku      = regexp.MustCompile(`(?m)^// *\+heroku +goVersion +(\S+)`)
+	versionText          = regexp.MustCompile(`^(?:go|v)?(\d+)\.(\d+)(?:\.(\d+))?`)
+	herokuVersionComment = regexp.MustCompile(`(?m)^// *\+heroku +goVersion +(\S+)`)
 )
 
 // chooseVersion returns the highest version that the project declares.
 func chooseVersion(p *detect.Project, w workspace) version {
-	all := slices.Clone(w.versions)
+	declarations := slices.Clone(w.versions)
 	text, at := p.Declared([]string{".go-version"}, "go", "golang")
 	if !slices.Contains([]string{"", "1", "latest", "stable", "system"}, text) {
-		all = append(all, declared{text, at})
+		declarations = append(declarations, declaredVersion{text, at})
 	}
 
-	if m := heroku.FindStringSubmatch(p.Text(goMod)); m != nil {
-		all = append(all, declared{m[1], p.Find(goMod, strings.TrimSpace(m[0]))})
+	if m := herokuVersionComment.FindStringSubmatch(p.Text(goMod)); m != nil {
+		declarations = append(declarations, declaredVersion{m[1], p.Find(goMod, strings.TrimSpace(m[0]))})
 	}
 
-	if len(all) == 0 {
-		return usual
+	if len(declarations) == 0 {
+		return defaultVersion
 	}
 
-	chosen := oldest
-	for _, d := range all {
+	chosen := oldestVersion
+	for _, d := range declarations {
 		var minor, patch int
 		m := versionText.FindStringSubmatch(d.text)
 		if m != nil {
@@ -202,10 +202,10 @@ func chooseVersion(p *detect.Project, w workspace) version {
 		}
 
 		chosen = max(chosen, version(minor))
-		exists := m != nil && m[1] == "1" && chosen <= newest+2 && patch <= highestPatch
+		exists := m != nil && m[1] == "1" && chosen <= newestVersion+2 && patch <= highestPatch
 		if !exists {
 			p.Fail(d.at, "Go %s does not exist; name a version such as %s",
-				strings.TrimPrefix(d.text, "go"), usual.name())
+				strings.TrimPrefix(d.text, "go"), defaultVersion.name())
 		}
 	}
 

@@ -35,23 +35,23 @@ type program struct {
 
 var (
 	// skippedFile matches tests and the files that the pattern ./... leaves out (go help packages).
-	skipped = regexp.MustCompile(`(^|/)([._][^/]*|testdata|vendor|node_modules)(/|$)|_(test|windows|darwin|js|wasm)\.go$`)
-	// sideFolder matches the folders of programs that only help developers.
-	sideFolder = regexp.MustCompile(`(^|/)(examples?|samples?|tools?|scripts?|hack|contrib|docs?|tests?|e2e|gen\w*)(/|$)`)
-	serverName = regexp.MustCompile(`serve|web|api|app|http`)
-	listens    = regexp.MustCompile(`ListenAndServe|http\.Serve|\.Listen(TLS)?\(|"PORT"|"` + frameworks)
-	framework  = regexp.MustCompile(frameworks + `|mux|router|http|grpc|websocket|golang.org/x/net`)
+	skippedFile = regexp.MustCompile(`(^|/)([._][^/]*|testdata|vendor|node_modules)(/|$)|_(test|windows|darwin|js|wasm)\.go$`)
+	// toolFolder matches the folders of programs that only help developers.
+	toolFolder  = regexp.MustCompile(`(^|/)(examples?|samples?|tools?|scripts?|hack|contrib|docs?|tests?|e2e|gen\w*)(/|$)`)
+	serverName  = regexp.MustCompile(`serve|web|api|app|http`)
+	listenCall  = regexp.MustCompile(`ListenAndServe|http\.Serve|\.Listen(TLS)?\(|"PORT"|"` + webFrameworks)
+	httpLibrary = regexp.MustCompile(webFrameworks + `|mux|router|http|grpc|websocket|golang.org/x/net`)
 )
 
-const frameworks = `github\.com/(gin-gonic/gin|labstack/echo|gofiber/fiber|go-chi/chi|` +
+const webFrameworks = `github\.com/(gin-gonic/gin|labstack/echo|gofiber/fiber|go-chi/chi|` +
 	`beego|gobuffalo/buffalo|kataras/iris|pocketbase)`
 
 // packageReader reads the packages of the main modules.
-type source struct {
+type packageReader struct {
 	project *detect.Project
 	modules map[string]string
 	files   map[string][]string // by folder
-	read    map[string]goPackage
+	cache   map[string]goPackage
 }
 
 type goPackage struct {
@@ -61,26 +61,26 @@ type goPackage struct {
 
 // findPrograms returns the programs of a project, starting with the most likely server.
 func findPrograms(p *detect.Project, w workspace) (programs []program) {
-	s := source{p, w.modules, map[string][]string{}, map[string]goPackage{}}
-	if len(s.modules) == 0 {
-		s.modules = map[string]string{".": guessModule(p)}
+	r := packageReader{p, w.modules, map[string][]string{}, map[string]goPackage{}}
+	if len(r.modules) == 0 {
+		r.modules = map[string]string{".": guessModulePath(p)}
 	}
 
 	for _, name := range p.Files {
-		if strings.HasSuffix(name, ".go") && !skipped.MatchString(name) {
-			s.files[path.Dir(name)] = append(s.files[path.Dir(name)], name)
+		if strings.HasSuffix(name, ".go") && !skippedFile.MatchString(name) {
+			r.files[path.Dir(name)] = append(r.files[path.Dir(name)], name)
 		}
 	}
 
 	// A library may open the port, so only a project without a library for HTTP is known not to serve.
 	minimum := never
-	if slices.ContainsFunc(w.requires, func(r requirement) bool { return framework.MatchString(r.path) }) {
+	if slices.ContainsFunc(w.requires, func(r requirement) bool { return httpLibrary.MatchString(r.path) }) {
 		minimum = maybe
 	}
 
-	for _, dir := range slices.Sorted(maps.Keys(s.files)) {
-		imported := s.importPath(dir)
-		if imported == "" || !s.declaresMain(dir) || !s.load(dir).isMain {
+	for _, dir := range slices.Sorted(maps.Keys(r.files)) {
+		imported := r.importPath(dir)
+		if imported == "" || !r.declaresMain(dir) || !r.loadPackage(dir).isMain {
 			continue
 		}
 
@@ -90,7 +90,7 @@ func findPrograms(p *detect.Project, w workspace) (programs []program) {
 			found.name = strings.ReplaceAll(dir, "/", "-")
 		}
 
-		if s.listens(dir, map[string]bool{}) {
+		if r.opensPort(dir, map[string]bool{}) {
 			found.serves = surely
 		}
 
@@ -104,7 +104,7 @@ func findPrograms(p *detect.Project, w workspace) (programs []program) {
 // rank scores how likely the program is the project's server. Each sign outweighs all later signs together.
 func (pr program) rank() (rank int) {
 	for _, sign := range []bool{
-		!sideFolder.MatchString(pr.dir),
+		!toolFolder.MatchString(pr.dir),
 		pr.serves == surely,
 		pr.dir == ".",
 		serverName.MatchString(pr.name),
@@ -119,22 +119,22 @@ func (pr program) rank() (rank int) {
 }
 
 // importPath returns the import path of the package in a folder, or "" if it belongs to no main module.
-func (s source) importPath(dir string) string {
+func (r packageReader) importPath(dir string) string {
 	for root, below := dir, ""; ; root, below = path.Dir(root), path.Join(path.Base(root), below) {
-		if name, isMain := s.modules[root]; isMain {
+		if name, isMain := r.modules[root]; isMain {
 			return path.Join(name, below)
 		}
 
-		if root == "." || s.project.Has(path.Join(root, goMod)) {
+		if root == "." || r.project.Has(path.Join(root, goMod)) {
 			return ""
 		}
 	}
 }
 
 // declaresMain reports whether a folder has the package main. It reads only one file of most folders.
-func (s source) declaresMain(dir string) bool {
-	for _, name := range s.files[dir] {
-		if declared, _ := s.header(name); declared != "" {
+func (r packageReader) declaresMain(dir string) bool {
+	for _, name := range r.files[dir] {
+		if declared, _ := r.parseHeader(name); declared != "" {
 			return declared == "main"
 		}
 	}
@@ -143,13 +143,13 @@ func (s source) declaresMain(dir string) bool {
 
 // parseHeader returns the package name and the imports of a file. The name is "" if a build for Linux leaves the file
 // out.
-func (s source) header(name string) (declared string, imports []string) {
-	text := s.project.Code(name)
+func (r packageReader) parseHeader(name string) (declared string, imports []string) {
+	text := r.project.Code(name)
 
 	// Errors are ignored, because the compiler reports them.
 	file, _ := parser.ParseFile(token.NewFileSet(), name, text, parser.ImportsOnly)
 	for line := range strings.SplitSeq(text[:max(0, min(int(file.Package)-1, len(text)))], "\n") {
-		if condition, err := constraint.Parse(line); err == nil && !condition.Eval(isSet) {
+		if condition, err := constraint.Parse(line); err == nil && !condition.Eval(isBuildTagSet) {
 			return "", nil
 		}
 	}
@@ -164,44 +164,44 @@ func (s source) header(name string) (declared string, imports []string) {
 }
 
 // isBuildTagSet reports whether a build tag is satisfied in the image.
-func isSet(tag string) bool {
+func isBuildTagSet(tag string) bool {
 	return slices.Contains([]string{"linux", "unix", "amd64", "arm64", "cgo", "gc"}, tag) ||
 		strings.HasPrefix(tag, "go1.")
 }
 
 var mainFunction = regexp.MustCompile(`\bfunc main\(`)
 
-func (s source) load(dir string) goPackage {
-	found, known := s.read[dir]
+func (r packageReader) loadPackage(dir string) goPackage {
+	found, known := r.cache[dir]
 	if known {
 		return found
 	}
 
-	for _, name := range s.files[dir] {
-		if declared, imports := s.header(name); declared != "" {
-			text := s.project.Code(name)
+	for _, name := range r.files[dir] {
+		if declared, imports := r.parseHeader(name); declared != "" {
+			text := r.project.Code(name)
 			found.isMain = found.isMain || (declared == "main" && mainFunction.MatchString(text))
-			found.listens = found.listens || listens.MatchString(text)
+			found.listens = found.listens || listenCall.MatchString(text)
 			found.imports = append(found.imports, imports...)
 		}
 	}
 
-	s.read[dir] = found
+	r.cache[dir] = found
 	return found
 }
 
 // opensPort reports whether a package, or a package of the project that it imports, opens a port.
-func (s source) listens(dir string, seen map[string]bool) bool {
+func (r packageReader) opensPort(dir string, seen map[string]bool) bool {
 	if seen[dir] {
 		return false
 	}
 
 	seen[dir] = true
-	found := s.load(dir)
+	found := r.loadPackage(dir)
 	return found.listens || slices.ContainsFunc(found.imports, func(imported string) bool {
-		for root, name := range s.modules {
+		for root, name := range r.modules {
 			below, inside := strings.CutPrefix(imported+"/", name+"/")
-			if inside && s.listens(path.Join(root, below), seen) {
+			if inside && r.opensPort(path.Join(root, below), seen) {
 				return true
 			}
 		}

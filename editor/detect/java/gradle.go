@@ -11,14 +11,14 @@ import (
 	"github.com/roboconf/workbench/editor/detect"
 )
 
-const wrapper = "gradle/wrapper/gradle-wrapper"
+const gradleWrapper = "gradle/wrapper/gradle-wrapper"
 
 // gradle reads build scripts with patterns, because the scripts are programs.
 type gradle struct {
-	project  *detect.Project
-	all      []module
-	declared []declared
-	major    int // the wrapper's major version, or 0 if it is not known
+	project          *detect.Project
+	allModules       []module
+	declaredVersions []declaredVersion
+	wrapperMajor     int // the wrapper's major version, or 0 if it is not known
 }
 
 var (
@@ -50,36 +50,38 @@ func readGradle(p *detect.Project) *gradle {
 	g := &gradle{project: p}
 	for _, name := range p.Files {
 		if strings.Contains(name, "build.gradle") && buildScript.MatchString(name) && !buildLogic.MatchString(name) {
-			g.read(name)
+			g.readBuildScript(name)
 		}
 	}
 
-	if m := wrapperVersion.FindStringSubmatch(p.Text(wrapper + ".properties")); m != nil {
-		g.major, _ = strconv.Atoi(m[1]) // an overflow yields the largest int
+	if m := wrapperVersion.FindStringSubmatch(p.Text(gradleWrapper + ".properties")); m != nil {
+		g.wrapperMajor, _ = strconv.Atoi(m[1]) // an overflow yields the largest int
 	}
 
 	// Gradle 9 needs Java 17, and Gradle 6 does not run on it (Gradle's "Compatibility Matrix").
-	if g.major >= 9 {
-		g.declared = append(g.declared, declared{text: "17"})
-	} else if g.major > 0 && g.major < 7 {
-		g.declared = append(g.declared, declared{text: "8"})
+	if g.wrapperMajor >= 9 {
+		g.declaredVersions = append(g.declaredVersions, declaredVersion{text: "17"})
+	} else if g.wrapperMajor > 0 && g.wrapperMajor < 7 {
+		g.declaredVersions = append(g.declaredVersions, declaredVersion{text: "8"})
 	}
 
 	return g
 }
 
-func (g *gradle) name() string         { return "Gradle" }
-func (g *gradle) output() string       { return "build" }
-func (g *gradle) modules() []module    { return g.all }
-func (g *gradle) versions() []declared { return g.declared }
+func (g *gradle) name() string                { return "Gradle" }
+func (g *gradle) outputDir() string           { return "build" }
+func (g *gradle) modules() []module           { return g.allModules }
+func (g *gradle) versions() []declaredVersion { return g.declaredVersions }
 
-func (g *gradle) text(file string) string { return comment.ReplaceAllString(g.project.Text(file), "") }
+func (g *gradle) scriptText(file string) string {
+	return comment.ReplaceAllString(g.project.Text(file), "")
+}
 
-func (g *gradle) read(file string) {
-	text := g.text(file)
+func (g *gradle) readBuildScript(file string) {
+	text := g.scriptText(file)
 	m := module{dir: path.Dir(file), file: file, framework: frameworkOf(text)}
 	for _, found := range javaVersion.FindAllStringSubmatch(text, -1) {
-		g.declared = append(g.declared, declared{
+		g.declaredVersions = append(g.declaredVersions, declaredVersion{
 			strings.ReplaceAll(found[1], "_", "."),
 			g.project.Find(file, found[0]),
 		})
@@ -92,49 +94,50 @@ func (g *gradle) read(file string) {
 
 	// The root script may apply the Spring plugin to all projects.
 	hasSpring := springPlugin.MatchString(text) || (m.framework.name == spring.name &&
-		springPlugin.MatchString(g.text(g.project.First("build.gradle", "build.gradle.kts"))))
+		springPlugin.MatchString(g.scriptText(g.project.First("build.gradle", "build.gradle.kts"))))
 	switch {
 	case !g.project.HasDir(path.Join(m.dir, "src")):
 		// Without sources, the module stays a library.
 	case quarkusPlugin.MatchString(text):
-		m.form = quarkusApp
+		m.packaging = quarkusApp
 	case hasSpring && findMainClass(g.project, m.dir) != "":
-		m.form = archive
+		m.packaging = executableArchive
 	case applicationPlugin.MatchString(text):
-		m.form = script
+		m.packaging = startScript
 	case warPlugin.MatchString(text):
-		m.form = webArchive
+		m.packaging = webArchive
 	case strings.Contains(text, "Main-Class"):
-		m.form = archive
+		m.packaging = executableArchive
 	}
 
-	g.all = append(g.all, m)
+	g.allModules = append(g.allModules, m)
 }
 
-// tasks returns the tasks that build a module, or all of them. Heroku's buildpack calls the task stage.
-func (g *gradle) tasks(m *module) string {
+// buildTasks returns the tasks that build a module, or all of them. Heroku's buildpack calls the task stage.
+func (g *gradle) buildTasks(m *module) string {
 	commandsUseInstall := m == nil && strings.Contains(strings.Join(g.project.Commands(), " "), "build/install/")
-	isScript := m != nil && m.form == script
+	isScript := m != nil && m.packaging == startScript
 
 	switch {
-	case m == nil && slices.ContainsFunc(g.all, func(m module) bool { return stageTask.MatchString(g.text(m.file)) }):
+	case m == nil &&
+		slices.ContainsFunc(g.allModules, func(m module) bool { return stageTask.MatchString(g.scriptText(m.file)) }):
 		return "stage"
 	case commandsUseInstall || isScript:
 		return "installDist"
-	case m != nil && m.form == archive && strings.Contains(g.text(m.file), "shadow"):
+	case m != nil && m.packaging == executableArchive && strings.Contains(g.scriptText(m.file), "shadow"):
 		return "shadowJar"
 	}
 
 	return "assemble"
 }
 
-func (g *gradle) stage(built *module, java int) detect.Stage {
+func (g *gradle) buildStage(built *module, java int) detect.Stage {
 	// The wrapper's jar is called directly, because its script often is not executable or has CRLF line endings.
 	s := detect.Stage{From: fmt.Sprintf("eclipse-temurin:%d-jdk", java), Name: "build", Fallback: []string{jdk}}
-	line := "java -cp " + wrapper + ".jar org.gradle.wrapper.GradleWrapperMain"
-	if !g.project.Has(wrapper + ".jar") {
+	line := "java -cp " + gradleWrapper + ".jar org.gradle.wrapper.GradleWrapperMain"
+	if !g.project.Has(gradleWrapper + ".jar") {
 		major := 8
-		if g.major >= 9 || java > 21 {
+		if g.wrapperMajor >= 9 || java > 21 {
 			major = 9
 		}
 		s.From = fmt.Sprintf("gradle:%d-jdk%d", major, java)
@@ -147,6 +150,6 @@ func (g *gradle) stage(built *module, java int) detect.Stage {
 		line += detect.Line("-p %s ", built.dir)
 	}
 
-	s.Steps = compile("/var/cache/gradle", line+g.tasks(built))
+	s.Steps = compileSteps("/var/cache/gradle", line+g.buildTasks(built))
 	return s
 }

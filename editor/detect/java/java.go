@@ -24,21 +24,21 @@ var Language = detect.Language{
 const jdk = "openjdk-17-jdk-headless"
 
 // packaging is the way in which a module is packaged and started.
-type form int
+type packaging int
 
 const (
-	library    form = iota
-	archive         // a jar or a war with Main-Class and all its dependencies
-	classes         // a main class, with its dependencies in a folder
-	script          // what Gradle's plugin "application" installs
-	quarkusApp      // the folder quarkus-app
-	webArchive      // a war that needs a server
+	library           packaging = iota
+	executableArchive           // a jar or a war with Main-Class and all its dependencies
+	classFolder                 // a main class, with its dependencies in a folder
+	startScript                 // what Gradle's plugin "application" installs
+	quarkusApp                  // the folder quarkus-app
+	webArchive                  // a war that needs a server
 )
 
 // module is a module of Maven, or a project of Gradle.
 type module struct {
 	dir, file    string
-	form         form
+	packaging    packaging
 	mainClass    string
 	framework    framework
 	dependencies []dependency
@@ -51,33 +51,33 @@ type dependency struct {
 }
 
 // buildTool is Maven or Gradle, with the files of one project.
-type tool interface {
+type buildTool interface {
 	name() string
 	modules() []module
 	// versions returns the versions of Java that the build declares.
-	versions() []declared
+	versions() []declaredVersion
 	// buildStage returns the stage that builds a module, or all modules if m is nil.
-	stage(m *module, java int) detect.Stage
+	buildStage(m *module, java int) detect.Stage
 	// outputDir returns the folder of a module that holds the build results.
-	output() string
+	outputDir() string
 }
 
 func describe(p *detect.Project) *detect.Description {
-	var t tool
+	var tool buildTool
 	if p.Manifest == pomFile {
-		t = readMaven(p)
+		tool = readMaven(p)
 	} else {
-		t = readGradle(p)
+		tool = readGradle(p)
 	}
 
-	java := chooseVersion(p, t.versions())
-	m := chooseModule(p, t.modules())
-	d := &detect.Description{Summary: []string{fmt.Sprint("Java ", java), t.name()}, Installs: true}
+	java := chooseVersion(p, tool.versions())
+	m := chooseModule(p, tool.modules())
+	d := &detect.Description{Summary: []string{fmt.Sprint("Java ", java), tool.name()}, Installs: true}
 	if m.framework.name != "" {
 		d.Summary = append(d.Summary, m.framework.name)
 	}
 
-	proposeServices(p, d, m, t.modules())
+	proposeServices(p, d, m, tool.modules())
 
 	run := detect.Stage{
 		From:     fmt.Sprintf("eclipse-temurin:%d-jre", java),
@@ -86,19 +86,19 @@ func describe(p *detect.Project) *detect.Description {
 	}
 
 	usesProcfile := p.Start == "" && p.HasProcess()
-	if usesProcfile || m.form == library { // the commands may name the files of any module
-		d.Stages = []detect.Stage{t.stage(nil, java), run}
+	if usesProcfile || m.packaging == library { // the commands may name the files of any module
+		d.Stages = []detect.Stage{tool.buildStage(nil, java), run}
 		checkCommands(p, d, m)
 		return d
 	}
 
-	build := t.stage(&m, java)
+	build := tool.buildStage(&m, java)
 	var finish detect.Step
-	finish, d.Start = start(m, path.Join(m.dir, t.output()))
+	finish, d.Start = startCommand(m, path.Join(m.dir, tool.outputDir()))
 	build.Steps = append(build.Steps, finish)
-	d.Worker = !serves(p, m, t.modules())
+	d.Worker = !mayServeHTTP(p, m, tool.modules())
 
-	if m.form == webArchive {
+	if m.packaging == webArchive {
 		d.Stages = append(d.Stages, tomcatStage(p, m, java))
 		run.Steps = append(run.Steps, detect.CopyFrom("tomcat", "/opt/tomcat", "/opt/tomcat"))
 	}
@@ -108,7 +108,7 @@ func describe(p *detect.Project) *detect.Description {
 }
 
 // compileSteps returns the steps of a build stage. Neither tool can fetch all that it needs without the source.
-func compile(cache, line string) []detect.Step {
+func compileSteps(cache, line string) []detect.Step {
 	return []detect.Step{
 		detect.AsBuilder(), detect.Copy(".", "."),
 		detect.Comment("The cache keeps the dependencies between builds."), detect.RunCached(cache, line),
@@ -116,7 +116,7 @@ func compile(cache, line string) []detect.Step {
 }
 
 // startCommand returns the step that gives the module's build result a known name, and the command that starts it.
-func start(m module, output string) (finish detect.Step, line string) {
+func startCommand(m module, output string) (finish detect.Step, line string) {
 	java := "java "
 	if m.framework.port != "" {
 		java += "-D" + m.framework.port + "=$PORT "
@@ -127,18 +127,18 @@ func start(m module, output string) (finish detect.Step, line string) {
 		return detect.Run(detect.Line(`ln -sf "$(ls -S %s/`+pattern+` | head -n 1)" `+link, output))
 	}
 
-	if path.Base(output) == "build" && m.form != quarkusApp && m.form != script {
+	if path.Base(output) == "build" && m.packaging != quarkusApp && m.packaging != startScript {
 		output += "/libs"
 	}
 
-	switch m.form {
-	case archive:
+	switch m.packaging {
+	case executableArchive:
 		return largest("*.[jw]ar", "app.jar"), java + "-jar app.jar"
 	case webArchive:
 		return largest("*.war", "app.war"), "/opt/tomcat/bin/catalina.sh run"
 	case quarkusApp:
 		return detect.Step{}, detect.Line(java+"-jar %s", output+"/quarkus-app/quarkus-run.jar")
-	case script:
+	case startScript:
 		link := detect.Line(`ln -sf "$(ls %s/install/*/bin/* | grep -v '\.bat$' | head -n 1)" app.sh`, output)
 		return detect.Run(link), "./app.sh"
 	default:
@@ -183,8 +183,8 @@ func checkCommands(p *detect.Project, d *detect.Description, m module) {
 }
 
 // chooseModule returns the module that runs, or a library if no module can run.
-func chooseModule(p *detect.Project, all []module) module {
-	programs := slices.DeleteFunc(slices.Clone(all), func(m module) bool { return m.form == library })
+func chooseModule(p *detect.Project, modules []module) module {
+	programs := slices.DeleteFunc(slices.Clone(modules), func(m module) bool { return m.packaging == library })
 	if len(programs) == 0 {
 		return module{dir: "."}
 	}
@@ -192,8 +192,8 @@ func chooseModule(p *detect.Project, all []module) module {
 	rank := func(m module) (rank int) {
 		for _, sign := range []bool{
 			strings.Contains(strings.Join(p.Commands(), " "), m.dir+"/"),
-			serves(p, m, nil),
-			m.form != classes,
+			mayServeHTTP(p, m, nil),
+			m.packaging != classFolder,
 		} {
 			rank *= 2
 			if sign {
@@ -225,22 +225,22 @@ var (
 )
 
 // mayServeHTTP reports whether a module may serve HTTP, by itself or through other modules.
-func serves(p *detect.Project, m module, others []module) bool {
+func mayServeHTTP(p *detect.Project, m module, others []module) bool {
 	isWebLibrary := func(d dependency) bool { return webLibrary.MatchString(d.artifact) }
-	if m.form == webArchive || slices.ContainsFunc(m.dependencies, isWebLibrary) {
+	if m.packaging == webArchive || slices.ContainsFunc(m.dependencies, isWebLibrary) {
 		return true
 	}
 
 	fileOpensPort := func(name string) bool { return opensPort.MatchString(p.Code(name)) }
-	isServingLibrary := func(other module) bool { return other.form == library && serves(p, other, nil) }
-	return slices.ContainsFunc(sources(p, m.dir), fileOpensPort) || slices.ContainsFunc(others, isServingLibrary)
+	isServingLibrary := func(other module) bool { return other.packaging == library && mayServeHTTP(p, other, nil) }
+	return slices.ContainsFunc(sourceFiles(p, m.dir), fileOpensPort) || slices.ContainsFunc(others, isServingLibrary)
 }
 
 // maxSources is the maximum number of files that are read in one module.
 const maxSources = 300
 
 // sourceFiles returns the source files of a module, starting with the files nearest to its root.
-func sources(p *detect.Project, dir string) (names []string) {
+func sourceFiles(p *detect.Project, dir string) (names []string) {
 	prefix := path.Join(dir, "src/main") + "/"
 	at, _ := slices.BinarySearch(p.Files, prefix)
 	for ; at < len(p.Files) && strings.HasPrefix(p.Files[at], prefix); at++ {
@@ -262,7 +262,7 @@ var (
 // findMainClass returns a class of the module that has a main method, preferably one with a common name. It returns ""
 // if there is none.
 func findMainClass(p *detect.Project, dir string) (first string) {
-	for _, name := range sources(p, dir) {
+	for _, name := range sourceFiles(p, dir) {
 		if !mainMethod.MatchString(p.Code(name)) {
 			continue
 		}

@@ -49,7 +49,7 @@ type plugin struct {
 }
 
 // effectivePOM holds the settings of a module together with what it inherits from the modules above it.
-type inherited struct {
+type effectivePOM struct {
 	properties       map[string]string
 	plugins, managed []plugin
 	dependencies     []dependency
@@ -58,58 +58,58 @@ type inherited struct {
 }
 
 type maven struct {
-	project  *detect.Project
-	all      []module
-	declared []declared
-	seen     map[string]bool
+	project          *detect.Project
+	allModules       []module
+	declaredVersions []declaredVersion
+	seen             map[string]bool
 	// usesDefaultCompiler is set if nothing chooses the version of the compiler plugin or its source level.
-	bare bool
+	usesDefaultCompiler bool
 }
 
 func readMaven(p *detect.Project) *maven {
 	m := &maven{project: p, seen: map[string]bool{}}
-	m.read(pomFile, inherited{properties: map[string]string{}})
+	m.readModule(pomFile, effectivePOM{properties: map[string]string{}})
 	return m
 }
 
-func (m *maven) name() string         { return "Maven" }
-func (m *maven) output() string       { return "target" }
-func (m *maven) modules() []module    { return m.all }
-func (m *maven) versions() []declared { return m.declared }
+func (m *maven) name() string                { return "Maven" }
+func (m *maven) outputDir() string           { return "target" }
+func (m *maven) modules() []module           { return m.allModules }
+func (m *maven) versions() []declaredVersion { return m.declaredVersions }
 
 // readModule adds a module and its submodules.
-func (m *maven) read(file string, in inherited) {
-	var own pom
-	if m.seen[file] || !m.project.XML(file, &own) {
+func (m *maven) readModule(file string, effective effectivePOM) {
+	var raw pom
+	if m.seen[file] || !m.project.XML(file, &raw) {
 		return
 	}
 
 	m.seen[file] = true
-	in.properties = maps.Clone(in.properties)
-	in.dependencies = slices.Clone(in.dependencies)
-	for _, property := range own.Properties.All {
-		in.properties[property.XMLName.Local] = strings.TrimSpace(property.Value)
+	effective.properties = maps.Clone(effective.properties)
+	effective.dependencies = slices.Clone(effective.dependencies)
+	for _, property := range raw.Properties.All {
+		effective.properties[property.XMLName.Local] = strings.TrimSpace(property.Value)
 	}
 
-	in.plugins = slices.Concat(own.Plugins, in.plugins)
-	in.managed = slices.Concat(own.Managed, in.managed)
-	in.hasParent = in.hasParent || (file == pomFile && own.Parent != "")
-	in.springParent = in.springParent || own.Parent == "spring-boot-starter-parent"
+	effective.plugins = slices.Concat(raw.Plugins, effective.plugins)
+	effective.managed = slices.Concat(raw.Managed, effective.managed)
+	effective.hasParent = effective.hasParent || (file == pomFile && raw.Parent != "")
+	effective.springParent = effective.springParent || raw.Parent == "spring-boot-starter-parent"
 
-	for _, d := range own.Dependencies {
+	for _, d := range raw.Dependencies {
 		if d.Scope != "test" {
-			in.dependencies = append(in.dependencies,
+			effective.dependencies = append(effective.dependencies,
 				dependency{d.Artifact, m.project.Find(file, "<artifactId>"+d.Artifact+"<")})
 		}
 	}
 
-	m.readVersion(file, in)
+	m.readVersion(file, effective)
 
-	if own.Packaging != "pom" {
-		m.all = append(m.all, m.module(file, own, in))
+	if raw.Packaging != "pom" {
+		m.allModules = append(m.allModules, m.describeModule(file, raw, effective))
 	}
 
-	for _, name := range own.Modules {
+	for _, name := range raw.Modules {
 		below := path.Join(path.Dir(file), strings.TrimSpace(name))
 		if path.Ext(below) != ".xml" {
 			below = path.Join(below, pomFile)
@@ -120,26 +120,26 @@ func (m *maven) read(file string, in inherited) {
 				"the module's file %s does not exist, or git ignores it", below)
 		}
 
-		m.read(below, in)
+		m.readModule(below, effective)
 	}
 }
 
-func (m *maven) readVersion(file string, in inherited) {
-	compiler := in.plugin("maven-compiler-plugin")
-	source := cmp.Or(compiler.Source, in.properties["maven.compiler.source"])
-	isUnconfiguredRoot := file == pomFile && !in.hasParent && compiler.Version == "" && source == ""
-	m.bare = m.bare || isUnconfiguredRoot
+func (m *maven) readVersion(file string, effective effectivePOM) {
+	compiler := effective.mergedPlugin("maven-compiler-plugin")
+	source := cmp.Or(compiler.Source, effective.properties["maven.compiler.source"])
+	isUnconfiguredRoot := file == pomFile && !effective.hasParent && compiler.Version == "" && source == ""
+	m.usesDefaultCompiler = m.usesDefaultCompiler || isUnconfiguredRoot
 
-	text := in.expand(cmp.Or(compiler.Release, in.properties["maven.compiler.release"], source,
-		in.properties["java.version"]))
+	text := effective.expandProperties(cmp.Or(compiler.Release, effective.properties["maven.compiler.release"], source,
+		effective.properties["java.version"]))
 	if text != "" && !strings.Contains(text, "${") {
-		m.declared = append(m.declared, declared{text, m.project.Find(file, ">"+text+"<")})
+		m.declaredVersions = append(m.declaredVersions, declaredVersion{text, m.project.Find(file, ">"+text+"<")})
 	}
 }
 
 // mergedPlugin merges all declarations of a plugin.
-func (in inherited) plugin(artifact string) (all plugin) {
-	for _, p := range slices.Concat(in.plugins, in.managed) {
+func (effective effectivePOM) mergedPlugin(artifact string) (all plugin) {
+	for _, p := range slices.Concat(effective.plugins, effective.managed) {
 		if p.Artifact == artifact {
 			all = plugin{
 				artifact, cmp.Or(all.Version, p.Version), append(all.Goals, p.Goals...),
@@ -152,19 +152,19 @@ func (in inherited) plugin(artifact string) (all plugin) {
 }
 
 // runsGoal reports whether the build runs a goal of a plugin.
-func (in inherited) packs(artifact, goal string) bool {
-	isDeclared := slices.ContainsFunc(in.plugins, func(p plugin) bool { return p.Artifact == artifact })
-	isInheritedGoal := goal == "repackage" && in.springParent
-	return isDeclared && (isInheritedGoal || slices.Contains(in.plugin(artifact).Goals, goal))
+func (effective effectivePOM) runsGoal(artifact, goal string) bool {
+	isDeclared := slices.ContainsFunc(effective.plugins, func(p plugin) bool { return p.Artifact == artifact })
+	isInheritedGoal := goal == "repackage" && effective.springParent
+	return isDeclared && (isInheritedGoal || slices.Contains(effective.mergedPlugin(artifact).Goals, goal))
 }
 
-var reference = regexp.MustCompile(`\$\{[^}]+\}`)
+var propertyReference = regexp.MustCompile(`\$\{[^}]+\}`)
 
 // expandProperties replaces the known properties in a text, including properties that refer to others.
-func (in inherited) expand(text string) string {
+func (effective effectivePOM) expandProperties(text string) string {
 	for n := 0; n < 4 && len(text) < 1000; n++ {
-		text = reference.ReplaceAllStringFunc(text, func(ref string) string {
-			return cmp.Or(in.properties[ref[2:len(ref)-1]], ref)
+		text = propertyReference.ReplaceAllStringFunc(text, func(ref string) string {
+			return cmp.Or(effective.properties[ref[2:len(ref)-1]], ref)
 		})
 	}
 	return strings.TrimSpace(text)
@@ -172,17 +172,17 @@ func (in inherited) expand(text string) string {
 
 var mainElement = regexp.MustCompile(`<(?:mainClass|Main-Class)>([^<]+)<`)
 
-func (m *maven) module(file string, own pom, in inherited) module {
-	found := module{dir: path.Dir(file), file: file, dependencies: in.dependencies}
+func (m *maven) describeModule(file string, raw pom, effective effectivePOM) module {
+	found := module{dir: path.Dir(file), file: file, dependencies: effective.dependencies}
 	var named, artifacts string
-	for _, p := range in.plugins {
+	for _, p := range effective.plugins {
 		element := mainElement.FindStringSubmatch(p.Text)
-		if element != nil && !strings.Contains(in.expand(element[1]), "${") {
-			named = in.expand(element[1])
+		if element != nil && !strings.Contains(effective.expandProperties(element[1]), "${") {
+			named = effective.expandProperties(element[1])
 		}
 	}
 
-	for _, d := range in.dependencies {
+	for _, d := range effective.dependencies {
 		artifacts += d.artifact + " "
 	}
 
@@ -190,24 +190,24 @@ func (m *maven) module(file string, own pom, in inherited) module {
 	found.mainClass = cmp.Or(named, findMainClass(m.project, found.dir))
 
 	hasMain := func(artifact, goal string) bool {
-		return in.packs(artifact, goal) && mainElement.MatchString(in.plugin(artifact).Text)
+		return effective.runsGoal(artifact, goal) && mainElement.MatchString(effective.mergedPlugin(artifact).Text)
 	}
 	assemblesFatJar := hasMain("maven-assembly-plugin", "single") &&
-		strings.Contains(in.plugin("maven-assembly-plugin").Text, "jar-with-dependencies")
+		strings.Contains(effective.mergedPlugin("maven-assembly-plugin").Text, "jar-with-dependencies")
 
 	switch {
-	case in.packs("quarkus-maven-plugin", "build") || own.Packaging == "quarkus":
-		found.form = quarkusApp
+	case effective.runsGoal("quarkus-maven-plugin", "build") || raw.Packaging == "quarkus":
+		found.packaging = quarkusApp
 		found.framework = quarkus
-	case found.mainClass != "" && in.packs("spring-boot-maven-plugin", "repackage"):
-		found.form = archive
+	case found.mainClass != "" && effective.runsGoal("spring-boot-maven-plugin", "repackage"):
+		found.packaging = executableArchive
 		found.framework = spring
-	case own.Packaging == "war":
-		found.form = webArchive
+	case raw.Packaging == "war":
+		found.packaging = webArchive
 	case hasMain("maven-shade-plugin", "shade") || assemblesFatJar:
-		found.form = archive
+		found.packaging = executableArchive
 	case found.mainClass != "":
-		found.form = classes
+		found.packaging = classFolder
 	}
 
 	return found
@@ -217,9 +217,9 @@ func mavenBase(java int) detect.Stage {
 	return detect.Stage{From: fmt.Sprint("maven:3.9-eclipse-temurin-", java), Fallback: []string{jdk, "maven"}}
 }
 
-func (m *maven) stage(built *module, java int) detect.Stage {
+func (m *maven) buildStage(built *module, java int) detect.Stage {
 	line := mvn + " -DskipTests"
-	if m.bare { // the fallback's Maven would compile for Java 5
+	if m.usesDefaultCompiler { // the fallback's Maven would compile for Java 5
 		line += fmt.Sprintf(" -Dmaven.compiler.source=%d -Dmaven.compiler.target=%[1]d", java)
 	}
 
@@ -228,13 +228,13 @@ func (m *maven) stage(built *module, java int) detect.Stage {
 	}
 
 	line += " package"
-	if built != nil && built.form == classes && len(built.dependencies) > 0 {
+	if built != nil && built.packaging == classFolder && len(built.dependencies) > 0 {
 		line += " dependency:3.8.1:copy-dependencies -DincludeScope=runtime"
 	}
 
 	s := mavenBase(java)
 	s.Name = "build"
-	s.Steps = compile(mavenCache, line)
+	s.Steps = compileSteps(mavenCache, line)
 
 	return s
 }

@@ -15,7 +15,7 @@ type framework struct {
 	name string
 	// port names a system property. The other fields name environment variables.
 	port, url, user, password string
-	others                    map[detect.Service][]string
+	otherServices             map[detect.Service][]string
 }
 
 // The variables are the documented properties in upper case. Spring renamed the Redis properties in 3.0, and the
@@ -84,10 +84,10 @@ var (
 
 // proposeServices adds the services of a module and of the libraries beside it. Among several SQL databases, the
 // settings without a profile decide.
-func proposeServices(p *detect.Project, d *detect.Description, m module, all []module) {
+func proposeServices(p *detect.Project, d *detect.Description, m module, modules []module) {
 	dependencies := slices.Clone(m.dependencies)
-	for _, other := range all {
-		if other.form == library {
+	for _, other := range modules {
+		if other.packaging == library {
 			dependencies = append(dependencies, other.dependencies...)
 		}
 	}
@@ -98,14 +98,14 @@ func proposeServices(p *detect.Project, d *detect.Description, m module, all []m
 		if url := serverURL.FindStringSubmatch(p.Code(name)); url != nil {
 			configured = detect.Service(strings.Replace(url[1], "mysql", "mariadb", 1))
 		} else if file := h2File.FindStringSubmatch(p.Code(name)); file != nil {
-			keepH2(p, d, file[1], p.Find(name, file[0]))
+			keepH2Data(p, d, file[1], p.Find(name, file[0]))
 		}
 	}
 
 	embedded := slices.ContainsFunc(dependencies, func(d dependency) bool {
 		return embeddedDatabase.MatchString(d.artifact)
 	})
-	mysql := "mysql"
+	mysqlScheme := "mysql"
 	for _, dep := range dependencies {
 		for _, driver := range drivers {
 			if driver.artifact.MatchString(dep.artifact) {
@@ -115,15 +115,15 @@ func proposeServices(p *detect.Project, d *detect.Description, m module, all []m
 		}
 
 		if strings.Contains(dep.artifact, "mariadb") {
-			mysql = "mariadb"
+			mysqlScheme = "mariadb"
 		}
 	}
 
-	d.Variables = m.framework.variables(mysql)
+	d.Variables = m.framework.serviceVariables(mysqlScheme)
 }
 
 // keepH2Data moves the folder of an H2 database to a volume.
-func keepH2(p *detect.Project, d *detect.Description, file string, at detect.SourceLine) {
+func keepH2Data(p *detect.Project, d *detect.Description, file string, at detect.SourceLine) {
 	if dir := path.Dir(path.Clean(file)); strings.HasPrefix(file, "./") && dir != "." && !strings.Contains(dir, "..") {
 		d.Data = append(d.Data, dir+"/")
 	} else {
@@ -134,9 +134,12 @@ func keepH2(p *detect.Project, d *detect.Description, file string, at detect.Sou
 
 // serviceVariables returns the framework's variables for each service, and the variables that Heroku documents for
 // JDBC. mysqlScheme is the URL scheme for MariaDB, which depends on the driver.
-func (f framework) variables(mysql string) map[detect.Service]map[string]string {
+func (f framework) serviceVariables(mysqlScheme string) map[detect.Service]map[string]string {
 	all := map[detect.Service]map[string]string{}
-	for service, scheme := range map[detect.Service]string{detect.PostgreSQL: "postgresql", detect.MariaDB: mysql} {
+	for service, scheme := range map[detect.Service]string{
+		detect.PostgreSQL: "postgresql",
+		detect.MariaDB:    mysqlScheme,
+	} {
 		url := "jdbc:" + scheme + "://{host}:{port}/{database}"
 		all[service] = map[string]string{"JDBC_DATABASE_URL": url + "?user={user}&password={password}"}
 		if f.url != "" {
@@ -144,7 +147,7 @@ func (f framework) variables(mysql string) map[detect.Service]map[string]string 
 		}
 	}
 
-	for service, names := range f.others {
+	for service, names := range f.otherServices {
 		all[service] = map[string]string{}
 		for _, name := range names {
 			all[service][name] = "{url}"

@@ -18,23 +18,23 @@ type framework struct {
 	// build is the build command for a package without a script "build".
 	build string
 	// buildVariables holds the variables of the build, as alternating names and values.
-	variables []string
+	buildVariables []string
 
 	// site describes the pages that the build generates, if it generates no server.
 	site *static.Site
 	// start runs the server that the build generates.
 	start string
 	// startScript is the script that runs the server, if it is not "start".
-	script string
+	startScript string
 	// bundleDir is the folder of a server that needs no other files.
-	bundle string
+	bundleDir string
 	// extraPackage is a package that start needs, and that the project may lack.
-	program string
+	extraPackage string
 }
 
-func pages(dir, base string) *static.Site { return &static.Site{Dir: dir, Base: base} }
+func multiPageSite(dir, base string) *static.Site { return &static.Site{Dir: dir, Base: base} }
 
-func singlePage(dir, base string) *static.Site {
+func singlePageSite(dir, base string) *static.Site {
 	return &static.Site{Dir: dir, Base: base, SinglePage: true}
 }
 
@@ -44,52 +44,60 @@ var frameworks = []struct {
 	packages []string
 	read     func(p *project, m *manifest) framework
 }{
-	{[]string{"@nestjs/core"}, (*project).nest},
-	{[]string{"next"}, (*project).next},
-	{[]string{"nuxt"}, (*project).nuxt},
-	{[]string{"astro"}, (*project).astro},
-	{[]string{"@sveltejs/kit"}, (*project).svelteKit},
-	{[]string{"@remix-run/dev"}, (*project).remix},
-	{[]string{"@react-router/dev"}, (*project).reactRouter},
-	{[]string{"@tanstack/react-start", "@tanstack/solid-start"}, (*project).tanStack},
+	{[]string{"@nestjs/core"}, (*project).detectNest},
+	{[]string{"next"}, (*project).detectNext},
+	{[]string{"nuxt"}, (*project).detectNuxt},
+	{[]string{"astro"}, (*project).detectAstro},
+	{[]string{"@sveltejs/kit"}, (*project).detectSvelteKit},
+	{[]string{"@remix-run/dev"}, (*project).detectRemix},
+	{[]string{"@react-router/dev"}, (*project).detectReactRouter},
+	{[]string{"@tanstack/react-start", "@tanstack/solid-start"}, (*project).detectTanStack},
 	{[]string{"@solidjs/start", "nitropack", "nitro"}, func(*project, *manifest) framework {
-		return nitro("Nitro", "")
+		return nitroFramework("Nitro", "")
 	}},
-	{[]string{"@angular/core"}, (*project).angular},
+	{[]string{"@angular/core"}, (*project).detectAngular},
 	{[]string{"gatsby"}, func(*project, *manifest) framework {
 		return framework{
-			name:      "Gatsby",
-			build:     "gatsby build",
-			site:      pages("public", ""),
-			variables: []string{"GATSBY_TELEMETRY_DISABLED", "1"},
+			name:           "Gatsby",
+			build:          "gatsby build",
+			site:           multiPageSite("public", ""),
+			buildVariables: []string{"GATSBY_TELEMETRY_DISABLED", "1"},
 		}
 	}},
 	{[]string{"@docusaurus/core"}, func(p *project, m *manifest) framework {
-		_, config := p.config(m, "docusaurus.config")
-		return framework{name: "Docusaurus", build: "docusaurus build", site: pages("build", option(config, "baseUrl"))}
+		_, config := p.readConfig(m, "docusaurus.config")
+		return framework{
+			name:  "Docusaurus",
+			build: "docusaurus build",
+			site:  multiPageSite("build", configValue(config, "baseUrl")),
+		}
 	}},
 	{[]string{"@11ty/eleventy"}, func(p *project, m *manifest) framework {
-		_, config := p.config(m, "eleventy.config")
-		dir := option(config+p.Text(m.path(".eleventy.js")), "output")
-		return framework{name: "Eleventy", build: "eleventy", site: pages(cmp.Or(dir, "_site"), "")}
+		_, config := p.readConfig(m, "eleventy.config")
+		dir := configValue(config+p.Text(m.path(".eleventy.js")), "output")
+		return framework{name: "Eleventy", build: "eleventy", site: multiPageSite(cmp.Or(dir, "_site"), "")}
 	}},
 	{[]string{"react-scripts"}, func(_ *project, m *manifest) framework {
-		site := singlePage("build", group(urlPath, m.Homepage))
+		site := singlePageSite("build", firstGroup(urlPath, m.Homepage))
 		return framework{name: "Create React App", build: "react-scripts build", site: site}
 	}},
 	{[]string{"@vue/cli-service"}, func(p *project, m *manifest) framework {
-		_, config := p.config(m, "vue.config")
-		site := singlePage(cmp.Or(option(config, "outputDir"), "dist"), option(config, "publicPath"))
+		_, config := p.readConfig(m, "vue.config")
+		site := singlePageSite(cmp.Or(configValue(config, "outputDir"), "dist"), configValue(config, "publicPath"))
 		return framework{name: "Vue CLI", build: "vue-cli-service build", site: site}
 	}},
-	{[]string{"vite"}, (*project).vite},
+	{[]string{"vite"}, (*project).detectVite},
 	{[]string{"parcel", "parcel-bundler"}, func(p *project, m *manifest) framework {
 		dir := cmp.Or(p.buildFlag(m, "--dist-dir", "--out-dir", "-d"), "dist")
-		return framework{name: "Parcel", build: "parcel build", site: singlePage(dir, p.buildFlag(m, "--public-url"))}
+		return framework{
+			name:  "Parcel",
+			build: "parcel build",
+			site:  singlePageSite(dir, p.buildFlag(m, "--public-url")),
+		}
 	}},
 	{[]string{"html-webpack-plugin"}, func(p *project, m *manifest) framework {
-		_, config := p.config(m, "webpack.config")
-		site := singlePage(cmp.Or(option(config, "path"), "dist"), option(config, "publicPath"))
+		_, config := p.readConfig(m, "webpack.config")
+		site := singlePageSite(cmp.Or(configValue(config, "path"), "dist"), configValue(config, "publicPath"))
 		return framework{name: "webpack", build: "webpack --mode production", site: site}
 	}},
 }
@@ -97,11 +105,11 @@ var frameworks = []struct {
 var urlPath = regexp.MustCompile(`^(?:https?://[^/]+)?(/[^/].*)`)
 
 // detectFramework returns the framework of a package. Its name is "" if there is none.
-func (p *project) frameworkOf(m *manifest) framework {
+func (p *project) detectFramework(m *manifest) framework {
 	for _, f := range frameworks {
 		// A member of a workspace may use the bundler of the root.
-		inherited := f.packages[0] == "vite" && p.root.uses("vite") != "" && p.Has(m.path("index.html"))
-		if m.uses(f.packages...) != "" || inherited {
+		inherited := f.packages[0] == "vite" && p.root.findDependency("vite") != "" && p.Has(m.path("index.html"))
+		if m.findDependency(f.packages...) != "" || inherited {
 			return f.read(p, m)
 		}
 	}
@@ -111,17 +119,17 @@ func (p *project) frameworkOf(m *manifest) framework {
 
 // buildFlag returns the value of an option in the script "build", or "" if it is not set.
 func (p *project) buildFlag(m *manifest, names ...string) string {
-	for _, c := range p.commands(m, m.Scripts["build"]) {
-		if value := c.flag(names...); value != "" {
+	for _, c := range p.expandCommands(m, m.Scripts["build"]) {
+		if value := c.flagValue(names...); value != "" {
 			return value
 		}
 	}
 	return ""
 }
 
-func (p *project) vite(m *manifest) framework {
-	_, config := p.config(m, "vite.config")
-	root := option(config, "root")
+func (p *project) detectVite(m *manifest) framework {
+	_, config := p.readConfig(m, "vite.config")
+	root := configValue(config, "root")
 	if !p.Has(m.path(path.Join(root, "index.html"))) {
 		root = "" // the key belongs to something else
 	}
@@ -130,35 +138,35 @@ func (p *project) vite(m *manifest) framework {
 		return framework{} // a library, or the assets of a server
 	}
 
-	dir := path.Join(root, cmp.Or(p.buildFlag(m, "--outDir"), option(config, "outDir"), "dist"))
-	if absolute := group(absoluteOutDir, config); absolute != "" {
+	dir := path.Join(root, cmp.Or(p.buildFlag(m, "--outDir"), configValue(config, "outDir"), "dist"))
+	if absolute := firstGroup(absoluteOutDir, config); absolute != "" {
 		dir = absolute
 	}
 
-	site := singlePage(dir, cmp.Or(p.buildFlag(m, "--base"), option(config, "base")))
+	site := singlePageSite(dir, cmp.Or(p.buildFlag(m, "--base"), configValue(config, "base")))
 	return framework{name: "Vite", build: "vite build", site: site}
 }
 
 var absoluteOutDir = regexp.MustCompile(`outDir:[^\n]*(?:__dirname|import\.meta\.dirname),\s*["']([^"'\n]*)["']\s*\)`)
 
-func (p *project) nest(m *manifest) framework {
+func (p *project) detectNest(m *manifest) framework {
 	f := framework{name: "NestJS", build: "nest build", start: "node dist/main.js"}
-	if m.uses("@nestjs/cli")+p.root.uses("@nestjs/cli") == "" {
+	if m.findDependency("@nestjs/cli")+p.root.findDependency("@nestjs/cli") == "" {
 		f.build = "" // tsc runs if the command needs its result
 	}
 
 	if m.Scripts["start:prod"] != "" {
-		f.script = "start:prod"
+		f.startScript = "start:prod"
 	}
 
 	return f
 }
 
-func (p *project) next(m *manifest) framework {
-	f := framework{name: "Next.js", build: "next build", variables: []string{"NEXT_TELEMETRY_DISABLED", "1"}}
-	_, config := p.config(m, "next.config")
-	if option(config, "output") == "export" {
-		f.site = pages(cmp.Or(option(config, "distDir"), "out"), option(config, "basePath"))
+func (p *project) detectNext(m *manifest) framework {
+	f := framework{name: "Next.js", build: "next build", buildVariables: []string{"NEXT_TELEMETRY_DISABLED", "1"}}
+	_, config := p.readConfig(m, "next.config")
+	if configValue(config, "output") == "export" {
+		f.site = multiPageSite(cmp.Or(configValue(config, "distDir"), "out"), configValue(config, "basePath"))
 	} else {
 		f.start = "next start"
 	}
@@ -166,29 +174,29 @@ func (p *project) next(m *manifest) framework {
 	return f
 }
 
-func nitro(name, build string) framework {
-	return framework{name: name, build: build, start: "node .output/server/index.mjs", bundle: ".output"}
+func nitroFramework(name, build string) framework {
+	return framework{name: name, build: build, start: "node .output/server/index.mjs", bundleDir: ".output"}
 }
 
-func (p *project) nuxt(m *manifest) framework {
-	f := nitro("Nuxt", "nuxt build")
-	if major, known := majorOf(m.all()["nuxt"]); known && major < 3 {
+func (p *project) detectNuxt(m *manifest) framework {
+	f := nitroFramework("Nuxt", "nuxt build")
+	if major, known := singleMajor(m.allDependencies()["nuxt"]); known && major < 3 {
 		f.start = "nuxt start"
-		f.bundle = ""
+		f.bundleDir = ""
 	} else if strings.Contains(m.Scripts["build"], " generate") {
 		f.start = ""
-		f.bundle = ""
-		f.site = pages(".output/public", "")
+		f.bundleDir = ""
+		f.site = multiPageSite(".output/public", "")
 	}
 
-	f.variables = []string{"NUXT_TELEMETRY_DISABLED", "1"}
+	f.buildVariables = []string{"NUXT_TELEMETRY_DISABLED", "1"}
 	return f
 }
 
-func (p *project) astro(m *manifest) framework {
-	f := framework{name: "Astro", build: "astro build", variables: []string{"ASTRO_TELEMETRY_DISABLED", "1"}}
-	name, config := p.config(m, "astro.config")
-	dir := cmp.Or(option(config, "outDir"), "dist")
+func (p *project) detectAstro(m *manifest) framework {
+	f := framework{name: "Astro", build: "astro build", buildVariables: []string{"ASTRO_TELEMETRY_DISABLED", "1"}}
+	name, config := p.readConfig(m, "astro.config")
+	dir := cmp.Or(configValue(config, "outDir"), "dist")
 	if strings.Contains(config, "@astrojs/node") {
 		f.start = detect.Line("node %s", path.Join(dir, "server/entry.mjs"))
 		return f
@@ -198,26 +206,26 @@ func (p *project) astro(m *manifest) framework {
 		p.Warn(p.Find(name, "adapter:"), "this adapter makes no server for Node; to get one: npx astro add node")
 	}
 
-	f.site = pages(dir, option(config, "base"))
+	f.site = multiPageSite(dir, configValue(config, "base"))
 	return f
 }
 
 var svelteAdapter = regexp.MustCompile(`@sveltejs/adapter-(\w+)`)
 
-func (p *project) svelteKit(m *manifest) framework {
+func (p *project) detectSvelteKit(m *manifest) framework {
 	f := framework{name: "SvelteKit", build: "vite build"}
-	name, config := p.config(m, "svelte.config")
+	name, config := p.readConfig(m, "svelte.config")
 	if name == "" {
-		name, config = p.config(m, "vite.config")
+		name, config = p.readConfig(m, "vite.config")
 	}
 
-	switch at := p.Find(name, "@sveltejs/adapter-"); group(svelteAdapter, config) {
+	switch at := p.Find(name, "@sveltejs/adapter-"); firstGroup(svelteAdapter, config) {
 	case "static":
-		f.site = pages(cmp.Or(option(config, "pages"), "build"), option(config, "base"))
-		f.site.SinglePage = option(config, "fallback") == "index.html"
+		f.site = multiPageSite(cmp.Or(configValue(config, "pages"), "build"), configValue(config, "base"))
+		f.site.SinglePage = configValue(config, "fallback") == "index.html"
 		return f
 	case "auto": // it uses adapter-node if it finds the variable of Google's buildpacks
-		f.variables = []string{"GCP_BUILDPACKS", "true"}
+		f.buildVariables = []string{"GCP_BUILDPACKS", "true"}
 		p.Note(at, "adapter-auto installs adapter-node in each build; use @sveltejs/adapter-node to save time")
 	case "node", "":
 		// The build already generates a server for Node.
@@ -225,28 +233,28 @@ func (p *project) svelteKit(m *manifest) framework {
 		p.Warn(at, "this adapter makes no server for Node; use @sveltejs/adapter-node")
 	}
 
-	f.start = detect.Line("node %s", path.Join(cmp.Or(option(config, "out"), "build"), "index.js"))
+	f.start = detect.Line("node %s", path.Join(cmp.Or(configValue(config, "out"), "build"), "index.js"))
 	return f
 }
 
-func (p *project) remix(m *manifest) framework {
+func (p *project) detectRemix(m *manifest) framework {
 	f := framework{name: "Remix", build: "remix vite:build", start: "remix-serve build/server/index.js"}
-	if name, config := p.config(m, "vite.config"); name == "" {
+	if name, config := p.readConfig(m, "vite.config"); name == "" {
 		f.build = "remix build"
 		f.start = "remix-serve build/index.js"
-	} else if option(config, "ssr") == "false" {
+	} else if configValue(config, "ssr") == "false" {
 		f.start = ""
-		f.site = singlePage("build/client", "")
+		f.site = singlePageSite("build/client", "")
 	}
 
 	return f
 }
 
-func (p *project) reactRouter(m *manifest) framework {
+func (p *project) detectReactRouter(m *manifest) framework {
 	f := framework{name: "React Router", build: "react-router build"}
-	_, config := p.config(m, "react-router.config")
-	if dir := cmp.Or(option(config, "buildDirectory"), "build"); option(config, "ssr") == "false" {
-		f.site = singlePage(path.Join(dir, "client"), option(config, "basename"))
+	_, config := p.readConfig(m, "react-router.config")
+	if dir := cmp.Or(configValue(config, "buildDirectory"), "build"); configValue(config, "ssr") == "false" {
+		f.site = singlePageSite(path.Join(dir, "client"), configValue(config, "basename"))
 	} else {
 		f.start = detect.Line("react-router-serve %s", path.Join(dir, "server/index.js"))
 	}
@@ -254,22 +262,22 @@ func (p *project) reactRouter(m *manifest) framework {
 	return f
 }
 
-func (p *project) tanStack(m *manifest) framework {
-	if m.uses("nitro", "nitropack", "vinxi", "@tanstack/nitro-v2-vite-plugin") != "" {
-		return nitro("TanStack Start", "vite build")
+func (p *project) detectTanStack(m *manifest) framework {
+	if m.findDependency("nitro", "nitropack", "vinxi", "@tanstack/nitro-v2-vite-plugin") != "" {
+		return nitroFramework("TanStack Start", "vite build")
 	}
 
 	// Without Nitro, the build only exports a handler. The folder passed to srvx is relative to that file.
 	return framework{
-		name:    "TanStack Start",
-		build:   "vite build",
-		start:   "srvx --prod -s ../client dist/server/server.js",
-		program: "srvx@0.11",
+		name:         "TanStack Start",
+		build:        "vite build",
+		start:        "srvx --prod -s ../client dist/server/server.js",
+		extraPackage: "srvx@0.11",
 	}
 }
 
 // detectAngular reads angular.json (angular.dev, "Angular workspace configuration").
-func (p *project) angular(m *manifest) framework {
+func (p *project) detectAngular(m *manifest) framework {
 	type target struct {
 		Builder string
 		Options struct {
@@ -311,19 +319,19 @@ func (p *project) angular(m *manifest) framework {
 		}
 
 		f := framework{
-			name:      "Angular",
-			build:     detect.Line("ng build %s", name),
-			variables: []string{"NG_CLI_ANALYTICS", "false"},
+			name:           "Angular",
+			build:          detect.Line("ng build %s", name),
+			buildVariables: []string{"NG_CLI_ANALYTICS", "false"},
 		}
 
 		hasSSR := build.Options.SSR != nil && build.Options.SSR != false
 		switch {
 		case !strings.HasSuffix(build.Builder, ":application"):
-			f.site = singlePage(dir, build.Options.BaseHref)
+			f.site = singlePageSite(dir, build.Options.BaseHref)
 		case hasSSR && build.Options.OutputMode != "static":
 			f.start = detect.Line("node %s", path.Join(dir, "server/server.mjs"))
 		default:
-			f.site = singlePage(path.Join(dir, browser), build.Options.BaseHref)
+			f.site = singlePageSite(path.Join(dir, browser), build.Options.BaseHref)
 		}
 
 		return f

@@ -28,84 +28,84 @@ type installation struct {
 	// sourceFirst is set if the installation needs more of the project than its manifests.
 	sourceFirst bool
 	// removedHooks lists the root's hooks that do not run during the installation, because the source is not there yet.
-	removed []string
+	removedHooks []string
 	// deferredLines are the commands that run the relevant removed hooks once the source is there.
-	later []string
+	deferredLines []string
 	// hasComplexHook is set if a hook may need devDependencies, and may change node_modules.
-	hooked bool
+	hasComplexHook bool
 }
 
-func (p *project) planInstallation() (i installation) {
-	only := func(all []command, patterns ...*regexp.Regexp) bool {
-		return !slices.ContainsFunc(all, func(c command) bool {
+func (p *project) planInstallation() (plan installation) {
+	allMatch := func(commands []command, patterns ...*regexp.Regexp) bool {
+		return !slices.ContainsFunc(commands, func(c command) bool {
 			return !slices.ContainsFunc(patterns, func(r *regexp.Regexp) bool { return r.MatchString(c.String()) })
 		})
 	}
 
 	// Yarn 2 runs nothing if the source brings back a lock file that is out of date.
-	i.sourceFirst = p.manager.berry() && p.manager.lock != "" && !p.manager.frozen
+	plan.sourceFirst = p.manager.isYarnBerry() && p.manager.lockFile != "" && !p.manager.frozen
 
 	// npm 6 has no command "pkg", which also reads only JSON.
-	removable := !i.sourceFirst && p.version.major >= 16 && p.root.file == "package.json"
-	for _, m := range p.packages() {
+	removable := !plan.sourceFirst && p.version.major >= 16 && p.root.file == "package.json"
+	for _, m := range p.allPackages() {
 		for _, name := range hookNames {
 			if m.Scripts[name] == "" {
 				continue
 			}
 
-			all := p.commands(m, m.Scripts[name])
-			mustRunFirst := name == "preinstall" && !only(all, developerHook)
+			commands := p.expandCommands(m, m.Scripts[name])
+			mustRunFirst := name == "preinstall" && !allMatch(commands, developerHook)
 			if m != p.root || !removable || mustRunFirst {
-				i.sourceFirst = true
-				i.hooked = true
+				plan.sourceFirst = true
+				plan.hasComplexHook = true
 				continue
 			}
 
-			i.removed = append(i.removed, name)
+			plan.removedHooks = append(plan.removedHooks, name)
 
-			if !only(all, developerHook) && name != "prepublish" {
-				i.later = append(i.later, p.runLine(name))
-				i.hooked = i.hooked || !only(all, developerHook, buildHook)
+			if !allMatch(commands, developerHook) && name != "prepublish" {
+				plan.deferredLines = append(plan.deferredLines, p.runScriptCommand(name))
+				plan.hasComplexHook = plan.hasComplexHook || !allMatch(commands, developerHook, buildHook)
 			}
 		}
 
 		// A package manager links only the programs that exist.
 		linksPrograms := m != p.root && m.Bin != nil
-		hasLocalPath := p.hasLocalPath(m) // it also adds findings, so it is always called
-		i.sourceFirst = i.sourceFirst || hasLocalPath || linksPrograms || p.Has(m.path("binding.gyp")) ||
+		hasLocalPath := p.checkLocalPaths(m) // it also adds findings, so it is always called
+		plan.sourceFirst = plan.sourceFirst || hasLocalPath || linksPrograms || p.Has(m.path("binding.gyp")) ||
 			strings.Contains(p.Text(m.file), `"injected"`)
 	}
 
-	i.sourceFirst = i.sourceFirst || strings.Contains(p.Text(pnpmWorkspace), "injectWorkspacePackages: true") ||
+	plan.sourceFirst = plan.sourceFirst || strings.Contains(p.Text(pnpmWorkspace), "injectWorkspacePackages: true") ||
 		strings.Contains(p.Text(".yarnrc"), "yarn-offline-mirror")
 	if p.hasCommittedPackages() { // a later copy would mix them with the installed packages
-		i.sourceFirst = true
+		plan.sourceFirst = true
 		p.Note(detect.SourceLine{File: p.root.file},
 			"git sees node_modules, so each change installs again; let git ignore that folder")
 	}
 
-	return i
+	return plan
 }
 
 // hasCommittedPackages reports whether the source contains installed dependencies.
 func (p *project) hasCommittedPackages() bool {
-	return slices.ContainsFunc(slices.Collect(maps.Keys(p.root.all())), func(name string) bool {
+	return slices.ContainsFunc(slices.Collect(maps.Keys(p.root.allDependencies())), func(name string) bool {
 		return p.HasDir("node_modules/" + name)
 	})
 }
 
 // checkLocalPaths reports whether a package depends on a file or folder. It warns about paths that are not in the
 // project.
-func (p *project) hasLocalPath(m *manifest) (ok bool) {
-	all := m.all()
-	for _, name := range slices.Sorted(maps.Keys(all)) {
-		found := localPath.FindStringSubmatch(all[name])
+func (p *project) checkLocalPaths(m *manifest) (ok bool) {
+	commands := m.allDependencies()
+	for _, name := range slices.Sorted(maps.Keys(commands)) {
+		found := localPath.FindStringSubmatch(commands[name])
 		if found == nil {
 			continue
 		}
 
 		if target := m.path(found[1] + found[2]); target != "." && !p.Has(target) && !p.HasDir(target) {
-			p.Warn(p.at(m, name), "%s is not among the files of the project, so the build lacks %s; move it there",
+			p.Warn(p.lineOf(m, name), "%s is not among the files of the project, so the build lacks %s; move it there",
 				target, name)
 		}
 
@@ -119,7 +119,7 @@ var patchFile = regexp.MustCompile(`[\w@./+-]+\.patch\b`)
 
 // copyManifests returns the steps that copy what the installation reads.
 func (p *project) copyManifests() detect.Step {
-	files := []string{p.root.file, p.manager.lock, ".npmrc"}
+	files := []string{p.root.file, p.manager.lockFile, ".npmrc"}
 	switch p.manager.tool {
 	case pnpm:
 		files = append(files, pnpmWorkspace, ".pnpmfile.cjs", ".pnpmfile.mjs")
@@ -144,27 +144,27 @@ func (p *project) copyManifests() detect.Step {
 }
 
 // installSteps returns the steps that install the dependencies. With sourceFirst, they copy the source too.
-func (p *project) install(i installation, s scope) detect.Step {
+func (p *project) installSteps(plan installation, s installScope) detect.Step {
 	files := p.copyManifests()
 	remove := ""
 
-	if i.sourceFirst {
+	if plan.sourceFirst {
 		files = detect.Copy(".", ".")
 	}
-	if len(i.removed) > 0 {
-		remove = "npm pkg delete scripts." + strings.Join(i.removed, " scripts.")
+	if len(plan.removedHooks) > 0 {
+		remove = "npm pkg delete scripts." + strings.Join(plan.removedHooks, " scripts.")
 	}
 
 	return detect.Steps(files, p.runInstall(remove, s))
 }
 
 // runInstall returns the step that runs the command before, installs the dependencies, and removes the caches.
-func (p *project) runInstall(before string, s scope) detect.Step {
+func (p *project) runInstall(before string, s installScope) detect.Step {
 	headers := ""
-	if p.compiles() { // node-gyp would download the headers that the image has
+	if p.needsCompiler() { // node-gyp would download the headers that the image has
 		headers = `export npm_config_nodedir="$(dirname "$(dirname "$(command -v node)")")"`
 	}
-	return detect.Run(before, headers, p.installLine(s), "rm -rf "+p.manager.caches())
+	return detect.Run(before, headers, p.installCommand(s), "rm -rf "+p.manager.cacheDirs())
 }
 
 // nativeModules are compiled during the installation, either always or if the download of a binary fails.
@@ -178,16 +178,16 @@ var (
 )
 
 // needsCompiler reports whether the installation may need a compiler.
-func (p *project) compiles() bool {
-	m, _ := p.user(nativeModules...)
-	return m != nil || p.Has("binding.gyp") || lockedNative.MatchString(p.Text(p.manager.lock))
+func (p *project) needsCompiler() bool {
+	m, _ := p.findDependent(nativeModules...)
+	return m != nil || p.Has("binding.gyp") || lockedNative.MatchString(p.Text(p.manager.lockFile))
 }
 
 // needsGit reports whether a dependency is a git repository.
 func (p *project) needsGit() bool {
-	return strings.Contains(p.Text(p.manager.lock), `"git+`) ||
-		slices.ContainsFunc(p.packages(), func(m *manifest) bool {
-			return slices.ContainsFunc(slices.Collect(maps.Values(m.all())), gitRange.MatchString)
+	return strings.Contains(p.Text(p.manager.lockFile), `"git+`) ||
+		slices.ContainsFunc(p.allPackages(), func(m *manifest) bool {
+			return slices.ContainsFunc(slices.Collect(maps.Values(m.allDependencies())), gitRange.MatchString)
 		})
 }
 
@@ -210,7 +210,7 @@ var systemPackages = []struct {
 // Node image already contains the latter.
 func (p *project) debianPackages() (run, build []string) {
 	for _, s := range systemPackages {
-		if m, _ := p.user(s.packages...); m != nil {
+		if m, _ := p.findDependent(s.packages...); m != nil {
 			run = append(run, strings.Fields(s.run)...)
 			build = append(build, strings.Fields(s.build)...)
 		}
@@ -235,41 +235,45 @@ var (
 
 // needsDevDependencies reports whether commands that run in the image may need a devDependency.
 func (p *project) needsDevDependencies(commands []command, built bool) bool {
-	onlyDev := func(name string) bool {
-		m, _ := p.user(name)
-		return m != nil && !slices.ContainsFunc(p.running(), func(m *manifest) bool { return m.needs(name) != "" })
+	isDevOnly := func(name string) bool {
+		m, _ := p.findDependent(name)
+		return m != nil && !slices.ContainsFunc(p.runtimePackages(), func(m *manifest) bool {
+			return m.findRuntimeDependency(name) != ""
+		})
 	}
 
 	for _, c := range commands {
 		program := c.words[0]
-		if name, known := programPackages[program]; known && c.in.uses(name)+p.root.uses(name) != "" {
+		if name, known := programPackages[program]; known &&
+			c.pkg.findDependency(name)+p.root.findDependency(name) != "" {
 			program = name
 		}
 
 		// An unknown program may come from any package. ts-node also needs the compiler and the types.
-		isUnknown := !slices.Contains(systemPrograms, program) && c.in.needs(program)+p.root.needs(program) == ""
-		namesDevDependency := func(word string) bool { return onlyDev(word) || onlyDev(path.Dir(word)) }
+		isUnknown := !slices.Contains(systemPrograms, program) &&
+			c.pkg.findRuntimeDependency(program)+p.root.findRuntimeDependency(program) == ""
+		namesDevDependency := func(word string) bool { return isDevOnly(word) || isDevOnly(path.Dir(word)) }
 		if isUnknown || program == "ts-node" || slices.ContainsFunc(c.words[1:], namesDevDependency) {
 			return true
 		}
 	}
 
 	// Next.js loads its settings at each start, with the compiler if they are TypeScript.
-	name, text := p.config(p.app, "next.config")
-	if strings.HasSuffix(name, "ts") && onlyDev("typescript") {
+	name, text := p.readConfig(p.app, "next.config")
+	if strings.HasSuffix(name, "ts") && isDevOnly("typescript") {
 		return true
 	}
 
 	for _, c := range commands {
-		text += p.Code(p.fileOf(c))
+		text += p.Code(p.interpretedFile(c))
 	}
 
-	importsDevDependency := func(found []string) bool { return onlyDev(found[1]) }
+	importsDevDependency := func(found []string) bool { return isDevOnly(found[1]) }
 	if slices.ContainsFunc(topImport.FindAllStringSubmatch(text, -1), importsDevDependency) {
 		return true
 	}
 
 	return !built && slices.ContainsFunc(p.Search(topImport, ".js", ".mjs", ".cjs"), func(m detect.Match) bool {
-		return !toolFile.MatchString(m.At.File) && onlyDev(m.Groups[1])
+		return !toolFile.MatchString(m.At.File) && isDevOnly(m.Groups[1])
 	})
 }

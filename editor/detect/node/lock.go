@@ -13,33 +13,33 @@ import (
 )
 
 // lockedDependencies returns the dependencies that a lock file has for a package, with the ranges that it was made for.
-type locked func(m *manifest) map[string]string
+type lockedDependencies func(m *manifest) map[string]string
 
 // checkLockFile reports whether the lock file was made for the current dependencies. If not, it adds a finding.
-func (p *project) lockAgrees(pm manager) bool {
-	if at := p.Find(pm.lock, "\n<<<<<<< "); at.Line > 0 {
-		p.Fail(detect.SourceLine{File: pm.lock, Line: at.Line + 1},
+func (p *project) checkLockFile(pm packageManager) bool {
+	if at := p.Find(pm.lockFile, "\n<<<<<<< "); at.Line > 0 {
+		p.Fail(detect.SourceLine{File: pm.lockFile, Line: at.Line + 1},
 			"a merge left a conflict; run %s install, and commit the result", pm.tool)
 	}
 
-	readers := map[tool]func(string) locked{npm: p.npmLock, pnpm: p.pnpmLock, yarn: p.yarnLock}
-	read := readers[pm.tool](pm.lock)
-	for _, m := range p.packages() {
-		want := m.all()
+	readers := map[tool]func(string) lockedDependencies{npm: p.readNPMLock, pnpm: p.readPNPMLock, yarn: p.readYarnLock}
+	read := readers[pm.tool](pm.lockFile)
+	for _, m := range p.allPackages() {
+		want := m.allDependencies()
 		have := read(m)
 		for _, name := range slices.Sorted(maps.Keys(want)) {
 			got, ok := have[name]
-			isOutdated := !ok || (got != want[name] && !p.overridden(name))
+			isOutdated := !ok || (got != want[name] && !p.mayBeOverridden(name))
 			if isOutdated {
-				p.Note(p.at(m, name), "%s lacks %s %s, so versions may change with each build; run %s install, "+
-					"and commit the result", pm.lock, name, want[name], pm.tool)
+				p.Note(p.lineOf(m, name), "%s lacks %s %s, so versions may change with each build; run %s install, "+
+					"and commit the result", pm.lockFile, name, want[name], pm.tool)
 				return false
 			}
 		}
 
 		// Only pnpm refuses a lock file with extra packages.
 		if pm.tool == pnpm && len(have) > len(want) && !strings.Contains(p.Text(m.file), "peerDependencies") {
-			p.Note(detect.SourceLine{File: pm.lock}, "it has packages that %s no longer names; run pnpm install, "+
+			p.Note(detect.SourceLine{File: pm.lockFile}, "it has packages that %s no longer names; run pnpm install, "+
 				"and commit the result", m.file)
 			return false
 		}
@@ -51,13 +51,14 @@ func (p *project) lockAgrees(pm manager) bool {
 var overrides = regexp.MustCompile(`(?s)\b(?:overrides|resolutions)"?:(.*)`)
 
 // mayBeOverridden reports whether the project may replace the range of a dependency.
-func (p *project) overridden(name string) bool {
-	return strings.Contains(group(overrides, p.Text(p.root.file))+group(overrides, p.Text(pnpmWorkspace)), name)
+func (p *project) mayBeOverridden(name string) bool {
+	return strings.Contains(firstGroup(overrides, p.Text(p.root.file))+firstGroup(overrides, p.Text(pnpmWorkspace)),
+		name)
 }
 
 // readNPMLock reads a package-lock.json. Format 1 has no ranges, so there a version satisfies every range that allows
 // it.
-func (p *project) npmLock(name string) locked {
+func (p *project) readNPMLock(name string) lockedDependencies {
 	var lock struct {
 		Packages     map[string]*manifest
 		Dependencies map[string]struct{ Version string }
@@ -66,10 +67,10 @@ func (p *project) npmLock(name string) locked {
 	p.JSON(name, &lock)
 	return func(m *manifest) map[string]string {
 		if entry := lock.Packages[strings.TrimPrefix(m.dir, ".")]; entry != nil {
-			return entry.all()
+			return entry.allDependencies()
 		}
 
-		have := m.all()
+		have := m.allDependencies()
 		maps.DeleteFunc(have, func(name, wanted string) bool {
 			entry, ok := lock.Dependencies[name]
 			allowed, badRange := semver.NewConstraint(wanted)
@@ -91,7 +92,7 @@ type pnpmImporter struct {
 }
 
 // readPNPMLock reads a pnpm-lock.yaml (github.com/pnpm/spec). Without a workspace, formats before 9 have no importers.
-func (p *project) pnpmLock(name string) locked {
+func (p *project) readPNPMLock(name string) lockedDependencies {
 	documents := strings.Split(p.Text(name), "\n---\n")
 	head, _, _ := strings.Cut(documents[len(documents)-1], "\npackages:")
 
@@ -125,7 +126,7 @@ func (p *project) pnpmLock(name string) locked {
 }
 
 // readYarnLock reads a yarn.lock. Each entry starts with a line that lists the NAME@RANGE that it resolves.
-func (p *project) yarnLock(name string) locked {
+func (p *project) readYarnLock(name string) lockedDependencies {
 	entries := map[string]bool{}
 	for line := range strings.Lines(p.Text(name)) {
 		if line, found := strings.CutSuffix(line, ":\n"); found && !strings.HasPrefix(line, " ") {
@@ -137,7 +138,7 @@ func (p *project) yarnLock(name string) locked {
 	}
 
 	return func(m *manifest) map[string]string {
-		have := m.all()
+		have := m.allDependencies()
 		maps.DeleteFunc(have, func(name, wanted string) bool {
 			member := slices.ContainsFunc(p.members, func(m *manifest) bool { return m.Name == name })
 			isLocked := entries[name+"@"+wanted] || entries[name+"@npm:"+wanted]
@@ -145,7 +146,7 @@ func (p *project) yarnLock(name string) locked {
 				return false
 			}
 
-			return !p.overridden(name) && !strings.HasPrefix(wanted, "catalog:")
+			return !p.mayBeOverridden(name) && !strings.HasPrefix(wanted, "catalog:")
 		})
 		return have
 	}

@@ -30,74 +30,75 @@ var lockFiles = map[tool][]string{
 }
 
 // packageManager is the package manager of a project.
-type manager struct {
+type packageManager struct {
 	tool  tool
 	major uint64
 	// installSpec is the package that provides the manager, with its range. It is "" for the image's npm.
-	install string
+	installSpec string
 	// lockFile is the name of the lock file, or "" if there is none.
-	lock string
+	lockFile string
 	// frozen is set if the lock file agrees with the manifests.
 	frozen bool
 }
 
 // isYarnBerry reports whether the manager is Yarn 2 or later, which shares little with Yarn 1.
-func (m manager) berry() bool { return m.tool == yarn && m.major > 1 }
+func (m packageManager) isYarnBerry() bool { return m.tool == yarn && m.major > 1 }
 
-func (p *project) chooseManager() manager {
-	t, wanted := p.declaredManager()
+func (p *project) chooseManager() packageManager {
+	chosen, wanted := p.declaredManager()
 	for _, other := range tools {
 		switch lock := p.First(lockFiles[other]...); {
 		case lock == "":
 			// This tool has no lock file.
-		case t == "":
-			t = other
-		case t != other:
+		case chosen == "":
+			chosen = other
+		case chosen != other:
 			p.Note(detect.SourceLine{File: lock}, "it is not used, because %s installs the dependencies; "+
-				`delete it, or name %s as "packageManager" in package.json`, t, other)
+				`delete it, or name %s as "packageManager" in package.json`, chosen, other)
 		}
 	}
 
-	if t == "" {
-		t = p.managerWithoutLock()
+	if chosen == "" {
+		chosen = p.managerWithoutLock()
 	}
 
-	m := manager{tool: t, lock: p.First(lockFiles[t]...)}
+	m := packageManager{tool: chosen, lockFile: p.First(lockFiles[chosen]...)}
 	key := "packageManager"
 	if wanted == "" {
-		wanted = cmp.Or(p.root.Volta[string(t)], p.root.Engines[string(t)])
-		key = string(t)
+		wanted = cmp.Or(p.root.Volta[string(chosen)], p.root.Engines[string(chosen)])
+		key = string(chosen)
 	}
 
-	usual := p.usualMajor(m)
-	m.major = usual
+	defaultMajor := p.defaultMajor(m)
+	m.major = defaultMajor
 	if wanted != "" {
-		at := slices.IndexFunc(majorsFrom(usual), func(major uint64) bool { return allowsMajor(wanted, major) })
+		at := slices.IndexFunc(majorsFrom(defaultMajor), func(major uint64) bool { return allowsMajor(wanted, major) })
 		if at < 0 {
-			p.Fail(p.at(p.root, key), "%q is no version of %s; write one such as %d.0.0", wanted, t, usual)
+			p.Fail(p.lineOf(p.root, key), "%q is no version of %s; write one such as %d.0.0",
+				wanted, chosen, defaultMajor)
 			return m
 		}
-		m.major = majorsFrom(usual)[at]
+		m.major = majorsFrom(defaultMajor)[at]
 	}
 
-	if _, single := majorOf(wanted); !single {
+	if _, single := singleMajor(wanted); !single {
 		wanted = strconv.FormatUint(m.major, 10)
 	}
 
-	_, inexact := semver.StrictNewVersion(wanted)
-	fitsBundledNPM := m.major == usual && inexact != nil
+	_, parseErr := semver.StrictNewVersion(wanted)
+	fitsBundledNPM := m.major == defaultMajor && parseErr != nil
 	switch {
-	case t == npm && (fitsBundledNPM || m.major < 6):
-		m.major = usual
-	case m.berry() && yarnPath.MatchString(p.Text(".yarnrc.yml")):
-		m.install = "yarn@1" // Yarn 1 starts the release that the project contains
-	case m.berry():
-		m.install = "@yarnpkg/cli-dist@" + wanted
+	case chosen == npm && (fitsBundledNPM || m.major < 6):
+		m.major = defaultMajor
+	case m.isYarnBerry() && yarnPath.MatchString(p.Text(".yarnrc.yml")):
+		m.installSpec = "yarn@1" // Yarn 1 starts the release that the project contains
+	case m.isYarnBerry():
+		m.installSpec = "@yarnpkg/cli-dist@" + wanted
 	default:
-		m.install = string(t) + "@" + wanted
+		m.installSpec = string(chosen) + "@" + wanted
 	}
 
-	m.frozen = m.lock != "" && p.lockAgrees(m)
+	m.frozen = m.lockFile != "" && p.checkLockFile(m)
 	return m
 }
 
@@ -123,7 +124,7 @@ func (p *project) declaredManager() (tool, string) {
 	}
 
 	if name != "" && !slices.Contains(tools, tool(name)) {
-		p.Warn(p.at(p.root, "packageManager"), "%s is not supported, so Node builds and runs the project; "+
+		p.Warn(p.lineOf(p.root, "packageManager"), "%s is not supported, so Node builds and runs the project; "+
 			"if that fails, write a Dockerfile", name)
 		return "", ""
 	}
@@ -158,7 +159,7 @@ var (
 )
 
 // defaultMajor returns the major version of a package manager that fits its lock file and the Node version.
-func (p *project) usualMajor(m manager) uint64 {
+func (p *project) defaultMajor(m packageManager) uint64 {
 	switch m.tool {
 	case npm:
 		return bundledNPM(p.version.major)
@@ -169,19 +170,19 @@ func (p *project) usualMajor(m manager) uint64 {
 			major = 10
 		}
 
-		if strings.HasPrefix(p.Text(m.lock), "---\n") { // the lock file has two documents
+		if strings.HasPrefix(p.Text(m.lockFile), "---\n") { // the lock file has two documents
 			major = 11
 		}
 
-		return cmp.Or(pnpmFormats[group(pnpmFormat, p.Text(m.lock))], major)
+		return cmp.Or(pnpmFormats[firstGroup(pnpmFormat, p.Text(m.lockFile))], major)
 	}
 
-	if major, known := majorOf(group(yarnPath, p.Text(".yarnrc.yml"))); known {
+	if major, known := singleMajor(firstGroup(yarnPath, p.Text(".yarnrc.yml"))); known {
 		return major
 	}
 
-	format := group(yarnFormat, p.Text(m.lock))
-	hasOnlyBerryConfig := m.lock == "" && p.Has(".yarnrc.yml")
+	format := firstGroup(yarnFormat, p.Text(m.lockFile))
+	hasOnlyBerryConfig := m.lockFile == "" && p.Has(".yarnrc.yml")
 	if format != "" || hasOnlyBerryConfig {
 		return cmp.Or(yarnFormats[format], 4)
 	}
@@ -204,7 +205,7 @@ func bundledNPM(node uint64) uint64 {
 }
 
 // firstGroup returns the first group of the first match in a text, or "" if there is no match.
-func group(pattern *regexp.Regexp, text string) string {
+func firstGroup(pattern *regexp.Regexp, text string) string {
 	if found := pattern.FindStringSubmatch(text); found != nil {
 		return found[1]
 	}
@@ -214,22 +215,22 @@ func group(pattern *regexp.Regexp, text string) string {
 var nodeLinker = regexp.MustCompile(`(?m)^nodeLinker:\s*["']?(node-modules|pnpm)`)
 
 // usesPlugAndPlay reports whether there is no node_modules, so that only programs that Yarn starts find their packages.
-func (p *project) plugAndPlay() bool {
-	return p.manager.berry() && !nodeLinker.MatchString(p.Text(".yarnrc.yml"))
+func (p *project) usesPlugAndPlay() bool {
+	return p.manager.isYarnBerry() && !nodeLinker.MatchString(p.Text(".yarnrc.yml"))
 }
 
-// scope says which dependencies are installed.
-type scope int
+// installScope says which dependencies are installed.
+type installScope int
 
 const (
-	everything scope = iota
-	production
+	allDeps installScope = iota
+	productionDeps
 	// remainingDeps adds the devDependencies to the production dependencies.
-	rest
+	remainingDeps
 )
 
 // installCommand returns the command that installs the dependencies.
-func (p *project) installLine(s scope) string {
+func (p *project) installCommand(s installScope) string {
 	m := p.manager
 	words := []string{string(m.tool), "install"}
 	add := func(condition bool, word string) {
@@ -240,28 +241,28 @@ func (p *project) installLine(s scope) string {
 
 	switch {
 	case m.tool == npm:
-		if m.frozen && s != rest {
+		if m.frozen && s != remainingDeps {
 			words[1] = "ci"
 		}
 
-		add(s == production && m.major > 6, "--omit=dev")
-		add(s == production && m.major <= 6, "--production")
+		add(s == productionDeps && m.major > 6, "--omit=dev")
+		add(s == productionDeps && m.major <= 6, "--production")
 
 		// npm 6, which wrote lock files of format 1, did not install peer dependencies.
-		add(m.major > 6 && npmFormat1.MatchString(p.Text(m.lock)), "--legacy-peer-deps")
+		add(m.major > 6 && npmFormat1.MatchString(p.Text(m.lockFile)), "--legacy-peer-deps")
 		add(true, "--no-audit --no-fund")
 
 	case m.tool == pnpm:
 		words[0] = "CI=true pnpm" // without a terminal, it cannot ask whether to replace node_modules
-		add(s == production, "--prod")
+		add(s == productionDeps, "--prod")
 		add(m.frozen, "--frozen-lockfile")
 		add(!m.frozen, "--no-frozen-lockfile")
 
-	case m.berry():
+	case m.isYarnBerry():
 		add(m.frozen, "--immutable")
 
 	default:
-		add(s == production, "--production")
+		add(s == productionDeps, "--production")
 		add(m.frozen, "--frozen-lockfile")
 		// Yarn's default of 30 s expires while it unpacks large packages on a busy machine (yarnpkg/yarn, issue 8242).
 		add(true, "--network-timeout 300000")
@@ -273,14 +274,14 @@ func (p *project) installLine(s scope) string {
 var npmFormat1 = regexp.MustCompile(`"lockfileVersion":\s*1\b`)
 
 // cacheDirs returns the folders in which the manager keeps its downloads.
-func (m manager) caches() string {
+func (m packageManager) cacheDirs() string {
 	return map[tool]string{npm: "~/.npm", pnpm: "~/.local/share/pnpm", yarn: "~/.yarn"}[m.tool] + " ~/.cache"
 }
 
 // envVariables returns the settings of the manager, as alternating names and values.
-func (m manager) variables() []string {
+func (m packageManager) envVariables() []string {
 	switch {
-	case m.berry(): // the packages stay in the project, where Plug'n'Play reads them
+	case m.isYarnBerry(): // the packages stay in the project, where Plug'n'Play reads them
 		return []string{"YARN_ENABLE_GLOBAL_CACHE", "false", "YARN_ENABLE_TELEMETRY", "false"}
 	case m.tool == yarn: // it would refuse a newer patch of Node
 		return []string{"YARN_IGNORE_ENGINES", "true"}

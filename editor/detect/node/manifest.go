@@ -34,7 +34,7 @@ type manifest struct {
 }
 
 // allDependencies returns the dependencies of every kind with their ranges.
-func (m *manifest) all() map[string]string {
+func (m *manifest) allDependencies() map[string]string {
 	all := map[string]string{}
 	maps.Copy(all, m.DevDependencies)
 	maps.Copy(all, m.Dependencies)
@@ -43,19 +43,21 @@ func (m *manifest) all() map[string]string {
 }
 
 // findDependency returns the first of the names that is a dependency of any kind, or "".
-func (m *manifest) uses(names ...string) string { return firstKey(m.all(), names) }
+func (m *manifest) findDependency(names ...string) string {
+	return firstKey(m.allDependencies(), names)
+}
 
 // findRuntimeDependency is like findDependency, but ignores the devDependencies.
-func (m *manifest) needs(names ...string) string {
+func (m *manifest) findRuntimeDependency(names ...string) string {
 	if name := firstKey(m.Dependencies, names); name != "" {
 		return name
 	}
 	return firstKey(m.OptionalDependencies, names)
 }
 
-func firstKey(in map[string]string, names []string) string {
+func firstKey(m map[string]string, names []string) string {
 	for _, name := range names {
-		if _, ok := in[name]; ok {
+		if _, ok := m[name]; ok {
 			return name
 		}
 	}
@@ -66,7 +68,7 @@ func firstKey(in map[string]string, names []string) string {
 func (m *manifest) path(name string) string { return path.Join(m.dir, name) }
 
 // lineOf returns the line of a key or a dependency in a manifest.
-func (p *project) at(m *manifest, key string) detect.SourceLine {
+func (p *project) lineOf(m *manifest, key string) detect.SourceLine {
 	if at := p.Find(m.file, `"`+key+`"`); at.Line > 0 {
 		return at
 	}
@@ -152,7 +154,7 @@ func (p *project) readWorkspace() (members []*manifest) {
 
 		member := false
 		for _, pattern := range workspace.Packages {
-			if pattern, excluded := strings.CutPrefix(pattern, "!"); matches(pattern, dir) {
+			if pattern, excluded := strings.CutPrefix(pattern, "!"); matchesGlob(pattern, dir) {
 				member = !excluded
 			}
 		}
@@ -165,18 +167,18 @@ func (p *project) readWorkspace() (members []*manifest) {
 	return members
 }
 
-var wildcards = strings.NewReplacer(`\*\*/`, `(.*/)?`, `/\*\*`, `(/.*)?`, `\*\*`, `.*`, `\*`, `[^/]*`,
+var globToRegexp = strings.NewReplacer(`\*\*/`, `(.*/)?`, `/\*\*`, `(/.*)?`, `\*\*`, `.*`, `\*`, `[^/]*`,
 	`\{`, `(`, `,`, `|`, `\}`, `)`)
 
 // matchesGlob reports whether a folder matches a pattern with *, ** and braces.
-func matches(pattern, dir string) bool {
+func matchesGlob(pattern, dir string) bool {
 	// A malformed pattern matches nothing.
-	matched, _ := regexp.MatchString("^("+wildcards.Replace(regexp.QuoteMeta(path.Clean(pattern)))+")$", dir)
+	matched, _ := regexp.MatchString("^("+globToRegexp.Replace(regexp.QuoteMeta(path.Clean(pattern)))+")$", dir)
 	return matched
 }
 
 // allPackages returns the root and the members of its workspace.
-func (p *project) packages() []*manifest { return append([]*manifest{p.root}, p.members...) }
+func (p *project) allPackages() []*manifest { return append([]*manifest{p.root}, p.members...) }
 
 // withLibraries returns the workspace members that a package depends on, each after its own dependencies, followed by
 // the package itself.
@@ -185,7 +187,7 @@ func (p *project) withLibraries(m *manifest) (sorted []*manifest) {
 	var visit func(*manifest)
 	visit = func(m *manifest) {
 		seen[m] = true
-		dependencies := m.all()
+		dependencies := m.allDependencies()
 		for _, other := range p.members {
 			if _, uses := dependencies[other.Name]; uses && !seen[other] {
 				visit(other)
@@ -200,9 +202,9 @@ func (p *project) withLibraries(m *manifest) (sorted []*manifest) {
 }
 
 // findDependent returns the first package of the workspace that depends on one of the names, and that name.
-func (p *project) user(names ...string) (*manifest, string) {
-	for _, m := range append([]*manifest{p.app}, p.packages()...) {
-		if name := m.uses(names...); name != "" {
+func (p *project) findDependent(names ...string) (*manifest, string) {
+	for _, m := range append([]*manifest{p.app}, p.allPackages()...) {
+		if name := m.findDependency(names...); name != "" {
 			return m, name
 		}
 	}
@@ -211,7 +213,7 @@ func (p *project) user(names ...string) (*manifest, string) {
 
 // readConfig returns the name of a package's JavaScript or TypeScript configuration file, such as "vite.config", and
 // its text without comment lines.
-func (p *project) config(m *manifest, stem string) (name, text string) {
+func (p *project) readConfig(m *manifest, stem string) (name, text string) {
 	for _, suffix := range []string{".js", ".mjs", ".cjs", ".ts", ".mts"} {
 		if name := m.path(stem + suffix); p.Has(name) {
 			return name, commentLine.ReplaceAllString(p.Text(name), "")
@@ -223,11 +225,11 @@ func (p *project) config(m *manifest, stem string) (name, text string) {
 var commentLine = regexp.MustCompile(`(?m)^[ \t]*(//|/?\*).*`)
 
 // constantValue matches a boolean or a quoted string, which may be a path relative to the folder of its file.
-const constant = `(?:(?:path\.)?(?:resolve|join)\(\s*__dirname,\s*)?(?:"([^"\n]*)"|'([^'\n]*)'|(true|false)\b)`
+const constantValue = `(?:(?:path\.)?(?:resolve|join)\(\s*__dirname,\s*)?(?:"([^"\n]*)"|'([^'\n]*)'|(true|false)\b)`
 
 // configValue returns the first constant value of a key in the text of a configuration file, or "".
-func option(text, key string) string {
-	found := regexp.MustCompile(`\b` + key + `["']?\s*:\s*` + constant).FindStringSubmatch(text)
+func configValue(text, key string) string {
+	found := regexp.MustCompile(`\b` + key + `["']?\s*:\s*` + constantValue).FindStringSubmatch(text)
 	if found == nil {
 		return ""
 	}

@@ -32,7 +32,7 @@ type project struct {
 	app, entry *manifest
 	framework  framework
 	version    version
-	manager    manager
+	manager    packageManager
 }
 
 // usualPort is the port that most Node programs use without PORT.
@@ -43,10 +43,10 @@ func describe(files *detect.Project) *detect.Description {
 	p.root = p.manifestIn(".")
 	p.members = p.readWorkspace()
 	p.chooseApp()
-	p.framework = p.frameworkOf(p.app)
+	p.framework = p.detectFramework(p.app)
 
-	site := p.site()
-	if site != nil && p.isFinished(site) {
+	site := p.findStaticSite()
+	if site != nil && p.isPrebuilt(site) {
 		return site.Describe(p.Project)
 	}
 
@@ -72,7 +72,7 @@ func describe(files *detect.Project) *detect.Description {
 
 // isPrebuilt reports whether the project contains the pages of a site as they are served, so that Node is only used for
 // tools.
-func (p *project) isFinished(site *static.Site) bool {
+func (p *project) isPrebuilt(site *static.Site) bool {
 	hasBuild := p.framework.name != "" || p.buildScript(p.entry) != ""
 	hasFolder := site.Dir == "." || p.HasDir(site.Dir)
 	return !hasBuild && hasFolder && !strings.Contains(p.Code(path.Join(site.Dir, "index.html")), "node_modules/")
@@ -83,25 +83,25 @@ func (p *project) describeSite(site *static.Site) *detect.Description {
 		p.Fail(detect.SourceLine{File: p.app.file}, "the build writes to %s, which is outside of the project", site.Dir)
 	}
 
-	i := p.planInstallation()
-	lines := p.buildLines(nil)
+	plan := p.planInstallation()
+	lines := p.buildCommands(nil)
 	if site.Dir == "." && !strings.Contains(p.Code("index.html"), "node_modules/") {
 		lines = append(lines, detect.Line("rm -rf %s", path.Join(detect.AppDir, "node_modules")))
 	}
 
-	stage := p.stage("build", true, p.install(i, everything), p.build(i, lines))
+	stage := p.newStage("build", true, p.installSteps(plan, allDeps), p.buildSteps(plan, lines))
 	site.Build = &stage
 	return site.Describe(p.Project)
 }
 
 func (p *project) describeProgram() *detect.Description {
-	d := &detect.Description{Port: usualPort, Start: p.startLine()}
-	p.addServices(d)
+	d := &detect.Description{Port: usualPort, Start: p.startCommand()}
+	p.proposeServices(d)
 
 	lines := p.Commands()
 	if len(p.Processes) == 0 {
-		start := p.commands(p.root, relative(cmp.Or(p.Start, d.Start)))
-		d.Release = p.releaseLine(start)
+		start := p.expandCommands(p.root, withRelativeDirs(cmp.Or(p.Start, d.Start)))
+		d.Release = p.releaseCommand(start)
 		lines = []string{cmp.Or(p.Start, d.Start), d.Release}
 
 		d.Worker = p.Start == "" && len(start) > 0 && p.isWorker(start[len(start)-1])
@@ -110,21 +110,21 @@ func (p *project) describeProgram() *detect.Description {
 				"if it serves HTTP, add a Procfile with the line: web: %s", d.Start)
 		}
 	} else {
-		d.Release = p.releaseLine(p.commands(p.root, strings.Join(lines, ";")))
+		d.Release = p.releaseCommand(p.expandCommands(p.root, strings.Join(lines, ";")))
 	}
 
-	if setup := p.setupLine(); setup != "" && d.Release == "" && len(d.Needs) == 0 {
+	if setup := p.setupCommand(); setup != "" && d.Release == "" && len(d.Needs) == 0 {
 		d.Setup = setup
 		lines = append(lines, setup)
 	}
 
 	var commands []command
 	for _, line := range lines {
-		commands = append(commands, p.commands(p.root, relative(line))...)
+		commands = append(commands, p.expandCommands(p.root, withRelativeDirs(line))...)
 	}
 
 	p.checkCommands(lines, commands)
-	build := p.buildLines(commands)
+	build := p.buildCommands(commands)
 	hasNoBuild := len(build)+len(p.members) == 0 && p.root.Scripts["postinstall"] == ""
 	if name := p.First("client/package.json", "frontend/package.json"); name != "" && hasNoBuild {
 		p.Note(detect.SourceLine{File: name},
@@ -135,21 +135,23 @@ func (p *project) describeProgram() *detect.Description {
 	d.Stages = p.programStages(lines, commands, build, d.Env["NODE_ENV"] != "")
 	needsMoreThanNPM := len(build) > 0 || len(p.members) > 0 || p.manager.tool != npm
 	hasDependencies := len(p.root.Dependencies)+len(p.root.OptionalDependencies) > 0
-	d.Installs = needsMoreThanNPM || p.planInstallation().hooked || hasDependencies ||
+	d.Installs = needsMoreThanNPM || p.planInstallation().hasComplexHook || hasDependencies ||
 		(p.hasDevDependencies() && p.needsDevDependencies(commands, false))
 
 	return d
 }
 
 // withRelativeDirs makes the folders in a line from inFolder relative, so that expandCommands can follow them.
-func relative(line string) string { return strings.ReplaceAll(line, "cd "+detect.AppDir+"/", "cd ") }
+func withRelativeDirs(line string) string {
+	return strings.ReplaceAll(line, "cd "+detect.AppDir+"/", "cd ")
+}
 
 var daemonizes = regexp.MustCompile(`^(pm2|forever) start\b`)
 
 // checkCommands adds findings about commands that will not run well.
 func (p *project) checkCommands(lines []string, commands []command) {
 	for _, c := range commands {
-		switch at := p.Find(c.in.file, c.String()); {
+		switch at := p.Find(c.pkg.file, c.String()); {
 		case developmentServer.MatchString(c.String()):
 			p.Note(at, "%q is meant for development; start the result of the build instead", c)
 		case daemonizes.MatchString(c.String()) && !slices.Contains(c.words, "--no-daemon"):
@@ -159,13 +161,13 @@ func (p *project) checkCommands(lines []string, commands []command) {
 		}
 	}
 
-	if web := p.Processes[detect.WebProcess]; strings.HasPrefix(web, "yarn ") && !p.manager.berry() {
+	if web := p.Processes[detect.WebProcess]; strings.HasPrefix(web, "yarn ") && !p.manager.isYarnBerry() {
 		p.Note(p.Find("Procfile", web), "at a stop, Yarn 1 does not wait for open requests; name the program itself")
 	}
 
 	for _, line := range lines {
-		if p.plugAndPlay() && line != "" && !strings.Contains(line, "yarn ") {
-			p.Warn(detect.SourceLine{File: p.manager.lock},
+		if p.usesPlugAndPlay() && line != "" && !strings.Contains(line, "yarn ") {
+			p.Warn(detect.SourceLine{File: p.manager.lockFile},
 				"with Plug'n'Play, only Yarn finds the packages; write: yarn %s", line)
 		}
 	}
@@ -177,7 +179,7 @@ func (p *project) buildScript(m *manifest) string {
 }
 
 // buildCommands returns the command lines that build the program which the given commands run.
-func (p *project) buildLines(commands []command) (lines []string) {
+func (p *project) buildCommands(commands []command) (lines []string) {
 	dir := "."
 	add := func(m *manifest, line string) {
 		if m.dir != dir {
@@ -188,12 +190,12 @@ func (p *project) buildLines(commands []command) (lines []string) {
 	}
 
 	if m, schema := p.prismaSchema(); m != nil {
-		if _, config := p.config(m, "prisma.config"); prismaVariable.MatchString(config) {
+		if _, config := p.readConfig(m, "prisma.config"); prismaVariable.MatchString(config) {
 			// Prisma 7 requires the variable for every command, even for commands that do not connect.
-			url := group(prismaProvider, p.Text(schema)) + "://unused"
-			lines = append(lines, detect.Line("export %s=%s", group(prismaVariable, config), url))
+			url := firstGroup(prismaProvider, p.Text(schema)) + "://unused"
+			lines = append(lines, detect.Line("export %s=%s", firstGroup(prismaVariable, config), url))
 		}
-		add(m, p.programLine("prisma generate"))
+		add(m, p.programCommand("prisma generate"))
 	}
 
 	targets := p.withLibraries(p.app)
@@ -206,20 +208,20 @@ func (p *project) buildLines(commands []command) (lines []string) {
 
 	for _, m := range targets {
 		missing := slices.ContainsFunc(commands, func(c command) bool {
-			return p.fileOf(c) != "" && !p.Has(p.fileOf(c))
+			return p.interpretedFile(c) != "" && !p.Has(p.interpretedFile(c))
 		})
 		needsFrameworkBuild := p.framework.build != "" && (p.framework.site == nil || commands == nil)
 
 		switch script := p.buildScript(m); {
 		case script != "":
-			add(m, p.runLine(script))
-			if runs(p.commands(m, m.Scripts[script]), migration) {
-				p.Warn(p.at(m, script), "the build has no database; migrate in a Procfile, as release: COMMAND")
+			add(m, p.runScriptCommand(script))
+			if anyCommandMatches(p.expandCommands(m, m.Scripts[script]), migration) {
+				p.Warn(p.lineOf(m, script), "the build has no database; migrate in a Procfile, as release: COMMAND")
 			}
 		case m == p.app && needsFrameworkBuild:
-			add(m, p.programLine(p.framework.build))
-		case m == p.app && missing && m.uses("typescript") != "":
-			add(m, p.programLine("tsc"))
+			add(m, p.programCommand(p.framework.build))
+		case m == p.app && missing && m.findDependency("typescript") != "":
+			add(m, p.programCommand("tsc"))
 		}
 	}
 
@@ -232,7 +234,7 @@ func (p *project) buildOrder(commands []command) (sorted []*manifest) {
 	var all []*manifest
 	for _, m := range p.members {
 		if slices.ContainsFunc(commands, func(c command) bool {
-			return c.in == m || strings.Contains(c.String(), m.dir+"/")
+			return c.pkg == m || strings.Contains(c.String(), m.dir+"/")
 		}) {
 			all = append(all, p.withLibraries(m)...)
 		}

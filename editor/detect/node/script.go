@@ -12,7 +12,7 @@ import (
 // command is a program that a script runs.
 type command struct {
 	// pkg is the package in whose folder the command runs.
-	in *manifest
+	pkg *manifest
 	// words are the program and its arguments, without variables and wrappers such as npx.
 	words []string
 }
@@ -20,7 +20,7 @@ type command struct {
 func (c command) String() string { return strings.Join(c.words, " ") }
 
 // flagValue returns the value of the first option that has one of the names, or "".
-func (c command) flag(names ...string) string {
+func (c command) flagValue(names ...string) string {
 	for n, word := range c.words {
 		switch flag, value, joined := strings.Cut(word, "="); {
 		case !slices.Contains(names, flag):
@@ -42,7 +42,7 @@ var (
 )
 
 // commandWords returns the words of a simple command, starting at its program.
-func wordsOf(text string) []string {
+func commandWords(text string) []string {
 	words := strings.Fields(strings.NewReplacer(`"`, "", "'", "").Replace(text))
 	for len(words) > 0 && (assignment.MatchString(words[0]) || slices.Contains(wrappers, words[0])) {
 		words = words[1:]
@@ -57,7 +57,7 @@ func wordsOf(text string) []string {
 
 // expandCommands returns the commands that a line runs in a package, including the commands of the scripts that it
 // calls. It is not a shell, so the result only serves to recognise programs.
-func (p *project) commands(m *manifest, line string) (all []command) {
+func (p *project) expandCommands(m *manifest, line string) (all []command) {
 	type script struct {
 		in   *manifest
 		name string
@@ -67,17 +67,17 @@ func (p *project) commands(m *manifest, line string) (all []command) {
 	var visit func(*manifest, string)
 	visit = func(m *manifest, line string) {
 		for _, text := range separator.Split(line, -1) {
-			words := wordsOf(text)
-			switch in, name, _ := p.call(m, words); {
+			words := commandWords(text)
+			switch pkg, name, _ := p.parseScriptCall(m, words); {
 			case len(words) == 0:
 				// The command is empty.
 			case len(words) == 2 && words[0] == "cd" && p.manifestIn(m.path(words[1])) != nil:
 				m = p.manifestIn(m.path(words[1]))
-			case in == nil:
+			case pkg == nil:
 				all = append(all, command{m, words})
-			case !seen[script{in, name}]:
-				seen[script{in, name}] = true
-				visit(in, in.Scripts["pre"+name]+";"+in.Scripts[name])
+			case !seen[script{pkg, name}]:
+				seen[script{pkg, name}] = true
+				visit(pkg, pkg.Scripts["pre"+name]+";"+pkg.Scripts[name])
 			}
 		}
 	}
@@ -87,35 +87,35 @@ func (p *project) commands(m *manifest, line string) (all []command) {
 }
 
 // anyCommandMatches reports whether one of the commands matches a pattern.
-func runs(all []command, pattern *regexp.Regexp) bool {
-	return slices.ContainsFunc(all, func(c command) bool { return pattern.MatchString(c.String()) })
+func anyCommandMatches(commands []command, pattern *regexp.Regexp) bool {
+	return slices.ContainsFunc(commands, func(c command) bool { return pattern.MatchString(c.String()) })
 }
 
 // packageSelectors are the options with which the package managers run a script of another package.
-var selectors = []string{"--prefix", "--cwd", "-C", "--dir", "--filter", "-F", "--workspace", "-w", "workspace"}
+var packageSelectors = []string{"--prefix", "--cwd", "-C", "--dir", "--filter", "-F", "--workspace", "-w", "workspace"}
 
 // parseScriptCall returns the script that the words call through a package manager, and the package of that script. pkg
 // is nil if they call none. isPlain is set if there are no other arguments.
-func (p *project) call(m *manifest, words []string) (in *manifest, script string, plain bool) {
+func (p *project) parseScriptCall(m *manifest, words []string) (pkg *manifest, script string, isPlain bool) {
 	if len(words) < 2 || !slices.Contains(tools, tool(words[0])) {
 		return nil, "", false
 	}
 
-	plain = true
+	isPlain = true
 	for n := 1; n < len(words) && m != nil; n++ {
 		switch flag, value, joined := strings.Cut(words[n], "="); {
-		case slices.Contains(selectors, flag) && (joined || n+1 < len(words)):
+		case slices.Contains(packageSelectors, flag) && (joined || n+1 < len(words)):
 			if !joined {
 				n++
 				value = words[n]
 			}
-			m = p.selected(m, value)
+			m = p.selectPackage(m, value)
 		case flag == "run" || flag == "run-script":
 			// The name of the script follows.
 		case script == "" && !strings.HasPrefix(flag, "-"):
 			script = words[n]
 		default:
-			plain = false
+			isPlain = false
 		}
 	}
 
@@ -123,12 +123,12 @@ func (p *project) call(m *manifest, words []string) (in *manifest, script string
 		return nil, "", false
 	}
 
-	return m, script, plain
+	return m, script, isPlain
 }
 
 // selectPackage returns the package with the given name, or in the folder of that name below from. It returns nil if
 // there is none.
-func (p *project) selected(from *manifest, name string) *manifest {
+func (p *project) selectPackage(from *manifest, name string) *manifest {
 	if at := slices.IndexFunc(p.members, func(m *manifest) bool { return m.Name == name }); at >= 0 {
 		return p.members[at]
 	}
@@ -144,33 +144,33 @@ var (
 
 // directCommand returns a line that does what a script does, in the folder of its package. Where possible, it bypasses
 // the package manager, because not all managers forward the stop signal and wait for the program.
-func (p *project) direct(m *manifest, script string) string {
-	if p.plugAndPlay() || len(p.Search(managerVariable)) > 0 {
-		return p.runLine(script)
+func (p *project) directCommand(m *manifest, script string) string {
+	if p.usesPlugAndPlay() || len(p.Search(managerVariable)) > 0 {
+		return p.runScriptCommand(script)
 	}
-	return p.inline(m, script, 5)
+	return p.inlineScript(m, script, 5)
 }
 
 // inlineScript returns the text of a script, with calls of other scripts inlined up to depth. It returns a call through
 // the package manager if the script cannot be inlined.
-func (p *project) inline(m *manifest, script string, depth int) string {
+func (p *project) inlineScript(m *manifest, script string, depth int) string {
 	line := strings.TrimSpace(m.Scripts[script])
 	if depth == 0 || m.Scripts["post"+script] != "" || managerVariable.MatchString(line) {
-		return p.runLine(script)
+		return p.runScriptCommand(script)
 	}
 
 	if simpleChain.MatchString(line) {
-		line = p.inlineLast(m, strings.Split(line, "&&"), depth)
+		line = p.inlineLastCall(m, strings.Split(line, "&&"), depth)
 	}
 	if m.Scripts["pre"+script] != "" {
-		line = p.runLine("pre"+script) + " && " + line
+		line = p.runScriptCommand("pre"+script) + " && " + line
 	}
 
 	return line
 }
 
 // inlineLastCall joins commands, and replaces a script call at their end with the text of that script.
-func (p *project) inlineLast(m *manifest, chain []string, depth int) string {
+func (p *project) inlineLastCall(m *manifest, chain []string, depth int) string {
 	for n := range chain {
 		chain[n] = strings.TrimSpace(chain[n])
 		if dir, found := strings.CutPrefix(chain[n], "cd "); found && m != nil {
@@ -184,10 +184,10 @@ func (p *project) inlineLast(m *manifest, chain []string, depth int) string {
 		*last = rest
 	}
 
-	if in, script, plain := p.call(m, strings.Fields(*last)); plain {
-		*last = p.inline(in, script, depth-1)
-		if in != m {
-			*last = detect.Line("cd %s && ", path.Join(detect.AppDir, in.dir)) + *last
+	if pkg, script, isPlain := p.parseScriptCall(m, strings.Fields(*last)); isPlain {
+		*last = p.inlineScript(pkg, script, depth-1)
+		if pkg != m {
+			*last = detect.Line("cd %s && ", path.Join(detect.AppDir, pkg.dir)) + *last
 		}
 	}
 
@@ -195,13 +195,13 @@ func (p *project) inlineLast(m *manifest, chain []string, depth int) string {
 }
 
 // runScriptCommand returns the command with which the package manager runs a script.
-func (p *project) runLine(script string) string {
+func (p *project) runScriptCommand(script string) string {
 	return detect.Line("%s run %s", string(p.manager.tool), script)
 }
 
 // programCommand returns a line that runs node or a program from the dependencies.
-func (p *project) programLine(line string) string {
-	if p.plugAndPlay() {
+func (p *project) programCommand(line string) string {
+	if p.usesPlugAndPlay() {
 		return "yarn " + line
 	}
 	return line

@@ -36,18 +36,18 @@ var (
 )
 
 // runtimePackages returns the packages whose code may run.
-func (p *project) running() []*manifest {
+func (p *project) runtimePackages() []*manifest {
 	if p.app == p.root {
-		return p.packages()
+		return p.allPackages()
 	}
 	return append(p.withLibraries(p.app), p.root)
 }
 
 // prismaSchema returns the Prisma schema and its package, or nil if the program has none.
 func (p *project) prismaSchema() (*manifest, string) {
-	for _, m := range p.running() {
+	for _, m := range p.runtimePackages() {
 		name := p.First(m.path("prisma/schema.prisma"), m.path("schema.prisma"), m.path("prisma/schema/schema.prisma"))
-		usesPrisma := m.uses("prisma") != "" || p.root.uses("prisma") != ""
+		usesPrisma := m.findDependency("prisma") != "" || p.root.findDependency("prisma") != ""
 		if name != "" && usesPrisma {
 			return m, name
 		}
@@ -56,27 +56,27 @@ func (p *project) prismaSchema() (*manifest, string) {
 }
 
 // proposeServices proposes the services that the drivers suggest.
-func (p *project) addServices(d *detect.Description) {
-	embedded := p.app.needs("sqlite3", "better-sqlite3") != ""
+func (p *project) proposeServices(d *detect.Description) {
+	embedded := p.app.findRuntimeDependency("sqlite3", "better-sqlite3") != ""
 	for _, driver := range drivers {
-		for _, m := range p.running() {
-			if name := m.needs(driver.packages...); name != "" {
-				need := detect.Need{Service: driver.service, Driver: name, At: p.at(m, name)}
+		for _, m := range p.runtimePackages() {
+			if name := m.findRuntimeDependency(driver.packages...); name != "" {
+				need := detect.Need{Service: driver.service, Driver: name, At: p.lineOf(m, name)}
 				d.NeedOneDatabase(need, embedded)
 			}
 		}
 	}
 
 	d.LegacyMongoDB = p.hasLegacyMongoDB()
-	p.chooseSettings(d)
+	p.chooseNodeEnv(d)
 
 	m, schema := p.prismaSchema()
 	if m == nil {
 		return
 	}
 
-	_, config := p.config(m, "prisma.config")
-	provider := group(prismaProvider, p.Text(schema))
+	_, config := p.readConfig(m, "prisma.config")
+	provider := firstGroup(prismaProvider, p.Text(schema))
 
 	variables := map[string]string{}
 	for _, found := range prismaVariable.FindAllStringSubmatch(p.Text(schema)+config, -1) {
@@ -97,15 +97,15 @@ func (p *project) addServices(d *detect.Description) {
 }
 
 // lockedLegacyDriver matches a MongoDB driver older than 3.2 in the lock file of npm or Yarn.
-var lockedLegacy = regexp.MustCompile(`/[^@/]+/mongodb/-/mongodb-([12]|3\.[01])\.`)
+var lockedLegacyDriver = regexp.MustCompile(`/[^@/]+/mongodb/-/mongodb-([12]|3\.[01])\.`)
 
 // hasLegacyMongoDB reports whether the driver is older than 3.2, which came with Mongoose 5.5.
 func (p *project) hasLegacyMongoDB() bool {
 	upTo := func(name string, last uint64) bool {
-		major, known := majorOf(p.app.all()[name])
+		major, known := singleMajor(p.app.allDependencies()[name])
 		return known && major <= last
 	}
-	return upTo("mongoose", 4) || upTo("mongodb", 2) || lockedLegacy.MatchString(p.Text(p.manager.lock))
+	return upTo("mongoose", 4) || upTo("mongodb", 2) || lockedLegacyDriver.MatchString(p.Text(p.manager.lockFile))
 }
 
 var (
@@ -116,10 +116,10 @@ var (
 
 // chooseNodeEnv keeps NODE_ENV at development if Sequelize or Knex select their database by it, and the production
 // settings are missing or unchanged from the template.
-func (p *project) chooseSettings(d *detect.Description) {
+func (p *project) chooseNodeEnv(d *detect.Description) {
 	configFiles := []string{"config.json", "config.js", "database.json", "database.js", "knexfile.js"}
 	for _, m := range p.Search(developmentSettings, configFiles...) {
-		if p.app.uses("sequelize", "knex") != "" && !productionVariable.MatchString(p.Code(m.At.File)) {
+		if p.app.findDependency("sequelize", "knex") != "" && !productionVariable.MatchString(p.Code(m.At.File)) {
 			d.Env = map[string]string{"NODE_ENV": "development"}
 			p.Note(m.At,
 				"NODE_ENV is development, because no settings for production read a variable; .env may set another value")
@@ -131,10 +131,10 @@ func (p *project) chooseSettings(d *detect.Description) {
 var setupScript = regexp.MustCompile(`(?i)^((init|setup|create)\W?(\w+\W)?(db|database)|(db|database)\W?(init|setup|create))$`)
 
 // setupCommand returns the command that creates the tables, or "" if there is none.
-func (p *project) setupLine() string {
+func (p *project) setupCommand() string {
 	for _, script := range slices.Sorted(maps.Keys(p.root.Scripts)) {
 		if setupScript.MatchString(script) {
-			return p.runLine(script)
+			return p.runScriptCommand(script)
 		}
 	}
 	return ""
@@ -153,46 +153,47 @@ var (
 
 // releaseCommand returns the command that migrates the database. It returns "" if there is none, or if the start
 // command migrates.
-func (p *project) releaseLine(start []command) string {
-	if runs(start, migration) {
+func (p *project) releaseCommand(start []command) string {
+	if anyCommandMatches(start, migration) {
 		return ""
 	}
 
 	if m, schema := p.prismaSchema(); m != nil && p.HasDir(path.Join(path.Dir(schema), "migrations")) {
-		return inFolder(m, p.programLine("prisma migrate deploy"))
+		return inFolder(m, p.programCommand("prisma migrate deploy"))
 	}
 
 	m := p.app
 	for _, script := range migrationScripts {
-		all := p.commands(m, m.Scripts[script])
+		commands := p.expandCommands(m, m.Scripts[script])
 		// A script that only names its tool expects arguments.
-		if len(all) > 0 && len(all[0].words) > 1 && !runs(all, unsafeMigration) {
-			return inFolder(m, p.runLine(script))
+		if len(commands) > 0 && len(commands[0].words) > 1 && !anyCommandMatches(commands, unsafeMigration) {
+			return inFolder(m, p.runScriptCommand(script))
 		}
 	}
 
-	knexfile, _ := p.config(m, "knexfile")
-	drizzle, drizzleConfig := p.config(m, "drizzle.config")
+	knexfile, _ := p.readConfig(m, "knexfile")
+	drizzle, drizzleConfig := p.readConfig(m, "drizzle.config")
 	hasMigrations := p.HasDir(m.path("migrations"))
 	hasSequelizeFiles := hasMigrations || p.Has(m.path(".sequelizerc"))
 
 	line := ""
 	switch {
-	case knexfile != "" && m.uses("knex") != "" && (hasMigrations || strings.Contains(p.Text(knexfile), "directory")):
+	case knexfile != "" && m.findDependency("knex") != "" &&
+		(hasMigrations || strings.Contains(p.Text(knexfile), "directory")):
 		line = "knex migrate:latest"
-	case m.uses("sequelize-cli") != "" && hasSequelizeFiles:
+	case m.findDependency("sequelize-cli") != "" && hasSequelizeFiles:
 		line = "sequelize db:migrate"
-	case m.uses("sequelize") != "" && hasSequelizeFiles && len(p.Search(syncsModels)) == 0:
-		p.Warn(p.at(m, "sequelize"), "no migration runs, because sequelize-cli is no dependency; add it")
+	case m.findDependency("sequelize") != "" && hasSequelizeFiles && len(p.Search(syncsModels)) == 0:
+		p.Warn(p.lineOf(m, "sequelize"), "no migration runs, because sequelize-cli is no dependency; add it")
 		return ""
-	case m.uses("node-pg-migrate") != "" && hasMigrations:
+	case m.findDependency("node-pg-migrate") != "" && hasMigrations:
 		line = "node-pg-migrate up"
-	case m.uses("drizzle-kit") != "" && drizzle != "" &&
-		p.HasDir(m.path(cmp.Or(option(drizzleConfig, "out"), "drizzle"))):
+	case m.findDependency("drizzle-kit") != "" && drizzle != "" &&
+		p.HasDir(m.path(cmp.Or(configValue(drizzleConfig, "out"), "drizzle"))):
 		line = "drizzle-kit migrate"
 	default:
 		return ""
 	}
 
-	return inFolder(m, p.programLine(line))
+	return inFolder(m, p.programCommand(line))
 }

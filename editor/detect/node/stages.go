@@ -10,17 +10,17 @@ import (
 
 // globalPrefix is the folder into which the package manager is installed. The program's user can write to it, and it
 // comes before the image's folder in PATH.
-const prefix = "/home/" + detect.AppUser + "/.local"
+const globalPrefix = "/home/" + detect.AppUser + "/.local"
 
 // needsBuildTools reports whether the installation needs the full image, which has compilers and git.
-func (p *project) needsTools() bool { return p.compiles() || p.needsGit() }
+func (p *project) needsBuildTools() bool { return p.needsCompiler() || p.needsGit() }
 
 // newStage returns a stage with Node and the package manager, followed by steps. installs is set if the steps install
 // dependencies.
-func (p *project) stage(name string, installs bool, steps ...detect.Step) detect.Stage {
+func (p *project) newStage(name string, installs bool, steps ...detect.Step) detect.Stage {
 	s := detect.Stage{From: "node:" + p.version.tag, Name: name, Fallback: []string{"nodejs", "npm"}}
 	run, build := p.debianPackages()
-	if installs && p.needsTools() {
+	if installs && p.needsBuildTools() {
 		s.Fallback = slices.Concat(s.Fallback, []string{"libnode-dev", "g++", "make", "python3", "git"}, build)
 		run = nil
 	} else if p.version.tag == "16" && len(run) > 0 { // the default image uses Debian 10, whose packages have moved
@@ -30,10 +30,10 @@ func (p *project) stage(name string, installs bool, steps ...detect.Step) detect
 	}
 
 	var global, dirs []string
-	for _, name := range []string{p.manager.install, p.framework.program} {
+	for _, name := range []string{p.manager.installSpec, p.framework.extraPackage} {
 		if name != "" {
 			global = append(global, name)
-			dirs = []string{prefix + "/bin"}
+			dirs = []string{globalPrefix + "/bin"}
 		}
 	}
 
@@ -45,7 +45,7 @@ func (p *project) stage(name string, installs bool, steps ...detect.Step) detect
 		detect.Apt(run...),
 		detect.AsAppUser(),
 		detect.Path(dirs...),
-		detect.Env(slices.Concat(p.manager.variables(), p.framework.variables)...),
+		detect.Env(slices.Concat(p.manager.envVariables(), p.framework.buildVariables)...),
 		detect.If(installs && p.Has("turbo.json"), detect.Env("TURBO_TELEMETRY_DISABLED", "1")),
 		detect.If(len(global) > 0, detect.Run(
 			detect.Line("npm install --global --prefix ~/.local"+strings.Repeat(" %s", len(global)), global...),
@@ -56,25 +56,26 @@ func (p *project) stage(name string, installs bool, steps ...detect.Step) detect
 }
 
 // buildSteps returns the steps that copy the source, and run the deferred hooks and the given lines.
-func (p *project) build(i installation, lines []string) detect.Step {
-	lines = slices.Concat(i.later, lines)
-	if p.version.legacySSL && len(lines) > 0 {
+func (p *project) buildSteps(plan installation, lines []string) detect.Step {
+	lines = slices.Concat(plan.deferredLines, lines)
+	if p.version.needsLegacySSL && len(lines) > 0 {
 		lines = append([]string{"export NODE_OPTIONS=--openssl-legacy-provider"}, lines...)
 	}
 	// The second copy restores the hooks of package.json.
-	return detect.Steps(detect.If(!i.sourceFirst || len(i.removed) > 0, detect.Copy(".", ".")), detect.Run(lines...))
+	return detect.Steps(detect.If(!plan.sourceFirst ||
+		len(plan.removedHooks) > 0, detect.Copy(".", ".")), detect.Run(lines...))
 }
 
 // cleanupCommand returns the command that removes the caches of the build, and optionally the dependencies.
-func (p *project) cleanLine(dependencies bool) string {
-	words := []string{"rm -rf", p.manager.caches()}
+func (p *project) cleanupCommand(dependencies bool) string {
+	words := []string{"rm -rf", p.manager.cacheDirs()}
 	add := func(condition bool, format, dir string) {
 		if word := detect.Line(format, path.Join(detect.AppDir, dir)); condition && !slices.Contains(words, word) {
 			words = append(words, word)
 		}
 	}
 
-	add(p.app.uses("next") != "", "%s/.next/cache", p.app.dir)
+	add(p.app.findDependency("next") != "", "%s/.next/cache", p.app.dir)
 	add(p.Has(p.app.path("angular.json")), "%s/.angular", p.app.dir)
 	add(p.Has("turbo.json"), "%s/.turbo", ".")
 	add(p.Has("nx.json"), "%s/.nx", ".")
@@ -88,65 +89,65 @@ func (p *project) cleanLine(dependencies bool) string {
 }
 
 func (p *project) hasDevDependencies() bool {
-	return slices.ContainsFunc(p.packages(), func(m *manifest) bool { return len(m.DevDependencies) > 0 })
+	return slices.ContainsFunc(p.allPackages(), func(m *manifest) bool { return len(m.DevDependencies) > 0 })
 }
 
 // programStages returns the stages of a program. lines are the command lines that run it, commands their expansion, and
 // build the lines that build it. A program in development mode gets its devDependencies.
 func (p *project) programStages(lines []string, commands []command, build []string, development bool) []detect.Stage {
-	i := p.planInstallation()
-	builds := len(build)+len(i.later) > 0
+	plan := p.planInstallation()
+	builds := len(build)+len(plan.deferredLines) > 0
 	settings := []string{"NODE_ENV", "production", "HOST", "0.0.0.0"}
-	managed := slices.ContainsFunc(strings.Fields(strings.Join(lines, " ")), func(word string) bool {
+	callsManager := slices.ContainsFunc(strings.Fields(strings.Join(lines, " ")), func(word string) bool {
 		return slices.Contains(tools, tool(word))
 	})
 	// A package manager sends the stop signal to its shell. bash replaces itself with the program, but sh does not.
-	if managed {
+	if callsManager {
 		settings = append(settings, "npm_config_script_shell", "/bin/bash", "npm_config_update_notifier", "false")
 	}
 
 	env := detect.Steps(p.createEnvFiles(commands), detect.Env(settings...))
 
-	bundle := p.app.path(p.framework.bundle)
-	outside := func(c command) bool {
-		return len(c.words) != 2 || c.words[0] != "node" || !strings.HasPrefix(c.in.path(c.words[1]), bundle+"/")
+	bundle := p.app.path(p.framework.bundleDir)
+	runsOutsideBundle := func(c command) bool {
+		return len(c.words) != 2 || c.words[0] != "node" || !strings.HasPrefix(c.pkg.path(c.words[1]), bundle+"/")
 	}
 
-	if p.framework.bundle != "" && !managed && !slices.ContainsFunc(commands, outside) {
-		plain := *p
-		plain.manager = manager{}
+	if p.framework.bundleDir != "" && !callsManager && !slices.ContainsFunc(commands, runsOutsideBundle) {
+		withoutManager := *p
+		withoutManager.manager = packageManager{}
 		return []detect.Stage{
-			p.stage("build", true, p.install(i, everything), p.build(i, build)),
-			plain.stage("", false, detect.CopyFrom("build", path.Join(detect.AppDir, bundle), bundle), env),
+			p.newStage("build", true, p.installSteps(plan, allDeps), p.buildSteps(plan, build)),
+			withoutManager.newStage("", false, detect.CopyFrom("build", path.Join(detect.AppDir, bundle), bundle), env),
 		}
 	}
 
 	prisma, _ := p.prismaSchema() // its client is generated into node_modules
-	buildsFromSource := builds && i.sourceFirst
-	cannotOmitDev := p.manager.berry() || i.hooked || prisma != nil || buildsFromSource || development
+	buildsFromSource := builds && plan.sourceFirst
+	cannotOmitDev := p.manager.isYarnBerry() || plan.hasComplexHook || prisma != nil || buildsFromSource || development
 
-	s := production
+	scope := productionDeps
 	if !p.hasDevDependencies() || cannotOmitDev || p.needsDevDependencies(commands, builds) {
-		s = everything
+		scope = allDeps
 	}
-	if builds && s == production {
-		return p.separateBuild(i, build, env)
+	if builds && scope == productionDeps {
+		return p.stagesWithSeparateBuild(plan, build, env)
 	}
 
 	if builds {
-		build = append(build, p.cleanLine(false))
+		build = append(build, p.cleanupCommand(false))
 	}
 
-	install := p.install(i, s)
-	source := p.build(i, build)
+	install := p.installSteps(plan, scope)
+	source := p.buildSteps(plan, build)
 	switch {
-	case !p.needsTools():
-		return []detect.Stage{p.stage("", true, install, source, env)}
-	case builds || i.sourceFirst:
-		return []detect.Stage{p.stage("build", true, install, source), p.stage("", false, copyApp("build"), env)}
+	case !p.needsBuildTools():
+		return []detect.Stage{p.newStage("", true, install, source, env)}
+	case builds || plan.sourceFirst:
+		return []detect.Stage{p.newStage("build", true, install, source), p.newStage("", false, copyApp("build"), env)}
 	default:
 		return []detect.Stage{
-			p.stage("dependencies", true, install), p.stage("", false, copyApp("dependencies"), source, env),
+			p.newStage("dependencies", true, install), p.newStage("", false, copyApp("dependencies"), source, env),
 		}
 	}
 }
@@ -155,11 +156,11 @@ func (p *project) programStages(lines []string, commands []command, build []stri
 func (p *project) createEnvFiles(commands []command) detect.Step {
 	var lines []string
 	for _, c := range commands {
-		name := c.flag("--env-file")
+		name := c.flagValue("--env-file")
 		isLiteral := name != "" && !strings.Contains(name, "$")
-		isMissingInImage := !p.Has(c.in.path(name)) || c.in.path(name) == ".env"
+		isMissingInImage := !p.Has(c.pkg.path(name)) || c.pkg.path(name) == ".env"
 		if isLiteral && isMissingInImage {
-			name = path.Join(detect.AppDir, c.in.path(name))
+			name = path.Join(detect.AppDir, c.pkg.path(name))
 			lines = append(lines, detect.Line("mkdir -p %s && touch %s", path.Dir(name), name))
 		}
 	}
@@ -170,16 +171,16 @@ func (p *project) createEnvFiles(commands []command) detect.Step {
 func copyApp(stage string) detect.Step { return detect.CopyFrom(stage, detect.AppDir, ".") }
 
 // stagesWithSeparateBuild returns stages in which only the build has the devDependencies.
-func (p *project) separateBuild(i installation, build []string, env detect.Step) []detect.Stage {
+func (p *project) stagesWithSeparateBuild(plan installation, build []string, env detect.Step) []detect.Stage {
 	last := detect.Stage{From: "dependencies", Steps: []detect.Step{copyApp("build"), env}}
-	if p.needsTools() {
-		last = p.stage("", false, copyApp("dependencies"), copyApp("build"), env)
+	if p.needsBuildTools() {
+		last = p.newStage("", false, copyApp("dependencies"), copyApp("build"), env)
 	}
 
 	return []detect.Stage{
-		p.stage("dependencies", true, p.install(i, production)),
+		p.newStage("dependencies", true, p.installSteps(plan, productionDeps)),
 		{From: "dependencies", Name: "build", Steps: []detect.Step{
-			p.runInstall("", rest), p.build(i, append(build, p.cleanLine(true))),
+			p.runInstall("", remainingDeps), p.buildSteps(plan, append(build, p.cleanupCommand(true))),
 		}},
 		last,
 	}

@@ -28,7 +28,7 @@ var (
 	interpreters = []string{"node", "nodemon", "ts-node", "tsx", "babel-node"}
 	// nodemonScript matches a script that only restarts a file when it changes, and keeps running after the file
 	// crashes. Its group is that file, or "" for the main file.
-	watcher = regexp.MustCompile(`^(?:npx |[./]*node_modules/\.bin/)?nodemon` + watchOptions +
+	nodemonScript = regexp.MustCompile(`^(?:npx |[./]*node_modules/\.bin/)?nodemon` + watchOptions +
 		`( (?:\./)?\w[\w/-]*| [\w.][\w./-]*\.[cm]?js| \.)?` + watchOptions + `$`)
 )
 
@@ -36,18 +36,18 @@ var (
 const watchOptions = `(?: (?:-[wei]|--watch|--ext|--ignore|--delay) [^\s&|;]+| -L)*`
 
 // otherStartScripts are the usual names of the start script in a package that has no script "start".
-var otherStarts = strings.Fields("start:prod prod server serve dev start:dev devStart devstart")
+var otherStartScripts = strings.Fields("start:prod prod server serve dev start:dev devStart devstart")
 
 // serverPackages are packages that listen for requests.
-var servers = strings.Fields(`express fastify koa hono @hapi/hapi hapi restify polka h3 micro connect sails egg
+var serverPackages = strings.Fields(`express fastify koa hono @hapi/hapi hapi restify polka h3 micro connect sails egg
 	@nestjs/core @adonisjs/core @feathersjs/feathers @loopback/core loopback @strapi/strapi @keystone-6/core
 	@apollo/server apollo-server graphql-yoga socket.io ws json-server parse-server probot @slack/bolt`)
 
 // lastStartCommand returns the last command of a package's script "start". It has no words if there is none.
-func (p *project) lastCommand(m *manifest) command {
-	all := p.commands(m, m.Scripts["start"])
+func (p *project) lastStartCommand(m *manifest) command {
+	all := p.expandCommands(m, m.Scripts["start"])
 	if len(all) == 0 {
-		return command{in: m}
+		return command{pkg: m}
 	}
 	return all[len(all)-1]
 }
@@ -57,21 +57,23 @@ func (p *project) chooseApp() {
 	p.app = p.root
 	p.entry = p.root
 
-	last := p.lastCommand(p.root)
-	runner := len(last.words) > 0 && slices.Contains(taskRunners, last.words[0])
-	rootStartsProgram := len(last.words) > 0 && !runner
+	last := p.lastStartCommand(p.root)
+	isTaskRunner := len(last.words) > 0 && slices.Contains(taskRunners, last.words[0])
+	rootStartsProgram := len(last.words) > 0 && !isTaskRunner
 	if p.App == "" && (len(p.Commands()) > 0 || rootStartsProgram) {
-		if slices.Contains(p.members, last.in) {
-			p.app = last.in
+		if slices.Contains(p.members, last.pkg) {
+			p.app = last.pkg
 		}
 		return
 	}
 
 	var apps, examples []string
 	for _, m := range p.members {
-		imported := slices.ContainsFunc(p.members, func(other *manifest) bool { return other.uses(m.Name) != "" })
-		starts := m.Scripts["start"] != "" || p.frameworkOf(m).name != "" ||
-			(m.needs(servers...) != "" && p.mainFile(m) != "")
+		imported := slices.ContainsFunc(p.members, func(other *manifest) bool {
+			return other.findDependency(m.Name) != ""
+		})
+		starts := m.Scripts["start"] != "" || p.detectFramework(m).name != "" ||
+			(m.findRuntimeDependency(serverPackages...) != "" && p.mainFile(m) != "")
 		isLibrary := imported && m.dir != p.App
 
 		switch {
@@ -85,9 +87,9 @@ func (p *project) chooseApp() {
 	}
 
 	// Nx lists the frameworks of all applications among the dependencies of the root.
-	own := p.frameworkOf(p.root).name != "" && !p.Has("nx.json")
+	rootIsApp := p.detectFramework(p.root).name != "" && !p.Has("nx.json")
 	apps = append(apps, examples...)
-	if len(apps) > 0 && (p.App != "" || !own) {
+	if len(apps) > 0 && (p.App != "" || !rootIsApp) {
 		p.app = p.manifestIn(p.ChooseApp(detect.SourceLine{File: p.root.file}, apps))
 		p.entry = p.app
 	}
@@ -96,17 +98,17 @@ func (p *project) chooseApp() {
 var sideFolder = regexp.MustCompile(`(^|/)(docs?|examples?|playground|storybook|e2e|tests?)(/|$)`)
 
 // findStaticSite returns the pages of a project that needs no server of its own, or nil for any other project.
-func (p *project) site() *static.Site {
-	last := p.lastCommand(p.entry)
-	serves := len(last.words) > 0 && slices.Contains(fileServers, last.words[0])
-	servesOnlyPages := serves || developmentServer.MatchString(last.String()) ||
+func (p *project) findStaticSite() *static.Site {
+	last := p.lastStartCommand(p.entry)
+	runsFileServer := len(last.words) > 0 && slices.Contains(fileServers, last.words[0])
+	servesOnlyPages := runsFileServer || developmentServer.MatchString(last.String()) ||
 		frameworkServer.MatchString(last.String())
-	dependsOnFileServer := serves && p.app.needs(last.words[0]) != ""
+	dependsOnFileServer := runsFileServer && p.app.findRuntimeDependency(last.words[0]) != ""
 
 	switch {
 	case len(p.Commands()) > 0:
 		return nil
-	case len(last.words) == 0 && p.app.needs(servers...) != "" && p.mainFile(p.app) != "":
+	case len(last.words) == 0 && p.app.findRuntimeDependency(serverPackages...) != "" && p.mainFile(p.app) != "":
 		return nil
 	case len(last.words) > 0 && !servesOnlyPages:
 		return nil
@@ -117,11 +119,11 @@ func (p *project) site() *static.Site {
 		return &site
 	case p.framework.name != "" || dependsOnFileServer:
 		return nil
-	case serves && len(last.words) > 1:
+	case runsFileServer && len(last.words) > 1:
 		hasShortFlag := slices.Contains(last.words, "-s") && last.words[0] != "http-server"
 		single := hasShortFlag || slices.Contains(last.words, "--single")
 		for _, word := range last.words[1:] {
-			if dir := last.in.path(word); dir == "." || p.HasDir(dir) || buildFolder.MatchString(dir) {
+			if dir := last.pkg.path(word); dir == "." || p.HasDir(dir) || buildFolder.MatchString(dir) {
 				return &static.Site{Dir: dir, SinglePage: single}
 			}
 		}
@@ -136,14 +138,14 @@ func (p *project) site() *static.Site {
 
 	// The main file is a program unless the page loads it.
 	isProgram := main != "" && !strings.Contains(p.Code(path.Join(dir, "index.html")), path.Base(main)) &&
-		(len(p.app.Dependencies) > 0 || listens.MatchString(p.Code(main)))
+		(len(p.app.Dependencies) > 0 || listenCall.MatchString(p.Code(main)))
 	startsMainFile := len(last.words) == 0 && isProgram
 	if dir == "" || startsMainFile {
 		return nil
 	}
 
 	if script := p.buildScript(p.entry); script != "" {
-		p.Note(p.at(p.entry, script), "after the build, the folder %s is served; "+
+		p.Note(p.lineOf(p.entry, script), "after the build, the folder %s is served; "+
 			"for another one, add a file Staticfile with the line: root: FOLDER", dir)
 	}
 
@@ -153,36 +155,36 @@ func (p *project) site() *static.Site {
 var buildFolder = regexp.MustCompile(`(^|/)(dist|build|out|public|_site)(/|$)`)
 
 // startCommand returns the command that starts the program from the root of the project, or "" if it is not known.
-func (p *project) startLine() string {
-	last := p.lastCommand(p.entry)
+func (p *project) startCommand() string {
+	last := p.lastStartCommand(p.entry)
 	f := p.framework
 	script := p.entry.Scripts["start"]
 	lacksProductionStart := script == "" || developmentServer.MatchString(last.String())
 
 	switch {
-	case lacksProductionStart && f.script != "":
-		return inFolder(p.app, p.direct(p.app, f.script))
+	case lacksProductionStart && f.startScript != "":
+		return inFolder(p.app, p.directCommand(p.app, f.startScript))
 	case lacksProductionStart && f.start != "":
-		return inFolder(p.app, p.programLine(f.start))
-	case p.unwatched(script) != "":
-		return p.unwatched(script)
+		return inFolder(p.app, p.programCommand(f.start))
+	case p.withoutNodemon(script) != "":
+		return p.withoutNodemon(script)
 	case script != "":
-		return inFolder(p.entry, p.direct(p.entry, "start"))
+		return inFolder(p.entry, p.directCommand(p.entry, "start"))
 	}
 
 	main := p.mainFile(p.app)
-	other := firstKey(p.entry.Scripts, otherStarts)
-	if line := p.unwatched(p.entry.Scripts[other]); line != "" {
+	other := firstKey(p.entry.Scripts, otherStartScripts)
+	if line := p.withoutNodemon(p.entry.Scripts[other]); line != "" {
 		return line
 	} else if main == "" && other != "" {
-		return inFolder(p.entry, p.direct(p.entry, other))
+		return inFolder(p.entry, p.directCommand(p.entry, other))
 	} else if main == "" {
 		return ""
 	}
 
 	program := "node"
 	if strings.HasSuffix(main, "ts") { // without these tools, Node 22.18 and later strip the types
-		program = cmp.Or(p.app.uses("tsx", "ts-node"), program)
+		program = cmp.Or(p.app.findDependency("tsx", "ts-node"), program)
 	}
 
 	name := strings.TrimPrefix(main, p.app.dir+"/")
@@ -190,15 +192,16 @@ func (p *project) startLine() string {
 		name = "./" + name
 	}
 
-	return inFolder(p.app, p.programLine(detect.Line("%s %s", program, name)))
+	return inFolder(p.app, p.programCommand(detect.Line("%s %s", program, name)))
 }
 
 // withoutNodemon returns a command that directly runs the file that a script passes to nodemon. It returns "" for any
 // other script.
-func (p *project) unwatched(script string) string {
-	file := cmp.Or(strings.TrimSpace(group(watcher, script)), strings.TrimPrefix(p.mainFile(p.entry), p.entry.dir+"/"))
+func (p *project) withoutNodemon(script string) string {
+	file := cmp.Or(strings.TrimSpace(firstGroup(nodemonScript, script)),
+		strings.TrimPrefix(p.mainFile(p.entry), p.entry.dir+"/"))
 	settings := p.Code(p.entry.path("nodemon.json")) + p.Text(p.entry.file)
-	if !watcher.MatchString(script) || file == "" || file[0] == '-' {
+	if !nodemonScript.MatchString(script) || file == "" || file[0] == '-' {
 		return ""
 	}
 
@@ -207,7 +210,7 @@ func (p *project) unwatched(script string) string {
 		return ""
 	}
 
-	return inFolder(p.entry, p.programLine(detect.Line("node %s", file)))
+	return inFolder(p.entry, p.programCommand(detect.Line("node %s", file)))
 }
 
 // mainFile returns the file that starts a package without a script, or "" if there is none.
@@ -218,7 +221,7 @@ func (p *project) mainFile(m *manifest) string {
 		}
 
 		hasBuild := m.Scripts["build"] != "" || p.Has(m.path("tsconfig.json"))
-		if hasBuild && compiled.MatchString(main) {
+		if hasBuild && compiledPath.MatchString(main) {
 			return main
 		}
 	}
@@ -238,18 +241,19 @@ func (p *project) mainFile(m *manifest) string {
 	return ""
 }
 
-var compiled = regexp.MustCompile(`(^|/)(dist|build|lib|out)/`)
+var compiledPath = regexp.MustCompile(`(^|/)(dist|build|lib|out)/`)
 
 // interpretedFile returns the file that a command interprets, which may be a result of the build. It returns "" for any
 // other command.
-func (p *project) fileOf(c command) string {
+func (p *project) interpretedFile(c command) string {
 	if len(c.words) < 2 || !slices.Contains(interpreters, c.words[0]) {
 		return ""
 	}
 
 	for _, word := range c.words[1:] {
-		name := c.in.path(word)
-		if found := p.First(name, name+".js", path.Join(name, "index.js")); found != "" || compiled.MatchString(name) {
+		name := c.pkg.path(word)
+		if found := p.First(name, name+".js", path.Join(name, "index.js")); found != "" ||
+			compiledPath.MatchString(name) {
 			return cmp.Or(found, name)
 		}
 	}
@@ -257,15 +261,15 @@ func (p *project) fileOf(c command) string {
 	return ""
 }
 
-var listens = regexp.MustCompile(`\blisten\b|create(Secure)?Server|\bserve\(|\bPORT\b`)
+var listenCall = regexp.MustCompile(`\blisten\b|create(Secure)?Server|\bserve\(|\bPORT\b`)
 
 // isWorker reports whether a command clearly serves nothing.
 func (p *project) isWorker(c command) bool {
-	file := p.fileOf(c)
-	if m, _ := p.user(servers...); m != nil || file == "" || p.framework.name != "" {
+	file := p.interpretedFile(c)
+	if m, _ := p.findDependent(serverPackages...); m != nil || file == "" || p.framework.name != "" {
 		return false
 	}
 
 	sources := []string{".js", ".mjs", ".cjs", ".ts", ".mts"}
-	return !listens.MatchString(p.Code(file)) && len(p.Search(listens, sources...)) == 0
+	return !listenCall.MatchString(p.Code(file)) && len(p.Search(listenCall, sources...)) == 0
 }

@@ -22,7 +22,7 @@ var lastMinor = map[uint64]uint64{
 
 // preferredMajors lists the major versions in the order in which they are tried for a range. Versions with long-term
 // support come first.
-var preferred = []uint64{
+var preferredMajors = []uint64{
 	24, 26, 22, 20, 18, 16, 14, 12, 10, 25, 23, 21, 19, 17, 15, 13, 11, 27, 28, 9, 8, 7, 6, 5, 4, 0,
 }
 
@@ -31,14 +31,14 @@ var preferred = []uint64{
 const oldestMajor = 10
 
 // versionAliases maps the version names of nvm and asdf to ranges.
-var aliases = map[string]string{
+var versionAliases = map[string]string{
 	"*": "*", "lts": "*", "system": "*", "default": "*", "node": "26", "latest": "26", "current": "26", "stable": "26",
 	"argon": "4", "boron": "6", "carbon": "8", "dubnium": "10", "erbium": "12", "fermium": "14", "gallium": "16",
 	"hydrogen": "18", "iron": "20", "jod": "22", "krypton": "24",
 }
 
 // legacyLimits lists the newest Node with which old major versions of a package still build or load.
-var oldPins = []struct {
+var legacyLimits = []struct {
 	name       string
 	upTo, node uint64
 }{
@@ -73,7 +73,7 @@ type version struct {
 	// tag is the version as the image names it: "24", "22.19" or "22.19.0".
 	tag string
 	// needsLegacySSL is set if the build has a webpack that needs MD4, which Node provides only on request since 17.
-	legacySSL bool
+	needsLegacySSL bool
 }
 
 // declaredVersion returns the Node range that the project declares, and the line that declares it.
@@ -89,7 +89,7 @@ func (p *project) declaredVersion() (string, detect.SourceLine) {
 		}
 
 		if strings.TrimSpace(text) != "" {
-			return text, p.at(m, "node")
+			return text, p.lineOf(m, "node")
 		}
 	}
 
@@ -98,15 +98,15 @@ func (p *project) declaredVersion() (string, detect.SourceLine) {
 
 func (p *project) chooseVersion() version {
 	text, at := p.declaredVersion()
-	wanted := cmp.Or(aliases[strings.TrimPrefix(strings.ToLower(text), "lts/")], text)
+	wanted := cmp.Or(versionAliases[strings.TrimPrefix(strings.ToLower(text), "lts/")], text)
 	allowed, err := semver.NewConstraint(wanted)
 	if err != nil {
-		p.Fail(at, "%q is no version of Node; write one such as %d, or a range such as >=22", text, preferred[0])
+		p.Fail(at, "%q is no version of Node; write one such as %d, or a range such as >=22", text, preferredMajors[0])
 		return version{}
 	}
 
-	pin, age, pinned := p.oldPin()
-	for _, major := range append([]uint64{age}, preferred...) {
+	pin, maxMajor, pinLine := p.findLegacyLimit()
+	for _, major := range append([]uint64{maxMajor}, preferredMajors...) {
 		minor, exists := newestMinor(allowed, major, lastMinor[major])
 		if !exists {
 			continue
@@ -114,7 +114,7 @@ func (p *project) chooseVersion() version {
 
 		v := version{major: max(major, oldestMajor)}
 		v.tag = strconv.FormatUint(v.major, 10)
-		v.legacySSL = age <= 16 && major > 16
+		v.needsLegacySSL = maxMajor <= 16 && major > 16
 
 		exact, err := semver.StrictNewVersion(strings.TrimLeft(wanted, "=v"))
 		switch {
@@ -127,14 +127,14 @@ func (p *project) chooseVersion() version {
 			v.tag = fmt.Sprintf("%d.%d", major, minor)
 		}
 
-		if pin != "" && major == age {
-			p.Note(pinned, "Node %d is used, because %s is of that age; update it to get a newer Node", age, pin)
+		if pin != "" && major == maxMajor {
+			p.Note(pinLine, "Node %d is used, because %s is of that age; update it to get a newer Node", maxMajor, pin)
 		}
 
 		return v
 	}
 
-	p.Fail(at, "Node %s does not exist; write a version such as %d", text, preferred[0])
+	p.Fail(at, "Node %s does not exist; write a version such as %d", text, preferredMajors[0])
 	return version{}
 }
 
@@ -142,10 +142,10 @@ var engineStrict = regexp.MustCompile(`(?m)^(engine-strict\s*=|engineStrict:)\s*
 
 // findLegacyLimit returns the dependency that needs the oldest Node, that Node version, and the line of the dependency.
 // If there is no such dependency, it returns the default version.
-func (p *project) oldPin() (pin i18n.Text, node uint64, at detect.SourceLine) {
+func (p *project) findLegacyLimit() (pin i18n.Text, node uint64, at detect.SourceLine) {
 	// npm 7, from 2020, rewrites lock files of format 1. Libraries of that time call functions that Node 22 and 23 have
 	// removed.
-	node = preferred[0]
+	node = preferredMajors[0]
 	if strings.Contains(p.Text("package-lock.json"), `"lockfileVersion": 1,`) {
 		pin = "the lock file"
 		node = 20
@@ -158,12 +158,13 @@ func (p *project) oldPin() (pin i18n.Text, node uint64, at detect.SourceLine) {
 		at = detect.SourceLine{File: p.root.file}
 	}
 
-	for _, old := range oldPins {
+	for _, limit := range legacyLimits {
 		for _, m := range []*manifest{p.app, p.root} {
-			if major, known := majorOf(m.all()[old.name]); known && major <= old.upTo && old.node < node {
-				pin = i18n.Textf("%s %d", old.name, major)
-				node = old.node
-				at = p.at(m, old.name)
+			if major, known := singleMajor(m.allDependencies()[limit.name]); known &&
+				major <= limit.upTo && limit.node < node {
+				pin = i18n.Textf("%s %d", limit.name, major)
+				node = limit.node
+				at = p.lineOf(m, limit.name)
 			}
 		}
 	}
@@ -174,7 +175,7 @@ func (p *project) oldPin() (pin i18n.Text, node uint64, at detect.SourceLine) {
 var oneMajor = regexp.MustCompile(`^[~^=v ]*(\d+)[^| ]*$`)
 
 // singleMajor returns the major version of a range that allows only one major version.
-func majorOf(text string) (uint64, bool) {
+func singleMajor(text string) (uint64, bool) {
 	found := oneMajor.FindStringSubmatch(text)
 	if found == nil {
 		return 0, false

@@ -86,12 +86,12 @@ var localRepository = regexp.MustCompile(`"type"\s*:\s*"(path|artifact)"|"patche
 
 // installSteps returns the steps that install the packages, run beforeSource, and copy the source. Composer's scripts
 // need the source, so a second call runs them.
-func (c composer) install(p *detect.Project, between detect.Step) detect.Step {
+func (c composer) installSteps(p *detect.Project, beforeSource detect.Step) detect.Step {
 	if !p.Has(manifestFile) {
-		return detect.Steps(between, detect.Copy(".", "."))
+		return detect.Steps(beforeSource, detect.Copy(".", "."))
 	}
 
-	if !p.Has(lockFile) && len(c.packages()) > 0 {
+	if !p.Has(lockFile) && len(c.requiredPackages()) > 0 {
 		p.Note(detect.SourceLine{File: manifestFile},
 			"%s is missing, so the packages are not pinned; run composer install, and commit it", lockFile)
 	}
@@ -101,13 +101,13 @@ func (c composer) install(p *detect.Project, between detect.Step) detect.Step {
 		detect.If(!localRepository.MatchString(p.Text(manifestFile)),
 			detect.CopyInPlace(p.Glob(manifestFile, lockFile, "symfony.lock")...),
 			detect.Run(install+" --no-scripts --no-autoloader", "composer clear-cache")),
-		between, detect.Copy(".", "."), detect.Run(install+" --optimize-autoloader"),
+		beforeSource, detect.Copy(".", "."), detect.Run(install+" --optimize-autoloader"),
 		// Heroku runs this script too.
 		detect.If(c.manifest.Scripts.Compile != nil, detect.Run("composer run-script --no-dev compile")))
 }
 
 // requiredPackages returns the libraries that the project requires.
-func (c composer) packages() (names []string) {
+func (c composer) requiredPackages() (names []string) {
 	for name := range c.manifest.Require {
 		if strings.Contains(name, "/") {
 			names = append(names, name)

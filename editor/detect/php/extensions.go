@@ -18,7 +18,7 @@ type extension struct {
 }
 
 // builtInExtensions lists the extensions of the official image.
-var builtIn = strings.Fields(`core ctype curl date dom fileinfo filter hash iconv json libxml mbstring mysqlnd openssl
+var builtInExtensions = strings.Fields(`core ctype curl date dom fileinfo filter hash iconv json libxml mbstring mysqlnd openssl
 	pcre pdo pdo_sqlite phar posix random readline reflection session simplexml sodium spl sqlite3 standard tokenizer
 	xml xmlreader xmlwriter zend-opcache zlib`)
 
@@ -52,9 +52,9 @@ var drivers = map[string]detect.Service{
 
 // extensionCall matches the use of an extension. Its groups correspond to calledExtensions.
 var (
-	calls = regexp.MustCompile(`(\bmysqli(?:_connect)?\s*\()|(["']mysql:)|(\bpg_connect\()|` +
+	extensionCall = regexp.MustCompile(`(\bmysqli(?:_connect)?\s*\()|(["']mysql:)|(\bpg_connect\()|` +
 		`(["']pgsql:)|(new \\?Redis\b)|(\bimagecreate)`)
-	called = []string{"mysqli", "pdo_mysql", "pgsql", "pdo_pgsql", "redis", "gd"}
+	calledExtensions = []string{"mysqli", "pdo_mysql", "pgsql", "pdo_pgsql", "redis", "gd"}
 )
 
 // findExtensions returns the extensions that the project declares or calls, and proposes their services unless a
@@ -87,8 +87,8 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 		}
 	}
 
-	for _, m := range p.Search(calls, ".php") {
-		name := called[slices.IndexFunc(m.Groups[1:], func(group string) bool { return group != "" })]
+	for _, m := range p.Search(extensionCall, ".php") {
+		name := calledExtensions[slices.IndexFunc(m.Groups[1:], func(group string) bool { return group != "" })]
 		wanted[name] = m.At
 		propose(name, m.At)
 	}
@@ -102,13 +102,13 @@ func findExtensions(p *detect.Project, c composer, d *detect.Description) map[st
 		}
 	}
 
-	usual := map[detect.Service]string{
+	defaultDrivers := map[detect.Service]string{
 		detect.PostgreSQL: "pdo_pgsql",
 		detect.MariaDB:    "pdo_mysql",
 		detect.Redis:      "redis",
 	}
 
-	for service, name := range usual {
+	for service, name := range defaultDrivers {
 		usesPredis := service == detect.Redis && c.requires("predis/predis")
 		if slices.Contains(services, service) && !usesPredis {
 			wanted[name] = detect.SourceLine{}
@@ -131,7 +131,7 @@ func installExtensions(p *detect.Project, wanted map[string]detect.SourceLine, v
 			pecl = append(pecl, name)
 		case known:
 			bundled = append(bundled, name)
-		case !slices.Contains(builtIn, name):
+		case !slices.Contains(builtInExtensions, name):
 			p.Warn(wanted[name], "the extension %s is not known; install it in the Dockerfile", name)
 		}
 
@@ -149,7 +149,7 @@ func installExtensions(p *detect.Project, wanted map[string]detect.SourceLine, v
 
 	if len(headers) > 0 {
 		lines = []string{
-			"apt-get update", "apt-get install -y --no-install-recommends " + strings.Join(sorted(headers), " "),
+			"apt-get update", "apt-get install -y --no-install-recommends " + strings.Join(sortedUnique(headers), " "),
 		}
 	}
 
@@ -170,7 +170,7 @@ func installExtensions(p *detect.Project, wanted map[string]detect.SourceLine, v
 	}
 
 	fallback := append(strings.Fields("libapache2-mod-php apache2 php-cli php-curl php-mbstring php-sqlite3 php-xml"),
-		sorted(debian)...)
+		sortedUnique(debian)...)
 
 	if len(lines) == 0 {
 		return detect.Step{}, fallback
@@ -181,4 +181,6 @@ func installExtensions(p *detect.Project, wanted map[string]detect.SourceLine, v
 		detect.Run(append(lines, "rm -rf /var/lib/apt/lists/*; }")...)), fallback
 }
 
-func sorted(names []string) []string { return slices.Compact(slices.Sorted(slices.Values(names))) }
+func sortedUnique(names []string) []string {
+	return slices.Compact(slices.Sorted(slices.Values(names)))
+}

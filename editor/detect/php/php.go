@@ -32,7 +32,7 @@ var Pages = detect.Language{
 }
 
 // documentRoots are the usual document roots, in the order in which they are tried.
-var roots = []string{"public", "web", "webroot", "public_html", "htdocs", "www", "html", "."}
+var documentRoots = []string{"public", "web", "webroot", "public_html", "htdocs", "www", "html", "."}
 
 const apacheConfig, apache = "/etc/apache2/app.conf", "apache2 -f " + apacheConfig + " -D FOREGROUND"
 
@@ -59,7 +59,7 @@ func describe(p *detect.Project) *detect.Description {
 	}
 
 	wanted := findExtensions(p, c, d)
-	root, serves := documentRoot(p)
+	root, serves := findDocumentRoot(p)
 	if serves {
 		d.Start = apache
 	}
@@ -76,7 +76,7 @@ func describe(p *detect.Project) *detect.Description {
 		detect.If(!onlyApache, detect.StopSignal("SIGTERM")),
 		detect.AsAppUser(),
 		detect.Env(f.env...),
-		c.install(p, assets.Install),
+		c.installSteps(p, assets.Install),
 		detect.Run(append(f.build, assets.Build)...),
 	}}}
 
@@ -89,7 +89,7 @@ var herokuServer = regexp.MustCompile(`(?:\$\(composer config bin-dir\)/|[\w./]*
 
 // findDocumentRoot returns the folder that Apache serves. It also replaces Heroku's server command in the Procfile with
 // Apache's command.
-func documentRoot(p *detect.Project) (root string, serves bool) {
+func findDocumentRoot(p *detect.Project) (root string, serves bool) {
 	line := p.Processes[detect.WebProcess]
 	if m := herokuServer.FindStringSubmatch(line); m != nil {
 		at := p.Find("Procfile", m[0])
@@ -107,7 +107,7 @@ func documentRoot(p *detect.Project) (root string, serves bool) {
 		return root, true
 	}
 
-	for _, root := range roots {
+	for _, root := range documentRoots {
 		if p.Has(path.Join(root, "index.php")) {
 			return root, true
 		}
@@ -145,7 +145,7 @@ var (
 	laravelRedis    = regexp.MustCompile(`(?m)^(CACHE_STORE|CACHE_DRIVER|QUEUE_CONNECTION|SESSION_DRIVER)=["']?redis`)
 	symfonyDatabase = regexp.MustCompile(`(?m)^DATABASE_URL=["']?(\w+)(?:.*%kernel\.project_dir%/([\w/-]+)/)?`)
 	// databaseSchemes maps the database names used by the frameworks and PDO to services.
-	schemes = map[string]detect.Service{
+	databaseSchemes = map[string]detect.Service{
 		"pgsql": detect.PostgreSQL, "postgres": detect.PostgreSQL, "postgresql": detect.PostgreSQL,
 		"mysql": detect.MariaDB, "mariadb": detect.MariaDB,
 	}
@@ -166,7 +166,7 @@ func describeLaravel(p *detect.Project, d *detect.Description) framework {
 
 	for _, name := range []string{".env.example", "config/database.php"} {
 		if m := laravelDatabase.FindStringSubmatch(p.Code(name)); m != nil {
-			if service, known := schemes[m[1]+m[2]]; known {
+			if service, known := databaseSchemes[m[1]+m[2]]; known {
 				d.Need(service, m[1]+m[2], p.Find(name, m[0]))
 			} else {
 				d.Data = append(d.Data, "database/database.sqlite")
@@ -206,7 +206,7 @@ func describeSymfony(p *detect.Project, c composer, d *detect.Description) frame
 	}
 
 	if m := symfonyDatabase.FindStringSubmatch(p.Code(".env")); m != nil {
-		if service, known := schemes[m[1]]; known {
+		if service, known := databaseSchemes[m[1]]; known {
 			d.Need(service, m[1], p.Find(".env", m[0]))
 		} else if m[2] != "" {
 			d.Data = append(d.Data, m[2]+"/")

@@ -28,7 +28,7 @@ func (p *project) findDjango() bool {
 		return false
 	}
 
-	manage := p.choose(found)
+	manage := p.chooseProgram(found)
 	dir := path.Dir(manage)
 	search := func(pattern *regexp.Regexp) []detect.Match {
 		return slices.DeleteFunc(p.Search(pattern, ".py"), func(m detect.Match) bool {
@@ -38,49 +38,49 @@ func (p *project) findDjango() bool {
 		})
 	}
 
-	p.d.Summary = append(p.d.Summary, "Django")
-	p.d.Release = p.migrateDjango(manage, search(djangoModel))
+	p.desc.Summary = append(p.desc.Summary, "Django")
+	p.desc.Release = p.djangoMigrateCommand(manage, search(djangoModel))
 
-	servesStatic := p.uses("whitenoise", "django-heroku")
+	servesStatic := p.usesLibrary("whitenoise", "django-heroku")
 	switch wsgi := search(wsgiSetting); {
-	case !servesStatic && len(search(debugOn)) > 0 && !p.uses("gunicorn"):
-		p.d.Start = detect.Line("python %s runserver 0.0.0.0:$PORT --noreload", manage)
-		p.noteDefault(manage,
+	case !servesStatic && len(search(debugOn)) > 0 && !p.usesLibrary("gunicorn"):
+		p.desc.Start = detect.Line("python %s runserver 0.0.0.0:$PORT --noreload", manage)
+		p.noteAboutDefaultStart(manage,
 			"it runs Django's development server, because nothing else would serve its static files; "+
 				"for gunicorn, add it and whitenoise")
 	case len(wsgi) > 0:
-		p.d.Start = gunicorn(wsgi[0].Groups[1]+":"+wsgi[0].Groups[2], dir)
+		p.desc.Start = gunicornCommand(wsgi[0].Groups[1]+":"+wsgi[0].Groups[2], dir)
 	default:
 		if files := p.Glob(path.Join(dir, "*/wsgi.py")); len(files) > 0 {
-			p.d.Start = gunicorn(path.Base(path.Dir(files[0]))+".wsgi", dir)
+			p.desc.Start = gunicornCommand(path.Base(path.Dir(files[0]))+".wsgi", dir)
 		}
 	}
 
-	if strings.HasPrefix(p.d.Start, "gunicorn") && !servesStatic {
-		p.noteDefault(manage,
+	if strings.HasPrefix(p.desc.Start, "gunicorn") && !servesStatic {
+		p.noteAboutDefaultStart(manage,
 			"gunicorn serves no static files, such as the styles of the admin pages; add whitenoise for them")
 	}
 
 	p.allowHosts(search(hostsSetting))
 
 	if roots := search(staticRoot); len(roots) > 0 && len(search(staticApp)) > 0 {
-		call := manageInBuild(manage, search(demanded))
+		call := buildTimeManageCommand(manage, search(requiredVariable))
 		line := call + " collectstatic --noinput"
-		always := func(m detect.Match) bool { // an indented setting is conditional
+		isUnconditional := func(m detect.Match) bool { // an indented setting is conditional
 			return commonSettings.MatchString(m.At.File) && strings.HasPrefix(p.LineAt(m.At), m.Groups[0])
 		}
-		if !slices.ContainsFunc(roots, always) {
+		if !slices.ContainsFunc(roots, isUnconditional) {
 			line = "if " + call + " diffsettings | grep ^STATIC_ROOT; then " + line + "; fi"
 		}
-		p.prepare = append(p.prepare, line)
+		p.prepareCommands = append(p.prepareCommands, line)
 	}
 
 	if media := search(mediaRoot); len(media) > 0 && media[0].Groups[1] != "static" { // a volume would hide its changes
-		p.d.Data = append(p.d.Data, path.Join(dir, media[0].Groups[1])+"/")
+		p.desc.Data = append(p.desc.Data, path.Join(dir, media[0].Groups[1])+"/")
 	}
 
 	if len(search(sqliteEngine)) > 0 {
-		p.d.Data = append(p.d.Data, path.Join(dir, "db.sqlite3"))
+		p.desc.Data = append(p.desc.Data, path.Join(dir, "db.sqlite3"))
 	}
 
 	return true
@@ -115,9 +115,9 @@ func (p *project) allowHosts(settings []detect.Match) {
 		if strings.Contains(value, "split(") && !strings.Contains(value, `",")`) && !strings.Contains(value, "',')") {
 			hosts = "127.0.0.1 localhost"
 		}
-		p.d.Env = map[string]string{hostsVariable.FindStringSubmatch(value)[1]: hosts}
+		p.desc.Env = map[string]string{hostsVariable.FindStringSubmatch(value)[1]: hosts}
 	case localhost.MatchString(value):
-		p.d.Host = "localhost"
+		p.desc.Host = "localhost"
 		p.Note(at, "ALLOWED_HOSTS lacks 127.0.0.1, so open the page at localhost")
 	case hostList.MatchString(value) && len(settings) == 1:
 		p.Warn(at, "Django refuses the address of a lab; add 127.0.0.1 to ALLOWED_HOSTS")
@@ -125,7 +125,7 @@ func (p *project) allowHosts(settings []detect.Match) {
 }
 
 // noteAboutDefaultStart adds a finding about the default start command, unless the user wrote another command.
-func (p *project) noteDefault(file string, text i18n.Text) {
+func (p *project) noteAboutDefaultStart(file string, text i18n.Text) {
 	if p.Start == "" && p.Processes[detect.WebProcess] == "" {
 		p.Note(detect.SourceLine{File: file}, "%s", text)
 	}
@@ -133,12 +133,12 @@ func (p *project) noteDefault(file string, text i18n.Text) {
 
 // requiredVariable matches code that reads a variable without a default, with os, django-environ, environs or
 // python-decouple.
-var demanded = regexp.MustCompile(`(?:environ\[|getenv\(|environ\.get\(|\benv(?:\.\w+)?\(|\bconfig\()` +
+var requiredVariable = regexp.MustCompile(`(?:environ\[|getenv\(|environ\.get\(|\benv(?:\.\w+)?\(|\bconfig\()` +
 	`["']([A-Z]\w*)["'](?:, *cast=\w+)?[\])]`)
 
 // buildTimeManageCommand returns the command that runs manage.py during the build, with throwaway values for the
 // variables that the settings require.
-func manageInBuild(manage string, reads []detect.Match) string {
+func buildTimeManageCommand(manage string, reads []detect.Match) string {
 	var variables []string
 	for _, m := range reads {
 		name := m.Groups[1]

@@ -11,7 +11,7 @@ import (
 
 // wellKnownLibraries are the libraries that a program without a manifest often imports, as LIBRARY or MODULE=LIBRARY.
 // Other names are not guessed, because a library of that name may belong to a stranger.
-var wellKnown = strings.Fields(`aiohttp bottle django fastapi flask flask-cors flask-login flask-migrate flask-sqlalchemy
+var wellKnownLibraries = strings.Fields(`aiohttp bottle django fastapi flask flask-cors flask-login flask-migrate flask-sqlalchemy
 	flask-wtf jinja2 numpy pandas pydantic pymongo pymysql redis requests sqlalchemy starlette streamlit tornado uvicorn
 	werkzeug wtforms dotenv=python-dotenv psycopg2=psycopg2-binary yaml=pyyaml bcrypt celery flask-admin flask-bcrypt
 	flask-bootstrap flask-jwt-extended flask-mail flask-marshmallow flask-mysqldb flask-pymongo flask-restful flask-session
@@ -19,7 +19,7 @@ var wellKnown = strings.Fields(`aiohttp bottle django fastapi flask flask-cors f
 	decouple=python-decouple mysql=mysql-connector-python rest-framework=djangorestframework`)
 
 // standardModules are the usual modules of the standard library (sys.stdlib_module_names).
-var standard = strings.Fields(`__future__ abc argparse array ast asyncio atexit base64 binascii bisect bz2 calendar cmath cmd
+var standardModules = strings.Fields(`__future__ abc argparse array ast asyncio atexit base64 binascii bisect bz2 calendar cmath cmd
 	codecs collections concurrent configparser contextlib contextvars copy csv ctypes curses dataclasses datetime dbm decimal
 	difflib email enum errno fcntl fnmatch fractions ftplib functools gc getopt getpass gettext glob gzip hashlib heapq hmac html
 	http imaplib importlib inspect io ipaddress itertools json locale logging lzma math mimetypes mmap multiprocessing numbers
@@ -32,7 +32,7 @@ var importLine = regexp.MustCompile(`(?m)^(?:from|import) +(\w+)`)
 
 // onDemandLibraries are the libraries that FastAPI imports when a program uses these features (its manual,
 // "Dependencies").
-var onDemand = map[string]*regexp.Regexp{
+var onDemandLibraries = map[string]*regexp.Regexp{
 	"jinja2":           regexp.MustCompile(`Jinja2Templates`),
 	"python-multipart": regexp.MustCompile(`\b(Form\(|UploadFile|request\.form\()`),
 }
@@ -44,15 +44,15 @@ func (p *project) guessLibraries() {
 	for _, m := range p.Search(importLine, ".py") {
 		module := m.Groups[1]
 		beside := path.Join(path.Dir(m.At.File), module)
-		at := slices.IndexFunc(wellKnown, func(entry string) bool {
-			return strings.HasPrefix(entry+"=", normal(module)+"=")
+		at := slices.IndexFunc(wellKnownLibraries, func(entry string) bool {
+			return strings.HasPrefix(entry+"=", normalizeName(module)+"=")
 		})
 		isProjectModule := p.Has(module+".py") || p.HasDir(module) || p.Has(beside+".py") || p.HasDir(beside)
 
 		switch {
 		case isProjectModule:
 		// The project contains the module.
-		case slices.Contains(standard, module) || slices.Contains(unknown, module):
+		case slices.Contains(standardModules, module) || slices.Contains(unknown, module):
 			// The module needs no installation, or is already reported.
 		case at < 0:
 			unknown = append(unknown, module)
@@ -60,23 +60,23 @@ func (p *project) guessLibraries() {
 				first = m.At
 			}
 		default:
-			if name := wellKnown[at][strings.Index(wellKnown[at], "=")+1:]; !p.uses(name) {
-				p.declare(name, m.At)
-				p.added = append(p.added, name)
+			if name := wellKnownLibraries[at][strings.Index(wellKnownLibraries[at], "=")+1:]; !p.usesLibrary(name) {
+				p.declareLibrary(name, m.At)
+				p.addedLibraries = append(p.addedLibraries, name)
 			}
 		}
 	}
 
-	for library, sign := range onDemand {
-		if p.uses("fastapi", "starlette") && !p.uses(library) && len(p.Search(sign, ".py")) > 0 {
-			p.added = append(p.added, library)
+	for library, sign := range onDemandLibraries {
+		if p.usesLibrary("fastapi", "starlette") && !p.usesLibrary(library) && len(p.Search(sign, ".py")) > 0 {
+			p.addedLibraries = append(p.addedLibraries, library)
 		}
 	}
 
-	slices.Sort(p.added)
-	if len(p.added) > 0 {
+	slices.Sort(p.addedLibraries)
+	if len(p.addedLibraries) > 0 {
 		p.Note(p.libraries[0].at, "no file lists the libraries, so the newest versions are installed of: %s; "+
-			"list them in requirements.txt", strings.Join(p.added, ", "))
+			"list them in requirements.txt", strings.Join(p.addedLibraries, ", "))
 	}
 
 	if len(unknown) > 0 {

@@ -15,16 +15,16 @@ import (
 type installer struct {
 	name string
 	// toolCommand installs the installer itself, and lines install the libraries listed in files.
-	tool         string
+	toolCommand  string
 	files, lines []string
 	// needsSource is set if the lines need the whole project.
 	needsSource bool
 	// projectCommand installs the project itself. It is "" if the project is not a package.
-	own string
+	projectCommand string
 	// addCommand installs the libraries that are appended to it.
-	add string
+	addCommand string
 	// needsGit is set if a library comes from a repository, and hasStaleLock if the lock file lacks a library.
-	git, stale bool
+	needsGit, hasStaleLock bool
 }
 
 const (
@@ -41,7 +41,7 @@ func installTool(requirement string) string {
 // chooseInstaller picks the installer and reads the libraries. A lock file takes precedence, then a requirements file,
 // because many projects have a pyproject.toml only for their tools.
 func (p *project) chooseInstaller(m manifest) {
-	p.installer.add = pipInstall
+	p.installer.addCommand = pipInstall
 	file := p.First("requirements.txt", "requirements/production.txt", "requirements/prod.txt", "requirements-prod.txt",
 		"requirements/base.txt", "requirements/common.txt")
 	if strings.HasPrefix(p.Manifest, "requirement") && (p.Chosen || file == "") {
@@ -76,12 +76,12 @@ func (p *project) chooseInstaller(m manifest) {
 func (p *project) usePip(file string) {
 	var r requirements
 	p.readRequirements(file, &r)
-	i := &p.installer
-	i.name = "pip"
-	i.files = r.files
-	i.needsSource = r.local
+	inst := &p.installer
+	inst.name = "pip"
+	inst.files = r.files
+	inst.needsSource = r.local
 
-	i.lines = []string{createVenv}
+	inst.lines = []string{createVenv}
 	for _, name := range r.files {
 		var script []string
 		for _, at := range r.skipped {
@@ -91,35 +91,35 @@ func (p *project) usePip(file string) {
 		}
 
 		if script != nil { // tr also converts UTF-16, which pip freeze writes in PowerShell
-			i.lines = append(i.lines,
+			inst.lines = append(inst.lines,
 				detect.Line(`tr -cd '\t\n -~' <%s | sed %s >kept`, name, strings.Join(script, ";")),
 				detect.Line("mv kept %s", name))
 		}
 	}
 
-	i.lines = append(i.lines, detect.Line(pipInstall+" -r %s", file))
+	inst.lines = append(inst.lines, detect.Line(pipInstall+" -r %s", file))
 }
 
 // useUV follows uv's guide "Using uv in Docker".
 func (p *project) useUV(m manifest) {
-	p.declareAll(m)
-	local := p.readLock("uv.lock")
-	i := &p.installer
+	p.declarePyprojectLibraries(m)
+	local := p.readLockFile("uv.lock")
+	inst := &p.installer
 
 	tool := "uv"
 	if version, _ := p.Declared(nil, "uv"); fullVersion.MatchString(version) {
 		tool += "==" + version
 	}
 
-	i.name = "uv"
-	i.tool = installTool(tool)
-	i.files = []string{pyproject}
-	i.add = "uv pip install --no-cache"
+	inst.name = "uv"
+	inst.toolCommand = installTool(tool)
+	inst.files = []string{pyproject}
+	inst.addCommand = "uv pip install --no-cache"
 
 	sync := "uv sync --no-cache --no-dev --python python --no-python-downloads"
 	if p.Has("uv.lock") {
-		i.files = append(i.files, "uv.lock")
-		if !i.stale {
+		inst.files = append(inst.files, "uv.lock")
+		if !inst.hasStaleLock {
 			sync += " --frozen"
 		}
 	}
@@ -128,37 +128,37 @@ func (p *project) useUV(m manifest) {
 	frozen := strings.HasSuffix(sync, "--frozen")
 	hasUVSources := uv != nil && (uv.Workspace != nil || len(uv.Sources) > 0)
 	resolvesFromSource := len(m.Project.Dynamic) > 0 || hasUVSources
-	i.needsSource = local || (!frozen && resolvesFromSource)
+	inst.needsSource = local || (!frozen && resolvesFromSource)
 
-	i.lines = []string{sync + " --no-install-project"}
+	inst.lines = []string{sync + " --no-install-project"}
 	isUVPackage := uv != nil && uv.Package
 	if m.BuildSystem != nil || isUVPackage {
-		i.own = sync + " --inexact"
+		inst.projectCommand = sync + " --inexact"
 	} else if len(m.Project.Dependencies)+len(m.Project.Dynamic) == 0 {
-		i.lines = []string{createVenv}
+		inst.lines = []string{createVenv}
 	}
 }
 
 // usePoetry installs into the virtual environment that VIRTUAL_ENV names (Poetry's manual, "Managing environments").
 func (p *project) usePoetry(m manifest) {
-	p.declareAll(m)
-	local := p.readLock("poetry.lock")
-	i := &p.installer
-	i.name = "Poetry"
-	i.tool = installTool("poetry")
-	i.files = []string{pyproject}
-	i.lines = []string{"python -m venv .venv"}
+	p.declarePyprojectLibraries(m)
+	local := p.readLockFile("poetry.lock")
+	inst := &p.installer
+	inst.name = "Poetry"
+	inst.toolCommand = installTool("poetry")
+	inst.files = []string{pyproject}
+	inst.lines = []string{"python -m venv .venv"}
 
 	install := "poetry install --no-cache --only main --no-root"
 	if p.Has("poetry.lock") {
 		// Poetry refuses a lock file whose hash does not match the manifest. Locking again keeps the versions that
 		// still fit.
-		i.files = append(i.files, "poetry.lock")
+		inst.files = append(inst.files, "poetry.lock")
 		install = fmt.Sprintf("{ %s || { poetry lock --no-cache && %[1]s; }; }", install)
 	}
 
-	i.lines = append(i.lines, install)
-	i.needsSource = local ||
+	inst.lines = append(inst.lines, install)
+	inst.needsSource = local ||
 		slices.ContainsFunc(p.libraries, func(l library) bool { return strings.Contains(l.extras, `"path"`) })
 
 	poetry := m.Tool.Poetry
@@ -170,13 +170,13 @@ func (p *project) usePoetry(m manifest) {
 	if poetry != nil {
 		name = cmp.Or(name, poetry.Name)
 	}
-	if len(p.scripts(m)) > 0 || p.HasDir("src/"+moduleName(name)) {
-		i.own = "poetry install --no-cache --only-root"
+	if len(p.installedScripts(m)) > 0 || p.HasDir("src/"+moduleName(name)) {
+		inst.projectCommand = "poetry install --no-cache --only-root"
 	}
 }
 
 // moduleName returns the name under which a package is usually imported.
-func moduleName(name string) string { return strings.ReplaceAll(normal(name), "-", "_") }
+func moduleName(name string) string { return strings.ReplaceAll(normalizeName(name), "-", "_") }
 
 // pipenvFile is a Pipfile (Pipenv's manual, "Pipfile & Pipfile.lock").
 type pipenvFile struct {
@@ -191,25 +191,27 @@ func (p *project) usePipenv() {
 	var f pipenvFile
 	p.TOML(pipfile, &f)
 	p.WarnUnlessUTF8(pipfile, "Pipenv")
-	p.declareTable(pipfile, f.Packages)
+	p.declareTableLibraries(pipfile, f.Packages)
 
 	var lock struct {
 		Default map[string]struct{ Version string }
 	}
-	i := &p.installer
-	i.name = "Pipenv"
-	i.tool = installTool("pipenv")
-	i.files = []string{pipfile}
-	i.needsSource = slices.ContainsFunc(p.libraries, func(l library) bool {
+	inst := &p.installer
+	inst.name = "Pipenv"
+	inst.toolCommand = installTool("pipenv")
+	inst.files = []string{pipfile}
+	inst.needsSource = slices.ContainsFunc(p.libraries, func(l library) bool {
 		return strings.Contains(l.extras, `"path"`)
 	})
-	i.git = slices.ContainsFunc(p.libraries, func(l library) bool { return strings.Contains(l.extras, `"git"`) })
-	i.lines = []string{"python -m venv .venv"}
+	inst.needsGit = slices.ContainsFunc(p.libraries, func(l library) bool {
+		return strings.Contains(l.extras, `"git"`)
+	})
+	inst.lines = []string{"python -m venv .venv"}
 	locked := p.JSON("Pipfile.lock", &lock)
 
 	var names []string
 	for _, name := range slices.Sorted(maps.Keys(lock.Default)) {
-		names = append(names, normal(name))
+		names = append(names, normalizeName(name))
 	}
 
 	at := slices.IndexFunc(p.libraries, func(l library) bool { return !slices.Contains(names, l.name) })
@@ -220,16 +222,16 @@ func (p *project) usePipenv() {
 	}
 
 	if !locked {
-		i.lines = append(i.lines, "PIP_NO_CACHE_DIR=1 pipenv install --skip-lock")
+		inst.lines = append(inst.lines, "PIP_NO_CACHE_DIR=1 pipenv install --skip-lock")
 		return
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(lock.Default)) {
-		p.lock("Pipfile.lock", name, strings.TrimPrefix(lock.Default[name].Version, "=="))
+		p.recordLockedVersion("Pipfile.lock", name, strings.TrimPrefix(lock.Default[name].Version, "=="))
 	}
 
-	i.files = append(i.files, "Pipfile.lock")
-	i.lines = append(i.lines, "PIP_NO_CACHE_DIR=1 pipenv sync")
+	inst.files = append(inst.files, "Pipfile.lock")
+	inst.lines = append(inst.lines, "PIP_NO_CACHE_DIR=1 pipenv sync")
 }
 
 var (
@@ -239,24 +241,24 @@ var (
 
 // usePackage installs the dependencies of a pyproject.toml or a setup.py with pip.
 func (p *project) usePackage(m manifest) {
-	p.declareAll(m)
-	i := &p.installer
-	i.name = "pip"
-	i.lines = []string{createVenv}
+	p.declarePyprojectLibraries(m)
+	inst := &p.installer
+	inst.name = "pip"
+	inst.lines = []string{createVenv}
 
 	if list := installRequires.FindStringSubmatch(p.Text("setup.py")); list != nil {
 		for _, item := range quotedText.FindAllStringSubmatch(list[1], -1) {
-			p.declare(item[1]+item[2], p.Find("setup.py", item[0]))
+			p.declareLibrary(item[1]+item[2], p.Find("setup.py", item[0]))
 		}
 	}
 
 	if list := m.Project.Dependencies; len(list) > 0 {
-		i.lines = append(i.lines, pipInstall+detect.Line(strings.Repeat(" %s", len(list)), list...))
-		i.git = strings.Contains(strings.Join(list, " "), "git+")
+		inst.lines = append(inst.lines, pipInstall+detect.Line(strings.Repeat(" %s", len(list)), list...))
+		inst.needsGit = strings.Contains(strings.Join(list, " "), "git+")
 	}
 
 	isPackage := m.BuildSystem != nil || p.Has("setup.py") || len(m.Project.Scripts) > 0
 	if isPackage || slices.Contains(m.Project.Dynamic, "dependencies") {
-		i.own = pipInstall + " -e ."
+		inst.projectCommand = pipInstall + " -e ."
 	}
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // nativeLibraries lists the Debian packages that libraries need to be compiled and to run (their installation guides).
-var native = []struct{ library, build, run string }{
+var nativeLibraries = []struct{ library, build, run string }{
 	{"psycopg2", "libpq-dev", "libpq5"},
 	{"psycopg-c", "libpq-dev", "libpq5"},
 	{"mysqlclient", "default-libmysqlclient-dev pkg-config", "libmariadb3"},
@@ -31,14 +31,15 @@ var native = []struct{ library, build, run string }{
 
 // systemPackages returns the Debian packages for the stage that installs, and for the image.
 func (p *project) systemPackages() (build, run []string) {
-	for _, n := range native {
-		if p.uses(n.library) {
+	for _, n := range nativeLibraries {
+		if p.usesLibrary(n.library) {
 			build = append(build, strings.Fields(n.build)...)
 			run = append(run, strings.Fields(n.run)...)
 		}
 	}
 
-	if l := p.library("psycopg"); l != nil && !strings.Contains(l.extras, "binary") && !p.uses("psycopg-binary") {
+	if l := p.findLibrary("psycopg"); l != nil &&
+		!strings.Contains(l.extras, "binary") && !p.usesLibrary("psycopg-binary") {
 		run = append(run, "libpq5")
 		if compiledExtra.MatchString(l.extras) {
 			build = append(build, "libpq-dev")
@@ -46,9 +47,9 @@ func (p *project) systemPackages() (build, run []string) {
 	}
 
 	// Beside one old pin there are usually others, for which this version of Python has no wheels.
-	if preferred, old := p.versionOfPins(); old != nil && preferred <= p.version.minor {
+	if preferred, oldLibrary := p.newestMinorForPins(); oldLibrary != nil && preferred <= p.version.minor {
 		build = append(build, "g++")
-		if old.name == "psycopg2-binary" && preferred < p.version.minor {
+		if oldLibrary.name == "psycopg2-binary" && preferred < p.version.minor {
 			build = append(build, "libpq-dev")
 			run = append(run, "libpq5")
 		}
@@ -57,7 +58,7 @@ func (p *project) systemPackages() (build, run []string) {
 	if len(build) > 0 {
 		build = append(build, "gcc", "libc6-dev")
 	}
-	if p.installer.git {
+	if p.installer.needsGit {
 		build = append(build, "git")
 	}
 
@@ -67,15 +68,15 @@ func (p *project) systemPackages() (build, run []string) {
 var compiledExtra = regexp.MustCompile(`\bc\b`)
 
 // addMissingLibraries adds the libraries that the project needs and does not declare.
-func (p *project) addMissing() {
+func (p *project) addMissingLibraries() {
 	words := strings.Fields(p.Start + " " + p.Text("Procfile"))
 	if p.Start == "" && p.Processes[detect.WebProcess] == "" {
-		words = append(words, strings.Fields(p.d.Start)...)
+		words = append(words, strings.Fields(p.desc.Start)...)
 	}
 
 	for _, server := range []string{"gunicorn", "uvicorn", "hypercorn", "daphne"} {
-		if slices.Contains(words, server) && !p.uses(server) {
-			p.added = append(p.added, server)
+		if slices.Contains(words, server) && !p.usesLibrary(server) {
+			p.addedLibraries = append(p.addedLibraries, server)
 			p.Note(detect.SourceLine{File: p.Manifest},
 				"%s is added, because it serves the program; list it to fix its version", server)
 		}
@@ -84,27 +85,29 @@ func (p *project) addMissing() {
 	// Since Python 3.12 nothing brings pkg_resources, and setuptools 82 has dropped it. Old Flask finds its plug-ins
 	// with it.
 	older := func(name, release string) bool {
-		l := p.library(name)
-		return l != nil && before(l.pin, release)
+		l := p.findLibrary(name)
+		return l != nil && isOlderThan(l.pin, release)
 	}
 
-	plugins := older("flask", "2.1") && p.uses("flask-migrate")
+	plugins := older("flask", "2.1") && p.usesLibrary("flask-migrate")
 	needsResources := older("gunicorn", "20.1") || plugins
-	if !p.uses("setuptools") && (needsResources || len(p.Search(resourcesImport, ".py")) > 0) {
-		p.added = append(p.added, "setuptools<81")
+	if !p.usesLibrary("setuptools") && (needsResources || len(p.Search(resourcesImport, ".py")) > 0) {
+		p.addedLibraries = append(p.addedLibraries, "setuptools<81")
 	}
 
 	// These releases of Flask allow newer libraries than they can use (Flask issues 4455, 4494 and 5279).
-	l := p.library("flask")
-	isOldFlask := l != nil && !l.indirect && before(l.pin, "2.3")
-	if isOldFlask && !p.uses("werkzeug") {
+	l := p.findLibrary("flask")
+	isOldFlask := l != nil && !l.indirect && isOlderThan(l.pin, "2.3")
+	if isOldFlask && !p.usesLibrary("werkzeug") {
 		limits := []string{"werkzeug<3"}
-		if before(l.pin, "2.0") {
+		if isOlderThan(l.pin, "2.0") {
 			limits = []string{"werkzeug<2", "jinja2<3", "itsdangerous<2", "markupsafe<2.1"}
 		}
 
-		limits = slices.DeleteFunc(limits, func(limit string) bool { return p.uses(limit[:strings.Index(limit, "<")]) })
-		p.added = append(p.added, limits...)
+		limits = slices.DeleteFunc(limits, func(limit string) bool {
+			return p.usesLibrary(limit[:strings.Index(limit, "<")])
+		})
+		p.addedLibraries = append(p.addedLibraries, limits...)
 		p.Note(l.at, "Flask %s fails with the newest versions of its libraries, so it gets %s",
 			l.pin, strings.Join(limits, ", "))
 	}
@@ -149,44 +152,44 @@ var drivers = []struct {
 }
 
 func (p *project) proposeServices() {
-	p.d.Variables = map[detect.Service]map[string]string{}
-	alchemy := p.library("sqlalchemy", "flask-sqlalchemy", "sqlmodel")
+	p.desc.Variables = map[detect.Service]map[string]string{}
+	alchemy := p.findLibrary("sqlalchemy", "flask-sqlalchemy", "sqlmodel")
 	for _, driver := range drivers {
-		l := p.direct(driver.library)
-		if l == nil || p.d.Variables[driver.service] != nil {
+		l := p.findDirectLibrary(driver.library)
+		if l == nil || p.desc.Variables[driver.service] != nil {
 			continue
 		}
 
-		p.d.Need(driver.service, l.name, l.at)
+		p.desc.Need(driver.service, l.name, l.at)
 
 		// Before 2.1, SQLAlchemy uses psycopg2 for postgresql://, which other libraries understand too.
-		isOldAlchemy := alchemy != nil && alchemy.name == "sqlalchemy" && before(alchemy.pin, "2.1")
+		isOldAlchemy := alchemy != nil && alchemy.name == "sqlalchemy" && isOlderThan(alchemy.pin, "2.1")
 		plainURLWorks := isOldAlchemy && strings.HasSuffix(driver.dialect, "psycopg2")
 		needsDialect := driver.dialect != "" && alchemy != nil && !plainURLWorks
-		if needsDialect && !p.uses("django") {
+		if needsDialect && !p.usesLibrary("django") {
 			url := driver.dialect + "://{user}:{password}@{host}:{port}/{database}"
-			p.d.Variables[driver.service] = map[string]string{"DATABASE_URL": url}
-		} else if driver.service.IsSQL() && (plainURLWorks || p.uses("dj-database-url", "django-environ")) {
-			p.d.Variables[driver.service] = map[string]string{"DATABASE_URL": "{url}"}
+			p.desc.Variables[driver.service] = map[string]string{"DATABASE_URL": url}
+		} else if driver.service.IsSQL() && (plainURLWorks || p.usesLibrary("dj-database-url", "django-environ")) {
+			p.desc.Variables[driver.service] = map[string]string{"DATABASE_URL": "{url}"}
 		}
 	}
 
-	if l := p.library("pymongo"); l != nil {
-		p.d.LegacyMongoDB = before(l.pin, "3.7")
+	if l := p.findLibrary("pymongo"); l != nil {
+		p.desc.LegacyMongoDB = isOlderThan(l.pin, "3.7")
 	}
 
-	if l := p.direct("celery"); l != nil && (p.uses("redis") || strings.Contains(l.extras, "redis")) {
-		p.d.Need(detect.Redis, l.name, l.at)
+	if l := p.findDirectLibrary("celery"); l != nil && (p.usesLibrary("redis") || strings.Contains(l.extras, "redis")) {
+		p.desc.Need(detect.Redis, l.name, l.at)
 	} else if l != nil {
-		p.d.Need(detect.RabbitMQ, l.name, l.at)
+		p.desc.Need(detect.RabbitMQ, l.name, l.at)
 	}
 
-	createsInstanceDir := p.uses("flask-sqlalchemy") && !p.HasDir("instance")
+	createsInstanceDir := p.usesLibrary("flask-sqlalchemy") && !p.HasDir("instance")
 	if createsInstanceDir || len(p.Search(instancePath, ".py")) > 0 {
-		p.d.Data = append(p.d.Data, "instance/") // Flask's manual, "Instance Folders"
-	} else if p.uses("flask-sqlalchemy") {
+		p.desc.Data = append(p.desc.Data, "instance/") // Flask's manual, "Instance Folders"
+	} else if p.usesLibrary("flask-sqlalchemy") {
 		for _, m := range p.Search(relativeDatabase, ".py") {
-			p.d.Data = append(p.d.Data, "instance/"+m.Groups[1])
+			p.desc.Data = append(p.desc.Data, "instance/"+m.Groups[1])
 		}
 	}
 }
@@ -204,7 +207,7 @@ var (
 
 // readPydanticSettings records the variables that pydantic reads: the fields of a settings class, in any letter case,
 // after its env_prefix.
-func (p *project) readSettings() {
+func (p *project) readPydanticSettings() {
 	for _, class := range p.Search(settingsClass, ".py") {
 		prefix := ""
 		if m := envPrefix.FindStringSubmatch(class.Groups[1]); m != nil {

@@ -31,24 +31,26 @@ type library struct {
 
 var (
 	// requirement matches the beginning of a dependency specifier (PEP 508).
-	requirement = regexp.MustCompile(`^([A-Za-z0-9][\w.-]*)\s*(\[[^\]]*\])?\s*($|[=<>!~;@(]|--)`)
-	pinned      = regexp.MustCompile(`(?:==|~=)\s*(\d[\w.]*)`)
-	separators  = regexp.MustCompile(`[-_.]+`)
+	requirement   = regexp.MustCompile(`^([A-Za-z0-9][\w.-]*)\s*(\[[^\]]*\])?\s*($|[=<>!~;@(]|--)`)
+	pinnedVersion = regexp.MustCompile(`(?:==|~=)\s*(\d[\w.]*)`)
+	separators    = regexp.MustCompile(`[-_.]+`)
 )
 
 // normalizeName returns the normal form of the name of a library (PEP 503).
-func normal(name string) string { return separators.ReplaceAllString(strings.ToLower(name), "-") }
+func normalizeName(name string) string {
+	return separators.ReplaceAllString(strings.ToLower(name), "-")
+}
 
 // declareLibrary adds the library of a specifier. It returns false if the text is not a specifier.
-func (p *project) declare(specifier string, at detect.SourceLine) bool {
+func (p *project) declareLibrary(specifier string, at detect.SourceLine) bool {
 	m := requirement.FindStringSubmatch(strings.TrimSpace(specifier))
 	if m == nil {
 		return false
 	}
 
-	l := library{name: normal(m[1]), extras: m[2], at: at}
+	l := library{name: normalizeName(m[1]), extras: m[2], at: at}
 	versions, _, _ := strings.Cut(specifier, ";")
-	if pin := pinned.FindStringSubmatch(versions); pin != nil {
+	if pin := pinnedVersion.FindStringSubmatch(versions); pin != nil {
 		l.pin = pin[1]
 	}
 
@@ -57,12 +59,12 @@ func (p *project) declare(specifier string, at detect.SourceLine) bool {
 }
 
 // recordLockedVersion records the version that a lock file has for a library.
-func (p *project) lock(file, name, version string) {
-	if at := slices.IndexFunc(p.libraries, func(l library) bool { return l.name == normal(name) }); at >= 0 {
+func (p *project) recordLockedVersion(file, name, version string) {
+	if at := slices.IndexFunc(p.libraries, func(l library) bool { return l.name == normalizeName(name) }); at >= 0 {
 		p.libraries[at].pin = version
 	} else {
 		p.libraries = append(p.libraries, library{
-			name:     normal(name),
+			name:     normalizeName(name),
 			pin:      version,
 			at:       detect.SourceLine{File: file},
 			indirect: true,
@@ -71,7 +73,7 @@ func (p *project) lock(file, name, version string) {
 }
 
 // findLibrary returns the first of the named libraries that the project has, or nil.
-func (p *project) library(names ...string) *library {
+func (p *project) findLibrary(names ...string) *library {
 	for _, name := range names {
 		if at := slices.IndexFunc(p.libraries, func(l library) bool { return l.name == name }); at >= 0 {
 			return &p.libraries[at]
@@ -82,16 +84,16 @@ func (p *project) library(names ...string) *library {
 
 // findDirectLibrary is like findLibrary, but ignores libraries that only a lock file lists, because it lists
 // development tools too.
-func (p *project) direct(names ...string) *library {
+func (p *project) findDirectLibrary(names ...string) *library {
 	for _, name := range names {
-		if l := p.library(name); l != nil && !l.indirect {
+		if l := p.findLibrary(name); l != nil && !l.indirect {
 			return l
 		}
 	}
 	return nil
 }
 
-func (p *project) uses(names ...string) bool { return p.library(names...) != nil }
+func (p *project) usesLibrary(names ...string) bool { return p.findLibrary(names...) != nil }
 
 // manifest is a pyproject.toml (Python Packaging User Guide, "pyproject.toml specification"; the manuals of uv and
 // Poetry).
@@ -125,29 +127,29 @@ func (p *project) readPyproject() (m manifest) {
 }
 
 // declarePyprojectLibraries adds the libraries of a pyproject.toml.
-func (p *project) declareAll(m manifest) {
+func (p *project) declarePyprojectLibraries(m manifest) {
 	p.WarnUnlessUTF8(pyproject, "an installer")
 
 	for _, specifier := range m.Project.Dependencies {
-		if at := p.Find(pyproject, specifier); !p.declare(specifier, at) {
+		if at := p.Find(pyproject, specifier); !p.declareLibrary(specifier, at) {
 			p.Fail(at, "%q is no dependency; write NAME or NAME==VERSION", specifier)
 		}
 	}
 
 	if m.Tool.Poetry != nil {
-		p.declareTable(pyproject, m.Tool.Poetry.Dependencies)
+		p.declareTableLibraries(pyproject, m.Tool.Poetry.Dependencies)
 	}
 }
 
 // declareTableLibraries adds the libraries in a table of Poetry or Pipenv.
-func (p *project) declareTable(file string, table map[string]any) {
+func (p *project) declareTableLibraries(file string, table map[string]any) {
 	for _, name := range slices.Sorted(maps.Keys(table)) {
 		value, _ := json.Marshal(table[name]) // it only has to show the extras and the source
-		if name != "python" && p.declare(name+" ; ", p.Find(file, "\n"+name)) {
+		if name != "python" && p.declareLibrary(name+" ; ", p.Find(file, "\n"+name)) {
 			l := &p.libraries[len(p.libraries)-1]
 			l.extras = string(value)
 			l.at.Line += min(l.at.Line, 1)
-			if pin := pinned.FindSubmatch(value); pin != nil {
+			if pin := pinnedVersion.FindSubmatch(value); pin != nil {
 				l.pin = string(pin[1])
 			}
 		}
@@ -155,31 +157,32 @@ func (p *project) declareTable(file string, table map[string]any) {
 }
 
 // lockedPackage is a library in uv.lock or poetry.lock.
-type locked struct {
+type lockedPackage struct {
 	Name, Version string
 	Source        struct{ Editable, Directory, Path, Type, Git string }
 }
 
 // readLockFile reads uv.lock or poetry.lock, and reports whether it has a library from a folder of the project.
-func (p *project) readLock(file string) (local bool) {
-	var lock struct{ Package []locked }
+func (p *project) readLockFile(file string) (local bool) {
+	var lock struct{ Package []lockedPackage }
 	p.TOML(file, &lock)
 
 	var missing *library
 	for n, l := range p.libraries {
-		if !slices.ContainsFunc(lock.Package, func(have locked) bool { return normal(have.Name) == l.name }) {
+		if !slices.ContainsFunc(lock.Package,
+			func(have lockedPackage) bool { return normalizeName(have.Name) == l.name }) {
 			missing = cmp.Or(missing, &p.libraries[n])
 		}
 	}
 
 	if missing != nil && p.Has(file) {
 		p.Warn(missing.at, "%s lacks %s, so the build resolves it again; update that file", file, missing.name)
-		p.installer.stale = true
+		p.installer.hasStaleLock = true
 	}
 
 	for _, l := range lock.Package {
-		p.lock(file, l.Name, l.Version)
-		p.installer.git = p.installer.git || l.Source.Git != "" || l.Source.Type == "git"
+		p.recordLockedVersion(file, l.Name, l.Version)
+		p.installer.needsGit = p.installer.needsGit || l.Source.Git != "" || l.Source.Type == "git"
 		dir := cmp.Or(l.Source.Editable, l.Source.Directory, l.Source.Path)
 		isInSubfolder := dir != "" && dir != "."
 		hasLocalType := l.Source.Type == "directory" || l.Source.Type == "file"
@@ -190,7 +193,7 @@ func (p *project) readLock(file string) (local bool) {
 }
 
 // nonLinuxLibrary matches the libraries that pip freeze lists on Windows or macOS, and that Linux cannot install.
-var otherSystems = regexp.MustCompile(`^(pywin32|pypiwin32|pywinpty|windows-curses|twisted-iocpsupport|python-magic-bin|` +
+var nonLinuxLibrary = regexp.MustCompile(`^(pywin32|pypiwin32|pywinpty|windows-curses|twisted-iocpsupport|python-magic-bin|` +
 	`pyobjc(-.*)?|pkg-resources)$`)
 
 // requirements is the result of reading requirements files.
@@ -203,9 +206,10 @@ type requirements struct {
 }
 
 var (
-	comment  = regexp.MustCompile(`(^|\s)#.*`)
-	included = regexp.MustCompile(`^(-r|--requirement|-c|--constraint)[\s=]*(\S+)`)
-	inFolder = regexp.MustCompile(`^((-e|--editable|-f|--find-links)[\s=]*)?(\.|file:|[\w-]+/)|^[\w.-]+\.(whl|tar\.gz|zip)$|@ *file:`)
+	comment          = regexp.MustCompile(`(^|\s)#.*`)
+	includeOption    = regexp.MustCompile(`^(-r|--requirement|-c|--constraint)[\s=]*(\S+)`)
+	localRequirement = regexp.MustCompile(
+		`^((-e|--editable|-f|--find-links)[\s=]*)?(\.|file:|[\w-]+/)|^[\w.-]+\.(whl|tar\.gz|zip)$|@ *file:`)
 )
 
 // readRequirements reads a requirements file and the files that it includes (pip's manual, "Requirements File Format").
@@ -219,10 +223,10 @@ func (p *project) readRequirements(file string, r *requirements) {
 	for n, line := range strings.Split(p.Text(file), "\n") {
 		at := detect.SourceLine{File: file, Line: n + 1}
 		line = strings.TrimSpace(strings.TrimSuffix(strings.TrimSpace(comment.ReplaceAllString(line, "")), `\`))
-		p.installer.git = p.installer.git || strings.Contains(line, "git+")
+		p.installer.needsGit = p.installer.needsGit || strings.Contains(line, "git+")
 		isBareURL := strings.Contains(line, "://") && !strings.Contains(line, " @ ")
 
-		switch m := included.FindStringSubmatch(line); {
+		switch m := includeOption.FindStringSubmatch(line); {
 		case m != nil && !strings.Contains(m[2], "://"):
 			other := path.Join(path.Dir(file), m[2])
 			if !p.Has(other) {
@@ -239,17 +243,18 @@ func (p *project) readRequirements(file string, r *requirements) {
 		case strings.Contains(line, "file:///"):
 			p.Fail(at, "this names a file of another computer, as pip freeze does under conda; write NAME==VERSION")
 
-		case inFolder.MatchString(line):
+		case localRequirement.MatchString(line):
 			r.local = true
 
 		case line == "" || line[0] == '-' || line[0] == ';' || isBareURL:
 			// The line names no library.
 
-		case !p.declare(line, at):
+		case !p.declareLibrary(line, at):
 			p.Fail(at, "%q is no requirement; write NAME or NAME==VERSION", line)
 
 		default:
-			if l := p.libraries[len(p.libraries)-1]; otherSystems.MatchString(l.name) && !strings.Contains(line, ";") {
+			if l := p.libraries[len(p.libraries)-1]; nonLinuxLibrary.MatchString(l.name) &&
+				!strings.Contains(line, ";") {
 				p.Note(at, "%s is skipped, because it cannot be installed on Linux", l.name)
 				r.skipped = append(r.skipped, at)
 			}

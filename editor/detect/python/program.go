@@ -18,23 +18,23 @@ func (p *project) findProgram(m manifest) {
 	}
 
 	mains := p.mainFiles()
-	if p.uses("streamlit") && len(mains) > 0 {
-		p.d.Summary = append(p.d.Summary, "Streamlit")
-		p.d.Start = detect.Line("streamlit run %s --server.address 0.0.0.0 --server.port $PORT --server.headless true",
-			p.choose(mains))
+	if p.usesLibrary("streamlit") && len(mains) > 0 {
+		p.desc.Summary = append(p.desc.Summary, "Streamlit")
+		p.desc.Start = detect.Line("streamlit run %s --server.address 0.0.0.0 --server.port $PORT --server.headless true",
+			p.chooseProgram(mains))
 		return
 	}
 
-	p.d.Worker = !p.uses(webLibraries...) && len(p.Search(listens, ".py")) == 0
+	p.desc.Worker = !p.usesLibrary(webLibraries...) && len(p.Search(listenCall, ".py")) == 0
 
-	switch scripts := p.scripts(m); {
-	case len(scripts) > 0 && p.installer.own != "":
-		p.d.Start = detect.Line("%s", p.choose(scripts))
+	switch scripts := p.installedScripts(m); {
+	case len(scripts) > 0 && p.installer.projectCommand != "":
+		p.desc.Start = detect.Line("%s", p.chooseProgram(scripts))
 	case len(mains) > 0:
-		p.d.Start = detect.Line("python %s", p.choose(mains))
+		p.desc.Start = detect.Line("python %s", p.chooseProgram(mains))
 	default:
 		if packages := p.Glob("*/__main__.py"); len(packages) > 0 {
-			p.d.Start = detect.Line("python -m %s", path.Dir(p.choose(packages)))
+			p.desc.Start = detect.Line("python -m %s", path.Dir(p.chooseProgram(packages)))
 		}
 	}
 }
@@ -42,11 +42,11 @@ func (p *project) findProgram(m manifest) {
 var (
 	webLibraries = strings.Fields("flask fastapi django bottle tornado sanic cherrypy pyramid " +
 		"gradio dash nicegui waitress uvicorn web-py")
-	listens = regexp.MustCompile(`serve_forever|run_app\(|\.listen\(|start_server\(|websockets\.serve|["']PORT["']`)
+	listenCall = regexp.MustCompile(`serve_forever|run_app\(|\.listen\(|start_server\(|websockets\.serve|["']PORT["']`)
 )
 
 // chooseProgram returns one of several programs. If the user wrote the command, there is nothing to choose.
-func (p *project) choose(names []string) string {
+func (p *project) chooseProgram(names []string) string {
 	usesProcfile := len(p.Processes) > 0 && p.App == ""
 	if p.Start != "" || usesProcfile {
 		return names[0]
@@ -55,7 +55,7 @@ func (p *project) choose(names []string) string {
 }
 
 // installedScripts returns the commands that a package installs.
-func (p *project) scripts(m manifest) []string {
+func (p *project) installedScripts(m manifest) []string {
 	names := slices.Collect(maps.Keys(m.Project.Scripts))
 	if m.Tool.Poetry != nil {
 		names = slices.AppendSeq(names, maps.Keys(m.Tool.Poetry.Scripts))
@@ -113,58 +113,59 @@ var frameworks = map[string]struct {
 }
 
 var (
-	// creation matches the statement that creates an application. The first group is its indentation.
-	creation = regexp.MustCompile(`(?m)^([ \t]*)(\w+)(?:, *\w+)*(?: *: *[\w.]+)? *= *(?:\w+\.)?(` +
+	// appCreation matches the statement that creates an application. The first group is its indentation.
+	appCreation = regexp.MustCompile(`(?m)^([ \t]*)(\w+)(?:, *\w+)*(?: *: *[\w.]+)? *= *(?:\w+\.)?(` +
 		strings.Join(slices.Sorted(maps.Keys(frameworks)), "|") + `)\(`)
 	// fromFactory matches an application that a module gets from a function or from another module.
 	fromFactory = regexp.MustCompile(`(?m)^(app|application)(?: *: *[\w.]+)? *= *[\w.]*(?:create|make|get|init|build)_\w*app\w*\(|` +
 		`^from +[\w.]+ +import +(?:\w+ *, *)*(?:\w+ as )?(app|application)\b *(?:,|$)`)
-	// factory matches a function that creates an application without arguments (Flask's manual, "Application
+	// appFactory matches a function that creates an application without arguments (Flask's manual, "Application
 	// Discovery").
-	factory    = regexp.MustCompile(`(?m)^def ((?:create|make|get)_app\w*)\((?:\s*\w+[^=,()]*=[^,()]*,?)*\s*\)`)
-	runsItself = regexp.MustCompile(`\.run\(|\bserve\(`)
+	appFactory = regexp.MustCompile(`(?m)^def ((?:create|make|get)_app\w*)\((?:\s*\w+[^=,()]*=[^,()]*,?)*\s*\)`)
+	runCall    = regexp.MustCompile(`\.run\(|\bserve\(`)
 	// setupCall matches what a program often does only when it is run as a script.
-	setsUp = regexp.MustCompile(`create_all\(|\b(?:init|setup|create|seed|migrate)\w*\(|socketio\.run\(`)
+	setupCall = regexp.MustCompile(`create_all\(|\b(?:init|setup|create|seed|migrate)\w*\(|socketio\.run\(`)
 )
 
 // findApplication looks for the application object of a framework, describes how to serve it, and reports whether it
 // found one.
 func (p *project) findApplication() bool {
-	created := p.Search(creation, ".py")
+	created := p.Search(appCreation, ".py")
 	if len(created) == 0 {
 		return false
 	}
 
 	framework := frameworks[created[0].Groups[3]]
-	p.d.Summary = append(p.d.Summary, framework.name)
+	p.desc.Summary = append(p.desc.Summary, framework.name)
 
-	targets := p.targets(created)
+	targets := p.findAppTargets(created)
 	if len(targets) == 0 {
 		return false
 	}
 
-	file, object, _ := strings.Cut(p.choose(targets), ":")
-	dir, module := p.moduleOf(file)
+	file, object, _ := strings.Cut(p.chooseProgram(targets), ":")
+	dir, module := p.importNameOf(file)
 	script := p.Text(file)
 	guard := mainGuard.FindStringIndex(script)
-	setsUpAsScript := guard != nil && setsUp.MatchString(script[guard[1]:]) && runsItself.MatchString(script[guard[1]:])
+	setsUpAsScript := guard != nil && setupCall.MatchString(script[guard[1]:]) && runCall.MatchString(script[guard[1]:])
 	if setsUpAsScript || unguardedRun.MatchString(script) {
-		p.d.Start = detect.Line("python %s", file)
+		p.desc.Start = detect.Line("python %s", file)
 		if p.Start == "" && len(p.Processes) == 0 {
 			p.Note(detect.SourceLine{File: file},
 				"it runs as a script, with the server that it starts itself, because an import would "+
 					"skip its setup; to choose another: roboconf init --start COMMAND")
 		}
 	} else if name, isFactory := strings.CutSuffix(object, "()"); framework.asgi {
-		p.d.Start = detect.Line("uvicorn %s --host 0.0.0.0 --port $PORT", module+":"+name) + option("--app-dir", dir)
+		p.desc.Start = detect.Line("uvicorn %s --host 0.0.0.0 --port $PORT",
+			module+":"+name) + dirOption("--app-dir", dir)
 		if isFactory {
-			p.d.Start += " --factory"
+			p.desc.Start += " --factory"
 		}
 	} else {
-		p.d.Start = gunicorn(module+":"+object, dir)
+		p.desc.Start = gunicornCommand(module+":"+object, dir)
 	}
 
-	p.findTables(file, object, created[0].At.File)
+	p.findTableSetup(file, object, created[0].At.File)
 	return true
 }
 
@@ -172,12 +173,12 @@ var unguardedRun = regexp.MustCompile(`(?m)^(app|application)\.run\(`)
 
 // gunicornCommand returns the command that serves a WSGI application. With PORT, gunicorn binds to 0.0.0.0 (its setting
 // "bind"). It uses threads, because one idle browser connection would block its only worker.
-func gunicorn(target, dir string) string {
-	return detect.Line("gunicorn %s --threads 4", target) + option("--pythonpath", dir)
+func gunicornCommand(target, dir string) string {
+	return detect.Line("gunicorn %s --threads 4", target) + dirOption("--pythonpath", dir)
 }
 
 // dirOption returns a flag with a folder as its value, or "" for the current folder.
-func option(flag, value string) string {
+func dirOption(flag, value string) string {
 	if value == "." {
 		return ""
 	}
@@ -186,7 +187,7 @@ func option(flag, value string) string {
 
 // findAppTargets returns the applications as FILE:OBJECT. A file that gets its application from elsewhere takes
 // precedence, because that file adds the routes.
-func (p *project) targets(created []detect.Match) (targets []string) {
+func (p *project) findAppTargets(created []detect.Match) (targets []string) {
 	rank := func(target string) int {
 		file, _, _ := strings.Cut(target, ":")
 		at := slices.Index(usualNames, strings.TrimSuffix(path.Base(file), ".py"))
@@ -198,7 +199,7 @@ func (p *project) targets(created []detect.Match) (targets []string) {
 		callsFactory := m.Groups[1] != ""
 		isEntryFile := slices.Contains(usualNames, name) ||
 			(mainGuard.MatchString(p.Text(m.At.File)) && !strings.Contains(m.At.File, "/"))
-		servesImportedApp := runsItself.MatchString(p.Text(m.At.File)) || strings.HasSuffix(name, "sgi")
+		servesImportedApp := runCall.MatchString(p.Text(m.At.File)) || strings.HasSuffix(name, "sgi")
 		if callsFactory || (isEntryFile && servesImportedApp) {
 			targets = append(targets, m.At.File+":"+m.Groups[1]+m.Groups[2])
 		}
@@ -209,7 +210,7 @@ func (p *project) targets(created []detect.Match) (targets []string) {
 	}
 
 	for _, m := range created {
-		if f := factory.FindStringSubmatch(p.Text(m.At.File)); m.Groups[1] != "" && f != nil {
+		if f := appFactory.FindStringSubmatch(p.Text(m.At.File)); m.Groups[1] != "" && f != nil {
 			targets = append(targets, m.At.File+":"+f[1]+"()")
 		} else if m.Groups[1] == "" {
 			targets = append(targets, m.At.File+":"+m.Groups[2])
@@ -221,10 +222,10 @@ func (p *project) targets(created []detect.Match) (targets []string) {
 }
 
 // importNameOf returns the name under which a file is imported, and the folder to which that name is relative.
-func (p *project) moduleOf(file string) (dir, module string) {
+func (p *project) importNameOf(file string) (dir, module string) {
 	dir = path.Dir(file)
-	own := regexp.MustCompile(`(?m)^(?:from|import) +(?:\.|` + regexp.QuoteMeta(path.Base(dir)) + `\b)`)
-	importsOwnPackage := dir != "." && own.MatchString(p.Text(file))
+	ownImport := regexp.MustCompile(`(?m)^(?:from|import) +(?:\.|` + regexp.QuoteMeta(path.Base(dir)) + `\b)`)
+	importsOwnPackage := dir != "." && ownImport.MatchString(p.Text(file))
 	if importsOwnPackage && !p.Has(dir+"/__init__.py") && !p.Has(dir+"/"+path.Base(dir)+".py") {
 		dir = path.Dir(dir) // a package without __init__.py
 	}

@@ -37,51 +37,52 @@ const (
 // project is a project with what is known of it so far.
 type project struct {
 	*detect.Project
-	d       *detect.Description
+	desc    *detect.Description
 	version version
 	// libraries lists the libraries that the project declares, followed by the libraries of its lock file.
 	libraries []library
 	installer installer
 	// addedLibraries lists the libraries that the project needs and does not declare.
-	added []string
+	addedLibraries []string
 	// prepareCommands run once the source has been copied.
-	prepare []string
+	prepareCommands []string
 	// createsTables is set if the release command calls tablesScript.
 	createsTables bool
 }
 
 func describe(files *detect.Project) *detect.Description {
-	p := &project{Project: files, d: &detect.Description{Port: defaultPort}}
+	p := &project{Project: files, desc: &detect.Description{Port: defaultPort}}
 	m := p.readPyproject()
 	p.chooseInstaller(m)
 	p.chooseVersion(m)
 
-	p.d.Summary = []string{"Python " + p.version.String()}
+	p.desc.Summary = []string{"Python " + p.version.String()}
 	if p.installer.name != "" {
-		p.d.Summary = append(p.d.Summary, p.installer.name)
+		p.desc.Summary = append(p.desc.Summary, p.installer.name)
 	}
 
 	p.findProgram(m)
-	p.addMissing()
+	p.addMissingLibraries()
 	p.proposeServices()
-	p.readSettings()
-	p.d.Installs = len(p.libraries)+len(p.added) > 0 || p.installer.own != "" || p.installer.needsSource
-	p.d.Stages = p.stages()
+	p.readPydanticSettings()
+	p.desc.Installs = len(p.libraries)+len(p.addedLibraries) > 0 ||
+		p.installer.projectCommand != "" || p.installer.needsSource
+	p.desc.Stages = p.buildStages()
 
-	last := &p.d.Stages[len(p.d.Stages)-1]
+	last := &p.desc.Stages[len(p.desc.Stages)-1]
 	last.Steps = append(last.Steps, p.writeTablesScript())
 
-	return p.d
+	return p.desc
 }
 
 // compileStdlib makes the program start three times faster. The official image has no .pyc files
 // (docker-library/python, Dockerfile of 3.13-slim), and only root can write them. It is the first step, so that all
 // projects share its layer.
-var compileLibrary = detect.Steps(detect.Comment("Without this, each start compiles the standard library again."),
+var compileStdlib = detect.Steps(detect.Comment("Without this, each start compiles the standard library again."),
 	detect.Run(`python -c "import compileall, os; compileall.compile_dir(os.path.dirname(os.__file__), quiet=2)"`))
 
 // buildStages returns one stage, or two if a library must be compiled, so that the image has no compiler.
-func (p *project) stages() []detect.Stage {
+func (p *project) buildStages() []detect.Stage {
 	base := detect.Stage{
 		From:     "python:" + p.version.String() + "-slim",
 		Fallback: []string{"python3", "python3-venv", "python3-pip", "python-is-python3"},
@@ -94,9 +95,9 @@ func (p *project) stages() []detect.Stage {
 	install, source := p.installSteps()
 
 	if len(build) == 0 {
-		hint := detect.If(p.d.Installs,
+		hint := detect.If(p.desc.Installs,
 			detect.Comment("If a library needs a compiler, write build-essential into an Aptfile."))
-		base.Steps = []detect.Step{compileLibrary, detect.Apt(run...), user, hint, install, source}
+		base.Steps = []detect.Step{compileStdlib, detect.Apt(run...), user, hint, install, source}
 		return []detect.Stage{base}
 	}
 
@@ -104,9 +105,9 @@ func (p *project) stages() []detect.Stage {
 	builder.Name = "build"
 	builder.Fallback = append(slices.Clone(base.Fallback), "python3-dev")
 
-	builder.Steps = []detect.Step{compileLibrary, detect.Apt(build...), user, install}
+	builder.Steps = []detect.Step{compileStdlib, detect.Apt(build...), user, install}
 	const home = "/home/" + detect.AppUser
-	base.Steps = []detect.Step{compileLibrary, detect.Apt(run...), user, detect.CopyFrom("build", home, home)}
+	base.Steps = []detect.Step{compileStdlib, detect.Apt(run...), user, detect.CopyFrom("build", home, home)}
 	if p.installer.needsSource {
 		builder.Steps = append(builder.Steps, source)
 		base.Steps = append(base.Steps, detect.CopyFrom("build", detect.AppDir, "./"))
@@ -119,21 +120,22 @@ func (p *project) stages() []detect.Stage {
 
 // installSteps returns the steps that install the libraries, and the steps that add the source.
 func (p *project) installSteps() (install, source detect.Step) {
-	i := p.installer
-	lines := slices.Clone(i.lines)
-	if len(p.added) > 0 {
+	inst := p.installer
+	lines := slices.Clone(inst.lines)
+	if len(p.addedLibraries) > 0 {
 		if len(lines) == 0 {
 			lines = []string{createVenv}
 		}
-		lines = append(lines, i.add+detect.Line(strings.Repeat(" %s", len(p.added)), p.added...))
+		lines = append(lines,
+			inst.addCommand+detect.Line(strings.Repeat(" %s", len(p.addedLibraries)), p.addedLibraries...))
 	}
 
-	finish := detect.Run(append([]string{i.own}, p.prepare...)...)
+	finish := detect.Run(append([]string{inst.projectCommand}, p.prepareCommands...)...)
 
-	if i.needsSource {
-		return detect.Steps(detect.Run(i.tool), detect.Copy(".", "."), detect.Run(lines...)), finish
+	if inst.needsSource {
+		return detect.Steps(detect.Run(inst.toolCommand), detect.Copy(".", "."), detect.Run(lines...)), finish
 	}
 
-	install = detect.Steps(detect.Run(i.tool), detect.CopyInPlace(i.files...))
+	install = detect.Steps(detect.Run(inst.toolCommand), detect.CopyInPlace(inst.files...))
 	return detect.Steps(install, detect.Run(lines...)), detect.Steps(detect.Copy(".", "."), finish)
 }

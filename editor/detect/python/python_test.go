@@ -23,11 +23,11 @@ func TestRangesAreEvaluatedAsAWhole(t *testing.T) {
 		"3.11.4":              {11, 11},
 		">=3.8,!=3.8.*,<3.10": {9, 9},
 		"~3.7 || ~3.8":        {7, 8},
-		"*":                   {oldest, latestAccepted},
+		"*":                   {oldestMinor, latestAccepted},
 		">=3.12.3 <3.13":      {12, 12},
 	} {
-		for minor := oldest; minor <= latestAccepted; minor++ {
-			if got := allows(allowed, minor); got != (minor >= want[0] && minor <= want[1]) {
+		for minor := oldestMinor; minor <= latestAccepted; minor++ {
+			if got := rangeAllowsMinor(allowed, minor); got != (minor >= want[0] && minor <= want[1]) {
 				t.Errorf("allows(%q, 3.%d) = %t", allowed, minor, got)
 			}
 		}

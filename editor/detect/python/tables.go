@@ -20,7 +20,7 @@ var (
 
 // findTableSetup sets the command that creates the tables of an application. The application is an object in file, and
 // creator is the file that creates it.
-func (p *project) findTables(file, object, creator string) {
+func (p *project) findTableSetup(file, object, creator string) {
 	app := file
 
 	// Flask finds these objects itself, and before 1.0 it accepts no name after a file.
@@ -34,27 +34,27 @@ func (p *project) findTables(file, object, creator string) {
 		(len(p.Commands()) == 0 || strings.Contains(mainGuard.Split(code, 2)[0], "create_all("))
 
 	switch {
-	case p.uses("flask-migrate") && p.Has("migrations/env.py"):
+	case p.usesLibrary("flask-migrate") && p.Has("migrations/env.py"):
 		// In such a project, only manage.py registers the extension.
 		if !strings.Contains(code, "Migrate") && strings.Contains(p.Code("manage.py"), "Migrate(app") {
 			app = "manage.py"
 		}
-		p.d.Release = detect.Line("FLASK_APP=%s flask db upgrade", app)
-	case p.uses("alembic") && p.Has("alembic.ini"):
-		p.d.Release = "alembic upgrade head"
+		p.desc.Release = detect.Line("FLASK_APP=%s flask db upgrade", app)
+	case p.usesLibrary("alembic") && p.Has("alembic.ini"):
+		p.desc.Release = "alembic upgrade head"
 	case createsTablesAtStart || unguardedRun.MatchString(code):
 		// The program creates its tables itself, or importing it would start its server.
-	case p.uses("flask-sqlalchemy") && len(p.Search(alchemyModel, ".py")) > 0:
-		p.d.Release = detect.Line("python %s %s", tablesScript, app)
+	case p.usesLibrary("flask-sqlalchemy") && len(p.Search(alchemyModel, ".py")) > 0:
+		p.desc.Release = detect.Line("python %s %s", tablesScript, app)
 		p.createsTables = true
 	default:
 		scripts := p.Glob("*.py")
 		if found := p.Search(setupCommand, ".py"); len(found) > 0 {
 			// Click writes the name of a function with dashes (its changelog, version 7.0).
 			name := cmp.Or(found[0].Groups[1], strings.ReplaceAll(found[0].Groups[2], "_", "-"))
-			p.d.Setup = detect.Line("FLASK_APP=%s flask %s", app, name)
+			p.desc.Setup = detect.Line("FLASK_APP=%s flask %s", app, name)
 		} else if at := slices.IndexFunc(scripts, setupFile.MatchString); at >= 0 {
-			p.d.Setup = detect.Line("python %s", scripts[at])
+			p.desc.Setup = detect.Line("python %s", scripts[at])
 		}
 	}
 }
@@ -79,7 +79,7 @@ var djangoModel = regexp.MustCompile(`(?m)^class \w+\(.*(models\.Model|AbstractU
 // djangoMigrateCommand returns the command that migrates a Django project. It first generates the migrations of
 // installed applications that have none, because many projects do not commit them. It generates no later migrations,
 // because they could drop data.
-func (p *project) migrateDjango(manage string, models []detect.Match) string {
+func (p *project) djangoMigrateCommand(manage string, models []detect.Match) string {
 	var apps []string
 	first := ""
 	for _, m := range models {

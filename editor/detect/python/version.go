@@ -16,7 +16,7 @@ func (v version) String() string { return fmt.Sprintf("%d.%d", v.major, v.minor)
 
 // Minor versions of Python 3. defaultMinor has wheels for nearly all libraries. Versions up to latestAccepted may have
 // been released after this program.
-const oldest, usual, newest, latestAccepted = 6, 13, 14, 17
+const oldestMinor, defaultMinor, newestMinor, latestAccepted = 6, 13, 14, 17
 
 var (
 	fullVersion = regexp.MustCompile(`^\d+\.\d+\.\d+$`)
@@ -36,7 +36,7 @@ func (p *project) chooseVersion(m manifest) {
 
 	switch parts := declaredVersion.FindStringSubmatch(text); {
 	case text == "latest":
-		p.version = version{3, newest}
+		p.version = version{3, newestMinor}
 		return
 
 	case parts != nil && (parts[1] != "3" || parts[2] != ""):
@@ -44,22 +44,22 @@ func (p *project) chooseVersion(m manifest) {
 		p.version.minor, _ = strconv.Atoi(parts[2])
 
 		v := p.version
-		isTooOld := v.major == 2 || (v.major == 3 && v.minor < oldest)
+		isTooOld := v.major == 2 || (v.major == 3 && v.minor < oldestMinor)
 		if isTooOld {
-			p.Fail(at, "Python %s is too old to be built; name 3.%d or later", v, oldest)
+			p.Fail(at, "Python %s is too old to be built; name 3.%d or later", v, oldestMinor)
 		} else if v.major != 3 || v.minor > latestAccepted {
-			p.Fail(at, "Python %s does not exist; name a version from 3.%d to 3.%d", v, oldest, newest)
-		} else if !allows(m.Project.Python, v.minor) {
+			p.Fail(at, "Python %s does not exist; name a version from 3.%d to 3.%d", v, oldestMinor, newestMinor)
+		} else if !rangeAllowsMinor(m.Project.Python, v.minor) {
 			p.Warn(at, "Python %s is not %s, as %s demands; change one of them", v, m.Project.Python, pyproject)
-		} else if preferred, old := p.versionOfPins(); old != nil && preferred < v.minor {
-			p.Note(old.at, "%s %s is older than Python %s, and may not work with it; if so, update it",
-				old.name, old.pin, v)
+		} else if preferred, oldLibrary := p.newestMinorForPins(); oldLibrary != nil && preferred < v.minor {
+			p.Note(oldLibrary.at, "%s %s is older than Python %s, and may not work with it; if so, update it",
+				oldLibrary.name, oldLibrary.pin, v)
 		}
 
 		return
 
 	case parts == nil && text != "":
-		p.Note(at, "%q is no version of Python, and is ignored; write one such as 3.%d", text, usual)
+		p.Note(at, "%q is no version of Python, and is ignored; write one such as 3.%d", text, defaultMinor)
 	}
 
 	p.chooseInRange(m)
@@ -71,11 +71,11 @@ func (p *project) chooseInRange(m manifest) {
 		allowed, _ = m.Tool.Poetry.Dependencies["python"].(string)
 	}
 
-	preferred, old := p.versionOfPins()
+	preferred, oldLibrary := p.newestMinorForPins()
 
 	// Older versions come before newer versions, because they have more wheels.
 	var candidates []int
-	for minor := preferred; minor >= oldest; minor-- {
+	for minor := preferred; minor >= oldestMinor; minor-- {
 		candidates = append(candidates, minor)
 	}
 
@@ -83,30 +83,30 @@ func (p *project) chooseInRange(m manifest) {
 		candidates = append(candidates, minor)
 	}
 
-	at := slices.IndexFunc(candidates, func(minor int) bool { return allows(allowed, minor) })
+	at := slices.IndexFunc(candidates, func(minor int) bool { return rangeAllowsMinor(allowed, minor) })
 	if at < 0 {
 		p.Fail(p.Find(pyproject, allowed), "no version of Python is %s; allow one from 3.%d to 3.%d",
-			allowed, oldest, newest)
+			allowed, oldestMinor, newestMinor)
 		return
 	}
 
 	p.version = version{3, candidates[at]}
-	if old != nil && p.version.minor < usual {
-		p.Note(old.at,
+	if oldLibrary != nil && p.version.minor < defaultMinor {
+		p.Note(oldLibrary.at,
 			"no version of Python is declared, and %s %s is of the age of %s; to choose, write it into .python-version",
-			old.name, old.pin, p.version)
+			oldLibrary.name, oldLibrary.pin, p.version)
 	}
 }
 
 var clause = regexp.MustCompile(`(===|==|~=|!=|<=|>=|<|>|\^|~|=)?\s*(\d+)(?:\.(\d+|\*))?(?:\.(\d+|\*))?`)
 
 // rangeAllowsMinor reports whether a PEP 440 or Poetry range allows a release of a minor version of Python 3.
-func allows(allowed string, minor int) bool {
+func rangeAllowsMinor(allowed string, minor int) bool {
 	const patches = 40
 	for alternative := range strings.SplitSeq(allowed, "||") {
 		clauses := clause.FindAllStringSubmatch(alternative, -1)
 		for patch := range patches {
-			isViolated := func(c []string) bool { return !holds(c[1], c[2:], []int{3, minor, patch}) }
+			isViolated := func(c []string) bool { return !satisfiesClause(c[1], c[2:], []int{3, minor, patch}) }
 			if !slices.ContainsFunc(clauses, isViolated) {
 				return true
 			}
@@ -117,7 +117,7 @@ func allows(allowed string, minor int) bool {
 }
 
 // satisfiesClause reports whether a release satisfies one clause of a range.
-func holds(operator string, parts []string, release []int) bool {
+func satisfiesClause(operator string, parts []string, release []int) bool {
 	var bound []int
 	for _, part := range parts {
 		if n, err := strconv.Atoi(part); err == nil {
@@ -191,33 +191,33 @@ var firstReleases = map[string]string{
 
 // newestMinorForPins returns the newest minor version on which the pinned libraries work, and the library that limits
 // it.
-func (p *project) versionOfPins() (minor int, old *library) {
+func (p *project) newestMinorForPins() (minor int, oldLibrary *library) {
 	const first = 8
-	minor = usual
+	minor = defaultMinor
 	for n, l := range p.libraries {
 		releases := strings.Fields(firstReleases[l.name])
-		if l.name == "pydantic" && !before(l.pin, "2") {
+		if l.name == "pydantic" && !isOlderThan(l.pin, "2") {
 			releases = strings.Fields("2 2 2 2 2.4 2.8") // it pins pydantic-core
 		} else if l.name == "fastapi" && strings.Contains(l.extras, "all") {
 			releases = strings.Fields("0 0 0.75.2") // earlier releases require PyYAML 5
 		}
 
-		at := slices.IndexFunc(releases, func(release string) bool { return before(l.pin, release) })
-		if l.name == "django" && before(l.pin, "1.11.17") { // the first release for Python 3.7 (its release notes)
-			return oldest, &p.libraries[n]
+		at := slices.IndexFunc(releases, func(release string) bool { return isOlderThan(l.pin, release) })
+		if l.name == "django" && isOlderThan(l.pin, "1.11.17") { // the first release for Python 3.7 (its release notes)
+			return oldestMinor, &p.libraries[n]
 		} else if at >= 0 && first+at-1 < minor && !strings.Contains(p.LineAt(l.at), "python_version") {
 			minor = first + at - 1
-			old = &p.libraries[n]
+			oldLibrary = &p.libraries[n]
 		}
 	}
 
-	return minor, old
+	return minor, oldLibrary
 }
 
 var number = regexp.MustCompile(`\d+`)
 
 // isOlderThan reports whether a pin is older than a release. It returns false for an empty pin.
-func before(pin, release string) bool {
+func isOlderThan(pin, release string) bool {
 	numbers := func(text string) (list []int) {
 		for _, digits := range number.FindAllString(text, 3) {
 			n, _ := strconv.Atoi(digits) // an overflow yields the largest int

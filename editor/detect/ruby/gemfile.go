@@ -23,8 +23,8 @@ type bundle struct {
 }
 
 var (
-	gemLine     = regexp.MustCompile(`^\s*gem[\s(]+["']([\w.-]+)["']`)
-	development = regexp.MustCompile(`\bgroups?\b[\s(:=>\[]+((:|["'])(development|test)["']?[\s,]*)+` +
+	gemLine          = regexp.MustCompile(`^\s*gem[\s(]+["']([\w.-]+)["']`)
+	developmentGroup = regexp.MustCompile(`\bgroups?\b[\s(:=>\[]+((:|["'])(development|test)["']?[\s,]*)+` +
 		`(\)|\]|do\b|$|,?\s*\w+:)`)
 	lockedGem = regexp.MustCompile(`(?m)^    ([\w.-]+) \(([^)]+)\)$`)
 )
@@ -44,9 +44,9 @@ func readBundle(p *detect.Project) bundle {
 			if line == end {
 				end = ""
 			}
-		case m == nil && development.MatchString(line):
+		case m == nil && developmentGroup.MatchString(line):
 			end = line[:len(line)-len(strings.TrimLeft(line, " \t"))] + "end"
-		case m != nil && !development.MatchString(line):
+		case m != nil && !developmentGroup.MatchString(line):
 			b.direct[m[1]] = detect.SourceLine{File: gemfile, Line: n + 1}
 		}
 	}
@@ -63,12 +63,12 @@ func readBundle(p *detect.Project) bundle {
 }
 
 // includesGem reports whether one of the gems is installed, directly or as a dependency of another gem.
-func (b bundle) has(names ...string) bool {
-	return slices.ContainsFunc(names, func(name string) bool { return b.names(name) || b.locked[name] != "" })
+func (b bundle) includesGem(names ...string) bool {
+	return slices.ContainsFunc(names, func(name string) bool { return b.declaresGem(name) || b.locked[name] != "" })
 }
 
 // declaresGem reports whether the Gemfile itself asks for a gem.
-func (b bundle) names(gem string) bool { return b.direct[gem].File != "" }
+func (b bundle) declaresGem(gem string) bool { return b.direct[gem].File != "" }
 
 // versions are in the order in which they are tried for a range. 4.1 and 4.2 are expected releases.
 var versions = []string{"3.4", "4.0", "3.3", "3.2", "3.1", "3.0", "2.7", "2.6", "2.5", "2.4", "2.3", "4.1", "4.2"}
@@ -123,7 +123,7 @@ func chooseVersion(p *detect.Project) string {
 }
 
 // nativeLibraries lists the Debian packages that a gem needs to be compiled and to run.
-var libraries = []struct{ gem, build, run string }{
+var nativeLibraries = []struct{ gem, build, run string }{
 	{"pg", "libpq-dev", "libpq5"},
 	{"mysql2", "default-libmysqlclient-dev", "libmariadb3"},
 	{"trilogy", "libssl-dev", ""},
@@ -139,16 +139,16 @@ var libraries = []struct{ gem, build, run string }{
 }
 
 // debianPackages returns the Debian packages for the build and for the image.
-func (b bundle) packages(p *detect.Project) (build, run []string) {
+func (b bundle) debianPackages(p *detect.Project) (build, run []string) {
 	build = []string{"build-essential", "git", "libyaml-dev", "pkg-config"}
-	for _, l := range libraries {
-		if b.has(l.gem) {
+	for _, l := range nativeLibraries {
+		if b.includesGem(l.gem) {
 			build = append(build, strings.Fields(l.build)...)
 			run = append(run, strings.Fields(l.run)...)
 		}
 	}
 
-	if b.has("execjs") && !b.has("mini_racer") { // it looks for a runtime whenever it is loaded
+	if b.includesGem("execjs") && !b.includesGem("mini_racer") { // it looks for a runtime whenever it is loaded
 		run = append(run, "nodejs")
 	}
 	if isRails(p) {
@@ -163,17 +163,17 @@ var (
 	readsFiles = regexp.MustCompile(`(?m)^[^#\n]*(\b(gemspec|eval_gemfile|require_relative)\b|\b(File|Dir)[.\[]|` +
 		`\bpath[\s(:=>]+[^"'\s(:=>])`)
 	localGem = regexp.MustCompile(`(?m)^[^#\n]*\bpath[\s(:=>]+["']([^"'\n]+)`)
-	variable = regexp.MustCompile(`(?m)^[^#\n]*\bENV(?:\[|\.fetch\()["'](\w+)`)
+	envRead  = regexp.MustCompile(`(?m)^[^#\n]*\bENV(?:\[|\.fetch\()["'](\w+)`)
 )
 
 // gemfileVariables returns the step that sets the variables from app.json that the Gemfile reads, because the build and
 // the program must choose the same gems.
-func variables(p *detect.Project) detect.Step {
+func gemfileVariables(p *detect.Project) detect.Step {
 	var app struct{ Env map[string]any }                 // a value is a text or an object
 	_ = json.Unmarshal([]byte(p.Code("app.json")), &app) // a file of another form has no variables
 
 	var pairs []string
-	for _, m := range variable.FindAllStringSubmatch(p.Text(gemfile), -1) {
+	for _, m := range envRead.FindAllStringSubmatch(p.Text(gemfile), -1) {
 		p.Note(p.Find(gemfile, "ENV"),
 			"variables choose the gems; if you set one for the program, also add it as ENV to the Dockerfile")
 		value := app.Env[m[1]]
@@ -190,7 +190,7 @@ func variables(p *detect.Project) detect.Step {
 }
 
 // installSteps returns the steps that install the gems, run beforeSource, and copy the source.
-func install(p *detect.Project, between detect.Step) detect.Step {
+func installSteps(p *detect.Project, beforeSource detect.Step) detect.Step {
 	if !p.Has(lockfile) {
 		p.Note(detect.SourceLine{File: gemfile},
 			"%s is missing, so the gems are not pinned; run bundle install, and commit it", lockfile)
@@ -205,7 +205,7 @@ func install(p *detect.Project, between detect.Step) detect.Step {
 	if readsFiles.MatchString(text) || slices.Contains(dirs, ".") {
 		p.Note(detect.SourceLine{File: gemfile},
 			"it reads other files of the project, so each change of the source installs the gems again")
-		return detect.Steps(between, detect.Copy(".", "."), detect.Run("bundle install"))
+		return detect.Steps(beforeSource, detect.Copy(".", "."), detect.Run("bundle install"))
 	}
 
 	var copies []detect.Step
@@ -217,6 +217,6 @@ func install(p *detect.Project, between detect.Step) detect.Step {
 		detect.CopyInPlace(p.Glob(gemfile, lockfile, ".ruby-version", ".tool-versions")...),
 		detect.Steps(copies...),
 		detect.Comment("Bundler may add this platform to the lock, so its copy is kept."),
-		detect.Run("bundle install", "cp Gemfile.lock ~"), between,
+		detect.Run("bundle install", "cp Gemfile.lock ~"), beforeSource,
 		detect.Copy(".", "."), detect.Run("cp ~/Gemfile.lock ."))
 }

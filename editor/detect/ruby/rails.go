@@ -7,16 +7,16 @@ import (
 	"github.com/roboconf/workbench/editor/detect"
 )
 
-const application, production = "config/application.rb", "config/environments/production.rb"
+const applicationFile, productionFile = "config/application.rb", "config/environments/production.rb"
 
 func isRails(p *detect.Project) bool {
-	return strings.Contains(p.Code(application), "Rails::Application")
+	return strings.Contains(p.Code(applicationFile), "Rails::Application")
 }
 
 // findEnabledOption returns the line that sets a Rails option to true, if there is one.
-func enabled(p *detect.Project, option string) (at detect.SourceLine, found bool) {
+func findEnabledOption(p *detect.Project, option string) (at detect.SourceLine, found bool) {
 	pattern := regexp.MustCompile(`(?m)^[ \t]*config\.` + option + `[ \t]*=[ \t]*true`)
-	for _, name := range []string{production, application} {
+	for _, name := range []string{productionFile, applicationFile} {
 		if text := p.Code(name); pattern.MatchString(text) {
 			return detect.SourceLine{
 				File: name,
@@ -35,7 +35,7 @@ func describeRails(p *detect.Project, b bundle, d *detect.Description) (assets d
 	d.Start = "bundle exec rails server -b 0.0.0.0 -p $PORT"
 	d.Env = map[string]string{"SECRET_KEY_BASE": detect.Secret}
 
-	if major, _, _ := strings.Cut(b.locked["railties"], "."); p.HasDir("db") || p.Has(databases) {
+	if major, _, _ := strings.Cut(b.locked["railties"], "."); p.HasDir("db") || p.Has(databaseFile) {
 		// db:prepare came with Rails 6. It loads the schema and the seeds into a new database.
 		d.Release = "bundle exec rake db:prepare"
 		if len(major) == 1 && major < "6" {
@@ -43,15 +43,15 @@ func describeRails(p *detect.Project, b bundle, d *detect.Description) (assets d
 		}
 	}
 
-	if p.Has("config/storage.yml") || strings.Contains(p.Code(databases), "storage/") {
+	if p.Has("config/storage.yml") || strings.Contains(p.Code(databaseFile), "storage/") {
 		d.Data = append(d.Data, "storage/")
 	}
 
 	checkSettings(p, b)
 
 	var precompile string
-	_, isAPI := enabled(p, "api_only")
-	if !isAPI && b.has("propshaft", "sprockets-rails", "webpacker", "shakapacker", "vite_rails") {
+	_, isAPI := findEnabledOption(p, "api_only")
+	if !isAPI && b.includesGem("propshaft", "sprockets-rails", "webpacker", "shakapacker", "vite_rails") {
 		assets = p.Assets(false)
 		precompile = "SECRET_KEY_BASE=unused bundle exec rake assets:precompile"
 	}
@@ -62,14 +62,14 @@ func describeRails(p *detect.Project, b bundle, d *detect.Description) (assets d
 // checkSettings adds findings for the settings that expect more than a lab has.
 func checkSettings(p *detect.Project, b bundle) {
 	const fix = `make it depend on a variable, such as: ENV["HTTPS"].present?`
-	if at, assumes := enabled(p, "assume_ssl"); assumes {
+	if at, assumes := findEnabledOption(p, "assume_ssl"); assumes {
 		p.Note(at, "Rails takes each request for HTTPS, so over HTTP its forms and redirects fail; "+fix)
-	} else if at, forces := enabled(p, "force_ssl"); forces {
+	} else if at, forces := findEnabledOption(p, "force_ssl"); forces {
 		p.Warn(at, "Rails redirects each request to HTTPS, which a lab does not serve; "+fix)
 	}
 
 	const key = "give the program RAILS_MASTER_KEY, in a lab by a line in .env"
-	if at, requires := enabled(p, "require_master_key"); requires {
+	if at, requires := findEnabledOption(p, "require_master_key"); requires {
 		p.Warn(at, "Rails does not start or compile its assets without its key; remove this line, and "+key)
 	} else if name := p.First("config/credentials/production.yml.enc", "config/credentials.yml.enc"); name != "" {
 		p.Note(detect.SourceLine{File: name}, "these credentials are empty without their key; if they are used, "+key)
@@ -78,7 +78,7 @@ func checkSettings(p *detect.Project, b bundle) {
 	for _, worker := range [][2]string{
 		{"sidekiq", "sidekiq"}, {"solid_queue", "rake solid_queue:start"}, {"good_job", "good_job start"},
 	} {
-		if b.names(worker[0]) && len(p.Processes) == 0 {
+		if b.declaresGem(worker[0]) && len(p.Processes) == 0 {
 			p.Note(b.direct[worker[0]],
 				"nothing runs the jobs; for that, write a Procfile with web and the line: worker: bundle exec %s",
 				worker[1])

@@ -31,24 +31,24 @@ func describe(p *detect.Project) *detect.Description {
 		env = []string{"RAILS_ENV", "production", "RAILS_LOG_TO_STDOUT", "1", "RAILS_SERVE_STATIC_FILES", "1"}
 		assets, compile = describeRails(p, b, d)
 	} else if !p.HasProcess() {
-		findStart(p, b, d)
+		findStartCommand(p, b, d)
 	}
 
 	proposeServices(p, b, d)
 
-	build, run := b.packages(p)
+	build, run := b.debianPackages(p)
 	fallback := []string{"ruby", "ruby-dev", "ruby-bundler"}
 	d.Stages = []detect.Stage{
 		{From: "ruby:" + version + "-slim", Name: "base", Fallback: fallback, Steps: []detect.Step{
 			detect.Apt(run...),
 			detect.Env("LANG", "C.UTF-8", "GEM_HOME", gemHome, "BUNDLE_WITHOUT", "development:test"),
 			detect.Env(env...),
-			variables(p),
+			gemfileVariables(p),
 			detect.Path(gemHome+"/bin", detect.AppDir+"/bin"),
 		}},
 		{From: "base", Name: "build", Steps: []detect.Step{
 			detect.Apt(build...), assets.Setup, detect.AsAppUser(),
-			detect.Run("mkdir $GEM_HOME"), install(p, assets.Install),
+			detect.Run("mkdir $GEM_HOME"), installSteps(p, assets.Install),
 			compile,
 		}},
 		{From: "base", Steps: []detect.Step{
@@ -61,7 +61,7 @@ func describe(p *detect.Project) *detect.Description {
 }
 
 // rackServers lists the commands that start config.ru, by their gems.
-var servers = []struct{ gem, line string }{
+var rackServers = []struct{ gem, line string }{
 	{"puma", "puma -b tcp://0.0.0.0:$PORT"},
 	{"unicorn", "unicorn -p $PORT"},
 	{"thin", "thin start -p $PORT"},
@@ -75,7 +75,7 @@ var (
 )
 
 // findStartCommand sets the start command of a project that does not use Rails.
-func findStart(p *detect.Project, b bundle, d *detect.Description) {
+func findStartCommand(p *detect.Project, b bundle, d *detect.Description) {
 	program := p.First("app.rb", "server.rb", "main.rb", "web.rb", "bot.rb")
 	if all := p.Glob("*.rb"); program == "" && len(all) == 1 {
 		program = all[0]
@@ -86,13 +86,13 @@ func findStart(p *detect.Project, b bundle, d *detect.Description) {
 	})
 	switch {
 	case p.Has("config.ru"):
-		at := slices.IndexFunc(servers, func(s struct{ gem, line string }) bool {
-			return s.gem == "rack" || b.names(s.gem)
+		at := slices.IndexFunc(rackServers, func(s struct{ gem, line string }) bool {
+			return s.gem == "rack" || b.declaresGem(s.gem)
 		})
 		d.Summary = append(d.Summary, "Rack")
-		d.Start = "bundle exec " + servers[at].line
+		d.Start = "bundle exec " + rackServers[at].line
 
-		if servers[at].gem == "rack" && !b.has("webrick", "rackup") {
+		if rackServers[at].gem == "rack" && !b.includesGem("webrick", "rackup") {
 			p.Warn(detect.SourceLine{File: gemfile}, "no gem serves config.ru; run: bundle add puma")
 		}
 
@@ -100,13 +100,13 @@ func findStart(p *detect.Project, b bundle, d *detect.Description) {
 		d.Summary = append(d.Summary, "Sinatra")
 		d.Start = detect.Line("bundle exec ruby %s", sinatra[0].At.File)
 
-	case b.has("jekyll", "github-pages"):
+	case b.includesGem("jekyll", "github-pages"):
 		d.Summary = append(d.Summary, "Jekyll")
 		d.Start = "bundle exec jekyll serve --no-watch --host 0.0.0.0 --port $PORT"
 
 	case program != "":
 		d.Start = detect.Line("bundle exec ruby %s", program)
-		d.Worker = !b.has("rack", "webrick", "sinatra", "puma") && len(p.Search(opensPort, ".rb")) == 0
+		d.Worker = !b.includesGem("rack", "webrick", "sinatra", "puma") && len(p.Search(opensPort, ".rb")) == 0
 	}
 }
 
@@ -126,24 +126,24 @@ var drivers = []struct {
 	{"mongo", detect.MongoDB},
 }
 
-const databases = "config/database.yml"
+const databaseFile = "config/database.yml"
 
 var (
 	adapter = regexp.MustCompile(`(?m)^\s*adapter:.*\b(postg|mysql|trilogy|sqlite)`)
 	// solidDatabase matches the additional databases of Rails 8.
-	solid = regexp.MustCompile(`(?m)^  (cache|queue|cable):`)
+	solidDatabase = regexp.MustCompile(`(?m)^  (cache|queue|cable):`)
 )
 
 // proposeServices adds the services of the gems. Among several SQL databases the last adapter of database.yml decides,
 // because production comes last there.
 func proposeServices(p *detect.Project, b bundle, d *detect.Description) {
 	var configured string
-	for _, m := range adapter.FindAllStringSubmatch(p.Code(databases), -1) {
+	for _, m := range adapter.FindAllStringSubmatch(p.Code(databaseFile), -1) {
 		configured = strings.Replace(m[1], "postg", "pg", 1)
 	}
 
 	for _, driver := range drivers {
-		if b.names(driver.gem) {
+		if b.declaresGem(driver.gem) {
 			unused := configured != "" && !strings.HasPrefix(driver.gem, configured)
 			d.NeedOneDatabase(detect.Need{
 				Service: driver.service,
@@ -155,7 +155,7 @@ func proposeServices(p *detect.Project, b bundle, d *detect.Description) {
 
 	// Active Record and Sequel treat the scheme as the name of the gem.
 	mysql := "mysql2"
-	if b.names("trilogy") {
+	if b.declaresGem("trilogy") {
 		mysql = "trilogy"
 	}
 
@@ -163,7 +163,7 @@ func proposeServices(p *detect.Project, b bundle, d *detect.Description) {
 	for service, scheme := range map[detect.Service]string{detect.PostgreSQL: "postgresql", detect.MariaDB: mysql} {
 		url := scheme + "://{user}:{password}@{host}:{port}/{database}"
 		d.Variables[service] = map[string]string{"DATABASE_URL": url}
-		for _, m := range solid.FindAllStringSubmatch(p.Code(databases), -1) {
+		for _, m := range solidDatabase.FindAllStringSubmatch(p.Code(databaseFile), -1) {
 			d.Variables[service][strings.ToUpper(m[1])+"_DATABASE_URL"] = url + "_" + m[1]
 		}
 	}

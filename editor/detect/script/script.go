@@ -50,12 +50,12 @@ var interpreters = []interpreter{
 }
 
 // debianTools are programs that scripts often call, and that have Debian packages of the same name.
-var tools = []string{"busybox", "curl", "git", "jq", "make", "perl", "socat", "sqlite3", "wget", "zsh"}
+var debianTools = []string{"busybox", "curl", "git", "jq", "make", "perl", "socat", "sqlite3", "wget", "zsh"}
 
 var (
-	word      = regexp.MustCompile(`[\w./-]+`)
-	comment   = regexp.MustCompile(`(?m)^\s*#($|[^!].*)`)
-	opensPort = regexp.MustCompile(`(?i)\bport\b|listen|serve|httpd|sinatra|\bnc\b`)
+	wordPattern = regexp.MustCompile(`[\w./-]+`)
+	comment     = regexp.MustCompile(`(?m)^\s*#($|[^!].*)`)
+	opensPort   = regexp.MustCompile(`(?i)\bport\b|listen|serve|httpd|sinatra|\bnc\b`)
 	// otherManifest matches the files of languages that are not recognised.
 	otherManifest = regexp.MustCompile(`^(Cargo\.toml|mix\.exs|deno\.jsonc?|build\.sbt|project\.clj|` +
 		`deps\.edn|[^/]*\.(csproj|sln|cabal))$`)
@@ -69,12 +69,12 @@ func describe(p *detect.Project) *detect.Description {
 
 	d := &detect.Description{}
 	if !p.HasProcess() && file != "" {
-		d.Start = startOf(p, file)
+		d.Start = startCommand(p, file)
 		d.Worker = len(p.Search(opensPort)) == 0 && !opensPort.MatchString(p.Code(file))
 	}
 
-	words, scripts := calledBy(p, append(p.Commands(), d.Start))
-	at := slices.IndexFunc(interpreters, func(i interpreter) bool { return i.isAmong(words) })
+	words, scripts := collectCalls(p, append(p.Commands(), d.Start))
+	at := slices.IndexFunc(interpreters, func(i interpreter) bool { return i.isCalledIn(words) })
 	if at < 0 && len(p.Glob("*.go")) > 0 {
 		return golang.Describe(p)
 	}
@@ -84,16 +84,18 @@ func describe(p *detect.Project) *detect.Description {
 			"this language is not recognised; write a Dockerfile for it, and run roboconf init again")
 	}
 
-	s := detect.Stage{From: p.Debian.Image(), Fallback: []string{}}
+	stage := detect.Stage{From: p.Debian.Image(), Fallback: []string{}}
 	d.Summary = []string{p.Debian.String()}
 
-	packages := slices.DeleteFunc(slices.Clone(tools), func(tool string) bool { return !slices.Contains(words, tool) })
+	packages := slices.DeleteFunc(slices.Clone(debianTools), func(tool string) bool {
+		return !slices.Contains(words, tool)
+	})
 	for n, i := range interpreters {
 		if n == at {
-			s.From = i.image
-			s.Fallback = strings.Fields(i.fallback)
+			stage.From = i.image
+			stage.Fallback = strings.Fields(i.fallback)
 			d.Summary = []string{i.name}
-		} else if i.isAmong(words) {
+		} else if i.isCalledIn(words) {
 			packages = append(packages, strings.Fields(i.fallback)...)
 		}
 	}
@@ -102,26 +104,28 @@ func describe(p *detect.Project) *detect.Description {
 		packages = append(packages, "ca-certificates")
 	}
 
-	var mend []string
+	var fixScripts []string
 	for _, name := range scripts {
-		mend = append(mend, detect.Line(`sed -i 's/\r$//' %s && chmod +x %s`, "./"+name, "./"+name))
+		fixScripts = append(fixScripts, detect.Line(`sed -i 's/\r$//' %s && chmod +x %s`, "./"+name, "./"+name))
 	}
 
-	s.Steps = []detect.Step{detect.Apt(packages...), detect.AsAppUser(), detect.Copy(".", "."), detect.Run(mend...)}
-	d.Stages = []detect.Stage{s}
+	stage.Steps = []detect.Step{
+		detect.Apt(packages...), detect.AsAppUser(), detect.Copy(".", "."), detect.Run(fixScripts...),
+	}
+	d.Stages = []detect.Stage{stage}
 	checkImports(p)
 
 	return d
 }
 
-func (i interpreter) isAmong(words []string) bool {
+func (i interpreter) isCalledIn(words []string) bool {
 	return slices.ContainsFunc(strings.Fields(i.programs), func(program string) bool {
 		return slices.Contains(words, program)
 	})
 }
 
 // startCommand returns the command that runs a file.
-func startOf(p *detect.Project, file string) string {
+func startCommand(p *detect.Project, file string) string {
 	for _, i := range interpreters {
 		if slices.Contains(strings.Fields(i.extensions), path.Ext(file)) {
 			return detect.Line("%s %s", strings.Fields(i.programs)[0], file)
@@ -132,9 +136,9 @@ func startOf(p *detect.Project, file string) string {
 
 // collectCalls returns the words of the command lines and of the shell scripts that they name, and the scripts among
 // these words.
-func calledBy(p *detect.Project, lines []string) (words, scripts []string) {
+func collectCalls(p *detect.Project, lines []string) (words, scripts []string) {
 	for n := 0; n < len(lines); n++ {
-		for _, w := range word.FindAllString(lines[n], -1) {
+		for _, w := range wordPattern.FindAllString(lines[n], -1) {
 			name := path.Clean(w)
 			words = append(words, path.Base(w))
 			if !p.Has(name) || slices.Contains(scripts, name) {

@@ -23,7 +23,7 @@ const (
 )
 
 // indexFiles are the usual places of a start page. docs/ is last, because it is the site only if nothing else is.
-var indexes = []string{
+var indexFiles = []string{
 	"index.html", "index.htm", "public/index.html", "dist/index.html", "build/index.html", "_site/index.html",
 	"site/index.html", "www/index.html", "public_html/index.html", "html/index.html", "static/index.html",
 	"src/index.html", "docs/index.html",
@@ -32,7 +32,7 @@ var indexes = []string{
 // Language is the language of projects that have only pages.
 var Language = detect.Language{
 	Name:      "static HTML",
-	Manifests: append([]string{staticfile}, indexes...),
+	Manifests: append([]string{staticfile}, indexFiles...),
 	Weak:      true,
 	Describe: func(p *detect.Project) *detect.Description {
 		return Site{Dir: Folder(p)}.Describe(p)
@@ -46,10 +46,10 @@ func Folder(p *detect.Project) string {
 		return root
 	case root != "":
 		p.Fail(at, "the folder %s does not exist, or git ignores it", root)
-	case slices.Contains(indexes, p.Manifest):
+	case slices.Contains(indexFiles, p.Manifest):
 		return path.Dir(p.Manifest)
-	case p.First(indexes...) != "" || p.Has(staticfile):
-		return path.Dir(p.First(indexes...))
+	case p.First(indexFiles...) != "" || p.Has(staticfile):
+		return path.Dir(p.First(indexFiles...))
 	}
 
 	return ""
@@ -57,7 +57,7 @@ func Folder(p *detect.Project) string {
 
 // Root returns the folder that the Staticfile names, or "" if it names none.
 func Root(p *detect.Project) (string, detect.SourceLine) {
-	root, at := setting(p, "root")
+	root, at := readSetting(p, "root")
 	if root == "" {
 		return "", at
 	}
@@ -71,7 +71,7 @@ func Root(p *detect.Project) (string, detect.SourceLine) {
 }
 
 // readSetting returns a value from the Staticfile, or "" if it is not set.
-func setting(p *detect.Project, key string) (string, detect.SourceLine) {
+func readSetting(p *detect.Project, key string) (string, detect.SourceLine) {
 	for n, line := range strings.Split(p.Text(staticfile), "\n") {
 		if value, found := strings.CutPrefix(line, key+":"); found {
 			value, _, _ = strings.Cut(value, " #")
@@ -112,7 +112,7 @@ func (s Site) Describe(p *detect.Project) *detect.Description {
 
 	d.Stages = append(d.Stages, detect.Stage{From: "nginx:stable", Fallback: []string{"nginx"}, Steps: []detect.Step{
 		detect.AsAppUser(),
-		detect.WriteFile(configFile, s.config(p)...),
+		detect.WriteFile(configFile, s.nginxConfig(p)...),
 		detect.If(p.Has(usersFile), detect.Copy(usersFile, home+"/users")),
 		pages,
 		detect.StopSignal("SIGQUIT"), // nginx then finishes its requests
@@ -124,7 +124,7 @@ func (s Site) Describe(p *detect.Project) *detect.Description {
 var plainPath = regexp.MustCompile(`^(/[\w-][\w.-]*)+$`)
 
 // nginxConfig returns the lines of nginx.conf. They need no root privileges, because nginx writes only below /tmp.
-func (s Site) config(p *detect.Project) []string {
+func (s Site) nginxConfig(p *detect.Project) []string {
 	lines := []string{
 		"daemon off; pid /tmp/nginx.pid; error_log stderr; events {}",
 		"http {",
@@ -145,8 +145,8 @@ func (s Site) config(p *detect.Project) []string {
 		lines = append(lines, "    rewrite ^("+base+"|/)$ "+base+"/ redirect; rewrite ^"+base+"(/.*) $1;")
 	}
 
-	fallback, _ := setting(p, "index_fallback") // Railpack's name for pushstate
-	pushstate, _ := setting(p, "pushstate")
+	fallback, _ := readSetting(p, "index_fallback") // Railpack's name for pushstate
+	pushstate, _ := readSetting(p, "pushstate")
 	if value := cmp.Or(fallback, pushstate); value != "" {
 		s.SinglePage = value == "true" || value == "enabled"
 	}
