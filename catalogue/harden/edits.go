@@ -61,8 +61,8 @@ func (a Application) addVolume(d *edit.Draft, s *services.Service) error {
 			key = model.DockerVolumes
 		}
 
-		if _, hasOwnList := machine.Data[key]; !hasOwnList &&
-			slices.ContainsFunc(a.Snapshot.Settings, a.declaresVolumes) {
+		_, hasOwnList := machine.Data[key]
+		if !hasOwnList && slices.ContainsFunc(a.Snapshot.Settings, a.declaresVolumes) {
 			return i18n.Errorf("a volume of %s would hide those that a target names", s.Name)
 		}
 

@@ -83,8 +83,8 @@ func (l *lineIndex) findItem(service, key, text string) (at Position) {
 
 		line, depth, node := followKeys(f.root, keys)
 		if depth == len(keys) && text != "" {
-			if item := firstScalarLine(node,
-				func(value string) bool { return strings.Contains(value, text) }); item > 0 {
+			containsText := func(value string) bool { return strings.Contains(value, text) }
+			if item := firstScalarLine(node, containsText); item > 0 {
 				line = item
 				depth++
 			}

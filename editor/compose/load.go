@@ -144,13 +144,12 @@ func (r *reader) loadProject(ctx context.Context) (*types.Project, error) {
 		return nil, r.locateError(ctx, err)
 	}
 
-	project, err := loadRecovering(ctx, loader.LoadWithContext, r.detailsWithoutEnv(), r.setLoaderOptions, func(
-		o *loader.Options,
-	) {
+	skipDefaults := func(o *loader.Options) {
 		o.SkipNormalization = true
 		o.SkipDefaultValues = true
 		o.SkipConsistencyCheck = true
-	})
+	}
+	project, err := loadRecovering(ctx, loader.LoadWithContext, r.detailsWithoutEnv(), r.setLoaderOptions, skipDefaults)
 	if err != nil {
 		return nil, r.locateError(ctx, err)
 	}

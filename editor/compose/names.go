@@ -74,6 +74,8 @@ func (c *conversion) nameServices() {
 // nameInstances gives each instance a unique name. Services whose name is already valid are named first, and keep it.
 func (c *conversion) nameInstances() {
 	taken := map[string]bool{}
+	isTaken := func(name string) bool { return taken[name] }
+
 	for _, valid := range []bool{true, false} {
 		for _, s := range c.services {
 			request := instanceName(s.Name)
@@ -81,8 +83,7 @@ func (c *conversion) nameInstances() {
 				continue
 			}
 
-			for slices.ContainsFunc(replicaNames(request, s.GetScale()),
-				func(name string) bool { return taken[name] }) {
+			for slices.ContainsFunc(replicaNames(request, s.GetScale()), isTaken) {
 				request += "_"
 			}
 

@@ -213,8 +213,8 @@ func (c *conversion) readProcesses() (processes []process, err error) {
 	}
 
 	addOrReplace := func(next process) {
-		processes = append(slices.DeleteFunc(processes, func(other process) bool { return other.name == next.name }),
-			next)
+		processes = slices.DeleteFunc(processes, func(other process) bool { return other.name == next.name })
+		processes = append(processes, next)
 	}
 	for _, e := range packages.ParseProcfile(text) {
 		if at := (Position{c.lines.displayName(file), e.Line}); e.Name == "" {
@@ -252,8 +252,8 @@ var (
 func (c *conversion) addProcesses(base types.ServiceConfig, d *dockerfile, processes []process) {
 	p := c.program
 
-	if at := slices.IndexFunc(processes,
-		func(other process) bool { return other.name == detect.ReleaseProcess }); at >= 0 {
+	isRelease := func(other process) bool { return other.name == detect.ReleaseProcess }
+	if at := slices.IndexFunc(processes, isRelease); at >= 0 {
 		processes = slices.Concat(processes[at:at+1], processes[:at], processes[at+1:])
 	}
 

@@ -143,21 +143,20 @@ func (s *service) instanceDefinitions() string {
 }
 
 // projectNameVariable matches the variable that Compose sets itself, or an escaped dollar sign.
-var projectNameVariable = regexp.MustCompile(`\$(\$|` +
-	projectVariable + `\b|\{` + projectVariable + `(:?[-?][^{}]*)?\})`)
+var projectNameVariable = regexp.MustCompile(
+	`\$(\$|` + projectVariable + `\b|\{` + projectVariable + `(:?[-?][^{}]*)?\})`)
 
 // recipeText returns the text of a service's recipe.properties.
 func (c *conversion) recipeText(s *service) string {
 	var b strings.Builder
 	for _, key := range s.keyOrder {
-		b.WriteString(formatProperty(key, projectNameVariable.ReplaceAllStringFunc(s.keys[key], func(
-			match string,
-		) string {
+		value := projectNameVariable.ReplaceAllStringFunc(s.keys[key], func(match string) string {
 			if match == "$$" {
 				return match
 			}
 			return c.project.Name
-		})))
+		})
+		b.WriteString(formatProperty(key, value))
 	}
 
 	return b.String()

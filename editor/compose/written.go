@@ -239,9 +239,8 @@ func (r *reader) recipePath(loaded string) (written, onDisk string) {
 	}
 
 	written = p.written
-	if relativePath(r.source.Root, folder) != "." {
-		written = addDotSlash(escapeDollars(relativePath(r.source.Root, folder))) +
-			"/" + strings.TrimPrefix(written, "./")
+	if dir := relativePath(r.source.Root, folder); dir != "." {
+		written = addDotSlash(escapeDollars(dir)) + "/" + strings.TrimPrefix(written, "./")
 	}
 
 	return written, filepath.Join(folder, p.resolved)

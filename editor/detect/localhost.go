@@ -112,8 +112,8 @@ func (p *Project) findHardCodedAddress(s Service) *Local {
 		return nil
 	}
 
-	return &addresses[max(0,
-		slices.IndexFunc(addresses, func(l Local) bool { return !strings.Contains(l.Database, "test") }))]
+	notForTests := slices.IndexFunc(addresses, func(l Local) bool { return !strings.Contains(l.Database, "test") })
+	return &addresses[max(0, notForTests)]
 }
 
 var sourceSuffixes = []string{".py", ".js", ".mjs", ".cjs", ".ts", ".go", ".rb"}

@@ -157,8 +157,8 @@ func findNamedOutputs(p *detect.Project, programs []program, lines ...string) (o
 	for _, w := range programWords(strings.Join(lines, "\n")) {
 		runsGo = runsGo || w == "go"
 		at := slices.IndexFunc(programs, func(pr program) bool { return pr.name == path.Base(w) })
-		if file := outputFileFor(p, w); at >= 0 && file != "" &&
-			!slices.Contains(outputs, buildOutput{programs[at], file}) {
+		file := outputFileFor(p, w)
+		if at >= 0 && file != "" && !slices.Contains(outputs, buildOutput{programs[at], file}) {
 			outputs = append(outputs, buildOutput{programs[at], file})
 		}
 	}

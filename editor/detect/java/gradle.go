@@ -115,12 +115,12 @@ func (g *gradle) readBuildScript(file string) {
 
 // buildTasks returns the tasks that build a module, or all of them. Heroku's buildpack calls the task stage.
 func (g *gradle) buildTasks(m *module) string {
+	hasStageTask := func(m module) bool { return stageTask.MatchString(g.scriptText(m.file)) }
 	commandsUseInstall := m == nil && strings.Contains(strings.Join(g.project.Commands(), " "), "build/install/")
 	isScript := m != nil && m.packaging == startScript
 
 	switch {
-	case m == nil &&
-		slices.ContainsFunc(g.allModules, func(m module) bool { return stageTask.MatchString(g.scriptText(m.file)) }):
+	case m == nil && slices.ContainsFunc(g.allModules, hasStageTask):
 		return "stage"
 	case commandsUseInstall || isScript:
 		return "installDist"

@@ -136,10 +136,8 @@ func keepH2Data(p *detect.Project, d *detect.Description, file string, at detect
 // JDBC. mysqlScheme is the URL scheme for MariaDB, which depends on the driver.
 func (f framework) serviceVariables(mysqlScheme string) map[detect.Service]map[string]string {
 	all := map[detect.Service]map[string]string{}
-	for service, scheme := range map[detect.Service]string{
-		detect.PostgreSQL: "postgresql",
-		detect.MariaDB:    mysqlScheme,
-	} {
+	schemes := map[detect.Service]string{detect.PostgreSQL: "postgresql", detect.MariaDB: mysqlScheme}
+	for service, scheme := range schemes {
 		url := "jdbc:" + scheme + "://{host}:{port}/{database}"
 		all[service] = map[string]string{"JDBC_DATABASE_URL": url + "?user={user}&password={password}"}
 		if f.url != "" {

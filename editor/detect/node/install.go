@@ -244,8 +244,8 @@ func (p *project) needsDevDependencies(commands []command, built bool) bool {
 
 	for _, c := range commands {
 		program := c.words[0]
-		if name, known := programPackages[program]; known &&
-			c.pkg.findDependency(name)+p.root.findDependency(name) != "" {
+		name, known := programPackages[program]
+		if known && c.pkg.findDependency(name)+p.root.findDependency(name) != "" {
 			program = name
 		}
 

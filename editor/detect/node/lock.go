@@ -52,8 +52,8 @@ var overrides = regexp.MustCompile(`(?s)\b(?:overrides|resolutions)"?:(.*)`)
 
 // mayBeOverridden reports whether the project may replace the range of a dependency.
 func (p *project) mayBeOverridden(name string) bool {
-	return strings.Contains(firstGroup(overrides, p.Text(p.root.file))+firstGroup(overrides, p.Text(pnpmWorkspace)),
-		name)
+	text := firstGroup(overrides, p.Text(p.root.file)) + firstGroup(overrides, p.Text(pnpmWorkspace))
+	return strings.Contains(text, name)
 }
 
 // readNPMLock reads a package-lock.json. Format 1 has no ranges, so there a version satisfies every range that allows

@@ -62,8 +62,8 @@ func (p *project) buildSteps(plan installation, lines []string) detect.Step {
 		lines = append([]string{"export NODE_OPTIONS=--openssl-legacy-provider"}, lines...)
 	}
 	// The second copy restores the hooks of package.json.
-	return detect.Steps(detect.If(!plan.sourceFirst ||
-		len(plan.removedHooks) > 0, detect.Copy(".", ".")), detect.Run(lines...))
+	copiesSource := !plan.sourceFirst || len(plan.removedHooks) > 0
+	return detect.Steps(detect.If(copiesSource, detect.Copy(".", ".")), detect.Run(lines...))
 }
 
 // cleanupCommand returns the command that removes the caches of the build, and optionally the dependencies.

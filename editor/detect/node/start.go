@@ -252,8 +252,8 @@ func (p *project) interpretedFile(c command) string {
 
 	for _, word := range c.words[1:] {
 		name := c.pkg.path(word)
-		if found := p.First(name, name+".js", path.Join(name, "index.js")); found != "" ||
-			compiledPath.MatchString(name) {
+		found := p.First(name, name+".js", path.Join(name, "index.js"))
+		if found != "" || compiledPath.MatchString(name) {
 			return cmp.Or(found, name)
 		}
 	}

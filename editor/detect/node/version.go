@@ -160,8 +160,8 @@ func (p *project) findLegacyLimit() (pin i18n.Text, node uint64, at detect.Sourc
 
 	for _, limit := range legacyLimits {
 		for _, m := range []*manifest{p.app, p.root} {
-			if major, known := singleMajor(m.allDependencies()[limit.name]); known &&
-				major <= limit.upTo && limit.node < node {
+			major, known := singleMajor(m.allDependencies()[limit.name])
+			if known && major <= limit.upTo && limit.node < node {
 				pin = i18n.Textf("%s %d", limit.name, major)
 				node = limit.node
 				at = p.lineOf(m, limit.name)

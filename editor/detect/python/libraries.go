@@ -38,8 +38,8 @@ func (p *project) systemPackages() (build, run []string) {
 		}
 	}
 
-	if l := p.findLibrary("psycopg"); l != nil &&
-		!strings.Contains(l.extras, "binary") && !p.usesLibrary("psycopg-binary") {
+	l := p.findLibrary("psycopg")
+	if l != nil && !strings.Contains(l.extras, "binary") && !p.usesLibrary("psycopg-binary") {
 		run = append(run, "libpq5")
 		if compiledExtra.MatchString(l.extras) {
 			build = append(build, "libpq-dev")

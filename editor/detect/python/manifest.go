@@ -169,8 +169,8 @@ func (p *project) readLockFile(file string) (local bool) {
 
 	var missing *library
 	for n, l := range p.libraries {
-		if !slices.ContainsFunc(lock.Package,
-			func(have lockedPackage) bool { return normalizeName(have.Name) == l.name }) {
+		hasSameName := func(locked lockedPackage) bool { return normalizeName(locked.Name) == l.name }
+		if !slices.ContainsFunc(lock.Package, hasSameName) {
 			missing = cmp.Or(missing, &p.libraries[n])
 		}
 	}
@@ -253,8 +253,8 @@ func (p *project) readRequirements(file string, r *requirements) {
 			p.Fail(at, "%q is no requirement; write NAME or NAME==VERSION", line)
 
 		default:
-			if l := p.libraries[len(p.libraries)-1]; nonLinuxLibrary.MatchString(l.name) &&
-				!strings.Contains(line, ";") {
+			l := p.libraries[len(p.libraries)-1]
+			if nonLinuxLibrary.MatchString(l.name) && !strings.Contains(line, ";") {
 				p.Note(at, "%s is skipped, because it cannot be installed on Linux", l.name)
 				r.skipped = append(r.skipped, at)
 			}

@@ -156,8 +156,8 @@ func (p *project) findApplication() bool {
 					"skip its setup; to choose another: roboconf init --start COMMAND")
 		}
 	} else if name, isFactory := strings.CutSuffix(object, "()"); framework.asgi {
-		p.desc.Start = detect.Line("uvicorn %s --host 0.0.0.0 --port $PORT",
-			module+":"+name) + dirOption("--app-dir", dir)
+		p.desc.Start = detect.Line("uvicorn %s --host 0.0.0.0 --port $PORT", module+":"+name) +
+			dirOption("--app-dir", dir)
 		if isFactory {
 			p.desc.Start += " --factory"
 		}
