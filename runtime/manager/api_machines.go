@@ -9,14 +9,15 @@ import "github.com/roboconf/workbench/internal/i18n"
 type Machine struct {
 	App, Path  string
 	Component  string
-	Gen        int    // generation: +1 for each machine that is created for the instance
-	Target     string // id; "" when Config.Pretend found none
-	Handler    string // in lower case
+	Gen        int    // generation, which increases with each machine that is created for the instance
+	Target     string // id of the target; "" when Config.Pretend is set and there is no target
+	Handler    string // name of the handler in lower case
 	Properties map[string]string
-	// address of the machine that contains it, which replaced {{ ip }} in Properties; "" when there is none
+	// Below is the address of the machine that contains this machine, or "" when there is none. It has replaced {{ ip
+	// }} in Properties.
 	Below     string
 	MachineID string // "" until the target reported it
-	SurgeOf   string // for a temporary copy: the path of its original
+	SurgeOf   string // path of the original if the machine is a temporary replica
 }
 
 // CreateMachine is an effect: request a machine from a target, report MachineCreated as soon as its id is known, then
@@ -33,7 +34,8 @@ type MachineCreated struct {
 	Error     i18n.Text
 }
 
-// MachineConfigured is an event: the set-up ended. Error is "" on success. No recipe runs on the machine before that.
+// MachineConfigured is an event: the setup of a machine has finished. Error is "" on success. No recipe runs on the
+// machine before this event.
 type MachineConfigured struct {
 	App, Path string
 	Gen       int
@@ -68,7 +70,7 @@ type QueryMachine struct{ Machine }
 // Running is a target's answer about a machine.
 type Running uint8
 
-// The answers. CannotTell also stands for a failed query and for an unknown handler (TG-112).
+// The possible answers of a target. CannotTell is also used for a failed query and for an unknown handler (TG-112).
 const (
 	CannotTell Running = iota
 	IsRunning

@@ -29,8 +29,8 @@ type (
 	AppChanged struct {
 		App    string
 		Kind   ChangeKind
-		Reason string // why it is damaged
-		ID     string // of the Do that caused it, if any
+		Reason string // why the application is damaged
+		ID     string // id of the Do that caused the change, if any
 	}
 	// TemplateChanged reports a change of a template.
 	TemplateChanged struct {
@@ -51,11 +51,11 @@ type (
 		*message.RecipeOutput
 		ID string
 	}
-	// Probed is an event that a probe reported. Each is delivered once.
+	// Probed is an event that a probe reported. Each event is delivered once.
 	Probed struct {
 		App, Machine string
 		*message.ProbeEvent
-		At time.Time // by the clock of the machine
+		At time.Time // time of the event by the clock of the machine
 	}
 	// Ponged is the answer to a Ping.
 	Ponged struct {
@@ -76,8 +76,8 @@ type DropApplication struct{ App string }
 // Missing (MS-65).
 type Supply struct {
 	App, Path string
-	Items     []string // SHA-256
-	// Offset and Length are those of message.BlobWant.
+	Items     []string // SHA-256 digests of the files
+	// Offset and Length have the same meaning as in message.BlobWant.
 	Offset, Length int64
 }
 
@@ -87,22 +87,22 @@ type Chunk struct {
 	Data      *message.BlobChunk
 }
 
-// Restored is an event: a new process replayed the journal of an earlier one and continues. The manager repeats all
-// open requests and queries every machine (LC-112, LC-113). (*Manager).Restored makes it.
+// Restored is an event: a new process has replayed the journal of a previous process and continues its work. The
+// manager repeats all open requests and queries every machine (LC-112, LC-113). (*Manager).Restored creates the event.
 type Restored struct{ settings settings }
 
 // MissedHeartbeats describes a machine whose agent sends no heartbeats.
 type MissedHeartbeats struct {
 	App, Path string
-	Missed    int // heartbeats
+	Missed    int // number of missed heartbeats
 }
 
 // HeartbeatTimeout is an event: the agents of some machines missed too many heartbeats (LC-94). Only JournalEvent
 // returns it: heartbeats are not in the journal, so the result of a check is stored instead of the check.
 type HeartbeatTimeout struct{ Machines []MissedHeartbeats }
 
-// JournalEvent returns the event to append to the journal. It is ev, except for heartbeat checks, whose result is
-// stored instead.
+// JournalEvent returns the event to append to the journal. That is ev itself, except for a heartbeat check, whose
+// result is stored instead.
 func JournalEvent(ev fsm.Event, effects []fsm.Effect) fsm.Event {
 	for _, e := range effects {
 		if l, ok := e.(HeartbeatTimeout); ok {

@@ -15,39 +15,54 @@ import (
 )
 
 // app is the state of one application.
+//
+// Instances are identified by their slot, which is an index into nodes and is usually called i. Machines are also
+// identified by an index into hosts, which is usually called hostIdx.
 type app struct {
 	name       string
 	template   TemplateID
 	descriptor model.Descriptor
-	recipes    map[string][]message.File // by component; replaced, never changed
-	graph      *model.Graph
-	nodes      []node // by slot
-	free       []int32
-	roots      []int32
-	paths      map[string]int32
-	hosts      []host              // machines, in order of creation
-	bindings   map[string][]string // external prefix to applications, sorted
-	version    uint64
-	asked      map[string]asked // requests without an answer, by message id
-	gens       int              // highest generation of the machines that were removed
-	descents   []descent        // ordered stops in progress, oldest first
-	// the part of the graph that an agent needs, by component of its machine; replaced, never changed
+	// recipes holds the recipe files by component. The map is replaced, never modified.
+	recipes map[string][]message.File
+	graph   *model.Graph
+	nodes   []node // instances by slot
+	free    []int32
+	roots   []int32
+	// slots by instance path
+	paths map[string]int32
+	hosts []host // machines in order of creation
+	// bindings maps each external prefix to the sorted names of the applications that are bound to it.
+	bindings map[string][]string
+	version  uint64
+	// unanswered holds the requests that agents have not answered yet, by message id.
+	asked map[string]asked
+	// maxRemovedGen is the highest generation of the machines that were removed.
+	gens int
+	// orderedStops holds the ordered stops in progress, oldest first.
+	descents []descent
+	// subgraphs caches the part of the graph that an agent needs, by the component of its machine. The map is replaced,
+	// never modified.
 	parts map[string]*model.Graph
 
 	auto     automation.State
 	rollout  rollout.State
-	inPlace  bool // see Rollout
-	confirms bool // see Manager.confirms
-	turns    bool // an instance may have a turn
+	inPlace  bool // see Rollout.InPlace
+	confirms bool // see Manager.usesBarrier
+	turns    bool // true if any instance may have a turn
 
-	successes map[string]success // by path of the job
-	doneJobs  []string           // the paths of those that importers get; replaced, never changed
-	hadJobs   bool               // doneJobs has ever had one
+	// successes records what each job has done, by the path of the job.
+	successes map[string]success
+	// doneJobs lists the paths of the finished jobs whose exports importers receive. The slice is replaced, never
+	// modified.
+	doneJobs []string
+	// hadJobs is true if doneJobs has ever had an entry.
+	hadJobs bool
 
-	askedByHost map[int32][]string // index of askedOf; nil until it is needed
+	askedByHost map[int32][]string // index for unansweredIDs; nil until it is needed
 	versions    *Versions          // cache; nil when out of date
 
-	statuses  []Status // valid for version shown
+	// statuses caches the result of Manager.Statuses. It is valid while statusesVersion equals version.
+	statuses  []Status
 	shown     uint64
 	instances []*model.Instance // cache; nil when out of date
 }
@@ -55,14 +70,14 @@ type app struct {
 // node is the state of one instance.
 type node struct {
 	path     string
-	decl     *model.Instance // its children are not used
-	drawn    []string        // random variables whose values the manager chose
-	parent   int32           // -1 for a root
-	host     int32           // index in hosts of its machine; for a machine, its own index
+	decl     *model.Instance // declaration of the instance; its children are not used
+	drawn    []string        // names of the random variables whose values the manager chose
+	parent   int32           // slot of the parent; -1 for a root
+	host     int32           // index in hosts of the machine of the instance; for a machine, its own index
 	depth    int32
 	machine  bool
-	dying    bool   // delete it when nothing of it is deployed
-	removing bool   // its agent was asked to remove it
+	dying    bool   // the instance is deleted as soon as nothing in its subtree is deployed
+	removing bool   // the agent was asked to remove the instance
 	removal  string // the id of the message that requested the removal, once it is sent
 	used     bool   // the slot holds an instance
 	children []int32
@@ -72,20 +87,26 @@ type node struct {
 	failure  *lifecycle.Failure
 	stateSeq uint64
 
-	outdated   string // see Status
-	restarting bool   // its agent has not answered a Restart
+	outdated   string // digest of the values in use if the model has other values; see Status.Outdated
+	restarting bool   // the agent has not finished answering a Restart
 	crashes    int32
-	version    message.InstanceVersion // what it runs; zero for the wanted one
-	wanted     message.InstanceVersion // cache of wantedVersion; zero when out of date
-	copyOf     string                  // the path of the root that Replicate copied
+	// version is the version that the instance runs. The zero value stands for the wanted version.
+	version message.InstanceVersion
+	// cachedWanted caches the result of wantedVersion. It is zero when out of date.
+	wanted message.InstanceVersion
+	// copyOf is the path of the root instance that Replicate copied.
+	copyOf string
 
-	needsRestart bool // as its agent has reported
-	regained     bool // it has an exporter of a prefix again, and has not confirmed its update; not stored
-	turn         *turn
+	// needsRestart is true if the agent has reported that the instance needs a restart.
+	needsRestart bool
+	// regainedImport is true if the instance has an exporter for a prefix again, but has not confirmed its update yet.
+	// It is not stored.
+	regained bool
+	turn     *turn
 
-	surge  bool // see Status
-	pinned bool // it keeps the former version until its turn in the rollout
-	weight *int // see Status; never changed
+	surge  bool // see Status.Surge
+	pinned bool // the instance keeps the previous version until its turn in the rollout
+	weight *int // see Status.Weight; the value is replaced, never modified
 
 	readings automation.Readings
 	goal     lifecycle.State // the state that was requested last, to which a repair returns
@@ -93,47 +114,64 @@ type node struct {
 
 // host is the state of a machine.
 type host struct {
-	node      int32 // -1 when the machine was removed
+	node      int32 // slot of the machine instance; -1 when the machine was removed
 	machineID string
 	address   string
-	moved     time.Time // when it got that address
-	gen       int       // generation of the agent's exports; also +1 when the agent lost its journal
-	made      int       // generation of the machine, part of its key
-	revision  int
-	model     string // epoch of the agent process that got the model; "" when none has it
-	epoch     string // of the current agent process
-	dead      []string
-	missed    int     // heartbeats; not in the journal, see HeartbeatTimeout
-	choice    *choice // target settings while acquired; never changed
-	acquired  bool    // a creation was accepted (LC-81)
-	creating  bool    // the target is creating it
-	ready     bool    // the set-up of the target has ended, well or not
-	ending    bool    // the target was asked to terminate it
-	looking   bool    // after a restart, the target was asked whether it runs
-	unsure    bool    // the last messages to its agent may be lost
-	// its exports were withdrawn because it was unreachable; they are published again when its agent returns
+	moved     time.Time // time at which the machine got its address
+	// exportGen is the generation of the exports of the agent. It also increases when the agent loses its journal.
+	gen int
+	// machineGen is the generation of the machine, which is part of its key.
+	made int
+	// revision of the model of the agent
+	revision int
+	// modelEpoch is the epoch of the agent process that received the model, or "" when no process has the model.
+	model string
+	epoch string // epoch of the current agent process
+	// epochs of previous agent processes, whose messages are ignored
+	dead []string
+	// missedHeartbeats is not stored in the journal; see HeartbeatTimeout.
+	missed int
+
+	// target holds the target settings while the machine is acquired. The value is replaced, never modified.
+	choice   *choice
+	acquired bool // the creation of the machine was accepted (LC-81)
+	creating bool // the target is creating the machine
+	ready    bool // the target has finished the setup, successfully or not
+	ending   bool // the target was asked to terminate the machine
+	looking  bool // after a restart, the target was asked whether the machine runs
+	unsure   bool // the last messages to the agent may have been lost
+
+	// exportsWithdrawn is true if the exports were withdrawn because the machine was unreachable. They are published
+	// again when its agent returns.
 	withdrawn bool
-	losses    int // how often that happened; reset after one hour with heartbeats
-	// waiting messages from this order on are for the next machine, which is created once this one is gone; 0 for none
+	// withdrawalCount counts these withdrawals. It is reset after one hour with heartbeats.
+	losses int
+	// nextMachineOrder is the order of the first queued message that is meant for the next machine, which is created
+	// once this machine is gone. It is 0 if no next machine was requested.
 	renewed uint64
-	// needsSetup is set from its request until its set-up has succeeded. Heartbeats do not start it meanwhile.
-	needsSetup       bool
-	before           lifecycle.State
-	corr             string // the id of the Do that it executes
-	running          time.Time
+	// needsSetup is true from the request for the machine until its setup has succeeded. Heartbeats do not start the
+	// machine in the meantime.
+	needsSetup bool
+
+	// state of the machine before its undeployment began
+	before lifecycle.State
+	corr   string // id of the Do that is being executed on the machine
+	// time at which the machine last became DEPLOYED_STARTED
+	running time.Time
+	// messages that were not sent to the agent yet
 	waiting          []waiting
-	drain            *drain // what the first waiting message, or the termination, waits for
-	protocol         int    // of its agent
-	hasPreviousModel bool   // its agent gets the former model of the rollout
-	reporting        bool   // its agent has not reported all instances since a takeover
-	ahead            bool   // its agent had instances that the model lacked then
-	pace             pace   // of its undeployment
-	spoken           int32  // the node of the last message of its agent
+	drain            *drain // what the first queued message or the termination waits for
+	protocol         int    // protocol version of the agent
+	hasPreviousModel bool   // the agent gets the previous model of the rollout
+	reporting        bool   // the agent has not reported all instances since a takeover
+	ahead            bool   // at the takeover, the agent had instances that the model lacked
+	pace             pace   // how the machine is being undeployed
+	spoken           int32  // slot of the instance that the agent reported last
 	replays          replays
 	jobs             jobsSent
 }
 
-// choice holds the settings of a machine's target, copied when the machine was requested.
+// targetSettings holds the settings of the target of a machine. They are copied when the machine is requested.
 type choice struct {
 	target, handler string
 	properties      map[string]string
@@ -170,7 +208,9 @@ func (a *app) clone() *app {
 	c.asked = maps.Clone(a.asked)
 	c.descents = slices.Clone(a.descents)
 	c.successes = maps.Clone(a.successes)
-	c.auto, c.rollout, c.versions = a.auto.Clone(), a.rollout.Clone(), nil
+	c.auto = a.auto.Clone()
+	c.rollout = a.rollout.Clone()
+	c.versions = nil
 
 	c.hosts = slices.Clone(a.hosts)
 	c.askedByHost = nil
@@ -182,8 +222,8 @@ func (a *app) clone() *app {
 	return &c
 }
 
-// of finds an instance that an agent sent a message about. It tries the instance of the previous message first
-// because that is usually the same.
+// findReported returns the slot of an instance that an agent has reported. It tries the instance of the previous
+// message first, because consecutive messages are usually about the same instance.
 func (a *app) of(k int32, path string) (int32, bool) {
 	h := &a.hosts[k]
 	if n := &a.nodes[h.spoken]; n.used && n.path == path {
@@ -198,10 +238,10 @@ func (a *app) of(k int32, path string) (int32, bool) {
 	return i, ok
 }
 
-// hostOf returns the machine of an instance; for a machine, itself.
+// hostOf returns the host of the machine that an instance is on. For a machine, it returns its own host.
 func (a *app) hostOf(i int32) *host { return &a.hosts[a.nodes[i].host] }
 
-// root returns the root instance above an instance, or the instance itself.
+// rootOf returns the root instance above an instance, or the instance itself if it is a root.
 func (a *app) root(i int32) int32 {
 	for a.nodes[i].parent >= 0 {
 		i = a.nodes[i].parent
@@ -209,7 +249,7 @@ func (a *app) root(i int32) int32 {
 	return i
 }
 
-// graft adds a validated tree of declarations below a parent. It returns the new instances, parents first.
+// addSubtree adds a validated tree of declarations below a parent. It returns the new instances, parents first.
 func (a *app) graft(parent int32, decl *model.Instance, now time.Time) []int32 {
 	a.instances = nil
 
@@ -225,8 +265,8 @@ func (a *app) graft(parent int32, decl *model.Instance, now time.Time) []int32 {
 	return added
 }
 
-// plant adds a tree without linking it to its parent. It appends the new instances to added, parents first, and
-// returns the top.
+// addNodes adds a tree without linking it to its parent. It appends the new instances to added, parents first, and
+// returns the slot of the top instance.
 func (a *app) plant(added *[]int32, parent int32, decl *model.Instance, now time.Time) int32 {
 	i := a.slot()
 	n := node{decl: decl, parent: parent, used: true, since: now, path: "/" + decl.Name}
@@ -237,7 +277,7 @@ func (a *app) plant(added *[]int32, parent int32, decl *model.Instance, now time
 		n.path = p.path + n.path
 		n.depth = p.depth + 1
 		n.host = p.host
-		if a.auto.Dead(a.nodes[a.hosts[p.host].node].path) { // only a repair can start it
+		if a.auto.Dead(a.nodes[a.hosts[p.host].node].path) { // only a repair can start the instance
 			n.goal = p.goal
 		}
 	}
@@ -260,6 +300,7 @@ func (a *app) plant(added *[]int32, parent int32, decl *model.Instance, now time
 	return i
 }
 
+// allocateSlot returns an unused slot. It reuses a free slot if there is one.
 func (a *app) slot() int32 {
 	if n := len(a.free); n > 0 {
 		i := a.free[n-1]
@@ -270,7 +311,7 @@ func (a *app) slot() int32 {
 	return int32(len(a.nodes) - 1)
 }
 
-// prune removes a subtree.
+// removeSubtree removes an instance and its descendants, and frees their slots.
 func (a *app) prune(i int32) {
 	a.loseDatabases(a.nodes[i].path, true)
 	a.instances = nil
@@ -287,7 +328,8 @@ func (a *app) prune(i int32) {
 	for _, d := range a.below(i) {
 		if a.nodes[d].machine {
 			h := &a.hosts[a.nodes[d].host]
-			// importers ignore this generation of the path now, so the next machine there needs a higher one (MS-60)
+			// Importers now ignore this generation of the path, so the next machine at the path needs a higher
+			// generation (MS-60).
 			a.gens = max(a.gens, h.gen)
 			*h = host{node: -1}
 		}
@@ -298,7 +340,7 @@ func (a *app) prune(i int32) {
 	}
 }
 
-// below returns an instance with its descendants, breadth first.
+// subtreeOf returns an instance with its descendants, breadth first.
 func (a *app) below(i int32) []int32 {
 	list := append(make([]int32, 0, 1+len(a.nodes[i].children)), i)
 	for k := 0; k < len(list); k++ {
@@ -307,7 +349,7 @@ func (a *app) below(i int32) []int32 {
 	return list
 }
 
-// scope returns a machine with the instances that its agent manages, breadth first.
+// agentScope returns a machine with the instances that its agent manages, breadth first.
 func (a *app) scope(h int32) []int32 {
 	list := []int32{a.hosts[h].node}
 	for k := 0; k < len(list); k++ {
@@ -321,7 +363,8 @@ func (a *app) scope(h int32) []int32 {
 	return list
 }
 
-// from returns the instances where a bulk operation starts: the one at path, or every root.
+// operationRoots returns the instances at which a bulk operation starts: the instance at path, or every root if path is
+// empty. It reports false if there is no instance at path.
 func (a *app) from(path string) ([]int32, bool) {
 	if path == "" {
 		return a.roots, true
@@ -330,7 +373,7 @@ func (a *app) from(path string) ([]int32, bool) {
 	return []int32{i}, ok
 }
 
-// breadth returns some instances with their descendants, breadth first.
+// withDescendants returns the given instances followed by their descendants, breadth first.
 func (a *app) breadth(from []int32) []int32 {
 	list := slices.Clone(from)
 	for k := 0; k < len(list); k++ {
@@ -339,20 +382,24 @@ func (a *app) breadth(from []int32) []int32 {
 	return list
 }
 
-// deepestFirst sorts instances by depth, the deepest first. The sort is stable.
+// sortDeepestFirst sorts instances in place by depth, deepest first, and returns the list. The sort is stable.
 func (a *app) deepestFirst(list []int32) []int32 {
 	slices.SortStableFunc(list, func(x, y int32) int { return int(a.nodes[y].depth) - int(a.nodes[x].depth) })
 	return list
 }
 
-// tree returns the declaration of an instance with its descendants. For an agent it leaves out the parts that other
-// agents manage, and the states that the instances file gives. It also leaves out what the agent was asked to remove,
-// because the model would bring that back with its old values. Unchanged declarations are shared, not copied.
+// declarationTree returns the declaration of an instance with its descendants. Unchanged declarations are shared, not
+// copied.
+//
+// With forAgent, it leaves out the parts that other agents manage, and the states from the instances file. It also
+// leaves out the instances that the agent was asked to remove, because the model would bring them back with their old
+// values.
 func (a *app) tree(i int32, forAgent bool) *model.Instance {
 	n := &a.nodes[i]
 	var children []*model.Instance
 	for _, c := range n.children {
-		if !forAgent || (!a.nodes[c].machine && !a.nodes[c].removing) {
+		isManaged := !a.nodes[c].machine && !a.nodes[c].removing
+		if !forAgent || isManaged {
 			children = append(children, a.tree(c, forAgent))
 		}
 	}
@@ -373,7 +420,7 @@ func (a *app) tree(i int32, forAgent bool) *model.Instance {
 	return &d
 }
 
-// addressOf returns the address of the nearest machine that has one, from an instance upwards (D-12).
+// addressOf returns the address of the nearest machine that has an address, searching upwards from an instance (D-12).
 func (a *app) addressOf(i int32) string {
 	for ; i >= 0; i = a.nodes[i].parent {
 		if n := &a.nodes[i]; n.machine && a.hosts[n.host].address != "" {
@@ -383,13 +430,16 @@ func (a *app) addressOf(i int32) string {
 	return ""
 }
 
-// prefixes returns the prefixes that an instance exports, sorted. outside reports whether it also exports to other
-// applications.
+// exportedPrefixes returns the sorted prefixes that an instance exports. isExternal reports whether the instance also
+// exports to other applications.
 func (a *app) prefixes(i int32) (list []string, outside bool) {
 	for _, v := range a.graph.Exports(a.graph.Component(a.nodes[i].decl.Component)) {
-		if p, _, dotted := strings.Cut(v.Name, "."); dotted && (len(list) == 0 || list[len(list)-1] != p) {
+		p, _, dotted := strings.Cut(v.Name, ".")
+		isRepeated := len(list) > 0 && list[len(list)-1] == p
+		if dotted && !isRepeated {
 			list = append(list, p)
 		}
+
 		outside = outside ||
 			slices.ContainsFunc(a.descriptor.Exports, func(e model.Export) bool { return e.Variable == v.Name })
 	}
@@ -397,7 +447,8 @@ func (a *app) prefixes(i int32) (list []string, outside bool) {
 	return list, outside && a.descriptor.ExportsPrefix != ""
 }
 
-// forgetAsked drops the requests that the agent of a machine will never answer. It returns the drains that waited.
+// dropUnanswered drops the requests that the agent of a machine will never answer. It returns the drains that were
+// waiting for the answers.
 func (a *app) forgetAsked(k int32) (waiters []waiter) {
 	maps.DeleteFunc(a.asked, func(_ string, r asked) bool {
 		if r.host == k && r.waiter != (waiter{}) {
@@ -413,7 +464,7 @@ func (a *app) forgetAsked(k int32) (waiters []waiter) {
 	return waiters
 }
 
-// pending returns the paths with requests that are not answered yet.
+// pendingPaths returns the paths of the instances with requests that are queued or not answered yet.
 func (a *app) pending() map[string]bool {
 	paths := map[string]bool{}
 	for _, r := range a.asked {

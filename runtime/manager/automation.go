@@ -25,7 +25,8 @@ const (
 	CheckFile = automation.CheckFile
 )
 
-// engine connects the automation of an application to the manager, for one call.
+// automationEngine returns an engine that connects the automation of an application to the manager. It is valid for one
+// call.
 func (m *Manager) engine(a *app) *automation.Engine {
 	w := &world{m, a}
 	s := &m.settings
@@ -59,7 +60,7 @@ func (m *Manager) Automation(name string) Automation {
 	return m.engine(a).View()
 }
 
-// automate executes an operation on rules, commands or jobs.
+// applyAutomationOp executes an operation on rules, commands or jobs.
 func (m *Manager) automate(a *app, op Op) (err error) {
 	x := m.engine(a)
 	switch op := op.(type) {
@@ -87,9 +88,9 @@ func (m *Manager) automate(a *app, op Op) (err error) {
 	return nil
 }
 
-// react lets rules and commands react to what this step did. Each rule runs at most once in a step.
+// notifyAutomation lets rules and commands react to the effects of this step. Each rule runs at most once in a step.
 func (m *Manager) react() {
-	for i := 1; i < len(m.out); i++ { // it adds effects itself
+	for i := 1; i < len(m.out); i++ { // the reactions append further effects
 		switch e := m.out[i].(type) {
 		case Changed:
 			if a := m.apps[e.App]; a != nil && len(a.auto.Scripts()) > 0 {
@@ -117,7 +118,7 @@ func (m *Manager) react() {
 			if a := m.apps[e.App]; a != nil {
 				m.engine(a).Reconsider("")
 			}
-			m.rewake = m.rewake || e.Kind == Born // its jobs run also if nothing is deployed
+			m.rewake = m.rewake || e.Kind == Born // scheduled jobs run even if nothing is deployed
 
 		case Probed:
 			if a := m.apps[e.App]; a != nil {
@@ -132,14 +133,15 @@ func (m *Manager) react() {
 	}
 }
 
-// expirePushes runs at the end of a stored step. The next event of a rule would be too late: it may be a failure.
+// expirePushes forgets the finished pushes that no longer hold any rule. It runs at the end of each stored step.
+// Waiting for the next event of a rule would be too late, because that event may be a failure.
 func (m *Manager) expirePushes() {
 	for _, a := range m.appsWith(func(a *app) bool { return a.auto.PushEnded() }) {
 		m.engine(a).ExpirePush()
 	}
 }
 
-// reactTimer continues what waited for a time.
+// handleReactTimer continues the rules and commands that were waiting for a point in time.
 func (m *Manager) reactTimer() {
 	m.woken = time.Time{}
 	for _, name := range m.names() {
@@ -147,21 +149,21 @@ func (m *Manager) reactTimer() {
 	}
 }
 
-// restoreCommands continues the commands that the end of the previous process interrupted.
+// restoreCommands continues the commands that were interrupted when the previous process exited.
 func (m *Manager) restoreCommands() {
 	m.woken = time.Time{}
 	m.rewake = true
 
 	for _, name := range m.names() {
 		a := m.apps[name]
-		if !a.rollout.Active() && a.auto.EndPush(m.now) { // nobody would release the rules
+		if !a.rollout.Active() && a.auto.EndPush(m.now) { // no rollout would release the rules
 			m.touch(a)
 		}
 		m.engine(a).Resume()
 	}
 }
 
-// setLimits sets the limits, which are part of the view of each application.
+// setLimits sets the limits and marks every application as changed, because the limits are part of its view.
 func (m *Manager) setLimits(limits SetLimits) {
 	if m.limits == limits {
 		return
@@ -174,11 +176,13 @@ func (m *Manager) setLimits(limits SetLimits) {
 	}
 }
 
-// wake sets the timer for what the rules and commands of all applications wait for.
+// setReactTimer sets the timer to the earliest time that the rules and commands of any application are waiting for.
 func (m *Manager) wake() {
 	var next time.Time
 	for _, a := range m.apps { // the order does not matter
-		if at := m.engine(a).NextWake(); !at.IsZero() && (next.IsZero() || at.Before(next)) {
+		at := m.engine(a).NextWake()
+		isEarliest := next.IsZero() || at.Before(next)
+		if !at.IsZero() && isEarliest {
 			next = at
 		}
 	}

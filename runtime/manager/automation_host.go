@@ -11,7 +11,8 @@ import (
 	"github.com/roboconf/workbench/runtime/manager/automation"
 )
 
-// world implements automation.Host and automation.Rollout.
+// automationHost gives the automation of an application access to the manager. It implements automation.Host and
+// automation.Rollout, which document the methods.
 type world struct {
 	m *Manager
 	a *app
@@ -58,7 +59,7 @@ func (w world) Operate(id string, op Op) []error {
 
 	w.m.corr = id
 
-	alone, ok := op.(StartAlone) // users cannot ask for it
+	alone, ok := op.(StartAlone) // users cannot request this operation
 	if !ok {
 		return w.m.operate(Do{ID: id, App: w.a.name, Op: op})
 	}
@@ -104,7 +105,7 @@ func (w world) MachinesOfRules() (count int) {
 	return count
 }
 
-// instanceTree implements automation.Tree.
+// instanceTree implements automation.Tree, which documents the methods.
 type instanceTree struct{ a *app }
 
 func (t instanceTree) Find(path string) (int32, bool) {
@@ -173,15 +174,19 @@ func (t instanceTree) Started(component string) iter.Seq2[int32, automation.Star
 	return func(yield func(int32, automation.Started) bool) {
 		for i := range t.a.nodes {
 			n := &t.a.nodes[i]
-			if n.state != lifecycle.DeployedStarted || (component != "" && n.decl.Component != component) {
+			if n.state != lifecycle.DeployedStarted {
+				continue
+			}
+			if component != "" && n.decl.Component != component {
 				continue
 			}
 
-			if !yield(int32(i), automation.Started{
+			started := automation.Started{
 				Component: n.decl.Component,
 				Since:     n.since,
 				Readings:  &n.readings,
-			}) {
+			}
+			if !yield(int32(i), started) {
 				return
 			}
 		}

@@ -5,7 +5,8 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// coder encodes or decodes the values of the manager.
+// coder encodes or decodes the values of the manager. Each of its methods works in both directions. The order in which
+// a method visits the fields is the stored format.
 type coder struct {
 	*codec.Coder
 	inSteps bool // the steps of a rollout are being coded
@@ -17,10 +18,10 @@ func decoder(data []byte, format int) *coder {
 	return &coder{Coder: &codec.Coder{Data: data, Reading: true, Format: format}}
 }
 
-// wire encodes whole messages.
+// wireCodec encodes whole messages.
 var wire = message.Codec{MaxBytes: message.HardMaxBytes}
 
-// envelope codes a message in its wire format.
+// codeEnvelope encodes or decodes a message in its wire format.
 func (c *coder) envelope(e **message.Envelope) {
 	var data []byte
 	if !c.Reading {
@@ -44,10 +45,10 @@ func (c *coder) envelope(e **message.Envelope) {
 	}
 }
 
-// bodyID is a placeholder id for messages that have none yet.
+// placeholderID is the id under which messages that have no id yet are stored.
 const bodyID = "00000000-0000-8000-8000-000000000000"
 
-// body codes a message that was not sent yet.
+// codeBody encodes or decodes a message that was not sent yet.
 func (c *coder) body(b *message.Body) {
 	e := &message.Envelope{
 		ID:     bodyID,

@@ -10,7 +10,7 @@ func (c *coder) limits(l *SetLimits) {
 	codec.Number(c.Coder, &l.Machines)
 }
 
-// operationOnRules codes the operations on commands and rules.
+// codeAutomationOp encodes or decodes the fields of the operations on commands and rules.
 func (c *coder) operationOnRules(p *Op) {
 	switch op := (*p).(type) {
 	case SetScripts:

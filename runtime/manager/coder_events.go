@@ -10,14 +10,14 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// eventFormat is the current format version of events. Older ones can be decoded.
+// eventFormat is the current format version of events. Older versions can still be decoded.
 const eventFormat = journalFormat
 
-// DigestFormat is the format of the events in digests of plans and releases. It stays, so that stored digests still
-// match.
+// DigestFormat is the format of the events in digests of plans and releases. It never changes, so that stored digests
+// still match.
 const DigestFormat = 9
 
-// The kinds of events. These numbers are in stored journals: add new ones, never change one.
+// The kinds of events. Stored journals contain these numbers, so add new kinds at the end and never change a number.
 const (
 	kindDelivered = iota + 1
 	kindWoken
@@ -39,7 +39,8 @@ const (
 // EncodeEvent encodes an event of the manager for the journal.
 func EncodeEvent(ev fsm.Event) ([]byte, error) { return EncodeEventAs(ev, eventFormat) }
 
-// EncodeEventAs is EncodeEvent for the program of an earlier format. What that format lacks is left out.
+// EncodeEventAs encodes an event in the given format, for an earlier version of the program. Fields that the format
+// lacks are left out.
 func EncodeEventAs(ev fsm.Event, format uint64) ([]byte, error) {
 	c := encoder(int(format))
 	c.Uint(&format)
@@ -57,7 +58,8 @@ func DecodeEvent(data []byte) (fsm.Event, error) {
 	c := decoder(data, 0)
 	var format uint64
 	c.Uint(&format)
-	if c.Err == nil && (format == 0 || format > eventFormat) {
+	isUnknown := format == 0 || format > eventFormat
+	if c.Err == nil && isUnknown {
 		return nil, fmt.Errorf("read an event: format %d is unknown, %d is the latest that this version knows",
 			format, eventFormat)
 	}
@@ -77,7 +79,7 @@ func DecodeEvent(data []byte) (fsm.Event, error) {
 	return ev, nil
 }
 
-// emptyEvent returns an empty event of a kind; nil for an unknown kind.
+// emptyEvent returns an empty event of the given kind, or nil if the kind is unknown.
 func emptyEvent(kind uint64) fsm.Event {
 	switch kind {
 	case kindDelivered:
@@ -115,7 +117,7 @@ func emptyEvent(kind uint64) fsm.Event {
 	return nil
 }
 
-// kindOf returns the kind of an event; 0 when it is no event of the manager.
+// eventKind returns the kind of an event, or 0 if it is not an event of the manager.
 func kindOf(ev fsm.Event) uint64 {
 	for kind := uint64(kindDelivered); ; kind++ {
 		switch e := emptyEvent(kind); {
@@ -127,6 +129,7 @@ func kindOf(ev fsm.Event) uint64 {
 	}
 }
 
+// codeEvent encodes or decodes the kind of an event, followed by its fields.
 func (c *coder) event(p *fsm.Event) {
 	kind := uint64(0)
 	if !c.Reading {
@@ -146,6 +149,7 @@ func (c *coder) event(p *fsm.Event) {
 	case fsm.Woken:
 		c.Text(&ev.Timer)
 		*p = ev
+	// it has no fields
 	case fsm.Connected:
 	case fsm.Lost:
 		c.Text(&ev.Reason)
@@ -164,7 +168,7 @@ func (c *coder) event(p *fsm.Event) {
 	}
 }
 
-// ownEvent codes the events that this package defines.
+// codeManagerEvent encodes or decodes the fields of the events that this package defines.
 func (c *coder) ownEvent(p *fsm.Event, kind uint64) {
 	switch ev := (*p).(type) {
 	case MachineCreated:
@@ -221,6 +225,8 @@ func (c *coder) ownEvent(p *fsm.Event, kind uint64) {
 	}
 }
 
+// codeMachineRef encodes or decodes the application and the path of a machine, followed by a number such as its
+// generation.
 func (c *coder) about(app, path *string, n *int) {
 	c.Text(app)
 	c.Text(path)
@@ -237,6 +243,7 @@ func (c *coder) chunk(p **message.BlobChunk) {
 	})
 }
 
+// codeDestination encodes or decodes the recipient of a message.
 func (c *coder) to(t *message.Target) {
 	codec.Small(c.Coder, &t.Kind, int(message.ToExporters)+1)
 	c.Flags(&t.External)

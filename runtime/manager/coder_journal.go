@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// journalFormat is the current format version of journals. Older ones can be decoded.
+// journalFormat is the current format version of journals. Older versions can still be decoded.
 const journalFormat = 17
 
 // ErrNewer reports that a later version of the program wrote the data (MG-52).
@@ -55,7 +55,8 @@ func DecodeJournal(data []byte) (*Journal, error) {
 	c := decoder(data, 0)
 	var format uint64
 	c.Uint(&format)
-	if c.Err == nil && (format == 0 || format > journalFormat) {
+	isUnknown := format == 0 || format > journalFormat
+	if c.Err == nil && isUnknown {
 		return nil, fmt.Errorf("read the journal: %w: format %d is unknown, %d is the latest that this version "+
 			"knows; use the version that wrote it", ErrNewer, format, journalFormat)
 	}
@@ -76,7 +77,7 @@ func DecodeJournal(data []byte) (*Journal, error) {
 
 	for _, s := range sections {
 		if j.kept.apps[s.app] != nil || j.kept.damageOf(s.app) >= 0 {
-			continue // the first one of a name counts (MG-53)
+			continue // only the first section with a name counts (MG-53)
 		}
 
 		a, err := s.read(j.kept.queued)
@@ -95,7 +96,7 @@ func DecodeJournal(data []byte) (*Journal, error) {
 // others.
 type section struct {
 	app    string
-	format int // of data; a damaged section keeps the format in which it was written
+	format int // format of data; a damaged section keeps the format in which it was written
 	sum    uint32
 	data   []byte
 }
@@ -117,6 +118,8 @@ func (c *coder) sections(l *[]section) {
 	})
 }
 
+// decodeApp decodes and validates the application in a section. lastOrder is the highest order that a queued message
+// may have.
 func (s section) read(queued uint64) (*app, error) {
 	if sum(s.data) != s.sum {
 		return nil, errors.New("the checksum of its data is wrong")
@@ -137,7 +140,7 @@ func (s section) read(queued uint64) (*app, error) {
 	return a, a.sound(queued)
 }
 
-// memory codes everything but the applications.
+// codeState encodes or decodes the persistent state, except for the applications.
 func (c *coder) memory(m *memory) {
 	c.settings(&m.settings)
 	c.Flags(&m.online)
@@ -178,7 +181,7 @@ func (c *coder) memory(m *memory) {
 	}
 }
 
-// targets codes templates, targets, hints and associations, sorted.
+// codeTargets encodes or decodes templates, targets, associations and hints, in sorted order.
 func (c *coder) targets(m *memory) {
 	ids := slices.SortedFunc(maps.Keys(m.templates), func(x, y TemplateID) int {
 		return owner{template: x}.compare(owner{template: y})
@@ -240,7 +243,7 @@ func (c *coder) machine(x *Machine) {
 	c.Text(&x.MachineID)
 }
 
-// app codes an application. Slots keep their numbers, because a replay refers to them.
+// codeApp encodes or decodes an application. Slots keep their numbers, because replayed steps refer to them.
 func (c *coder) app(a *app) {
 	c.Text(&a.name)
 	c.template(&a.template)
@@ -412,7 +415,7 @@ func (c *coder) host(h *host) {
 	})
 }
 
-// message codes a message to an agent. Plain requests, which are frequent, take only a few bytes.
+// codeMessage encodes or decodes a message to an agent. Plain requests, which are frequent, take only a few bytes.
 func (c *coder) message(b *message.Body) {
 	r, isRequest := (*b).(*message.InstanceRequest)
 	plain := isRequest && len(r.Files) == 0 && !r.DryRun && r.Timeout == 0 && !r.KeepExports
@@ -431,8 +434,8 @@ func (c *coder) message(b *message.Body) {
 	c.state(&r.Status)
 }
 
-// sound checks the consistency of a decoded application, so that later code can rely on it. It also rebuilds the
-// fields that are derived from others.
+// validate checks the consistency of a decoded application, so that later code can rely on it. It also rebuilds the
+// derived fields.
 func (a *app) sound(queued uint64) error {
 	if a.graph == nil {
 		return errors.New("it has no graph")
@@ -478,8 +481,10 @@ func (a *app) sound(queued uint64) error {
 	return a.soundRest(queued)
 }
 
+// validateNode checks that an instance fits its parent, its component and its machine. It appends the children of the
+// instance to todo.
 func (a *app) soundNode(i int32, todo *[]int32) error {
-	if i < 0 || int(i) >= len(a.nodes) || !a.nodes[i].used {
+	if !a.isUsedSlot(i) {
 		return fmt.Errorf("instance number %d does not exist", i)
 	}
 
@@ -489,7 +494,9 @@ func (a *app) soundNode(i int32, todo *[]int32) error {
 	above := ""
 	depth := int32(0)
 	host := int32(-1)
-	if p := n.parent; p >= 0 && int(p) < len(a.nodes) && slices.Contains(a.nodes[p].children, i) {
+	p := n.parent
+	hasParent := p >= 0 && int(p) < len(a.nodes) && slices.Contains(a.nodes[p].children, i)
+	if hasParent {
 		above = a.nodes[p].path
 		depth = a.nodes[p].depth + 1
 		host = a.nodes[p].host
@@ -497,13 +504,18 @@ func (a *app) soundNode(i int32, todo *[]int32) error {
 		return fmt.Errorf("the parent of %s is missing", n.path)
 	}
 
+	hostExists := n.host >= 0 && int(n.host) < len(a.hosts)
+	hostMatches := n.host == host
+	if n.machine {
+		hostMatches = hostExists && a.hosts[n.host].node == i
+	}
+
 	switch {
 	case c == nil || a.graph.IsMachine(c) != n.machine:
 		return fmt.Errorf("the component of %s is missing, or has another type", n.path)
 	case n.path != above+"/"+n.decl.Name || n.depth != depth:
 		return fmt.Errorf("%s has a path that differs from its position", n.path)
-	case n.host < 0 || int(n.host) >= len(a.hosts) ||
-		(!n.machine && n.host != host) || (n.machine && a.hosts[n.host].node != i):
+	case !hostExists || !hostMatches:
 		return fmt.Errorf("the machine of %s is missing", n.path)
 	}
 
@@ -511,6 +523,12 @@ func (a *app) soundNode(i int32, todo *[]int32) error {
 	return nil
 }
 
+// isUsedSlot reports whether i is a valid slot that holds an instance.
+func (a *app) isUsedSlot(i int32) bool {
+	return i >= 0 && int(i) < len(a.nodes) && a.nodes[i].used
+}
+
+// validateReferences checks the free slots, the machines with their queues, the unanswered requests and the rollout.
 func (a *app) soundRest(queued uint64) error {
 	for _, i := range a.free {
 		if i < 0 || int(i) >= len(a.nodes) || a.nodes[i].used {
@@ -526,19 +544,21 @@ func (a *app) soundRest(queued uint64) error {
 	for k := range a.hosts {
 		h := &a.hosts[k]
 		i := h.node
-		if i != -1 && (i < 0 || int(i) >= len(a.nodes) || !a.nodes[i].used ||
-			!a.nodes[i].machine || a.nodes[i].host != int32(k)) {
+		hasInstance := a.isUsedSlot(i) && a.nodes[i].machine && a.nodes[i].host == int32(k)
+		if i != -1 && !hasInstance {
 			return fmt.Errorf("machine number %d has no instance", k)
 		}
 
-		if i == -1 && (len(h.waiting) > 0 || h.machineID != "") {
+		hasState := len(h.waiting) > 0 || h.machineID != ""
+		if i == -1 && hasState {
 			return fmt.Errorf("machine number %d has no instance, but has state", k)
 		}
 
 		h.spoken = max(i, 0)
 
 		for at, w := range h.waiting {
-			if w.order == 0 || w.order > queued || (at > 0 && w.order <= h.waiting[at-1].order) {
+			isOutOfOrder := at > 0 && w.order <= h.waiting[at-1].order
+			if w.order == 0 || w.order > queued || isOutOfOrder {
 				return errors.New("the waiting messages are not in order")
 			}
 		}
@@ -553,6 +573,7 @@ func (a *app) soundRest(queued uint64) error {
 		switch r.body.(type) {
 		case *message.InstanceRequest, *message.InstanceRemove, *message.InstanceDrain, *message.InstanceWeight,
 			*message.ProbeQuery, *message.FilesFetch, *message.InstanceRestart:
+			// These are the messages that need an answer.
 		default:
 			return errors.New("an open request has the wrong type")
 		}

@@ -10,7 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// graph codes the declared types without their positions in files. Derived data is computed again.
+// codeGraph encodes or decodes the declared types of a graph, without their positions in files. Derived data is
+// computed again after decoding.
 func (c *coder) graph(g **model.Graph) {
 	there := *g != nil
 	c.Flags(&there)
@@ -80,11 +81,14 @@ func (c *coder) policy(p *model.Policy) {
 		c.Text(&p.EarlyFor)
 	}
 
-	if c.Format >= 16 || (c.Format == DigestFormat && p.Variables != "") { // digests without variables stay
+	// Digests include the variables only if there are any, so that digests without variables do not change.
+	isInDigest := c.Format == DigestFormat && p.Variables != ""
+	if c.Format >= 16 || isInDigest {
 		c.Text((*string)(&p.Variables))
 	}
 }
 
+// hasDuplicateNames reports whether two of the components and facets have the same name.
 func twice(components []*model.Component, facets []*model.Facet) bool {
 	names := map[string]bool{}
 	for _, t := range components {
@@ -134,7 +138,7 @@ func (c *coder) variables(l *[]model.Variable) {
 	})
 }
 
-// declaration codes an instance without its children.
+// codeDeclaration encodes or decodes an instance without its children.
 func (c *coder) declaration(i *model.Instance) {
 	c.Text(&i.Name)
 	c.Word(&i.Component)
@@ -143,7 +147,7 @@ func (c *coder) declaration(i *model.Instance) {
 	codec.Table(c.Coder, &i.Data, c.Text)
 	c.Word(&i.State)
 
-	if c.Format >= 5 { // plans recognize copies by it
+	if c.Format >= 5 { // plans recognize replicas by the count
 		codec.Number(c.Coder, &i.Count)
 	}
 }
@@ -155,7 +159,7 @@ func (c *coder) overrides(l *[]model.Override) {
 	})
 }
 
-// deepest limits the depth of nested instances when decoding.
+// maxInstanceDepth limits the depth of nested instances when decoding.
 const deepest = 10_000
 
 func (c *coder) tree(i **model.Instance) { c.branch(i, 0) }
@@ -211,7 +215,7 @@ func (c *coder) application(p **model.Application) {
 	})
 }
 
-// files codes references to files, without their content.
+// codeFiles encodes or decodes references to files, without their content.
 func (c *coder) files(l *[]message.File) {
 	codec.List(c.Coder, l, func(f *message.File) {
 		c.Text(&f.Name)

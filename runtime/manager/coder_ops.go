@@ -7,7 +7,8 @@ import (
 	"github.com/roboconf/workbench/runtime/manager/codec"
 )
 
-// emptyOps returns the operations by their number in stored journals, from 1 on. Add new ones at the end.
+// emptyOps returns an empty value of each operation. The position in the list, counted from 1, is the number of the
+// operation in stored journals, so add new operations at the end.
 func emptyOps() []Op {
 	return []Op{
 		Create{},
@@ -62,6 +63,8 @@ func emptyOps() []Op {
 	}
 }
 
+// codeOperation encodes or decodes the number of an operation, followed by its fields. The operations are spread over a
+// chain of functions, each of which passes the operations that it does not know to the next function.
 func (c *coder) operation(p *Op) {
 	ops := emptyOps()
 	kind := uint64(0)
@@ -122,6 +125,7 @@ func (c *coder) operation(p *Op) {
 	}
 }
 
+// codeModelOp encodes or decodes the fields of the operations that change an application.
 func (c *coder) operationOnModel(p *Op) {
 	switch op := (*p).(type) {
 	case Remove:
@@ -172,6 +176,7 @@ func (c *coder) operationOnModel(p *Op) {
 	}
 }
 
+// codeTargetOp encodes or decodes the fields of the operations on templates and targets.
 func (c *coder) operationOnTargets(p *Op) {
 	switch op := (*p).(type) {
 	case LoadTemplate:
@@ -219,6 +224,7 @@ func (c *coder) operationOnTargets(p *Op) {
 	}
 }
 
+// codeAgentOp encodes or decodes the fields of the operations on agents and their machines.
 func (c *coder) operationOnAgents(p *Op) {
 	switch op := (*p).(type) {
 	case Recheck:

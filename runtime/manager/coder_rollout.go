@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// operationOnRollouts codes the operations that formats 6 and 7 added.
+// codeRolloutOp encodes or decodes the fields of the operations that formats 6 and 7 added.
 func (c *coder) operationOnRollouts(p *Op) {
 	switch op := (*p).(type) {
 	case Rollout:
@@ -187,15 +187,22 @@ func (c *coder) version(v *message.InstanceVersion) {
 	}
 }
 
-// soundRollout checks that the rollout and the drains of a decoded application refer to what exists.
+// validateRollout checks that the rollout and the drains of a decoded application refer only to things that exist.
 func (a *app) soundRollout() error {
 	for k := range a.hosts {
 		h := &a.hosts[k]
-		if h.drain != nil && (h.node < 0 || (len(h.waiting) == 0 && a.nodes[h.node].state != lifecycle.Undeploying)) {
+		if h.drain == nil {
+			continue
+		}
+
+		hasReason := h.node >= 0 && (len(h.waiting) > 0 || a.nodes[h.node].state == lifecycle.Undeploying)
+		if !hasReason {
 			return fmt.Errorf("machine number %d is drained without a reason", k)
 		}
 	}
 
-	return a.rollout.Validate(slices.ContainsFunc(a.nodes, func(n node) bool { return n.pinned }) ||
-		slices.ContainsFunc(a.hosts, func(h host) bool { return h.hasPreviousModel }))
+	usesPrevious := slices.ContainsFunc(a.nodes, func(n node) bool { return n.pinned }) ||
+		slices.ContainsFunc(a.hosts, func(h host) bool { return h.hasPreviousModel })
+
+	return a.rollout.Validate(usesPrevious)
 }

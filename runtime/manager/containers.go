@@ -41,7 +41,7 @@ func containerSettings(properties map[string]string) map[string]string {
 	return settings
 }
 
-// sortedList returns a list with commas in a form that does not depend on its order or its blanks.
+// normalizeList returns a comma-separated list in a form that does not depend on its order or its whitespace.
 func sortedList(list string) string {
 	var items []string
 	for item := range strings.SplitSeq(list, ",") {
@@ -56,8 +56,8 @@ func sortedList(list string) string {
 	return strings.Join(items, ",")
 }
 
-// ChangedContainerSettings returns the keys, sorted, for which a container with some properties must be replaced to
-// get the wanted ones.
+// ChangedContainerSettings returns the sorted keys of the settings that differ between the current and the wanted
+// properties of a container. The container must be replaced to change these settings.
 func ChangedContainerSettings(has, wanted map[string]string) []string {
 	has = containerSettings(has)
 	wanted = containerSettings(wanted)
@@ -68,8 +68,8 @@ func ChangedContainerSettings(has, wanted map[string]string) []string {
 	return slices.DeleteFunc(sortedKeys(both), func(key string) bool { return has[key] == wanted[key] })
 }
 
-// OutdatedContainers returns the paths of the machines that were requested with other container settings than their
-// targets and their data have now.
+// OutdatedContainers returns the paths of the machines whose container settings have changed since the machines were
+// requested. The current settings come from the target and the data of each machine.
 func (m *Manager) OutdatedContainers(name string) []string {
 	a := m.apps[name]
 	if a == nil {
@@ -80,7 +80,8 @@ func (m *Manager) OutdatedContainers(name string) []string {
 	for _, i := range a.roots {
 		n := &a.nodes[i]
 		requested := a.hostOf(i).choice
-		if requested == nil || n.surge || n.dying || m.targets[requested.target] == nil {
+		isLeaving := n.surge || n.dying
+		if isLeaving || requested == nil || m.targets[requested.target] == nil {
 			continue
 		}
 

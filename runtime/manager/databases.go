@@ -10,23 +10,25 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// database is an instance that keeps what a job has done (LC-179).
+// database is an instance that keeps the result of a job (LC-179).
 type database struct {
 	path    string
-	prefix  string // that the job imports from it; "" for the parent of the job
-	values  string // see DataOf
+	prefix  string // prefix that the job imports from the instance; "" for the parent of the job
+	values  string // identifies the data; see DataOf
 	binding bool
-	durable bool // its data outlast its machine
+	durable bool // the data outlasts the machine of the instance
 	lost    bool
 }
 
-// databasesOf returns the exporters that a job needs. If some are durable, the others are taken for caches. A script
-// without any works on its parent.
+// databasesOf returns the exporters that a job needs. If some of them are durable, the others are assumed to be caches
+// and are left out. A script job without any exporter works on its parent.
 func (a *app) databasesOf(job int32) (list []database) {
 	n := &a.nodes[job]
 	for _, need := range bind.Needs(a.graph, a.graph.Component(n.decl.Component)) {
 		for i := range int32(len(a.nodes)) {
-			if e := &a.nodes[i]; e.used && !need.Optional && !a.isJob(i) && a.gives(i, need.Prefix, job) {
+			e := &a.nodes[i]
+			isCandidate := e.used && !need.Optional && !a.isJob(i)
+			if isCandidate && a.gives(i, need.Prefix, job) {
 				binding := model.Consumers(a.graph, e.decl) != nil
 				list = append(list, database{
 					path:    e.path,
@@ -49,14 +51,14 @@ func (a *app) databasesOf(job int32) (list []database) {
 	return list
 }
 
-// PlacesOfData are the variables by which the packages of the catalogue say where data are.
+// PlacesOfData lists the variables with which the packages of the catalogue say where data is stored.
 var PlacesOfData = []string{"folder", "database", "vhost"}
 
-// dataPrefix tells a result of DataOf from the digest of all values, which older stores have in its place.
+// dataPrefix distinguishes a result of DataOf from the digest of all values, which older stores have in its place.
 const dataPrefix = "data:"
 
-// DataOf returns a text that differs if a binding may name other data. Its account does not count. If it says where
-// on its server the data are, only that does.
+// DataOf returns a digest that changes whenever a binding may refer to different data. The account of the binding is
+// ignored. If the binding says where on its server the data is stored, only that location counts.
 func DataOf(g *model.Graph, path string, find model.Finder) string {
 	var places, others []model.Variable
 	for _, v := range model.ResolvedExports(g, path, find(path), "", find) {
@@ -80,7 +82,8 @@ func DataOf(g *model.Graph, path string, find model.Finder) string {
 	return dataPrefix + message.Values{Own: places}.Digest()
 }
 
-// ownValues returns DataOf an instance; "" while its values are not those of the model.
+// dataDigest returns the result of DataOf for an instance. It returns "" unless the instance is started with the values
+// of the model.
 func (a *app) ownValues(i int32) string {
 	if n := &a.nodes[i]; n.state == lifecycle.DeployedStarted && n.outdated == "" {
 		return DataOf(a.graph, n.path, a.find)
@@ -88,7 +91,8 @@ func (a *app) ownValues(i int32) string {
 	return ""
 }
 
-// withPresentBindings marks the bindings as lost that name other data, because these may be empty.
+// withCurrentBindings returns s with the current data of its bindings. It marks a binding as lost if the binding now
+// refers to different data, because that data may be empty.
 func (a *app) withPresentBindings(s success) success {
 	for k, d := range s.databases {
 		i, there := a.paths[d.path]
@@ -106,7 +110,7 @@ func (a *app) withPresentBindings(s success) success {
 	return s
 }
 
-// gives reports whether the model lets an importer get a prefix from an instance.
+// canExportTo reports whether the model lets importer get a prefix from instance i.
 func (a *app) gives(i int32, prefix string, importer int32) bool {
 	from := &a.nodes[i]
 	to := &a.nodes[importer]
@@ -115,28 +119,36 @@ func (a *app) gives(i int32, prefix string, importer int32) bool {
 		a.graph.Admits(consumers, to.decl.Component) && model.Reaches(consumers, from.path, to.path)
 }
 
-// durable reports whether an instance stands for a service elsewhere, or has a machine with a volume.
+// isDurable reports whether an instance stands for an external service, or is on a machine with a volume.
 func (a *app) durable(i int32) bool {
 	hasVolume := func(properties map[string]string) bool {
 		properties = model.WithDockerNames(properties)
 		return slices.ContainsFunc(sortedKeys(properties), func(key string) bool {
-			return properties[key] != "" &&
-				(key == model.DockerVolumes || strings.HasPrefix(key, model.DockerMountPrefix) ||
-					strings.HasSuffix(key, ".use-block-storage"))
+			isVolumeKey := key == model.DockerVolumes || strings.HasPrefix(key, model.DockerMountPrefix) ||
+				strings.HasSuffix(key, ".use-block-storage")
+			return isVolumeKey && properties[key] != ""
 		})
 	}
 
 	h := a.hostOf(i)
-	return model.IsStandIn(a.nodes[i].decl) || hasVolume(a.nodes[h.node].decl.Data) ||
-		(h.choice != nil && hasVolume(h.choice.properties))
+	if model.IsStandIn(a.nodes[i].decl) || hasVolume(a.nodes[h.node].decl.Data) {
+		return true
+	}
+
+	return h.choice != nil && hasVolume(h.choice.properties)
 }
 
-// hasDatabases reports whether a job still has one of its databases, and one for each of their prefixes that it
-// imports.
+// hasDatabases reports whether the databases of a success are still available to a job. At least one database must
+// remain, and there must be one for each of their prefixes that the job still imports.
 func (a *app) hasDatabases(job int32, s success) bool {
 	var kept []string
 	for _, d := range s.databases {
-		if i, there := a.paths[d.path]; there && !d.lost && (d.prefix == "" || a.gives(i, d.prefix, job)) {
+		i, there := a.paths[d.path]
+		if !there || d.lost {
+			continue
+		}
+
+		if d.prefix == "" || a.gives(i, d.prefix, job) {
 			kept = append(kept, d.prefix)
 		}
 	}
@@ -153,8 +165,9 @@ func (a *app) hasDatabases(job int32, s success) bool {
 	return kept != nil && !slices.ContainsFunc(a.graph.Imports(a.graph.Component(a.nodes[job].decl.Component)), lacks)
 }
 
-// loseDatabases records that the instances at a path and below it are removed, or have lost their disk. Importers
-// wait for a job that is gone together with its database, because a user may delete the volume meanwhile.
+// markDatabasesLost records that the instance at path top and its descendants are being removed, or have lost their
+// disk. Importers wait for a job that is gone together with its database, because a user may delete the volume in the
+// meantime.
 func (a *app) loseDatabases(top string, removed bool) {
 	gone := func(path string) bool {
 		i, there := a.paths[path]
@@ -166,12 +179,15 @@ func (a *app) loseDatabases(top string, removed bool) {
 		s.databases = slices.Clone(s.databases)
 		s.diskLost = s.diskLost || model.Within(path, top)
 		for k, d := range s.databases {
-			if model.Within(d.path, top) && (removed || !d.durable) {
+			losesData := removed || !d.durable
+			if losesData && model.Within(d.path, top) {
 				s.databases[k].lost = true
 				s.runs = nil
 			}
 
-			if decl := a.find(d.path); !removed && gone(path) && gone(d.path) && decl != nil && !model.IsStandIn(decl) {
+			decl := a.find(d.path)
+			isGoneWithJob := !removed && gone(path) && gone(d.path)
+			if isGoneWithJob && decl != nil && !model.IsStandIn(decl) {
 				s.withheld = true
 			}
 		}
@@ -180,7 +196,8 @@ func (a *app) loseDatabases(top string, removed bool) {
 	}
 }
 
-// loseVolumes ends the successes on the databases of a machine. Each counts as a binding, so that rerun waits for it.
+// markVolumesLost marks the databases on a machine as lost in all successes. Each of them then counts as a binding, so
+// that rerunJob waits for it.
 func (m *Manager) loseVolumes(a *app, machine string) {
 	for _, path := range sortedKeys(a.successes) {
 		s := a.successes[path]
@@ -199,16 +216,19 @@ func (m *Manager) loseVolumes(a *app, machine string) {
 	m.touch(a)
 }
 
-// rerun stops and starts a job whose binding comes back empty. The job waits for that, and its importers for the job.
+// rerunJob stops and starts a job whose binding comes back empty. The job then waits for the binding, and the importers
+// of the job wait for the job.
 func (m *Manager) rerun(a *app, job int32, s success) {
 	n := &a.nodes[job]
 
 	returns := func(d database) bool {
 		i, there := a.paths[d.path]
-		return there && d.lost && d.binding && a.nodes[i].shouldRun() && a.reachable(a.nodes[i].host)
+		isLostBinding := there && d.lost && d.binding
+		return isLostBinding && a.nodes[i].shouldRun() && a.reachable(a.nodes[i].host)
 	}
-	if n.state != lifecycle.DeployedStarted || !n.shouldRun() || len(n.children) > 0 || !a.reachable(n.host) ||
-		!slices.ContainsFunc(s.databases, returns) || a.isPending(job) {
+	isStarted := n.state == lifecycle.DeployedStarted && n.shouldRun()
+	canRestart := isStarted && len(n.children) == 0 && a.reachable(n.host)
+	if !canRestart || !slices.ContainsFunc(s.databases, returns) || a.isPending(job) {
 		return
 	}
 

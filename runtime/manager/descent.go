@@ -10,30 +10,31 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// descent is an ordered stop or undeployment of several instances. Instances that import come before those that they
-// import from. Its slices are never changed in place.
+// orderedStop stops or undeploys several instances in waves. Importers go down before the instances that they import
+// from. Its slices are never modified in place.
 type descent struct {
 	corr   string
 	wanted lifecycle.State // DeployedStopped or NotDeployed
 	pace   pace
-	asked  []string   // paths that were requested; the next wave waits for them
-	waves  [][]string // paths that are still to be requested
-	until  time.Time  // when the next wave is requested even if these did not stop
+	asked  []string   // paths of the current wave, which the next wave waits for
+	waves  [][]string // paths of the waves that were not requested yet
+	until  time.Time  // time at which the next wave is requested even if the current wave has not stopped
 }
 
-// pace is what precedes the end of an instance.
+// stopMode says what happens before an instance is stopped or a machine is terminated.
 type pace uint8
 
 const (
-	abrupt  pace = iota // nothing: a machine is terminated at once
-	ordered             // the software of a machine is stopped
-	drained             // before that, the importers drop the exports
+	abrupt  pace = iota // nothing; a machine is terminated immediately
+	ordered             // the software of a machine is stopped first
+	drained             // the importers drop the exports before the software is stopped
 )
 
-// waveLimit is how long to wait for the instances of a wave to stop.
+// waveTimeout is how long the manager waits for the instances of a wave to stop.
 const waveLimit = time.Minute
 
-// descend requests a state of instances in order. Errors do not stop the rest.
+// beginOrderedStop requests a state for the given instances, wave by wave. An error for one instance does not affect
+// the others.
 func (m *Manager) descend(a *app, tops []int32, wanted lifecycle.State, how pace) []error {
 	d := descent{corr: m.corr, wanted: wanted, pace: how}
 	for _, wave := range a.waves(tops) {
@@ -56,7 +57,7 @@ func (m *Manager) descend(a *app, tops []int32, wanted lifecycle.State, how pace
 	return errs
 }
 
-// nextWave requests the state of the next group of instances.
+// requestNextWave requests the wanted state for the next wave of instances.
 func (m *Manager) nextWave(a *app, d *descent) (errs []error) {
 	if len(d.waves) == 0 {
 		return nil
@@ -69,6 +70,7 @@ func (m *Manager) nextWave(a *app, d *descent) (errs []error) {
 	for _, path := range d.asked {
 		i, ok := a.paths[path]
 		switch {
+		// the instance was removed
 		case !ok:
 		case !a.nodes[i].machine:
 			m.sendWanted(a, i, d.wanted, d.pace)
@@ -82,7 +84,7 @@ func (m *Manager) nextWave(a *app, d *descent) (errs []error) {
 	return errs
 }
 
-// continueDescents requests the next wave of each descent whose last wave is down or exceeded its time.
+// continueOrderedStops requests the next wave of each ordered stop whose current wave is down or has timed out.
 func (m *Manager) continueDescents(a *app) {
 	if len(a.descents) == 0 {
 		return
@@ -90,7 +92,8 @@ func (m *Manager) continueDescents(a *app) {
 
 	var left []descent
 	for _, d := range a.descents {
-		if len(d.waves) > 0 && (a.down(&d) || !m.now.Before(d.until)) {
+		isNextWaveDue := len(d.waves) > 0 && (a.down(&d) || !m.now.Before(d.until))
+		if isNextWaveDue {
 			before := m.corr
 			m.corr = d.corr
 			for _, err := range m.nextWave(a, &d) {
@@ -109,7 +112,7 @@ func (m *Manager) continueDescents(a *app) {
 	m.setDescentTimer()
 }
 
-// setDescentTimer sets the timer for the descent that reaches its time limit first.
+// setOrderedStopTimer sets the timer to the earliest deadline of all ordered stops.
 func (m *Manager) setDescentTimer() {
 	var first time.Time
 	for _, name := range m.names() {
@@ -125,7 +128,7 @@ func (m *Manager) setDescentTimer() {
 	}
 }
 
-// down reports whether all instances of the last wave are down. It does not wait for unreachable agents.
+// isWaveDown reports whether all instances of the current wave are down. It does not wait for unreachable agents.
 func (a *app) down(d *descent) bool {
 	return !slices.ContainsFunc(d.asked, func(path string) bool {
 		i, ok := a.paths[path]
@@ -133,7 +136,7 @@ func (a *app) down(d *descent) bool {
 	})
 }
 
-// goingDown reports whether to wait for an instance that was asked to go down.
+// isGoingDown reports whether the manager should still wait for an instance that was asked to stop or undeploy.
 func (a *app) goingDown(i int32, wanted lifecycle.State) bool {
 	n := &a.nodes[i]
 	switch {
@@ -143,14 +146,15 @@ func (a *app) goingDown(i int32, wanted lifecycle.State) bool {
 		return n.state == lifecycle.Undeploying
 	case a.nodes[a.hostOf(i).node].state != lifecycle.DeployedStarted:
 		return false
-	case wanted == lifecycle.NotDeployed && (n.failure == nil || n.failure.Operation != lifecycle.Undeploy.String()):
+	case wanted == lifecycle.NotDeployed && !failedAt(n.failure, lifecycle.Undeploy):
 		return true
 	}
 
 	return n.state == lifecycle.DeployedStarted || n.state.Transitive()
 }
 
-// dropFromDescents removes an instance from the waves of all descents, because another state is requested now.
+// dropFromOrderedStops removes an instance from the waves of all ordered stops, because another state is now requested
+// for it.
 func (a *app) dropFromDescents(path string) {
 	for k, d := range a.descents {
 		if !slices.ContainsFunc(d.waves, func(wave []string) bool { return slices.Contains(wave, path) }) {
@@ -167,16 +171,17 @@ func (a *app) dropFromDescents(path string) {
 	}
 }
 
-// waves groups instances that go down together. An instance comes in a later group than those that may import from it
-// or from its descendants. Instances that import from each other in a cycle are in one group. It uses the declared
-// imports, not the actual ones, because the journal does not contain these.
+// stopWaves groups instances into waves that go down together. An instance is in a later wave than the instances that
+// may import from it or from its descendants. Instances that import from each other in a cycle are in the same wave.
+// The declared imports are used, because the journal does not contain the actual imports.
 func (a *app) waves(tops []int32) [][]int32 {
 	rank := make(map[int32]int, len(tops))
 	for k, i := range tops {
 		rank[i] = k
 	}
 
-	s := sorter{uses: make([][]int, len(tops))} // the tops, then a node for each prefix
+	// The graph has a vertex for each of the tops, followed by a vertex for each prefix.
+	s := sorter{uses: make([][]int, len(tops))}
 	prefixes := map[string]int{}
 	node := func(prefix string) int {
 		k, known := prefixes[prefix]
@@ -214,17 +219,19 @@ func (a *app) waves(tops []int32) [][]int32 {
 	return slices.DeleteFunc(waves, func(wave []int32) bool { return len(wave) == 0 })
 }
 
-// sorter finds the strongly connected components of a graph with Tarjan's algorithm.
+// sccFinder finds the strongly connected components of a graph with Tarjan's algorithm.
 type sorter struct {
+	// edges by vertex
 	uses       [][]int
-	index, low []int // from 1 on, in the order of visits
-	group      []int // from 1 on; 0 while unknown
+	index, low []int // numbered from 1, in the order of the visits
+	group      []int // component of each vertex, numbered from 1; 0 while unknown
 	stack      []int
 	visits     int
 	groups     int
 }
 
-// levels returns for each of the first nodes the length of the longest chain of nodes that use it.
+// computeLevels returns a level for each of the first count vertices. The level is the length of the longest chain of
+// such vertices that use the vertex.
 func (s *sorter) levels(first int) []int {
 	n := len(s.uses)
 	s.index = make([]int, n)
@@ -243,7 +250,7 @@ func (s *sorter) levels(first int) []int {
 	}
 
 	level := make([]int, s.groups+1)
-	for g := s.groups; g > 0; g-- { // groups are numbered from those that use no other group
+	for g := s.groups; g > 0; g-- { // the groups that use no other group have the lowest numbers
 		for _, k := range members[g] {
 			step := 0
 			if k < first {
@@ -266,10 +273,10 @@ func (s *sorter) levels(first int) []int {
 	return list
 }
 
+// visit searches the graph depth first from vertex k, and assigns a group to each component that it completes.
 func (s *sorter) visit(k int) {
 	s.visits++
 	s.index[k] = s.visits
-
 	s.low[k] = s.visits
 	s.stack = append(s.stack, k)
 	for _, other := range s.uses[k] {

@@ -13,35 +13,40 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// A requested stop first withdraws the exports, and waits until the importers have applied that. The manager waits, not
-// the agent, because importer and exporter may share one (LC-130). Meanwhile the stop and all later messages for that
-// machine stay in its queue, so their order is kept.
+// A requested stop first withdraws the exports, and then waits until the importers have applied the withdrawal. The
+// manager waits rather than the agent, because importer and exporter may share an agent (LC-130). In the meantime, the
+// stop and all later messages for that machine stay in its queue, so that their order is kept.
 
 // drain is the wait before the stop of an instance, or before the termination of a machine. It is immutable.
 type drain struct {
 	path   string
 	phase  drainPhase
-	checks []check   // the open messages of this phase
-	until  time.Time // the end of the wait for them
+	checks []check   // unanswered messages of this phase
+	until  time.Time // time at which the manager stops waiting for the answers
 }
 
+// drainPhase is the step that a drain has reached.
 type drainPhase uint8
 
 const (
 	withdrawing drainPhase = iota // the agent withdraws the exports
-	updating                      // the importers drop them
+	updating                      // the importers drop the exports
 	stopping                      // machines only: the software stops
-	overdue                       // that takes longer than waveLimit, but a stop recipe runs
+	overdue                       // stopping takes longer than waveTimeout, but a stop recipe is running
 )
 
-// How long the termination of a machine waits for its software.
+// These timeouts limit how long the termination of a machine waits for its software.
 const (
-	stopSilence = 5 * time.Second // until the target is asked whether the machine exists, if no recipe runs
+	// stopSilenceTimeout is the time after which the target is asked whether the machine exists, if no recipe is
+	// running.
+	stopSilence = 5 * time.Second
+	// maxStopWait limits the wait for a stop recipe that is running.
 	longestStop = 5 * time.Minute
-	longestJob  = time.Hour // the silence of its agent is no longer noticed
+	// maxJobWait limits the wait for a running job, because the manager no longer notices if its agent is silent.
+	longestJob = time.Hour
 )
 
-// waiter identifies the machine whose drain waits for an answer. The zero value is none.
+// drainWaiter identifies the machine whose drain waits for an answer. The zero value means that no drain waits.
 type waiter struct {
 	app  string
 	host int32
@@ -53,16 +58,18 @@ type appNode struct {
 	node int32
 }
 
-// importers returns the started instances outside of a subtree that declare an import of what the started instances in
-// it export. It does not use the actual imports, because the journal does not contain them. Instances on unreachable
-// machines are left out.
+// importersOf returns the started instances outside a subtree that declare an import of something that the started
+// instances in the subtree export. It does not use the actual imports, because the journal does not contain them.
+// Instances on unreachable machines are left out.
 func (m *Manager) importers(a *app, top int32) (list []appNode) {
 	var offers []offer
 	outside := false
 	for _, i := range a.below(top) {
 		n := &a.nodes[i]
 		exports := a.mayExport(i) || (m.settings.since(formatLookahead) && a.aboutToStart(i))
-		if (exports && a.graph.Policy(n.decl.Component).Drain != model.NoDrain) || (i == top && n.machine) {
+		needsDrain := exports && a.graph.Policy(n.decl.Component).Drain != model.NoDrain
+		isTopMachine := i == top && n.machine
+		if needsDrain || isTopMachine {
 			o, external := a.offerOf(i)
 			offers = append(offers, o)
 			outside = outside || external
@@ -87,7 +94,8 @@ func (m *Manager) importers(a *app, top int32) (list []appNode) {
 	return list
 }
 
-// offer is what an instance exports to its own application, and for which types (MOD-117).
+// exportOffer holds the prefixes that an instance exports to its own application, and the types that may import them
+// (MOD-117).
 type offer struct{ prefixes, consumers []string }
 
 // offerOf returns the offer of an instance, and whether it exports to other applications too.
@@ -97,14 +105,15 @@ func (a *app) offerOf(i int32) (o offer, outside bool) {
 	return o, outside && o.consumers == nil
 }
 
-// offered reports whether one of some offers satisfies an import of a component.
+// isOffered reports whether any of the offers satisfies an import of a component.
 func (a *app) offered(offers []offer, component string, imp model.Import) bool {
 	return !imp.External && slices.ContainsFunc(offers, func(o offer) bool {
 		return slices.Contains(o.prefixes, imp.Prefix) && a.graph.Admits(o.consumers, component)
 	})
 }
 
-// mayExport reports whether an instance has published its exports, or may have before its agent gets the next message.
+// mayExport reports whether an instance has published its exports, or may publish them before its agent gets the next
+// message.
 func (a *app) mayExport(i int32) bool {
 	if running(a.nodes[i].state) {
 		return true
@@ -113,15 +122,15 @@ func (a *app) mayExport(i int32) bool {
 	return open && state == lifecycle.DeployedStarted
 }
 
-// appendImporters appends the started instances with a matching import, except those at a path or below it.
-// One that is stopping may still use its imports.
+// appendImporters appends the started instances that have a matching import, except for the instance at path except and
+// its descendants. It includes instances that are stopping, because they may still use their imports.
 func (m *Manager) appendImporters(
 	list []appNode, a *app, matches func(string, model.Import) bool, except string,
 ) []appNode {
 	var components []string
 	graphs := []*model.Graph{a.graph}
 
-	// old instances keep their imports
+	// Instances of the previous version keep their imports.
 	if previous := a.rollout.Previous().Graph; previous != nil && previous != a.graph {
 		graphs = append(graphs, previous)
 	}
@@ -141,10 +150,14 @@ func (m *Manager) appendImporters(
 
 	for i := range a.nodes {
 		n := &a.nodes[i]
-		uses := n.state == lifecycle.DeployedStarted ||
-			(n.state == lifecycle.Stopping && m.settings.since(formatBarriers))
-		if n.used && uses && slices.Contains(components, n.decl.Component) &&
-			a.reachable(n.host) && (except == "" || !model.Within(n.path, except)) {
+		isStopping := n.state == lifecycle.Stopping && m.settings.since(formatBarriers)
+		usesImports := n.state == lifecycle.DeployedStarted || isStopping
+		isImporter := n.used && usesImports && slices.Contains(components, n.decl.Component)
+		if !isImporter || !a.reachable(n.host) {
+			continue
+		}
+
+		if except == "" || !model.Within(n.path, except) {
 			list = append(list, appNode{a, int32(i)})
 		}
 	}
@@ -152,12 +165,13 @@ func (m *Manager) appendImporters(
 	return list
 }
 
-// reachable reports whether a machine has an agent that is not known to be silent.
+// isReachable reports whether a machine has an agent that is not known to be silent.
 func (a *app) reachable(k int32) bool {
 	return a.hosts[k].model != "" && a.nodes[a.hosts[k].node].state == lifecycle.DeployedStarted
 }
 
-// askAhead sends a message of the manager's own, ahead of those that wait. No client hears of its result.
+// sendInternal sends a request on behalf of the manager itself, ahead of the queued messages. No client is told the
+// result. The returned check refers to the answer.
 func (m *Manager) askAhead(a *app, k int32, body message.Body, corr string, by waiter) check {
 	m.queued++
 	m.dirty = true
@@ -169,7 +183,7 @@ func (m *Manager) askAhead(a *app, k int32, body message.Body, corr string, by w
 	return check{App: a.name, ID: id, Path: w.about()}
 }
 
-// unansweredOf returns the paths of the checks that are open, or wait for a restart.
+// unansweredPaths returns the paths of the checks that are not answered yet, or whose instance waits for a restart.
 func (m *Manager) unansweredOf(checks []check) (paths []string) {
 	for _, c := range checks {
 		if m.unanswered(c) || m.restarts([]check{c}) {
@@ -179,7 +193,8 @@ func (m *Manager) unansweredOf(checks []check) (paths []string) {
 	return paths
 }
 
-// failedUpdate describes an importer that could not apply the last change of its imports; "" for none.
+// describeFailedUpdate describes an importer that could not apply the last change of its imports. It returns "" if
+// there is no such importer.
 func (m *Manager) failedUpdate(checks []check) i18n.Text {
 	for _, c := range checks {
 		a := m.apps[c.App]
@@ -188,6 +203,7 @@ func (m *Manager) failedUpdate(checks []check) i18n.Text {
 		}
 
 		switch i, ok := a.paths[c.Path]; {
+		// only started importers count
 		case !ok || a.nodes[i].state != lifecycle.DeployedStarted:
 		case failedAt(a.nodes[i].failure, lifecycle.Update):
 			return i18n.Textf("%s: %s", c.Path, a.nodes[i].failure.Words())
@@ -199,12 +215,13 @@ func (m *Manager) failedUpdate(checks []check) i18n.Text {
 	return ""
 }
 
+// isFailureOf reports whether f is a failure of the given operation. f may be nil.
 func failedAt(f *lifecycle.Failure, op lifecycle.Operation) bool {
 	return f != nil && f.Operation == op.String()
 }
 
-// beginDrain withdraws the exports that the first waiting request of a machine would end. It reports whether that
-// request has to wait.
+// beginDrain withdraws the exports of the instance that the first queued request of a machine would stop. It reports
+// whether that request has to wait.
 func (m *Manager) beginDrain(a *app, k int32, w waiting) bool {
 	i, ok := a.paths[w.path]
 	if !ok || a.hosts[k].protocol == 0 || len(m.importers(a, i)) == 0 {
@@ -216,14 +233,15 @@ func (m *Manager) beginDrain(a *app, k int32, w waiting) bool {
 	return true
 }
 
-// retire withdraws the exports of a machine that is being undeployed. If its agent answers, the termination waits until
-// the importers have dropped them and the software has stopped (LC-82).
+// drainMachine withdraws the exports of a machine that is being undeployed. If its agent answers, the termination waits
+// until the importers have dropped the exports and the software has stopped (LC-82).
 func (m *Manager) retire(a *app, k int32) {
 	h := &a.hosts[k]
-	m.setDrain(a, k, nil) // the waiting requests are dropped with the machine
+	m.setDrain(a, k, nil) // the queued requests are dropped with the machine
 	m.withdrawExports(a, k)
 
-	if h.pace == abrupt || !m.settings.since(formatDrains) || h.before != lifecycle.DeployedStarted || h.model == "" {
+	hasAgent := h.before == lifecycle.DeployedStarted && h.model != ""
+	if h.pace == abrupt || !m.settings.since(formatDrains) || !hasAgent {
 		return
 	}
 
@@ -241,7 +259,8 @@ func (m *Manager) retire(a *app, k int32) {
 	m.setDrain(a, k, d)
 }
 
-// stopSoftware requests the stop of all that runs on a machine, the deepest first. It returns nil if nothing runs.
+// stopSoftware requests the stop of every instance that runs on a machine, deepest first. It returns the drain that
+// waits for these stops, or nil if nothing runs.
 func (m *Manager) stopSoftware(a *app, k int32, hadImporters bool) *drain {
 	h := &a.hosts[k]
 	d := &drain{path: a.nodes[h.node].path, phase: stopping, until: m.now.Add(waveLimit)}
@@ -256,7 +275,7 @@ func (m *Manager) stopSoftware(a *app, k int32, hadImporters bool) *drain {
 	m.cancelStarts(a, k)
 
 	for _, i := range list {
-		if hadImporters && h.protocol > 0 && a.nodes[i].parent == h.node { // then its open connections may end
+		if hadImporters && h.protocol > 0 && a.nodes[i].parent == h.node { // lets its open connections finish
 			m.askAhead(a, k, &message.InstanceDrain{Path: a.nodes[i].path}, h.corr, waiter{})
 		}
 	}
@@ -269,7 +288,7 @@ func (m *Manager) stopSoftware(a *app, k int32, hadImporters bool) *drain {
 	return d
 }
 
-// drainLimit returns the longest timeout.drain in a subtree.
+// drainTimeout returns the longest timeout.drain in a subtree.
 func (a *app) drainLimit(top int32) (limit time.Duration) {
 	for _, i := range a.below(top) {
 		if n := &a.nodes[i]; !n.machine {
@@ -282,7 +301,7 @@ func (a *app) drainLimit(top int32) (limit time.Duration) {
 	return cmp.Or(limit, model.DefaultDrain)
 }
 
-// setDrain replaces the drain of a machine, and keeps the timer.
+// setDrain replaces the drain of a machine, and updates the drain timer. A nil drain removes the current drain.
 func (m *Manager) setDrain(a *app, k int32, d *drain) {
 	h := &a.hosts[k]
 	switch {
@@ -308,6 +327,7 @@ func (m *Manager) setDrain(a *app, k int32, d *drain) {
 	}
 }
 
+// scheduleDrainTimer sets the drain timer to the given time, unless the timer fires earlier anyway.
 func (m *Manager) wakeDrain(at time.Time) {
 	if m.drainWake.IsZero() || at.Before(m.drainWake) {
 		m.drainWake = at
@@ -315,14 +335,15 @@ func (m *Manager) wakeDrain(at time.Time) {
 	}
 }
 
-// wakeWaiter continues the drain that waited for an answer.
+// resumeWaiter continues the drain that was waiting for an answer.
 func (m *Manager) wakeWaiter(w waiter) {
-	if a := m.apps[w.app]; a != nil && w.host >= 0 && int(w.host) < len(a.hosts) {
+	a := m.apps[w.app]
+	if a != nil && w.host >= 0 && int(w.host) < len(a.hosts) {
 		m.continueDrain(a, w.host)
 	}
 }
 
-// continueDrain begins the next phase if all messages of this one are answered.
+// continueDrain begins the next phase of a drain if all messages of the current phase are answered.
 func (m *Manager) continueDrain(a *app, k int32) {
 	d := a.hosts[k].drain
 	if d == nil || m.lastUnanswered(d.checks) != "" || m.drainAwaitsJob(a, k) {
@@ -332,7 +353,7 @@ func (m *Manager) continueDrain(a *app, k int32) {
 	if i, ok := a.paths[d.path]; ok && d.phase <= updating && m.settings.since(formatBarriers) {
 		checks, waits := m.awaitSubtree(a, i, nil)
 		d = &drain{path: d.path, phase: updating, checks: checks, until: d.until}
-		if m.restarts(checks) { // these have their own limits
+		if m.restarts(checks) { // the restarts have their own timeouts
 			d.until = m.now.Add(a.drainLimit(i))
 		}
 
@@ -356,7 +377,7 @@ func (m *Manager) continueDrain(a *app, k int32) {
 	m.endDrain(a, k, problem)
 }
 
-// drainAwaitsJob reports whether the drain of a rollout waits for a job that has begun after its step (LC-178).
+// drainAwaitsJob reports whether a drain of a rollout waits for a job that began after the step of the drain (LC-178).
 func (m *Manager) drainAwaitsJob(a *app, k int32) bool {
 	h := &a.hosts[k]
 
@@ -365,8 +386,9 @@ func (m *Manager) drainAwaitsJob(a *app, k int32) bool {
 	}
 
 	top, there := a.paths[h.drain.path]
-	ends := a.nodes[h.node].state == lifecycle.Undeploying && h.corr == a.rollout.Correlation()
-	if !there || (!ends && (len(h.waiting) == 0 || !a.drainsForRollout(k))) {
+	isUndeploying := a.nodes[h.node].state == lifecycle.Undeploying && h.corr == a.rollout.Correlation()
+	belongsToRollout := isUndeploying || (len(h.waiting) > 0 && a.drainsForRollout(k))
+	if !there || !belongsToRollout {
 		return false
 	}
 
@@ -374,11 +396,15 @@ func (m *Manager) drainAwaitsJob(a *app, k int32) bool {
 		return a.nodes[i].state == lifecycle.Starting && a.isJob(i) && m.now.Sub(a.nodes[i].since) < longestJob
 	}
 
-	return (ends && slices.ContainsFunc(a.below(top), runs)) ||
-		(h.drain.phase <= updating && m.rolling(a).AwaitsJob(top))
+	if isUndeploying && slices.ContainsFunc(a.below(top), runs) {
+		return true
+	}
+
+	return h.drain.phase <= updating && m.rolling(a).AwaitsJob(top)
 }
 
-// endDrain does what the drain of a machine held back. If there is a problem, a rollout pauses instead.
+// finishDrain executes the stop or the termination that the drain of a machine was holding back. If there is a problem,
+// a rollout pauses instead.
 func (m *Manager) endDrain(a *app, k int32, problem i18n.Text) {
 	h := &a.hosts[k]
 	d := h.drain
@@ -386,8 +412,9 @@ func (m *Manager) endDrain(a *app, k int32, problem i18n.Text) {
 	defer func() { m.corr = corr }()
 
 	switch {
+	// the termination continues below
 	case a.nodes[h.node].state == lifecycle.Undeploying:
-	case !a.reachable(k): // it is drained again when its agent is back
+	case !a.reachable(k): // the instance is drained again when its agent is back
 		m.undoDrain(a, k)
 		return
 	default:
@@ -411,14 +438,14 @@ func (m *Manager) endDrain(a *app, k int32, problem i18n.Text) {
 	m.advance(a, k)
 }
 
-// undoDrain ends a drain without its stop, and has the exports published again.
+// undoDrain cancels a drain without executing its stop, and asks the agent to publish the exports again.
 func (m *Manager) undoDrain(a *app, k int32) {
 	m.askAhead(a, k, &message.InstanceDrain{Path: a.hosts[k].drain.path, Undo: true}, "", waiter{})
 	m.setDrain(a, k, nil)
 	m.flush(a, k)
 }
 
-// undoesDrain reports whether a reachable agent has yet to answer undoDrain.
+// isUndoingDrain reports whether a reachable agent has yet to answer the request of undoDrain.
 func (a *app) undoesDrain() bool {
 	for _, r := range a.asked { // the result does not depend on the order
 		if d, ok := r.body.(*message.InstanceDrain); ok && d.Undo && a.reachable(r.host) {
@@ -428,7 +455,7 @@ func (a *app) undoesDrain() bool {
 	return false
 }
 
-// eachDrain calls f for the machines that have a drain.
+// forEachDrain calls f for each machine that has a drain.
 func (m *Manager) eachDrain(f func(a *app, k int32)) {
 	if m.drains == 0 {
 		return
@@ -443,7 +470,8 @@ func (m *Manager) eachDrain(f func(a *app, k int32)) {
 	}
 }
 
-// drainTimer ends the drains whose time is over. Without a broker, only machines do not wait longer.
+// handleDrainTimer finishes the drains that have timed out. While the broker is unreachable, it extends the drains
+// instead, except for the drains of machines that are being undeployed.
 func (m *Manager) drainTimer() {
 	m.drainWake = time.Time{}
 
@@ -451,6 +479,7 @@ func (m *Manager) drainTimer() {
 		d := a.hosts[k].drain
 		stops := func(i int32) bool { return a.nodes[i].state == lifecycle.Stopping }
 		working := d.phase == stopping && slices.ContainsFunc(a.scope(k), stops)
+
 		switch {
 		case m.now.Before(d.until):
 			m.wakeDrain(d.until)
@@ -476,7 +505,7 @@ func (m *Manager) drainTimer() {
 	})
 }
 
-// extendDrain gives a drain its whole time again, after a time in which no answer could arrive.
+// extendDrain restarts the timeout of a drain, after a period in which no answer could arrive.
 func (m *Manager) extendDrain(a *app, k int32) {
 	d := *a.hosts[k].drain
 	if i, ok := a.paths[d.path]; ok {
@@ -485,10 +514,11 @@ func (m *Manager) extendDrain(a *app, k int32) {
 	m.setDrain(a, k, &d)
 }
 
-// draining returns the importers that the stop of an instance waits for.
+// awaitedImporters returns the paths of the importers that the stop of an instance is waiting for.
 func (m *Manager) draining(a *app, i int32) []string {
 	d := a.hostOf(i).drain
-	if d == nil || d.phase != updating || !model.Within(a.nodes[i].path, d.path) || !running(a.nodes[i].state) {
+	isWaiting := d != nil && d.phase == updating
+	if !isWaiting || !model.Within(a.nodes[i].path, d.path) || !running(a.nodes[i].state) {
 		return nil
 	}
 	return m.unansweredOf(d.checks)

@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// create makes an application from a template (MG-20).
+// createApp creates an application from a template (MG-20).
 func (m *Manager) create(name string, op Create) []error {
 	t := op.Template
 	switch {
@@ -72,7 +72,7 @@ func (m *Manager) create(name string, op Create) []error {
 	return nil
 }
 
-// foreignPrefix returns an error if another template uses the external prefix of an application (MG-11).
+// checkExportsPrefix returns an error if another template uses the external prefix of an application (MG-11).
 func (m *Manager) foreignPrefix(a *app) error {
 	prefix := a.descriptor.ExportsPrefix
 	if prefix == "" {
@@ -89,7 +89,7 @@ func (m *Manager) foreignPrefix(a *app) error {
 	return m.prefixTaken(a.template, prefix)
 }
 
-// describe changes the description (MG-21).
+// setDescription changes the description of an application (MG-21).
 func (m *Manager) describe(a *app, text string) {
 	if a.descriptor.Description != text {
 		a.descriptor.Description = text
@@ -98,6 +98,7 @@ func (m *Manager) describe(a *app, text string) {
 	}
 }
 
+// prefixErrors wraps each error in place with a description of the operation that failed, and returns the list.
 func wrap(what i18n.Text, errs []error) []error {
 	for i, err := range errs {
 		errs[i] = i18n.Errorf("%s: %w", what, err)
@@ -105,7 +106,7 @@ func wrap(what i18n.Text, errs []error) []error {
 	return errs
 }
 
-// insert adds a tree and assigns its random ports.
+// insertSubtree adds a tree of instances and assigns their random ports. It adds nothing if there are not enough ports.
 func (m *Manager) insert(a *app, parent int32, decl *model.Instance) error {
 	added := a.graft(parent, decl, m.now)
 	if err := a.drawPorts(added, m.settings.forbidden); err != nil {
@@ -115,7 +116,8 @@ func (m *Manager) insert(a *app, parent int32, decl *model.Instance) error {
 	return nil
 }
 
-// misplacedRoots returns the errors of root instances and of everything below them (MOD-93 to MOD-96).
+// checkRoots returns the errors in the names and the placement of root instances and their descendants (MOD-93 to
+// MOD-96).
 func (a *app) misplacedRoots(roots []*model.Instance) []error {
 	var errs []error
 	names := map[string]bool{}
@@ -130,7 +132,8 @@ func (a *app) misplacedRoots(roots []*model.Instance) []error {
 	return errs
 }
 
-// misplaced returns the errors of a tree below an instance of component parent, or of a root when parent is "".
+// checkPlacement returns the errors in the names and the placement of a tree of instances. The tree is below the
+// instance at parentPath, whose component is parent. For a root, both are "".
 func (a *app) misplaced(parent, above string, i *model.Instance) []error {
 	path := above + "/" + i.Name
 	c := a.graph.Component(i.Component)
@@ -178,7 +181,7 @@ func orNothing(s string) i18n.Text {
 	return i18n.Raw(s)
 }
 
-// add inserts an instance (LC-70).
+// addInstance adds an instance with its descendants to an application (LC-70).
 func (m *Manager) add(a *app, op Add) []error {
 	if op.Instance == nil {
 		return []error{i18n.Errorf("add below %s: no instance was given", orRoot(op.Parent))}
@@ -204,7 +207,10 @@ func (m *Manager) add(a *app, op Add) []error {
 		return wrap(what, errs)
 	}
 
-	if parent >= 0 && (m.corr == a.rollout.Correlation() || m.rolling(a).LastPinned()[op.Instance.Component] == "") {
+	// The agent needs the current model, unless the instance joins a component that still has pinned instances.
+	isRolloutStep := m.corr == a.rollout.Correlation()
+	needsCurrentModel := parent >= 0 && (isRolloutStep || m.rolling(a).LastPinned()[op.Instance.Component] == "")
+	if needsCurrentModel {
 		m.endPreviousModel(a, a.nodes[parent].host)
 	}
 
@@ -233,7 +239,7 @@ func orRoot(path string) i18n.Text {
 	return i18n.Raw(path)
 }
 
-// announce reports a new subtree to users, and to its agent if that has a model already.
+// announceSubtree reports a new subtree to users, and to its agent if the agent already has a model.
 func (m *Manager) announce(a *app, top int32) {
 	m.touch(a)
 
@@ -251,18 +257,19 @@ func (m *Manager) announce(a *app, top int32) {
 	parent := a.nodes[n.parent].path
 	m.send(a, n.host, &message.InstanceAdd{Parent: parent, Node: a.tree(top, true), Revision: h.revision}, m.corr)
 
-	if h.ahead || h.reporting { // it may run already
+	if h.ahead || h.reporting { // the instance may already be running
 		m.send(a, n.host, &message.InstancesSend{}, "")
 	}
 }
 
-// touch records a change: it increments the version that clients see and marks the state to be saved.
+// markChanged records a change of an application. It increments the version that clients see, and marks the state to be
+// saved.
 func (m *Manager) touch(a *app) {
 	a.version++
 	m.dirty = true
 }
 
-// remove deletes an instance, at once or when nothing of it is deployed (LC-70).
+// removeInstance deletes an instance, either immediately or as soon as nothing in its subtree is deployed (LC-70).
 func (m *Manager) remove(a *app, op Remove) error {
 	i, ok := a.paths[op.Path]
 	if !ok {
@@ -283,6 +290,7 @@ func (m *Manager) remove(a *app, op Remove) error {
 	return nil
 }
 
+// findDeployed returns the first instance in a subtree that is not NOT_DEPLOYED, and whether there is such an instance.
 func (a *app) deployedBelow(i int32) (int32, bool) {
 	for _, d := range a.below(i) {
 		if a.nodes[d].state != lifecycle.NotDeployed {
@@ -292,8 +300,8 @@ func (a *app) deployedBelow(i int32) (int32, bool) {
 	return 0, false
 }
 
-// drop removes a subtree of which nothing is deployed. If its agent knows it, the removal waits for the agent's
-// confirmation.
+// beginRemoval removes a subtree in which nothing is deployed. If the agent knows the subtree, the removal waits until
+// the agent confirms it.
 func (m *Manager) drop(a *app, i int32) {
 	n := &a.nodes[i]
 	h := a.hostOf(i)
@@ -311,7 +319,7 @@ func (m *Manager) drop(a *app, i int32) {
 	m.send(a, n.host, &message.InstanceRemove{Path: n.path, Revision: h.revision}, m.corr)
 }
 
-// erase deletes a subtree from the model, the deepest first.
+// finishRemoval deletes a subtree from the model, and reports each instance as removed, deepest first.
 func (m *Manager) erase(a *app, i int32) {
 	for _, d := range a.deepestFirst(a.below(i)) {
 		m.do(Changed{
@@ -332,7 +340,7 @@ func (m *Manager) erase(a *app, i int32) {
 	m.touch(a)
 }
 
-// rename renames an instance. It is refused once an agent knows the path (LC-70).
+// renameInstance renames an instance. It returns an error once an agent knows the path (LC-70).
 func (m *Manager) rename(a *app, op Rename) error {
 	i, ok := a.paths[op.Path]
 	if !ok {
@@ -372,6 +380,8 @@ func (m *Manager) rename(a *app, op Rename) error {
 	return nil
 }
 
+// moveSubtree gives a subtree a new path. It reports each instance as removed under its old path, and as created under
+// its new path.
 func (m *Manager) repath(a *app, top int32, path string) {
 	a.instances = nil
 	old := a.nodes[top].path
@@ -411,7 +421,7 @@ func (m *Manager) repath(a *app, top int32, path string) {
 	}
 }
 
-// redirect updates the messages that wait for agents when a path changes (LC-83).
+// redirectQueued updates the paths in the queued messages after an instance has moved from old to path (LC-83).
 func (a *app) redirect(old, path string) {
 	moved := func(p string) string {
 		if p == old || strings.HasPrefix(p, old+"/") {
@@ -433,7 +443,8 @@ func (a *app) redirect(old, path string) {
 	}
 }
 
-// replicate copies a root with names, components, channels and overrides, but without data and random ports (D-17).
+// replicateRoot copies a root instance with names, components, channels and overrides, but without data and random
+// ports (D-17).
 func (m *Manager) replicate(a *app, op Replicate) []error {
 	i, ok := a.paths[op.Path]
 	if !ok || a.nodes[i].parent >= 0 {
@@ -452,7 +463,8 @@ func (m *Manager) replicate(a *app, op Replicate) []error {
 	return errs
 }
 
-// markCopy records the root that a new one copies, and gives it the same target and former values.
+// markReplica records that the new root top is a replica of the instance at path original. It gives the replica the
+// target and the previous values of the original.
 func (m *Manager) markCopy(a *app, top int32, of string) {
 	n := &a.nodes[top]
 	if i, ok := a.paths[of]; ok {
@@ -472,6 +484,8 @@ func (m *Manager) markCopy(a *app, top int32, of string) {
 	}
 }
 
+// replicaDeclaration returns the declaration for a replica of an instance and its descendants. It leaves out the drawn
+// ports, and all data except the revisions of secrets.
 func (a *app) replica(i int32) *model.Instance {
 	n := &a.nodes[i]
 	d := &model.Instance{Name: n.decl.Name, Component: n.decl.Component, Channels: n.decl.Channels}
@@ -537,7 +551,7 @@ func (m *Manager) setGraph(a *app, g *model.Graph) []error {
 	return nil
 }
 
-// delete removes an application.
+// deleteApp removes an application. It returns an error if any instance is still deployed.
 func (m *Manager) delete(a *app) error {
 	for _, r := range a.roots {
 		if d, deployed := a.deployedBelow(r); deployed {
@@ -554,7 +568,7 @@ func (m *Manager) delete(a *app) error {
 	}
 
 	if a.gens > 0 {
-		// importers ignore these generations now; a new application with this name continues after them (MS-60)
+		// Importers now ignore these generations, so a new application with this name continues after them (MS-60).
 		m.gens[a.name] = a.gens
 	}
 

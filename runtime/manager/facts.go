@@ -7,7 +7,8 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// setGoal records the state that was requested of an instance. Those below it follow it down (LC-42).
+// setGoal records the state that was requested for an instance. When the instance is stopped or undeployed, its
+// descendants follow it (LC-42).
 func (a *app) setGoal(i int32, wanted lifecycle.State) {
 	a.nodes[i].goal = wanted
 
@@ -16,13 +17,15 @@ func (a *app) setGoal(i int32, wanted lifecycle.State) {
 	}
 
 	for _, d := range a.below(i) {
-		if n := &a.nodes[d]; wanted == lifecycle.NotDeployed || (n.goal == lifecycle.DeployedStarted && !n.machine) {
+		n := &a.nodes[d]
+		stopsWithParent := n.goal == lifecycle.DeployedStarted && !n.machine
+		if wanted == lifecycle.NotDeployed || stopsWithParent {
 			n.goal = wanted
 		}
 	}
 }
 
-// assumedGoal returns the goal of an instance from a journal that has none.
+// assumedGoal returns the goal to assume for an instance from a journal that stores no goals.
 func (n *node) assumedGoal() lifecycle.State {
 	if n.state == lifecycle.DeployedStopped && n.failure == nil {
 		return n.state
@@ -32,19 +35,24 @@ func (n *node) assumedGoal() lifecycle.State {
 
 func (n *node) shouldRun() bool { return n.goal == lifecycle.DeployedStarted }
 
-// serves reports whether an instance is started, can be reached, gets requests, and is not about to stop.
+// getsTraffic reports whether the weight of an instance lets it receive requests.
+func (n *node) getsTraffic() bool { return n.weight == nil || *n.weight > 0 }
+
+// isServing reports whether an instance is started, is reachable, gets requests, and is not about to stop.
 func (a *app) serves(i int32) bool {
 	n := &a.nodes[i]
-	return n.used && n.state == lifecycle.DeployedStarted && !n.dying && a.reachable(n.host) &&
-		(n.weight == nil || *n.weight > 0) && !a.descends(n.path)
+	isStarted := n.used && n.state == lifecycle.DeployedStarted && !n.dying
+	return isStarted && a.reachable(n.host) && n.getsTraffic() && !a.descends(n.path)
 }
 
-// leaving reports whether the stop or the removal of an instance, or of one above it, is under way.
+// isLeaving reports whether an instance or one of its ancestors is being stopped or removed.
 func (a *app) leaving(i int32) bool {
 	for ; i >= 0; i = a.nodes[i].parent {
 		n := &a.nodes[i]
-		if state, open := a.requested(i); (open && state != lifecycle.DeployedStarted) ||
-			n.dying || n.state == lifecycle.Undeploying || a.descends(n.path) {
+		state, open := a.requested(i)
+		isStopRequested := open && state != lifecycle.DeployedStarted
+		isBeingRemoved := n.dying || n.state == lifecycle.Undeploying
+		if isStopRequested || isBeingRemoved || a.descends(n.path) {
 			return true
 		}
 	}
@@ -52,7 +60,8 @@ func (a *app) leaving(i int32) bool {
 	return false
 }
 
-// count returns how many instances of a component are in some subtrees, without those that are being removed.
+// countInstances returns the number of instances of a component in the given subtrees. Instances that are being removed
+// do not count.
 func (a *app) count(component string, tops ...int32) (sum int) {
 	for _, i := range tops {
 		if n := &a.nodes[i]; !n.dying {
@@ -71,7 +80,7 @@ func (a *app) started(path string) bool {
 	return there && a.nodes[i].state == lifecycle.DeployedStarted
 }
 
-// allOf returns the instances of exactly this component, in the order of their paths.
+// pathsOfComponent returns the sorted paths of the instances of exactly this component.
 func (a *app) allOf(component string) (paths []string) {
 	for i := range a.nodes {
 		if n := &a.nodes[i]; n.used && n.decl.Component == component {

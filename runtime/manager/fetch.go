@@ -9,26 +9,28 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// filesFolder has the files of a recipe that may be large, such as the source of a program.
+// filesFolder is the folder for the files of a recipe that may be large, such as the source of a program.
 const filesFolder = "files/"
 
-// fetchAhead asks agents for the new contents that their instances get with an upgrade, so that no instance is stopped
-// while they travel. former are the recipes before the change. It returns a check for each request.
+// prefetchFiles asks agents to fetch the new files that their instances get with an upgrade, so that no instance is
+// stopped during the transfer. previous holds the recipes before the change. It returns a check for each request.
 func (m *Manager) fetchAhead(a *app, previous map[string][]message.File) (checks []check) {
 	type change struct {
 		component string
-		behind    bool // the instance has not even got the former files
+		behind    bool // the instance does not even have the previous files
 	}
 
 	worth := map[change]bool{}
 	leaving := a.leavingPaths()
 	versions := &Versions{graph: a.graph, recipes: previous}
 	for k := range int32(len(a.hosts)) {
-		if h := &a.hosts[k]; h.node < 0 || h.protocol < message.SourcesProtocol || !a.reachable(k) || !m.ready(a, k) {
+		h := &a.hosts[k]
+		canFetch := h.node >= 0 && h.protocol >= message.SourcesProtocol
+		if !canFetch || !a.reachable(k) || !m.ready(a, k) {
 			continue
 		}
 
-		paths := map[string]string{} // one for each component
+		paths := map[string]string{} // one path for each component
 		for _, i := range a.scope(k) {
 			n := &a.nodes[i]
 			if n.state == lifecycle.NotDeployed || !a.keepsVersion(i) || leaving[n.path] {
@@ -39,8 +41,8 @@ func (m *Manager) fetchAhead(a *app, previous map[string][]message.File) (checks
 			if _, known := worth[c]; !known && c.behind {
 				worth[c] = worthFetching(a.files(c.component), nil)
 			} else if !known {
-				worth[c] = worthFetching(a.files(c.component),
-					inherited(a.graph, previous, a.graph.Component(c.component)))
+				previousFiles := inherited(a.graph, previous, a.graph.Component(c.component))
+				worth[c] = worthFetching(a.files(c.component), previousFiles)
 			}
 
 			if worth[c] {
@@ -57,10 +59,13 @@ func (m *Manager) fetchAhead(a *app, previous map[string][]message.File) (checks
 	return checks
 }
 
-// worthFetching reports whether the new contents in filesFolder take longer than a request for them. Those of a few
-// small files do not, and a save would only be slower.
+// isWorthFetching reports whether transferring the new files in filesFolder takes longer than a request to fetch them.
+// For a few small files it does not, and the request would only make a save slower.
 func worthFetching(now, before []message.File) bool {
-	const minimum, perFile = 64 << 10, 4 << 10
+	const (
+		minimum = 64 << 10
+		perFile = 4 << 10
+	)
 	known := make(map[string]bool, len(before))
 	for _, f := range before {
 		known[f.SHA256] = true

@@ -6,9 +6,10 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// Before the barrier, importers confirmed by answering a dry run. This file only serves the replay of steps of format
-// 12 or older, which must use the same ids for the same messages.
+// Before the barrier existed, importers confirmed an update by answering a dry run. This file is only needed to replay
+// steps of format 12 or older, which must use the same ids for the same messages.
 
+// confirmByDryRuns executes a Confirm operation. It does nothing in the formats that have the barrier.
 func (m *Manager) confirm(a *app, op Confirm) {
 	if m.settings.since(formatBarriers) {
 		return
@@ -23,7 +24,7 @@ func (m *Manager) confirm(a *app, op Confirm) {
 	a.version++
 }
 
-// askAgents sends a dry run to the agent of each instance. It returns a check for each instance.
+// sendDryRuns sends one dry run to each agent of the given instances. It returns a check for each instance.
 func (m *Manager) askAgents(list []appNode, by waiter) (checks []check) {
 	sent := map[waiter]string{}
 	for _, imp := range list {
@@ -38,12 +39,13 @@ func (m *Manager) askAgents(list []appNode, by waiter) (checks []check) {
 	return checks
 }
 
-// startedSoftware returns the reachable started instances of a list, except those of one machine.
+// startedSoftware returns the software instances in a list that are started and reachable. It leaves out the instances
+// on the machine at path except.
 func (a *app) startedSoftware(from []int32, except string) (list []appNode) {
 	for _, i := range from {
 		n := &a.nodes[i]
-		if !n.machine && n.state == lifecycle.DeployedStarted &&
-			a.reachable(n.host) && a.nodes[a.hostOf(i).node].path != except {
+		isStarted := !n.machine && n.state == lifecycle.DeployedStarted
+		if isStarted && a.reachable(n.host) && a.nodes[a.hostOf(i).node].path != except {
 			list = append(list, appNode{a, i})
 		}
 	}
@@ -51,7 +53,8 @@ func (a *app) startedSoftware(from []int32, except string) (list []appNode) {
 	return list
 }
 
-// AskExporters leaves out the agent that has just answered, and asks none if there are no importers.
+// AskExporters sends a dry run to the agents of the started instances in a subtree. It leaves out the agent that has
+// just answered, and asks no agent if the subtree has no importers.
 func (w *rolloutWorld) AskExporters(top int32) []check {
 	m := w.m
 	a := w.a
@@ -69,6 +72,7 @@ func (w *rolloutWorld) AskExporters(top int32) []check {
 	return m.askAgents(a.startedSoftware(a.below(top), answered), waiter{})
 }
 
+// AskImporters sends a dry run to the agents of the importers of the given subtrees.
 func (w *rolloutWorld) AskImporters(tops []int32) []check {
 	return w.m.askAgents(w.importersOf(tops), waiter{})
 }

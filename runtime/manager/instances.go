@@ -8,7 +8,8 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// subtree returns the instance at a path with its descendants, or all for "". With software, it leaves out machines.
+// subtreeAtPath returns the instance at path with its descendants, or all instances if path is empty. With
+// softwareOnly, it leaves out machines.
 func (a *app) subtree(path string, software bool) []int32 {
 	from, ok := a.from(path)
 	if !ok {
@@ -17,27 +18,28 @@ func (a *app) subtree(path string, software bool) []int32 {
 	return slices.DeleteFunc(a.breadth(from), func(i int32) bool { return software && a.nodes[i].machine })
 }
 
-// descends reports whether an ordered stop is going to reach an instance.
+// awaitsOrderedStop reports whether an instance is in a wave of an ordered stop that was not requested yet.
 func (a *app) descends(path string) bool {
 	return slices.ContainsFunc(a.descents, func(d descent) bool {
 		return slices.ContainsFunc(d.waves, func(wave []string) bool { return slices.Contains(wave, path) })
 	})
 }
 
-// aboutToStart reports whether an instance waits only for exports that started instances have published.
+// isAboutToStart reports whether an instance is only waiting for exports that started instances have already published.
 func (a *app) aboutToStart(i int32) bool {
 	n := &a.nodes[i]
 	return n.state == lifecycle.Unresolved && n.failure == nil && a.missingExport(i) == ""
 }
 
-// missingExport returns a mandatory prefix of an instance that no other started instance exports for it; "" for none.
+// missingExport returns a mandatory prefix of an instance that no other started instance exports to it. It returns ""
+// if no prefix is missing.
 func (a *app) missingExport(i int32) string {
 	exported := map[string]bool{}
 	seen := map[string]bool{}
 	for d := range a.nodes {
-		if n := &a.nodes[d]; n.used && int32(d) != i &&
-			n.state == lifecycle.DeployedStarted && !seen[n.decl.Component] &&
-			model.MayImport(a.graph, a.nodes[i].decl.Component, n.decl) {
+		n := &a.nodes[d]
+		isOtherStarted := n.used && int32(d) != i && n.state == lifecycle.DeployedStarted
+		if isOtherStarted && !seen[n.decl.Component] && model.MayImport(a.graph, a.nodes[i].decl.Component, n.decl) {
 			seen[n.decl.Component] = true
 			prefixes, _ := a.prefixes(int32(d))
 			for _, p := range prefixes {
@@ -47,7 +49,8 @@ func (a *app) missingExport(i int32) string {
 	}
 
 	for _, imp := range a.graph.Imports(a.graph.Component(a.nodes[i].decl.Component)) {
-		if !imp.Optional && (imp.External || !exported[imp.Prefix]) {
+		isAvailable := !imp.External && exported[imp.Prefix]
+		if !imp.Optional && !isAvailable {
 			return imp.Prefix
 		}
 	}
@@ -55,7 +58,7 @@ func (a *app) missingExport(i int32) string {
 	return ""
 }
 
-// hasAnswered reports whether an agent has answered its dry runs.
+// hasAnsweredDryRuns reports whether the agent of a machine has answered all its dry runs.
 func (a *app) hasAnswered(k int32) bool {
 	for _, r := range a.asked { // the result does not depend on the order
 		if request, ok := r.body.(*message.InstanceRequest); ok && request.DryRun && r.host == k {
@@ -65,15 +68,17 @@ func (a *app) hasAnswered(k int32) bool {
 	return true
 }
 
-// busy reports whether a recipe or a machine is under way, or will be tried again soon.
+// isBusy reports whether work on a recipe or a machine is in progress, or will be retried soon.
 func (a *app) busy() bool {
 	for i := range a.nodes {
-		if n := &a.nodes[i]; n.used && (n.state.Transitive() || n.failure.Retried()) && a.unreachable(int32(i)) == nil {
+		n := &a.nodes[i]
+		isWorking := n.state.Transitive() || n.failure.Retried()
+		if n.used && isWorking && a.unreachable(int32(i)) == nil {
 			return true
 		}
 	}
 
-	for _, r := range a.asked { // whether there is one does not depend on the order
+	for _, r := range a.asked { // the result does not depend on the order
 		if a.reachable(r.host) {
 			return true
 		}

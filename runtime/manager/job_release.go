@@ -11,20 +11,20 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// jobRelease identifies what a job runs (LC-177). It is made of what a plan compares: the version and the values of the
-// instance, and the settings of its container.
+// jobRelease identifies what a job runs (LC-177). It consists of what a plan compares: the version and the values of
+// the instance, and the settings of its container.
 type jobRelease struct {
-	base     string // a digest of its files, its values and its image; earlier versions stored only this
-	settings string // a digest of its variables, its data and its container
+	base     string // digest of the files, the values and the image; earlier versions stored only this
+	settings string // digest of the variables, the data and the container
 }
 
 // String returns the form in which a release is stored.
 func (r jobRelease) String() string { return r.base + "-" + r.settings }
 
-// matches reports whether a stored release is this one.
+// matches reports whether a stored release is equal to r. It also accepts the form that earlier versions stored.
 func (r jobRelease) matches(stored string) bool { return stored == r.String() || stored == r.base }
 
-// indexIn returns the position of the release in a stored list, or -1. Each item may have the same suffix.
+// indexIn returns the position of r in a list of stored releases, or -1. It looks for the release followed by suffix.
 func (r jobRelease) indexIn(stored []string, suffix string) int {
 	if at := slices.Index(stored, r.String()+suffix); at >= 0 {
 		return at
@@ -33,7 +33,8 @@ func (r jobRelease) indexIn(stored []string, suffix string) int {
 	return slices.Index(stored, r.base+suffix)
 }
 
-// releaseOf returns the release of a job on its present machine. Zero values stand for those of the model.
+// releaseOf returns the release of a job on its current machine. If version or values is zero, it is taken from the
+// model.
 func (a *app) releaseOf(i int32, version message.InstanceVersion, values string) jobRelease {
 	host := a.hostOf(i)
 	if version.IsZero() || version == a.wantedVersion(i) {
@@ -54,8 +55,8 @@ func (a *app) releaseOf(i int32, version message.InstanceVersion, values string)
 	}
 }
 
-// versionWithoutSecrets is wantedVersion without the revisions of secrets. A rollback does not restore secrets, so it
-// would otherwise take a job that has succeeded for a new one.
+// versionWithoutSecrets returns the wanted version of an instance without the revisions of its secrets. A rollback does
+// not restore secrets, so it would otherwise mistake a job that has succeeded for a new job.
 func (a *app) versionWithoutSecrets(i int32) message.InstanceVersion {
 	n := &a.nodes[i]
 	if n.decl.Data[RevisionsKey] == "" {
@@ -77,7 +78,7 @@ func (a *app) versionWithoutSecrets(i int32) message.InstanceVersion {
 	})
 }
 
-// noteReplacedJobs lets the jobs run again that a step of a rollout restarts or undeploys, whatever reason its plan
+// noteReplacedJobs lets jobs run again when a step of a rollout restarts or undeploys them, whatever reason the plan
 // had. Only a rollback is exempt.
 func (a *app) noteReplacedJobs(step Op) {
 	if a.rollout.Returning() {
@@ -93,6 +94,7 @@ func (a *app) noteReplacedJobs(step Op) {
 	}
 }
 
+// replacesJob reports whether a step of a rollout restarts or undeploys the job at the given path.
 func replacesJob(step Op, job string) bool {
 	switch op := step.(type) {
 	case Restart:
@@ -104,8 +106,8 @@ func replacesJob(step Op, job string) bool {
 	return false
 }
 
-// completeStoredReleases adds the settings to the releases that a rollback of an earlier version has skipped. Otherwise
-// a job would also be skipped with other settings.
+// completeStoredReleases adds the digest of the settings to the releases that an earlier version of the program skipped
+// during a rollback. Otherwise a job would also be skipped when its settings differ.
 func (a *app) completeStoredReleases() {
 	for _, job := range sortedKeys(a.successes) {
 		i, exists := a.paths[job]

@@ -10,13 +10,13 @@ import (
 // imports (LC-111).
 type Journal struct{ kept memory }
 
-// Journal returns what must survive a crash now. Replaying the saved steps since an earlier Journal gives the same
-// result.
+// Journal returns a snapshot of the state that must survive a crash. Replaying the saved steps since an earlier Journal
+// gives the same result.
 func (m *Manager) Journal() *Journal { return &Journal{kept: m.memory.clone()} }
 
-// Restore returns a manager that continues from a journal; nil for a new one. It still has its old settings. The
-// caller replays the recorded events with Step, ignoring the effects, then records and applies the event that
-// Restored returns.
+// Restore returns a manager that continues from a journal, or a new manager if j is nil. A restored manager still has
+// its old settings. The caller replays the recorded events with Step, ignoring the effects, then records and applies
+// the event that Restored returns.
 func Restore(c Config, j *Journal) *Manager {
 	m := &Manager{cfg: c.filled(), seqs: map[message.Target]uint64{}}
 	m.ids = message.NewIDs(c.Epoch, 0)
@@ -42,7 +42,7 @@ func Restore(c Config, j *Journal) *Manager {
 	return m
 }
 
-// whole creates missing maps and resets what the journal does not keep.
+// normalize creates missing maps and resets the fields that the journal does not store.
 func (m *memory) whole() {
 	if m.templates == nil {
 		m.templates = map[TemplateID]*template{}

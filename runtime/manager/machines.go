@@ -42,7 +42,7 @@ func (m *Manager) createMachine(a *app, i int32) error {
 
 	h.gen = max(h.gen, a.gens) + 1
 	if f, there := m.unclaimed(a, n.host); there {
-		h.made = f.Gen // its target finds it by that
+		h.made = f.Gen // the target finds the machine by its generation
 	} else {
 		h.made = h.gen
 	}
@@ -56,7 +56,7 @@ func (m *Manager) createMachine(a *app, i int32) error {
 	return nil
 }
 
-// machine returns what a target must know of a machine.
+// describeMachine returns what a target must know about a machine.
 func (a *app) machine(k int32) Machine {
 	h := &a.hosts[k]
 	n := &a.nodes[h.node]
@@ -78,7 +78,7 @@ func (a *app) machine(k int32) Machine {
 	return x
 }
 
-// moveMachine changes the state of a machine and reports it to users.
+// setMachineState changes the state of a machine and reports the change to users.
 func (m *Manager) moveMachine(a *app, i int32, to lifecycle.State, cause i18n.Text, f *lifecycle.Failure) {
 	n := &a.nodes[i]
 	from := n.state
@@ -94,11 +94,12 @@ func (m *Manager) moveMachine(a *app, i int32, to lifecycle.State, cause i18n.Te
 	m.do(Changed{App: a.name, Path: n.path, From: from, To: to, Cause: cause, Failure: f, ID: m.corr})
 }
 
+// newFailure returns a failure of an operation at the time of this step.
 func (m *Manager) failure(operation string, text i18n.Text) *lifecycle.Failure {
 	return lifecycle.Failure{Time: m.now, Operation: operation}.Because(text)
 }
 
-// finished reports how the request for a machine ended.
+// finishMachineRequest reports the outcome of the open request for a machine, if there is such a request.
 func (m *Manager) finished(a *app, h int32, o message.Outcome, reason i18n.Text) {
 	if id := a.hosts[h].corr; id != "" {
 		m.do(Finished{ID: id, App: a.name, Path: a.nodes[a.hosts[h].node].path, Outcome: o, Reason: reason})
@@ -106,7 +107,7 @@ func (m *Manager) finished(a *app, h int32, o message.Outcome, reason i18n.Text)
 	}
 }
 
-// created continues after the target created a machine or failed to (LC-81.6).
+// handleMachineCreated continues after the target has created a machine or failed to create it (LC-81.6).
 func (m *Manager) created(a *app, k int32, ev MachineCreated) {
 	h := &a.hosts[k]
 	if !h.creating {
@@ -124,7 +125,7 @@ func (m *Manager) created(a *app, k int32, ev MachineCreated) {
 	case ev.Error == "" && n.state == lifecycle.Undeploying:
 		m.advance(a, k)
 	case ev.Error == "":
-		n.failure = nil // of an earlier attempt
+		n.failure = nil // forget the failure of an earlier attempt
 	case n.state == lifecycle.Undeploying:
 		h.machineID = ""
 		m.release(a, k, ending{reason: "its machine was never created"})
@@ -132,25 +133,26 @@ func (m *Manager) created(a *app, k int32, ev MachineCreated) {
 		h.machineID = ""
 		h.acquired = false
 		h.choice = nil
-		m.moveMachine(a, h.node, lifecycle.NotDeployed, "its machine could not be created",
-			m.failure(lifecycle.CreateMachine, ev.Error))
+		failure := m.failure(lifecycle.CreateMachine, ev.Error)
+		m.moveMachine(a, h.node, lifecycle.NotDeployed, "its machine could not be created", failure)
 		m.finished(a, k, message.Failed, ev.Error)
 		m.dropWaiting(a, k, i18n.Textf("the machine %s could not be created: %s", n.path, ev.Error))
 	}
 }
 
-// StartMachine is the operation of the failure of a machine that stopped and cannot be started again.
+// StartMachine is the operation in the failure of a machine that has stopped and cannot be started again.
 const StartMachine = lifecycle.StartMachine
 
-// EndMachine is the operation of the failure of a machine that cannot be terminated.
+// EndMachine is the operation in the failure of a machine that cannot be terminated.
 const EndMachine = lifecycle.TerminateMachine
 
-// delayed reports why a machine is not ready while its target retries. The state does not change, unless it was only
-// stored as started.
+// handleMachineDelayed reports why a machine is not ready while its target retries. The state of the machine does not
+// change, unless the machine only counts as started because that state was stored.
 func (m *Manager) delayed(a *app, k int32, text i18n.Text) {
 	h := &a.hosts[k]
 	n := &a.nodes[h.node]
-	if m.settings.restarts && !h.setupFailed() && (a.unheard(k) || n.state == lifecycle.Problem) {
+	isSilent := a.unheard(k) || n.state == lifecycle.Problem
+	if m.settings.restarts && !h.setupFailed() && isSilent {
 		m.explainSilence(a, k, lifecycle.Unplaced, i18n.Textf("its engine says: %s", text))
 		return
 	}
@@ -160,12 +162,20 @@ func (m *Manager) delayed(a *app, k int32, text i18n.Text) {
 		return
 	}
 
-	operation := map[lifecycle.State]string{
-		lifecycle.Deploying:   lifecycle.CreateMachine,
-		lifecycle.Undeploying: EndMachine,
-		lifecycle.Problem:     StartMachine,
-	}[n.state]
-	if operation == "" || h.setupFailed() || (n.failure != nil && n.failure.Message == text.String()) {
+	var operation string
+	switch n.state {
+	case lifecycle.Deploying:
+		operation = lifecycle.CreateMachine
+	case lifecycle.Undeploying:
+		operation = EndMachine
+	case lifecycle.Problem:
+		operation = StartMachine
+	default:
+		return
+	}
+
+	isReported := n.failure != nil && n.failure.Message == text.String()
+	if h.setupFailed() || isReported {
 		return
 	}
 
@@ -209,7 +219,8 @@ func (m *Manager) withdrawExports(a *app, k int32) {
 	}
 }
 
-// advance terminates the machines inside this one, the deepest first, then this one (LC-82.2, D-19).
+// continueTermination terminates the machines inside a machine, deepest first, and then the machine itself (LC-82.2,
+// D-19). It is called again whenever something that the termination waits for has finished.
 func (m *Manager) advance(a *app, k int32) {
 	h := &a.hosts[k]
 
@@ -219,8 +230,8 @@ func (m *Manager) advance(a *app, k int32) {
 			in.before = n.state
 			in.ending = false
 			in.pace = h.pace
-			m.moveMachine(a, in.node, lifecycle.Undeploying,
-				i18n.Textf("the machine that it runs on, %s, is undeployed", a.nodes[h.node].path), nil)
+			cause := i18n.Textf("the machine that it runs on, %s, is undeployed", a.nodes[h.node].path)
+			m.moveMachine(a, in.node, lifecycle.Undeploying, cause, nil)
 			m.retire(a, inner)
 			m.advance(a, inner)
 		}
@@ -230,6 +241,7 @@ func (m *Manager) advance(a *app, k int32) {
 
 	switch {
 	case h.creating || h.ending: // wait for the event of the target
+	// wait for the drain to finish
 	case h.drain != nil:
 	case h.machineID == "":
 		m.release(a, k, ending{reason: "its machine is gone"})
@@ -239,8 +251,8 @@ func (m *Manager) advance(a *app, k int32) {
 	}
 }
 
-// deepestMachine returns the index of the deepest machine below another that is not NOT_DEPLOYED; -1 when there is
-// none.
+// deepestMachine returns the host index of the deepest machine inside a machine that is not NOT_DEPLOYED, or -1 if
+// there is none.
 func (a *app) deepestMachine(k int32) int32 {
 	best := int32(-1)
 	for _, d := range a.below(a.hosts[k].node)[1:] {
@@ -254,7 +266,7 @@ func (a *app) deepestMachine(k int32) int32 {
 	return best
 }
 
-// terminated continues after the target terminated a machine or failed to (LC-82.7).
+// handleMachineTerminated continues after the target has terminated a machine or failed to terminate it (LC-82.7).
 func (m *Manager) terminated(a *app, k int32, text i18n.Text) {
 	h := &a.hosts[k]
 	if !h.ending {
@@ -279,24 +291,24 @@ func (m *Manager) terminated(a *app, k int32, text i18n.Text) {
 		m.setDrain(a, r, nil)
 		outer.renewed = 0 // new requests go to the machine that still exists
 
-		if outer.needsSetup { // the termination cancelled its set-up
+		if outer.needsSetup { // the termination cancelled the setup
 			outer.ready = true
 			outer.before = lifecycle.Problem
 		}
 
-		m.moveMachine(a, outer.node, outer.before, "its machine could not be terminated",
-			m.failure(lifecycle.TerminateMachine, text))
+		failure := m.failure(lifecycle.TerminateMachine, text)
+		m.moveMachine(a, outer.node, outer.before, "its machine could not be terminated", failure)
 		m.finished(a, r, message.Failed, text)
 	}
 }
 
-// ending is why instances are no longer deployed.
+// undeployCause says why instances are no longer deployed.
 type ending struct {
 	reason i18n.Text
-	died   bool // their machine has ended by itself
+	died   bool // their machine stopped without being asked to
 }
 
-// release cleans up after a machine that is gone, with its agent (LC-82, steps 4 to 6).
+// releaseMachine cleans up after a machine and its agent are gone (LC-82, steps 4 to 6).
 func (m *Manager) release(a *app, k int32, end ending) {
 	h := &a.hosts[k]
 	if h.creating {
@@ -308,7 +320,7 @@ func (m *Manager) release(a *app, k int32, end ending) {
 	if h.epoch != "" {
 		h.markDead(h.epoch)
 	}
-	if m.settings.restarts { // it may still run on a node that is cut off
+	if m.settings.restarts { // the agent may still be running on a node that is cut off
 		h.fence()
 	}
 
@@ -332,6 +344,7 @@ func (m *Manager) release(a *app, k int32, end ending) {
 	h.protocol = 0
 	h.reporting = false
 	h.ahead = false
+
 	m.setDrain(a, k, nil)
 	a.loseDatabases(a.nodes[h.node].path, false)
 	m.clear(a, a.scope(k), end)
@@ -348,13 +361,14 @@ func (m *Manager) release(a *app, k int32, end ending) {
 	}
 }
 
-// markDead marks an agent process as dead: its late messages are ignored.
+// markDead marks an agent process as dead, so that its late messages are ignored.
 func (h *host) markDead(epoch string) {
 	const kept = 8
 	h.dead = append(slices.Clip(h.dead[max(0, len(h.dead)-kept+1):]), epoch)
 }
 
-// clear sets instances to NOT_DEPLOYED, without imports.
+// markNotDeployed sets instances to NOT_DEPLOYED, and forgets their imports and everything else that their agent
+// reported.
 func (m *Manager) clear(a *app, list []int32, end ending) {
 	for _, i := range list {
 		n := &a.nodes[i]
@@ -390,7 +404,7 @@ func (m *Manager) clear(a *app, list []int32, end ending) {
 	m.touch(a)
 }
 
-// executeRemovals executes the deferred removals in a subtree and above it, the deepest first.
+// executeRemovals executes the deferred removals in a subtree and among its ancestors, deepest first.
 func (m *Manager) executeRemovals(a *app, i int32) {
 	for _, d := range a.deepestFirst(a.below(i)) {
 		if n := &a.nodes[d]; n.used && n.dying {
@@ -415,8 +429,8 @@ func (m *Manager) executeRemovals(a *app, i int32) {
 	}
 }
 
-// withdrawScope withdraws the exports of an agent that is gone, the deepest first (LC-82.4, MS-23). If the agent may
-// return (lost), components with on-lost = keep keep their exports.
+// withdrawScope withdraws the exports of an agent that is gone, deepest instance first (LC-82.4, MS-23). If the agent
+// may return, components with on-lost = keep retain their exports.
 func (m *Manager) withdrawScope(a *app, k int32, gen int, lost bool) {
 	if a.hosts[k].model == "" {
 		return // without a model the agent published nothing
@@ -442,14 +456,16 @@ func (m *Manager) withdrawScope(a *app, k int32, gen int, lost bool) {
 	}
 }
 
+// withdrawPrefix tells importers to drop one prefix of an instance, and stores the withdrawal so that it cannot get
+// lost.
 func (m *Manager) withdraw(app, prefix, path string, gen int, external bool) {
 	f := withdrawal{app: app, prefix: prefix, path: path, gen: gen, external: external, at: m.now}
 	m.keepWithdrawal(f)
 	m.publishWithdrawal(f)
 }
 
-// dropWaiting drops the messages that waited for an agent (LC-82.6) and reports that to the clients that requested
-// them.
+// dropMessages drops the queued and the unanswered messages for an agent (LC-82.6). Clients are told that their queued
+// requests are rejected.
 func (m *Manager) dropWaiting(a *app, k int32, reason i18n.Text) {
 	m.rejectWaiting(a, k, reason)
 	for _, w := range a.forgetAsked(k) {
@@ -457,7 +473,8 @@ func (m *Manager) dropWaiting(a *app, k int32, reason i18n.Text) {
 	}
 }
 
-// rejectWaiting is dropWaiting for the messages that were not sent.
+// rejectQueued drops the queued messages for an agent and reports them to their clients as rejected. It keeps the
+// messages for the next machine.
 func (m *Manager) rejectWaiting(a *app, k int32, reason i18n.Text) {
 	h := &a.hosts[k]
 	later := h.later()
@@ -470,8 +487,8 @@ func (m *Manager) rejectWaiting(a *app, k int32, reason i18n.Text) {
 	h.waiting = later
 }
 
-// check looks for missed heartbeats (LC-94). The journal contains no heartbeats, so it stores the result of the check
-// (JournalEvent).
+// checkHeartbeats looks for machines that have missed too many heartbeats (LC-94). The journal contains no heartbeats,
+// so it stores the result of the check instead (see JournalEvent).
 func (m *Manager) check() {
 	was := m.cutOff
 	m.cutOff = m.hearsNone()
@@ -499,8 +516,8 @@ func (m *Manager) check() {
 	m.endStrays()
 }
 
-// allowReconnect gives every agent the time to reconnect after the broker was away. The next heartbeat ends this
-// extra time.
+// allowReconnect gives every agent extra time to reconnect after the broker was unreachable. The extra time of an agent
+// ends with its next heartbeat.
 func (m *Manager) allowReconnect() {
 	credit := min(0, m.cfg.Tolerated-int(Returning/m.cfg.CheckEvery))
 	for _, name := range m.names() {
@@ -510,9 +527,9 @@ func (m *Manager) allowReconnect() {
 	}
 }
 
-// silent counts a missed heartbeat and reports whether the machine exceeded its limit. A new machine gets its boot
-// time first, so that none is DEPLOYING for ever. Nothing is counted while the broker is away or messages arrive
-// late, because heartbeats may exist that the manager has not received.
+// countMissedHeartbeat counts a missed heartbeat and reports whether the machine has exceeded its limit. For a new
+// machine the limit is its boot time, so that no machine stays DEPLOYING forever. Nothing is counted while the broker
+// is unreachable or messages arrive late, because there may be heartbeats that the manager has not received.
 func (m *Manager) silent(a *app, h *host) bool {
 	state := a.nodes[h.node].state
 	tolerated := m.cfg.Tolerated
@@ -533,15 +550,17 @@ func (m *Manager) silent(a *app, h *host) bool {
 		return h.missed > tolerated
 	}
 
-	// at growing intervals, because the machine may have ended after its agent said goodbye
-	if h.machineID != "" && h.missed&(h.missed-1) == 0 {
+	// Ask the target at growing intervals, because the machine may have stopped after its agent said goodbye.
+	isPowerOfTwo := h.missed&(h.missed-1) == 0
+	if h.machineID != "" && isPowerOfTwo {
 		m.do(QueryMachine{a.machine(a.nodes[h.node].host)})
 	}
 
 	return !m.cutOff && h.withdrawable() && h.missed > tolerated+m.grace(h)
 }
 
-// heartbeatsMissed puts silent machines in PROBLEM and withdraws the exports of those that were silent for too long.
+// handleHeartbeatTimeout puts silent machines in PROBLEM, and withdraws the exports of the machines that have been
+// silent for too long.
 func (m *Manager) heartbeatsMissed(l HeartbeatTimeout) {
 	for _, s := range l.Machines {
 		a := m.apps[s.App]
@@ -551,6 +570,7 @@ func (m *Manager) heartbeatsMissed(l HeartbeatTimeout) {
 
 		i, ok := a.paths[s.Path]
 		switch {
+		// the machine no longer exists
 		case !ok || !a.nodes[i].machine:
 		case a.nodes[i].state == lifecycle.Problem:
 			m.lose(a, a.nodes[i].host)
@@ -575,17 +595,21 @@ func (m *Manager) setProblem(a *app, k int32, reason i18n.Text) {
 	}
 }
 
-// seenMachine handles the answer of a target (LC-96). A machine that does not run counts as terminated; after a
-// restart this holds in every state. If it may run, its agent is asked for the states of its instances (LC-112).
+// handleMachineSeen handles the answer of a target to QueryMachine (LC-96). A machine in PROBLEM that does not run
+// counts as terminated; after a restart of the manager, this holds in every state. If the machine may be running, its
+// agent is asked for the states of its instances (LC-112).
 func (m *Manager) seenMachine(a *app, k int32, r Running) {
 	h := &a.hosts[k]
 	state := a.nodes[h.node].state
+	countsAsDead := r == NotRunning && (state == lifecycle.Problem || h.looking)
+
 	switch {
 	case state == lifecycle.Undeploying && h.drain != nil && r == NotRunning: // nothing is left to stop
 		m.setDrain(a, k, nil)
 		m.advance(a, k)
+	// the machine is gone or going anyway
 	case state == lifecycle.NotDeployed || state == lifecycle.Undeploying:
-	case r == NotRunning && (state == lifecycle.Problem || h.looking):
+	case countsAsDead:
 		m.dirty = true
 		m.releaseAll(a, k, ending{reason: "its machine is dead", died: true})
 		return
@@ -603,7 +627,7 @@ func (m *Manager) seenMachine(a *app, k int32, r Running) {
 	}
 }
 
-// releaseAll releases a machine and the machines inside it, the deepest first.
+// releaseWithNested releases a machine and the machines inside it, deepest first.
 func (m *Manager) releaseAll(a *app, k int32, end ending) {
 	for inner := a.deepestMachine(k); inner >= 0; inner = a.deepestMachine(k) {
 		m.release(a, inner, end)

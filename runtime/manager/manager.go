@@ -21,102 +21,106 @@ import (
 type Config struct {
 	Domain     string        // "default" when empty
 	Epoch      string        // random id of this process, chosen by the caller at each start
-	CheckEvery time.Duration // heartbeat checks; 60 s when zero
-	Tolerated  int           // missed checks tolerated; 2 when zero
+	CheckEvery time.Duration // interval between heartbeat checks; 60 s when zero
+	Tolerated  int           // number of missed checks that are tolerated; 2 when zero
 	// Grace is how long a machine may be in PROBLEM before its exports are withdrawn. When zero, it is as long as the
 	// machine took to get into PROBLEM.
 	Grace time.Duration
-	// how long a new machine may take until its agent sends the first heartbeat; 15 minutes when zero
+	// Boot is how long a new machine may take until its agent sends the first heartbeat. It is 15 minutes when zero.
 	Boot time.Duration
 	// Adopt accepts heartbeats of agents whose machine was not requested: the machine becomes DEPLOYED_STARTED
 	// (D-22).
 	Adopt bool
-	// ForbiddenPorts are never drawn (MOD-121); model.ForbiddenPorts when nil.
+	// ForbiddenPorts are never drawn as random ports (MOD-121). When it is nil, model.ForbiddenPorts is used.
 	ForbiddenPorts []int
 	// Pretend allows machines without any target. Simulations and tests use it.
 	Pretend bool
 	// FlushEvery is the delay before messages that the broker returned are sent again (MG-61); 6 s when zero.
 	FlushEvery time.Duration
-	Takeover   Takeover // the last one of the deployment; zero for none
-	// Restarts means that an engine places and restarts the machines. A silent one is then never replaced.
+	// Takeover is the last takeover of the deployment, or the zero value if there was none.
+	Takeover Takeover
+	// Restarts means that an engine places and restarts the machines. A silent machine is then never replaced.
 	Restarts bool
 }
 
 const (
 	timerCheck = "check"
 	timerFlush = "flush"
-	// timerDescent fires when a group of instances exceeded its time to stop.
+	// timerOrderedStop fires when a wave of instances has exceeded its time to stop.
 	timerDescent = "descent"
 	// timerReact fires when a rule or a command that waits for a time may continue.
 	timerReact = "react"
 	// timerDrain fires when a stop has waited long enough for importers.
 	timerDrain = "drain"
-	// timerStall precedes the name of an application. It fires when its rollout has waited long enough.
+	// timerStall is followed by the name of an application. It fires when the rollout of the application has waited
+	// long enough.
 	timerStall = "stall "
-	// timerGate precedes the name of an application. It fires when its rollout has watched long enough.
+	// timerGate is followed by the name of an application. It fires when a gate of the rollout has watched long enough.
 	timerGate = "gate "
 )
 
-// remembered is the number of message ids that each of the two generations holds (MS-60).
+// maxSeenIDs is the number of message ids that seenIDs and olderIDs each hold (MS-60).
 const remembered = 10_000
 
 // Manager is the state machine of the manager. One goroutine owns it.
 type Manager struct {
 	memory
 	cfg  Config
-	ids  message.IDs // for messages that need no recognition after a restart
+	ids  message.IDs // for messages that need not be recognized after a restart
 	seqs map[message.Target]uint64
 
-	noRollout bool      // it is known that none is open
+	noRollout bool      // true if it is known that no rollout is open
 	drains    int       // number of machines with a drain
-	drainWake time.Time // when timerDrain fires; zero while it does not run
+	drainWake time.Time // when timerDrain fires; zero while the timer is not set
 
-	cutOff  bool // it heard no machine at the last check, see hearsNone
+	cutOff  bool // no machine was heard at the last check; see areAllSilent
 	behind  bool // messages arrived late since the last check
 	blocked bool // the broker accepts no messages, so no heartbeats arrive either
 
-	// Valid during one Step only; the next Step reuses the memory of out.
-	now   time.Time
-	out   []fsm.Effect
-	dirty bool
-	corr  string            // the id of the Do that caused this step
-	cause *message.Envelope // the message that is being handled
-	// onlyImports means that the message reports only other imports, answered that it answers a question of the
-	// manager.
-	onlyImports, answered bool
-	rewake                bool      // the timer for rules and commands may have to change
-	woken                 time.Time // when that timer fires; zero while it does not run
+	// The following fields are valid during one Step only. The next Step reuses the memory of effects.
+	now         time.Time
+	out         []fsm.Effect
+	dirty       bool              // the step has changed state that must be saved
+	corr        string            // correlation id: the id of the Do that caused this step
+	cause       *message.Envelope // the message that is being handled
+	onlyImports bool              // the message reports nothing but changed imports
+	answered    bool              // the message answers a question of the barrier
+
+	rewake bool      // the timer for rules and commands may have to change
+	woken  time.Time // when timerReact fires; zero while the timer is not set
 }
 
-// memory is the state that the journal keeps. Only steps that save change it, so replaying these steps gives the same
-// memory.
+// persistentState is the state that the journal stores. It only changes in steps that return a Save effect, so
+// replaying these steps gives the same state.
 type memory struct {
 	settings settings
 	apps     map[string]*app
 	online   bool
-	since    time.Time // since when online has its value
+	since    time.Time // time at which online last changed
 
-	seen, past map[string]struct{} // ids of the last messages (MS-60)
-	// asking numbers the messages that need an answer. It continues over all processes, so that no id is used twice.
+	seen, past map[string]struct{} // ids of the most recent messages (MS-60)
+	// requestIDs generates the ids of the messages that need an answer. The sequence continues across processes, so
+	// that no id is used twice.
 	asking askIDs
-	queued uint64 // number of messages that waited so far; it gives their order
+	queued uint64 // number of messages that were queued so far, which defines their order
 
 	barrier barrier.Barrier
 
 	templates    map[TemplateID]*template
 	targets      map[string]*Target
-	associations map[targetScope]string // to the id of a target
+	associations map[targetScope]string // the values are target ids
 	hints        map[string][]owner
 	strays       []stray
-	gens         map[string]int // highest generation of the machines of applications that were deleted
+	gens         map[string]int // highest machine generation of each deleted application
 	withdrawals  []withdrawal
 	damaged      []damage
 	limits       SetLimits
 }
 
-// New makes a manager without applications.
+// New returns a manager without applications.
 func New(c Config) *Manager { return Restore(c, nil) }
 
+// withDefaults returns the configuration with a default value for each field that is not set.
 func (c Config) filled() Config {
 	if c.Domain == "" {
 		c.Domain = "default"
@@ -166,7 +170,7 @@ func (m *memory) clone() memory {
 	c.seen = maps.Clone(m.seen)
 	c.past = maps.Clone(m.past)
 
-	// the values are replaced, never changed
+	// The values are replaced, never modified, so shallow copies are enough.
 	c.templates = maps.Clone(m.templates)
 	c.targets = maps.Clone(m.targets)
 	c.associations = maps.Clone(m.associations)
@@ -221,6 +225,7 @@ func (m *Manager) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 	return m.out
 }
 
+// handleEvent passes an event to its handler.
 func (m *Manager) take(ev fsm.Event) {
 	switch ev := ev.(type) {
 	case fsm.Delivered:
@@ -253,7 +258,7 @@ func (m *Manager) take(ev fsm.Event) {
 	}
 }
 
-// takeMachine applies the events of targets. Events about an earlier machine at the same path are ignored.
+// handleMachineEvent applies an event of a target. Events about an earlier machine at the same path are ignored.
 func (m *Manager) takeMachine(ev fsm.Event) {
 	switch ev := ev.(type) {
 	case MachineCreated:
@@ -278,7 +283,8 @@ func (m *Manager) timerFired(timer string) {
 	case timerCheck:
 		m.check()
 		if m.appsWith((*app).waitsLimited) != nil {
-			m.do(fsm.Wait{Timer: timerGate}) // a step of its own, because the counts of this one are not stored
+			// This needs a step of its own, because the heartbeat counts of this step are not stored.
+			m.do(fsm.Wait{Timer: timerGate})
 		}
 		m.do(fsm.Wait{Timer: timerCheck, After: m.cfg.CheckEvery})
 	case timerFlush:
@@ -300,20 +306,21 @@ func (m *Manager) timerFired(timer string) {
 	}
 }
 
-// withHost calls f with the machine at path if it is of generation gen.
+// withHost calls f with the machine at path, if that machine exists and has generation gen.
 func (m *Manager) withHost(name, path string, gen int, f func(a *app, h int32)) {
 	a := m.apps[name]
 	if a == nil {
 		return
 	}
 
-	if i, ok := a.paths[path]; ok && a.nodes[i].machine && a.hosts[a.nodes[i].host].made == gen {
+	i, ok := a.paths[path]
+	if ok && a.nodes[i].machine && a.hosts[a.nodes[i].host].made == gen {
 		f(a, a.nodes[i].host)
 	}
 }
 
-// setOnline records whether the bus is connected. It resets blocked because the broker reports that again on a new
-// connection.
+// setOnline records whether the bus is connected. It resets brokerBlocked, because the broker reports that condition
+// again on a new connection.
 func (m *Manager) setOnline(online bool) {
 	m.blocked = false
 
@@ -324,10 +331,10 @@ func (m *Manager) setOnline(online bool) {
 
 		if online {
 			m.allowReconnect()
-			m.barrier = barrier.Barrier{} // questions may be lost
+			m.barrier = barrier.Barrier{} // open questions may have been lost
 		}
 
-		for _, a := range m.apps { // each is marked, in any order
+		for _, a := range m.apps { // the order does not matter
 			if slices.ContainsFunc(a.hosts, func(h host) bool { return h.model != "" }) {
 				a.version++ // see Manager.Barrier
 			}
@@ -335,7 +342,7 @@ func (m *Manager) setOnline(online bool) {
 	}
 }
 
-// connected subscribes to the messages of every application, then sends the waiting messages.
+// handleConnected subscribes to the messages of every application, then sends the queued messages.
 func (m *Manager) connected() {
 	m.setOnline(true)
 	for _, name := range m.names() {
@@ -344,6 +351,7 @@ func (m *Manager) connected() {
 	m.flushAll()
 }
 
+// flushAll sends the queued messages of all machines that are ready.
 func (m *Manager) flushAll() {
 	for _, name := range m.names() {
 		a := m.apps[name]
@@ -358,8 +366,10 @@ func (m *Manager) Apps() []string { return m.names() }
 
 func (m *Manager) names() []string { return slices.Sorted(maps.Keys(m.apps)) }
 
+// emit appends an effect to the result of the current step.
 func (m *Manager) do(e fsm.Effect) { m.out = append(m.out, e) }
 
+// newEnvelope wraps a message body for sending, and links it to the message that is being handled.
 func (m *Manager) envelope(id string, body message.Body, corr string, seq uint64) *message.Envelope {
 	e := &message.Envelope{
 		ID:     id,
@@ -379,7 +389,7 @@ func (m *Manager) envelope(id string, body message.Body, corr string, seq uint64
 	return e
 }
 
-// publish sends a message.
+// publish sends a message with a new id.
 func (m *Manager) publish(to message.Target, body message.Body, corr string) {
 	m.publishAs(m.ids.Next(), to, body, corr)
 }
@@ -394,7 +404,7 @@ func (m *Manager) publishAs(id string, to message.Target, body message.Body, cor
 	m.do(fsm.Publish{To: to, Msg: e})
 }
 
-// known records a message id and reports whether it was known already (MS-60).
+// checkAndRecordID records a message id and reports whether the id was already known (MS-60).
 func (m *Manager) known(id string) bool {
 	if _, ok := m.seen[id]; ok {
 		return true
@@ -405,7 +415,7 @@ func (m *Manager) known(id string) bool {
 	}
 
 	if m.seen == nil {
-		m.seen = make(map[string]struct{}, len(m.past)) // it will hold as many
+		m.seen = make(map[string]struct{}, len(m.past)) // it will grow to the same size
 	}
 
 	m.seen[id] = struct{}{}
@@ -417,7 +427,7 @@ func (m *Manager) known(id string) bool {
 	return false
 }
 
-// execute executes an operation that a user requested, then answers.
+// handleDo executes an operation that a user requested, then emits the Answer.
 func (m *Manager) execute(d Do) {
 	m.corr = d.ID
 	m.dirty = true
@@ -425,6 +435,7 @@ func (m *Manager) execute(d Do) {
 	m.do(Answer{ID: d.ID, Errors: errs})
 }
 
+// operate executes an operation and returns the reasons why it, or a part of it, was refused.
 func (m *Manager) operate(d Do) []error {
 	if c, ok := d.Op.(Create); ok {
 		return m.create(d.App, c)
@@ -480,6 +491,7 @@ func (m *Manager) operate(d Do) []error {
 	return m.operateRare(a, d.Op)
 }
 
+// operateRare executes the less common operations on an application.
 func (m *Manager) operateRare(a *app, op Op) []error {
 	switch op := op.(type) {
 	case Delete:
@@ -526,7 +538,7 @@ func (m *Manager) operateRare(a *app, op Op) []error {
 	return nil
 }
 
-// operateGlobal executes operations that belong to no application.
+// operateGlobal executes an operation that belongs to no application. handled is false for all other operations.
 func (m *Manager) operateGlobal(d Do) (errs []error, mine bool) {
 	switch op := d.Op.(type) {
 	case LoadTemplate:
@@ -558,6 +570,7 @@ func (m *Manager) operateGlobal(d Do) (errs []error, mine bool) {
 	return nil, false
 }
 
+// errorList returns a list that contains only err, or nil if err is nil.
 func one(err error) []error {
 	if err == nil {
 		return nil

@@ -9,7 +9,8 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// delivered handles a message of an agent. It drops messages of unknown applications, paths or processes (LC-93).
+// handleMessage handles a message from an agent. It drops messages from unknown applications, paths or processes
+// (LC-93).
 func (m *Manager) delivered(e *message.Envelope) {
 	a := m.apps[e.From.App]
 	if a == nil || e.Domain != m.settings.domain || e.Expired(m.now) {
@@ -40,7 +41,7 @@ func (m *Manager) delivered(e *message.Envelope) {
 
 	m.messageReceived(&a.hosts[a.nodes[i].host], e.Time)
 
-	// it has its own sequence number, so its id need not be remembered
+	// This message has its own sequence number, so its id need not be remembered.
 	if b, ok := e.Body.(*message.InstanceChanged); ok {
 		m.changed(a, i, b)
 		return
@@ -64,7 +65,8 @@ func (m *Manager) delivered(e *message.Envelope) {
 	}
 }
 
-// once handles a message that may arrive twice (MS-60). The journal records its id.
+// handleOnce calls handle unless the message with this id was already handled, because messages may arrive twice
+// (MS-60). The journal records the id.
 func (m *Manager) once(id string, handle func()) {
 	if !m.known(id) {
 		m.dirty = true
@@ -72,7 +74,7 @@ func (m *Manager) once(id string, handle func()) {
 	}
 }
 
-// passed forwards messages that do not change the state of the manager.
+// forwardMessage turns a message that does not change the state of the manager into an effect.
 func (m *Manager) passed(a *app, e *message.Envelope) {
 	at := e.From.Scope
 	switch b := e.Body.(type) {
@@ -87,8 +89,8 @@ func (m *Manager) passed(a *app, e *message.Envelope) {
 	}
 }
 
-// listens reports whether to accept messages of an agent process. It refuses them when nothing is deployed there
-// (LC-84), and from earlier processes.
+// acceptsMessages reports whether the manager accepts messages from an agent process. It refuses messages from a
+// machine that is not deployed (LC-84), and from previous processes.
 func (m *Manager) listens(a *app, k int32, epoch string) bool {
 	h := &a.hosts[k]
 	if a.nodes[h.node].state == lifecycle.NotDeployed || slices.Contains(h.dead, epoch) || h.fenced(epoch) {
@@ -97,14 +99,18 @@ func (m *Manager) listens(a *app, k int32, epoch string) bool {
 	return true
 }
 
-// heartbeat handles a heartbeat (LC-92).
+// handleHeartbeat handles the heartbeat of any agent process that claims to run on a machine (LC-92).
 func (m *Manager) heartbeat(a *app, k int32, epoch string, b *message.AgentHeartbeat) {
 	h := &a.hosts[k]
-	switch n := &a.nodes[h.node]; {
+	n := &a.nodes[h.node]
+	isDraining := n.state == lifecycle.Undeploying && h.drain != nil
+	hasLostDisk := m.settings.since(formatReplays) && b.ModelRequired && h.otherDisk(epoch)
+	isUnknown := n.state == lifecycle.NotDeployed && h.machineID == "" && !m.settings.adopt
+
+	switch {
 	case h.fenced(epoch):
 		m.dismiss(a, k, epoch)
-	case n.state == lifecycle.Undeploying && h.drain != nil &&
-		m.settings.since(formatReplays) && b.ModelRequired && h.otherDisk(epoch):
+	case isDraining && hasLostDisk:
 		m.setDrain(a, k, nil) // nothing is left to stop
 		m.advance(a, k)
 	case n.state == lifecycle.Undeploying:
@@ -113,7 +119,7 @@ func (m *Manager) heartbeat(a *app, k int32, epoch string, b *message.AgentHeart
 			m.dirty = true
 			m.askAgain(a, k)
 		}
-	case slices.Contains(h.dead, epoch), n.state == lifecycle.NotDeployed && h.machineID == "" && !m.settings.adopt:
+	case slices.Contains(h.dead, epoch), isUnknown:
 		if _, kept := m.unclaimed(a, k); !kept {
 			const reason = "the manager does not know this machine any more"
 			m.publish(a.agent(k), &message.AgentReset{Reason: reason, Epoch: epoch}, "")
@@ -123,13 +129,14 @@ func (m *Manager) heartbeat(a *app, k int32, epoch string, b *message.AgentHeart
 	}
 }
 
-// alive handles the heartbeat of the agent that has a machine, or takes it over.
+// acceptHeartbeat handles the heartbeat of the agent that owns a machine or is taking it over. It marks the machine as
+// started, and sends the agent whatever it lacks.
 func (m *Manager) alive(a *app, k int32, epoch string, b *message.AgentHeartbeat) {
 	h := &a.hosts[k]
 	n := &a.nodes[h.node]
 	if h.protocol != b.Protocol {
 		h.protocol = b.Protocol
-		if h.model != "" { // an agent that was upgraded has stored a model without the newer fields
+		if h.model != "" { // an upgraded agent has stored a model without the newer fields
 			h.revision++
 		}
 		m.touch(a)
@@ -142,9 +149,8 @@ func (m *Manager) alive(a *app, k int32, epoch string, b *message.AgentHeartbeat
 
 	h.missed = 0
 	m.catchUp(a, k)
+	// The exports of a machine that was unreachable for long, or that is adopted (D-22), belong to a new generation.
 	back := h.withdrawn
-
-	// unreachable for long, or adopted (D-22): its exports belong to a new generation
 	if back || n.state == lifecycle.NotDeployed {
 		h.gen = max(h.gen, a.gens) + 1
 		h.withdrawn = false
@@ -171,8 +177,10 @@ func (m *Manager) alive(a *app, k int32, epoch string, b *message.AgentHeartbeat
 		m.corr = ""
 	}
 
-	if b.ModelRequired || back ||
-		((fresh || h.unsure) && (b.ModelRevision < h.revision || b.ModelDigest != a.digest(k))) {
+	mayHaveMissedModel := fresh || h.unsure
+	needsModel := b.ModelRequired || back ||
+		(mayHaveMissedModel && (b.ModelRevision < h.revision || b.ModelDigest != a.digest(k)))
+	if needsModel {
 		m.sendModel(a, k, false)
 	} else if h.unsure {
 		m.remind(a, k)
@@ -189,7 +197,7 @@ func (m *Manager) alive(a *app, k int32, epoch string, b *message.AgentHeartbeat
 	m.flush(a, k)
 }
 
-// remind repeats what an agent may have missed besides its model. All of it is idempotent.
+// resendBindingsAndProbes repeats what an agent may have missed besides its model. All these messages are idempotent.
 func (m *Manager) remind(a *app, k int32) {
 	for _, prefix := range sortedKeys(a.bindings) {
 		m.publish(a.agent(k), &message.BindingChange{Prefix: prefix, Apps: a.bindings[prefix]}, m.corr)
@@ -208,6 +216,7 @@ func (m *Manager) registerProcess(a *app, k int32, epoch string, b *message.Agen
 
 	switch {
 	case !m.settings.since(formatReplays) || !h.otherDisk(epoch):
+		// The previous agent does not count as replaced.
 	case b.ModelRequired:
 		h.fence()
 	default: // an agent of another release, which has ignored the last messages
@@ -233,7 +242,8 @@ func (m *Manager) registerProcess(a *app, k int32, epoch string, b *message.Agen
 	h.replays.moved = false
 }
 
-// address stores the address of a machine. When it changed, the agent publishes its exports again (D-12).
+// updateAddress stores the address of a machine. If the address has changed, the agent is asked to publish its exports
+// again (D-12).
 func (m *Manager) address(a *app, k int32, address string) {
 	h := &a.hosts[k]
 	if h.address == address {
@@ -251,14 +261,14 @@ func (m *Manager) address(a *app, k int32, address string) {
 
 	m.send(a, k, &message.ExportsResync{}, "")
 
-	for _, i := range a.below(h.node)[1:] { // recipes on the machines inside it receive its address
+	for _, i := range a.below(h.node)[1:] { // recipes on nested machines receive the address
 		if n := &a.nodes[i]; n.machine && a.hosts[n.host].model != "" {
 			m.sendModel(a, n.host, true)
 		}
 	}
 }
 
-// changed stores the state of an instance that its agent reported.
+// handleInstanceChanged stores the state of an instance that its agent has reported.
 func (m *Manager) changed(a *app, root int32, b *message.InstanceChanged) {
 	i, ok := a.of(a.nodes[root].host, b.Path)
 	if !ok {
@@ -272,14 +282,17 @@ func (m *Manager) changed(a *app, root int32, b *message.InstanceChanged) {
 	n := &a.nodes[i]
 	n.stateSeq = b.StateSeq
 
+	// If only the imports have changed while a question is open, the waits continue when the answer arrives.
 	agent := a.member(n.host)
-	m.onlyImports = m.barrier.Question(agent) != "" && n.state == b.Status && n.failure == nil && b.Problem == nil &&
-		n.needsRestart == b.NeedsRestart && !a.hosts[n.host].reporting // waits continue with the answer
+	hasNoFailure := n.failure == nil && b.Problem == nil
+	isUnchanged := n.state == b.Status && hasNoFailure && n.needsRestart == b.NeedsRestart
+	m.onlyImports = m.barrier.Question(agent) != "" && isUnchanged && !a.hosts[n.host].reporting
+
 	m.barrier.Changed(agent)
 	a.endReporting(n.host)
 	m.touch(a)
 
-	if n.machine { // the manager owns its state, the agent its imports
+	if n.machine { // the manager owns the state of a machine, and the agent owns its imports
 		n.imports = b.Imports
 		return
 	}
@@ -303,7 +316,7 @@ func (m *Manager) changed(a *app, root int32, b *message.InstanceChanged) {
 	if b.Status == lifecycle.DeployedStarted && m.settings.since(formatBarriers) {
 		a.noteStarted(i, from)
 	}
-	if b.Status == lifecycle.DeployedStarted && !n.shouldRun() && !a.leaving(i) { // it was adopted or restarted
+	if b.Status == lifecycle.DeployedStarted && !n.shouldRun() && !a.leaving(i) { // adopted or restarted
 		n.goal = b.Status
 	}
 
@@ -325,10 +338,10 @@ func (m *Manager) changed(a *app, root int32, b *message.InstanceChanged) {
 	m.continueDescents(a)
 }
 
-// result reports to users how a request ended (LC-13, LC-142).
+// handleRequestResult handles the answer to a request, and reports the outcome to users (LC-13, LC-142).
 func (m *Manager) result(a *app, k int32, b *message.RequestResult) {
 	if m.known(b.Request) {
-		return // the request arrived twice, and so does its result
+		return // the request arrived twice, so its result does too
 	}
 
 	request := a.asked[b.Request]
@@ -358,7 +371,8 @@ func (m *Manager) result(a *app, k int32, b *message.RequestResult) {
 	a.rollout.NoteResult(request.corr, b)
 	m.endRestart(a, b.Path)
 
-	if i, ok := a.paths[b.Path]; ok && b.Outcome == message.Rejected && b.Request == a.nodes[i].removal {
+	i, ok := a.paths[b.Path]
+	if ok && b.Outcome == message.Rejected && b.Request == a.nodes[i].removal {
 		a.nodes[i].removing = false // the removal may be requested again
 	}
 
@@ -374,11 +388,12 @@ func (m *Manager) result(a *app, k int32, b *message.RequestResult) {
 	})
 }
 
-// removed deletes an instance after its agent removed it. An agent cannot remove its own machine; such a message is
-// ignored.
+// handleInstanceRemoved deletes an instance after its agent has removed it. An agent cannot remove its own machine, so
+// such a message is ignored.
 func (m *Manager) removed(a *app, root int32, path, id string) {
 	i, ok := a.paths[path]
-	if !ok || i == root || !a.nodes[i].removing || m.known(id) {
+	isBeingRemoved := ok && i != root && a.nodes[i].removing
+	if !isBeingRemoved || m.known(id) {
 		return
 	}
 
@@ -386,13 +401,13 @@ func (m *Manager) removed(a *app, root int32, path, id string) {
 	m.erase(a, i)
 }
 
-// goodbye handles the orderly end of an agent (LC-105).
+// handleGoodbye handles the orderly shutdown of an agent (LC-105).
 func (m *Manager) goodbye(a *app, k int32, reason string) {
 	switch h := &a.hosts[k]; {
 	case a.nodes[h.node].state == lifecycle.Undeploying: // the event of the target follows
 	case reason == message.Released:
 		m.releaseAll(a, k, ending{reason: "its machine was released"})
-	case h.needsSetup: // the result of the set-up decides
+	case h.needsSetup: // the result of the setup decides
 		h.epoch = ""
 	case reason == message.Ended:
 		h.replays.moved = len(a.askedOf(k)) == 0
@@ -402,18 +417,20 @@ func (m *Manager) goodbye(a *app, k int32, reason string) {
 	}
 }
 
-// agent returns the address for messages to the agent of a machine.
+// agentTarget returns the destination of messages to the agent of a machine.
 func (a *app) agent(k int32) message.Target {
 	return message.Agent(a.name, a.nodes[a.hosts[k].node].path)
 }
 
-// ready reports whether messages can be sent to the agent of a machine (LC-83).
+// isReady reports whether messages can be sent to the agent of a machine (LC-83).
 func (m *Manager) ready(a *app, k int32) bool {
-	return m.online && a.hosts[k].node >= 0 && a.hosts[k].model != "" && !a.hosts[k].unsure &&
-		a.nodes[a.hosts[k].node].state == lifecycle.DeployedStarted
+	h := &a.hosts[k]
+	hasAgent := h.node >= 0 && h.model != "" && !h.unsure
+	return m.online && hasAgent && a.nodes[h.node].state == lifecycle.DeployedStarted
 }
 
-// sendModel sends an agent its model, before any waiting message (LC-92.5, LC-101).
+// sendModel sends an agent its model, ahead of any queued message (LC-92.5, LC-101). If the model has changed and the
+// agent is not ready, the model is queued instead.
 func (m *Manager) sendModel(a *app, k int32, changed bool) {
 	h := &a.hosts[k]
 	m.dirty = true
@@ -434,6 +451,7 @@ func (m *Manager) sendModel(a *app, k int32, changed bool) {
 	m.askIfLast(a, k)
 }
 
+// buildModelSet returns the message that gives the agent of a machine its model.
 func (m *Manager) modelSet(a *app, k int32) *message.ModelSet {
 	h := &a.hosts[k]
 	n := &a.nodes[h.node]
@@ -462,7 +480,7 @@ func (m *Manager) modelSet(a *app, k int32) *message.ModelSet {
 	return set
 }
 
-// ancestors returns the instances from the root down to i.
+// ancestors returns the instances from the root down to instance i, as an agent needs them.
 func (a *app) ancestors(i int32) []message.Ancestor {
 	if i < 0 {
 		return nil
@@ -481,6 +499,7 @@ func (a *app) ancestors(i int32) []message.Ancestor {
 	return append(a.ancestors(n.parent), one)
 }
 
+// bareExports returns a sorted copy of the exports that has only their variables and aliases.
 func bareExports(list []model.Export) []model.Export {
 	out := make([]model.Export, len(list))
 	for i, e := range list {
@@ -491,7 +510,7 @@ func bareExports(list []model.Export) []model.Export {
 	return out
 }
 
-// digest returns a checksum of the instances that the agent of a machine should know (LC-104).
+// modelDigest returns a checksum of the instances that the agent of a machine should know (LC-104).
 func (a *app) digest(k int32) string {
 	var known [][2]string
 	for _, i := range a.scope(k) {

@@ -32,7 +32,8 @@ func (m *Manager) loseAgent(a *app, op LoseAgent) error {
 	return nil
 }
 
-// runningAgent finds a machine whose agent runs.
+// findRunningAgent returns the host index of the machine at path. It returns an error unless the agent of that machine
+// is running.
 func (a *app) runningAgent(path string) (int32, error) {
 	i, ok := a.paths[path]
 	switch {

@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// request requests a state of one instance (LC-2, LC-80).
+// requestState requests a state for one instance (LC-2, LC-80).
 func (m *Manager) request(a *app, path string, wanted lifecycle.State) error {
 	i, ok := a.paths[path]
 	switch {
@@ -27,13 +27,15 @@ func (m *Manager) request(a *app, path string, wanted lifecycle.State) error {
 	return nil
 }
 
-// want requests a state of an instance, which replaces what a descent would request of it later.
+// requestSoftwareState requests a state for an instance that is not a machine. The request replaces what an ordered
+// stop would request later.
 func (m *Manager) want(a *app, i int32, wanted lifecycle.State) {
 	a.dropFromDescents(a.nodes[i].path)
 	m.sendWanted(a, i, wanted, drained)
 }
 
-// sendWanted sends a request to the agent of an instance. If the agent is not ready, the request waits (LC-83).
+// sendStateRequest records the goal of an instance and sends the request to its agent. If the agent is not ready, the
+// request is queued (LC-83).
 func (m *Manager) sendWanted(a *app, i int32, wanted lifecycle.State, how pace) {
 	m.touch(a)
 	a.setGoal(i, wanted)
@@ -41,9 +43,12 @@ func (m *Manager) sendWanted(a *app, i int32, wanted lifecycle.State, how pace) 
 	m.hurryReplay(a, a.nodes[i].host)
 }
 
-// requestMachine requests a state of a machine (LC-80). A repeated request creates no second machine (LC-81, LC-135).
+// requestMachineState requests a state for a machine (LC-80). A repeated request does not create a second machine
+// (LC-81, LC-135).
 func (m *Manager) requestMachine(a *app, i int32, wanted lifecycle.State, how pace) error {
 	n := &a.nodes[i]
+	isUp := n.state == lifecycle.Deploying || n.state == lifecycle.DeployedStarted
+
 	switch {
 	case wanted == lifecycle.DeployedStarted && n.state == lifecycle.NotDeployed:
 		a.setGoal(i, wanted)
@@ -53,14 +58,12 @@ func (m *Manager) requestMachine(a *app, i int32, wanted lifecycle.State, how pa
 		m.retrySetup(a, n.host)
 		return nil
 
-	case wanted == lifecycle.DeployedStarted &&
-		(n.state == lifecycle.Deploying || n.state == lifecycle.DeployedStarted):
+	case wanted == lifecycle.DeployedStarted && isUp:
 		reason := i18n.Textf("%s is %s already", n.path, n.state.String())
 		m.do(Finished{ID: m.corr, App: a.name, Path: n.path, Outcome: message.Noop, Reason: reason})
 		return nil
 
-	case wanted == lifecycle.NotDeployed &&
-		(n.state == lifecycle.Deploying || n.state == lifecycle.DeployedStarted || n.state == lifecycle.Problem):
+	case wanted == lifecycle.NotDeployed && (isUp || n.state == lifecycle.Problem):
 		a.setGoal(i, wanted)
 		m.undeployMachine(a, i, how)
 		return nil
@@ -80,7 +83,8 @@ func (m *Manager) requestMachine(a *app, i int32, wanted lifecycle.State, how pa
 	return &RequestError{Request{Path: n.path, State: wanted}, reason}
 }
 
-// deployAndStart deploys and starts instances, parents first (LC-65). Errors do not stop the rest.
+// deployAndStart deploys and starts instances, parents first (LC-65). An error for one instance does not affect the
+// others.
 func (m *Manager) deployAndStart(a *app, path string) []error {
 	from, ok := a.from(path)
 	if !ok {
@@ -97,6 +101,8 @@ func (m *Manager) deployAndStart(a *app, path string) []error {
 	return errs
 }
 
+// ensureStarted does what is needed to get one instance started, without its descendants. The creation of a machine
+// waits until the machine that contains it is ready, and until the previous machine at its path is gone.
 func (m *Manager) wantStarted(a *app, i int32) error {
 	n := &a.nodes[i]
 	a.dropFromDescents(n.path)
@@ -110,7 +116,7 @@ func (m *Manager) wantStarted(a *app, i int32) error {
 	case n.state == lifecycle.Problem && a.hostOf(i).setupFailed():
 		m.retrySetup(a, n.host)
 		return nil
-	case n.state == lifecycle.Problem: // the target starts a machine that ended, after it was asked for its state
+	case n.state == lifecycle.Problem: // the target restarts a stopped machine after it is queried
 		if h := a.hostOf(i); h.machineID != "" {
 			m.do(QueryMachine{a.machine(n.host)})
 		}
@@ -132,7 +138,8 @@ func (m *Manager) wantStarted(a *app, i int32) error {
 	return m.createMachine(a, i)
 }
 
-// machineAbove returns the index of the machine that contains a nested machine; -1 when there is none.
+// machineAbove returns the host index of the machine that the parent of an instance is on, or -1 for a root. For a
+// nested machine, that is the machine that contains it.
 func (a *app) machineAbove(i int32) int32 {
 	if p := a.nodes[i].parent; p >= 0 {
 		return a.nodes[p].host
@@ -149,8 +156,8 @@ func (m *Manager) stopAll(a *app, path string) []error {
 	return m.descend(a, a.software(from), lifecycle.DeployedStopped, m.paceOf(a, path))
 }
 
-// software returns the topmost software instances below some instances; their descendants follow them. Instances that
-// are not deployed are left out, because a request to stop would deploy them.
+// topmostSoftware returns the topmost software instances in the given subtrees; their descendants follow them in a
+// stop. Instances that are not deployed are left out, because a request to stop would deploy them.
 func (a *app) software(from []int32) (tops []int32) {
 	todo := slices.Clone(from)
 	pending := a.pending()
@@ -187,8 +194,8 @@ func (m *Manager) undeployAll(a *app, op UndeployAll) []error {
 		n := &a.nodes[i]
 		switch {
 		case n.machine && n.state == lifecycle.Undeploying:
-			m.cancelNextMachine(a, n.host,
-				i18n.Textf("replaced by a later request for %s", lifecycle.NotDeployed.String()))
+			reason := i18n.Textf("replaced by a later request for %s", lifecycle.NotDeployed.String())
+			m.cancelNextMachine(a, n.host, reason)
 			if op.Now && a.hostOf(i).drain != nil {
 				m.setDrain(a, n.host, nil)
 				m.advance(a, n.host)
@@ -201,8 +208,9 @@ func (m *Manager) undeployAll(a *app, op UndeployAll) []error {
 	return m.descend(a, tops, lifecycle.NotDeployed, how)
 }
 
-// paceOf returns how the instances from a path down are stopped. If that is the whole application, its rollout ends,
-// and only other applications can have importers that still run.
+// prepareBulkStop returns the mode in which the instance at path and its descendants are stopped. An empty path stops
+// the whole application. In that case it also ends the rollout, and only other applications can have importers that are
+// still running.
 func (m *Manager) paceOf(a *app, path string) pace {
 	if path != "" {
 		return drained
@@ -217,7 +225,7 @@ func (m *Manager) paceOf(a *app, path string) pace {
 	return ordered
 }
 
-// resync asks every running agent to publish its exports again (LC-107).
+// resyncExports asks every running agent to publish its exports again (LC-107).
 func (m *Manager) resync(a *app) {
 	for h := range a.hosts {
 		if m.ready(a, int32(h)) {
@@ -226,7 +234,7 @@ func (m *Manager) resync(a *app) {
 	}
 }
 
-// bind sets the applications behind an external prefix and informs every agent (MS-31).
+// bindPrefix validates and sets the applications behind an external prefix, and informs every agent (MS-31).
 func (m *Manager) bind(a *app, op Bind) []error {
 	var errs []error
 	for _, name := range op.Apps {
@@ -255,7 +263,7 @@ func (m *Manager) bind(a *app, op Bind) []error {
 	return nil
 }
 
-// rebind replaces the applications behind a prefix. If nothing changed, it sends nothing (MG-22).
+// setBinding replaces the applications behind a prefix. If nothing has changed, it sends nothing (MG-22).
 func (m *Manager) rebind(a *app, prefix string, apps []string) {
 	if slices.Equal(a.bindings[prefix], apps) {
 		return
@@ -272,7 +280,7 @@ func (m *Manager) rebind(a *app, prefix string, apps []string) {
 	}
 }
 
-// unbindFrom removes a deleted application from the bindings of the others (MG-22).
+// unbindFromAll removes a deleted application from the bindings of the other applications (MG-22).
 func (m *Manager) unbindFrom(name string) {
 	for _, other := range m.names() {
 		a := m.apps[other]

@@ -6,15 +6,15 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-// partFor returns the part of the graph that the agent of a machine needs: the components that can be deployed on the
-// machine, at any depth. Machines of the same component share one part.
+// subgraphFor returns the part of the graph that the agent of a machine needs: the components that can be deployed on
+// the machine, at any depth. The result is cached, so machines of the same component share it.
 func (a *app) partFor(component string) *model.Graph {
 	if g := a.parts[component]; g != nil {
 		return g
 	}
 
 	g := part(a.graph, component)
-	parts := maps.Clone(a.parts) // a clone may share the old one
+	parts := maps.Clone(a.parts) // a clone of the manager may share the old map
 	if parts == nil {
 		parts = map[string]*model.Graph{}
 	}
@@ -24,6 +24,8 @@ func (a *app) partFor(component string) *model.Graph {
 	return g
 }
 
+// extractSubgraph returns the part of g that contains a component, the components that it extends and its children,
+// recursively, with their facets and policies. It returns g itself if all components are needed.
 func part(g *model.Graph, component string) *model.Graph {
 	need := map[string]bool{}
 	var visit func(c *model.Component)
@@ -70,7 +72,7 @@ func part(g *model.Graph, component string) *model.Graph {
 	return model.NewGraph(components, kept).WithPolicies(policiesOf(g, need))
 }
 
-// policiesOf returns the policies of some components.
+// policiesOf returns the policies of the needed components.
 func policiesOf(g *model.Graph, need map[string]bool) map[string]model.Policy {
 	kept := maps.Clone(g.Policies())
 	maps.DeleteFunc(kept, func(component string, _ model.Policy) bool { return !need[component] })

@@ -8,8 +8,8 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-// drawPorts assigns a value to every random variable of some instances (MOD-120 to MOD-123). Fixed values from files
-// are taken first, so that they are kept where possible.
+// drawPorts assigns a value to every random variable of the given instances (MOD-120 to MOD-123). Fixed values from
+// files are reserved first, so that they are kept where possible.
 func (a *app) drawPorts(list []int32, forbidden []int) error {
 	var open []int32
 	for _, i := range list {
@@ -48,7 +48,8 @@ func (a *app) hasRandom(i int32) bool {
 	return slices.ContainsFunc(exports, model.Variable.RandomPort)
 }
 
-// usedPorts returns the forbidden ports and those of the other instances of a machine.
+// usedPorts returns the forbidden ports, and the ports of the random variables of all instances on a machine that are
+// not in except.
 func (a *app) usedPorts(h int32, but []int32, forbidden []int) map[int]bool {
 	used := map[int]bool{}
 	for _, port := range forbidden {
@@ -70,7 +71,7 @@ func (a *app) usedPorts(h int32, but []int32, forbidden []int) map[int]bool {
 	return used
 }
 
-// randoms returns the local names of the random variables of an instance, sorted, without duplicates.
+// randomPortNames returns the local names of the random variables of an instance, sorted and without duplicates.
 func (a *app) randoms(i int32) []string {
 	var list []string
 	for _, v := range a.graph.Exports(a.graph.Component(a.nodes[i].decl.Component)) {
@@ -83,12 +84,13 @@ func (a *app) randoms(i int32) []string {
 	return slices.Compact(list)
 }
 
+// localName returns the name of a variable without its prefix.
 func local(full string) string {
 	_, name := model.SplitName(full)
 	return name
 }
 
-// override returns the value that a declaration gives to a local name; "" when it gives none.
+// overrideValue returns the value that a declaration gives to a local name, or "" if it gives none.
 func override(d *model.Instance, name string) string {
 	value := ""
 	for _, o := range d.Overrides {
@@ -99,14 +101,15 @@ func override(d *model.Instance, name string) string {
 	return value
 }
 
-// acknowledge reserves the fixed ports of an instance. A port that another instance of the machine already has is
-// removed, so that a new one is drawn (MOD-122).
+// reserveFixedPorts reserves the fixed ports of an instance. A port that another instance of the machine already uses
+// is removed, so that a new port is drawn (MOD-122).
 func (a *app) acknowledge(i int32, used map[int]bool) {
 	n := &a.nodes[i]
 	for _, name := range a.randoms(i) {
 		value := override(n.decl, name)
 		port, err := strconv.Atoi(value)
-		kept := (value != "" && (err != nil || !used[port])) || slices.Contains(n.drawn, name)
+		isTaken := err == nil && used[port]
+		kept := (value != "" && !isTaken) || slices.Contains(n.drawn, name)
 		if kept && err == nil {
 			used[port] = true
 		} else if value != "" && !kept {
@@ -115,7 +118,7 @@ func (a *app) acknowledge(i int32, used map[int]bool) {
 	}
 }
 
-// draw assigns ports to the random variables of an instance that have none.
+// drawMissingPorts assigns ports to the random variables of an instance that have no value.
 func (a *app) draw(i int32, used map[int]bool) error {
 	n := &a.nodes[i]
 	for _, name := range model.Unset(a.graph, n.decl) {

@@ -11,7 +11,8 @@ import (
 
 const raisedWithValue i18n.Text = "%s raised %s with the value %s"
 
-// valueWords returns the format for an instance, its event and the value; "" if the value only says yes or no.
+// eventValueFormat returns the format of a text that names an instance, its event and the value of the event. It
+// returns "" if the value only says yes or no.
 func valueWords(scripts []model.Script, component, event string) i18n.Text {
 	var checks []measure.Check
 	if f := automation.Probes(scripts, component); f != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// setRecipes stores the recipe files of components. All requests share the lists, so they must not be changed.
+// setRecipes stores the recipe files of components. All requests share the lists, so they must not be modified.
 func (a *app) setRecipes(list []Recipe) error {
 	recipes := make(map[string][]message.File, len(list))
 	for _, r := range list {
@@ -34,12 +34,14 @@ func sortedFiles(files []message.File) []message.File {
 	return files
 }
 
-// files returns the recipe files of a component. If it has none, those of the component that it extends are used, and
-// so on (PL-10).
+// recipeFiles returns the recipe files of a component. If the component has none, the files of the component that it
+// extends are used, and so on (PL-10).
 func (a *app) files(component string) []message.File {
 	return inherited(a.graph, a.recipes, a.graph.Component(component))
 }
 
+// inheritedFiles returns the recipe files of a component, or else of the nearest component that it extends and that has
+// files.
 func inherited(g *model.Graph, recipes map[string][]message.File, of *model.Component) []message.File {
 	for _, c := range g.Supers(of) {
 		if files := recipes[c.Name]; files != nil {
@@ -49,8 +51,8 @@ func inherited(g *model.Graph, recipes map[string][]message.File, of *model.Comp
 	return nil
 }
 
-// probes returns the probe files of a component, which have its exact name (PL-12): the measures, their properties, and
-// the parsed form of both.
+// probeFiles returns the probe files of a component, which have its exact name (PL-12): the measures, their properties,
+// and the parsed form of both.
 func (a *app) probes(component string) []message.File {
 	measures := component + ".measures"
 	settings := component + ".measures.properties"
@@ -104,7 +106,7 @@ func (m *Manager) setRecipes(a *app, list []Recipe) error {
 	return nil
 }
 
-// leavingPaths returns the instances that the rollout is going to remove.
+// leavingPaths returns the paths of the instances that the rollout is going to remove.
 func (a *app) leavingPaths() map[string]bool {
 	leaving := map[string]bool{}
 	for _, path := range a.rollout.Leaving() {
@@ -123,13 +125,14 @@ func (a *app) addChangedFiles(set *message.ProbesSet, i int32, before []message.
 	n := &a.nodes[i]
 	versioned := !n.machine && !n.version.IsZero()
 	if versioned && n.version.Files != previous.Of(n.path, a.find).Files {
-		before = nil // it has kept even earlier files
+		before = nil // the instance has kept even older files
 	}
 
 	fresh := changedFiles(a.files(n.decl.Component), before, set.Files)
 	set.Files = slices.Concat(set.Files, fresh)
 
-	if n.machine || (versioned && n.version.Files == a.wantedVersion(i).Files) {
+	hasWantedFiles := versioned && n.version.Files == a.wantedVersion(i).Files
+	if n.machine || hasWantedFiles {
 		return len(fresh) > 0
 	}
 
@@ -145,15 +148,16 @@ func (a *app) addChangedFiles(set *message.ProbesSet, i int32, before []message.
 	return len(fresh) > 0 || versioned
 }
 
-// holds reports whether the agent of an instance has recipe files, or is about to receive some.
+// holdsFiles reports whether the agent has recipe files for an instance, or is about to receive some.
 func (a *app) holds(i int32) bool {
 	if a.nodes[i].state != lifecycle.NotDeployed {
 		return true
 	}
 
 	for _, q := range a.asked { // the result does not depend on the order
-		if r, ok := q.body.(*message.InstanceRequest); ok && !q.own &&
-			r.Path == a.nodes[i].path && r.Status != lifecycle.NotDeployed {
+		r, ok := q.body.(*message.InstanceRequest)
+		isClientRequest := ok && !q.own
+		if isClientRequest && r.Path == a.nodes[i].path && r.Status != lifecycle.NotDeployed {
 			return true
 		}
 	}
@@ -167,7 +171,7 @@ func sameFile(x, y message.File) bool {
 
 func sameFiles(x, y []message.File) bool { return slices.EqualFunc(x, y, sameFile) }
 
-// changedFiles returns the files that are new or changed, without those that are sent anyway.
+// changedFiles returns the current files that are new or changed. It leaves out the files that are sent anyway.
 func changedFiles(now, before, sent []message.File) (list []message.File) {
 	for _, f := range now {
 		same := func(g message.File) bool { return sameFile(f, g) }
@@ -191,14 +195,15 @@ func (m *Manager) sendProbes(a *app, k int32) {
 	}
 }
 
-// chunk sends a piece of a file to the agent that requested it (MS-65).
+// sendChunk sends a piece of a file to the agent that requested it (MS-65).
 func (m *Manager) chunk(ev Chunk) {
 	a := m.apps[ev.App]
 	if a == nil || ev.Data == nil {
 		return
 	}
 
-	if i, ok := a.paths[ev.Path]; ok && a.nodes[i].machine && a.nodes[i].state != lifecycle.NotDeployed {
+	i, ok := a.paths[ev.Path]
+	if ok && a.nodes[i].machine && a.nodes[i].state != lifecycle.NotDeployed {
 		m.publish(a.agent(a.nodes[i].host), ev.Data, "")
 	}
 }

@@ -8,7 +8,8 @@ import (
 )
 
 // Recovering reports whether a started instance may fail requests until it has applied a change of its imports. The
-// states of the instances do not show that, so a simulation that begins with them cannot promise anything.
+// states of the instances do not show this condition, so a simulation that starts from these states cannot promise
+// anything.
 func (m *Manager) Recovering(name string) bool {
 	a := m.apps[name]
 	if a == nil {
@@ -42,22 +43,26 @@ func (m *Manager) Recovering(name string) bool {
 	return false
 }
 
+// runsProgram reports whether an instance is started, reachable software that is not a job.
 func (a *app) runsProgram(i int32) bool {
 	n := &a.nodes[i]
-	return n.used && !n.machine && n.state == lifecycle.DeployedStarted && a.reachable(n.host) && !a.isJob(i)
+	isStarted := n.used && !n.machine && n.state == lifecycle.DeployedStarted
+	return isStarted && a.reachable(n.host) && !a.isJob(i)
 }
 
-// recovers reports whether an instance may have no exporter of a prefix, or may restart without a drain. alone means
-// that no other instance serves in its place.
+// isRecovering reports whether an instance may lack an exporter for a prefix, or may restart without a drain.
+// isOnlyReplica means that no other instance serves in its place. exporters counts the serving exporters by prefix.
 func (m *Manager) recovers(a *app, i int32, alone bool, exporters map[string]int) bool {
 	n := &a.nodes[i]
-	if n.regained || (n.turn != nil && (alone || n.turn.phase == undrained)) {
+	restartInterrupts := n.turn != nil && (alone || n.turn.phase == undrained)
+	if n.regained || restartInterrupts {
 		return true
 	}
 
 	g := a.graph
-	if previous := a.rollout.Previous().Graph; previous != nil && previous.Component(n.decl.Component) != nil &&
-		n.version.Imports != a.wantedVersion(i).Imports {
+	previous := a.rollout.Previous().Graph
+	existedBefore := previous != nil && previous.Component(n.decl.Component) != nil
+	if existedBefore && n.version.Imports != a.wantedVersion(i).Imports {
 		g = previous
 	}
 
@@ -67,12 +72,15 @@ func (m *Manager) recovers(a *app, i int32, alone bool, exporters map[string]int
 		if imp.External || exporters[imp.Prefix] == 0 {
 			return false
 		}
-		return !holdsPrefix(n.imports, imp.Prefix) ||
-			(restarts && !m.hasApplied(a, i, imp.Prefix, exporters[imp.Prefix]))
+		if !holdsPrefix(n.imports, imp.Prefix) {
+			return true
+		}
+
+		return restarts && !m.hasApplied(a, i, imp.Prefix, exporters[imp.Prefix])
 	})
 }
 
-// hasApplied reports whether an instance has confirmed a number of imports with a prefix.
+// hasAppliedImports reports whether an instance has confirmed exactly count imports with the given prefix.
 func (m *Manager) hasApplied(a *app, i int32, prefix string, count int) bool {
 	for _, imp := range a.nodes[i].imports {
 		if imp.Prefix == prefix {
@@ -86,20 +94,22 @@ func holdsPrefix(imports []Import, prefix string) bool {
 	return slices.ContainsFunc(imports, func(imp Import) bool { return imp.Prefix == prefix })
 }
 
-// noteRegained compares a report with the one before. An agent reports an import before it applies it.
+// noteRegainedImport compares a report with the previous report, and records whether a running instance has gained the
+// first import of a prefix. An agent reports an import before it applies the import.
 func (n *node) noteRegained(state lifecycle.State, imports []Import) {
-	if (n.state != lifecycle.DeployedStarted && n.state != lifecycle.Starting) || !running(state) {
+	if !running(n.state) || !running(state) {
 		n.regained = false
 		return
 	}
 
 	for k := 0; k < len(imports) && !n.regained; k++ {
-		n.regained = (k == 0 || imports[k].Prefix != imports[k-1].Prefix) && !holdsPrefix(n.imports, imports[k].Prefix)
+		isFirstOfPrefix := k == 0 || imports[k].Prefix != imports[k-1].Prefix
+		n.regained = isFirstOfPrefix && !holdsPrefix(n.imports, imports[k].Prefix)
 	}
 }
 
-// confirmRegained records that the instances of a machine have applied their imports, except those that wait for a
-// restart.
+// confirmRegainedImports records that the instances of a machine have applied their imports, except for the instances
+// that are waiting for a restart.
 func (a *app) confirmRegained(machine string) {
 	if top, ok := a.paths[machine]; ok {
 		for _, i := range a.scope(a.nodes[top].host) {

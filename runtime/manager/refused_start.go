@@ -7,8 +7,8 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// StartRefused returns the event for a request to start an instance that the caller will not publish. The manager
-// answers it in the place of the agent, which never sees it.
+// StartRefused returns the event to apply when the caller decides not to publish a request to start an instance. The
+// manager answers the request in place of the agent, which never sees it.
 func StartRefused(request fsm.Publish, reason i18n.Text) fsm.Event {
 	result := &message.RequestResult{Request: request.Msg.ID, Outcome: message.Rejected}
 	result.SetReason(reason)
@@ -21,8 +21,8 @@ func StartRefused(request fsm.Publish, reason i18n.Text) fsm.Event {
 	return fsm.Delivered{Msg: &answer}
 }
 
-// startRefused handles the event of StartRefused. The reason becomes the failure of the instance, so that statuses,
-// rules and waiting commands treat it like any other start that has failed.
+// handleRefusedStart handles the event that StartRefused returns. The reason becomes the failure of the instance, so
+// that statuses, rules and waiting commands treat it like any other failed start.
 func (m *Manager) startRefused(a *app, answer *message.Envelope) {
 	refusal, isResult := answer.Body.(*message.RequestResult)
 	if !isResult {
@@ -61,7 +61,8 @@ func (m *Manager) startRefused(a *app, answer *message.Envelope) {
 
 func (n *node) isRefused() bool { return n.failure != nil && n.failure.Kind == lifecycle.Refused }
 
-// failureAfter returns the failure of an instance after a report. A refusal stays, because the agent does not know it.
+// failureAfter returns the failure that an instance has after a report. A refusal is kept, because the agent does not
+// know about it.
 func (n *node) failureAfter(report *message.InstanceChanged) *lifecycle.Failure {
 	if n.isRefused() && report.Problem == nil && report.Status != lifecycle.DeployedStarted {
 		return n.failure
@@ -70,7 +71,7 @@ func (n *node) failureAfter(report *message.InstanceChanged) *lifecycle.Failure 
 	return report.Problem
 }
 
-// forgetRefusal ends the refusal of an instance, when another request is sent for it.
+// forgetRefusal clears the refusal of an instance when another request is sent for the instance.
 func (m *Manager) forgetRefusal(a *app, request *message.InstanceRequest) {
 	if i, exists := a.paths[request.Path]; exists && !request.DryRun && a.nodes[i].isRefused() {
 		a.nodes[i].failure = nil

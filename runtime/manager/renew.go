@@ -7,7 +7,7 @@ import (
 )
 
 // requestNextMachine records that a machine is requested again while it is being undeployed. The next machine is
-// created once this one is gone, and gets all requests from now on.
+// created once the current machine is gone, and gets all requests from now on.
 func (m *Manager) requestNextMachine(a *app, k int32) {
 	if h := &a.hosts[k]; h.renewed == 0 {
 		h.renewed = m.queued + 1
@@ -26,7 +26,7 @@ func (m *Manager) cancelNextMachine(a *app, k int32, reason i18n.Text) {
 	m.rejectWaiting(a, k, reason)
 }
 
-// createNextMachine creates the next machine if it was requested while the earlier one was undeployed.
+// createNextMachine creates the next machine if it was requested while the previous machine was being undeployed.
 func (m *Manager) createNextMachine(a *app, k int32) {
 	h := &a.hosts[k]
 	if h.renewed == 0 || h.node < 0 {
@@ -40,7 +40,7 @@ func (m *Manager) createNextMachine(a *app, k int32) {
 	}
 }
 
-// later returns the messages that wait for the next machine.
+// queuedForNextMachine returns the queued messages that are meant for the next machine.
 func (h *host) later() []waiting {
 	if h.renewed == 0 {
 		return nil

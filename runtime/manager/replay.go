@@ -13,16 +13,16 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// A machine that comes back with an empty disk gets its instances again. It keeps its key; only its exports
-// get a new generation.
+// A replay deploys the instances of a machine again when the machine comes back with an empty disk. The machine keeps
+// its key; only its exports get a new generation.
 
-// replays is what the manager knows of the lost disks of a machine.
+// replayState is what the manager knows about the lost disks of a machine.
 type replays struct {
-	disks []string  // see message.DiskOf; an agent with one of them was replaced
-	count int       // of the replays with less than an hour between them
-	at    time.Time // when the last one began, or begins
-	held  bool      // its requests wait for that time
-	moved bool      // the agent ended in order and had no work left, so the next replay does not count
+	disks []string  // disks of the agents that were replaced; see message.DiskOf
+	count int       // number of replays with less than an hour between them
+	at    time.Time // when the last replay began, or will begin
+	held  bool      // the requests of the replay wait until startTime
+	moved bool      // the agent shut down in order and had no work left, so the next replay does not count
 }
 
 func (c *coder) replays(r *replays) {
@@ -32,7 +32,7 @@ func (c *coder) replays(r *replays) {
 	c.Flags(&r.held, &r.moved)
 }
 
-// fence records that the present agent of a machine is replaced.
+// fenceAgent records that the current agent of a machine was replaced, so that its messages are refused.
 func (h *host) fence() {
 	const kept = 32
 	disk := message.DiskOf(h.epoch)
@@ -42,29 +42,35 @@ func (h *host) fence() {
 	}
 }
 
-// fenced reports whether a process belongs to an agent that was replaced.
+// isFenced reports whether a process belongs to an agent that was replaced.
 func (h *host) fenced(epoch string) bool {
 	return len(h.replays.disks) > 0 && slices.Contains(h.replays.disks, message.DiskOf(epoch))
 }
 
-// otherDisk reports whether a process has another journal than the present one.
+// hasOtherDisk reports whether a process has a different journal than the current process.
 func (h *host) otherDisk(epoch string) bool {
 	return h.epoch != "" && message.DiskOf(epoch) != message.DiskOf(h.epoch)
 }
 
-// diskFor returns the journal that a message is meant for, because all copies of a machine have one queue.
+// diskFor returns the disk of the agent that a message is meant for, or "" if it is not meant for a particular disk.
+// Messages name the disk because all incarnations of a machine share one queue.
 func (m *Manager) diskFor(to message.Target, body message.Body) string {
-	if _, resets := body.(*message.AgentReset); !resets && to.Kind == message.ToAgent && m.apps[to.App] != nil {
-		a := m.apps[to.App]
-		if i, ok := a.paths[to.Path]; ok {
-			return message.DiskOf(a.hostOf(i).epoch)
-		}
+	_, isReset := body.(*message.AgentReset)
+	a := m.apps[to.App]
+	if isReset || to.Kind != message.ToAgent || a == nil {
+		return ""
 	}
-	return ""
+
+	i, ok := a.paths[to.Path]
+	if !ok {
+		return ""
+	}
+
+	return message.DiskOf(a.hostOf(i).epoch)
 }
 
-// dismiss answers the heartbeat of a replaced agent. That has the queue now, so its successor may miss messages. They
-// are repeated at its next heartbeat.
+// dismissAgent answers the heartbeat of a replaced agent with a reset. The replaced agent now reads the queue, so its
+// successor may miss messages. They are repeated at the next heartbeat of the successor.
 func (m *Manager) dismiss(a *app, k int32, epoch string) {
 	h := &a.hosts[k]
 
@@ -89,16 +95,18 @@ func (m *Manager) dismiss(a *app, k int32, epoch string) {
 	}
 
 	h.unsure = true
-	h.revision++ // it may have missed a model that differs only in its generation
+	h.revision++ // the successor may have missed a model that differs only in its generation
 	m.touch(a)
 }
 
+// reportMachineNote tells users something about a machine without changing its state.
 func (m *Manager) noteMachine(a *app, k int32, text i18n.Text) {
 	n := &a.nodes[a.hosts[k].node]
 	m.do(Changed{App: a.name, Path: n.path, From: n.state, To: n.state, Cause: text})
 }
 
-// replay requests the instances of a machine again whose agent has no journal, and no model yet.
+// replayInstances requests the instances of a machine again. It is called when the agent has no journal, and no model
+// yet.
 func (m *Manager) replay(a *app, k int32) {
 	h := &a.hosts[k]
 	list := a.scope(k)[1:]
@@ -144,8 +152,8 @@ func (m *Manager) replay(a *app, k int32) {
 	m.continueDescents(a)
 }
 
-// toReplay returns the states that some instances get back; parents come first in the list. The goal alone does not
-// decide, because it stays after a cancellation.
+// statesToReplay returns the states that a replay requests for the given instances. Parents must come first in the
+// list. The goal alone does not decide, because it remains after a cancellation.
 func (a *app) toReplay(list []int32) map[int32]lifecycle.State {
 	wanted := map[int32]lifecycle.State{}
 	for _, i := range list {
@@ -154,12 +162,14 @@ func (a *app) toReplay(list []int32) map[int32]lifecycle.State {
 
 		goal := n.goal
 		state, open := a.requested(i)
-		if open && n.restarting { // which sets no goal
+		if open && n.restarting { // a restart sets no goal
 			goal = state
 		}
 
 		begun := open || n.state != lifecycle.NotDeployed || n.failure != nil || p.state == lifecycle.NotDeployed
-		if _, based := wanted[n.parent]; begun && (based || p.machine) && goal != lifecycle.NotDeployed {
+		_, isParentReplayed := wanted[n.parent]
+		hasParent := isParentReplayed || p.machine
+		if begun && hasParent && goal != lifecycle.NotDeployed {
 			wanted[i] = goal
 		}
 	}
@@ -167,8 +177,9 @@ func (a *app) toReplay(list []int32) map[int32]lifecycle.State {
 	return wanted
 }
 
-// takeRequests removes the open requests for states of a machine, and returns them. It drops the changes of the model,
-// which the next model contains.
+// takeOpenRequests removes the open state requests from the queue of a machine, and returns them together with the
+// state requests that are not answered yet. It drops the queued changes of the model, because the next model contains
+// them.
 func (m *Manager) takeRequests(a *app, k int32) (open []waiting) {
 	for _, id := range a.askedOf(k) {
 		m.known(id) // a late result is ignored
@@ -194,7 +205,8 @@ func (m *Manager) takeRequests(a *app, k int32) (open []waiting) {
 	return open
 }
 
-// requestAgain queues a request, for each client that waits for the same one. It returns the other open requests.
+// requestAgain queues a request once for each client that is waiting for the same request, or once if no client is. It
+// returns the other open requests.
 func (m *Manager) requestAgain(h *host, r *message.InstanceRequest, open []waiting) (others []waiting) {
 	for _, w := range open {
 		if old := w.body.(*message.InstanceRequest); old.Path == r.Path && old.Status == r.Status {
@@ -211,7 +223,8 @@ func (m *Manager) requestAgain(h *host, r *message.InstanceRequest, open []waiti
 	return others
 }
 
-// paceReplay gives replays the pauses of repairs, because a recipe may be what ends the machine.
+// throttleReplay delays repeated replays by the same pauses as repairs, because a recipe may be what brings the machine
+// down.
 func (m *Manager) paceReplay(a *app, k int32) {
 	r := &a.hosts[k].replays
 	if r.moved || m.now.Sub(r.at) > time.Hour {
@@ -234,7 +247,7 @@ func (m *Manager) paceReplay(a *app, k int32) {
 	}
 }
 
-// resumeReplay ends the pause of a replay at the first heartbeat after its time.
+// resumeReplay ends the pause of a replay at the first heartbeat after the pause has expired.
 func (m *Manager) resumeReplay(a *app, k int32) {
 	if r := &a.hosts[k].replays; r.held && !m.now.Before(r.at) {
 		r.held = false
@@ -242,7 +255,7 @@ func (m *Manager) resumeReplay(a *app, k int32) {
 	}
 }
 
-// hurryReplay ends the pause of a replay for a new request.
+// skipReplayPause ends the pause of a replay immediately. It is called for a new request.
 func (m *Manager) hurryReplay(a *app, k int32) {
 	if r := &a.hosts[k].replays; r.held {
 		r.held = false
@@ -251,7 +264,8 @@ func (m *Manager) hurryReplay(a *app, k int32) {
 	}
 }
 
-// explainSilence replaces the reason why a machine is silent.
+// explainSilence puts a silent machine in PROBLEM with the given reason, or replaces the reason if the machine is in
+// PROBLEM already.
 func (m *Manager) explainSilence(a *app, k int32, kind lifecycle.FailureKind, text i18n.Text) {
 	failure := m.failure("heartbeat", text)
 	failure.Kind = kind
@@ -267,7 +281,7 @@ func (m *Manager) explainSilence(a *app, k int32, kind lifecycle.FailureKind, te
 	}
 }
 
-// unplaced reports whether the engine last said that it does not run a machine.
+// isUnplaced reports whether the engine last said that it does not run a machine.
 func (n *node) unplaced() bool {
 	return n.state == lifecycle.Problem && n.failure != nil && n.failure.Kind == lifecycle.Unplaced
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// request is a requested state that an agent has not answered.
+// openRequest is a request for a state that an agent has not answered yet.
 type request struct {
 	order uint64
 	state lifecycle.State
@@ -46,7 +46,7 @@ func (a *app) markRequested(statuses []Status) {
 	}
 }
 
-// setAsked records a message that needs an answer.
+// recordUnanswered records a sent message that needs an answer.
 func (a *app) setAsked(id string, r asked) {
 	a.asked[id] = r
 	if a.askedByHost != nil {
@@ -54,7 +54,7 @@ func (a *app) setAsked(id string, r asked) {
 	}
 }
 
-// askedOf returns the ids of the messages that the agent of a machine has not answered.
+// unansweredIDs returns the ids of the messages that the agent of a machine has not answered yet.
 func (a *app) askedOf(k int32) []string {
 	if a.askedByHost == nil {
 		a.askedByHost = map[int32][]string{}
@@ -71,11 +71,13 @@ func (a *app) askedOf(k int32) []string {
 	return a.askedByHost[k]
 }
 
-// isPending is pending for one instance.
+// isPending reports whether a request about an instance is queued or not answered yet. It is the counterpart of
+// pendingPaths for a single instance.
 func (a *app) isPending(i int32) bool {
 	concerns := func(w waiting) bool { return w.about() == a.nodes[i].path }
-	if above := a.machineAbove(i); a.nodes[i].machine && above >= 0 &&
-		slices.ContainsFunc(a.hosts[above].waiting, concerns) {
+	above := a.machineAbove(i)
+	isNestedMachine := a.nodes[i].machine && above >= 0
+	if isNestedMachine && slices.ContainsFunc(a.hosts[above].waiting, concerns) {
 		return true
 	}
 

@@ -8,9 +8,10 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// ErrSilentAgent refuses a ResetAgent for a machine that was in PROBLEM.
+// ErrSilentAgent is the error for a ResetAgent on a machine that was in PROBLEM.
 var ErrSilentAgent = i18n.Errorf("its agent does not answer")
 
+// resetAgent sends a reset to the agent of a machine that is being undeployed.
 func (m *Manager) resetAgent(a *app, path string) error {
 	i, ok := a.paths[path]
 	if !ok || !a.nodes[i].machine || a.nodes[i].state != lifecycle.Undeploying {
@@ -27,13 +28,14 @@ func (m *Manager) resetAgent(a *app, path string) error {
 	return nil
 }
 
-// cancelStarts cancels the open starts on a machine that is being undeployed, because one that hangs would hold that
-// up.
+// cancelStarts cancels the open start requests on a machine that is being undeployed, because a start that hangs would
+// delay the undeployment.
 func (m *Manager) cancelStarts(a *app, k int32) {
 	var ids []string
 	for id, r := range a.asked {
 		b, ok := r.body.(*message.InstanceRequest)
-		if r.host == k && ok && !r.own && b.Status == lifecycle.DeployedStarted {
+		isStart := ok && b.Status == lifecycle.DeployedStarted
+		if isStart && r.host == k && !r.own {
 			ids = append(ids, id)
 		}
 	}

@@ -10,16 +10,16 @@ import (
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
-// stray is a machine that is no longer wanted but is being created, or exists. It is terminated as soon as the target
-// reported its id, so that no machine leaks (D-19).
+// strayMachine is a machine that is no longer wanted, but exists or is being created. It is terminated as soon as the
+// target has reported its id, so that no machine leaks (D-19).
 type stray struct {
 	Machine
-	made      bool // the target answered
+	made      bool // the target has answered the request to create it
 	requested bool // this process requested the termination
 }
 
 // withdrawal is a withdrawal of exports on behalf of a dead agent. It must not get lost, because importers would keep
-// the exports for ever.
+// the exports forever.
 type withdrawal struct {
 	app, prefix, path string
 	gen               int
@@ -27,23 +27,23 @@ type withdrawal struct {
 	at                time.Time
 }
 
-// damage is an application that could not be decoded (MG-53).
+// damagedApp is an application that could not be decoded (MG-53).
 type damage struct {
 	app, reason string
-	format      int    // of data
-	sum         uint32 // checksum when it was written
-	data        []byte // as it was found
+	format      int    // format of data
+	sum         uint32 // checksum that was stored with data
+	data        []byte // encoded state, as it was found
 }
 
-// withdrawalsKept is how long a published withdrawal is kept while the broker is connected. After that it counts as
-// delivered.
+// withdrawalRetention is how long a published withdrawal is kept while the broker is connected. After that time it
+// counts as delivered.
 const withdrawalsKept = 2 * time.Minute
 
 // Restored returns the event that tells the state machine that a new process continues. It is the first event after
 // the replay and must be recorded like any other.
 func (m *Manager) Restored() Restored { return Restored{settings: m.cfg.settings()} }
 
-// restored repeats everything that the end of the previous process may have interrupted (LC-112, LC-113).
+// handleRestored repeats everything that may have been interrupted when the previous process exited (LC-112, LC-113).
 func (m *Manager) restored(ev Restored) {
 	m.dirty = true
 	stale := ev.settings.takeover.Count > m.settings.takeover.Count
@@ -64,7 +64,7 @@ func (m *Manager) restored(ev Restored) {
 
 	for _, name := range m.names() {
 		a := m.apps[name]
-		a.version++ // its states are not known until its agents are heard
+		a.version++ // the states are unknown until the agents report
 		for k := range a.hosts {
 			if a.hosts[k].node >= 0 {
 				m.restoreHost(a, int32(k))
@@ -79,7 +79,7 @@ func (m *Manager) restored(ev Restored) {
 	m.eachDrain(m.extendDrain)
 
 	for i := range m.strays {
-		// it may exist; the target finds it by its key
+		// The machine may exist, and the target finds it by its key.
 		m.strays[i].made = true
 		m.strays[i].requested = false
 	}
@@ -96,8 +96,9 @@ func (m *Manager) restoreHost(a *app, k int32) {
 	h.unsure = h.model != ""
 	m.restoreSetup(a, k)
 
+	isInSetup := h.machineID != "" && !h.ready && a.nodes[h.node].state == lifecycle.Deploying
 	switch {
-	case h.creating, h.machineID != "" && !h.ready && !h.ending && a.nodes[h.node].state == lifecycle.Deploying:
+	case h.creating, isInSetup && !h.ending:
 		m.do(CreateMachine{a.machine(k)})
 	case h.ending:
 		m.do(TerminateMachine{Machine: a.machine(k)})
@@ -109,13 +110,14 @@ func (m *Manager) restoreHost(a *app, k int32) {
 
 	m.queryMachine(a, k)
 
-	if h.model != "" && !h.moved.IsZero() && m.now.Sub(h.moved) < withdrawalsKept {
+	movedRecently := !h.moved.IsZero() && m.now.Sub(h.moved) < withdrawalsKept
+	if h.model != "" && movedRecently {
 		m.publish(a.agent(k), &message.ExportsResync{}, "") // the previous resync may be lost (D-12)
 	}
 }
 
-// askAgain repeats the requests that an agent has not answered, with the same ids. The agent answers a known id again
-// without executing it twice (MS-60).
+// resendUnanswered repeats the requests that an agent has not answered, with the same ids. The agent answers a known id
+// again without executing the request twice (MS-60).
 func (m *Manager) askAgain(a *app, k int32) {
 	var ids []string
 	for id, r := range a.asked {
@@ -137,18 +139,20 @@ func (m *Manager) queryMachine(a *app, k int32) {
 	m.do(QueryMachine{a.machine(k)})
 }
 
-// recheck asks the targets again whether machines run (LC-112), for one handler or for all.
+// recheckMachines asks the targets again whether their machines run (LC-112). It only asks about the machines of one
+// handler, unless handler is empty.
 func (m *Manager) recheck(a *app, handler string) {
 	for k := range a.hosts {
 		h := &a.hosts[k]
-		if h.node >= 0 && h.machineID != "" && !h.ending &&
-			(handler == "" || (h.choice != nil && h.choice.handler == handler)) {
+		exists := h.node >= 0 && h.machineID != "" && !h.ending
+		hasHandler := h.choice != nil && h.choice.handler == handler
+		if exists && (handler == "" || hasHandler) {
 			m.queryMachine(a, int32(k))
 		}
 	}
 }
 
-// keepWithdrawal keeps a withdrawal until the broker certainly has it.
+// keepWithdrawal stores a withdrawal until the broker has certainly received it, and forgets older withdrawals.
 func (m *Manager) keepWithdrawal(f withdrawal) {
 	if m.online {
 		old := func(f withdrawal) bool {
@@ -175,18 +179,20 @@ func (m *Manager) publishWithdrawal(f withdrawal) {
 	}, m.corr)
 }
 
-// abandon marks a machine that is still being created as stray.
+// markStray marks a machine that is still being created as stray.
 func (m *Manager) abandon(a *app, k int32) { m.strays = append(m.strays, stray{Machine: a.machine(k)}) }
 
 func (m *Manager) hasStray(app, path string) bool {
 	return slices.ContainsFunc(m.strays, func(s stray) bool { return s.App == app && s.Path == path })
 }
 
+// strayIndex returns the index of a stray machine, or -1 if there is no such machine.
 func (m *Manager) strayOf(app, path string, gen int) int {
 	return slices.IndexFunc(m.strays, func(s stray) bool { return s.App == app && s.Path == path && s.Gen == gen })
 }
 
-// strayCreated terminates a machine that was created too late. It reports whether the machine was a stray one.
+// handleStrayCreated terminates a machine that was created too late. It reports whether the event was about a stray
+// machine.
 func (m *Manager) strayCreated(ev MachineCreated) bool {
 	i := m.strayOf(ev.App, ev.Path, ev.Gen)
 	if i < 0 {
@@ -208,7 +214,8 @@ func (m *Manager) strayCreated(ev MachineCreated) bool {
 	return true
 }
 
-// strayTerminated forgets a stray machine that is gone. If the termination failed, the next check tries again.
+// handleStrayTerminated forgets a stray machine that is gone. If the termination failed, the next check tries again. It
+// reports whether the event was about a stray machine.
 func (m *Manager) strayTerminated(ev MachineTerminated) bool {
 	i := m.strayOf(ev.App, ev.Path, ev.Gen)
 	if i < 0 {
@@ -225,7 +232,7 @@ func (m *Manager) strayTerminated(ev MachineTerminated) bool {
 	return true
 }
 
-// endStrays requests the termination of stray machines.
+// terminateStrays requests the termination of the stray machines that exist.
 func (m *Manager) endStrays() {
 	for i := range m.strays {
 		if s := &m.strays[i]; s.made && !s.requested {
@@ -235,7 +242,7 @@ func (m *Manager) endStrays() {
 	}
 }
 
-// damageOf returns the index of a damaged application; -1 when it is not damaged.
+// damagedIndex returns the index of a damaged application, or -1 if the application is not damaged.
 func (m *memory) damageOf(name string) int {
 	return slices.IndexFunc(m.damaged, func(d damage) bool { return d.app == name })
 }

@@ -9,11 +9,11 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-// RevisionsKey is the key of the data with the Revisions of the secrets that an instance gets. Like all data they are
-// part of its version, so a changed secret is rolled out as a changed file is.
+// RevisionsKey is the key in the data of an instance that holds the Revisions of its secrets. Like all data, the
+// revisions are part of the version of the instance, so a changed secret is rolled out like a changed file.
 const RevisionsKey = "secret-revisions"
 
-// Revisions counts the changes of secrets, by name. It leaves out those that never changed.
+// Revisions counts the changes of secrets, by name. It leaves out the secrets that have never changed.
 type Revisions map[string]int
 
 // RevisionsIn returns the revisions in the data of an instance.
@@ -38,7 +38,7 @@ func (r Revisions) String() string {
 	return strings.Join(fields, " ")
 }
 
-// Only returns the revisions of some names.
+// Only returns the revisions of the secrets with the given names.
 func (r Revisions) Only(names []string) Revisions {
 	some := Revisions{}
 	for _, name := range names {
@@ -49,7 +49,7 @@ func (r Revisions) Only(names []string) Revisions {
 	return some
 }
 
-// usedBy returns the revisions of the secrets in some values.
+// usedBy returns the revisions of the secrets that the given values refer to.
 func (r Revisions) usedBy(values ...[]model.Variable) Revisions {
 	var names []string
 	for _, v := range slices.Concat(values...) {

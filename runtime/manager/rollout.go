@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager/rollout"
 )
 
-// RolloutChanged is an effect: a rollout got another state. ID is that of the Do that began it.
+// RolloutChanged is an effect: the state of a rollout has changed. ID is the id of the Do that began the rollout.
 type RolloutChanged struct {
 	App, ID string
 	Rollout RolloutStatus
@@ -26,7 +26,8 @@ func (m *Manager) Rollout(name string) RolloutStatus {
 	return RolloutStatus{}
 }
 
-// RolloutBegun returns Begun of Manager.Rollout in constant time, for callers that ask after every event.
+// RolloutBegun returns the field Begun of the result of Manager.Rollout. It takes constant time, for callers that ask
+// after every event.
 func (m *Manager) RolloutBegun(name string) int {
 	if a := m.apps[name]; a != nil {
 		return a.rollout.Begun()
@@ -34,7 +35,7 @@ func (m *Manager) RolloutBegun(name string) int {
 	return 0
 }
 
-// rolling returns the rollout of an application for the present event.
+// rolloutRun connects the rollout of an application to the manager. The result is valid for the current event.
 func (m *Manager) rolling(a *app) *rollout.Run {
 	w := &rolloutWorld{m, a}
 	r := &rollout.Run{State: &a.rollout, World: rollout.World{
@@ -58,6 +59,7 @@ func (m *Manager) rolling(a *app) *rollout.Run {
 	return r
 }
 
+// beginRollout starts a rollout, which replaces the current rollout of the application.
 func (m *Manager) beginRollout(a *app, op Rollout) error {
 	if err := rollout.CheckSteps(op.Steps); err != nil {
 		return i18n.Errorf("begin a rollout of %s: %w", a.name, err)
@@ -80,7 +82,7 @@ func (m *Manager) beginRollout(a *app, op Rollout) error {
 	return nil
 }
 
-// steerRollout pauses, continues or aborts the rollout.
+// controlRollout pauses, continues or aborts the rollout.
 func (m *Manager) steerRollout(a *app, op Op) error {
 	switch op.(type) {
 	case PauseRollout:
@@ -95,7 +97,7 @@ func (m *Manager) steerRollout(a *app, op Op) error {
 	return m.rolling(a).Continue()
 }
 
-// rollAll continues the open rollouts, after a step that changed something.
+// advanceRollouts continues the open rollouts, after a step that changed something.
 func (m *Manager) rollAll() {
 	if m.noRollout {
 		return
@@ -114,14 +116,14 @@ func (m *Manager) rollAll() {
 	m.corr = corr
 }
 
-// drainsForRollout reports whether a stop of the open rollout waits for the drain of a machine.
+// isDrainingForRollout reports whether a stop of the open rollout is waiting for the drain of a machine.
 func (a *app) drainsForRollout(k int32) bool {
 	h := &a.hosts[k]
-	return h.drain != nil && a.nodes[h.node].state != lifecycle.Undeploying && a.rollout.Open() &&
-		h.waiting[0].corr == a.rollout.Correlation()
+	drainsForStop := h.drain != nil && a.nodes[h.node].state != lifecycle.Undeploying
+	return drainsForStop && a.rollout.Open() && h.waiting[0].corr == a.rollout.Correlation()
 }
 
-// revokeStop takes back the requests that wait for the drain of a machine, and ends that drain.
+// revokeStop takes back the requests that are waiting for the drain of a machine, and cancels the drain.
 func (m *Manager) revokeStop(a *app, k int32) {
 	h := &a.hosts[k]
 	corr := h.waiting[0].corr
@@ -132,13 +134,19 @@ func (m *Manager) revokeStop(a *app, k int32) {
 	m.undoDrain(a, k)
 }
 
-// holdStop pauses the rollout if it wants to stop an instance that importers may still use. It reports whether it did.
+// holdStop pauses the rollout if the rollout wants to stop an instance that importers may still use. It reports whether
+// it has paused the rollout.
 func (m *Manager) holdStop(a *app, k int32, problem i18n.Text) bool {
-	return a.drainsForRollout(k) && m.rolling(a).HoldStop(a.hosts[k].drain.path, problem, func() { m.revokeStop(a, k) })
+	if !a.drainsForRollout(k) {
+		return false
+	}
+
+	return m.rolling(a).HoldStop(a.hosts[k].drain.path, problem, func() { m.revokeStop(a, k) })
 }
 
-// askIfLast sends a dry run to an agent whose instance will serve alone. Heartbeats show a lost machine only later, and
-// one that is back has yet to publish.
+// verifySoleReplica sends a dry run to the agent of a machine if one of its instances will be the only replica in
+// service. Heartbeats reveal a lost machine only later, and a machine that has come back has yet to publish its
+// exports.
 func (m *Manager) askIfLast(a *app, k int32) {
 	if !a.rollout.Ordered() {
 		return

@@ -9,12 +9,12 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// This file gives agents the former model and the weights that a rollout wants.
+// This file gives agents the previous model and the weights that a rollout asks for.
 
 // weightsProtocol is the first message.Protocol with weights and queries of probes.
 const weightsProtocol = 3
 
-// endPreviousModel sends the present model to an agent that has the former one.
+// endPreviousModel sends the current model to an agent that has the previous model.
 func (m *Manager) endPreviousModel(a *app, k int32) {
 	if h := &a.hosts[k]; h.hasPreviousModel {
 		h.hasPreviousModel = false
@@ -29,11 +29,12 @@ func (a *app) nextAge(i int32) spec.Age {
 	return a.rollout.Age(a.nodes[i].decl.Component, a.nodes[i].pinned)
 }
 
-// age returns the age of what an instance runs now.
+// currentAge returns the age of the version that an instance runs now.
 func (a *app) age(i int32) spec.Age {
 	age := a.nextAge(i)
-	if n := &a.nodes[i]; age == spec.New && n.restarting &&
-		(n.state == lifecycle.DeployedStarted || n.state == lifecycle.Stopping) {
+	n := &a.nodes[i]
+	hasNotStopped := n.state == lifecycle.DeployedStarted || n.state == lifecycle.Stopping
+	if age == spec.New && n.restarting && hasNotStopped {
 		if _, need := a.upgradeOf(i); need != message.UpToDate {
 			return spec.Old
 		}
@@ -42,7 +43,8 @@ func (a *app) age(i int32) spec.Age {
 	return age
 }
 
-// findPrevious is find for the former model.
+// findPreviousDecl returns the declaration of the instance at path, with the values of the previous model. It returns
+// nil if there is no such instance.
 func (a *app) findPrevious(path string) *model.Instance {
 	decl := a.find(path)
 	was := a.rollout.Previous().Decls[path]
@@ -57,7 +59,7 @@ func (a *app) findPrevious(path string) *model.Instance {
 	return &same
 }
 
-// previousTree returns a tree for an agent with the former values.
+// previousTree returns a copy of a tree for an agent, with the values of the previous model.
 func (a *app) previousTree(path string, now *model.Instance) *model.Instance {
 	was := a.findPrevious(path)
 	same := *now
@@ -72,7 +74,8 @@ func (a *app) previousTree(path string, now *model.Instance) *model.Instance {
 	return &same
 }
 
-// completePinned is complete for a pinned instance. A deployed one ignores the files.
+// addPreviousFiles puts the previous files and version of a pinned instance into a request. An instance that is already
+// deployed ignores the files.
 func (a *app) completePinned(i int32, full *message.InstanceRequest) {
 	n := &a.nodes[i]
 	f := a.rollout.Previous()
@@ -82,8 +85,9 @@ func (a *app) completePinned(i int32, full *message.InstanceRequest) {
 	}
 }
 
-// prepareStart sends an agent what it must have before a request that may deploy or start an instance: its weight, and
-// for a pinned one the former model. An agent has one model, so the latter needs a machine without new instances.
+// prepareStart sends an agent what it must have before a request that may deploy or start an instance: the weight of
+// the instance, and the previous model if the instance is pinned. An agent has only one model, so it gets the previous
+// model only if its machine has no new instances.
 func (m *Manager) prepareStart(a *app, k int32, request *message.InstanceRequest, corr string) {
 	i, ok := a.paths[request.Path]
 	if !ok || request.Status != lifecycle.DeployedStarted || request.DryRun {
@@ -93,13 +97,16 @@ func (m *Manager) prepareStart(a *app, k int32, request *message.InstanceRequest
 	n := &a.nodes[i]
 	h := &a.hosts[k]
 	r := &a.rollout
-	if (n.weight != nil || a.wantedWeight(i) != nil) && h.protocol >= weightsProtocol {
+	hasWeight := n.weight != nil || a.wantedWeight(i) != nil
+	if hasWeight && h.protocol >= weightsProtocol {
 		m.askAhead(a, k, a.takeWeight(i), "", waiter{})
 	}
 
 	previous := r.Previous()
-	if !n.pinned || h.hasPreviousModel || corr == r.Correlation() ||
-		r.Returning() || (previous.Graph == a.graph && len(previous.Decls) == 0) {
+	isModelUnchanged := previous.Graph == a.graph && len(previous.Decls) == 0
+	rolloutDecides := corr == r.Correlation() || r.Returning()
+	needsPreviousModel := n.pinned && !rolloutDecides && !isModelUnchanged
+	if !needsPreviousModel || h.hasPreviousModel {
 		return
 	}
 
@@ -112,13 +119,13 @@ func (m *Manager) prepareStart(a *app, k int32, request *message.InstanceRequest
 	}
 }
 
-// wantedWeight returns the weight that an instance should publish; nil for its own.
+// wantedWeight returns the weight that an instance should publish, or nil if it should publish its own weight.
 func (a *app) wantedWeight(i int32) *int {
 	n := &a.nodes[i]
 	return a.rollout.Weight(a.graph, n.decl.Component, n.pinned, n.weight)
 }
 
-// takeWeight records the wanted weight of an instance, and returns the message for its agent.
+// applyWantedWeight records the wanted weight of an instance, and returns the message for its agent.
 func (a *app) takeWeight(i int32) *message.InstanceWeight {
 	n := &a.nodes[i]
 	n.weight = a.wantedWeight(i)

@@ -7,7 +7,8 @@ import (
 	"github.com/roboconf/workbench/runtime/manager/reaction"
 )
 
-// RolloutHolds implements automation.Rollout, as all methods of this file do.
+// RolloutHolds returns why the rollout keeps a rule with the given effect from running, or "" if it does not. Like all
+// methods in this file, it implements automation.Rollout.
 func (w world) RolloutHolds(effect reaction.Effect, instance string) i18n.Text {
 	if effect != reaction.Repaired {
 		instance = ""
@@ -15,12 +16,13 @@ func (w world) RolloutHolds(effect reaction.Effect, instance string) i18n.Text {
 	return w.m.rolling(w.a).HoldsRule(effect == reaction.Shrinks, instance)
 }
 
-// Permits refuses an operation of a rule that would make an invariant worse.
+// Permits returns an error if an operation of a rule would make the violation of an invariant worse.
 func (w world) Permits(op Op, of *reaction.Rule, instance string) error {
 	m := w.m
-
 	a := w.a
-	if _, undeploys := op.(UndeployAll); undeploys && of != nil && !of.Urgent && a.rollout.Ordered() {
+	_, undeploys := op.(UndeployAll)
+	wouldNotRedeploy := undeploys && of != nil && !of.Urgent
+	if wouldNotRedeploy && a.rollout.Ordered() {
 		return i18n.Errorf("a rollout is in progress, and the rule would not deploy it again")
 	}
 
@@ -31,7 +33,7 @@ func (w world) Permits(op Op, of *reaction.Rule, instance string) error {
 	return m.rolling(a).CensusForRule(a.auto.Invariants(), instance).Try(op)
 }
 
-// Occurred aborts the rollout for an event that the open gate watches.
+// Occurred aborts the rollout if its open gate watches the event.
 func (w world) Occurred(e reaction.Occurrence) {
 	m := w.m
 	a := w.a
@@ -55,10 +57,12 @@ func (w world) Occurred(e reaction.Occurrence) {
 	m.rolling(a).Raised(e.Instance, text)
 }
 
+// Keeps returns the invariant that forbids the removal of the instance at path, or "" if there is none.
 func (w world) Keeps(path string) i18n.Text {
 	return i18n.FromError(w.m.rolling(w.a).CensusForRule(w.a.auto.Invariants(), "").Try(Remove{Path: path}))
 }
 
+// Room returns how many of the requested replicas of original may be added, and the invariant that allows no more.
 func (w world) Room(original string, copies int) (room int, invariant i18n.Text) {
 	c := w.m.rolling(w.a).CensusForRule(w.a.auto.Invariants(), "")
 	for ; room < copies; room++ {

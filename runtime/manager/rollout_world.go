@@ -17,7 +17,8 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// rolloutWorld implements the interfaces of rollout.World, where their methods are described.
+// rolloutWorld gives a rollout access to the manager. It implements the interfaces of rollout.World, which document the
+// methods.
 type rolloutWorld struct {
 	m *Manager
 	a *app
@@ -70,13 +71,15 @@ func (w *rolloutWorld) HostOf(i int32) rollout.Host {
 	k := w.a.nodes[i].host
 	h := w.a.hostOf(i)
 	n := &w.a.nodes[h.node]
+	isDown := n.state == lifecycle.NotDeployed || n.state == lifecycle.Undeploying
+
 	return rollout.Host{
 		Path:        n.path,
 		Ready:       w.m.ready(w.a, k),
 		Silent:      n.state == lifecycle.Problem || w.a.unheard(k),
 		Draining:    h.drain != nil && h.drain.phase < stopping,
 		SetupFailed: h.setupFailed(),
-		Undeployed:  !n.shouldRun() && (n.state == lifecycle.NotDeployed || n.state == lifecycle.Undeploying),
+		Undeployed:  !n.shouldRun() && isDown,
 		Older:       h.model != "" && h.protocol < weightsProtocol,
 	}
 }
@@ -90,12 +93,15 @@ func (w *rolloutWorld) Count(count func(i int32, age spec.Age, serves, runs bool
 			n := &a.nodes[i]
 			r, open := requests[n.path]
 			starts := open && r.state == lifecycle.DeployedStarted
-			ends := (ending && !n.machine) || (open && !starts) ||
-				(n.restarting && open && !a.keepsExports(i)) || a.descends(n.path)
-			serves := n.state == lifecycle.DeployedStarted && !ends &&
-				a.reachable(n.host) && (n.weight == nil || *n.weight > 0)
-			runs := starts || running(n.state) || n.state == lifecycle.Stopping ||
-				(n.state != lifecycle.NotDeployed && (n.machine || failedAt(n.failure, lifecycle.Stop)))
+			stopsWithParent := ending && !n.machine
+			isStopRequested := open && !starts
+			restartWithdraws := n.restarting && open && !a.keepsExports(i)
+			ends := stopsWithParent || isStopRequested || restartWithdraws || a.descends(n.path)
+			serves := n.state == lifecycle.DeployedStarted && !ends && a.reachable(n.host) && n.getsTraffic()
+
+			mayStillRun := n.state != lifecycle.NotDeployed && (n.machine || failedAt(n.failure, lifecycle.Stop))
+			runs := starts || running(n.state) || n.state == lifecycle.Stopping || mayStillRun
+
 			count(i, a.age(i), serves, runs)
 			visit(n.children, ends)
 		}
@@ -131,8 +137,8 @@ func (w *rolloutWorld) Awaits(matches func(message.Body) bool) bool {
 	}
 
 	for k := range int32(len(w.a.hosts)) {
-		if slices.ContainsFunc(w.a.hosts[k].waiting, func(q waiting) bool { return matches(q.body) }) &&
-			w.a.reachable(k) {
+		isQueued := slices.ContainsFunc(w.a.hosts[k].waiting, func(q waiting) bool { return matches(q.body) })
+		if isQueued && w.a.reachable(k) {
 			return true
 		}
 	}
@@ -161,6 +167,7 @@ func (w *rolloutWorld) AwaitImporters(exporters, tops []int32, open []check) ([]
 }
 
 func (w *rolloutWorld) Unanswered(checks []check) []string { return w.m.unansweredOf(checks) }
+
 func (w *rolloutWorld) FailedUpdate(checks []check) i18n.Text {
 	return w.m.failedUpdate(checks)
 }
@@ -187,7 +194,7 @@ func (w *rolloutWorld) RestartingExporter(list []int32) string {
 }
 
 func (w *rolloutWorld) Settle() barrier.Result {
-	if w.a.auto.EndPush(w.m.now) { // a repair may be what it waits for
+	if w.a.auto.EndPush(w.m.now) { // the rollout may be waiting for a repair
 		w.m.rewake = true
 	}
 	return w.m.askAll(w.a)
@@ -230,7 +237,8 @@ func (w *rolloutWorld) SetPinned(i int32, pinned bool) {
 	}
 }
 
-// SendWeight skips an agent without a model, which gets the weight with the request to start.
+// SendWeight sends an instance its wanted weight. It skips an agent without a model, which gets the weight with the
+// request to start.
 func (w *rolloutWorld) SendWeight(i int32) {
 	w.Touch()
 
@@ -253,13 +261,15 @@ func (w *rolloutWorld) QueryProbes(event string, within time.Duration, wanted fu
 	a := w.a
 	raises := func(k measure.Check) bool { return !k.Gauge && k.Event == event }
 	for _, c := range a.graph.Components() {
-		if f := automation.Probes(a.auto.Scripts(), c.Name); f == nil || !slices.ContainsFunc(f.Checks(), raises) {
+		f := automation.Probes(a.auto.Scripts(), c.Name)
+		if f == nil || !slices.ContainsFunc(f.Checks(), raises) {
 			continue
 		}
 
 		for _, path := range a.allOf(c.Name) {
 			i := a.paths[path]
-			if a.started(path) && a.reachable(a.nodes[i].host) && a.hostOf(i).protocol >= weightsProtocol && wanted(i) {
+			canAnswer := a.started(path) && a.reachable(a.nodes[i].host) && a.hostOf(i).protocol >= weightsProtocol
+			if canAnswer && wanted(i) {
 				query := &message.ProbeQuery{Path: path, Event: event, Within: within}
 				checks = append(checks, w.m.askAhead(a, a.nodes[i].host, query, "", waiter{}))
 			}

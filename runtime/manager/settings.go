@@ -6,21 +6,22 @@ import (
 	"github.com/roboconf/workbench/runtime/manager/codec"
 )
 
-// settings are the parts of Config on which a replay depends. They are stored in the journal.
+// settings holds the parts of Config on which the replay of the journal depends. They are stored in the journal.
 type settings struct {
 	domain         string
 	adopt, pretend bool
 	forbidden      []int
 	takeover       Takeover
 	restarts       bool
-	format         stepFormat // older than latestSteps only during a replay
+	format         stepFormat // older than latestStepFormat only during a replay
 }
 
-// stepFormat identifies how a version decided its steps. Stored steps are replayed as they were decided, because their
-// effects took place. It counts apart from journalFormat, because decisions and encodings change at different times.
+// stepFormat identifies how a version of the program decided its steps. Stored steps are replayed as they were decided,
+// because their effects have already taken place. It is numbered separately from journalFormat, because decisions and
+// encodings change at different times.
 type stepFormat int
 
-// What each format added.
+// The step formats, each with the behaviour that it added.
 const (
 	formatGuards    stepFormat = iota + 1 // several queues, checks when a command begins, a delay for silent machines
 	formatSetup                           // a machine starts after its setup, not at its first heartbeat
@@ -34,7 +35,7 @@ const (
 	latestSteps = formatCalm
 )
 
-// since reports whether the present step is decided by the given format or a later one.
+// atLeast reports whether the current step is decided by the given format or a later one.
 func (s *settings) since(format stepFormat) bool { return s.format >= format }
 
 func (c Config) settings() settings {

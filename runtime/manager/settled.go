@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// Barrier returns whether an application has settled; the zero value if it does not exist.
+// Barrier returns whether an application has settled. It returns the zero value if the application does not exist.
 func (m *Manager) Barrier(name string) barrier.Result {
 	a := m.apps[name]
 	if a == nil {
@@ -25,13 +25,13 @@ func (m *Manager) Barrier(name string) barrier.Result {
 	return result
 }
 
-// confirms reports whether the manager asks the agents of an application after each change. A simulation sees their
-// imports itself, so it only pays for that when a rollout or a rule needs the result.
+// usesBarrier reports whether the manager asks the agents of an application to confirm their imports after each change.
+// A simulation sees the imports directly, so it only pays for the questions when a rollout or a rule needs the result.
 func (m *Manager) confirms(a *app) bool {
 	return m.settings.since(formatBarriers) && (!m.settings.pretend || a.confirms)
 }
 
-// judge returns the result of the barrier for the instances of an application.
+// evaluateBarrier returns the result of the barrier for the instances of an application. It sends no messages.
 func (m *Manager) judge(a *app) barrier.Result {
 	if len(a.descents) > 0 {
 		return barrier.Because(barrier.Working, "")
@@ -39,18 +39,23 @@ func (m *Manager) judge(a *app) barrier.Result {
 
 	var last time.Time
 	lastStart := func() time.Time {
-		for i, known := 0, !last.IsZero(); !known && i < len(a.nodes); i++ {
-			if n := &a.nodes[i]; n.used && n.state == lifecycle.DeployedStarted &&
-				n.crashes == 0 && n.since.After(last) {
+		if !last.IsZero() {
+			return last
+		}
+
+		for i := range a.nodes {
+			n := &a.nodes[i]
+			isStarted := n.used && n.state == lifecycle.DeployedStarted
+			if isStarted && n.crashes == 0 && n.since.After(last) {
 				last = n.since
 			}
 		}
+
 		return last
 	}
 
 	earlier := slices.ContainsFunc(a.hosts, func(h host) bool {
-		return h.model != "" &&
-			h.protocol < message.SyncProtocol
+		return h.model != "" && h.protocol < message.SyncProtocol
 	})
 
 	return barrier.Judge(func(yield func(barrier.Instance) bool) {
@@ -62,8 +67,8 @@ func (m *Manager) judge(a *app) barrier.Result {
 	}, lastStart)
 }
 
-// facts describes an instance for the barrier. earlier means that an agent tells no versions, so exports may still
-// arrive.
+// barrierInstance describes an instance for the barrier. hasOldAgent means that some agent reports no versions, so
+// exports may still arrive.
 func (m *Manager) facts(a *app, i int32, earlier bool) barrier.Instance {
 	n := &a.nodes[i]
 	h := a.hostOf(i)
@@ -77,16 +82,19 @@ func (m *Manager) facts(a *app, i int32, earlier bool) barrier.Instance {
 
 	switch machine := &a.nodes[h.node]; {
 	case machine.state == lifecycle.Problem:
-		if !h.setupFailed() && (machine.failure == nil || machine.failure.Operation != StartMachine) {
+		cannotStart := machine.failure != nil && machine.failure.Operation == StartMachine
+		if !h.setupFailed() && !cannotStart {
 			f.Link = barrier.Unreachable
 		}
+	// there is no agent to ask
 	case !a.reachable(n.host):
 	case !m.online || a.unheard(n.host):
 		f.Link = barrier.Unheard
 	case n.machine:
 		agent := a.member(n.host)
-		f.Requested = (len(h.waiting) > 0 && !h.replays.held) ||
-			slices.ContainsFunc(a.askedOf(n.host), func(id string) bool { return id != m.barrier.Question(agent) })
+		hasQueued := len(h.waiting) > 0 && !h.replays.held
+		isNotQuestion := func(id string) bool { return id != m.barrier.Question(agent) }
+		f.Requested = hasQueued || slices.ContainsFunc(a.askedOf(n.host), isNotQuestion)
 		f.Expected = h.replays.held
 		f.Updating = m.confirms(a) && !m.barrier.Current(agent)
 		f.Lacks = m.barrier.Lacks(agent)
@@ -98,10 +106,12 @@ func (m *Manager) facts(a *app, i int32, earlier bool) barrier.Instance {
 	return f
 }
 
-// askAll asks the agents of an application that has nothing else to do: first for their exports, then for their
-// imports.
+// askForConfirmation asks the agents of an application that has nothing else to do, first for their exports and then
+// for their imports. It returns the current result of the barrier.
 func (m *Manager) askAll(a *app) barrier.Result {
-	if last, open := m.barrier.LastOpen(); open && last.App == a.name && m.online && m.reachable(last) {
+	last, open := m.barrier.LastOpen()
+	awaitsAnswer := open && last.App == a.name
+	if awaitsAnswer && m.online && m.reachable(last) {
 		return barrier.Because(barrier.Updating, last.Machine)
 	}
 
@@ -127,7 +137,8 @@ func (m *Manager) askAll(a *app) barrier.Result {
 	return result
 }
 
-// continueWaits continues all that waits for agents, after a step that changed something.
+// continueWaits continues the jobs, turns, drains and rollouts that are waiting for agents. It runs after each step
+// that changed something.
 func (m *Manager) continueWaits() {
 	if !m.settings.since(formatBarriers) {
 		m.rollAll()
@@ -143,23 +154,31 @@ func (m *Manager) continueWaits() {
 	m.eachDrain(m.continueDrain)
 	m.rollAll()
 
-	if m.answered {
-		if a := m.apps[m.cause.From.App]; a != nil && len(a.auto.Scripts()) > 0 && !m.askAll(a).Progresses() {
-			m.engine(a).Reconsider("")
-		}
+	if !m.answered {
+		return
+	}
+
+	a := m.apps[m.cause.From.App]
+	if a == nil || len(a.auto.Scripts()) == 0 {
+		return
+	}
+
+	if result := m.askAll(a); !result.Progresses() {
+		m.engine(a).Reconsider("")
 	}
 }
 
-// askAfterRules is askAll for each application, at the end of a step.
+// askAllForConfirmation calls askForConfirmation for each application that uses the barrier. It runs at the end of a
+// step, after the rules.
 func (m *Manager) askAfterRules() {
 	for _, a := range m.appsWith(m.confirms) {
 		m.askAll(a)
 	}
 }
 
-// appsWith returns the applications that have a property, sorted by name.
+// appsWith returns the applications that match a predicate, sorted by name.
 func (m *Manager) appsWith(has func(*app) bool) (apps []*app) {
-	for _, a := range m.apps { // any order: they are sorted below
+	for _, a := range m.apps { // the order does not matter, because they are sorted below
 		if has(a) {
 			apps = append(apps, a)
 		}
@@ -168,19 +187,22 @@ func (m *Manager) appsWith(has func(*app) bool) (apps []*app) {
 	return apps
 }
 
-// wait is a limited wait for importers. The check of heartbeats notices its end.
+// importerWait is a wait for importers with a deadline. The heartbeat check notices when the deadline has passed.
 type wait struct {
-	checks []check // never changed
+	checks []check // replaced, never modified
 	until  time.Time
 }
 
-// timedOut reports whether a wait is over although an agent has not answered.
+// hasTimedOut reports whether a wait is over although an agent has not answered.
 func (m *Manager) timedOut(w wait) bool {
 	return m.online && !m.now.Before(w.until) && !m.restarts(w.checks)
 }
 
-// waitsLimited reports whether an application has a wait.
+// hasTimedWait reports whether the rollout or a turn of an application is in a wait with a deadline.
 func (a *app) waitsLimited() bool {
-	return a.rollout.WaitsLimited() ||
-		(a.turns && slices.ContainsFunc(a.nodes, func(n node) bool { return n.turn != nil && n.turn.phase > queued }))
+	if a.rollout.WaitsLimited() {
+		return true
+	}
+
+	return a.turns && slices.ContainsFunc(a.nodes, func(n node) bool { return n.hasBegunTurn() })
 }

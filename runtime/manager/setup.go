@@ -6,13 +6,13 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// The set-up of a machine gives it its volumes and addresses, and runs the script of its target (LC-81.7). Its agent
-// may connect earlier. It gets no model until the set-up has succeeded, so no recipe runs.
+// The setup of a machine gives the machine its volumes and addresses, and runs the script of its target (LC-81.7). The
+// agent may connect earlier. It gets no model until the setup has succeeded, so no recipe runs.
 
-// setupFailed reports whether the last set-up of the machine ended with an error.
+// setupFailed reports whether the last setup of the machine failed.
 func (h *host) setupFailed() bool { return h.needsSetup && h.ready }
 
-// configured continues after the set-up of a machine.
+// handleMachineConfigured continues after the setup of a machine has finished. errText is "" on success.
 func (m *Manager) configured(a *app, k int32, text i18n.Text) {
 	h := &a.hosts[k]
 	n := &a.nodes[h.node]
@@ -26,6 +26,7 @@ func (m *Manager) configured(a *app, k int32, text i18n.Text) {
 	m.dirty = true
 
 	switch {
+	// the result of the setup no longer matters
 	case n.state == lifecycle.Undeploying:
 	case text != "":
 		m.corr = h.corr
@@ -41,8 +42,8 @@ func (m *Manager) configured(a *app, k int32, text i18n.Text) {
 	}
 }
 
-// earlyHeartbeat records an agent that connected before the end of the set-up, so that the machine is started at that
-// end without waiting for the next heartbeat.
+// handleEarlyHeartbeat records an agent that has connected before the setup has finished. The machine then starts as
+// soon as the setup finishes, without waiting for the next heartbeat.
 func (m *Manager) earlyHeartbeat(a *app, k int32, epoch string, b *message.AgentHeartbeat) {
 	if a.hosts[k].epoch != epoch {
 		m.registerProcess(a, k, epoch, b)
@@ -50,27 +51,28 @@ func (m *Manager) earlyHeartbeat(a *app, k int32, epoch string, b *message.Agent
 	m.address(a, k, b.Address)
 }
 
-// retrySetup repeats a set-up that failed. The machine stays the same.
+// retrySetup repeats a setup that failed, on the same machine.
 func (m *Manager) retrySetup(a *app, k int32) {
 	h := &a.hosts[k]
 	h.ready = false
 	h.corr = m.corr
 	h.missed = 0
-	h.epoch = "" // its agent may have ended since
+	h.epoch = "" // the agent may have exited in the meantime
 	m.moveMachine(a, h.node, lifecycle.Deploying, "its set-up is tried again", nil)
 	m.do(CreateMachine{a.machine(k)})
 }
 
-// restoreSetup continues with a set-up after a restart of the manager. It also recognises one of an earlier version,
-// which did not store that a machine needs it.
+// restoreSetup continues a setup after a restart of the manager. It also recognizes a setup that was begun by an
+// earlier version, which did not store needsSetup.
 func (m *Manager) restoreSetup(a *app, k int32) {
 	h := &a.hosts[k]
 	n := &a.nodes[h.node]
 	running := n.state == lifecycle.Deploying && !h.ready
 	failed := n.state == lifecycle.Problem && n.failure != nil && n.failure.Operation == lifecycle.ConfigureMachine
-	if h.model == "" && (h.needsSetup || running || failed) {
-		// its agent may have ended since
+	isUnfinished := h.needsSetup || running || failed
+	if h.model == "" && isUnfinished {
 		h.needsSetup = m.settings.since(formatSetup)
+		// the agent may have exited in the meantime
 		h.epoch = ""
 	}
 }

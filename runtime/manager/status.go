@@ -5,8 +5,8 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// Version increases with every change of an application, so that callers can skip an unchanged one. It is 0 for an
-// application that does not exist.
+// Version returns a number that increases with every change of an application, so that callers can skip an unchanged
+// application. It is 0 for an application that does not exist.
 func (m *Manager) Version(app string) uint64 {
 	if a := m.apps[app]; a != nil {
 		return a.version
@@ -14,8 +14,8 @@ func (m *Manager) Version(app string) uint64 {
 	return 0
 }
 
-// Statuses returns every instance of an application, parents first, siblings in order of creation. Callers share the
-// slice and must not change it.
+// Statuses returns the status of every instance of an application, parents first, siblings in order of creation.
+// Callers share the slice and must not change it.
 func (m *Manager) Statuses(app string) []Status {
 	a := m.apps[app]
 	if a == nil {
@@ -35,6 +35,7 @@ func (m *Manager) Statuses(app string) []Status {
 	return a.statuses
 }
 
+// appendStatuses appends the statuses of an instance and its descendants to the cache of the application.
 func (m *Manager) list(a *app, i int32, troubled bool) {
 	a.statuses = append(a.statuses, m.status(a, i, troubled))
 	for _, c := range a.nodes[i].children {
@@ -42,7 +43,8 @@ func (m *Manager) list(a *app, i int32, troubled bool) {
 	}
 }
 
-// status describes an instance. troubled is false when no machine is unreachable, which saves the search.
+// buildStatus returns the status of an instance. anyUnreachable is false when no machine is unreachable, which saves
+// the search for unreachable exporters.
 func (m *Manager) status(a *app, i int32, troubled bool) Status {
 	n := &a.nodes[i]
 	s := Status{
@@ -68,9 +70,12 @@ func (m *Manager) status(a *app, i int32, troubled bool) Status {
 	}
 
 	s.Version, s.Upgrade = a.upgradeOf(i)
-	s.Surge, s.Age, s.Weight = n.surge, a.age(i), n.weight
+	s.Surge = n.surge
+	s.Age = a.age(i)
+	s.Weight = n.weight
 	s.For = model.Consumers(a.graph, n.decl)
-	s.Service = s.Version.Run != 0 || (s.Version.IsZero() && a.graph.Policy(n.decl.Component).Service())
+	isUndeployedService := s.Version.IsZero() && a.graph.Policy(n.decl.Component).Service()
+	s.Service = s.Version.Run != 0 || isUndeployedService
 
 	if troubled {
 		s.Unreachable = a.unreachable(i)
@@ -133,7 +138,7 @@ func (m *Manager) Instances(app string) []*model.Instance {
 	return a.instances
 }
 
-// Graph returns the current graph of an application; nil when the application does not exist.
+// Graph returns the current graph of an application, or nil if the application does not exist.
 func (m *Manager) Graph(app string) *model.Graph {
 	if a := m.apps[app]; a != nil {
 		return a.graph
@@ -141,7 +146,7 @@ func (m *Manager) Graph(app string) *model.Graph {
 	return nil
 }
 
-// Waiting returns how many messages wait for the agent of a machine (LC-83).
+// Waiting returns the number of messages that are queued for the agent of a machine (LC-83).
 func (m *Manager) Waiting(name, path string) int {
 	a := m.apps[name]
 	if a == nil {
@@ -156,7 +161,7 @@ func (m *Manager) Waiting(name, path string) int {
 	return len(a.hostOf(i).waiting)
 }
 
-// realFailure returns a failure, unless it only notes that a program has finished.
+// realFailure returns f, or nil if f only notes that a program has finished.
 func realFailure(f *lifecycle.Failure) *lifecycle.Failure {
 	if f != nil && f.Operation == lifecycle.Finished {
 		return nil

@@ -11,29 +11,36 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// success is what a job has done to its databases. It outlasts the state and the machine of the job (LC-176 to LC-179).
-// Its slices are replaced, never changed.
+// jobSuccess records what a job has done to its databases. It outlasts the state and the machine of the job (LC-176 to
+// LC-179). Its slices are replaced, never modified.
 type success struct {
-	releases  []string // see jobRelease; in the order of their first success
-	covered   int      // number of those that the present databases do not need
+	// releases lists the releases that have succeeded, in the order of their first success. See jobRelease.
+	releases []string
+	// covered is the number of releases at the start of that list that need not run on the current databases.
+	covered   int
 	databases []database
-	runs      []string // each a release and its dataOfJob; also those on databases that its bindings have left since
-	exports   []model.Variable
-	images    []string // of the machines on which importers have started; another image waits for the job itself
+	// runs has an entry for each release and the result of jobDataID on which it ran. It includes the runs on databases
+	// that the bindings of the job no longer refer to.
+	runs    []string
+	exports []model.Variable
+	// images lists the images of the machines on which importers have started. An importer with another image waits for
+	// the job itself.
+	images []string
 
-	returning  bool   // the last rollout is a way back
-	returnedTo string // the release that a way back has not run
+	returning  bool   // the last rollout is a rollback
+	returnedTo string // the release that a rollback has skipped
 	withheld   bool   // the job itself was stopped, so importers wait for its next start
-	diskLost   bool   // importers on its own machine wait for its next start, because they may need its files
+	// diskLost makes importers on the machine of the job wait for its next start, because they may need its files.
+	diskLost bool
 }
 
-// keptReleases limits the lists of a success.
+// maxReleases limits the length of the lists in a jobSuccess.
 const keptReleases = 100
 
-// jobsSent is what the agent of a machine has got of the successes.
+// jobsSent records what the agent of a machine has been told about finished jobs.
 type jobsSent struct {
-	current bool
-	some    bool // it has ever got a JobsDone
+	current bool // the agent has the current list
+	some    bool // the agent has received a JobsDone at some time
 }
 
 func (c *coder) success(s *success) {
@@ -59,7 +66,7 @@ func (c *coder) success(s *success) {
 
 func (a *app) isJob(i int32) bool { return a.graph.Policy(a.nodes[i].decl.Component).Job }
 
-// image returns the id of the image of a machine; "" unless its software is an image.
+// imageID returns the id of the image of a machine, or "" if its software is not an image.
 func (h *host) image() string {
 	if h.choice == nil {
 		return ""
@@ -67,7 +74,7 @@ func (h *host) image() string {
 	return h.choice.properties[model.DockerImageID]
 }
 
-// dataOfJob identifies the data that a job would work on now, if these are known.
+// jobDataID returns a text that identifies the data on which a job would work now, and whether that data is known.
 func (a *app) dataOfJob(i int32) (id string, known bool) {
 	var data []string
 	for _, d := range a.databasesOf(i) {
@@ -80,7 +87,8 @@ func (a *app) dataOfJob(i int32) (id string, known bool) {
 	return strings.Join(data, " "), true
 }
 
-// skips reports whether the start of a release of a job must not run it.
+// shouldSkipJob reports whether a job must not run when the given release is started. That is the case when a rollback
+// returns to a release that has already run on the same data.
 func (a *app) skips(i int32, release jobRelease) bool {
 	s := a.successes[a.nodes[i].path]
 	at := release.indexIn(s.releases, "")
@@ -98,7 +106,8 @@ func (a *app) skips(i int32, release jobRelease) bool {
 	return known && release.indexIn(s.runs, data) >= 0
 }
 
-// withSkip marks the start request of a job that must not run.
+// withSkipFlag returns a copy of a start request with Skip set if the request is for a job that must not run. It
+// returns all other messages unchanged.
 func (a *app) withSkip(b message.Body) message.Body {
 	r, ok := b.(*message.InstanceRequest)
 	if !ok || r.Status != lifecycle.DeployedStarted || a.successes[r.Path].releases == nil {
@@ -114,10 +123,13 @@ func (a *app) withSkip(b message.Body) message.Body {
 	return b
 }
 
-// noteStarted records the success of a started job, and the image of any started instance. from is its former state.
+// noteStarted records the success of a started job, and the image of any started instance. from is the previous state
+// of the instance.
 func (a *app) noteStarted(i int32, from lifecycle.State) {
 	n := &a.nodes[i]
-	if s, known := a.successes[n.path]; a.isJob(i) && (from != n.state || !known) {
+	s, known := a.successes[n.path]
+	isNewSuccess := from != n.state || !known
+	if a.isJob(i) && isNewSuccess {
 		if a.successes == nil {
 			a.successes = map[string]success{}
 		}
@@ -125,7 +137,7 @@ func (a *app) noteStarted(i int32, from lifecycle.State) {
 		a.successes[n.path] = a.succeed(i, s)
 		a.resendJobs()
 
-		for d := 0; d < len(a.nodes) && !known; d++ { // their reports may have come first
+		for d := 0; d < len(a.nodes) && !known; d++ { // the importers may have reported first
 			if a.nodes[d].used && a.nodes[d].state == lifecycle.DeployedStarted {
 				a.noteImage(int32(d))
 			}
@@ -135,7 +147,7 @@ func (a *app) noteStarted(i int32, from lifecycle.State) {
 	a.noteImage(i)
 }
 
-// succeed returns a success with the present release of its job.
+// updatedSuccess returns s, updated with the current release of the job that has just succeeded.
 func (a *app) succeed(i int32, s success) success {
 	n := &a.nodes[i]
 	release := a.releaseOf(i, n.version, n.outdated)
@@ -155,7 +167,7 @@ func (a *app) succeed(i int32, s success) success {
 	}
 
 	if !slices.EqualFunc(s.databases, a.databasesOf(i), func(x, y database) bool { return x.path == y.path }) {
-		s.runs = nil // the loss of the former exporters would go unnoticed
+		s.runs = nil // the loss of the previous exporters would go unnoticed
 	}
 
 	if data, known := a.dataOfJob(i); known {
@@ -177,6 +189,8 @@ func (a *app) succeed(i int32, s success) success {
 	return s
 }
 
+// appendBounded appends an item to a copy of list, unless list contains the item. It drops the oldest items so that at
+// most maxReleases remain.
 func withRecent(list []string, item string) []string {
 	if slices.Contains(list, item) {
 		return list
@@ -206,7 +220,7 @@ func (a *app) noteImage(i int32) {
 	}
 }
 
-// noteDirection tells the successes whether the rollout that begins is a way back.
+// noteRollback records in all successes whether the rollout that is beginning is a rollback.
 func (a *app) noteDirection(back bool) {
 	for _, path := range sortedKeys(a.successes) {
 		s := a.successes[path]
@@ -215,8 +229,8 @@ func (a *app) noteDirection(back bool) {
 	}
 }
 
-// noteOperation handles an operation that names a job itself. A stop withholds its exports. A start runs it, unless
-// that is a step of the rollout.
+// noteJobOperation updates the success of a job for an operation that names the job itself. A stop withholds the
+// exports of the job. A start runs the job again, unless the start is a step of the rollout.
 func (m *Manager) noteOperation(a *app, d Do) {
 	isStep := a.rollout.Open() && d.ID == a.rollout.Correlation()
 	if isStep {
@@ -242,13 +256,16 @@ func (m *Manager) noteOperation(a *app, d Do) {
 	default:
 		return
 	}
-	if path == "" && !starts { // the next start of the application has the order of the first one
+
+	// After a stop of the whole application, the next start happens in the same order as the first start.
+	if path == "" && !starts {
 		for _, job := range a.doneJobs {
 			if i, there := a.paths[job]; there && a.nodes[i].state == lifecycle.DeployedStarted {
 				m.noteOperation(a, Do{Op: StopAll{Path: job}})
 			}
 		}
 	}
+
 	s, known := a.successes[path]
 	switch {
 	case !known, starts && isStep:
@@ -259,11 +276,12 @@ func (m *Manager) noteOperation(a *app, d Do) {
 	default:
 		s.withheld = true
 	}
+
 	a.successes[path] = s
 	m.dirty = true
 }
 
-// continueJobs checks the successes against their databases, and tells the agents those that hold.
+// continueJobs checks the successes against their databases, and tells the agents which successes are still valid.
 func (m *Manager) continueJobs() {
 	for _, a := range m.appsWith(func(a *app) bool { return a.hadJobs || len(a.successes) > 0 }) {
 		var done []string
@@ -286,34 +304,38 @@ func (m *Manager) continueJobs() {
 		}
 
 		for k := range int32(len(a.hosts)) {
-			if h := &a.hosts[k]; !h.jobs.current && h.protocol >= message.SyncProtocol && m.ready(a, k) {
+			h := &a.hosts[k]
+			if !h.jobs.current && h.protocol >= message.SyncProtocol && m.ready(a, k) {
 				m.sendJobs(a, k)
 			}
 		}
 	}
 }
 
-// standsAlone reports whether the exports of a job say nothing about other software, as those of a binding do.
+// isStandalone reports whether the exports of a job say nothing about other software, unlike the exports of a binding.
 func (a *app) standsAlone(i int32) bool {
 	n := &a.nodes[i]
-	return n.parent >= 0 && a.nodes[n.parent].machine && len(n.children) == 0 && model.Consumers(a.graph, n.decl) == nil
+	isDirectlyOnMachine := n.parent >= 0 && a.nodes[n.parent].machine
+	return isDirectlyOnMachine && len(n.children) == 0 && model.Consumers(a.graph, n.decl) == nil
 }
 
+// invalidateSentJobs makes continueJobs send the finished jobs to every agent again.
 func (a *app) resendJobs() {
 	for k := range a.hosts {
 		a.hosts[k].jobs.current = false
 	}
 }
 
-// sendJobs sends an agent the stored exports that its instances import.
+// sendDoneJobs sends an agent the stored exports of the finished jobs that its instances import.
 func (m *Manager) sendJobs(a *app, k int32) {
 	h := &a.hosts[k]
 	topics := a.importedTopics(k)
 	var list []message.Import
 	for _, path := range a.doneJobs {
 		s := a.successes[path]
-		if (h.image() != "" && !slices.Contains(s.images, h.image())) ||
-			(s.diskLost && a.nodes[a.paths[path]].host == k) {
+		hasOtherImage := h.image() != "" && !slices.Contains(s.images, h.image())
+		hasLostFiles := s.diskLost && a.nodes[a.paths[path]].host == k
+		if hasOtherImage || hasLostFiles {
 			continue
 		}
 

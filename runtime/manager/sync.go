@@ -9,16 +9,17 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// This file asks the questions of the barrier, for the waits of drains, steps, restarts and applications.
+// This file sends agents the questions of the barrier. Drains, rollout steps, restarts and whole applications wait for
+// the answers.
 
 type check = barrier.Check
 
-// member identifies the agent of a machine in the barrier.
+// barrierAgent returns the key under which the barrier knows the agent of a machine.
 func (a *app) member(k int32) barrier.Agent {
 	return barrier.Agent{App: a.name, Machine: a.nodes[a.hosts[k].node].path}
 }
 
-// reachable is app.reachable for a member of the barrier.
+// isAgentReachable reports whether an agent that the barrier knows is reachable. See app.isReachable.
 func (m *Manager) reachable(agent barrier.Agent) bool {
 	if a := m.apps[agent.App]; a != nil {
 		i, ok := a.paths[agent.Machine]
@@ -27,9 +28,11 @@ func (m *Manager) reachable(agent barrier.Agent) bool {
 	return false
 }
 
-// awaitImporters continues the wait until the importers of some instances have applied their exports. It returns an
-// instance that is waited for; "" at the end. The result of the last call is passed as open. At the end it has all
-// importers.
+// awaitImporters advances the wait until the importers of the given exporters have applied their exports. The caller
+// passes the checks that the last call returned as open.
+//
+// It returns the new checks, and the path of an instance that is still awaited. When the wait is over, the path is ""
+// and the checks list all importers.
 func (m *Manager) awaitImporters(
 	a *app, exporters []int32, importers func() []appNode, open []check,
 ) ([]check, string) {
@@ -38,7 +41,7 @@ func (m *Manager) awaitImporters(
 	}
 
 	list := importers()
-	checks := []check(nil)
+	var checks []check
 	waits := ""
 	for _, i := range exporters {
 		if n := &a.nodes[i]; len(list) > 0 && a.reachable(n.host) && !m.barrier.Heard(a.member(n.host)) {
@@ -66,12 +69,13 @@ func (m *Manager) awaitImporters(
 	return checks, waits
 }
 
-// awaitSubtree is awaitImporters for an instance and those below it.
+// awaitSubtree calls awaitImporters for an instance and its descendants.
 func (m *Manager) awaitSubtree(a *app, top int32, open []check) ([]check, string) {
 	return m.awaitImporters(a, a.below(top), func() []appNode { return m.importers(a, top) }, open)
 }
 
-// lastUnanswered returns the path of the last open check, which is usually answered last; "" for none.
+// lastUnansweredPath returns the path of the last unanswered check, or "" if all checks are answered. It searches from
+// the end, because the last check is usually answered last.
 func (m *Manager) lastUnanswered(checks []check) string {
 	for _, c := range slices.Backward(checks) {
 		if m.unanswered(c) {
@@ -81,16 +85,16 @@ func (m *Manager) lastUnanswered(checks []check) string {
 	return ""
 }
 
-// unanswered reports whether the message of a check is open.
+// isUnanswered reports whether the message of a check has not been answered yet.
 func (m *Manager) unanswered(c check) bool {
 	_, open := m.barrier.Open(c.ID)
 	a := m.apps[c.App]
 	return open || (a != nil && a.asked[c.ID].own)
 }
 
-// question returns the id of the open question to an agent, which it asks if there is none. An agent of an earlier
-// release gets a dry run. It handles one message at a time, and the broker delivers what exporters have published
-// before.
+// ensureQuestion returns the id of the open question to an agent, and asks a new question if there is none. An agent of
+// an earlier release gets a dry run instead. That is enough, because such an agent handles one message at a time, and
+// the broker first delivers what exporters have published before.
 func (m *Manager) question(a *app, k int32) string {
 	agent := a.member(k)
 	id := m.barrier.Question(agent)
@@ -112,11 +116,13 @@ func (m *Manager) question(a *app, k int32) string {
 	return id
 }
 
+// newDryRun returns a request that an agent answers without executing it.
 func dryRun(path string) message.Body {
 	return &message.InstanceRequest{Path: path, Status: lifecycle.DeployedStarted, DryRun: true}
 }
 
-// importedTopics returns what the instances of a machine import, also with the former graph of a rollout.
+// importedTopics returns the topics that the instances of a machine import, in the current graph or in the previous
+// graph of a rollout.
 func (a *app) importedTopics(k int32) (topics []barrier.Topic) {
 	for _, i := range a.scope(k) {
 		for _, g := range []*model.Graph{a.graph, a.rollout.Previous().Graph} {
@@ -131,11 +137,8 @@ func (a *app) importedTopics(k int32) (topics []barrier.Topic) {
 				}
 
 				for _, name := range from {
-					if t := (barrier.Topic{
-						App:      name,
-						Prefix:   imp.Prefix,
-						External: imp.External,
-					}); !slices.Contains(topics, t) {
+					t := barrier.Topic{App: name, Prefix: imp.Prefix, External: imp.External}
+					if !slices.Contains(topics, t) {
 						topics = append(topics, t)
 					}
 				}
@@ -146,7 +149,7 @@ func (a *app) importedTopics(k int32) (topics []barrier.Topic) {
 	return topics
 }
 
-// synced records the answer of an agent.
+// handleImportsSynced records the answer of an agent to a question of the barrier.
 func (m *Manager) synced(a *app, b *message.ImportsSynced) {
 	if agent, open := m.barrier.Open(b.Request); open {
 		a.confirmRegained(agent.Machine)
@@ -157,7 +160,8 @@ func (m *Manager) synced(a *app, b *message.ImportsSynced) {
 	}
 }
 
-// dryRunAnswered is synced for an agent that tells no versions. After any change, all its exports count as new.
+// handleDryRunAnswer records the answer of an agent that reports no versions. After any change, all exports of such an
+// agent count as new.
 func (m *Manager) dryRunAnswered(a *app, k int32, id string) {
 	if !m.barrier.Heard(a.member(k)) {
 		for _, i := range a.scope(k) {
@@ -175,7 +179,7 @@ func (m *Manager) dryRunAnswered(a *app, k int32, id string) {
 	m.synced(a, &message.ImportsSynced{Request: id})
 }
 
-// notePublished tells the barrier of the messages that change exports or imports, and that get no result.
+// notePublished tells the barrier about a message that changes exports or imports, and that gets no result.
 func (m *Manager) notePublished(to message.Target, body message.Body) {
 	switch b := body.(type) {
 	case *message.ModelSet, *message.InstanceAdd, *message.BindingChange, *message.ExportsResync, *message.ProbesSet,

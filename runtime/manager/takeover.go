@@ -12,7 +12,7 @@ import (
 
 // Takeover tells a manager that its journal comes from a backup, so that machines and agents may be ahead of it.
 type Takeover struct {
-	Count    int // of the restores of the deployment; the manager takes over once for each number
+	Count    int // number of restores of the deployment; the manager takes over once for each
 	Machines []FoundMachine
 	Lost     bool // no machine of the journal is taken over
 }
@@ -31,7 +31,8 @@ type TakeoverNote struct {
 	Text i18n.Text
 }
 
-// floor returns a number above all revisions and generations of earlier managers, because agents ignore lower ones.
+// revisionFloor returns a number above all revisions and generations of earlier managers, because agents ignore lower
+// numbers.
 func (t Takeover) floor() int { return t.Count * 1_000_000 }
 
 func (c *coder) takeover(t *Takeover) {
@@ -43,11 +44,11 @@ func (c *coder) takeover(t *Takeover) {
 	})
 }
 
-// found returns the newest machine that the takeover found for an instance.
+// findTakenOver returns the newest machine that the takeover found for an instance, and whether it found any.
 func (m *Manager) found(a *app, k int32) (newest FoundMachine, there bool) {
 	for _, f := range m.settings.takeover.Machines {
-		if f.App == a.name && f.Path == a.nodes[a.hosts[k].node].path && f.Gen > newest.Gen &&
-			m.strayOf(f.App, f.Path, f.Gen) < 0 {
+		isSameInstance := f.App == a.name && f.Path == a.nodes[a.hosts[k].node].path
+		if isSameInstance && f.Gen > newest.Gen && m.strayOf(f.App, f.Path, f.Gen) < 0 {
 			newest = f
 			there = true
 		}
@@ -56,13 +57,15 @@ func (m *Manager) found(a *app, k int32) (newest FoundMachine, there bool) {
 	return newest, there
 }
 
-// unclaimed is found for an instance that was added after the takeover, and has had no machine yet.
+// findUnclaimed is like findTakenOver, but only succeeds for an instance that was added after the takeover and has had
+// no machine yet.
 func (m *Manager) unclaimed(a *app, k int32) (FoundMachine, bool) {
 	f, there := m.found(a, k)
 	return f, there && a.hosts[k].made == 0
 }
 
-// takeOver drops all unfinished work, because the former manager has completed or revoked it since the backup.
+// takeOver adapts the state from a backup to the machines that exist. It drops all unfinished work, because the
+// previous manager has completed or revoked that work since the backup.
 func (m *Manager) takeOver() {
 	t := m.settings.takeover
 	m.asking = newAskIDs(fmt.Sprint(m.asking.origin, " ", t.Count), 0) // agents know the ids that followed the backup
@@ -88,12 +91,13 @@ func (m *Manager) takeOver() {
 	}
 }
 
+// reportNotInBackup tells users about a machine or an instance that exists, but is not in the backup.
 func (m *Manager) noteUnknown(a *app, what i18n.Text) {
 	const text = "%s is not in the backup and stays as it is; a plan or an operation that adds it takes it over"
 	m.do(TakeoverNote{a.name, i18n.Textf(text, what)})
 }
 
-// holdAutomation keeps rules and jobs from acting on a model that may be out of date.
+// suspendAutomation keeps rules and jobs from acting on a model that may be out of date.
 func (m *Manager) holdAutomation(a *app) {
 	frozen := i18n.Textf("the rules are frozen until %s", "roboconf do thaw rules")
 	suspended := i18n.Textf("the jobs are suspended until %s", "roboconf do resume jobs")
@@ -105,18 +109,21 @@ func (m *Manager) holdAutomation(a *app) {
 	if a.auto.Freeze() {
 		m.do(TakeoverNote{a.name, frozen})
 	}
+
 	if a.auto.HasActiveJobs() {
 		_ = m.automate(a, SetJob{Suspend: true}) // only a name can be wrong
 		m.do(TakeoverNote{a.name, suspended})
 	}
+
 	for _, ended := range a.auto.DropCommands(a.name, m.now) {
 		m.do(ended)
-		m.do(TakeoverNote{
-			a.name, i18n.Textf("the command %s ran at the time of the backup, and is not continued", ended.Command),
-		})
+		text := i18n.Textf("the command %s ran at the time of the backup, and is not continued", ended.Command)
+		m.do(TakeoverNote{a.name, text})
 	}
 }
 
+// dropUnfinishedWork discards the requests, removals, restarts, ordered stops, drains and the rollout that were in
+// progress at the time of the backup.
 func (m *Manager) dropWork(a *app) {
 	a.asked = map[string]asked{}
 	a.askedByHost = nil
@@ -146,7 +153,7 @@ func (m *Manager) dropWork(a *app) {
 	}
 }
 
-// takeMachineOver gives an instance the machine that exists now. It neither creates nor terminates one.
+// takeOverMachine gives an instance the machine that exists now. It neither creates nor terminates a machine.
 func (m *Manager) takeMachineOver(a *app, k int32) {
 	const reason = "the manager was restored from a backup"
 
@@ -154,12 +161,15 @@ func (m *Manager) takeMachineOver(a *app, k int32) {
 	state := a.nodes[h.node].state
 	f, there := m.found(a, k)
 	there = there && f.Gen >= h.made
+	isInSetup := state == lifecycle.Deploying || h.needsSetup
+
 	switch {
-	case there && f.Gen == h.made && (state == lifecycle.Deploying || h.needsSetup): // its set-up is completed
+	case there && f.Gen == h.made && isInSetup:
+		// The setup of this machine is continued.
 
 	case there:
 		if h.choice == nil {
-			h.choice, _ = m.choose(a, h.node) // without a target, each request to it says so
+			h.choice, _ = m.choose(a, h.node) // without a target, each later call for the machine reports the error
 		}
 
 		h.made = f.Gen
@@ -179,19 +189,20 @@ func (m *Manager) takeMachineOver(a *app, k int32) {
 		}
 
 	case state == lifecycle.NotDeployed:
+		// There is no machine to take over.
 
 	case m.settings.takeover.Lost || h.model == "":
 		h.creating = false
 		m.release(a, k, ending{reason: reason + ", without this machine"})
 
-	case state == lifecycle.Undeploying: // its target says whether it is gone
+	case state == lifecycle.Undeploying: // the target will say whether the machine is gone
 		h.ending = false
 		m.moveMachine(a, h.node, lifecycle.DeployedStarted, reason, nil)
 	}
 }
 
-// catchUp handles the first heartbeat of an agent after a takeover. The agent gets the model, which stops nothing and
-// leaves it the instances that the model lacks (LC-101). Then it reports all states.
+// catchUpAfterTakeover handles the first heartbeat of an agent after a takeover. The agent gets the model, which stops
+// nothing and lets the agent keep the instances that the model lacks (LC-101). Then the agent reports all states.
 func (m *Manager) catchUp(a *app, k int32) {
 	h := &a.hosts[k]
 	floor := m.settings.takeover.floor()
@@ -204,14 +215,15 @@ func (m *Manager) catchUp(a *app, k int32) {
 	h.reporting = true
 
 	for _, i := range a.scope(k) {
-		a.nodes[i].stateSeq = 0 // it may have been removed and added again
+		a.nodes[i].stateSeq = 0 // the instance may have been removed and added again
 	}
 
 	h.waiting = slices.Insert(slices.Clip(h.waiting), 0, waiting{body: &message.InstancesSend{}})
 	m.touch(a)
 }
 
-// endReporting ends the wait of catchUp when every instance of a machine has been reported.
+// updateAwaitingReports ends the wait that catchUpAfterTakeover began, once every instance of a machine has been
+// reported.
 func (a *app) endReporting(k int32) {
 	h := &a.hosts[k]
 	h.reporting = h.reporting && slices.ContainsFunc(a.scope(k), func(i int32) bool {
@@ -219,7 +231,7 @@ func (a *app) endReporting(k int32) {
 	})
 }
 
-// reportedUnknown handles the state of an instance that the model lacks.
+// handleUnknownInstance handles a report about an instance that the model lacks.
 func (m *Manager) reportedUnknown(a *app, k int32, b *message.InstanceChanged) {
 	if h := &a.hosts[k]; h.reporting && b.Why.Kind == message.WhyReport {
 		m.once(fmt.Sprint(m.asking.origin, a.name, b.Path), func() {

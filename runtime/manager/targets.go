@@ -22,7 +22,7 @@ type targetScope struct {
 	element string // path, @Component, or "" for the default
 }
 
-// template is what the manager knows of a template besides its files.
+// template is what the manager knows about a template besides its files.
 type template struct{ prefix string }
 
 func (o owner) compare(p owner) int {
@@ -34,13 +34,14 @@ func (p targetScope) compare(q targetScope) int {
 	return cmp.Or(p.owner.compare(q.owner), cmp.Compare(p.element, q.element))
 }
 
-// validID reports whether a text can be the id of a target (TG-117).
+// isValidTargetID reports whether a text can be the id of a target (TG-117).
 func validID(id string) bool {
 	const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
-	return id != "" && len(id) <= 64 && id[0] != '.' && strings.Trim(id, letters) == ""
+	hasValidLength := id != "" && len(id) <= 64
+	return hasValidLength && id[0] != '.' && strings.Trim(id, letters) == ""
 }
 
-// checkTarget returns what is wrong with a definition (TG-1).
+// checkTarget returns an error if the definition of a target is invalid (TG-1).
 func checkTarget(t Target) error {
 	switch {
 	case t.ID == "":
@@ -56,7 +57,8 @@ func checkTarget(t Target) error {
 	return nil
 }
 
-// keptTarget returns the definition as it is stored: without its id (TG-6), with its own map.
+// storedTarget returns a definition as it is stored: with its own copy of the properties, and without the property id
+// (TG-6).
 func keptTarget(t Target) *Target {
 	t.Properties = maps.Clone(t.Properties)
 	delete(t.Properties, "id")
@@ -86,6 +88,7 @@ func (m *Manager) setTarget(op SetTarget) error {
 	return nil
 }
 
+// storeTarget adds or replaces a target without any checks, and reports the change.
 func (m *Manager) define(t Target) {
 	turn := Born
 	if m.targets[t.ID] != nil {
@@ -117,6 +120,7 @@ func (m *Manager) removeTarget(op RemoveTarget) error {
 	return nil
 }
 
+// deleteTarget deletes a target with its associations and hints without any checks, and reports the change.
 func (m *Manager) undefine(id string) {
 	for _, p := range m.placesOf(id) {
 		delete(m.associations, p)
@@ -127,7 +131,7 @@ func (m *Manager) undefine(id string) {
 	m.do(TargetChanged{Target: id, Kind: Deleted, ID: m.corr})
 }
 
-// placesOf returns the elements that are associated with a target, sorted.
+// scopesOfTarget returns the elements that are associated with a target, sorted.
 func (m *Manager) placesOf(id string) []targetScope {
 	var list []targetScope
 	for p, target := range m.associations {
@@ -142,7 +146,7 @@ func (m *Manager) placesOf(id string) []targetScope {
 
 func (p targetScope) String() string { return p.Words().String() }
 
-// Words returns the element for error messages.
+// Words returns the name of the element for error messages.
 func (p targetScope) Words() i18n.Text {
 	who := cmp.Or(i18n.Raw(p.app), i18n.Textf("the template %s", p.template))
 	if p.element == "" {
@@ -151,13 +155,16 @@ func (p targetScope) Words() i18n.Text {
 	return i18n.Textf("[[element]]%s of %s", p.element, who)
 }
 
-// hint sets or removes a hint (MG-46).
+// applyHint validates and executes an operation that sets or removes a hint (MG-46).
 func (m *Manager) hint(op Hint) error {
 	o := owner{app: op.App, template: op.Template}
+	namesBoth := op.App != "" && op.Template != (TemplateID{})
+	namesNeither := o == owner{}
+
 	switch {
 	case m.targets[op.Target] == nil:
 		return i18n.Errorf("hint the target %s: there is no such target", op.Target)
-	case (op.App != "" && op.Template != (TemplateID{})) || o == owner{}:
+	case namesBoth || namesNeither:
 		return i18n.Errorf("hint the target %s: name an application or a template", op.Target)
 	case op.App != "" && m.apps[op.App] == nil:
 		return i18n.Errorf("hint the target %s: there is no application %q", op.Target, op.App)
@@ -168,6 +175,7 @@ func (m *Manager) hint(op Hint) error {
 	return nil
 }
 
+// setHint adds the hint of a target for an owner, or removes the hint if off is true.
 func (m *Manager) setHint(id string, o owner, off bool) {
 	kept := slices.DeleteFunc(slices.Clone(m.hints[id]), func(x owner) bool { return x == o })
 	if !off {
@@ -181,7 +189,7 @@ func (m *Manager) setHint(id string, o owner, off bool) {
 	}
 }
 
-// associate sets the target of an element of an application (TG-11, TG-12, MG-45).
+// associateTarget sets the target of an element of an application (TG-11, TG-12, MG-45).
 func (m *Manager) associate(a *app, op Associate) error {
 	what := i18n.Textf("associate %s with the target %s", targetScope{owner{app: a.name}, op.Element}, op.Target)
 	switch {
@@ -208,7 +216,8 @@ func (m *Manager) associate(a *app, op Associate) error {
 	return nil
 }
 
-// associateTemplate does the same for a template. Its paths are checked when an application is made from it (TG-13).
+// associateTemplate sets the target of an element of a template. Paths are only checked when an application is created
+// from the template (TG-13).
 func (m *Manager) associateTemplate(op Associate) error {
 	p := targetScope{owner{template: op.Template}, op.Element}
 	switch {
@@ -223,7 +232,8 @@ func (m *Manager) associateTemplate(op Associate) error {
 	return nil
 }
 
-// choosePlace sets an association, which replaces the former one, or removes it when id is "" (TG-118).
+// setAssociation sets an association, replacing the previous association of the element. It removes the association if
+// id is "" (TG-118).
 func (m *Manager) choosePlace(p targetScope, id string) {
 	if id == "" {
 		delete(m.associations, p)
@@ -235,9 +245,12 @@ func (m *Manager) choosePlace(p targetScope, id string) {
 // copyAssociations gives a new application the associations of its template (TG-13).
 func (m *Manager) copyAssociations(a *app) {
 	for _, x := range m.associationsOf(owner{template: a.template}) {
-		if i, ok := a.paths[x.Element]; strings.HasPrefix(x.Element, "/") && (!ok || !a.nodes[i].machine) {
+		i, ok := a.paths[x.Element]
+		isMachine := ok && a.nodes[i].machine
+		if strings.HasPrefix(x.Element, "/") && !isMachine {
 			continue
 		}
+
 		m.associations[targetScope{owner{app: a.name}, x.Element}] = x.Target
 	}
 }
@@ -276,7 +289,7 @@ func (m *Manager) forgetOwner(o owner) {
 	}
 }
 
-// choose finds the target of a machine and copies its settings (MG-45, MG-47, MG-48).
+// chooseTarget finds the target of a machine and copies its settings (MG-45, MG-47, MG-48).
 func (m *Manager) choose(a *app, i int32) (*choice, error) {
 	n := &a.nodes[i]
 	for _, element := range []string{n.path, "@" + n.decl.Component, ""} {
@@ -298,7 +311,7 @@ func (m *Manager) choose(a *app, i int32) (*choice, error) {
 		"associate one", n.decl.Component)
 }
 
-// effective returns the properties of a target for one machine (TG-20).
+// effectiveProperties returns the properties of a target for one machine (TG-20).
 func (a *app) effective(i int32, t *Target) map[string]string {
 	n := &a.nodes[i]
 	address := a.hosts[n.host].address
@@ -355,8 +368,8 @@ func (m *Manager) Targets() []Target {
 	return list
 }
 
-// Possible returns the targets that are offered for an application: those without hints, and those hinted for it or
-// its template (TG-15).
+// Possible returns the targets that are offered for an application: the targets without hints, and the targets with a
+// hint for the application or its template (TG-15).
 func (m *Manager) Possible(name string) []Target {
 	a := m.apps[name]
 	if a == nil {
@@ -370,15 +383,16 @@ func (m *Manager) Possible(name string) []Target {
 	})
 }
 
-// Associations returns those of an application, sorted by element.
+// Associations returns the associations of an application, sorted by element.
 func (m *Manager) Associations(name string) []Association { return m.associationsOf(owner{app: name}) }
 
-// TemplateAssociations returns those of a template, sorted by element.
+// TemplateAssociations returns the associations of a template, sorted by element.
 func (m *Manager) TemplateAssociations(id TemplateID) []Association {
 	return m.associationsOf(owner{template: id})
 }
 
-// Hints returns the applications and templates that a target is meant for. None means all.
+// Hints returns the applications and templates that a target is meant for. A target without hints is meant for all of
+// them.
 func (m *Manager) Hints(id string) []Hint {
 	var list []Hint
 	for _, o := range m.hints[id] {
@@ -387,8 +401,8 @@ func (m *Manager) Hints(id string) []Hint {
 	return list
 }
 
-// Users returns the machines that use a target, including those that are being created, application by application
-// (MG-47).
+// Users returns the machines that use a target, application by application (MG-47). It includes the machines that are
+// being created.
 func (m *Manager) Users(id string) []Machine {
 	var list []Machine
 	for _, name := range m.names() {
@@ -409,8 +423,8 @@ func (m *Manager) Users(id string) []Machine {
 	return list
 }
 
-// MachineOf returns what a target must know of the machine of an instance; false when there is none and none was
-// requested.
+// MachineOf returns what a target must know about the machine at path. It reports false if the machine neither exists
+// nor was requested.
 func (m *Manager) MachineOf(name, path string) (Machine, bool) {
 	a := m.apps[name]
 	if a == nil {

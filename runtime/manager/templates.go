@@ -34,7 +34,8 @@ func (m *Manager) loadTemplate(op LoadTemplate) []error {
 		}
 
 		known := m.targets[t.ID]
-		if (known != nil && known.Creator.Name != op.ID.Name) || seen[t.ID] {
+		belongsToOther := known != nil && known.Creator.Name != op.ID.Name
+		if belongsToOther || seen[t.ID] {
 			errs = append(errs, i18n.Errorf("define the target %s: a target with that id exists already "+
 				"(%s); choose another id", t.ID, "REC_TARGET_CONFLICTING_ID"))
 		}
@@ -66,8 +67,8 @@ func (m *Manager) loadTemplate(op LoadTemplate) []error {
 	return nil
 }
 
-// prefixTaken returns an error if another template uses an external prefix (MG-11). Versions of one template share
-// theirs.
+// checkTemplatePrefix returns an error if another template uses an external prefix (MG-11). Versions of one template
+// share their prefix.
 func (m *Manager) prefixTaken(id TemplateID, prefix string) error {
 	if prefix == "" {
 		return nil
@@ -99,7 +100,7 @@ func (m *Manager) deleteTemplate(op DeleteTemplate) error {
 
 	if op.Targets {
 		for _, t := range m.Targets() {
-			if t.Creator == op.ID && len(m.placesOf(t.ID)) == 0 && len(m.hints[t.ID]) == 0 && len(m.Users(t.ID)) == 0 {
+			if t.Creator == op.ID && m.isTargetUnused(t.ID) {
 				m.undefine(t.ID)
 			}
 		}
@@ -107,6 +108,11 @@ func (m *Manager) deleteTemplate(op DeleteTemplate) error {
 
 	m.do(TemplateChanged{Template: op.ID, Kind: Deleted, ID: m.corr})
 	return nil
+}
+
+// isTargetUnused reports whether a target has no associations, no hints and no machines.
+func (m *Manager) isTargetUnused(id string) bool {
+	return len(m.placesOf(id)) == 0 && len(m.hints[id]) == 0 && len(m.Users(id)) == 0
 }
 
 // Templates returns the registered templates, sorted.
@@ -128,7 +134,7 @@ func (m *Manager) MadeFrom(id TemplateID) []string {
 	return list
 }
 
-// Summary describes an application; false when it does not exist.
+// Summary describes an application. It reports false if the application does not exist.
 func (m *Manager) Summary(name string) (Summary, bool) {
 	a := m.apps[name]
 	if a == nil {

@@ -10,31 +10,36 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// Services that need a restart for changed imports get it in turn. Each is drained, restarted, and taken back by its
-// importers. These messages pass the queue of the machine, because a drain there may wait for that very restart.
+// Services that need a restart for changed imports are restarted in turn. Each service is drained, restarted, and taken
+// back by its importers. These messages bypass the queue of the machine, because a drain in that queue may be waiting
+// for this very restart.
 
-// turn is the state of such a restart. It is immutable.
+// turn is the state of the restart of one service for changed imports. It is immutable.
 type turn struct {
 	phase turnPhase
 	wait
 }
 
+// turnPhase is the step that a turn has reached.
 type turnPhase uint8
 
 const (
-	reported  turnPhase = iota // its agent has not got an answer
-	queued                     // it waits for others of its component
-	covering                   // its importers confirm that they have the others
-	leaving                    // its importers drop it
-	replacing                  // its process is replaced
-	rejoining                  // its importers take it back
-	undrained                  // its process is replaced without a drain
+	reported  turnPhase = iota // the agent has reported the need, and has not got an answer yet
+	queued                     // the instance waits for other replicas of its component
+	covering                   // the importers confirm that they have the other replicas
+	leaving                    // the importers drop the instance
+	replacing                  // the process is replaced
+	rejoining                  // the importers take the instance back
+	undrained                  // the process is replaced without a drain
 )
 
-// turnShare is the part of the instances of a component that restart together: one in four, at least one.
+// turnShare limits how many replicas of a component restart together: one in four, but at least one.
 const turnShare = 4
 
-// reportRestart records whether an instance needs a restart.
+// hasBegunTurn reports whether an instance has a turn that is no longer waiting to begin.
+func (n *node) hasBegunTurn() bool { return n.turn != nil && n.turn.phase > queued }
+
+// recordRestartNeed records whether an instance needs a restart, and gives it a turn if it does.
 func (a *app) reportRestart(i int32, needed bool) {
 	n := &a.nodes[i]
 	n.needsRestart = needed
@@ -44,7 +49,7 @@ func (a *app) reportRestart(i int32, needed bool) {
 	}
 }
 
-// restarts reports whether one of the instances of some checks has a turn.
+// anyHasTurn reports whether any reachable instance that the checks refer to has a turn.
 func (m *Manager) restarts(checks []check) bool {
 	return slices.ContainsFunc(checks, func(c check) bool {
 		a := m.apps[c.App]
@@ -57,10 +62,10 @@ func (m *Manager) restarts(checks []check) bool {
 	})
 }
 
-// continueTurns advances the restarts that have begun, and begins those that may.
+// continueTurns advances the restarts that have begun, and begins the restarts that may begin now.
 func (m *Manager) continueTurns() {
 	apps := m.appsWith(func(a *app) bool { return a.turns })
-	for ended := true; ended; { // the turn of an exporter waits for those of its importers
+	for ended := true; ended; { // the turn of an exporter waits for the turns of its importers
 		ended = false
 		for _, a := range apps {
 			for i := range a.nodes {
@@ -77,6 +82,8 @@ func (m *Manager) continueTurns() {
 	}
 }
 
+// continueTurn moves the turn of an instance to its next phase once the current phase is over. It removes the turn
+// after the last phase.
 func (m *Manager) continueTurn(a *app, i int32) {
 	n := &a.nodes[i]
 	t := *n.turn
@@ -86,11 +93,11 @@ func (m *Manager) continueTurn(a *app, i int32) {
 		return
 
 	case t.phase <= queued, !a.reachable(n.host):
+		// The restart is no longer needed, or the agent is unreachable.
 
 	case t.phase == covering:
-		t.checks, waits = m.awaitImporters(a, a.othersInService(i), func() []appNode {
-			return m.importers(a, i)
-		}, t.checks)
+		importers := func() []appNode { return m.importers(a, i) }
+		t.checks, waits = m.awaitImporters(a, a.othersInService(i), importers, t.checks)
 		n.turn = &t
 		if waits == "" || m.timedOut(t.wait) {
 			m.askRestart(a, i, leaving, message.RestartWithdraw)
@@ -123,6 +130,8 @@ func (m *Manager) continueTurn(a *app, i int32) {
 	m.touch(a)
 }
 
+// sendRestartStep asks the agent of an instance for the next step of its restart, and moves the turn to the given
+// phase.
 func (m *Manager) askRestart(a *app, i int32, phase turnPhase, step message.RestartStep) {
 	n := &a.nodes[i]
 	asked := m.askAhead(a, n.host, &message.InstanceRestart{Path: n.path, Step: step}, "", waiter{})
@@ -130,17 +139,17 @@ func (m *Manager) askRestart(a *app, i int32, phase turnPhase, step message.Rest
 	m.touch(a)
 }
 
-// replicas counts the instances of a component.
+// replicaCounts counts the reachable instances of a component.
 type replicas struct {
 	all, serving int
-	turns        int // that have begun
-	returning    int // do not serve for another reason that ends by itself
-	minServing   int // must serve
+	turns        int // replicas whose turn has begun
+	returning    int // replicas that are temporarily out of service for another reason
+	minServing   int // number of replicas that must stay in service
 }
 
-// beginTurns begins the restarts that leave enough instances in service. If there is nothing to wait for, one begins
-// all the same, because its former imports may be gone. The last one that serves is not drained: that would stop its
-// importers.
+// beginTurns begins the restarts that leave enough replicas in service. If there is nothing to wait for, one restart
+// begins anyway, because the previous imports of the instance may be gone. The last replica in service is not drained,
+// because that would stop its importers.
 func (m *Manager) beginTurns(a *app) {
 	counts := map[string]*replicas{}
 	a.turns = false
@@ -157,14 +166,17 @@ func (m *Manager) beginTurns(a *app) {
 
 		c := counts[n.decl.Component]
 		serves := a.inService(i)
-		room := c.turns < max(1, c.all/turnShare) && (c.serving > c.minServing || (!serves && !a.isDrained(i)))
+		hasSlot := c.turns < max(1, c.all/turnShare)
+		room := hasSlot && (c.serving > c.minServing || (!serves && !a.isDrained(i)))
+		isLastServing := serves && c.serving <= 1
+
 		switch {
 		case n.state == lifecycle.DeployedStarted && !room && c.turns+c.returning > 0:
 			if n.turn.phase == reported {
 				m.askRestart(a, i, queued, message.RestartWait)
 			}
 			continue
-		case (c.serving > 1 || !serves) && len(m.importers(a, i)) > 0 && !a.importsItself(i):
+		case !isLastServing && len(m.importers(a, i)) > 0 && !a.importsItself(i):
 			m.askRestart(a, i, covering, message.RestartWait)
 		default:
 			m.askRestart(a, i, undrained, message.RestartNow)
@@ -178,14 +190,14 @@ func (m *Manager) beginTurns(a *app) {
 	}
 }
 
-// inService reports whether importers can use an instance, and no stop of it is under way.
+// isInService reports whether importers can use an instance, and the instance is not being stopped.
 func (a *app) inService(i int32) bool {
 	n := &a.nodes[i]
-	return n.state == lifecycle.DeployedStarted && a.reachable(n.host) && !a.isDrained(i) &&
-		(n.weight == nil || *n.weight > 0) && (n.turn == nil || n.turn.phase <= queued)
+	isUp := n.state == lifecycle.DeployedStarted && a.reachable(n.host)
+	return isUp && !a.isDrained(i) && n.getsTraffic() && !n.hasBegunTurn()
 }
 
-// othersInService returns the instances that serve in place of one that has its turn.
+// othersInService returns the replicas that serve in place of the instance whose turn it is.
 func (a *app) othersInService(leaving int32) (list []int32) {
 	for i := range int32(len(a.nodes)) {
 		if n := &a.nodes[i]; n.used && n.decl.Component == a.nodes[leaving].decl.Component && a.inService(i) {
@@ -195,7 +207,7 @@ func (a *app) othersInService(leaving int32) (list []int32) {
 	return list
 }
 
-// isDrained reports whether an instance is being drained, or its stop was sent.
+// isDrained reports whether an instance is being drained, or the request to stop it was sent.
 func (a *app) isDrained(i int32) bool {
 	n := &a.nodes[i]
 	if d := a.hostOf(i).drain; d != nil && model.Within(n.path, d.path) {
@@ -208,7 +220,7 @@ func (a *app) isDrained(i int32) bool {
 	})
 }
 
-// replicasOf counts the instances of the component of one that waits for its turn.
+// countReplicas counts the replicas of the component of an instance that is waiting for its turn.
 func (m *Manager) replicasOf(a *app, waiting int32) *replicas {
 	component := a.nodes[waiting].decl.Component
 	c := &replicas{minServing: 1}
@@ -220,17 +232,19 @@ func (m *Manager) replicasOf(a *app, waiting int32) *replicas {
 
 		c.all++
 
+		isChanging := (n.state.Transitive() || n.restarting) && n.failure == nil
+		isStopped := n.state == lifecycle.DeployedStopped && n.failure == nil
+
 		switch d := a.hostOf(i).drain; {
-		case n.turn != nil && n.turn.phase > queued:
+		case n.hasBegunTurn():
 			c.turns++
 		case a.inService(i):
 			c.serving++
-		case d != nil && m.restarts(d.checks): // it may wait for this very restart
-		case a.isDrained(i), a.aboutToStart(i), (n.state.Transitive() || n.restarting) && n.failure == nil:
+		case d != nil && m.restarts(d.checks): // the drain may be waiting for this very restart
+		case a.isDrained(i), a.aboutToStart(i), isChanging:
 			c.returning++
-		case m.settings.since(formatLookahead) &&
-			n.state == lifecycle.DeployedStopped && n.failure == nil && a.mayExport(i):
-			c.returning++ // it is between its deployment and its start
+		case m.settings.since(formatLookahead) && isStopped && a.mayExport(i):
+			c.returning++ // the replica is between its deployment and its start
 		}
 	}
 
@@ -243,8 +257,8 @@ func (m *Manager) replicasOf(a *app, waiting int32) *replicas {
 	return c
 }
 
-// importsItself reports whether the exports of a subtree lead back to its top, through components without a reload. A
-// drain would then cause restarts without end.
+// importsItself reports whether the exports of a subtree lead back to its top instance, through components without a
+// reload. A drain would then cause endless restarts.
 func (a *app) importsItself(top int32) bool {
 	g := a.graph
 	own := a.graph.Component(a.nodes[top].decl.Component)
@@ -260,7 +274,8 @@ func (a *app) importsItself(top int32) bool {
 			}
 
 			p := g.Policy(c.Name)
-			follows := (imports && p.Service() && p.Reload == "") || slices.Contains(g.Ancestors(c), withdrawn[k])
+			needsRestart := imports && p.Service() && p.Reload == ""
+			follows := needsRestart || slices.Contains(g.Ancestors(c), withdrawn[k])
 			if follows && !slices.Contains(withdrawn, c) {
 				withdrawn = append(withdrawn, c)
 			}

@@ -8,20 +8,22 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// messageReceived records a message of an agent that is no heartbeat, which also proves that the agent runs. If the
-// message waited longer than the interval of the checks, heartbeats have expired in the same queue. The next check
-// then counts no missed heartbeats.
+// noteMessageReceived records a message of an agent other than a heartbeat, which also proves that the agent is
+// running. If the message was queued for longer than the interval of the checks, heartbeats have expired in the same
+// queue. The next check then counts no missed heartbeats.
 func (m *Manager) messageReceived(h *host, sent time.Time) {
-	// the message may be older than an absence of the broker, so the extra time of allowReconnect stays
+	// The message may have been sent before the broker became unreachable, so the extra time from allowReconnect is
+	// kept.
 	h.missed = min(h.missed, 0)
 	m.behind = m.behind || m.now.Sub(sent) > m.cfg.CheckEvery
 }
 
 // ExcuseSilence makes the next check count no missed heartbeats, because machines are paused on purpose. Like the
-// heartbeats, that is not in the journal.
+// heartbeats, this call is not recorded in the journal.
 func (m *Manager) ExcuseSilence() { m.behind = true }
 
-// block records whether the broker accepts messages. When it accepts them again, agents get time to send heartbeats.
+// setBrokerBlocked records whether the broker refuses messages. When the broker accepts messages again, agents get time
+// to send heartbeats.
 func (m *Manager) block(on bool) {
 	if m.blocked && !on {
 		m.allowReconnect()
@@ -29,11 +31,12 @@ func (m *Manager) block(on bool) {
 	m.blocked = on
 }
 
-// withdrawable reports whether a silent machine has exports to withdraw.
+// hasExportsToWithdraw reports whether a silent machine has exports to withdraw.
 func (h *host) withdrawable() bool { return !h.withdrawn && h.model != "" }
 
-// hearsNone reports whether several machines run, and all are unreachable. Then it is probably the manager that is cut
-// off. A withdrawal would reach no importer, until it stopped those that come back first.
+// areAllSilent reports whether several machines are running and all of them are unreachable. In that case it is
+// probably the manager that is cut off. A withdrawal would reach no importer at first, and would later stop the
+// importers that come back first.
 func (m *Manager) hearsNone() bool {
 	silent := 0
 	for _, a := range m.apps { // the result does not depend on the order
@@ -50,16 +53,16 @@ func (m *Manager) hearsNone() bool {
 	return silent > 1
 }
 
-// grace returns how many more checks a machine may miss before its exports are withdrawn. It doubles each time, so
-// that an unstable machine does not restart its importers again and again.
+// graceChecks returns how many more checks a machine may miss before its exports are withdrawn. The number doubles with
+// each withdrawal, so that an unstable machine does not restart its importers again and again.
 func (m *Manager) grace(h *host) int {
 	const maxDoublings = 3
 	return int(m.cfg.Grace/m.cfg.CheckEvery) << min(h.losses, maxDoublings)
 }
 
-// lose withdraws the exports of an unreachable machine, so that importers do without them or use another machine.
-// This ends the generation of the exports. A machine that returns publishes in the next one, so that late messages of
-// the old one are ignored.
+// withdrawUnreachable withdraws the exports of an unreachable machine, so that importers do without them or use another
+// machine. This ends the generation of the exports. A machine that returns publishes in the next generation, so that
+// late messages of the old generation are ignored.
 func (m *Manager) lose(a *app, k int32) {
 	h := &a.hosts[k]
 	if !h.withdrawable() {
@@ -85,10 +88,11 @@ func (m *Manager) lose(a *app, k int32) {
 	m.do(Changed{App: a.name, Path: n.path, From: n.state, To: n.state, Cause: cause, Failure: n.failure})
 }
 
-// keepsLost reports whether importers keep the exports of an instance while its machine is unreachable.
+// keepsExportsWhenLost reports whether importers keep the exports of an instance while its machine is unreachable.
 func (a *app) keepsLost(i int32) bool { return a.graph.Policy(a.nodes[i].decl.Component).KeepLost }
 
-// keepsAllLost reports whether importers keep everything that the instances of a machine export.
+// keepsAllExportsWhenLost reports whether importers keep everything that the instances of an unreachable machine
+// export.
 func (a *app) keepsAllLost(k int32) bool {
 	kept := false
 	for _, i := range a.scope(k) {
@@ -103,13 +107,13 @@ func (a *app) keepsAllLost(k int32) bool {
 	return kept
 }
 
-// Undecided reports whether the manager will act by itself later: it will withdraw the exports of a silent machine,
-// count it as dead, or continue an ordered stop, a drain, a replay, a rollout or a command.
+// Undecided reports whether the manager will act later without any input: it will withdraw the exports of a silent
+// machine, count the machine as dead, or continue an ordered stop, a drain, a replay, a rollout or a command.
 func (m *Manager) Undecided() bool {
-	for _, a := range m.apps { // whether there is one does not depend on the order
-		if len(a.descents) > 0 || m.drains > 0 || (m.online && a.waitsLimited()) || a.rollout.HasTimer(m.now) ||
-			a.auto.Busy() ||
-			!m.engine(a).NextDeath().IsZero() {
+	for _, a := range m.apps { // the result does not depend on the order
+		isStopping := len(a.descents) > 0 || m.drains > 0
+		hasTimer := (m.online && a.waitsLimited()) || a.rollout.HasTimer(m.now)
+		if isStopping || hasTimer || a.auto.Busy() || !m.engine(a).NextDeath().IsZero() {
 			return true
 		}
 
@@ -118,8 +122,10 @@ func (m *Manager) Undecided() bool {
 				return true
 			}
 
-			if h := &a.hosts[k]; m.online && !m.cutOff && h.node >= 0 &&
-				a.nodes[h.node].state == lifecycle.Problem && h.withdrawable() {
+			h := &a.hosts[k]
+			isSilent := h.node >= 0 && a.nodes[h.node].state == lifecycle.Problem
+			mayWithdraw := m.online && !m.cutOff
+			if mayWithdraw && isSilent && h.withdrawable() {
 				return true
 			}
 		}
@@ -128,8 +134,8 @@ func (m *Manager) Undecided() bool {
 	return false
 }
 
-// unreachable describes the unreachable machine of an instance; nil when the machine is reachable or the instance is
-// not deployed.
+// describeUnreachable describes the unreachable machine of an instance. It returns nil if the machine is reachable or
+// the instance is not deployed.
 func (a *app) unreachable(i int32) *Unreachable {
 	h := a.hostOf(i)
 	n := &a.nodes[h.node]
@@ -146,22 +152,28 @@ func (a *app) unreachable(i int32) *Unreachable {
 	return u
 }
 
-// endsUnheard reports whether a machine is being undeployed after its agent became silent.
+// isUndeployingSilent reports whether a machine is being undeployed after its agent became silent.
 func (a *app) endsUnheard(h *host) bool {
 	return a.nodes[h.node].state == lifecycle.Undeploying && h.before == lifecycle.Problem
 }
 
-// unheard reports whether a machine counts as started only because that was stored.
+// isUnconfirmed reports whether a machine only counts as started because that state was stored, without confirmation
+// from its agent.
 func (a *app) unheard(k int32) bool {
 	h := &a.hosts[k]
 	return (h.unsure || h.reporting) && a.nodes[h.node].state == lifecycle.DeployedStarted
 }
 
-// troubled reports whether any machine is unreachable.
+// anyUnreachable reports whether any machine is unreachable.
 func (m *Manager) troubled() bool {
 	for _, a := range m.apps { // the result does not depend on the order
 		for k := range a.hosts {
-			if h := &a.hosts[k]; h.node >= 0 && (a.nodes[h.node].state == lifecycle.Problem || a.endsUnheard(h)) {
+			h := &a.hosts[k]
+			if h.node < 0 {
+				continue
+			}
+
+			if a.nodes[h.node].state == lifecycle.Problem || a.endsUnheard(h) {
 				return true
 			}
 		}
@@ -170,7 +182,7 @@ func (m *Manager) troubled() bool {
 	return false
 }
 
-// usesUnreachable returns the instances on unreachable machines that an instance imports from, sorted.
+// unreachableExporters returns the sorted paths of the instances on unreachable machines that an instance imports from.
 func (m *Manager) usesUnreachable(a *app, i int32) []string {
 	var list []string
 	for _, imp := range a.nodes[i].imports {
@@ -192,11 +204,11 @@ func (m *Manager) usesUnreachable(a *app, i int32) []string {
 	return list
 }
 
-// touchUsers marks the applications that import from another one as changed, because the reachability of their
-// imports changed.
+// markImportingAppsChanged marks the applications that import from the named application as changed, because the
+// reachability of their imports has changed.
 func (m *Manager) touchUsers(name string) {
 	for _, other := range m.names() {
-		for _, apps := range m.apps[other].bindings { // each is marked, in any order
+		for _, apps := range m.apps[other].bindings { // the order does not matter
 			if slices.Contains(apps, name) {
 				m.touch(m.apps[other])
 				break

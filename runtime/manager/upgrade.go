@@ -7,7 +7,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// upgrade assigns an application to another version of its template (MG-16).
+// upgradeTemplate assigns an application to another version of its template (MG-16).
 func (m *Manager) upgrade(a *app, id TemplateID) error {
 	next := m.templates[id]
 	what := i18n.Textf("move %s to the template %s", a.name, id)
@@ -33,18 +33,20 @@ func (m *Manager) upgrade(a *app, id TemplateID) error {
 	return nil
 }
 
-// followAssociations takes over the target associations of another version, except where the user chose another
-// target for the application. Existing machines keep their targets (MG-47).
+// adoptAssociations takes over the target associations of another version of the template, except where the user has
+// chosen another target for the application. Existing machines keep their targets (MG-47).
 func (m *Manager) followAssociations(a *app, id TemplateID) {
 	for _, x := range m.associationsOf(owner{template: id}) {
-		if i, ok := a.paths[x.Element]; strings.HasPrefix(x.Element, "/") &&
-			(!ok || !a.nodes[i].machine || a.nodes[i].state != lifecycle.NotDeployed) {
+		i, ok := a.paths[x.Element]
+		isUndeployedMachine := ok && a.nodes[i].machine && a.nodes[i].state == lifecycle.NotDeployed
+		if strings.HasPrefix(x.Element, "/") && !isUndeployedMachine {
 			continue
 		}
 
 		own := targetScope{owner{app: a.name}, x.Element}
-		if now := m.associations[own]; now == "" ||
-			now == m.associations[targetScope{owner{template: a.template}, x.Element}] {
+		current := m.associations[own]
+		fromTemplate := m.associations[targetScope{owner{template: a.template}, x.Element}]
+		if current == "" || current == fromTemplate {
 			m.associations[own] = x.Target
 		}
 	}

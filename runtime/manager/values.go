@@ -9,22 +9,23 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// running reports whether an instance in this state has got its values.
+// isRunningState reports whether an instance in this state is starting or started, which means that it has received its
+// values.
 func running(s lifecycle.State) bool {
 	return s == lifecycle.Starting || s == lifecycle.DeployedStarted
 }
 
-// holdsValues reports whether an instance in a state keeps its values when the model gets others.
+// holdsValues reports whether an instance in the given state keeps its values when the model gets different values.
 func (a *app) holdsValues(i int32, s lifecycle.State) bool {
 	return running(s) || (s != lifecycle.NotDeployed && a.keepsVersion(i))
 }
 
-// valuesDigest returns the digest of the values that the model gives to an instance that is no machine.
+// valuesDigest returns the digest of the values that the model gives to an instance that is not a machine.
 func (a *app) valuesDigest(i int32) string {
 	return message.ValuesOf(a.graph, a.nodes[i].path, a.find).Digest()
 }
 
-// find returns the declaration of the instance at a path; nil if there is none.
+// findDecl returns the declaration of the instance at path, or nil if there is none.
 func (a *app) find(path string) *model.Instance {
 	if i, ok := a.paths[path]; ok {
 		return a.nodes[i].decl
@@ -32,8 +33,9 @@ func (a *app) find(path string) *model.Instance {
 	return nil
 }
 
-// trackValues is called before a change of the model, and the function that it returns after it. That marks the running
-// instances of the list whose values changed. The manager does not leave this to agents, because they may be away.
+// trackValues remembers the values of the given instances before a change of the model. The caller calls the returned
+// function after the change, to mark the running instances whose values have changed. The manager does not leave this
+// to agents, because they may be unreachable.
 func (a *app) trackValues(list []int32) (mark func()) {
 	before := make([]string, len(list))
 	for k, i := range list {
@@ -52,7 +54,8 @@ func (a *app) trackValues(list []int32) (mark func()) {
 	}
 }
 
-// setStartValues records the digest of the values that an instance was started with; "" for those of the model.
+// setStartValues records the digest of the values with which an instance was started. An empty digest stands for the
+// values of the model.
 func (a *app) setStartValues(i int32, digest string) {
 	if digest != "" && digest == a.valuesDigest(i) {
 		digest = ""
@@ -60,8 +63,9 @@ func (a *app) setStartValues(i int32, digest string) {
 	a.nodes[i].outdated = digest
 }
 
-// reportValues takes the values from the message of an agent, before the state changes. A message without a digest
-// clears the mark only after a stop, because the agent may not have the new model yet.
+// recordReportedValues records which values an instance uses, according to a report of its agent. It must be called
+// before the state is updated. A report without a digest clears the mark only after a stop, because the agent may not
+// have the new model yet.
 func (a *app) reportValues(i int32, b *message.InstanceChanged) {
 	n := &a.nodes[i]
 	switch {
@@ -74,6 +78,8 @@ func (a *app) reportValues(i int32, b *message.InstanceChanged) {
 	}
 }
 
+// setValues replaces the overrides of an instance, and its data if requested. It sends the affected agents their new
+// model.
 func (m *Manager) setValues(a *app, op SetValues) error {
 	i, ok := a.paths[op.Path]
 	if !ok {
@@ -102,8 +108,10 @@ func (m *Manager) setValues(a *app, op SetValues) error {
 	m.touch(a)
 	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
 
-	for _, d := range below { // machines inside it get its values too
-		if n := &a.nodes[d]; (d == i || n.machine) && a.hostOf(d).model != "" {
+	for _, d := range below { // nested machines get the values too
+		n := &a.nodes[d]
+		isAffected := d == i || n.machine
+		if isAffected && a.hostOf(d).model != "" {
 			m.sendModel(a, n.host, true)
 		}
 	}
@@ -111,8 +119,9 @@ func (m *Manager) setValues(a *app, op SetValues) error {
 	return nil
 }
 
-// restart requests all stops and starts in one step, so that the end of the manager cannot leave an instance stopped.
-// It does not use sendRequest, which would replace a waiting stop by the start (MG-62).
+// restartInstance stops and starts an instance with its descendants. It requests all stops and starts in one step, so
+// that an exit of the manager cannot leave an instance stopped. It does not use sendRequest, which would replace a
+// queued stop by the start (MG-62).
 func (m *Manager) restart(a *app, path string) error {
 	top, ok := a.paths[path]
 	switch {
@@ -146,29 +155,41 @@ func (m *Manager) restart(a *app, path string) error {
 	return nil
 }
 
-// keepsExports reports whether the importers of an instance keep running during its restart (LC-174). That is so for a
-// job without children, because nothing of it runs that they could use.
+// keepsExports reports whether the importers of an instance keep running during its restart (LC-174). That is the case
+// for a job without children, because it runs nothing that importers could use.
 func (a *app) keepsExports(i int32) bool {
 	return a.graph.Policy(a.nodes[i].decl.Component).Job && len(a.below(i)) == 1 && a.hostOf(i).protocol > 1
 }
 
-// restarted returns the instances that a restart stops and starts, parents first: those on the same machine that are
-// meant to run, or failed to.
+// instancesToRestart returns the instances that a restart of top stops and starts, parents first. These are the
+// instances of the subtree that are on the same machine, and are meant to run or have failed to run.
 func (a *app) restarted(top int32) []int32 {
 	return slices.DeleteFunc(a.below(top), func(i int32) bool {
 		n := &a.nodes[i]
 		_, open := a.requested(i)
-		return n.host != a.nodes[top].host || (!a.meantToRun(i) && (open || !Broken(n.state, n.failure)))
+		if n.host != a.nodes[top].host {
+			return true
+		}
+
+		hasFailed := !open && Broken(n.state, n.failure)
+		return !a.meantToRun(i) && !hasFailed
 	})
 }
 
 // Broken reports whether a deployed instance does not run because of a failure.
 func Broken(s lifecycle.State, f *lifecycle.Failure) bool {
-	return (s == lifecycle.DeployedStopped || s.Waits()) && f != nil &&
-		!failedAt(f, lifecycle.Stop) && !failedAt(f, lifecycle.Undeploy) &&
-		!failedAt(f, lifecycle.Update)
+	if f == nil {
+		return false
+	}
+
+	isDown := s == lifecycle.DeployedStopped || s.Waits()
+	isUnrelated := failedAt(f, lifecycle.Stop) || failedAt(f, lifecycle.Undeploy) || failedAt(f, lifecycle.Update)
+
+	return isDown && !isUnrelated
 }
 
+// reloadInstance executes a Reload by repeating the start request of an instance. It does nothing if the instance is
+// not meant to run.
 func (m *Manager) reload(a *app, path string) error {
 	i, ok := a.paths[path]
 	switch {
@@ -184,7 +205,7 @@ func (m *Manager) reload(a *app, path string) error {
 	return nil
 }
 
-// meantToRun reports whether an instance is started, waits to start, or is requested to.
+// isMeantToRun reports whether an instance is started, is waiting to start, or was requested to start.
 func (a *app) meantToRun(i int32) bool {
 	if state, open := a.requested(i); open {
 		return state == lifecycle.DeployedStarted
@@ -192,11 +213,14 @@ func (a *app) meantToRun(i int32) bool {
 	return running(a.nodes[i].state) || a.nodes[i].state.Waits()
 }
 
-// requested returns the state of the last request for an instance that its agent has not answered.
+// requestedState returns the state in the last open request for an instance, and whether there is such a request. A
+// request is open until the agent has answered it.
 func (a *app) requested(i int32) (state lifecycle.State, open bool) {
 	var last uint64
 	take := func(order uint64, body message.Body) {
-		if r, ok := body.(*message.InstanceRequest); ok && !r.DryRun && r.Path == a.nodes[i].path && order > last {
+		r, ok := body.(*message.InstanceRequest)
+		isForInstance := ok && !r.DryRun && r.Path == a.nodes[i].path
+		if isForInstance && order > last {
 			state = r.Status
 			last = order
 		}
@@ -214,7 +238,7 @@ func (a *app) requested(i int32) (state lifecycle.State, open bool) {
 	return state, last > 0
 }
 
-// restarting reports whether a request of a Restart of the instance is still open.
+// isRestarting reports whether a Restart of an instance still has an open request.
 func (a *app) restarting(i int32) bool {
 	if !a.nodes[i].restarting {
 		return false

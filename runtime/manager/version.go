@@ -16,7 +16,7 @@ import (
 type Versions struct {
 	graph   *model.Graph
 	recipes map[string][]message.File
-	known   map[string]message.InstanceVersion // by component; Values is only 0 or not
+	known   map[string]message.InstanceVersion // cache by component; Values only says whether values matter
 }
 
 // NewVersions returns the versions that a graph and its recipes give to instances.
@@ -30,13 +30,13 @@ func NewVersions(g *model.Graph, list []Recipe) *Versions {
 	return &Versions{graph: g, recipes: recipes}
 }
 
-// Of returns the version of the instance at a path, which is no machine. Addresses and imported values do not count.
-// find gives it and the instances above it.
+// Of returns the version of the instance at path, which must not be a machine. Addresses and imported values do not
+// count. find must return the instance and its ancestors.
 func (vs *Versions) Of(path string, find model.Finder) message.InstanceVersion {
 	i := find(path)
 	v, known := vs.known[i.Component]
 	if !known {
-		if vs.graph.Component(i.Component) == nil { // in a text that is being edited
+		if vs.graph.Component(i.Component) == nil { // this happens in a text that is being edited
 			return v
 		}
 
@@ -68,12 +68,14 @@ func (vs *Versions) Of(path string, find model.Finder) message.InstanceVersion {
 	return v
 }
 
+// computeForComponent returns the part of a version that all instances of a component share. It assigns each recipe
+// file to the operation that must be repeated when the file changes.
 func (vs *Versions) ofComponent(c *model.Component) message.InstanceVersion {
 	policy := vs.graph.Policy(c.Name)
 	files := inherited(vs.graph, vs.recipes, c)
 	scripts := strings.EqualFold(vs.graph.Installer(c), "script")
 
-	// whether something runs that may read files and values
+	// deploys is true if the deployment runs something that may read files and values.
 	deploys := slices.ContainsFunc(files, func(f message.File) bool {
 		return !scripts || serves(f.Name, lifecycle.Deploy) || f.Name == defaultScript
 	})
@@ -89,18 +91,22 @@ func (vs *Versions) ofComponent(c *model.Component) message.InstanceVersion {
 
 		entry := f.Name + " " + f.Mode + " " + f.SHA256
 		all = append(all, entry)
+
+		isTemplate := strings.HasPrefix(f.Name, templatesFolder)
+		isUsedAfterDeploy := (scripts && runsLater(f.Name)) || (external && namesLater(f.Name))
+
 		switch {
 		case f.Name == recipeSettings, policy.Synced(f.Name): // the settings that matter are in the policy
-		case strings.HasPrefix(f.Name, templatesFolder) && (policy.Service() || !deploys):
+		case isTemplate && (policy.Service() || !deploys):
 			config = append(config, entry)
-		case deploys && !(scripts && runsLater(f.Name)) && !(external && namesLater(f.Name)):
+		case deploys && !isUsedAfterDeploy:
 			deploy = append(deploy, entry)
 		default:
 			start = append(start, entry)
 		}
 	}
 
-	if env := string(policy.Variables); env != "" && deploys { // a build may read them
+	if env := string(policy.Variables); env != "" && deploys { // a build may read the variables
 		deploy = append(deploy, env)
 	} else if env != "" {
 		start = append(start, env)
@@ -129,46 +135,54 @@ func (vs *Versions) ofComponent(c *model.Component) message.InstanceVersion {
 	return v
 }
 
-// Files of a recipe with a meaning for upgrades.
+// These files of a recipe have a special meaning for upgrades.
 const (
 	recipeSettings  = "recipe.properties"
 	templatesFolder = "templates/"
 	defaultScript   = "roboconf-templates/default.template"
 )
 
-// serves reports whether a file may be the script of an operation (PL-30).
+// isScriptFor reports whether a file may be the script of an operation (PL-30).
 func serves(file string, op lifecycle.Operation) bool {
 	name, ok := strings.CutPrefix(file, "scripts/"+op.String())
 	return (ok && !strings.Contains(name, "/")) || file == "roboconf-templates/"+op.String()+".template"
 }
 
-// runsLater reports whether a file is a script of another operation than deploy, which is taken not to read it.
+// isPostDeployScript reports whether a file is the script of an operation other than deploy. The deploy script is
+// assumed not to read such a file.
 func runsLater(file string) bool {
 	return file == model.RunScript || serves(file, lifecycle.Start) || serves(file, lifecycle.Update) ||
 		serves(file, lifecycle.Stop) || serves(file, lifecycle.Undeploy)
 }
 
-// namesLater is runsLater for an external installer. It holds for a file such as playbooks/start.yml (PL-68).
+// isPostDeployInstallerFile is the counterpart of isPostDeployScript for an external installer. It is true for a file
+// such as playbooks/start.yml (PL-68).
 func namesLater(file string) bool {
 	folder, name, _ := strings.Cut(file, "/")
-	if folder == "files" || folder == "templates" || folder == "installers" || strings.Contains(name, "/") {
+	isReservedFolder := folder == "files" || folder == "templates" || folder == "installers"
+	if isReservedFolder || strings.Contains(name, "/") {
 		return false
 	}
 
 	name, _, _ = strings.Cut(name, ".")
-	return slices.ContainsFunc([]lifecycle.Operation{
-		lifecycle.Start, lifecycle.Update, lifecycle.Stop, lifecycle.Undeploy,
-	},
-		func(op lifecycle.Operation) bool { return name == op.String() })
+	laterOps := []lifecycle.Operation{lifecycle.Start, lifecycle.Update, lifecycle.Stop, lifecycle.Undeploy}
+
+	return slices.ContainsFunc(laterOps, func(op lifecycle.Operation) bool { return name == op.String() })
 }
 
-// IsProbeFile reports whether a file of a recipe has probes, their parameters or their parsed form. No recipe reads it.
+// IsProbeFile reports whether a file of a recipe contains probes, their parameters or their parsed form. No recipe
+// reads such a file.
 func IsProbeFile(name string) bool {
-	return !strings.HasPrefix(name, filesFolder) && (strings.HasSuffix(name, message.ParsedProbes) ||
-		strings.HasSuffix(strings.TrimSuffix(name, ".properties"), ".measures"))
+	if strings.HasPrefix(name, filesFolder) {
+		return false
+	}
+
+	return strings.HasSuffix(name, message.ParsedProbes) ||
+		strings.HasSuffix(strings.TrimSuffix(name, ".properties"), ".measures")
 }
 
-// checksum returns a part of a version. It is at least 2, because 0 and 1 have a meaning of their own.
+// versionHash hashes texts into one field of a version. The result is at least 2, because 0 and 1 have special
+// meanings.
 func checksum(texts ...string) uint32 {
 	h := fnv.New32a()
 	for _, text := range texts {
@@ -177,8 +191,8 @@ func checksum(texts ...string) uint32 {
 	return max(h.Sum32(), 2)
 }
 
-// UpgradeOf returns what an instance needs to get from one version to another. Unless it is upgraded in place, it gets
-// other imports at once, and other values without a deployment.
+// UpgradeOf returns the kind of upgrade that an instance needs to get from one version to another. An instance that is
+// not upgraded in place gets new imports immediately, and new values without a deployment.
 func UpgradeOf(from, to message.InstanceVersion, inPlace bool) message.Upgrade {
 	if !inPlace {
 		from.Imports = to.Imports
@@ -187,7 +201,7 @@ func UpgradeOf(from, to message.InstanceVersion, inPlace bool) message.Upgrade {
 	return from.To(to)
 }
 
-// wantedVersion returns the version that the model gives to an instance that is no machine.
+// wantedVersion returns the version that the model gives to an instance that is not a machine.
 func (a *app) wantedVersion(i int32) message.InstanceVersion {
 	n := &a.nodes[i]
 	if n.wanted.IsZero() {
@@ -200,8 +214,8 @@ func (a *app) wantedVersion(i int32) message.InstanceVersion {
 	return n.wanted
 }
 
-// pinVersions is called before a change of the model. Deployed instances whose agent tells no version are taken to have
-// the present one, so that the change shows.
+// pinVersions must be called before a change of the model. It assumes that deployed instances whose agent reports no
+// version have the current version, so that the change becomes visible. It also clears the cached versions.
 func (a *app) pinVersions(list []int32) {
 	for _, i := range list {
 		n := &a.nodes[i]
@@ -214,12 +228,14 @@ func (a *app) pinVersions(list []int32) {
 	a.versions = nil
 }
 
-// reportVersion takes the version from the message of an agent, before the state changes. Without one, an instance that
-// starts has the present files, unless it keeps its own.
+// recordReportedVersion records the version and the number of crashes from a report of an agent. It must be called
+// before the state is updated. If the report has no version, an instance that starts is assumed to have the current
+// files, unless it keeps its own.
 func (a *app) reportVersion(i int32, b *message.InstanceChanged) {
 	n := &a.nodes[i]
 	starts := b.Status == lifecycle.Starting && n.state != lifecycle.Starting
-	if !b.Version.IsZero() || b.Status == lifecycle.NotDeployed || (starts && !a.keepsVersion(i)) {
+	getsCurrentFiles := starts && !a.keepsVersion(i)
+	if !b.Version.IsZero() || b.Status == lifecycle.NotDeployed || getsCurrentFiles {
 		n.version = b.Version
 	}
 
@@ -229,18 +245,23 @@ func (a *app) reportVersion(i int32, b *message.InstanceChanged) {
 // keepsVersion reports whether an instance keeps its files, values and imports until it is upgraded.
 func (a *app) keepsVersion(i int32) bool {
 	n := &a.nodes[i]
-	return !n.machine && a.hostOf(i).protocol > 0 &&
-		(a.inPlace || n.version.Run != 0 || a.graph.Policy(n.decl.Component).Service())
+	if n.machine || a.hostOf(i).protocol <= 0 {
+		return false
+	}
+
+	return a.inPlace || n.version.Run != 0 || a.graph.Policy(n.decl.Component).Service()
 }
 
-// upgradeOf returns the version of a deployed instance, and what it needs to be as the model says.
+// upgradeOf returns the version of a deployed instance, and the kind of upgrade that it needs to match the model.
 func (a *app) upgradeOf(i int32) (message.InstanceVersion, message.Upgrade) {
 	n := &a.nodes[i]
 	if n.machine || n.state == lifecycle.NotDeployed {
 		return message.InstanceVersion{}, message.UpToDate
 	}
 
-	version, wanted, keeps := n.version, a.wantedVersion(i), a.keepsVersion(i)
+	version := n.version
+	wanted := a.wantedVersion(i)
+	keeps := a.keepsVersion(i)
 	if version.IsZero() {
 		version = wanted
 	}
@@ -249,7 +270,7 @@ func (a *app) upgradeOf(i int32) (message.InstanceVersion, message.Upgrade) {
 	switch {
 	case n.outdated != "":
 		need = max(need, message.Restart)
-	case need < message.Redeploy && !keeps && !running(n.state): // its next start uses the files that it has got
+	case need < message.Redeploy && !keeps && !running(n.state): // the next start uses the files that it has
 		need = message.UpToDate
 	}
 

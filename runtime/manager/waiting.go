@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// waitingFor is the kind of an entry that waits for an agent.
+// entryKind is the kind of an entry in the queue of a machine.
 type waitingFor uint8
 
 const (
@@ -21,27 +21,28 @@ const (
 	waitingMachine                   // the creation of a nested machine, once the outer machine runs
 )
 
-// waiting is an entry for an agent that is not ready (LC-83).
+// queueEntry is something that waits in the queue of a machine until its agent is ready (LC-83).
 type waiting struct {
 	order uint64 // sequence number; a returned message gets its old position again
 	what  waitingFor
 	body  message.Body
 	corr  string
-	path  string // of the machine to create; for a request, of the instance to drain first
+	path  string // path of the machine to create; for a request, of the instance to drain first
 }
 
-// asked is a request or removal that an agent has not answered. After a restart the manager sends it again with the
-// same id (LC-113).
+// sentRequest is a request or a removal that an agent has not answered yet. After a restart, the manager sends it again
+// with the same id (LC-113).
 type asked struct {
 	order  uint64
 	host   int32
 	corr   string
-	body   message.Body // a *message.InstanceRequest is without its files
-	own    bool         // see askAhead
+	body   message.Body // a *message.InstanceRequest is stored without its files
+	own    bool         // the manager sent it on its own behalf; see sendInternal
 	waiter waiter
 }
 
-// askIDs generates message ids that continue over all processes of a manager. It is a plain value.
+// idSequence generates message ids in a sequence that continues across all processes of a manager. It is a plain value
+// that can be copied.
 type askIDs struct {
 	origin string
 	given  uint64
@@ -57,12 +58,14 @@ func (i *askIDs) next() string {
 	return i.ids.Next()
 }
 
-// send sends a message to an agent. If the agent is not ready, the message waits; the order is kept (LC-83, D-20).
+// send sends a message to an agent. If the agent is not ready, the message is queued; the order of messages is kept
+// (LC-83, D-20).
 func (m *Manager) send(a *app, k int32, body message.Body, corr string) {
 	m.enqueue(&a.hosts[k], waiting{body: body, corr: corr})
 	m.flush(a, k)
 }
 
+// enqueue appends an entry to the queue of a machine without sending anything.
 func (m *Manager) enqueue(h *host, w waiting) {
 	m.queued++
 	m.dirty = true
@@ -70,11 +73,11 @@ func (m *Manager) enqueue(h *host, w waiting) {
 	h.waiting = append(h.waiting, w)
 }
 
-// sendRequest sends a request like send. It replaces a waiting request for the same instance, because only the last
-// requested state counts (MG-62). It takes the position of the replaced request, unless a message between them
+// sendRequest sends a request like send. It replaces a queued request for the same instance, because only the last
+// requested state counts (MG-62). The request takes the position of the replaced request, unless a message between them
 // concerns an ancestor or a descendant.
 //
-// Behind a drain nothing is replaced, because the agent would have executed all requests.
+// Nothing is replaced behind a drain, because without the drain the agent would have executed all requests.
 func (m *Manager) sendRequest(a *app, k int32, r *message.InstanceRequest, how pace) {
 	h := &a.hosts[k]
 	next := waiting{body: r, corr: m.corr}
@@ -85,13 +88,13 @@ func (m *Manager) sendRequest(a *app, k int32, r *message.InstanceRequest, how p
 	for at := len(h.waiting) - 1; at >= 0 && h.drain == nil; at-- {
 		w := &h.waiting[at]
 		if w.order < h.renewed {
-			break // it is for the machine that is being undeployed
+			break // the entry is for the machine that is being undeployed
 		}
 
 		if old, ok := w.body.(*message.InstanceRequest); ok && old.Path == r.Path {
 			m.dirty = true
-			m.reportFinished(w.corr, a, r.Path, message.Cancelled,
-				i18n.Textf("replaced by a later request for %s", r.Status.String()))
+			reason := i18n.Textf("replaced by a later request for %s", r.Status.String())
+			m.reportFinished(w.corr, a, r.Path, message.Cancelled, reason)
 			w.body = r
 			w.corr = next.corr
 			w.path = next.path
@@ -107,36 +110,47 @@ func (m *Manager) sendRequest(a *app, k int32, r *message.InstanceRequest, how p
 	m.flush(a, k)
 }
 
-// related reports whether two paths are equal or one is an ancestor of the other.
+// arePathsRelated reports whether two paths are equal, or one is an ancestor of the other.
 func related(x, y string) bool {
 	if len(x) > len(y) {
 		x, y = y, x
 	}
-	return x != "" && strings.HasPrefix(y, x) && (len(x) == len(y) || y[len(x)] == '/')
+
+	if x == "" || !strings.HasPrefix(y, x) {
+		return false
+	}
+
+	return len(x) == len(y) || y[len(x)] == '/'
 }
 
+// reportFinished tells the client with the given correlation id the outcome of its request. It does nothing if the id
+// is empty.
 func (m *Manager) reportFinished(corr string, a *app, path string, o message.Outcome, reason i18n.Text) {
 	if corr != "" {
 		m.do(Finished{ID: corr, App: a.name, Path: path, Outcome: o, Reason: reason})
 	}
 }
 
-// flush sends the waiting messages in order, up to a stop that has to wait for importers.
+// flushQueue sends the queued messages of a machine in order, up to the first stop that has to wait for importers.
 func (m *Manager) flush(a *app, k int32) {
 	h := &a.hosts[k]
-	if len(h.waiting) == 0 || h.drain != nil || h.replays.held || !m.ready(a, k) {
+	isHeldBack := h.drain != nil || h.replays.held
+	if len(h.waiting) == 0 || isHeldBack || !m.ready(a, k) {
 		return
 	}
 
 	m.dirty = true
 	list := h.waiting
 	h.waiting = nil
-	if at := slices.IndexFunc(list, func(w waiting) bool { return w.what == waitingModel }); at > 0 && h.protocol > 0 {
-		list = slices.Concat(list[at:at+1], list[:at], list[at+1:]) // the versions in requests refer to it
+	// The model goes first, because the versions in requests refer to it.
+	at := slices.IndexFunc(list, func(w waiting) bool { return w.what == waitingModel })
+	if at > 0 && h.protocol > 0 {
+		list = slices.Concat(list[at:at+1], list[:at], list[at+1:])
 	}
 
 	for at, w := range list {
-		if w.what == waitingBody && w.path != "" && m.beginDrain(a, k, w) {
+		mayNeedDrain := w.what == waitingBody && w.path != ""
+		if mayNeedDrain && m.beginDrain(a, k, w) {
 			h.waiting = slices.Concat(list[at:], h.waiting)
 			return
 		}
@@ -155,7 +169,7 @@ func (m *Manager) flush(a *app, k int32) {
 	}
 }
 
-// hand publishes a waiting message. Requests and removals are recorded until they are answered.
+// publishEntry publishes a queued message. Requests and removals are recorded until they are answered.
 func (m *Manager) hand(a *app, k int32, w waiting) {
 	switch b := w.body.(type) {
 	case *message.InstanceRequest:
@@ -190,9 +204,9 @@ func (m *Manager) hand(a *app, k int32, w waiting) {
 	m.ask(a, k, w)
 }
 
-// tooNewFor returns why the agent of a machine must not get a request; "" if it may. An agent of an earlier release
-// would publish the exports of an instance with the property "for" to all importers, and take a reference for a
-// password.
+// checkAgentSupport returns why the agent of a machine must not get a request, or "" if it may get the request. An
+// agent of an earlier release would publish the exports of an instance with the property "for" to all importers, and
+// would mistake a reference to a secret for a password.
 func (m *Manager) tooNewFor(a *app, k int32, r *message.InstanceRequest) i18n.Text {
 	i, ok := a.paths[r.Path]
 	if !ok || a.hosts[k].protocol > 1 || r.DryRun {
@@ -200,8 +214,9 @@ func (m *Manager) tooNewFor(a *app, k int32, r *message.InstanceRequest) i18n.Te
 	}
 
 	starts := r.Status == lifecycle.DeployedStarted
-	unknown := i18n.Text("")
 	deploys := r.Status == lifecycle.DeployedStopped && a.nodes[i].state == lifecycle.NotDeployed
+
+	var unknown i18n.Text
 	switch decl := a.nodes[i].decl; {
 	case starts && model.Consumers(a.graph, decl) != nil:
 		unknown = "has the property for"
@@ -215,7 +230,8 @@ func (m *Manager) tooNewFor(a *app, k int32, r *message.InstanceRequest) i18n.Te
 		"give that machine a newer agent", r.Path, unknown, a.nodes[a.hosts[k].node].path)
 }
 
-// getsSecret reports whether the recipes of an instance get a secret, of its application or of a bound one.
+// getsSecret reports whether the recipes of an instance get a secret from its own application or from a bound
+// application.
 func (m *Manager) getsSecret(a *app, path, component string) bool {
 	for _, u := range model.SecretUses(a.graph, m.Instances(a.name)) {
 		if u.Reaches(a.graph, path, component) {
@@ -240,7 +256,7 @@ func (m *Manager) getsSecret(a *app, path, component string) bool {
 	return false
 }
 
-// ask publishes a message that needs an answer, and returns its id.
+// publishRequest publishes a message that needs an answer, records it as unanswered, and returns its id.
 func (m *Manager) ask(a *app, k int32, w waiting) string {
 	id := m.asking.next()
 	a.setAsked(id, asked{order: w.order, host: k, corr: w.corr, body: w.body})
@@ -248,7 +264,8 @@ func (m *Manager) ask(a *app, k int32, w waiting) string {
 	return id
 }
 
-// complete adds the current recipe files and their version to a request that may need them (PL-13, MG-62).
+// withRecipeFiles returns a copy of a request with the current recipe files and their version, if the request may need
+// them (PL-13, MG-62).
 func (a *app) complete(b message.Body) message.Body {
 	r, ok := b.(*message.InstanceRequest)
 	if !ok || r.Status == lifecycle.NotDeployed || r.DryRun {
@@ -261,7 +278,8 @@ func (a *app) complete(b message.Body) message.Body {
 	}
 
 	full := *r
-	full.Files, full.Version = a.files(a.nodes[i].decl.Component), a.wantedVersion(i)
+	full.Files = a.files(a.nodes[i].decl.Component)
+	full.Version = a.wantedVersion(i)
 
 	if a.nodes[i].pinned {
 		a.completePinned(i, &full)
@@ -273,7 +291,7 @@ func (a *app) complete(b message.Body) message.Body {
 	return a.withSkip(&full)
 }
 
-// createNested creates a machine that waited for the machine that contains it.
+// createNestedMachine creates a machine that was waiting for the machine that contains it.
 func (m *Manager) createNested(a *app, w waiting) {
 	i, ok := a.paths[w.path]
 	if !ok || a.nodes[i].state != lifecycle.NotDeployed {
@@ -290,9 +308,9 @@ func (m *Manager) createNested(a *app, w waiting) {
 	m.corr = corr
 }
 
-// returned handles a message that the broker returned because the agent has no queue (LC-83, MS-72). A request waits
-// at its old position until the agent sends a heartbeat or until the next flush. Other messages are repeated when the
-// agent reports that it lacks them.
+// handleReturned handles a message that the broker returned because the agent has no queue (LC-83, MS-72). A request
+// waits at its old position until the agent sends a heartbeat or until the next flush. Other messages are repeated when
+// the agent reports that it lacks them.
 func (m *Manager) returned(ev fsm.Returned) {
 	a := m.apps[ev.To.App]
 	if a == nil || ev.To.Kind != message.ToAgent {
@@ -313,7 +331,9 @@ func (m *Manager) returned(ev fsm.Returned) {
 			return
 		}
 
-		if r.own || h.drain != nil { // askAgain repeats it; the stop that is drained stays the first to wait
+		// In these cases resendUnanswered repeats the message, so that a stop that is being drained stays first in the
+		// queue.
+		if r.own || h.drain != nil {
 			h.unsure = true
 			a.version++
 			break
@@ -338,7 +358,7 @@ func (m *Manager) returned(ev fsm.Returned) {
 	m.do(fsm.Wait{Timer: timerFlush, After: m.cfg.FlushEvery})
 }
 
-// put inserts an entry according to its order.
+// requeue inserts an entry into the queue at the position that its order gives.
 func (h *host) put(w waiting) {
 	at, _ := slices.BinarySearchFunc(h.waiting, w, func(x, y waiting) int {
 		if x.order < y.order {
@@ -349,7 +369,8 @@ func (h *host) put(w waiting) {
 	h.waiting = slices.Insert(slices.Clip(h.waiting), at, w)
 }
 
-// cancel drops the waiting messages of an earlier Do, and asks agents to cancel the rest.
+// cancelOperation drops the queued messages of an earlier Do, and asks agents to cancel the requests that were already
+// sent.
 func (m *Manager) cancel(a *app, op Cancel) error {
 	count := len(a.descents)
 
@@ -371,7 +392,8 @@ func (m *Manager) cancel(a *app, op Cancel) error {
 		h := &a.hosts[k]
 		kept := h.waiting[:0:0]
 		for _, w := range h.waiting {
-			if w.corr != op.ID || !w.asks() || (op.Path != "" && op.Path != w.about()) {
+			isOnPath := op.Path == "" || op.Path == w.about()
+			if w.corr != op.ID || !w.asks() || !isOnPath {
 				kept = append(kept, w)
 				continue
 			}
@@ -387,8 +409,8 @@ func (m *Manager) cancel(a *app, op Cancel) error {
 			})
 		}
 
-		stopGone := h.drain != nil && a.nodes[h.node].state != lifecycle.Undeploying &&
-			(len(kept) == 0 || kept[0].order != h.waiting[0].order)
+		drainsForStop := h.drain != nil && a.nodes[h.node].state != lifecycle.Undeploying
+		stopGone := drainsForStop && (len(kept) == 0 || kept[0].order != h.waiting[0].order)
 		h.waiting = kept
 		if stopGone {
 			m.undoDrain(a, int32(k))
@@ -397,8 +419,12 @@ func (m *Manager) cancel(a *app, op Cancel) error {
 
 	for _, id := range a.open() {
 		r := a.asked[id]
-		if b, ok := r.body.(*message.InstanceRequest); ok && !r.own &&
-			r.corr == op.ID && (op.Path == "" || op.Path == b.Path) {
+		b, ok := r.body.(*message.InstanceRequest)
+		if !ok || r.own || r.corr != op.ID {
+			continue
+		}
+
+		if op.Path == "" || op.Path == b.Path {
 			found = true
 			m.publish(a.agent(r.host), &message.OperationCancel{Request: id}, m.corr)
 		}
@@ -412,17 +438,17 @@ func (m *Manager) cancel(a *app, op Cancel) error {
 	return nil
 }
 
-// open returns the ids of the messages that are not answered, sorted.
+// allUnansweredIDs returns the sorted ids of all messages that are not answered yet.
 func (a *app) open() []string { return slices.Sorted(maps.Keys(a.asked)) }
 
-// asks reports whether the entry requests a state. Other entries keep the model of an agent up to date and cannot be
-// cancelled.
+// requestsState reports whether the entry requests a state. Other entries keep the model of an agent up to date and
+// cannot be cancelled.
 func (w waiting) asks() bool {
 	_, request := w.body.(*message.InstanceRequest)
 	return request || w.what == waitingMachine
 }
 
-// about returns the path of the instance that an entry concerns; "" when it concerns the machine as a whole.
+// instancePath returns the path of the instance that an entry concerns, or "" if it concerns the machine as a whole.
 func (w waiting) about() string {
 	if w.what == waitingMachine {
 		return w.path
@@ -448,17 +474,19 @@ func (w waiting) about() string {
 	return ""
 }
 
-// Pending is a message for an agent that is not answered, or not sent yet (MG-62).
+// Pending is a message for an agent that has not been sent or has not been answered yet (MG-62).
 type Pending struct {
-	Machine string          // path
-	Type    string          // of the message; "machine.create" for a nested machine that waits for its outer machine
-	Path    string          // of the instance that it concerns; "" for the machine as a whole
-	State   lifecycle.State // the requested state
-	ID      string          // of the Do that caused it, for Cancel; "" when there is none
-	Sent    bool            // the agent may have it already
+	Machine string // path of the machine
+	// Type is the type of the message, or "machine.create" for a nested machine that waits for its outer machine.
+	Type  string
+	Path  string          // path of the instance that it concerns; "" for the machine as a whole
+	State lifecycle.State // the requested state
+	ID    string          // id of the Do that caused it, for Cancel; "" when there is none
+	Sent  bool            // the agent may have it already
 }
 
-// Pendings returns the open messages, machine by machine, the sent ones first.
+// Pendings returns the open messages of an application, machine by machine. For each machine, the sent messages come
+// first.
 func (m *Manager) Pendings(name string) []Pending {
 	a := m.apps[name]
 	if a == nil {
@@ -506,23 +534,27 @@ func pending(at string, w waiting, sent bool) Pending {
 	return p
 }
 
-// sendNow sends a message at once, to one agent or to all that run (MG-60). If it cannot be sent now, it is refused
-// instead of kept.
+// sendNow sends a message immediately, to the agent at path or, if path is empty, to all running agents (MG-60). A
+// message that cannot be sent now is refused instead of queued.
 func (m *Manager) sendNow(a *app, path string, body message.Body) []error {
 	if !m.online {
 		return []error{i18n.Errorf("%s %s of %s: the broker is not reachable; try again later",
 			body.Type(), path, a.name)}
 	}
 
-	if i, ok := a.paths[path]; path != "" && (!ok || !a.nodes[i].machine) {
+	i, ok := a.paths[path]
+	isMachine := ok && a.nodes[i].machine
+	if path != "" && !isMachine {
 		return []error{noInstance(path, "%s %s: %s has no such machine", body.Type(), path, a.name)}
 	}
 
 	sent := false
 	for k := range a.hosts {
 		h := &a.hosts[k]
-		if h.node < 0 || (path != "" && a.nodes[h.node].path != path) ||
-			a.nodes[h.node].state == lifecycle.NotDeployed {
+		if h.node < 0 || a.nodes[h.node].state == lifecycle.NotDeployed {
+			continue
+		}
+		if path != "" && a.nodes[h.node].path != path {
 			continue
 		}
 		sent = true
