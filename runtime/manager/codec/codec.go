@@ -13,20 +13,22 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Coder encodes or decodes values. One function per type does both, so that the two directions cannot differ.
-// Encoding does not modify the value, because the running state machine shares parts of it. Numbers are varints,
-// texts have a length prefix. The first error is kept; after it, everything decodes as zero.
+// Coder encodes or decodes values. One function per type does both, so that the two directions cannot differ. The order
+// of the calls in such a function is the stored format.
+//
+// Encoding does not modify the value, because the running state machine shares parts of it. Numbers are varints, and
+// texts have a length prefix. The first error is kept; after an error, everything decodes as zero.
 type Coder struct {
-	Data    []byte // the output, or the rest of the input
-	Reading bool
-	Format  int               // format version of the input
-	words   map[string]string // frequent texts, to share their memory
+	Data    []byte            // the output when encoding, or the rest of the input when decoding
+	Reading bool              // true when decoding
+	Format  int               // format version of the data
+	words   map[string]string // frequent texts that were decoded, so that they share their memory
 	Err     error
 }
 
 var errCut = errors.New("it ends in the middle")
 
-// Fail keeps the first error.
+// Fail records an error and discards the data, unless an error was already recorded.
 func (c *Coder) Fail(err error) {
 	if c.Err == nil {
 		c.Err = err
@@ -34,7 +36,7 @@ func (c *Coder) Fail(err error) {
 	}
 }
 
-// Uint codes an unsigned number.
+// Uint encodes or decodes an unsigned number.
 func (c *Coder) Uint(n *uint64) {
 	if !c.Reading {
 		c.Data = binary.AppendUvarint(c.Data, *n)
@@ -52,7 +54,7 @@ func (c *Coder) Uint(n *uint64) {
 	c.Data = c.Data[size:]
 }
 
-// Number codes a signed number.
+// Number encodes or decodes a signed number, in zigzag encoding.
 func Number[T ~int | ~int32 | ~int64](c *Coder, n *T) {
 	v := uint64(int64(*n)<<1) ^ uint64(int64(*n)>>63)
 	c.Uint(&v)
@@ -69,7 +71,7 @@ func Number[T ~int | ~int32 | ~int64](c *Coder, n *T) {
 	}
 }
 
-// Small codes a value of an enumeration with the given number of members.
+// Small encodes or decodes a value of an enumeration with the given number of members.
 func Small[T ~uint8](c *Coder, v *T, members int) {
 	n := uint64(*v)
 	c.Uint(&n)
@@ -83,7 +85,7 @@ func Small[T ~uint8](c *Coder, v *T, members int) {
 	}
 }
 
-// Flags codes up to 64 flags as one number.
+// Flags encodes or decodes up to 64 flags as one number. The first flag is the lowest bit.
 func (c *Coder) Flags(list ...*bool) {
 	var bits uint64
 	for i, f := range list {
@@ -103,7 +105,8 @@ func (c *Coder) Flags(list ...*bool) {
 	}
 }
 
-// Size codes the length of a list. Each item takes at least one byte, which limits the length when decoding.
+// Size encodes n as the length of a list, or decodes such a length, and returns it. Each item takes at least one byte,
+// so a decoded length must not exceed the rest of the input.
 func (c *Coder) Size(n int) int {
 	v := uint64(n)
 	c.Uint(&v)
@@ -115,7 +118,7 @@ func (c *Coder) Size(n int) int {
 	return int(v)
 }
 
-// Bytes codes bytes; decoded ones are a copy.
+// Bytes encodes or decodes a byte slice. A decoded slice is a copy of the input.
 func (c *Coder) Bytes(b *[]byte) {
 	n := c.Size(len(*b))
 
@@ -131,7 +134,7 @@ func (c *Coder) Bytes(b *[]byte) {
 	}
 }
 
-// Text codes a string.
+// Text encodes or decodes a string.
 func (c *Coder) Text(s *string) {
 	n := c.Size(len(*s))
 
@@ -144,7 +147,7 @@ func (c *Coder) Text(s *string) {
 	c.Data = c.Data[n:]
 }
 
-// Sentence codes a text for users. Formats before 15 have it in English.
+// Sentence encodes or decodes a translatable text for users. Formats before 15 store only the English text.
 func (c *Coder) Sentence(t *i18n.Text) {
 	write := i18n.Text.Pack
 	read := i18n.Unpack
@@ -161,7 +164,7 @@ func (c *Coder) Sentence(t *i18n.Text) {
 	}
 }
 
-// Word codes a text that occurs often. Decoded copies share their memory.
+// Word encodes or decodes a string that occurs often. Equal decoded strings share their memory.
 func (c *Coder) Word(s *string) {
 	if !c.Reading {
 		c.Text(s)
@@ -182,7 +185,7 @@ func (c *Coder) Word(s *string) {
 	c.Data = c.Data[n:]
 }
 
-// Time codes a time with nanoseconds, in UTC. The zero time stays zero.
+// Time encodes or decodes a time with nanosecond precision, in UTC. The zero time stays zero.
 func (c *Coder) Time(t *time.Time) {
 	var seconds, nanos int64
 	if !t.IsZero() {
@@ -197,13 +200,13 @@ func (c *Coder) Time(t *time.Time) {
 		return
 	}
 
-	*t = (time.Time{})
+	*t = time.Time{}
 	if nanos > 0 && nanos <= int64(time.Second) {
 		*t = time.Unix(seconds, nanos-1).UTC()
 	}
 }
 
-// List codes a slice. An empty one decodes as nil.
+// List encodes or decodes a slice, calling each for every item. An empty slice decodes as nil.
 func List[T any](c *Coder, l *[]T, each func(*T)) {
 	n := c.Size(len(*l))
 	if c.Reading {
@@ -222,7 +225,7 @@ func List[T any](c *Coder, l *[]T, each func(*T)) {
 	}
 }
 
-// Float codes the bits of a number.
+// Float encodes or decodes the bits of a floating-point number.
 func (c *Coder) Float(f *float64) {
 	bits := math.Float64bits(*f)
 	c.Uint(&bits)
@@ -231,10 +234,10 @@ func (c *Coder) Float(f *float64) {
 	}
 }
 
-// Texts codes a list of strings.
+// Texts encodes or decodes a list of strings.
 func (c *Coder) Texts(l *[]string) { List(c, l, c.Text) }
 
-// Table codes a map in the order of its keys. An empty map decodes as nil.
+// Table encodes or decodes a map in the order of its keys, calling each for every value. An empty map decodes as nil.
 func Table[V any](c *Coder, m *map[string]V, each func(*V)) {
 	keys := slices.Sorted(maps.Keys(*m))
 	n := c.Size(len(keys))
@@ -262,10 +265,10 @@ func Table[V any](c *Coder, m *map[string]V, each func(*V)) {
 	}
 }
 
-// Set codes the keys of a map.
+// Set encodes or decodes the keys of a map.
 func (c *Coder) Set(m *map[string]struct{}) { Table(c, m, func(*struct{}) {}) }
 
-// Optional codes a pointer that may be nil.
+// Optional encodes or decodes a pointer that may be nil. It calls each for the value if there is one.
 func Optional[T any](c *Coder, p **T, each func(*T)) {
 	there := *p != nil
 	c.Flags(&there)

@@ -8,9 +8,11 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// alarm records a hold that users must hear of. It returns its text the first time, otherwise "".
+// recordAlarm records a hold that users must be told about. It returns the text of the alarm the first time, and ""
+// otherwise.
 func (s *State) alarm(r *Rule, rec *Record, instance string, h Hold) i18n.Text {
 	switch {
+	// a rule that cannot run raises no alarm
 	case s.Frozen || !s.Accepted[r.Name.Text]:
 	case h.question:
 		rec.Asks = h.Reason
@@ -30,10 +32,10 @@ func questionText(name, instance string, question i18n.Text) i18n.Text {
 
 func outageText(h Hold) i18n.Text { return i18n.Textf("nothing is repaired: %s", h.Reason) }
 
-// Recount ends the alarm about silent machines if enough of them answer again.
+// Recount clears the alarm about silent machines if enough of them answer again.
 func (s *State) Recount(w World) { s.Outage = s.Outage && holdOutage(w).outage }
 
-// Alarms returns the alarms whose cause lasts, sorted.
+// Alarms returns the sorted texts of the alarms whose cause persists.
 func (s *State) Alarms(w World) (list []i18n.Text) {
 	list = s.growthAlarms()
 	for key, rec := range s.Records {

@@ -9,67 +9,74 @@ import (
 	"github.com/roboconf/workbench/model/rule"
 )
 
-// The brakes of all rules that add instances. docs/reference/scaling.md explains them.
+// These limits apply to all rules that add instances. docs/reference/scaling.md explains them.
 const (
-	fewAdditions  = 3                // runs that may fail, or not help, in a row
-	manyAdditions = 10               // runs after which an effect must show, however many instances there are
-	relief        = 0.9              // additions help if they lower the value to this share
-	clearDrop     = 0.95             // a value that falls to this share shows that a new instance takes load
-	startLimit    = 15 * time.Minute // for an added instance
-	takesLoad     = 10 * time.Second // after a start, until importers send requests there
+	// fewAdditions is the number of consecutive runs that may fail or not help.
+	fewAdditions = 3
+	// manyAdditions is the number of runs after which an effect must show, however many instances there are.
+	manyAdditions = 10
+	// reliefRatio is the share to which additions must lower the value to count as helpful.
+	relief = 0.9
+	// clearDropRatio is the share to which the value must fall to show that a new instance takes load.
+	clearDrop = 0.95
+	// startTimeout is how long an added instance may take to start.
+	startLimit = 15 * time.Minute
+	// warmUpTime is the time after the start of an instance until importers send requests to it.
+	takesLoad = 10 * time.Second
 )
 
-// Health is the state of an instance together with those below it. Later ones are worse.
+// Health is the state of an instance together with its descendants. Higher values are worse.
 type Health uint8
 
 // The degrees of health.
 const (
 	Serving    Health = iota
-	Stopped           // on request
+	Stopped           // stopped on request
 	Unresolved        // imports are missing
-	Starting          // or otherwise between two states
-	Retrying          // a recipe has failed, and is tried again
-	Failed            // it is not tried again
-	Crashing          // it is tried again and again
-	Silent            // its machine does not answer
-	Lost              // its machine has ended
-	Leaving           // it is being removed, or gone
+	Starting          // starting, or otherwise between two states
+	Retrying          // a recipe has failed and is being retried
+	Failed            // a recipe has failed and is not retried
+	Crashing          // the instance is retried again and again
+	Silent            // the machine does not answer
+	Lost              // the machine has stopped
+	Leaving           // the instance is being removed, or is gone
 )
 
-// Progress is how far an instance and those below it have come.
+// Progress describes how far an instance and its descendants have come.
 type Progress struct {
 	Health Health
 	Since  time.Time
-	Reason i18n.Text // why they do not serve
+	Reason i18n.Text // why the instances do not serve
 }
 
 // Addition is an instance that a rule has added.
 type Addition struct {
 	Path string
-	At   time.Time // of the run
+	At   time.Time // time of the run that added it
 }
 
-// Growth is what came of the additions of a rule. Its lists are replaced, never changed.
+// Growth tracks the outcome of the additions of a rule. Its lists are replaced, never modified.
 type Growth struct {
-	Pending  []Addition
-	Young    []Addition // they have served, but not for a minute yet
-	Started  time.Time  // when the last addition began to serve; zero once the value after that is known
-	Failed   time.Time  // the last run that failed
-	Latest   time.Time  // the last event of the rule
-	Failures int        // of runs, in a row
-	Stopped  i18n.Text  // why the rule adds no more; "" if it does
+	Pending []Addition // additions that do not serve yet
+	Young   []Addition // additions that have served for less than a minute
+	// Started is when the last addition began to serve. It is zero once the value after that start is known.
+	Started  time.Time
+	Failed   time.Time // time of the last run that failed
+	Latest   time.Time // time of the last event of the rule
+	Failures int       // number of consecutive runs that failed
+	Stopped  i18n.Text // why the rule no longer adds instances; "" if it still does
 	Series
 }
 
-// Series are the additions since the load was normal last.
+// Series describes the additions since the load was last normal.
 type Series struct {
 	Runs   int
-	Count  int     // of instances, at the first of them; 0 until that is known
-	Grown  int     // the same, now
-	First  float64 // the value at the first of them
-	Before float64 // the last value before an addition began to serve
-	// Change is the product of the ratios of the values just after and just before each start. It shows their effect
-	// also while the load rises faster than instances are added.
+	Count  int     // number of instances at the first addition; 0 until it is known
+	Grown  int     // current number of instances
+	First  float64 // value at the first addition
+	Before float64 // last value before an addition began to serve
+	// Change is the product of the ratios between the values just after and just before each start. It shows the effect
+	// of the additions even while the load rises faster than instances are added.
 	Change float64
 }
 
@@ -80,7 +87,7 @@ func (s *State) putGrowth(name string, g Growth) {
 	s.Growth[name] = g
 }
 
-// Added records that a run of a rule has created an instance. There are count of its kind now.
+// Added records that a run of a rule has created an instance. count is the number of instances of its kind now.
 func (s *State) Added(r *Rule, path string, count int, run time.Time) {
 	if r.Effect != Grows && r.Effect != Scales {
 		return
@@ -105,19 +112,24 @@ func (s *State) Added(r *Rule, path string, count int, run time.Time) {
 	s.putGrowth(r.Name.Text, g)
 }
 
-// follow looks at the pending additions, and stops the rule if too many have failed.
+// checkAdditions updates the pending and the young additions from the health of their instances. It stops the rule if
+// too many additions have failed.
 func (g *Growth) follow(now time.Time, w World) {
 	var pending []Addition
 	young := slices.Clone(g.Young)
 	for _, a := range g.Pending {
-		switch p := w.Progress(a.Path); {
+		p := w.Progress(a.Path)
+		mayStillStart := p.Health < Failed || p.Health == Silent
+
+		switch {
+		// a removed addition counts neither way
 		case p.Health == Leaving:
 		case p.Health <= Stopped:
 			young = append(young, a)
 			if p.Since.After(g.Started) {
 				g.Started = p.Since
 			}
-		case (p.Health < Failed || p.Health == Silent) && now.Sub(a.At) < startLimit:
+		case mayStillStart && now.Sub(a.At) < startLimit:
 			pending = append(pending, a)
 		default:
 			g.fail(a, p)
@@ -138,7 +150,8 @@ func (g *Growth) follow(now time.Time, w World) {
 	}
 }
 
-// fail counts the run of an addition as failed, once.
+// recordFailure counts the run of an addition as failed. A run counts only once, even if it has added several
+// instances.
 func (g *Growth) fail(a Addition, p Progress) {
 	if a.At.Equal(g.Failed) {
 		return
@@ -153,14 +166,15 @@ func (g *Growth) fail(a Addition, p Progress) {
 	}
 }
 
-// measured takes a value that asks for more instances, and stops the rule if its additions do not lower it.
+// recordValue records a measured value that asks for more instances. It stops the rule if the additions do not lower
+// the value.
 func (g *Growth) measured(value float64, at time.Time, words i18n.Text) {
 	if !g.Started.IsZero() {
 		if at.Before(g.Started.Add(takesLoad)) && value >= clearDrop*g.Before {
 			return
 		}
 
-		g.Started = (time.Time{})
+		g.Started = time.Time{}
 
 		if g.Before > 0 {
 			g.Change *= value / g.Before
@@ -169,8 +183,12 @@ func (g *Growth) measured(value float64, at time.Time, words i18n.Text) {
 
 	g.Before = value
 
-	switch runs := g.Runs - g.pendingRuns(); {
-	case g.Stopped != "", runs < fewAdditions, runs < manyAdditions && 2*g.Grown < 3*g.Count:
+	runs := g.Runs - g.pendingRuns()
+	hasGrownLittle := runs < manyAdditions && 2*g.Grown < 3*g.Count
+
+	switch {
+	case g.Stopped != "", runs < fewAdditions, hasGrownLittle:
+		// The rule is stopped already, or it is too early to tell.
 	case g.Change < relief || value < relief*g.First:
 		g.Series = Series{Before: value}
 	default:
@@ -178,11 +196,12 @@ func (g *Growth) measured(value float64, at time.Time, words i18n.Text) {
 	}
 }
 
+// pendingRuns returns the number of runs whose additions do not serve yet.
 func (g *Growth) pendingRuns() int {
 	return len(slices.CompactFunc(slices.Clone(g.Pending), func(a, b Addition) bool { return a.At.Equal(b.At) }))
 }
 
-// hold returns the brake that holds with any sleep period.
+// hold returns the hold that applies to a rule that adds instances, whatever its sleep period is.
 func (g *Growth) hold() Hold {
 	switch {
 	case g.Stopped != "":
@@ -199,7 +218,7 @@ func stoppedText(name string, reason i18n.Text) i18n.Text {
 	return i18n.Textf("rule %s adds no more: %s (%s)", name, reason, "roboconf do continue rules "+name)
 }
 
-// judgeGrowth takes an event of a rule that adds instances. It returns the text of an alarm if the rule stops now.
+// evaluateGrowth handles an event of a rule that adds instances. It returns the text of an alarm if the rule stops now.
 func (s *State) judgeGrowth(r *Rule, o Occurrence, w World) i18n.Text {
 	if r.Effect != Grows || !w.Brakes() {
 		return ""
@@ -239,7 +258,8 @@ func (s *State) judgeGrowth(r *Rule, o Occurrence, w World) i18n.Text {
 	return stoppedText(r.Name.Text, g.Stopped)
 }
 
-// Relieved records that a value has ended the event of some rules, so their additions have helped.
+// Relieved records that a measured value has ended the event of the given rules, which means that their additions have
+// helped.
 func (s *State) Relieved(rules []Rule) {
 	for i := range rules {
 		if g, ok := s.Growth[rules[i].Name.Text]; ok {
@@ -249,7 +269,7 @@ func (s *State) Relieved(rules []Rule) {
 	}
 }
 
-// holdGrowth returns what keeps a rule with commands from adding instances.
+// growthHold returns the hold that keeps a rule with commands from adding instances.
 func (s *State) holdGrowth(r *Rule, rec Record, now time.Time, w World) Hold {
 	g := s.Growth[r.Name.Text]
 	g.follow(now, w)
@@ -266,7 +286,8 @@ func (s *State) holdGrowth(r *Rule, rec Record, now time.Time, w World) Hold {
 		young = newMachine
 	}
 
-	if !rec.Last.IsZero() && (len(g.Pending) > 0 || g.Failures > 0 || !w.Settled(rec.Touched)) {
+	isUnfinished := !rec.Last.IsZero() && (len(g.Pending) > 0 || g.Failures > 0 || !w.Settled(rec.Touched))
+	if isUnfinished {
 		if h := until(rec.Last.Add(young), now, notStarted); h.Reason != "" {
 			return h
 		}
@@ -278,7 +299,8 @@ func (s *State) holdGrowth(r *Rule, rec Record, now time.Time, w World) Hold {
 
 	maximum := perMinute
 	if len(rec.Touched) > 0 {
-		maximum = max(maximum, w.Alike(rec.Touched[0])/2) // half of them were added: they may double
+		// this lets their number double in a minute
+		maximum = max(maximum, w.Alike(rec.Touched[0])/2)
 	}
 
 	if last := since(rec.Recent, now.Add(-time.Minute)); len(last) >= maximum {
@@ -288,7 +310,7 @@ func (s *State) holdGrowth(r *Rule, rec Record, now time.Time, w World) Hold {
 	return Hold{}
 }
 
-// growthAlarms returns the lasting alarms of rules that add instances, in any order.
+// growthAlarms returns the persisting alarms of the rules that add instances, in any order.
 func (s *State) growthAlarms() (list []i18n.Text) {
 	for name, g := range s.Growth { // the caller sorts, so the order does not matter
 		if g.Stopped != "" {

@@ -7,40 +7,45 @@ import (
 	"github.com/roboconf/workbench/model/rule"
 )
 
-// The defaults for rules that do not say how often they run. docs/reference/rules.md explains them.
+// These are the defaults for rules that do not say how often they run. docs/reference/rules.md explains them.
 const (
-	shortestGap = time.Minute // see Rule.gap
+	shortestGap = time.Minute // see Rule.eventGap
 
 	minEventDuration = 30 * time.Second // how long an event must last before instances are added
-	perMinute        = 2                // that many instances may be added in a minute, or as many as there are
-	// how long an instance counts as new, and how long to wait at most until it is started
+	// maxAddsPerMinute is the number of instances that may be added in a minute. If more instances exist, as many as
+	// exist may be added.
+	perMinute = 2
+	// newSoftwarePeriod is how long an instance counts as new, and the longest wait until it is started.
 	newSoftware = time.Minute
-	newMachine  = 5 * time.Minute // the same for machines
+	// newMachinePeriod is the corresponding time for a machine.
+	newMachine = 5 * time.Minute
 
-	lowSoftware = 5 * time.Minute // how long the need must be low before software is removed
-	lowMachine  = 10 * time.Minute
+	// softwareRemovalDelay is how long the need must be low before software is removed.
+	lowSoftware = 5 * time.Minute
+	// machineRemovalDelay is how long the need must be low before a machine is removed.
+	lowMachine = 10 * time.Minute
 
-	failures     = 3 // reports of a probe before the first repair
-	restarts     = 3 // starts that failed before an instance is replaced
-	replacements = 2 // in an hour, then a user is asked
+	failures     = 3 // number of reports of a probe before the first repair
+	restarts     = 3 // number of failed starts before an instance is replaced
+	replacements = 2 // number of replacements in an hour before a user is asked
 	firstPause   = time.Minute
 	longestPause = 30 * time.Minute
 )
 
 const frozen = "all rules are frozen"
 
-// Hold is why a rule does not run now. Until is zero if no time ends it.
+// Hold says why a rule does not run now. Until is zero if the hold does not end at a known time.
 type Hold struct {
 	Until    time.Time
-	Reason   i18n.Text // "" if nothing holds it
+	Reason   i18n.Text // "" if nothing holds the rule
 	question bool      // a user must answer
 	outage   bool      // too many machines are silent
 	push     bool      // a plan is being applied
 	void     bool      // the event does not count
-	sick     string    // the component of which most instances are sick
+	sick     string    // component of which most instances are sick
 }
 
-// Holds returns what keeps a rule from running if its event occurred now.
+// Holds returns the hold that would keep a rule from running if its event occurred now.
 func (s *State) Holds(r *Rule, instance string, now time.Time, w World) Hold {
 	if s.Frozen {
 		return Hold{Reason: frozen}
@@ -48,18 +53,18 @@ func (s *State) Holds(r *Rule, instance string, now time.Time, w World) Hold {
 
 	key := Key(r, instance)
 	rec := s.Records[key]
-	if rec.InRow == 0 && rec.Trigger.Event == "" { // an instance that is well again waits for no reports
+	if rec.InRow == 0 && rec.Trigger.Event == "" { // an instance that has recovered waits for no reports
 		rec.Event = ""
 	}
 
-	if h := s.hold(r, key, rec, now, w); !h.question { // it is not asked before the event occurs
+	if h := s.hold(r, key, rec, now, w); !h.question { // no user is asked before the event occurs
 		return h
 	}
 
 	return Hold{}
 }
 
-// Forbids returns why a run that a rule decided earlier must not begin now; "" if it may.
+// Forbids returns why a run that a rule decided on earlier must not begin now, or "" if the run may begin.
 func (s *State) Forbids(r *Rule, instance string, now time.Time, w World) i18n.Text {
 	switch push := s.holdForPlan(r, instance, now, w); {
 	case s.Frozen:
@@ -77,6 +82,8 @@ func (s *State) Forbids(r *Rule, instance string, now time.Time, w World) i18n.T
 	return ""
 }
 
+// findHold returns the first reason that keeps a rule with the given record from running now, or the zero Hold if there
+// is none.
 func (s *State) hold(r *Rule, key string, rec Record, now time.Time, w World) Hold {
 	_, instance := Split(key)
 	if r.Effect != Other && rec.Asks == "" {
@@ -102,7 +109,7 @@ func (s *State) hold(r *Rule, key string, rec Record, now time.Time, w World) Ho
 			Until:  sleep,
 			Reason: i18n.Textf("its sleep period is %s", time.Duration(r.SleepPeriod)*time.Second),
 		}
-	case r.Effect != Other && w.Running(key): // more runs would still change instances long after the need has ended
+	case r.Effect != Other && w.Running(key): // further runs would still change instances long after the need has ended
 		return Hold{Reason: "its last run has not ended"}
 	case r.Settled && !w.Settled(rec.Touched):
 		return Hold{Reason: "what its last run changed is not finished"}
@@ -121,7 +128,7 @@ func (s *State) hold(r *Rule, key string, rec Record, now time.Time, w World) Ho
 	return Hold{}
 }
 
-// until returns a hold that ends at a time; none if that is over.
+// holdUntil returns a hold that ends at the given time, or the zero Hold if that time has passed.
 func until(at, now time.Time, format i18n.Text, args ...any) Hold {
 	if !now.Before(at) {
 		return Hold{}
@@ -129,15 +136,18 @@ func until(at, now time.Time, format i18n.Text, args ...any) Hold {
 	return Hold{Until: at, Reason: i18n.Textf(format, args...)}
 }
 
-// tooEarly reports whether an event comes from a new instance, whose load says nothing yet about the need.
+// isTooEarly reports whether an event comes from a new instance, whose load says nothing about the need yet.
 func (r *Rule) tooEarly(o Occurrence, w World) bool {
-	if r.Paced() || (r.Effect != Grows && r.Effect != Shrinks) || rule.IsPlatform(o.Event) {
+	changesCount := r.Effect == Grows || r.Effect == Shrinks
+	if r.Paced() || !changesCount || rule.IsPlatform(o.Event) {
 		return false
 	}
+
 	instance, machine := w.Started(o.Instance)
 	return o.At.Before(instance.Add(newSoftware)) || o.At.Before(machine.Add(newMachine))
 }
 
+// shrinkHold returns the hold that keeps a rule from removing instances if the rule does not say how often it runs.
 func (s *State) holdShrinking(r *Rule, rec Record, now time.Time, w World) Hold {
 	low := r.low()
 	from := rec.Since

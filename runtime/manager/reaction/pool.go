@@ -8,29 +8,29 @@ import (
 	"github.com/roboconf/workbench/model/rule"
 )
 
-// Pool is the machines with the component that a rule scales.
+// Pool describes the machines that have the component that a rule scales.
 type Pool struct {
-	Members []Member // the oldest first
-	// Original is the machine to copy, and Size its number of instances of the component.
+	Members []Member // oldest first
+	// Original is the machine to replicate, and Size is the number of instances of the component on that machine.
 	Original string
 	Size     int
 
-	Mean              float64   // of the values
-	Measured, Missing int       // serving instances with and without a value
-	At                time.Time // of the oldest value
+	Mean              float64   // mean of the measured values
+	Measured, Missing int       // numbers of serving instances with and without a value
+	At                time.Time // time of the oldest value
 }
 
 // Member is a root machine of a Pool.
 type Member struct {
 	Progress
 	Path  string
-	Size  int
-	Added bool    // the files do not declare it
-	Value float64 // 0 if it measures none
-	Sick  int     // its instances that a rule would repair
+	Size  int     // number of instances of the component
+	Added bool    // the files do not declare the machine
+	Value float64 // 0 if it measures no value
+	Sick  int     // number of its instances that a rule would repair
 }
 
-// count returns the number of instances on the members that match.
+// countInstances returns the number of instances on the members that match.
 func (p *Pool) count(match func(Member) bool) (sum int) {
 	for _, m := range p.Members {
 		if match(m) {
@@ -40,6 +40,7 @@ func (p *Pool) count(match func(Member) bool) (sum int) {
 	return sum
 }
 
+// countWithHealth returns the number of instances on the members whose health is one of the given values.
 func (p *Pool) with(healths ...Health) int {
 	return p.count(func(m Member) bool { return slices.Contains(healths, m.Health) })
 }
@@ -47,7 +48,7 @@ func (p *Pool) with(healths ...Health) int {
 // Serving returns the number of instances that serve.
 func (p *Pool) Serving() int { return p.with(Serving) }
 
-// joined returns when the last member began to serve.
+// lastJoined returns when the last member began to serve.
 func (p *Pool) joined() (last time.Time) {
 	for _, m := range p.Members {
 		if m.Health == Serving && m.Since.After(last) {
@@ -57,8 +58,8 @@ func (p *Pool) joined() (last time.Time) {
 	return last
 }
 
-// removable returns the added members in the order in which they go: those that do not serve, the sick, the least
-// busy, then the newest.
+// removalCandidates returns the added members in the order in which they are removed: first the members that do not
+// serve, then the sick members, then the least busy, then the newest.
 func (p *Pool) removable() []Member {
 	list := slices.DeleteFunc(slices.Clone(p.Members), func(m Member) bool { return !m.Added || m.Health == Leaving })
 	slices.Reverse(list)
@@ -69,7 +70,8 @@ func (p *Pool) removable() []Member {
 	return list
 }
 
-// givenUp returns when a broken member is no longer expected back; zero for one that is not broken.
+// giveUpTime returns the time at which a broken member is no longer expected to recover. It is zero for a member that
+// is not broken.
 func (m Member) givenUp() time.Time {
 	switch m.Health {
 	case Starting, Retrying:
@@ -85,6 +87,7 @@ func (m Member) givenUp() time.Time {
 	return time.Time{}
 }
 
+// isGivenUp reports whether a member is broken and no longer expected to recover.
 func (m Member) broken(now time.Time) bool {
 	at := m.givenUp()
 	return !at.IsZero() && !now.Before(at)

@@ -3,28 +3,31 @@ package reaction
 import "time"
 
 const (
-	longestPush = 30 * time.Minute // a push that hangs must not prevent repairs for ever
-	afterPush   = newMachine       // how long to wait at most until what it changed is started
+	longestPush = 30 * time.Minute // a push that hangs must not prevent repairs forever
+	afterPush   = newMachine       // longest wait until the instances that a push changed are started
 )
 
-// Push is the application of a plan. Meanwhile instances stop and start, which looks like load or a failure to probes.
+// Push tracks a plan that is being applied. During that time instances stop and start, which looks like load or a
+// failure to probes.
 type Push struct {
-	Running bool      // not all steps were requested yet
-	Until   time.Time // when it stops holding rules at the latest; zero if there is none
+	Running bool      // not all steps have been requested yet
+	Until   time.Time // latest time at which the push stops holding rules; zero if there is no push
 }
 
-// Begin holds the rules that add, remove or repair instances.
+// Begin starts to hold the rules that add, remove or repair instances.
 func (p *Push) Begin(now time.Time) { *p = Push{Running: true, Until: now.Add(longestPush)} }
 
-// End lets them run again as soon as all instances are stable.
+// End lets the held rules run again as soon as all instances are stable.
 func (p *Push) End(now time.Time) {
 	if p.Running {
 		*p = Push{Until: now.Add(afterPush)}
 	}
 }
 
+// hold returns the hold that the push puts on rules, or the zero Hold if there is none.
 func (p *Push) hold(now time.Time, w World) Hold {
 	switch {
+	// there is no push, or it has expired
 	case !now.Before(p.Until):
 	case p.Running:
 		return Hold{Until: p.Until, Reason: "a plan is being applied", push: true}
@@ -39,17 +42,17 @@ func (p *Push) hold(now time.Time, w World) Hold {
 	return Hold{}
 }
 
-// Ended reports whether all steps were requested, and the push is not forgotten yet.
+// Ended reports whether all steps were requested, and the push has not been forgotten yet.
 func (p *Push) Ended() bool { return !p.Running && !p.Until.IsZero() }
 
-// Expire forgets a push that holds nothing any more, so that later changes are not taken for its own.
+// Expire forgets a push that no longer holds any rule, so that later changes are not mistaken for changes of the push.
 func (p *Push) Expire(now time.Time, w World) {
 	if p.hold(now, w).Reason == "" {
 		*p = Push{}
 	}
 }
 
-// holdForPlan returns what a push or a rollout holds a rule for.
+// planHold returns the hold that a push or a rollout puts on a rule.
 func (s *State) holdForPlan(r *Rule, instance string, now time.Time, w World) Hold {
 	if reason := w.RolloutHolds(r.Effect, instance); reason != "" {
 		return Hold{Reason: reason, push: true}

@@ -15,45 +15,50 @@ import (
 )
 
 // Effect is what the commands of a rule do to an application. It selects the defaults that prevent two rules from
-// undoing each other's work all the time.
+// constantly undoing each other's work.
 type Effect uint8
 
 // The effects of a rule.
 const (
-	Other    Effect = iota // it changes no number of instances
-	Grows                  // it adds instances
-	Shrinks                // it removes instances
-	Repaired               // it uses rule.Repair
-	Scales                 // it has a rule.Scale
+	Other    Effect = iota // the rule does not change the number of instances
+	Grows                  // the rule adds instances
+	Shrinks                // the rule removes instances
+	Repaired               // the rule uses rule.Repair
+	Scales                 // the rule has a rule.Scale
 )
 
 // Rule is a rule of an application.
 type Rule struct {
 	rule.Rule
 	Effect   Effect
-	Machines bool // it adds or removes machines, not only software on them
-	// Urgent means that it repairs, adds, removes or starts instances, so its commands do not wait for others.
+	Machines bool // the rule adds or removes machines, not only software on them
+	// Urgent means that the rule repairs, adds, removes or starts instances, so its commands do not wait for other
+	// commands.
 	Urgent bool
-	// Period is the longest time between two checks of the probes that raise its events; 0 if they have the default.
+	// Period is the longest time between two checks of the probes that raise the events of the rule. It is 0 if the
+	// probes use the default.
 	Period time.Duration
-	// Scarce means that its first event is raised below a threshold, as for free memory.
+	// Scarce means that the first event of the rule is raised below a threshold, as for free memory.
 	Scarce bool
 }
 
-// gap returns after how long an event that is not reported has ended: three missed checks.
+// eventGap returns the time without a report after which an event counts as over. That is three missed checks, but at
+// least minEventGap.
 func (r *Rule) gap() time.Duration { return max(shortestGap, 3*r.Period) }
 
-// Recent reports whether an event that is repeated while its cause lasts still counts for the rule.
+// Recent reports whether an occurrence still counts for the rule. It applies to events that are repeated while their
+// cause lasts.
 func (r *Rule) Recent(o Occurrence, now time.Time) bool {
 	return now.Sub(o.At) <= max(r.gap(), time.Duration(r.TimeWindow)*time.Second)
 }
 
-// Paced reports whether the rule says itself how often it runs. The defaults count for the other ones.
+// Paced reports whether the rule itself says how often it runs. The defaults apply to all other rules.
 func (r *Rule) Paced() bool {
 	return r.SleepPeriod > 0 || r.TimeWindow >= 0 || r.Occurrences > 0 || r.Settled
 }
 
-// Same reports whether two versions of a rule do the same after the same events, however often.
+// Same reports whether two versions of a rule run the same commands after the same events. How often they run is
+// ignored.
 func (r *Rule) Same(other *Rule) bool {
 	same := func(a, b rule.Word) bool { return a.Text == b.Text }
 
@@ -61,10 +66,13 @@ func (r *Rule) Same(other *Rule) bool {
 		return same(r.Scale.Component, other.Scale.Component) && same(r.Scale.Quantity, other.Scale.Quantity)
 	}
 
-	return slices.EqualFunc(r.Events, other.Events, same) && slices.EqualFunc(r.Commands, other.Commands, same) &&
-		slices.EqualFunc(r.Parameters, other.Parameters, maps.Equal) &&
-		r.Any == other.Any && r.PerInstance == other.PerInstance &&
-		r.Effect == other.Effect && r.Machines == other.Machines
+	sameTrigger := slices.EqualFunc(r.Events, other.Events, same) && r.Any == other.Any &&
+		r.PerInstance == other.PerInstance
+	sameCommands := slices.EqualFunc(r.Commands, other.Commands, same) &&
+		slices.EqualFunc(r.Parameters, other.Parameters, maps.Equal)
+	sameEffect := r.Effect == other.Effect && r.Machines == other.Machines
+
+	return sameTrigger && sameCommands && sameEffect
 }
 
 func (r *Rule) waitsFor(event string) bool {
@@ -77,89 +85,96 @@ type Occurrence struct {
 	Instance, Machine string
 	Info, Value       string
 	At                time.Time
-	ByHand            bool // a user raised it
-	Dead              bool // its instance is a dead machine, although the name of the event does not say so
+	ByHand            bool // a user raised the event
+	Dead              bool // the instance is a dead machine, although the name of the event does not say so
 }
 
 // Firing is a rule whose commands must run now.
 type Firing struct {
 	Rule  *Rule
-	Cause []Occurrence // the oldest first
-	// Observed means that no user has accepted the rule yet: it is only noted that it would run.
+	Cause []Occurrence // oldest first
+	// Observed means that no user has accepted the rule yet, so it is only noted that the rule would run.
 	Observed bool
 	// Replace means that the repair replaces the instance, because starting it again did not help.
 	Replace bool
-	Resize  Resize // of a rule that scales
-	// Alarm, if not "", means that nothing runs: users must be told why the rule does not repair.
+	Resize  Resize // the decision of a rule that scales
+	// Alarm, if it is not "", means that nothing runs, and that users must be told why the rule does not repair.
 	Alarm i18n.Text
 }
 
-// World answers questions about the application at this moment.
+// World answers questions about the current state of the application.
 type World interface {
 	Probes
-	// Settled reports whether no instance at these paths or below is between two states. A missing one is settled.
+	// Settled reports whether no instance at or below these paths is between two states. A missing instance counts as
+	// settled.
 	Settled(paths []string) bool
-	// Brakes is false only while steps are replayed that a version with fewer limits has decided.
+	// Brakes reports whether all limits apply. It is false only during the replay of steps that a version with fewer
+	// limits has decided.
 	Brakes() bool
 	// Calm reports whether no instance is between two states.
 	Calm() bool
 	// Silent returns how many machines do not answer, and how many there are.
 	Silent() (silent, all int)
-	// Alike returns how many instances have the component of the one at this path.
+	// Alike returns how many instances have the same component as the instance at this path.
 	Alike(path string) int
-	// Count returns how many instances a component has, without those that are being removed.
+	// Count returns how many instances a component has. Instances that are being removed do not count.
 	Count(component string) int
-	// Started returns since when an instance and its machine are started; zero for one that is not.
+	// Started returns since when an instance and its machine have been started. Both times are zero if the instance is
+	// not started.
 	Started(path string) (instance, machine time.Time)
-	// Running reports whether commands that the record with this key started still run, or wait for their turn.
+	// Running reports whether the commands that were started for the record with this key are still running or queued.
 	Running(key string) bool
-	// RolloutHolds returns why a rollout keeps a rule with an effect from running for an instance; "" if it does not.
+	// RolloutHolds returns why a rollout keeps a rule with this effect from running for an instance, or "" if it does
+	// not.
 	RolloutHolds(effect Effect, instance string) i18n.Text
 	// EngineRestarts reports whether an instance is on a silent machine that an engine brings back.
 	EngineRestarts(path string) bool
-	// Vain reports whether the rule's commands have changes, and would skip all of them.
+	// Vain reports whether the commands of the rule contain changes, and would skip all of them.
 	Vain(r *Rule, o Occurrence) bool
-	// Progress returns how far the instance at a path and those below it have come.
+	// Progress returns how far the instance at a path and its descendants have come.
 	Progress(path string) Progress
 	// Pool returns the machines and the values of a rule that scales.
 	Pool(r *Rule) Pool
-	// Room returns how many of some copies of a machine are allowed, and the limit or invariant that allows no more.
+	// Room returns how many of the requested replicas of a machine are allowed, and the limit or invariant that allows
+	// no more.
 	Room(original string, copies int) (room int, limit i18n.Text)
-	// Keeps returns the invariant that forbids the removal of a machine; "" for none.
+	// Keeps returns the invariant that forbids the removal of a machine, or "" if there is none.
 	Keeps(path string) i18n.Text
 }
 
-// State is the memory of the rules of one application. Its zero value is that of a new one.
+// State is what is remembered about the rules of one application. The zero value is the state of a new application.
 type State struct {
 	Frozen    bool
 	Outage    bool // users were told that too many machines are silent for repairs
 	Push      Push
-	Accepted  map[string]bool    // rules by name
-	Needed    time.Time          // last addition of instances, or event for which a rule adds some
-	Commanded time.Time          // last addition by a job or by the command of a user
-	Sick      []string           // users were told that most instances of these components are sick
+	Accepted  map[string]bool    // accepted rules by name
+	Needed    time.Time          // last addition of instances, or last event for which a rule adds instances
+	Commanded time.Time          // last addition by a job or by a command of a user
+	Sick      []string           // components for which users were told that most instances are sick
 	Records   map[string]Record  // by rule; by rule and instance for a rule with "for each instance"
 	Growth    map[string]Growth  // by rule
 	Scaling   map[string]Scaling // by rule
 }
 
-// Record is the memory of one rule. Its lists are replaced, never changed.
+// Record is what is remembered about one rule. Its lists are replaced, never modified.
 type Record struct {
-	Last   time.Time    // last run
-	Latest time.Time    // last event
-	Event  string       // its name; rule.MachineDead for all events of a dead machine
-	Since  time.Time    // since when the event is reported without a longer pause
-	InRow  int          // how often it was reported since then
+	Last   time.Time    // time of the last run
+	Latest time.Time    // time of the last event
+	Event  string       // name of the last event; rule.MachineDead for all events of a dead machine
+	Since  time.Time    // since when the event has been reported without a longer pause
+	InRow  int          // how often the event was reported since then
 	Unused []Occurrence // events that have not started a run yet
-	Recent []time.Time  // runs of the last hour
-	// Trigger is the last event; zero once it has ended.
+	Recent []time.Time  // times of the runs of the last hour
+	// Trigger is the last event. It is zero once the event is over.
 	Trigger Occurrence
-	// Replaced are those of them that replaced the instance.
+	// Replaced lists the times of the recent runs that replaced the instance.
 	Replaced []time.Time
-	// Touched are the instances that the last run changed.
+	// Touched lists the instances that the last run changed.
 	Touched []string
-	Repairs int       // in a row, without the instance being well in between
-	Asks    i18n.Text // the question that a user must answer before it runs again; "" for none
+	// Repairs counts the consecutive repairs without a recovery of the instance in between.
+	Repairs int
+	// Asks is the question that a user must answer before the rule runs again, or "" if there is none.
+	Asks i18n.Text
 }
 
 // Clone returns an independent copy.
@@ -179,13 +194,13 @@ func Key(r *Rule, instance string) string {
 	return r.Name.Text
 }
 
-// Split returns the rule and the instance of a key.
+// Split returns the name of the rule and the instance that a key consists of.
 func Split(key string) (name, instance string) {
 	name, instance, _ = strings.Cut(key, "\x00")
 	return name, instance
 }
 
-// Accept lets a rule run its commands. Runs that were only observed changed nothing, so they begin no pause.
+// Accept lets a rule run its commands. Runs that were only observed changed nothing, so they do not begin a pause.
 func (s *State) Accept(name string) {
 	if s.Accepted[name] {
 		return
@@ -206,7 +221,7 @@ func (s *State) Accept(name string) {
 	}
 }
 
-// Occur takes an event and returns the rules that run now or raise an alarm, in the order of their names (AU-21).
+// Occur handles an event. It returns the rules that run now or raise an alarm, in the order of their names (AU-21).
 func (s *State) Occur(rules []Rule, o Occurrence, w World) (fired []Firing) {
 	s.Push.Expire(o.At, w)
 
@@ -232,7 +247,7 @@ func (s *State) Occur(rules []Rule, o Occurrence, w World) (fired []Firing) {
 		}
 
 		hold := s.hold(r, key, rec, o.At, w)
-		if hold.push || hold.void { // the event begins when that is over
+		if hold.push || hold.void { // the event only begins to count when this hold is over
 			rec.InRow = 0
 		}
 
@@ -240,7 +255,8 @@ func (s *State) Occur(rules []Rule, o Occurrence, w World) (fired []Firing) {
 			fired = append(fired, Firing{Rule: r, Cause: []Occurrence{o}, Alarm: text})
 		}
 
-		if (hold.Reason != "" && r.OnSleep != rule.Defer) || hold.void || s.Frozen {
+		dropsEvent := hold.Reason != "" && r.OnSleep != rule.Defer
+		if dropsEvent || hold.void || s.Frozen {
 			rec.Unused = nil // AU-22: an event during a pause is over when the pause ends
 			s.put(key, rec)
 			continue
@@ -265,7 +281,7 @@ func (s *State) put(key string, rec Record) {
 	s.Records[key] = rec
 }
 
-// fire records a run.
+// recordRun records that a rule runs now, and returns the Firing for the caller.
 func (s *State) fire(r *Rule, rec *Record, now time.Time) Firing {
 	f := Firing{Rule: r, Cause: rec.Unused, Observed: !s.Accepted[r.Name.Text]}
 	rec.Last = now
@@ -289,7 +305,8 @@ func (s *State) fire(r *Rule, rec *Record, now time.Time) Firing {
 	return f
 }
 
-// Revoke takes back a run that was decided at a time and did not take place. It begins no pause, and is no repair.
+// Revoke takes back a run that was decided at the given time but did not take place. Such a run does not begin a pause,
+// and does not count as a repair.
 func (s *State) Revoke(key string, fired time.Time) {
 	rec, ok := s.Records[key]
 	i := slices.IndexFunc(rec.Recent, fired.Equal)
@@ -308,7 +325,7 @@ func (s *State) Revoke(key string, fired time.Time) {
 	s.put(key, rec)
 }
 
-// lastRun returns when the commands of the rule ran last; zero if that is not recorded.
+// lastRun returns when the commands of the rule last ran, or the zero time if no run is recorded.
 func (rec Record) lastRun() time.Time {
 	if n := len(rec.Recent); n > 0 {
 		return rec.Recent[n-1]
@@ -316,7 +333,8 @@ func (rec Record) lastRun() time.Time {
 	return time.Time{}
 }
 
-// seen records when the event was reported. After a pause it counts as new.
+// withOccurrence returns the record, updated with a report of an event. After a pause longer than gap, the event counts
+// as new.
 func (rec Record) seen(o Occurrence, gap time.Duration) Record {
 	if rec.InRow == 0 || o.At.Sub(rec.Latest) > gap {
 		rec.Since = o.At
@@ -327,7 +345,10 @@ func (rec Record) seen(o Occurrence, gap time.Duration) Record {
 		rec.Repairs = 0
 	}
 
-	rec.Latest, rec.Event, rec.Trigger = o.At, o.Event, o
+	rec.Latest = o.At
+	rec.Event = o.Event
+	rec.Trigger = o
+
 	if _, dead := rule.DeadFor(o.Event); dead || o.Dead {
 		rec.Event = rule.MachineDead
 	}
@@ -336,15 +357,15 @@ func (rec Record) seen(o Occurrence, gap time.Duration) Record {
 	return rec
 }
 
-// replaces reports whether the next repair replaces the instance.
+// shouldReplace reports whether the next repair replaces the instance.
 func (rec Record) replaces() bool { return rec.Repairs >= restarts || rec.Event == rule.MachineDead }
 
-// since returns a copy of the times from t on.
+// timesSince returns a copy of the times that are not before t.
 func since(times []time.Time, t time.Time) []time.Time {
 	return slices.Clip(slices.DeleteFunc(slices.Clone(times), func(at time.Time) bool { return at.Before(t) }))
 }
 
-// keep adds an event to the unused ones. Only those that can still start a run are kept.
+// appendUnused returns the unused events with o added. It keeps only the events that can still start a run.
 func (r *Rule) keep(unused []Occurrence, o Occurrence) []Occurrence {
 	needed := max(r.Occurrences, 1)
 	same := 0
@@ -363,14 +384,18 @@ func (r *Rule) keep(unused []Occurrence, o Occurrence) []Occurrence {
 	return list
 }
 
-// wants reports whether the rule would run if nothing held it. Low load is reported all the time: while there is
-// nothing to remove, that must not begin a sleep period.
+// wantsToRun reports whether the rule would run if nothing held it. A rule that would change nothing does not run,
+// because low load is reported all the time and must not begin a sleep period while there is nothing to remove.
 func (r *Rule) wants(rec Record, now time.Time, w World) bool {
-	return len(rec.Unused) > 0 && r.met(rec.Unused, now) && (r.Effect == Repaired || !w.Vain(r, rec.cause()))
+	if len(rec.Unused) == 0 || !r.met(rec.Unused, now) {
+		return false
+	}
+
+	return r.Effect == Repaired || !w.Vain(r, rec.cause())
 }
 
-// met reports whether the unused events start the rule: all of its events or any of them, as often as it says, within
-// its time window (AU-23, AU-24).
+// isTriggered reports whether the unused events start the rule. Depending on the rule, all of its events or any of them
+// must have occurred often enough within its time window (AU-23, AU-24).
 func (r *Rule) met(unused []Occurrence, now time.Time) bool {
 	counts := map[string]int{}
 	total := 0
@@ -390,8 +415,8 @@ func (r *Rule) met(unused []Occurrence, now time.Time) bool {
 	return !slices.ContainsFunc(r.Events, func(e rule.Word) bool { return counts[e.Text] < needed })
 }
 
-// Due returns the rules that run now because a pause has ended and an event waited for that (on-sleep: defer),
-// and those that scale.
+// Due returns the rules that run now because a pause has ended for which an event was waiting (on-sleep: defer), and
+// the rules that scale now.
 func (s *State) Due(rules []Rule, now time.Time, w World) (fired []Firing) {
 	for i := range rules {
 		r := &rules[i]
@@ -414,11 +439,11 @@ func (s *State) Due(rules []Rule, now time.Time, w World) (fired []Firing) {
 	return fired
 }
 
-// Wake returns when Due may have something to return; zero for never.
+// Wake returns when Due may next have something to return, or the zero time for never.
 func (s *State) Wake(rules []Rule, now time.Time, w World) (next time.Time) {
 	for i := range rules {
 		r := &rules[i]
-		if at := s.Scaling[r.Name.Text].Next; r.Scale != nil && !at.IsZero() && (next.IsZero() || at.Before(next)) {
+		if at := s.Scaling[r.Name.Text].Next; r.Scale != nil && isEarlier(at, next) {
 			next = at
 		}
 
@@ -433,16 +458,21 @@ func (s *State) Wake(rules []Rule, now time.Time, w World) (next time.Time) {
 			}
 
 			h := s.hold(r, key, rec, now, w)
-			if h.Reason == "" { // something ended that no time ends
+			if h.Reason == "" { // a hold without a known end is over
 				h.Until = now
 			}
-			if !h.Until.IsZero() && (next.IsZero() || h.Until.Before(next)) {
+			if isEarlier(h.Until, next) {
 				next = h.Until
 			}
 		}
 	}
 
 	return next
+}
+
+// isEarlier reports whether t comes before other. The zero time stands for never.
+func isEarlier(t, other time.Time) bool {
+	return !t.IsZero() && (other.IsZero() || t.Before(other))
 }
 
 // keysOf returns the keys of the records of a rule, sorted.
@@ -461,7 +491,7 @@ func (s *State) keysOf(r *Rule) (keys []string) {
 	return keys
 }
 
-// Touched records what the last run of a rule changed.
+// Touched records the instances that the last run of a rule changed.
 func (s *State) Touched(key string, paths []string) {
 	if rec, ok := s.Records[key]; ok {
 		rec.Touched = paths
@@ -469,7 +499,8 @@ func (s *State) Touched(key string, paths []string) {
 	}
 }
 
-// Answer lets a rule that asked continue, or all of its instances.
+// Answer lets a rule continue that has asked a user, for all instances about which it has asked. It reports whether the
+// rule had asked.
 func (s *State) Answer(name string) (asked bool) {
 	asked = s.Growth[name].Stopped != ""
 	if asked {
@@ -490,7 +521,7 @@ func (s *State) Answer(name string) (asked bool) {
 	return asked
 }
 
-// Forget drops the records of rules and instances that do not exist.
+// Forget drops the records of the rules and instances that no longer exist.
 func (s *State) Forget(exists func(name, instance string) bool) {
 	maps.DeleteFunc(s.Records, func(key string, _ Record) bool { return !exists(Split(key)) })
 	maps.DeleteFunc(s.Growth, func(name string, _ Growth) bool { return !exists(name, "") })

@@ -8,12 +8,12 @@ import (
 	"github.com/roboconf/workbench/model/rule"
 )
 
-// RepairTime is how long a repair delays those of other instances at most.
+// RepairTime is the longest time for which a repair delays the repairs of other instances.
 const RepairTime = newMachine
 
 const engineRestarts = "its engine restarts the machine, and its instances are deployed again then"
 
-// Pause returns how long the next repair waits after some earlier ones.
+// Pause returns how long the next repair waits after the given number of earlier repairs.
 func Pause(repairs int) time.Duration {
 	if repairs <= 0 {
 		return 0
@@ -21,7 +21,8 @@ func Pause(repairs int) time.Duration {
 	return min(firstPause<<min(repairs-1, 10), longestPause) // a longer shift could overflow
 }
 
-// holdRepair limits repairs, so that a fault of something else does not replace all machines.
+// repairHold returns the hold that limits the repairs of an instance, so that a fault elsewhere does not cause all
+// machines to be replaced.
 func holdRepair(instance string, rec Record, now time.Time, w World) Hold {
 	if w.EngineRestarts(instance) {
 		return Hold{Reason: engineRestarts}
@@ -33,7 +34,7 @@ func holdRepair(instance string, rec Record, now time.Time, w World) Hold {
 
 	if rec.Event != "" && !rule.IsPlatform(rec.Event) {
 		checks := 1
-		if w.Brakes() { // each of them reports the event
+		if w.Brakes() { // each check reports the event
 			checks = max(w.Checks(instance, rec.Event), 1)
 		}
 
@@ -54,15 +55,16 @@ func holdRepair(instance string, rec Record, now time.Time, w World) Hold {
 	}
 
 	hour := now.Add(-time.Hour)
-	if len(since(rec.Recent, hour)) >= restarts+replacements ||
-		(rec.replaces() && len(since(rec.Replaced, hour)) >= replacements) {
+	tooManyRepairs := len(since(rec.Recent, hour)) >= restarts+replacements
+	tooManyReplacements := rec.replaces() && len(since(rec.Replaced, hour)) >= replacements
+	if tooManyRepairs || tooManyReplacements {
 		return Hold{Reason: "the repairs of the last hour did not help; answer to let it continue", question: true}
 	}
 
 	return holdTurn(instance, true, now, w)
 }
 
-// holdTurn holds a repair during that of another instance.
+// otherRepairHold returns a hold for a repair while another instance is being repaired.
 func holdTurn(instance string, queued bool, now time.Time, w World) Hold {
 	if !w.Brakes() {
 		return Hold{}
@@ -71,7 +73,7 @@ func holdTurn(instance string, queued bool, now time.Time, w World) Hold {
 	return until(begun.Add(RepairTime), now, "the repair of %s is not finished", other)
 }
 
-// holdNew holds the repair of an instance that may not be ready for its probes yet.
+// newInstanceHold returns a hold for the repair of an instance that may not be ready for its probes yet.
 func holdNew(o Occurrence, now time.Time, w World) Hold {
 	instance, machine := w.Started(o.Instance)
 	end := instance.Add(newSoftware)
@@ -82,7 +84,7 @@ func holdNew(o Occurrence, now time.Time, w World) Hold {
 	return until(end, now, "%s was started a short time ago", o.Instance)
 }
 
-// holdOutage holds repairs while half of the machines are silent.
+// outageHold returns a hold for repairs while at least half of the machines are silent.
 func holdOutage(w World) Hold {
 	if silent, all := w.Silent(); all > 1 && 2*silent >= all {
 		const text = "%d of %d machines do not answer; that is rarely the fault of the machines"
@@ -91,15 +93,19 @@ func holdOutage(w World) Hold {
 	return Hold{}
 }
 
-// holdCommonCause holds the repair of an instance while most of its kind are sick. One that does not run may still be
-// started, because that interrupts nothing and loses no data.
+// commonCauseHold returns a hold for the repair of an instance while most instances of its component are sick. An
+// instance that is not running may still be started, because that interrupts nothing and loses no data.
 func holdCommonCause(instance string, replaces bool, w World) Hold {
-	if started, _ := w.Started(instance); !w.Brakes() || (started.IsZero() && !replaces) {
+	started, _ := w.Started(instance)
+	onlyStarts := started.IsZero() && !replaces
+	if !w.Brakes() || onlyStarts {
 		return Hold{}
 	}
+
 	return holdSick(w.Component(instance), w)
 }
 
+// sickComponentHold returns a hold if more than half of the instances of a component are sick.
 func holdSick(component string, w World) Hold {
 	if sick, all := w.Sick(component); all > 1 && 2*sick > all {
 		return Hold{
@@ -112,16 +118,20 @@ func holdSick(component string, w World) Hold {
 
 func sickText(h Hold) i18n.Text { return i18n.Textf("no %s is repaired: %s", h.sick, h.Reason) }
 
-// sickAlarm records that most instances of a component are sick. It returns the alarm the first time, otherwise "".
+// recordSickAlarm records that most instances of a component are sick. It returns the text of the alarm the first time,
+// and "" otherwise.
 func (s *State) sickAlarm(r *Rule, h Hold) i18n.Text {
-	if h.sick == "" || s.Frozen || !s.Accepted[r.Name.Text] || slices.Contains(s.Sick, h.sick) {
+	mayRun := !s.Frozen && s.Accepted[r.Name.Text]
+	if h.sick == "" || !mayRun || slices.Contains(s.Sick, h.sick) {
 		return ""
 	}
+
 	s.Sick = append(slices.Clip(s.Sick), h.sick)
 	return sickText(h)
 }
 
-// SickAlarms returns the alarm of each component of which most instances are still sick; nil if there is none.
+// SickAlarms returns the alarm of each component of which most instances are still sick, or nil if there is no such
+// component.
 func (s *State) SickAlarms(w World) (alarms map[string]i18n.Text) {
 	for _, component := range s.Sick {
 		h := holdSick(component, w)
@@ -139,8 +149,8 @@ func (s *State) SickAlarms(w World) (alarms map[string]i18n.Text) {
 	return alarms
 }
 
-// Recover ends the alarms about components of which enough instances are well again. The reports of the others count
-// anew, because they may only be the last to recover.
+// Recover clears the alarms about components of which enough instances have recovered. The reports of the other
+// instances are counted again from zero, because these instances may only be the last to recover.
 func (s *State) Recover(rules []Rule, w World) {
 	for _, component := range s.Sick {
 		if holdSick(component, w).sick != "" {
@@ -159,7 +169,7 @@ func (s *State) Recover(rules []Rule, w World) {
 	}
 }
 
-// Well records that an instance is started. A repair long ago no longer counts.
+// Well records that an instance is started, so that repairs from long ago no longer count.
 func (s *State) Well(rules []Rule, instance string, now time.Time) {
 	for i := range rules {
 		r := &rules[i]

@@ -11,16 +11,25 @@ import (
 	"github.com/roboconf/workbench/model/rule"
 )
 
-// The constants of rules with a rule.Scale. docs/reference/scaling.md explains them.
+// These constants apply to rules with a rule.Scale. docs/reference/scaling.md explains them.
 const (
-	tolerance   = 1.1 // a mean above this share of the target adds instances if it lasts
-	urgent      = 1.2 // one above this adds them at once
-	minStep     = 4   // so many instances can be added at once, or as many as serve
+	// toleranceRatio is the ratio of the mean to the target above which instances are added if the load lasts.
+	tolerance = 1.1
+	// urgentRatio is the ratio above which instances are added immediately.
+	urgent = 1.2
+	// minStep is the number of instances that can be added at once. If more instances serve, as many as serve can be
+	// added.
+	minStep = 4
+	// defaultShrinkAfter is the default window for which the need must be low before a machine is removed.
 	shrinkAfter = 5 * time.Minute
-	shrinkSteps = 10              // removals are a tenth of that time apart
-	needsKept   = 30              // for that time
-	fullAlarm   = 5 * time.Minute // of high load at the maximum
-	gather      = time.Second     // reports and changes within this time lead to one decision
+	// shrinkSteps spaces removals a tenth of that window apart.
+	shrinkSteps = 10
+	// needSamples is the number of needs that are kept for that window.
+	needsKept = 30
+	// fullAlarmDelay is how long the load must be high at the maximum before an alarm is raised.
+	fullAlarm = 5 * time.Minute
+	// debounceDelay is the time within which reports and changes lead to a single decision.
+	gather = time.Second
 )
 
 // Need is the number of instances with which the mean would have been at its target.
@@ -29,27 +38,27 @@ type Need struct {
 	Instances float64
 }
 
-// Scaling is the memory of a rule that scales. Its list is replaced, never changed.
+// Scaling is what is remembered about a rule that scales. Its list is replaced, never modified.
 type Scaling struct {
-	Next     time.Time // of the next decision; zero until something changes
-	Needs    []Need    // the oldest first
-	High     time.Time // since when the mean is above the tolerance; zero if it is not
-	Observed int       // the change that was reported last while the rule only observes
-	Alarm    i18n.Text // that the maximum is not enough
+	Next     time.Time // time of the next decision; zero until something changes
+	Needs    []Need    // oldest first
+	High     time.Time // since when the mean has been above the tolerance; zero if it is not
+	Observed int       // the change that was last reported while the rule only observes
+	Alarm    i18n.Text // the alarm that the maximum is not enough
 }
 
-// Resize is what a rule that scales does now.
+// Resize is the decision of a rule that scales.
 type Resize struct {
-	Wanted   int // instances
-	Original string
-	Copies   int
-	Remove   string
-	Reason   i18n.Text // for the change
-	Hold     Hold      // why there is none, although the number is not as wanted
+	Wanted   int       // wanted number of instances
+	Original string    // path of the machine to replicate
+	Copies   int       // number of replicas to add
+	Remove   string    // path of the machine to remove
+	Reason   i18n.Text // reason for the change
+	Hold     Hold      // why nothing changes although the number is not as wanted
 	full     bool      // no more instances are allowed
 }
 
-// Reconsider lets a rule that scales decide soon, because a value or an instance has changed.
+// Reconsider schedules a decision of a rule that scales, because a value or an instance has changed.
 func (s *State) Reconsider(r *Rule, now time.Time) {
 	if c := s.Scaling[r.Name.Text]; c.Next.IsZero() || c.Next.After(now.Add(gather)) {
 		c.Next = now.Add(gather)
@@ -64,16 +73,18 @@ func (s *State) putScaling(name string, c Scaling) {
 	s.Scaling[name] = c
 }
 
-// scaler makes one decision of a rule.
+// scaler makes one decision of a rule that scales.
 type scaler struct {
 	*rule.Scale
 	Pool
 	Scaling
 	growth Growth
-	last   time.Time // run of the rule
+	last   time.Time // time of the last run of the rule
 	now    time.Time
 }
 
+// newScaler prepares a decision of a rule. The scaler works on copies of the state, which it updates with the current
+// values.
 func (s *State) scaler(r *Rule, now time.Time, w World) *scaler {
 	name := r.Name.Text
 	c := &scaler{r.Scale, w.Pool(r), s.Scaling[name], s.Growth[name], s.Records[name].lastRun(), now}
@@ -82,13 +93,13 @@ func (s *State) scaler(r *Rule, now time.Time, w World) *scaler {
 	return c
 }
 
-// Resize returns what a rule that scales sees, and what it would do now.
+// Resize returns the pool that a rule that scales sees, and what the rule would do now.
 func (s *State) Resize(r *Rule, now time.Time, w World) (Pool, Resize) {
 	c := s.scaler(r, now, w)
 	return c.Pool, s.resize(r, c, w)
 }
 
-// resize decides, and applies the holds that all rules have.
+// decideWithHolds lets the scaler decide, and then applies the holds that all rules have.
 func (s *State) resize(r *Rule, c *scaler, w World) Resize {
 	z := c.decide()
 	as := *r
@@ -109,7 +120,8 @@ func (s *State) resize(r *Rule, c *scaler, w World) Resize {
 	}
 
 	h := s.holdForPlan(&as, "", c.now, w)
-	if h.Reason == "" && c.with(Silent) > 0 && (z.Remove != "" || !c.current()) {
+	mayBeOutage := c.with(Silent) > 0 && (z.Remove != "" || !c.current())
+	if h.Reason == "" && mayBeOutage {
 		h = holdOutage(w)
 	}
 	if h.Reason == "" && z.Remove != "" {
@@ -123,7 +135,7 @@ func (s *State) resize(r *Rule, c *scaler, w World) Resize {
 	return z
 }
 
-// scale returns the run and the alarms of a rule that scales, if its decision is due.
+// runScalingRule returns the run and the alarms of a rule that scales, if its decision is due.
 func (s *State) scale(r *Rule, now time.Time, w World) (fired []Firing) {
 	name := r.Name.Text
 	if next := s.Scaling[name].Next; next.IsZero() || now.Before(next) {
@@ -149,7 +161,8 @@ func (s *State) scale(r *Rule, now time.Time, w World) (fired []Firing) {
 		change = -1
 	}
 
-	if change != 0 && (s.Accepted[name] || change != c.Observed) {
+	mayFire := s.Accepted[name] || change != c.Observed
+	if change != 0 && mayFire {
 		rec := s.Records[name]
 		rec.Unused = []Occurrence{{Event: z.Reason.String(), At: now}}
 		f := s.fire(r, &rec, now)
@@ -166,7 +179,8 @@ func (s *State) scale(r *Rule, now time.Time, w World) (fired []Firing) {
 	return fired
 }
 
-// next returns when the decision can differ although nothing is reported; zero for never.
+// nextDecision returns the earliest time at which the decision can differ although nothing is reported, or the zero
+// time for never.
 func (c *scaler) next(z Resize) (next time.Time) {
 	times := []time.Time{z.Hold.Until, c.NextChange(c.now)}
 	for _, m := range c.Members {
@@ -178,7 +192,7 @@ func (c *scaler) next(z Resize) (next time.Time) {
 	}
 
 	for _, at := range times {
-		if at.After(c.now) && (next.IsZero() || at.Before(next)) {
+		if at.After(c.now) && isEarlier(at, next) {
 			next = at
 		}
 	}
@@ -186,22 +200,26 @@ func (c *scaler) next(z Resize) (next time.Time) {
 	return next
 }
 
-// current reports whether there are values, and all were measured with the instances that serve now.
+// hasCurrentValues reports whether there are values, and all of them were measured with the instances that serve now.
 func (c *scaler) current() bool {
 	return c.Measured > 0 && c.Serving() > 0 && !c.At.Before(c.joined().Add(takesLoad))
 }
 
+// shrinkWindow returns how long the need must be low before the rule removes a machine.
 func (c *scaler) window() time.Duration { return cmp.Or(c.ShrinkAfter, shrinkAfter) }
 
-// covers reports whether the window has passed since a time. Reports do not arrive exactly on their period.
+// hasWindowPassed reports whether the shrink window has passed since the given time. It allows a small margin, because
+// reports do not arrive exactly on their period.
 func (c *scaler) covers(since time.Time) bool { return c.now.Sub(since) >= c.window()-gather }
 
-// instances returns the number of instances that would bring a mean to the target. It stays in the range of an int.
+// neededInstances returns the number of instances that would bring a mean to the target. The result stays in the range
+// of an int.
 func (c *scaler) instances(mean float64) float64 {
 	return min(max(mean, 0)*float64(c.Serving())/c.Target, math.MaxInt32)
 }
 
-// record notes the present value. A time without values is no time of low load.
+// recordNeed records the current value and the need that follows from it. A time without values does not count as a
+// time of low load.
 func (c *scaler) record() {
 	if c.Measured == 0 {
 		c.Needs = nil
@@ -219,12 +237,15 @@ func (c *scaler) record() {
 		if c.growth.Failures < fewAdditions {
 			c.growth.Stopped = ""
 		}
-	} else if c.growth.measured(c.Mean, c.At, i18n.Textf("[[value]]%s is still %s",
-		c.Quantity.Text, number(c.Mean))); c.High.IsZero() {
-		c.High = c.At
+	} else {
+		words := i18n.Textf("[[value]]%s is still %s", c.Quantity.Text, number(c.Mean))
+		c.growth.measured(c.Mean, c.At, words)
+		if c.High.IsZero() {
+			c.High = c.At
+		}
 	}
 
-	// An instance without a value may be busy, so it counts as one at the target.
+	// An instance without a value may be busy, so it counts as being at the target.
 	unknown := max(c.Target-c.Mean, 0) * float64(c.Missing) / float64(c.Measured+c.Missing)
 	need := Need{c.now, c.instances(c.Mean + unknown)}
 	needs := c.Needs
@@ -241,10 +262,11 @@ func (c *scaler) record() {
 	c.Needs = needs
 }
 
-// decide returns the next change: first what is missing is added, then what is broken or too much is removed.
+// decide returns the next change. It first adds what is missing, and then removes what is broken or not needed.
 func (c *scaler) decide() Resize {
-	// If none serves, a copy helps only against the loss of machines.
-	if c.Serving() == 0 && (c.with(Silent, Lost) == 0 || c.with(Stopped, Unresolved) > 0) {
+	// If no instance serves, a replica only helps against the loss of machines.
+	onlyLostMachines := c.with(Silent, Lost) > 0 && c.with(Stopped, Unresolved) == 0
+	if c.Serving() == 0 && !onlyLostMachines {
 		return Resize{Wanted: c.Least(c.now), Hold: Hold{Reason: i18n.Textf("no %s serves", c.Component.Text)}}
 	}
 
@@ -266,21 +288,22 @@ func (c *scaler) decide() Resize {
 	return c.shrink()
 }
 
-// grow returns the additions that the load or the minimum asks for. Instances that are starting count, so that no load
-// is answered twice.
+// decideGrowth returns the additions that the load or the minimum asks for. Instances that are starting count, so that
+// the same load does not cause two additions.
 func (c *scaler) grow() Resize {
 	coming := c.count(func(m Member) bool {
-		return m.Health == Serving || (m.Health == Starting && !m.broken(c.now)) ||
-			slices.ContainsFunc(c.growth.Pending, func(a Addition) bool { return a.Path == m.Path })
+		isStarting := m.Health == Starting && !m.broken(c.now)
+		isPending := slices.ContainsFunc(c.growth.Pending, func(a Addition) bool { return a.Path == m.Path })
+		return m.Health == Serving || isStarting || isPending
 	})
 
 	minimum := c.Least(c.now)
-
 	missing := minimum - c.count(func(m Member) bool { return m.Health != Leaving && !m.broken(c.now) })
 	z := Resize{Wanted: max(minimum, coming), Reason: i18n.Textf("its minimum of %d %s", minimum, c.Component.Text)}
 	need := c.instances(c.Mean)
 	lasts := !c.High.IsZero() && c.At.Sub(c.High) >= minEventDuration
-	if c.current() && (c.Mean > urgent*c.Target || lasts) && whole(need) > coming {
+	isOverloaded := c.Mean > urgent*c.Target || lasts
+	if c.current() && isOverloaded && whole(need) > coming {
 		z.Wanted = max(minimum, whole(need))
 		if more := min(whole(need), c.Serving()+max(minStep, c.Serving())) - coming; more > missing {
 			missing = more
@@ -294,11 +317,13 @@ func (c *scaler) grow() Resize {
 	failing := slices.IndexFunc(c.Members, func(m Member) bool {
 		return m.Added && (m.Health == Retrying || m.Health == Crashing)
 	})
+
 	switch brake := c.growth.hold(); {
-	case failing >= 0: // more copies would fail in the same way
+	case failing >= 0: // more replicas would fail in the same way
 		z.Hold.Reason = i18n.Textf("a copy fails: %s", c.Members[failing].Reason)
 	case missing <= 0 && coming > c.Serving():
 		z.Hold.Reason = "an instance is not started yet"
+	// nothing is missing
 	case missing <= 0:
 	case brake.Reason != "":
 		z.Hold = brake
@@ -315,7 +340,8 @@ func (c *scaler) grow() Resize {
 	return z
 }
 
-// noRoom says why the maximum is reached. Starting an instance may help more than raising it.
+// explainMaximum says why the maximum is reached. It mentions the instances that are out of service, because starting
+// them may help more than raising the maximum.
 func (c *scaler) noRoom() i18n.Text {
 	idle := func(m Member) bool { return m.Health != Serving && m.Health != Starting && m.Health != Leaving }
 	if k := slices.IndexFunc(c.Members, idle); k >= 0 {
@@ -324,7 +350,7 @@ func (c *scaler) noRoom() i18n.Text {
 	return i18n.Textf("its limit is reached: at most %d %s", c.Max, c.Component.Text)
 }
 
-// shrink returns the removal of one machine, if fewer would have been enough for the whole window.
+// decideShrink returns the removal of one machine, if fewer instances would have been enough for the whole window.
 func (c *scaler) shrink() Resize {
 	serving := c.Serving()
 	minimum := c.Least(c.now)
@@ -339,31 +365,41 @@ func (c *scaler) shrink() Resize {
 		left -= list[0].Size
 	}
 
+	isSick := func(m Member) bool { return m.Sick > 0 }
+
 	switch pause := c.last.Add(c.window() / shrinkSteps); {
 	case c.Measured == 0 && serving <= c.Max:
 		z.Hold.Reason = i18n.Textf("there is no value of %s", c.Quantity.Text)
 	case len(list) == 0 && serving > z.Wanted:
 		z.Hold.Reason = "it removes no machine that the files declare"
+	// nothing can be removed
 	case len(list) == 0 || left < z.Wanted:
 	case c.with(Leaving) > 0:
 		z.Hold.Reason = "what it removed is not gone yet"
 	case serving > c.Max:
-		z.Remove, z.Reason = list[0].Path, i18n.Textf("its maximum of %d %s", c.Max, c.Component.Text)
-	case list[0].Health == Serving && list[0].Sick == 0 && c.count(func(m Member) bool { return m.Sick > 0 }) > 0:
+		z.Remove = list[0].Path
+		z.Reason = i18n.Textf("its maximum of %d %s", c.Max, c.Component.Text)
+	case list[0].Health == Serving && list[0].Sick == 0 && c.count(isSick) > 0:
 		z.Hold.Reason = "an instance that would stay is sick"
 	case !c.enough(left) || !c.covers(c.joined()):
 		z.Hold.Reason = i18n.Textf("the need must be low for %s", c.window())
 	case c.now.Before(pause):
 		z.Hold = Hold{Until: pause, Reason: "it removes one machine at a time"}
 	default:
-		z.Remove, z.Reason = list[0].Path, c.load()
+		z.Remove = list[0].Path
+		z.Reason = c.load()
 	}
 
 	return z
 }
 
-// enough reports whether so many instances would have kept the target on average, and the tolerance at all times.
+// wouldSuffice reports whether the given number of instances would have met the target on average during the window,
+// and would have stayed within the tolerance at all times.
 func (c *scaler) enough(instances int) bool {
+	if len(c.Needs) == 0 || !c.covers(c.Needs[0].At) {
+		return false
+	}
+
 	sum := 0.0
 	peak := 0.0
 	for _, n := range c.Needs {
@@ -371,18 +407,18 @@ func (c *scaler) enough(instances int) bool {
 		peak = max(peak, n.Instances)
 	}
 
-	return len(c.Needs) > 0 && c.covers(c.Needs[0].At) &&
-		whole(sum/float64(len(c.Needs))) <= instances && peak <= tolerance*float64(instances)
+	return whole(sum/float64(len(c.Needs))) <= instances && peak <= tolerance*float64(instances)
 }
 
+// describeLoad returns the current load as the reason for a change.
 func (c *scaler) load() i18n.Text {
 	return i18n.Textf("%s at %s with %d %s", c.Quantity.Text, number(c.Mean), c.Serving(), c.Component.Text)
 }
 
-// whole rounds a number of instances up, but not for an error of rounding.
+// roundUp rounds a number of instances up, but ignores a tiny excess that is a rounding error.
 func whole(n float64) int { return int(math.Ceil(n - 1e-9)) }
 
-// number formats a value with three significant digits, or as a whole number.
+// formatNumber formats a value with three significant digits, or as a whole number.
 func number(v float64) string {
 	if math.Abs(v) >= 100 && math.Abs(v) < 1e15 {
 		return strconv.FormatFloat(v, 'f', 0, 64)

@@ -8,28 +8,29 @@ import (
 	"github.com/roboconf/workbench/model/rule"
 )
 
-// Probes answers questions about what the probes say of the instances at this moment.
+// Probes answers questions about what the probes currently say about the instances.
 type Probes interface {
-	// Component returns the component of the instance at a path; "" if there is none.
+	// Component returns the component of the instance at a path, or "" if there is no such instance.
 	Component(path string) string
-	// Checks returns for how many checks of an instance an event holds.
+	// Checks returns the number of checks of an instance for which an event currently holds.
 	Checks(path, event string) int
 	// Holding reports whether an event of a probe holds at any instance, or a condition holds.
 	Holding(event string) bool
 	// Loaded returns a serving instance that checks an event of low load and does not report it. It returns "" if
 	// there is none, or if the rule removes the instance of its event.
 	Loaded(r *Rule, o Occurrence) string
-	// Protects returns why the first instance that a rule would remove must stay; "" if it may go.
+	// Protects returns why the first instance that a rule would remove must stay, or "" if it may be removed.
 	Protects(r *Rule, o Occurrence) i18n.Text
 	// Sick returns how many instances of a component need a repair, and how many should run.
 	Sick(component string) (sick, all int)
-	// OtherRepair returns another instance whose repair is not finished, and when that began; zero for none. With
-	// queued, a repair that waits for other commands counts too.
+	// OtherRepair returns another instance whose repair is not finished, and when that repair began. It returns zero
+	// values if there is none. With queued, a repair that waits for other commands counts too.
 	OtherRepair(path string, queued bool) (other string, begun time.Time)
 }
 
-// Ended records that an event of these rules no longer holds at an instance, or with "" at none. Their series end,
-// unless another instance or event continues them. Low load must last at all instances.
+// Ended records that an event of the given rules no longer holds at an instance, or at any instance if instance is "".
+// The series of reports of each rule ends, unless another instance or event continues it. Low load must last at all
+// instances.
 func (s *State) Ended(rules []Rule, instance string, w World) {
 	for i := range rules {
 		r := &rules[i]
@@ -47,13 +48,15 @@ func (s *State) Ended(rules []Rule, instance string, w World) {
 				return r.Effect != Shrinks && w.Holding(e.Text)
 			}
 
-			if (len(r.Events) > 1 && !r.Any) || !slices.ContainsFunc(r.Events, holds) {
+			needsAllEvents := len(r.Events) > 1 && !r.Any
+			if needsAllEvents || !slices.ContainsFunc(r.Events, holds) {
 				s.endSeries(r, key)
 			}
 		}
 	}
 }
 
+// endSeries resets the count of consecutive reports in a record.
 func (s *State) endSeries(r *Rule, key string) {
 	rec, ok := s.Records[key]
 	if !ok {
@@ -70,7 +73,7 @@ func (s *State) endSeries(r *Rule, key string) {
 	s.put(key, rec)
 }
 
-// cause returns the event for which the rule would run; zero if there is none.
+// cause returns the event for which the rule would run, or the zero value if there is none.
 func (rec Record) cause() Occurrence {
 	if n := len(rec.Unused); n > 0 && rec.Trigger.Event == "" {
 		return rec.Unused[n-1]
@@ -78,14 +81,20 @@ func (rec Record) cause() Occurrence {
 	return rec.Trigger
 }
 
-// measured reports whether the event comes from probes.
+// isFromProbe reports whether the event comes from probes.
 func (o Occurrence) measured() bool {
-	return o.Event != "" && !o.ByHand && (!rule.IsPlatform(o.Event) || o.Event == rule.ProbeFailed)
+	if o.Event == "" || o.ByHand {
+		return false
+	}
+
+	return !rule.IsPlatform(o.Event) || o.Event == rule.ProbeFailed
 }
 
-// holdEvent returns why an event of a probe does not count for a rule, with or without a sleep period.
+// eventHold returns a hold if an event of a probe does not count for a rule. It applies to rules with and without a
+// sleep period.
 func holdEvent(r *Rule, o Occurrence, now time.Time, w World) (h Hold) {
 	switch {
+	// the event always counts
 	case !w.Brakes() || !o.measured():
 	case r.Effect == Repaired:
 		h = holdNew(o, now, w)
@@ -99,7 +108,8 @@ func holdEvent(r *Rule, o Occurrence, now time.Time, w World) (h Hold) {
 	return h
 }
 
-// holdRemoval returns what keeps a rule from removing instances, with or without a sleep period.
+// removalHold returns the hold that keeps a rule from removing instances. It applies to rules with and without a sleep
+// period.
 func (s *State) holdRemoval(r *Rule, o Occurrence, now time.Time, w World) Hold {
 	if !w.Brakes() || o.Event == "" {
 		return Hold{}
@@ -113,7 +123,7 @@ func (s *State) holdRemoval(r *Rule, o Occurrence, now time.Time, w World) Hold 
 	return Hold{Reason: w.Protects(r, o)}
 }
 
-// low returns how long the need must be low before the rule removes instances.
+// removalDelay returns how long the need must be low before the rule removes instances.
 func (r *Rule) low() time.Duration {
 	if r.Machines {
 		return lowMachine
@@ -121,10 +131,11 @@ func (r *Rule) low() time.Duration {
 	return lowSoftware
 }
 
-// Brake returns why a removal or a repair that a rule decided earlier is not safe any more; "" if it is.
+// Brake returns why a removal or a repair that a rule decided on earlier is no longer safe, or "" if it is still safe.
 func (s *State) Brake(r *Rule, cause Occurrence, replaces bool, now time.Time, w World) i18n.Text {
 	h := holdEvent(r, cause, now, w)
 	switch {
+	// the event no longer counts
 	case h.Reason != "":
 	case r.Effect == Shrinks:
 		h = s.holdRemoval(r, cause, now, w)

@@ -12,38 +12,42 @@ import (
 	"github.com/roboconf/workbench/model/job"
 )
 
-// maxDelay is how late a run may begin, because the process was busy or restarted. After that it counts as missed
-// (SCH-5).
+// maxDelay is how late a run may begin because the process was busy or restarted. After that time, the run counts as
+// missed (SCH-5).
 const maxDelay = time.Minute
 
-// State is the memory of the jobs of an application. The zero State knows no job.
+// State is what is remembered about the jobs of an application. The zero State knows no job.
 type State struct {
 	Records map[string]Record // by the ID of the job
 }
 
-// Record is the memory of one job.
+// Record is what is remembered about one job.
 type Record struct {
-	// Times is the schedule that was decided about. If the job has another one, it counts as new.
+	// Times is the schedule that the record applies to. A job with a different schedule counts as new.
 	Times string
-	// Until is the time up to which all runs were decided: started, skipped, or before the job was known.
+	// Until is the time up to which all runs are decided: they were started, were skipped, or were due before the job
+	// was known.
 	Until time.Time
 }
 
-// Due returns the jobs that must run now, and those that are skipped because busy reports that their previous run has
-// not ended (SCH-4). It must be called at the time that Wake returned; earlier calls do no harm.
+// Due returns the jobs that must run now, and the jobs that are skipped because busy reports that their previous run
+// has not finished (SCH-4). It must be called at the time that Wake returned; earlier calls do no harm.
 func (s *State) Due(jobs []job.Job, now time.Time, busy func(id string) bool) (run, skipped []job.Job) {
 	s.Forget(jobs)
 
 	for _, j := range jobs {
 		switch {
+		// a disabled job never runs
 		case !j.Enabled:
 		case !s.knows(j, now):
 			s.decide(j, now)
+		// no run is due
 		case !since(j, s.Records[j.ID].Until, now):
 		default:
 			missed := !since(j, now.Add(-maxDelay), now)
 			s.decide(j, now)
 			switch {
+			// the missed run is dropped
 			case missed && !j.CatchUp:
 			case busy(j.ID):
 				skipped = append(skipped, j)
@@ -56,7 +60,8 @@ func (s *State) Due(jobs []job.Job, now time.Time, busy func(id string) bool) (r
 	return run, skipped
 }
 
-// Wake returns when Due must be called next: at once if a job is new, changed or gone, zero for never.
+// Wake returns when Due must be called next. It returns now if a job is new, changed or gone, and the zero time if no
+// call is needed.
 func (s *State) Wake(jobs []job.Job, now time.Time) (next time.Time) {
 	enabled := 0
 	for _, j := range jobs {
@@ -71,7 +76,8 @@ func (s *State) Wake(jobs []job.Job, now time.Time) (next time.Time) {
 		}
 
 		at, ok := j.Schedule.Next(s.Records[j.ID].Until.In(now.Location()))
-		if ok && (next.IsZero() || at.Before(next)) {
+		isEarliest := next.IsZero() || at.Before(next)
+		if ok && isEarliest {
 			next = at
 		}
 	}
@@ -83,7 +89,7 @@ func (s *State) Wake(jobs []job.Job, now time.Time) (next time.Time) {
 	return next
 }
 
-// Next returns when a job runs next, or false for never.
+// Next returns when a job runs next. It reports false if the job never runs again.
 func Next(j job.Job, now time.Time) (time.Time, bool) {
 	if !j.Enabled {
 		return time.Time{}, false
@@ -91,8 +97,8 @@ func Next(j job.Job, now time.Time) (time.Time, bool) {
 	return j.Schedule.Next(now)
 }
 
-// Forget removes the memory of all jobs but these. That of disabled jobs is removed too, so that runs in the meantime
-// do not count as missed (SCH-6).
+// Forget removes the records of all jobs that are not in the list. It also removes the records of disabled jobs, so
+// that the runs that are due while a job is disabled do not count as missed (SCH-6).
 func (s *State) Forget(jobs []job.Job) {
 	maps.DeleteFunc(s.Records, func(id string, _ Record) bool {
 		return !slices.ContainsFunc(jobs, func(j job.Job) bool { return j.ID == id && j.Enabled })
@@ -102,13 +108,16 @@ func (s *State) Forget(jobs []job.Job) {
 // Clone returns a copy that shares nothing with the original.
 func (s State) Clone() State { return State{Records: maps.Clone(s.Records)} }
 
-// knows reports whether the memory of a job can be used. It cannot if the clock was put back since by more than a
-// correction, because the job would not run until the clock shows the old time again.
+// hasValidRecord reports whether a job has a record that can be used. A record cannot be used if the schedule has
+// changed. It also cannot be used if the clock was set back by more than a small correction, because the job would not
+// run until the clock shows the old time again.
 func (s *State) knows(j job.Job, now time.Time) bool {
 	r, ok := s.Records[j.ID]
-	return ok && r.Times == j.Schedule.String() && !r.Until.After(now.Add(maxDelay))
+	isSameSchedule := ok && r.Times == j.Schedule.String()
+	return isSameSchedule && !r.Until.After(now.Add(maxDelay))
 }
 
+// markDecided records that all runs of a job up to now are decided.
 func (s *State) decide(j job.Job, now time.Time) {
 	if s.Records == nil {
 		s.Records = map[string]Record{}
@@ -116,7 +125,7 @@ func (s *State) decide(j job.Job, now time.Time) {
 	s.Records[j.ID] = Record{Times: j.Schedule.String(), Until: now}
 }
 
-// since reports whether a job has a run after one time, up to another one.
+// hasRunBetween reports whether a job has a scheduled run that is later than after, but not later than now.
 func since(j job.Job, after, now time.Time) bool {
 	next, ok := j.Schedule.Next(after.In(now.Location()))
 	return ok && !next.After(now)
