@@ -36,7 +36,7 @@ func (e *NoInstanceError) Error() string { return e.text.String() }
 func (e *NoInstanceError) Words() i18n.Text { return e.text }
 
 // noInstanceErrorf returns a NoInstanceError for path with a formatted message.
-func noInstance(path string, format i18n.Text, args ...any) error {
+func noInstanceErrorf(path string, format i18n.Text, args ...any) error {
 	return &NoInstanceError{path, i18n.Textf(format, args...)}
 }
 
@@ -80,7 +80,7 @@ type Changed struct {
 	// the manager decided.
 	Said time.Time
 
-	died bool // the machine of the instance stopped without being asked to
+	machineDied bool // the machine of the instance stopped without being asked to
 }
 
 // Reason returns why the instance changed, in words.

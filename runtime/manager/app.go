@@ -23,77 +23,77 @@ type app struct {
 	template   TemplateID
 	descriptor model.Descriptor
 	// recipes holds the recipe files by component. The map is replaced, never modified.
-	recipes map[string][]message.File
-	graph   *model.Graph
-	nodes   []node // instances by slot
-	free    []int32
-	roots   []int32
+	recipes   map[string][]message.File
+	graph     *model.Graph
+	nodes     []node // instances by slot
+	freeSlots []int32
+	roots     []int32
 	// slots by instance path
-	paths map[string]int32
-	hosts []host // machines in order of creation
+	byPath map[string]int32
+	hosts  []host // machines in order of creation
 	// bindings maps each external prefix to the sorted names of the applications that are bound to it.
 	bindings map[string][]string
 	version  uint64
 	// unanswered holds the requests that agents have not answered yet, by message id.
-	asked map[string]asked
+	unanswered map[string]sentRequest
 	// maxRemovedGen is the highest generation of the machines that were removed.
-	gens int
+	maxRemovedGen int
 	// orderedStops holds the ordered stops in progress, oldest first.
-	descents []descent
+	orderedStops []orderedStop
 	// subgraphs caches the part of the graph that an agent needs, by the component of its machine. The map is replaced,
 	// never modified.
-	parts map[string]*model.Graph
+	subgraphs map[string]*model.Graph
 
-	auto     automation.State
-	rollout  rollout.State
-	inPlace  bool // see Rollout.InPlace
-	confirms bool // see Manager.usesBarrier
-	turns    bool // true if any instance may have a turn
+	automation   automation.State
+	rollout      rollout.State
+	inPlace      bool // see Rollout.InPlace
+	needsBarrier bool // see Manager.usesBarrier
+	hasTurns     bool // true if any instance may have a turn
 
 	// successes records what each job has done, by the path of the job.
-	successes map[string]success
+	successes map[string]jobSuccess
 	// doneJobs lists the paths of the finished jobs whose exports importers receive. The slice is replaced, never
 	// modified.
 	doneJobs []string
 	// hadJobs is true if doneJobs has ever had an entry.
 	hadJobs bool
 
-	askedByHost map[int32][]string // index for unansweredIDs; nil until it is needed
-	versions    *Versions          // cache; nil when out of date
+	unansweredByHost map[int32][]string // index for unansweredIDs; nil until it is needed
+	versions         *Versions          // cache; nil when out of date
 
 	// statuses caches the result of Manager.Statuses. It is valid while statusesVersion equals version.
-	statuses  []Status
-	shown     uint64
-	instances []*model.Instance // cache; nil when out of date
+	statuses        []Status
+	statusesVersion uint64
+	instances       []*model.Instance // cache; nil when out of date
 }
 
 // node is the state of one instance.
 type node struct {
-	path     string
-	decl     *model.Instance // declaration of the instance; its children are not used
-	drawn    []string        // names of the random variables whose values the manager chose
-	parent   int32           // slot of the parent; -1 for a root
-	host     int32           // index in hosts of the machine of the instance; for a machine, its own index
-	depth    int32
-	machine  bool
-	dying    bool   // the instance is deleted as soon as nothing in its subtree is deployed
-	removing bool   // the agent was asked to remove the instance
-	removal  string // the id of the message that requested the removal, once it is sent
-	used     bool   // the slot holds an instance
-	children []int32
-	state    lifecycle.State
-	since    time.Time
-	imports  []Import
-	failure  *lifecycle.Failure
-	stateSeq uint64
+	path            string
+	decl            *model.Instance // declaration of the instance; its children are not used
+	drawnPorts      []string        // names of the random variables whose values the manager chose
+	parent          int32           // slot of the parent; -1 for a root
+	host            int32           // index in hosts of the machine of the instance; for a machine, its own index
+	depth           int32
+	isMachine       bool
+	removalDeferred bool   // the instance is deleted as soon as nothing in its subtree is deployed
+	removing        bool   // the agent was asked to remove the instance
+	removalID       string // the id of the message that requested the removal, once it is sent
+	inUse           bool   // the slot holds an instance
+	children        []int32
+	state           lifecycle.State
+	since           time.Time
+	imports         []Import
+	failure         *lifecycle.Failure
+	stateSeq        uint64
 
-	outdated   string // digest of the values in use if the model has other values; see Status.Outdated
-	restarting bool   // the agent has not finished answering a Restart
-	crashes    int32
+	outdatedValues string // digest of the values in use if the model has other values; see Status.Outdated
+	restarting     bool   // the agent has not finished answering a Restart
+	crashes        int32
 	// version is the version that the instance runs. The zero value stands for the wanted version.
 	version message.InstanceVersion
 	// cachedWanted caches the result of wantedVersion. It is zero when out of date.
-	wanted message.InstanceVersion
+	cachedWanted message.InstanceVersion
 	// copyOf is the path of the root instance that Replicate copied.
 	copyOf string
 
@@ -101,8 +101,8 @@ type node struct {
 	needsRestart bool
 	// regainedImport is true if the instance has an exporter for a prefix again, but has not confirmed its update yet.
 	// It is not stored.
-	regained bool
-	turn     *turn
+	regainedImport bool
+	turn           *turn
 
 	surge  bool // see Status.Surge
 	pinned bool // the instance keeps the previous version until its turn in the rollout
@@ -114,109 +114,109 @@ type node struct {
 
 // host is the state of a machine.
 type host struct {
-	node      int32 // slot of the machine instance; -1 when the machine was removed
-	machineID string
-	address   string
-	moved     time.Time // time at which the machine got its address
+	node         int32 // slot of the machine instance; -1 when the machine was removed
+	machineID    string
+	address      string
+	addressSince time.Time // time at which the machine got its address
 	// exportGen is the generation of the exports of the agent. It also increases when the agent loses its journal.
-	gen int
+	exportGen int
 	// machineGen is the generation of the machine, which is part of its key.
-	made int
-	// revision of the model of the agent
-	revision int
+	machineGen int
+	// modelRevision increases with each change of the model of the agent.
+	modelRevision int
 	// modelEpoch is the epoch of the agent process that received the model, or "" when no process has the model.
-	model string
-	epoch string // epoch of the current agent process
+	modelEpoch string
+	epoch      string // epoch of the current agent process
 	// epochs of previous agent processes, whose messages are ignored
-	dead []string
+	deadEpochs []string
 	// missedHeartbeats is not stored in the journal; see HeartbeatTimeout.
-	missed int
+	missedHeartbeats int
 
 	// target holds the target settings while the machine is acquired. The value is replaced, never modified.
-	choice   *choice
-	acquired bool // the creation of the machine was accepted (LC-81)
-	creating bool // the target is creating the machine
-	ready    bool // the target has finished the setup, successfully or not
-	ending   bool // the target was asked to terminate the machine
-	looking  bool // after a restart, the target was asked whether the machine runs
-	unsure   bool // the last messages to the agent may have been lost
+	target        *targetSettings
+	acquired      bool // the creation of the machine was accepted (LC-81)
+	creating      bool // the target is creating the machine
+	setupFinished bool // the target has finished the setup, successfully or not
+	terminating   bool // the target was asked to terminate the machine
+	querying      bool // after a restart, the target was asked whether the machine runs
+	needsResend   bool // the last messages to the agent may have been lost
 
 	// exportsWithdrawn is true if the exports were withdrawn because the machine was unreachable. They are published
 	// again when its agent returns.
-	withdrawn bool
+	exportsWithdrawn bool
 	// withdrawalCount counts these withdrawals. It is reset after one hour with heartbeats.
-	losses int
+	withdrawalCount int
 	// nextMachineOrder is the order of the first queued message that is meant for the next machine, which is created
 	// once this machine is gone. It is 0 if no next machine was requested.
-	renewed uint64
+	nextMachineOrder uint64
 	// needsSetup is true from the request for the machine until its setup has succeeded. Heartbeats do not start the
 	// machine in the meantime.
 	needsSetup bool
 
 	// state of the machine before its undeployment began
-	before lifecycle.State
-	corr   string // id of the Do that is being executed on the machine
+	previousState lifecycle.State
+	corrID        string // id of the Do that is being executed on the machine
 	// time at which the machine last became DEPLOYED_STARTED
-	running time.Time
+	runningSince time.Time
 	// messages that were not sent to the agent yet
-	waiting          []waiting
-	drain            *drain // what the first queued message or the termination waits for
-	protocol         int    // protocol version of the agent
-	hasPreviousModel bool   // the agent gets the previous model of the rollout
-	reporting        bool   // the agent has not reported all instances since a takeover
-	ahead            bool   // at the takeover, the agent had instances that the model lacked
-	pace             pace   // how the machine is being undeployed
-	spoken           int32  // slot of the instance that the agent reported last
-	replays          replays
+	queue            []queueEntry
+	drain            *drain   // what the first queued message or the termination waits for
+	protocol         int      // protocol version of the agent
+	hasPreviousModel bool     // the agent gets the previous model of the rollout
+	awaitingReports  bool     // the agent has not reported all instances since a takeover
+	aheadOfModel     bool     // at the takeover, the agent had instances that the model lacked
+	stopMode         stopMode // how the machine is being undeployed
+	lastReported     int32    // slot of the instance that the agent reported last
+	replay           replayState
 	jobs             jobsSent
 }
 
 // targetSettings holds the settings of the target of a machine. They are copied when the machine is requested.
-type choice struct {
-	target, handler string
-	properties      map[string]string
+type targetSettings struct {
+	id, handler string
+	properties  map[string]string
 }
 
-func newApp(name string, t *model.Application) *app {
-	n := 0
-	for range model.Walk(t.Instances) {
-		n++
+func newApp(name string, source *model.Application) *app {
+	count := 0
+	for range model.Walk(source.Instances) {
+		count++
 	}
 
 	return &app{
 		name:       name,
-		descriptor: t.Descriptor,
-		graph:      t.Graph,
-		template:   TemplateID{Name: t.Descriptor.Name, Version: t.Descriptor.Version},
-		nodes:      make([]node, 0, n),
-		paths:      make(map[string]int32, n),
+		descriptor: source.Descriptor,
+		graph:      source.Graph,
+		template:   TemplateID{Name: source.Descriptor.Name, Version: source.Descriptor.Version},
+		nodes:      make([]node, 0, count),
+		byPath:     make(map[string]int32, count),
 		bindings:   map[string][]string{},
-		asked:      map[string]asked{},
+		unanswered: map[string]sentRequest{},
 		version:    1,
-		auto:       automation.New(t.Scripts),
-		inPlace:    t.Rollout,
+		automation: automation.New(source.Scripts),
+		inPlace:    source.Rollout,
 	}
 }
 
 func (a *app) clone() *app {
 	c := *a
 	c.nodes = slices.Clone(a.nodes)
-	c.free = slices.Clone(a.free)
+	c.freeSlots = slices.Clone(a.freeSlots)
 	c.roots = slices.Clone(a.roots)
-	c.paths = maps.Clone(a.paths)
+	c.byPath = maps.Clone(a.byPath)
 	c.bindings = maps.Clone(a.bindings)
-	c.asked = maps.Clone(a.asked)
-	c.descents = slices.Clone(a.descents)
+	c.unanswered = maps.Clone(a.unanswered)
+	c.orderedStops = slices.Clone(a.orderedStops)
 	c.successes = maps.Clone(a.successes)
-	c.auto = a.auto.Clone()
+	c.automation = a.automation.Clone()
 	c.rollout = a.rollout.Clone()
 	c.versions = nil
 
 	c.hosts = slices.Clone(a.hosts)
-	c.askedByHost = nil
+	c.unansweredByHost = nil
 	for i := range c.hosts {
-		c.hosts[i].waiting = slices.Clone(a.hosts[i].waiting)
-		c.hosts[i].dead = slices.Clip(a.hosts[i].dead)
+		c.hosts[i].queue = slices.Clone(a.hosts[i].queue)
+		c.hosts[i].deadEpochs = slices.Clip(a.hosts[i].deadEpochs)
 	}
 
 	return &c
@@ -224,15 +224,15 @@ func (a *app) clone() *app {
 
 // findReported returns the slot of an instance that an agent has reported. It tries the instance of the previous
 // message first, because consecutive messages are usually about the same instance.
-func (a *app) of(k int32, path string) (int32, bool) {
-	h := &a.hosts[k]
-	if n := &a.nodes[h.spoken]; n.used && n.path == path {
-		return h.spoken, true
+func (a *app) findReported(hostIdx int32, path string) (int32, bool) {
+	h := &a.hosts[hostIdx]
+	if n := &a.nodes[h.lastReported]; n.inUse && n.path == path {
+		return h.lastReported, true
 	}
 
-	i, ok := a.paths[path]
+	i, ok := a.byPath[path]
 	if ok {
-		h.spoken = i
+		h.lastReported = i
 	}
 
 	return i, ok
@@ -242,7 +242,7 @@ func (a *app) of(k int32, path string) (int32, bool) {
 func (a *app) hostOf(i int32) *host { return &a.hosts[a.nodes[i].host] }
 
 // rootOf returns the root instance above an instance, or the instance itself if it is a root.
-func (a *app) root(i int32) int32 {
+func (a *app) rootOf(i int32) int32 {
 	for a.nodes[i].parent >= 0 {
 		i = a.nodes[i].parent
 	}
@@ -250,11 +250,11 @@ func (a *app) root(i int32) int32 {
 }
 
 // addSubtree adds a validated tree of declarations below a parent. It returns the new instances, parents first.
-func (a *app) graft(parent int32, decl *model.Instance, now time.Time) []int32 {
+func (a *app) addSubtree(parent int32, decl *model.Instance, now time.Time) []int32 {
 	a.instances = nil
 
 	var added []int32
-	top := a.plant(&added, parent, decl, now)
+	top := a.addNodes(&added, parent, decl, now)
 	if parent >= 0 {
 		p := &a.nodes[parent]
 		p.children = append(slices.Clip(p.children), top) // a clone may share the other children
@@ -267,33 +267,33 @@ func (a *app) graft(parent int32, decl *model.Instance, now time.Time) []int32 {
 
 // addNodes adds a tree without linking it to its parent. It appends the new instances to added, parents first, and
 // returns the slot of the top instance.
-func (a *app) plant(added *[]int32, parent int32, decl *model.Instance, now time.Time) int32 {
-	i := a.slot()
-	n := node{decl: decl, parent: parent, used: true, since: now, path: "/" + decl.Name}
-	n.machine = a.graph.IsMachine(a.graph.Component(decl.Component))
+func (a *app) addNodes(added *[]int32, parent int32, decl *model.Instance, now time.Time) int32 {
+	i := a.allocateSlot()
+	n := node{decl: decl, parent: parent, inUse: true, since: now, path: "/" + decl.Name}
+	n.isMachine = a.graph.IsMachine(a.graph.Component(decl.Component))
 
 	if parent >= 0 {
 		p := &a.nodes[parent]
 		n.path = p.path + n.path
 		n.depth = p.depth + 1
 		n.host = p.host
-		if a.auto.Dead(a.nodes[a.hosts[p.host].node].path) { // only a repair can start the instance
+		if a.automation.Dead(a.nodes[a.hosts[p.host].node].path) { // only a repair can start the instance
 			n.goal = p.goal
 		}
 	}
 
-	if n.machine {
+	if n.isMachine {
 		n.host = int32(len(a.hosts))
 		a.hosts = append(a.hosts, host{node: i})
 	}
 
 	a.nodes[i] = n
-	a.paths[n.path] = i
+	a.byPath[n.path] = i
 
 	*added = append(*added, i)
 	children := make([]int32, len(decl.Children))
 	for k, child := range decl.Children {
-		children[k] = a.plant(added, i, child, now)
+		children[k] = a.addNodes(added, i, child, now)
 	}
 
 	a.nodes[i].children = children
@@ -301,10 +301,10 @@ func (a *app) plant(added *[]int32, parent int32, decl *model.Instance, now time
 }
 
 // allocateSlot returns an unused slot. It reuses a free slot if there is one.
-func (a *app) slot() int32 {
-	if n := len(a.free); n > 0 {
-		i := a.free[n-1]
-		a.free = a.free[:n-1]
+func (a *app) allocateSlot() int32 {
+	if n := len(a.freeSlots); n > 0 {
+		i := a.freeSlots[n-1]
+		a.freeSlots = a.freeSlots[:n-1]
 		return i
 	}
 	a.nodes = append(a.nodes, node{})
@@ -312,36 +312,36 @@ func (a *app) slot() int32 {
 }
 
 // removeSubtree removes an instance and its descendants, and frees their slots.
-func (a *app) prune(i int32) {
-	a.loseDatabases(a.nodes[i].path, true)
+func (a *app) removeSubtree(i int32) {
+	a.markDatabasesLost(a.nodes[i].path, true)
 	a.instances = nil
 
-	keep := func(list []int32) []int32 {
+	without := func(list []int32) []int32 {
 		return slices.DeleteFunc(slices.Clone(list), func(c int32) bool { return c == i })
 	}
 	if p := a.nodes[i].parent; p >= 0 {
-		a.nodes[p].children = keep(a.nodes[p].children)
+		a.nodes[p].children = without(a.nodes[p].children)
 	} else {
-		a.roots = keep(a.roots)
+		a.roots = without(a.roots)
 	}
 
-	for _, d := range a.below(i) {
-		if a.nodes[d].machine {
+	for _, d := range a.subtreeOf(i) {
+		if a.nodes[d].isMachine {
 			h := &a.hosts[a.nodes[d].host]
 			// Importers now ignore this generation of the path, so the next machine at the path needs a higher
 			// generation (MS-60).
-			a.gens = max(a.gens, h.gen)
+			a.maxRemovedGen = max(a.maxRemovedGen, h.exportGen)
 			*h = host{node: -1}
 		}
 
-		delete(a.paths, a.nodes[d].path)
+		delete(a.byPath, a.nodes[d].path)
 		a.nodes[d] = node{}
-		a.free = append(a.free, d)
+		a.freeSlots = append(a.freeSlots, d)
 	}
 }
 
 // subtreeOf returns an instance with its descendants, breadth first.
-func (a *app) below(i int32) []int32 {
+func (a *app) subtreeOf(i int32) []int32 {
 	list := append(make([]int32, 0, 1+len(a.nodes[i].children)), i)
 	for k := 0; k < len(list); k++ {
 		list = append(list, a.nodes[list[k]].children...)
@@ -350,11 +350,11 @@ func (a *app) below(i int32) []int32 {
 }
 
 // agentScope returns a machine with the instances that its agent manages, breadth first.
-func (a *app) scope(h int32) []int32 {
-	list := []int32{a.hosts[h].node}
+func (a *app) agentScope(hostIdx int32) []int32 {
+	list := []int32{a.hosts[hostIdx].node}
 	for k := 0; k < len(list); k++ {
 		for _, c := range a.nodes[list[k]].children {
-			if !a.nodes[c].machine {
+			if !a.nodes[c].isMachine {
 				list = append(list, c)
 			}
 		}
@@ -365,17 +365,17 @@ func (a *app) scope(h int32) []int32 {
 
 // operationRoots returns the instances at which a bulk operation starts: the instance at path, or every root if path is
 // empty. It reports false if there is no instance at path.
-func (a *app) from(path string) ([]int32, bool) {
+func (a *app) operationRoots(path string) ([]int32, bool) {
 	if path == "" {
 		return a.roots, true
 	}
-	i, ok := a.paths[path]
+	i, ok := a.byPath[path]
 	return []int32{i}, ok
 }
 
 // withDescendants returns the given instances followed by their descendants, breadth first.
-func (a *app) breadth(from []int32) []int32 {
-	list := slices.Clone(from)
+func (a *app) withDescendants(tops []int32) []int32 {
+	list := slices.Clone(tops)
 	for k := 0; k < len(list); k++ {
 		list = append(list, a.nodes[list[k]].children...)
 	}
@@ -383,7 +383,7 @@ func (a *app) breadth(from []int32) []int32 {
 }
 
 // sortDeepestFirst sorts instances in place by depth, deepest first, and returns the list. The sort is stable.
-func (a *app) deepestFirst(list []int32) []int32 {
+func (a *app) sortDeepestFirst(list []int32) []int32 {
 	slices.SortStableFunc(list, func(x, y int32) int { return int(a.nodes[y].depth) - int(a.nodes[x].depth) })
 	return list
 }
@@ -394,13 +394,13 @@ func (a *app) deepestFirst(list []int32) []int32 {
 // With forAgent, it leaves out the parts that other agents manage, and the states from the instances file. It also
 // leaves out the instances that the agent was asked to remove, because the model would bring them back with their old
 // values.
-func (a *app) tree(i int32, forAgent bool) *model.Instance {
+func (a *app) declarationTree(i int32, forAgent bool) *model.Instance {
 	n := &a.nodes[i]
 	var children []*model.Instance
 	for _, c := range n.children {
-		isManaged := !a.nodes[c].machine && !a.nodes[c].removing
+		isManaged := !a.nodes[c].isMachine && !a.nodes[c].removing
 		if !forAgent || isManaged {
-			children = append(children, a.tree(c, forAgent))
+			children = append(children, a.declarationTree(c, forAgent))
 		}
 	}
 
@@ -423,7 +423,7 @@ func (a *app) tree(i int32, forAgent bool) *model.Instance {
 // addressOf returns the address of the nearest machine that has an address, searching upwards from an instance (D-12).
 func (a *app) addressOf(i int32) string {
 	for ; i >= 0; i = a.nodes[i].parent {
-		if n := &a.nodes[i]; n.machine && a.hosts[n.host].address != "" {
+		if n := &a.nodes[i]; n.isMachine && a.hosts[n.host].address != "" {
 			return a.hosts[n.host].address
 		}
 	}
@@ -432,7 +432,7 @@ func (a *app) addressOf(i int32) string {
 
 // exportedPrefixes returns the sorted prefixes that an instance exports. isExternal reports whether the instance also
 // exports to other applications.
-func (a *app) prefixes(i int32) (list []string, outside bool) {
+func (a *app) exportedPrefixes(i int32) (list []string, isExternal bool) {
 	for _, v := range a.graph.Exports(a.graph.Component(a.nodes[i].decl.Component)) {
 		p, _, dotted := strings.Cut(v.Name, ".")
 		isRepeated := len(list) > 0 && list[len(list)-1] == p
@@ -440,24 +440,24 @@ func (a *app) prefixes(i int32) (list []string, outside bool) {
 			list = append(list, p)
 		}
 
-		outside = outside ||
+		isExternal = isExternal ||
 			slices.ContainsFunc(a.descriptor.Exports, func(e model.Export) bool { return e.Variable == v.Name })
 	}
 
-	return list, outside && a.descriptor.ExportsPrefix != ""
+	return list, isExternal && a.descriptor.ExportsPrefix != ""
 }
 
 // dropUnanswered drops the requests that the agent of a machine will never answer. It returns the drains that were
 // waiting for the answers.
-func (a *app) forgetAsked(k int32) (waiters []waiter) {
-	maps.DeleteFunc(a.asked, func(_ string, r asked) bool {
-		if r.host == k && r.waiter != (waiter{}) {
+func (a *app) dropUnanswered(hostIdx int32) (waiters []drainWaiter) {
+	maps.DeleteFunc(a.unanswered, func(_ string, r sentRequest) bool {
+		if r.host == hostIdx && r.waiter != (drainWaiter{}) {
 			waiters = append(waiters, r.waiter)
 		}
-		return r.host == k
+		return r.host == hostIdx
 	})
 
-	slices.SortFunc(waiters, func(x, y waiter) int {
+	slices.SortFunc(waiters, func(x, y drainWaiter) int {
 		return cmp.Or(strings.Compare(x.app, y.app), int(x.host-y.host))
 	})
 
@@ -465,17 +465,17 @@ func (a *app) forgetAsked(k int32) (waiters []waiter) {
 }
 
 // pendingPaths returns the paths of the instances with requests that are queued or not answered yet.
-func (a *app) pending() map[string]bool {
+func (a *app) pendingPaths() map[string]bool {
 	paths := map[string]bool{}
-	for _, r := range a.asked {
+	for _, r := range a.unanswered {
 		if b, ok := r.body.(*message.InstanceRequest); ok && !b.DryRun {
 			paths[b.Path] = true
 		}
 	}
 
 	for _, h := range a.hosts {
-		for _, w := range h.waiting {
-			paths[w.about()] = true
+		for _, entry := range h.queue {
+			paths[entry.instancePath()] = true
 		}
 	}
 

@@ -27,11 +27,11 @@ const (
 
 // automationEngine returns an engine that connects the automation of an application to the manager. It is valid for one
 // call.
-func (m *Manager) engine(a *app) *automation.Engine {
-	w := &world{m, a}
+func (m *Manager) automationEngine(a *app) *automation.Engine {
+	w := &automationHost{m, a}
 	s := &m.settings
 	return &automation.Engine{
-		State:       &a.auto,
+		State:       &a.automation,
 		Tree:        instanceTree{a},
 		Host:        w,
 		Rollout:     w,
@@ -40,13 +40,13 @@ func (m *Manager) engine(a *app) *automation.Engine {
 		Now:         m.now,
 		Limits:      m.limits,
 		Online:      m.online,
-		OnlineSince: m.since,
-		Restarts:    s.restarts,
+		OnlineSince: m.onlineChangedAt,
+		Restarts:    s.engineRestarts,
 		Has: automation.Features{
-			Guards:   s.since(formatGuards),
-			Brakes:   s.since(formatBrakes),
-			Barriers: s.since(formatBarriers),
-			Calm:     s.since(formatCalm),
+			Guards:   s.atLeast(formatGuards),
+			Brakes:   s.atLeast(formatBrakes),
+			Barriers: s.atLeast(formatBarriers),
+			Calm:     s.atLeast(formatCalm),
 		},
 	}
 }
@@ -57,109 +57,109 @@ func (m *Manager) Automation(name string) Automation {
 	if a == nil {
 		return Automation{}
 	}
-	return m.engine(a).View()
+	return m.automationEngine(a).View()
 }
 
 // applyAutomationOp executes an operation on rules, commands or jobs.
-func (m *Manager) automate(a *app, op Op) (err error) {
-	x := m.engine(a)
+func (m *Manager) applyAutomationOp(a *app, op Op) (err error) {
+	engine := m.automationEngine(a)
 	switch op := op.(type) {
 	case RunCommand:
-		return x.RunCommand(m.corr, op)
+		return engine.RunCommand(m.corrID, op)
 	case Raise:
-		if _, ok := a.paths[op.Path]; !ok {
-			return noInstance(op.Path, "raise %s at %s: %s has no such instance", op.Event, op.Path, a.name)
+		if _, ok := a.byPath[op.Path]; !ok {
+			return noInstanceErrorf(op.Path, "raise %s at %s: %s has no such instance", op.Event, op.Path, a.name)
 		}
-		x.Raise(op)
+		engine.Raise(op)
 		return nil
 	case SetScripts:
-		err = x.ChangeScripts(op.Scripts)
+		err = engine.ChangeScripts(op.Scripts)
 	case SetJob:
-		err = x.SetJob(op)
+		err = engine.SetJob(op)
 	case SetRule:
-		err = x.SetRule(op)
+		err = engine.SetRule(op)
 	}
 
 	if err != nil {
 		return err
 	}
 
-	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
+	m.emit(AppChanged{App: a.name, Kind: Edited, ID: m.corrID})
 	return nil
 }
 
 // notifyAutomation lets rules and commands react to the effects of this step. Each rule runs at most once in a step.
-func (m *Manager) react() {
-	for i := 1; i < len(m.out); i++ { // the reactions append further effects
-		switch e := m.out[i].(type) {
+func (m *Manager) notifyAutomation() {
+	for i := 1; i < len(m.effects); i++ { // the reactions append further effects
+		switch e := m.effects[i].(type) {
 		case Changed:
-			if a := m.apps[e.App]; a != nil && len(a.auto.Scripts()) > 0 {
-				m.engine(a).Changed(automation.Change{
+			if a := m.apps[e.App]; a != nil && len(a.automation.Scripts()) > 0 {
+				m.automationEngine(a).Changed(automation.Change{
 					Path:    e.Path,
 					From:    e.From,
 					To:      e.To,
 					Created: e.Created,
 					Failed:  e.Failure != nil,
-					Died:    e.died,
+					Died:    e.machineDied,
 				})
 			}
 
 		case Alarm:
 			if a := m.apps[e.App]; a != nil {
-				m.engine(a).Alarmed(e)
+				m.automationEngine(a).Alarmed(e)
 			}
 
 		case CommandEnded:
 			if a := m.apps[e.App]; a != nil {
-				m.engine(a).CommandEnded(e)
+				m.automationEngine(a).CommandEnded(e)
 			}
 
 		case AppChanged:
 			if a := m.apps[e.App]; a != nil {
-				m.engine(a).Reconsider("")
+				m.automationEngine(a).Reconsider("")
 			}
-			m.rewake = m.rewake || e.Kind == Born // scheduled jobs run even if nothing is deployed
+			m.reactTimerStale = m.reactTimerStale || e.Kind == Born // scheduled jobs run even if nothing is deployed
 
 		case Probed:
 			if a := m.apps[e.App]; a != nil {
-				m.engine(a).Probed(e.Machine, e.ProbeEvent)
+				m.automationEngine(a).Probed(e.Machine, e.ProbeEvent)
 			}
 		}
 	}
 
-	if m.rewake {
-		m.rewake = false
-		m.wake()
+	if m.reactTimerStale {
+		m.reactTimerStale = false
+		m.setReactTimer()
 	}
 }
 
 // expirePushes forgets the finished pushes that no longer hold any rule. It runs at the end of each stored step.
 // Waiting for the next event of a rule would be too late, because that event may be a failure.
 func (m *Manager) expirePushes() {
-	for _, a := range m.appsWith(func(a *app) bool { return a.auto.PushEnded() }) {
-		m.engine(a).ExpirePush()
+	for _, a := range m.appsWith(func(a *app) bool { return a.automation.PushEnded() }) {
+		m.automationEngine(a).ExpirePush()
 	}
 }
 
 // handleReactTimer continues the rules and commands that were waiting for a point in time.
-func (m *Manager) reactTimer() {
-	m.woken = time.Time{}
-	for _, name := range m.names() {
-		m.engine(m.apps[name]).Wake()
+func (m *Manager) handleReactTimer() {
+	m.reactTimerAt = time.Time{}
+	for _, name := range m.appNames() {
+		m.automationEngine(m.apps[name]).Wake()
 	}
 }
 
 // restoreCommands continues the commands that were interrupted when the previous process exited.
 func (m *Manager) restoreCommands() {
-	m.woken = time.Time{}
-	m.rewake = true
+	m.reactTimerAt = time.Time{}
+	m.reactTimerStale = true
 
-	for _, name := range m.names() {
+	for _, name := range m.appNames() {
 		a := m.apps[name]
-		if !a.rollout.Active() && a.auto.EndPush(m.now) { // no rollout would release the rules
-			m.touch(a)
+		if !a.rollout.Active() && a.automation.EndPush(m.now) { // no rollout would release the rules
+			m.markChanged(a)
 		}
-		m.engine(a).Resume()
+		m.automationEngine(a).Resume()
 	}
 }
 
@@ -171,26 +171,26 @@ func (m *Manager) setLimits(limits SetLimits) {
 
 	m.limits = limits
 
-	for _, name := range m.names() {
-		m.touch(m.apps[name])
+	for _, name := range m.appNames() {
+		m.markChanged(m.apps[name])
 	}
 }
 
 // setReactTimer sets the timer to the earliest time that the rules and commands of any application are waiting for.
-func (m *Manager) wake() {
+func (m *Manager) setReactTimer() {
 	var next time.Time
 	for _, a := range m.apps { // the order does not matter
-		at := m.engine(a).NextWake()
+		at := m.automationEngine(a).NextWake()
 		isEarliest := next.IsZero() || at.Before(next)
 		if !at.IsZero() && isEarliest {
 			next = at
 		}
 	}
 
-	if next.IsZero() || next.Equal(m.woken) {
+	if next.IsZero() || next.Equal(m.reactTimerAt) {
 		return
 	}
 
-	m.woken = next
-	m.do(fsm.Wait{Timer: timerReact, After: max(next.Sub(m.now), 0)})
+	m.reactTimerAt = next
+	m.emit(fsm.Wait{Timer: timerReact, After: max(next.Sub(m.now), 0)})
 }

@@ -13,66 +13,66 @@ import (
 
 // automationHost gives the automation of an application access to the manager. It implements automation.Host and
 // automation.Rollout, which document the methods.
-type world struct {
+type automationHost struct {
 	m *Manager
 	a *app
 }
 
-func (w world) Settled(paths []string) bool {
+func (w automationHost) Settled(paths []string) bool {
 	pending := map[string]bool(nil)
 	for _, path := range paths {
-		i, ok := w.a.paths[path]
+		i, ok := w.a.byPath[path]
 		if !ok {
 			continue
 		}
 
 		if pending == nil {
-			pending = w.a.pending()
+			pending = w.a.pendingPaths()
 		}
 
-		for _, d := range w.a.below(i) {
-			if n := &w.a.nodes[d]; !n.state.Stable() || n.dying || pending[n.path] {
+		for _, d := range w.a.subtreeOf(i) {
+			if n := &w.a.nodes[d]; !n.state.Stable() || n.removalDeferred || pending[n.path] {
 				return false
 			}
 		}
 	}
 
-	return len(paths) == 0 || !w.m.confirms(w.a) || w.m.judge(w.a).Cause != barrier.Updating
+	return len(paths) == 0 || !w.m.usesBarrier(w.a) || w.m.evaluateBarrier(w.a).Cause != barrier.Updating
 }
 
-func (w world) Emit(e fsm.Effect) { w.m.do(e) }
+func (w automationHost) Emit(e fsm.Effect) { w.m.emit(e) }
 
-func (w world) NextID() string { return w.m.asking.next() }
+func (w automationHost) NextID() string { return w.m.requestIDs.next() }
 
-func (w world) Mark(what automation.Mark) {
+func (w automationHost) Mark(what automation.Mark) {
 	if what&automation.Shown != 0 {
-		w.m.touch(w.a)
+		w.m.markChanged(w.a)
 	}
 
 	w.m.dirty = w.m.dirty || what&automation.Stored != 0
-	w.m.rewake = w.m.rewake || what&automation.Timed != 0
-	w.a.confirms = w.a.confirms || what&automation.Operated != 0
+	w.m.reactTimerStale = w.m.reactTimerStale || what&automation.Timed != 0
+	w.a.needsBarrier = w.a.needsBarrier || what&automation.Operated != 0
 }
 
-func (w world) Operate(id string, op Op) []error {
-	defer func(corr string) { w.m.corr = corr }(w.m.corr)
+func (w automationHost) Operate(id string, op Op) []error {
+	defer func(corrID string) { w.m.corrID = corrID }(w.m.corrID)
 
-	w.m.corr = id
+	w.m.corrID = id
 
-	alone, ok := op.(StartAlone) // users cannot request this operation
+	start, ok := op.(StartAlone) // users cannot request this operation
 	if !ok {
 		return w.m.operate(Do{ID: id, App: w.a.name, Op: op})
 	}
 
-	if i, there := w.a.paths[alone.Path]; there {
-		return one(w.m.wantStarted(w.a, i))
+	if i, exists := w.a.byPath[start.Path]; exists {
+		return errorList(w.m.ensureStarted(w.a, i))
 	}
 
 	return nil
 }
 
-func (w world) Label(path, by string) {
-	for _, i := range w.a.below(w.a.paths[path]) {
+func (w automationHost) Label(path, by string) {
+	for _, i := range w.a.subtreeOf(w.a.byPath[path]) {
 		n := &w.a.nodes[i]
 		decl := *n.decl
 		decl.Data = map[string]string{ByRule: by}
@@ -83,7 +83,7 @@ func (w world) Label(path, by string) {
 	w.a.instances = nil
 }
 
-func (w world) Context(given map[string]string) command.Context {
+func (w automationHost) Context(given map[string]string) command.Context {
 	return command.Context{
 		Graph:     w.a.graph,
 		Instances: command.Of(w.m.Instances(w.a.name)),
@@ -93,7 +93,7 @@ func (w world) Context(given map[string]string) command.Context {
 	}
 }
 
-func (w world) MachinesOfRules() (count int) {
+func (w automationHost) MachinesOfRules() (count int) {
 	for _, a := range w.m.apps { // the order does not matter
 		for _, i := range a.roots {
 			if by := a.nodes[i].decl.Data[ByRule]; by != "" && by != automation.ByCommand {
@@ -109,13 +109,13 @@ func (w world) MachinesOfRules() (count int) {
 type instanceTree struct{ a *app }
 
 func (t instanceTree) Find(path string) (int32, bool) {
-	i, there := t.a.paths[path]
-	return i, there
+	i, exists := t.a.byPath[path]
+	return i, exists
 }
 
 func (t instanceTree) At(i int32) automation.Instance {
 	n := &t.a.nodes[i]
-	if !n.used {
+	if !n.inUse {
 		return automation.Instance{Readings: &n.readings}
 	}
 
@@ -125,12 +125,12 @@ func (t instanceTree) At(i int32) automation.Instance {
 		Parent:    n.parent,
 		Host:      t.a.hosts[n.host].node,
 		Children:  n.children,
-		Machine:   n.machine,
+		Machine:   n.isMachine,
 		State:     n.state,
 		Goal:      n.goal,
 		Since:     n.since,
 		Failure:   n.failure,
-		Dying:     n.dying,
+		Dying:     n.removalDeferred,
 		Readings:  &n.readings,
 	}
 }
@@ -140,17 +140,17 @@ func (t instanceTree) Is(i int32, fact automation.Fact) bool {
 	n := &t.a.nodes[i]
 	switch fact {
 	case automation.Serving:
-		return a.serves(i)
+		return a.isServing(i)
 	case automation.Reachable:
-		return a.reachable(n.host)
+		return a.isReachable(n.host)
 	case automation.Pending:
 		return a.isPending(i)
 	case automation.Leaving:
-		return a.leaving(i)
+		return a.isLeaving(i)
 	case automation.Drained:
 		return a.isDrained(i)
 	case automation.Withdrawn:
-		return a.hosts[n.host].withdrawn
+		return a.hosts[n.host].exportsWithdrawn
 	case automation.SetupFailed:
 		return a.hosts[n.host].setupFailed()
 	case automation.Added:
@@ -163,7 +163,7 @@ func (t instanceTree) Is(i int32, fact automation.Fact) bool {
 func (t instanceTree) All(component string) iter.Seq[int32] {
 	return func(yield func(int32) bool) {
 		for i := range t.a.nodes {
-			if n := &t.a.nodes[i]; n.used && n.decl.Component == component && !yield(int32(i)) {
+			if n := &t.a.nodes[i]; n.inUse && n.decl.Component == component && !yield(int32(i)) {
 				return
 			}
 		}
@@ -213,10 +213,10 @@ func (t instanceTree) Troubled() bool {
 }
 
 func (t instanceTree) Roots() []int32             { return t.a.roots }
-func (t instanceTree) Below(i int32) []int32      { return t.a.below(i) }
-func (t instanceTree) Software(i int32) []int32   { return t.a.software([]int32{i}) }
-func (t instanceTree) Requested() map[string]bool { return t.a.pending() }
+func (t instanceTree) Below(i int32) []int32      { return t.a.subtreeOf(i) }
+func (t instanceTree) Software(i int32) []int32   { return t.a.topmostSoftware([]int32{i}) }
+func (t instanceTree) Requested() map[string]bool { return t.a.pendingPaths() }
 
 func (t instanceTree) Count(component string, tops ...int32) int {
-	return t.a.count(component, tops...)
+	return t.a.countInstances(component, tops...)
 }

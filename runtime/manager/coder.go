@@ -12,20 +12,20 @@ type coder struct {
 	inSteps bool // the steps of a rollout are being coded
 }
 
-func encoder(format int) *coder { return &coder{Coder: &codec.Coder{Format: format}} }
+func newEncoder(format int) *coder { return &coder{Coder: &codec.Coder{Format: format}} }
 
-func decoder(data []byte, format int) *coder {
+func newDecoder(data []byte, format int) *coder {
 	return &coder{Coder: &codec.Coder{Data: data, Reading: true, Format: format}}
 }
 
 // wireCodec encodes whole messages.
-var wire = message.Codec{MaxBytes: message.HardMaxBytes}
+var wireCodec = message.Codec{MaxBytes: message.HardMaxBytes}
 
 // codeEnvelope encodes or decodes a message in its wire format.
-func (c *coder) envelope(e **message.Envelope) {
+func (c *coder) codeEnvelope(e **message.Envelope) {
 	var data []byte
 	if !c.Reading {
-		encoded, err := wire.Encode(*e)
+		encoded, err := wireCodec.Encode(*e)
 		if err != nil {
 			c.Fail(err)
 			return
@@ -36,7 +36,7 @@ func (c *coder) envelope(e **message.Envelope) {
 	c.Bytes(&data)
 
 	if c.Reading && c.Err == nil {
-		decoded, err := wire.Decode(data)
+		decoded, err := wireCodec.Decode(data)
 		if err != nil {
 			c.Fail(err)
 			return
@@ -46,18 +46,18 @@ func (c *coder) envelope(e **message.Envelope) {
 }
 
 // placeholderID is the id under which messages that have no id yet are stored.
-const bodyID = "00000000-0000-8000-8000-000000000000"
+const placeholderID = "00000000-0000-8000-8000-000000000000"
 
 // codeBody encodes or decodes a message that was not sent yet.
-func (c *coder) body(b *message.Body) {
+func (c *coder) codeBody(b *message.Body) {
 	e := &message.Envelope{
-		ID:     bodyID,
+		ID:     placeholderID,
 		Domain: "-",
 		Body:   *b,
 		From:   message.From{Kind: message.FromManager, Epoch: "-", Seq: 1},
 	}
 
-	c.envelope(&e)
+	c.codeEnvelope(&e)
 
 	if c.Reading && c.Err == nil {
 		*b = e.Body

@@ -5,13 +5,13 @@ import (
 	"github.com/roboconf/workbench/runtime/manager/codec"
 )
 
-func (c *coder) limits(l *SetLimits) {
+func (c *coder) codeLimits(l *SetLimits) {
 	c.Flags(&l.Limited, &l.Lenient)
 	codec.Number(c.Coder, &l.Machines)
 }
 
 // codeAutomationOp encodes or decodes the fields of the operations on commands and rules.
-func (c *coder) operationOnRules(p *Op) {
+func (c *coder) codeAutomationOp(p *Op) {
 	switch op := (*p).(type) {
 	case SetScripts:
 		automation.CodeScripts(c.Coder, &op.Scripts)
@@ -40,7 +40,7 @@ func (c *coder) operationOnRules(p *Op) {
 		*p = op
 
 	case SetLimits:
-		c.limits(&op)
+		c.codeLimits(&op)
 		*p = op
 	}
 }

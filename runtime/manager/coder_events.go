@@ -30,7 +30,7 @@ const (
 	kindTerminated
 	kindSeen
 	kindChunk
-	kindLapsed
+	kindHeartbeatTimeout
 	kindRestored
 	kindDelayed
 	kindOutsideDone
@@ -42,9 +42,9 @@ func EncodeEvent(ev fsm.Event) ([]byte, error) { return EncodeEventAs(ev, eventF
 // EncodeEventAs encodes an event in the given format, for an earlier version of the program. Fields that the format
 // lacks are left out.
 func EncodeEventAs(ev fsm.Event, format uint64) ([]byte, error) {
-	c := encoder(int(format))
+	c := newEncoder(int(format))
 	c.Uint(&format)
-	c.event(&ev)
+	c.codeEvent(&ev)
 
 	if c.Err != nil {
 		return nil, fmt.Errorf("keep an event of type %T: %w", ev, c.Err)
@@ -55,7 +55,7 @@ func EncodeEventAs(ev fsm.Event, format uint64) ([]byte, error) {
 
 // DecodeEvent decodes the result of EncodeEvent. It refuses events of a later version (MG-52).
 func DecodeEvent(data []byte) (fsm.Event, error) {
-	c := decoder(data, 0)
+	c := newDecoder(data, 0)
 	var format uint64
 	c.Uint(&format)
 	isUnknown := format == 0 || format > eventFormat
@@ -66,7 +66,7 @@ func DecodeEvent(data []byte) (fsm.Event, error) {
 
 	c.Format = int(format)
 	var ev fsm.Event
-	c.event(&ev)
+	c.codeEvent(&ev)
 
 	if c.Err == nil && len(c.Data) > 0 {
 		c.Fail(errors.New("unexpected data after the end"))
@@ -104,7 +104,7 @@ func emptyEvent(kind uint64) fsm.Event {
 		return MachineSeen{}
 	case kindChunk:
 		return Chunk{}
-	case kindLapsed:
+	case kindHeartbeatTimeout:
 		return HeartbeatTimeout{}
 	case kindRestored:
 		return Restored{}
@@ -118,7 +118,7 @@ func emptyEvent(kind uint64) fsm.Event {
 }
 
 // eventKind returns the kind of an event, or 0 if it is not an event of the manager.
-func kindOf(ev fsm.Event) uint64 {
+func eventKind(ev fsm.Event) uint64 {
 	for kind := uint64(kindDelivered); ; kind++ {
 		switch e := emptyEvent(kind); {
 		case e == nil:
@@ -130,10 +130,10 @@ func kindOf(ev fsm.Event) uint64 {
 }
 
 // codeEvent encodes or decodes the kind of an event, followed by its fields.
-func (c *coder) event(p *fsm.Event) {
+func (c *coder) codeEvent(p *fsm.Event) {
 	kind := uint64(0)
 	if !c.Reading {
-		kind = kindOf(*p)
+		kind = eventKind(*p)
 	}
 
 	c.Uint(&kind)
@@ -144,7 +144,7 @@ func (c *coder) event(p *fsm.Event) {
 
 	switch ev := (*p).(type) {
 	case fsm.Delivered:
-		c.envelope(&ev.Msg)
+		c.codeEnvelope(&ev.Msg)
 		*p = ev
 	case fsm.Woken:
 		c.Text(&ev.Timer)
@@ -155,60 +155,60 @@ func (c *coder) event(p *fsm.Event) {
 		c.Text(&ev.Reason)
 		*p = ev
 	case fsm.Returned:
-		c.to(&ev.To)
-		c.envelope(&ev.Msg)
+		c.codeDestination(&ev.To)
+		c.codeEnvelope(&ev.Msg)
 		*p = ev
 	case Do:
 		c.Text(&ev.ID)
 		c.Text(&ev.App)
-		c.operation(&ev.Op)
+		c.codeOperation(&ev.Op)
 		*p = ev
 	default:
-		c.ownEvent(p, kind)
+		c.codeManagerEvent(p, kind)
 	}
 }
 
 // codeManagerEvent encodes or decodes the fields of the events that this package defines.
-func (c *coder) ownEvent(p *fsm.Event, kind uint64) {
+func (c *coder) codeManagerEvent(p *fsm.Event, kind uint64) {
 	switch ev := (*p).(type) {
 	case MachineCreated:
-		c.about(&ev.App, &ev.Path, &ev.Gen)
+		c.codeMachineRef(&ev.App, &ev.Path, &ev.Gen)
 		c.Text(&ev.MachineID)
 		c.Sentence(&ev.Error)
 		*p = ev
 
 	case MachineConfigured:
-		c.about(&ev.App, &ev.Path, &ev.Gen)
+		c.codeMachineRef(&ev.App, &ev.Path, &ev.Gen)
 		c.Sentence(&ev.Error)
 		*p = ev
 
 	case MachineDelayed:
-		c.about(&ev.App, &ev.Path, &ev.Gen)
+		c.codeMachineRef(&ev.App, &ev.Path, &ev.Gen)
 		c.Sentence(&ev.Error)
 		*p = ev
 
 	case MachineTerminated:
-		c.about(&ev.App, &ev.Path, &ev.Gen)
+		c.codeMachineRef(&ev.App, &ev.Path, &ev.Gen)
 		c.Sentence(&ev.Error)
 		*p = ev
 
 	case MachineSeen:
-		c.about(&ev.App, &ev.Path, &ev.Gen)
+		c.codeMachineRef(&ev.App, &ev.Path, &ev.Gen)
 		codec.Small(c.Coder, &ev.Running, int(NotRunning)+1)
 		*p = ev
 
 	case Chunk:
 		c.Text(&ev.App)
 		c.Text(&ev.Path)
-		c.chunk(&ev.Data)
+		c.codeChunk(&ev.Data)
 		*p = ev
 
 	case HeartbeatTimeout:
-		codec.List(c.Coder, &ev.Machines, func(s *MissedHeartbeats) { c.about(&s.App, &s.Path, &s.Missed) })
+		codec.List(c.Coder, &ev.Machines, func(s *MissedHeartbeats) { c.codeMachineRef(&s.App, &s.Path, &s.Missed) })
 		*p = ev
 
 	case Restored:
-		c.settings(&ev.settings)
+		c.codeSettings(&ev.settings)
 		*p = ev
 
 	case OutsideDone:
@@ -227,13 +227,13 @@ func (c *coder) ownEvent(p *fsm.Event, kind uint64) {
 
 // codeMachineRef encodes or decodes the application and the path of a machine, followed by a number such as its
 // generation.
-func (c *coder) about(app, path *string, n *int) {
+func (c *coder) codeMachineRef(app, path *string, n *int) {
 	c.Text(app)
 	c.Text(path)
 	codec.Number(c.Coder, n)
 }
 
-func (c *coder) chunk(p **message.BlobChunk) {
+func (c *coder) codeChunk(p **message.BlobChunk) {
 	codec.Optional(c.Coder, p, func(b *message.BlobChunk) {
 		c.Text(&b.SHA256)
 		codec.Number(c.Coder, &b.Offset)
@@ -244,7 +244,7 @@ func (c *coder) chunk(p **message.BlobChunk) {
 }
 
 // codeDestination encodes or decodes the recipient of a message.
-func (c *coder) to(t *message.Target) {
+func (c *coder) codeDestination(t *message.Target) {
 	codec.Small(c.Coder, &t.Kind, int(message.ToExporters)+1)
 	c.Flags(&t.External)
 	c.Text(&t.App)

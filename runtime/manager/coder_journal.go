@@ -20,27 +20,27 @@ var ErrNewer = errors.New("a later version wrote it")
 
 // EncodeJournal encodes a journal.
 func EncodeJournal(j *Journal) ([]byte, error) {
-	c := encoder(journalFormat)
+	c := newEncoder(journalFormat)
 	format := uint64(journalFormat)
 	c.Uint(&format)
-	kept := j.kept.clone()
-	c.memory(&kept)
+	state := j.state.clone()
+	c.codeState(&state)
 
 	var sections []section
-	for _, name := range slices.Sorted(maps.Keys(kept.apps)) {
-		in := encoder(journalFormat)
-		in.app(kept.apps[name])
-		if in.Err != nil {
-			return nil, fmt.Errorf("keep %s: %w", name, in.Err)
+	for _, name := range slices.Sorted(maps.Keys(state.apps)) {
+		appEncoder := newEncoder(journalFormat)
+		appEncoder.codeApp(state.apps[name])
+		if appEncoder.Err != nil {
+			return nil, fmt.Errorf("keep %s: %w", name, appEncoder.Err)
 		}
-		sections = append(sections, section{name, journalFormat, sum(in.Data), in.Data})
+		sections = append(sections, section{name, journalFormat, sectionChecksum(appEncoder.Data), appEncoder.Data})
 	}
 
-	for _, d := range kept.damaged {
-		sections = append(sections, section{d.app, d.format, d.sum, d.data})
+	for _, d := range state.damaged {
+		sections = append(sections, section{d.app, d.format, d.checksum, d.data})
 	}
 
-	c.sections(&sections)
+	c.codeSections(&sections)
 
 	if c.Err != nil {
 		return nil, fmt.Errorf("keep the journal: %w", c.Err)
@@ -52,7 +52,7 @@ func EncodeJournal(j *Journal) ([]byte, error) {
 // DecodeJournal decodes the result of EncodeJournal. It refuses a journal of a later version (MG-52). An application
 // that cannot be decoded is kept unchanged and reported as damaged (MG-53); the others are loaded.
 func DecodeJournal(data []byte) (*Journal, error) {
-	c := decoder(data, 0)
+	c := newDecoder(data, 0)
 	var format uint64
 	c.Uint(&format)
 	isUnknown := format == 0 || format > journalFormat
@@ -62,10 +62,10 @@ func DecodeJournal(data []byte) (*Journal, error) {
 	}
 
 	c.Format = int(format)
-	j := &Journal{kept: memory{apps: map[string]*app{}}}
-	c.memory(&j.kept)
+	j := &Journal{state: persistentState{apps: map[string]*app{}}}
+	c.codeState(&j.state)
 	var sections []section
-	c.sections(&sections)
+	c.codeSections(&sections)
 
 	if c.Err == nil && len(c.Data) > 0 {
 		c.Fail(errors.New("unexpected data after the end"))
@@ -76,17 +76,17 @@ func DecodeJournal(data []byte) (*Journal, error) {
 	}
 
 	for _, s := range sections {
-		if j.kept.apps[s.app] != nil || j.kept.damageOf(s.app) >= 0 {
+		if j.state.apps[s.app] != nil || j.state.damagedIndex(s.app) >= 0 {
 			continue // only the first section with a name counts (MG-53)
 		}
 
-		a, err := s.read(j.kept.queued)
+		a, err := s.decodeApp(j.state.lastOrder)
 		if err != nil {
-			j.kept.damaged = append(j.kept.damaged, damage{s.app, err.Error(), s.format, s.sum, s.data})
+			j.state.damaged = append(j.state.damaged, damagedApp{s.app, err.Error(), s.format, s.checksum, s.data})
 			continue
 		}
 
-		j.kept.apps[s.app] = a
+		j.state.apps[s.app] = a
 	}
 
 	return j, nil
@@ -95,15 +95,15 @@ func DecodeJournal(data []byte) (*Journal, error) {
 // section is the encoded state of one application. Sections are separate so that damage to one does not affect the
 // others.
 type section struct {
-	app    string
-	format int // format of data; a damaged section keeps the format in which it was written
-	sum    uint32
-	data   []byte
+	app      string
+	format   int // format of data; a damaged section keeps the format in which it was written
+	checksum uint32
+	data     []byte
 }
 
-func sum(data []byte) uint32 { return crc32.ChecksumIEEE(data) }
+func sectionChecksum(data []byte) uint32 { return crc32.ChecksumIEEE(data) }
 
-func (c *coder) sections(l *[]section) {
+func (c *coder) codeSections(l *[]section) {
 	codec.List(c.Coder, l, func(s *section) {
 		c.Text(&s.app)
 		s.format = max(s.format, 1)
@@ -111,23 +111,23 @@ func (c *coder) sections(l *[]section) {
 			codec.Number(c.Coder, &s.format)
 		}
 
-		n := uint64(s.sum)
+		n := uint64(s.checksum)
 		c.Uint(&n)
-		s.sum = uint32(n)
+		s.checksum = uint32(n)
 		c.Bytes(&s.data)
 	})
 }
 
 // decodeApp decodes and validates the application in a section. lastOrder is the highest order that a queued message
 // may have.
-func (s section) read(queued uint64) (*app, error) {
-	if sum(s.data) != s.sum {
+func (s section) decodeApp(lastOrder uint64) (*app, error) {
+	if sectionChecksum(s.data) != s.checksum {
 		return nil, errors.New("the checksum of its data is wrong")
 	}
 
-	c := decoder(s.data, s.format)
+	c := newDecoder(s.data, s.format)
 	a := &app{}
-	c.app(a)
+	c.codeApp(a)
 	switch {
 	case c.Err != nil:
 		return nil, c.Err
@@ -137,52 +137,52 @@ func (s section) read(queued uint64) (*app, error) {
 		return nil, fmt.Errorf("its data belong to %q", a.name)
 	}
 
-	return a, a.sound(queued)
+	return a, a.validate(lastOrder)
 }
 
 // codeState encodes or decodes the persistent state, except for the applications.
-func (c *coder) memory(m *memory) {
-	c.settings(&m.settings)
+func (c *coder) codeState(m *persistentState) {
+	c.codeSettings(&m.settings)
 	c.Flags(&m.online)
-	c.Time(&m.since)
-	c.Set(&m.seen)
-	c.Set(&m.past)
-	c.Text(&m.asking.origin)
-	c.Uint(&m.asking.given)
+	c.Time(&m.onlineChangedAt)
+	c.Set(&m.seenIDs)
+	c.Set(&m.olderIDs)
+	c.Text(&m.requestIDs.origin)
+	c.Uint(&m.requestIDs.issued)
 
 	if c.Reading {
-		m.asking = newAskIDs(m.asking.origin, m.asking.given)
+		m.requestIDs = newIDSequence(m.requestIDs.origin, m.requestIDs.issued)
 	}
 
-	c.Uint(&m.queued)
-	c.targets(m)
+	c.Uint(&m.lastOrder)
+	c.codeTargets(m)
 
-	codec.List(c.Coder, &m.strays, func(s *stray) {
-		c.machine(&s.Machine)
-		c.Flags(&s.made)
+	codec.List(c.Coder, &m.strays, func(s *strayMachine) {
+		c.codeMachine(&s.Machine)
+		c.Flags(&s.created)
 	})
 
-	codec.Table(c.Coder, &m.gens, func(n *int) { codec.Number(c.Coder, n) })
+	codec.Table(c.Coder, &m.deletedAppGens, func(n *int) { codec.Number(c.Coder, n) })
 
-	codec.List(c.Coder, &m.withdrawals, func(f *withdrawal) {
-		c.Word(&f.app)
-		c.Word(&f.prefix)
-		c.Text(&f.path)
-		codec.Number(c.Coder, &f.gen)
-		c.Flags(&f.external)
-		c.Time(&f.at)
+	codec.List(c.Coder, &m.withdrawals, func(w *withdrawal) {
+		c.Word(&w.app)
+		c.Word(&w.prefix)
+		c.Text(&w.path)
+		codec.Number(c.Coder, &w.gen)
+		c.Flags(&w.external)
+		c.Time(&w.at)
 	})
 
 	if c.Format >= 3 {
-		c.limits(&m.limits)
+		c.codeLimits(&m.limits)
 	}
 	if c.Format >= 13 {
-		c.barrier(&m.barrier)
+		c.codeBarrier(&m.barrier)
 	}
 }
 
 // codeTargets encodes or decodes templates, targets, associations and hints, in sorted order.
-func (c *coder) targets(m *memory) {
+func (c *coder) codeTargets(m *persistentState) {
 	ids := slices.SortedFunc(maps.Keys(m.templates), func(x, y TemplateID) int {
 		return owner{template: x}.compare(owner{template: y})
 	})
@@ -193,7 +193,7 @@ func (c *coder) targets(m *memory) {
 	}
 
 	codec.List(c.Coder, &ids, func(id *TemplateID) {
-		c.template(id)
+		c.codeTemplateID(id)
 		t := &template{}
 		if !c.Reading {
 			*t = *m.templates[*id]
@@ -207,12 +207,12 @@ func (c *coder) targets(m *memory) {
 		if c.Reading {
 			*p = &Target{}
 		}
-		c.target(*p)
+		c.codeTarget(*p)
 	})
 
-	places := slices.SortedFunc(maps.Keys(m.associations), targetScope.compare)
-	codec.List(c.Coder, &places, func(p *targetScope) {
-		c.owner(&p.owner)
+	scopes := slices.SortedFunc(maps.Keys(m.associations), targetScope.compare)
+	codec.List(c.Coder, &scopes, func(p *targetScope) {
+		c.codeOwner(&p.owner)
 		c.Text(&p.element)
 
 		id := m.associations[*p]
@@ -224,15 +224,15 @@ func (c *coder) targets(m *memory) {
 		m.associations[*p] = id
 	})
 
-	codec.Table(c.Coder, &m.hints, func(l *[]owner) { codec.List(c.Coder, l, c.owner) })
+	codec.Table(c.Coder, &m.hints, func(l *[]owner) { codec.List(c.Coder, l, c.codeOwner) })
 }
 
-func (c *coder) owner(o *owner) {
+func (c *coder) codeOwner(o *owner) {
 	c.Text(&o.app)
-	c.template(&o.template)
+	c.codeTemplateID(&o.template)
 }
 
-func (c *coder) machine(x *Machine) {
+func (c *coder) codeMachine(x *Machine) {
 	c.Text(&x.App)
 	c.Text(&x.Path)
 	c.Word(&x.Component)
@@ -244,72 +244,72 @@ func (c *coder) machine(x *Machine) {
 }
 
 // codeApp encodes or decodes an application. Slots keep their numbers, because replayed steps refer to them.
-func (c *coder) app(a *app) {
+func (c *coder) codeApp(a *app) {
 	c.Text(&a.name)
-	c.template(&a.template)
-	c.descriptor(&a.descriptor)
-	c.graph(&a.graph)
-	codec.Table(c.Coder, &a.recipes, func(l *[]message.File) { c.files(l) })
-	codec.List(c.Coder, &a.nodes, c.node)
-	numbers(c, &a.free)
-	numbers(c, &a.roots)
-	codec.List(c.Coder, &a.hosts, c.host)
+	c.codeTemplateID(&a.template)
+	c.codeDescriptor(&a.descriptor)
+	c.codeGraph(&a.graph)
+	codec.Table(c.Coder, &a.recipes, func(l *[]message.File) { c.codeFiles(l) })
+	codec.List(c.Coder, &a.nodes, c.codeNode)
+	codeSlots(c, &a.freeSlots)
+	codeSlots(c, &a.roots)
+	codec.List(c.Coder, &a.hosts, c.codeHost)
 	codec.Table(c.Coder, &a.bindings, c.Texts)
 	c.Uint(&a.version)
 
-	codec.Table(c.Coder, &a.asked, func(r *asked) {
+	codec.Table(c.Coder, &a.unanswered, func(r *sentRequest) {
 		c.Uint(&r.order)
 		codec.Number(c.Coder, &r.host)
-		c.Text(&r.corr)
-		c.message(&r.body)
+		c.Text(&r.corrID)
+		c.codeMessage(&r.body)
 
 		if c.Format >= 6 {
-			c.Flags(&r.own)
+			c.Flags(&r.internal)
 			c.Word(&r.waiter.app)
 			codec.Number(c.Coder, &r.waiter.host)
 		}
 	})
 
-	codec.Number(c.Coder, &a.gens)
+	codec.Number(c.Coder, &a.maxRemovedGen)
 
 	if c.Format >= 2 {
-		codec.List(c.Coder, &a.descents, func(d *descent) {
-			c.Text(&d.corr)
-			c.state(&d.wanted)
-			c.Texts(&d.asked)
-			codec.List(c.Coder, &d.waves, c.Texts)
-			c.Time(&d.until)
+		codec.List(c.Coder, &a.orderedStops, func(stop *orderedStop) {
+			c.Text(&stop.corrID)
+			c.codeLifecycleState(&stop.wanted)
+			c.Texts(&stop.currentWave)
+			codec.List(c.Coder, &stop.waves, c.Texts)
+			c.Time(&stop.deadline)
 
 			if c.Format >= 6 {
-				codec.Small(c.Coder, &d.pace, int(drained)+1)
+				codec.Small(c.Coder, &stop.mode, int(stopAfterDrain)+1)
 			}
 		})
 	}
 
 	if c.Format >= 3 {
-		a.auto.Code(c.Coder)
+		a.automation.Code(c.Coder)
 	}
 
 	if c.Format >= 6 {
-		c.Flags(&a.inPlace, &a.confirms, &a.turns)
-		c.rollout(&a.rollout)
+		c.Flags(&a.inPlace, &a.needsBarrier, &a.hasTurns)
+		c.codeRollout(&a.rollout)
 	}
 
 	if c.Format >= 13 {
-		codec.Table(c.Coder, &a.successes, c.success)
+		codec.Table(c.Coder, &a.successes, c.codeSuccess)
 		c.Texts(&a.doneJobs)
 		c.Flags(&a.hadJobs)
 	}
 }
 
-func numbers(c *coder, l *[]int32) {
+func codeSlots(c *coder, l *[]int32) {
 	codec.List(c.Coder, l, func(n *int32) { codec.Number(c.Coder, n) })
 }
 
-func (c *coder) node(n *node) {
-	c.Flags(&n.used, &n.machine, &n.dying, &n.removing)
+func (c *coder) codeNode(n *node) {
+	c.Flags(&n.inUse, &n.isMachine, &n.removalDeferred, &n.removing)
 
-	if !n.used {
+	if !n.inUse {
 		*n = node{}
 		return
 	}
@@ -320,25 +320,25 @@ func (c *coder) node(n *node) {
 		n.decl = &model.Instance{}
 	}
 
-	c.declaration(n.decl)
-	c.Texts(&n.drawn)
+	c.codeDeclaration(n.decl)
+	c.Texts(&n.drawnPorts)
 	codec.Number(c.Coder, &n.parent)
 	codec.Number(c.Coder, &n.host)
 	codec.Number(c.Coder, &n.depth)
-	c.Text(&n.removal)
-	numbers(c, &n.children)
-	c.state(&n.state)
+	c.Text(&n.removalID)
+	codeSlots(c, &n.children)
+	c.codeLifecycleState(&n.state)
 	c.Time(&n.since)
-	c.failure(&n.failure)
+	c.codeFailure(&n.failure)
 	c.Uint(&n.stateSeq)
 
 	if c.Format >= 5 {
-		c.Word(&n.outdated)
+		c.Word(&n.outdatedValues)
 		c.Flags(&n.restarting)
 	}
 
 	if c.Format >= 6 {
-		c.version(&n.version)
+		c.codeVersion(&n.version)
 		codec.Number(c.Coder, &n.crashes)
 		c.Word(&n.copyOf)
 	}
@@ -350,78 +350,79 @@ func (c *coder) node(n *node) {
 
 	if c.Format >= 8 {
 		n.readings.Code(c.Coder)
-		c.state(&n.goal)
+		c.codeLifecycleState(&n.goal)
 	} else {
 		n.goal = n.assumedGoal()
 	}
 
 	if c.Format >= 13 {
-		codec.Optional(c.Coder, &n.turn, c.turn)
+		codec.Optional(c.Coder, &n.turn, c.codeTurn)
 	}
 }
 
-func (c *coder) host(h *host) {
+func (c *coder) codeHost(h *host) {
 	codec.Number(c.Coder, &h.node)
-	c.Flags(&h.acquired, &h.creating, &h.ready, &h.ending, &h.looking, &h.unsure, &h.needsSetup, &h.hasPreviousModel,
-		&h.reporting, &h.ahead)
+	c.Flags(&h.acquired, &h.creating, &h.setupFinished, &h.terminating,
+		&h.querying, &h.needsResend, &h.needsSetup, &h.hasPreviousModel,
+		&h.awaitingReports, &h.aheadOfModel)
 
-	for _, s := range []*string{&h.machineID, &h.address, &h.model, &h.epoch, &h.corr} {
+	for _, s := range []*string{&h.machineID, &h.address, &h.modelEpoch, &h.epoch, &h.corrID} {
 		c.Text(s)
 	}
 
-	codec.Number(c.Coder, &h.gen)
-	codec.Number(c.Coder, &h.made)
-	codec.Number(c.Coder, &h.revision)
-	c.Time(&h.moved)
-	c.Time(&h.running)
+	codec.Number(c.Coder, &h.exportGen)
+	codec.Number(c.Coder, &h.machineGen)
+	codec.Number(c.Coder, &h.modelRevision)
+	c.Time(&h.addressSince)
+	c.Time(&h.runningSince)
 
 	if c.Format >= 2 {
-		c.Flags(&h.withdrawn)
-		codec.Number(c.Coder, &h.losses)
-		c.Uint(&h.renewed)
+		c.Flags(&h.exportsWithdrawn)
+		codec.Number(c.Coder, &h.withdrawalCount)
+		c.Uint(&h.nextMachineOrder)
 	}
 
 	if c.Format >= 6 {
 		codec.Number(c.Coder, &h.protocol)
-		codec.Small(c.Coder, &h.pace, int(drained)+1)
-		c.drain(&h.drain)
+		codec.Small(c.Coder, &h.stopMode, int(stopAfterDrain)+1)
+		c.codeDrain(&h.drain)
 	}
 
 	if c.Format >= 9 {
-		c.replays(&h.replays)
+		c.codeReplayState(&h.replay)
 	}
 	if c.Format >= 13 {
-		c.Flags(&h.jobs.current, &h.jobs.some)
+		c.Flags(&h.jobs.upToDate, &h.jobs.everSent)
 	}
 
-	c.Texts(&h.dead)
-	c.state(&h.before)
+	c.Texts(&h.deadEpochs)
+	c.codeLifecycleState(&h.previousState)
 
-	codec.Optional(c.Coder, &h.choice, func(x *choice) {
-		c.Word(&x.target)
+	codec.Optional(c.Coder, &h.target, func(x *targetSettings) {
+		c.Word(&x.id)
 		c.Word(&x.handler)
 		codec.Table(c.Coder, &x.properties, c.Text)
 	})
 
-	codec.List(c.Coder, &h.waiting, func(w *waiting) {
-		c.Uint(&w.order)
-		codec.Small(c.Coder, &w.what, int(waitingMachine)+1)
-		c.Text(&w.corr)
-		c.Text(&w.path)
+	codec.List(c.Coder, &h.queue, func(entry *queueEntry) {
+		c.Uint(&entry.order)
+		codec.Small(c.Coder, &entry.kind, int(entryMachine)+1)
+		c.Text(&entry.corrID)
+		c.Text(&entry.path)
 
-		if w.what == waitingBody {
-			c.message(&w.body)
+		if entry.kind == entryMessage {
+			c.codeMessage(&entry.body)
 		}
 	})
 }
 
 // codeMessage encodes or decodes a message to an agent. Plain requests, which are frequent, take only a few bytes.
-func (c *coder) message(b *message.Body) {
+func (c *coder) codeMessage(b *message.Body) {
 	r, isRequest := (*b).(*message.InstanceRequest)
 	plain := isRequest && len(r.Files) == 0 && !r.DryRun && r.Timeout == 0 && !r.KeepExports
 	c.Flags(&plain)
 	if !plain {
-		c.body(b)
+		c.codeBody(b)
 		return
 	}
 
@@ -431,40 +432,40 @@ func (c *coder) message(b *message.Body) {
 	}
 
 	c.Text(&r.Path)
-	c.state(&r.Status)
+	c.codeLifecycleState(&r.Status)
 }
 
 // validate checks the consistency of a decoded application, so that later code can rely on it. It also rebuilds the
 // derived fields.
-func (a *app) sound(queued uint64) error {
+func (a *app) validate(lastOrder uint64) error {
 	if a.graph == nil {
 		return errors.New("it has no graph")
 	}
 
-	a.paths = make(map[string]int32, len(a.nodes))
+	a.byPath = make(map[string]int32, len(a.nodes))
 
 	if a.bindings == nil {
 		a.bindings = map[string][]string{}
 	}
-	if a.asked == nil {
-		a.asked = map[string]asked{}
+	if a.unanswered == nil {
+		a.unanswered = map[string]sentRequest{}
 	}
 
 	used := 0
 	for i := range a.nodes {
-		if n := &a.nodes[i]; n.used {
+		if n := &a.nodes[i]; n.inUse {
 			used++
-			a.paths[n.path] = int32(i)
+			a.byPath[n.path] = int32(i)
 		}
 	}
 
-	if len(a.paths) != used {
+	if len(a.byPath) != used {
 		return errors.New("two instances have one path")
 	}
 
 	seen := 0
 	for todo := slices.Clone(a.roots); len(todo) > 0; todo = todo[1:] {
-		if err := a.soundNode(todo[0], &todo); err != nil {
+		if err := a.validateNode(todo[0], &todo); err != nil {
 			return err
 		}
 
@@ -478,12 +479,12 @@ func (a *app) sound(queued uint64) error {
 		return errors.New("an instance is not below any root")
 	}
 
-	return a.soundRest(queued)
+	return a.validateReferences(lastOrder)
 }
 
 // validateNode checks that an instance fits its parent, its component and its machine. It appends the children of the
 // instance to todo.
-func (a *app) soundNode(i int32, todo *[]int32) error {
+func (a *app) validateNode(i int32, todo *[]int32) error {
 	if !a.isUsedSlot(i) {
 		return fmt.Errorf("instance number %d does not exist", i)
 	}
@@ -491,13 +492,13 @@ func (a *app) soundNode(i int32, todo *[]int32) error {
 	n := &a.nodes[i]
 	c := a.graph.Component(n.decl.Component)
 
-	above := ""
+	parentPath := ""
 	depth := int32(0)
 	host := int32(-1)
 	p := n.parent
 	hasParent := p >= 0 && int(p) < len(a.nodes) && slices.Contains(a.nodes[p].children, i)
 	if hasParent {
-		above = a.nodes[p].path
+		parentPath = a.nodes[p].path
 		depth = a.nodes[p].depth + 1
 		host = a.nodes[p].host
 	} else if n.parent != -1 {
@@ -506,14 +507,14 @@ func (a *app) soundNode(i int32, todo *[]int32) error {
 
 	hostExists := n.host >= 0 && int(n.host) < len(a.hosts)
 	hostMatches := n.host == host
-	if n.machine {
+	if n.isMachine {
 		hostMatches = hostExists && a.hosts[n.host].node == i
 	}
 
 	switch {
-	case c == nil || a.graph.IsMachine(c) != n.machine:
+	case c == nil || a.graph.IsMachine(c) != n.isMachine:
 		return fmt.Errorf("the component of %s is missing, or has another type", n.path)
-	case n.path != above+"/"+n.decl.Name || n.depth != depth:
+	case n.path != parentPath+"/"+n.decl.Name || n.depth != depth:
 		return fmt.Errorf("%s has a path that differs from its position", n.path)
 	case !hostExists || !hostMatches:
 		return fmt.Errorf("the machine of %s is missing", n.path)
@@ -525,47 +526,47 @@ func (a *app) soundNode(i int32, todo *[]int32) error {
 
 // isUsedSlot reports whether i is a valid slot that holds an instance.
 func (a *app) isUsedSlot(i int32) bool {
-	return i >= 0 && int(i) < len(a.nodes) && a.nodes[i].used
+	return i >= 0 && int(i) < len(a.nodes) && a.nodes[i].inUse
 }
 
 // validateReferences checks the free slots, the machines with their queues, the unanswered requests and the rollout.
-func (a *app) soundRest(queued uint64) error {
-	for _, i := range a.free {
-		if i < 0 || int(i) >= len(a.nodes) || a.nodes[i].used {
+func (a *app) validateReferences(lastOrder uint64) error {
+	for _, i := range a.freeSlots {
+		if i < 0 || int(i) >= len(a.nodes) || a.nodes[i].inUse {
 			return fmt.Errorf("slot %d is not free", i)
 		}
-		a.nodes[i].used = true // to detect a slot that is listed twice
+		a.nodes[i].inUse = true // to detect a slot that is listed twice
 	}
 
-	for _, i := range a.free {
-		a.nodes[i].used = false
+	for _, i := range a.freeSlots {
+		a.nodes[i].inUse = false
 	}
 
 	for k := range a.hosts {
 		h := &a.hosts[k]
 		i := h.node
-		hasInstance := a.isUsedSlot(i) && a.nodes[i].machine && a.nodes[i].host == int32(k)
+		hasInstance := a.isUsedSlot(i) && a.nodes[i].isMachine && a.nodes[i].host == int32(k)
 		if i != -1 && !hasInstance {
 			return fmt.Errorf("machine number %d has no instance", k)
 		}
 
-		hasState := len(h.waiting) > 0 || h.machineID != ""
+		hasState := len(h.queue) > 0 || h.machineID != ""
 		if i == -1 && hasState {
 			return fmt.Errorf("machine number %d has no instance, but has state", k)
 		}
 
-		h.spoken = max(i, 0)
+		h.lastReported = max(i, 0)
 
-		for at, w := range h.waiting {
-			isOutOfOrder := at > 0 && w.order <= h.waiting[at-1].order
-			if w.order == 0 || w.order > queued || isOutOfOrder {
+		for at, entry := range h.queue {
+			isOutOfOrder := at > 0 && entry.order <= h.queue[at-1].order
+			if entry.order == 0 || entry.order > lastOrder || isOutOfOrder {
 				return errors.New("the waiting messages are not in order")
 			}
 		}
 	}
 
-	for _, id := range a.open() {
-		r := a.asked[id]
+	for _, id := range a.allUnansweredIDs() {
+		r := a.unanswered[id]
 		if r.host < 0 || int(r.host) >= len(a.hosts) || a.hosts[r.host].node < 0 {
 			return errors.New("an open request has no machine")
 		}
@@ -579,5 +580,5 @@ func (a *app) soundRest(queued uint64) error {
 		}
 	}
 
-	return a.soundRollout()
+	return a.validateRollout()
 }

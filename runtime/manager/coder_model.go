@@ -12,10 +12,10 @@ import (
 
 // codeGraph encodes or decodes the declared types of a graph, without their positions in files. Derived data is
 // computed again after decoding.
-func (c *coder) graph(g **model.Graph) {
-	there := *g != nil
-	c.Flags(&there)
-	if !there {
+func (c *coder) codeGraph(g **model.Graph) {
+	exists := *g != nil
+	c.Flags(&exists)
+	if !exists {
 		*g = nil
 		return
 	}
@@ -31,14 +31,14 @@ func (c *coder) graph(g **model.Graph) {
 		if c.Reading {
 			*p = &model.Component{}
 		}
-		c.component(*p)
+		c.codeComponent(*p)
 	})
 
 	codec.List(c.Coder, &facets, func(p **model.Facet) {
 		if c.Reading {
 			*p = &model.Facet{}
 		}
-		c.facet(*p)
+		c.codeFacet(*p)
 	})
 
 	var policies map[string]model.Policy
@@ -47,14 +47,14 @@ func (c *coder) graph(g **model.Graph) {
 	}
 
 	if c.Format >= 2 {
-		codec.Table(c.Coder, &policies, c.policy)
+		codec.Table(c.Coder, &policies, c.codePolicy)
 	}
 
 	if !c.Reading {
 		return
 	}
 
-	if c.Err == nil && twice(components, facets) {
+	if c.Err == nil && hasDuplicateNames(components, facets) {
 		c.Fail(errors.New("two types have one name"))
 	}
 	if c.Err == nil {
@@ -62,7 +62,7 @@ func (c *coder) graph(g **model.Graph) {
 	}
 }
 
-func (c *coder) policy(p *model.Policy) {
+func (c *coder) codePolicy(p *model.Policy) {
 	c.Flags(&p.Job, &p.KeepLost)
 	codec.Number(c.Coder, &p.Retries)
 	codec.Number(c.Coder, &p.Delay)
@@ -89,7 +89,7 @@ func (c *coder) policy(p *model.Policy) {
 }
 
 // hasDuplicateNames reports whether two of the components and facets have the same name.
-func twice(components []*model.Component, facets []*model.Facet) bool {
+func hasDuplicateNames(components []*model.Component, facets []*model.Facet) bool {
 	names := map[string]bool{}
 	for _, t := range components {
 		names[t.Name] = true
@@ -102,13 +102,13 @@ func twice(components []*model.Component, facets []*model.Facet) bool {
 	return len(names) != len(components)+len(facets)
 }
 
-func (c *coder) component(t *model.Component) {
+func (c *coder) codeComponent(t *model.Component) {
 	c.Word(&t.Name)
 	c.Word(&t.Installer.Name)
 	c.Word(&t.Extends.Name)
-	c.refs(&t.Facets)
-	c.refs(&t.Children)
-	c.variables(&t.Exports)
+	c.codeRefs(&t.Facets)
+	c.codeRefs(&t.Children)
+	c.codeVariables(&t.Exports)
 
 	codec.List(c.Coder, &t.Imports, func(i *model.Import) {
 		c.Word(&i.Prefix)
@@ -117,19 +117,19 @@ func (c *coder) component(t *model.Component) {
 	})
 }
 
-func (c *coder) facet(t *model.Facet) {
+func (c *coder) codeFacet(t *model.Facet) {
 	c.Word(&t.Name)
 	c.Word(&t.Installer.Name)
-	c.refs(&t.Extends)
-	c.refs(&t.Children)
-	c.variables(&t.Exports)
+	c.codeRefs(&t.Extends)
+	c.codeRefs(&t.Children)
+	c.codeVariables(&t.Exports)
 }
 
-func (c *coder) refs(l *[]model.Ref) {
+func (c *coder) codeRefs(l *[]model.Ref) {
 	codec.List(c.Coder, l, func(r *model.Ref) { c.Word(&r.Name) })
 }
 
-func (c *coder) variables(l *[]model.Variable) {
+func (c *coder) codeVariables(l *[]model.Variable) {
 	codec.List(c.Coder, l, func(v *model.Variable) {
 		c.Word(&v.Name)
 		c.Flags(&v.Value.Set, &v.Random)
@@ -139,11 +139,11 @@ func (c *coder) variables(l *[]model.Variable) {
 }
 
 // codeDeclaration encodes or decodes an instance without its children.
-func (c *coder) declaration(i *model.Instance) {
+func (c *coder) codeDeclaration(i *model.Instance) {
 	c.Text(&i.Name)
 	c.Word(&i.Component)
 	c.Texts(&i.Channels)
-	c.overrides(&i.Overrides)
+	c.codeOverrides(&i.Overrides)
 	codec.Table(c.Coder, &i.Data, c.Text)
 	c.Word(&i.State)
 
@@ -152,7 +152,7 @@ func (c *coder) declaration(i *model.Instance) {
 	}
 }
 
-func (c *coder) overrides(l *[]model.Override) {
+func (c *coder) codeOverrides(l *[]model.Override) {
 	codec.List(c.Coder, l, func(o *model.Override) {
 		c.Word(&o.Name)
 		c.Text(&o.Value)
@@ -160,32 +160,32 @@ func (c *coder) overrides(l *[]model.Override) {
 }
 
 // maxInstanceDepth limits the depth of nested instances when decoding.
-const deepest = 10_000
+const maxInstanceDepth = 10_000
 
-func (c *coder) tree(i **model.Instance) { c.branch(i, 0) }
+func (c *coder) codeTree(i **model.Instance) { c.codeSubtree(i, 0) }
 
-func (c *coder) branch(i **model.Instance, depth int) {
-	if depth > deepest {
+func (c *coder) codeSubtree(i **model.Instance, depth int) {
+	if depth > maxInstanceDepth {
 		c.Fail(errors.New("instances are nested too deep"))
 		return
 	}
 
 	codec.Optional(c.Coder, i, func(i *model.Instance) {
-		c.declaration(i)
-		c.branches(&i.Children, depth+1)
+		c.codeDeclaration(i)
+		c.codeSubtrees(&i.Children, depth+1)
 	})
 }
 
-func (c *coder) branches(l *[]*model.Instance, depth int) {
+func (c *coder) codeSubtrees(l *[]*model.Instance, depth int) {
 	codec.List(c.Coder, l, func(i **model.Instance) {
-		c.branch(i, depth)
+		c.codeSubtree(i, depth)
 		if c.Reading && c.Err == nil && *i == nil {
 			c.Fail(errors.New("an instance is missing"))
 		}
 	})
 }
 
-func (c *coder) descriptor(d *model.Descriptor) {
+func (c *coder) codeDescriptor(d *model.Descriptor) {
 	for _, s := range []*string{
 		&d.Name, &d.DisplayName, &d.Version, &d.Description, &d.DSL, &d.GraphEntry, &d.InstanceEntry, &d.ExportsPrefix,
 	} {
@@ -200,11 +200,11 @@ func (c *coder) descriptor(d *model.Descriptor) {
 	})
 }
 
-func (c *coder) application(p **model.Application) {
+func (c *coder) codeApplication(p **model.Application) {
 	codec.Optional(c.Coder, p, func(t *model.Application) {
-		c.descriptor(&t.Descriptor)
-		c.graph(&t.Graph)
-		c.branches(&t.Instances, 0)
+		c.codeDescriptor(&t.Descriptor)
+		c.codeGraph(&t.Graph)
+		c.codeSubtrees(&t.Instances, 0)
 
 		if c.Format >= 3 {
 			automation.CodeScripts(c.Coder, &t.Scripts)
@@ -216,7 +216,7 @@ func (c *coder) application(p **model.Application) {
 }
 
 // codeFiles encodes or decodes references to files, without their content.
-func (c *coder) files(l *[]message.File) {
+func (c *coder) codeFiles(l *[]message.File) {
 	codec.List(c.Coder, l, func(f *message.File) {
 		c.Text(&f.Name)
 		c.Text(&f.SHA256)
@@ -225,9 +225,11 @@ func (c *coder) files(l *[]message.File) {
 	})
 }
 
-func (c *coder) state(s *lifecycle.State) { codec.Small(c.Coder, s, len(lifecycle.States())) }
+func (c *coder) codeLifecycleState(s *lifecycle.State) {
+	codec.Small(c.Coder, s, len(lifecycle.States()))
+}
 
-func (c *coder) failure(p **lifecycle.Failure) {
+func (c *coder) codeFailure(p **lifecycle.Failure) {
 	codec.Optional(c.Coder, p, func(f *lifecycle.Failure) {
 		c.Time(&f.Time)
 		c.Word(&f.Operation)
@@ -257,14 +259,14 @@ func (c *coder) failure(p **lifecycle.Failure) {
 	})
 }
 
-func (c *coder) target(t *Target) {
+func (c *coder) codeTarget(t *Target) {
 	c.Text(&t.ID)
 	c.Text(&t.Text)
 	codec.Table(c.Coder, &t.Properties, c.Text)
-	c.template(&t.Creator)
+	c.codeTemplateID(&t.Creator)
 }
 
-func (c *coder) template(id *TemplateID) {
+func (c *coder) codeTemplateID(id *TemplateID) {
 	c.Word(&id.Name)
 	c.Word(&id.Version)
 }

@@ -65,7 +65,7 @@ func emptyOps() []Op {
 
 // codeOperation encodes or decodes the number of an operation, followed by its fields. The operations are spread over a
 // chain of functions, each of which passes the operations that it does not know to the next function.
-func (c *coder) operation(p *Op) {
+func (c *coder) codeOperation(p *Op) {
 	ops := emptyOps()
 	kind := uint64(0)
 	for i, op := range ops {
@@ -87,14 +87,14 @@ func (c *coder) operation(p *Op) {
 
 	switch op := (*p).(type) {
 	case Create:
-		c.application(&op.Template)
+		c.codeApplication(&op.Template)
 		c.Text(&op.Description)
-		c.recipes(&op.Recipes)
+		c.codeRecipes(&op.Recipes)
 		*p = op
 
 	case Request:
 		c.Text(&op.Path)
-		c.state(&op.State)
+		c.codeLifecycleState(&op.State)
 		*p = op
 
 	case DeployAndStart:
@@ -114,19 +114,19 @@ func (c *coder) operation(p *Op) {
 
 	case Add:
 		c.Text(&op.Parent)
-		c.tree(&op.Instance)
+		c.codeTree(&op.Instance)
 		if c.Format >= 7 {
 			c.Text(&op.SurgeOf)
 		}
 		*p = op
 
 	default:
-		c.operationOnModel(p)
+		c.codeModelOp(p)
 	}
 }
 
 // codeModelOp encodes or decodes the fields of the operations that change an application.
-func (c *coder) operationOnModel(p *Op) {
+func (c *coder) codeModelOp(p *Op) {
 	switch op := (*p).(type) {
 	case Remove:
 		c.Text(&op.Path)
@@ -142,7 +142,7 @@ func (c *coder) operationOnModel(p *Op) {
 		*p = op
 	case SetValues:
 		c.Text(&op.Path)
-		c.overrides(&op.Overrides)
+		c.codeOverrides(&op.Overrides)
 		if c.Format >= 6 {
 			codec.Table(c.Coder, &op.Data, c.Text)
 			c.Flags(&op.WithData)
@@ -152,7 +152,7 @@ func (c *coder) operationOnModel(p *Op) {
 		c.Text(&op.Path)
 		*p = op
 	case SetGraph:
-		c.graph(&op.Graph)
+		c.codeGraph(&op.Graph)
 		*p = op
 	case Bind:
 		c.Text(&op.Prefix)
@@ -163,28 +163,28 @@ func (c *coder) operationOnModel(p *Op) {
 		c.Text(&op.Path)
 		*p = op
 	case SetRecipes:
-		c.recipes(&op.Recipes)
+		c.codeRecipes(&op.Recipes)
 		*p = op
 	case Describe:
 		c.Text(&op.Description)
 		*p = op
 	case Upgrade:
-		c.template(&op.Template)
+		c.codeTemplateID(&op.Template)
 		*p = op
 	default:
-		c.operationOnTargets(p)
+		c.codeTargetOp(p)
 	}
 }
 
 // codeTargetOp encodes or decodes the fields of the operations on templates and targets.
-func (c *coder) operationOnTargets(p *Op) {
+func (c *coder) codeTargetOp(p *Op) {
 	switch op := (*p).(type) {
 	case LoadTemplate:
-		c.template(&op.ID)
+		c.codeTemplateID(&op.ID)
 		c.Text(&op.Prefix)
 
 		codec.List(c.Coder, &op.Targets, func(b *Brought) {
-			c.target(&b.Target)
+			c.codeTarget(&b.Target)
 			c.Text(&b.Component)
 		})
 
@@ -192,12 +192,12 @@ func (c *coder) operationOnTargets(p *Op) {
 		*p = op
 
 	case DeleteTemplate:
-		c.template(&op.ID)
+		c.codeTemplateID(&op.ID)
 		c.Flags(&op.Targets)
 		*p = op
 
 	case SetTarget:
-		c.target(&op.Target)
+		c.codeTarget(&op.Target)
 		c.Flags(&op.Change)
 		*p = op
 
@@ -209,23 +209,23 @@ func (c *coder) operationOnTargets(p *Op) {
 	case Hint:
 		c.Text(&op.Target)
 		c.Text(&op.App)
-		c.template(&op.Template)
+		c.codeTemplateID(&op.Template)
 		c.Flags(&op.Off)
 		*p = op
 
 	case Associate:
 		c.Text(&op.Element)
 		c.Text(&op.Target)
-		c.template(&op.Template)
+		c.codeTemplateID(&op.Template)
 		*p = op
 
 	default:
-		c.operationOnAgents(p)
+		c.codeAgentOp(p)
 	}
 }
 
 // codeAgentOp encodes or decodes the fields of the operations on agents and their machines.
-func (c *coder) operationOnAgents(p *Op) {
+func (c *coder) codeAgentOp(p *Op) {
 	switch op := (*p).(type) {
 	case Recheck:
 		c.Text(&op.Handler)
@@ -272,13 +272,13 @@ func (c *coder) operationOnAgents(p *Op) {
 		*p = op
 
 	default:
-		c.operationOnRollouts(p)
+		c.codeRolloutOp(p)
 	}
 }
 
-func (c *coder) recipes(l *[]Recipe) {
+func (c *coder) codeRecipes(l *[]Recipe) {
 	codec.List(c.Coder, l, func(r *Recipe) {
 		c.Word(&r.Component)
-		c.files(&r.Files)
+		c.codeFiles(&r.Files)
 	})
 }

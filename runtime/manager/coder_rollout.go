@@ -15,16 +15,16 @@ import (
 )
 
 // codeRolloutOp encodes or decodes the fields of the operations that formats 6 and 7 added.
-func (c *coder) operationOnRollouts(p *Op) {
+func (c *coder) codeRolloutOp(p *Op) {
 	switch op := (*p).(type) {
 	case Rollout:
 		codec.Number(c.Coder, &op.Release)
-		c.steps(&op.Steps)
+		c.codeSteps(&op.Steps)
 		codec.Table(c.Coder, &op.Targets, c.Text)
 		c.Flags(&op.InPlace, &op.OrBack)
 
 		if c.Format >= 7 {
-			codec.Optional(c.Coder, &op.Order, c.rolloutOrder)
+			codec.Optional(c.Coder, &op.Order, c.codeRolloutOrder)
 		}
 
 		*p = op
@@ -35,7 +35,7 @@ func (c *coder) operationOnRollouts(p *Op) {
 		*p = op
 
 	case Weigh:
-		c.weigh(&op)
+		c.codeWeigh(&op)
 		*p = op
 
 	case Watch:
@@ -55,11 +55,11 @@ func (c *coder) operationOnRollouts(p *Op) {
 		*p = op
 
 	default:
-		c.operationOnRules(p)
+		c.codeAutomationOp(p)
 	}
 }
 
-func (c *coder) steps(l *[]RolloutStep) {
+func (c *coder) codeSteps(l *[]RolloutStep) {
 	if c.inSteps {
 		c.Fail(errors.New("a rollout contains another one"))
 		return
@@ -68,10 +68,10 @@ func (c *coder) steps(l *[]RolloutStep) {
 	c.inSteps = true
 
 	codec.List(c.Coder, l, func(s *RolloutStep) {
-		some := s.Op != nil
-		c.Flags(&some, &s.Gate)
-		if some {
-			c.operation(&s.Op)
+		hasOp := s.Op != nil
+		c.Flags(&hasOp, &s.Gate)
+		if hasOp {
+			c.codeOperation(&s.Op)
 		}
 
 		codec.List(c.Coder, &s.After, func(n *int) { codec.Number(c.Coder, n) })
@@ -87,35 +87,35 @@ func (c *coder) steps(l *[]RolloutStep) {
 	c.inSteps = false
 }
 
-func (c *coder) rollout(s *rollout.State) {
+func (c *coder) codeRollout(s *rollout.State) {
 	s.Code(c.Coder, rollout.Coders{
-		Steps:    c.steps,
-		Weigh:    c.weigh,
-		Order:    c.rolloutOrder,
-		Checks:   c.checks,
-		Previous: c.previous,
+		Steps:    c.codeSteps,
+		Weigh:    c.codeWeigh,
+		Order:    c.codeRolloutOrder,
+		Checks:   c.codeChecks,
+		Previous: c.codePrevious,
 	})
 }
 
-func (c *coder) previous(f *rollout.Previous) {
-	c.graph(&f.Graph)
-	codec.Table(c.Coder, &f.Recipes, c.files)
+func (c *coder) codePrevious(f *rollout.Previous) {
+	c.codeGraph(&f.Graph)
+	codec.Table(c.Coder, &f.Recipes, c.codeFiles)
 
 	codec.Table(c.Coder, &f.Decls, func(p **model.Instance) {
 		if c.Reading {
 			*p = &model.Instance{}
 		}
-		c.declaration(*p)
+		c.codeDeclaration(*p)
 	})
 }
 
-func (c *coder) rolloutOrder(o *Order) {
+func (c *coder) codeRolloutOrder(o *Order) {
 	codec.List(c.Coder, &o.Invariants, func(l *spec.Line) {
 		c.Word(&l.File)
 		codec.Number(c.Coder, &l.Number)
 		codec.Small(c.Coder, &l.Kind, int(spec.NeverWithout)+1)
-		c.subject(&l.Subject)
-		c.subject(&l.Other)
+		c.codeSubject(&l.Subject)
+		c.codeSubject(&l.Other)
 		codec.Number(c.Coder, &l.Amount.N)
 	})
 
@@ -124,18 +124,18 @@ func (c *coder) rolloutOrder(o *Order) {
 	c.Flags(&o.Back)
 }
 
-func (c *coder) subject(s *spec.Subject) {
+func (c *coder) codeSubject(s *spec.Subject) {
 	c.Word((*string)(&s.Age))
 	c.Word(&s.Type)
 }
 
-func (c *coder) weigh(w *Weigh) {
-	c.subject(&w.Subject)
+func (c *coder) codeWeigh(w *Weigh) {
+	c.codeSubject(&w.Subject)
 	codec.Number(c.Coder, &w.Weight)
 	c.Flags(&w.Reset)
 }
 
-func (c *coder) checks(l *[]check) {
+func (c *coder) codeChecks(l *[]check) {
 	codec.List(c.Coder, l, func(k *check) {
 		c.Word(&k.App)
 		c.Text(&k.ID)
@@ -143,17 +143,17 @@ func (c *coder) checks(l *[]check) {
 	})
 }
 
-func (c *coder) wait(w *wait) {
-	c.checks(&w.checks)
-	c.Time(&w.until)
+func (c *coder) codeWait(w *importerWait) {
+	c.codeChecks(&w.checks)
+	c.Time(&w.deadline)
 }
 
-func (c *coder) turn(t *turn) {
-	codec.Small(c.Coder, &t.phase, int(undrained)+1)
-	c.wait(&t.wait)
+func (c *coder) codeTurn(t *turn) {
+	codec.Small(c.Coder, &t.phase, int(turnUndrained)+1)
+	c.codeWait(&t.importerWait)
 }
 
-func (c *coder) barrier(b *barrier.Barrier) {
+func (c *coder) codeBarrier(b *barrier.Barrier) {
 	data, err := b.MarshalJSON()
 	c.Bytes(&data)
 
@@ -165,16 +165,16 @@ func (c *coder) barrier(b *barrier.Barrier) {
 	}
 }
 
-func (c *coder) drain(p **drain) {
+func (c *coder) codeDrain(p **drain) {
 	codec.Optional(c.Coder, p, func(d *drain) {
 		c.Text(&d.path)
-		codec.Small(c.Coder, &d.phase, int(overdue)+1)
-		c.checks(&d.checks)
-		c.Time(&d.until)
+		codec.Small(c.Coder, &d.phase, int(drainOverdue)+1)
+		c.codeChecks(&d.checks)
+		c.Time(&d.deadline)
 	})
 }
 
-func (c *coder) version(v *message.InstanceVersion) {
+func (c *coder) codeVersion(v *message.InstanceVersion) {
 	text := v.String()
 	c.Word(&text)
 
@@ -188,14 +188,14 @@ func (c *coder) version(v *message.InstanceVersion) {
 }
 
 // validateRollout checks that the rollout and the drains of a decoded application refer only to things that exist.
-func (a *app) soundRollout() error {
+func (a *app) validateRollout() error {
 	for k := range a.hosts {
 		h := &a.hosts[k]
 		if h.drain == nil {
 			continue
 		}
 
-		hasReason := h.node >= 0 && (len(h.waiting) > 0 || a.nodes[h.node].state == lifecycle.Undeploying)
+		hasReason := h.node >= 0 && (len(h.queue) > 0 || a.nodes[h.node].state == lifecycle.Undeploying)
 		if !hasReason {
 			return fmt.Errorf("machine number %d is drained without a reason", k)
 		}

@@ -26,7 +26,7 @@ func containerSettings(properties map[string]string) map[string]string {
 	for _, key := range sortedKeys(properties) {
 		value := ExpandIP(properties[key], "")
 		if key == model.DockerPorts || key == model.DockerVolumes {
-			value = sortedList(value)
+			value = normalizeList(value)
 		}
 
 		if value != "" && strings.HasPrefix(key, "docker.") && !slices.Contains(incidentalKeys, key) {
@@ -42,7 +42,7 @@ func containerSettings(properties map[string]string) map[string]string {
 }
 
 // normalizeList returns a comma-separated list in a form that does not depend on its order or its whitespace.
-func sortedList(list string) string {
+func normalizeList(list string) string {
 	var items []string
 	for item := range strings.SplitSeq(list, ",") {
 		item = strings.TrimSpace(item)
@@ -58,14 +58,14 @@ func sortedList(list string) string {
 
 // ChangedContainerSettings returns the sorted keys of the settings that differ between the current and the wanted
 // properties of a container. The container must be replaced to change these settings.
-func ChangedContainerSettings(has, wanted map[string]string) []string {
-	has = containerSettings(has)
+func ChangedContainerSettings(current, wanted map[string]string) []string {
+	current = containerSettings(current)
 	wanted = containerSettings(wanted)
 
-	both := maps.Clone(has)
-	maps.Copy(both, wanted)
+	merged := maps.Clone(current)
+	maps.Copy(merged, wanted)
 
-	return slices.DeleteFunc(sortedKeys(both), func(key string) bool { return has[key] == wanted[key] })
+	return slices.DeleteFunc(sortedKeys(merged), func(key string) bool { return current[key] == wanted[key] })
 }
 
 // OutdatedContainers returns the paths of the machines whose container settings have changed since the machines were
@@ -79,14 +79,14 @@ func (m *Manager) OutdatedContainers(name string) []string {
 	var paths []string
 	for _, i := range a.roots {
 		n := &a.nodes[i]
-		requested := a.hostOf(i).choice
-		isLeaving := n.surge || n.dying
-		if isLeaving || requested == nil || m.targets[requested.target] == nil {
+		requested := a.hostOf(i).target
+		isLeaving := n.surge || n.removalDeferred
+		if isLeaving || requested == nil || m.targets[requested.id] == nil {
 			continue
 		}
 
 		wanted := map[string]string{}
-		maps.Copy(wanted, m.targets[requested.target].Properties)
+		maps.Copy(wanted, m.targets[requested.id].Properties)
 		maps.Copy(wanted, n.decl.Data)
 
 		if len(ChangedContainerSettings(requested.properties, wanted)) > 0 {

@@ -12,12 +12,12 @@ import (
 
 // database is an instance that keeps the result of a job (LC-179).
 type database struct {
-	path    string
-	prefix  string // prefix that the job imports from the instance; "" for the parent of the job
-	values  string // identifies the data; see DataOf
-	binding bool
-	durable bool // the data outlasts the machine of the instance
-	lost    bool
+	path       string
+	prefix     string // prefix that the job imports from the instance; "" for the parent of the job
+	dataDigest string // identifies the data; see DataOf
+	binding    bool
+	durable    bool // the data outlasts the machine of the instance
+	lost       bool
 }
 
 // databasesOf returns the exporters that a job needs. If some of them are durable, the others are assumed to be caches
@@ -27,15 +27,15 @@ func (a *app) databasesOf(job int32) (list []database) {
 	for _, need := range bind.Needs(a.graph, a.graph.Component(n.decl.Component)) {
 		for i := range int32(len(a.nodes)) {
 			e := &a.nodes[i]
-			isCandidate := e.used && !need.Optional && !a.isJob(i)
-			if isCandidate && a.gives(i, need.Prefix, job) {
+			isCandidate := e.inUse && !need.Optional && !a.isJob(i)
+			if isCandidate && a.canExportTo(i, need.Prefix, job) {
 				binding := model.Consumers(a.graph, e.decl) != nil
 				list = append(list, database{
-					path:    e.path,
-					prefix:  need.Prefix,
-					values:  a.ownValues(i),
-					binding: binding,
-					durable: a.durable(i),
+					path:       e.path,
+					prefix:     need.Prefix,
+					dataDigest: a.dataDigest(i),
+					binding:    binding,
+					durable:    a.isDurable(i),
 				})
 			}
 		}
@@ -84,26 +84,26 @@ func DataOf(g *model.Graph, path string, find model.Finder) string {
 
 // dataDigest returns the result of DataOf for an instance. It returns "" unless the instance is started with the values
 // of the model.
-func (a *app) ownValues(i int32) string {
-	if n := &a.nodes[i]; n.state == lifecycle.DeployedStarted && n.outdated == "" {
-		return DataOf(a.graph, n.path, a.find)
+func (a *app) dataDigest(i int32) string {
+	if n := &a.nodes[i]; n.state == lifecycle.DeployedStarted && n.outdatedValues == "" {
+		return DataOf(a.graph, n.path, a.findDecl)
 	}
 	return ""
 }
 
 // withCurrentBindings returns s with the current data of its bindings. It marks a binding as lost if the binding now
 // refers to different data, because that data may be empty.
-func (a *app) withPresentBindings(s success) success {
+func (a *app) withCurrentBindings(s jobSuccess) jobSuccess {
 	for k, d := range s.databases {
-		i, there := a.paths[d.path]
-		if !there || !d.binding || d.lost {
+		i, exists := a.byPath[d.path]
+		if !exists || !d.binding || d.lost {
 			continue
 		}
 
-		if now := a.ownValues(i); now != "" && now != d.values {
+		if digest := a.dataDigest(i); digest != "" && digest != d.dataDigest {
 			s.databases = slices.Clone(s.databases)
-			s.databases[k].lost = strings.HasPrefix(d.values, dataPrefix)
-			s.databases[k].values = now
+			s.databases[k].lost = strings.HasPrefix(d.dataDigest, dataPrefix)
+			s.databases[k].dataDigest = digest
 		}
 	}
 
@@ -111,7 +111,7 @@ func (a *app) withPresentBindings(s success) success {
 }
 
 // canExportTo reports whether the model lets importer get a prefix from instance i.
-func (a *app) gives(i int32, prefix string, importer int32) bool {
+func (a *app) canExportTo(i int32, prefix string, importer int32) bool {
 	from := &a.nodes[i]
 	to := &a.nodes[importer]
 	consumers := model.Consumers(a.graph, from.decl)
@@ -120,7 +120,7 @@ func (a *app) gives(i int32, prefix string, importer int32) bool {
 }
 
 // isDurable reports whether an instance stands for an external service, or is on a machine with a volume.
-func (a *app) durable(i int32) bool {
+func (a *app) isDurable(i int32) bool {
 	hasVolume := func(properties map[string]string) bool {
 		properties = model.WithDockerNames(properties)
 		return slices.ContainsFunc(sortedKeys(properties), func(key string) bool {
@@ -135,20 +135,20 @@ func (a *app) durable(i int32) bool {
 		return true
 	}
 
-	return h.choice != nil && hasVolume(h.choice.properties)
+	return h.target != nil && hasVolume(h.target.properties)
 }
 
 // hasDatabases reports whether the databases of a success are still available to a job. At least one database must
 // remain, and there must be one for each of their prefixes that the job still imports.
-func (a *app) hasDatabases(job int32, s success) bool {
+func (a *app) hasDatabases(job int32, s jobSuccess) bool {
 	var kept []string
 	for _, d := range s.databases {
-		i, there := a.paths[d.path]
-		if !there || d.lost {
+		i, exists := a.byPath[d.path]
+		if !exists || d.lost {
 			continue
 		}
 
-		if d.prefix == "" || a.gives(i, d.prefix, job) {
+		if d.prefix == "" || a.canExportTo(i, d.prefix, job) {
 			kept = append(kept, d.prefix)
 		}
 	}
@@ -168,10 +168,10 @@ func (a *app) hasDatabases(job int32, s success) bool {
 // markDatabasesLost records that the instance at path top and its descendants are being removed, or have lost their
 // disk. Importers wait for a job that is gone together with its database, because a user may delete the volume in the
 // meantime.
-func (a *app) loseDatabases(top string, removed bool) {
+func (a *app) markDatabasesLost(top string, removed bool) {
 	gone := func(path string) bool {
-		i, there := a.paths[path]
-		return !there || model.Within(path, top) || a.nodes[i].state == lifecycle.NotDeployed
+		i, exists := a.byPath[path]
+		return !exists || model.Within(path, top) || a.nodes[i].state == lifecycle.NotDeployed
 	}
 
 	for _, path := range sortedKeys(a.successes) {
@@ -185,7 +185,7 @@ func (a *app) loseDatabases(top string, removed bool) {
 				s.runs = nil
 			}
 
-			decl := a.find(d.path)
+			decl := a.findDecl(d.path)
 			isGoneWithJob := !removed && gone(path) && gone(d.path)
 			if isGoneWithJob && decl != nil && !model.IsStandIn(decl) {
 				s.withheld = true
@@ -198,7 +198,7 @@ func (a *app) loseDatabases(top string, removed bool) {
 
 // markVolumesLost marks the databases on a machine as lost in all successes. Each of them then counts as a binding, so
 // that rerunJob waits for it.
-func (m *Manager) loseVolumes(a *app, machine string) {
+func (m *Manager) markVolumesLost(a *app, machine string) {
 	for _, path := range sortedKeys(a.successes) {
 		s := a.successes[path]
 		s.databases = slices.Clone(s.databases)
@@ -213,26 +213,26 @@ func (m *Manager) loseVolumes(a *app, machine string) {
 		a.successes[path] = s
 	}
 
-	m.touch(a)
+	m.markChanged(a)
 }
 
 // rerunJob stops and starts a job whose binding comes back empty. The job then waits for the binding, and the importers
 // of the job wait for the job.
-func (m *Manager) rerun(a *app, job int32, s success) {
+func (m *Manager) rerunJob(a *app, job int32, s jobSuccess) {
 	n := &a.nodes[job]
 
-	returns := func(d database) bool {
-		i, there := a.paths[d.path]
-		isLostBinding := there && d.lost && d.binding
-		return isLostBinding && a.nodes[i].shouldRun() && a.reachable(a.nodes[i].host)
+	comesBackEmpty := func(d database) bool {
+		i, exists := a.byPath[d.path]
+		isLostBinding := exists && d.lost && d.binding
+		return isLostBinding && a.nodes[i].shouldRun() && a.isReachable(a.nodes[i].host)
 	}
 	isStarted := n.state == lifecycle.DeployedStarted && n.shouldRun()
-	canRestart := isStarted && len(n.children) == 0 && a.reachable(n.host)
-	if !canRestart || !slices.ContainsFunc(s.databases, returns) || a.isPending(job) {
+	canRestart := isStarted && len(n.children) == 0 && a.isReachable(n.host)
+	if !canRestart || !slices.ContainsFunc(s.databases, comesBackEmpty) || a.isPending(job) {
 		return
 	}
 
-	m.touch(a)
+	m.markChanged(a)
 
 	for _, state := range []lifecycle.State{lifecycle.DeployedStopped, lifecycle.DeployedStarted} {
 		m.send(a, n.host, &message.InstanceRequest{Path: n.path, Status: state}, "")

@@ -19,35 +19,35 @@ import (
 
 // drain is the wait before the stop of an instance, or before the termination of a machine. It is immutable.
 type drain struct {
-	path   string
-	phase  drainPhase
-	checks []check   // unanswered messages of this phase
-	until  time.Time // time at which the manager stops waiting for the answers
+	path     string
+	phase    drainPhase
+	checks   []check   // unanswered messages of this phase
+	deadline time.Time // time at which the manager stops waiting for the answers
 }
 
 // drainPhase is the step that a drain has reached.
 type drainPhase uint8
 
 const (
-	withdrawing drainPhase = iota // the agent withdraws the exports
-	updating                      // the importers drop the exports
-	stopping                      // machines only: the software stops
-	overdue                       // stopping takes longer than waveTimeout, but a stop recipe is running
+	drainWithdrawing drainPhase = iota // the agent withdraws the exports
+	drainUpdating                      // the importers drop the exports
+	drainStopping                      // machines only: the software stops
+	drainOverdue                       // stopping takes longer than waveTimeout, but a stop recipe is running
 )
 
 // These timeouts limit how long the termination of a machine waits for its software.
 const (
 	// stopSilenceTimeout is the time after which the target is asked whether the machine exists, if no recipe is
 	// running.
-	stopSilence = 5 * time.Second
+	stopSilenceTimeout = 5 * time.Second
 	// maxStopWait limits the wait for a stop recipe that is running.
-	longestStop = 5 * time.Minute
+	maxStopWait = 5 * time.Minute
 	// maxJobWait limits the wait for a running job, because the manager no longer notices if its agent is silent.
-	longestJob = time.Hour
+	maxJobWait = time.Hour
 )
 
 // drainWaiter identifies the machine whose drain waits for an answer. The zero value means that no drain waits.
-type waiter struct {
+type drainWaiter struct {
 	app  string
 	host int32
 }
@@ -61,31 +61,31 @@ type appNode struct {
 // importersOf returns the started instances outside a subtree that declare an import of something that the started
 // instances in the subtree export. It does not use the actual imports, because the journal does not contain them.
 // Instances on unreachable machines are left out.
-func (m *Manager) importers(a *app, top int32) (list []appNode) {
-	var offers []offer
-	outside := false
-	for _, i := range a.below(top) {
+func (m *Manager) importersOf(a *app, top int32) (list []appNode) {
+	var offers []exportOffer
+	exportsExternally := false
+	for _, i := range a.subtreeOf(top) {
 		n := &a.nodes[i]
-		exports := a.mayExport(i) || (m.settings.since(formatLookahead) && a.aboutToStart(i))
+		exports := a.mayExport(i) || (m.settings.atLeast(formatLookahead) && a.isAboutToStart(i))
 		needsDrain := exports && a.graph.Policy(n.decl.Component).Drain != model.NoDrain
-		isTopMachine := i == top && n.machine
+		isTopMachine := i == top && n.isMachine
 		if needsDrain || isTopMachine {
 			o, external := a.offerOf(i)
 			offers = append(offers, o)
-			outside = outside || external
+			exportsExternally = exportsExternally || external
 		}
 	}
 
-	own := func(component string, imp model.Import) bool { return a.offered(offers, component, imp) }
-	list = m.appendImporters(list, a, own, a.nodes[top].path)
+	matchesOffers := func(component string, imp model.Import) bool { return a.isOffered(offers, component, imp) }
+	list = m.appendImporters(list, a, matchesOffers, a.nodes[top].path)
 
-	if !outside {
+	if !exportsExternally {
 		return list
 	}
 
 	prefix := a.descriptor.ExportsPrefix
 	external := func(_ string, imp model.Import) bool { return imp.External && imp.Prefix == prefix }
-	for _, name := range m.names() {
+	for _, name := range m.appNames() {
 		if other := m.apps[name]; other != a && slices.Contains(other.bindings[prefix], a.name) {
 			list = m.appendImporters(list, other, external, "")
 		}
@@ -96,18 +96,18 @@ func (m *Manager) importers(a *app, top int32) (list []appNode) {
 
 // exportOffer holds the prefixes that an instance exports to its own application, and the types that may import them
 // (MOD-117).
-type offer struct{ prefixes, consumers []string }
+type exportOffer struct{ prefixes, consumers []string }
 
 // offerOf returns the offer of an instance, and whether it exports to other applications too.
-func (a *app) offerOf(i int32) (o offer, outside bool) {
-	o.prefixes, outside = a.prefixes(i)
+func (a *app) offerOf(i int32) (o exportOffer, isExternal bool) {
+	o.prefixes, isExternal = a.exportedPrefixes(i)
 	o.consumers = model.Consumers(a.graph, a.nodes[i].decl)
-	return o, outside && o.consumers == nil
+	return o, isExternal && o.consumers == nil
 }
 
 // isOffered reports whether any of the offers satisfies an import of a component.
-func (a *app) offered(offers []offer, component string, imp model.Import) bool {
-	return !imp.External && slices.ContainsFunc(offers, func(o offer) bool {
+func (a *app) isOffered(offers []exportOffer, component string, imp model.Import) bool {
+	return !imp.External && slices.ContainsFunc(offers, func(o exportOffer) bool {
 		return slices.Contains(o.prefixes, imp.Prefix) && a.graph.Admits(o.consumers, component)
 	})
 }
@@ -115,10 +115,10 @@ func (a *app) offered(offers []offer, component string, imp model.Import) bool {
 // mayExport reports whether an instance has published its exports, or may publish them before its agent gets the next
 // message.
 func (a *app) mayExport(i int32) bool {
-	if running(a.nodes[i].state) {
+	if isRunningState(a.nodes[i].state) {
 		return true
 	}
-	state, open := a.requested(i)
+	state, open := a.requestedState(i)
 	return open && state == lifecycle.DeployedStarted
 }
 
@@ -150,10 +150,10 @@ func (m *Manager) appendImporters(
 
 	for i := range a.nodes {
 		n := &a.nodes[i]
-		isStopping := n.state == lifecycle.Stopping && m.settings.since(formatBarriers)
+		isStopping := n.state == lifecycle.Stopping && m.settings.atLeast(formatBarriers)
 		usesImports := n.state == lifecycle.DeployedStarted || isStopping
-		isImporter := n.used && usesImports && slices.Contains(components, n.decl.Component)
-		if !isImporter || !a.reachable(n.host) {
+		isImporter := n.inUse && usesImports && slices.Contains(components, n.decl.Component)
+		if !isImporter || !a.isReachable(n.host) {
 			continue
 		}
 
@@ -166,27 +166,34 @@ func (m *Manager) appendImporters(
 }
 
 // isReachable reports whether a machine has an agent that is not known to be silent.
-func (a *app) reachable(k int32) bool {
-	return a.hosts[k].model != "" && a.nodes[a.hosts[k].node].state == lifecycle.DeployedStarted
+func (a *app) isReachable(hostIdx int32) bool {
+	return a.hosts[hostIdx].modelEpoch != "" && a.nodes[a.hosts[hostIdx].node].state == lifecycle.DeployedStarted
 }
 
 // sendInternal sends a request on behalf of the manager itself, ahead of the queued messages. No client is told the
 // result. The returned check refers to the answer.
-func (m *Manager) askAhead(a *app, k int32, body message.Body, corr string, by waiter) check {
-	m.queued++
+func (m *Manager) sendInternal(a *app, hostIdx int32, body message.Body, corrID string, waiter drainWaiter) check {
+	m.lastOrder++
 	m.dirty = true
-	w := waiting{order: m.queued, body: body, corr: corr}
-	id := m.asking.next()
-	a.setAsked(id, asked{order: w.order, host: k, corr: corr, body: body, own: true, waiter: by})
-	m.publishAs(id, a.agent(k), body, corr)
+	entry := queueEntry{order: m.lastOrder, body: body, corrID: corrID}
+	id := m.requestIDs.next()
+	a.recordUnanswered(id, sentRequest{
+		order:    entry.order,
+		host:     hostIdx,
+		corrID:   corrID,
+		body:     body,
+		internal: true,
+		waiter:   waiter,
+	})
+	m.publishAs(id, a.agentTarget(hostIdx), body, corrID)
 
-	return check{App: a.name, ID: id, Path: w.about()}
+	return check{App: a.name, ID: id, Path: entry.instancePath()}
 }
 
 // unansweredPaths returns the paths of the checks that are not answered yet, or whose instance waits for a restart.
-func (m *Manager) unansweredOf(checks []check) (paths []string) {
+func (m *Manager) unansweredPaths(checks []check) (paths []string) {
 	for _, c := range checks {
-		if m.unanswered(c) || m.restarts([]check{c}) {
+		if m.isUnanswered(c) || m.anyHasTurn([]check{c}) {
 			paths = append(paths, c.Path)
 		}
 	}
@@ -195,19 +202,19 @@ func (m *Manager) unansweredOf(checks []check) (paths []string) {
 
 // describeFailedUpdate describes an importer that could not apply the last change of its imports. It returns "" if
 // there is no such importer.
-func (m *Manager) failedUpdate(checks []check) i18n.Text {
+func (m *Manager) describeFailedUpdate(checks []check) i18n.Text {
 	for _, c := range checks {
 		a := m.apps[c.App]
 		if a == nil {
 			continue
 		}
 
-		switch i, ok := a.paths[c.Path]; {
+		switch i, ok := a.byPath[c.Path]; {
 		// only started importers count
 		case !ok || a.nodes[i].state != lifecycle.DeployedStarted:
-		case failedAt(a.nodes[i].failure, lifecycle.Update):
+		case isFailureOf(a.nodes[i].failure, lifecycle.Update):
 			return i18n.Textf("%s: %s", c.Path, a.nodes[i].failure.Words())
-		case m.barrier.Lacks(a.member(a.nodes[i].host)):
+		case m.barrier.Lacks(a.barrierAgent(a.nodes[i].host)):
 			return i18n.Textf("%s does not get the exports that it imports", c.Path)
 		}
 	}
@@ -216,83 +223,84 @@ func (m *Manager) failedUpdate(checks []check) i18n.Text {
 }
 
 // isFailureOf reports whether f is a failure of the given operation. f may be nil.
-func failedAt(f *lifecycle.Failure, op lifecycle.Operation) bool {
+func isFailureOf(f *lifecycle.Failure, op lifecycle.Operation) bool {
 	return f != nil && f.Operation == op.String()
 }
 
 // beginDrain withdraws the exports of the instance that the first queued request of a machine would stop. It reports
 // whether that request has to wait.
-func (m *Manager) beginDrain(a *app, k int32, w waiting) bool {
-	i, ok := a.paths[w.path]
-	if !ok || a.hosts[k].protocol == 0 || len(m.importers(a, i)) == 0 {
+func (m *Manager) beginDrain(a *app, hostIdx int32, entry queueEntry) bool {
+	i, ok := a.byPath[entry.path]
+	if !ok || a.hosts[hostIdx].protocol == 0 || len(m.importersOf(a, i)) == 0 {
 		return false
 	}
 
-	asked := m.askAhead(a, k, &message.InstanceDrain{Path: w.path}, w.corr, waiter{a.name, k})
-	m.setDrain(a, k, &drain{path: w.path, checks: []check{asked}, until: m.now.Add(a.drainLimit(i))})
+	asked := m.sendInternal(a, hostIdx, &message.InstanceDrain{Path: entry.path},
+		entry.corrID, drainWaiter{a.name, hostIdx})
+	m.setDrain(a, hostIdx, &drain{path: entry.path, checks: []check{asked}, deadline: m.now.Add(a.drainTimeout(i))})
 	return true
 }
 
 // drainMachine withdraws the exports of a machine that is being undeployed. If its agent answers, the termination waits
 // until the importers have dropped the exports and the software has stopped (LC-82).
-func (m *Manager) retire(a *app, k int32) {
-	h := &a.hosts[k]
-	m.setDrain(a, k, nil) // the queued requests are dropped with the machine
-	m.withdrawExports(a, k)
+func (m *Manager) drainMachine(a *app, hostIdx int32) {
+	h := &a.hosts[hostIdx]
+	m.setDrain(a, hostIdx, nil) // the queued requests are dropped with the machine
+	m.withdrawExports(a, hostIdx)
 
-	hasAgent := h.before == lifecycle.DeployedStarted && h.model != ""
-	if h.pace == abrupt || !m.settings.since(formatDrains) || !hasAgent {
+	hasAgent := h.previousState == lifecycle.DeployedStarted && h.modelEpoch != ""
+	if h.stopMode == stopAbruptly || !m.settings.atLeast(formatDrains) || !hasAgent {
 		return
 	}
 
-	d := &drain{path: a.nodes[h.node].path, phase: updating, until: m.now.Add(a.drainLimit(h.node))}
-	if h.pace == drained && m.settings.since(formatBarriers) {
+	d := &drain{path: a.nodes[h.node].path, phase: drainUpdating, deadline: m.now.Add(a.drainTimeout(h.node))}
+	if h.stopMode == stopAfterDrain && m.settings.atLeast(formatBarriers) {
 		d.checks, _ = m.awaitSubtree(a, h.node, nil)
-	} else if h.pace == drained {
-		d.checks = m.askAgents(m.importers(a, h.node), waiter{a.name, k})
+	} else if h.stopMode == stopAfterDrain {
+		d.checks = m.sendDryRuns(m.importersOf(a, h.node), drainWaiter{a.name, hostIdx})
 	}
 
 	if len(d.checks) == 0 {
-		d = m.stopSoftware(a, k, false)
+		d = m.stopSoftware(a, hostIdx, false)
 	}
 
-	m.setDrain(a, k, d)
+	m.setDrain(a, hostIdx, d)
 }
 
 // stopSoftware requests the stop of every instance that runs on a machine, deepest first. It returns the drain that
 // waits for these stops, or nil if nothing runs.
-func (m *Manager) stopSoftware(a *app, k int32, hadImporters bool) *drain {
-	h := &a.hosts[k]
-	d := &drain{path: a.nodes[h.node].path, phase: stopping, until: m.now.Add(waveLimit)}
+func (m *Manager) stopSoftware(a *app, hostIdx int32, hadImporters bool) *drain {
+	h := &a.hosts[hostIdx]
+	d := &drain{path: a.nodes[h.node].path, phase: drainStopping, deadline: m.now.Add(waveTimeout)}
 
-	list := slices.DeleteFunc(a.scope(k)[1:], func(i int32) bool {
-		return !running(a.nodes[i].state) && a.nodes[i].state != lifecycle.Stopping
+	list := slices.DeleteFunc(a.agentScope(hostIdx)[1:], func(i int32) bool {
+		return !isRunningState(a.nodes[i].state) && a.nodes[i].state != lifecycle.Stopping
 	})
 	if len(list) == 0 {
 		return nil
 	}
 
-	m.cancelStarts(a, k)
+	m.cancelStarts(a, hostIdx)
 
 	for _, i := range list {
 		if hadImporters && h.protocol > 0 && a.nodes[i].parent == h.node { // lets its open connections finish
-			m.askAhead(a, k, &message.InstanceDrain{Path: a.nodes[i].path}, h.corr, waiter{})
+			m.sendInternal(a, hostIdx, &message.InstanceDrain{Path: a.nodes[i].path}, h.corrID, drainWaiter{})
 		}
 	}
 
-	for _, i := range a.deepestFirst(list) {
+	for _, i := range a.sortDeepestFirst(list) {
 		stop := &message.InstanceRequest{Path: a.nodes[i].path, Status: lifecycle.DeployedStopped}
-		d.checks = append(d.checks, m.askAhead(a, k, stop, h.corr, waiter{a.name, k}))
+		d.checks = append(d.checks, m.sendInternal(a, hostIdx, stop, h.corrID, drainWaiter{a.name, hostIdx}))
 	}
 
 	return d
 }
 
 // drainTimeout returns the longest timeout.drain in a subtree.
-func (a *app) drainLimit(top int32) (limit time.Duration) {
-	for _, i := range a.below(top) {
-		if n := &a.nodes[i]; !n.machine {
-			if prefixes, _ := a.prefixes(i); len(prefixes) > 0 {
+func (a *app) drainTimeout(top int32) (limit time.Duration) {
+	for _, i := range a.subtreeOf(top) {
+		if n := &a.nodes[i]; !n.isMachine {
+			if prefixes, _ := a.exportedPrefixes(i); len(prefixes) > 0 {
 				limit = max(limit, cmp.Or(a.graph.Policy(n.decl.Component).Drain, model.DefaultDrain))
 			}
 		}
@@ -302,41 +310,41 @@ func (a *app) drainLimit(top int32) (limit time.Duration) {
 }
 
 // setDrain replaces the drain of a machine, and updates the drain timer. A nil drain removes the current drain.
-func (m *Manager) setDrain(a *app, k int32, d *drain) {
-	h := &a.hosts[k]
+func (m *Manager) setDrain(a *app, hostIdx int32, d *drain) {
+	h := &a.hosts[hostIdx]
 	switch {
 	case h.drain == nil && d == nil:
 		return
 	case h.drain == nil:
-		m.drains++
+		m.drainCount++
 	case d == nil:
-		m.drains--
+		m.drainCount--
 	}
 
 	h.drain = d
-	m.touch(a)
+	m.markChanged(a)
 
 	switch {
-	case m.drains == 0:
-		m.drainWake = time.Time{}
-		m.do(fsm.Wait{Timer: timerDrain, After: -1})
-	case d != nil && d.phase == stopping:
-		m.wakeDrain(m.now.Add(stopSilence))
+	case m.drainCount == 0:
+		m.drainTimerAt = time.Time{}
+		m.emit(fsm.Wait{Timer: timerDrain, After: -1})
+	case d != nil && d.phase == drainStopping:
+		m.scheduleDrainTimer(m.now.Add(stopSilenceTimeout))
 	case d != nil:
-		m.wakeDrain(d.until)
+		m.scheduleDrainTimer(d.deadline)
 	}
 }
 
 // scheduleDrainTimer sets the drain timer to the given time, unless the timer fires earlier anyway.
-func (m *Manager) wakeDrain(at time.Time) {
-	if m.drainWake.IsZero() || at.Before(m.drainWake) {
-		m.drainWake = at
-		m.do(fsm.Wait{Timer: timerDrain, After: max(0, at.Sub(m.now))})
+func (m *Manager) scheduleDrainTimer(at time.Time) {
+	if m.drainTimerAt.IsZero() || at.Before(m.drainTimerAt) {
+		m.drainTimerAt = at
+		m.emit(fsm.Wait{Timer: timerDrain, After: max(0, at.Sub(m.now))})
 	}
 }
 
 // resumeWaiter continues the drain that was waiting for an answer.
-func (m *Manager) wakeWaiter(w waiter) {
+func (m *Manager) resumeWaiter(w drainWaiter) {
 	a := m.apps[w.app]
 	if a != nil && w.host >= 0 && int(w.host) < len(a.hosts) {
 		m.continueDrain(a, w.host)
@@ -344,111 +352,111 @@ func (m *Manager) wakeWaiter(w waiter) {
 }
 
 // continueDrain begins the next phase of a drain if all messages of the current phase are answered.
-func (m *Manager) continueDrain(a *app, k int32) {
-	d := a.hosts[k].drain
-	if d == nil || m.lastUnanswered(d.checks) != "" || m.drainAwaitsJob(a, k) {
+func (m *Manager) continueDrain(a *app, hostIdx int32) {
+	d := a.hosts[hostIdx].drain
+	if d == nil || m.lastUnansweredPath(d.checks) != "" || m.drainAwaitsJob(a, hostIdx) {
 		return
 	}
 
-	if i, ok := a.paths[d.path]; ok && d.phase <= updating && m.settings.since(formatBarriers) {
-		checks, waits := m.awaitSubtree(a, i, nil)
-		d = &drain{path: d.path, phase: updating, checks: checks, until: d.until}
-		if m.restarts(checks) { // the restarts have their own timeouts
-			d.until = m.now.Add(a.drainLimit(i))
+	if i, ok := a.byPath[d.path]; ok && d.phase <= drainUpdating && m.settings.atLeast(formatBarriers) {
+		checks, awaited := m.awaitSubtree(a, i, nil)
+		d = &drain{path: d.path, phase: drainUpdating, checks: checks, deadline: d.deadline}
+		if m.anyHasTurn(checks) { // the restarts have their own timeouts
+			d.deadline = m.now.Add(a.drainTimeout(i))
 		}
 
-		m.setDrain(a, k, d)
+		m.setDrain(a, hostIdx, d)
 
-		if waits != "" {
+		if awaited != "" {
 			return
 		}
-	} else if ok && d.phase == withdrawing {
-		if checks := m.askAgents(m.importers(a, i), waiter{a.name, k}); checks != nil {
-			m.setDrain(a, k, &drain{path: d.path, phase: updating, checks: checks, until: d.until})
+	} else if ok && d.phase == drainWithdrawing {
+		if checks := m.sendDryRuns(m.importersOf(a, i), drainWaiter{a.name, hostIdx}); checks != nil {
+			m.setDrain(a, hostIdx, &drain{path: d.path, phase: drainUpdating, checks: checks, deadline: d.deadline})
 			return
 		}
 	}
 
 	var problem i18n.Text
-	if d.phase == updating {
-		problem = m.failedUpdate(d.checks)
+	if d.phase == drainUpdating {
+		problem = m.describeFailedUpdate(d.checks)
 	}
 
-	m.endDrain(a, k, problem)
+	m.finishDrain(a, hostIdx, problem)
 }
 
 // drainAwaitsJob reports whether a drain of a rollout waits for a job that began after the step of the drain (LC-178).
-func (m *Manager) drainAwaitsJob(a *app, k int32) bool {
-	h := &a.hosts[k]
+func (m *Manager) drainAwaitsJob(a *app, hostIdx int32) bool {
+	h := &a.hosts[hostIdx]
 
-	if !a.rollout.Active() || !m.settings.since(formatLookahead) {
+	if !a.rollout.Active() || !m.settings.atLeast(formatLookahead) {
 		return false
 	}
 
-	top, there := a.paths[h.drain.path]
-	isUndeploying := a.nodes[h.node].state == lifecycle.Undeploying && h.corr == a.rollout.Correlation()
-	belongsToRollout := isUndeploying || (len(h.waiting) > 0 && a.drainsForRollout(k))
-	if !there || !belongsToRollout {
+	top, exists := a.byPath[h.drain.path]
+	isUndeploying := a.nodes[h.node].state == lifecycle.Undeploying && h.corrID == a.rollout.Correlation()
+	belongsToRollout := isUndeploying || (len(h.queue) > 0 && a.isDrainingForRollout(hostIdx))
+	if !exists || !belongsToRollout {
 		return false
 	}
 
-	runs := func(i int32) bool {
-		return a.nodes[i].state == lifecycle.Starting && a.isJob(i) && m.now.Sub(a.nodes[i].since) < longestJob
+	isRunningJob := func(i int32) bool {
+		return a.nodes[i].state == lifecycle.Starting && a.isJob(i) && m.now.Sub(a.nodes[i].since) < maxJobWait
 	}
 
-	if isUndeploying && slices.ContainsFunc(a.below(top), runs) {
+	if isUndeploying && slices.ContainsFunc(a.subtreeOf(top), isRunningJob) {
 		return true
 	}
 
-	return h.drain.phase <= updating && m.rolling(a).AwaitsJob(top)
+	return h.drain.phase <= drainUpdating && m.rolloutRun(a).AwaitsJob(top)
 }
 
 // finishDrain executes the stop or the termination that the drain of a machine was holding back. If there is a problem,
 // a rollout pauses instead.
-func (m *Manager) endDrain(a *app, k int32, problem i18n.Text) {
-	h := &a.hosts[k]
+func (m *Manager) finishDrain(a *app, hostIdx int32, problem i18n.Text) {
+	h := &a.hosts[hostIdx]
 	d := h.drain
-	corr := m.corr
-	defer func() { m.corr = corr }()
+	corrID := m.corrID
+	defer func() { m.corrID = corrID }()
 
 	switch {
 	// the termination continues below
 	case a.nodes[h.node].state == lifecycle.Undeploying:
-	case !a.reachable(k): // the instance is drained again when its agent is back
-		m.undoDrain(a, k)
+	case !a.isReachable(hostIdx): // the instance is drained again when its agent is back
+		m.undoDrain(a, hostIdx)
 		return
 	default:
-		if problem == "" || !m.holdStop(a, k, problem) {
-			m.setDrain(a, k, nil)
-			h.waiting[0].path = ""
-			m.flush(a, k)
+		if problem == "" || !m.holdStop(a, hostIdx, problem) {
+			m.setDrain(a, hostIdx, nil)
+			h.queue[0].path = ""
+			m.flushQueue(a, hostIdx)
 		}
 		return
 	}
 
-	m.corr = h.corr
+	m.corrID = h.corrID
 
-	if d.phase >= stopping {
+	if d.phase >= drainStopping {
 		d = nil
 	} else {
-		d = m.stopSoftware(a, k, true)
+		d = m.stopSoftware(a, hostIdx, true)
 	}
 
-	m.setDrain(a, k, d)
-	m.advance(a, k)
+	m.setDrain(a, hostIdx, d)
+	m.continueTermination(a, hostIdx)
 }
 
 // undoDrain cancels a drain without executing its stop, and asks the agent to publish the exports again.
-func (m *Manager) undoDrain(a *app, k int32) {
-	m.askAhead(a, k, &message.InstanceDrain{Path: a.hosts[k].drain.path, Undo: true}, "", waiter{})
-	m.setDrain(a, k, nil)
-	m.flush(a, k)
+func (m *Manager) undoDrain(a *app, hostIdx int32) {
+	m.sendInternal(a, hostIdx, &message.InstanceDrain{Path: a.hosts[hostIdx].drain.path, Undo: true}, "", drainWaiter{})
+	m.setDrain(a, hostIdx, nil)
+	m.flushQueue(a, hostIdx)
 }
 
 // isUndoingDrain reports whether a reachable agent has yet to answer the request of undoDrain.
-func (a *app) undoesDrain() bool {
-	for _, r := range a.asked { // the result does not depend on the order
-		if d, ok := r.body.(*message.InstanceDrain); ok && d.Undo && a.reachable(r.host) {
+func (a *app) isUndoingDrain() bool {
+	for _, r := range a.unanswered { // the result does not depend on the order
+		if d, ok := r.body.(*message.InstanceDrain); ok && d.Undo && a.isReachable(r.host) {
 			return true
 		}
 	}
@@ -456,12 +464,12 @@ func (a *app) undoesDrain() bool {
 }
 
 // forEachDrain calls f for each machine that has a drain.
-func (m *Manager) eachDrain(f func(a *app, k int32)) {
-	if m.drains == 0 {
+func (m *Manager) forEachDrain(f func(a *app, hostIdx int32)) {
+	if m.drainCount == 0 {
 		return
 	}
 
-	for _, name := range m.names() {
+	for _, name := range m.appNames() {
 		for a, k := m.apps[name], 0; k < len(a.hosts); k++ {
 			if a.hosts[k].drain != nil {
 				f(a, int32(k))
@@ -472,54 +480,54 @@ func (m *Manager) eachDrain(f func(a *app, k int32)) {
 
 // handleDrainTimer finishes the drains that have timed out. While the broker is unreachable, it extends the drains
 // instead, except for the drains of machines that are being undeployed.
-func (m *Manager) drainTimer() {
-	m.drainWake = time.Time{}
+func (m *Manager) handleDrainTimer() {
+	m.drainTimerAt = time.Time{}
 
-	m.eachDrain(func(a *app, k int32) {
-		d := a.hosts[k].drain
-		stops := func(i int32) bool { return a.nodes[i].state == lifecycle.Stopping }
-		working := d.phase == stopping && slices.ContainsFunc(a.scope(k), stops)
+	m.forEachDrain(func(a *app, hostIdx int32) {
+		d := a.hosts[hostIdx].drain
+		isStopping := func(i int32) bool { return a.nodes[i].state == lifecycle.Stopping }
+		stopRecipeRuns := d.phase == drainStopping && slices.ContainsFunc(a.agentScope(hostIdx), isStopping)
 
 		switch {
-		case m.now.Before(d.until):
-			m.wakeDrain(d.until)
-			if d.phase == stopping && !working {
-				m.do(QueryMachine{a.machine(k)})
+		case m.now.Before(d.deadline):
+			m.scheduleDrainTimer(d.deadline)
+			if d.phase == drainStopping && !stopRecipeRuns {
+				m.emit(QueryMachine{a.describeMachine(hostIdx)})
 			}
-		case m.drainAwaitsJob(a, k):
-			m.extendDrain(a, k)
-		case working:
-			m.setDrain(a, k, &drain{
-				path:   d.path,
-				phase:  overdue,
-				checks: d.checks,
-				until:  m.now.Add(longestStop - waveLimit),
+		case m.drainAwaitsJob(a, hostIdx):
+			m.extendDrain(a, hostIdx)
+		case stopRecipeRuns:
+			m.setDrain(a, hostIdx, &drain{
+				path:     d.path,
+				phase:    drainOverdue,
+				checks:   d.checks,
+				deadline: m.now.Add(maxStopWait - waveTimeout),
 			})
-		case !m.online && a.nodes[a.hosts[k].node].state != lifecycle.Undeploying,
-			d.phase == updating && m.restarts(d.checks):
-			m.extendDrain(a, k)
+		case !m.online && a.nodes[a.hosts[hostIdx].node].state != lifecycle.Undeploying,
+			d.phase == drainUpdating && m.anyHasTurn(d.checks):
+			m.extendDrain(a, hostIdx)
 		default:
 			const text = "timeout while %s was drained: no answer for %s"
-			m.endDrain(a, k, i18n.Textf(text, d.path, strings.Join(m.unansweredOf(d.checks), ", ")))
+			m.finishDrain(a, hostIdx, i18n.Textf(text, d.path, strings.Join(m.unansweredPaths(d.checks), ", ")))
 		}
 	})
 }
 
 // extendDrain restarts the timeout of a drain, after a period in which no answer could arrive.
-func (m *Manager) extendDrain(a *app, k int32) {
-	d := *a.hosts[k].drain
-	if i, ok := a.paths[d.path]; ok {
-		d.until = m.now.Add(a.drainLimit(i))
+func (m *Manager) extendDrain(a *app, hostIdx int32) {
+	d := *a.hosts[hostIdx].drain
+	if i, ok := a.byPath[d.path]; ok {
+		d.deadline = m.now.Add(a.drainTimeout(i))
 	}
-	m.setDrain(a, k, &d)
+	m.setDrain(a, hostIdx, &d)
 }
 
 // awaitedImporters returns the paths of the importers that the stop of an instance is waiting for.
-func (m *Manager) draining(a *app, i int32) []string {
+func (m *Manager) awaitedImporters(a *app, i int32) []string {
 	d := a.hostOf(i).drain
-	isWaiting := d != nil && d.phase == updating
-	if !isWaiting || !model.Within(a.nodes[i].path, d.path) || !running(a.nodes[i].state) {
+	isWaiting := d != nil && d.phase == drainUpdating
+	if !isWaiting || !model.Within(a.nodes[i].path, d.path) || !isRunningState(a.nodes[i].state) {
 		return nil
 	}
-	return m.unansweredOf(d.checks)
+	return m.unansweredPaths(d.checks)
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // createApp creates an application from a template (MG-20).
-func (m *Manager) create(name string, op Create) []error {
+func (m *Manager) createApp(name string, op Create) []error {
 	t := op.Template
 	switch {
 	case name == "":
@@ -21,7 +21,7 @@ func (m *Manager) create(name string, op Create) []error {
 	case m.apps[name] != nil:
 		return []error{i18n.Errorf("create %s: there is an application of that name already; "+
 			"choose another name or delete it first", name)}
-	case m.damageOf(name) >= 0:
+	case m.damagedIndex(name) >= 0:
 		return []error{i18n.Errorf("create %s: there is a damaged application of that name; delete it first, "+
 			"or choose another name", name)}
 	case !model.IsAppName(name):
@@ -32,13 +32,13 @@ func (m *Manager) create(name string, op Create) []error {
 	}
 
 	a := newApp(name, t)
-	a.gens = m.gens[name]
+	a.maxRemovedGen = m.deletedAppGens[name]
 
 	if op.Description != "" {
 		a.descriptor.Description = op.Description
 	}
 
-	if err := m.foreignPrefix(a); err != nil {
+	if err := m.checkExportsPrefix(a); err != nil {
 		return []error{i18n.Errorf("create %s: %w", name, err)}
 	}
 
@@ -46,60 +46,60 @@ func (m *Manager) create(name string, op Create) []error {
 		return []error{i18n.Errorf("create %s: %w", name, err)}
 	}
 
-	errs := a.misplacedRoots(t.Instances)
+	errs := a.checkRoots(t.Instances)
 	if errs != nil {
-		return wrap(i18n.Textf("create %s", name), errs)
+		return prefixErrors(i18n.Textf("create %s", name), errs)
 	}
 
 	for _, root := range t.Instances {
-		if err := m.insert(a, -1, root); err != nil {
+		if err := m.insertSubtree(a, -1, root); err != nil {
 			errs = append(errs, err)
 		}
 	}
 
 	if errs != nil {
-		return wrap(i18n.Textf("create %s", name), errs)
+		return prefixErrors(i18n.Textf("create %s", name), errs)
 	}
 
 	m.apps[name] = a
 	m.copyAssociations(a)
-	m.do(AppChanged{App: name, Kind: Born, ID: m.corr})
+	m.emit(AppChanged{App: name, Kind: Born, ID: m.corrID})
 
 	if m.online {
-		m.do(fsm.Bind{To: message.Manager(name)})
+		m.emit(fsm.Bind{To: message.Manager(name)})
 	}
 
 	return nil
 }
 
 // checkExportsPrefix returns an error if another template uses the external prefix of an application (MG-11).
-func (m *Manager) foreignPrefix(a *app) error {
+func (m *Manager) checkExportsPrefix(a *app) error {
 	prefix := a.descriptor.ExportsPrefix
 	if prefix == "" {
 		return nil
 	}
 
-	for _, other := range m.names() {
+	for _, other := range m.appNames() {
 		if o := m.apps[other]; o.descriptor.ExportsPrefix == prefix && o.template.Name != a.template.Name {
 			return i18n.Errorf("the prefix %s of its external exports is used by %s, "+
 				"which is made from another template, %s; choose another prefix", prefix, other, o.template)
 		}
 	}
 
-	return m.prefixTaken(a.template, prefix)
+	return m.checkTemplatePrefix(a.template, prefix)
 }
 
 // setDescription changes the description of an application (MG-21).
-func (m *Manager) describe(a *app, text string) {
+func (m *Manager) setDescription(a *app, text string) {
 	if a.descriptor.Description != text {
 		a.descriptor.Description = text
-		m.touch(a)
-		m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
+		m.markChanged(a)
+		m.emit(AppChanged{App: a.name, Kind: Edited, ID: m.corrID})
 	}
 }
 
 // prefixErrors wraps each error in place with a description of the operation that failed, and returns the list.
-func wrap(what i18n.Text, errs []error) []error {
+func prefixErrors(what i18n.Text, errs []error) []error {
 	for i, err := range errs {
 		errs[i] = i18n.Errorf("%s: %w", what, err)
 	}
@@ -107,10 +107,10 @@ func wrap(what i18n.Text, errs []error) []error {
 }
 
 // insertSubtree adds a tree of instances and assigns their random ports. It adds nothing if there are not enough ports.
-func (m *Manager) insert(a *app, parent int32, decl *model.Instance) error {
-	added := a.graft(parent, decl, m.now)
+func (m *Manager) insertSubtree(a *app, parent int32, decl *model.Instance) error {
+	added := a.addSubtree(parent, decl, m.now)
 	if err := a.drawPorts(added, m.settings.forbidden); err != nil {
-		a.prune(added[0])
+		a.removeSubtree(added[0])
 		return err
 	}
 	return nil
@@ -118,7 +118,7 @@ func (m *Manager) insert(a *app, parent int32, decl *model.Instance) error {
 
 // checkRoots returns the errors in the names and the placement of root instances and their descendants (MOD-93 to
 // MOD-96).
-func (a *app) misplacedRoots(roots []*model.Instance) []error {
+func (a *app) checkRoots(roots []*model.Instance) []error {
 	var errs []error
 	names := map[string]bool{}
 	for _, r := range roots {
@@ -126,7 +126,7 @@ func (a *app) misplacedRoots(roots []*model.Instance) []error {
 			errs = append(errs, i18n.Errorf("two instances have the path /%s", r.Name))
 		}
 		names[r.Name] = true
-		errs = append(errs, a.misplaced("", "", r)...)
+		errs = append(errs, a.checkPlacement("", "", r)...)
 	}
 
 	return errs
@@ -134,39 +134,39 @@ func (a *app) misplacedRoots(roots []*model.Instance) []error {
 
 // checkPlacement returns the errors in the names and the placement of a tree of instances. The tree is below the
 // instance at parentPath, whose component is parent. For a root, both are "".
-func (a *app) misplaced(parent, above string, i *model.Instance) []error {
-	path := above + "/" + i.Name
-	c := a.graph.Component(i.Component)
+func (a *app) checkPlacement(parent, parentPath string, inst *model.Instance) []error {
+	path := parentPath + "/" + inst.Name
+	c := a.graph.Component(inst.Component)
 	switch {
-	case i.Name == "" || strings.Contains(i.Name, "/"):
-		return []error{i18n.Errorf("%q is no valid instance name: it must not be empty or contain a slash", i.Name)}
+	case inst.Name == "" || strings.Contains(inst.Name, "/"):
+		return []error{i18n.Errorf("%q is no valid instance name: it must not be empty or contain a slash", inst.Name)}
 	case c == nil:
-		return []error{i18n.Errorf("%s: the graph has no component %s", path, i.Component)}
+		return []error{i18n.Errorf("%s: the graph has no component %s", path, inst.Component)}
 	case parent == "" && len(a.graph.Ancestors(c)) > 0:
 		return []error{i18n.Errorf("%s: %s cannot be a root, it is deployed on %s",
-			path, i.Component, names(a.graph.Ancestors(c)))}
+			path, inst.Component, joinNames(a.graph.Ancestors(c)))}
 	case parent == "" && !a.graph.IsMachine(c):
 		return []error{i18n.Errorf("%s: a root must be a machine, and the installer of %s is not \"target\"",
-			path, i.Component)}
+			path, inst.Component)}
 	case parent != "" && !slices.Contains(a.graph.Ancestors(c), a.graph.Component(parent)):
 		return []error{i18n.Errorf("%s: %s may not be deployed on %s, only on %s",
-			path, i.Component, parent, orNothing(names(a.graph.Ancestors(c))))}
+			path, inst.Component, parent, orNothing(joinNames(a.graph.Ancestors(c))))}
 	}
 
 	var errs []error
 	seen := map[string]bool{}
-	for _, child := range i.Children {
+	for _, child := range inst.Children {
 		if seen[child.Name] {
 			errs = append(errs, i18n.Errorf("two instances have the path %s/%s", path, child.Name))
 		}
 		seen[child.Name] = true
-		errs = append(errs, a.misplaced(i.Component, path, child)...)
+		errs = append(errs, a.checkPlacement(inst.Component, path, child)...)
 	}
 
 	return errs
 }
 
-func names(list []*model.Component) string {
+func joinNames(list []*model.Component) string {
 	words := make([]string, len(list))
 	for i, c := range list {
 		words[i] = c.Name
@@ -182,7 +182,7 @@ func orNothing(s string) i18n.Text {
 }
 
 // addInstance adds an instance with its descendants to an application (LC-70).
-func (m *Manager) add(a *app, op Add) []error {
+func (m *Manager) addInstance(a *app, op Add) []error {
 	if op.Instance == nil {
 		return []error{i18n.Errorf("add below %s: no instance was given", orRoot(op.Parent))}
 	}
@@ -191,44 +191,44 @@ func (m *Manager) add(a *app, op Add) []error {
 	parent := int32(-1)
 	component := ""
 	if op.Parent != "" {
-		i, ok := a.paths[op.Parent]
+		i, ok := a.byPath[op.Parent]
 		if !ok {
-			return []error{noInstance(op.Parent, "%s: there is no instance %s", what, op.Parent)}
+			return []error{noInstanceErrorf(op.Parent, "%s: there is no instance %s", what, op.Parent)}
 		}
 		parent = i
 		component = a.nodes[i].decl.Component
 	}
 
-	if _, taken := a.paths[op.Parent+"/"+op.Instance.Name]; taken {
+	if _, taken := a.byPath[op.Parent+"/"+op.Instance.Name]; taken {
 		return []error{i18n.Errorf("%s: an instance of that name is there already; choose another name", what)}
 	}
 
-	if errs := a.misplaced(component, op.Parent, op.Instance); errs != nil {
-		return wrap(what, errs)
+	if errs := a.checkPlacement(component, op.Parent, op.Instance); errs != nil {
+		return prefixErrors(what, errs)
 	}
 
 	// The agent needs the current model, unless the instance joins a component that still has pinned instances.
-	isRolloutStep := m.corr == a.rollout.Correlation()
-	needsCurrentModel := parent >= 0 && (isRolloutStep || m.rolling(a).LastPinned()[op.Instance.Component] == "")
+	isRolloutStep := m.corrID == a.rollout.Correlation()
+	needsCurrentModel := parent >= 0 && (isRolloutStep || m.rolloutRun(a).LastPinned()[op.Instance.Component] == "")
 	if needsCurrentModel {
 		m.endPreviousModel(a, a.nodes[parent].host)
 	}
 
-	if err := m.insert(a, parent, op.Instance); err != nil {
+	if err := m.insertSubtree(a, parent, op.Instance); err != nil {
 		return []error{i18n.Errorf("%s: %w", what, err)}
 	}
 
-	top := a.paths[op.Parent+"/"+op.Instance.Name]
+	top := a.byPath[op.Parent+"/"+op.Instance.Name]
 	if op.SurgeOf != "" {
 		a.nodes[top].surge = true
-		m.markCopy(a, top, op.SurgeOf)
+		m.markReplica(a, top, op.SurgeOf)
 	}
 
-	if m.corr != a.rollout.Correlation() {
-		m.rolling(a).Join(top)
+	if m.corrID != a.rollout.Correlation() {
+		m.rolloutRun(a).Join(top)
 	}
 
-	m.announce(a, top)
+	m.announceSubtree(a, top)
 	return nil
 }
 
@@ -240,59 +240,63 @@ func orRoot(path string) i18n.Text {
 }
 
 // announceSubtree reports a new subtree to users, and to its agent if the agent already has a model.
-func (m *Manager) announce(a *app, top int32) {
-	m.touch(a)
+func (m *Manager) announceSubtree(a *app, top int32) {
+	m.markChanged(a)
 
-	for _, d := range a.below(top) {
-		m.do(Changed{App: a.name, Path: a.nodes[d].path, Created: true, Cause: "[[instance]]added", ID: m.corr})
+	for _, d := range a.subtreeOf(top) {
+		m.emit(Changed{App: a.name, Path: a.nodes[d].path, Created: true, Cause: "[[instance]]added", ID: m.corrID})
 	}
 
 	n := &a.nodes[top]
 	h := a.hostOf(top)
-	if n.machine || h.model == "" {
+	if n.isMachine || h.modelEpoch == "" {
 		return
 	}
 
-	h.revision++
+	h.modelRevision++
 	parent := a.nodes[n.parent].path
-	m.send(a, n.host, &message.InstanceAdd{Parent: parent, Node: a.tree(top, true), Revision: h.revision}, m.corr)
+	m.send(a, n.host, &message.InstanceAdd{
+		Parent:   parent,
+		Node:     a.declarationTree(top, true),
+		Revision: h.modelRevision,
+	}, m.corrID)
 
-	if h.ahead || h.reporting { // the instance may already be running
+	if h.aheadOfModel || h.awaitingReports { // the instance may already be running
 		m.send(a, n.host, &message.InstancesSend{}, "")
 	}
 }
 
 // markChanged records a change of an application. It increments the version that clients see, and marks the state to be
 // saved.
-func (m *Manager) touch(a *app) {
+func (m *Manager) markChanged(a *app) {
 	a.version++
 	m.dirty = true
 }
 
 // removeInstance deletes an instance, either immediately or as soon as nothing in its subtree is deployed (LC-70).
-func (m *Manager) remove(a *app, op Remove) error {
-	i, ok := a.paths[op.Path]
+func (m *Manager) removeInstance(a *app, op Remove) error {
+	i, ok := a.byPath[op.Path]
 	if !ok {
-		return noInstance(op.Path, "remove %s: there is no such instance", op.Path)
+		return noInstanceErrorf(op.Path, "remove %s: there is no such instance", op.Path)
 	}
 
-	if d, deployed := a.deployedBelow(i); deployed {
+	if d, deployed := a.findDeployed(i); deployed {
 		if !op.Deferred {
 			return i18n.Errorf("remove %s: %s is %s; undeploy it first, or ask for a deferred removal",
 				op.Path, a.nodes[d].path, a.nodes[d].state.String())
 		}
-		a.nodes[i].dying = true
-		m.touch(a)
+		a.nodes[i].removalDeferred = true
+		m.markChanged(a)
 		return nil
 	}
 
-	m.drop(a, i)
+	m.beginRemoval(a, i)
 	return nil
 }
 
 // findDeployed returns the first instance in a subtree that is not NOT_DEPLOYED, and whether there is such an instance.
-func (a *app) deployedBelow(i int32) (int32, bool) {
-	for _, d := range a.below(i) {
+func (a *app) findDeployed(i int32) (int32, bool) {
+	for _, d := range a.subtreeOf(i) {
 		if a.nodes[d].state != lifecycle.NotDeployed {
 			return d, true
 		}
@@ -302,11 +306,11 @@ func (a *app) deployedBelow(i int32) (int32, bool) {
 
 // beginRemoval removes a subtree in which nothing is deployed. If the agent knows the subtree, the removal waits until
 // the agent confirms it.
-func (m *Manager) drop(a *app, i int32) {
+func (m *Manager) beginRemoval(a *app, i int32) {
 	n := &a.nodes[i]
 	h := a.hostOf(i)
-	if n.machine || h.model == "" || a.nodes[h.node].state == lifecycle.NotDeployed {
-		m.erase(a, i)
+	if n.isMachine || h.modelEpoch == "" || a.nodes[h.node].state == lifecycle.NotDeployed {
+		m.finishRemoval(a, i)
 		return
 	}
 
@@ -315,42 +319,42 @@ func (m *Manager) drop(a *app, i int32) {
 	}
 
 	n.removing = true
-	h.revision++
-	m.send(a, n.host, &message.InstanceRemove{Path: n.path, Revision: h.revision}, m.corr)
+	h.modelRevision++
+	m.send(a, n.host, &message.InstanceRemove{Path: n.path, Revision: h.modelRevision}, m.corrID)
 }
 
 // finishRemoval deletes a subtree from the model, and reports each instance as removed, deepest first.
-func (m *Manager) erase(a *app, i int32) {
-	for _, d := range a.deepestFirst(a.below(i)) {
-		m.do(Changed{
+func (m *Manager) finishRemoval(a *app, i int32) {
+	for _, d := range a.sortDeepestFirst(a.subtreeOf(i)) {
+		m.emit(Changed{
 			App:     a.name,
 			Path:    a.nodes[d].path,
 			From:    a.nodes[d].state,
 			Removed: true,
 			Cause:   "[[instance]]removed",
-			ID:      m.corr,
+			ID:      m.corrID,
 		})
 
-		if a.nodes[d].machine {
+		if a.nodes[d].isMachine {
 			delete(m.associations, targetScope{owner{app: a.name}, a.nodes[d].path})
 		}
 	}
 
-	a.prune(i)
-	m.touch(a)
+	a.removeSubtree(i)
+	m.markChanged(a)
 }
 
 // renameInstance renames an instance. It returns an error once an agent knows the path (LC-70).
-func (m *Manager) rename(a *app, op Rename) error {
-	i, ok := a.paths[op.Path]
+func (m *Manager) renameInstance(a *app, op Rename) error {
+	i, ok := a.byPath[op.Path]
 	if !ok {
-		return noInstance(op.Path, "rename %s: there is no such instance", op.Path)
+		return noInstanceErrorf(op.Path, "rename %s: there is no such instance", op.Path)
 	}
 
 	n := &a.nodes[i]
 	path := n.path[:len(n.path)-len(n.decl.Name)] + op.Name
 
-	_, taken := a.paths[path]
+	_, taken := a.byPath[path]
 	machine := &a.nodes[a.hostOf(i).node]
 	switch {
 	case op.Name == "" || strings.Contains(op.Name, "/"):
@@ -360,9 +364,9 @@ func (m *Manager) rename(a *app, op Rename) error {
 		return i18n.Errorf("rename %s: %s is there already; choose another name", op.Path, path)
 	}
 
-	for _, d := range a.below(i) {
-		if at := &a.nodes[a.hostOf(d).node]; at.state != lifecycle.NotDeployed {
-			machine = at
+	for _, d := range a.subtreeOf(i) {
+		if candidate := &a.nodes[a.hostOf(d).node]; candidate.state != lifecycle.NotDeployed {
+			machine = candidate
 		}
 	}
 
@@ -374,55 +378,55 @@ func (m *Manager) rename(a *app, op Rename) error {
 	decl := *n.decl
 	decl.Name = op.Name
 	n.decl = &decl
-	m.repath(a, i, path)
-	m.touch(a)
+	m.moveSubtree(a, i, path)
+	m.markChanged(a)
 
 	return nil
 }
 
 // moveSubtree gives a subtree a new path. It reports each instance as removed under its old path, and as created under
 // its new path.
-func (m *Manager) repath(a *app, top int32, path string) {
+func (m *Manager) moveSubtree(a *app, top int32, path string) {
 	a.instances = nil
 	old := a.nodes[top].path
 	m.moveAssociations(a.name, old, path)
-	for _, d := range a.below(top) {
+	for _, d := range a.subtreeOf(top) {
 		n := &a.nodes[d]
-		delete(a.paths, n.path)
-		a.gens = max(a.gens, a.hosts[n.host].gen)
+		delete(a.byPath, n.path)
+		a.maxRemovedGen = max(a.maxRemovedGen, a.hosts[n.host].exportGen)
 
-		m.do(Changed{
+		m.emit(Changed{
 			App:     a.name,
 			Path:    n.path,
 			From:    n.state,
 			Removed: true,
 			Renamed: true,
 			Cause:   "[[instance]]renamed",
-			ID:      m.corr,
+			ID:      m.corrID,
 		})
 
 		n.path = path + n.path[len(old):]
 	}
 
-	a.redirect(old, path)
+	a.redirectQueued(old, path)
 
-	for _, d := range a.below(top) {
-		a.paths[a.nodes[d].path] = d
+	for _, d := range a.subtreeOf(top) {
+		a.byPath[a.nodes[d].path] = d
 
-		m.do(Changed{
+		m.emit(Changed{
 			App:     a.name,
 			Path:    a.nodes[d].path,
 			Created: true,
 			To:      a.nodes[d].state,
 			Renamed: true,
 			Cause:   "[[instance]]renamed",
-			ID:      m.corr,
+			ID:      m.corrID,
 		})
 	}
 }
 
 // redirectQueued updates the paths in the queued messages after an instance has moved from old to path (LC-83).
-func (a *app) redirect(old, path string) {
+func (a *app) redirectQueued(old, path string) {
 	moved := func(p string) string {
 		if p == old || strings.HasPrefix(p, old+"/") {
 			return path + p[len(old):]
@@ -431,13 +435,13 @@ func (a *app) redirect(old, path string) {
 	}
 
 	for k := range a.hosts {
-		for i := range a.hosts[k].waiting {
-			w := &a.hosts[k].waiting[i]
-			w.path = moved(w.path)
-			if r, ok := w.body.(*message.InstanceRequest); ok {
+		for i := range a.hosts[k].queue {
+			entry := &a.hosts[k].queue[i]
+			entry.path = moved(entry.path)
+			if r, ok := entry.body.(*message.InstanceRequest); ok {
 				to := *r
 				to.Path = moved(r.Path)
-				w.body = &to
+				entry.body = &to
 			}
 		}
 	}
@@ -445,19 +449,19 @@ func (a *app) redirect(old, path string) {
 
 // replicateRoot copies a root instance with names, components, channels and overrides, but without data and random
 // ports (D-17).
-func (m *Manager) replicate(a *app, op Replicate) []error {
-	i, ok := a.paths[op.Path]
+func (m *Manager) replicateRoot(a *app, op Replicate) []error {
+	i, ok := a.byPath[op.Path]
 	if !ok || a.nodes[i].parent >= 0 {
 		const text = "replicate %s: there is no such root instance; only roots are replicated"
-		return []error{noInstance(op.Path, text, op.Path)}
+		return []error{noInstanceErrorf(op.Path, text, op.Path)}
 	}
 
-	decl := a.replica(i)
+	decl := a.replicaDeclaration(i)
 	decl.Name = op.Name
 
-	errs := m.add(a, Add{Instance: decl})
+	errs := m.addInstance(a, Add{Instance: decl})
 	if errs == nil {
-		m.markCopy(a, a.paths["/"+op.Name], op.Path)
+		m.markReplica(a, a.byPath["/"+op.Name], op.Path)
 	}
 
 	return errs
@@ -465,28 +469,28 @@ func (m *Manager) replicate(a *app, op Replicate) []error {
 
 // markReplica records that the new root top is a replica of the instance at path original. It gives the replica the
 // target and the previous values of the original.
-func (m *Manager) markCopy(a *app, top int32, of string) {
+func (m *Manager) markReplica(a *app, top int32, original string) {
 	n := &a.nodes[top]
-	if i, ok := a.paths[of]; ok {
-		n.copyOf = cmp.Or(a.nodes[i].copyOf, of)
+	if i, ok := a.byPath[original]; ok {
+		n.copyOf = cmp.Or(a.nodes[i].copyOf, original)
 	}
 
-	if id := m.associations[targetScope{owner{app: a.name}, of}]; id != "" {
+	if id := m.associations[targetScope{owner{app: a.name}, original}]; id != "" {
 		m.associations[targetScope{owner{app: a.name}, n.path}] = id
 	}
 
-	for _, i := range a.below(top) {
+	for _, i := range a.subtreeOf(top) {
 		d := &a.nodes[i]
-		was := a.rollout.Previous().Decls[of+a.nodes[i].path[len(n.path):]]
-		if d.pinned && was != nil {
-			a.rollout.KeepPreviousValues(d.path, was)
+		previous := a.rollout.Previous().Decls[original+a.nodes[i].path[len(n.path):]]
+		if d.pinned && previous != nil {
+			a.rollout.KeepPreviousValues(d.path, previous)
 		}
 	}
 }
 
 // replicaDeclaration returns the declaration for a replica of an instance and its descendants. It leaves out the drawn
 // ports, and all data except the revisions of secrets.
-func (a *app) replica(i int32) *model.Instance {
+func (a *app) replicaDeclaration(i int32) *model.Instance {
 	n := &a.nodes[i]
 	d := &model.Instance{Name: n.decl.Name, Component: n.decl.Component, Channels: n.decl.Channels}
 	if revisions := n.decl.Data[RevisionsKey]; revisions != "" {
@@ -494,13 +498,13 @@ func (a *app) replica(i int32) *model.Instance {
 	}
 
 	for _, o := range n.decl.Overrides {
-		if !slices.Contains(n.drawn, o.Name) {
+		if !slices.Contains(n.drawnPorts, o.Name) {
 			d.Overrides = append(d.Overrides, o)
 		}
 	}
 
 	for _, c := range n.children {
-		d.Children = append(d.Children, a.replica(c))
+		d.Children = append(d.Children, a.replicaDeclaration(c))
 	}
 
 	return d
@@ -514,23 +518,23 @@ func (m *Manager) setGraph(a *app, g *model.Graph) []error {
 
 	next := &app{graph: g}
 	instances := m.Instances(a.name)
-	if errs := next.misplacedRoots(instances); errs != nil {
-		return wrap(i18n.Textf("change the graph of %s", a.name), errs)
+	if errs := next.checkRoots(instances); errs != nil {
+		return prefixErrors(i18n.Textf("change the graph of %s", a.name), errs)
 	}
 
-	for _, i := range a.breadth(a.roots) {
+	for _, i := range a.withDescendants(a.roots) {
 		n := &a.nodes[i]
-		if g.IsMachine(g.Component(n.decl.Component)) != n.machine {
+		if g.IsMachine(g.Component(n.decl.Component)) != n.isMachine {
 			return []error{i18n.Errorf("change the graph of %s: %s cannot become a machine, or stop being one, "+
 				"while it exists", a.name, n.path)}
 		}
 	}
 
-	all := a.breadth(a.roots)
+	all := a.withDescendants(a.roots)
 	markOutdated := a.trackValues(all)
 	a.pinVersions(all)
 	a.graph = g
-	a.parts = nil
+	a.subgraphs = nil
 	a.instances = nil
 
 	err := a.drawPorts(all, m.settings.forbidden)
@@ -539,11 +543,11 @@ func (m *Manager) setGraph(a *app, g *model.Graph) []error {
 		return []error{i18n.Errorf("change the graph of %s: %w", a.name, err)}
 	}
 
-	m.touch(a)
-	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
+	m.markChanged(a)
+	m.emit(AppChanged{App: a.name, Kind: Edited, ID: m.corrID})
 
 	for h := range a.hosts {
-		if a.hosts[h].node >= 0 && a.hosts[h].model != "" {
+		if a.hosts[h].node >= 0 && a.hosts[h].modelEpoch != "" {
 			m.sendModel(a, int32(h), true)
 		}
 	}
@@ -552,9 +556,9 @@ func (m *Manager) setGraph(a *app, g *model.Graph) []error {
 }
 
 // deleteApp removes an application. It returns an error if any instance is still deployed.
-func (m *Manager) delete(a *app) error {
+func (m *Manager) deleteApp(a *app) error {
 	for _, r := range a.roots {
-		if d, deployed := a.deployedBelow(r); deployed {
+		if d, deployed := a.findDeployed(r); deployed {
 			return i18n.Errorf("delete %s: %s is %s; undeploy everything first",
 				a.name, a.nodes[d].path, a.nodes[d].state.String())
 		}
@@ -564,21 +568,21 @@ func (m *Manager) delete(a *app) error {
 	m.forgetOwner(owner{app: a.name})
 
 	for _, h := range a.hosts {
-		a.gens = max(a.gens, h.gen)
+		a.maxRemovedGen = max(a.maxRemovedGen, h.exportGen)
 	}
 
-	if a.gens > 0 {
+	if a.maxRemovedGen > 0 {
 		// Importers now ignore these generations, so a new application with this name continues after them (MS-60).
-		m.gens[a.name] = a.gens
+		m.deletedAppGens[a.name] = a.maxRemovedGen
 	}
 
-	m.unbindFrom(a.name)
+	m.unbindFromAll(a.name)
 
 	if m.online {
-		m.do(fsm.Unbind{To: message.Manager(a.name)})
+		m.emit(fsm.Unbind{To: message.Manager(a.name)})
 	}
 
-	m.do(DropApplication{App: a.name})
-	m.do(AppChanged{App: a.name, Kind: Deleted, ID: m.corr})
+	m.emit(DropApplication{App: a.name})
+	m.emit(AppChanged{App: a.name, Kind: Deleted, ID: m.corrID})
 	return nil
 }

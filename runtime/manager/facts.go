@@ -16,9 +16,9 @@ func (a *app) setGoal(i int32, wanted lifecycle.State) {
 		return
 	}
 
-	for _, d := range a.below(i) {
+	for _, d := range a.subtreeOf(i) {
 		n := &a.nodes[d]
-		stopsWithParent := n.goal == lifecycle.DeployedStarted && !n.machine
+		stopsWithParent := n.goal == lifecycle.DeployedStarted && !n.isMachine
 		if wanted == lifecycle.NotDeployed || stopsWithParent {
 			n.goal = wanted
 		}
@@ -39,20 +39,20 @@ func (n *node) shouldRun() bool { return n.goal == lifecycle.DeployedStarted }
 func (n *node) getsTraffic() bool { return n.weight == nil || *n.weight > 0 }
 
 // isServing reports whether an instance is started, is reachable, gets requests, and is not about to stop.
-func (a *app) serves(i int32) bool {
+func (a *app) isServing(i int32) bool {
 	n := &a.nodes[i]
-	isStarted := n.used && n.state == lifecycle.DeployedStarted && !n.dying
-	return isStarted && a.reachable(n.host) && n.getsTraffic() && !a.descends(n.path)
+	isStarted := n.inUse && n.state == lifecycle.DeployedStarted && !n.removalDeferred
+	return isStarted && a.isReachable(n.host) && n.getsTraffic() && !a.awaitsOrderedStop(n.path)
 }
 
 // isLeaving reports whether an instance or one of its ancestors is being stopped or removed.
-func (a *app) leaving(i int32) bool {
+func (a *app) isLeaving(i int32) bool {
 	for ; i >= 0; i = a.nodes[i].parent {
 		n := &a.nodes[i]
-		state, open := a.requested(i)
+		state, open := a.requestedState(i)
 		isStopRequested := open && state != lifecycle.DeployedStarted
-		isBeingRemoved := n.dying || n.state == lifecycle.Undeploying
-		if isStopRequested || isBeingRemoved || a.descends(n.path) {
+		isBeingRemoved := n.removalDeferred || n.state == lifecycle.Undeploying
+		if isStopRequested || isBeingRemoved || a.awaitsOrderedStop(n.path) {
 			return true
 		}
 	}
@@ -62,28 +62,28 @@ func (a *app) leaving(i int32) bool {
 
 // countInstances returns the number of instances of a component in the given subtrees. Instances that are being removed
 // do not count.
-func (a *app) count(component string, tops ...int32) (sum int) {
+func (a *app) countInstances(component string, tops ...int32) (sum int) {
 	for _, i := range tops {
-		if n := &a.nodes[i]; !n.dying {
+		if n := &a.nodes[i]; !n.removalDeferred {
 			if n.decl.Component == component {
 				sum++
 			}
-			sum += a.count(component, n.children...)
+			sum += a.countInstances(component, n.children...)
 		}
 	}
 
 	return sum
 }
 
-func (a *app) started(path string) bool {
-	i, there := a.paths[path]
-	return there && a.nodes[i].state == lifecycle.DeployedStarted
+func (a *app) isStarted(path string) bool {
+	i, exists := a.byPath[path]
+	return exists && a.nodes[i].state == lifecycle.DeployedStarted
 }
 
 // pathsOfComponent returns the sorted paths of the instances of exactly this component.
-func (a *app) allOf(component string) (paths []string) {
+func (a *app) pathsOfComponent(component string) (paths []string) {
 	for i := range a.nodes {
-		if n := &a.nodes[i]; n.used && n.decl.Component == component {
+		if n := &a.nodes[i]; n.inUse && n.decl.Component == component {
 			paths = append(paths, n.path)
 		}
 	}

@@ -10,28 +10,28 @@ import (
 // steps of format 12 or older, which must use the same ids for the same messages.
 
 // confirmByDryRuns executes a Confirm operation. It does nothing in the formats that have the barrier.
-func (m *Manager) confirm(a *app, op Confirm) {
-	if m.settings.since(formatBarriers) {
+func (m *Manager) confirmByDryRuns(a *app, op Confirm) {
+	if m.settings.atLeast(formatBarriers) {
 		return
 	}
 
 	list := m.appendImporters(nil, a, func(string, model.Import) bool { return true }, "")
 	if list != nil && !op.Importers {
-		list = a.startedSoftware(a.breadth(a.roots), "")
+		list = a.startedSoftware(a.withDescendants(a.roots), "")
 	}
 
-	m.askAgents(list, waiter{})
+	m.sendDryRuns(list, drainWaiter{})
 	a.version++
 }
 
 // sendDryRuns sends one dry run to each agent of the given instances. It returns a check for each instance.
-func (m *Manager) askAgents(list []appNode, by waiter) (checks []check) {
-	sent := map[waiter]string{}
+func (m *Manager) sendDryRuns(list []appNode, waiter drainWaiter) (checks []check) {
+	sent := map[drainWaiter]string{}
 	for _, imp := range list {
 		n := &imp.app.nodes[imp.node]
-		agent := waiter{imp.app.name, n.host}
+		agent := drainWaiter{imp.app.name, n.host}
 		if sent[agent] == "" {
-			sent[agent] = m.askAhead(imp.app, n.host, dryRun(n.path), "", by).ID
+			sent[agent] = m.sendInternal(imp.app, n.host, newDryRun(n.path), "", waiter).ID
 		}
 		checks = append(checks, check{App: imp.app.name, ID: sent[agent], Path: n.path})
 	}
@@ -41,11 +41,11 @@ func (m *Manager) askAgents(list []appNode, by waiter) (checks []check) {
 
 // startedSoftware returns the software instances in a list that are started and reachable. It leaves out the instances
 // on the machine at path except.
-func (a *app) startedSoftware(from []int32, except string) (list []appNode) {
-	for _, i := range from {
+func (a *app) startedSoftware(slots []int32, except string) (list []appNode) {
+	for _, i := range slots {
 		n := &a.nodes[i]
-		isStarted := !n.machine && n.state == lifecycle.DeployedStarted
-		if isStarted && a.reachable(n.host) && a.nodes[a.hostOf(i).node].path != except {
+		isStarted := !n.isMachine && n.state == lifecycle.DeployedStarted
+		if isStarted && a.isReachable(n.host) && a.nodes[a.hostOf(i).node].path != except {
 			list = append(list, appNode{a, i})
 		}
 	}
@@ -58,7 +58,7 @@ func (a *app) startedSoftware(from []int32, except string) (list []appNode) {
 func (w *rolloutWorld) AskExporters(top int32) []check {
 	m := w.m
 	a := w.a
-	if m.importers(a, top) == nil {
+	if m.importersOf(a, top) == nil {
 		return nil
 	}
 
@@ -69,10 +69,10 @@ func (w *rolloutWorld) AskExporters(top int32) []check {
 		}
 	}
 
-	return m.askAgents(a.startedSoftware(a.below(top), answered), waiter{})
+	return m.sendDryRuns(a.startedSoftware(a.subtreeOf(top), answered), drainWaiter{})
 }
 
 // AskImporters sends a dry run to the agents of the importers of the given subtrees.
 func (w *rolloutWorld) AskImporters(tops []int32) []check {
-	return w.m.askAgents(w.importersOf(tops), waiter{})
+	return w.m.sendDryRuns(w.importersOf(tops), drainWaiter{})
 }

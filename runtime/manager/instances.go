@@ -10,23 +10,25 @@ import (
 
 // subtreeAtPath returns the instance at path with its descendants, or all instances if path is empty. With
 // softwareOnly, it leaves out machines.
-func (a *app) subtree(path string, software bool) []int32 {
-	from, ok := a.from(path)
+func (a *app) subtreeAtPath(path string, softwareOnly bool) []int32 {
+	tops, ok := a.operationRoots(path)
 	if !ok {
 		return nil
 	}
-	return slices.DeleteFunc(a.breadth(from), func(i int32) bool { return software && a.nodes[i].machine })
+	return slices.DeleteFunc(a.withDescendants(tops), func(i int32) bool {
+		return softwareOnly && a.nodes[i].isMachine
+	})
 }
 
 // awaitsOrderedStop reports whether an instance is in a wave of an ordered stop that was not requested yet.
-func (a *app) descends(path string) bool {
-	return slices.ContainsFunc(a.descents, func(d descent) bool {
-		return slices.ContainsFunc(d.waves, func(wave []string) bool { return slices.Contains(wave, path) })
+func (a *app) awaitsOrderedStop(path string) bool {
+	return slices.ContainsFunc(a.orderedStops, func(stop orderedStop) bool {
+		return slices.ContainsFunc(stop.waves, func(wave []string) bool { return slices.Contains(wave, path) })
 	})
 }
 
 // isAboutToStart reports whether an instance is only waiting for exports that started instances have already published.
-func (a *app) aboutToStart(i int32) bool {
+func (a *app) isAboutToStart(i int32) bool {
 	n := &a.nodes[i]
 	return n.state == lifecycle.Unresolved && n.failure == nil && a.missingExport(i) == ""
 }
@@ -38,10 +40,10 @@ func (a *app) missingExport(i int32) string {
 	seen := map[string]bool{}
 	for d := range a.nodes {
 		n := &a.nodes[d]
-		isOtherStarted := n.used && int32(d) != i && n.state == lifecycle.DeployedStarted
+		isOtherStarted := n.inUse && int32(d) != i && n.state == lifecycle.DeployedStarted
 		if isOtherStarted && !seen[n.decl.Component] && model.MayImport(a.graph, a.nodes[i].decl.Component, n.decl) {
 			seen[n.decl.Component] = true
-			prefixes, _ := a.prefixes(int32(d))
+			prefixes, _ := a.exportedPrefixes(int32(d))
 			for _, p := range prefixes {
 				exported[p] = true
 			}
@@ -59,9 +61,9 @@ func (a *app) missingExport(i int32) string {
 }
 
 // hasAnsweredDryRuns reports whether the agent of a machine has answered all its dry runs.
-func (a *app) hasAnswered(k int32) bool {
-	for _, r := range a.asked { // the result does not depend on the order
-		if request, ok := r.body.(*message.InstanceRequest); ok && request.DryRun && r.host == k {
+func (a *app) hasAnsweredDryRuns(hostIdx int32) bool {
+	for _, r := range a.unanswered { // the result does not depend on the order
+		if request, ok := r.body.(*message.InstanceRequest); ok && request.DryRun && r.host == hostIdx {
 			return false
 		}
 	}
@@ -69,17 +71,17 @@ func (a *app) hasAnswered(k int32) bool {
 }
 
 // isBusy reports whether work on a recipe or a machine is in progress, or will be retried soon.
-func (a *app) busy() bool {
+func (a *app) isBusy() bool {
 	for i := range a.nodes {
 		n := &a.nodes[i]
 		isWorking := n.state.Transitive() || n.failure.Retried()
-		if n.used && isWorking && a.unreachable(int32(i)) == nil {
+		if n.inUse && isWorking && a.describeUnreachable(int32(i)) == nil {
 			return true
 		}
 	}
 
-	for _, r := range a.asked { // the result does not depend on the order
-		if a.reachable(r.host) {
+	for _, r := range a.unanswered { // the result does not depend on the order
+		if a.isReachable(r.host) {
 			return true
 		}
 	}

@@ -42,16 +42,17 @@ func (a *app) releaseOf(i int32, version message.InstanceVersion, values string)
 	}
 
 	settings := []string{fmt.Sprint(version.Deploy, version.Start)}
-	if host.choice != nil {
-		container := containerSettings(host.choice.properties)
+	if host.target != nil {
+		container := containerSettings(host.target.properties)
 		for _, key := range sortedKeys(container) {
 			settings = append(settings, key, container[key])
 		}
 	}
 
 	return jobRelease{
-		base:     fmt.Sprintf("%08x%08x", version.Files, checksum(cmp.Or(values, a.valuesDigest(i)), host.image())),
-		settings: fmt.Sprintf("%08x", checksum(settings...)),
+		base: fmt.Sprintf("%08x%08x",
+			version.Files, versionHash(cmp.Or(values, a.valuesDigest(i)), host.imageID())),
+		settings: fmt.Sprintf("%08x", versionHash(settings...)),
 	}
 }
 
@@ -74,7 +75,7 @@ func (a *app) versionWithoutSecrets(i int32) message.InstanceVersion {
 			return &decl
 		}
 
-		return a.find(path)
+		return a.findDecl(path)
 	})
 }
 
@@ -88,7 +89,7 @@ func (a *app) noteReplacedJobs(step Op) {
 	for _, job := range sortedKeys(a.successes) {
 		if replacesJob(step, job) {
 			s := a.successes[job]
-			s.returnedTo = ""
+			s.skippedRelease = ""
 			a.successes[job] = s
 		}
 	}
@@ -110,15 +111,15 @@ func replacesJob(step Op, job string) bool {
 // during a rollback. Otherwise a job would also be skipped when its settings differ.
 func (a *app) completeStoredReleases() {
 	for _, job := range sortedKeys(a.successes) {
-		i, exists := a.paths[job]
-		if !exists || a.hostOf(i).choice == nil {
+		i, exists := a.byPath[job]
+		if !exists || a.hostOf(i).target == nil {
 			continue
 		}
 
 		s := a.successes[job]
 		n := &a.nodes[i]
-		if release := a.releaseOf(i, n.version, n.outdated); s.returnedTo == release.base {
-			s.returnedTo = release.String()
+		if release := a.releaseOf(i, n.version, n.outdatedValues); s.skippedRelease == release.base {
+			s.skippedRelease = release.String()
 			a.successes[job] = s
 		}
 	}

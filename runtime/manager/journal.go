@@ -8,33 +8,33 @@ import (
 
 // Journal is the state of a manager that is stored on disk (LC-110 to LC-114). It is immutable and contains no
 // imports (LC-111).
-type Journal struct{ kept memory }
+type Journal struct{ state persistentState }
 
 // Journal returns a snapshot of the state that must survive a crash. Replaying the saved steps since an earlier Journal
 // gives the same result.
-func (m *Manager) Journal() *Journal { return &Journal{kept: m.memory.clone()} }
+func (m *Manager) Journal() *Journal { return &Journal{state: m.persistentState.clone()} }
 
 // Restore returns a manager that continues from a journal, or a new manager if j is nil. A restored manager still has
 // its old settings. The caller replays the recorded events with Step, ignoring the effects, then records and applies
 // the event that Restored returns.
 func Restore(c Config, j *Journal) *Manager {
-	m := &Manager{cfg: c.filled(), seqs: map[message.Target]uint64{}}
+	m := &Manager{cfg: c.withDefaults(), seqs: map[message.Target]uint64{}}
 	m.ids = message.NewIDs(c.Epoch, 0)
 
 	if j == nil {
 		m.settings = m.cfg.settings()
 		m.apps = map[string]*app{}
-		m.asking = newAskIDs("asking "+c.Epoch, 0)
+		m.requestIDs = newIDSequence("asking "+c.Epoch, 0)
 	} else {
-		m.memory = j.kept.clone()
+		m.persistentState = j.state.clone()
 	}
 
-	m.whole()
+	m.normalize()
 
 	for _, a := range m.apps { // a sum, so the order does not matter
 		for k := range a.hosts {
 			if a.hosts[k].drain != nil {
-				m.drains++
+				m.drainCount++
 			}
 		}
 	}
@@ -43,7 +43,7 @@ func Restore(c Config, j *Journal) *Manager {
 }
 
 // normalize creates missing maps and resets the fields that the journal does not store.
-func (m *memory) whole() {
+func (m *persistentState) normalize() {
 	if m.templates == nil {
 		m.templates = map[TemplateID]*template{}
 	}
@@ -57,25 +57,25 @@ func (m *memory) whole() {
 		m.hints = map[string][]owner{}
 	}
 
-	if m.gens == nil {
-		m.gens = map[string]int{}
+	if m.deletedAppGens == nil {
+		m.deletedAppGens = map[string]int{}
 	}
 
 	for _, a := range m.apps { // the order does not matter
 		for i := range a.nodes {
 			a.nodes[i].imports = nil
-			a.nodes[i].regained = false
+			a.nodes[i].regainedImport = false
 		}
 
 		for k := range a.hosts {
-			a.hosts[k].missed = 0
+			a.hosts[k].missedHeartbeats = 0
 		}
 	}
 }
 
 // Empty reports whether the journal contains nothing that a user created.
 func (j *Journal) Empty() bool {
-	return j == nil || len(j.kept.apps)+len(j.kept.templates)+len(j.kept.targets)+len(j.kept.damaged) == 0
+	return j == nil || len(j.state.apps)+len(j.state.templates)+len(j.state.targets)+len(j.state.damaged) == 0
 }
 
 // Damaged describes the parts of a journal that could not be read (MG-53).
@@ -85,7 +85,7 @@ func (j *Journal) Damaged() []string {
 	}
 
 	var list []string
-	for _, d := range j.kept.damaged {
+	for _, d := range j.state.damaged {
 		list = append(list, fmt.Sprintf("the application %s: %s", d.app, d.reason))
 	}
 

@@ -28,94 +28,100 @@ func (m *Manager) createMachine(a *app, i int32) error {
 		return i18n.Errorf("deploy %s: its previous machine still exists; try again in a moment", n.path)
 	}
 
-	c, err := m.choose(a, i)
+	c, err := m.chooseTarget(a, i)
 	if err != nil {
 		return i18n.Errorf("deploy %s: %w", n.path, err)
 	}
 
-	h.choice = c
+	h.target = c
 	h.acquired = true
 	h.creating = true
-	h.ready = false
-	h.corr = m.corr
-	h.needsSetup = m.settings.since(formatSetup)
+	h.setupFinished = false
+	h.corrID = m.corrID
+	h.needsSetup = m.settings.atLeast(formatSetup)
 
-	h.gen = max(h.gen, a.gens) + 1
-	if f, there := m.unclaimed(a, n.host); there {
-		h.made = f.Gen // the target finds the machine by its generation
+	h.exportGen = max(h.exportGen, a.maxRemovedGen) + 1
+	if f, exists := m.findUnclaimed(a, n.host); exists {
+		h.machineGen = f.Gen // the target finds the machine by its generation
 	} else {
-		h.made = h.gen
+		h.machineGen = h.exportGen
 	}
 
-	h.missed = 0
-	h.model = ""
+	h.missedHeartbeats = 0
+	h.modelEpoch = ""
 	h.epoch = ""
-	m.moveMachine(a, i, lifecycle.Deploying, "on request", nil)
-	m.do(CreateMachine{a.machine(n.host)})
+	m.setMachineState(a, i, lifecycle.Deploying, "on request", nil)
+	m.emit(CreateMachine{a.describeMachine(n.host)})
 
 	return nil
 }
 
 // describeMachine returns what a target must know about a machine.
-func (a *app) machine(k int32) Machine {
-	h := &a.hosts[k]
+func (a *app) describeMachine(hostIdx int32) Machine {
+	h := &a.hosts[hostIdx]
 	n := &a.nodes[h.node]
-	x := Machine{App: a.name, Path: n.path, Component: n.decl.Component, Gen: h.made, MachineID: h.machineID}
+	machine := Machine{
+		App:       a.name,
+		Path:      n.path,
+		Component: n.decl.Component,
+		Gen:       h.machineGen,
+		MachineID: h.machineID,
+	}
 	if n.surge {
-		x.SurgeOf = n.copyOf
+		machine.SurgeOf = n.copyOf
 	}
 
-	if root := a.root(h.node); root != h.node {
-		x.Below = a.hostOf(root).address
+	if root := a.rootOf(h.node); root != h.node {
+		machine.Below = a.hostOf(root).address
 	}
 
-	if h.choice != nil {
-		x.Target = h.choice.target
-		x.Handler = h.choice.handler
-		x.Properties = h.choice.properties
+	if h.target != nil {
+		machine.Target = h.target.id
+		machine.Handler = h.target.handler
+		machine.Properties = h.target.properties
 	}
 
-	return x
+	return machine
 }
 
 // setMachineState changes the state of a machine and reports the change to users.
-func (m *Manager) moveMachine(a *app, i int32, to lifecycle.State, cause i18n.Text, f *lifecycle.Failure) {
+func (m *Manager) setMachineState(a *app, i int32, to lifecycle.State, cause i18n.Text, f *lifecycle.Failure) {
 	n := &a.nodes[i]
 	from := n.state
 	n.state = to
 	n.since = m.now
 	n.failure = f
-	m.touch(a)
+	m.markChanged(a)
 
 	if from == lifecycle.Problem || to == lifecycle.Problem {
-		m.touchUsers(a.name)
+		m.markImportingAppsChanged(a.name)
 	}
 
-	m.do(Changed{App: a.name, Path: n.path, From: from, To: to, Cause: cause, Failure: f, ID: m.corr})
+	m.emit(Changed{App: a.name, Path: n.path, From: from, To: to, Cause: cause, Failure: f, ID: m.corrID})
 }
 
 // newFailure returns a failure of an operation at the time of this step.
-func (m *Manager) failure(operation string, text i18n.Text) *lifecycle.Failure {
+func (m *Manager) newFailure(operation string, text i18n.Text) *lifecycle.Failure {
 	return lifecycle.Failure{Time: m.now, Operation: operation}.Because(text)
 }
 
 // finishMachineRequest reports the outcome of the open request for a machine, if there is such a request.
-func (m *Manager) finished(a *app, h int32, o message.Outcome, reason i18n.Text) {
-	if id := a.hosts[h].corr; id != "" {
-		m.do(Finished{ID: id, App: a.name, Path: a.nodes[a.hosts[h].node].path, Outcome: o, Reason: reason})
-		a.hosts[h].corr = ""
+func (m *Manager) finishMachineRequest(a *app, hostIdx int32, o message.Outcome, reason i18n.Text) {
+	if id := a.hosts[hostIdx].corrID; id != "" {
+		m.emit(Finished{ID: id, App: a.name, Path: a.nodes[a.hosts[hostIdx].node].path, Outcome: o, Reason: reason})
+		a.hosts[hostIdx].corrID = ""
 	}
 }
 
 // handleMachineCreated continues after the target has created a machine or failed to create it (LC-81.6).
-func (m *Manager) created(a *app, k int32, ev MachineCreated) {
-	h := &a.hosts[k]
+func (m *Manager) handleMachineCreated(a *app, hostIdx int32, ev MachineCreated) {
+	h := &a.hosts[hostIdx]
 	if !h.creating {
 		return
 	}
 
 	m.dirty = true
-	m.corr = h.corr
+	m.corrID = h.corrID
 	h.creating = false
 	h.machineID = ev.MachineID
 	a.version++
@@ -123,20 +129,20 @@ func (m *Manager) created(a *app, k int32, ev MachineCreated) {
 	n := &a.nodes[h.node]
 	switch {
 	case ev.Error == "" && n.state == lifecycle.Undeploying:
-		m.advance(a, k)
+		m.continueTermination(a, hostIdx)
 	case ev.Error == "":
 		n.failure = nil // forget the failure of an earlier attempt
 	case n.state == lifecycle.Undeploying:
 		h.machineID = ""
-		m.release(a, k, ending{reason: "its machine was never created"})
+		m.releaseMachine(a, hostIdx, undeployCause{reason: "its machine was never created"})
 	default:
 		h.machineID = ""
 		h.acquired = false
-		h.choice = nil
-		failure := m.failure(lifecycle.CreateMachine, ev.Error)
-		m.moveMachine(a, h.node, lifecycle.NotDeployed, "its machine could not be created", failure)
-		m.finished(a, k, message.Failed, ev.Error)
-		m.dropWaiting(a, k, i18n.Textf("the machine %s could not be created: %s", n.path, ev.Error))
+		h.target = nil
+		failure := m.newFailure(lifecycle.CreateMachine, ev.Error)
+		m.setMachineState(a, h.node, lifecycle.NotDeployed, "its machine could not be created", failure)
+		m.finishMachineRequest(a, hostIdx, message.Failed, ev.Error)
+		m.dropMessages(a, hostIdx, i18n.Textf("the machine %s could not be created: %s", n.path, ev.Error))
 	}
 }
 
@@ -148,17 +154,17 @@ const EndMachine = lifecycle.TerminateMachine
 
 // handleMachineDelayed reports why a machine is not ready while its target retries. The state of the machine does not
 // change, unless the machine only counts as started because that state was stored.
-func (m *Manager) delayed(a *app, k int32, text i18n.Text) {
-	h := &a.hosts[k]
+func (m *Manager) handleMachineDelayed(a *app, hostIdx int32, errText i18n.Text) {
+	h := &a.hosts[hostIdx]
 	n := &a.nodes[h.node]
-	isSilent := a.unheard(k) || n.state == lifecycle.Problem
-	if m.settings.restarts && !h.setupFailed() && isSilent {
-		m.explainSilence(a, k, lifecycle.Unplaced, i18n.Textf("its engine says: %s", text))
+	isSilent := a.isUnconfirmed(hostIdx) || n.state == lifecycle.Problem
+	if m.settings.engineRestarts && !h.setupFailed() && isSilent {
+		m.explainSilence(a, hostIdx, lifecycle.Unplaced, i18n.Textf("its engine says: %s", errText))
 		return
 	}
 
-	if a.unheard(k) {
-		m.moveMachine(a, h.node, lifecycle.Problem, "its agent does not start", m.failure(StartMachine, text))
+	if a.isUnconfirmed(hostIdx) {
+		m.setMachineState(a, h.node, lifecycle.Problem, "its agent does not start", m.newFailure(StartMachine, errText))
 		return
 	}
 
@@ -174,89 +180,89 @@ func (m *Manager) delayed(a *app, k int32, text i18n.Text) {
 		return
 	}
 
-	isReported := n.failure != nil && n.failure.Message == text.String()
+	isReported := n.failure != nil && n.failure.Message == errText.String()
 	if h.setupFailed() || isReported {
 		return
 	}
 
-	m.corr = h.corr
-	n.failure = m.failure(operation, text)
-	m.touch(a)
-	m.do(Changed{
+	m.corrID = h.corrID
+	n.failure = m.newFailure(operation, errText)
+	m.markChanged(a)
+	m.emit(Changed{
 		App:     a.name,
 		Path:    n.path,
 		From:    n.state,
 		To:      n.state,
 		Cause:   "trying again",
 		Failure: n.failure,
-		ID:      m.corr,
+		ID:      m.corrID,
 	})
 }
 
 // undeployMachine starts to terminate a machine (LC-82).
-func (m *Manager) undeployMachine(a *app, i int32, how pace) {
-	k := a.nodes[i].host
-	h := &a.hosts[k]
-	if h.corr != "" {
-		m.finished(a, k, message.Cancelled, "it is undeployed instead")
+func (m *Manager) undeployMachine(a *app, i int32, mode stopMode) {
+	hostIdx := a.nodes[i].host
+	h := &a.hosts[hostIdx]
+	if h.corrID != "" {
+		m.finishMachineRequest(a, hostIdx, message.Cancelled, "it is undeployed instead")
 	}
 
-	h.before = a.nodes[i].state
-	h.corr = m.corr
-	h.ending = false
-	m.moveMachine(a, i, lifecycle.Undeploying, "on request", nil)
-	h.pace = how
-	m.retire(a, k)
-	m.advance(a, k)
+	h.previousState = a.nodes[i].state
+	h.corrID = m.corrID
+	h.terminating = false
+	m.setMachineState(a, i, lifecycle.Undeploying, "on request", nil)
+	h.stopMode = mode
+	m.drainMachine(a, hostIdx)
+	m.continueTermination(a, hostIdx)
 }
 
 // withdrawExports withdraws the exports of a machine before it is terminated, so that importers stop using it in
 // time. If the termination fails, the exports return with the next heartbeat.
-func (m *Manager) withdrawExports(a *app, k int32) {
-	if h := &a.hosts[k]; h.withdrawable() {
-		h.withdrawn = true
-		m.withdrawScope(a, k, h.gen, false)
+func (m *Manager) withdrawExports(a *app, hostIdx int32) {
+	if h := &a.hosts[hostIdx]; h.hasExportsToWithdraw() {
+		h.exportsWithdrawn = true
+		m.withdrawScope(a, hostIdx, h.exportGen, false)
 	}
 }
 
 // continueTermination terminates the machines inside a machine, deepest first, and then the machine itself (LC-82.2,
 // D-19). It is called again whenever something that the termination waits for has finished.
-func (m *Manager) advance(a *app, k int32) {
-	h := &a.hosts[k]
+func (m *Manager) continueTermination(a *app, hostIdx int32) {
+	h := &a.hosts[hostIdx]
 
-	if inner := a.deepestMachine(k); inner >= 0 {
+	if inner := a.deepestMachine(hostIdx); inner >= 0 {
 		if n := &a.nodes[a.hosts[inner].node]; n.state != lifecycle.Undeploying {
-			in := &a.hosts[inner]
-			in.before = n.state
-			in.ending = false
-			in.pace = h.pace
+			innerHost := &a.hosts[inner]
+			innerHost.previousState = n.state
+			innerHost.terminating = false
+			innerHost.stopMode = h.stopMode
 			cause := i18n.Textf("the machine that it runs on, %s, is undeployed", a.nodes[h.node].path)
-			m.moveMachine(a, in.node, lifecycle.Undeploying, cause, nil)
-			m.retire(a, inner)
-			m.advance(a, inner)
+			m.setMachineState(a, innerHost.node, lifecycle.Undeploying, cause, nil)
+			m.drainMachine(a, inner)
+			m.continueTermination(a, inner)
 		}
 
 		return
 	}
 
 	switch {
-	case h.creating || h.ending: // wait for the event of the target
+	case h.creating || h.terminating: // wait for the event of the target
 	// wait for the drain to finish
 	case h.drain != nil:
 	case h.machineID == "":
-		m.release(a, k, ending{reason: "its machine is gone"})
+		m.releaseMachine(a, hostIdx, undeployCause{reason: "its machine is gone"})
 	default:
-		h.ending = true
-		m.do(TerminateMachine{Machine: a.machine(k)})
+		h.terminating = true
+		m.emit(TerminateMachine{Machine: a.describeMachine(hostIdx)})
 	}
 }
 
 // deepestMachine returns the host index of the deepest machine inside a machine that is not NOT_DEPLOYED, or -1 if
 // there is none.
-func (a *app) deepestMachine(k int32) int32 {
+func (a *app) deepestMachine(hostIdx int32) int32 {
 	best := int32(-1)
-	for _, d := range a.below(a.hosts[k].node)[1:] {
-		if n := &a.nodes[d]; n.machine && n.state != lifecycle.NotDeployed {
+	for _, d := range a.subtreeOf(a.hosts[hostIdx].node)[1:] {
+		if n := &a.nodes[d]; n.isMachine && n.state != lifecycle.NotDeployed {
 			if best < 0 || n.depth > a.nodes[a.hosts[best].node].depth {
 				best = n.host
 			}
@@ -267,109 +273,109 @@ func (a *app) deepestMachine(k int32) int32 {
 }
 
 // handleMachineTerminated continues after the target has terminated a machine or failed to terminate it (LC-82.7).
-func (m *Manager) terminated(a *app, k int32, text i18n.Text) {
-	h := &a.hosts[k]
-	if !h.ending {
+func (m *Manager) handleMachineTerminated(a *app, hostIdx int32, errText i18n.Text) {
+	h := &a.hosts[hostIdx]
+	if !h.terminating {
 		return
 	}
 
 	m.dirty = true
-	m.corr = h.corr
-	h.ending = false
+	m.corrID = h.corrID
+	h.terminating = false
 
-	if text == "" {
-		m.release(a, k, ending{reason: "its machine was terminated"})
+	if errText == "" {
+		m.releaseMachine(a, hostIdx, undeployCause{reason: "its machine was terminated"})
 		return
 	}
 
-	for r := k; r >= 0; r = a.machineAbove(a.hosts[r].node) {
-		outer := &a.hosts[r]
+	for outerIdx := hostIdx; outerIdx >= 0; outerIdx = a.machineAbove(a.hosts[outerIdx].node) {
+		outer := &a.hosts[outerIdx]
 		if a.nodes[outer.node].state != lifecycle.Undeploying {
 			break
 		}
 
-		m.setDrain(a, r, nil)
-		outer.renewed = 0 // new requests go to the machine that still exists
+		m.setDrain(a, outerIdx, nil)
+		outer.nextMachineOrder = 0 // new requests go to the machine that still exists
 
 		if outer.needsSetup { // the termination cancelled the setup
-			outer.ready = true
-			outer.before = lifecycle.Problem
+			outer.setupFinished = true
+			outer.previousState = lifecycle.Problem
 		}
 
-		failure := m.failure(lifecycle.TerminateMachine, text)
-		m.moveMachine(a, outer.node, outer.before, "its machine could not be terminated", failure)
-		m.finished(a, r, message.Failed, text)
+		failure := m.newFailure(lifecycle.TerminateMachine, errText)
+		m.setMachineState(a, outer.node, outer.previousState, "its machine could not be terminated", failure)
+		m.finishMachineRequest(a, outerIdx, message.Failed, errText)
 	}
 }
 
 // undeployCause says why instances are no longer deployed.
-type ending struct {
-	reason i18n.Text
-	died   bool // their machine stopped without being asked to
+type undeployCause struct {
+	reason      i18n.Text
+	machineDied bool // their machine stopped without being asked to
 }
 
 // releaseMachine cleans up after a machine and its agent are gone (LC-82, steps 4 to 6).
-func (m *Manager) release(a *app, k int32, end ending) {
-	h := &a.hosts[k]
+func (m *Manager) releaseMachine(a *app, hostIdx int32, cause undeployCause) {
+	h := &a.hosts[hostIdx]
 	if h.creating {
-		m.abandon(a, k)
+		m.markStray(a, hostIdx)
 	}
 
-	m.withdrawScope(a, k, h.gen, false)
+	m.withdrawScope(a, hostIdx, h.exportGen, false)
 
 	if h.epoch != "" {
 		h.markDead(h.epoch)
 	}
-	if m.settings.restarts { // the agent may still be running on a node that is cut off
-		h.fence()
+	if m.settings.engineRestarts { // the agent may still be running on a node that is cut off
+		h.fenceAgent()
 	}
 
-	h.replays = replays{disks: h.replays.disks}
+	h.replay = replayState{fencedDisks: h.replay.fencedDisks}
 	h.machineID = ""
 	h.address = ""
 	h.epoch = ""
-	h.model = ""
+	h.modelEpoch = ""
 	h.acquired = false
 	h.creating = false
-	h.ending = false
-	h.looking = false
-	h.unsure = false
-	h.ready = false
-	h.choice = nil
-	h.missed = 0
-	h.running = time.Time{}
-	h.withdrawn = false
-	h.losses = 0
+	h.terminating = false
+	h.querying = false
+	h.needsResend = false
+	h.setupFinished = false
+	h.target = nil
+	h.missedHeartbeats = 0
+	h.runningSince = time.Time{}
+	h.exportsWithdrawn = false
+	h.withdrawalCount = 0
 	h.needsSetup = false
 	h.protocol = 0
-	h.reporting = false
-	h.ahead = false
+	h.awaitingReports = false
+	h.aheadOfModel = false
 
-	m.setDrain(a, k, nil)
-	a.loseDatabases(a.nodes[h.node].path, false)
-	m.clear(a, a.scope(k), end)
-	m.dropWaiting(a, k, i18n.Textf("the machine %s is gone", a.nodes[h.node].path))
-	m.finished(a, k, message.Done, "")
+	m.setDrain(a, hostIdx, nil)
+	a.markDatabasesLost(a.nodes[h.node].path, false)
+	m.markNotDeployed(a, a.agentScope(hostIdx), cause)
+	m.dropMessages(a, hostIdx, i18n.Textf("the machine %s is gone", a.nodes[h.node].path))
+	m.finishMachineRequest(a, hostIdx, message.Done, "")
 
 	above := a.machineAbove(h.node)
 	m.executeRemovals(a, h.node)
-	m.createNextMachine(a, k)
-	m.continueDescents(a)
+	m.createNextMachine(a, hostIdx)
+	m.continueOrderedStops(a)
 
 	if above >= 0 && a.nodes[a.hosts[above].node].state == lifecycle.Undeploying {
-		m.advance(a, above)
+		m.continueTermination(a, above)
 	}
 }
 
 // markDead marks an agent process as dead, so that its late messages are ignored.
 func (h *host) markDead(epoch string) {
-	const kept = 8
-	h.dead = append(slices.Clip(h.dead[max(0, len(h.dead)-kept+1):]), epoch)
+	const maxEpochs = 8
+	h.deadEpochs = append(slices.Clip(h.deadEpochs[max(0, len(h.deadEpochs)-maxEpochs+1):]), epoch)
 }
 
 // markNotDeployed sets instances to NOT_DEPLOYED, and forgets their imports and everything else that their agent
 // reported.
-func (m *Manager) clear(a *app, list []int32, end ending) {
+func (m *Manager) markNotDeployed(a *app, list []int32, cause undeployCause) {
 	for _, i := range list {
 		n := &a.nodes[i]
 		n.imports = nil
@@ -377,7 +383,7 @@ func (m *Manager) clear(a *app, list []int32, end ending) {
 		n.removing = false
 		n.needsRestart = false
 		n.turn = nil
-		n.outdated = ""
+		n.outdatedValues = ""
 		n.restarting = false
 		n.version = message.InstanceVersion{}
 		n.crashes = 0
@@ -389,40 +395,40 @@ func (m *Manager) clear(a *app, list []int32, end ending) {
 		from := n.state
 		n.state = lifecycle.NotDeployed
 		n.since = m.now
-		m.do(Changed{
-			App:     a.name,
-			Path:    n.path,
-			From:    from,
-			To:      n.state,
-			Failure: n.failure,
-			ID:      m.corr,
-			Cause:   end.reason,
-			died:    end.died,
+		m.emit(Changed{
+			App:         a.name,
+			Path:        n.path,
+			From:        from,
+			To:          n.state,
+			Failure:     n.failure,
+			ID:          m.corrID,
+			Cause:       cause.reason,
+			machineDied: cause.machineDied,
 		})
 	}
 
-	m.touch(a)
+	m.markChanged(a)
 }
 
 // executeRemovals executes the deferred removals in a subtree and among its ancestors, deepest first.
 func (m *Manager) executeRemovals(a *app, i int32) {
-	for _, d := range a.deepestFirst(a.below(i)) {
-		if n := &a.nodes[d]; n.used && n.dying {
-			if _, deployed := a.deployedBelow(d); !deployed {
-				m.drop(a, d)
+	for _, d := range a.sortDeepestFirst(a.subtreeOf(i)) {
+		if n := &a.nodes[d]; n.inUse && n.removalDeferred {
+			if _, deployed := a.findDeployed(d); !deployed {
+				m.beginRemoval(a, d)
 			}
 		}
 	}
 
-	if !a.nodes[i].used {
+	if !a.nodes[i].inUse {
 		return
 	}
 
 	for p := a.nodes[i].parent; p >= 0; {
 		above := a.nodes[p].parent
-		if a.nodes[p].dying {
-			if _, deployed := a.deployedBelow(p); !deployed {
-				m.drop(a, p)
+		if a.nodes[p].removalDeferred {
+			if _, deployed := a.findDeployed(p); !deployed {
+				m.beginRemoval(a, p)
 			}
 		}
 		p = above
@@ -431,98 +437,108 @@ func (m *Manager) executeRemovals(a *app, i int32) {
 
 // withdrawScope withdraws the exports of an agent that is gone, deepest instance first (LC-82.4, MS-23). If the agent
 // may return, components with on-lost = keep retain their exports.
-func (m *Manager) withdrawScope(a *app, k int32, gen int, lost bool) {
-	if a.hosts[k].model == "" {
+func (m *Manager) withdrawScope(a *app, hostIdx int32, gen int, mayReturn bool) {
+	if a.hosts[hostIdx].modelEpoch == "" {
 		return // without a model the agent published nothing
 	}
 
-	m.barrier.Remove(a.member(k))
+	m.barrier.Remove(a.barrierAgent(hostIdx))
 
-	for _, i := range a.deepestFirst(a.scope(k)) {
+	for _, i := range a.sortDeepestFirst(a.agentScope(hostIdx)) {
 		path := a.nodes[i].path
 
-		if lost && a.keepsLost(i) {
+		if mayReturn && a.keepsExportsWhenLost(i) {
 			continue
 		}
 
-		prefixes, outside := a.prefixes(i)
+		prefixes, outside := a.exportedPrefixes(i)
 		for _, p := range prefixes {
-			m.withdraw(a.name, p, path, gen, false)
+			m.withdrawPrefix(a.name, p, path, gen, false)
 		}
 
 		if outside {
-			m.withdraw(a.name, a.descriptor.ExportsPrefix, path, gen, true)
+			m.withdrawPrefix(a.name, a.descriptor.ExportsPrefix, path, gen, true)
 		}
 	}
 }
 
 // withdrawPrefix tells importers to drop one prefix of an instance, and stores the withdrawal so that it cannot get
 // lost.
-func (m *Manager) withdraw(app, prefix, path string, gen int, external bool) {
-	f := withdrawal{app: app, prefix: prefix, path: path, gen: gen, external: external, at: m.now}
-	m.keepWithdrawal(f)
-	m.publishWithdrawal(f)
+func (m *Manager) withdrawPrefix(app, prefix, path string, gen int, external bool) {
+	w := withdrawal{app: app, prefix: prefix, path: path, gen: gen, external: external, at: m.now}
+	m.keepWithdrawal(w)
+	m.publishWithdrawal(w)
 }
 
 // dropMessages drops the queued and the unanswered messages for an agent (LC-82.6). Clients are told that their queued
 // requests are rejected.
-func (m *Manager) dropWaiting(a *app, k int32, reason i18n.Text) {
-	m.rejectWaiting(a, k, reason)
-	for _, w := range a.forgetAsked(k) {
-		m.wakeWaiter(w)
+func (m *Manager) dropMessages(a *app, hostIdx int32, reason i18n.Text) {
+	m.rejectQueued(a, hostIdx, reason)
+	for _, w := range a.dropUnanswered(hostIdx) {
+		m.resumeWaiter(w)
 	}
 }
 
 // rejectQueued drops the queued messages for an agent and reports them to their clients as rejected. It keeps the
 // messages for the next machine.
-func (m *Manager) rejectWaiting(a *app, k int32, reason i18n.Text) {
-	h := &a.hosts[k]
-	later := h.later()
-	for _, w := range h.waiting[:len(h.waiting)-len(later)] {
-		if w.corr != "" {
-			m.do(Finished{ID: w.corr, App: a.name, Path: w.about(), Outcome: message.Rejected, Reason: reason})
+func (m *Manager) rejectQueued(a *app, hostIdx int32, reason i18n.Text) {
+	h := &a.hosts[hostIdx]
+	later := h.queuedForNextMachine()
+	for _, entry := range h.queue[:len(h.queue)-len(later)] {
+		if entry.corrID != "" {
+			m.emit(Finished{
+				ID:      entry.corrID,
+				App:     a.name,
+				Path:    entry.instancePath(),
+				Outcome: message.Rejected,
+				Reason:  reason,
+			})
 		}
 	}
 
-	h.waiting = later
+	h.queue = later
 }
 
 // checkHeartbeats looks for machines that have missed too many heartbeats (LC-94). The journal contains no heartbeats,
 // so it stores the result of the check instead (see JournalEvent).
-func (m *Manager) check() {
-	was := m.cutOff
-	m.cutOff = m.hearsNone()
-	if was && !m.cutOff {
+func (m *Manager) checkHeartbeats() {
+	wasCutOff := m.cutOff
+	m.cutOff = m.areAllSilent()
+	if wasCutOff && !m.cutOff {
 		m.allowReconnect()
 	}
 
 	var found []MissedHeartbeats
-	for _, name := range m.names() {
+	for _, name := range m.appNames() {
 		a := m.apps[name]
 		for k := range a.hosts {
-			if h := &a.hosts[k]; h.node >= 0 && m.silent(a, h) {
-				found = append(found, MissedHeartbeats{App: name, Path: a.nodes[h.node].path, Missed: h.missed})
+			if h := &a.hosts[k]; h.node >= 0 && m.countMissedHeartbeat(a, h) {
+				found = append(found, MissedHeartbeats{
+					App:    name,
+					Path:   a.nodes[h.node].path,
+					Missed: h.missedHeartbeats,
+				})
 			}
 		}
 	}
 
 	if found != nil {
-		l := HeartbeatTimeout{Machines: found}
-		m.do(l)
-		m.heartbeatsMissed(l)
+		timeout := HeartbeatTimeout{Machines: found}
+		m.emit(timeout)
+		m.handleHeartbeatTimeout(timeout)
 	}
 
-	m.behind = false
-	m.endStrays()
+	m.messagesLate = false
+	m.terminateStrays()
 }
 
 // allowReconnect gives every agent extra time to reconnect after the broker was unreachable. The extra time of an agent
 // ends with its next heartbeat.
 func (m *Manager) allowReconnect() {
 	credit := min(0, m.cfg.Tolerated-int(Returning/m.cfg.CheckEvery))
-	for _, name := range m.names() {
+	for _, name := range m.appNames() {
 		for k := range m.apps[name].hosts {
-			m.apps[name].hosts[k].missed = credit
+			m.apps[name].hosts[k].missedHeartbeats = credit
 		}
 	}
 }
@@ -530,50 +546,50 @@ func (m *Manager) allowReconnect() {
 // countMissedHeartbeat counts a missed heartbeat and reports whether the machine has exceeded its limit. For a new
 // machine the limit is its boot time, so that no machine stays DEPLOYING forever. Nothing is counted while the broker
 // is unreachable or messages arrive late, because there may be heartbeats that the manager has not received.
-func (m *Manager) silent(a *app, h *host) bool {
+func (m *Manager) countMissedHeartbeat(a *app, h *host) bool {
 	state := a.nodes[h.node].state
 	tolerated := m.cfg.Tolerated
-	if state == lifecycle.Deploying && h.ready {
+	if state == lifecycle.Deploying && h.setupFinished {
 		tolerated = int(m.cfg.Boot / m.cfg.CheckEvery)
 	} else if state == lifecycle.NotDeployed || state == lifecycle.Deploying || state == lifecycle.Undeploying {
-		h.missed = 0
+		h.missedHeartbeats = 0
 		return false
 	}
 
-	if !m.online || m.blocked || m.behind {
+	if !m.online || m.brokerBlocked || m.messagesLate {
 		return false
 	}
 
-	h.missed++
+	h.missedHeartbeats++
 
 	if state != lifecycle.Problem {
-		return h.missed > tolerated
+		return h.missedHeartbeats > tolerated
 	}
 
 	// Ask the target at growing intervals, because the machine may have stopped after its agent said goodbye.
-	isPowerOfTwo := h.missed&(h.missed-1) == 0
+	isPowerOfTwo := h.missedHeartbeats&(h.missedHeartbeats-1) == 0
 	if h.machineID != "" && isPowerOfTwo {
-		m.do(QueryMachine{a.machine(a.nodes[h.node].host)})
+		m.emit(QueryMachine{a.describeMachine(a.nodes[h.node].host)})
 	}
 
-	return !m.cutOff && h.withdrawable() && h.missed > tolerated+m.grace(h)
+	return !m.cutOff && h.hasExportsToWithdraw() && h.missedHeartbeats > tolerated+m.graceChecks(h)
 }
 
 // handleHeartbeatTimeout puts silent machines in PROBLEM, and withdraws the exports of the machines that have been
 // silent for too long.
-func (m *Manager) heartbeatsMissed(l HeartbeatTimeout) {
-	for _, s := range l.Machines {
+func (m *Manager) handleHeartbeatTimeout(timeout HeartbeatTimeout) {
+	for _, s := range timeout.Machines {
 		a := m.apps[s.App]
 		if a == nil {
 			continue
 		}
 
-		i, ok := a.paths[s.Path]
+		i, ok := a.byPath[s.Path]
 		switch {
 		// the machine no longer exists
-		case !ok || !a.nodes[i].machine:
+		case !ok || !a.nodes[i].isMachine:
 		case a.nodes[i].state == lifecycle.Problem:
-			m.lose(a, a.nodes[i].host)
+			m.withdrawUnreachable(a, a.nodes[i].host)
 		default:
 			reason := i18n.Textf("its agent missed %d heartbeats", s.Missed)
 			if a.nodes[i].state == lifecycle.Deploying {
@@ -585,52 +601,52 @@ func (m *Manager) heartbeatsMissed(l HeartbeatTimeout) {
 }
 
 // setProblem puts a machine in PROBLEM and asks its target once whether it runs (LC-94, LC-96, LC-105).
-func (m *Manager) setProblem(a *app, k int32, reason i18n.Text) {
-	h := &a.hosts[k]
-	m.corr = ""
-	m.moveMachine(a, h.node, lifecycle.Problem, reason, m.failure("heartbeat", reason))
+func (m *Manager) setProblem(a *app, hostIdx int32, reason i18n.Text) {
+	h := &a.hosts[hostIdx]
+	m.corrID = ""
+	m.setMachineState(a, h.node, lifecycle.Problem, reason, m.newFailure("heartbeat", reason))
 
 	if h.machineID != "" {
-		m.do(QueryMachine{a.machine(k)})
+		m.emit(QueryMachine{a.describeMachine(hostIdx)})
 	}
 }
 
 // handleMachineSeen handles the answer of a target to QueryMachine (LC-96). A machine in PROBLEM that does not run
 // counts as terminated; after a restart of the manager, this holds in every state. If the machine may be running, its
 // agent is asked for the states of its instances (LC-112).
-func (m *Manager) seenMachine(a *app, k int32, r Running) {
-	h := &a.hosts[k]
+func (m *Manager) handleMachineSeen(a *app, hostIdx int32, answer Running) {
+	h := &a.hosts[hostIdx]
 	state := a.nodes[h.node].state
-	countsAsDead := r == NotRunning && (state == lifecycle.Problem || h.looking)
+	countsAsDead := answer == NotRunning && (state == lifecycle.Problem || h.querying)
 
 	switch {
-	case state == lifecycle.Undeploying && h.drain != nil && r == NotRunning: // nothing is left to stop
-		m.setDrain(a, k, nil)
-		m.advance(a, k)
+	case state == lifecycle.Undeploying && h.drain != nil && answer == NotRunning: // nothing is left to stop
+		m.setDrain(a, hostIdx, nil)
+		m.continueTermination(a, hostIdx)
 	// the machine is gone or going anyway
 	case state == lifecycle.NotDeployed || state == lifecycle.Undeploying:
 	case countsAsDead:
 		m.dirty = true
-		m.releaseAll(a, k, ending{reason: "its machine is dead", died: true})
+		m.releaseWithNested(a, hostIdx, undeployCause{reason: "its machine is dead", machineDied: true})
 		return
-	case h.looking && h.model != "":
-		m.send(a, k, &message.InstancesSend{}, "")
+	case h.querying && h.modelEpoch != "":
+		m.send(a, hostIdx, &message.InstancesSend{}, "")
 	}
 
-	if r == IsRunning && state == lifecycle.Problem && a.nodes[h.node].unplaced() {
-		m.explainSilence(a, k, "", "its engine runs it again, but its agent has not answered yet")
+	if answer == IsRunning && state == lifecycle.Problem && a.nodes[h.node].isUnplaced() {
+		m.explainSilence(a, hostIdx, "", "its engine runs it again, but its agent has not answered yet")
 	}
 
-	if h.looking {
-		h.looking = false
+	if h.querying {
+		h.querying = false
 		m.dirty = true
 	}
 }
 
 // releaseWithNested releases a machine and the machines inside it, deepest first.
-func (m *Manager) releaseAll(a *app, k int32, end ending) {
-	for inner := a.deepestMachine(k); inner >= 0; inner = a.deepestMachine(k) {
-		m.release(a, inner, end)
+func (m *Manager) releaseWithNested(a *app, hostIdx int32, cause undeployCause) {
+	for inner := a.deepestMachine(hostIdx); inner >= 0; inner = a.deepestMachine(hostIdx) {
+		m.releaseMachine(a, inner, cause)
 	}
-	m.release(a, k, end)
+	m.releaseMachine(a, hostIdx, cause)
 }

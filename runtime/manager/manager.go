@@ -47,7 +47,7 @@ const (
 	timerCheck = "check"
 	timerFlush = "flush"
 	// timerOrderedStop fires when a wave of instances has exceeded its time to stop.
-	timerDescent = "descent"
+	timerOrderedStop = "descent"
 	// timerReact fires when a rule or a command that waits for a time may continue.
 	timerReact = "react"
 	// timerDrain fires when a stop has waited long enough for importers.
@@ -60,68 +60,68 @@ const (
 )
 
 // maxSeenIDs is the number of message ids that seenIDs and olderIDs each hold (MS-60).
-const remembered = 10_000
+const maxSeenIDs = 10_000
 
 // Manager is the state machine of the manager. One goroutine owns it.
 type Manager struct {
-	memory
+	persistentState
 	cfg  Config
 	ids  message.IDs // for messages that need not be recognized after a restart
 	seqs map[message.Target]uint64
 
-	noRollout bool      // true if it is known that no rollout is open
-	drains    int       // number of machines with a drain
-	drainWake time.Time // when timerDrain fires; zero while the timer is not set
+	noOpenRollout bool      // true if it is known that no rollout is open
+	drainCount    int       // number of machines with a drain
+	drainTimerAt  time.Time // when timerDrain fires; zero while the timer is not set
 
-	cutOff  bool // no machine was heard at the last check; see areAllSilent
-	behind  bool // messages arrived late since the last check
-	blocked bool // the broker accepts no messages, so no heartbeats arrive either
+	cutOff        bool // no machine was heard at the last check; see areAllSilent
+	messagesLate  bool // messages arrived late since the last check
+	brokerBlocked bool // the broker accepts no messages, so no heartbeats arrive either
 
 	// The following fields are valid during one Step only. The next Step reuses the memory of effects.
-	now         time.Time
-	out         []fsm.Effect
-	dirty       bool              // the step has changed state that must be saved
-	corr        string            // correlation id: the id of the Do that caused this step
-	cause       *message.Envelope // the message that is being handled
-	onlyImports bool              // the message reports nothing but changed imports
-	answered    bool              // the message answers a question of the barrier
+	now              time.Time
+	effects          []fsm.Effect
+	dirty            bool              // the step has changed state that must be saved
+	corrID           string            // correlation id: the id of the Do that caused this step
+	cause            *message.Envelope // the message that is being handled
+	onlyImports      bool              // the message reports nothing but changed imports
+	questionAnswered bool              // the message answers a question of the barrier
 
-	rewake bool      // the timer for rules and commands may have to change
-	woken  time.Time // when timerReact fires; zero while the timer is not set
+	reactTimerStale bool      // the timer for rules and commands may have to change
+	reactTimerAt    time.Time // when timerReact fires; zero while the timer is not set
 }
 
 // persistentState is the state that the journal stores. It only changes in steps that return a Save effect, so
 // replaying these steps gives the same state.
-type memory struct {
-	settings settings
-	apps     map[string]*app
-	online   bool
-	since    time.Time // time at which online last changed
+type persistentState struct {
+	settings        settings
+	apps            map[string]*app
+	online          bool
+	onlineChangedAt time.Time // time at which online last changed
 
-	seen, past map[string]struct{} // ids of the most recent messages (MS-60)
+	seenIDs, olderIDs map[string]struct{} // ids of the most recent messages (MS-60)
 	// requestIDs generates the ids of the messages that need an answer. The sequence continues across processes, so
 	// that no id is used twice.
-	asking askIDs
-	queued uint64 // number of messages that were queued so far, which defines their order
+	requestIDs idSequence
+	lastOrder  uint64 // number of messages that were queued so far, which defines their order
 
 	barrier barrier.Barrier
 
-	templates    map[TemplateID]*template
-	targets      map[string]*Target
-	associations map[targetScope]string // the values are target ids
-	hints        map[string][]owner
-	strays       []stray
-	gens         map[string]int // highest machine generation of each deleted application
-	withdrawals  []withdrawal
-	damaged      []damage
-	limits       SetLimits
+	templates      map[TemplateID]*template
+	targets        map[string]*Target
+	associations   map[targetScope]string // the values are target ids
+	hints          map[string][]owner
+	strays         []strayMachine
+	deletedAppGens map[string]int // highest machine generation of each deleted application
+	withdrawals    []withdrawal
+	damaged        []damagedApp
+	limits         SetLimits
 }
 
 // New returns a manager without applications.
 func New(c Config) *Manager { return Restore(c, nil) }
 
 // withDefaults returns the configuration with a default value for each field that is not set.
-func (c Config) filled() Config {
+func (c Config) withDefaults() Config {
 	if c.Domain == "" {
 		c.Domain = "default"
 	}
@@ -151,15 +151,15 @@ func (c Config) filled() Config {
 // Clone returns an independent copy of the state machine.
 func (m *Manager) Clone() *Manager {
 	c := *m
-	c.memory = m.memory.clone()
+	c.persistentState = m.persistentState.clone()
 	c.seqs = maps.Clone(m.seqs)
-	c.out = nil
+	c.effects = nil
 	c.cause = nil
 
 	return &c
 }
 
-func (m *memory) clone() memory {
+func (m *persistentState) clone() persistentState {
 	c := *m
 	c.apps = make(map[string]*app, len(m.apps))
 	for name, a := range m.apps {
@@ -167,15 +167,15 @@ func (m *memory) clone() memory {
 	}
 
 	c.barrier = m.barrier.Clone()
-	c.seen = maps.Clone(m.seen)
-	c.past = maps.Clone(m.past)
+	c.seenIDs = maps.Clone(m.seenIDs)
+	c.olderIDs = maps.Clone(m.olderIDs)
 
 	// The values are replaced, never modified, so shallow copies are enough.
 	c.templates = maps.Clone(m.templates)
 	c.targets = maps.Clone(m.targets)
 	c.associations = maps.Clone(m.associations)
 	c.hints = maps.Clone(m.hints)
-	c.gens = maps.Clone(m.gens)
+	c.deletedAppGens = maps.Clone(m.deletedAppGens)
 	c.strays = slices.Clone(m.strays)
 	c.withdrawals = slices.Clip(m.withdrawals)
 	c.damaged = slices.Clip(m.damaged)
@@ -193,113 +193,119 @@ func (m *Manager) Start(now time.Time) []fsm.Effect {
 func (m *Manager) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 	m.now = now
 	m.dirty = false
-	m.corr = ""
+	m.corrID = ""
 	m.cause = nil
 	m.onlyImports = false
-	m.answered = false
-	clear(m.out)
-	m.out = append(m.out[:0], fsm.Save{})
-	m.take(ev)
+	m.questionAnswered = false
+	clear(m.effects)
+	m.effects = append(m.effects[:0], fsm.Save{})
+	m.handleEvent(ev)
 
 	if m.dirty {
 		m.continueWaits()
 	}
 
-	m.react()
+	m.notifyAutomation()
 
-	if m.dirty && m.settings.since(formatBarriers) && !m.onlyImports {
+	if m.dirty && m.settings.atLeast(formatBarriers) && !m.onlyImports {
 		m.continueJobs() // steps and rules may have changed them
-		m.askAfterRules()
+		m.askAllForConfirmation()
 	}
 
-	if m.dirty && m.settings.since(formatCalm) {
+	if m.dirty && m.settings.atLeast(formatCalm) {
 		m.expirePushes()
 	}
 
 	m.cause = nil
 
 	if !m.dirty {
-		return m.out[1:]
+		return m.effects[1:]
 	}
 
-	return m.out
+	return m.effects
 }
 
 // handleEvent passes an event to its handler.
-func (m *Manager) take(ev fsm.Event) {
+func (m *Manager) handleEvent(ev fsm.Event) {
 	switch ev := ev.(type) {
 	case fsm.Delivered:
-		m.delivered(ev.Msg)
+		m.handleMessage(ev.Msg)
 	case Do:
-		m.execute(ev)
+		m.handleDo(ev)
 	case fsm.Woken:
-		m.timerFired(ev.Timer)
+		m.handleTimer(ev.Timer)
 	case fsm.Connected:
-		m.connected()
+		m.handleConnected()
 	case fsm.Lost:
 		m.setOnline(false)
 	case fsm.Blocked:
-		m.block(ev.Reason != "")
+		m.setBrokerBlocked(ev.Reason != "")
 	case fsm.Returned:
-		m.returned(ev)
+		m.handleReturned(ev)
 	case Chunk:
-		m.chunk(ev)
+		m.sendChunk(ev)
 	case HeartbeatTimeout:
-		m.heartbeatsMissed(ev)
+		m.handleHeartbeatTimeout(ev)
 	case Restored:
-		m.restored(ev)
+		m.handleRestored(ev)
 	case OutsideDone:
 		m.dirty = true
 		if a := m.apps[ev.App]; a != nil {
-			m.engine(a).OutsideDone(ev)
+			m.automationEngine(a).OutsideDone(ev)
 		}
 	default:
-		m.takeMachine(ev)
+		m.handleMachineEvent(ev)
 	}
 }
 
 // handleMachineEvent applies an event of a target. Events about an earlier machine at the same path are ignored.
-func (m *Manager) takeMachine(ev fsm.Event) {
+func (m *Manager) handleMachineEvent(ev fsm.Event) {
 	switch ev := ev.(type) {
 	case MachineCreated:
-		if !m.strayCreated(ev) {
-			m.withHost(ev.App, ev.Path, ev.Gen, func(a *app, h int32) { m.created(a, h, ev) })
+		if !m.handleStrayCreated(ev) {
+			m.withHost(ev.App, ev.Path, ev.Gen, func(a *app, hostIdx int32) { m.handleMachineCreated(a, hostIdx, ev) })
 		}
 	case MachineConfigured:
-		m.withHost(ev.App, ev.Path, ev.Gen, func(a *app, h int32) { m.configured(a, h, ev.Error) })
+		m.withHost(ev.App, ev.Path, ev.Gen, func(a *app, hostIdx int32) {
+			m.handleMachineConfigured(a, hostIdx, ev.Error)
+		})
 	case MachineTerminated:
-		if !m.strayTerminated(ev) {
-			m.withHost(ev.App, ev.Path, ev.Gen, func(a *app, h int32) { m.terminated(a, h, ev.Error) })
+		if !m.handleStrayTerminated(ev) {
+			m.withHost(ev.App, ev.Path, ev.Gen, func(a *app, hostIdx int32) {
+				m.handleMachineTerminated(a, hostIdx, ev.Error)
+			})
 		}
 	case MachineDelayed:
-		m.withHost(ev.App, ev.Path, ev.Gen, func(a *app, h int32) { m.delayed(a, h, ev.Error) })
+		m.withHost(ev.App, ev.Path, ev.Gen, func(a *app, hostIdx int32) {
+			m.handleMachineDelayed(a, hostIdx, ev.Error)
+		})
 	case MachineSeen:
-		m.withHost(ev.App, ev.Path, ev.Gen, func(a *app, h int32) { m.seenMachine(a, h, ev.Running) })
+		m.withHost(ev.App, ev.Path, ev.Gen, func(a *app, hostIdx int32) { m.handleMachineSeen(a, hostIdx, ev.Running) })
 	}
 }
 
-func (m *Manager) timerFired(timer string) {
+func (m *Manager) handleTimer(timer string) {
 	switch timer {
 	case timerCheck:
-		m.check()
-		if m.appsWith((*app).waitsLimited) != nil {
+		m.checkHeartbeats()
+		if m.appsWith((*app).hasTimedWait) != nil {
 			// This needs a step of its own, because the heartbeat counts of this step are not stored.
-			m.do(fsm.Wait{Timer: timerGate})
+			m.emit(fsm.Wait{Timer: timerGate})
 		}
-		m.do(fsm.Wait{Timer: timerCheck, After: m.cfg.CheckEvery})
+		m.emit(fsm.Wait{Timer: timerCheck, After: m.cfg.CheckEvery})
 	case timerFlush:
 		m.flushAll()
-	case timerDescent:
-		for _, name := range m.names() {
-			m.continueDescents(m.apps[name])
+	case timerOrderedStop:
+		for _, name := range m.appNames() {
+			m.continueOrderedStops(m.apps[name])
 		}
 	case timerReact:
-		m.reactTimer()
+		m.handleReactTimer()
 	case timerDrain:
-		m.drainTimer()
+		m.handleDrainTimer()
 	default:
 		if name, ok := strings.CutPrefix(timer, timerStall); ok && m.apps[name] != nil {
-			m.rolling(m.apps[name]).Stall()
+			m.rolloutRun(m.apps[name]).Stall()
 		} else if strings.HasPrefix(timer, timerGate) {
 			m.dirty = true // Step then continues the rollouts
 		}
@@ -307,14 +313,14 @@ func (m *Manager) timerFired(timer string) {
 }
 
 // withHost calls f with the machine at path, if that machine exists and has generation gen.
-func (m *Manager) withHost(name, path string, gen int, f func(a *app, h int32)) {
+func (m *Manager) withHost(name, path string, gen int, f func(a *app, hostIdx int32)) {
 	a := m.apps[name]
 	if a == nil {
 		return
 	}
 
-	i, ok := a.paths[path]
-	if ok && a.nodes[i].machine && a.hosts[a.nodes[i].host].made == gen {
+	i, ok := a.byPath[path]
+	if ok && a.nodes[i].isMachine && a.hosts[a.nodes[i].host].machineGen == gen {
 		f(a, a.nodes[i].host)
 	}
 }
@@ -322,11 +328,11 @@ func (m *Manager) withHost(name, path string, gen int, f func(a *app, h int32)) 
 // setOnline records whether the bus is connected. It resets brokerBlocked, because the broker reports that condition
 // again on a new connection.
 func (m *Manager) setOnline(online bool) {
-	m.blocked = false
+	m.brokerBlocked = false
 
 	if m.online != online {
 		m.online = online
-		m.since = m.now
+		m.onlineChangedAt = m.now
 		m.dirty = true
 
 		if online {
@@ -335,7 +341,7 @@ func (m *Manager) setOnline(online bool) {
 		}
 
 		for _, a := range m.apps { // the order does not matter
-			if slices.ContainsFunc(a.hosts, func(h host) bool { return h.model != "" }) {
+			if slices.ContainsFunc(a.hosts, func(h host) bool { return h.modelEpoch != "" }) {
 				a.version++ // see Manager.Barrier
 			}
 		}
@@ -343,40 +349,40 @@ func (m *Manager) setOnline(online bool) {
 }
 
 // handleConnected subscribes to the messages of every application, then sends the queued messages.
-func (m *Manager) connected() {
+func (m *Manager) handleConnected() {
 	m.setOnline(true)
-	for _, name := range m.names() {
-		m.do(fsm.Bind{To: message.Manager(name)})
+	for _, name := range m.appNames() {
+		m.emit(fsm.Bind{To: message.Manager(name)})
 	}
 	m.flushAll()
 }
 
 // flushAll sends the queued messages of all machines that are ready.
 func (m *Manager) flushAll() {
-	for _, name := range m.names() {
+	for _, name := range m.appNames() {
 		a := m.apps[name]
 		for h := range a.hosts {
-			m.flush(a, int32(h))
+			m.flushQueue(a, int32(h))
 		}
 	}
 }
 
 // Apps returns the names of the applications, sorted.
-func (m *Manager) Apps() []string { return m.names() }
+func (m *Manager) Apps() []string { return m.appNames() }
 
-func (m *Manager) names() []string { return slices.Sorted(maps.Keys(m.apps)) }
+func (m *Manager) appNames() []string { return slices.Sorted(maps.Keys(m.apps)) }
 
 // emit appends an effect to the result of the current step.
-func (m *Manager) do(e fsm.Effect) { m.out = append(m.out, e) }
+func (m *Manager) emit(e fsm.Effect) { m.effects = append(m.effects, e) }
 
 // newEnvelope wraps a message body for sending, and links it to the message that is being handled.
-func (m *Manager) envelope(id string, body message.Body, corr string, seq uint64) *message.Envelope {
+func (m *Manager) newEnvelope(id string, body message.Body, corrID string, seq uint64) *message.Envelope {
 	e := &message.Envelope{
 		ID:     id,
 		Type:   body.Type(),
 		Time:   m.now,
 		Domain: m.settings.domain,
-		Corr:   corr,
+		Corr:   corrID,
 		Body:   body,
 		From:   message.From{Kind: message.FromManager, Epoch: m.cfg.Epoch, Seq: seq},
 	}
@@ -390,74 +396,74 @@ func (m *Manager) envelope(id string, body message.Body, corr string, seq uint64
 }
 
 // publish sends a message with a new id.
-func (m *Manager) publish(to message.Target, body message.Body, corr string) {
-	m.publishAs(m.ids.Next(), to, body, corr)
+func (m *Manager) publish(to message.Target, body message.Body, corrID string) {
+	m.publishAs(m.ids.Next(), to, body, corrID)
 }
 
 // publishAs sends a message with the given id. A message that is sent again keeps its id.
-func (m *Manager) publishAs(id string, to message.Target, body message.Body, corr string) {
+func (m *Manager) publishAs(id string, to message.Target, body message.Body, corrID string) {
 	seq := m.seqs[to] + 1
 	m.seqs[to] = seq
-	e := m.envelope(id, body, corr, seq)
+	e := m.newEnvelope(id, body, corrID, seq)
 	e.Disk = m.diskFor(to, body)
 	m.notePublished(to, body)
-	m.do(fsm.Publish{To: to, Msg: e})
+	m.emit(fsm.Publish{To: to, Msg: e})
 }
 
 // checkAndRecordID records a message id and reports whether the id was already known (MS-60).
-func (m *Manager) known(id string) bool {
-	if _, ok := m.seen[id]; ok {
+func (m *Manager) checkAndRecordID(id string) bool {
+	if _, ok := m.seenIDs[id]; ok {
 		return true
 	}
 
-	if _, ok := m.past[id]; ok {
+	if _, ok := m.olderIDs[id]; ok {
 		return true
 	}
 
-	if m.seen == nil {
-		m.seen = make(map[string]struct{}, len(m.past)) // it will grow to the same size
+	if m.seenIDs == nil {
+		m.seenIDs = make(map[string]struct{}, len(m.olderIDs)) // it will grow to the same size
 	}
 
-	m.seen[id] = struct{}{}
-	if len(m.seen) >= remembered {
-		m.past = m.seen
-		m.seen = nil
+	m.seenIDs[id] = struct{}{}
+	if len(m.seenIDs) >= maxSeenIDs {
+		m.olderIDs = m.seenIDs
+		m.seenIDs = nil
 	}
 
 	return false
 }
 
 // handleDo executes an operation that a user requested, then emits the Answer.
-func (m *Manager) execute(d Do) {
-	m.corr = d.ID
+func (m *Manager) handleDo(d Do) {
+	m.corrID = d.ID
 	m.dirty = true
 	errs := m.operate(d)
-	m.do(Answer{ID: d.ID, Errors: errs})
+	m.emit(Answer{ID: d.ID, Errors: errs})
 }
 
 // operate executes an operation and returns the reasons why it, or a part of it, was refused.
 func (m *Manager) operate(d Do) []error {
 	if c, ok := d.Op.(Create); ok {
-		return m.create(d.App, c)
+		return m.createApp(d.App, c)
 	}
 
-	if errs, mine := m.operateGlobal(d); mine {
+	if errs, handled := m.operateGlobal(d); handled {
 		return errs
 	}
 
 	a := m.apps[d.App]
 	if a == nil {
-		if i := m.damageOf(d.App); i >= 0 {
-			return one(m.operateDamaged(i, d.Op))
+		if i := m.damagedIndex(d.App); i >= 0 {
+			return errorList(m.operateDamaged(i, d.Op))
 		}
 		return []error{i18n.Errorf("%s: there is no application %q; create it first", operation.Name(d.Op), d.App)}
 	}
 
-	m.noteOperation(a, d)
+	m.noteJobOperation(a, d)
 
 	switch op := d.Op.(type) {
 	case Request:
-		return one(m.request(a, op.Path, op.State))
+		return errorList(m.requestState(a, op.Path, op.State))
 	case DeployAndStart:
 		return m.deployAndStart(a, op.Path)
 	case StopAll:
@@ -465,27 +471,27 @@ func (m *Manager) operate(d Do) []error {
 	case UndeployAll:
 		return m.undeployAll(a, op)
 	case Add:
-		return m.add(a, op)
+		return m.addInstance(a, op)
 	case Remove:
-		return one(m.remove(a, op))
+		return errorList(m.removeInstance(a, op))
 	case Rename:
-		return one(m.rename(a, op))
+		return errorList(m.renameInstance(a, op))
 	case Replicate:
-		return m.replicate(a, op)
+		return m.replicateRoot(a, op)
 	case SetValues:
-		return one(m.setValues(a, op))
+		return errorList(m.setValues(a, op))
 	case Restart:
-		return one(m.restart(a, op.Path))
+		return errorList(m.restartInstance(a, op.Path))
 	case Reload:
-		return one(m.reload(a, op.Path))
+		return errorList(m.reloadInstance(a, op.Path))
 	case Rollout:
-		return one(m.beginRollout(a, op))
+		return errorList(m.beginRollout(a, op))
 	case PauseRollout, ContinueRollout, AbortRollout:
-		return one(m.steerRollout(a, op))
+		return errorList(m.controlRollout(a, op))
 	case PromoteRollout:
-		return one(m.rolling(a).Promote())
+		return errorList(m.rolloutRun(a).Promote())
 	case StartAlone, Weigh, Watch:
-		return one(i18n.Errorf("%s: it can only be a step of a rollout", operation.Name(op)))
+		return errorList(i18n.Errorf("%s: it can only be a step of a rollout", operation.Name(op)))
 	}
 
 	return m.operateRare(a, d.Op)
@@ -495,40 +501,40 @@ func (m *Manager) operate(d Do) []error {
 func (m *Manager) operateRare(a *app, op Op) []error {
 	switch op := op.(type) {
 	case Delete:
-		return one(m.delete(a))
+		return errorList(m.deleteApp(a))
 	case Resync:
-		m.resync(a)
+		m.resyncExports(a)
 	case Bind:
-		return m.bind(a, op)
+		return m.bindPrefix(a, op)
 	case Cancel:
-		return one(m.cancel(a, op))
+		return errorList(m.cancelOperation(a, op))
 	case SetGraph:
 		return m.setGraph(a, op.Graph)
 	case SetRecipes:
-		return one(m.setRecipes(a, op.Recipes))
+		return errorList(m.setRecipes(a, op.Recipes))
 	case SetScripts, RunCommand, Raise, SetJob, SetRule:
-		return one(m.automate(a, op))
+		return errorList(m.applyAutomationOp(a, op))
 	case Describe:
-		m.describe(a, op.Description)
+		m.setDescription(a, op.Description)
 	case Upgrade:
-		return one(m.upgrade(a, op.Template))
+		return errorList(m.upgradeTemplate(a, op.Template))
 	case Associate:
-		return one(m.associate(a, op))
+		return errorList(m.associateTarget(a, op))
 	case Recheck:
-		m.recheck(a, op.Handler)
+		m.recheckMachines(a, op.Handler)
 	case Confirm:
-		m.confirm(a, op)
+		m.confirmByDryRuns(a, op)
 	case LoseVolumes:
-		m.loseVolumes(a, op.Path)
+		m.markVolumesLost(a, op.Path)
 		return nil
 	case ResetAgent:
-		return one(m.resetAgent(a, op.Path))
+		return errorList(m.resetAgent(a, op.Path))
 	case MoveAgent:
-		return one(m.moveAgent(a, op))
+		return errorList(m.moveAgent(a, op))
 	case LoseAgent:
-		return one(m.loseAgent(a, op))
+		return errorList(m.loseAgent(a, op))
 	case Ping:
-		return m.sendNow(a, op.Path, &message.Ping{Text: op.Text, Nonce: cmp.Or(op.Nonce, m.corr)})
+		return m.sendNow(a, op.Path, &message.Ping{Text: op.Text, Nonce: cmp.Or(op.Nonce, m.corrID)})
 	case SetLogLevel:
 		return m.sendNow(a, op.Path, &message.LogLevel{Level: op.Level, Logger: op.Logger})
 	case GatherLogs:
@@ -539,29 +545,29 @@ func (m *Manager) operateRare(a *app, op Op) []error {
 }
 
 // operateGlobal executes an operation that belongs to no application. handled is false for all other operations.
-func (m *Manager) operateGlobal(d Do) (errs []error, mine bool) {
+func (m *Manager) operateGlobal(d Do) (errs []error, handled bool) {
 	switch op := d.Op.(type) {
 	case LoadTemplate:
 		return m.loadTemplate(op), true
 	case DeleteTemplate:
-		return one(m.deleteTemplate(op)), true
+		return errorList(m.deleteTemplate(op)), true
 	case SetTarget:
-		return one(m.setTarget(op)), true
+		return errorList(m.setTarget(op)), true
 	case RemoveTarget:
-		return one(m.removeTarget(op)), true
+		return errorList(m.removeTarget(op)), true
 	case Hint:
-		return one(m.hint(op)), true
+		return errorList(m.applyHint(op)), true
 	case SetLimits:
 		m.setLimits(op)
 		return nil, true
 	case Associate:
 		if op.Template != (TemplateID{}) {
-			return one(m.associateTemplate(op)), true
+			return errorList(m.associateTemplate(op)), true
 		}
 	case Recheck:
 		if d.App == "" {
-			for _, name := range m.names() {
-				m.recheck(m.apps[name], op.Handler)
+			for _, name := range m.appNames() {
+				m.recheckMachines(m.apps[name], op.Handler)
 			}
 			return nil, true
 		}
@@ -571,7 +577,7 @@ func (m *Manager) operateGlobal(d Do) (errs []error, mine bool) {
 }
 
 // errorList returns a list that contains only err, or nil if err is nil.
-func one(err error) []error {
+func errorList(err error) []error {
 	if err == nil {
 		return nil
 	}

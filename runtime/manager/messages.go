@@ -11,455 +11,457 @@ import (
 
 // handleMessage handles a message from an agent. It drops messages from unknown applications, paths or processes
 // (LC-93).
-func (m *Manager) delivered(e *message.Envelope) {
+func (m *Manager) handleMessage(e *message.Envelope) {
 	a := m.apps[e.From.App]
 	if a == nil || e.Domain != m.settings.domain || e.Expired(m.now) {
 		return
 	}
 
 	if e.From.Kind != message.FromAgent {
-		m.startRefused(a, e)
+		m.handleRefusedStart(a, e)
 		return
 	}
 
-	i, ok := a.paths[e.From.Scope]
-	if !ok || !a.nodes[i].machine {
+	i, ok := a.byPath[e.From.Scope]
+	if !ok || !a.nodes[i].isMachine {
 		return
 	}
 
 	m.cause = e
-	m.corr = e.Corr
+	m.corrID = e.Corr
 
-	if b, ok := e.Body.(*message.AgentHeartbeat); ok {
-		m.heartbeat(a, a.nodes[i].host, e.From.Epoch, b)
+	if beat, ok := e.Body.(*message.AgentHeartbeat); ok {
+		m.handleHeartbeat(a, a.nodes[i].host, e.From.Epoch, beat)
 		return
 	}
 
-	if !m.listens(a, a.nodes[i].host, e.From.Epoch) {
+	if !m.acceptsMessages(a, a.nodes[i].host, e.From.Epoch) {
 		return
 	}
 
-	m.messageReceived(&a.hosts[a.nodes[i].host], e.Time)
+	m.noteMessageReceived(&a.hosts[a.nodes[i].host], e.Time)
 
 	// This message has its own sequence number, so its id need not be remembered.
-	if b, ok := e.Body.(*message.InstanceChanged); ok {
-		m.changed(a, i, b)
+	if report, ok := e.Body.(*message.InstanceChanged); ok {
+		m.handleInstanceChanged(a, i, report)
 		return
 	}
 
-	switch b := e.Body.(type) {
+	switch body := e.Body.(type) {
 	case *message.RequestResult:
-		m.once(e.ID, func() { m.result(a, a.nodes[i].host, b) })
+		m.handleOnce(e.ID, func() { m.handleRequestResult(a, a.nodes[i].host, body) })
 	case *message.ImportsSynced:
-		m.synced(a, b)
+		m.handleImportsSynced(a, body)
 	case *message.InstanceRemoved:
-		m.removed(a, i, b.Path, e.ID)
+		m.handleInstanceRemoved(a, i, body.Path, e.ID)
 	case *message.AgentGoodbye:
-		m.once(e.ID, func() { m.goodbye(a, a.nodes[i].host, b.Reason) })
+		m.handleOnce(e.ID, func() { m.handleGoodbye(a, a.nodes[i].host, body.Reason) })
 	case *message.ProbeReport:
-		m.engine(a).Reported(i, b, e.Time)
+		m.automationEngine(a).Reported(i, body, e.Time)
 	case *message.ProbeEvent:
-		m.once(e.ID, func() { m.do(Probed{App: a.name, Machine: e.From.Scope, ProbeEvent: b, At: e.Time}) })
+		m.handleOnce(e.ID, func() {
+			m.emit(Probed{App: a.name, Machine: e.From.Scope, ProbeEvent: body, At: e.Time})
+		})
 	default:
-		m.passed(a, e)
+		m.forwardMessage(a, e)
 	}
 }
 
 // handleOnce calls handle unless the message with this id was already handled, because messages may arrive twice
 // (MS-60). The journal records the id.
-func (m *Manager) once(id string, handle func()) {
-	if !m.known(id) {
+func (m *Manager) handleOnce(id string, handle func()) {
+	if !m.checkAndRecordID(id) {
 		m.dirty = true
 		handle()
 	}
 }
 
 // forwardMessage turns a message that does not change the state of the manager into an effect.
-func (m *Manager) passed(a *app, e *message.Envelope) {
-	at := e.From.Scope
+func (m *Manager) forwardMessage(a *app, e *message.Envelope) {
+	machine := e.From.Scope
 	switch b := e.Body.(type) {
 	case *message.RecipeOutput:
-		m.do(Output{App: a.name, Machine: at, RecipeOutput: b, ID: m.corr})
+		m.emit(Output{App: a.name, Machine: machine, RecipeOutput: b, ID: m.corrID})
 	case *message.Pong:
-		m.do(Ponged{App: a.name, Machine: at, Pong: b})
+		m.emit(Ponged{App: a.name, Machine: machine, Pong: b})
 	case *message.LogsChunk:
-		m.do(Logged{App: a.name, Machine: at, LogsChunk: b})
+		m.emit(Logged{App: a.name, Machine: machine, LogsChunk: b})
 	case *message.BlobWant:
-		m.do(Supply{App: a.name, Path: at, Items: b.Items, Offset: b.Offset, Length: b.Length})
+		m.emit(Supply{App: a.name, Path: machine, Items: b.Items, Offset: b.Offset, Length: b.Length})
 	}
 }
 
 // acceptsMessages reports whether the manager accepts messages from an agent process. It refuses messages from a
 // machine that is not deployed (LC-84), and from previous processes.
-func (m *Manager) listens(a *app, k int32, epoch string) bool {
-	h := &a.hosts[k]
-	if a.nodes[h.node].state == lifecycle.NotDeployed || slices.Contains(h.dead, epoch) || h.fenced(epoch) {
+func (m *Manager) acceptsMessages(a *app, hostIdx int32, epoch string) bool {
+	h := &a.hosts[hostIdx]
+	if a.nodes[h.node].state == lifecycle.NotDeployed || slices.Contains(h.deadEpochs, epoch) || h.isFenced(epoch) {
 		return false
 	}
 	return true
 }
 
 // handleHeartbeat handles the heartbeat of any agent process that claims to run on a machine (LC-92).
-func (m *Manager) heartbeat(a *app, k int32, epoch string, b *message.AgentHeartbeat) {
-	h := &a.hosts[k]
+func (m *Manager) handleHeartbeat(a *app, hostIdx int32, epoch string, beat *message.AgentHeartbeat) {
+	h := &a.hosts[hostIdx]
 	n := &a.nodes[h.node]
 	isDraining := n.state == lifecycle.Undeploying && h.drain != nil
-	hasLostDisk := m.settings.since(formatReplays) && b.ModelRequired && h.otherDisk(epoch)
+	hasLostDisk := m.settings.atLeast(formatReplays) && beat.ModelRequired && h.hasOtherDisk(epoch)
 	isUnknown := n.state == lifecycle.NotDeployed && h.machineID == "" && !m.settings.adopt
 
 	switch {
-	case h.fenced(epoch):
-		m.dismiss(a, k, epoch)
+	case h.isFenced(epoch):
+		m.dismissAgent(a, hostIdx, epoch)
 	case isDraining && hasLostDisk:
-		m.setDrain(a, k, nil) // nothing is left to stop
-		m.advance(a, k)
+		m.setDrain(a, hostIdx, nil) // nothing is left to stop
+		m.continueTermination(a, hostIdx)
 	case n.state == lifecycle.Undeploying:
-		if h.drain != nil && h.unsure { // after a restart of the manager
-			h.unsure = false
+		if h.drain != nil && h.needsResend { // after a restart of the manager
+			h.needsResend = false
 			m.dirty = true
-			m.askAgain(a, k)
+			m.resendUnanswered(a, hostIdx)
 		}
-	case slices.Contains(h.dead, epoch), isUnknown:
-		if _, kept := m.unclaimed(a, k); !kept {
+	case slices.Contains(h.deadEpochs, epoch), isUnknown:
+		if _, kept := m.findUnclaimed(a, hostIdx); !kept {
 			const reason = "the manager does not know this machine any more"
-			m.publish(a.agent(k), &message.AgentReset{Reason: reason, Epoch: epoch}, "")
+			m.publish(a.agentTarget(hostIdx), &message.AgentReset{Reason: reason, Epoch: epoch}, "")
 		}
 	default:
-		m.alive(a, k, epoch, b)
+		m.acceptHeartbeat(a, hostIdx, epoch, beat)
 	}
 }
 
 // acceptHeartbeat handles the heartbeat of the agent that owns a machine or is taking it over. It marks the machine as
 // started, and sends the agent whatever it lacks.
-func (m *Manager) alive(a *app, k int32, epoch string, b *message.AgentHeartbeat) {
-	h := &a.hosts[k]
+func (m *Manager) acceptHeartbeat(a *app, hostIdx int32, epoch string, beat *message.AgentHeartbeat) {
+	h := &a.hosts[hostIdx]
 	n := &a.nodes[h.node]
-	if h.protocol != b.Protocol {
-		h.protocol = b.Protocol
-		if h.model != "" { // an upgraded agent has stored a model without the newer fields
-			h.revision++
+	if h.protocol != beat.Protocol {
+		h.protocol = beat.Protocol
+		if h.modelEpoch != "" { // an upgraded agent has stored a model without the newer fields
+			h.modelRevision++
 		}
-		m.touch(a)
+		m.markChanged(a)
 	}
 
 	if h.needsSetup {
-		m.earlyHeartbeat(a, k, epoch, b)
+		m.handleEarlyHeartbeat(a, hostIdx, epoch, beat)
 		return
 	}
 
-	h.missed = 0
-	m.catchUp(a, k)
+	h.missedHeartbeats = 0
+	m.catchUpAfterTakeover(a, hostIdx)
 	// The exports of a machine that was unreachable for long, or that is adopted (D-22), belong to a new generation.
-	back := h.withdrawn
-	if back || n.state == lifecycle.NotDeployed {
-		h.gen = max(h.gen, a.gens) + 1
-		h.withdrawn = false
+	hasReturned := h.exportsWithdrawn
+	if hasReturned || n.state == lifecycle.NotDeployed {
+		h.exportGen = max(h.exportGen, a.maxRemovedGen) + 1
+		h.exportsWithdrawn = false
 	}
 
-	fresh := h.epoch != epoch
-	if fresh || h.unsure || n.state != lifecycle.DeployedStarted {
-		m.barrier.Reset(a.member(k))
-		h.jobs.current = false
-		m.touch(a)
+	isNewProcess := h.epoch != epoch
+	if isNewProcess || h.needsResend || n.state != lifecycle.DeployedStarted {
+		m.barrier.Reset(a.barrierAgent(hostIdx))
+		h.jobs.upToDate = false
+		m.markChanged(a)
 	}
 
-	if fresh {
-		m.registerProcess(a, k, epoch, b)
+	if isNewProcess {
+		m.registerProcess(a, hostIdx, epoch, beat)
 	}
 
-	m.address(a, k, b.Address)
+	m.updateAddress(a, hostIdx, beat.Address)
 
 	if n.state != lifecycle.DeployedStarted {
-		m.corr = h.corr
-		h.running = m.now
-		m.moveMachine(a, h.node, lifecycle.DeployedStarted, "its agent is connected", nil)
-		m.finished(a, k, message.Done, "")
-		m.corr = ""
+		m.corrID = h.corrID
+		h.runningSince = m.now
+		m.setMachineState(a, h.node, lifecycle.DeployedStarted, "its agent is connected", nil)
+		m.finishMachineRequest(a, hostIdx, message.Done, "")
+		m.corrID = ""
 	}
 
-	mayHaveMissedModel := fresh || h.unsure
-	needsModel := b.ModelRequired || back ||
-		(mayHaveMissedModel && (b.ModelRevision < h.revision || b.ModelDigest != a.digest(k)))
+	mayHaveMissedModel := isNewProcess || h.needsResend
+	needsModel := beat.ModelRequired || hasReturned ||
+		(mayHaveMissedModel && (beat.ModelRevision < h.modelRevision || beat.ModelDigest != a.modelDigest(hostIdx)))
 	if needsModel {
-		m.sendModel(a, k, false)
-	} else if h.unsure {
-		m.remind(a, k)
+		m.sendModel(a, hostIdx, false)
+	} else if h.needsResend {
+		m.resendBindingsAndProbes(a, hostIdx)
 	}
 
-	if h.unsure {
-		h.unsure = false
+	if h.needsResend {
+		h.needsResend = false
 		m.dirty = true
 		a.version++
-		m.askAgain(a, k)
+		m.resendUnanswered(a, hostIdx)
 	}
 
-	m.resumeReplay(a, k)
-	m.flush(a, k)
+	m.resumeReplay(a, hostIdx)
+	m.flushQueue(a, hostIdx)
 }
 
 // resendBindingsAndProbes repeats what an agent may have missed besides its model. All these messages are idempotent.
-func (m *Manager) remind(a *app, k int32) {
+func (m *Manager) resendBindingsAndProbes(a *app, hostIdx int32) {
 	for _, prefix := range sortedKeys(a.bindings) {
-		m.publish(a.agent(k), &message.BindingChange{Prefix: prefix, Apps: a.bindings[prefix]}, m.corr)
+		m.publish(a.agentTarget(hostIdx), &message.BindingChange{Prefix: prefix, Apps: a.bindings[prefix]}, m.corrID)
 	}
-	m.sendProbes(a, k)
+	m.sendProbes(a, hostIdx)
 }
 
 // registerProcess registers a new agent process on a machine. A process without its journal does not know what it
 // exported (LC-104), so its exports belong to a new generation.
-func (m *Manager) registerProcess(a *app, k int32, epoch string, b *message.AgentHeartbeat) {
-	h := &a.hosts[k]
+func (m *Manager) registerProcess(a *app, hostIdx int32, epoch string, beat *message.AgentHeartbeat) {
+	h := &a.hosts[hostIdx]
 	m.dirty = true
 	if h.epoch != "" {
 		h.markDead(h.epoch)
 	}
 
 	switch {
-	case !m.settings.since(formatReplays) || !h.otherDisk(epoch):
+	case !m.settings.atLeast(formatReplays) || !h.hasOtherDisk(epoch):
 		// The previous agent does not count as replaced.
-	case b.ModelRequired:
-		h.fence()
+	case beat.ModelRequired:
+		h.fenceAgent()
 	default: // an agent of another release, which has ignored the last messages
-		h.unsure = h.model != ""
+		h.needsResend = h.modelEpoch != ""
 	}
 
 	h.epoch = epoch
 
-	if b.ModelRequired && h.model != "" {
-		m.withdrawScope(a, k, h.gen, false)
-		h.gen++
-		h.model = ""
+	if beat.ModelRequired && h.modelEpoch != "" {
+		m.withdrawScope(a, hostIdx, h.exportGen, false)
+		h.exportGen++
+		h.modelEpoch = ""
 		a.nodes[h.node].imports = nil
 		a.nodes[h.node].stateSeq = 0
 
-		if m.settings.since(formatReplays) {
-			m.replay(a, k)
+		if m.settings.atLeast(formatReplays) {
+			m.replayInstances(a, hostIdx)
 		} else {
-			m.clear(a, a.scope(k)[1:], ending{reason: "its agent lost its journal"})
+			m.markNotDeployed(a, a.agentScope(hostIdx)[1:], undeployCause{reason: "its agent lost its journal"})
 		}
 	}
 
-	h.replays.moved = false
+	h.replay.cleanExit = false
 }
 
 // updateAddress stores the address of a machine. If the address has changed, the agent is asked to publish its exports
 // again (D-12).
-func (m *Manager) address(a *app, k int32, address string) {
-	h := &a.hosts[k]
+func (m *Manager) updateAddress(a *app, hostIdx int32, address string) {
+	h := &a.hosts[hostIdx]
 	if h.address == address {
 		return
 	}
 
-	moved := h.address != "" && h.model != ""
+	moved := h.address != "" && h.modelEpoch != ""
 	h.address = address
-	h.moved = m.now
-	m.touch(a)
+	h.addressSince = m.now
+	m.markChanged(a)
 
 	if !moved {
 		return
 	}
 
-	m.send(a, k, &message.ExportsResync{}, "")
+	m.send(a, hostIdx, &message.ExportsResync{}, "")
 
-	for _, i := range a.below(h.node)[1:] { // recipes on nested machines receive the address
-		if n := &a.nodes[i]; n.machine && a.hosts[n.host].model != "" {
+	for _, i := range a.subtreeOf(h.node)[1:] { // recipes on nested machines receive the address
+		if n := &a.nodes[i]; n.isMachine && a.hosts[n.host].modelEpoch != "" {
 			m.sendModel(a, n.host, true)
 		}
 	}
 }
 
 // handleInstanceChanged stores the state of an instance that its agent has reported.
-func (m *Manager) changed(a *app, root int32, b *message.InstanceChanged) {
-	i, ok := a.of(a.nodes[root].host, b.Path)
+func (m *Manager) handleInstanceChanged(a *app, root int32, report *message.InstanceChanged) {
+	i, ok := a.findReported(a.nodes[root].host, report.Path)
 	if !ok {
-		m.reportedUnknown(a, a.nodes[root].host, b)
+		m.handleUnknownInstance(a, a.nodes[root].host, report)
 	}
 
-	if !ok || a.nodes[i].host != a.nodes[root].host || b.StateSeq <= a.nodes[i].stateSeq {
+	if !ok || a.nodes[i].host != a.nodes[root].host || report.StateSeq <= a.nodes[i].stateSeq {
 		return
 	}
 
 	n := &a.nodes[i]
-	n.stateSeq = b.StateSeq
+	n.stateSeq = report.StateSeq
 
 	// If only the imports have changed while a question is open, the waits continue when the answer arrives.
-	agent := a.member(n.host)
-	hasNoFailure := n.failure == nil && b.Problem == nil
-	isUnchanged := n.state == b.Status && hasNoFailure && n.needsRestart == b.NeedsRestart
-	m.onlyImports = m.barrier.Question(agent) != "" && isUnchanged && !a.hosts[n.host].reporting
+	agent := a.barrierAgent(n.host)
+	hasNoFailure := n.failure == nil && report.Problem == nil
+	isUnchanged := n.state == report.Status && hasNoFailure && n.needsRestart == report.NeedsRestart
+	m.onlyImports = m.barrier.Question(agent) != "" && isUnchanged && !a.hosts[n.host].awaitingReports
 
 	m.barrier.Changed(agent)
-	a.endReporting(n.host)
-	m.touch(a)
+	a.updateAwaitingReports(n.host)
+	m.markChanged(a)
 
-	if n.machine { // the manager owns the state of a machine, and the agent owns its imports
-		n.imports = b.Imports
+	if n.isMachine { // the manager owns the state of a machine, and the agent owns its imports
+		n.imports = report.Imports
 		return
 	}
 
 	from := n.state
-	a.reportValues(i, b)
-	a.reportVersion(i, b)
+	a.recordReportedValues(i, report)
+	a.recordReportedVersion(i, report)
 
-	if m.confirms(a) {
-		n.noteRegained(b.Status, b.Imports)
+	if m.usesBarrier(a) {
+		n.noteRegainedImport(report.Status, report.Imports)
 	}
 
-	n.state = b.Status
-	n.imports = b.Imports
-	n.failure = n.failureAfter(b)
-	a.reportRestart(i, b.NeedsRestart)
+	n.state = report.Status
+	n.imports = report.Imports
+	n.failure = n.failureAfter(report)
+	a.recordRestartNeed(i, report.NeedsRestart)
 
-	if from != b.Status || b.Why.Kind == message.WhyRestarting {
+	if from != report.Status || report.Why.Kind == message.WhyRestarting {
 		n.since = m.now
 	}
-	if b.Status == lifecycle.DeployedStarted && m.settings.since(formatBarriers) {
+	if report.Status == lifecycle.DeployedStarted && m.settings.atLeast(formatBarriers) {
 		a.noteStarted(i, from)
 	}
-	if b.Status == lifecycle.DeployedStarted && !n.shouldRun() && !a.leaving(i) { // adopted or restarted
-		n.goal = b.Status
+	if report.Status == lifecycle.DeployedStarted && !n.shouldRun() && !a.isLeaving(i) { // adopted or restarted
+		n.goal = report.Status
 	}
 
-	m.do(Changed{
+	m.emit(Changed{
 		App:     a.name,
 		Path:    n.path,
 		From:    from,
-		To:      b.Status,
-		Why:     b.Why,
-		Failure: realFailure(b.Problem),
-		ID:      m.corr,
+		To:      report.Status,
+		Why:     report.Why,
+		Failure: realFailure(report.Problem),
+		ID:      m.corrID,
 		Said:    m.cause.Time,
 	})
 
-	if b.Status == lifecycle.NotDeployed && from != b.Status {
+	if report.Status == lifecycle.NotDeployed && from != report.Status {
 		m.executeRemovals(a, i)
 	}
 
-	m.continueDescents(a)
+	m.continueOrderedStops(a)
 }
 
 // handleRequestResult handles the answer to a request, and reports the outcome to users (LC-13, LC-142).
-func (m *Manager) result(a *app, k int32, b *message.RequestResult) {
-	if m.known(b.Request) {
+func (m *Manager) handleRequestResult(a *app, hostIdx int32, result *message.RequestResult) {
+	if m.checkAndRecordID(result.Request) {
 		return // the request arrived twice, so its result does too
 	}
 
-	request := a.asked[b.Request]
-	delete(a.asked, b.Request)
+	request := a.unanswered[result.Request]
+	delete(a.unanswered, result.Request)
 	a.version++ // see Status.Requested
 
-	if _, open := m.barrier.Open(b.Request); open {
-		m.dryRunAnswered(a, k, b.Request)
+	if _, open := m.barrier.Open(result.Request); open {
+		m.handleDryRunAnswer(a, hostIdx, result.Request)
 	} else {
-		m.barrier.Changed(a.member(k))
+		m.barrier.Changed(a.barrierAgent(hostIdx))
 	}
 
-	if request.own {
-		m.touch(a)
-		m.wakeWaiter(request.waiter)
+	if request.internal {
+		m.markChanged(a)
+		m.resumeWaiter(request.waiter)
 
 		switch asked := request.body.(type) {
 		case *message.ProbeQuery:
-			m.rolling(a).QueryAnswered(asked, b)
+			m.rolloutRun(a).QueryAnswered(asked, result)
 		case *message.FilesFetch:
-			a.rollout.FetchAnswered(b, asked.Path)
+			a.rollout.FetchAnswered(result, asked.Path)
 		}
 
 		return
 	}
 
-	a.rollout.NoteResult(request.corr, b)
-	m.endRestart(a, b.Path)
+	a.rollout.NoteResult(request.corrID, result)
+	m.endRestart(a, result.Path)
 
-	i, ok := a.paths[b.Path]
-	if ok && b.Outcome == message.Rejected && b.Request == a.nodes[i].removal {
+	i, ok := a.byPath[result.Path]
+	if ok && result.Outcome == message.Rejected && result.Request == a.nodes[i].removalID {
 		a.nodes[i].removing = false // the removal may be requested again
 	}
 
-	m.do(Finished{
-		ID:          m.corr,
+	m.emit(Finished{
+		ID:          m.corrID,
 		App:         a.name,
-		Path:        b.Path,
-		Outcome:     b.Outcome,
-		Reason:      b.Words(),
-		ExitCode:    b.ExitCode,
-		Took:        b.Took,
-		Interrupted: b.Interrupted,
+		Path:        result.Path,
+		Outcome:     result.Outcome,
+		Reason:      result.Words(),
+		ExitCode:    result.ExitCode,
+		Took:        result.Took,
+		Interrupted: result.Interrupted,
 	})
 }
 
 // handleInstanceRemoved deletes an instance after its agent has removed it. An agent cannot remove its own machine, so
 // such a message is ignored.
-func (m *Manager) removed(a *app, root int32, path, id string) {
-	i, ok := a.paths[path]
+func (m *Manager) handleInstanceRemoved(a *app, root int32, path, id string) {
+	i, ok := a.byPath[path]
 	isBeingRemoved := ok && i != root && a.nodes[i].removing
-	if !isBeingRemoved || m.known(id) {
+	if !isBeingRemoved || m.checkAndRecordID(id) {
 		return
 	}
 
-	delete(a.asked, a.nodes[i].removal)
-	m.erase(a, i)
+	delete(a.unanswered, a.nodes[i].removalID)
+	m.finishRemoval(a, i)
 }
 
 // handleGoodbye handles the orderly shutdown of an agent (LC-105).
-func (m *Manager) goodbye(a *app, k int32, reason string) {
-	switch h := &a.hosts[k]; {
+func (m *Manager) handleGoodbye(a *app, hostIdx int32, reason string) {
+	switch h := &a.hosts[hostIdx]; {
 	case a.nodes[h.node].state == lifecycle.Undeploying: // the event of the target follows
 	case reason == message.Released:
-		m.releaseAll(a, k, ending{reason: "its machine was released"})
+		m.releaseWithNested(a, hostIdx, undeployCause{reason: "its machine was released"})
 	case h.needsSetup: // the result of the setup decides
 		h.epoch = ""
 	case reason == message.Ended:
-		h.replays.moved = len(a.askedOf(k)) == 0
-		m.setProblem(a, k, "its machine was told to end, and has stopped its instances")
+		h.replay.cleanExit = len(a.unansweredIDs(hostIdx)) == 0
+		m.setProblem(a, hostIdx, "its machine was told to end, and has stopped its instances")
 	default:
-		m.setProblem(a, k, "its agent stopped")
+		m.setProblem(a, hostIdx, "its agent stopped")
 	}
 }
 
 // agentTarget returns the destination of messages to the agent of a machine.
-func (a *app) agent(k int32) message.Target {
-	return message.Agent(a.name, a.nodes[a.hosts[k].node].path)
+func (a *app) agentTarget(hostIdx int32) message.Target {
+	return message.Agent(a.name, a.nodes[a.hosts[hostIdx].node].path)
 }
 
 // isReady reports whether messages can be sent to the agent of a machine (LC-83).
-func (m *Manager) ready(a *app, k int32) bool {
-	h := &a.hosts[k]
-	hasAgent := h.node >= 0 && h.model != "" && !h.unsure
+func (m *Manager) isReady(a *app, hostIdx int32) bool {
+	h := &a.hosts[hostIdx]
+	hasAgent := h.node >= 0 && h.modelEpoch != "" && !h.needsResend
 	return m.online && hasAgent && a.nodes[h.node].state == lifecycle.DeployedStarted
 }
 
 // sendModel sends an agent its model, ahead of any queued message (LC-92.5, LC-101). If the model has changed and the
 // agent is not ready, the model is queued instead.
-func (m *Manager) sendModel(a *app, k int32, changed bool) {
-	h := &a.hosts[k]
+func (m *Manager) sendModel(a *app, hostIdx int32, changed bool) {
+	h := &a.hosts[hostIdx]
 	m.dirty = true
-	if changed || h.revision == 0 {
-		h.revision++
+	if changed || h.modelRevision == 0 {
+		h.modelRevision++
 	}
 
-	if changed && !m.ready(a, k) {
-		h.waiting = slices.DeleteFunc(h.waiting, func(w waiting) bool { return w.what == waitingModel })
-		m.enqueue(h, waiting{what: waitingModel, corr: m.corr})
+	if changed && !m.isReady(a, hostIdx) {
+		h.queue = slices.DeleteFunc(h.queue, func(entry queueEntry) bool { return entry.kind == entryModel })
+		m.enqueue(h, queueEntry{kind: entryModel, corrID: m.corrID})
 		return
 	}
 
-	h.model = h.epoch
-	h.jobs.current = false
-	m.publish(a.agent(k), m.modelSet(a, k), m.corr)
-	m.sendProbes(a, k)
-	m.askIfLast(a, k)
+	h.modelEpoch = h.epoch
+	h.jobs.upToDate = false
+	m.publish(a.agentTarget(hostIdx), m.buildModelSet(a, hostIdx), m.corrID)
+	m.sendProbes(a, hostIdx)
+	m.verifySoleReplica(a, hostIdx)
 }
 
 // buildModelSet returns the message that gives the agent of a machine its model.
-func (m *Manager) modelSet(a *app, k int32) *message.ModelSet {
-	h := &a.hosts[k]
+func (m *Manager) buildModelSet(a *app, hostIdx int32) *message.ModelSet {
+	h := &a.hosts[hostIdx]
 	n := &a.nodes[h.node]
 	set := &message.ModelSet{
-		Revision:        h.revision,
-		Gen:             h.gen,
-		Graph:           a.partFor(n.decl.Component),
-		Root:            a.tree(h.node, true),
+		Revision:        h.modelRevision,
+		Gen:             h.exportGen,
+		Graph:           a.subgraphFor(n.decl.Component),
+		Root:            a.declarationTree(h.node, true),
 		Ancestors:       a.ancestors(n.parent),
 		ExternalPrefix:  a.descriptor.ExportsPrefix,
 		ExternalExports: bareExports(a.descriptor.Exports),
@@ -469,7 +471,7 @@ func (m *Manager) modelSet(a *app, k int32) *message.ModelSet {
 	}
 
 	if h.hasPreviousModel {
-		set.Graph = part(a.rollout.Previous().Graph, n.decl.Component)
+		set.Graph = extractSubgraph(a.rollout.Previous().Graph, n.decl.Component)
 		set.Root = a.previousTree(n.path, set.Root)
 	}
 
@@ -487,16 +489,16 @@ func (a *app) ancestors(i int32) []message.Ancestor {
 	}
 
 	n := &a.nodes[i]
-	one := message.Ancestor{Path: n.path, Component: n.decl.Component}
-	if n.machine {
-		one.Address = a.hosts[n.host].address
+	ancestor := message.Ancestor{Path: n.path, Component: n.decl.Component}
+	if n.isMachine {
+		ancestor.Address = a.hosts[n.host].address
 	}
 
-	for _, v := range model.ResolvedExports(a.graph, n.path, n.decl, a.addressOf(i), a.find) {
-		one.Exports = append(one.Exports, model.Variable{Name: v.Name, Value: v.Value})
+	for _, v := range model.ResolvedExports(a.graph, n.path, n.decl, a.addressOf(i), a.findDecl) {
+		ancestor.Exports = append(ancestor.Exports, model.Variable{Name: v.Name, Value: v.Value})
 	}
 
-	return append(a.ancestors(n.parent), one)
+	return append(a.ancestors(n.parent), ancestor)
 }
 
 // bareExports returns a sorted copy of the exports that has only their variables and aliases.
@@ -511,9 +513,9 @@ func bareExports(list []model.Export) []model.Export {
 }
 
 // modelDigest returns a checksum of the instances that the agent of a machine should know (LC-104).
-func (a *app) digest(k int32) string {
+func (a *app) modelDigest(hostIdx int32) string {
 	var known [][2]string
-	for _, i := range a.scope(k) {
+	for _, i := range a.agentScope(hostIdx) {
 		known = append(known, [2]string{a.nodes[i].path, a.nodes[i].decl.Component})
 	}
 	return message.Digest(known)

@@ -8,33 +8,33 @@ import (
 
 // subgraphFor returns the part of the graph that the agent of a machine needs: the components that can be deployed on
 // the machine, at any depth. The result is cached, so machines of the same component share it.
-func (a *app) partFor(component string) *model.Graph {
-	if g := a.parts[component]; g != nil {
+func (a *app) subgraphFor(component string) *model.Graph {
+	if g := a.subgraphs[component]; g != nil {
 		return g
 	}
 
-	g := part(a.graph, component)
-	parts := maps.Clone(a.parts) // a clone of the manager may share the old map
+	g := extractSubgraph(a.graph, component)
+	parts := maps.Clone(a.subgraphs) // a clone of the manager may share the old map
 	if parts == nil {
 		parts = map[string]*model.Graph{}
 	}
 
 	parts[component] = g
-	a.parts = parts
+	a.subgraphs = parts
 	return g
 }
 
 // extractSubgraph returns the part of g that contains a component, the components that it extends and its children,
 // recursively, with their facets and policies. It returns g itself if all components are needed.
-func part(g *model.Graph, component string) *model.Graph {
-	need := map[string]bool{}
+func extractSubgraph(g *model.Graph, component string) *model.Graph {
+	needed := map[string]bool{}
 	var visit func(c *model.Component)
 	visit = func(c *model.Component) {
-		if need[c.Name] {
+		if needed[c.Name] {
 			return
 		}
 
-		need[c.Name] = true
+		needed[c.Name] = true
 
 		for _, s := range g.Supers(c) {
 			visit(s)
@@ -50,7 +50,7 @@ func part(g *model.Graph, component string) *model.Graph {
 	facets := map[string]bool{}
 	var components []*model.Component
 	for _, c := range g.Components() {
-		if need[c.Name] {
+		if needed[c.Name] {
 			components = append(components, c)
 			for _, f := range g.FacetsOf(c) {
 				facets[f.Name] = true
@@ -69,12 +69,12 @@ func part(g *model.Graph, component string) *model.Graph {
 		}
 	}
 
-	return model.NewGraph(components, kept).WithPolicies(policiesOf(g, need))
+	return model.NewGraph(components, kept).WithPolicies(policiesOf(g, needed))
 }
 
 // policiesOf returns the policies of the needed components.
-func policiesOf(g *model.Graph, need map[string]bool) map[string]model.Policy {
+func policiesOf(g *model.Graph, needed map[string]bool) map[string]model.Policy {
 	kept := maps.Clone(g.Policies())
-	maps.DeleteFunc(kept, func(component string, _ model.Policy) bool { return !need[component] })
+	maps.DeleteFunc(kept, func(component string, _ model.Policy) bool { return !needed[component] })
 	return kept
 }

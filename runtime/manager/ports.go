@@ -11,31 +11,31 @@ import (
 // drawPorts assigns a value to every random variable of the given instances (MOD-120 to MOD-123). Fixed values from
 // files are reserved first, so that they are kept where possible.
 func (a *app) drawPorts(list []int32, forbidden []int) error {
-	var open []int32
+	var withRandom []int32
 	for _, i := range list {
-		if a.hasRandom(i) {
-			open = append(open, i)
+		if a.hasRandomPort(i) {
+			withRandom = append(withRandom, i)
 		}
 	}
 
-	if len(open) == 0 {
+	if len(withRandom) == 0 {
 		return nil
 	}
 
 	used := map[int32]map[int]bool{} // by machine
-	for _, i := range open {
-		h := a.nodes[i].host
-		if used[h] == nil {
-			used[h] = a.usedPorts(h, open, forbidden)
+	for _, i := range withRandom {
+		hostIdx := a.nodes[i].host
+		if used[hostIdx] == nil {
+			used[hostIdx] = a.usedPorts(hostIdx, withRandom, forbidden)
 		}
 	}
 
-	for _, i := range open {
-		a.acknowledge(i, used[a.nodes[i].host])
+	for _, i := range withRandom {
+		a.reserveFixedPorts(i, used[a.nodes[i].host])
 	}
 
-	for _, i := range open {
-		if err := a.draw(i, used[a.nodes[i].host]); err != nil {
+	for _, i := range withRandom {
+		if err := a.drawMissingPorts(i, used[a.nodes[i].host]); err != nil {
 			return err
 		}
 	}
@@ -43,26 +43,26 @@ func (a *app) drawPorts(list []int32, forbidden []int) error {
 	return nil
 }
 
-func (a *app) hasRandom(i int32) bool {
+func (a *app) hasRandomPort(i int32) bool {
 	exports := a.graph.Exports(a.graph.Component(a.nodes[i].decl.Component))
 	return slices.ContainsFunc(exports, model.Variable.RandomPort)
 }
 
 // usedPorts returns the forbidden ports, and the ports of the random variables of all instances on a machine that are
 // not in except.
-func (a *app) usedPorts(h int32, but []int32, forbidden []int) map[int]bool {
+func (a *app) usedPorts(hostIdx int32, except []int32, forbidden []int) map[int]bool {
 	used := map[int]bool{}
 	for _, port := range forbidden {
 		used[port] = true
 	}
 
-	for _, i := range a.scope(h) {
-		if slices.Contains(but, i) {
+	for _, i := range a.agentScope(hostIdx) {
+		if slices.Contains(except, i) {
 			continue
 		}
 
-		for _, name := range a.randoms(i) {
-			if port, err := strconv.Atoi(override(a.nodes[i].decl, name)); err == nil {
+		for _, name := range a.randomPortNames(i) {
+			if port, err := strconv.Atoi(overrideValue(a.nodes[i].decl, name)); err == nil {
 				used[port] = true
 			}
 		}
@@ -72,11 +72,11 @@ func (a *app) usedPorts(h int32, but []int32, forbidden []int) map[int]bool {
 }
 
 // randomPortNames returns the local names of the random variables of an instance, sorted and without duplicates.
-func (a *app) randoms(i int32) []string {
+func (a *app) randomPortNames(i int32) []string {
 	var list []string
 	for _, v := range a.graph.Exports(a.graph.Component(a.nodes[i].decl.Component)) {
 		if v.RandomPort() {
-			list = append(list, local(v.Name))
+			list = append(list, localName(v.Name))
 		}
 	}
 
@@ -85,16 +85,16 @@ func (a *app) randoms(i int32) []string {
 }
 
 // localName returns the name of a variable without its prefix.
-func local(full string) string {
+func localName(full string) string {
 	_, name := model.SplitName(full)
 	return name
 }
 
 // overrideValue returns the value that a declaration gives to a local name, or "" if it gives none.
-func override(d *model.Instance, name string) string {
+func overrideValue(d *model.Instance, name string) string {
 	value := ""
 	for _, o := range d.Overrides {
-		if o.Name == name || (local(o.Name) == name && value == "") {
+		if o.Name == name || (localName(o.Name) == name && value == "") {
 			value = o.Value
 		}
 	}
@@ -103,13 +103,13 @@ func override(d *model.Instance, name string) string {
 
 // reserveFixedPorts reserves the fixed ports of an instance. A port that another instance of the machine already uses
 // is removed, so that a new port is drawn (MOD-122).
-func (a *app) acknowledge(i int32, used map[int]bool) {
+func (a *app) reserveFixedPorts(i int32, used map[int]bool) {
 	n := &a.nodes[i]
-	for _, name := range a.randoms(i) {
-		value := override(n.decl, name)
+	for _, name := range a.randomPortNames(i) {
+		value := overrideValue(n.decl, name)
 		port, err := strconv.Atoi(value)
 		isTaken := err == nil && used[port]
-		kept := (value != "" && !isTaken) || slices.Contains(n.drawn, name)
+		kept := (value != "" && !isTaken) || slices.Contains(n.drawnPorts, name)
 		if kept && err == nil {
 			used[port] = true
 		} else if value != "" && !kept {
@@ -119,7 +119,7 @@ func (a *app) acknowledge(i int32, used map[int]bool) {
 }
 
 // drawMissingPorts assigns ports to the random variables of an instance that have no value.
-func (a *app) draw(i int32, used map[int]bool) error {
+func (a *app) drawMissingPorts(i int32, used map[int]bool) error {
 	n := &a.nodes[i]
 	for _, name := range model.Unset(a.graph, n.decl) {
 		port, ok := model.FreePort(used)
@@ -131,7 +131,7 @@ func (a *app) draw(i int32, used map[int]bool) error {
 
 		used[port] = true
 		a.setPort(n, name, strconv.Itoa(port))
-		n.drawn = append(slices.Clip(n.drawn), name)
+		n.drawnPorts = append(slices.Clip(n.drawnPorts), name)
 	}
 
 	return nil
@@ -141,7 +141,7 @@ func (a *app) draw(i int32, used map[int]bool) error {
 func (a *app) setPort(n *node, name, value string) {
 	d := *n.decl
 	d.Overrides = slices.DeleteFunc(slices.Clone(d.Overrides), func(o model.Override) bool {
-		return local(o.Name) == name
+		return localName(o.Name) == name
 	})
 	if value != "" {
 		d.Overrides = append(d.Overrides, model.Override{Name: name, Value: value})

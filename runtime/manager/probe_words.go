@@ -13,7 +13,7 @@ const raisedWithValue i18n.Text = "%s raised %s with the value %s"
 
 // eventValueFormat returns the format of a text that names an instance, its event and the value of the event. It
 // returns "" if the value only says yes or no.
-func valueWords(scripts []model.Script, component, event string) i18n.Text {
+func eventValueFormat(scripts []model.Script, component, event string) i18n.Text {
 	var checks []measure.Check
 	if f := automation.Probes(scripts, component); f != nil {
 		checks = slices.DeleteFunc(f.Checks(), func(c measure.Check) bool { return c.Gauge || c.Event != event })

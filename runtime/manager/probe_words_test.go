@@ -13,7 +13,7 @@ func TestValueWords(t *testing.T) {
 		"[EVENT exec e] Check x THAT output > 5": "%s raised %s with the value %s",
 		"[EVENT docker e]":                       "",
 	} {
-		if got := valueWords([]model.Script{
+		if got := eventValueFormat([]model.Script{
 			{Name: "probes/Web.measures", Text: section},
 		}, "Web", "e"); got.String() != want {
 			t.Errorf("%s: %q", section, got)

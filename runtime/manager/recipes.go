@@ -23,7 +23,7 @@ func (a *app) setRecipes(list []Recipe) error {
 		recipes[r.Component] = sortedFiles(r.Files)
 	}
 
-	a.pinVersions(a.breadth(a.roots))
+	a.pinVersions(a.withDescendants(a.roots))
 	a.recipes = recipes
 	return nil
 }
@@ -36,14 +36,14 @@ func sortedFiles(files []message.File) []message.File {
 
 // recipeFiles returns the recipe files of a component. If the component has none, the files of the component that it
 // extends are used, and so on (PL-10).
-func (a *app) files(component string) []message.File {
-	return inherited(a.graph, a.recipes, a.graph.Component(component))
+func (a *app) recipeFiles(component string) []message.File {
+	return inheritedFiles(a.graph, a.recipes, a.graph.Component(component))
 }
 
 // inheritedFiles returns the recipe files of a component, or else of the nearest component that it extends and that has
 // files.
-func inherited(g *model.Graph, recipes map[string][]message.File, of *model.Component) []message.File {
-	for _, c := range g.Supers(of) {
+func inheritedFiles(g *model.Graph, recipes map[string][]message.File, component *model.Component) []message.File {
+	for _, c := range g.Supers(component) {
 		if files := recipes[c.Name]; files != nil {
 			return files
 		}
@@ -53,7 +53,7 @@ func inherited(g *model.Graph, recipes map[string][]message.File, of *model.Comp
 
 // probeFiles returns the probe files of a component, which have its exact name (PL-12): the measures, their properties,
 // and the parsed form of both.
-func (a *app) probes(component string) []message.File {
+func (a *app) probeFiles(component string) []message.File {
 	measures := component + ".measures"
 	settings := component + ".measures.properties"
 	var list []message.File
@@ -80,25 +80,25 @@ func (m *Manager) setRecipes(a *app, list []Recipe) error {
 		return i18n.Errorf("change the recipes of %s: %w", a.name, err)
 	}
 
-	m.touch(a)
-	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
+	m.markChanged(a)
+	m.emit(AppChanged{App: a.name, Kind: Edited, ID: m.corrID})
 
 	previous := &Versions{graph: a.graph, recipes: old.recipes}
 	leaving := a.leavingPaths()
 	for k := range a.hosts {
-		if a.hosts[k].node < 0 || a.hosts[k].model == "" {
+		if a.hosts[k].node < 0 || a.hosts[k].modelEpoch == "" {
 			continue
 		}
 
-		for _, i := range a.scope(int32(k)) {
+		for _, i := range a.agentScope(int32(k)) {
 			n := &a.nodes[i]
-			set := &message.ProbesSet{Path: n.path, Files: a.probes(n.decl.Component)}
-			send := !sameFiles(set.Files, old.probes(n.decl.Component))
-			if a.holds(i) && !a.keepsVersion(i) && !leaving[n.path] {
-				send = a.addChangedFiles(set, i, old.files(n.decl.Component), previous) || send
+			set := &message.ProbesSet{Path: n.path, Files: a.probeFiles(n.decl.Component)}
+			send := !sameFiles(set.Files, old.probeFiles(n.decl.Component))
+			if a.holdsFiles(i) && !a.keepsVersion(i) && !leaving[n.path] {
+				send = a.addChangedFiles(set, i, old.recipeFiles(n.decl.Component), previous) || send
 			}
 			if send {
-				m.send(a, int32(k), set, m.corr)
+				m.send(a, int32(k), set, m.corrID)
 			}
 		}
 	}
@@ -110,8 +110,8 @@ func (m *Manager) setRecipes(a *app, list []Recipe) error {
 func (a *app) leavingPaths() map[string]bool {
 	leaving := map[string]bool{}
 	for _, path := range a.rollout.Leaving() {
-		if top, ok := a.paths[path]; ok {
-			for _, i := range a.below(top) {
+		if top, ok := a.byPath[path]; ok {
+			for _, i := range a.subtreeOf(top) {
 				leaving[a.nodes[i].path] = true
 			}
 		}
@@ -123,16 +123,16 @@ func (a *app) leavingPaths() map[string]bool {
 // addChangedFiles adds the files that an instance lacks to a message. It reports whether there is a change.
 func (a *app) addChangedFiles(set *message.ProbesSet, i int32, before []message.File, previous *Versions) bool {
 	n := &a.nodes[i]
-	versioned := !n.machine && !n.version.IsZero()
-	if versioned && n.version.Files != previous.Of(n.path, a.find).Files {
+	versioned := !n.isMachine && !n.version.IsZero()
+	if versioned && n.version.Files != previous.Of(n.path, a.findDecl).Files {
 		before = nil // the instance has kept even older files
 	}
 
-	fresh := changedFiles(a.files(n.decl.Component), before, set.Files)
+	fresh := changedFiles(a.recipeFiles(n.decl.Component), before, set.Files)
 	set.Files = slices.Concat(set.Files, fresh)
 
 	hasWantedFiles := versioned && n.version.Files == a.wantedVersion(i).Files
-	if n.machine || hasWantedFiles {
+	if n.isMachine || hasWantedFiles {
 		return len(fresh) > 0
 	}
 
@@ -149,14 +149,14 @@ func (a *app) addChangedFiles(set *message.ProbesSet, i int32, before []message.
 }
 
 // holdsFiles reports whether the agent has recipe files for an instance, or is about to receive some.
-func (a *app) holds(i int32) bool {
+func (a *app) holdsFiles(i int32) bool {
 	if a.nodes[i].state != lifecycle.NotDeployed {
 		return true
 	}
 
-	for _, q := range a.asked { // the result does not depend on the order
+	for _, q := range a.unanswered { // the result does not depend on the order
 		r, ok := q.body.(*message.InstanceRequest)
-		isClientRequest := ok && !q.own
+		isClientRequest := ok && !q.internal
 		if isClientRequest && r.Path == a.nodes[i].path && r.Status != lifecycle.NotDeployed {
 			return true
 		}
@@ -172,8 +172,8 @@ func sameFile(x, y message.File) bool {
 func sameFiles(x, y []message.File) bool { return slices.EqualFunc(x, y, sameFile) }
 
 // changedFiles returns the current files that are new or changed. It leaves out the files that are sent anyway.
-func changedFiles(now, before, sent []message.File) (list []message.File) {
-	for _, f := range now {
+func changedFiles(current, before, sent []message.File) (list []message.File) {
+	for _, f := range current {
 		same := func(g message.File) bool { return sameFile(f, g) }
 		if !slices.ContainsFunc(before, same) && !slices.ContainsFunc(sent, same) {
 			list = append(list, f)
@@ -183,28 +183,28 @@ func changedFiles(now, before, sent []message.File) (list []message.File) {
 }
 
 // sendProbes sends an agent the probe files of its instances, after the model and before requests (MG-61).
-func (m *Manager) sendProbes(a *app, k int32) {
+func (m *Manager) sendProbes(a *app, hostIdx int32) {
 	if len(a.recipes) == 0 {
 		return
 	}
 
-	for _, i := range a.scope(k) {
-		if files := a.probes(a.nodes[i].decl.Component); files != nil {
-			m.publish(a.agent(k), &message.ProbesSet{Path: a.nodes[i].path, Files: files}, m.corr)
+	for _, i := range a.agentScope(hostIdx) {
+		if files := a.probeFiles(a.nodes[i].decl.Component); files != nil {
+			m.publish(a.agentTarget(hostIdx), &message.ProbesSet{Path: a.nodes[i].path, Files: files}, m.corrID)
 		}
 	}
 }
 
 // sendChunk sends a piece of a file to the agent that requested it (MS-65).
-func (m *Manager) chunk(ev Chunk) {
+func (m *Manager) sendChunk(ev Chunk) {
 	a := m.apps[ev.App]
 	if a == nil || ev.Data == nil {
 		return
 	}
 
-	i, ok := a.paths[ev.Path]
-	if ok && a.nodes[i].machine && a.nodes[i].state != lifecycle.NotDeployed {
-		m.publish(a.agent(a.nodes[i].host), ev.Data, "")
+	i, ok := a.byPath[ev.Path]
+	if ok && a.nodes[i].isMachine && a.nodes[i].state != lifecycle.NotDeployed {
+		m.publish(a.agentTarget(a.nodes[i].host), ev.Data, "")
 	}
 }
 
@@ -226,7 +226,7 @@ func (m *Manager) Recipes(name string) []Recipe {
 // Wanted returns the digests of all files that recipes use. Other files can be deleted.
 func (m *Manager) Wanted() map[string]bool {
 	wanted := map[string]bool{}
-	for _, name := range m.names() {
+	for _, name := range m.appNames() {
 		for _, r := range append(m.Recipes(name), m.apps[name].rollout.Recipes()...) {
 			for _, f := range r.Files {
 				wanted[f.SHA256] = true

@@ -16,9 +16,9 @@ func (m *Manager) Recovering(name string) bool {
 		return false
 	}
 	if !a.rollout.Open() { // an exporter may have crashed
-		return a.turns
+		return a.hasTurns
 	}
-	if !m.judge(a).Progresses() {
+	if !m.evaluateBarrier(a).Progresses() {
 		return false
 	}
 
@@ -27,7 +27,7 @@ func (m *Manager) Recovering(name string) bool {
 	for i := range int32(len(a.nodes)) {
 		if a.runsProgram(i) && !a.isDrained(i) {
 			serving[a.nodes[i].decl.Component]++
-			prefixes, _ := a.prefixes(i)
+			prefixes, _ := a.exportedPrefixes(i)
 			for _, p := range prefixes {
 				exporters[p]++
 			}
@@ -35,7 +35,7 @@ func (m *Manager) Recovering(name string) bool {
 	}
 
 	for i := range int32(len(a.nodes)) {
-		if a.runsProgram(i) && m.recovers(a, i, serving[a.nodes[i].decl.Component] < 2, exporters) {
+		if a.runsProgram(i) && m.isRecovering(a, i, serving[a.nodes[i].decl.Component] < 2, exporters) {
 			return true
 		}
 	}
@@ -46,16 +46,16 @@ func (m *Manager) Recovering(name string) bool {
 // runsProgram reports whether an instance is started, reachable software that is not a job.
 func (a *app) runsProgram(i int32) bool {
 	n := &a.nodes[i]
-	isStarted := n.used && !n.machine && n.state == lifecycle.DeployedStarted
-	return isStarted && a.reachable(n.host) && !a.isJob(i)
+	isStarted := n.inUse && !n.isMachine && n.state == lifecycle.DeployedStarted
+	return isStarted && a.isReachable(n.host) && !a.isJob(i)
 }
 
 // isRecovering reports whether an instance may lack an exporter for a prefix, or may restart without a drain.
 // isOnlyReplica means that no other instance serves in its place. exporters counts the serving exporters by prefix.
-func (m *Manager) recovers(a *app, i int32, alone bool, exporters map[string]int) bool {
+func (m *Manager) isRecovering(a *app, i int32, isOnlyReplica bool, exporters map[string]int) bool {
 	n := &a.nodes[i]
-	restartInterrupts := n.turn != nil && (alone || n.turn.phase == undrained)
-	if n.regained || restartInterrupts {
+	restartInterrupts := n.turn != nil && (isOnlyReplica || n.turn.phase == turnUndrained)
+	if n.regainedImport || restartInterrupts {
 		return true
 	}
 
@@ -67,53 +67,53 @@ func (m *Manager) recovers(a *app, i int32, alone bool, exporters map[string]int
 	}
 
 	p := g.Policy(n.decl.Component)
-	restarts := alone && p.Service() && p.Reload == ""
+	restarts := isOnlyReplica && p.Service() && p.Reload == ""
 	return slices.ContainsFunc(g.Imports(g.Component(n.decl.Component)), func(imp model.Import) bool {
 		if imp.External || exporters[imp.Prefix] == 0 {
 			return false
 		}
-		if !holdsPrefix(n.imports, imp.Prefix) {
+		if !hasImportWithPrefix(n.imports, imp.Prefix) {
 			return true
 		}
 
-		return restarts && !m.hasApplied(a, i, imp.Prefix, exporters[imp.Prefix])
+		return restarts && !m.hasAppliedImports(a, i, imp.Prefix, exporters[imp.Prefix])
 	})
 }
 
 // hasAppliedImports reports whether an instance has confirmed exactly count imports with the given prefix.
-func (m *Manager) hasApplied(a *app, i int32, prefix string, count int) bool {
+func (m *Manager) hasAppliedImports(a *app, i int32, prefix string, count int) bool {
 	for _, imp := range a.nodes[i].imports {
 		if imp.Prefix == prefix {
 			count--
 		}
 	}
-	return count == 0 && m.barrier.Heard(a.member(a.nodes[i].host))
+	return count == 0 && m.barrier.Heard(a.barrierAgent(a.nodes[i].host))
 }
 
-func holdsPrefix(imports []Import, prefix string) bool {
+func hasImportWithPrefix(imports []Import, prefix string) bool {
 	return slices.ContainsFunc(imports, func(imp Import) bool { return imp.Prefix == prefix })
 }
 
 // noteRegainedImport compares a report with the previous report, and records whether a running instance has gained the
 // first import of a prefix. An agent reports an import before it applies the import.
-func (n *node) noteRegained(state lifecycle.State, imports []Import) {
-	if !running(n.state) || !running(state) {
-		n.regained = false
+func (n *node) noteRegainedImport(state lifecycle.State, imports []Import) {
+	if !isRunningState(n.state) || !isRunningState(state) {
+		n.regainedImport = false
 		return
 	}
 
-	for k := 0; k < len(imports) && !n.regained; k++ {
+	for k := 0; k < len(imports) && !n.regainedImport; k++ {
 		isFirstOfPrefix := k == 0 || imports[k].Prefix != imports[k-1].Prefix
-		n.regained = isFirstOfPrefix && !holdsPrefix(n.imports, imports[k].Prefix)
+		n.regainedImport = isFirstOfPrefix && !hasImportWithPrefix(n.imports, imports[k].Prefix)
 	}
 }
 
 // confirmRegainedImports records that the instances of a machine have applied their imports, except for the instances
 // that are waiting for a restart.
-func (a *app) confirmRegained(machine string) {
-	if top, ok := a.paths[machine]; ok {
-		for _, i := range a.scope(a.nodes[top].host) {
-			a.nodes[i].regained = a.nodes[i].regained && a.nodes[i].needsRestart
+func (a *app) confirmRegainedImports(machine string) {
+	if top, ok := a.byPath[machine]; ok {
+		for _, i := range a.agentScope(a.nodes[top].host) {
+			a.nodes[i].regainedImport = a.nodes[i].regainedImport && a.nodes[i].needsRestart
 		}
 	}
 }

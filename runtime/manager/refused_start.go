@@ -23,40 +23,40 @@ func StartRefused(request fsm.Publish, reason i18n.Text) fsm.Event {
 
 // handleRefusedStart handles the event that StartRefused returns. The reason becomes the failure of the instance, so
 // that statuses, rules and waiting commands treat it like any other failed start.
-func (m *Manager) startRefused(a *app, answer *message.Envelope) {
+func (m *Manager) handleRefusedStart(a *app, answer *message.Envelope) {
 	refusal, isResult := answer.Body.(*message.RequestResult)
 	if !isResult {
 		return
 	}
 
-	request, isOpen := a.asked[refusal.Request]
+	request, isOpen := a.unanswered[refusal.Request]
 	start, isStart := request.body.(*message.InstanceRequest)
 	if !isOpen || !isStart {
 		return
 	}
 
 	m.cause = answer
-	m.corr = request.corr
-	m.touch(a)
+	m.corrID = request.corrID
+	m.markChanged(a)
 
-	if i, exists := a.paths[start.Path]; exists && a.nodes[i].state != lifecycle.DeployedStarted {
+	if i, exists := a.byPath[start.Path]; exists && a.nodes[i].state != lifecycle.DeployedStarted {
 		n := &a.nodes[i]
-		n.failure = m.failure(lifecycle.Start.String(), refusal.Words())
+		n.failure = m.newFailure(lifecycle.Start.String(), refusal.Words())
 		n.failure.Kind = lifecycle.Refused
-		m.do(Changed{
+		m.emit(Changed{
 			App:     a.name,
 			Path:    n.path,
 			From:    n.state,
 			To:      n.state,
 			Cause:   "its start is refused",
 			Failure: n.failure,
-			ID:      m.corr,
+			ID:      m.corrID,
 		})
 	}
 
 	result := *refusal
 	result.Path = start.Path
-	m.result(a, request.host, &result)
+	m.handleRequestResult(a, request.host, &result)
 }
 
 func (n *node) isRefused() bool { return n.failure != nil && n.failure.Kind == lifecycle.Refused }
@@ -73,8 +73,8 @@ func (n *node) failureAfter(report *message.InstanceChanged) *lifecycle.Failure 
 
 // forgetRefusal clears the refusal of an instance when another request is sent for the instance.
 func (m *Manager) forgetRefusal(a *app, request *message.InstanceRequest) {
-	if i, exists := a.paths[request.Path]; exists && !request.DryRun && a.nodes[i].isRefused() {
+	if i, exists := a.byPath[request.Path]; exists && !request.DryRun && a.nodes[i].isRefused() {
 		a.nodes[i].failure = nil
-		m.touch(a)
+		m.markChanged(a)
 	}
 }

@@ -8,27 +8,27 @@ import (
 )
 
 // openRequest is a request for a state that an agent has not answered yet.
-type request struct {
+type openRequest struct {
 	order uint64
 	state lifecycle.State
 }
 
 // lastRequests returns the last open request for each path.
-func (a *app) lastRequests() map[string]request {
-	last := map[string]request{}
-	take := func(order uint64, body message.Body) {
+func (a *app) lastRequests() map[string]openRequest {
+	last := map[string]openRequest{}
+	consider := func(order uint64, body message.Body) {
 		if r, ok := body.(*message.InstanceRequest); ok && !r.DryRun && order > last[r.Path].order {
-			last[r.Path] = request{order, r.Status}
+			last[r.Path] = openRequest{order, r.Status}
 		}
 	}
 
-	for _, r := range a.asked { // the result does not depend on the order
-		take(r.order, r.body)
+	for _, r := range a.unanswered { // the result does not depend on the order
+		consider(r.order, r.body)
 	}
 
 	for k := range a.hosts {
-		for _, w := range a.hosts[k].waiting {
-			take(w.order, w.body)
+		for _, entry := range a.hosts[k].queue {
+			consider(entry.order, entry.body)
 		}
 	}
 
@@ -47,40 +47,40 @@ func (a *app) markRequested(statuses []Status) {
 }
 
 // recordUnanswered records a sent message that needs an answer.
-func (a *app) setAsked(id string, r asked) {
-	a.asked[id] = r
-	if a.askedByHost != nil {
-		a.askedByHost[r.host] = append(a.askedOf(r.host), id)
+func (a *app) recordUnanswered(id string, r sentRequest) {
+	a.unanswered[id] = r
+	if a.unansweredByHost != nil {
+		a.unansweredByHost[r.host] = append(a.unansweredIDs(r.host), id)
 	}
 }
 
 // unansweredIDs returns the ids of the messages that the agent of a machine has not answered yet.
-func (a *app) askedOf(k int32) []string {
-	if a.askedByHost == nil {
-		a.askedByHost = map[int32][]string{}
-		for _, id := range a.open() {
-			a.askedByHost[a.asked[id].host] = append(a.askedByHost[a.asked[id].host], id)
+func (a *app) unansweredIDs(hostIdx int32) []string {
+	if a.unansweredByHost == nil {
+		a.unansweredByHost = map[int32][]string{}
+		for _, id := range a.allUnansweredIDs() {
+			a.unansweredByHost[a.unanswered[id].host] = append(a.unansweredByHost[a.unanswered[id].host], id)
 		}
 	}
 
-	a.askedByHost[k] = slices.DeleteFunc(a.askedByHost[k], func(id string) bool {
-		_, open := a.asked[id]
+	a.unansweredByHost[hostIdx] = slices.DeleteFunc(a.unansweredByHost[hostIdx], func(id string) bool {
+		_, open := a.unanswered[id]
 		return !open
 	})
 
-	return a.askedByHost[k]
+	return a.unansweredByHost[hostIdx]
 }
 
 // isPending reports whether a request about an instance is queued or not answered yet. It is the counterpart of
 // pendingPaths for a single instance.
 func (a *app) isPending(i int32) bool {
-	concerns := func(w waiting) bool { return w.about() == a.nodes[i].path }
+	concerns := func(entry queueEntry) bool { return entry.instancePath() == a.nodes[i].path }
 	above := a.machineAbove(i)
-	isNestedMachine := a.nodes[i].machine && above >= 0
-	if isNestedMachine && slices.ContainsFunc(a.hosts[above].waiting, concerns) {
+	isNestedMachine := a.nodes[i].isMachine && above >= 0
+	if isNestedMachine && slices.ContainsFunc(a.hosts[above].queue, concerns) {
 		return true
 	}
 
-	_, open := a.requested(i)
-	return open || slices.ContainsFunc(a.hostOf(i).waiting, concerns)
+	_, open := a.requestedState(i)
+	return open || slices.ContainsFunc(a.hostOf(i).queue, concerns)
 }

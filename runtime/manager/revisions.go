@@ -40,13 +40,13 @@ func (r Revisions) String() string {
 
 // Only returns the revisions of the secrets with the given names.
 func (r Revisions) Only(names []string) Revisions {
-	some := Revisions{}
+	subset := Revisions{}
 	for _, name := range names {
 		if r[name] != 0 {
-			some[name] = r[name]
+			subset[name] = r[name]
 		}
 	}
-	return some
+	return subset
 }
 
 // usedBy returns the revisions of the secrets that the given values refer to.

@@ -36,7 +36,7 @@ func (m *Manager) RolloutBegun(name string) int {
 }
 
 // rolloutRun connects the rollout of an application to the manager. The result is valid for the current event.
-func (m *Manager) rolling(a *app) *rollout.Run {
+func (m *Manager) rolloutRun(a *app) *rollout.Run {
 	w := &rolloutWorld{m, a}
 	r := &rollout.Run{State: &a.rollout, World: rollout.World{
 		App:      a.name,
@@ -52,7 +52,7 @@ func (m *Manager) rolling(a *app) *rollout.Run {
 	if m.cause != nil {
 		r.Sender = &m.cause.From.Scope
 	}
-	if !m.settings.since(formatBarriers) {
+	if !m.settings.atLeast(formatBarriers) {
 		r.DryRuns = w
 	}
 
@@ -66,95 +66,95 @@ func (m *Manager) beginRollout(a *app, op Rollout) error {
 	}
 
 	a.inPlace = op.InPlace
-	a.confirms = true
-	m.noRollout = false
+	a.needsBarrier = true
+	m.noOpenRollout = false
 
-	r := m.rolling(a)
-	r.Replace(op, m.corr, rollout.Previous{Graph: a.graph, Recipes: a.recipes})
-	for k := range int32(len(a.hosts)) {
-		if r.Ordered() && a.reachable(k) {
-			m.askIfLast(a, k)
+	r := m.rolloutRun(a)
+	r.Replace(op, m.corrID, rollout.Previous{Graph: a.graph, Recipes: a.recipes})
+	for hostIdx := range int32(len(a.hosts)) {
+		if r.Ordered() && a.isReachable(hostIdx) {
+			m.verifySoleReplica(a, hostIdx)
 		}
 	}
 
-	a.noteDirection(r.Returning())
+	a.noteRollback(r.Returning())
 	r.Start()
 	return nil
 }
 
 // controlRollout pauses, continues or aborts the rollout.
-func (m *Manager) steerRollout(a *app, op Op) error {
+func (m *Manager) controlRollout(a *app, op Op) error {
 	switch op.(type) {
 	case PauseRollout:
-		return m.rolling(a).Pause()
+		return m.rolloutRun(a).Pause()
 	case AbortRollout:
-		return m.rolling(a).Abort()
+		return m.rolloutRun(a).Abort()
 	}
 
-	defer func(corr string) { m.corr = corr }(m.corr)
+	defer func(corrID string) { m.corrID = corrID }(m.corrID)
 
-	m.corr = a.rollout.Correlation()
-	return m.rolling(a).Continue()
+	m.corrID = a.rollout.Correlation()
+	return m.rolloutRun(a).Continue()
 }
 
 // advanceRollouts continues the open rollouts, after a step that changed something.
-func (m *Manager) rollAll() {
-	if m.noRollout {
+func (m *Manager) advanceRollouts() {
+	if m.noOpenRollout {
 		return
 	}
 
-	m.noRollout = true
-	corr := m.corr
-	for _, name := range m.names() {
+	m.noOpenRollout = true
+	corrID := m.corrID
+	for _, name := range m.appNames() {
 		if a := m.apps[name]; a.rollout.Open() {
-			m.corr = a.rollout.Correlation()
-			m.noRollout = false
-			m.rolling(a).Advance()
+			m.corrID = a.rollout.Correlation()
+			m.noOpenRollout = false
+			m.rolloutRun(a).Advance()
 		}
 	}
 
-	m.corr = corr
+	m.corrID = corrID
 }
 
 // isDrainingForRollout reports whether a stop of the open rollout is waiting for the drain of a machine.
-func (a *app) drainsForRollout(k int32) bool {
-	h := &a.hosts[k]
+func (a *app) isDrainingForRollout(hostIdx int32) bool {
+	h := &a.hosts[hostIdx]
 	drainsForStop := h.drain != nil && a.nodes[h.node].state != lifecycle.Undeploying
-	return drainsForStop && a.rollout.Open() && h.waiting[0].corr == a.rollout.Correlation()
+	return drainsForStop && a.rollout.Open() && h.queue[0].corrID == a.rollout.Correlation()
 }
 
 // revokeStop takes back the requests that are waiting for the drain of a machine, and cancels the drain.
-func (m *Manager) revokeStop(a *app, k int32) {
-	h := &a.hosts[k]
-	corr := h.waiting[0].corr
+func (m *Manager) revokeStop(a *app, hostIdx int32) {
+	h := &a.hosts[hostIdx]
+	corrID := h.queue[0].corrID
 	top := h.drain.path
-	h.waiting = slices.DeleteFunc(slices.Clone(h.waiting), func(w waiting) bool {
-		return w.corr == corr && w.asks() && model.Within(w.about(), top)
+	h.queue = slices.DeleteFunc(slices.Clone(h.queue), func(entry queueEntry) bool {
+		return entry.corrID == corrID && entry.requestsState() && model.Within(entry.instancePath(), top)
 	})
-	m.undoDrain(a, k)
+	m.undoDrain(a, hostIdx)
 }
 
 // holdStop pauses the rollout if the rollout wants to stop an instance that importers may still use. It reports whether
 // it has paused the rollout.
-func (m *Manager) holdStop(a *app, k int32, problem i18n.Text) bool {
-	if !a.drainsForRollout(k) {
+func (m *Manager) holdStop(a *app, hostIdx int32, problem i18n.Text) bool {
+	if !a.isDrainingForRollout(hostIdx) {
 		return false
 	}
 
-	return m.rolling(a).HoldStop(a.hosts[k].drain.path, problem, func() { m.revokeStop(a, k) })
+	return m.rolloutRun(a).HoldStop(a.hosts[hostIdx].drain.path, problem, func() { m.revokeStop(a, hostIdx) })
 }
 
 // verifySoleReplica sends a dry run to the agent of a machine if one of its instances will be the only replica in
 // service. Heartbeats reveal a lost machine only later, and a machine that has come back has yet to publish its
 // exports.
-func (m *Manager) askIfLast(a *app, k int32) {
+func (m *Manager) verifySoleReplica(a *app, hostIdx int32) {
 	if !a.rollout.Ordered() {
 		return
 	}
 
-	for _, i := range a.scope(k) {
+	for _, i := range a.agentScope(hostIdx) {
 		if n := &a.nodes[i]; n.state == lifecycle.DeployedStarted && a.rollout.ServesAlone(n.decl.Component) {
-			m.askAhead(a, k, dryRun(n.path), "", waiter{})
+			m.sendInternal(a, hostIdx, newDryRun(n.path), "", drainWaiter{})
 			return
 		}
 	}

@@ -15,11 +15,11 @@ import (
 const weightsProtocol = 3
 
 // endPreviousModel sends the current model to an agent that has the previous model.
-func (m *Manager) endPreviousModel(a *app, k int32) {
-	if h := &a.hosts[k]; h.hasPreviousModel {
+func (m *Manager) endPreviousModel(a *app, hostIdx int32) {
+	if h := &a.hosts[hostIdx]; h.hasPreviousModel {
 		h.hasPreviousModel = false
-		if h.model != "" {
-			m.sendModel(a, k, true)
+		if h.modelEpoch != "" {
+			m.sendModel(a, hostIdx, true)
 		}
 	}
 }
@@ -30,7 +30,7 @@ func (a *app) nextAge(i int32) spec.Age {
 }
 
 // currentAge returns the age of the version that an instance runs now.
-func (a *app) age(i int32) spec.Age {
+func (a *app) currentAge(i int32) spec.Age {
 	age := a.nextAge(i)
 	n := &a.nodes[i]
 	hasNotStopped := n.state == lifecycle.DeployedStarted || n.state == lifecycle.Stopping
@@ -45,66 +45,66 @@ func (a *app) age(i int32) spec.Age {
 
 // findPreviousDecl returns the declaration of the instance at path, with the values of the previous model. It returns
 // nil if there is no such instance.
-func (a *app) findPrevious(path string) *model.Instance {
-	decl := a.find(path)
-	was := a.rollout.Previous().Decls[path]
-	if decl == nil || was == nil {
+func (a *app) findPreviousDecl(path string) *model.Instance {
+	decl := a.findDecl(path)
+	previous := a.rollout.Previous().Decls[path]
+	if decl == nil || previous == nil {
 		return decl
 	}
 
-	same := *decl
-	same.Overrides = was.Overrides
-	same.Data = was.Data
+	merged := *decl
+	merged.Overrides = previous.Overrides
+	merged.Data = previous.Data
 
-	return &same
+	return &merged
 }
 
 // previousTree returns a copy of a tree for an agent, with the values of the previous model.
-func (a *app) previousTree(path string, now *model.Instance) *model.Instance {
-	was := a.findPrevious(path)
-	same := *now
-	same.Overrides = was.Overrides
-	same.Data = was.Data
+func (a *app) previousTree(path string, current *model.Instance) *model.Instance {
+	previous := a.findPreviousDecl(path)
+	merged := *current
+	merged.Overrides = previous.Overrides
+	merged.Data = previous.Data
 
-	same.Children = nil
-	for _, child := range now.Children {
-		same.Children = append(same.Children, a.previousTree(path+"/"+child.Name, child))
+	merged.Children = nil
+	for _, child := range current.Children {
+		merged.Children = append(merged.Children, a.previousTree(path+"/"+child.Name, child))
 	}
 
-	return &same
+	return &merged
 }
 
 // addPreviousFiles puts the previous files and version of a pinned instance into a request. An instance that is already
 // deployed ignores the files.
-func (a *app) completePinned(i int32, full *message.InstanceRequest) {
+func (a *app) addPreviousFiles(i int32, full *message.InstanceRequest) {
 	n := &a.nodes[i]
-	f := a.rollout.Previous()
-	if c := f.Graph.Component(n.decl.Component); c != nil && !a.rollout.Returning() {
-		full.Files = inherited(f.Graph, f.Recipes, c)
-		full.Version = (&Versions{graph: f.Graph, recipes: f.Recipes}).Of(n.path, a.findPrevious)
+	previous := a.rollout.Previous()
+	if c := previous.Graph.Component(n.decl.Component); c != nil && !a.rollout.Returning() {
+		full.Files = inheritedFiles(previous.Graph, previous.Recipes, c)
+		full.Version = (&Versions{graph: previous.Graph, recipes: previous.Recipes}).Of(n.path, a.findPreviousDecl)
 	}
 }
 
 // prepareStart sends an agent what it must have before a request that may deploy or start an instance: the weight of
 // the instance, and the previous model if the instance is pinned. An agent has only one model, so it gets the previous
 // model only if its machine has no new instances.
-func (m *Manager) prepareStart(a *app, k int32, request *message.InstanceRequest, corr string) {
-	i, ok := a.paths[request.Path]
+func (m *Manager) prepareStart(a *app, hostIdx int32, request *message.InstanceRequest, corrID string) {
+	i, ok := a.byPath[request.Path]
 	if !ok || request.Status != lifecycle.DeployedStarted || request.DryRun {
 		return
 	}
 
 	n := &a.nodes[i]
-	h := &a.hosts[k]
+	h := &a.hosts[hostIdx]
 	r := &a.rollout
 	hasWeight := n.weight != nil || a.wantedWeight(i) != nil
 	if hasWeight && h.protocol >= weightsProtocol {
-		m.askAhead(a, k, a.takeWeight(i), "", waiter{})
+		m.sendInternal(a, hostIdx, a.applyWantedWeight(i), "", drainWaiter{})
 	}
 
 	previous := r.Previous()
 	isModelUnchanged := previous.Graph == a.graph && len(previous.Decls) == 0
-	rolloutDecides := corr == r.Correlation() || r.Returning()
+	rolloutDecides := corrID == r.Correlation() || r.Returning()
 	needsPreviousModel := n.pinned && !rolloutDecides && !isModelUnchanged
 	if !needsPreviousModel || h.hasPreviousModel {
 		return
@@ -113,9 +113,9 @@ func (m *Manager) prepareStart(a *app, k int32, request *message.InstanceRequest
 	isNew := func(d int32) bool {
 		return a.nextAge(d) == spec.New || previous.Graph.Component(a.nodes[d].decl.Component) == nil
 	}
-	if !slices.ContainsFunc(a.scope(k), isNew) {
+	if !slices.ContainsFunc(a.agentScope(hostIdx), isNew) {
 		h.hasPreviousModel = true
-		m.sendModel(a, k, true)
+		m.sendModel(a, hostIdx, true)
 	}
 }
 
@@ -126,7 +126,7 @@ func (a *app) wantedWeight(i int32) *int {
 }
 
 // applyWantedWeight records the wanted weight of an instance, and returns the message for its agent.
-func (a *app) takeWeight(i int32) *message.InstanceWeight {
+func (a *app) applyWantedWeight(i int32) *message.InstanceWeight {
 	n := &a.nodes[i]
 	n.weight = a.wantedWeight(i)
 	if n.weight == nil {

@@ -27,30 +27,32 @@ type rolloutWorld struct {
 func (w *rolloutWorld) Graph() *model.Graph          { return w.a.graph }
 func (w *rolloutWorld) Slots() int32                 { return int32(len(w.a.nodes)) }
 func (w *rolloutWorld) MissingExport(i int32) string { return w.a.missingExport(i) }
-func (w *rolloutWorld) InService(i int32) bool       { return w.a.inService(i) }
+func (w *rolloutWorld) InService(i int32) bool       { return w.a.isInService(i) }
 func (w *rolloutWorld) KeepsExports(i int32) bool    { return w.a.keepsExports(i) }
 func (w *rolloutWorld) Pending(i int32) bool         { return w.a.isPending(i) }
-func (w *rolloutWorld) MeantToRun(i int32) bool      { return w.a.meantToRun(i) }
-func (w *rolloutWorld) Restarted(top int32) []int32  { return w.a.restarted(top) }
-func (w *rolloutWorld) Busy() bool                   { return w.a.busy() }
-func (w *rolloutWorld) HasAnswered(i int32) bool     { return w.a.hasAnswered(w.a.nodes[i].host) }
-func (w *rolloutWorld) UndoesDrain() bool            { return w.a.undoesDrain() }
-func (w *rolloutWorld) StartAgain(i int32)           { w.m.want(w.a, i, lifecycle.DeployedStarted) }
-func (w *rolloutWorld) Touch()                       { w.m.touch(w.a) }
-func (w *rolloutWorld) MarkDirty()                   { w.m.dirty = true }
+func (w *rolloutWorld) MeantToRun(i int32) bool      { return w.a.isMeantToRun(i) }
+func (w *rolloutWorld) Restarted(top int32) []int32  { return w.a.instancesToRestart(top) }
+func (w *rolloutWorld) Busy() bool                   { return w.a.isBusy() }
+func (w *rolloutWorld) HasAnswered(i int32) bool     { return w.a.hasAnsweredDryRuns(w.a.nodes[i].host) }
+func (w *rolloutWorld) UndoesDrain() bool            { return w.a.isUndoingDrain() }
+func (w *rolloutWorld) StartAgain(i int32) {
+	w.m.requestSoftwareState(w.a, i, lifecycle.DeployedStarted)
+}
+func (w *rolloutWorld) Touch()     { w.m.markChanged(w.a) }
+func (w *rolloutWorld) MarkDirty() { w.m.dirty = true }
 
 func (w *rolloutWorld) Subtree(path string, software bool) []int32 {
-	return w.a.subtree(path, software)
+	return w.a.subtreeAtPath(path, software)
 }
 
 func (w *rolloutWorld) Find(path string) (int32, bool) {
-	i, found := w.a.paths[path]
+	i, found := w.a.byPath[path]
 	return i, found
 }
 
 func (w *rolloutWorld) At(i int32) rollout.Instance {
 	n := &w.a.nodes[i]
-	if !n.used {
+	if !n.inUse {
 		return rollout.Instance{}
 	}
 
@@ -60,50 +62,50 @@ func (w *rolloutWorld) At(i int32) rollout.Instance {
 		Failure:   n.failure,
 		Host:      n.host,
 		State:     n.state,
-		Machine:   n.machine,
-		Reachable: w.a.reachable(n.host),
+		Machine:   n.isMachine,
+		Reachable: w.a.isReachable(n.host),
 		Pinned:    n.pinned,
 		HasTurn:   n.turn != nil,
 	}
 }
 
 func (w *rolloutWorld) HostOf(i int32) rollout.Host {
-	k := w.a.nodes[i].host
+	hostIdx := w.a.nodes[i].host
 	h := w.a.hostOf(i)
 	n := &w.a.nodes[h.node]
 	isDown := n.state == lifecycle.NotDeployed || n.state == lifecycle.Undeploying
 
 	return rollout.Host{
 		Path:        n.path,
-		Ready:       w.m.ready(w.a, k),
-		Silent:      n.state == lifecycle.Problem || w.a.unheard(k),
-		Draining:    h.drain != nil && h.drain.phase < stopping,
+		Ready:       w.m.isReady(w.a, hostIdx),
+		Silent:      n.state == lifecycle.Problem || w.a.isUnconfirmed(hostIdx),
+		Draining:    h.drain != nil && h.drain.phase < drainStopping,
 		SetupFailed: h.setupFailed(),
 		Undeployed:  !n.shouldRun() && isDown,
-		Older:       h.model != "" && h.protocol < weightsProtocol,
+		Older:       h.modelEpoch != "" && h.protocol < weightsProtocol,
 	}
 }
 
 func (w *rolloutWorld) Count(count func(i int32, age spec.Age, serves, runs bool)) {
 	a := w.a
 	requests := w.a.lastRequests()
-	var visit func(list []int32, ending bool)
-	visit = func(list []int32, ending bool) {
+	var visit func(list []int32, parentStops bool)
+	visit = func(list []int32, parentStops bool) {
 		for _, i := range list {
 			n := &a.nodes[i]
 			r, open := requests[n.path]
 			starts := open && r.state == lifecycle.DeployedStarted
-			stopsWithParent := ending && !n.machine
+			stopsWithParent := parentStops && !n.isMachine
 			isStopRequested := open && !starts
 			restartWithdraws := n.restarting && open && !a.keepsExports(i)
-			ends := stopsWithParent || isStopRequested || restartWithdraws || a.descends(n.path)
-			serves := n.state == lifecycle.DeployedStarted && !ends && a.reachable(n.host) && n.getsTraffic()
+			stops := stopsWithParent || isStopRequested || restartWithdraws || a.awaitsOrderedStop(n.path)
+			serves := n.state == lifecycle.DeployedStarted && !stops && a.isReachable(n.host) && n.getsTraffic()
 
-			mayStillRun := n.state != lifecycle.NotDeployed && (n.machine || failedAt(n.failure, lifecycle.Stop))
-			runs := starts || running(n.state) || n.state == lifecycle.Stopping || mayStillRun
+			mayStillRun := n.state != lifecycle.NotDeployed && (n.isMachine || isFailureOf(n.failure, lifecycle.Stop))
+			runs := starts || isRunningState(n.state) || n.state == lifecycle.Stopping || mayStillRun
 
-			count(i, a.age(i), serves, runs)
-			visit(n.children, ends)
+			count(i, a.currentAge(i), serves, runs)
+			visit(n.children, stops)
 		}
 	}
 
@@ -116,29 +118,29 @@ func (w *rolloutWorld) Outdated(i int32) bool {
 }
 
 func (w *rolloutWorld) Requested(i int32) bool {
-	_, open := w.a.requested(i)
+	_, open := w.a.requestedState(i)
 	return open
 }
 
 func (w *rolloutWorld) Unheard() (int32, bool) {
-	for k := range int32(len(w.a.hosts)) {
-		if w.a.reachable(k) && w.a.unheard(k) {
-			return w.a.hosts[k].node, true
+	for hostIdx := range int32(len(w.a.hosts)) {
+		if w.a.isReachable(hostIdx) && w.a.isUnconfirmed(hostIdx) {
+			return w.a.hosts[hostIdx].node, true
 		}
 	}
 	return 0, false
 }
 
 func (w *rolloutWorld) Awaits(matches func(message.Body) bool) bool {
-	for _, r := range w.a.asked { // the result does not depend on the order
-		if matches(r.body) && w.a.reachable(r.host) {
+	for _, r := range w.a.unanswered { // the result does not depend on the order
+		if matches(r.body) && w.a.isReachable(r.host) {
 			return true
 		}
 	}
 
-	for k := range int32(len(w.a.hosts)) {
-		isQueued := slices.ContainsFunc(w.a.hosts[k].waiting, func(q waiting) bool { return matches(q.body) })
-		if isQueued && w.a.reachable(k) {
+	for hostIdx := range int32(len(w.a.hosts)) {
+		isQueued := slices.ContainsFunc(w.a.hosts[hostIdx].queue, func(q queueEntry) bool { return matches(q.body) })
+		if isQueued && w.a.isReachable(hostIdx) {
 			return true
 		}
 	}
@@ -147,7 +149,7 @@ func (w *rolloutWorld) Awaits(matches func(message.Body) bool) bool {
 }
 
 func (w *rolloutWorld) Importers(top int32) (paths []string) {
-	for _, imp := range w.m.importers(w.a, top) {
+	for _, imp := range w.m.importersOf(w.a, top) {
 		if imp.app == w.a {
 			paths = append(paths, w.a.nodes[imp.node].path)
 		}
@@ -157,7 +159,7 @@ func (w *rolloutWorld) Importers(top int32) (paths []string) {
 
 func (w *rolloutWorld) importersOf(tops []int32) (list []appNode) {
 	for _, top := range tops {
-		list = append(list, w.m.importers(w.a, top)...)
+		list = append(list, w.m.importersOf(w.a, top)...)
 	}
 	return list
 }
@@ -166,26 +168,27 @@ func (w *rolloutWorld) AwaitImporters(exporters, tops []int32, open []check) ([]
 	return w.m.awaitImporters(w.a, exporters, func() []appNode { return w.importersOf(tops) }, open)
 }
 
-func (w *rolloutWorld) Unanswered(checks []check) []string { return w.m.unansweredOf(checks) }
+func (w *rolloutWorld) Unanswered(checks []check) []string { return w.m.unansweredPaths(checks) }
 
 func (w *rolloutWorld) FailedUpdate(checks []check) i18n.Text {
-	return w.m.failedUpdate(checks)
+	return w.m.describeFailedUpdate(checks)
 }
 
 func (w *rolloutWorld) Restarts(checks []check) bool {
-	return w.m.appsWith(func(a *app) bool { return a.turns }) != nil && w.m.restarts(checks)
+	return w.m.appsWith(func(a *app) bool { return a.hasTurns }) != nil && w.m.anyHasTurn(checks)
 }
 
 func (w *rolloutWorld) RestartingExporter(list []int32) string {
 	m := w.m
 	a := w.a
-	if !m.settings.since(formatLookahead) || !a.turns {
+	if !m.settings.atLeast(formatLookahead) || !a.hasTurns {
 		return ""
 	}
 
 	listed := func(imp appNode) bool { return imp.app == a && slices.Contains(list, imp.node) }
 	for i := range w.Slots() {
-		if n := &a.nodes[i]; n.turn != nil && a.reachable(n.host) && slices.ContainsFunc(m.importers(a, i), listed) {
+		if n := &a.nodes[i]; n.turn != nil && a.isReachable(n.host) &&
+			slices.ContainsFunc(m.importersOf(a, i), listed) {
 			return n.path
 		}
 	}
@@ -194,20 +197,20 @@ func (w *rolloutWorld) RestartingExporter(list []int32) string {
 }
 
 func (w *rolloutWorld) Settle() barrier.Result {
-	if w.a.auto.EndPush(w.m.now) { // the rollout may be waiting for a repair
-		w.m.rewake = true
+	if w.a.automation.EndPush(w.m.now) { // the rollout may be waiting for a repair
+		w.m.reactTimerStale = true
 	}
-	return w.m.askAll(w.a)
+	return w.m.askForConfirmation(w.a)
 }
 
 func (w *rolloutWorld) Operate(op Op) []error {
-	alone, ok := op.(StartAlone)
+	start, ok := op.(StartAlone)
 	if !ok {
 		return w.m.operate(Do{ID: w.a.rollout.Correlation(), App: w.a.name, Op: op})
 	}
 
-	if i, ok := w.Find(alone.Path); ok {
-		return one(w.m.wantStarted(w.a, i))
+	if i, ok := w.Find(start.Path); ok {
+		return errorList(w.m.ensureStarted(w.a, i))
 	}
 
 	return nil
@@ -223,11 +226,11 @@ func (w *rolloutWorld) ChangeRecipes(op SetRecipes, all bool) ([]check, []error)
 		return nil, errs
 	}
 
-	return w.m.fetchAhead(w.a, previous), nil
+	return w.m.prefetchFiles(w.a, previous), nil
 }
 
 func (w *rolloutWorld) Associate(component, target string) {
-	_ = w.m.associate(w.a, Associate{Element: "@" + component, Target: target}) // the component may come later
+	_ = w.m.associateTarget(w.a, Associate{Element: "@" + component, Target: target}) // the component may come later
 }
 
 func (w *rolloutWorld) SetPinned(i int32, pinned bool) {
@@ -242,15 +245,15 @@ func (w *rolloutWorld) SetPinned(i int32, pinned bool) {
 func (w *rolloutWorld) SendWeight(i int32) {
 	w.Touch()
 
-	body := w.a.takeWeight(i)
+	body := w.a.applyWantedWeight(i)
 	h := w.a.hostOf(i)
-	if h.model != "" && h.protocol >= weightsProtocol {
+	if h.modelEpoch != "" && h.protocol >= weightsProtocol {
 		w.m.send(w.a, w.a.nodes[i].host, body, "")
 	}
 }
 
 func (w *rolloutWorld) ResetWeights() {
-	for _, i := range w.a.breadth(w.a.roots) {
+	for _, i := range w.a.withDescendants(w.a.roots) {
 		if w.a.nodes[i].weight != nil {
 			w.SendWeight(i)
 		}
@@ -261,17 +264,17 @@ func (w *rolloutWorld) QueryProbes(event string, within time.Duration, wanted fu
 	a := w.a
 	raises := func(k measure.Check) bool { return !k.Gauge && k.Event == event }
 	for _, c := range a.graph.Components() {
-		f := automation.Probes(a.auto.Scripts(), c.Name)
+		f := automation.Probes(a.automation.Scripts(), c.Name)
 		if f == nil || !slices.ContainsFunc(f.Checks(), raises) {
 			continue
 		}
 
-		for _, path := range a.allOf(c.Name) {
-			i := a.paths[path]
-			canAnswer := a.started(path) && a.reachable(a.nodes[i].host) && a.hostOf(i).protocol >= weightsProtocol
+		for _, path := range a.pathsOfComponent(c.Name) {
+			i := a.byPath[path]
+			canAnswer := a.isStarted(path) && a.isReachable(a.nodes[i].host) && a.hostOf(i).protocol >= weightsProtocol
 			if canAnswer && wanted(i) {
 				query := &message.ProbeQuery{Path: path, Event: event, Within: within}
-				checks = append(checks, w.m.askAhead(a, a.nodes[i].host, query, "", waiter{}))
+				checks = append(checks, w.m.sendInternal(a, a.nodes[i].host, query, "", drainWaiter{}))
 			}
 		}
 	}
@@ -280,38 +283,38 @@ func (w *rolloutWorld) QueryProbes(event string, within time.Duration, wanted fu
 }
 
 func (w *rolloutWorld) RevokeStops() {
-	for k := range int32(len(w.a.hosts)) {
-		if w.a.drainsForRollout(k) {
-			w.m.revokeStop(w.a, k)
+	for hostIdx := range int32(len(w.a.hosts)) {
+		if w.a.isDrainingForRollout(hostIdx) {
+			w.m.revokeStop(w.a, hostIdx)
 		}
 	}
 }
 
 func (w *rolloutWorld) StateChanged(s RolloutStatus) {
-	w.m.do(RolloutChanged{App: w.a.name, ID: w.a.rollout.Correlation(), Rollout: s})
+	w.m.emit(RolloutChanged{App: w.a.name, ID: w.a.rollout.Correlation(), Rollout: s})
 }
 
 func (w *rolloutWorld) StepAccepted(op Op) {
-	w.m.do(Requested{ID: w.a.rollout.Correlation(), App: w.a.name, Op: op})
+	w.m.emit(Requested{ID: w.a.rollout.Correlation(), App: w.a.name, Op: op})
 }
 
 func (w *rolloutWorld) HoldRules() bool {
-	if len(w.a.auto.Scripts()) == 0 {
+	if len(w.a.automation.Scripts()) == 0 {
 		return false
 	}
-	w.a.auto.BeginPush(w.m.now)
+	w.a.automation.BeginPush(w.m.now)
 	return true
 }
 
 func (w *rolloutWorld) ReleaseRules() {
-	w.a.auto.EndPush(w.m.now)
-	w.m.rewake = true
+	w.a.automation.EndPush(w.m.now)
+	w.m.reactTimerStale = true
 }
 
 func (w *rolloutWorld) SetStallTimer(after time.Duration) {
-	w.m.do(fsm.Wait{Timer: timerStall + w.a.name, After: after})
+	w.m.emit(fsm.Wait{Timer: timerStall + w.a.name, After: after})
 }
 
 func (w *rolloutWorld) SetGateTimer(after time.Duration) {
-	w.m.do(fsm.Wait{Timer: timerGate + w.a.name, After: after})
+	w.m.emit(fsm.Wait{Timer: timerGate + w.a.name, After: after})
 }

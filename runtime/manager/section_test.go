@@ -40,8 +40,8 @@ func seedApp(f *testing.F) []byte {
 	}})
 
 	step(Do{ID: "2", App: "app", Op: Remove{Path: "/vm/db"}})
-	c := encoder(journalFormat)
-	c.app(m.apps["app"])
+	c := newEncoder(journalFormat)
+	c.codeApp(m.apps["app"])
 	if c.Err != nil {
 		f.Fatal(c.Err)
 	}
@@ -55,15 +55,20 @@ func FuzzApplication(f *testing.F) {
 	f.Add(seedApp(f))
 
 	f.Fuzz(func(t *testing.T, data []byte) {
-		a, err := section{app: "app", format: journalFormat, sum: sum(data), data: data}.read(1 << 62)
+		a, err := section{
+			app:      "app",
+			format:   journalFormat,
+			checksum: sectionChecksum(data),
+			data:     data,
+		}.decodeApp(1 << 62)
 		if err != nil {
 			return
 		}
 
 		m := New(Config{Epoch: "n", Pretend: true})
 		m.apps["app"] = a
-		m.queued = 1 << 62
-		m.whole()
+		m.lastOrder = 1 << 62
+		m.normalize()
 
 		step := func(ev fsm.Event) { m.Step(time.Time{}, ev) }
 		step(m.Restored())
@@ -94,16 +99,16 @@ func FuzzApplication(f *testing.F) {
 }
 
 func TestSuccessOfFormat13IsRead(t *testing.T) {
-	want := success{
+	want := jobSuccess{
 		releases:  []string{"r1"},
 		covered:   1,
 		databases: []database{{path: "/db", binding: true}},
 		withheld:  true,
 	}
 
-	var got success
-	c := decoder([]byte("\x01\x02r1\x02\x01\x03/db\x00\x00\x01\x00\x00\x00\x02"), 13)
-	c.success(&got)
+	var got jobSuccess
+	c := newDecoder([]byte("\x01\x02r1\x02\x01\x03/db\x00\x00\x01\x00\x00\x00\x02"), 13)
+	c.codeSuccess(&got)
 	if c.Err != nil || len(c.Data) > 0 || !reflect.DeepEqual(got, want) {
 		t.Errorf("%+v, %v", got, c.Err)
 	}

@@ -12,7 +12,7 @@ type settings struct {
 	adopt, pretend bool
 	forbidden      []int
 	takeover       Takeover
-	restarts       bool
+	engineRestarts bool
 	format         stepFormat // older than latestStepFormat only during a replay
 }
 
@@ -32,43 +32,44 @@ const (
 	formatLookahead                       // instances that are about to start count, and so do the turns of exporters
 	formatCalm                            // a plan holds no rule once all instances have been stable
 
-	latestSteps = formatCalm
+	latestStepFormat = formatCalm
 )
 
 // atLeast reports whether the current step is decided by the given format or a later one.
-func (s *settings) since(format stepFormat) bool { return s.format >= format }
+func (s *settings) atLeast(format stepFormat) bool { return s.format >= format }
 
 func (c Config) settings() settings {
 	return settings{
-		domain:    c.Domain,
-		adopt:     c.Adopt,
-		pretend:   c.Pretend,
-		forbidden: slices.Clone(c.ForbiddenPorts),
-		takeover:  c.Takeover,
-		restarts:  c.Restarts,
-		format:    latestSteps,
+		domain:         c.Domain,
+		adopt:          c.Adopt,
+		pretend:        c.Pretend,
+		forbidden:      slices.Clone(c.ForbiddenPorts),
+		takeover:       c.Takeover,
+		engineRestarts: c.Restarts,
+		format:         latestStepFormat,
 	}
 }
 
-func (c *coder) settings(s *settings) {
+func (c *coder) codeSettings(s *settings) {
 	c.Text(&s.domain)
-	var has [latestSteps + 1]bool // the store has one flag for each format
-	for format := range latestSteps + 1 {
-		has[format] = s.since(format)
+	var has [latestStepFormat + 1]bool // the store has one flag for each format
+	for format := range latestStepFormat + 1 {
+		has[format] = s.atLeast(format)
 	}
 
 	restored := s.takeover.Count > 0 // earlier versions refuse the record of such a deployment
 	c.Flags(&s.adopt, &s.pretend, &has[formatGuards], &has[formatSetup], &has[formatDrains], &has[formatBrakes],
-		&restored, &has[formatReplays], &s.restarts, &has[formatBarriers], &has[formatLookahead], &has[formatCalm])
+		&restored, &has[formatReplays], &s.engineRestarts,
+		&has[formatBarriers], &has[formatLookahead], &has[formatCalm])
 
-	for format := range latestSteps + 1 {
+	for format := range latestStepFormat + 1 {
 		if c.Reading && has[format] {
 			s.format = format
 		}
 	}
 
 	if restored {
-		c.takeover(&s.takeover)
+		c.codeTakeover(&s.takeover)
 	}
 
 	codec.List(c.Coder, &s.forbidden, func(n *int) { codec.Number(c.Coder, n) })

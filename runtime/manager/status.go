@@ -22,46 +22,46 @@ func (m *Manager) Statuses(app string) []Status {
 		return nil
 	}
 
-	if a.shown != a.version {
-		a.statuses = make([]Status, 0, len(a.paths))
-		troubled := m.troubled()
+	if a.statusesVersion != a.version {
+		a.statuses = make([]Status, 0, len(a.byPath))
+		anyUnreachable := m.anyUnreachable()
 		for _, r := range a.roots {
-			m.list(a, r, troubled)
+			m.appendStatuses(a, r, anyUnreachable)
 		}
 		a.markRequested(a.statuses)
-		a.shown = a.version
+		a.statusesVersion = a.version
 	}
 
 	return a.statuses
 }
 
 // appendStatuses appends the statuses of an instance and its descendants to the cache of the application.
-func (m *Manager) list(a *app, i int32, troubled bool) {
-	a.statuses = append(a.statuses, m.status(a, i, troubled))
+func (m *Manager) appendStatuses(a *app, i int32, anyUnreachable bool) {
+	a.statuses = append(a.statuses, m.buildStatus(a, i, anyUnreachable))
 	for _, c := range a.nodes[i].children {
-		m.list(a, c, troubled)
+		m.appendStatuses(a, c, anyUnreachable)
 	}
 }
 
 // buildStatus returns the status of an instance. anyUnreachable is false when no machine is unreachable, which saves
 // the search for unreachable exporters.
-func (m *Manager) status(a *app, i int32, troubled bool) Status {
+func (m *Manager) buildStatus(a *app, i int32, anyUnreachable bool) Status {
 	n := &a.nodes[i]
 	s := Status{
 		Path:       n.path,
 		Component:  n.decl.Component,
-		Machine:    n.machine,
+		Machine:    n.isMachine,
 		State:      n.state,
 		Since:      n.since,
 		Imports:    n.imports,
-		Dying:      n.dying,
+		Dying:      n.removalDeferred,
 		Job:        a.graph.Policy(n.decl.Component).Job,
-		Restarting: a.restarting(i),
-		Outdated:   n.outdated,
-		Unknown:    a.unheard(n.host),
+		Restarting: a.isRestarting(i),
+		Outdated:   n.outdatedValues,
+		Unknown:    a.isUnconfirmed(n.host),
 		Crashes:    int(n.crashes),
 		CopyOf:     n.copyOf,
-		Draining:   m.draining(a, i),
+		Draining:   m.awaitedImporters(a, i),
 	}
 
 	s.Failure = realFailure(n.failure)
@@ -71,34 +71,34 @@ func (m *Manager) status(a *app, i int32, troubled bool) Status {
 
 	s.Version, s.Upgrade = a.upgradeOf(i)
 	s.Surge = n.surge
-	s.Age = a.age(i)
+	s.Age = a.currentAge(i)
 	s.Weight = n.weight
 	s.For = model.Consumers(a.graph, n.decl)
 	isUndeployedService := s.Version.IsZero() && a.graph.Policy(n.decl.Component).Service()
 	s.Service = s.Version.Run != 0 || isUndeployedService
 
-	if troubled {
-		s.Unreachable = a.unreachable(i)
-		s.UsesUnreachable = m.usesUnreachable(a, i)
+	if anyUnreachable {
+		s.Unreachable = a.describeUnreachable(i)
+		s.UsesUnreachable = m.unreachableExporters(a, i)
 		if s.Unreachable != nil {
-			s.Unreachable.Restarts = m.settings.restarts
+			s.Unreachable.Restarts = m.settings.engineRestarts
 		}
 	}
 
-	if r := &a.hostOf(i).replays; r.held && a.isPending(i) {
-		s.Replay = r.at
+	if r := &a.hostOf(i).replay; r.paused && a.isPending(i) {
+		s.Replay = r.startTime
 	}
 
-	if n.machine {
+	if n.isMachine {
 		h := &a.hosts[n.host]
 		s.Address = h.address
 		s.MachineID = h.machineID
-		s.Gen = h.made
+		s.Gen = h.machineGen
 		s.Protocol = h.protocol
 		s.SetupFailed = n.state == lifecycle.Problem && h.setupFailed()
 
-		if !h.unsure {
-			s.Running = h.running
+		if !h.needsResend {
+			s.Running = h.runningSince
 		}
 	}
 
@@ -112,12 +112,12 @@ func (m *Manager) Status(app, path string) (Status, bool) {
 		return Status{}, false
 	}
 
-	i, ok := a.paths[path]
+	i, ok := a.byPath[path]
 	if !ok {
 		return Status{}, false
 	}
 
-	return m.status(a, i, true), true
+	return m.buildStatus(a, i, true), true
 }
 
 // Instances returns the current instances of an application, including what was added and removed since its creation.
@@ -131,7 +131,7 @@ func (m *Manager) Instances(app string) []*model.Instance {
 	if a.instances == nil {
 		a.instances = make([]*model.Instance, 0, len(a.roots))
 		for _, r := range a.roots {
-			a.instances = append(a.instances, a.tree(r, false))
+			a.instances = append(a.instances, a.declarationTree(r, false))
 		}
 	}
 
@@ -153,12 +153,12 @@ func (m *Manager) Waiting(name, path string) int {
 		return 0
 	}
 
-	i, ok := a.paths[path]
-	if !ok || !a.nodes[i].machine {
+	i, ok := a.byPath[path]
+	if !ok || !a.nodes[i].isMachine {
 		return 0
 	}
 
-	return len(a.hostOf(i).waiting)
+	return len(a.hostOf(i).queue)
 }
 
 // realFailure returns f, or nil if f only notes that a program has finished.

@@ -13,7 +13,7 @@ import (
 
 // jobSuccess records what a job has done to its databases. It outlasts the state and the machine of the job (LC-176 to
 // LC-179). Its slices are replaced, never modified.
-type success struct {
+type jobSuccess struct {
 	// releases lists the releases that have succeeded, in the order of their first success. See jobRelease.
 	releases []string
 	// covered is the number of releases at the start of that list that need not run on the current databases.
@@ -27,37 +27,37 @@ type success struct {
 	// the job itself.
 	images []string
 
-	returning  bool   // the last rollout is a rollback
-	returnedTo string // the release that a rollback has skipped
-	withheld   bool   // the job itself was stopped, so importers wait for its next start
+	isRollback     bool   // the last rollout is a rollback
+	skippedRelease string // the release that a rollback has skipped
+	withheld       bool   // the job itself was stopped, so importers wait for its next start
 	// diskLost makes importers on the machine of the job wait for its next start, because they may need its files.
 	diskLost bool
 }
 
 // maxReleases limits the length of the lists in a jobSuccess.
-const keptReleases = 100
+const maxReleases = 100
 
 // jobsSent records what the agent of a machine has been told about finished jobs.
 type jobsSent struct {
-	current bool // the agent has the current list
-	some    bool // the agent has received a JobsDone at some time
+	upToDate bool // the agent has the current list
+	everSent bool // the agent has received a JobsDone at some time
 }
 
-func (c *coder) success(s *success) {
+func (c *coder) codeSuccess(s *jobSuccess) {
 	c.Texts(&s.releases)
 	codec.Number(c.Coder, &s.covered)
 
 	codec.List(c.Coder, &s.databases, func(d *database) {
 		c.Text(&d.path)
 		c.Word(&d.prefix)
-		c.Word(&d.values)
+		c.Word(&d.dataDigest)
 		c.Flags(&d.binding, &d.durable, &d.lost)
 	})
 
-	c.variables(&s.exports)
+	c.codeVariables(&s.exports)
 	c.Texts(&s.images)
-	c.Text(&s.returnedTo)
-	c.Flags(&s.returning, &s.withheld, &s.diskLost)
+	c.Text(&s.skippedRelease)
+	c.Flags(&s.isRollback, &s.withheld, &s.diskLost)
 
 	if c.Format >= 14 {
 		c.Texts(&s.runs)
@@ -67,21 +67,21 @@ func (c *coder) success(s *success) {
 func (a *app) isJob(i int32) bool { return a.graph.Policy(a.nodes[i].decl.Component).Job }
 
 // imageID returns the id of the image of a machine, or "" if its software is not an image.
-func (h *host) image() string {
-	if h.choice == nil {
+func (h *host) imageID() string {
+	if h.target == nil {
 		return ""
 	}
-	return h.choice.properties[model.DockerImageID]
+	return h.target.properties[model.DockerImageID]
 }
 
 // jobDataID returns a text that identifies the data on which a job would work now, and whether that data is known.
-func (a *app) dataOfJob(i int32) (id string, known bool) {
+func (a *app) jobDataID(i int32) (id string, known bool) {
 	var data []string
 	for _, d := range a.databasesOf(i) {
-		if d.values == "" {
+		if d.dataDigest == "" {
 			return "", false
 		}
-		data = append(data, d.path, d.values)
+		data = append(data, d.path, d.dataDigest)
 	}
 
 	return strings.Join(data, " "), true
@@ -89,10 +89,10 @@ func (a *app) dataOfJob(i int32) (id string, known bool) {
 
 // shouldSkipJob reports whether a job must not run when the given release is started. That is the case when a rollback
 // returns to a release that has already run on the same data.
-func (a *app) skips(i int32, release jobRelease) bool {
+func (a *app) shouldSkipJob(i int32, release jobRelease) bool {
 	s := a.successes[a.nodes[i].path]
 	at := release.indexIn(s.releases, "")
-	rolledBack := s.returning || release.matches(s.returnedTo)
+	rolledBack := s.isRollback || release.matches(s.skippedRelease)
 	if at < 0 || !rolledBack || a.hostOf(i).protocol < message.SyncProtocol {
 		return false
 	}
@@ -101,20 +101,20 @@ func (a *app) skips(i int32, release jobRelease) bool {
 		return true
 	}
 
-	data, known := a.dataOfJob(i)
+	data, known := a.jobDataID(i)
 
 	return known && release.indexIn(s.runs, data) >= 0
 }
 
 // withSkipFlag returns a copy of a start request with Skip set if the request is for a job that must not run. It
 // returns all other messages unchanged.
-func (a *app) withSkip(b message.Body) message.Body {
+func (a *app) withSkipFlag(b message.Body) message.Body {
 	r, ok := b.(*message.InstanceRequest)
 	if !ok || r.Status != lifecycle.DeployedStarted || a.successes[r.Path].releases == nil {
 		return b
 	}
 
-	if i, ok := a.paths[r.Path]; ok && a.skips(i, a.releaseOf(i, r.Version, "")) {
+	if i, ok := a.byPath[r.Path]; ok && a.shouldSkipJob(i, a.releaseOf(i, r.Version, "")) {
 		marked := *r
 		marked.Skip = true
 		return &marked
@@ -131,14 +131,14 @@ func (a *app) noteStarted(i int32, from lifecycle.State) {
 	isNewSuccess := from != n.state || !known
 	if a.isJob(i) && isNewSuccess {
 		if a.successes == nil {
-			a.successes = map[string]success{}
+			a.successes = map[string]jobSuccess{}
 		}
 
-		a.successes[n.path] = a.succeed(i, s)
-		a.resendJobs()
+		a.successes[n.path] = a.updatedSuccess(i, s)
+		a.invalidateSentJobs()
 
 		for d := 0; d < len(a.nodes) && !known; d++ { // the importers may have reported first
-			if a.nodes[d].used && a.nodes[d].state == lifecycle.DeployedStarted {
+			if a.nodes[d].inUse && a.nodes[d].state == lifecycle.DeployedStarted {
 				a.noteImage(int32(d))
 			}
 		}
@@ -148,33 +148,33 @@ func (a *app) noteStarted(i int32, from lifecycle.State) {
 }
 
 // updatedSuccess returns s, updated with the current release of the job that has just succeeded.
-func (a *app) succeed(i int32, s success) success {
+func (a *app) updatedSuccess(i int32, s jobSuccess) jobSuccess {
 	n := &a.nodes[i]
-	release := a.releaseOf(i, n.version, n.outdated)
+	release := a.releaseOf(i, n.version, n.outdatedValues)
 	s.withheld = false
 	s.diskLost = false
 
-	if n.outdated == "" || s.exports == nil {
+	if n.outdatedValues == "" || s.exports == nil {
 		s.exports = nil
-		for _, v := range model.ResolvedExports(a.graph, n.path, n.decl, a.addressOf(i), a.find) {
+		for _, v := range model.ResolvedExports(a.graph, n.path, n.decl, a.addressOf(i), a.findDecl) {
 			s.exports = append(s.exports, model.Variable{Name: v.Name, Value: v.Value})
 		}
 	}
 
-	s.returnedTo = ""
-	if a.skips(i, release) {
-		s.returnedTo = release.String()
+	s.skippedRelease = ""
+	if a.shouldSkipJob(i, release) {
+		s.skippedRelease = release.String()
 	}
 
 	if !slices.EqualFunc(s.databases, a.databasesOf(i), func(x, y database) bool { return x.path == y.path }) {
 		s.runs = nil // the loss of the previous exporters would go unnoticed
 	}
 
-	if data, known := a.dataOfJob(i); known {
-		s.runs = withRecent(s.runs, release.String()+data)
+	if data, known := a.jobDataID(i); known {
+		s.runs = appendBounded(s.runs, release.String()+data)
 	}
 
-	if s.returnedTo != "" && a.hasDatabases(i, s) {
+	if s.skippedRelease != "" && a.hasDatabases(i, s) {
 		return s
 	}
 
@@ -182,7 +182,7 @@ func (a *app) succeed(i int32, s success) success {
 		s.covered = 0
 	}
 
-	s.releases = withRecent(s.releases, release.String())
+	s.releases = appendBounded(s.releases, release.String())
 	s.covered = max(s.covered, release.indexIn(s.releases, "")+1)
 	s.databases = a.databasesOf(i)
 
@@ -191,16 +191,16 @@ func (a *app) succeed(i int32, s success) success {
 
 // appendBounded appends an item to a copy of list, unless list contains the item. It drops the oldest items so that at
 // most maxReleases remain.
-func withRecent(list []string, item string) []string {
+func appendBounded(list []string, item string) []string {
 	if slices.Contains(list, item) {
 		return list
 	}
-	return append(slices.Clip(list[max(0, len(list)-keptReleases+1):]), item)
+	return append(slices.Clip(list[max(0, len(list)-maxReleases+1):]), item)
 }
 
 // noteImage records the image of a started instance with the jobs that it imports from.
 func (a *app) noteImage(i int32) {
-	image := a.hostOf(i).image()
+	image := a.hostOf(i).imageID()
 	if image == "" {
 		return
 	}
@@ -213,25 +213,25 @@ func (a *app) noteImage(i int32) {
 
 	for _, path := range sortedKeys(a.successes) {
 		if s := a.successes[path]; !slices.Contains(s.images, image) && slices.ContainsFunc(s.exports, imported) {
-			s.images = withRecent(s.images, image)
+			s.images = appendBounded(s.images, image)
 			a.successes[path] = s
-			a.resendJobs()
+			a.invalidateSentJobs()
 		}
 	}
 }
 
 // noteRollback records in all successes whether the rollout that is beginning is a rollback.
-func (a *app) noteDirection(back bool) {
+func (a *app) noteRollback(isRollback bool) {
 	for _, path := range sortedKeys(a.successes) {
 		s := a.successes[path]
-		s.returning = back
+		s.isRollback = isRollback
 		a.successes[path] = s
 	}
 }
 
 // noteJobOperation updates the success of a job for an operation that names the job itself. A stop withholds the
 // exports of the job. A start runs the job again, unless the start is a step of the rollout.
-func (m *Manager) noteOperation(a *app, d Do) {
+func (m *Manager) noteJobOperation(a *app, d Do) {
 	isStep := a.rollout.Open() && d.ID == a.rollout.Correlation()
 	if isStep {
 		a.noteReplacedJobs(d.Op)
@@ -260,8 +260,8 @@ func (m *Manager) noteOperation(a *app, d Do) {
 	// After a stop of the whole application, the next start happens in the same order as the first start.
 	if path == "" && !starts {
 		for _, job := range a.doneJobs {
-			if i, there := a.paths[job]; there && a.nodes[i].state == lifecycle.DeployedStarted {
-				m.noteOperation(a, Do{Op: StopAll{Path: job}})
+			if i, exists := a.byPath[job]; exists && a.nodes[i].state == lifecycle.DeployedStarted {
+				m.noteJobOperation(a, Do{Op: StopAll{Path: job}})
 			}
 		}
 	}
@@ -271,8 +271,8 @@ func (m *Manager) noteOperation(a *app, d Do) {
 	case !known, starts && isStep:
 		return
 	case starts:
-		s.returning = false
-		s.returnedTo = ""
+		s.isRollback = false
+		s.skippedRelease = ""
 	default:
 		s.withheld = true
 	}
@@ -286,13 +286,13 @@ func (m *Manager) continueJobs() {
 	for _, a := range m.appsWith(func(a *app) bool { return a.hadJobs || len(a.successes) > 0 }) {
 		var done []string
 		for _, path := range sortedKeys(a.successes) {
-			a.successes[path] = a.withPresentBindings(a.successes[path])
-			i, there := a.paths[path]
-			if !there || !a.isJob(i) {
+			a.successes[path] = a.withCurrentBindings(a.successes[path])
+			i, exists := a.byPath[path]
+			if !exists || !a.isJob(i) {
 				delete(a.successes, path)
 			} else if s := a.successes[path]; !a.hasDatabases(i, s) {
-				m.rerun(a, i, s)
-			} else if !s.withheld && a.standsAlone(i) {
+				m.rerunJob(a, i, s)
+			} else if !s.withheld && a.isStandalone(i) {
 				done = append(done, path)
 			}
 		}
@@ -300,41 +300,41 @@ func (m *Manager) continueJobs() {
 		if !slices.Equal(done, a.doneJobs) {
 			a.doneJobs = done
 			a.hadJobs = true
-			a.resendJobs()
+			a.invalidateSentJobs()
 		}
 
-		for k := range int32(len(a.hosts)) {
-			h := &a.hosts[k]
-			if !h.jobs.current && h.protocol >= message.SyncProtocol && m.ready(a, k) {
-				m.sendJobs(a, k)
+		for hostIdx := range int32(len(a.hosts)) {
+			h := &a.hosts[hostIdx]
+			if !h.jobs.upToDate && h.protocol >= message.SyncProtocol && m.isReady(a, hostIdx) {
+				m.sendDoneJobs(a, hostIdx)
 			}
 		}
 	}
 }
 
 // isStandalone reports whether the exports of a job say nothing about other software, unlike the exports of a binding.
-func (a *app) standsAlone(i int32) bool {
+func (a *app) isStandalone(i int32) bool {
 	n := &a.nodes[i]
-	isDirectlyOnMachine := n.parent >= 0 && a.nodes[n.parent].machine
+	isDirectlyOnMachine := n.parent >= 0 && a.nodes[n.parent].isMachine
 	return isDirectlyOnMachine && len(n.children) == 0 && model.Consumers(a.graph, n.decl) == nil
 }
 
 // invalidateSentJobs makes continueJobs send the finished jobs to every agent again.
-func (a *app) resendJobs() {
+func (a *app) invalidateSentJobs() {
 	for k := range a.hosts {
-		a.hosts[k].jobs.current = false
+		a.hosts[k].jobs.upToDate = false
 	}
 }
 
 // sendDoneJobs sends an agent the stored exports of the finished jobs that its instances import.
-func (m *Manager) sendJobs(a *app, k int32) {
-	h := &a.hosts[k]
-	topics := a.importedTopics(k)
+func (m *Manager) sendDoneJobs(a *app, hostIdx int32) {
+	h := &a.hosts[hostIdx]
+	topics := a.importedTopics(hostIdx)
 	var list []message.Import
 	for _, path := range a.doneJobs {
 		s := a.successes[path]
-		hasOtherImage := h.image() != "" && !slices.Contains(s.images, h.image())
-		hasLostFiles := s.diskLost && a.nodes[a.paths[path]].host == k
+		hasOtherImage := h.imageID() != "" && !slices.Contains(s.images, h.imageID())
+		hasLostFiles := s.diskLost && a.nodes[a.byPath[path]].host == hostIdx
 		if hasOtherImage || hasLostFiles {
 			continue
 		}
@@ -351,10 +351,10 @@ func (m *Manager) sendJobs(a *app, k int32) {
 		}
 	}
 
-	h.jobs.current = true
+	h.jobs.upToDate = true
 
-	if list != nil || h.jobs.some {
-		h.jobs.some = true
-		m.publish(a.agent(k), &message.JobsDone{Exports: list}, "")
+	if list != nil || h.jobs.everSent {
+		h.jobs.everSent = true
+		m.publish(a.agentTarget(hostIdx), &message.JobsDone{Exports: list}, "")
 	}
 }

@@ -15,15 +15,15 @@ import (
 type check = barrier.Check
 
 // barrierAgent returns the key under which the barrier knows the agent of a machine.
-func (a *app) member(k int32) barrier.Agent {
-	return barrier.Agent{App: a.name, Machine: a.nodes[a.hosts[k].node].path}
+func (a *app) barrierAgent(hostIdx int32) barrier.Agent {
+	return barrier.Agent{App: a.name, Machine: a.nodes[a.hosts[hostIdx].node].path}
 }
 
 // isAgentReachable reports whether an agent that the barrier knows is reachable. See app.isReachable.
-func (m *Manager) reachable(agent barrier.Agent) bool {
+func (m *Manager) isAgentReachable(agent barrier.Agent) bool {
 	if a := m.apps[agent.App]; a != nil {
-		i, ok := a.paths[agent.Machine]
-		return ok && a.reachable(a.nodes[i].host)
+		i, ok := a.byPath[agent.Machine]
+		return ok && a.isReachable(a.nodes[i].host)
 	}
 	return false
 }
@@ -36,49 +36,49 @@ func (m *Manager) reachable(agent barrier.Agent) bool {
 func (m *Manager) awaitImporters(
 	a *app, exporters []int32, importers func() []appNode, open []check,
 ) ([]check, string) {
-	if waits := m.lastUnanswered(open); waits != "" || !m.settings.since(formatBarriers) {
-		return open, waits
+	if awaited := m.lastUnansweredPath(open); awaited != "" || !m.settings.atLeast(formatBarriers) {
+		return open, awaited
 	}
 
 	list := importers()
 	var checks []check
-	waits := ""
+	awaited := ""
 	for _, i := range exporters {
-		if n := &a.nodes[i]; len(list) > 0 && a.reachable(n.host) && !m.barrier.Heard(a.member(n.host)) {
-			checks = append(checks, check{App: a.name, ID: m.question(a, n.host), Path: n.path})
-			waits = n.path
+		if n := &a.nodes[i]; len(list) > 0 && a.isReachable(n.host) && !m.barrier.Heard(a.barrierAgent(n.host)) {
+			checks = append(checks, check{App: a.name, ID: m.ensureQuestion(a, n.host), Path: n.path})
+			awaited = n.path
 		}
 	}
 
-	if waits != "" {
-		return checks, waits
+	if awaited != "" {
+		return checks, awaited
 	}
 
 	for _, imp := range list {
 		n := &imp.app.nodes[imp.node]
 		c := check{App: imp.app.name, Path: n.path}
-		if !m.barrier.Current(imp.app.member(n.host)) {
-			c.ID = m.question(imp.app, n.host)
-			waits = n.path
+		if !m.barrier.Current(imp.app.barrierAgent(n.host)) {
+			c.ID = m.ensureQuestion(imp.app, n.host)
+			awaited = n.path
 		} else if n.turn != nil {
-			waits = n.path
+			awaited = n.path
 		}
 		checks = append(checks, c)
 	}
 
-	return checks, waits
+	return checks, awaited
 }
 
 // awaitSubtree calls awaitImporters for an instance and its descendants.
 func (m *Manager) awaitSubtree(a *app, top int32, open []check) ([]check, string) {
-	return m.awaitImporters(a, a.below(top), func() []appNode { return m.importers(a, top) }, open)
+	return m.awaitImporters(a, a.subtreeOf(top), func() []appNode { return m.importersOf(a, top) }, open)
 }
 
 // lastUnansweredPath returns the path of the last unanswered check, or "" if all checks are answered. It searches from
 // the end, because the last check is usually answered last.
-func (m *Manager) lastUnanswered(checks []check) string {
+func (m *Manager) lastUnansweredPath(checks []check) string {
 	for _, c := range slices.Backward(checks) {
-		if m.unanswered(c) {
+		if m.isUnanswered(c) {
 			return c.Path
 		}
 	}
@@ -86,29 +86,31 @@ func (m *Manager) lastUnanswered(checks []check) string {
 }
 
 // isUnanswered reports whether the message of a check has not been answered yet.
-func (m *Manager) unanswered(c check) bool {
+func (m *Manager) isUnanswered(c check) bool {
 	_, open := m.barrier.Open(c.ID)
 	a := m.apps[c.App]
-	return open || (a != nil && a.asked[c.ID].own)
+	return open || (a != nil && a.unanswered[c.ID].internal)
 }
 
 // ensureQuestion returns the id of the open question to an agent, and asks a new question if there is none. An agent of
 // an earlier release gets a dry run instead. That is enough, because such an agent handles one message at a time, and
 // the broker first delivers what exporters have published before.
-func (m *Manager) question(a *app, k int32) string {
-	agent := a.member(k)
+func (m *Manager) ensureQuestion(a *app, hostIdx int32) string {
+	agent := a.barrierAgent(hostIdx)
 	id := m.barrier.Question(agent)
 	if id != "" {
 		return id
 	}
 
-	topics := a.importedTopics(k)
-	if a.hosts[k].protocol < message.SyncProtocol {
-		scope := a.scope(k)
-		id = m.askAhead(a, k, dryRun(a.nodes[scope[len(scope)-1]].path), "", waiter{}).ID
+	topics := a.importedTopics(hostIdx)
+	if a.hosts[hostIdx].protocol < message.SyncProtocol {
+		scope := a.agentScope(hostIdx)
+		id = m.sendInternal(a, hostIdx, newDryRun(a.nodes[scope[len(scope)-1]].path), "", drainWaiter{}).ID
 	} else {
-		id = m.asking.next()
-		m.publishAs(id, a.agent(k), &message.ImportsSync{Versions: m.barrier.Versions(topics, m.reachable)}, "")
+		id = m.requestIDs.next()
+		m.publishAs(id, a.agentTarget(hostIdx), &message.ImportsSync{
+			Versions: m.barrier.Versions(topics, m.isAgentReachable),
+		}, "")
 	}
 
 	m.barrier.Ask(agent, id, topics)
@@ -117,14 +119,14 @@ func (m *Manager) question(a *app, k int32) string {
 }
 
 // newDryRun returns a request that an agent answers without executing it.
-func dryRun(path string) message.Body {
+func newDryRun(path string) message.Body {
 	return &message.InstanceRequest{Path: path, Status: lifecycle.DeployedStarted, DryRun: true}
 }
 
 // importedTopics returns the topics that the instances of a machine import, in the current graph or in the previous
 // graph of a rollout.
-func (a *app) importedTopics(k int32) (topics []barrier.Topic) {
-	for _, i := range a.scope(k) {
+func (a *app) importedTopics(hostIdx int32) (topics []barrier.Topic) {
+	for _, i := range a.agentScope(hostIdx) {
 		for _, g := range []*model.Graph{a.graph, a.rollout.Previous().Graph} {
 			if g == nil || g.Component(a.nodes[i].decl.Component) == nil {
 				continue
@@ -150,22 +152,22 @@ func (a *app) importedTopics(k int32) (topics []barrier.Topic) {
 }
 
 // handleImportsSynced records the answer of an agent to a question of the barrier.
-func (m *Manager) synced(a *app, b *message.ImportsSynced) {
+func (m *Manager) handleImportsSynced(a *app, b *message.ImportsSynced) {
 	if agent, open := m.barrier.Open(b.Request); open {
-		a.confirmRegained(agent.Machine)
+		a.confirmRegainedImports(agent.Machine)
 		m.barrier.Answer(b)
-		m.answered = true
-		m.touch(a)
-		m.touchUsers(a.name)
+		m.questionAnswered = true
+		m.markChanged(a)
+		m.markImportingAppsChanged(a.name)
 	}
 }
 
 // handleDryRunAnswer records the answer of an agent that reports no versions. After any change, all exports of such an
 // agent count as new.
-func (m *Manager) dryRunAnswered(a *app, k int32, id string) {
-	if !m.barrier.Heard(a.member(k)) {
-		for _, i := range a.scope(k) {
-			prefixes, outside := a.prefixes(i)
+func (m *Manager) handleDryRunAnswer(a *app, hostIdx int32, id string) {
+	if !m.barrier.Heard(a.barrierAgent(hostIdx)) {
+		for _, i := range a.agentScope(hostIdx) {
+			prefixes, outside := a.exportedPrefixes(i)
 			for _, p := range prefixes {
 				m.barrier.Advance(barrier.Topic{App: a.name, Prefix: p})
 			}
@@ -176,7 +178,7 @@ func (m *Manager) dryRunAnswered(a *app, k int32, id string) {
 		}
 	}
 
-	m.synced(a, &message.ImportsSynced{Request: id})
+	m.handleImportsSynced(a, &message.ImportsSynced{Request: id})
 }
 
 // notePublished tells the barrier about a message that changes exports or imports, and that gets no result.

@@ -35,7 +35,7 @@ func (p targetScope) compare(q targetScope) int {
 }
 
 // isValidTargetID reports whether a text can be the id of a target (TG-117).
-func validID(id string) bool {
+func isValidTargetID(id string) bool {
 	const letters = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789._-"
 	hasValidLength := id != "" && len(id) <= 64
 	return hasValidLength && id[0] != '.' && strings.Trim(id, letters) == ""
@@ -46,7 +46,7 @@ func checkTarget(t Target) error {
 	switch {
 	case t.ID == "":
 		return i18n.Errorf("define a target: it has no id (REC_TARGET_NO_ID)")
-	case !validID(t.ID):
+	case !isValidTargetID(t.ID):
 		return i18n.Errorf("define the target %q: an id has up to 64 letters, digits, dots, dashes or underscores, "+
 			"and does not begin with a dot", t.ID)
 	case strings.TrimSpace(t.Properties["handler"]) == "":
@@ -59,7 +59,7 @@ func checkTarget(t Target) error {
 
 // storedTarget returns a definition as it is stored: with its own copy of the properties, and without the property id
 // (TG-6).
-func keptTarget(t Target) *Target {
+func storedTarget(t Target) *Target {
 	t.Properties = maps.Clone(t.Properties)
 	delete(t.Properties, "id")
 	return &t
@@ -84,19 +84,19 @@ func (m *Manager) setTarget(op SetTarget) error {
 		op.Creator = old.Creator
 	}
 
-	m.define(op.Target)
+	m.storeTarget(op.Target)
 	return nil
 }
 
 // storeTarget adds or replaces a target without any checks, and reports the change.
-func (m *Manager) define(t Target) {
-	turn := Born
+func (m *Manager) storeTarget(t Target) {
+	kind := Born
 	if m.targets[t.ID] != nil {
-		turn = Edited
+		kind = Edited
 	}
 
-	m.targets[t.ID] = keptTarget(t)
-	m.do(TargetChanged{Target: t.ID, Kind: turn, ID: m.corr})
+	m.targets[t.ID] = storedTarget(t)
+	m.emit(TargetChanged{Target: t.ID, Kind: kind, ID: m.corrID})
 }
 
 // removeTarget deletes a target (MG-42, TG-117).
@@ -110,29 +110,29 @@ func (m *Manager) removeTarget(op RemoveTarget) error {
 			op.ID, users[0].Path, users[0].App)
 	}
 
-	places := m.placesOf(op.ID)
-	if len(places) > 0 && !op.Force {
+	scopes := m.scopesOfTarget(op.ID)
+	if len(scopes) > 0 && !op.Force {
 		return i18n.Errorf("remove the target %s: it is associated with %s; associate another target, or force it",
-			op.ID, places[0])
+			op.ID, scopes[0])
 	}
 
-	m.undefine(op.ID)
+	m.deleteTarget(op.ID)
 	return nil
 }
 
 // deleteTarget deletes a target with its associations and hints without any checks, and reports the change.
-func (m *Manager) undefine(id string) {
-	for _, p := range m.placesOf(id) {
+func (m *Manager) deleteTarget(id string) {
+	for _, p := range m.scopesOfTarget(id) {
 		delete(m.associations, p)
 	}
 
 	delete(m.hints, id)
 	delete(m.targets, id)
-	m.do(TargetChanged{Target: id, Kind: Deleted, ID: m.corr})
+	m.emit(TargetChanged{Target: id, Kind: Deleted, ID: m.corrID})
 }
 
 // scopesOfTarget returns the elements that are associated with a target, sorted.
-func (m *Manager) placesOf(id string) []targetScope {
+func (m *Manager) scopesOfTarget(id string) []targetScope {
 	var list []targetScope
 	for p, target := range m.associations {
 		if target == id {
@@ -156,7 +156,7 @@ func (p targetScope) Words() i18n.Text {
 }
 
 // applyHint validates and executes an operation that sets or removes a hint (MG-46).
-func (m *Manager) hint(op Hint) error {
+func (m *Manager) applyHint(op Hint) error {
 	o := owner{app: op.App, template: op.Template}
 	namesBoth := op.App != "" && op.Template != (TemplateID{})
 	namesNeither := o == owner{}
@@ -171,7 +171,7 @@ func (m *Manager) hint(op Hint) error {
 	}
 
 	m.setHint(op.Target, o, op.Off)
-	m.do(TargetChanged{Target: op.Target, Kind: Edited, ID: m.corr})
+	m.emit(TargetChanged{Target: op.Target, Kind: Edited, ID: m.corrID})
 	return nil
 }
 
@@ -190,7 +190,7 @@ func (m *Manager) setHint(id string, o owner, off bool) {
 }
 
 // associateTarget sets the target of an element of an application (TG-11, TG-12, MG-45).
-func (m *Manager) associate(a *app, op Associate) error {
+func (m *Manager) associateTarget(a *app, op Associate) error {
 	what := i18n.Textf("associate %s with the target %s", targetScope{owner{app: a.name}, op.Element}, op.Target)
 	switch {
 	case op.Target != "" && m.targets[op.Target] == nil:
@@ -200,19 +200,19 @@ func (m *Manager) associate(a *app, op Associate) error {
 			return i18n.Errorf("%s: %s has no machine component of that name", what, a.name)
 		}
 	case op.Element != "":
-		i, ok := a.paths[op.Element]
+		i, ok := a.byPath[op.Element]
 		switch {
 		case !ok:
-			return noInstance(op.Element, "%s: there is no such instance", what)
-		case !a.nodes[i].machine:
+			return noInstanceErrorf(op.Element, "%s: there is no such instance", what)
+		case !a.nodes[i].isMachine:
 			return i18n.Errorf("%s: it is not a machine; only machines have targets", what)
 		case a.nodes[i].state != lifecycle.NotDeployed:
 			return i18n.Errorf("%s: it is %s; undeploy it first", what, a.nodes[i].state.String())
 		}
 	}
 
-	m.choosePlace(targetScope{owner{app: a.name}, op.Element}, op.Target)
-	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
+	m.setAssociation(targetScope{owner{app: a.name}, op.Element}, op.Target)
+	m.emit(AppChanged{App: a.name, Kind: Edited, ID: m.corrID})
 	return nil
 }
 
@@ -227,14 +227,14 @@ func (m *Manager) associateTemplate(op Associate) error {
 		return i18n.Errorf("associate %s with the target %s: there is no such target", p, op.Target)
 	}
 
-	m.choosePlace(p, op.Target)
-	m.do(TemplateChanged{Template: op.Template, Kind: Edited, ID: m.corr})
+	m.setAssociation(p, op.Target)
+	m.emit(TemplateChanged{Template: op.Template, Kind: Edited, ID: m.corrID})
 	return nil
 }
 
 // setAssociation sets an association, replacing the previous association of the element. It removes the association if
 // id is "" (TG-118).
-func (m *Manager) choosePlace(p targetScope, id string) {
+func (m *Manager) setAssociation(p targetScope, id string) {
 	if id == "" {
 		delete(m.associations, p)
 		return
@@ -244,14 +244,14 @@ func (m *Manager) choosePlace(p targetScope, id string) {
 
 // copyAssociations gives a new application the associations of its template (TG-13).
 func (m *Manager) copyAssociations(a *app) {
-	for _, x := range m.associationsOf(owner{template: a.template}) {
-		i, ok := a.paths[x.Element]
-		isMachine := ok && a.nodes[i].machine
-		if strings.HasPrefix(x.Element, "/") && !isMachine {
+	for _, assoc := range m.associationsOf(owner{template: a.template}) {
+		i, ok := a.byPath[assoc.Element]
+		isMachine := ok && a.nodes[i].isMachine
+		if strings.HasPrefix(assoc.Element, "/") && !isMachine {
 			continue
 		}
 
-		m.associations[targetScope{owner{app: a.name}, x.Element}] = x.Target
+		m.associations[targetScope{owner{app: a.name}, assoc.Element}] = assoc.Target
 	}
 }
 
@@ -263,25 +263,25 @@ func (m *Manager) associationsOf(o owner) []Association {
 		}
 	}
 
-	slices.SortFunc(list, func(x, y Association) int { return cmp.Compare(x.Element, y.Element) })
+	slices.SortFunc(list, func(assoc, y Association) int { return cmp.Compare(assoc.Element, y.Element) })
 	return list
 }
 
 // moveAssociations updates the associations when a path changes (D-16).
 func (m *Manager) moveAssociations(name, old, path string) {
 	o := owner{app: name}
-	for _, x := range m.associationsOf(o) {
-		if x.Element == old || strings.HasPrefix(x.Element, old+"/") {
-			delete(m.associations, targetScope{o, x.Element})
-			m.associations[targetScope{o, path + x.Element[len(old):]}] = x.Target
+	for _, assoc := range m.associationsOf(o) {
+		if assoc.Element == old || strings.HasPrefix(assoc.Element, old+"/") {
+			delete(m.associations, targetScope{o, assoc.Element})
+			m.associations[targetScope{o, path + assoc.Element[len(old):]}] = assoc.Target
 		}
 	}
 }
 
 // forgetOwner deletes the associations and hints of a deleted application or template (TG-14).
 func (m *Manager) forgetOwner(o owner) {
-	for _, x := range m.associationsOf(o) {
-		delete(m.associations, targetScope{o, x.Element})
+	for _, assoc := range m.associationsOf(o) {
+		delete(m.associations, targetScope{o, assoc.Element})
 	}
 
 	for _, id := range sortedKeys(m.hints) {
@@ -290,21 +290,21 @@ func (m *Manager) forgetOwner(o owner) {
 }
 
 // chooseTarget finds the target of a machine and copies its settings (MG-45, MG-47, MG-48).
-func (m *Manager) choose(a *app, i int32) (*choice, error) {
+func (m *Manager) chooseTarget(a *app, i int32) (*targetSettings, error) {
 	n := &a.nodes[i]
 	for _, element := range []string{n.path, "@" + n.decl.Component, ""} {
 		if id := m.associations[targetScope{owner{app: a.name}, element}]; id != "" {
 			t := m.targets[id]
-			return &choice{
-				target:     id,
+			return &targetSettings{
+				id:         id,
 				handler:    strings.ToLower(strings.TrimSpace(t.Properties["handler"])),
-				properties: a.effective(i, t),
+				properties: a.effectiveProperties(i, t),
 			}, nil
 		}
 	}
 
 	if m.settings.pretend {
-		return &choice{properties: a.effective(i, &Target{})}, nil
+		return &targetSettings{properties: a.effectiveProperties(i, &Target{})}, nil
 	}
 
 	return nil, i18n.Errorf("no target is associated with it, with its component %s or with the application; "+
@@ -312,11 +312,11 @@ func (m *Manager) choose(a *app, i int32) (*choice, error) {
 }
 
 // effectiveProperties returns the properties of a target for one machine (TG-20).
-func (a *app) effective(i int32, t *Target) map[string]string {
+func (a *app) effectiveProperties(i int32, t *Target) map[string]string {
 	n := &a.nodes[i]
 	address := a.hosts[n.host].address
 	if address == "" {
-		address = a.hostOf(a.root(i)).address
+		address = a.hostOf(a.rootOf(i)).address
 	}
 
 	properties := make(map[string]string, len(t.Properties)+len(n.decl.Data))
@@ -405,11 +405,11 @@ func (m *Manager) Hints(id string) []Hint {
 // being created.
 func (m *Manager) Users(id string) []Machine {
 	var list []Machine
-	for _, name := range m.names() {
+	for _, name := range m.appNames() {
 		a := m.apps[name]
 		for k := range a.hosts {
-			if h := &a.hosts[k]; h.node >= 0 && h.choice != nil && h.choice.target == id {
-				list = append(list, a.machine(int32(k)))
+			if h := &a.hosts[k]; h.node >= 0 && h.target != nil && h.target.id == id {
+				list = append(list, a.describeMachine(int32(k)))
 			}
 		}
 	}
@@ -431,12 +431,12 @@ func (m *Manager) MachineOf(name, path string) (Machine, bool) {
 		return Machine{}, false
 	}
 
-	i, ok := a.paths[path]
-	if !ok || !a.nodes[i].machine || !a.hostOf(i).acquired {
+	i, ok := a.byPath[path]
+	if !ok || !a.nodes[i].isMachine || !a.hostOf(i).acquired {
 		return Machine{}, false
 	}
 
-	return a.machine(a.nodes[i].host), true
+	return a.describeMachine(a.nodes[i].host), true
 }
 
 // Association says which target an element uses.

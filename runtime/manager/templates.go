@@ -23,7 +23,7 @@ func (m *Manager) loadTemplate(op LoadTemplate) []error {
 	}
 
 	var errs []error
-	if err := m.prefixTaken(op.ID, op.Prefix); err != nil {
+	if err := m.checkTemplatePrefix(op.ID, op.Prefix); err != nil {
 		errs = append(errs, err)
 	}
 
@@ -44,32 +44,32 @@ func (m *Manager) loadTemplate(op LoadTemplate) []error {
 	}
 
 	if errs != nil {
-		return wrap(i18n.Textf("load the template %s", op.ID.String()), errs)
+		return prefixErrors(i18n.Textf("load the template %s", op.ID.String()), errs)
 	}
 
 	m.templates[op.ID] = &template{prefix: op.Prefix}
 
 	for _, t := range op.Targets {
 		t.Creator = op.ID
-		m.define(t.Target)
+		m.storeTarget(t.Target)
 		m.setHint(t.ID, owner{template: op.ID}, false)
 		if t.Component != "" {
-			m.choosePlace(targetScope{owner{template: op.ID}, "@" + t.Component}, t.ID)
+			m.setAssociation(targetScope{owner{template: op.ID}, "@" + t.Component}, t.ID)
 		}
 	}
 
-	turn := Born
+	kind := Born
 	if old != nil {
-		turn = Edited
+		kind = Edited
 	}
 
-	m.do(TemplateChanged{Template: op.ID, Kind: turn, ID: m.corr})
+	m.emit(TemplateChanged{Template: op.ID, Kind: kind, ID: m.corrID})
 	return nil
 }
 
 // checkTemplatePrefix returns an error if another template uses an external prefix (MG-11). Versions of one template
 // share their prefix.
-func (m *Manager) prefixTaken(id TemplateID, prefix string) error {
+func (m *Manager) checkTemplatePrefix(id TemplateID, prefix string) error {
 	if prefix == "" {
 		return nil
 	}
@@ -101,18 +101,18 @@ func (m *Manager) deleteTemplate(op DeleteTemplate) error {
 	if op.Targets {
 		for _, t := range m.Targets() {
 			if t.Creator == op.ID && m.isTargetUnused(t.ID) {
-				m.undefine(t.ID)
+				m.deleteTarget(t.ID)
 			}
 		}
 	}
 
-	m.do(TemplateChanged{Template: op.ID, Kind: Deleted, ID: m.corr})
+	m.emit(TemplateChanged{Template: op.ID, Kind: Deleted, ID: m.corrID})
 	return nil
 }
 
 // isTargetUnused reports whether a target has no associations, no hints and no machines.
 func (m *Manager) isTargetUnused(id string) bool {
-	return len(m.placesOf(id)) == 0 && len(m.hints[id]) == 0 && len(m.Users(id)) == 0
+	return len(m.scopesOfTarget(id)) == 0 && len(m.hints[id]) == 0 && len(m.Users(id)) == 0
 }
 
 // Templates returns the registered templates, sorted.
@@ -126,7 +126,7 @@ func (m *Manager) Templates() []TemplateID {
 // because their template is unknown.
 func (m *Manager) MadeFrom(id TemplateID) []string {
 	var list []string
-	for _, name := range m.names() {
+	for _, name := range m.appNames() {
 		if m.apps[name].template == id {
 			list = append(list, name)
 		}

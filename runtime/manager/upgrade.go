@@ -8,7 +8,7 @@ import (
 )
 
 // upgradeTemplate assigns an application to another version of its template (MG-16).
-func (m *Manager) upgrade(a *app, id TemplateID) error {
+func (m *Manager) upgradeTemplate(a *app, id TemplateID) error {
 	next := m.templates[id]
 	what := i18n.Textf("move %s to the template %s", a.name, id)
 	switch {
@@ -24,30 +24,30 @@ func (m *Manager) upgrade(a *app, id TemplateID) error {
 		return nil
 	}
 
-	m.followAssociations(a, id)
+	m.adoptAssociations(a, id)
 	a.descriptor.Version = id.Version
 	a.template = id
-	m.touch(a)
-	m.do(AppChanged{App: a.name, Kind: Edited, ID: m.corr})
+	m.markChanged(a)
+	m.emit(AppChanged{App: a.name, Kind: Edited, ID: m.corrID})
 
 	return nil
 }
 
 // adoptAssociations takes over the target associations of another version of the template, except where the user has
 // chosen another target for the application. Existing machines keep their targets (MG-47).
-func (m *Manager) followAssociations(a *app, id TemplateID) {
-	for _, x := range m.associationsOf(owner{template: id}) {
-		i, ok := a.paths[x.Element]
-		isUndeployedMachine := ok && a.nodes[i].machine && a.nodes[i].state == lifecycle.NotDeployed
-		if strings.HasPrefix(x.Element, "/") && !isUndeployedMachine {
+func (m *Manager) adoptAssociations(a *app, id TemplateID) {
+	for _, assoc := range m.associationsOf(owner{template: id}) {
+		i, ok := a.byPath[assoc.Element]
+		isUndeployedMachine := ok && a.nodes[i].isMachine && a.nodes[i].state == lifecycle.NotDeployed
+		if strings.HasPrefix(assoc.Element, "/") && !isUndeployedMachine {
 			continue
 		}
 
-		own := targetScope{owner{app: a.name}, x.Element}
-		current := m.associations[own]
-		fromTemplate := m.associations[targetScope{owner{template: a.template}, x.Element}]
+		scope := targetScope{owner{app: a.name}, assoc.Element}
+		current := m.associations[scope]
+		fromTemplate := m.associations[targetScope{owner{template: a.template}, assoc.Element}]
 		if current == "" || current == fromTemplate {
-			m.associations[own] = x.Target
+			m.associations[scope] = assoc.Target
 		}
 	}
 }

@@ -33,10 +33,10 @@ func NewVersions(g *model.Graph, list []Recipe) *Versions {
 // Of returns the version of the instance at path, which must not be a machine. Addresses and imported values do not
 // count. find must return the instance and its ancestors.
 func (vs *Versions) Of(path string, find model.Finder) message.InstanceVersion {
-	i := find(path)
-	v, known := vs.known[i.Component]
+	inst := find(path)
+	v, known := vs.known[inst.Component]
 	if !known {
-		if vs.graph.Component(i.Component) == nil { // this happens in a text that is being edited
+		if vs.graph.Component(inst.Component) == nil { // this happens in a text that is being edited
 			return v
 		}
 
@@ -44,23 +44,23 @@ func (vs *Versions) Of(path string, find model.Finder) message.InstanceVersion {
 			vs.known = map[string]message.InstanceVersion{}
 		}
 
-		v = vs.ofComponent(vs.graph.Component(i.Component))
-		vs.known[i.Component] = v
+		v = vs.computeForComponent(vs.graph.Component(inst.Component))
+		vs.known[inst.Component] = v
 	}
 
 	if v.Values != 0 {
 		values := message.ValuesOf(vs.graph, path, find)
 		digest := values.Digest()
-		if i.Data[RevisionsKey] != "" {
-			digest += RevisionsIn(i.Data).usedBy(values.Own, values.Machine).String()
+		if inst.Data[RevisionsKey] != "" {
+			digest += RevisionsIn(inst.Data).usedBy(values.Own, values.Machine).String()
 		}
-		v.Values = checksum(digest)
+		v.Values = versionHash(digest)
 	}
 
-	if data := model.WithDockerNames(i.Data); len(data) > 0 {
+	if data := model.WithDockerNames(inst.Data); len(data) > 0 {
 		for _, key := range slices.Sorted(maps.Keys(data)) {
 			if key != ByRule && key != model.SurgeOf {
-				v.Start = checksum(fmt.Sprint(v.Start), key, data[key])
+				v.Start = versionHash(fmt.Sprint(v.Start), key, data[key])
 			}
 		}
 	}
@@ -70,18 +70,19 @@ func (vs *Versions) Of(path string, find model.Finder) message.InstanceVersion {
 
 // computeForComponent returns the part of a version that all instances of a component share. It assigns each recipe
 // file to the operation that must be repeated when the file changes.
-func (vs *Versions) ofComponent(c *model.Component) message.InstanceVersion {
+func (vs *Versions) computeForComponent(c *model.Component) message.InstanceVersion {
 	policy := vs.graph.Policy(c.Name)
-	files := inherited(vs.graph, vs.recipes, c)
-	scripts := strings.EqualFold(vs.graph.Installer(c), "script")
+	files := inheritedFiles(vs.graph, vs.recipes, c)
+	usesScripts := strings.EqualFold(vs.graph.Installer(c), "script")
 
 	// deploys is true if the deployment runs something that may read files and values.
 	deploys := slices.ContainsFunc(files, func(f message.File) bool {
-		return !scripts || serves(f.Name, lifecycle.Deploy) || f.Name == defaultScript
+		return !usesScripts || isScriptFor(f.Name, lifecycle.Deploy) || f.Name == defaultScript
 	})
 
 	installer := model.InstallerFile(vs.graph.Installer(c))
-	external := !scripts && slices.ContainsFunc(files, func(f message.File) bool { return f.Name == installer })
+	hasInstallerFile := !usesScripts &&
+		slices.ContainsFunc(files, func(f message.File) bool { return f.Name == installer })
 	deploy := []string{policy.Packages, policy.User}
 	var start, config, all, imports []string
 	for _, f := range files {
@@ -93,7 +94,8 @@ func (vs *Versions) ofComponent(c *model.Component) message.InstanceVersion {
 		all = append(all, entry)
 
 		isTemplate := strings.HasPrefix(f.Name, templatesFolder)
-		isUsedAfterDeploy := (scripts && runsLater(f.Name)) || (external && namesLater(f.Name))
+		isUsedAfterDeploy := (usesScripts && isPostDeployScript(f.Name)) ||
+			(hasInstallerFile && isPostDeployInstallerFile(f.Name))
 
 		switch {
 		case f.Name == recipeSettings, policy.Synced(f.Name): // the settings that matter are in the policy
@@ -118,18 +120,18 @@ func (vs *Versions) ofComponent(c *model.Component) message.InstanceVersion {
 
 	slices.Sort(imports)
 	v := message.InstanceVersion{
-		Deploy:  checksum(deploy...),
-		Start:   checksum(start...),
-		Imports: checksum(imports...),
-		Config:  checksum(config...),
-		Files:   checksum(all...),
+		Deploy:  versionHash(deploy...),
+		Start:   versionHash(start...),
+		Imports: versionHash(imports...),
+		Config:  versionHash(config...),
+		Files:   versionHash(all...),
 	}
 
 	if deploys {
 		v.Values = 1
 	}
 	if policy.Service() {
-		v.Run = checksum(policy.Run, string(policy.Ready.Kind), policy.Ready.Arg)
+		v.Run = versionHash(policy.Run, string(policy.Ready.Kind), policy.Ready.Arg)
 	}
 
 	return v
@@ -143,21 +145,21 @@ const (
 )
 
 // isScriptFor reports whether a file may be the script of an operation (PL-30).
-func serves(file string, op lifecycle.Operation) bool {
+func isScriptFor(file string, op lifecycle.Operation) bool {
 	name, ok := strings.CutPrefix(file, "scripts/"+op.String())
 	return (ok && !strings.Contains(name, "/")) || file == "roboconf-templates/"+op.String()+".template"
 }
 
 // isPostDeployScript reports whether a file is the script of an operation other than deploy. The deploy script is
 // assumed not to read such a file.
-func runsLater(file string) bool {
-	return file == model.RunScript || serves(file, lifecycle.Start) || serves(file, lifecycle.Update) ||
-		serves(file, lifecycle.Stop) || serves(file, lifecycle.Undeploy)
+func isPostDeployScript(file string) bool {
+	return file == model.RunScript || isScriptFor(file, lifecycle.Start) || isScriptFor(file, lifecycle.Update) ||
+		isScriptFor(file, lifecycle.Stop) || isScriptFor(file, lifecycle.Undeploy)
 }
 
 // isPostDeployInstallerFile is the counterpart of isPostDeployScript for an external installer. It is true for a file
 // such as playbooks/start.yml (PL-68).
-func namesLater(file string) bool {
+func isPostDeployInstallerFile(file string) bool {
 	folder, name, _ := strings.Cut(file, "/")
 	isReservedFolder := folder == "files" || folder == "templates" || folder == "installers"
 	if isReservedFolder || strings.Contains(name, "/") {
@@ -183,7 +185,7 @@ func IsProbeFile(name string) bool {
 
 // versionHash hashes texts into one field of a version. The result is at least 2, because 0 and 1 have special
 // meanings.
-func checksum(texts ...string) uint32 {
+func versionHash(texts ...string) uint32 {
 	h := fnv.New32a()
 	for _, text := range texts {
 		_, _ = h.Write(append([]byte(text), 0)) // a hash never fails
@@ -204,14 +206,14 @@ func UpgradeOf(from, to message.InstanceVersion, inPlace bool) message.Upgrade {
 // wantedVersion returns the version that the model gives to an instance that is not a machine.
 func (a *app) wantedVersion(i int32) message.InstanceVersion {
 	n := &a.nodes[i]
-	if n.wanted.IsZero() {
+	if n.cachedWanted.IsZero() {
 		if a.versions == nil {
 			a.versions = &Versions{graph: a.graph, recipes: a.recipes}
 		}
-		n.wanted = a.versions.Of(n.path, a.find)
+		n.cachedWanted = a.versions.Of(n.path, a.findDecl)
 	}
 
-	return n.wanted
+	return n.cachedWanted
 }
 
 // pinVersions must be called before a change of the model. It assumes that deployed instances whose agent reports no
@@ -219,10 +221,10 @@ func (a *app) wantedVersion(i int32) message.InstanceVersion {
 func (a *app) pinVersions(list []int32) {
 	for _, i := range list {
 		n := &a.nodes[i]
-		if !n.machine && n.state != lifecycle.NotDeployed && n.version.IsZero() {
+		if !n.isMachine && n.state != lifecycle.NotDeployed && n.version.IsZero() {
 			n.version = a.wantedVersion(i)
 		}
-		n.wanted = message.InstanceVersion{}
+		n.cachedWanted = message.InstanceVersion{}
 	}
 
 	a.versions = nil
@@ -231,21 +233,21 @@ func (a *app) pinVersions(list []int32) {
 // recordReportedVersion records the version and the number of crashes from a report of an agent. It must be called
 // before the state is updated. If the report has no version, an instance that starts is assumed to have the current
 // files, unless it keeps its own.
-func (a *app) reportVersion(i int32, b *message.InstanceChanged) {
+func (a *app) recordReportedVersion(i int32, report *message.InstanceChanged) {
 	n := &a.nodes[i]
-	starts := b.Status == lifecycle.Starting && n.state != lifecycle.Starting
+	starts := report.Status == lifecycle.Starting && n.state != lifecycle.Starting
 	getsCurrentFiles := starts && !a.keepsVersion(i)
-	if !b.Version.IsZero() || b.Status == lifecycle.NotDeployed || getsCurrentFiles {
-		n.version = b.Version
+	if !report.Version.IsZero() || report.Status == lifecycle.NotDeployed || getsCurrentFiles {
+		n.version = report.Version
 	}
 
-	n.crashes = int32(min(b.Crashes, model.Unlimited))
+	n.crashes = int32(min(report.Crashes, model.Unlimited))
 }
 
 // keepsVersion reports whether an instance keeps its files, values and imports until it is upgraded.
 func (a *app) keepsVersion(i int32) bool {
 	n := &a.nodes[i]
-	if n.machine || a.hostOf(i).protocol <= 0 {
+	if n.isMachine || a.hostOf(i).protocol <= 0 {
 		return false
 	}
 
@@ -255,7 +257,7 @@ func (a *app) keepsVersion(i int32) bool {
 // upgradeOf returns the version of a deployed instance, and the kind of upgrade that it needs to match the model.
 func (a *app) upgradeOf(i int32) (message.InstanceVersion, message.Upgrade) {
 	n := &a.nodes[i]
-	if n.machine || n.state == lifecycle.NotDeployed {
+	if n.isMachine || n.state == lifecycle.NotDeployed {
 		return message.InstanceVersion{}, message.UpToDate
 	}
 
@@ -268,9 +270,9 @@ func (a *app) upgradeOf(i int32) (message.InstanceVersion, message.Upgrade) {
 
 	need := UpgradeOf(version, wanted, keeps)
 	switch {
-	case n.outdated != "":
+	case n.outdatedValues != "":
 		need = max(need, message.Restart)
-	case need < message.Redeploy && !keeps && !running(n.state): // the next start uses the files that it has
+	case need < message.Redeploy && !keeps && !isRunningState(n.state): // the next start uses the files that it has
 		need = message.UpToDate
 	}
 

@@ -12,18 +12,18 @@ import (
 )
 
 // beat delivers a heartbeat of an agent.
-func (d *tester) beat(scope, epoch string, n uint64, b message.AgentHeartbeat) {
+func (d *tester) beat(scope, epoch string, n uint64, beat message.AgentHeartbeat) {
 	if s, _ := d.m.Status("app", scope); s.State == lifecycle.Deploying {
 		d.step(manager.MachineConfigured{App: "app", Path: scope, Gen: s.Gen})
 	}
-	d.heartbeat(scope, epoch, n, b)
+	d.heartbeat(scope, epoch, n, beat)
 }
 
 // heartbeat is beat for a machine whose set-up need not have ended.
-func (d *tester) heartbeat(scope, epoch string, n uint64, b message.AgentHeartbeat) {
+func (d *tester) heartbeat(scope, epoch string, n uint64, beat message.AgentHeartbeat) {
 	ids := message.NewIDs(epoch, n)
 	d.step(fsm.Delivered{Msg: &message.Envelope{
-		ID: ids.Next(), Domain: "default", Body: &b,
+		ID: ids.Next(), Domain: "default", Body: &beat,
 		From: message.From{Kind: message.FromAgent, App: "app", Scope: scope, Epoch: epoch, Seq: n + 1},
 	}})
 }

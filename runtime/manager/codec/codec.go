@@ -26,7 +26,7 @@ type Coder struct {
 	Err     error
 }
 
-var errCut = errors.New("it ends in the middle")
+var errTruncated = errors.New("it ends in the middle")
 
 // Fail records an error and discards the data, unless an error was already recorded.
 func (c *Coder) Fail(err error) {
@@ -46,7 +46,7 @@ func (c *Coder) Uint(n *uint64) {
 	v, size := binary.Uvarint(c.Data)
 	if size <= 0 {
 		*n = 0
-		c.Fail(errCut)
+		c.Fail(errTruncated)
 		return
 	}
 
@@ -63,11 +63,11 @@ func Number[T ~int | ~int32 | ~int64](c *Coder, n *T) {
 		return
 	}
 
-	back := int64(v>>1) ^ -int64(v&1)
-	*n = T(back)
-	if int64(*n) != back {
+	decoded := int64(v>>1) ^ -int64(v&1)
+	*n = T(decoded)
+	if int64(*n) != decoded {
 		*n = 0
-		c.Fail(fmt.Errorf("%d is too large a number", back))
+		c.Fail(fmt.Errorf("%d is too large a number", decoded))
 	}
 }
 
@@ -111,7 +111,7 @@ func (c *Coder) Size(n int) int {
 	v := uint64(n)
 	c.Uint(&v)
 	if c.Reading && v > uint64(len(c.Data)) {
-		c.Fail(errCut)
+		c.Fail(errTruncated)
 		return 0
 	}
 
@@ -270,12 +270,12 @@ func (c *Coder) Set(m *map[string]struct{}) { Table(c, m, func(*struct{}) {}) }
 
 // Optional encodes or decodes a pointer that may be nil. It calls each for the value if there is one.
 func Optional[T any](c *Coder, p **T, each func(*T)) {
-	there := *p != nil
-	c.Flags(&there)
+	isSet := *p != nil
+	c.Flags(&isSet)
 
 	if c.Reading {
 		*p = nil
-		if there && c.Err == nil {
+		if isSet && c.Err == nil {
 			*p = new(T)
 		}
 	}

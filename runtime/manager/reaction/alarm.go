@@ -10,14 +10,14 @@ import (
 
 // recordAlarm records a hold that users must be told about. It returns the text of the alarm the first time, and ""
 // otherwise.
-func (s *State) alarm(r *Rule, rec *Record, instance string, h Hold) i18n.Text {
+func (s *State) recordAlarm(r *Rule, rec *Record, instance string, h Hold) i18n.Text {
 	switch {
 	// a rule that cannot run raises no alarm
 	case s.Frozen || !s.Accepted[r.Name.Text]:
-	case h.question:
+	case h.needsAnswer:
 		rec.Asks = h.Reason
 		return questionText(r.Name.Text, instance, h.Reason)
-	case h.outage && !s.Outage:
+	case h.isOutage && !s.Outage:
 		s.Outage = true
 		return outageText(h)
 	}
@@ -33,7 +33,7 @@ func questionText(name, instance string, question i18n.Text) i18n.Text {
 func outageText(h Hold) i18n.Text { return i18n.Textf("nothing is repaired: %s", h.Reason) }
 
 // Recount clears the alarm about silent machines if enough of them answer again.
-func (s *State) Recount(w World) { s.Outage = s.Outage && holdOutage(w).outage }
+func (s *State) Recount(w World) { s.Outage = s.Outage && outageHold(w).isOutage }
 
 // Alarms returns the sorted texts of the alarms whose cause persists.
 func (s *State) Alarms(w World) (list []i18n.Text) {
@@ -46,7 +46,7 @@ func (s *State) Alarms(w World) (list []i18n.Text) {
 	}
 
 	if s.Outage {
-		if h := holdOutage(w); h.outage {
+		if h := outageHold(w); h.isOutage {
 			list = append(list, outageText(h))
 		}
 	}

@@ -16,13 +16,13 @@ const (
 	// manyAdditions is the number of runs after which an effect must show, however many instances there are.
 	manyAdditions = 10
 	// reliefRatio is the share to which additions must lower the value to count as helpful.
-	relief = 0.9
+	reliefRatio = 0.9
 	// clearDropRatio is the share to which the value must fall to show that a new instance takes load.
-	clearDrop = 0.95
+	clearDropRatio = 0.95
 	// startTimeout is how long an added instance may take to start.
-	startLimit = 15 * time.Minute
+	startTimeout = 15 * time.Minute
 	// warmUpTime is the time after the start of an instance until importers send requests to it.
-	takesLoad = 10 * time.Second
+	warmUpTime = 10 * time.Second
 )
 
 // Health is the state of an instance together with its descendants. Higher values are worse.
@@ -114,7 +114,7 @@ func (s *State) Added(r *Rule, path string, count int, run time.Time) {
 
 // checkAdditions updates the pending and the young additions from the health of their instances. It stops the rule if
 // too many additions have failed.
-func (g *Growth) follow(now time.Time, w World) {
+func (g *Growth) checkAdditions(now time.Time, w World) {
 	var pending []Addition
 	young := slices.Clone(g.Young)
 	for _, a := range g.Pending {
@@ -129,10 +129,10 @@ func (g *Growth) follow(now time.Time, w World) {
 			if p.Since.After(g.Started) {
 				g.Started = p.Since
 			}
-		case mayStillStart && now.Sub(a.At) < startLimit:
+		case mayStillStart && now.Sub(a.At) < startTimeout:
 			pending = append(pending, a)
 		default:
-			g.fail(a, p)
+			g.recordFailure(a, p)
 		}
 	}
 
@@ -141,8 +141,8 @@ func (g *Growth) follow(now time.Time, w World) {
 	for _, a := range young { // a service may crash soon after each start
 		switch p := w.Progress(a.Path); {
 		case p.Health == Failed || p.Health == Crashing:
-			g.fail(a, p)
-		case p.Health <= Stopped && now.Sub(p.Since) >= newSoftware:
+			g.recordFailure(a, p)
+		case p.Health <= Stopped && now.Sub(p.Since) >= newSoftwarePeriod:
 			g.Failures = 0
 		case p.Health < Lost:
 			g.Young = append(g.Young, a)
@@ -152,7 +152,7 @@ func (g *Growth) follow(now time.Time, w World) {
 
 // recordFailure counts the run of an addition as failed. A run counts only once, even if it has added several
 // instances.
-func (g *Growth) fail(a Addition, p Progress) {
+func (g *Growth) recordFailure(a Addition, p Progress) {
 	if a.At.Equal(g.Failed) {
 		return
 	}
@@ -168,9 +168,9 @@ func (g *Growth) fail(a Addition, p Progress) {
 
 // recordValue records a measured value that asks for more instances. It stops the rule if the additions do not lower
 // the value.
-func (g *Growth) measured(value float64, at time.Time, words i18n.Text) {
+func (g *Growth) recordValue(value float64, at time.Time, words i18n.Text) {
 	if !g.Started.IsZero() {
-		if at.Before(g.Started.Add(takesLoad)) && value >= clearDrop*g.Before {
+		if at.Before(g.Started.Add(warmUpTime)) && value >= clearDropRatio*g.Before {
 			return
 		}
 
@@ -189,7 +189,7 @@ func (g *Growth) measured(value float64, at time.Time, words i18n.Text) {
 	switch {
 	case g.Stopped != "", runs < fewAdditions, hasGrownLittle:
 		// The rule is stopped already, or it is too early to tell.
-	case g.Change < relief || value < relief*g.First:
+	case g.Change < reliefRatio || value < reliefRatio*g.First:
 		g.Series = Series{Before: value}
 	default:
 		g.Stopped = i18n.Textf("%d additions in a row did not help; %s", runs, words)
@@ -207,19 +207,19 @@ func (g *Growth) hold() Hold {
 	case g.Stopped != "":
 		return Hold{Reason: g.Stopped}
 	case g.pendingRuns()+g.Failures >= fewAdditions:
-		return Hold{Reason: notStarted}
+		return Hold{Reason: reasonNotStarted}
 	}
 	return Hold{}
 }
 
-const notStarted = "what it added is not started yet"
+const reasonNotStarted = "what it added is not started yet"
 
 func stoppedText(name string, reason i18n.Text) i18n.Text {
 	return i18n.Textf("rule %s adds no more: %s (%s)", name, reason, "roboconf do continue rules "+name)
 }
 
 // evaluateGrowth handles an event of a rule that adds instances. It returns the text of an alarm if the rule stops now.
-func (s *State) judgeGrowth(r *Rule, o Occurrence, w World) i18n.Text {
+func (s *State) evaluateGrowth(r *Rule, o Occurrence, w World) i18n.Text {
 	if r.Effect != Grows || !w.Brakes() {
 		return ""
 	}
@@ -228,9 +228,9 @@ func (s *State) judgeGrowth(r *Rule, o Occurrence, w World) i18n.Text {
 	stopped := g.Stopped != ""
 
 	if !w.Running(Key(r, o.Instance)) {
-		g.follow(o.At, w)
+		g.checkAdditions(o.At, w)
 	}
-	if o.At.Sub(g.Latest) > r.gap() || o.ByHand || rule.IsPlatform(o.Event) {
+	if o.At.Sub(g.Latest) > r.eventGap() || o.ByHand || rule.IsPlatform(o.Event) {
 		g.Series = Series{}
 	}
 
@@ -246,7 +246,7 @@ func (s *State) judgeGrowth(r *Rule, o Occurrence, w World) i18n.Text {
 	}
 
 	if r.Any || o.Event == r.Events[0].Text { // the values of different events cannot be compared
-		g.measured(value, o.At, words)
+		g.recordValue(value, o.At, words)
 	}
 
 	s.putGrowth(r.Name.Text, g)
@@ -270,41 +270,43 @@ func (s *State) Relieved(rules []Rule) {
 }
 
 // growthHold returns the hold that keeps a rule with commands from adding instances.
-func (s *State) holdGrowth(r *Rule, rec Record, now time.Time, w World) Hold {
+func (s *State) growthHold(r *Rule, rec Record, now time.Time, w World) Hold {
 	g := s.Growth[r.Name.Text]
-	g.follow(now, w)
+	g.checkAdditions(now, w)
 	if h := g.hold(); h.Reason != "" || r.Paced() {
 		return h
 	}
 
-	if h := until(rec.Since.Add(minEventDuration), now, "its event must last %s", minEventDuration); h.Reason != "" {
+	if h := holdUntil(rec.Since.Add(minEventDuration), now, "its event must last %s",
+		minEventDuration); h.Reason != "" {
 		return h
 	}
 
-	young := newSoftware
+	newPeriod := newSoftwarePeriod
 	if r.Machines {
-		young = newMachine
+		newPeriod = newMachinePeriod
 	}
 
 	isUnfinished := !rec.Last.IsZero() && (len(g.Pending) > 0 || g.Failures > 0 || !w.Settled(rec.Touched))
 	if isUnfinished {
-		if h := until(rec.Last.Add(young), now, notStarted); h.Reason != "" {
+		if h := holdUntil(rec.Last.Add(newPeriod), now, reasonNotStarted); h.Reason != "" {
 			return h
 		}
 	}
 
-	if h := until(g.Started.Add(takesLoad), now, "what it added must take load first"); h.Reason != "" {
+	if h := holdUntil(g.Started.Add(warmUpTime), now, "what it added must take load first"); h.Reason != "" {
 		return h
 	}
 
-	maximum := perMinute
+	maximum := maxAddsPerMinute
 	if len(rec.Touched) > 0 {
 		// this lets their number double in a minute
 		maximum = max(maximum, w.Alike(rec.Touched[0])/2)
 	}
 
-	if last := since(rec.Recent, now.Add(-time.Minute)); len(last) >= maximum {
-		return until(last[len(last)-maximum].Add(time.Minute), now, "it adds at most %d instances in a minute", maximum)
+	if lastMinute := timesSince(rec.Recent, now.Add(-time.Minute)); len(lastMinute) >= maximum {
+		return holdUntil(lastMinute[len(lastMinute)-maximum].Add(time.Minute),
+			now, "it adds at most %d instances in a minute", maximum)
 	}
 
 	return Hold{}

@@ -31,7 +31,7 @@ type Member struct {
 }
 
 // countInstances returns the number of instances on the members that match.
-func (p *Pool) count(match func(Member) bool) (sum int) {
+func (p *Pool) countInstances(match func(Member) bool) (sum int) {
 	for _, m := range p.Members {
 		if match(m) {
 			sum += m.Size
@@ -41,15 +41,15 @@ func (p *Pool) count(match func(Member) bool) (sum int) {
 }
 
 // countWithHealth returns the number of instances on the members whose health is one of the given values.
-func (p *Pool) with(healths ...Health) int {
-	return p.count(func(m Member) bool { return slices.Contains(healths, m.Health) })
+func (p *Pool) countWithHealth(healths ...Health) int {
+	return p.countInstances(func(m Member) bool { return slices.Contains(healths, m.Health) })
 }
 
 // Serving returns the number of instances that serve.
-func (p *Pool) Serving() int { return p.with(Serving) }
+func (p *Pool) Serving() int { return p.countWithHealth(Serving) }
 
 // lastJoined returns when the last member began to serve.
-func (p *Pool) joined() (last time.Time) {
+func (p *Pool) lastJoined() (last time.Time) {
 	for _, m := range p.Members {
 		if m.Health == Serving && m.Since.After(last) {
 			last = m.Since
@@ -60,7 +60,7 @@ func (p *Pool) joined() (last time.Time) {
 
 // removalCandidates returns the added members in the order in which they are removed: first the members that do not
 // serve, then the sick members, then the least busy, then the newest.
-func (p *Pool) removable() []Member {
+func (p *Pool) removalCandidates() []Member {
 	list := slices.DeleteFunc(slices.Clone(p.Members), func(m Member) bool { return !m.Added || m.Health == Leaving })
 	slices.Reverse(list)
 	slices.SortStableFunc(list, func(a, b Member) int {
@@ -72,12 +72,12 @@ func (p *Pool) removable() []Member {
 
 // giveUpTime returns the time at which a broken member is no longer expected to recover. It is zero for a member that
 // is not broken.
-func (m Member) givenUp() time.Time {
+func (m Member) giveUpTime() time.Time {
 	switch m.Health {
 	case Starting, Retrying:
-		return m.Since.Add(startLimit)
+		return m.Since.Add(startTimeout)
 	case Failed:
-		return m.Since.Add(firstPause) // a rule that repairs comes first
+		return m.Since.Add(firstRepairPause) // a rule that repairs comes first
 	case Silent:
 		return m.Since.Add(rule.DeadAfter)
 	case Crashing, Lost:
@@ -88,7 +88,7 @@ func (m Member) givenUp() time.Time {
 }
 
 // isGivenUp reports whether a member is broken and no longer expected to recover.
-func (m Member) broken(now time.Time) bool {
-	at := m.givenUp()
+func (m Member) isGivenUp(now time.Time) bool {
+	at := m.giveUpTime()
 	return !at.IsZero() && !now.Before(at)
 }

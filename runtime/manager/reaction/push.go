@@ -3,8 +3,8 @@ package reaction
 import "time"
 
 const (
-	longestPush = 30 * time.Minute // a push that hangs must not prevent repairs forever
-	afterPush   = newMachine       // longest wait until the instances that a push changed are started
+	maxPushDuration   = 30 * time.Minute // a push that hangs must not prevent repairs forever
+	pushSettleTimeout = newMachinePeriod // longest wait until the instances that a push changed are started
 )
 
 // Push tracks a plan that is being applied. During that time instances stop and start, which looks like load or a
@@ -15,12 +15,12 @@ type Push struct {
 }
 
 // Begin starts to hold the rules that add, remove or repair instances.
-func (p *Push) Begin(now time.Time) { *p = Push{Running: true, Until: now.Add(longestPush)} }
+func (p *Push) Begin(now time.Time) { *p = Push{Running: true, Until: now.Add(maxPushDuration)} }
 
 // End lets the held rules run again as soon as all instances are stable.
 func (p *Push) End(now time.Time) {
 	if p.Running {
-		*p = Push{Until: now.Add(afterPush)}
+		*p = Push{Until: now.Add(pushSettleTimeout)}
 	}
 }
 
@@ -30,12 +30,12 @@ func (p *Push) hold(now time.Time, w World) Hold {
 	// there is no push, or it has expired
 	case !now.Before(p.Until):
 	case p.Running:
-		return Hold{Until: p.Until, Reason: "a plan is being applied", push: true}
+		return Hold{Until: p.Until, Reason: "a plan is being applied", isPush: true}
 	case !w.Calm():
 		return Hold{
 			Until:  p.Until,
 			Reason: "what the last plan changed is not finished (sooner once it is)",
-			push:   true,
+			isPush: true,
 		}
 	}
 
@@ -53,9 +53,9 @@ func (p *Push) Expire(now time.Time, w World) {
 }
 
 // planHold returns the hold that a push or a rollout puts on a rule.
-func (s *State) holdForPlan(r *Rule, instance string, now time.Time, w World) Hold {
+func (s *State) planHold(r *Rule, instance string, now time.Time, w World) Hold {
 	if reason := w.RolloutHolds(r.Effect, instance); reason != "" {
-		return Hold{Reason: reason, push: true}
+		return Hold{Reason: reason, isPush: true}
 	}
 	return s.Push.hold(now, w)
 }

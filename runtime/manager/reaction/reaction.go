@@ -44,12 +44,12 @@ type Rule struct {
 
 // eventGap returns the time without a report after which an event counts as over. That is three missed checks, but at
 // least minEventGap.
-func (r *Rule) gap() time.Duration { return max(shortestGap, 3*r.Period) }
+func (r *Rule) eventGap() time.Duration { return max(minEventGap, 3*r.Period) }
 
 // Recent reports whether an occurrence still counts for the rule. It applies to events that are repeated while their
 // cause lasts.
 func (r *Rule) Recent(o Occurrence, now time.Time) bool {
-	return now.Sub(o.At) <= max(r.gap(), time.Duration(r.TimeWindow)*time.Second)
+	return now.Sub(o.At) <= max(r.eventGap(), time.Duration(r.TimeWindow)*time.Second)
 }
 
 // Paced reports whether the rule itself says how often it runs. The defaults apply to all other rules.
@@ -213,7 +213,7 @@ func (s *State) Accept(name string) {
 	s.Accepted[name] = true
 
 	for key, rec := range s.Records { // the order does not matter
-		if of, _ := Split(key); of != name {
+		if ruleName, _ := Split(key); ruleName != name {
 			continue
 		}
 		rec.Last = rec.lastRun()
@@ -235,46 +235,46 @@ func (s *State) Occur(rules []Rule, o Occurrence, w World) (fired []Firing) {
 			s.Needed = o.At
 		}
 
-		if r.tooEarly(o, w) {
+		if r.isTooEarly(o, w) {
 			continue
 		}
 
 		key := Key(r, o.Instance)
-		rec := s.Records[key].seen(o, r.gap())
+		rec := s.Records[key].withOccurrence(o, r.eventGap())
 
-		if text := s.judgeGrowth(r, o, w); text != "" {
+		if text := s.evaluateGrowth(r, o, w); text != "" {
 			fired = append(fired, Firing{Rule: r, Cause: []Occurrence{o}, Alarm: text})
 		}
 
-		hold := s.hold(r, key, rec, o.At, w)
-		if hold.push || hold.void { // the event only begins to count when this hold is over
+		hold := s.findHold(r, key, rec, o.At, w)
+		if hold.isPush || hold.ignoresEvent { // the event only begins to count when this hold is over
 			rec.InRow = 0
 		}
 
-		if text := cmp.Or(s.sickAlarm(r, hold), s.alarm(r, &rec, o.Instance, hold)); text != "" {
+		if text := cmp.Or(s.recordSickAlarm(r, hold), s.recordAlarm(r, &rec, o.Instance, hold)); text != "" {
 			fired = append(fired, Firing{Rule: r, Cause: []Occurrence{o}, Alarm: text})
 		}
 
 		dropsEvent := hold.Reason != "" && r.OnSleep != rule.Defer
-		if dropsEvent || hold.void || s.Frozen {
+		if dropsEvent || hold.ignoresEvent || s.Frozen {
 			rec.Unused = nil // AU-22: an event during a pause is over when the pause ends
-			s.put(key, rec)
+			s.putRecord(key, rec)
 			continue
 		}
 
-		rec.Unused = r.keep(rec.Unused, o)
+		rec.Unused = r.appendUnused(rec.Unused, o)
 
-		if hold.Reason == "" && r.wants(rec, o.At, w) {
-			fired = append(fired, s.fire(r, &rec, o.At))
+		if hold.Reason == "" && r.wantsToRun(rec, o.At, w) {
+			fired = append(fired, s.recordRun(r, &rec, o.At))
 		}
 
-		s.put(key, rec)
+		s.putRecord(key, rec)
 	}
 
 	return fired
 }
 
-func (s *State) put(key string, rec Record) {
+func (s *State) putRecord(key string, rec Record) {
 	if s.Records == nil {
 		s.Records = map[string]Record{}
 	}
@@ -282,7 +282,7 @@ func (s *State) put(key string, rec Record) {
 }
 
 // recordRun records that a rule runs now, and returns the Firing for the caller.
-func (s *State) fire(r *Rule, rec *Record, now time.Time) Firing {
+func (s *State) recordRun(r *Rule, rec *Record, now time.Time) Firing {
 	f := Firing{Rule: r, Cause: rec.Unused, Observed: !s.Accepted[r.Name.Text]}
 	rec.Last = now
 	rec.Unused = nil
@@ -292,12 +292,12 @@ func (s *State) fire(r *Rule, rec *Record, now time.Time) Firing {
 		return f
 	}
 
-	rec.Recent = append(since(rec.Recent, now.Add(-time.Hour)), now)
+	rec.Recent = append(timesSince(rec.Recent, now.Add(-time.Hour)), now)
 
 	if r.Effect == Repaired {
-		f.Replace = rec.replaces()
+		f.Replace = rec.shouldReplace()
 		if f.Replace {
-			rec.Replaced = append(since(rec.Replaced, now.Add(-time.Hour)), now)
+			rec.Replaced = append(timesSince(rec.Replaced, now.Add(-time.Hour)), now)
 		}
 		rec.Repairs++
 	}
@@ -322,7 +322,7 @@ func (s *State) Revoke(key string, fired time.Time) {
 		rec.Last = rec.lastRun()
 	}
 
-	s.put(key, rec)
+	s.putRecord(key, rec)
 }
 
 // lastRun returns when the commands of the rule last ran, or the zero time if no run is recorded.
@@ -335,7 +335,7 @@ func (rec Record) lastRun() time.Time {
 
 // withOccurrence returns the record, updated with a report of an event. After a pause longer than gap, the event counts
 // as new.
-func (rec Record) seen(o Occurrence, gap time.Duration) Record {
+func (rec Record) withOccurrence(o Occurrence, gap time.Duration) Record {
 	if rec.InRow == 0 || o.At.Sub(rec.Latest) > gap {
 		rec.Since = o.At
 		rec.InRow = 0
@@ -358,15 +358,17 @@ func (rec Record) seen(o Occurrence, gap time.Duration) Record {
 }
 
 // shouldReplace reports whether the next repair replaces the instance.
-func (rec Record) replaces() bool { return rec.Repairs >= restarts || rec.Event == rule.MachineDead }
+func (rec Record) shouldReplace() bool {
+	return rec.Repairs >= maxRestarts || rec.Event == rule.MachineDead
+}
 
 // timesSince returns a copy of the times that are not before t.
-func since(times []time.Time, t time.Time) []time.Time {
+func timesSince(times []time.Time, t time.Time) []time.Time {
 	return slices.Clip(slices.DeleteFunc(slices.Clone(times), func(at time.Time) bool { return at.Before(t) }))
 }
 
 // appendUnused returns the unused events with o added. It keeps only the events that can still start a run.
-func (r *Rule) keep(unused []Occurrence, o Occurrence) []Occurrence {
+func (r *Rule) appendUnused(unused []Occurrence, o Occurrence) []Occurrence {
 	needed := max(r.Occurrences, 1)
 	same := 0
 	list := []Occurrence{o}
@@ -386,8 +388,8 @@ func (r *Rule) keep(unused []Occurrence, o Occurrence) []Occurrence {
 
 // wantsToRun reports whether the rule would run if nothing held it. A rule that would change nothing does not run,
 // because low load is reported all the time and must not begin a sleep period while there is nothing to remove.
-func (r *Rule) wants(rec Record, now time.Time, w World) bool {
-	if len(rec.Unused) == 0 || !r.met(rec.Unused, now) {
+func (r *Rule) wantsToRun(rec Record, now time.Time, w World) bool {
+	if len(rec.Unused) == 0 || !r.isTriggered(rec.Unused, now) {
 		return false
 	}
 
@@ -396,7 +398,7 @@ func (r *Rule) wants(rec Record, now time.Time, w World) bool {
 
 // isTriggered reports whether the unused events start the rule. Depending on the rule, all of its events or any of them
 // must have occurred often enough within its time window (AU-23, AU-24).
-func (r *Rule) met(unused []Occurrence, now time.Time) bool {
+func (r *Rule) isTriggered(unused []Occurrence, now time.Time) bool {
 	counts := map[string]int{}
 	total := 0
 	for _, o := range unused {
@@ -421,17 +423,17 @@ func (s *State) Due(rules []Rule, now time.Time, w World) (fired []Firing) {
 	for i := range rules {
 		r := &rules[i]
 		if r.Scale != nil {
-			fired = append(fired, s.scale(r, now, w)...)
+			fired = append(fired, s.runScalingRule(r, now, w)...)
 		}
 
 		if r.OnSleep != rule.Defer || s.Frozen {
 			continue
 		}
 
-		for _, key := range s.keysOf(r) {
-			if rec := s.Records[key]; r.wants(rec, now, w) && s.hold(r, key, rec, now, w).Reason == "" {
-				fired = append(fired, s.fire(r, &rec, now))
-				s.put(key, rec)
+		for _, key := range s.recordKeys(r) {
+			if rec := s.Records[key]; r.wantsToRun(rec, now, w) && s.findHold(r, key, rec, now, w).Reason == "" {
+				fired = append(fired, s.recordRun(r, &rec, now))
+				s.putRecord(key, rec)
 			}
 		}
 	}
@@ -451,13 +453,13 @@ func (s *State) Wake(rules []Rule, now time.Time, w World) (next time.Time) {
 			continue
 		}
 
-		for _, key := range s.keysOf(r) {
+		for _, key := range s.recordKeys(r) {
 			rec := s.Records[key]
-			if !r.wants(rec, now, w) {
+			if !r.wantsToRun(rec, now, w) {
 				continue
 			}
 
-			h := s.hold(r, key, rec, now, w)
+			h := s.findHold(r, key, rec, now, w)
 			if h.Reason == "" { // a hold without a known end is over
 				h.Until = now
 			}
@@ -475,8 +477,8 @@ func isEarlier(t, other time.Time) bool {
 	return !t.IsZero() && (other.IsZero() || t.Before(other))
 }
 
-// keysOf returns the keys of the records of a rule, sorted.
-func (s *State) keysOf(r *Rule) (keys []string) {
+// recordKeys returns the keys of the records of a rule, sorted.
+func (s *State) recordKeys(r *Rule) (keys []string) {
 	if !r.PerInstance && r.Effect != Repaired {
 		return []string{r.Name.Text}
 	}
@@ -495,7 +497,7 @@ func (s *State) keysOf(r *Rule) (keys []string) {
 func (s *State) Touched(key string, paths []string) {
 	if rec, ok := s.Records[key]; ok {
 		rec.Touched = paths
-		s.put(key, rec)
+		s.putRecord(key, rec)
 	}
 }
 
@@ -508,7 +510,7 @@ func (s *State) Answer(name string) (asked bool) {
 	}
 
 	for key, rec := range s.Records { // the order does not matter
-		if of, _ := Split(key); of == name && rec.Asks != "" {
+		if ruleName, _ := Split(key); ruleName == name && rec.Asks != "" {
 			rec.Asks = ""
 			rec.Repairs = 0
 			rec.Recent = nil

@@ -14,22 +14,22 @@ import (
 // These constants apply to rules with a rule.Scale. docs/reference/scaling.md explains them.
 const (
 	// toleranceRatio is the ratio of the mean to the target above which instances are added if the load lasts.
-	tolerance = 1.1
+	toleranceRatio = 1.1
 	// urgentRatio is the ratio above which instances are added immediately.
-	urgent = 1.2
+	urgentRatio = 1.2
 	// minStep is the number of instances that can be added at once. If more instances serve, as many as serve can be
 	// added.
 	minStep = 4
 	// defaultShrinkAfter is the default window for which the need must be low before a machine is removed.
-	shrinkAfter = 5 * time.Minute
+	defaultShrinkAfter = 5 * time.Minute
 	// shrinkSteps spaces removals a tenth of that window apart.
 	shrinkSteps = 10
 	// needSamples is the number of needs that are kept for that window.
-	needsKept = 30
+	needSamples = 30
 	// fullAlarmDelay is how long the load must be high at the maximum before an alarm is raised.
-	fullAlarm = 5 * time.Minute
+	fullAlarmDelay = 5 * time.Minute
 	// debounceDelay is the time within which reports and changes lead to a single decision.
-	gather = time.Second
+	debounceDelay = time.Second
 )
 
 // Need is the number of instances with which the mean would have been at its target.
@@ -49,19 +49,19 @@ type Scaling struct {
 
 // Resize is the decision of a rule that scales.
 type Resize struct {
-	Wanted   int       // wanted number of instances
-	Original string    // path of the machine to replicate
-	Copies   int       // number of replicas to add
-	Remove   string    // path of the machine to remove
-	Reason   i18n.Text // reason for the change
-	Hold     Hold      // why nothing changes although the number is not as wanted
-	full     bool      // no more instances are allowed
+	Wanted    int       // wanted number of instances
+	Original  string    // path of the machine to replicate
+	Copies    int       // number of replicas to add
+	Remove    string    // path of the machine to remove
+	Reason    i18n.Text // reason for the change
+	Hold      Hold      // why nothing changes although the number is not as wanted
+	atMaximum bool      // no more instances are allowed
 }
 
 // Reconsider schedules a decision of a rule that scales, because a value or an instance has changed.
 func (s *State) Reconsider(r *Rule, now time.Time) {
-	if c := s.Scaling[r.Name.Text]; c.Next.IsZero() || c.Next.After(now.Add(gather)) {
-		c.Next = now.Add(gather)
+	if c := s.Scaling[r.Name.Text]; c.Next.IsZero() || c.Next.After(now.Add(debounceDelay)) {
+		c.Next = now.Add(debounceDelay)
 		s.putScaling(r.Name.Text, c)
 	}
 }
@@ -78,101 +78,102 @@ type scaler struct {
 	*rule.Scale
 	Pool
 	Scaling
-	growth Growth
-	last   time.Time // time of the last run of the rule
-	now    time.Time
+	growth  Growth
+	lastRun time.Time // time of the last run of the rule
+	now     time.Time
 }
 
 // newScaler prepares a decision of a rule. The scaler works on copies of the state, which it updates with the current
 // values.
-func (s *State) scaler(r *Rule, now time.Time, w World) *scaler {
+func (s *State) newScaler(r *Rule, now time.Time, w World) *scaler {
 	name := r.Name.Text
 	c := &scaler{r.Scale, w.Pool(r), s.Scaling[name], s.Growth[name], s.Records[name].lastRun(), now}
-	c.growth.follow(now, w)
-	c.record()
+	c.growth.checkAdditions(now, w)
+	c.recordNeed()
 	return c
 }
 
 // Resize returns the pool that a rule that scales sees, and what the rule would do now.
 func (s *State) Resize(r *Rule, now time.Time, w World) (Pool, Resize) {
-	c := s.scaler(r, now, w)
-	return c.Pool, s.resize(r, c, w)
+	c := s.newScaler(r, now, w)
+	return c.Pool, s.decideWithHolds(r, c, w)
 }
 
 // decideWithHolds lets the scaler decide, and then applies the holds that all rules have.
-func (s *State) resize(r *Rule, c *scaler, w World) Resize {
-	z := c.decide()
-	as := *r
+func (s *State) decideWithHolds(r *Rule, c *scaler, w World) Resize {
+	resize := c.decide()
+	effectiveRule := *r
 	switch {
 	case s.Frozen:
-		return Resize{Wanted: z.Wanted, Hold: Hold{Reason: frozen}}
-	case z.Copies > 0:
+		return Resize{Wanted: resize.Wanted, Hold: Hold{Reason: reasonFrozen}}
+	case resize.Copies > 0:
 		var limit i18n.Text
-		z.Copies, limit = w.Room(z.Original, z.Copies)
-		if z.Copies == 0 {
-			return Resize{Wanted: z.Wanted, Hold: Hold{Reason: limit}, full: true}
+		resize.Copies, limit = w.Room(resize.Original, resize.Copies)
+		if resize.Copies == 0 {
+			return Resize{Wanted: resize.Wanted, Hold: Hold{Reason: limit}, atMaximum: true}
 		}
-		as.Effect = Grows
-	case z.Remove != "":
-		as.Effect = Shrinks
+		effectiveRule.Effect = Grows
+	case resize.Remove != "":
+		effectiveRule.Effect = Shrinks
 	default:
-		return z
+		return resize
 	}
 
-	h := s.holdForPlan(&as, "", c.now, w)
-	mayBeOutage := c.with(Silent) > 0 && (z.Remove != "" || !c.current())
+	h := s.planHold(&effectiveRule, "", c.now, w)
+	mayBeOutage := c.countWithHealth(Silent) > 0 && (resize.Remove != "" || !c.hasCurrentValues())
 	if h.Reason == "" && mayBeOutage {
-		h = holdOutage(w)
+		h = outageHold(w)
 	}
-	if h.Reason == "" && z.Remove != "" {
-		h.Reason = w.Keeps(z.Remove)
+	if h.Reason == "" && resize.Remove != "" {
+		h.Reason = w.Keeps(resize.Remove)
 	}
 
 	if h.Reason != "" {
-		return Resize{Wanted: z.Wanted, Hold: h}
+		return Resize{Wanted: resize.Wanted, Hold: h}
 	}
 
-	return z
+	return resize
 }
 
 // runScalingRule returns the run and the alarms of a rule that scales, if its decision is due.
-func (s *State) scale(r *Rule, now time.Time, w World) (fired []Firing) {
+func (s *State) runScalingRule(r *Rule, now time.Time, w World) (fired []Firing) {
 	name := r.Name.Text
 	if next := s.Scaling[name].Next; next.IsZero() || now.Before(next) {
 		return nil
 	}
 
 	s.Push.Expire(now, w)
-	c := s.scaler(r, now, w)
-	z := s.resize(r, c, w)
+	c := s.newScaler(r, now, w)
+	resize := s.decideWithHolds(r, c, w)
 	if stopped := c.growth.Stopped; stopped != "" && s.Growth[name].Stopped == "" {
 		fired = append(fired, Firing{Rule: r, Alarm: stoppedText(name, stopped)})
 	}
 
-	if !z.full || c.High.IsZero() || !s.Accepted[name] {
+	if !resize.atMaximum || c.High.IsZero() || !s.Accepted[name] {
 		c.Alarm = ""
-	} else if c.Alarm == "" && min(now.Sub(c.High), now.Sub(c.joined())) >= fullAlarm {
-		c.Alarm = i18n.Textf("rule %s cannot keep %s at %s: %s", name, c.Quantity.Text, number(c.Target), z.Hold.Reason)
+	} else if c.Alarm == "" && min(now.Sub(c.High), now.Sub(c.lastJoined())) >= fullAlarmDelay {
+		c.Alarm = i18n.Textf("rule %s cannot keep %s at %s: %s",
+			name, c.Quantity.Text, formatNumber(c.Target), resize.Hold.Reason)
 		fired = append(fired, Firing{Rule: r, Alarm: c.Alarm})
 	}
 
-	change := z.Copies
-	if z.Remove != "" {
+	change := resize.Copies
+	if resize.Remove != "" {
 		change = -1
 	}
 
 	mayFire := s.Accepted[name] || change != c.Observed
 	if change != 0 && mayFire {
 		rec := s.Records[name]
-		rec.Unused = []Occurrence{{Event: z.Reason.String(), At: now}}
-		f := s.fire(r, &rec, now)
-		f.Resize = z
+		rec.Unused = []Occurrence{{Event: resize.Reason.String(), At: now}}
+		f := s.recordRun(r, &rec, now)
+		f.Resize = resize
 		fired = append(fired, f)
-		s.put(name, rec)
+		s.putRecord(name, rec)
 	}
 
 	c.Observed = change
-	c.Next = c.next(z)
+	c.Next = c.nextDecision(resize)
 	s.putGrowth(name, c.growth)
 	s.putScaling(name, c.Scaling)
 
@@ -181,14 +182,14 @@ func (s *State) scale(r *Rule, now time.Time, w World) (fired []Firing) {
 
 // nextDecision returns the earliest time at which the decision can differ although nothing is reported, or the zero
 // time for never.
-func (c *scaler) next(z Resize) (next time.Time) {
-	times := []time.Time{z.Hold.Until, c.NextChange(c.now)}
+func (c *scaler) nextDecision(resize Resize) (next time.Time) {
+	times := []time.Time{resize.Hold.Until, c.NextChange(c.now)}
 	for _, m := range c.Members {
-		times = append(times, m.givenUp())
+		times = append(times, m.giveUpTime())
 	}
 
 	for _, a := range c.growth.Pending {
-		times = append(times, a.At.Add(startLimit))
+		times = append(times, a.At.Add(startTimeout))
 	}
 
 	for _, at := range times {
@@ -201,36 +202,38 @@ func (c *scaler) next(z Resize) (next time.Time) {
 }
 
 // hasCurrentValues reports whether there are values, and all of them were measured with the instances that serve now.
-func (c *scaler) current() bool {
-	return c.Measured > 0 && c.Serving() > 0 && !c.At.Before(c.joined().Add(takesLoad))
+func (c *scaler) hasCurrentValues() bool {
+	return c.Measured > 0 && c.Serving() > 0 && !c.At.Before(c.lastJoined().Add(warmUpTime))
 }
 
 // shrinkWindow returns how long the need must be low before the rule removes a machine.
-func (c *scaler) window() time.Duration { return cmp.Or(c.ShrinkAfter, shrinkAfter) }
+func (c *scaler) shrinkWindow() time.Duration { return cmp.Or(c.ShrinkAfter, defaultShrinkAfter) }
 
 // hasWindowPassed reports whether the shrink window has passed since the given time. It allows a small margin, because
 // reports do not arrive exactly on their period.
-func (c *scaler) covers(since time.Time) bool { return c.now.Sub(since) >= c.window()-gather }
+func (c *scaler) hasWindowPassed(since time.Time) bool {
+	return c.now.Sub(since) >= c.shrinkWindow()-debounceDelay
+}
 
 // neededInstances returns the number of instances that would bring a mean to the target. The result stays in the range
 // of an int.
-func (c *scaler) instances(mean float64) float64 {
+func (c *scaler) neededInstances(mean float64) float64 {
 	return min(max(mean, 0)*float64(c.Serving())/c.Target, math.MaxInt32)
 }
 
 // recordNeed records the current value and the need that follows from it. A time without values does not count as a
 // time of low load.
-func (c *scaler) record() {
+func (c *scaler) recordNeed() {
 	if c.Measured == 0 {
 		c.Needs = nil
 		c.High = time.Time{}
 	}
 
-	if !c.current() {
+	if !c.hasCurrentValues() {
 		return
 	}
 
-	if c.Mean <= tolerance*c.Target {
+	if c.Mean <= toleranceRatio*c.Target {
 		c.High = time.Time{}
 		c.growth.Started = time.Time{}
 		c.growth.Series = Series{}
@@ -238,8 +241,8 @@ func (c *scaler) record() {
 			c.growth.Stopped = ""
 		}
 	} else {
-		words := i18n.Textf("[[value]]%s is still %s", c.Quantity.Text, number(c.Mean))
-		c.growth.measured(c.Mean, c.At, words)
+		words := i18n.Textf("[[value]]%s is still %s", c.Quantity.Text, formatNumber(c.Mean))
+		c.growth.recordValue(c.Mean, c.At, words)
 		if c.High.IsZero() {
 			c.High = c.At
 		}
@@ -247,15 +250,15 @@ func (c *scaler) record() {
 
 	// An instance without a value may be busy, so it counts as being at the target.
 	unknown := max(c.Target-c.Mean, 0) * float64(c.Missing) / float64(c.Measured+c.Missing)
-	need := Need{c.now, c.instances(c.Mean + unknown)}
+	need := Need{c.now, c.neededInstances(c.Mean + unknown)}
 	needs := c.Needs
-	if n := len(needs); n > 0 && c.now.Sub(needs[n-1].At) < c.window()/needsKept {
+	if n := len(needs); n > 0 && c.now.Sub(needs[n-1].At) < c.shrinkWindow()/needSamples {
 		need = Need{needs[n-1].At, max(need.Instances, needs[n-1].Instances)}
 		needs = needs[:n-1]
 	}
 
 	needs = append(slices.Clip(needs), need)
-	for len(needs) > 1 && c.covers(needs[1].At) {
+	for len(needs) > 1 && c.hasWindowPassed(needs[1].At) {
 		needs = needs[1:]
 	}
 
@@ -265,138 +268,144 @@ func (c *scaler) record() {
 // decide returns the next change. It first adds what is missing, and then removes what is broken or not needed.
 func (c *scaler) decide() Resize {
 	// If no instance serves, a replica only helps against the loss of machines.
-	onlyLostMachines := c.with(Silent, Lost) > 0 && c.with(Stopped, Unresolved) == 0
+	onlyLostMachines := c.countWithHealth(Silent, Lost) > 0 && c.countWithHealth(Stopped, Unresolved) == 0
 	if c.Serving() == 0 && !onlyLostMachines {
 		return Resize{Wanted: c.Least(c.now), Hold: Hold{Reason: i18n.Textf("no %s serves", c.Component.Text)}}
 	}
 
-	z := c.grow()
-	if z.Copies > 0 {
-		return z
+	resize := c.decideGrowth()
+	if resize.Copies > 0 {
+		return resize
 	}
 
-	for _, m := range c.removable() {
-		if m.broken(c.now) {
-			return Resize{Wanted: z.Wanted, Remove: m.Path, Reason: i18n.Textf("a broken machine (%s)", m.Reason)}
+	for _, m := range c.removalCandidates() {
+		if m.isGivenUp(c.now) {
+			return Resize{Wanted: resize.Wanted, Remove: m.Path, Reason: i18n.Textf("a broken machine (%s)", m.Reason)}
 		}
 	}
 
-	if z.Hold.Reason != "" && c.Serving() <= c.Max {
-		return z
+	if resize.Hold.Reason != "" && c.Serving() <= c.Max {
+		return resize
 	}
 
-	return c.shrink()
+	return c.decideShrink()
 }
 
 // decideGrowth returns the additions that the load or the minimum asks for. Instances that are starting count, so that
 // the same load does not cause two additions.
-func (c *scaler) grow() Resize {
-	coming := c.count(func(m Member) bool {
-		isStarting := m.Health == Starting && !m.broken(c.now)
+func (c *scaler) decideGrowth() Resize {
+	expected := c.countInstances(func(m Member) bool {
+		isStarting := m.Health == Starting && !m.isGivenUp(c.now)
 		isPending := slices.ContainsFunc(c.growth.Pending, func(a Addition) bool { return a.Path == m.Path })
 		return m.Health == Serving || isStarting || isPending
 	})
 
 	minimum := c.Least(c.now)
-	missing := minimum - c.count(func(m Member) bool { return m.Health != Leaving && !m.broken(c.now) })
-	z := Resize{Wanted: max(minimum, coming), Reason: i18n.Textf("its minimum of %d %s", minimum, c.Component.Text)}
-	need := c.instances(c.Mean)
-	lasts := !c.High.IsZero() && c.At.Sub(c.High) >= minEventDuration
-	isOverloaded := c.Mean > urgent*c.Target || lasts
-	if c.current() && isOverloaded && whole(need) > coming {
-		z.Wanted = max(minimum, whole(need))
-		if more := min(whole(need), c.Serving()+max(minStep, c.Serving())) - coming; more > missing {
+	missing := minimum - c.countInstances(func(m Member) bool { return m.Health != Leaving && !m.isGivenUp(c.now) })
+	resize := Resize{
+		Wanted: max(minimum, expected),
+		Reason: i18n.Textf("its minimum of %d %s", minimum, c.Component.Text),
+	}
+	need := c.neededInstances(c.Mean)
+	hasLasted := !c.High.IsZero() && c.At.Sub(c.High) >= minEventDuration
+	isOverloaded := c.Mean > urgentRatio*c.Target || hasLasted
+	if c.hasCurrentValues() && isOverloaded && roundUp(need) > expected {
+		resize.Wanted = max(minimum, roundUp(need))
+		if more := min(roundUp(need), c.Serving()+max(minStep, c.Serving())) - expected; more > missing {
 			missing = more
-			z.Reason = c.load()
+			resize.Reason = c.describeLoad()
 		}
 	}
 
-	z.Wanted = min(z.Wanted, c.Max)
+	resize.Wanted = min(resize.Wanted, c.Max)
 
-	room := (c.Max - c.count(func(Member) bool { return true })) / c.Size
+	room := (c.Max - c.countInstances(func(Member) bool { return true })) / c.Size
 	failing := slices.IndexFunc(c.Members, func(m Member) bool {
 		return m.Added && (m.Health == Retrying || m.Health == Crashing)
 	})
 
 	switch brake := c.growth.hold(); {
 	case failing >= 0: // more replicas would fail in the same way
-		z.Hold.Reason = i18n.Textf("a copy fails: %s", c.Members[failing].Reason)
-	case missing <= 0 && coming > c.Serving():
-		z.Hold.Reason = "an instance is not started yet"
+		resize.Hold.Reason = i18n.Textf("a copy fails: %s", c.Members[failing].Reason)
+	case missing <= 0 && expected > c.Serving():
+		resize.Hold.Reason = "an instance is not started yet"
 	// nothing is missing
 	case missing <= 0:
 	case brake.Reason != "":
-		z.Hold = brake
+		resize.Hold = brake
 	case room <= 0:
-		z.Hold.Reason = c.noRoom()
-		z.full = true
-	case c.growth.Failures > 0 && c.now.Before(c.last.Add(firstPause)):
-		z.Hold = Hold{Until: c.last.Add(firstPause), Reason: "its last addition has failed"}
+		resize.Hold.Reason = c.explainMaximum()
+		resize.atMaximum = true
+	case c.growth.Failures > 0 && c.now.Before(c.lastRun.Add(firstRepairPause)):
+		resize.Hold = Hold{Until: c.lastRun.Add(firstRepairPause), Reason: "its last addition has failed"}
 	default:
-		z.Original = c.Original
-		z.Copies = min((missing+c.Size-1)/c.Size, room)
+		resize.Original = c.Original
+		resize.Copies = min((missing+c.Size-1)/c.Size, room)
 	}
 
-	return z
+	return resize
 }
 
 // explainMaximum says why the maximum is reached. It mentions the instances that are out of service, because starting
 // them may help more than raising the maximum.
-func (c *scaler) noRoom() i18n.Text {
+func (c *scaler) explainMaximum() i18n.Text {
 	idle := func(m Member) bool { return m.Health != Serving && m.Health != Starting && m.Health != Leaving }
 	if k := slices.IndexFunc(c.Members, idle); k >= 0 {
-		return i18n.Textf("its limit of %d includes %d out of service: %s", c.Max, c.count(idle), c.Members[k].Reason)
+		return i18n.Textf("its limit of %d includes %d out of service: %s",
+			c.Max, c.countInstances(idle), c.Members[k].Reason)
 	}
 	return i18n.Textf("its limit is reached: at most %d %s", c.Max, c.Component.Text)
 }
 
 // decideShrink returns the removal of one machine, if fewer instances would have been enough for the whole window.
-func (c *scaler) shrink() Resize {
+func (c *scaler) decideShrink() Resize {
 	serving := c.Serving()
 	minimum := c.Least(c.now)
-	z := Resize{Wanted: max(minimum, min(serving, c.Max))}
-	if c.current() {
-		z.Wanted = max(minimum, min(z.Wanted, whole(c.instances(c.Mean))))
+	resize := Resize{Wanted: max(minimum, min(serving, c.Max))}
+	if c.hasCurrentValues() {
+		resize.Wanted = max(minimum, min(resize.Wanted, roundUp(c.neededInstances(c.Mean))))
 	}
 
-	list := slices.DeleteFunc(c.removable(), func(m Member) bool { return m.Health == Stopped || m.Health == Silent })
-	left := serving
-	if len(list) > 0 && list[0].Health == Serving {
-		left -= list[0].Size
+	candidates := slices.DeleteFunc(c.removalCandidates(), func(m Member) bool {
+		return m.Health == Stopped || m.Health == Silent
+	})
+	remaining := serving
+	if len(candidates) > 0 && candidates[0].Health == Serving {
+		remaining -= candidates[0].Size
 	}
 
 	isSick := func(m Member) bool { return m.Sick > 0 }
 
-	switch pause := c.last.Add(c.window() / shrinkSteps); {
+	switch pause := c.lastRun.Add(c.shrinkWindow() / shrinkSteps); {
 	case c.Measured == 0 && serving <= c.Max:
-		z.Hold.Reason = i18n.Textf("there is no value of %s", c.Quantity.Text)
-	case len(list) == 0 && serving > z.Wanted:
-		z.Hold.Reason = "it removes no machine that the files declare"
+		resize.Hold.Reason = i18n.Textf("there is no value of %s", c.Quantity.Text)
+	case len(candidates) == 0 && serving > resize.Wanted:
+		resize.Hold.Reason = "it removes no machine that the files declare"
 	// nothing can be removed
-	case len(list) == 0 || left < z.Wanted:
-	case c.with(Leaving) > 0:
-		z.Hold.Reason = "what it removed is not gone yet"
+	case len(candidates) == 0 || remaining < resize.Wanted:
+	case c.countWithHealth(Leaving) > 0:
+		resize.Hold.Reason = "what it removed is not gone yet"
 	case serving > c.Max:
-		z.Remove = list[0].Path
-		z.Reason = i18n.Textf("its maximum of %d %s", c.Max, c.Component.Text)
-	case list[0].Health == Serving && list[0].Sick == 0 && c.count(isSick) > 0:
-		z.Hold.Reason = "an instance that would stay is sick"
-	case !c.enough(left) || !c.covers(c.joined()):
-		z.Hold.Reason = i18n.Textf("the need must be low for %s", c.window())
+		resize.Remove = candidates[0].Path
+		resize.Reason = i18n.Textf("its maximum of %d %s", c.Max, c.Component.Text)
+	case candidates[0].Health == Serving && candidates[0].Sick == 0 && c.countInstances(isSick) > 0:
+		resize.Hold.Reason = "an instance that would stay is sick"
+	case !c.wouldSuffice(remaining) || !c.hasWindowPassed(c.lastJoined()):
+		resize.Hold.Reason = i18n.Textf("the need must be low for %s", c.shrinkWindow())
 	case c.now.Before(pause):
-		z.Hold = Hold{Until: pause, Reason: "it removes one machine at a time"}
+		resize.Hold = Hold{Until: pause, Reason: "it removes one machine at a time"}
 	default:
-		z.Remove = list[0].Path
-		z.Reason = c.load()
+		resize.Remove = candidates[0].Path
+		resize.Reason = c.describeLoad()
 	}
 
-	return z
+	return resize
 }
 
 // wouldSuffice reports whether the given number of instances would have met the target on average during the window,
 // and would have stayed within the tolerance at all times.
-func (c *scaler) enough(instances int) bool {
-	if len(c.Needs) == 0 || !c.covers(c.Needs[0].At) {
+func (c *scaler) wouldSuffice(instances int) bool {
+	if len(c.Needs) == 0 || !c.hasWindowPassed(c.Needs[0].At) {
 		return false
 	}
 
@@ -407,19 +416,19 @@ func (c *scaler) enough(instances int) bool {
 		peak = max(peak, n.Instances)
 	}
 
-	return whole(sum/float64(len(c.Needs))) <= instances && peak <= tolerance*float64(instances)
+	return roundUp(sum/float64(len(c.Needs))) <= instances && peak <= toleranceRatio*float64(instances)
 }
 
 // describeLoad returns the current load as the reason for a change.
-func (c *scaler) load() i18n.Text {
-	return i18n.Textf("%s at %s with %d %s", c.Quantity.Text, number(c.Mean), c.Serving(), c.Component.Text)
+func (c *scaler) describeLoad() i18n.Text {
+	return i18n.Textf("%s at %s with %d %s", c.Quantity.Text, formatNumber(c.Mean), c.Serving(), c.Component.Text)
 }
 
 // roundUp rounds a number of instances up, but ignores a tiny excess that is a rounding error.
-func whole(n float64) int { return int(math.Ceil(n - 1e-9)) }
+func roundUp(n float64) int { return int(math.Ceil(n - 1e-9)) }
 
 // formatNumber formats a value with three significant digits, or as a whole number.
-func number(v float64) string {
+func formatNumber(v float64) string {
 	if math.Abs(v) >= 100 && math.Abs(v) < 1e15 {
 		return strconv.FormatFloat(v, 'f', 0, 64)
 	}

@@ -36,14 +36,14 @@ func (s *State) Ended(rules []Rule, instance string, w World) {
 		r := &rules[i]
 		keys := []string{Key(r, instance)}
 		if instance == "" {
-			keys = s.keysOf(r)
+			keys = s.recordKeys(r)
 		}
 
 		for _, key := range keys {
-			_, of := Split(key)
+			_, keyInstance := Split(key)
 			holds := func(e rule.Word) bool {
-				if of != "" {
-					return w.Checks(of, e.Text) > 0
+				if keyInstance != "" {
+					return w.Checks(keyInstance, e.Text) > 0
 				}
 				return r.Effect != Shrinks && w.Holding(e.Text)
 			}
@@ -70,7 +70,7 @@ func (s *State) endSeries(r *Rule, key string) {
 		rec.Unused = nil
 	}
 
-	s.put(key, rec)
+	s.putRecord(key, rec)
 }
 
 // cause returns the event for which the rule would run, or the zero value if there is none.
@@ -82,7 +82,7 @@ func (rec Record) cause() Occurrence {
 }
 
 // isFromProbe reports whether the event comes from probes.
-func (o Occurrence) measured() bool {
+func (o Occurrence) isFromProbe() bool {
 	if o.Event == "" || o.ByHand {
 		return false
 	}
@@ -92,31 +92,32 @@ func (o Occurrence) measured() bool {
 
 // eventHold returns a hold if an event of a probe does not count for a rule. It applies to rules with and without a
 // sleep period.
-func holdEvent(r *Rule, o Occurrence, now time.Time, w World) (h Hold) {
+func eventHold(r *Rule, o Occurrence, now time.Time, w World) (h Hold) {
 	switch {
 	// the event always counts
-	case !w.Brakes() || !o.measured():
+	case !w.Brakes() || !o.isFromProbe():
 	case r.Effect == Repaired:
-		h = holdNew(o, now, w)
+		h = newInstanceHold(o, now, w)
 	case r.Effect == Shrinks:
 		if path := w.Loaded(r, o); path != "" {
 			h.Reason = i18n.Textf("%s does not report %s", path, o.Event)
 		}
 	}
 
-	h.void = h.Reason != ""
+	h.ignoresEvent = h.Reason != ""
 	return h
 }
 
 // removalHold returns the hold that keeps a rule from removing instances. It applies to rules with and without a sleep
 // period.
-func (s *State) holdRemoval(r *Rule, o Occurrence, now time.Time, w World) Hold {
+func (s *State) removalHold(r *Rule, o Occurrence, now time.Time, w World) Hold {
 	if !w.Brakes() || o.Event == "" {
 		return Hold{}
 	}
 
 	const text = "a job or a command added instances less than %s ago"
-	if h := until(s.Commanded.Add(r.low()), now, text, r.low()); h.Reason != "" && o.measured() {
+	if h := holdUntil(s.Commanded.Add(r.removalDelay()), now, text, r.removalDelay()); h.Reason != "" &&
+		o.isFromProbe() {
 		return h
 	}
 
@@ -124,25 +125,25 @@ func (s *State) holdRemoval(r *Rule, o Occurrence, now time.Time, w World) Hold 
 }
 
 // removalDelay returns how long the need must be low before the rule removes instances.
-func (r *Rule) low() time.Duration {
+func (r *Rule) removalDelay() time.Duration {
 	if r.Machines {
-		return lowMachine
+		return machineRemovalDelay
 	}
-	return lowSoftware
+	return softwareRemovalDelay
 }
 
 // Brake returns why a removal or a repair that a rule decided on earlier is no longer safe, or "" if it is still safe.
 func (s *State) Brake(r *Rule, cause Occurrence, replaces bool, now time.Time, w World) i18n.Text {
-	h := holdEvent(r, cause, now, w)
+	h := eventHold(r, cause, now, w)
 	switch {
 	// the event no longer counts
 	case h.Reason != "":
 	case r.Effect == Shrinks:
-		h = s.holdRemoval(r, cause, now, w)
+		h = s.removalHold(r, cause, now, w)
 	case r.Effect == Repaired:
-		h = holdCommonCause(cause.Instance, replaces, w)
+		h = commonCauseHold(cause.Instance, replaces, w)
 		if h.Reason == "" {
-			h = holdTurn(cause.Instance, false, now, w)
+			h = otherRepairHold(cause.Instance, false, now, w)
 		}
 	}
 

@@ -39,13 +39,13 @@ func (s *State) Due(jobs []job.Job, now time.Time, busy func(id string) bool) (r
 		switch {
 		// a disabled job never runs
 		case !j.Enabled:
-		case !s.knows(j, now):
-			s.decide(j, now)
+		case !s.hasValidRecord(j, now):
+			s.markDecided(j, now)
 		// no run is due
-		case !since(j, s.Records[j.ID].Until, now):
+		case !hasRunBetween(j, s.Records[j.ID].Until, now):
 		default:
-			missed := !since(j, now.Add(-maxDelay), now)
-			s.decide(j, now)
+			missed := !hasRunBetween(j, now.Add(-maxDelay), now)
+			s.markDecided(j, now)
 			switch {
 			// the missed run is dropped
 			case missed && !j.CatchUp:
@@ -71,7 +71,7 @@ func (s *State) Wake(jobs []job.Job, now time.Time) (next time.Time) {
 
 		enabled++
 
-		if !s.knows(j, now) {
+		if !s.hasValidRecord(j, now) {
 			return now
 		}
 
@@ -111,14 +111,14 @@ func (s State) Clone() State { return State{Records: maps.Clone(s.Records)} }
 // hasValidRecord reports whether a job has a record that can be used. A record cannot be used if the schedule has
 // changed. It also cannot be used if the clock was set back by more than a small correction, because the job would not
 // run until the clock shows the old time again.
-func (s *State) knows(j job.Job, now time.Time) bool {
+func (s *State) hasValidRecord(j job.Job, now time.Time) bool {
 	r, ok := s.Records[j.ID]
 	isSameSchedule := ok && r.Times == j.Schedule.String()
 	return isSameSchedule && !r.Until.After(now.Add(maxDelay))
 }
 
 // markDecided records that all runs of a job up to now are decided.
-func (s *State) decide(j job.Job, now time.Time) {
+func (s *State) markDecided(j job.Job, now time.Time) {
 	if s.Records == nil {
 		s.Records = map[string]Record{}
 	}
@@ -126,7 +126,7 @@ func (s *State) decide(j job.Job, now time.Time) {
 }
 
 // hasRunBetween reports whether a job has a scheduled run that is later than after, but not later than now.
-func since(j job.Job, after, now time.Time) bool {
+func hasRunBetween(j job.Job, after, now time.Time) bool {
 	next, ok := j.Schedule.Next(after.In(now.Location()))
 	return ok && !next.After(now)
 }

@@ -12,45 +12,45 @@ import (
 
 // orderedStop stops or undeploys several instances in waves. Importers go down before the instances that they import
 // from. Its slices are never modified in place.
-type descent struct {
-	corr   string
-	wanted lifecycle.State // DeployedStopped or NotDeployed
-	pace   pace
-	asked  []string   // paths of the current wave, which the next wave waits for
-	waves  [][]string // paths of the waves that were not requested yet
-	until  time.Time  // time at which the next wave is requested even if the current wave has not stopped
+type orderedStop struct {
+	corrID      string
+	wanted      lifecycle.State // DeployedStopped or NotDeployed
+	mode        stopMode
+	currentWave []string   // paths of the current wave, which the next wave waits for
+	waves       [][]string // paths of the waves that were not requested yet
+	deadline    time.Time  // time at which the next wave is requested even if the current wave has not stopped
 }
 
 // stopMode says what happens before an instance is stopped or a machine is terminated.
-type pace uint8
+type stopMode uint8
 
 const (
-	abrupt  pace = iota // nothing; a machine is terminated immediately
-	ordered             // the software of a machine is stopped first
-	drained             // the importers drop the exports before the software is stopped
+	stopAbruptly   stopMode = iota // nothing; a machine is terminated immediately
+	stopInOrder                    // the software of a machine is stopped first
+	stopAfterDrain                 // the importers drop the exports before the software is stopped
 )
 
 // waveTimeout is how long the manager waits for the instances of a wave to stop.
-const waveLimit = time.Minute
+const waveTimeout = time.Minute
 
 // beginOrderedStop requests a state for the given instances, wave by wave. An error for one instance does not affect
 // the others.
-func (m *Manager) descend(a *app, tops []int32, wanted lifecycle.State, how pace) []error {
-	d := descent{corr: m.corr, wanted: wanted, pace: how}
-	for _, wave := range a.waves(tops) {
+func (m *Manager) beginOrderedStop(a *app, tops []int32, wanted lifecycle.State, mode stopMode) []error {
+	stop := orderedStop{corrID: m.corrID, wanted: wanted, mode: mode}
+	for _, wave := range a.stopWaves(tops) {
 		paths := make([]string, len(wave))
 		for k, i := range wave {
 			paths[k] = a.nodes[i].path
-			a.dropFromDescents(paths[k])
+			a.dropFromOrderedStops(paths[k])
 		}
-		d.waves = append(d.waves, paths)
+		stop.waves = append(stop.waves, paths)
 	}
 
-	errs := m.nextWave(a, &d)
+	errs := m.requestNextWave(a, &stop)
 
-	if len(d.waves) > 0 {
-		a.descents = append(slices.Clip(a.descents), d)
-		m.setDescentTimer()
+	if len(stop.waves) > 0 {
+		a.orderedStops = append(slices.Clip(a.orderedStops), stop)
+		m.setOrderedStopTimer()
 	}
 
 	m.dirty = true
@@ -58,24 +58,24 @@ func (m *Manager) descend(a *app, tops []int32, wanted lifecycle.State, how pace
 }
 
 // requestNextWave requests the wanted state for the next wave of instances.
-func (m *Manager) nextWave(a *app, d *descent) (errs []error) {
-	if len(d.waves) == 0 {
+func (m *Manager) requestNextWave(a *app, stop *orderedStop) (errs []error) {
+	if len(stop.waves) == 0 {
 		return nil
 	}
 
-	d.asked = d.waves[0]
-	d.waves = d.waves[1:]
-	d.until = m.now.Add(waveLimit)
+	stop.currentWave = stop.waves[0]
+	stop.waves = stop.waves[1:]
+	stop.deadline = m.now.Add(waveTimeout)
 
-	for _, path := range d.asked {
-		i, ok := a.paths[path]
+	for _, path := range stop.currentWave {
+		i, ok := a.byPath[path]
 		switch {
 		// the instance was removed
 		case !ok:
-		case !a.nodes[i].machine:
-			m.sendWanted(a, i, d.wanted, d.pace)
+		case !a.nodes[i].isMachine:
+			m.sendStateRequest(a, i, stop.wanted, stop.mode)
 		case a.nodes[i].state != lifecycle.NotDeployed && a.nodes[i].state != lifecycle.Undeploying:
-			if err := m.requestMachine(a, i, d.wanted, d.pace); err != nil {
+			if err := m.requestMachineState(a, i, stop.wanted, stop.mode); err != nil {
 				errs = append(errs, err)
 			}
 		}
@@ -85,68 +85,68 @@ func (m *Manager) nextWave(a *app, d *descent) (errs []error) {
 }
 
 // continueOrderedStops requests the next wave of each ordered stop whose current wave is down or has timed out.
-func (m *Manager) continueDescents(a *app) {
-	if len(a.descents) == 0 {
+func (m *Manager) continueOrderedStops(a *app) {
+	if len(a.orderedStops) == 0 {
 		return
 	}
 
-	var left []descent
-	for _, d := range a.descents {
-		isNextWaveDue := len(d.waves) > 0 && (a.down(&d) || !m.now.Before(d.until))
+	var remaining []orderedStop
+	for _, stop := range a.orderedStops {
+		isNextWaveDue := len(stop.waves) > 0 && (a.isWaveDown(&stop) || !m.now.Before(stop.deadline))
 		if isNextWaveDue {
-			before := m.corr
-			m.corr = d.corr
-			for _, err := range m.nextWave(a, &d) {
-				m.do(Finished{ID: d.corr, App: a.name, Outcome: message.Rejected, Reason: i18n.FromError(err)})
+			savedCorrID := m.corrID
+			m.corrID = stop.corrID
+			for _, err := range m.requestNextWave(a, &stop) {
+				m.emit(Finished{ID: stop.corrID, App: a.name, Outcome: message.Rejected, Reason: i18n.FromError(err)})
 			}
-			m.corr = before
+			m.corrID = savedCorrID
 			m.dirty = true
 		}
 
-		if len(d.waves) > 0 {
-			left = append(left, d)
+		if len(stop.waves) > 0 {
+			remaining = append(remaining, stop)
 		}
 	}
 
-	a.descents = left
-	m.setDescentTimer()
+	a.orderedStops = remaining
+	m.setOrderedStopTimer()
 }
 
 // setOrderedStopTimer sets the timer to the earliest deadline of all ordered stops.
-func (m *Manager) setDescentTimer() {
+func (m *Manager) setOrderedStopTimer() {
 	var first time.Time
-	for _, name := range m.names() {
-		for _, d := range m.apps[name].descents {
-			if first.IsZero() || d.until.Before(first) {
-				first = d.until
+	for _, name := range m.appNames() {
+		for _, stop := range m.apps[name].orderedStops {
+			if first.IsZero() || stop.deadline.Before(first) {
+				first = stop.deadline
 			}
 		}
 	}
 
 	if !first.IsZero() {
-		m.do(fsm.Wait{Timer: timerDescent, After: max(0, first.Sub(m.now))})
+		m.emit(fsm.Wait{Timer: timerOrderedStop, After: max(0, first.Sub(m.now))})
 	}
 }
 
 // isWaveDown reports whether all instances of the current wave are down. It does not wait for unreachable agents.
-func (a *app) down(d *descent) bool {
-	return !slices.ContainsFunc(d.asked, func(path string) bool {
-		i, ok := a.paths[path]
-		return ok && a.goingDown(i, d.wanted)
+func (a *app) isWaveDown(stop *orderedStop) bool {
+	return !slices.ContainsFunc(stop.currentWave, func(path string) bool {
+		i, ok := a.byPath[path]
+		return ok && a.isGoingDown(i, stop.wanted)
 	})
 }
 
 // isGoingDown reports whether the manager should still wait for an instance that was asked to stop or undeploy.
-func (a *app) goingDown(i int32, wanted lifecycle.State) bool {
+func (a *app) isGoingDown(i int32, wanted lifecycle.State) bool {
 	n := &a.nodes[i]
 	switch {
 	case n.state == lifecycle.NotDeployed:
 		return false
-	case n.machine:
+	case n.isMachine:
 		return n.state == lifecycle.Undeploying
 	case a.nodes[a.hostOf(i).node].state != lifecycle.DeployedStarted:
 		return false
-	case wanted == lifecycle.NotDeployed && !failedAt(n.failure, lifecycle.Undeploy):
+	case wanted == lifecycle.NotDeployed && !isFailureOf(n.failure, lifecycle.Undeploy):
 		return true
 	}
 
@@ -155,35 +155,35 @@ func (a *app) goingDown(i int32, wanted lifecycle.State) bool {
 
 // dropFromOrderedStops removes an instance from the waves of all ordered stops, because another state is now requested
 // for it.
-func (a *app) dropFromDescents(path string) {
-	for k, d := range a.descents {
-		if !slices.ContainsFunc(d.waves, func(wave []string) bool { return slices.Contains(wave, path) }) {
+func (a *app) dropFromOrderedStops(path string) {
+	for k, stop := range a.orderedStops {
+		if !slices.ContainsFunc(stop.waves, func(wave []string) bool { return slices.Contains(wave, path) }) {
 			continue
 		}
 
-		waves := make([][]string, len(d.waves))
-		for w, wave := range d.waves {
+		waves := make([][]string, len(stop.waves))
+		for w, wave := range stop.waves {
 			waves[w] = slices.DeleteFunc(slices.Clone(wave), func(p string) bool { return p == path })
 		}
 
-		a.descents = slices.Clone(a.descents)
-		a.descents[k].waves = waves
+		a.orderedStops = slices.Clone(a.orderedStops)
+		a.orderedStops[k].waves = waves
 	}
 }
 
 // stopWaves groups instances into waves that go down together. An instance is in a later wave than the instances that
 // may import from it or from its descendants. Instances that import from each other in a cycle are in the same wave.
 // The declared imports are used, because the journal does not contain the actual imports.
-func (a *app) waves(tops []int32) [][]int32 {
+func (a *app) stopWaves(tops []int32) [][]int32 {
 	rank := make(map[int32]int, len(tops))
 	for k, i := range tops {
 		rank[i] = k
 	}
 
 	// The graph has a vertex for each of the tops, followed by a vertex for each prefix.
-	s := sorter{uses: make([][]int, len(tops))}
+	s := sccFinder{uses: make([][]int, len(tops))}
 	prefixes := map[string]int{}
-	node := func(prefix string) int {
+	vertexOf := func(prefix string) int {
 		k, known := prefixes[prefix]
 		if !known {
 			k = len(s.uses)
@@ -194,23 +194,23 @@ func (a *app) waves(tops []int32) [][]int32 {
 	}
 
 	for k, i := range tops {
-		for _, d := range a.below(i) {
+		for _, d := range a.subtreeOf(i) {
 			for _, imp := range a.graph.Imports(a.graph.Component(a.nodes[d].decl.Component)) {
-				if p := node(imp.Prefix); !imp.External && !slices.Contains(s.uses[k], p) {
+				if p := vertexOf(imp.Prefix); !imp.External && !slices.Contains(s.uses[k], p) {
 					s.uses[k] = append(s.uses[k], p)
 				}
 			}
 
-			exported, _ := a.prefixes(d)
+			exported, _ := a.exportedPrefixes(d)
 			for _, prefix := range exported {
-				if p := node(prefix); len(s.uses[p]) == 0 || s.uses[p][len(s.uses[p])-1] != k {
+				if p := vertexOf(prefix); len(s.uses[p]) == 0 || s.uses[p][len(s.uses[p])-1] != k {
 					s.uses[p] = append(s.uses[p], k)
 				}
 			}
 		}
 	}
 
-	level := s.levels(len(tops))
+	level := s.computeLevels(len(tops))
 	waves := make([][]int32, slices.Max(append(level, 0))+1)
 	for k, i := range tops {
 		waves[level[k]] = append(waves[level[k]], i)
@@ -220,7 +220,7 @@ func (a *app) waves(tops []int32) [][]int32 {
 }
 
 // sccFinder finds the strongly connected components of a graph with Tarjan's algorithm.
-type sorter struct {
+type sccFinder struct {
 	// edges by vertex
 	uses       [][]int
 	index, low []int // numbered from 1, in the order of the visits
@@ -232,7 +232,7 @@ type sorter struct {
 
 // computeLevels returns a level for each of the first count vertices. The level is the length of the longest chain of
 // such vertices that use the vertex.
-func (s *sorter) levels(first int) []int {
+func (s *sccFinder) computeLevels(count int) []int {
 	n := len(s.uses)
 	s.index = make([]int, n)
 	s.low = make([]int, n)
@@ -253,7 +253,7 @@ func (s *sorter) levels(first int) []int {
 	for g := s.groups; g > 0; g-- { // the groups that use no other group have the lowest numbers
 		for _, k := range members[g] {
 			step := 0
-			if k < first {
+			if k < count {
 				step = 1
 			}
 
@@ -265,7 +265,7 @@ func (s *sorter) levels(first int) []int {
 		}
 	}
 
-	list := make([]int, first)
+	list := make([]int, count)
 	for k := range list {
 		list[k] = level[s.group[k]]
 	}
@@ -274,7 +274,7 @@ func (s *sorter) levels(first int) []int {
 }
 
 // visit searches the graph depth first from vertex k, and assigns a group to each component that it completes.
-func (s *sorter) visit(k int) {
+func (s *sccFinder) visit(k int) {
 	s.visits++
 	s.index[k] = s.visits
 	s.low[k] = s.visits
