@@ -28,7 +28,7 @@ type app struct {
 	nodes     []node // instances by slot
 	freeSlots []int32
 	roots     []int32
-	// slots by instance path
+	// byPath maps the path of each instance to its slot.
 	byPath map[string]int32
 	hosts  []host // machines in order of creation
 	// bindings maps each external prefix to the sorted names of the applications that are bound to it.
@@ -127,7 +127,7 @@ type host struct {
 	// modelEpoch is the epoch of the agent process that received the model, or "" when no process has the model.
 	modelEpoch string
 	epoch      string // epoch of the current agent process
-	// epochs of previous agent processes, whose messages are ignored
+	// deadEpochs lists the epochs of previous agent processes, whose messages are ignored.
 	deadEpochs []string
 	// missedHeartbeats is not stored in the journal; see HeartbeatTimeout.
 	missedHeartbeats int
@@ -153,12 +153,12 @@ type host struct {
 	// machine in the meantime.
 	needsSetup bool
 
-	// state of the machine before its undeployment began
+	// previousState is the state of the machine before its undeployment began.
 	previousState lifecycle.State
 	corrID        string // id of the Do that is being executed on the machine
-	// time at which the machine last became DEPLOYED_STARTED
+	// runningSince is when the machine last became DEPLOYED_STARTED.
 	runningSince time.Time
-	// messages that were not sent to the agent yet
+	// queue holds the messages that were not sent to the agent yet.
 	queue            []queueEntry
 	drain            *drain   // what the first queued message or the termination waits for
 	protocol         int      // protocol version of the agent

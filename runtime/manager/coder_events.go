@@ -149,8 +149,8 @@ func (c *coder) codeEvent(p *fsm.Event) {
 	case fsm.Woken:
 		c.Text(&ev.Timer)
 		*p = ev
-	// it has no fields
 	case fsm.Connected:
+		// This event has no fields.
 	case fsm.Lost:
 		c.Text(&ev.Reason)
 		*p = ev

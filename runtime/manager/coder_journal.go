@@ -362,9 +362,8 @@ func (c *coder) codeNode(n *node) {
 
 func (c *coder) codeHost(h *host) {
 	codec.Number(c.Coder, &h.node)
-	c.Flags(&h.acquired, &h.creating, &h.setupFinished, &h.terminating,
-		&h.querying, &h.needsResend, &h.needsSetup, &h.hasPreviousModel,
-		&h.awaitingReports, &h.aheadOfModel)
+	c.Flags(&h.acquired, &h.creating, &h.setupFinished, &h.terminating, &h.querying,
+		&h.needsResend, &h.needsSetup, &h.hasPreviousModel, &h.awaitingReports, &h.aheadOfModel)
 
 	for _, s := range []*string{&h.machineID, &h.address, &h.modelEpoch, &h.epoch, &h.corrID} {
 		c.Text(s)

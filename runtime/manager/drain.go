@@ -210,8 +210,8 @@ func (m *Manager) describeFailedUpdate(checks []check) i18n.Text {
 		}
 
 		switch i, ok := a.byPath[c.Path]; {
-		// only started importers count
 		case !ok || a.nodes[i].state != lifecycle.DeployedStarted:
+			// Only started importers count.
 		case isFailureOf(a.nodes[i].failure, lifecycle.Update):
 			return i18n.Textf("%s: %s", c.Path, a.nodes[i].failure.Words())
 		case m.barrier.Lacks(a.barrierAgent(a.nodes[i].host)):
@@ -235,8 +235,8 @@ func (m *Manager) beginDrain(a *app, hostIdx int32, entry queueEntry) bool {
 		return false
 	}
 
-	asked := m.sendInternal(a, hostIdx, &message.InstanceDrain{Path: entry.path},
-		entry.corrID, drainWaiter{a.name, hostIdx})
+	request := &message.InstanceDrain{Path: entry.path}
+	asked := m.sendInternal(a, hostIdx, request, entry.corrID, drainWaiter{a.name, hostIdx})
 	m.setDrain(a, hostIdx, &drain{path: entry.path, checks: []check{asked}, deadline: m.now.Add(a.drainTimeout(i))})
 	return true
 }
@@ -420,8 +420,8 @@ func (m *Manager) finishDrain(a *app, hostIdx int32, problem i18n.Text) {
 	defer func() { m.corrID = corrID }()
 
 	switch {
-	// the termination continues below
 	case a.nodes[h.node].state == lifecycle.Undeploying:
+		// The termination continues below.
 	case !a.isReachable(hostIdx): // the instance is drained again when its agent is back
 		m.undoDrain(a, hostIdx)
 		return

@@ -49,9 +49,10 @@ func (a *app) releaseOf(i int32, version message.InstanceVersion, values string)
 		}
 	}
 
+	valuesHash := versionHash(cmp.Or(values, a.valuesDigest(i)), host.imageID())
+
 	return jobRelease{
-		base: fmt.Sprintf("%08x%08x",
-			version.Files, versionHash(cmp.Or(values, a.valuesDigest(i)), host.imageID())),
+		base:     fmt.Sprintf("%08x%08x", version.Files, valuesHash),
 		settings: fmt.Sprintf("%08x", versionHash(settings...)),
 	}
 }

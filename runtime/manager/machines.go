@@ -247,8 +247,8 @@ func (m *Manager) continueTermination(a *app, hostIdx int32) {
 
 	switch {
 	case h.creating || h.terminating: // wait for the event of the target
-	// wait for the drain to finish
 	case h.drain != nil:
+		// Wait for the drain to finish.
 	case h.machineID == "":
 		m.releaseMachine(a, hostIdx, undeployCause{reason: "its machine is gone"})
 	default:
@@ -586,8 +586,8 @@ func (m *Manager) handleHeartbeatTimeout(timeout HeartbeatTimeout) {
 
 		i, ok := a.byPath[s.Path]
 		switch {
-		// the machine no longer exists
 		case !ok || !a.nodes[i].isMachine:
+			// The machine no longer exists.
 		case a.nodes[i].state == lifecycle.Problem:
 			m.withdrawUnreachable(a, a.nodes[i].host)
 		default:
@@ -623,8 +623,8 @@ func (m *Manager) handleMachineSeen(a *app, hostIdx int32, answer Running) {
 	case state == lifecycle.Undeploying && h.drain != nil && answer == NotRunning: // nothing is left to stop
 		m.setDrain(a, hostIdx, nil)
 		m.continueTermination(a, hostIdx)
-	// the machine is gone or going anyway
 	case state == lifecycle.NotDeployed || state == lifecycle.Undeploying:
+		// The machine is gone or going anyway.
 	case countsAsDead:
 		m.dirty = true
 		m.releaseWithNested(a, hostIdx, undeployCause{reason: "its machine is dead", machineDied: true})

@@ -95,10 +95,8 @@ func (m *Manager) forwardMessage(a *app, e *message.Envelope) {
 // machine that is not deployed (LC-84), and from previous processes.
 func (m *Manager) acceptsMessages(a *app, hostIdx int32, epoch string) bool {
 	h := &a.hosts[hostIdx]
-	if a.nodes[h.node].state == lifecycle.NotDeployed || slices.Contains(h.deadEpochs, epoch) || h.isFenced(epoch) {
-		return false
-	}
-	return true
+	isPreviousProcess := slices.Contains(h.deadEpochs, epoch) || h.isFenced(epoch)
+	return a.nodes[h.node].state != lifecycle.NotDeployed && !isPreviousProcess
 }
 
 // handleHeartbeat handles the heartbeat of any agent process that claims to run on a machine (LC-92).
@@ -151,6 +149,7 @@ func (m *Manager) acceptHeartbeat(a *app, hostIdx int32, epoch string, beat *mes
 
 	h.missedHeartbeats = 0
 	m.catchUpAfterTakeover(a, hostIdx)
+
 	// The exports of a machine that was unreachable for long, or that is adopted (D-22), belong to a new generation.
 	hasReturned := h.exportsWithdrawn
 	if hasReturned || n.state == lifecycle.NotDeployed {

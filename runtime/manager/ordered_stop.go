@@ -70,8 +70,8 @@ func (m *Manager) requestNextWave(a *app, stop *orderedStop) (errs []error) {
 	for _, path := range stop.currentWave {
 		i, ok := a.byPath[path]
 		switch {
-		// the instance was removed
 		case !ok:
+			// The instance was removed.
 		case !a.nodes[i].isMachine:
 			m.sendStateRequest(a, i, stop.wanted, stop.mode)
 		case a.nodes[i].state != lifecycle.NotDeployed && a.nodes[i].state != lifecycle.Undeploying:
@@ -221,7 +221,7 @@ func (a *app) stopWaves(tops []int32) [][]int32 {
 
 // sccFinder finds the strongly connected components of a graph with Tarjan's algorithm.
 type sccFinder struct {
-	// edges by vertex
+	// uses lists the edges of each vertex.
 	uses       [][]int
 	index, low []int // numbered from 1, in the order of the visits
 	group      []int // component of each vertex, numbered from 1; 0 while unknown

@@ -191,8 +191,7 @@ func (m *Manager) hasStray(app, path string) bool {
 // strayIndex returns the index of a stray machine, or -1 if there is no such machine.
 func (m *Manager) strayIndex(app, path string, gen int) int {
 	return slices.IndexFunc(m.strays, func(s strayMachine) bool {
-		return s.App == app &&
-			s.Path == path && s.Gen == gen
+		return s.App == app && s.Path == path && s.Gen == gen
 	})
 }
 

@@ -187,8 +187,8 @@ func (w *rolloutWorld) RestartingExporter(list []int32) string {
 
 	listed := func(imp appNode) bool { return imp.app == a && slices.Contains(list, imp.node) }
 	for i := range w.Slots() {
-		if n := &a.nodes[i]; n.turn != nil && a.isReachable(n.host) &&
-			slices.ContainsFunc(m.importersOf(a, i), listed) {
+		n := &a.nodes[i]
+		if n.turn != nil && a.isReachable(n.host) && slices.ContainsFunc(m.importersOf(a, i), listed) {
 			return n.path
 		}
 	}

@@ -86,8 +86,8 @@ func (m *Manager) barrierInstance(a *app, i int32, hasOldAgent bool) barrier.Ins
 		if !h.setupFailed() && !cannotStart {
 			inst.Link = barrier.Unreachable
 		}
-	// there is no agent to ask
 	case !a.isReachable(n.host):
+		// There is no agent to ask.
 	case !m.online || a.isUnconfirmed(n.host):
 		inst.Link = barrier.Unheard
 	case n.isMachine:

@@ -26,8 +26,8 @@ func (m *Manager) handleMachineConfigured(a *app, hostIdx int32, errText i18n.Te
 	m.dirty = true
 
 	switch {
-	// the result of the setup no longer matters
 	case n.state == lifecycle.Undeploying:
+		// The result of the setup no longer matters.
 	case errText != "":
 		m.corrID = h.corrID
 		failure := m.newFailure(lifecycle.ConfigureMachine, errText)
@@ -72,7 +72,6 @@ func (m *Manager) restoreSetup(a *app, hostIdx int32) {
 	isUnfinished := h.needsSetup || running || failed
 	if h.modelEpoch == "" && isUnfinished {
 		h.needsSetup = m.settings.atLeast(formatSetup)
-		// the agent may have exited in the meantime
-		h.epoch = ""
+		h.epoch = "" // the agent may have exited in the meantime
 	}
 }

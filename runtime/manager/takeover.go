@@ -68,7 +68,8 @@ func (m *Manager) findUnclaimed(a *app, hostIdx int32) (FoundMachine, bool) {
 // previous manager has completed or revoked that work since the backup.
 func (m *Manager) takeOver() {
 	t := m.settings.takeover
-	// agents know the ids that followed the backup
+
+	// A new sequence is needed, because agents know the ids that followed the backup.
 	m.requestIDs = newIDSequence(fmt.Sprint(m.requestIDs.origin, " ", t.Count), 0)
 	m.withdrawals = nil
 
@@ -170,7 +171,7 @@ func (m *Manager) takeOverMachine(a *app, hostIdx int32) {
 
 	case exists:
 		if h.target == nil {
-			// without a target, each later call for the machine reports the error
+			// Without a target, each later call for the machine reports the error.
 			h.target, _ = m.chooseTarget(a, h.node)
 		}
 

@@ -197,8 +197,8 @@ func (m *Manager) unreachableExporters(a *app, i int32) []string {
 			continue
 		}
 
-		if e, ok := from.byPath[imp.Path]; ok && !slices.Contains(list, imp.Path) &&
-			from.describeUnreachable(e) != nil {
+		exporter, ok := from.byPath[imp.Path]
+		if ok && !slices.Contains(list, imp.Path) && from.describeUnreachable(exporter) != nil {
 			list = append(list, imp.Path)
 		}
 	}

@@ -12,8 +12,8 @@ import (
 // otherwise.
 func (s *State) recordAlarm(r *Rule, rec *Record, instance string, h Hold) i18n.Text {
 	switch {
-	// a rule that cannot run raises no alarm
 	case s.Frozen || !s.Accepted[r.Name.Text]:
+		// A rule that cannot run raises no alarm.
 	case h.needsAnswer:
 		rec.Asks = h.Reason
 		return questionText(r.Name.Text, instance, h.Reason)

@@ -122,8 +122,8 @@ func (g *Growth) checkAdditions(now time.Time, w World) {
 		mayStillStart := p.Health < Failed || p.Health == Silent
 
 		switch {
-		// a removed addition counts neither way
 		case p.Health == Leaving:
+			// A removed addition counts neither way.
 		case p.Health <= Stopped:
 			young = append(young, a)
 			if p.Since.After(g.Started) {
@@ -277,8 +277,8 @@ func (s *State) growthHold(r *Rule, rec Record, now time.Time, w World) Hold {
 		return h
 	}
 
-	if h := holdUntil(rec.Since.Add(minEventDuration), now, "its event must last %s",
-		minEventDuration); h.Reason != "" {
+	lastedAt := rec.Since.Add(minEventDuration)
+	if h := holdUntil(lastedAt, now, "its event must last %s", minEventDuration); h.Reason != "" {
 		return h
 	}
 
@@ -300,13 +300,13 @@ func (s *State) growthHold(r *Rule, rec Record, now time.Time, w World) Hold {
 
 	maximum := maxAddsPerMinute
 	if len(rec.Touched) > 0 {
-		// this lets their number double in a minute
+		// This limit lets the number of instances double in a minute.
 		maximum = max(maximum, w.Alike(rec.Touched[0])/2)
 	}
 
 	if lastMinute := timesSince(rec.Recent, now.Add(-time.Minute)); len(lastMinute) >= maximum {
-		return holdUntil(lastMinute[len(lastMinute)-maximum].Add(time.Minute),
-			now, "it adds at most %d instances in a minute", maximum)
+		nextAllowed := lastMinute[len(lastMinute)-maximum].Add(time.Minute)
+		return holdUntil(nextAllowed, now, "it adds at most %d instances in a minute", maximum)
 	}
 
 	return Hold{}

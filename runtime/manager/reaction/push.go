@@ -27,8 +27,8 @@ func (p *Push) End(now time.Time) {
 // hold returns the hold that the push puts on rules, or the zero Hold if there is none.
 func (p *Push) hold(now time.Time, w World) Hold {
 	switch {
-	// there is no push, or it has expired
 	case !now.Before(p.Until):
+		// There is no push, or it has expired.
 	case p.Running:
 		return Hold{Until: p.Until, Reason: "a plan is being applied", isPush: true}
 	case !w.Calm():

@@ -329,8 +329,8 @@ func (c *scaler) decideGrowth() Resize {
 		resize.Hold.Reason = i18n.Textf("a copy fails: %s", c.Members[failing].Reason)
 	case missing <= 0 && expected > c.Serving():
 		resize.Hold.Reason = "an instance is not started yet"
-	// nothing is missing
 	case missing <= 0:
+		// Nothing is missing.
 	case brake.Reason != "":
 		resize.Hold = brake
 	case room <= 0:
@@ -381,8 +381,8 @@ func (c *scaler) decideShrink() Resize {
 		resize.Hold.Reason = i18n.Textf("there is no value of %s", c.Quantity.Text)
 	case len(candidates) == 0 && serving > resize.Wanted:
 		resize.Hold.Reason = "it removes no machine that the files declare"
-	// nothing can be removed
 	case len(candidates) == 0 || remaining < resize.Wanted:
+		// Nothing can be removed.
 	case c.countWithHealth(Leaving) > 0:
 		resize.Hold.Reason = "what it removed is not gone yet"
 	case serving > c.Max:

@@ -94,8 +94,8 @@ func (o Occurrence) isFromProbe() bool {
 // sleep period.
 func eventHold(r *Rule, o Occurrence, now time.Time, w World) (h Hold) {
 	switch {
-	// the event always counts
 	case !w.Brakes() || !o.isFromProbe():
+		// The event always counts.
 	case r.Effect == Repaired:
 		h = newInstanceHold(o, now, w)
 	case r.Effect == Shrinks:
@@ -116,8 +116,8 @@ func (s *State) removalHold(r *Rule, o Occurrence, now time.Time, w World) Hold 
 	}
 
 	const text = "a job or a command added instances less than %s ago"
-	if h := holdUntil(s.Commanded.Add(r.removalDelay()), now, text, r.removalDelay()); h.Reason != "" &&
-		o.isFromProbe() {
+	delay := r.removalDelay()
+	if h := holdUntil(s.Commanded.Add(delay), now, text, delay); h.Reason != "" && o.isFromProbe() {
 		return h
 	}
 
@@ -136,8 +136,8 @@ func (r *Rule) removalDelay() time.Duration {
 func (s *State) Brake(r *Rule, cause Occurrence, replaces bool, now time.Time, w World) i18n.Text {
 	h := eventHold(r, cause, now, w)
 	switch {
-	// the event no longer counts
 	case h.Reason != "":
+		// The event no longer counts.
 	case r.Effect == Shrinks:
 		h = s.removalHold(r, cause, now, w)
 	case r.Effect == Repaired:

@@ -37,18 +37,18 @@ func (s *State) Due(jobs []job.Job, now time.Time, busy func(id string) bool) (r
 
 	for _, j := range jobs {
 		switch {
-		// a disabled job never runs
 		case !j.Enabled:
+			// A disabled job never runs.
 		case !s.hasValidRecord(j, now):
 			s.markDecided(j, now)
-		// no run is due
 		case !hasRunBetween(j, s.Records[j.ID].Until, now):
+			// No run is due.
 		default:
 			missed := !hasRunBetween(j, now.Add(-maxDelay), now)
 			s.markDecided(j, now)
 			switch {
-			// the missed run is dropped
 			case missed && !j.CatchUp:
+				// The missed run is dropped.
 			case busy(j.ID):
 				skipped = append(skipped, j)
 			default:
