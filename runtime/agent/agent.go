@@ -12,19 +12,28 @@ import (
 
 // Config contains the identity and the settings of an agent.
 type Config struct {
-	Domain    string        // "default" when empty
-	App       string        // application of the agent
-	Scope     string        // path of its scoped instance
-	Address   string        // address of its machine, announced by heartbeats
-	Epoch     string        // chosen at random for each start of the process
-	BootID    string        // changes when the machine reboots
-	Version   string        // of the program, announced by heartbeats
-	Heartbeat time.Duration // period; 60 s when zero
-	// ResyncGrace is how long imports of an earlier process may stay unconfirmed (LC-104); two heartbeats when zero.
+	// Domain is the namespace of the agent's manager. The default is "default".
+	Domain string
+	// App is the name of the application that the agent belongs to.
+	App string
+	// Scope is the path of the agent's scoped instance.
+	Scope string
+	// Address is the address of the agent's machine. Heartbeats announce it.
+	Address string
+	// Epoch is chosen at random each time the process starts.
+	Epoch string
+	// BootID changes when the machine reboots.
+	BootID string
+	// Version is the version of the agent program. Heartbeats announce it.
+	Version string
+	// Heartbeat is the interval between two heartbeats. The default is 60 s.
+	Heartbeat time.Duration
+	// ResyncGrace is how long the imports received by a previous process may stay unconfirmed (LC-104). The default is
+	// two heartbeat intervals.
 	ResyncGrace time.Duration
 	// AnswerEvery is the shortest time between two answers to requests for the same prefix. An answer reaches all
-	// importers (MS-22), so requests within this time share one answer. The first request is answered immediately.
-	// 1 s when zero, no limit when negative.
+	// importers (MS-22), so requests within this time share one answer. The first request is answered immediately. The
+	// default is 1 s, and a negative value disables the limit.
 	AnswerEvery time.Duration
 	Cascade     Cascade
 	OnReboot    OnReboot
@@ -32,15 +41,16 @@ type Config struct {
 	// has one.
 	Installers []string
 	// Transfer means that the effect handler can transfer files: it executes CheckFiles, StoreChunk, WriteProbes and
-	// RunScripts. Without it, where recipes are only simulated, the agent assumes that all files exist.
+	// RunScripts. It is false where recipes are only simulated, and the agent then assumes that all files exist.
 	Transfer bool
 	// Probes means that the effect handler runs probes: it executes Monitor.
 	Probes bool
-	// MaxRecipeBytes limits the total size of the files of one request (MS-65); message.MaxRequestSize when zero.
+	// MaxRecipeBytes limits the total size of the files of one request (MS-65). The default is message.MaxRequestSize.
 	MaxRecipeBytes int64
 	// ScriptsOnRestart runs the scripts of the target again when the agent process restarts.
 	ScriptsOnRestart bool
-	// EndsWithMachine means that an engine ends the machine with the agent, and may run a second copy of it.
+	// EndsWithMachine means that a container engine stops the machine together with the agent, and may run a second
+	// instance of that machine.
 	EndsWithMachine bool `json:",omitempty"`
 }
 
@@ -58,8 +68,8 @@ type OnReboot uint8
 
 // The values of OnReboot.
 const (
-	Restart OnReboot = iota // stop them, then start them again in hierarchical order
-	Trust                   // assume that they are still started
+	Restart OnReboot = iota // Stop the instances, then start them again in hierarchical order.
+	Trust                   // Assume that the instances are still started.
 )
 
 // The names of the timers.
@@ -81,39 +91,52 @@ type Agent struct {
 	memory
 
 	ids       message.IDs
-	toManager uint64                    // last sequence number of messages to the manager
+	toManager uint64                    // sequence number of the last message to the manager
 	seqs      map[message.Target]uint64 // last sequence number for each other target
-	binds     map[message.Target]int    // reference counts (MS-11)
+	binds     map[message.Target]int    // reference count of each binding (MS-11)
 	online    bool
-	leaving   bool // shutdown requested: no new work is started
-	gone      bool // the goodbye message was sent
-	resetting bool // no heartbeats during a reset (LC-90)
+	// shuttingDown is set once a shutdown is requested. The agent then starts no new work.
+	leaving bool
+	// exited is set once the agent has sent its goodbye message.
+	gone bool
+	// resetting is set during a reset. The agent then sends no heartbeats (LC-90).
+	resetting bool
 	ending    ending
-	// firstRules is set while the log of an agent of protocol 0 is replayed. That agent ended no recipe by itself.
+	// protocol0 is set while the log of an agent of protocol 0 is replayed. Such an agent never cancelled a recipe on
+	// its own initiative.
 	firstRules bool
 
-	work    []step // remaining steps of the current message; the next one is last
+	// work is the stack of the remaining steps of the current message. The last element is performed next.
+	work    []step
 	running running
-	failed  bool   // a recipe failed since the current undeployment began
-	runs    uint64 // number of recipes started by this process
-	pause   pause  // what the current message waits for
-	pauses  uint64 // number of pauses so far
-	have    bool   // the files of the current message are complete
-	beat    *message.AgentHeartbeat
-	sync    *pendingSync
+	// recipeFailed is set if a recipe has failed since the current undeployment began.
+	failed bool
+	// runCount is the number of recipes that this process has started.
+	runs uint64
+	// pause describes what the current message waits for.
+	pause pause
+	// pauseCount is the number of pauses so far.
+	pauses uint64
+	// hasFiles is set once all files of the current message have arrived.
+	have bool
+	beat *message.AgentHeartbeat
+	sync *pendingSync
 
-	offline    map[[3]string]bool   // probe events raised since the connection was lost: path, handler, event
-	answered   map[string]time.Time // time of the last answer for each prefix, if not older than AnswerEvery
-	unanswered []string             // prefixes to answer when timerAnswer fires
+	// offlineEvents contains the probe events raised since the connection was lost, keyed by path, handler and event.
+	offline map[[3]string]bool
+	// answeredAt holds the time of the last answer for each prefix. Entries older than AnswerEvery may be deleted.
+	answered map[string]time.Time
+	// unanswered lists the prefixes to answer when timerAnswer fires.
+	unanswered []string
 
-	// The rest is valid within one Step. The next Step reuses the memory of out.
+	// The remaining fields are valid within one Step. The next Step reuses the array behind effects.
 	now     time.Time
 	out     []fsm.Effect
-	dirty   bool // the journal changed
+	dirty   bool // whether the journal has changed
 	unicast message.Target
 }
 
-// New creates an agent. journal is the state saved by an earlier process, nil at the first start.
+// New creates an agent. journal is the state saved by a previous process, or nil at the first start.
 func New(c Config, journal *Journal) *Agent {
 	if c.Domain == "" {
 		c.Domain = "default"
@@ -143,7 +166,7 @@ func New(c Config, journal *Journal) *Agent {
 	return a
 }
 
-// Start returns the initial effects: timers, and Adopt for the services of an earlier process. The bus reports the
+// Start returns the initial effects: timers, and an Adopt for each service of a previous process. The bus reports the
 // connection later, with fsm.Connected.
 func (a *Agent) Start(now time.Time) []fsm.Effect {
 	effects := []fsm.Effect{fsm.Wait{Timer: timerHeartbeat, After: a.cfg.Heartbeat}}
@@ -203,6 +226,7 @@ func (a *Agent) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 	return a.out
 }
 
+// handleEvent passes an event to its handler.
 func (a *Agent) take(ev fsm.Event) {
 	switch ev := ev.(type) {
 	case fsm.Delivered:
@@ -224,6 +248,7 @@ func (a *Agent) take(ev fsm.Event) {
 	}
 }
 
+// handleRareEvent passes the less frequent events to their handlers.
 func (a *Agent) takeRare(ev fsm.Event) {
 	switch ev := ev.(type) {
 	case FilesChecked:
@@ -255,22 +280,23 @@ func (a *Agent) takeRare(ev fsm.Event) {
 	}
 }
 
-// stopping ends the process after the current recipe (LC-105). A message that waits for its files goes back to the
-// queue for the next process, because no work was done for it.
+// beginShutdown makes the process exit after the current recipe (LC-105). A message that is waiting for its files goes
+// back to the queue for the next process, because no work has been done for it.
 func (a *Agent) stopping() {
 	a.leaving = true
-	if a.pause.id != 0 && a.pause.what == forFiles {
+	if a.isWaitingForFiles() {
 		a.endPause()
 		a.queue = append([]item{{msg: a.current}}, a.queue...)
 		a.current = nil
 	}
 }
 
-// lost stops the timeout for missing files, because they cannot arrive without a connection (MS-65).
+// handleConnectionLost marks the agent as offline. It stops the timeout for missing files, because they cannot arrive
+// without a connection (MS-65).
 func (a *Agent) lost() {
 	a.online = false
 	a.timeSuspects(-1)
-	if a.pause.id != 0 && a.pause.what == forFiles {
+	if a.isWaitingForFiles() {
 		a.do(fsm.Wait{Timer: timerFiles, After: -1})
 	}
 }
@@ -293,10 +319,10 @@ func (a *Agent) woken(timer string) {
 	}
 }
 
-// do adds an effect to the result of the current Step.
+// emit adds an effect to the result of the current Step.
 func (a *Agent) do(e fsm.Effect) { a.out = append(a.out, e) }
 
-// fill sets the header fields of an envelope. The current message is recorded as its cause.
+// fillEnvelope sets the body and the header fields of an envelope. It records the current message as the cause.
 func (a *Agent) fill(e *message.Envelope, body message.Body, seq uint64) {
 	*e = message.Envelope{
 		ID:     a.ids.Next(),
@@ -343,8 +369,8 @@ func (a *Agent) broadcast(to message.Target, body message.Body) {
 	a.do(fsm.Publish{To: to, Msg: e})
 }
 
-// heartbeat reports that the agent is alive (LC-90, LC-91). The body is reused as long as its content does not
-// change.
+// sendHeartbeat tells the manager that the agent is alive (LC-90, LC-91). The body is reused as long as its content
+// does not change.
 func (a *Agent) heartbeat() {
 	if !a.online || a.resetting {
 		return
@@ -378,6 +404,7 @@ func (a *Agent) heartbeat() {
 	a.purge()
 }
 
+// busyStatus describes the running recipe. It returns nil if no recipe is running.
 func (a *Agent) busy() *message.Busy {
 	if a.running.id == 0 {
 		return nil
@@ -385,7 +412,8 @@ func (a *Agent) busy() *message.Busy {
 	return &message.Busy{Path: a.insts[a.running.inst].path, Operation: a.running.op, Since: a.running.since}
 }
 
-// connected binds the queue, sends a heartbeat, then sends what others may have missed (MS-76, LC-104).
+// handleConnected binds the agent's queue, sends a heartbeat, then sends what the manager and other agents may have
+// missed (MS-76, LC-104).
 func (a *Agent) connected() {
 	a.online = true
 	a.offline = nil
@@ -401,7 +429,8 @@ func (a *Agent) connected() {
 		a.dropImports()
 	}
 	if back {
-		a.announceRestored() // before the heartbeat, so that the manager first learns which instances no longer run
+		// This precedes the heartbeat, so that the manager first learns which instances no longer run.
+		a.announceRestored()
 	}
 
 	a.heartbeat()
@@ -421,7 +450,7 @@ func (a *Agent) connected() {
 	a.timeSuspects(a.cfg.ResyncGrace + othersReconnect)
 }
 
-// leave says goodbye and asks for the end of the process (LC-105).
+// exitProcess says goodbye to the manager and tells the effect handler to exit (LC-105).
 func (a *Agent) leave(reason string) {
 	if a.online {
 		a.send(&message.AgentGoodbye{Reason: reason})
@@ -438,7 +467,7 @@ func (a *Agent) refuse(reason i18n.Text) {
 	a.result.SetReason(reason)
 }
 
-// settle sets the outcome of the current request, unless a failure was recorded before.
+// setOutcome sets the outcome of the current request, unless a failure has already been recorded.
 func (a *Agent) settle(o message.Outcome, reason i18n.Text) {
 	if a.result.Outcome == message.Done {
 		a.result.Outcome = o
@@ -458,7 +487,8 @@ func (a *Agent) notify(i int32, reason message.Why) {
 
 	in := &a.insts[i]
 	in.stateSeq++
-	p := &struct { // the most frequent message: a single allocation
+	// This is the most frequent message, so the envelope and the body share one allocation.
+	p := &struct {
 		e message.Envelope
 		b message.InstanceChanged
 	}{b: message.InstanceChanged{

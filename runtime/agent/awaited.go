@@ -9,18 +9,20 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// awaited is a start request that has left the queue, and whose result waits until a service is ready.
+// postponedStart is a start request that has left the queue, but whose result is postponed until a service is ready.
 type awaited struct {
 	Path, ID    string
 	Corr, Trace string `json:",omitempty"`
 	Began       time.Time
 }
 
+// envelope returns the header fields that a reply to the request needs.
 func (w awaited) envelope() *message.Envelope {
 	return &message.Envelope{ID: w.ID, Corr: w.Corr, Trace: w.Trace}
 }
 
-// currentRequest returns the current message if it is a request for an instance, else nil.
+// currentRequest returns the current message if it is a request for instance i and not a dry run. Otherwise it returns
+// nil.
 func (a *Agent) currentRequest(i int32) *message.InstanceRequest {
 	if a.current != nil {
 		if r, ok := a.current.Body.(*message.InstanceRequest); ok && r.Path == a.insts[i].path && !r.DryRun {
@@ -30,13 +32,13 @@ func (a *Agent) currentRequest(i int32) *message.InstanceRequest {
 	return nil
 }
 
-// requestedToStart reports whether the current message is a start request for an instance that has not failed so far.
+// isStartRequested reports whether the current message is a start request for instance i, and has not failed so far.
 func (a *Agent) requestedToStart(i int32) bool {
 	r := a.currentRequest(i)
 	return r != nil && r.Status == lifecycle.DeployedStarted && a.result.Outcome == message.Done
 }
 
-// comesUp reports whether an instance is starting, or waits only for a parent that is.
+// isComingUp reports whether an instance is starting, or only waits for a parent that is starting.
 func (a *Agent) comesUp(i int32) bool {
 	in := &a.insts[i]
 	if in.state == lifecycle.WaitingForAncestor && !in.tried {
@@ -45,7 +47,8 @@ func (a *Agent) comesUp(i int32) bool {
 	return in.state == lifecycle.Starting && in.process != processUnready
 }
 
-// postponeResult ends the current message without a result if it is a start request whose instance still comes up.
+// postponeResult finishes the current message without a result if it is a start request whose instance is still coming
+// up. It reports whether it postponed the result.
 func (a *Agent) postponeResult() bool {
 	i, known := a.paths[a.result.Path]
 	if !known || !a.requestedToStart(i) || !a.comesUp(i) {
@@ -61,7 +64,7 @@ func (a *Agent) postponeResult() bool {
 	return true
 }
 
-// startRequest returns the header of the last request that waits for an instance; nil if there is none.
+// postponedRequest returns the header of the last postponed start request for an instance, or nil if there is none.
 func (a *Agent) startRequest(path string) *message.Envelope {
 	for _, w := range slices.Backward(a.awaited) {
 		if w.Path == path {
@@ -71,7 +74,7 @@ func (a *Agent) startRequest(path string) *message.Envelope {
 	return nil
 }
 
-// answerAwaited sends the results of the requests whose instances no longer come up.
+// answerPostponed sends the results of the postponed requests whose instances are no longer coming up.
 func (a *Agent) answerAwaited() {
 	for k := 0; k < len(a.awaited); {
 		if i, known := a.paths[a.awaited[k].Path]; known && a.comesUp(i) {
@@ -88,7 +91,7 @@ func (a *Agent) answerAwaited() {
 	}
 }
 
-// startResult returns the result of a request from the present state of its instance.
+// startResult derives the result of a postponed request from the current state of its instance.
 func (a *Agent) startResult(w awaited) *message.RequestResult {
 	r := &message.RequestResult{Request: w.ID, Path: w.Path, Outcome: message.Done, Took: a.now.Sub(w.Began)}
 	in := &instance{}
@@ -98,6 +101,7 @@ func (a *Agent) startResult(w awaited) *message.RequestResult {
 
 	switch f := in.problem; {
 	case in.state == lifecycle.DeployedStarted:
+		// The request has succeeded.
 	case in.failedIn(lifecycle.Start.String()) && f.Time.Equal(a.now):
 		r.Outcome = message.Failed
 		r.ExitCode = f.ExitCode
@@ -115,7 +119,7 @@ func (a *Agent) startResult(w awaited) *message.RequestResult {
 	return r
 }
 
-// cancelAwaited stops an instance whose start request is cancelled while it comes up (LC-132).
+// cancelPostponed cancels a postponed start request, and stops the instance that is coming up for it (LC-132).
 func (a *Agent) cancelAwaited(request string) {
 	at := slices.IndexFunc(a.awaited, func(w awaited) bool { return w.ID == request })
 	if at < 0 {
@@ -124,6 +128,7 @@ func (a *Agent) cancelAwaited(request string) {
 
 	switch i, known := a.paths[a.awaited[at].Path]; {
 	case !known:
+		// The instance no longer exists.
 	case a.runsRecipe(i, lifecycle.Start):
 		a.cancelRecipe(notSuperseded)
 	case a.insts[i].state == lifecycle.Starting:

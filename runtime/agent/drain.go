@@ -6,7 +6,8 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// drainInstance withdraws the exports of an instance and of its descendants before a stop, or publishes them again.
+// drainInstance withdraws the exports of an instance and its descendants before a stop. If the message undoes a drain,
+// it publishes them again.
 func (a *Agent) drainInstance(m *message.InstanceDrain) {
 	i, known := a.paths[m.Path]
 	switch {
@@ -16,7 +17,7 @@ func (a *Agent) drainInstance(m *message.InstanceDrain) {
 		a.endDrain(i)
 		a.publishBelow(i)
 		for _, d := range a.below(i) {
-			a.push(step{what: stepOwed, inst: d}) // the drain may have ended an update
+			a.push(step{what: stepOwed, inst: d}) // The drain may have cancelled an update.
 		}
 	default:
 		for _, d := range a.deepestFirst(i) {
@@ -35,7 +36,7 @@ func (a *Agent) endDrain(i int32) {
 	}
 }
 
-// publishBelow publishes the exports that are withdrawn, of an instance and of its started descendants.
+// publishSubtree publishes the withdrawn exports of an instance and its descendants, provided that they are started.
 func (a *Agent) publishBelow(i int32) {
 	if in := &a.insts[i]; in.state == lifecycle.DeployedStarted && !in.live {
 		a.publish(i, "")
@@ -46,11 +47,13 @@ func (a *Agent) publishBelow(i int32) {
 	}
 }
 
-// hidden reports whether a started instance must not publish: it is drained, or a service above it does not serve.
+// isPublishingBlocked reports whether a started instance must not publish its exports, for example because it is
+// drained or because an ancestor is a service that is not serving.
 func (a *Agent) hidden(i int32) bool {
 	for p := a.insts[i].parent; p >= 0; p = a.insts[p].parent {
-		if above := &a.insts[p]; (above.followUp && above.state != lifecycle.DeployedStarted) ||
-			above.withdrawnForRestart() {
+		ancestor := &a.insts[p]
+		isDown := ancestor.followUp && ancestor.state != lifecycle.DeployedStarted
+		if isDown || ancestor.withdrawnForRestart() {
 			return true
 		}
 	}

@@ -18,21 +18,24 @@ type CheckFiles struct {
 	Files []message.File
 }
 
-// FilesChecked is an event: the result of a CheckFiles. Missing lists the digests of the missing files, each once.
+// FilesChecked is an event: the result of a CheckFiles. Missing lists the digests of the missing files, without
+// duplicates.
 type FilesChecked struct {
 	ID      uint64
 	Missing []string
 	Error   i18n.Text // why the check failed, or what is wrong with inlined data
 }
 
-// StoreChunk is an effect: add a piece of a file to the blob store, then report a ChunkStored.
+// StoreChunk is an effect: add a chunk of a file to the blob store, then report a ChunkStored.
 type StoreChunk struct{ Chunk *message.BlobChunk }
 
 // ChunkStored is an event: the result of a StoreChunk.
 type ChunkStored struct {
-	SHA256   string
-	Complete bool      // it was the last piece, and the digest is correct
-	Error    i18n.Text // why it was not stored, such as a full disk or a wrong digest
+	SHA256 string
+	// Complete means that this was the last chunk, and that the digest of the file is correct.
+	Complete bool
+	// Error says why the chunk was not stored, such as a full disk or a wrong digest.
+	Error i18n.Text
 }
 
 // WriteProbes is an effect: write probe files into the directory of an instance, then report a Written with the same
@@ -41,7 +44,8 @@ type WriteProbes struct {
 	ID    uint64
 	Place InstanceDir
 	Files []message.File
-	User  string // the account of the instance, which gets the files that only their owner may read
+	// User is the account of the instance. It becomes the owner of the files that only their owner may read.
+	User string
 }
 
 // RunScripts is an effect: write the scripts of a target into the directory of the scoped instance, run those whose
@@ -55,8 +59,8 @@ type RunScripts struct {
 // Written is an event: the result of a WriteProbes or a RunScripts.
 type Written struct {
 	ID       uint64
-	ExitCode int       // of the script that failed
-	Error    i18n.Text // why it failed; "" after a success
+	ExitCode int       // exit code of the script that failed
+	Error    i18n.Text // reason for the failure, or "" after a success
 }
 
 // Output is an event: a recipe printed text. The effect handler limits the amount (PL-72).
@@ -65,20 +69,20 @@ type Output struct {
 	Stream    string // "out" or "err"
 	Offset    int64  // position of the text in its stream, in bytes
 	Text      string
-	Truncated bool // text before this one was left out
+	Truncated bool // whether some output before this text was dropped
 }
 
 // SetLogLevel is an effect: change the log level of the process.
 type SetLogLevel struct{ Level, Logger string }
 
-// GatherLogs is an effect: report a LogPart for each piece of the logs.
+// GatherLogs is an effect: report a LogPart for each chunk of the logs.
 type GatherLogs struct {
 	For      *message.Envelope // the request
 	MaxBytes int64             // 0 for the default of the effect handler
 	Since    time.Time
 }
 
-// LogPart is an event: a piece of the logs requested by For.
+// LogPart is an event: a chunk of the logs requested by For.
 type LogPart struct {
 	For  *message.Envelope
 	Part message.LogsChunk
@@ -97,7 +101,7 @@ type Switched struct {
 	Error i18n.Text
 }
 
-// Request returns the ID of the request that the recipe runs for; "" when the agent runs it on its own initiative.
+// Request returns the ID of the request that the recipe runs for, or "" if the agent runs it on its own initiative.
 func (r Run) Request() string {
 	if r.request() == nil {
 		return ""
@@ -105,7 +109,7 @@ func (r Run) Request() string {
 	return r.For.ID
 }
 
-// Trace returns the ID of the trace that the recipe belongs to; "" for none.
+// Trace returns the ID of the trace that the recipe belongs to, or "" if there is none.
 func (r Run) Trace() string {
 	if r.For == nil {
 		return ""
@@ -113,7 +117,7 @@ func (r Run) Trace() string {
 	return r.For.Trace
 }
 
-// Timeout returns the time limit of the request for each recipe (PL-70); 0 when the request sets none.
+// Timeout returns the time limit that the request sets for each recipe (PL-70), or 0 if it sets none.
 func (r Run) Timeout() time.Duration {
 	if b := r.request(); b != nil {
 		return b.Timeout
@@ -121,8 +125,8 @@ func (r Run) Timeout() time.Duration {
 	return 0
 }
 
-// Files returns the files to write into the emptied directory of the instance before Initialize (LC-20, PL-13),
-// or those of Replace.
+// Files returns the files to write into the directory of the instance. Before Initialize, they go into the emptied
+// directory (LC-20, PL-13). If Replace is set, they replace the existing files.
 func (r Run) Files() []message.File {
 	if b := r.request(); b != nil && (r.Op == lifecycle.Initialize || r.Replace) {
 		return b.Files
@@ -130,6 +134,7 @@ func (r Run) Files() []message.File {
 	return nil
 }
 
+// request returns the instance request that the recipe runs for, or nil if there is none.
 func (r Run) request() *message.InstanceRequest {
 	if r.For == nil {
 		return nil

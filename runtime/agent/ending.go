@@ -9,50 +9,53 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// An agent whose machine ends, or was replaced, runs the stop recipes and nothing else: an undeploy recipe could delete
-// data on a volume that the next machine uses. It changes no state, so the manager still knows what ran.
+// An agent tears down when its machine is stopping or has been replaced. It then runs the stop recipes and nothing
+// else, because an undeploy recipe could delete data on a volume that the next machine uses. It changes no instance
+// state, so the manager still knows what was running.
 
-// Replaced is the reason of a Stopping after which the agent never works again, because another one has its machine.
+// Replaced is the reason in a Stopping event when another agent has taken over the machine. This agent then never works
+// again.
 const Replaced = "replaced"
 
 // Disconnect is an effect: send the last messages, then leave the queue to the agent that has replaced this one.
 type Disconnect struct{}
 
 const (
-	// dropTime is how long importers get to drop the instances of a machine that ends.
+	// importerDropTime is how long importers are given to drop the instances of a machine that is stopping.
 	dropTime = 3 * time.Second
-	// allStopped replaces the boot id after the last stop recipe. If the machine stays after all, the next process
-	// starts the instances as after a reboot.
+	// bootIDAllStopped replaces the boot ID after the last stop recipe. If the machine survives after all, the next
+	// process starts the instances as it would after a reboot.
 	allStopped = "stopped"
 )
 
-// ending is how far the agent has come with the end of its machine.
+// teardownPhase says how far the agent has progressed in tearing down its machine.
 type ending uint8
 
 const (
 	notEnding ending = iota
-	dropping         // the importers drop its exports
-	halting          // work has the stop recipes
+	dropping         // The importers are dropping the agent's exports.
+	halting          // The agent is running the stop recipes on its work stack.
 )
 
-// IsReplaced reports whether another agent has the machine of this one. It then needs no connection.
+// IsReplaced reports whether another agent has taken over this agent's machine. A replaced agent needs no connection.
 func (a *Agent) IsReplaced() bool { return a.replaced }
 
 func (a *Agent) ends() bool { return a.replaced || a.ending != notEnding }
 
-// stopFor handles a Stopping.
+// handleStopping begins a teardown or a plain shutdown, depending on the reason in a Stopping event.
 func (a *Agent) stopFor(reason string) {
 	switch {
 	case reason == message.Ended:
 		a.beginEnding()
 	case reason != Replaced:
 		a.stopping()
-	case a.model != nil: // otherwise this is the successor, which waits for its turn
+	case a.model != nil: // An agent without a model is the successor, which is waiting for its turn.
 		a.replace()
 	}
 }
 
-// replace ends an agent for good. Its withdrawals are of its own generation, so those of its successor stay.
+// markReplaced retires the agent permanently. Its withdrawals carry its own generation, so the exports of its successor
+// stay published.
 func (a *Agent) replace() {
 	if !a.replaced {
 		a.replaced = true
@@ -63,7 +66,7 @@ func (a *Agent) replace() {
 	}
 }
 
-// beginEnding gives up all work, and withdraws the exports.
+// beginTeardown abandons all work, withdraws the exports and schedules the stop recipes.
 func (a *Agent) beginEnding() {
 	if a.ending != notEnding {
 		return
@@ -84,7 +87,13 @@ func (a *Agent) beginEnding() {
 	}
 
 	for _, i := range a.order {
-		if in := &a.insts[i]; in.live && (a.replaced || !a.policy(i).Job) { // what a job has done stays valid
+		in := &a.insts[i]
+		if !in.live {
+			continue
+		}
+
+		// The exports of a job stay valid unless the agent was replaced.
+		if a.replaced || !a.policy(i).Job {
 			a.withdraw(i)
 			if a.online {
 				a.ending = dropping
@@ -99,23 +108,30 @@ func (a *Agent) beginEnding() {
 	a.pushStops()
 }
 
-// pushStops plans the stop of all that may run: children before parents, importers before exporters.
+// pushStops schedules the stop recipes of all instances that may be running. Children stop before their parents, and
+// importers before their exporters.
 func (a *Agent) pushStops() {
 	list := slices.DeleteFunc(slices.Clone(a.order), func(i int32) bool {
 		in := &a.insts[i]
-		return in.parent < 0 || (!in.active() && in.process == noProcess &&
-			in.state != lifecycle.Starting && in.state != lifecycle.Stopping)
+		mayRun := in.active() || in.process != noProcess ||
+			in.state == lifecycle.Starting || in.state == lifecycle.Stopping
+		return in.parent < 0 || !mayRun
 	})
 
-	for _, i := range a.exportersFirst(list) { // the last one is performed first
-		stops := a.running.id != 0 && a.running.inst == i && a.running.op == lifecycle.Stop
-		if !stops && (a.stopsAlone(i) || !slices.Contains(list, a.insts[i].parent)) {
+	// The step that is pushed last is performed first.
+	for _, i := range a.exportersFirst(list) {
+		if a.runsRecipe(i, lifecycle.Stop) {
+			continue
+		}
+
+		if a.stopsAlone(i) || !slices.Contains(list, a.insts[i].parent) {
 			a.push(step{what: stepRun, inst: i, op: lifecycle.Stop})
 		}
 	}
 }
 
-// takeEnding is take for an agent that ends. Probes and services are not heard, so that no stop counts as a failure.
+// handleTeardownEvent replaces handleEvent during a teardown. It ignores the events of probes and the state changes of
+// services, so that no stop counts as a failure.
 func (a *Agent) takeEnding(ev fsm.Event) {
 	switch ev := ev.(type) {
 	case Ended:
@@ -125,12 +141,12 @@ func (a *Agent) takeEnding(ev fsm.Event) {
 	case fsm.Woken:
 		switch ev.Timer {
 		case timerEnding:
-			a.beginEnding() // in a later process of a replaced agent
+			a.beginEnding() // This is needed when a replaced agent has restarted.
 			a.ending = halting
 		case timerHeartbeat:
 			a.woken(ev.Timer)
 		}
-	case fsm.Connected: // the manager must know that this agent has the queue
+	case fsm.Connected: // The manager must know that this agent is consuming the queue.
 		a.online = !a.replaced
 		a.heartbeat()
 	case fsm.Delivered, fsm.Lost, Output, ServiceOutput:
@@ -140,10 +156,11 @@ func (a *Agent) takeEnding(ev fsm.Event) {
 	}
 }
 
-// proceedEnding runs the next stop recipe, or ends the process.
+// continueTeardown runs the next stop recipe, or exits if there is none left.
 func (a *Agent) proceedEnding() {
 	switch last := len(a.work) - 1; {
 	case a.ending != halting || a.running.id != 0:
+		// Wait for the importers, or for the running recipe.
 	case last >= 0:
 		next := a.work[last]
 		a.work = a.work[:last]
@@ -155,7 +172,8 @@ func (a *Agent) proceedEnding() {
 	}
 }
 
-// confirmImports drops the imports whose withdrawal went to an agent that this one has replaced.
+// reconfirmImports requests all imports again, and drops those that are not confirmed in time. Their withdrawal may
+// have gone to the agent that this one has replaced.
 func (a *Agent) confirmImports() {
 	a.distrustImports()
 	a.requestAll(a.order)

@@ -9,8 +9,8 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// Volatile reports whether an event can be left out of the journal, because no later process needs it. saves tells
-// whether the step for the event returned a Save.
+// Volatile reports whether an event can be left out of the journal, because no later process needs it. saves says
+// whether Step returned a Save for the event.
 func Volatile(ev fsm.Event, saves bool) bool {
 	if saves {
 		return false
@@ -22,15 +22,16 @@ func Volatile(ev fsm.Event, saves bool) bool {
 	case fsm.Woken:
 		return ev.Timer == timerHeartbeat
 	case fsm.Delivered:
-		_, cancels := ev.Msg.Body.(*message.OperationCancel) // it changes the outcome of the current recipe
+		// A cancellation changes the outcome of the current recipe.
+		_, cancels := ev.Msg.Body.(*message.OperationCancel)
 		return !cancels
 	}
 
 	return false
 }
 
-// AppendEvent appends the journal form of an event: a letter, then JSON. raw is the wire form of a Delivered message,
-// if the caller has it.
+// AppendEvent appends an event in the journal's format: a letter for the type, followed by the content. raw is the wire
+// form of a Delivered message, if the caller has it.
 func AppendEvent(b []byte, ev fsm.Event, raw []byte) ([]byte, error) {
 	switch ev := ev.(type) {
 	case fsm.Delivered:
@@ -70,6 +71,7 @@ func AppendEvent(b []byte, ev fsm.Event, raw []byte) ([]byte, error) {
 	return b, fmt.Errorf("write an event: type %T is not supported", ev)
 }
 
+// switchedJSON is the stored form of a Switched event.
 type switchedForm struct {
 	For   json.RawMessage
 	Error i18n.Text
@@ -80,6 +82,7 @@ func appendForm(b []byte, letter byte, v any) ([]byte, error) {
 	return append(append(b, letter), form...), err
 }
 
+// appendMessage appends raw if it is not nil, and the encoded message otherwise.
 func appendMessage(b []byte, m *message.Envelope, raw []byte) ([]byte, error) {
 	if raw != nil {
 		return append(b, raw...), nil
@@ -88,7 +91,7 @@ func appendMessage(b []byte, m *message.Envelope, raw []byte) ([]byte, error) {
 	return append(b, form...), err
 }
 
-// DecodeEvent reads what AppendEvent wrote.
+// DecodeEvent decodes an event that AppendEvent has written.
 func DecodeEvent(data []byte) (fsm.Event, error) {
 	if len(data) == 0 {
 		return nil, fmt.Errorf("read an event: it is empty")

@@ -7,26 +7,29 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-// In a lab, a web process that fails its check gets requests as long as it listens, because its developer wants to see
-// the error page. Its instance is STARTING with a failure all the same, so no command reports a success.
+// In a lab, a web process that fails its health check still gets requests as long as it listens, because the developer
+// wants to see the error page. Its instance is nevertheless STARTING with a failure, so no command reports a success.
 
 // BackendPrefix is the prefix that balancers import.
 const BackendPrefix = "http-backend"
 
-// failingVariable marks a process that has not passed its check. Balancers prefer the others, so a bad version takes no
-// request from a good one.
+// failingVariable marks a process that has not passed its health check. Balancers prefer other processes, so a bad
+// version takes no requests away from a good one.
 const failingVariable = BackendPrefix + ".failing"
 
-// servesFailing reports whether balancers have the exports of an instance that is not ready.
+// servesWhileFailing reports whether an instance is not ready, but its exports are published to the balancers.
 func (a *Agent) servesFailing(i int32) bool {
 	in := &a.insts[i]
 	early := a.policy(i).EarlyFor
-	return in.process == processUnready && in.live && slices.ContainsFunc(in.sent, func(p publication) bool {
-		return p.add.Prefix == BackendPrefix && (early == "" || strings.Join(p.add.For, " ") != early)
-	})
+	isForBalancers := func(p publication) bool {
+		isEarly := early != "" && strings.Join(p.add.For, " ") == early
+		return p.add.Prefix == BackendPrefix && !isEarly
+	}
+
+	return in.process == processUnready && in.live && slices.ContainsFunc(in.sent, isForBalancers)
 }
 
-// offerFailing gives balancers an instance that is not ready if it listens, and takes it from them otherwise.
+// offerWhileFailing publishes an unready instance to the balancers if it listens, and withdraws it otherwise.
 func (a *Agent) offerFailing(i int32, listens bool) {
 	if listens == a.servesFailing(i) {
 		return
@@ -60,8 +63,8 @@ func (a *Agent) offerFailing(i int32, listens bool) {
 	a.publish(i, "")
 }
 
-// keepFailing is stopServing for an instance that was ready and still listens. Its own exports stay as they are, so
-// that no balancer reloads.
+// withdrawDescendants replaces stopServing for an instance that is no longer ready, but still listens. It withdraws
+// only the exports of the descendants. The instance's own exports stay unchanged, so that no balancer reloads.
 func (a *Agent) keepFailing(i int32) {
 	for _, d := range a.deepestFirst(i) {
 		if d != i {

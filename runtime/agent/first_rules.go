@@ -5,8 +5,8 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// firstProtocol returns a message as agents of protocol 0 read it. Their journals contain the bytes that they received,
-// also from a newer manager, and a replay must not act on fields that they ignored.
+// asProtocol0 returns a message without the fields that agents of protocol 0 did not know. Their journals contain the
+// bytes that they received, even from a newer manager, and a replay must not act on fields that they ignored.
 func firstProtocol(m *message.Envelope) *message.Envelope {
 	read := *m
 	switch b := m.Body.(type) {

@@ -25,13 +25,14 @@ var ErrNewer = errors.New("the journal was written by a newer version of the pro
 // unlimitedCodec is a codec without the usual size limit, so that every message ever received can be written.
 var unlimitedCodec = message.Codec{MaxBytes: message.HardMaxBytes}
 
-// journalRules accept every text, because a recipe can fail with any. A journal contains messages, a few levels deep.
+// journalRules accept any text, because the error of a recipe can contain anything. The depth limit allows for messages
+// that are nested a few levels deep in the journal.
 var journalRules = jsoncodec.Rules{MaxDepth: message.MaxDepth + 8, Lenient: true}
 
 const omitempty = jsoncodec.OmitEmpty
 
-// Image returns a snapshot of the complete state. Resume continues exactly from there; New handles it like the state
-// after a crash.
+// Image returns a snapshot of the complete state. Resume continues exactly from the snapshot, whereas New treats it
+// like the state after a crash.
 func (a *Agent) Image() *Journal {
 	c := a.Clone()
 	return &Journal{kept: c.memory, mid: c}
@@ -57,7 +58,7 @@ func Resume(c Config, j *Journal) *Agent {
 	return a
 }
 
-// Knows reports whether a message was received before (MS-60).
+// Knows reports whether the agent has already received the message with the given ID (MS-60).
 func (a *Agent) Knows(id string) bool {
 	_, known := a.recall(id)
 	return known
@@ -68,13 +69,14 @@ func (a *Agent) Idle() bool {
 	return a.running.id == 0 && a.pause.id == 0 && len(a.work) == 0 && len(a.queue) == 0 && !a.followUps
 }
 
-// Counts are the counters that number messages: IDs used, messages sent to the manager.
+// Counts holds the counters that number messages: how many IDs were used, and how many messages were sent to the
+// manager.
 type Counts struct{ IDs, ToManager uint64 }
 
 // Counts returns the counters after the last message.
 func (a *Agent) Counts() Counts { return Counts{IDs: a.ids.Given(), ToManager: a.toManager} }
 
-// Recount sets the counters. A replay needs it because heartbeats are not in the journal although they were numbered.
+// Recount sets the counters. A replay needs this because heartbeats are numbered, but not recorded in the journal.
 func (a *Agent) Recount(c Counts) {
 	if c != a.Counts() {
 		a.ids = message.NewIDs(a.cfg.Epoch, c.IDs)
@@ -139,6 +141,8 @@ func DecodeJournal(data []byte) (*Journal, error) {
 	return j, nil
 }
 
+// walk encodes or decodes the persistent state, depending on the direction of the coder. The other walk functions of
+// this package work in both directions too.
 func (m *memory) walk(c *jsoncodec.Coder) {
 	m.walkModel(c)
 	jsoncodec.Int(c, "Revision", &m.revision, omitempty)
@@ -169,6 +173,7 @@ func (m *memory) walk(c *jsoncodec.Coder) {
 	})
 }
 
+// walkModel encodes or decodes the model, which is stored as a message.
 func (m *memory) walkModel(c *jsoncodec.Coder) {
 	var e *message.Envelope
 	if m.model != nil {
@@ -197,6 +202,7 @@ func (it *item) walk(c *jsoncodec.Coder) {
 
 	switch {
 	case !c.Reading:
+		// Only a decoded item needs to be completed and checked.
 	case len(forget) == 3:
 		it.forget = &source{forget[0], forget[1], forget[2]}
 	case it.msg == nil:
@@ -242,7 +248,8 @@ func walkVariables(c *jsoncodec.Coder, name string, vars *[]model.Variable) {
 	})
 }
 
-// walkSeen codes IDs of messages: those without result as one text, separated by blanks.
+// walkSeen encodes or decodes one generation of message IDs. The IDs without a result are stored as one string,
+// separated by spaces.
 func walkSeen(c *jsoncodec.Coder, name, resultsName string, seen *map[string]*message.RequestResult) {
 	var ids []string
 	results := map[string]*message.RequestResult{}
@@ -312,10 +319,11 @@ func walkMessage(c *jsoncodec.Coder, name string, e **message.Envelope) {
 	}
 }
 
-// walkInstances codes the instances with their components. A component can be older than the current graph.
+// walkInstances encodes or decodes the instances and their components. The component of an instance can be older than
+// the current graph.
 func (m *memory) walkInstances(c *jsoncodec.Coder) {
 	var kinds []*kind
-	var current []int // the components of the current graph
+	var current []int // indexes of the components of the current graph
 	for _, name := range slices.Sorted(maps.Keys(m.kinds)) {
 		current = append(current, len(kinds))
 		kinds = append(kinds, m.kinds[name])
@@ -362,7 +370,7 @@ func (in *instance) walk(c *jsoncodec.Coder, kinds []*kind) {
 	c.Opt("Path", &in.path)
 
 	if in.path == "" {
-		return // a free slot
+		return // The slot is free.
 	}
 
 	rank := slices.Index(kinds, in.kind)
@@ -506,7 +514,7 @@ func walkState(c *jsoncodec.Coder, name string, s *lifecycle.State) {
 	jsoncodec.Word(c, name, s, lifecycle.ParseState, "a state")
 }
 
-// walkImports codes the imports of all prefixes as one list.
+// walkImports encodes or decodes the imports of all prefixes as one list.
 func (in *instance) walkImports(c *jsoncodec.Coder) {
 	list := in.flat()
 	jsoncodec.List(c, "Imports", &list, omitempty, func(i *message.Import) {
@@ -533,7 +541,7 @@ var noSender = message.From{Kind: message.FromManager, Epoch: "-", Seq: 1}
 
 const noID = "00000000-0000-8000-8000-000000000000"
 
-// encodeMessage encodes a message for the disk. It completes the header if a sender in the same process left it out.
+// encodeMessage encodes a message for storage. It fills in the sender if a sender in the same process left it out.
 func encodeMessage(e *message.Envelope) (json.RawMessage, error) {
 	c := *e
 	if c.From.Kind == "" {

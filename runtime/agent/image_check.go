@@ -7,8 +7,8 @@ import (
 
 var errTree = errors.New("the instances do not form a tree")
 
-// coherent checks that the instances form a tree: one root, every other instance a child of its parent. It computes
-// what is not stored.
+// checkAndIndex checks that the decoded instances form a tree: there is one root, and every other instance is a child
+// of its parent. It also computes the fields that are not stored.
 func (m *memory) coherent() error {
 	used := 0
 	root := int32(-1)
@@ -23,7 +23,7 @@ func (m *memory) coherent() error {
 		m.paths[in.path] = int32(i)
 
 		if in.parent < 0 {
-			// a machine has no start recipe
+			// A machine has no start recipe.
 			root = int32(i)
 			in.previous = nil
 			in.service = service{}
@@ -31,12 +31,16 @@ func (m *memory) coherent() error {
 
 		m.followUps = m.followUps || in.followUp
 
-		if at := in.retry; !at.IsZero() && (m.nextRetry.IsZero() || at.Before(m.nextRetry)) {
-			m.nextRetry = at
+		isEarliest := m.nextRetry.IsZero() || in.retry.Before(m.nextRetry)
+		if !in.retry.IsZero() && isEarliest {
+			m.nextRetry = in.retry
 		}
 	}
 
-	if len(m.paths) != used || (used > 0 && (root < 0 || m.model == nil)) || (used == 0 && m.model != nil) {
+	hasDuplicatePaths := len(m.paths) != used
+	lacksRootOrModel := used > 0 && (root < 0 || m.model == nil)
+	lacksInstances := used == 0 && m.model != nil
+	if hasDuplicatePaths || lacksRootOrModel || lacksInstances {
 		return errTree
 	}
 
@@ -58,11 +62,17 @@ func (m *memory) coherent() error {
 	return m.checkSlots(m.again)
 }
 
-// checkFree checks the list of free slots.
+// hasSlot reports whether i is a valid index into the instances.
+func (m *memory) hasSlot(i int32) bool { return i >= 0 && int(i) < len(m.insts) }
+
+// isUsedSlot reports whether slot i exists and contains an instance.
+func (m *memory) isUsedSlot(i int32) bool { return m.hasSlot(i) && m.insts[i].kind != nil }
+
+// checkFreeSlots checks that the list of free slots names each empty slot exactly once.
 func (m *memory) checkFree(used int) error {
 	taken := map[int32]bool{}
 	for _, i := range m.free {
-		if i < 0 || int(i) >= len(m.insts) || m.insts[i].kind != nil || taken[i] {
+		if !m.hasSlot(i) || m.isUsedSlot(i) || taken[i] {
 			return fmt.Errorf("slot %d is not free", i)
 		}
 		taken[i] = true
@@ -75,14 +85,14 @@ func (m *memory) checkFree(used int) error {
 	return nil
 }
 
-// sortTree sorts the instances breadth first from the root. It checks that each one is reached exactly once.
+// sortTree sorts the instances breadth first from the root, and indexes them by imported prefix. It checks that each
+// instance is reached exactly once.
 func (m *memory) sortTree(root int32, used int) error {
 	m.order = append(make([]int32, 0, used), root)
 	for k := 0; k < len(m.order); k++ {
 		p := m.order[k]
 		for _, c := range m.insts[p].children {
-			if c < 0 || int(c) >= len(m.insts) || m.insts[c].kind == nil ||
-				m.insts[c].parent != p || len(m.order) == used {
+			if !m.isUsedSlot(c) || m.insts[c].parent != p || len(m.order) == used {
 				return errTree
 			}
 			m.insts[c].depth = m.insts[p].depth + 1
@@ -107,7 +117,7 @@ func (m *memory) sortTree(root int32, used int) error {
 // checkSlots returns an error if one of the slots contains no instance.
 func (m *memory) checkSlots(slots []int32) error {
 	for _, i := range slots {
-		if i < 0 || int(i) >= len(m.insts) || m.insts[i].kind == nil {
+		if !m.isUsedSlot(i) {
 			return fmt.Errorf("instance %d does not exist", i)
 		}
 	}

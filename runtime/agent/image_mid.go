@@ -11,8 +11,8 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// walk codes the state that a crash would lose: everything but the configuration and the memory. Only an image contains
-// it.
+// walk encodes or decodes the state that a crash would lose, which is everything but the configuration and the
+// persistent state. Only an image contains it.
 func (a *Agent) walk(c *jsoncodec.Coder) {
 	ids := a.ids.Given()
 	c.Count("IDs", &ids, omitempty)
@@ -78,7 +78,7 @@ func (s *step) walk(c *jsoncodec.Coder) {
 	}
 }
 
-// walkCounts codes a number for each target as a sorted list.
+// walkCounts encodes or decodes a number for each target, as a sorted list.
 func walkCounts[N int | uint64](c *jsoncodec.Coder, name string, counts *map[message.Target]N) {
 	type count struct {
 		To message.Target
@@ -100,7 +100,7 @@ func walkCounts[N int | uint64](c *jsoncodec.Coder, name string, counts *map[mes
 	}
 }
 
-// coherentWith checks that what was read refers only to what exists in the memory m.
+// checkAgainst checks that the decoded transient state refers only to things that exist in the persistent state.
 func (a *Agent) coherentWith(m *memory) error {
 	for _, s := range a.work {
 		if err := m.checkStep(s); err != nil {
@@ -118,15 +118,18 @@ func (a *Agent) coherentWith(m *memory) error {
 		}
 	}
 
-	if p := a.pause; p.id != 0 && ((m.current == nil && p.what == forFiles) || p.what > forReading ||
-		(p.what == forScripts && len(m.order) == 0)) {
-		return errors.New("a pause has nothing to wait for")
+	if p := a.pause; p.id != 0 {
+		lacksMessage := m.current == nil && p.what == forFiles
+		lacksMachine := p.what == forScripts && len(m.order) == 0
+		if lacksMessage || lacksMachine || p.what > forReading {
+			return errors.New("a pause has nothing to wait for")
+		}
 	}
 
 	return nil
 }
 
-// checkStep reports an error if a step refers to something that does not exist.
+// checkStep returns an error if a step refers to something that does not exist.
 func (m *memory) checkStep(s step) error {
 	switch s.what {
 	case stepImport:

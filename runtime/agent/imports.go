@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// news describes an import that appears, changes or disappears. It is immutable.
+// importUpdate describes an import that appears, changes or disappears. It is immutable.
 type news struct {
 	source
 	lost      bool
@@ -21,8 +21,8 @@ type news struct {
 // tombstoneTTL is how long a withdrawal is remembered (MS-60).
 const tombstoneTTL = 24 * time.Hour
 
-// importAdded handles a publication. It ignores one that is older than the last one received from the same source
-// (MS-60).
+// handleImportAdd handles a publication. It ignores a publication that is older than the last message received from the
+// same source (MS-60).
 func (a *Agent) importAdded(m *message.ImportAdd) {
 	from := source{m.App, m.Prefix, m.Path}
 	if a.outdated(from, m.Gen, m.Seq) {
@@ -31,7 +31,9 @@ func (a *Agent) importAdded(m *message.ImportAdd) {
 
 	if last, known := a.heard[from]; known {
 		c := compareVersions(m.Gen, m.Seq, last.gen, last.seq)
-		if c < 0 || (c == 0 && last.gone) || (last.final && m.Gen <= last.gen) {
+		isStale := c < 0 || (c == 0 && last.gone)
+		isGenerationClosed := last.final && m.Gen <= last.gen
+		if isStale || isGenerationClosed {
 			return
 		}
 	}
@@ -48,7 +50,8 @@ func (a *Agent) importAdded(m *message.ImportAdd) {
 func (a *Agent) importRemoved(m *message.ImportRemove) {
 	from := source{m.App, m.Prefix, m.Path}
 	last, known := a.heard[from]
-	if (known && !newer(m, last)) || a.outdatedRemoval(m) {
+	isStale := known && !newer(m, last)
+	if isStale || a.outdatedRemoval(m) {
 		return
 	}
 
@@ -63,17 +66,18 @@ func (a *Agent) importRemoved(m *message.ImportRemove) {
 	}
 }
 
-// outdated reports whether the exporter is an instance of this machine that has published something newer since. That
-// newer message is on its way, so the old one must be ignored. Otherwise an instance that needs an export of its own
-// child would start and stop forever, each time because of an outdated message.
+// isOutdatedLocalExport reports whether the exporter is an instance on this machine that has since published something
+// newer. The newer message is on its way, so the old one must be ignored. Otherwise an instance that needs an export of
+// its own child would start and stop forever, each time because of an outdated message.
 func (a *Agent) outdated(from source, gen int, seq uint64) bool {
 	i, own := a.paths[from.path]
-	return own && from.app == a.cfg.App && gen == a.gen && seq < a.insts[i].pubSeq
+	isLocal := own && from.app == a.cfg.App
+	return isLocal && gen == a.gen && seq < a.insts[i].pubSeq
 }
 
-// outdatedRemoval is outdated for a withdrawal. It counts unless the same values follow, so that importers on this
-// machine start again with new values, like those elsewhere (LC-63). The journal of an older agent is replayed without
-// this exception.
+// isOutdatedLocalRemoval reports whether a withdrawal by an instance on this machine is outdated and must be ignored.
+// It is only ignored if the exporter has published the same values again, so that importers on this machine restart
+// with new values, like importers elsewhere (LC-63). The journal of an older agent is replayed without this condition.
 func (a *Agent) outdatedRemoval(m *message.ImportRemove) bool {
 	from := source{m.App, m.Prefix, m.Path}
 	if m.Final || !a.outdated(from, m.Gen, m.Seq) {
@@ -87,6 +91,8 @@ func (a *Agent) outdatedRemoval(m *message.ImportRemove) bool {
 	return !a.model.KeepValues || slices.ContainsFunc(a.insts[a.paths[m.Path]].sent, same)
 }
 
+// isNewerRemoval reports whether a withdrawal is newer than the last message received from its source. A final
+// withdrawal is newer than all other messages of its generation.
 func newer(m *message.ImportRemove, last heard) bool {
 	if m.Final || last.final {
 		return m.Gen > last.gen || (m.Gen == last.gen && !last.final)
@@ -94,6 +100,8 @@ func newer(m *message.ImportRemove, last heard) bool {
 	return compareVersions(m.Gen, m.Seq, last.gen, last.seq) > 0
 }
 
+// compareVersions orders two versions of an export by generation, then by sequence number. The result is negative if
+// the first version is older, and positive if it is newer.
 func compareVersions(gen int, seq uint64, otherGen int, otherSeq uint64) int {
 	switch {
 	case gen != otherGen:
@@ -107,12 +115,14 @@ func compareVersions(gen int, seq uint64, otherGen int, otherSeq uint64) int {
 	return 0
 }
 
-// applyImport updates the importing instances, then starts instances whose parent is started by then (LC-58, LC-59).
+// applyImport schedules the steps that update the importing instances, then start the instances whose parent is started
+// by then (LC-58, LC-59).
 func (a *Agent) applyImport(n *news) {
 	a.push(step{what: stepImport, news: n}, step{what: stepSweep})
 }
 
-// updateImporters updates the importers of news, beginning with the one at position pos.
+// updateImporters applies an update to the importers of its prefix, beginning at position pos. It stops at the first
+// importer that must react, and schedules a step for the remaining ones.
 func (a *Agent) updateImporters(n *news, pos int32) {
 	list := a.byPref[n.prefix]
 	for k := int(pos); k < len(list); k++ {
@@ -135,7 +145,8 @@ func (a *Agent) updateImporters(n *news, pos int32) {
 	}
 }
 
-// newsFor returns what news means for instance i: a loss if the exporter is only for other types (MOD-117).
+// updateFor returns the update as instance i sees it. The update becomes a loss if the exporter is restricted to other
+// types (MOD-117).
 func (a *Agent) newsFor(i int32, n *news) *news {
 	if a.admits(n.consumers, n.path, &a.insts[i]) {
 		return n
@@ -143,7 +154,7 @@ func (a *Agent) newsFor(i int32, n *news) *news {
 	return &news{source: n.source, lost: true}
 }
 
-// admits reports whether the consumers of an exporter include an instance.
+// isConsumer reports whether an instance is among the consumers that an exporter allows.
 func (a *Agent) admits(consumers []string, exporter string, in *instance) bool {
 	return a.model.Graph.Admits(consumers, in.decl.Component) && model.Reaches(consumers, exporter, in.path)
 }
@@ -154,7 +165,12 @@ func (a *Agent) reacts(i int32) bool {
 	if in.kind.machine || a.done(i) {
 		return false
 	}
-	return in.active() || (in.state == lifecycle.Unresolved && a.missing(i) == "" && !in.pausing())
+
+	if in.active() {
+		return true
+	}
+
+	return in.state == lifecycle.Unresolved && a.missing(i) == "" && !in.pausing()
 }
 
 // react starts, updates or stops an instance because of a changed import (LC-58).
@@ -183,13 +199,14 @@ func (a *Agent) react(i int32, n *news, change message.Import, reason message.Wh
 	}
 }
 
-// outlivesImports is Policy.OutlivesImports. Older agents knew only images.
+// outlivesImports reports whether an instance keeps running when it loses a mandatory import. It is like
+// Policy.OutlivesImports, except that older agents applied this only to images.
 func (a *Agent) outlivesImports(i int32) bool {
 	p := a.policy(i)
 	return p.Image || (p.KeepRunning && a.coordinated())
 }
 
-// record stores the news in the imports of an instance. did reports whether something changed (LC-53 to LC-56).
+// recordImport stores an update in the imports of an instance, and reports whether they have changed (LC-53 to LC-56).
 func (a *Agent) record(i int32, n *news) (change message.Import, reason message.Why, did bool) {
 	in := &a.insts[i]
 	k := in.kind.index(n.prefix)
@@ -228,7 +245,7 @@ func (a *Agent) record(i int32, n *news) (change message.Import, reason message.
 
 	in.imports[k] = list
 	in.listed = nil
-	in.tried = false // its own imports changed: it may be started again
+	in.tried = false // Its own imports have changed, so it may be started again.
 
 	if in.process == noProcess && !in.pausing() {
 		in.fails = 0
@@ -237,9 +254,9 @@ func (a *Agent) record(i int32, n *news) (change message.Import, reason message.
 	return change, reason, true
 }
 
-// concerns reports whether an instance imports from a source. It never imports from itself (LC-53). It imports from
-// other applications only under an external prefix that is bound to them (MS-30). The loss of an import always
-// counts.
+// importsFrom reports whether an instance imports from the source of an update. An instance never imports from itself
+// (LC-53). It imports from other applications only under an external prefix that is bound to them (MS-30). The loss of
+// an external import always applies.
 func (a *Agent) concerns(in *instance, p *prefix, n *news) bool {
 	if p.external {
 		return n.lost || slices.Contains(a.bindings[n.prefix], n.app)
@@ -249,7 +266,8 @@ func (a *Agent) concerns(in *instance, p *prefix, n *news) bool {
 
 func sameVariable(x, y model.Variable) bool { return x.Name == y.Name && x.Value == y.Value }
 
-// sweep starts, breadth first, every instance that waits for its parent although the parent is started (LC-59).
+// startWaitingInstances starts, breadth first from position pos, every instance that still waits for its parent
+// although the parent is started (LC-59).
 func (a *Agent) sweep(pos int32) {
 	for k := int(pos); k < len(a.order); k++ {
 		i := a.order[k]
@@ -279,7 +297,8 @@ func (a *Agent) changeBinding(m *message.BindingChange) {
 	a.rebind(m.Prefix, before[m.Prefix], m.Apps)
 }
 
-// rebind removes the imports from applications that are no longer bound to a prefix, then adds those from new ones.
+// rebindPrefix removes the imports from applications that are no longer bound to a prefix, then adds the imports from
+// newly bound applications.
 func (a *Agent) rebind(prefix string, before, after []string) {
 	var lost, found []step
 	for _, from := range a.cached(prefix) {
@@ -296,7 +315,7 @@ func (a *Agent) rebind(prefix string, before, after []string) {
 	a.push(append(append(lost, found...), step{what: stepSweep})...)
 }
 
-// cached returns the sources that publish an external prefix, in a fixed order.
+// cachedSources returns the sources that currently publish an external prefix, in a deterministic order.
 func (a *Agent) cached(prefix string) []source {
 	var list []source
 	for from, h := range a.heard {
@@ -321,7 +340,7 @@ func compareSources(x, y source) int {
 	return strings.Compare(x.path, y.path)
 }
 
-// purge deletes old tombstones, once an hour.
+// purgeTombstones deletes expired tombstones, at most once an hour.
 func (a *Agent) purge() {
 	if a.now.Before(a.nextPurge) {
 		return
@@ -337,7 +356,8 @@ func (a *Agent) purge() {
 	}
 }
 
-// forgetSuspects queues the removal of imports that were restored from the journal but not confirmed since (LC-104).
+// queueUnconfirmedImports queues the removal of the imports that were restored from the journal but have not been
+// confirmed since (LC-104).
 func (a *Agent) forgetSuspects() {
 	var list []source
 	for from, h := range a.heard {
@@ -354,8 +374,8 @@ func (a *Agent) forgetSuspects() {
 	a.dirty = a.dirty || len(list) > 0
 }
 
-// forget removes an unconfirmed import without a tombstone. It does nothing if the import was confirmed in the
-// meantime.
+// removeUnconfirmedImport removes an unconfirmed import without leaving a tombstone. It does nothing if the import has
+// been confirmed in the meantime.
 func (a *Agent) forget(from source) {
 	if h, ok := a.heard[from]; !ok || !h.suspect || h.gone {
 		return

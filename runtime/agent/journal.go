@@ -12,8 +12,9 @@ import (
 // Journal is the part of the state that an agent keeps on disk (LC-104). It is immutable.
 type Journal struct {
 	kept memory
-	mid  *Agent // set by Image only; its own memory field is not used
-	// firstRules means that an agent of protocol 0 wrote it.
+	// transient holds the state that a crash would lose. Only Image sets it, and its own persistent state is not used.
+	mid *Agent
+	// protocol0 means that an agent of protocol 0 wrote the journal.
 	firstRules bool
 }
 
@@ -22,10 +23,14 @@ func (a *Agent) Journal() *Journal { return &Journal{kept: a.memory.clone()} }
 
 // Empty reports whether the journal contains nothing, because the agent has no model or was reset.
 func (j *Journal) Empty() bool {
-	return j == nil || (j.kept.model == nil && len(j.kept.queue) == 0 && !j.kept.replaced)
+	if j == nil {
+		return true
+	}
+
+	return j.kept.model == nil && len(j.kept.queue) == 0 && !j.kept.replaced
 }
 
-// restore continues with the state saved by an earlier process (LC-104).
+// restore loads the state saved by a previous process, and recovers from whatever was interrupted (LC-104).
 func (a *Agent) restore(j *Journal) {
 	a.memory = j.kept.clone()
 
@@ -34,7 +39,8 @@ func (a *Agent) restore(j *Journal) {
 	}
 
 	a.restored = a.model != nil
-	reboot := (a.bootID != a.cfg.BootID && a.cfg.OnReboot == Restart) || a.bootID == allStopped
+	bootChanged := a.bootID != a.cfg.BootID && a.cfg.OnReboot == Restart
+	reboot := bootChanged || a.bootID == allStopped
 	a.distrustImports()
 
 	if a.fetching {
@@ -52,7 +58,7 @@ func (a *Agent) restore(j *Journal) {
 	for _, i := range a.order {
 		in := &a.insts[i]
 
-		// the address may have changed
+		// The address of the machine may have changed.
 		in.requestBindings = nil
 		in.known = false
 		in.above = nil
@@ -65,7 +71,7 @@ func (a *Agent) restore(j *Journal) {
 		a.normalise(i, reboot)
 
 		if !in.active() {
-			in.owed = nil // the next start uses the current imports
+			in.owed = nil // The next start uses the current imports.
 		}
 
 		a.normaliseProcess(i, reboot)
@@ -82,15 +88,16 @@ func (a *Agent) restore(j *Journal) {
 	}
 }
 
-// stopsAgain reports whether the interrupted stop script of an instance is repeated, as for a service. That is so for
-// an instance that is drained or upgraded in place, because its former program would keep running beside the next one.
+// mustRepeatStop reports whether the interrupted stop script of an instance must run again, as it does for a service.
+// This applies to an instance that is drained or upgraded in place, because its previous program would keep running
+// beside the next one.
 func (a *Agent) stopsAgain(i int32) bool {
 	return a.insts[i].drained || a.model.KeepVersions
 }
 
-// distrustImports marks the exports received by the earlier process as unconfirmed.
+// markImportsUnconfirmed marks all exports received so far as unconfirmed.
 func (a *Agent) distrustImports() {
-	for from, h := range a.heard { // each by itself, in any order
+	for from, h := range a.heard { // The entries are independent, so their order does not matter.
 		if !h.gone {
 			h.suspect = true
 			a.heard[from] = h
@@ -99,7 +106,8 @@ func (a *Agent) distrustImports() {
 }
 
 // dropImports deletes the imports from before a reboot, because no started instance uses them any more, and other
-// machines may have rebooted too and have new addresses. Instances then start with what the exporters publish now.
+// machines may have rebooted too and have new addresses. Instances then start with the values that the exporters
+// publish now.
 func (a *Agent) dropImports() {
 	maps.DeleteFunc(a.heard, func(_ source, h heard) bool { return !h.gone })
 	for _, i := range a.order {
@@ -109,8 +117,8 @@ func (a *Agent) dropImports() {
 	}
 }
 
-// settleMachine marks the machine as started if the process ended during the scripts of the target. They are not
-// repeated.
+// recoverMachine marks the machine as started if the previous process exited during the scripts of the target. The
+// scripts are not run again.
 func (a *Agent) settleMachine() {
 	if root := &a.insts[a.order[0]]; root.state != lifecycle.DeployedStarted {
 		root.state = lifecycle.DeployedStarted
@@ -118,7 +126,8 @@ func (a *Agent) settleMachine() {
 	}
 }
 
-// normalise sets the state of an instance after a crash of the agent or a reboot of the machine. Parents come first.
+// recoverState sets the state of an instance after a crash of the agent or a reboot of the machine. It must be called
+// for parents before their children.
 func (a *Agent) normalise(i int32, reboot bool) {
 	in := &a.insts[i]
 	if in.parent < 0 {
@@ -126,7 +135,8 @@ func (a *Agent) normalise(i int32, reboot bool) {
 	}
 
 	switch {
-	case in.state == lifecycle.Starting && in.process != noProcess: // a service, which does not end with the agent
+	case in.state == lifecycle.Starting && in.process != noProcess:
+		// The instance is a service, whose process outlives the agent.
 	case in.state == lifecycle.Stopping && in.resumes:
 		in.state = lifecycle.WaitingForAncestor
 		in.resumes = false
@@ -143,9 +153,10 @@ func (a *Agent) normalise(i int32, reboot bool) {
 		return
 	}
 
-	// a job that has succeeded is not run again
+	// A job that has succeeded is not run again.
 	job := a.done(i) && a.insts[in.parent].state == lifecycle.DeployedStarted
-	if reboot && !job && (in.active() || in.state.Waits()) {
+	wasUp := in.active() || in.state.Waits()
+	if reboot && !job && wasUp {
 		in.state = lifecycle.DeployedStopped
 		a.again = append(a.again, i)
 		return
@@ -153,21 +164,23 @@ func (a *Agent) normalise(i int32, reboot bool) {
 
 	p := &a.insts[in.parent]
 	if p.followUp && !reboot {
-		return // followUp stops the children
+		return // runFollowUp stops the children.
 	}
 
-	if ((in.state == lifecycle.Unresolved || in.active()) && p.state != lifecycle.DeployedStarted) ||
-		(in.state == lifecycle.WaitingForAncestor && !p.state.Waits() && !p.active()) {
-		in.state = lifecycle.DeployedStopped // LC-43: an instance does not wait below a stopped parent
+	// An instance neither runs nor waits below a stopped parent (LC-43).
+	needsStartedParent := in.state == lifecycle.Unresolved || in.active()
+	waitsInVain := in.state == lifecycle.WaitingForAncestor && !p.state.Waits() && !p.active()
+	if (needsStartedParent && p.state != lifecycle.DeployedStarted) || waitsInVain {
+		in.state = lifecycle.DeployedStopped
 	}
 }
 
-// normaliseProcess records what became of the process of an instance, after normalise.
+// recoverProcess sets the state of an instance's process after a crash or a reboot. It is called after recoverState.
 func (a *Agent) normaliseProcess(i int32, reboot bool) {
 	in := &a.insts[i]
 	switch {
 	case reboot:
-		in.service = (service{crashes: in.crashes, failing: in.failing})
+		in.service = service{crashes: in.crashes, failing: in.failing}
 		if in.failedIn(lifecycle.Unready) {
 			in.problem = nil
 		}
@@ -177,6 +190,7 @@ func (a *Agent) normaliseProcess(i int32, reboot bool) {
 	}
 }
 
+// interruptedOperation returns the name of the operation that runs during a transitional state.
 func interruptedOperation(s lifecycle.State) string {
 	switch s {
 	case lifecycle.Deploying:
@@ -195,7 +209,7 @@ func interruptedOperation(s lifecycle.State) string {
 func (a *Agent) announceRestored() {
 	a.restored = false
 	a.dirty = true
-	a.finish() // of what was interrupted
+	a.finish() // Report the result of the interrupted message.
 
 	for _, i := range a.order {
 		a.restoreOne(i)
@@ -217,8 +231,8 @@ func (a *Agent) announceRestored() {
 	a.push(a.unfinished()...)
 }
 
-// unfinished returns the steps that the earlier process did not complete: interrupted updates, withdrawals, starts
-// after a reboot, then all instances that can start by themselves.
+// unfinishedSteps returns the steps that the previous process did not complete: interrupted updates, withdrawals,
+// starts after a reboot, and finally the starts of all instances that can start automatically.
 func (a *Agent) unfinished() []step {
 	var steps []step
 	if a.cfg.ScriptsOnRestart {
@@ -242,8 +256,8 @@ func (a *Agent) unfinished() []step {
 	a.again = nil
 
 	for _, i := range a.order {
-		if in := &a.insts[i]; in.state == lifecycle.Unresolved &&
-			!in.failedIn(lifecycle.Start.String()) && !in.pausing() {
+		in := &a.insts[i]
+		if in.state == lifecycle.Unresolved && !in.failedIn(lifecycle.Start.String()) && !in.pausing() {
 			steps = append(steps, step{what: stepArmed, inst: i})
 		}
 	}
@@ -251,14 +265,17 @@ func (a *Agent) unfinished() []step {
 	return append(steps, step{what: stepSweep})
 }
 
-// leftovers returns the imports that instances still have although their exporter withdrew them before the crash.
+// staleImports returns a loss for each import that an instance still has although its exporter withdrew it before the
+// crash.
 func (a *Agent) leftovers() []*news {
 	var list []*news
 	for _, i := range a.order {
 		for _, held := range a.insts[i].flat() {
 			from := source{held.App, held.Prefix, held.Path}
 			known := slices.ContainsFunc(list, func(n *news) bool { return n.source == from })
-			if h, ok := a.heard[from]; !known && (!ok || h.gone) {
+			h, ok := a.heard[from]
+			isWithdrawn := !ok || h.gone
+			if isWithdrawn && !known {
 				list = append(list, &news{source: from, lost: true})
 			}
 		}
@@ -267,8 +284,8 @@ func (a *Agent) leftovers() []*news {
 	return list
 }
 
-// restoreOne subscribes to requests for a started instance. It withdraws the exports of an instance that no longer
-// runs.
+// restoreExports subscribes to the export requests for a started instance, or withdraws the exports of an instance that
+// no longer runs. It also sets the time of an interruption that has none yet.
 func (a *Agent) restoreOne(i int32) {
 	in := &a.insts[i]
 	if p := in.problem; p != nil && p.Kind == lifecycle.Interrupted && p.Time.IsZero() {
@@ -282,17 +299,18 @@ func (a *Agent) restoreOne(i int32) {
 		return
 	}
 
-	if in.sent != nil && a.online { // otherwise see withdrawUnstarted
+	if in.sent != nil && a.online { // Without a connection, withdrawUnstarted does this later.
 		a.withdrawAll(i, in.sent)
 		in.live = false
 	}
 }
 
+// restoreReason returns the reason to report with the status of a restored instance.
 func (a *Agent) whyReturned(i int32) message.Why {
 	in := &a.insts[i]
 	switch p := in.problem; {
 	case p != nil && p.Kind == lifecycle.Interrupted && p.Time.Equal(a.now):
-		// interrupted now, not by an earlier restart
+		// This restart interrupted the operation, not an earlier one.
 		return message.Why{Kind: message.WhyInterrupted, Detail: p.Operation}
 	case in.owed != nil:
 		return message.Why{Kind: message.WhyInterrupted, Detail: lifecycle.Update.String()}
@@ -303,7 +321,7 @@ func (a *Agent) whyReturned(i int32) message.Why {
 	return message.Why{Kind: message.WhyReport}
 }
 
-// interruption returns the failure of an operation during which the agent ended.
+// interruptedFailure returns the failure for an operation during which the agent exited.
 func interruption(operation string) *lifecycle.Failure {
 	return lifecycle.Failure{Operation: operation, Kind: lifecycle.Interrupted}.Because("[[recipe]]interrupted")
 }

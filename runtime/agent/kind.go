@@ -15,12 +15,12 @@ type kind struct {
 	prefixes  []prefix // imported prefixes, sorted by name
 }
 
-// prefix describes the imports of a component under one prefix.
+// importedPrefix describes what a component imports under one prefix.
 type prefix struct {
 	name      string
 	external  bool
-	mandatory bool // one mandatory variable is enough (LC-51)
-	all       bool // imported with a star
+	mandatory bool // whether at least one variable is mandatory (LC-51)
+	all       bool // whether all variables are imported, with a wildcard
 	names     []string
 }
 
@@ -52,7 +52,7 @@ func (k *kind) addImport(imp model.Import) {
 	}
 }
 
-// index returns the position of a prefix; -1 when the component does not import it.
+// prefixIndex returns the position of a prefix, or -1 if the component does not import it.
 func (k *kind) index(name string) int {
 	for i := range k.prefixes {
 		if k.prefixes[i].name == name {
@@ -63,11 +63,12 @@ func (k *kind) index(name string) int {
 }
 
 func (p prefix) equal(o prefix) bool {
-	return p.name == o.name && p.external == o.external && p.mandatory == o.mandatory && p.all == o.all &&
-		slices.Equal(p.names, o.names)
+	sameFlags := p.external == o.external && p.mandatory == o.mandatory && p.all == o.all
+	return p.name == o.name && sameFlags && slices.Equal(p.names, o.names)
 }
 
-// tailor returns the variables that the component imports (LC-52). It returns vars itself when none is left out.
+// filterVariables returns only the variables that the component imports (LC-52). It returns vars itself if it imports
+// all of them.
 func (p *prefix) tailor(vars []model.Variable) []model.Variable {
 	if p.all || !slices.ContainsFunc(vars, p.drops) {
 		return vars
@@ -77,7 +78,7 @@ func (p *prefix) tailor(vars []model.Variable) []model.Variable {
 
 func (p *prefix) drops(v model.Variable) bool { return !slices.Contains(p.names, v.Name) }
 
-// prefixOf returns the text before the first dot of a full name; "" when there is no dot.
+// prefixOf returns the text before the first dot of a full name, or "" if there is no dot.
 func prefixOf(full string) string {
 	p, _, dotted := strings.Cut(full, ".")
 	if !dotted {

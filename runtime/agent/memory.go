@@ -10,44 +10,62 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// memory is the state that survives a crash (LC-104). Slices inside its elements are replaced or appended to, never
-// changed in place. So clone copies only the outer ones.
+// persistentState is the state that survives a crash (LC-104). Slices inside its elements are replaced or appended to,
+// but never changed in place, so clone copies only the outer ones.
 type memory struct {
-	model    *message.ModelSet // the last one received; nil before
-	revision int               // of the model, including instances added and removed since
+	// model is the last model received, or nil before the first one arrives.
+	model *message.ModelSet
+	// revision is the revision of the model, including the instances added and removed since it arrived.
+	revision int
 	gen      int
 	bindings map[string][]string
 	bootID   string
 	replaced bool // see IsReplaced
 
-	kinds  map[string]*kind
-	insts  []instance // by slot
-	free   []int32    // slots without instance
-	paths  map[string]int32
-	order  []int32            // breadth first; replaced, never changed
-	byPref map[string][]int32 // importers of a prefix, in that order; replaced, never changed
-	digest string             // "" when it must be computed again
+	kinds map[string]*kind
+	insts []instance // indexed by slot
+	free  []int32
+	paths map[string]int32
+	// order lists the slots breadth first. The slice is replaced, never modified.
+	order []int32
+	// importers lists the importers of each prefix, breadth first. The map is replaced, never modified.
+	byPref map[string][]int32
+	// digest caches the result of modelDigest. It is "" when it must be computed again.
+	digest string
 
-	pubSeqs uint64 // highest number published by a removed instance; a new instance at its path continues from there
+	// maxRemovedPubSeq is the highest sequence number that a removed instance has published. A new instance at the same
+	// path continues from there.
+	pubSeqs uint64
 
-	jobs []message.Import // of the last JobsDone; never changed
+	// jobExports holds the exports of the last JobsDone message. The slice is never modified.
+	jobs []message.Import
 
-	heard      map[source]heard
-	nextPurge  time.Time
-	seen, past map[string]*message.RequestResult // IDs of the last messages, in two generations of at most `remembered`
-	queue      []item                            // messages that wait, the oldest first
-	current    *message.Envelope                 // the message being handled
-	result     message.RequestResult             // the result of the current message, if it is a request
-	began      time.Time
-	fetching   bool // the current message waits for files or probes: no work was done for it yet
+	heard     map[source]heard
+	nextPurge time.Time
+	// recentIDs and olderIDs hold the IDs of the last messages with their results, in two generations of at most
+	// maxRememberedIDs entries.
+	seen, past map[string]*message.RequestResult
+	// queue holds the waiting messages, oldest first.
+	queue []item
+	// current is the message that is being handled.
+	current *message.Envelope
+	// result is the result of the current message, if that message is a request.
+	result message.RequestResult
+	began  time.Time
+	// fetching is set while the current message waits for files or probes, before any work has been done for it.
+	fetching bool
 
-	awaited   []awaited // replaced, never changed
-	followUps bool      // an instance may need followUp
-	restarts  bool      // an instance may need a restart
-	nextRetry time.Time // time of the earliest pending retry; zero for none
+	// postponed lists the start requests that have no result yet. The slice is replaced, never modified.
+	awaited   []awaited
+	followUps bool
+	restarts  bool
+	// nextRetry is the time of the earliest pending retry, or zero if there is none.
+	nextRetry time.Time
 
-	restored bool    // restored by New, not announced yet
-	again    []int32 // instances to start again after a reboot
+	// restored is set if New has restored the state, and the agent has not announced it yet.
+	restored bool
+	// startAfterReboot lists the instances to start again after a reboot.
+	again []int32
 }
 
 // remembered is the number of message IDs in one generation (MS-60).
@@ -62,57 +80,80 @@ type item struct {
 // source identifies an import (LC-54).
 type source struct{ app, prefix, path string }
 
-// heard is the last publication or withdrawal received from a source (MS-60).
+// exportRecord is the last publication or withdrawal received from a source (MS-60).
 type heard struct {
-	gen     int
-	seq     uint64
-	gone    bool // withdrawn: a tombstone
-	final   bool // the exporter ended this generation: nothing more comes from it
-	suspect bool // restored, not confirmed yet
+	gen int
+	seq uint64
+	// withdrawn means that the record is a tombstone.
+	gone bool
+	// final means that the exporter has closed this generation, and sends nothing more for it.
+	final bool
+	// unconfirmed means that the record was restored, and the exporter has not confirmed it yet.
+	suspect bool
 	at      time.Time
 	vars    []model.Variable
 }
 
-// instance is an instance on the machine of the agent.
+// instance is an instance on the agent's machine.
 type instance struct {
 	path     string
-	decl     *model.Instance // its children are not used
+	decl     *model.Instance // the declaration, whose children are not used
 	kind     *kind
-	parent   int32 // -1 for the scoped instance
-	depth    int32 // below the scoped instance
+	parent   int32 // slot of the parent, or -1 for the scoped instance
+	depth    int32 // distance from the scoped instance
 	children []int32
 	state    lifecycle.State
-	tried    bool      // an automatic start failed while it waited for its parent
-	fails    int       // number of failed starts in a row
-	retry    time.Time // time of the next try; zero for none
+	// autoStartFailed is set if an automatic start failed while the instance was waiting for its parent.
+	tried bool
+	// failedStarts is the number of consecutive failed starts.
+	fails int
+	// retryAt is the time of the next start attempt, or zero if there is none.
+	retry    time.Time
 	problem  *lifecycle.Failure
 	stateSeq uint64
-	imports  [][]message.Import // by index of the prefix in kind.prefixes
-	listed   []message.Import   // the same as one list
+	// imports holds the imports of each prefix, in the order of component.prefixes.
+	imports [][]message.Import
+	// cachedImports caches the result of allImports.
+	listed []message.Import
 	service
 
-	version      message.InstanceVersion
-	next         message.InstanceVersion // of files that were written since its last start; zero for none
-	skip         bool                    // see InstanceRequest.Skip
-	halfUpgraded bool                    // an upgrade began while it did not run, and has not succeeded
-	drained      bool                    // its exports stay withdrawn until it is stopped
-	weight       model.Value             // if set, it is published in place of its own (LC-161)
+	version message.InstanceVersion
+	// nextVersion is the version of the files written since the last start, or zero if there are none.
+	next message.InstanceVersion
+	skip bool // see InstanceRequest.Skip
+	// halfUpgraded is set if an upgrade began while the instance was not running, and has not succeeded.
+	halfUpgraded bool
+	// drained means that the exports stay withdrawn until the instance is stopped.
+	drained bool
+	// weight, if set, is published instead of the instance's own weight (LC-161).
+	weight model.Value
 
-	policy          *model.Policy    // set while it keeps the policy and kind of an earlier model; immutable
-	previous        *message.Values  // those that it keeps, while the model has others; immutable
-	vars            []model.Variable // effective exports
-	groups          []group          // the same by prefix, plus the variables for other applications
-	known           bool             // vars and groups are up to date
-	above           []Ancestor       // nil when it must be computed again
-	pubSeq          uint64
-	keepsExports    bool             // a job that runs again: its last publication stays (LC-174)
-	live            bool             // published, not withdrawn
-	sent            []publication    // the last publication, one entry for each group
-	owed            *Change          // an unfinished update, repeated by the next process; immutable
-	requestBindings []message.Target // bindings for export requests
+	// policy is set while the instance keeps the policy and the component of a previous model. It is immutable.
+	policy *model.Policy
+	// previousValues holds the values that the instance keeps while the model has different ones. It is immutable.
+	previous *message.Values
+	// exports holds the effective exports.
+	vars []model.Variable
+	// groups holds the exports grouped by prefix, plus the variables for other applications.
+	groups []group
+	// exportsValid means that exports and groups are up to date.
+	known bool
+	// cachedAncestors caches the result of ancestorsOf. It is nil when it must be computed again.
+	above  []Ancestor
+	pubSeq uint64
+	// keepsExports is set for a job that runs again while its last publication stays in place (LC-174).
+	keepsExports bool
+	// published means that the exports were published and have not been withdrawn.
+	live bool
+	// publications holds the last publication, with one entry for each group.
+	sent []publication
+	// pendingUpdate is the change of an unfinished update, which the next process repeats. It is immutable.
+	owed *Change
+	// requestBindings lists the bindings through which the agent receives export requests for the instance.
+	requestBindings []message.Target
 }
 
-// failedIn reports whether the last failure of an instance is one of some operations.
+// failedIn reports whether the last failure of the instance occurred in one of the given operations.
 func (in *instance) failedIn(operations ...string) bool {
 	return in.problem != nil && slices.Contains(operations, in.problem.Operation)
 }
@@ -175,7 +216,7 @@ func (m *memory) clone() memory {
 		in := &c.insts[i]
 		in.imports = slices.Clone(in.imports)
 		for k := range in.imports {
-			// so that an append does not write into the array of the original
+			// Clip the slice, so that an append does not write into the array of the original.
 			in.imports[k] = slices.Clip(in.imports[k])
 		}
 	}
@@ -216,6 +257,7 @@ func (m *memory) remember(id string) bool {
 	return true
 }
 
+// lookupResult returns the stored result of a message, which may be nil, and reports whether its ID is known.
 func (m *memory) recall(id string) (*message.RequestResult, bool) {
 	if r, ok := m.seen[id]; ok {
 		return r, true
@@ -224,6 +266,7 @@ func (m *memory) recall(id string) (*message.RequestResult, bool) {
 	return r, ok
 }
 
+// storeResult records the result of a message, so that it can be sent again if the message is repeated.
 func (m *memory) conclude(id string, r *message.RequestResult) {
 	if _, ok := m.past[id]; ok {
 		m.past[id] = r
@@ -237,7 +280,7 @@ func (m *memory) conclude(id string, r *message.RequestResult) {
 	m.seen[id] = r
 }
 
-// InState returns the number of instances in a state.
+// InState returns the number of instances that are in state s.
 func (a *Agent) InState(s lifecycle.State) int {
 	n := 0
 	for _, i := range a.order {

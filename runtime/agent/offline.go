@@ -9,28 +9,33 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// After a reboot, instances start with what their exporters publish now. If no broker answers, they start with the
-// last known imports, and are updated once there is a connection (LC-104).
+// After a reboot, instances start with the values that their exporters publish now. If no broker answers, they start
+// with the last known imports, and are updated once there is a connection (LC-104).
 
 const (
 	// brokerWait is how long instances wait for a broker after a reboot.
 	brokerWait = 15 * time.Second
-	// othersReconnect is how much later than this agent an exporter may connect when the broker is back. The tries of
-	// an agent are up to 36 s apart.
+	// exporterReconnectDelay is how much later than this agent an exporter may connect when the broker is back. The
+	// connection attempts of an agent are up to 36 s apart.
 	othersReconnect = 40 * time.Second
 )
 
-// awaitsBroker reports whether instances wait for a connection to be started again after a reboot.
+// awaitsBroker reports whether instances are waiting for a connection before they start again after a reboot.
 func (a *Agent) awaitsBroker() bool { return a.restored && len(a.again) > 0 }
 
-// worksOffline reports whether a restored agent has work that must not wait for a broker for ever: starts after a
+// hasOfflineWork reports whether a restored agent has work that must not wait for a broker forever: starts after a
 // reboot, or services to restart.
 func (a *Agent) worksOffline() bool {
-	service := func(i int32) bool { return a.insts[i].state != lifecycle.NotDeployed && a.policy(i).Service() }
-	return a.awaitsBroker() || (a.restored && slices.ContainsFunc(a.order, service))
+	if a.awaitsBroker() {
+		return true
+	}
+
+	isService := func(i int32) bool { return a.insts[i].state != lifecycle.NotDeployed && a.policy(i).Service() }
+	return a.restored && slices.ContainsFunc(a.order, isService)
 }
 
-// startOffline goes on without a broker. Instances that ran before a reboot start with the imports of that time.
+// startOffline continues without a broker. Instances that were running before a reboot start with the imports that they
+// had then.
 func (a *Agent) startOffline() {
 	if a.worksOffline() && !a.leaving {
 		a.again = a.exportersFirst(a.again)
@@ -38,8 +43,9 @@ func (a *Agent) startOffline() {
 	}
 }
 
-// exportersFirst orders instances so that each comes after its parent and after those that it imports from. In a
-// cycle, the first one of the list begins. The list has parents first.
+// sortExportersFirst returns the instances ordered so that each comes after its parent and after the instances that it
+// imports from. A cycle is broken at the first remaining instance of the list. The list must have parents before their
+// children.
 func (a *Agent) exportersFirst(list []int32) (ordered []int32) {
 	left := slices.Clone(list)
 	waits := func(i int32) bool {
@@ -59,12 +65,14 @@ func (a *Agent) exportersFirst(list []int32) (ordered []int32) {
 	return ordered
 }
 
-// withdrawUnstarted withdraws the exports from before a reboot of the instances that have not started again. Those of
-// the others were never withdrawn, so their importers are not stopped for an absence that is over.
+// withdrawUnstarted withdraws the exports from before a reboot of the instances that have not started again. The
+// exports of the other instances were never withdrawn, so their importers are not stopped for an outage that is already
+// over.
 func (a *Agent) withdrawUnstarted() {
 	for _, i := range a.order {
 		switch a.insts[i].state {
 		case lifecycle.DeployedStarted, lifecycle.Stopping, lifecycle.Undeploying:
+			// The instance has started again, or its stop has already withdrawn the exports.
 		case lifecycle.Starting:
 			if a.policy(i).EarlyFor == "" {
 				a.withdraw(i)
@@ -75,10 +83,10 @@ func (a *Agent) withdrawUnstarted() {
 	}
 }
 
-// timeSuspects sets the time after which unconfirmed imports are removed; a negative one stops the timer. It must
-// only run with a connection, because no exporter can confirm anything without one.
+// setResyncTimer sets the time after which unconfirmed imports are removed, if there are any. A negative duration stops
+// the timer. The timer must only run while the agent is connected, because no exporter can confirm anything otherwise.
 func (a *Agent) timeSuspects(after time.Duration) {
-	for _, h := range a.heard { // whether there is one does not depend on the order
+	for _, h := range a.heard { // The result does not depend on the order of the entries.
 		if h.suspect && !h.gone {
 			a.do(fsm.Wait{Timer: timerResync, After: after})
 			return

@@ -8,8 +8,8 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// Monitor is an effect: run the probes of an instance as long as it is started (AU-4). It comes with each report of the
-// state, so it may repeat the last one.
+// Monitor is an effect: run the probes of an instance as long as it is started (AU-4). The agent emits it with each
+// status report, so it may repeat the previous Monitor.
 type Monitor struct {
 	Place     InstanceDir
 	Component string
@@ -25,14 +25,14 @@ type Probed struct {
 	Once bool `json:",omitempty"`
 }
 
-// ProbeNote is an event: there is something new about a check, such as its first value or a failure.
+// ProbeNote is an event: a check has something to tell the user, such as its first value or a failure.
 type ProbeNote struct {
 	Path, Text string
 	Failed     bool
 }
 
-// ReadProbes is an effect: look up what the checks of an instance have measured. ProbesRead follows. The values stay
-// with the effect handler, so that a check causes no write to the journal.
+// ReadProbes is an effect: look up what the checks of an instance have measured, then report a ProbesRead. The effect
+// handler keeps the values, so that a check causes no write to the journal.
 type ReadProbes struct {
 	ID    uint64
 	Query message.ProbeQuery
@@ -41,8 +41,8 @@ type ReadProbes struct {
 // ProbesRead is an event: the answer to ReadProbes.
 type ProbesRead struct {
 	ID       uint64
-	Measured bool      // there is a recent value
-	Holds    bool      // the event is raised
+	Measured bool      // whether there is a recent value
+	Holds    bool      // whether the event is raised
 	Reason   i18n.Text // the value, or why there is none
 }
 
@@ -54,12 +54,14 @@ func (a *Agent) queryProbes(m *message.ProbeQuery) {
 	case a.insts[i].state != lifecycle.DeployedStarted:
 		a.refuse("it is not started")
 	default:
-		a.fetching = true // the next process repeats the query, because a failure would mean that the condition holds
+		// The next process repeats the query, because a failure would mean that the condition holds.
+		a.fetching = true
 		a.hold(forReading)
 		a.do(ReadProbes{ID: a.pause.id, Query: *m})
 	}
 }
 
+// handleProbesRead resumes the paused probe query and sets its result.
 func (a *Agent) probesRead(e ProbesRead) {
 	if e.ID != a.pause.id || a.pause.what != forReading {
 		return
@@ -77,7 +79,7 @@ func (a *Agent) probesRead(e ProbesRead) {
 	}
 }
 
-// noted sends the manager a line for users.
+// handleProbeNote sends a note to the manager as a line of output for the user.
 func (a *Agent) noted(ev ProbeNote) {
 	if _, ok := a.paths[ev.Path]; !ok {
 		return
@@ -98,8 +100,8 @@ func (a *Agent) noted(ev ProbeNote) {
 	})
 }
 
-// probed sends the manager the event of a started instance. Without a connection, events that are raised at each check
-// are kept once.
+// handleProbed sends the probe event of a started instance to the manager. Without a connection, an event that is
+// raised at every check is kept only once.
 func (a *Agent) probed(ev Probed) {
 	i, ok := a.paths[ev.Path]
 	if !ok || a.insts[i].state != lifecycle.DeployedStarted {
@@ -111,7 +113,7 @@ func (a *Agent) probed(ev Probed) {
 			return
 		}
 
-		a.offline = maps.Clone(a.offline) // clones of the agent share it
+		a.offline = maps.Clone(a.offline) // Clones of the agent share the map.
 		if a.offline == nil {
 			a.offline = map[[3]string]bool{}
 		}
@@ -131,7 +133,8 @@ func (a *Agent) probed(ev Probed) {
 // Checked is an event: a check has run.
 type Checked struct{ Report message.ProbeReport }
 
-// checked sends the manager the result of a check. Without a connection it is dropped, because it would arrive too old.
+// handleChecked sends the result of a check to the manager. Without a connection the result is dropped, because it
+// would be stale when it arrives.
 func (a *Agent) checked(ev Checked) {
 	if i, ok := a.paths[ev.Report.Path]; ok && a.online && a.insts[i].state == lifecycle.DeployedStarted {
 		a.reply(nil, &ev.Report)

@@ -17,7 +17,7 @@ func itoa(n int) string { return strconv.Itoa(n) }
 // onRequest is the reason given for changes that a request causes.
 var onRequest = message.Why{Kind: message.WhyRequest}
 
-// request handles a request for an instance (LC-10 to LC-12).
+// handleInstanceRequest validates a request for an instance, then acts on it (LC-10 to LC-12).
 func (a *Agent) request(r *message.InstanceRequest) {
 	i, ok := a.paths[r.Path]
 	switch {
@@ -49,14 +49,16 @@ func (a *Agent) served(i int32) bool {
 		slices.ContainsFunc(a.cfg.Installers, func(s string) bool { return strings.EqualFold(s, installer) })
 }
 
+// decideAction determines what a valid request requires in the current state of the instance, and begins it.
 func (a *Agent) act(i int32, r *message.InstanceRequest) {
 	in := &a.insts[i]
 	state := in.state
-	if state == lifecycle.Starting { // a service that is not ready: it has a process to stop
+	if state == lifecycle.Starting { // A service that is not ready still has a process to stop.
 		state = lifecycle.DeployedStarted
 	}
 
 	action := lifecycle.Decide(state, r.Status)
+	deploys := action == lifecycle.DoDeploy || action == lifecycle.DoDeployStart
 
 	if !r.DryRun {
 		in.skip = r.Skip && state != lifecycle.DeployedStarted
@@ -72,16 +74,18 @@ func (a *Agent) act(i int32, r *message.InstanceRequest) {
 		a.requestUpgrade(i, r)
 	case in.halfUpgraded && action == lifecycle.DoStart:
 		a.refuse(i18n.Textf("%s cannot be started: its upgrade has failed; restart it", in.path))
-	case (action == lifecycle.DoDeploy || action == lifecycle.DoDeployStart) && a.await(r.Files):
+	case deploys && a.await(r.Files):
+		// The message is dispatched again when its files have arrived.
 	case action == lifecycle.Noop && in.process == processUnready:
 		a.settle(message.Failed, i18n.Textf("%s runs, but is not ready", in.path))
-	case action == lifecycle.Noop && in.process == processStarting: // the result waits for it
+	case action == lifecycle.Noop && in.process == processStarting:
+		// The result is postponed until the service is ready.
 	default:
 		a.execute(i, r, action)
 	}
 }
 
-// execute begins the action for a request.
+// executeAction begins the action for a request.
 func (a *Agent) execute(i int32, r *message.InstanceRequest, action lifecycle.Action) {
 	in := &a.insts[i]
 	stops := r.Status != lifecycle.DeployedStarted
@@ -120,7 +124,8 @@ func (a *Agent) execute(i int32, r *message.InstanceRequest, action lifecycle.Ac
 	}
 }
 
-// forgetCrashes clears the failures of processes in a tree that is requested to stop, because none is expected to run.
+// forgetCrashes clears the process failures in a subtree that is requested to stop, because none of its processes is
+// expected to run.
 func (a *Agent) forgetCrashes(i int32) {
 	in := &a.insts[i]
 	if in.failedIn(lifecycle.Crashed, lifecycle.Unready, lifecycle.Finished) {
@@ -135,7 +140,7 @@ func (a *Agent) forgetCrashes(i int32) {
 	}
 }
 
-// deploy starts a deployment (LC-20).
+// deploy begins the deployment of an instance (LC-20).
 func (a *Agent) deploy(i int32, version message.InstanceVersion) {
 	if p := a.insts[i].parent; !a.insts[p].state.Deployed() && !a.insts[p].active() {
 		a.refuse(i18n.Textf("%s cannot be deployed: %s, above it, is %s; deploy that first",
@@ -148,6 +153,7 @@ func (a *Agent) deploy(i int32, version message.InstanceVersion) {
 	a.run(i, lifecycle.Initialize, nil)
 }
 
+// handleDeployEnded continues a deployment after its initialize or deploy recipe.
 func (a *Agent) deployed(r running, e Ended) {
 	switch {
 	case e.Failed():
@@ -168,7 +174,7 @@ func (a *Agent) start(i int32, reason message.Why) {
 		return
 	}
 
-	if in.followUp { // what its last process left is stopped first
+	if in.followUp { // First stop what its last process has left behind.
 		a.push(step{what: stepStart, inst: i, reason: reason})
 		a.followUp(i)
 		return
@@ -200,7 +206,7 @@ func (a *Agent) start(i int32, reason message.Why) {
 	a.running.back = back
 }
 
-// beginStart announces the start of an instance, which gets the present imports.
+// beginStart announces the start of an instance. The start uses the current imports, so pending updates are dropped.
 func (a *Agent) beginStart(i int32, reason message.Why) {
 	in := &a.insts[i]
 	if !in.retry.IsZero() {
@@ -221,14 +227,16 @@ func (a *Agent) beginStart(i int32, reason message.Why) {
 	a.move(i, lifecycle.Starting, reason)
 }
 
-// waitForParent implements step 2 of LC-21.
+// waitForParent lets an instance wait for its parent p, or rejects the start if the parent is neither starting nor
+// waiting (LC-21, step 2).
 func (a *Agent) waitForParent(i int32, p *instance) {
 	in := &a.insts[i]
 	switch {
 	case !p.state.Waits() && p.state != lifecycle.Starting:
 		a.refuse(i18n.Textf("%s cannot be started: %s, above it, is %s; start that first",
 			in.path, p.path, p.state.String()))
-	case in.state == lifecycle.WaitingForAncestor && a.comesUp(in.parent): // the result waits for it
+	case in.state == lifecycle.WaitingForAncestor && a.comesUp(in.parent):
+		// The result is postponed until the parent has started.
 	case in.state == lifecycle.WaitingForAncestor:
 		a.settle(message.Noop, i18n.Textf("%s waits for its parent %s already", in.path, p.path))
 	default:
@@ -237,7 +245,8 @@ func (a *Agent) waitForParent(i int32, p *instance) {
 	}
 }
 
-// missing returns the names of the mandatory prefixes without an import (LC-50); "" when the instance is resolved.
+// missingPrefixes returns the mandatory prefixes that have no import, separated by commas (LC-50). It returns "" if the
+// instance is resolved.
 func (a *Agent) missing(i int32) string {
 	in := &a.insts[i]
 	missing := ""
@@ -266,7 +275,7 @@ func (a *Agent) started(r running, e Ended) {
 	a.endStart(r.inst, outcome(r.op, e))
 }
 
-// endStart makes an instance started, and publishes its exports.
+// finishStart marks an instance as started, publishes its exports and schedules the start of its children.
 func (a *Agent) endStart(i int32, reason message.Why) {
 	a.insts[i].tried = false
 	a.insts[i].fails = 0
@@ -283,6 +292,8 @@ func (a *Agent) endStart(i int32, reason message.Why) {
 	a.push(step{what: stepChildren, inst: i})
 }
 
+// handleStartFailure schedules a retry after a failed start recipe, and sets the state in which the instance waits for
+// it.
 func (a *Agent) startFailed(r running) {
 	in := &a.insts[r.inst]
 
@@ -302,7 +313,7 @@ func (a *Agent) startFailed(r running) {
 	a.move(r.inst, r.back, reason)
 
 	if r.back == lifecycle.DeployedStopped && !a.firstRules {
-		a.suspended(r.inst) // children may wait since before an upgrade
+		a.suspended(r.inst) // Its children may have been waiting since before an upgrade.
 	}
 }
 
@@ -327,7 +338,7 @@ func (a *Agent) startChildren(p int32) {
 	a.work = slices.Insert(a.work, at, steps...)
 }
 
-// stop stops an instance (LC-22). why is a request or a lost import.
+// stop stops an instance and its descendants (LC-22). The reason is a request or a lost import.
 func (a *Agent) stop(i int32, reason message.Why) {
 	var steps []step
 	for _, d := range a.deepestFirst(i) {
@@ -341,8 +352,8 @@ func (a *Agent) stop(i int32, reason message.Why) {
 			continue
 		}
 
-		in.resumes = reason.Kind == message.WhyImportLost &&
-			(in.process != noProcess || a.insts[i].process != noProcess)
+		hasProcess := in.process != noProcess || a.insts[i].process != noProcess
+		in.resumes = reason.Kind == message.WhyImportLost && hasProcess
 
 		if d == i {
 			a.beginStop(d, reason)
@@ -359,7 +370,7 @@ func (a *Agent) stop(i int32, reason message.Why) {
 	a.push(steps...)
 }
 
-// beginStop announces the stop of an instance.
+// beginStop announces the stop of an instance, and withdraws its exports unless it keeps them.
 func (a *Agent) beginStop(i int32, reason message.Why) {
 	if in := &a.insts[i]; in.failedIn(lifecycle.Unready, lifecycle.Finished) {
 		in.problem = nil
@@ -373,8 +384,8 @@ func (a *Agent) beginStop(i int32, reason message.Why) {
 	}
 }
 
-// stopsAlone reports whether the stop recipe of an instance runs when its parent stops (LC-45). That of a service
-// always does, because no recipe of the parent knows its process.
+// runsOwnStopRecipe reports whether the stop recipe of an instance runs when its parent stops (LC-45). The stop recipe
+// of a service always runs, because no recipe of the parent knows the service's process.
 func (a *Agent) stopsAlone(i int32) bool {
 	return a.cfg.Cascade == DeepestFirst || a.insts[i].process != noProcess
 }
@@ -383,9 +394,10 @@ func (a *Agent) stopsAlone(i int32) bool {
 func (a *Agent) stopped(i int32, reason message.Why) {
 	lost := reason.Kind == message.WhyImportLost
 	changed := a.rewrite(i, func(d int32, s lifecycle.State) lifecycle.State {
+		isAffected := s == lifecycle.WaitingForAncestor || s == lifecycle.Stopping || s == lifecycle.Unresolved
+		keepsWaiting := s == lifecycle.WaitingForAncestor && lost
 		switch {
-		case s == lifecycle.WaitingForAncestor && lost,
-			s != lifecycle.WaitingForAncestor && s != lifecycle.Stopping && s != lifecycle.Unresolved:
+		case keepsWaiting, !isAffected:
 			return s
 		case !lost:
 			return lifecycle.DeployedStopped
@@ -400,7 +412,8 @@ func (a *Agent) stopped(i int32, reason message.Why) {
 	a.notifyBelow(i, changed, reason)
 }
 
-// rewrite changes the states of i and its descendants without notifications. It returns the instances that changed.
+// rewriteStates changes the states of i and its descendants without notifying the manager. It returns the instances
+// that changed.
 func (a *Agent) rewrite(i int32, next func(d int32, s lifecycle.State) lifecycle.State) []int32 {
 	var changed []int32
 	for _, d := range a.below(i) {
@@ -416,7 +429,8 @@ func (a *Agent) rewrite(i int32, next func(d int32, s lifecycle.State) lifecycle
 	return changed
 }
 
-// notifyBelow notifies the manager of instances that changed because of i.
+// reportSubtree sends the manager the status of the instances that changed because of i. Descendants name i as their
+// reason.
 func (a *Agent) notifyBelow(i int32, changed []int32, reason message.Why) {
 	follow := message.Why{Kind: message.WhyAncestor, Path: a.insts[i].path}
 	for _, d := range changed {
@@ -428,7 +442,7 @@ func (a *Agent) notifyBelow(i int32, changed []int32, reason message.Why) {
 	}
 }
 
-// undeploy undeploys an instance with everything below it (LC-23).
+// undeploy undeploys an instance and its descendants (LC-23).
 func (a *Agent) undeploy(i int32, reason message.Why) {
 	a.failed = false
 	var affected []int32
@@ -484,7 +498,7 @@ func (a *Agent) undeployed(i int32, reason message.Why) {
 	a.notifyBelow(i, changed, reason)
 }
 
-// unarm stops an instance that only waits, with its waiting descendants (LC-24).
+// stopWaiting stops an instance that is only waiting, together with its waiting descendants (LC-24).
 func (a *Agent) unarm(i int32) {
 	changed := a.rewrite(i, func(d int32, s lifecycle.State) lifecycle.State {
 		if d == i || s == lifecycle.WaitingForAncestor {

@@ -7,33 +7,44 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// ProgramPhase says what a service or a job needs to use files that were changed on its machine.
+// ProgramPhase says what a service or a job needs in order to use files that were changed on its machine.
 type ProgramPhase uint8
 
 // The phases of programs.
 const (
-	ProgramIdle     ProgramPhase = iota // nothing: it is stopped on request, or waits for others
-	ProgramStarting                     // its start is due or under way
-	ProgramStarted                      // another process, which the effect handler starts alone
-	ProgramDone                         // a ServicePatched, which runs the job again
-	ProgramFailed                       // a ServicePatched, which starts it
+	// ProgramIdle needs nothing, because the program was stopped on request or waits for other instances.
+	ProgramIdle ProgramPhase = iota
+	// ProgramStarting means that a start is due or in progress.
+	ProgramStarting
+	// ProgramStarted needs a new process, which the effect handler starts on its own.
+	ProgramStarted
+	// ProgramDone needs a ServicePatched event, which runs the job again.
+	ProgramDone
+	// ProgramFailed needs a ServicePatched event, which starts the program.
+	ProgramFailed
 )
 
 // Program is a deployed instance with a service or a job.
 type Program struct {
 	View    View
 	Phase   ProgramPhase
-	Failure *lifecycle.Failure // for ProgramFailed
+	Failure *lifecycle.Failure // the failure, if the phase is ProgramFailed
 }
 
-// Programs returns those of the machine. It changes no state.
+// Programs returns the services and jobs that are deployed on the machine. It changes no state.
 func (a *Agent) Programs(now time.Time) (list []Program) {
 	for _, i := range a.order {
-		if in := &a.insts[i]; in.parent >= 0 && in.state != lifecycle.NotDeployed &&
-			in.state != lifecycle.Deploying && (a.policy(i).Service() || a.policy(i).Job) {
+		in := &a.insts[i]
+		isDeployed := in.state != lifecycle.NotDeployed && in.state != lifecycle.Deploying
+		if in.parent < 0 || !isDeployed {
+			continue
+		}
+
+		if a.policy(i).Service() || a.policy(i).Job {
 			list = append(list, Program{a.view(i), a.phase(i, now), in.problem})
 		}
 	}
+
 	return list
 }
 
@@ -58,7 +69,8 @@ func (a *Agent) phase(i int32, now time.Time) ProgramPhase {
 	return ProgramIdle
 }
 
-// servicePatched starts a job again, or a service that has failed. One that had finished has got a new process.
+// handleServicePatched runs a job again, or starts a failed service, after its files were changed. A service that had
+// finished already has a new process, and becomes ready.
 func (a *Agent) servicePatched(path string) {
 	i, known := a.paths[path]
 	if !known {
@@ -78,13 +90,13 @@ func (a *Agent) servicePatched(path string) {
 	a.resetTries(i)
 }
 
-// mayRepeat reports whether an instance is a job that has succeeded, and that nothing runs in.
+// canRerunJob reports whether an instance is a job that has succeeded and has no children.
 func (a *Agent) mayRepeat(i int32) bool {
 	return a.done(i) && a.policy(i).Job && len(a.insts[i].children) == 0
 }
 
-// dueStart returns the step for an instance whose time has come. A job that runs again keeps its exports (LC-174).
-// The manager sees it starting, so that no plan interrupts it (LC-178).
+// prepareDueStart returns the step that starts an instance whose retry is due. A job that runs again keeps its exports
+// (LC-174). The manager sees the job as starting, so that no plan interrupts it (LC-178).
 func (a *Agent) dueStart(i int32) step {
 	if !a.mayRepeat(i) {
 		return step{what: stepStart, inst: i, reason: message.Why{Kind: message.WhyRetry}}

@@ -27,8 +27,8 @@ func (a *Agent) computeExports(i int32) {
 	}
 }
 
-// groupsOf returns the publications of sorted variables: one for each prefix, and one for other applications
-// unless the instance is only for some types of this one (MOD-117).
+// groupExports splits sorted variables into one group for each prefix. It adds a group for other applications, unless
+// the instance is restricted to some types of this application (MOD-117).
 func (a *Agent) groupsOf(in *instance, vars []model.Variable) (groups []group) {
 	vars = message.WithWeight(vars, in.weight)
 	consumers := model.Consumers(a.model.Graph, in.decl)
@@ -53,7 +53,8 @@ func (a *Agent) groupsOf(in *instance, vars []model.Variable) (groups []group) {
 	return groups
 }
 
-// bare keeps names and values. It drops the source positions, which other agents do not need.
+// withoutPositions returns a copy of the variables with only names and values. Other agents do not need the source
+// positions.
 func bare(vars []model.Variable) []model.Variable {
 	out := make([]model.Variable, len(vars))
 	for k, v := range vars {
@@ -77,7 +78,7 @@ func (a *Agent) outside(vars []model.Variable) []model.Variable {
 	return out
 }
 
-// address returns the address of the machine, else that of the nearest machine above it that has one.
+// machineAddress returns the address of the machine, or else the address of the nearest ancestor machine that has one.
 func (a *Agent) address() string {
 	if a.cfg.Address != "" {
 		return a.cfg.Address
@@ -92,15 +93,17 @@ func (a *Agent) address() string {
 	return ""
 }
 
-// publish sends the exports of an instance, or only those of one prefix (MS-20). Unchanged exports keep their
-// sequence number (MS-60).
+// publishExports sends the exports of an instance (MS-20). If onlyPrefix is not empty, it sends only the exports under
+// that prefix. Unchanged exports keep their sequence number (MS-60).
 func (a *Agent) publish(i int32, only string) {
 	a.computeExports(i)
 	in := &a.insts[i]
 	switch groups := a.currentGroups(i); {
-	case in.keepsExports: // the values of its next run count only when that has succeeded
+	case in.keepsExports:
+	// Repeat the last publication. The values of the job's next run only count once that run has succeeded.
 	case a.servesFailing(i):
-	case len(groups) == 0 || (!in.live && (a.hidden(i) || a.stopsSoon(i))):
+	// Repeat the last publication, which the balancers already have.
+	case len(groups) == 0, !in.live && (a.hidden(i) || a.stopsSoon(i)):
 		return
 	case !in.live || !sameGroups(in.sent, groups):
 		a.renew(in, groups)
@@ -113,8 +116,8 @@ func (a *Agent) publish(i int32, only string) {
 	}
 }
 
-// currentGroups returns the publications of an instance. While it starts, they are only for the components that do not
-// wait until it is ready.
+// currentGroups returns the groups that an instance may publish now. While the instance is starting, they are
+// restricted to the components that do not wait until it is ready.
 func (a *Agent) currentGroups(i int32) (groups []group) {
 	in := &a.insts[i]
 	early := a.policy(i).EarlyFor
@@ -132,7 +135,7 @@ func (a *Agent) currentGroups(i int32) (groups []group) {
 	return groups
 }
 
-// renew creates a new publication with the next sequence number.
+// renewPublications replaces the publications of an instance with new ones that have the next sequence number.
 func (a *Agent) renew(in *instance, groups []group) {
 	a.dirty = true
 	in.live = true
@@ -152,10 +155,11 @@ func (a *Agent) renew(in *instance, groups []group) {
 	}
 }
 
+// sameGroups reports whether the publications have exactly the content of the groups.
 func sameGroups(sent []publication, groups []group) bool {
 	return slices.EqualFunc(sent, groups, func(p publication, g group) bool {
-		return p.add.Prefix == g.prefix && p.external == g.external && slices.Equal(p.add.For, g.consumers) &&
-			slices.EqualFunc(p.add.Vars, g.vars, sameVariable)
+		sameAudience := p.add.Prefix == g.prefix && p.external == g.external && slices.Equal(p.add.For, g.consumers)
+		return sameAudience && slices.EqualFunc(p.add.Vars, g.vars, sameVariable)
 	})
 }
 
@@ -176,7 +180,7 @@ func (a *Agent) withdraw(i int32) {
 }
 
 // keepExports decides before a stop whether the exports of a job stay published (LC-174). If they do not, it withdraws
-// those that were kept before.
+// any exports that were kept before.
 func (a *Agent) keepExports(i int32, keep bool) {
 	switch in := &a.insts[i]; {
 	case keep && in.live && a.policy(i).Job:
@@ -186,7 +190,8 @@ func (a *Agent) keepExports(i int32, keep bool) {
 	}
 }
 
-// renewKept publishes the exports that a job keeps in a new generation, because the manager has closed the last one.
+// republishKeptExports publishes the kept exports of a job in a new generation, because the manager has closed the
+// previous generation.
 func (a *Agent) renewKept(i int32) {
 	in := &a.insts[i]
 	in.pubSeq = 1
@@ -201,11 +206,13 @@ func (a *Agent) renewKept(i int32) {
 	a.publish(i, "")
 }
 
-// publishes reports whether importers can get the exports of an instance, unless it is drained.
+// isPublishing reports whether importers can get the exports of the instance. It does not take a drain into account.
 func (in *instance) publishes() bool {
-	return in.state == lifecycle.DeployedStarted || in.keepsExports || (in.state == lifecycle.Starting && in.live)
+	publishesEarly := in.state == lifecycle.Starting && in.live
+	return in.state == lifecycle.DeployedStarted || in.keepsExports || publishesEarly
 }
 
+// withdrawPublications sends a withdrawal for each of the given publications of an instance.
 func (a *Agent) withdrawAll(i int32, published []publication) {
 	a.dirty = true
 
@@ -223,7 +230,8 @@ func (a *Agent) withdrawAll(i int32, published []publication) {
 	}
 }
 
-// answer handles a request for exports (MS-22). Requests that follow soon after an answer share the next one.
+// handleImportRequest answers a request for exports (MS-22). Requests that arrive soon after an answer share the next
+// answer.
 func (a *Agent) answer(m *message.ImportRequest) {
 	last, recent := a.answered[m.Prefix]
 	wait := a.cfg.AnswerEvery - a.now.Sub(last)
@@ -243,6 +251,7 @@ func (a *Agent) answer(m *message.ImportRequest) {
 	a.unanswered = append(a.unanswered, m.Prefix)
 }
 
+// answerDelayedRequests answers the requests that were held back because of Config.AnswerEvery.
 func (a *Agent) answerAll() {
 	list := a.unanswered
 	a.unanswered = nil
@@ -312,7 +321,7 @@ func (a *Agent) unlisten(i int32) {
 	in.requestBindings = nil
 }
 
-// bind counts references: only the first one requests a binding (MS-11).
+// bind adds a reference to a binding. Only the first reference creates the binding (MS-11).
 func (a *Agent) bind(to message.Target) {
 	a.binds[to]++
 	if a.binds[to] == 1 {
@@ -320,13 +329,14 @@ func (a *Agent) bind(to message.Target) {
 	}
 }
 
-// unbind releases a reference: only the last one removes the binding (MS-11).
+// unbind releases a reference to a binding. Only the last reference removes the binding (MS-11).
 func (a *Agent) unbind(to message.Target) {
 	switch a.binds[to] {
 	case 0:
+		// There is no reference to release.
 	case 1:
 		delete(a.binds, to)
-		if !a.cfg.EndsWithMachine { // a successor may need the binding of their common queue
+		if !a.cfg.EndsWithMachine { // A successor shares the queue, and may need the binding.
 			a.do(fsm.Unbind{To: to})
 		}
 	default:
@@ -334,7 +344,7 @@ func (a *Agent) unbind(to message.Target) {
 	}
 }
 
-// bindImports subscribes to the exports that instances import.
+// bindImports subscribes to the exports that the listed instances import.
 func (a *Agent) bindImports(list []int32) {
 	for _, i := range list {
 		for _, p := range a.insts[i].kind.prefixes {
@@ -349,7 +359,7 @@ func (a *Agent) unbindImports(k *kind) {
 	}
 }
 
-// requestAll requests the exports that instances import, once for each prefix (MS-22).
+// requestImports requests the exports that the listed instances import, once for each prefix (MS-22).
 func (a *Agent) requestAll(list []int32) {
 	var asked []message.Target
 	for _, i := range list {

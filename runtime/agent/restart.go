@@ -9,29 +9,30 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// A service without a reload applies changed imports by a restart. All its instances hear of a change at once, so each
-// keeps its process until the manager gives it its turn.
+// A service that cannot reload applies changed imports by restarting. All its instances learn of a change at the same
+// time, so each keeps its process until the manager says that it is its turn.
 
-// How long a service waits for its turn. It restarts at the next event after that, such as a heartbeat.
+// These timeouts limit how long a service waits for its turn. It then restarts at the next event, such as a heartbeat.
 const (
-	managerTimeout = 30 * time.Second // without a word of the manager
+	managerTimeout = 30 * time.Second // applies until the manager has responded
 	turnTimeout    = 10 * time.Minute
 )
 
 // pendingRestart is a restart that a service needs. It is immutable.
 type pendingRestart struct {
-	change    *Change // the last one; nil if later changes have undone it
-	withdrawn bool    // its exports stay withdrawn until the restart has ended
+	change    *Change // the last change, or nil if later changes have undone it
+	withdrawn bool    // whether the exports stay withdrawn until the restart has finished
 	until     time.Time
 }
 
-// defersRestart reports whether an update of an instance must leave its process alone.
+// defersRestart reports whether an update of an instance must not restart its process.
 func (a *Agent) defersRestart(i int32) bool {
-	return a.coordinated() && a.online && a.insts[i].process == processReady && !a.usesLostImport(i)
+	canWaitForTurn := a.coordinated() && a.online
+	return canWaitForTurn && a.insts[i].process == processReady && !a.usesLostImport(i)
 }
 
-// noteRestart records whether the process of an instance still has former imports after an update. It reports whether
-// the manager must hear of that.
+// recordRestartNeed records whether the process of an instance still uses its previous imports after an update. It
+// reports whether the manager must be notified.
 func (a *Agent) noteRestart(i int32, needed bool) (changed bool) {
 	in := &a.insts[i]
 	before := in.restart
@@ -59,7 +60,8 @@ func (a *Agent) noteRestart(i int32, needed bool) (changed bool) {
 	return before == nil || in.restart == nil
 }
 
-// restartStep handles an InstanceRestart.
+// handleInstanceRestart performs the step of a pending restart that the manager requests. It restarts the process, or
+// extends the wait for the turn and possibly withdraws the exports.
 func (a *Agent) restartStep(m *message.InstanceRestart) {
 	i, known := a.paths[m.Path]
 	switch {
@@ -84,8 +86,8 @@ func (a *Agent) restartStep(m *message.InstanceRestart) {
 	}
 }
 
-// restartProcess runs the update that replaces the process. While an import is missing, the process stays: the return
-// of that import causes another update.
+// restartProcess runs the update that replaces the process. While an import is missing, the process keeps running,
+// because the return of that import causes another update.
 func (a *Agent) restartProcess(i int32) {
 	in := &a.insts[i]
 	a.push(step{what: stepRestarted, inst: i})
@@ -99,7 +101,8 @@ func (a *Agent) restartProcess(i int32) {
 	a.launch(i, r)
 }
 
-// restarted ends a restart.
+// finishRestart clears the pending restart of an instance, notifies the manager and publishes the withdrawn exports
+// again.
 func (a *Agent) restarted(i int32) {
 	if in := &a.insts[i]; in.restart != nil {
 		in.restart = nil
@@ -133,10 +136,12 @@ func (in *instance) needsRestart() bool { return in.restart != nil && in.active(
 
 func (in *instance) withdrawnForRestart() bool { return in.needsRestart() && in.restart.withdrawn }
 
-// respawn starts the crashed services whose try is due while the agent is busy with another instance. One with
-// children waits, because these need recipes.
+// respawnDueServices starts the crashed services whose retry is due while the agent is busy with another instance. A
+// service with children has to wait, because the children need recipes.
 func (a *Agent) respawn() {
-	if !a.coordinated() || a.leaving || a.resetting || a.nextRetry.IsZero() || a.now.Before(a.nextRetry) {
+	isRetryDue := !a.nextRetry.IsZero() && !a.now.Before(a.nextRetry)
+	isStopping := a.leaving || a.resetting
+	if !a.coordinated() || isStopping || !isRetryDue {
 		return
 	}
 
@@ -154,10 +159,15 @@ func (a *Agent) respawn() {
 	a.current = inHand
 }
 
+// mayRespawn reports whether a crashed service can start while the agent is busy with work that does not affect it.
 func (a *Agent) mayRespawn(i int32) bool {
 	in := &a.insts[i]
-	if in.state != lifecycle.Unresolved || in.process != noProcess || len(in.children) > 0 || !a.policy(i).Service() ||
-		a.insts[in.parent].state != lifecycle.DeployedStarted || a.missing(i) != "" {
+	isDown := in.state == lifecycle.Unresolved && in.process == noProcess
+	if !isDown || len(in.children) > 0 || !a.policy(i).Service() {
+		return false
+	}
+
+	if a.insts[in.parent].state != lifecycle.DeployedStarted || a.missing(i) != "" {
 		return false
 	}
 
@@ -171,5 +181,6 @@ func (a *Agent) mayRespawn(i int32) bool {
 		}
 	}
 
-	return a.running.id != 0 || (a.pause.id != 0 && a.result.Path != in.path)
+	isPausedForOther := a.pause.id != 0 && a.result.Path != in.path
+	return a.running.id != 0 || isPausedForOther
 }

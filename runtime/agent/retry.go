@@ -9,25 +9,32 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// Limits for the tries of a service.
+// These limits apply to the retries of a service.
 const (
-	maxServicePause = 30 * time.Second // unless its first pause is longer
-	// persistentAfter is how long a service fails until callers stop waiting for it. With the default pauses, that is
-	// its sixth failure.
+	// maxServiceBackoff is the longest delay between two attempts, unless the first delay of the service is longer.
+	maxServicePause = 30 * time.Second
+	// persistentAfter is how long a service must keep failing before callers stop waiting for it. With the default
+	// delays, this is reached at the sixth failure.
 	persistentAfter = 7 * time.Second
-	// The program of an image may fail until its database has started, so its pauses stay short for a while.
+	// The program of an image may fail until its database has started, so its delays are limited to maxImageBackoff
+	// during imageStartup.
 	maxImagePause = 4 * time.Second
 	imageStartup  = 2 * time.Minute
 )
 
-// done reports whether an instance is a job that has succeeded. Changes of its imports are then ignored.
+// isDone reports whether an instance is a job that has succeeded, or a program that has finished as expected. Changes
+// of its imports are then ignored.
 func (a *Agent) done(i int32) bool {
 	in := &a.insts[i]
-	return in.state == lifecycle.DeployedStarted && (a.policy(i).Job || in.failedIn(lifecycle.Finished))
+	if in.state != lifecycle.DeployedStarted {
+		return false
+	}
+
+	return a.policy(i).Job || in.failedIn(lifecycle.Finished)
 }
 
-// scheduleRetry counts the last failure of an instance, and schedules the next try if it is wanted and one is left. It
-// returns a description of what follows.
+// scheduleRetry counts the last failure of an instance, and schedules a retry if one is wanted and the policy allows
+// another. It returns a description of what happens next.
 func (a *Agent) scheduleRetry(i int32, wanted bool) i18n.Text {
 	in := &a.insts[i]
 	p := a.policy(i)
@@ -65,8 +72,8 @@ func (a *Agent) scheduleRetry(i int32, wanted bool) i18n.Text {
 	return f.Retry(a.now)
 }
 
-// pausing reports whether a service waits for its next try after a crash. Changes of its imports do not shorten that
-// pause, because two services that import from each other would then restart each other without any.
+// isBackingOff reports whether a service is waiting for its retry after a crash. Changes of its imports do not shorten
+// that delay, because two services that import from each other would then restart each other without any delay.
 func (in *instance) pausing() bool { return !in.retry.IsZero() && in.failedIn(lifecycle.Crashed) }
 
 // setRetryTimer sets the timer for the earliest pending retry.
@@ -109,7 +116,7 @@ func (a *Agent) setRetryTimer() {
 	a.do(fsm.Wait{Timer: name, After: max(0, next.Sub(a.now))})
 }
 
-// due returns an instance whose next try is due, and clears that time.
+// takeDueRetry returns an instance whose retry is due, and clears its retry time.
 func (a *Agent) due() (i int32, found bool) {
 	if a.nextRetry.IsZero() || a.now.Before(a.nextRetry) {
 		return 0, false
@@ -127,13 +134,14 @@ func (a *Agent) due() (i int32, found bool) {
 	return 0, false
 }
 
-// cancelRetries cancels the retries of an instance and of its descendants. stops is false when a start follows: the
-// manager is then notified by that start, and services below it go on trying.
+// cancelRetries cancels the retries of an instance and its descendants. stops is false when a start follows. That start
+// then notifies the manager, and services below the instance continue to retry.
 func (a *Agent) cancelRetries(i int32, stops bool) {
 	changed := false
 	for _, d := range a.below(i) {
 		in := &a.insts[d]
-		if !stops && (d != i || in.active()) && a.policy(d).Service() {
+		mayContinue := d != i || in.active()
+		if !stops && mayContinue && a.policy(d).Service() {
 			continue
 		}
 
@@ -162,7 +170,7 @@ func (a *Agent) cancelRetries(i int32, stops bool) {
 	}
 }
 
-// resetTries allows a new start after a failed one, because files of the recipe changed.
+// resetTries allows a new start after a failed one, because files of the recipe have changed.
 func (a *Agent) resetTries(i int32) {
 	in := &a.insts[i]
 	if in.failedToRun() {
@@ -173,8 +181,8 @@ func (a *Agent) resetTries(i int32) {
 	}
 }
 
-// failedToRun reports whether an instance is down because of a failure, and was not stopped on request since.
+// failedToRun reports whether the instance is down because of a failure, and has not been stopped on request since.
 func (in *instance) failedToRun() bool {
-	return in.failedIn(lifecycle.Start.String(), lifecycle.Crashed) &&
-		(in.fails > 0 || in.state.Waits()) && !in.active()
+	shouldRun := in.fails > 0 || in.state.Waits()
+	return in.failedIn(lifecycle.Start.String(), lifecycle.Crashed) && shouldRun && !in.active()
 }

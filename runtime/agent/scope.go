@@ -10,7 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// setModel handles a model of the manager (LC-101). A second model is reconciled with the existing instances.
+// setModel handles a model sent by the manager (LC-101). Any model after the first is reconciled with the existing
+// instances.
 func (a *Agent) setModel(m *message.ModelSet) {
 	switch {
 	case a.model != nil && m.Revision <= a.revision && m.Gen <= a.gen:
@@ -54,7 +55,7 @@ func (a *Agent) ready() {
 	a.publishStarted()
 }
 
-// depthFirst appends i and its descendants, each parent directly before its children.
+// appendDepthFirst appends i and its descendants to list, each parent directly before its children.
 func (a *Agent) depthFirst(list []int32, i int32) []int32 {
 	list = append(list, i)
 	for _, c := range a.insts[i].children {
@@ -63,7 +64,8 @@ func (a *Agent) depthFirst(list []int32, i int32) []int32 {
 	return list
 }
 
-// adopt stores the parts of a model other than its instances.
+// storeModel stores everything in a model except its instances, and invalidates the values derived from the previous
+// model.
 func (a *Agent) adopt(m *message.ModelSet) {
 	a.dirty = true
 	a.model = m
@@ -84,7 +86,7 @@ func (a *Agent) adopt(m *message.ModelSet) {
 	}
 }
 
-// kindOf returns the facts about a component; nil when the graph does not declare it.
+// lookupComponent returns the facts about a component, or nil if the graph does not declare it.
 func (a *Agent) kindOf(component string) *kind {
 	if k := a.kinds[component]; k != nil {
 		return k
@@ -158,6 +160,7 @@ func (a *Agent) addNode(added *[]int32, node *model.Instance, parent int32, path
 	}
 }
 
+// allocateSlot returns an empty slot for a new instance, reusing a free one if possible.
 func (a *Agent) slot() int32 {
 	if n := len(a.free); n > 0 {
 		i := a.free[n-1]
@@ -168,7 +171,7 @@ func (a *Agent) slot() int32 {
 	return int32(len(a.insts) - 1)
 }
 
-// index sorts the instances again, breadth first, after an addition or a removal.
+// rebuildIndexes recomputes the breadth-first order and the importers of each prefix after instances have changed.
 func (a *Agent) index() {
 	a.digest = ""
 	a.dirty = true
@@ -189,7 +192,7 @@ func (a *Agent) index() {
 	}
 }
 
-// modelDigest returns a digest of the known instances (LC-104); "" without a model.
+// modelDigest returns a digest of the known instances (LC-104), or "" if the agent has no model.
 func (a *Agent) modelDigest() string {
 	if a.model == nil {
 		return ""
@@ -231,7 +234,8 @@ func (a *Agent) add(m *message.InstanceAdd) {
 	a.requestAll(added)
 }
 
-// misplaced returns why a tree is not allowed below an instance of a component (MOD-95); "" when it is allowed.
+// checkPlacement returns the reason why a tree is not allowed below an instance of the parent component (MOD-95), or ""
+// if it is allowed.
 func (a *Agent) misplaced(parent string, node *model.Instance) i18n.Text {
 	g := a.model.Graph
 	c := g.Component(node.Component)
@@ -259,7 +263,7 @@ func (a *Agent) remove(m *message.InstanceRemove) {
 	i, ok := a.paths[m.Path]
 	switch {
 	case !ok:
-		a.send(&message.InstanceRemoved{Path: m.Path}) // it was removed before: confirm again
+		a.send(&message.InstanceRemoved{Path: m.Path}) // The instance was already removed, so confirm it again.
 		return
 	case a.insts[i].parent < 0:
 		a.refuse(i18n.Textf("%s is the machine of this agent: only the manager can remove it", m.Path))
@@ -279,6 +283,7 @@ func (a *Agent) remove(m *message.InstanceRemove) {
 	a.removeTree(i, below)
 }
 
+// removeTree detaches instance i from its parent and frees the slots of its subtree, which includes i.
 func (a *Agent) removeTree(i int32, below []int32) {
 	p := &a.insts[a.insts[i].parent]
 	p.children = slices.DeleteFunc(slices.Clone(p.children), func(c int32) bool { return c == i })
@@ -295,7 +300,8 @@ func (a *Agent) removeTree(i int32, below []int32) {
 	a.index()
 }
 
-// reconcile applies a newer model. It keeps all states, and what instances keep of their versions.
+// reconcileModel applies a newer model. All instances keep their states, and instances that keep their version also
+// keep its values and policy.
 func (a *Agent) reconcile(m *message.ModelSet) {
 	fresh := m.Gen != a.gen
 	before := a.bindings
@@ -322,8 +328,9 @@ func (a *Agent) reconcile(m *message.ModelSet) {
 	a.reportUnknown(m)
 
 	for _, i := range a.order {
-		if in := &a.insts[i]; in.state == lifecycle.Unresolved &&
-			a.missing(i) == "" && !in.pausing() && !a.failedJob(i) {
+		in := &a.insts[i]
+		isResolved := in.state == lifecycle.Unresolved && a.missing(i) == ""
+		if isResolved && !in.pausing() && !a.failedJob(i) {
 			a.push(step{what: stepStart, inst: i, reason: message.Why{Kind: message.WhyModel}})
 		}
 	}
@@ -333,7 +340,7 @@ func (a *Agent) reconcile(m *message.ModelSet) {
 	}
 }
 
-// externals returns the prefixes of some bindings, each once, sorted.
+// boundPrefixes returns the sorted prefixes of all given bindings, without duplicates.
 func externals(bindings ...map[string][]string) []string {
 	var list []string
 	for _, b := range bindings {
@@ -413,19 +420,20 @@ func (a *Agent) republish(i int32) {
 	a.publish(i, "")
 }
 
-// reportUnknown notifies the manager of instances that are missing in its model.
+// reportUnknown sends the manager the status of the instances that are missing from its model.
 func (a *Agent) reportUnknown(m *message.ModelSet) {
 	for _, i := range a.order {
-		if in := &a.insts[i]; model.Find([]*model.Instance{m.Root}, "/"+m.Root.Name+in.path[len(a.cfg.Scope):]) == nil {
+		pathInModel := "/" + m.Root.Name + a.insts[i].path[len(a.cfg.Scope):]
+		if model.Find([]*model.Instance{m.Root}, pathInModel) == nil {
 			a.notify(i, message.Why{Kind: message.WhyReport})
 		}
 	}
 }
 
-// reset undeploys all instances, deepest first, ignoring failures, then deletes the state (LC-106).
+// handleReset undeploys all instances, deepest first and ignoring failures, then deletes the state (LC-106).
 func (a *Agent) reset(m *message.AgentReset) {
 	if m.Epoch != "" && m.Epoch != a.cfg.Epoch {
-		return // meant for the agent of an earlier machine
+		return // The reset is meant for the agent of a previous machine.
 	}
 
 	a.queue = nil
@@ -443,10 +451,11 @@ func (a *Agent) reset(m *message.AgentReset) {
 	a.push(append(steps, step{what: stepRelease})...)
 }
 
-// clear removes an instance during a reset. A started instance is stopped first (LC-106).
+// resetInstance undeploys an instance during a reset. A started instance is stopped first (LC-106).
 func (a *Agent) clear(s step) {
 	switch a.insts[s.inst].state {
-	case lifecycle.NotDeployed: // removed together with its parent
+	case lifecycle.NotDeployed:
+		// The instance was undeployed together with its parent.
 	case lifecycle.DeployedStarted, lifecycle.Starting:
 		a.push(s)
 		a.stop(s.inst, s.reason)
@@ -455,7 +464,7 @@ func (a *Agent) clear(s step) {
 	}
 }
 
-// release ends a reset.
+// finishReset withdraws the exports of the machine, deletes the state and exits.
 func (a *Agent) release() {
 	if a.model != nil {
 		root := a.order[0]

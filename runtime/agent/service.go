@@ -9,41 +9,53 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// The process of a service changes at any time, also while a recipe of another instance runs. State and exports follow
-// at once. What needs a recipe is done by followUp, before the next message.
+// The process of a service can change at any time, even while a recipe of another instance is running. The state and
+// the exports are updated immediately. Anything that needs a recipe is done by runFollowUp, before the next message.
 
 // process is what the agent knows about the process of an instance.
 type process uint8
 
 const (
-	noProcess       process = iota
-	processStarting         // it has not been ready yet; the instance is STARTING
-	processReady            // the instance is DEPLOYED_STARTED
-	processUnready          // it has been ready; the instance is STARTING
-	processLeft             // it may exist although the instance does not run: the stop recipe must end it
+	noProcess process = iota
+	// processStarting means that the process has not been ready yet. The instance is STARTING.
+	processStarting
+	// processReady means that the process is ready. The instance is DEPLOYED_STARTED.
+	processReady
+	// processUnready means that the process is running, but has been reported as not ready. The instance is STARTING.
+	processUnready
+	// processLeftover means that a process may exist although the instance is not running. The stop recipe must
+	// terminate it.
+	processLeft
 )
 
 // service is the state of the process of an instance.
 type service struct {
-	process  process
-	followUp bool      // followUp has work to do
-	resumes  bool      // it is stopping by itself, and starts again as soon as it can
-	crashes  int       // number of exits since the last requested start
-	since    time.Time // when the process was started, or when it first was ready
-	failing  time.Time // when the failures in a row began
-	missed   []Change  // imports that changed before it was ready
-	restart  *pendingRestart
+	process process
+	// needsFollowUp means that runFollowUp has work to do for the instance.
+	followUp bool
+	// resumes means that the instance is stopping without a request, and starts again as soon as it can.
+	resumes bool
+	// crashes is the number of exits since the last requested start.
+	crashes int
+	// since is the time when the process was started, or when it first became ready.
+	since time.Time
+	// failingSince is the time when the current series of failures began.
+	failing time.Time
+	// missedChanges lists the imports that changed before the process was ready.
+	missed  []Change
+	restart *pendingRestart
 }
 
 // stableAfter is how long a service must have run for its earlier failures to be forgotten.
 const stableAfter = time.Minute
 
-// active reports whether an instance has to be stopped before it can be undeployed.
+// isActive reports whether the instance is started or starting, so that it must be stopped before it can be undeployed.
 func (in *instance) active() bool {
 	return in.state == lifecycle.DeployedStarted || in.state == lifecycle.Starting
 }
 
-// serviceChanged handles a change of a process. It ignores one of a process that is being stopped or replaced.
+// handleServiceChanged handles a state change of a service's process. It ignores the change if the process is being
+// stopped or replaced.
 func (a *Agent) serviceChanged(e ServiceChanged) {
 	i, known := a.paths[e.Path]
 	if !known || a.runsRecipe(i, lifecycle.Start) {
@@ -65,9 +77,9 @@ func (a *Agent) serviceChanged(e ServiceChanged) {
 	case e.State == ServiceFinished:
 		a.serviceFinished(i)
 
-	case e.State == ServiceUnready && (a.policy(i).Image || e.Listens || a.servesFailing(i)) &&
-		(in.process == processStarting || in.otherwiseUnready(e)):
-		// It goes on, because an interrupted first start of a database leaves data that count as initialised.
+	case e.State == ServiceUnready && a.keepsRunningUnready(i, e):
+		// The process keeps running, because interrupting the first start of a database leaves data that count as
+		// initialised.
 		in.problem = a.serviceFailure(lifecycle.Unready, e)
 		in.process = processUnready
 		a.dirty = true
@@ -97,11 +109,23 @@ func (a *Agent) serviceChanged(e ServiceChanged) {
 	a.current = inHand
 }
 
-// otherwiseUnready reports whether a process that is not ready has got another reason.
+// keepsRunningUnready reports whether a ServiceUnready event only records a failure, and leaves the process running.
+// This applies to images and to processes that serve while failing, if they are starting or fail for a new reason.
+func (a *Agent) keepsRunningUnready(i int32, e ServiceChanged) bool {
+	if !a.policy(i).Image && !e.Listens && !a.servesFailing(i) {
+		return false
+	}
+
+	in := &a.insts[i]
+	return in.process == processStarting || in.otherwiseUnready(e)
+}
+
+// hasNewUnreadyReason reports whether the event gives a different reason for a process that was already not ready.
 func (in *instance) otherwiseUnready(e ServiceChanged) bool {
 	return in.process == processUnready && in.failedIn(lifecycle.Unready) && in.problem.Message != e.Error.String()
 }
 
+// runsRecipe reports whether the running recipe is operation op of instance i.
 func (a *Agent) runsRecipe(i int32, op lifecycle.Operation) bool {
 	return a.running.id != 0 && a.running.inst == i && a.running.op == op
 }
@@ -119,7 +143,8 @@ func (a *Agent) serviceReady(i int32, note string) {
 	a.serve(i, message.Why{Kind: message.WhyReady, Detail: note})
 }
 
-// serviceFinished handles the expected end of a program. Its instance is then like a job that has succeeded.
+// handleServiceFinished handles the expected exit of a program. Its instance is then treated like a job that has
+// succeeded.
 func (a *Agent) serviceFinished(i int32) {
 	in := &a.insts[i]
 	in.process = noProcess
@@ -128,19 +153,20 @@ func (a *Agent) serviceFinished(i int32) {
 	a.serve(i, message.Why{Kind: message.WhyFinished})
 }
 
-// serve makes a service started, and publishes its exports.
+// startServing marks a service as started, and publishes its exports.
 func (a *Agent) serve(i int32, reason message.Why) {
 	in := &a.insts[i]
 	in.tried = false
 	a.move(i, lifecycle.DeployedStarted, reason)
 	a.listen(i)
 
-	if in.live { // so far only for those that do not wait until it is ready
+	if in.live { // So far, the exports only reach importers that do not wait until the service is ready.
 		a.publish(i, "")
 	}
 
 	a.needFollowUp(i)
-	a.publishBelow(i) // children are still started if it was unready only during another recipe
+	// The children are still started if the service was only unready during another recipe.
+	a.publishBelow(i)
 }
 
 // serviceFailed handles the exit of a process, or the timeout of its start.
@@ -159,7 +185,7 @@ func (a *Agent) serviceFailed(i int32, e ServiceChanged) {
 	in.process = processLeft
 	if e.State == ServiceExited {
 		in.crashes++
-		if !a.runsRecipe(i, lifecycle.Update) { // an update may start another process
+		if !a.runsRecipe(i, lifecycle.Update) { // An update may start another process.
 			in.process = noProcess
 		}
 	}
@@ -176,6 +202,7 @@ func (a *Agent) serviceFailed(i int32, e ServiceChanged) {
 	a.serviceDown(i, reason)
 }
 
+// serviceFailure builds the failure that an event describes, and links it to the current request.
 func (a *Agent) serviceFailure(operation string, e ServiceChanged) *lifecycle.Failure {
 	f := lifecycle.Failure{Time: a.now, Operation: operation, ExitCode: e.ExitCode, Cause: e.Cause}.Because(e.Error)
 	if f.Message == "" {
@@ -189,8 +216,8 @@ func (a *Agent) serviceFailure(operation string, e ServiceChanged) *lifecycle.Fa
 	return f
 }
 
-// serviceDown sets the state of a service that has failed. While a try follows it is UNRESOLVED, because it then
-// starts by itself, and its children wait for it.
+// markServiceDown sets the state of a service that has failed. If a retry is scheduled, the service becomes UNRESOLVED,
+// because it then starts automatically and its children wait for it.
 func (a *Agent) serviceDown(i int32, reason message.Why) {
 	a.stopServing(i)
 	if a.insts[i].retry.IsZero() {
@@ -200,7 +227,7 @@ func (a *Agent) serviceDown(i int32, reason message.Why) {
 	}
 }
 
-// stopServing withdraws the exports of a service and of its descendants, which followUp then stops.
+// stopServing withdraws the exports of a service and its descendants. runFollowUp then stops the descendants.
 func (a *Agent) stopServing(i int32) {
 	a.unlisten(i)
 	for _, d := range a.deepestFirst(i) {
@@ -209,7 +236,7 @@ func (a *Agent) stopServing(i int32) {
 	a.needFollowUp(i)
 }
 
-// abort gives up the start of a service. Its children go on waiting until followUp.
+// abortServiceStart abandons the start of a service. Its children keep waiting until runFollowUp handles it.
 func (a *Agent) abort(i int32) {
 	a.insts[i].process = processLeft
 	a.stopServing(i)
@@ -222,7 +249,7 @@ func (a *Agent) needFollowUp(i int32) {
 	a.dirty = true
 }
 
-// nextFollowUp returns an instance that needs followUp, parents first.
+// nextFollowUp returns an instance that needs a follow-up, parents first.
 func (a *Agent) nextFollowUp() (i int32, found bool) {
 	if !a.followUps {
 		return 0, false
@@ -238,7 +265,8 @@ func (a *Agent) nextFollowUp() (i int32, found bool) {
 	return 0, false
 }
 
-// followUp runs the recipes that the present state of a process calls for.
+// runFollowUp runs the recipes that the current state of a service's process requires. It stops the descendants of a
+// service that is down. For a started service, it applies the missed changes and then starts the children.
 func (a *Agent) followUp(i int32) {
 	in := &a.insts[i]
 	a.dirty = true
@@ -248,7 +276,8 @@ func (a *Agent) followUp(i int32) {
 		a.push(step{what: stepSuspended, inst: i})
 		a.cleanUp(i)
 		a.suspendChildren(i)
-	case len(in.missed) > 0 && a.coordinated() && a.missing(i) != "": // the return of that import causes an update
+	case len(in.missed) > 0 && a.coordinated() && a.missing(i) != "":
+		// The return of the missing import causes an update.
 		in.missed = nil
 	case len(in.missed) > 0:
 		c := in.missed[0]
@@ -257,7 +286,7 @@ func (a *Agent) followUp(i int32) {
 		a.run(i, lifecycle.Update, &c)
 	default:
 		in.followUp = false
-		if a.coordinated() && !in.live { // see usesLostImport
+		if a.coordinated() && !in.live { // See usesLostImport.
 			a.publish(i, "")
 		}
 		a.startChildren(i)
@@ -265,23 +294,27 @@ func (a *Agent) followUp(i int32) {
 }
 
 // usesLostImport reports whether a service has just become ready with an import that was withdrawn during its start. It
-// would pass requests on to that exporter, so it publishes only after its update.
+// would forward requests to that exporter, so it publishes its own exports only after its update.
 func (a *Agent) usesLostImport(i int32) bool {
 	in := &a.insts[i]
-	lost := func(c Change) bool { return c.Status == lifecycle.DeployedStopped }
-	return in.followUp && !in.live && a.coordinated() &&
-		(slices.ContainsFunc(in.missed, lost) || (in.owed != nil && lost(*in.owed)))
+	if !in.followUp || in.live || !a.coordinated() {
+		return false
+	}
+
+	isLoss := func(c Change) bool { return c.Status == lifecycle.DeployedStopped }
+	isUpdatingForLoss := in.owed != nil && isLoss(*in.owed)
+	return isUpdatingForLoss || slices.ContainsFunc(in.missed, isLoss)
 }
 
-// cleanUp schedules the stop recipe for a process that is left.
+// stopLeftoverProcess schedules the stop recipe of an instance if it may have a leftover process.
 func (a *Agent) cleanUp(i int32) {
 	if a.insts[i].process == processLeft {
 		a.push(step{what: stepRun, inst: i, op: lifecycle.Stop})
 	}
 }
 
-// suspendChildren stops the descendants of a service that does not serve. Scripts of children are left out as in a stop
-// of the parent (LC-45), unless its process goes on.
+// suspendChildren stops the descendants of a service that is not serving. The stop scripts of the children are skipped,
+// as when their parent stops (LC-45), unless the service's process is still running.
 func (a *Agent) suspendChildren(i int32) {
 	reason := message.Why{Kind: message.WhyAncestor, Path: a.insts[i].path}
 	var steps []step
@@ -289,12 +322,14 @@ func (a *Agent) suspendChildren(i int32) {
 		in := &a.insts[d]
 		switch {
 		case d == i:
+			// Only the descendants are suspended.
 		case in.state == lifecycle.Unresolved:
 			a.move(d, lifecycle.WaitingForAncestor, reason)
 		case in.active():
 			in.resumes = true
 			a.beginStop(d, reason)
-			if a.stopsAlone(d) || (in.parent == i && a.insts[i].process == processUnready) {
+			parentStillRuns := in.parent == i && a.insts[i].process == processUnready
+			if a.stopsAlone(d) || parentStillRuns {
 				steps = append(steps, step{what: stepRun, inst: d, op: lifecycle.Stop})
 			}
 		}
@@ -311,7 +346,8 @@ func (a *Agent) suspended(i int32) {
 	}
 
 	changed := a.rewrite(i, func(d int32, s lifecycle.State) lifecycle.State {
-		if d != i && (s == lifecycle.Stopping || s == lifecycle.WaitingForAncestor) {
+		isSuspended := s == lifecycle.Stopping || s == lifecycle.WaitingForAncestor
+		if d != i && isSuspended {
 			return end
 		}
 		return s
@@ -320,13 +356,14 @@ func (a *Agent) suspended(i int32) {
 	a.notifyBelow(i, changed, message.Why{})
 }
 
-// miss keeps a changed import for a service that is not ready yet. Only the last change of each exporter counts.
+// addMissedChange stores a changed import for a service that is not ready yet. Only the last change of each exporter is
+// kept.
 func (in *instance) miss(c Change) {
 	same := func(o Change) bool { return o.Prefix == c.Prefix && o.App == c.App && o.Path == c.Path }
 	in.missed = append(slices.DeleteFunc(slices.Clone(in.missed), same), c)
 }
 
-// servicePrinted sends the output of a service to the manager. Without a connection it is dropped.
+// forwardServiceOutput sends the output of a service to the manager. Without a connection the output is dropped.
 func (a *Agent) servicePrinted(e ServiceOutput) {
 	if _, known := a.paths[e.Path]; known && a.online {
 		a.reply(nil, &message.RecipeOutput{

@@ -11,10 +11,11 @@ func (a *Agent) stopsSoon(i int32) bool {
 		return false
 	}
 
-	for ; i >= 0; i = a.insts[i].parent { // an instance stops with its parents
+	for ; i >= 0; i = a.insts[i].parent { // An instance stops with its parents.
 		in := &a.insts[i]
 
-		if a.done(i) || (a.coordinated() && a.outlivesImports(i)) {
+		survivesLoss := a.done(i) || (a.coordinated() && a.outlivesImports(i))
+		if survivesLoss {
 			continue
 		}
 
@@ -28,8 +29,8 @@ func (a *Agent) stopsSoon(i int32) bool {
 	return false
 }
 
-// runsOut reports whether queued messages remove the last import of a prefix. If this is uncertain, the result is
-// false, because an unnecessary publication is withdrawn later.
+// willLoseLastImport reports whether the queued messages remove the last import of an instance's prefix at index k. If
+// this is uncertain, it returns false, because an unnecessary publication is withdrawn later.
 func (a *Agent) runsOut(in *instance, k int) bool {
 	p := &in.kind.prefixes[k]
 	holds := map[source]bool{}
@@ -69,13 +70,14 @@ func (a *Agent) runsOut(in *instance, k int) bool {
 
 		case *message.ImportRemove:
 			from := source{m.App, m.Prefix, m.Path}
-			if holds[from] && newer(m, known(from)) && !a.outdatedRemoval(m) && !a.jobDone(from) {
+			isEffective := holds[from] && newer(m, known(from)) && !a.outdatedRemoval(m)
+			if isEffective && !a.jobDone(from) {
 				delete(holds, from)
 				later[from] = heard{gen: m.Gen, seq: m.Seq, gone: true, final: m.Final}
 			}
 
 		case *message.ModelSet, *message.BindingChange, *message.JobsDone:
-			return false // it may change which imports are needed
+			return false // The message may change which imports are needed.
 		}
 
 		if len(holds) == 0 {

@@ -12,18 +12,21 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// A message that makes the running recipe pointless ends it, so that it does not wait behind a recipe that hangs.
+// A message that makes the running recipe pointless cancels it, so that the message does not wait behind a recipe that
+// hangs.
 
 const (
-	// recipeGrace is how long every recipe may run. Most need less, and are better finished than killed.
+	// recipeGrace is how long every recipe may run before it is cancelled. Most recipes need less, and it is better to
+	// let them finish than to kill them.
 	recipeGrace = time.Second
-	// stopGrace is how long a stop or undeploy recipe must have run when a message arrives, for that to end it.
+	// stopGrace is how long a stop or undeploy recipe must already have run for an arriving message to cancel it.
 	stopGrace = time.Minute
-	// sentTogether is the time within which two requests are a sequence. The second one then waits for the first.
+	// sequenceWindow is the interval within which two requests count as a sequence. The second request then waits for
+	// the first.
 	sentTogether = time.Second
 )
 
-// supersession is the kind of message that ends a recipe.
+// supersedeReason is the kind of message that cancels a recipe.
 type supersession uint8
 
 const (
@@ -40,7 +43,7 @@ var supersessionWords = [...]i18n.Text{
 	byUpgrade:     "ended for a newer version",
 }
 
-// supersedeByQueue ends the running recipe if a queued message supersedes it.
+// supersedeByQueue cancels the running recipe if a queued message supersedes it.
 func (a *Agent) supersedeByQueue() {
 	if a.running.id == 0 || a.running.op >= lifecycle.Stop {
 		return
@@ -53,7 +56,8 @@ func (a *Agent) supersedeByQueue() {
 	}
 }
 
-// supersedeBy reports whether a message supersedes the running recipe. If so, it ends that now or after recipeGrace.
+// supersedeByMessage reports whether a message supersedes the running recipe. If so, it cancels the recipe, either
+// immediately or once recipeGrace has passed.
 func (a *Agent) supersedeBy(m *message.Envelope) bool {
 	r := &a.running
 	if r.id == 0 || r.cancelled || a.firstRules {
@@ -77,7 +81,7 @@ func (a *Agent) supersedeBy(m *message.Envelope) bool {
 	return true
 }
 
-// supersedes returns how a message supersedes the running recipe.
+// supersedeReasonFor returns why a message supersedes the running recipe, or notSuperseded if it does not.
 func (a *Agent) supersedes(m *message.Envelope) supersession {
 	r := &a.running
 	in := &a.insts[r.inst]
@@ -87,8 +91,10 @@ func (a *Agent) supersedes(m *message.Envelope) supersession {
 			return byStop
 		}
 
-	case *message.InstanceDrain: // its stop is only sent after the answer
-		if !b.Undo && (r.op == lifecycle.Start || r.op == lifecycle.Update) && model.Within(in.path, b.Path) {
+	case *message.InstanceDrain:
+		// The manager only sends the stop request after the drain has been answered.
+		startsOrUpdates := r.op == lifecycle.Start || r.op == lifecycle.Update
+		if !b.Undo && startsOrUpdates && model.Within(in.path, b.Path) {
 			return byStop
 		}
 
@@ -105,6 +111,7 @@ func (a *Agent) supersedes(m *message.Envelope) supersession {
 	case *message.InstanceRequest:
 		switch {
 		case b.DryRun:
+			// A dry run changes nothing.
 		case b.Status != lifecycle.DeployedStarted:
 			if a.stopsRecipe(m, b) {
 				return byStop
@@ -117,11 +124,12 @@ func (a *Agent) supersedes(m *message.Envelope) supersession {
 	return notSuperseded
 }
 
-// stopsRecipe reports whether a request to stop or undeploy ends the running recipe.
+// requestCancelsRecipe reports whether a request to stop or undeploy cancels the running recipe.
 func (a *Agent) stopsRecipe(m *message.Envelope, b *message.InstanceRequest) bool {
 	r := &a.running
 	top, known := a.paths[b.Path]
-	if !known || a.insts[top].parent < 0 || !b.Status.Requestable() || !model.Within(a.insts[r.inst].path, b.Path) {
+	isValid := known && a.insts[top].parent >= 0 && b.Status.Requestable()
+	if !isValid || !model.Within(a.insts[r.inst].path, b.Path) {
 		return false
 	}
 
@@ -135,13 +143,17 @@ func (a *Agent) stopsRecipe(m *message.Envelope, b *message.InstanceRequest) boo
 		return true
 	}
 
-	// DEPLOYED_STOPPED is also the request to deploy, which is no reason to end a deployment.
+	// DEPLOYED_STOPPED is also the request to deploy, which is no reason to cancel a deployment.
 	current := a.currentRequest(r.inst)
 	deploys := r.op <= lifecycle.Deploy && current != nil && current.Status == lifecycle.DeployedStopped
-	return !deploys && (top == r.inst || a.insts[top].state != lifecycle.DeployedStopped)
+	if deploys {
+		return false
+	}
+
+	return top == r.inst || a.insts[top].state != lifecycle.DeployedStopped
 }
 
-// otherVersion reports whether a request has another version than the one that the running recipe belongs to.
+// isOtherVersion reports whether a request asks for a different version than the running recipe belongs to.
 func (a *Agent) otherVersion(b *message.InstanceRequest) bool {
 	version := a.insts[a.running.inst].version
 	if current := a.currentRequest(a.running.inst); current != nil && a.running.upgrade != message.UpToDate {
@@ -152,7 +164,8 @@ func (a *Agent) otherVersion(b *message.InstanceRequest) bool {
 	return version.To(b.Version) != message.UpToDate
 }
 
-// changesRecipe reports whether a list has a file that is neither a probe file nor among those that a recipe has.
+// changesRecipe reports whether files contains a file that is neither a probe file nor identical to one of the recipe's
+// existing files.
 func changesRecipe(files, has []message.File) bool {
 	return slices.ContainsFunc(files, func(f message.File) bool {
 		name := strings.TrimSuffix(strings.TrimSuffix(f.Name, ".properties"), ".json")
@@ -162,7 +175,7 @@ func changesRecipe(files, has []message.File) bool {
 	})
 }
 
-// superseded continues after a deploy, start or update recipe was ended by a later message. The instance keeps a
+// handleSuperseded continues after a later message has cancelled a deploy, start or update recipe. The instance keeps a
 // failure only if that message has to repeat the recipe.
 func (a *Agent) superseded(r running) {
 	i := r.inst
@@ -176,7 +189,7 @@ func (a *Agent) superseded(r running) {
 	}
 
 	if in.failedIn(r.op.String()) {
-		in.problem = nil // of an earlier try
+		in.problem = nil // The failure belongs to an earlier attempt.
 	}
 	if r.superseded != byStop && !repeated {
 		in.problem = lifecycle.Failure{Time: a.now, Operation: r.op.String()}.Because(supersessionWords[r.superseded])
@@ -190,7 +203,7 @@ func (a *Agent) superseded(r running) {
 		in.process = processLeft
 		in.fails = 1
 		in.tried = r.back == lifecycle.WaitingForAncestor
-		a.needFollowUp(i) // the script may have left a daemon
+		a.needFollowUp(i) // The script may have left a daemon running.
 		a.move(i, r.back, reason)
 	default:
 		a.forgetVersion(i)
@@ -201,8 +214,8 @@ func (a *Agent) superseded(r running) {
 	}
 }
 
-// requeue puts the current request for an instance back, behind the changed files of that instance and before all other
-// messages, which may depend on it. It reports whether there is such a request.
+// requeueRequest puts the current request for an instance back into the queue. It goes behind the changed files of that
+// instance and before all other messages, which may depend on it. The result is false if there is no such request.
 func (a *Agent) requeue(i int32) bool {
 	current := a.currentRequest(i)
 	if current == nil {
@@ -229,9 +242,8 @@ func (a *Agent) requeue(i int32) bool {
 		first = append(first, next)
 
 		for _, f := range set.Files {
-			request.Files = append(slices.DeleteFunc(request.Files, func(o message.File) bool {
-				return o.Name == f.Name
-			}), f)
+			hasSameName := func(o message.File) bool { return o.Name == f.Name }
+			request.Files = append(slices.DeleteFunc(request.Files, hasSameName), f)
 		}
 
 		if !set.Version.IsZero() {
@@ -244,8 +256,8 @@ func (a *Agent) requeue(i int32) bool {
 	return true
 }
 
-// answerStops answers the next queued stop requests for an instance whose deployment was ended. They would deploy it
-// again.
+// answerQueuedStops answers the next queued stop requests for an instance whose deployment was cancelled, because
+// executing them would deploy the instance again.
 func (a *Agent) answerStops(path string) {
 	for k := 0; k < len(a.queue); k++ {
 		if a.queue[k].msg == nil {
@@ -254,6 +266,7 @@ func (a *Agent) answerStops(path string) {
 
 		switch r, ok := a.queue[k].msg.Body.(*message.InstanceRequest); {
 		case !ok || r.Path != path || r.DryRun:
+			// The message does not change this instance.
 		case r.Status != lifecycle.DeployedStopped:
 			return
 		default:

@@ -10,17 +10,18 @@ import (
 // syncTimeout is how long an ImportsSync waits for versions. The next event, such as a heartbeat, then answers it.
 const syncTimeout = 10 * time.Second
 
-// pendingSync is the last ImportsSync, until it is answered. The manager asks a new process again.
+// pendingSync holds the last ImportsSync until it is answered. If the agent restarts, the manager asks again.
 type pendingSync struct {
 	ID       string
-	Versions []message.ExportVersion `json:",omitempty"` // never changed
+	Versions []message.ExportVersion `json:",omitempty"` // never modified
 	Until    time.Time
 }
 
-// coordinated reports whether the manager knows that this agent has message.SyncProtocol.
+// isCoordinated reports whether the manager knows that this agent supports message.SyncProtocol.
 func (a *Agent) coordinated() bool { return a.model != nil && a.model.Coordinated }
 
-// answerSync answers the pending ImportsSync if its versions have arrived. No recipe may be running.
+// answerSync answers the pending ImportsSync if its versions have arrived or it has timed out. It must not be called
+// while a recipe is running.
 func (a *Agent) answerSync() {
 	if a.sync == nil {
 		return
@@ -62,12 +63,14 @@ func (a *Agent) answerSync() {
 	a.send(answer)
 }
 
-// holds reports whether all instances that import an export have a version of it, or a newer one.
+// hasApplied reports whether all instances that import an export have version v of it, or a newer version.
 func (a *Agent) holds(v message.ExportVersion) bool {
 	from := source{v.App, v.Prefix, v.Path}
 	last := a.heard[from]
 	age := compareVersions(last.gen, last.seq, v.Gen, v.Seq)
-	if age > 0 || (last.final && last.gen == v.Gen) || (v.Withdrawn && a.jobDone(from)) {
+	isGenerationClosed := last.final && last.gen == v.Gen
+	isKeptJobExport := v.Withdrawn && a.jobDone(from)
+	if age > 0 || isGenerationClosed || isKeptJobExport {
 		return true
 	}
 
@@ -83,7 +86,9 @@ func (a *Agent) holds(v message.ExportVersion) bool {
 		has := slices.ContainsFunc(in.imports[k], func(held message.Import) bool {
 			return held.Path == v.Path && held.App == v.App
 		})
-		if (wants && !has) || (has && age < 0) {
+		isMissing := wants && !has
+		isOutdated := has && age < 0
+		if isMissing || isOutdated {
 			return false
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// fileTimeout is how long the agent waits for the next piece of a file (MS-65).
+// fileTimeout is how long the agent waits for the next chunk of a file (MS-65).
 const fileTimeout = time.Minute
 
 // maxOutput limits the output of one recipe that is sent to the manager, in bytes. It is slightly more than the effect
@@ -37,7 +37,7 @@ const (
 // scriptOperation is the operation named in a failure of the scripts of a target.
 const scriptOperation = "agent script"
 
-// wrongFiles returns what is wrong with the files of a message (MS-65); "" when they are valid.
+// validateFiles returns what is wrong with the files of a message (MS-65), or "" if they are valid.
 func (a *Agent) wrongFiles(files []message.File) i18n.Text {
 	if len(files) == 0 {
 		return ""
@@ -88,6 +88,9 @@ func (a *Agent) await(files []message.File) bool {
 	return true
 }
 
+// isWaitingForFiles reports whether the current message is paused until its files arrive.
+func (a *Agent) isWaitingForFiles() bool { return a.pause.id != 0 && a.pause.what == forFiles }
+
 // hold pauses the current message until the effect handler answers.
 func (a *Agent) hold(what pauseKind) {
 	a.pauses++
@@ -129,8 +132,8 @@ func (a *Agent) filesChecked(e FilesChecked) {
 	}
 }
 
-// window returns the first of some missing contents, which are requested together. Large files would otherwise fill the
-// memory of the manager and the broker.
+// firstWindow returns the leading digests of missing whose files are requested together. Requesting all large files at
+// once would fill the memory of the manager and the broker.
 func window(files []message.File, missing []string) []string {
 	if !message.Large(files) {
 		return missing
@@ -165,7 +168,7 @@ func (a *Agent) want() {
 	a.send(want)
 }
 
-// fetch gets the contents of files ahead of their use.
+// prefetchFiles fetches the contents of files before they are needed.
 func (a *Agent) fetch(m *message.FilesFetch) {
 	if reason := a.wrongFiles(m.Files); reason != "" {
 		a.refuse(reason)
@@ -174,8 +177,8 @@ func (a *Agent) fetch(m *message.FilesFetch) {
 	}
 }
 
-// progress continues with the current message when all files are complete, else it restarts the timeout. Without a
-// connection there is none, see lost.
+// continueTransfer resumes the current message if all its files have arrived, and restarts the timeout otherwise. There
+// is no timeout without a connection (see handleConnectionLost).
 func (a *Agent) progress() {
 	if len(a.pause.missing) > 0 {
 		if a.online {
@@ -199,23 +202,24 @@ func (a *Agent) endPause() {
 	a.dirty = true
 }
 
-// abandon ends the current message because its files are not available.
+// abortTransfer finishes the current message with the given outcome, because its files are not available.
 func (a *Agent) abandon(o message.Outcome, reason i18n.Text) {
 	a.endPause()
 	a.result.Outcome = o
 	a.result.SetReason(reason)
 }
 
-// chunk handles a piece of a file. It does not go through the queue, because the current message waits for it
+// handleChunk stores a chunk of a file. Chunks bypass the queue, because the current message is waiting for them
 // (MS-65).
 func (a *Agent) chunk(c *message.BlobChunk) {
 	if !slices.Contains(a.pause.missing, c.SHA256) {
-		return // already complete, or no longer needed
+		return // The file is already complete, or no longer needed.
 	}
 
 	at := slices.IndexFunc(a.files(), func(f message.File) bool { return f.SHA256 == c.SHA256 })
 	switch {
 	case at < 0:
+		// The file does not belong to the current message.
 	case c.Missing:
 		a.abandon(message.Failed, i18n.Textf("the manager no longer has the file %q", a.files()[at].Name))
 	case c.Total != a.files()[at].Size:
@@ -223,7 +227,10 @@ func (a *Agent) chunk(c *message.BlobChunk) {
 			i18n.Textf("the file %q has %d bytes instead of %d", a.files()[at].Name, c.Total, a.files()[at].Size))
 	default:
 		a.do(StoreChunk{Chunk: c})
-		if end := c.Offset + int64(len(c.Data)); end%message.Window == 0 && end < c.Total && message.Large(a.files()) {
+
+		end := c.Offset + int64(len(c.Data))
+		completesWindow := end%message.Window == 0 && end < c.Total
+		if completesWindow && message.Large(a.files()) {
 			a.send(&message.BlobWant{Items: []string{c.SHA256}, Offset: end, Length: message.Window})
 		}
 	}
@@ -233,6 +240,7 @@ func (a *Agent) chunkStored(e ChunkStored) {
 	at := slices.Index(a.pause.missing, e.SHA256)
 	switch {
 	case at < 0:
+		// The file is no longer awaited.
 
 	case e.Error != "":
 		a.abandon(message.Failed, e.Error)
@@ -242,7 +250,7 @@ func (a *Agent) chunkStored(e ChunkStored) {
 			a.pause.missing = slices.Delete(slices.Clone(a.pause.missing), at, at+1)
 		}
 
-		if len(a.pause.missing) == 0 && message.Large(a.files()) { // the next window
+		if len(a.pause.missing) == 0 && message.Large(a.files()) { // Continue with the next window.
 			a.do(CheckFiles{ID: a.pause.id, Files: a.files()})
 		} else {
 			a.progress()
@@ -250,9 +258,9 @@ func (a *Agent) chunkStored(e ChunkStored) {
 	}
 }
 
-// filesTimedOut ends the wait for files after the timeout.
+// handleFileTimeout fails the current message if it is still waiting for files.
 func (a *Agent) filesTimedOut() {
-	if a.pause.id != 0 && a.pause.what == forFiles {
+	if a.isWaitingForFiles() {
 		a.abandon(message.Failed, i18n.Textf("timeout: %d of %d files are missing, no data received for %v",
 			len(a.pause.missing), len(a.files()), fileTimeout))
 	}
@@ -269,6 +277,7 @@ func (a *Agent) setProbes(m *message.ProbesSet) {
 	case !a.cfg.Transfer:
 		a.filesWritten(i, m)
 	case a.await(m.Files):
+		// The message is dispatched again when its files have arrived.
 	default:
 		a.hold(forProbes)
 		a.do(WriteProbes{ID: a.pause.id, Place: a.place(i), Files: m.Files, User: a.policy(i).User})
@@ -290,6 +299,8 @@ func (a *Agent) scripts() {
 	a.do(RunScripts{ID: a.pause.id, View: a.view(a.order[0]), Files: a.model.Scripts})
 }
 
+// handleWritten resumes the current message after the effect handler has written probe files or run the scripts of the
+// target.
 func (a *Agent) written(e Written) {
 	if e.ID != a.pause.id || a.pause.what == forFiles {
 		return
@@ -342,7 +353,7 @@ func (a *Agent) printed(e Output) {
 	r.outputBytes += len(e.Text)
 
 	out := &message.RecipeOutput{
-		// start time included, because a new machine at this path counts from 1 again
+		// The ID includes the start time, because a new machine at this path counts from 1 again.
 		Run:       fmt.Sprintf("%d-%d", r.id, r.since.UnixMilli()),
 		Path:      a.insts[r.inst].path,
 		Operation: r.op,

@@ -6,13 +6,16 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// upgrades reports whether a request upgrades a deployed instance. Any start completes an upgrade that has failed.
+// isUpgradedBy reports whether a request upgrades the deployed instance. Any start completes an upgrade that has
+// failed.
 func (in *instance) upgrades(r *message.InstanceRequest) bool {
-	return r.Status == lifecycle.DeployedStarted && in.state != lifecycle.NotDeployed &&
-		(r.Upgrade || (in.halfUpgraded && !r.Version.IsZero()))
+	resumesUpgrade := in.halfUpgraded && !r.Version.IsZero()
+	startsDeployed := r.Status == lifecycle.DeployedStarted && in.state != lifecycle.NotDeployed
+	return startsDeployed && (r.Upgrade || resumesUpgrade)
 }
 
-// need returns the version that an instance has, and what brings it to that of a request.
+// neededUpgrade returns the current version of the instance, and the kind of upgrade that brings it to the requested
+// version.
 func (in *instance) need(r *message.InstanceRequest) (from message.InstanceVersion, need message.Upgrade) {
 	from = in.version
 	if from.IsZero() {
@@ -20,14 +23,14 @@ func (in *instance) need(r *message.InstanceRequest) (from message.InstanceVersi
 	}
 
 	if from.IsZero() && !r.Version.IsZero() && in.state != lifecycle.DeployedStarted {
-		return from, message.Copy // nothing is known about its files
+		return from, message.Copy // Nothing is known about the files of the instance.
 	}
 
 	return from, from.To(r.Version)
 }
 
-// requestUpgrade handles a start request that upgrades. A service that is not ready is stopped first, because it
-// serves no importer and may never do so.
+// handleUpgradeRequest handles a start request that upgrades an instance. A service that is not ready is stopped first,
+// because it serves no importer and may never do so.
 func (a *Agent) requestUpgrade(i int32, r *message.InstanceRequest) {
 	in := &a.insts[i]
 	_, need := in.need(r)
@@ -40,11 +43,13 @@ func (a *Agent) requestUpgrade(i int32, r *message.InstanceRequest) {
 			i18n.Textf("%s is %s: it must be stopped for a %s", in.path, in.state.String(), need.String()))
 
 	case need != message.UpToDate && a.await(r.Files):
+		// The message is dispatched again when its files have arrived.
 
 	case started:
 		a.upgradeStarted(i, r)
 
-	case in.process == processStarting && need == message.UpToDate && in.previous == nil: // the result waits for it
+	case in.process == processStarting && need == message.UpToDate && in.previous == nil:
+		// The result is postponed until the service is ready.
 
 	default:
 		if in.state == lifecycle.Starting {
@@ -77,8 +82,8 @@ func (a *Agent) upgradeStarted(i int32, r *message.InstanceRequest) {
 	a.running.upgrade = need
 }
 
-// upgrade brings an instance that does not run to the version of the current request, then starts it. It is stopped
-// or deploying meanwhile, so that nothing starts it with a part of the files.
+// upgradeStopped brings an instance that is not running to the version of the current request, then starts it. In the
+// meantime the instance is stopped or deploying, so that nothing starts it with only some of the files.
 func (a *Agent) upgrade(i int32) {
 	in := &a.insts[i]
 
@@ -108,7 +113,8 @@ func (a *Agent) upgrade(i int32) {
 	in.version = from.Interrupted(need)
 	in.halfUpgraded = true
 
-	// After a failed stop, the former program may still run. An interrupted one was repeated.
+	// After a failed stop, the previous program may still be running, so the failure is kept. An interrupted stop has
+	// already been repeated.
 	if !in.failedIn(lifecycle.Stop.String()) || in.problem.Kind == lifecycle.Interrupted {
 		in.problem = nil
 	}
@@ -124,7 +130,7 @@ func (a *Agent) upgrade(i int32) {
 	a.running.upgrade = need
 }
 
-// upgraded continues after a recipe of an upgrade.
+// handleUpgradeEnded continues an upgrade after one of its recipes.
 func (a *Agent) upgraded(r running, e Ended) {
 	i := r.inst
 	in := &a.insts[r.inst]
@@ -157,19 +163,23 @@ func (a *Agent) upgraded(r running, e Ended) {
 		a.move(i, lifecycle.DeployedStopped, reason)
 		a.start(i, onRequest)
 
-		if in.state == lifecycle.DeployedStopped { // its parent is stopped
+		if in.state == lifecycle.DeployedStopped { // The parent is stopped.
 			a.suspended(i)
 		}
 	}
 }
 
-// filesWritten records the version of files that were written without an upgrade. What a program reads at its start
-// counts from the next start.
+// recordWrittenFiles records the version of files that were written without an upgrade. The parts that a program reads
+// when it starts only count from the next start.
 func (a *Agent) filesWritten(i int32, m *message.ProbesSet) {
 	in := &a.insts[i]
 	if !m.Version.IsZero() && !in.version.IsZero() && !in.halfUpgraded {
 		before := in.version
-		in.version.Files, in.version.Imports, in.next, a.dirty = m.Version.Files, m.Version.Imports, m.Version, true
+		in.version.Files = m.Version.Files
+		in.version.Imports = m.Version.Imports
+		in.next = m.Version
+		a.dirty = true
+
 		if in.version != before {
 			a.notify(i, message.Why{Kind: message.WhyUpgrade, Detail: message.Copy.String()})
 		}
@@ -181,7 +191,7 @@ func (a *Agent) filesWritten(i int32, m *message.ProbesSet) {
 	}
 }
 
-// takeWrittenFiles completes the version of filesWritten at a start.
+// applyNextVersion applies the parts of a version that recordWrittenFiles has deferred until the next start.
 func (in *instance) takeWrittenFiles() {
 	if !in.next.IsZero() {
 		in.version.Start = in.next.Start
@@ -190,7 +200,8 @@ func (in *instance) takeWrittenFiles() {
 	}
 }
 
-// forgetVersion clears what an instance had while it was deployed.
+// forgetVersion clears the version, the process state and the drain of an instance that is no longer deployed, and
+// applies the current model to it.
 func (a *Agent) forgetVersion(i int32) {
 	in := &a.insts[i]
 	in.version = message.InstanceVersion{}

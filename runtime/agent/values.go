@@ -8,13 +8,13 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// modelValues returns the values that the current model gives to an instance that is no machine.
+// modelValues returns the values that the current model gives to an instance, which must not be a machine.
 func (a *Agent) modelValues(i int32) *message.Values {
 	v := message.ValuesOf(a.model.Graph, a.insts[i].path, a.find)
 	return &message.Values{Own: bare(v.Own), Machine: bare(v.Machine)}
 }
 
-// find returns the declaration of the instance at a path; nil if it is not on this machine.
+// findDeclaration returns the declaration of the instance at path, or nil if it is not on this machine.
 func (a *Agent) find(path string) *model.Instance {
 	if i, ok := a.paths[path]; ok {
 		return a.insts[i].decl
@@ -27,7 +27,7 @@ func (a *Agent) modelPolicy(i int32) model.Policy {
 	return a.model.Graph.Policy(a.insts[i].decl.Component)
 }
 
-// policy returns the settings of the version that an instance has.
+// policyOf returns the settings of the version that an instance currently has.
 func (a *Agent) policy(i int32) model.Policy {
 	if kept := a.insts[i].policy; kept != nil {
 		return *kept
@@ -35,15 +35,18 @@ func (a *Agent) policy(i int32) model.Policy {
 	return a.modelPolicy(i)
 }
 
-// keeps reports whether an instance keeps its values, imports and policy under a model, until it is upgraded.
+// keepsVersion reports whether an instance keeps its values, imports and policy under model m until it is upgraded.
 func (a *Agent) keeps(i int32, m *message.ModelSet) bool {
 	in := &a.insts[i]
-	return in.parent >= 0 && in.state != lifecycle.NotDeployed &&
-		(m.KeepVersions || a.policy(i).Service() || m.Graph.Policy(in.decl.Component).Service())
+	if in.parent < 0 || in.state == lifecycle.NotDeployed {
+		return false
+	}
+
+	return m.KeepVersions || a.policy(i).Service() || m.Graph.Policy(in.decl.Component).Service()
 }
 
-// keepVersions is called before a new model is adopted. It gives the instances that keep their version a copy of their
-// policy. It returns the present values of these and of the started instances, by slot.
+// pinVersions gives each instance that keeps its version a copy of its policy. It returns the current values of these
+// instances and of all started instances, indexed by slot. It must be called before the new model m is stored.
 func (a *Agent) keepVersions(m *message.ModelSet) []*message.Values {
 	list := make([]*message.Values, len(a.insts))
 	for _, i := range a.order[1:] {
@@ -67,7 +70,7 @@ func (a *Agent) keepVersions(m *message.ModelSet) []*message.Values {
 	return list
 }
 
-// takeModel gives an instance that does not run the values, imports and policy of the current model.
+// applyCurrentModel gives an instance that is not running the values, imports and policy of the current model.
 func (a *Agent) takeModel(i int32) {
 	in := &a.insts[i]
 	if in.previous != nil {
@@ -111,18 +114,21 @@ func (a *Agent) keepValues(started []*message.Values) {
 
 		i := int32(slot)
 		in := &a.insts[i]
-		if (in.policy == nil && !a.model.KeepValues) || values.Digest() == a.modelValues(i).Digest() {
+		usesModel := in.policy == nil && !a.model.KeepValues
+		if usesModel || values.Digest() == a.modelValues(i).Digest() {
 			values = nil
 		}
 
-		if in.previous != values || (values != nil && !a.holdsValues(i)) {
+		mustDrop := values != nil && !a.holdsValues(i)
+		if in.previous != values || mustDrop {
 			in.previous = values
 			a.notify(i, message.Why{Kind: message.WhyModel})
 		}
 	}
 }
 
-// outdatedDigest returns the digest of the former values of an instance; "" if it has those of the model.
+// outdatedDigest returns the digest of the previous values of an instance, or "" if it has the values of the model. It
+// drops previous values that are no longer needed.
 func (a *Agent) outdatedDigest(i int32) string {
 	in := &a.insts[i]
 	switch {
@@ -136,12 +142,18 @@ func (a *Agent) outdatedDigest(i int32) string {
 	return ""
 }
 
-// holdsValues reports whether an instance still needs its former values. One that has stopped gets those of the model,
-// unless it keeps its version or its stop recipe failed: its program may still run.
+// needsPreviousValues reports whether an instance still needs its previous values. A stopped instance gets the values
+// of the model, unless it keeps its version, or its stop recipe failed and its program may still be running.
 func (a *Agent) holdsValues(i int32) bool {
 	in := &a.insts[i]
-	return in.state == lifecycle.DeployedStarted || in.state == lifecycle.Stopping ||
-		(in.state != lifecycle.NotDeployed && (in.failedIn(lifecycle.Stop.String()) || a.keeps(i, a.model)))
+	switch in.state {
+	case lifecycle.DeployedStarted, lifecycle.Stopping:
+		return true
+	case lifecycle.NotDeployed:
+		return false
+	}
+
+	return in.failedIn(lifecycle.Stop.String()) || a.keeps(i, a.model)
 }
 
 func (a *Agent) dropValues(i int32) {
@@ -152,8 +164,8 @@ func (a *Agent) dropValues(i int32) {
 	}
 }
 
-// usePreviousValues replaces the exports of the model by those that an instance was started with. Prefixes that left
-// the model are left out, because the manager could not withdraw them if the machine died.
+// usePreviousValues replaces the exports of the model with the exports that the instance was started with. Prefixes
+// that the model no longer has are omitted, because the manager could not withdraw them if the machine died.
 func (a *Agent) usePreviousValues(in *instance) {
 	current := in.groups
 	in.vars = in.previous.Own
@@ -162,14 +174,12 @@ func (a *Agent) usePreviousValues(in *instance) {
 	}
 
 	in.groups = slices.DeleteFunc(a.groupsOf(in, in.vars), func(g group) bool {
-		return !slices.ContainsFunc(current, func(c group) bool {
-			return c.prefix == g.prefix &&
-				c.external == g.external
-		})
+		isSame := func(c group) bool { return c.prefix == g.prefix && c.external == g.external }
+		return !slices.ContainsFunc(current, isSame)
 	})
 }
 
-// parentValues returns the values of the parent of an instance, for recipes of that instance and of those below it.
+// parentValues returns the values of an instance's parent, as the recipes of the instance and its descendants see them.
 func (a *Agent) parentValues(i int32) []model.Variable {
 	in := &a.insts[i]
 	if in.previous != nil && a.insts[in.parent].kind.machine {

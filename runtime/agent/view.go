@@ -13,13 +13,13 @@ import (
 type View struct {
 	Path, Name, Component, Installer string
 	Ancestors                        []Ancestor       // nearest first
-	Exports                          []model.Variable // final values
+	Exports                          []model.Variable // effective values of the exports
 	Imports                          []Imports        // sorted by prefix, one entry for each declared prefix
 	Data                             map[string]string
-	Policy                           model.Policy // of the version that the instance has
+	Policy                           model.Policy // settings of the version that the instance has
 }
 
-// Ancestor is a parent, direct or not, whose data recipes get in ANCESTOR_ variables.
+// Ancestor is a direct or indirect parent, whose data recipes receive in ANCESTOR_ variables.
 type Ancestor struct {
 	Path, Component string
 	Exports         []model.Variable
@@ -38,7 +38,8 @@ type Import = message.Import
 type Change struct {
 	Prefix string
 	Import
-	Status lifecycle.State // DeployedStarted: appeared or changed; DeployedStopped: disappeared
+	// Status is DeployedStarted if the import appeared or changed, and DeployedStopped if it disappeared.
+	Status lifecycle.State
 }
 
 // Run is an effect: run a recipe, then report an Ended with the same ID. Only one recipe runs at a time.
@@ -46,28 +47,28 @@ type Run struct {
 	ID     uint64
 	Op     lifecycle.Operation
 	View   View
-	Change *Change           // updates only
-	For    *message.Envelope // the current message; nil when the agent acts on its own initiative
+	Change *Change           // the changed import, for updates only
+	For    *message.Envelope // the current message, or nil if the agent acts on its own initiative
 	// Remove lists the instances whose directories are deleted after a successful undeployment, before Ended (LC-23).
 	Remove []InstanceDir
 	// Replace means that Files replaces the files of the recipe before the operation. The directory is not emptied:
-	// only files of the former version are deleted. If CopyOnly is set too, nothing else is done.
+	// only files of the previous version are deleted. If CopyOnly is set too, nothing else is done.
 	Replace, CopyOnly bool
-	// Drained is set for a stop or a restart whose importers have dropped the instance. It first waits for open
-	// connections.
+	// Drained is set for a stop or a restart after the importers have dropped the instance. The effect handler then
+	// first waits for open connections.
 	Drained bool
-	// NoRestart forbids an update to replace the process of a service. It ends with Ended.NeedsRestart instead.
+	// NoRestart forbids an update to replace the process of a service. The update reports Ended.NeedsRestart instead.
 	NoRestart bool
 }
 
-// Ended is an event: a recipe has ended.
+// Ended is an event: a recipe has finished.
 type Ended struct {
 	ID       uint64
-	ExitCode int       // 0 is a success
-	Error    i18n.Text // why it failed, "" after a success
+	ExitCode int       // 0 after a success
+	Error    i18n.Text // reason for the failure, or "" after a success
 	Took     time.Duration
-	Cause    lifecycle.Cause `json:",omitzero"` // of a failure
-	// NeedsRestart means that an update with NoRestart has left the process with its former imports.
+	Cause    lifecycle.Cause `json:",omitzero"` // cause of the failure
+	// NeedsRestart means that an update with NoRestart has left the process running with its previous imports.
 	NeedsRestart bool `json:",omitempty"`
 }
 
@@ -77,17 +78,17 @@ func (e Ended) Failed() bool { return e.ExitCode != 0 || e.Error != "" }
 // Cancel is an effect: kill the recipe (LC-132). An Ended follows as for a failure.
 type Cancel struct{ ID uint64 }
 
-// Stopping is an event: the process was asked to end. The agent says goodbye (LC-105).
-// With the reason message.Ended or Replaced, it first stops its instances.
+// Stopping is an event: the process was asked to exit. The agent says goodbye (LC-105). If the reason is message.Ended
+// or Replaced, the agent first stops its instances.
 type Stopping struct{ Reason string }
 
-// Exit is an effect: end the process after the last messages are sent.
+// Exit is an effect: exit the process after the last messages are sent.
 type Exit struct {
 	// Released means that the machine is recycled: the stored state of the agent is deleted too (LC-106).
 	Released bool
 }
 
-// ViewOf returns the data that a recipe of an instance would get now; the zero View for an unknown path.
+// ViewOf returns the data that a recipe of an instance would get now, or the zero View if the path is unknown.
 func (a *Agent) ViewOf(path string) View {
 	if i, known := a.paths[path]; known {
 		return a.view(i)
@@ -119,7 +120,7 @@ func (a *Agent) view(i int32) View {
 	return v
 }
 
-// ancestors returns the parents on this machine, then those above the machine.
+// ancestorsOf returns the ancestors of an instance on this machine, followed by the ancestors of the machine.
 func (a *Agent) ancestors(i int32) []Ancestor {
 	if known := a.insts[i].above; known != nil {
 		return known

@@ -6,7 +6,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// setWeight replaces the weight that an instance publishes, or returns to its own (LC-161).
+// setWeight overrides the weight that an instance publishes, or restores the instance's own weight (LC-161).
 func (a *Agent) setWeight(m *message.InstanceWeight) {
 	i, known := a.paths[m.Path]
 	if !known {

@@ -13,14 +13,17 @@ import (
 // step is a small part of the work for a message. The remaining steps are plain data on a stack, so that the agent
 // can be copied at any point.
 type step struct {
-	what   what
-	inst   int32
-	pos    int32 // stepImport: next position in the list of importers; stepSweep: next position in order
+	what what
+	inst int32
+	// pos is the next position in the list of importers for stepImport, and in the breadth-first order for
+	// stepStartWaiting.
+	pos    int32
 	op     lifecycle.Operation
 	reason message.Why
 	news   *news
 }
 
+// stepKind says what a step does.
 type what uint8
 
 const (
@@ -30,21 +33,21 @@ const (
 	stepThenRemove             // undeploy inst, if it was stopped
 	stepChildren               // start the children that wait for inst
 	stepRun                    // run recipe op of inst
-	stepStopped                // final states of a stop of inst
-	stepUndeployed             // final states of an undeployment of inst
-	stepImport                 // update the importers of news, from pos on
+	stepStopped                // set the final states after a stop of inst
+	stepUndeployed             // set the final states after an undeployment of inst
+	stepImport                 // apply update to its importers, from pos on
 	stepSweep                  // start instances that wait for a started parent, from pos on
 	stepReset                  // undeploy inst, ignoring failures
-	stepRelease                // say goodbye, delete the state
+	stepRelease                // say goodbye and delete the state
 	stepScripts                // run the scripts of the target
-	stepReady                  // the machine is started
+	stepReady                  // mark the machine as started
 	stepOwed                   // repeat the interrupted update of inst
-	stepSuspended              // final states of the descendants of a service that does not serve
-	stepUpgrade                // upgrade inst, which does not run, then start it
-	stepRestarted              // the restart of inst for its imports has ended
+	stepSuspended              // set the final states below a service that is not serving
+	stepUpgrade                // upgrade inst, which is not running, then start it
+	stepRestarted              // finish the restart of inst for its imports
 )
 
-// running describes the recipe that runs. Its id is 0 when none runs.
+// runningRecipe describes the recipe that is running. Its id is 0 if there is none.
 type running struct {
 	id          uint64
 	inst        int32
@@ -57,16 +60,17 @@ type running struct {
 	outputBytes int // bytes of output sent to the manager
 }
 
-// push puts steps on the stack. The first one is performed first.
+// pushSteps puts steps on the work stack. They are performed in the order given.
 func (a *Agent) push(steps ...step) {
 	slices.Reverse(steps)
 	a.work = append(a.work, steps...)
 }
 
-// proceed performs steps until a recipe runs, a pause begins or nothing is left.
+// processWork performs steps, follow-ups, due retries and queued messages until a recipe runs, a pause begins or
+// nothing is left to do.
 func (a *Agent) proceed() {
 	for a.running.id == 0 && a.pause.id == 0 && !a.gone {
-		if a.restored { // the restored state must be announced first, which needs a connection
+		if a.restored { // The restored state must be announced first, which needs a connection.
 			if a.leaving {
 				a.leave(message.Shutdown)
 			}
@@ -165,9 +169,11 @@ func (a *Agent) perform(s step) {
 	}
 }
 
-// delivered handles a message from the bus. A few are answered immediately (LC-131), the others are queued (LC-130).
+// handleDelivered handles a message from the bus. A few messages are handled immediately (LC-131), and the others are
+// queued (LC-130).
 func (a *Agent) delivered(m *message.Envelope) {
-	if m.Domain != a.cfg.Domain || m.Expired(a.now) || (m.Disk != "" && m.Disk != message.DiskOf(a.cfg.Epoch)) {
+	isForOtherDisk := m.Disk != "" && m.Disk != message.DiskOf(a.cfg.Epoch)
+	if m.Domain != a.cfg.Domain || m.Expired(a.now) || isForOtherDisk {
 		return
 	}
 
@@ -182,7 +188,8 @@ func (a *Agent) delivered(m *message.Envelope) {
 		a.chunk(b)
 		return
 	case *message.AgentReset:
-		if b.Epoch == a.cfg.Epoch && (b.Replaced || a.cfg.EndsWithMachine) {
+		meansReplacement := b.Replaced || a.cfg.EndsWithMachine
+		if b.Epoch == a.cfg.Epoch && meansReplacement {
 			a.replace()
 			return
 		}
@@ -192,7 +199,7 @@ func (a *Agent) delivered(m *message.Envelope) {
 
 	if !a.remember(m.ID) {
 		if r, _ := a.recall(m.ID); r != nil {
-			a.reply(m, r) // the result of a known request is sent again (MS-60)
+			a.reply(m, r) // Send the result of a known request again (MS-60).
 		}
 		return
 	}
@@ -205,7 +212,7 @@ func (a *Agent) delivered(m *message.Envelope) {
 	a.supersedeBy(m)
 }
 
-// begin starts to handle a queued item.
+// beginItem begins to handle an item from the queue.
 func (a *Agent) begin(next item) {
 	if next.forget != nil {
 		a.forget(*next.forget)
@@ -220,7 +227,8 @@ func (a *Agent) begin(next item) {
 	a.dispatch()
 }
 
-// dispatch handles the current message. It is called a second time when the message had to wait for files.
+// dispatchMessage passes the current message to its handler. It is called a second time if the message had to wait for
+// files.
 func (a *Agent) dispatch() {
 	switch b := a.current.Body.(type) {
 	case *message.InstanceRequest:
@@ -242,6 +250,7 @@ func (a *Agent) dispatch() {
 	}
 }
 
+// dispatchRareMessage passes the less frequent messages to their handlers.
 func (a *Agent) dispatchRare(m *message.Envelope) {
 	switch b := m.Body.(type) {
 	case *message.ModelSet:
@@ -291,8 +300,8 @@ func (a *Agent) dispatchRare(m *message.Envelope) {
 	}
 }
 
-// finish ends the current message. The manager always gets the result of a request; for other messages only a
-// rejection or a failure.
+// finishMessage completes the current message. The manager always gets the result of a request. For other messages, it
+// only gets a rejection or a failure.
 func (a *Agent) finish() {
 	m := a.current
 	if m == nil {
@@ -322,7 +331,7 @@ func (a *Agent) reports(m *message.Envelope) bool {
 	return a.result.Outcome == message.Rejected
 }
 
-// run starts a recipe.
+// runRecipe starts the recipe for an operation of instance i.
 func (a *Agent) run(i int32, op lifecycle.Operation, change *Change) {
 	a.launch(i, Run{
 		Op:        op,
@@ -333,7 +342,7 @@ func (a *Agent) run(i int32, op lifecycle.Operation, change *Change) {
 	})
 }
 
-// launch completes a Run and starts it.
+// launchRecipe fills in the remaining fields of a Run, records it as the running recipe and emits it.
 func (a *Agent) launch(i int32, r Run) {
 	a.runs++
 	a.running = running{id: a.runs, inst: i, op: r.Op, since: a.now}
@@ -343,11 +352,12 @@ func (a *Agent) launch(i int32, r Run) {
 	a.do(r)
 }
 
-// removes returns the directories to delete with the last recipe of an undeployment. It is nil if a recipe failed
-// before (LC-23).
+// dirsToRemove returns the directories to delete with the last recipe of an undeployment. It returns nil for any other
+// recipe, or if an earlier recipe has failed (LC-23).
 func (a *Agent) removes(i int32, op lifecycle.Operation) []InstanceDir {
 	n := len(a.work) - 1
-	if op != lifecycle.Undeploy || a.failed || n < 0 || a.work[n].what != stepUndeployed {
+	isLastRecipe := n >= 0 && a.work[n].what == stepUndeployed
+	if op != lifecycle.Undeploy || a.failed || !isLastRecipe {
 		return nil
 	}
 
@@ -360,11 +370,11 @@ func (a *Agent) removes(i int32, op lifecycle.Operation) []InstanceDir {
 	return list
 }
 
-// ended continues after the end of a recipe.
+// handleEnded continues the work after a recipe has finished.
 func (a *Agent) ended(e Ended) {
 	r := a.running
 	if r.id == 0 || e.ID != r.id {
-		return // a recipe of an earlier process
+		return // The recipe belongs to a previous process.
 	}
 
 	a.running = running{}
@@ -374,41 +384,44 @@ func (a *Agent) ended(e Ended) {
 		in.process = noProcess
 		a.dirty = true
 
-		if e.Failed() && a.leaving { // the shutdown may have interrupted the recipe
+		if e.Failed() && a.leaving { // The shutdown may have interrupted the recipe.
 			in.process = processLeft
 			a.needFollowUp(r.inst)
 		}
 
 		if left {
-			return // a script may fail because there was nothing to stop
+			return // A script may fail because there was nothing to stop.
 		}
 	}
 
+	wasCancelled := r.superseded != notSuperseded && e.Failed()
 	switch {
 	case r.op == lifecycle.Start && !e.Failed() && in.process == processStarting:
-		a.dirty = true // ServiceChanged follows
+		a.dirty = true // A ServiceChanged event follows.
 		if a.policy(r.inst).EarlyFor != "" {
 			a.listen(r.inst)
 			a.publish(r.inst, "")
 		}
-	case r.superseded != notSuperseded && e.Failed() && r.op < lifecycle.Stop && r.upgrade == message.UpToDate:
+	case wasCancelled && r.op < lifecycle.Stop && r.upgrade == message.UpToDate:
 		a.superseded(r)
 	default:
 		a.recipeEnded(r, e)
 	}
 }
 
-// recipeEnded records the result of a recipe, and sets the state that follows.
+// applyRecipeResult records the result of a recipe, and sets the resulting state.
 func (a *Agent) recipeEnded(r running, e Ended) {
 	in := &a.insts[r.inst]
 	before := in.problem
 	cleared := a.updateFailure(r, e)
 
 	if r.op == lifecycle.Update && in.state != lifecycle.DeployedStarted {
-		in.problem = before // the failure of the process tells more
+		in.problem = before // The failure of the process is more informative.
 	}
 
-	a.dirty = a.dirty || cleared || e.Failed() || !a.forgettable(r)
+	if cleared || e.Failed() || !a.forgettable(r) {
+		a.dirty = true
+	}
 
 	switch {
 	case r.upgrade != message.UpToDate:
@@ -423,7 +436,7 @@ func (a *Agent) recipeEnded(r running, e Ended) {
 	case r.op == lifecycle.Update:
 		changed := !e.Failed() && a.noteRestart(r.inst, e.NeedsRestart)
 
-		if !e.Failed() || !a.leaving { // the shutdown may have interrupted the recipe
+		if !e.Failed() || !a.leaving { // The shutdown may have interrupted the recipe.
 			in.owed = nil
 		}
 
@@ -438,8 +451,8 @@ func (a *Agent) recipeEnded(r running, e Ended) {
 	}
 }
 
-// forgettable reports whether the successful end of a recipe need not be synced to disk. It is true for an update
-// because of an import: it changes no state, and after a power failure the update only runs once more. This saves a
+// canSkipSave reports whether the success of a recipe need not be synced to disk. This is true for an update caused by
+// an import, because it changes no state, and after a power failure the update merely runs once more. This saves one
 // sync for each changed export.
 func (a *Agent) forgettable(r running) bool {
 	if r.op != lifecycle.Update || a.current == nil {
@@ -454,18 +467,21 @@ func (a *Agent) forgettable(r running) bool {
 	return false
 }
 
-// updateFailure records or clears the last failure (LC-140). A failure is also added to the result of the request.
+// updateFailure records or clears the last failure of an instance (LC-140), and reports whether it cleared one. A
+// failure is also added to the result of the request.
 func (a *Agent) updateFailure(r running, e Ended) (cleared bool) {
 	in := &a.insts[r.inst]
 
 	if !e.Failed() {
 		p := in.problem
 		if p != nil && r.upgrade == message.Copy && p.Request == "" {
-			return false // a copy does not repeat the update for an import
+			return false // Copying files does not repeat a failed update for an import.
 		}
 
-		restarted := p != nil && p.Operation == lifecycle.Update.String() && r.op == lifecycle.Start // with all imports
-		if restarted || (p != nil && sameKind(p.Operation, r.op)) {
+		// A start uses all current imports, so it also makes up for a failed update.
+		restarted := p != nil && p.Operation == lifecycle.Update.String() && r.op == lifecycle.Start
+		repeated := p != nil && sameKind(p.Operation, r.op)
+		if restarted || repeated {
 			in.problem = nil
 			return true
 		}
@@ -521,10 +537,12 @@ func failureOf(path string, f *lifecycle.Failure) i18n.Text {
 	return i18n.Textf("[[recipe]]%s of %s: %s", f.Operation, path, f.Reason())
 }
 
+// isSameOperation reports whether op repeats the operation that failed. A deploy also counts for a failed initialize.
 func sameKind(failed string, op lifecycle.Operation) bool {
 	return failed == op.String() || (op == lifecycle.Deploy && failed == lifecycle.Initialize.String())
 }
 
+// failureText returns the reason why a recipe failed.
 func words(r running, e Ended) i18n.Text {
 	switch {
 	case r.cancelled:
@@ -543,14 +561,16 @@ func outcome(op lifecycle.Operation, e Ended) message.Why {
 	return message.Why{Kind: message.WhyRecipe, Detail: op.String()}
 }
 
-// cancel removes a queued request, or kills the recipe of the current one (LC-132).
+// cancelRequest cancels a request, whether it is current, queued or postponed (LC-132). It kills the running recipe of
+// the current request.
 func (a *Agent) cancel(request string) {
-	if a.current != nil && a.current.ID == request && a.running.id != 0 && !a.running.cancelled {
+	isCurrent := a.current != nil && a.current.ID == request
+	if isCurrent && a.running.id != 0 && !a.running.cancelled {
 		a.cancelRecipe(notSuperseded)
 		return
 	}
 
-	if a.current != nil && a.current.ID == request && a.pause.id != 0 && a.pause.what == forFiles {
+	if isCurrent && a.isWaitingForFiles() {
 		a.abandon(message.Cancelled, "cancelled while its files were being transferred")
 		return
 	}
@@ -570,7 +590,7 @@ func (a *Agent) cancelRecipe(by supersession) {
 	a.do(Cancel{ID: a.running.id})
 }
 
-// dequeue answers the message at a position of the queue without handling it.
+// answerQueued removes the message at position k from the queue, and answers it without handling it.
 func (a *Agent) dequeue(k int, o message.Outcome, reason i18n.Text) {
 	m := a.queue[k].msg
 	a.queue = slices.Delete(slices.Clone(a.queue), k, k+1)
