@@ -80,7 +80,7 @@ const (
 	timerFiles     = "files"
 	timerOffline   = "offline"
 	timerSupersede = "supersede"
-	timerEnding    = "ending"
+	timerTeardown  = "ending"
 	timerRetry     = "retry"
 	timerEndless   = "retry-endless" // replaces timerRetry when all pending retries are unlimited
 )
@@ -88,52 +88,52 @@ const (
 // Agent is the state machine of an agent. It is not safe for concurrent use: one goroutine owns it.
 type Agent struct {
 	cfg Config
-	memory
+	persistentState
 
-	ids       message.IDs
-	toManager uint64                    // sequence number of the last message to the manager
-	seqs      map[message.Target]uint64 // last sequence number for each other target
-	binds     map[message.Target]int    // reference count of each binding (MS-11)
-	online    bool
+	ids        message.IDs
+	managerSeq uint64                    // sequence number of the last message to the manager
+	targetSeqs map[message.Target]uint64 // last sequence number for each other target
+	bindCounts map[message.Target]int    // reference count of each binding (MS-11)
+	online     bool
 	// shuttingDown is set once a shutdown is requested. The agent then starts no new work.
-	leaving bool
+	shuttingDown bool
 	// exited is set once the agent has sent its goodbye message.
-	gone bool
+	exited bool
 	// resetting is set during a reset. The agent then sends no heartbeats (LC-90).
 	resetting bool
-	ending    ending
+	teardown  teardownPhase
 	// protocol0 is set while the log of an agent of protocol 0 is replayed. Such an agent never cancelled a recipe on
 	// its own initiative.
-	firstRules bool
+	protocol0 bool
 
 	// work is the stack of the remaining steps of the current message. The last element is performed next.
 	work    []step
-	running running
+	running runningRecipe
 	// recipeFailed is set if a recipe has failed since the current undeployment began.
-	failed bool
+	recipeFailed bool
 	// runCount is the number of recipes that this process has started.
-	runs uint64
+	runCount uint64
 	// pause describes what the current message waits for.
 	pause pause
 	// pauseCount is the number of pauses so far.
-	pauses uint64
+	pauseCount uint64
 	// hasFiles is set once all files of the current message have arrived.
-	have bool
-	beat *message.AgentHeartbeat
-	sync *pendingSync
+	hasFiles      bool
+	lastHeartbeat *message.AgentHeartbeat
+	pendingSync   *pendingSync
 
 	// offlineEvents contains the probe events raised since the connection was lost, keyed by path, handler and event.
-	offline map[[3]string]bool
+	offlineEvents map[[3]string]bool
 	// answeredAt holds the time of the last answer for each prefix. Entries older than AnswerEvery may be deleted.
-	answered map[string]time.Time
+	answeredAt map[string]time.Time
 	// unanswered lists the prefixes to answer when timerAnswer fires.
 	unanswered []string
 
 	// The remaining fields are valid within one Step. The next Step reuses the array behind effects.
-	now     time.Time
-	out     []fsm.Effect
-	dirty   bool // whether the journal has changed
-	unicast message.Target
+	now           time.Time
+	effects       []fsm.Effect
+	dirty         bool // whether the journal has changed
+	managerTarget message.Target
 }
 
 // New creates an agent. journal is the state saved by a previous process, or nil at the first start.
@@ -149,11 +149,11 @@ func New(c Config, journal *Journal) *Agent {
 	}
 
 	a := &Agent{
-		cfg:     c,
-		ids:     message.NewIDs(c.Epoch, 0),
-		unicast: message.Manager(c.App),
-		seqs:    map[message.Target]uint64{},
-		binds:   map[message.Target]int{},
+		cfg:           c,
+		ids:           message.NewIDs(c.Epoch, 0),
+		managerTarget: message.Manager(c.App),
+		targetSeqs:    map[message.Target]uint64{},
+		bindCounts:    map[message.Target]int{},
 	}
 
 	if c.AnswerEvery == 0 {
@@ -171,14 +171,14 @@ func New(c Config, journal *Journal) *Agent {
 func (a *Agent) Start(now time.Time) []fsm.Effect {
 	effects := []fsm.Effect{fsm.Wait{Timer: timerHeartbeat, After: a.cfg.Heartbeat}}
 	if a.replaced {
-		effects = append(effects, fsm.Wait{Timer: timerEnding})
-	} else if a.worksOffline() {
+		effects = append(effects, fsm.Wait{Timer: timerTeardown})
+	} else if a.hasOfflineWork() {
 		effects = append(effects, fsm.Wait{Timer: timerOffline, After: brokerWait})
 	}
 
 	for _, i := range a.order {
-		if a.insts[i].process != noProcess && a.policy(i).Service() {
-			effects = append(effects, Adopt{View: a.view(i)})
+		if a.instances[i].process != noProcess && a.policyOf(i).Service() {
+			effects = append(effects, Adopt{View: a.buildView(i)})
 		}
 	}
 
@@ -188,142 +188,142 @@ func (a *Agent) Start(now time.Time) []fsm.Effect {
 // Step applies one event and returns the effects to execute. Messages are handled one at a time, each to completion,
 // in order of arrival (LC-130). If the event changed state that must survive a crash, the first effect is a Save.
 func (a *Agent) Step(now time.Time, ev fsm.Event) []fsm.Effect {
-	if a.gone {
+	if a.exited {
 		return nil
 	}
 
-	clear(a.out)
+	clear(a.effects)
 	a.now = now
 	a.dirty = false
-	a.out = append(a.out[:0], fsm.Save{})
-	runs := a.runs
+	a.effects = append(a.effects[:0], fsm.Save{})
+	runs := a.runCount
 
-	if a.ends() {
-		a.takeEnding(ev)
+	if a.isTearingDown() {
+		a.handleTeardownEvent(ev)
 	} else {
-		a.take(ev)
+		a.handleEvent(ev)
 	}
 
-	if a.ends() {
-		a.proceedEnding()
+	if a.isTearingDown() {
+		a.continueTeardown()
 	} else {
-		a.proceed()
+		a.processWork()
 
-		if a.runs != runs {
+		if a.runCount != runs {
 			a.supersedeByQueue()
 		}
 
-		if !a.restored && !a.gone {
-			a.respawn()
-			a.answerAwaited()
+		if !a.restored && !a.exited {
+			a.respawnDueServices()
+			a.answerPostponed()
 		}
 	}
 
 	if !a.dirty {
-		return a.out[1:]
+		return a.effects[1:]
 	}
 
-	return a.out
+	return a.effects
 }
 
 // handleEvent passes an event to its handler.
-func (a *Agent) take(ev fsm.Event) {
+func (a *Agent) handleEvent(ev fsm.Event) {
 	switch ev := ev.(type) {
 	case fsm.Delivered:
-		a.delivered(ev.Msg)
+		a.handleDelivered(ev.Msg)
 	case Ended:
-		a.ended(ev)
+		a.handleEnded(ev)
 	case fsm.Woken:
-		a.woken(ev.Timer)
+		a.handleTimer(ev.Timer)
 	case fsm.Connected:
-		a.connected()
+		a.handleConnected()
 	case fsm.Lost:
-		a.lost()
+		a.handleConnectionLost()
 	case Stopping:
-		a.stopFor(ev.Reason)
+		a.handleStopping(ev.Reason)
 	case Output:
-		a.printed(ev)
+		a.forwardRecipeOutput(ev)
 	default:
-		a.takeRare(ev)
+		a.handleRareEvent(ev)
 	}
 }
 
 // handleRareEvent passes the less frequent events to their handlers.
-func (a *Agent) takeRare(ev fsm.Event) {
+func (a *Agent) handleRareEvent(ev fsm.Event) {
 	switch ev := ev.(type) {
 	case FilesChecked:
-		a.filesChecked(ev)
+		a.handleFilesChecked(ev)
 	case ChunkStored:
-		a.chunkStored(ev)
+		a.handleChunkStored(ev)
 	case Written:
-		a.written(ev)
+		a.handleWritten(ev)
 	case LogPart:
 		a.reply(ev.For, &ev.Part)
 	case Switched:
-		a.switched(ev)
+		a.handleSwitched(ev)
 	case Probed:
-		a.probed(ev)
+		a.handleProbed(ev)
 	case ProbesRead:
-		a.probesRead(ev)
+		a.handleProbesRead(ev)
 	case Checked:
-		a.checked(ev)
+		a.handleChecked(ev)
 	case ProbeNote:
-		a.noted(ev)
+		a.handleProbeNote(ev)
 	case ServiceChanged:
 		if ev.State == ServicePatched {
-			a.servicePatched(ev.Path)
+			a.handleServicePatched(ev.Path)
 		} else {
-			a.serviceChanged(ev)
+			a.handleServiceChanged(ev)
 		}
 	case ServiceOutput:
-		a.servicePrinted(ev)
+		a.forwardServiceOutput(ev)
 	}
 }
 
 // beginShutdown makes the process exit after the current recipe (LC-105). A message that is waiting for its files goes
 // back to the queue for the next process, because no work has been done for it.
-func (a *Agent) stopping() {
-	a.leaving = true
+func (a *Agent) beginShutdown() {
+	a.shuttingDown = true
 	if a.isWaitingForFiles() {
 		a.endPause()
-		a.queue = append([]item{{msg: a.current}}, a.queue...)
+		a.queue = append([]queueItem{{msg: a.current}}, a.queue...)
 		a.current = nil
 	}
 }
 
 // handleConnectionLost marks the agent as offline. It stops the timeout for missing files, because they cannot arrive
 // without a connection (MS-65).
-func (a *Agent) lost() {
+func (a *Agent) handleConnectionLost() {
 	a.online = false
-	a.timeSuspects(-1)
+	a.setResyncTimer(-1)
 	if a.isWaitingForFiles() {
-		a.do(fsm.Wait{Timer: timerFiles, After: -1})
+		a.emit(fsm.Wait{Timer: timerFiles, After: -1})
 	}
 }
 
-func (a *Agent) woken(timer string) {
+func (a *Agent) handleTimer(timer string) {
 	switch timer {
 	case timerHeartbeat:
-		a.heartbeat()
-		a.do(fsm.Wait{Timer: timerHeartbeat, After: a.cfg.Heartbeat})
+		a.sendHeartbeat()
+		a.emit(fsm.Wait{Timer: timerHeartbeat, After: a.cfg.Heartbeat})
 	case timerResync:
-		a.forgetSuspects()
+		a.queueUnconfirmedImports()
 	case timerOffline:
 		a.startOffline()
 	case timerAnswer:
-		a.answerAll()
+		a.answerDelayedRequests()
 	case timerFiles:
-		a.filesTimedOut()
+		a.handleFileTimeout()
 	case timerSupersede:
 		a.supersedeByQueue()
 	}
 }
 
 // emit adds an effect to the result of the current Step.
-func (a *Agent) do(e fsm.Effect) { a.out = append(a.out, e) }
+func (a *Agent) emit(e fsm.Effect) { a.effects = append(a.effects, e) }
 
 // fillEnvelope sets the body and the header fields of an envelope. It records the current message as the cause.
-func (a *Agent) fill(e *message.Envelope, body message.Body, seq uint64) {
+func (a *Agent) fillEnvelope(e *message.Envelope, body message.Body, seq uint64) {
 	*e = message.Envelope{
 		ID:     a.ids.Next(),
 		Type:   body.Type(),
@@ -342,36 +342,36 @@ func (a *Agent) fill(e *message.Envelope, body message.Body, seq uint64) {
 
 // send sends a message to the manager.
 func (a *Agent) send(body message.Body) {
-	a.post(new(message.Envelope), body)
+	a.sendInEnvelope(new(message.Envelope), body)
 }
 
 // reply sends the manager an answer to a message that is not the current one (LC-131).
 func (a *Agent) reply(to *message.Envelope, body message.Body) {
-	inHand := a.current
+	previous := a.current
 	a.current = to
 	a.send(body)
-	a.current = inHand
+	a.current = previous
 }
 
-// post sends a message to the manager in an envelope that the caller allocated.
-func (a *Agent) post(e *message.Envelope, body message.Body) {
-	a.toManager++
-	a.fill(e, body, a.toManager)
-	a.do(fsm.Publish{To: a.unicast, Msg: e})
+// sendInEnvelope sends a message to the manager in an envelope that the caller allocated.
+func (a *Agent) sendInEnvelope(e *message.Envelope, body message.Body) {
+	a.managerSeq++
+	a.fillEnvelope(e, body, a.managerSeq)
+	a.emit(fsm.Publish{To: a.managerTarget, Msg: e})
 }
 
 // broadcast sends a message to other agents.
 func (a *Agent) broadcast(to message.Target, body message.Body) {
-	seq := a.seqs[to] + 1
-	a.seqs[to] = seq
+	seq := a.targetSeqs[to] + 1
+	a.targetSeqs[to] = seq
 	e := new(message.Envelope)
-	a.fill(e, body, seq)
-	a.do(fsm.Publish{To: to, Msg: e})
+	a.fillEnvelope(e, body, seq)
+	a.emit(fsm.Publish{To: to, Msg: e})
 }
 
 // sendHeartbeat tells the manager that the agent is alive (LC-90, LC-91). The body is reused as long as its content
 // does not change.
-func (a *Agent) heartbeat() {
+func (a *Agent) sendHeartbeat() {
 	if !a.online || a.resetting {
 		return
 	}
@@ -385,128 +385,128 @@ func (a *Agent) heartbeat() {
 		Version:       a.cfg.Version,
 		Protocol:      message.Protocol,
 		Queue:         len(a.queue),
-		Busy:          a.busy(),
+		Busy:          a.busyStatus(),
 	}
 
-	if a.beat == nil || b.Busy != nil || *a.beat != b {
+	if a.lastHeartbeat == nil || b.Busy != nil || *a.lastHeartbeat != b {
 		changed := b
-		a.beat = &changed
+		a.lastHeartbeat = &changed
 	}
 
-	a.toManager++
+	a.managerSeq++
 	e := new(message.Envelope)
-	a.fill(e, a.beat, a.toManager)
+	a.fillEnvelope(e, a.lastHeartbeat, a.managerSeq)
 	e.Corr = ""
 	e.Cause = ""
 	e.Trace = ""
 	e.Expires = a.now.Add(2 * a.cfg.Heartbeat)
-	a.do(fsm.Publish{To: a.unicast, Msg: e})
-	a.purge()
+	a.emit(fsm.Publish{To: a.managerTarget, Msg: e})
+	a.purgeTombstones()
 }
 
 // busyStatus describes the running recipe. It returns nil if no recipe is running.
-func (a *Agent) busy() *message.Busy {
+func (a *Agent) busyStatus() *message.Busy {
 	if a.running.id == 0 {
 		return nil
 	}
-	return &message.Busy{Path: a.insts[a.running.inst].path, Operation: a.running.op, Since: a.running.since}
+	return &message.Busy{Path: a.instances[a.running.inst].path, Operation: a.running.op, Since: a.running.since}
 }
 
 // handleConnected binds the agent's queue, sends a heartbeat, then sends what the manager and other agents may have
 // missed (MS-76, LC-104).
-func (a *Agent) connected() {
+func (a *Agent) handleConnected() {
 	a.online = true
-	a.offline = nil
-	a.do(fsm.Bind{To: message.Agent(a.cfg.App, a.cfg.Scope)})
+	a.offlineEvents = nil
+	a.emit(fsm.Bind{To: message.Agent(a.cfg.App, a.cfg.Scope)})
 
-	for _, to := range sortedTargets(a.binds) {
-		a.do(fsm.Bind{To: to})
+	for _, to := range sortedTargets(a.bindCounts) {
+		a.emit(fsm.Bind{To: to})
 	}
 
-	back := a.restored
+	wasRestored := a.restored
 
 	if a.awaitsBroker() {
 		a.dropImports()
 	}
-	if back {
+	if wasRestored {
 		// This precedes the heartbeat, so that the manager first learns which instances no longer run.
 		a.announceRestored()
 	}
 
-	a.heartbeat()
+	a.sendHeartbeat()
 
 	if len(a.pause.missing) > 0 {
-		a.want()
-		a.progress()
+		a.requestMissingFiles()
+		a.continueTransfer()
 	}
 
-	if a.model == nil || back {
+	if a.model == nil || wasRestored {
 		return
 	}
 
 	a.withdrawUnstarted()
-	a.requestAll(a.order)
+	a.requestImports(a.order)
 	a.publishStarted()
-	a.timeSuspects(a.cfg.ResyncGrace + othersReconnect)
+	a.setResyncTimer(a.cfg.ResyncGrace + exporterReconnectDelay)
 }
 
 // exitProcess says goodbye to the manager and tells the effect handler to exit (LC-105).
-func (a *Agent) leave(reason string) {
+func (a *Agent) exitProcess(reason string) {
 	if a.online {
 		a.send(&message.AgentGoodbye{Reason: reason})
 	}
 
-	a.do(fsm.Wait{Timer: timerHeartbeat, After: -1})
-	a.do(Exit{Released: reason == message.Released})
-	a.gone = true
+	a.emit(fsm.Wait{Timer: timerHeartbeat, After: -1})
+	a.emit(Exit{Released: reason == message.Released})
+	a.exited = true
 }
 
-// refuse rejects the current message with a reason (LC-13).
-func (a *Agent) refuse(reason i18n.Text) {
+// rejectMessage rejects the current message with a reason (LC-13).
+func (a *Agent) rejectMessage(reason i18n.Text) {
 	a.result.Outcome = message.Rejected
 	a.result.SetReason(reason)
 }
 
 // setOutcome sets the outcome of the current request, unless a failure has already been recorded.
-func (a *Agent) settle(o message.Outcome, reason i18n.Text) {
+func (a *Agent) setOutcome(o message.Outcome, reason i18n.Text) {
 	if a.result.Outcome == message.Done {
 		a.result.Outcome = o
 		a.result.SetReason(reason)
 	}
 }
 
-// move changes the state of an instance and notifies the manager.
-func (a *Agent) move(i int32, to lifecycle.State, reason message.Why) {
-	a.insts[i].state = to
-	a.notify(i, reason)
+// setState changes the state of an instance and notifies the manager.
+func (a *Agent) setState(i int32, to lifecycle.State, reason message.Why) {
+	a.instances[i].state = to
+	a.reportStatus(i, reason)
 }
 
-// notify sends the complete status of an instance to the manager.
-func (a *Agent) notify(i int32, reason message.Why) {
+// reportStatus sends the complete status of an instance to the manager.
+func (a *Agent) reportStatus(i int32, reason message.Why) {
 	a.dirty = true
 
-	in := &a.insts[i]
-	in.stateSeq++
+	inst := &a.instances[i]
+	inst.stateSeq++
 	// This is the most frequent message, so the envelope and the body share one allocation.
 	p := &struct {
 		e message.Envelope
 		b message.InstanceChanged
 	}{b: message.InstanceChanged{
-		Path:         in.path,
-		Status:       in.state,
-		Imports:      in.flat(),
-		Problem:      in.problem,
-		StateSeq:     in.stateSeq,
+		Path:         inst.path,
+		Status:       inst.state,
+		Imports:      inst.allImports(),
+		Problem:      inst.problem,
+		StateSeq:     inst.stateSeq,
 		Why:          reason,
 		Outdated:     a.outdatedDigest(i),
-		Version:      in.version,
-		Crashes:      in.crashes,
-		NeedsRestart: in.needsRestart(),
+		Version:      inst.version,
+		Crashes:      inst.crashes,
+		NeedsRestart: inst.needsRestart(),
 	}}
 
-	a.post(&p.e, &p.b)
+	a.sendInEnvelope(&p.e, &p.b)
 
 	if a.cfg.Probes {
-		a.do(Monitor{Place: a.place(i), Component: in.decl.Component, State: in.state})
+		a.emit(Monitor{Place: a.instanceDir(i), Component: inst.decl.Component, State: inst.state})
 	}
 }

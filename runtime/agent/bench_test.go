@@ -68,7 +68,7 @@ func (b *bench) send(body message.Body) int {
 func (b *bench) all(s lifecycle.State) int {
 	n := 0
 	for _, i := range b.a.order[1:] {
-		n += b.send(&message.InstanceRequest{Path: b.a.insts[i].path, Status: s})
+		n += b.send(&message.InstanceRequest{Path: b.a.instances[i].path, Status: s})
 	}
 	return n
 }

@@ -37,7 +37,7 @@ func AppendEvent(b []byte, ev fsm.Event, raw []byte) ([]byte, error) {
 	case fsm.Delivered:
 		return appendMessage(append(b, 'D'), ev.Msg, raw)
 	case Ended:
-		return appendForm(b, 'E', ev)
+		return appendJSON(b, 'E', ev)
 	case fsm.Woken:
 		return append(append(b, 'W'), ev.Timer...), nil
 	case fsm.Connected:
@@ -47,37 +47,37 @@ func AppendEvent(b []byte, ev fsm.Event, raw []byte) ([]byte, error) {
 	case Stopping:
 		return append(append(b, 'S'), ev.Reason...), nil
 	case FilesChecked:
-		return appendForm(b, 'l', ev)
+		return appendJSON(b, 'l', ev)
 	case ChunkStored:
-		return appendForm(b, 'k', ev)
+		return appendJSON(b, 'k', ev)
 	case Written:
-		return appendForm(b, 'w', ev)
+		return appendJSON(b, 'w', ev)
 	case Probed:
-		return appendForm(b, 'p', ev)
+		return appendJSON(b, 'p', ev)
 	case ProbesRead:
-		return appendForm(b, 'r', ev)
+		return appendJSON(b, 'r', ev)
 	case ServiceChanged:
-		return appendForm(b, 'v', ev)
+		return appendJSON(b, 'v', ev)
 	case Switched:
-		form := switchedForm{Error: ev.Error}
+		form := switchedJSON{Error: ev.Error}
 		var err error
 		form.For, err = encodeMessage(ev.For)
 		if err != nil {
 			return b, err
 		}
-		return appendForm(b, 's', form)
+		return appendJSON(b, 's', form)
 	}
 
 	return b, fmt.Errorf("write an event: type %T is not supported", ev)
 }
 
 // switchedJSON is the stored form of a Switched event.
-type switchedForm struct {
+type switchedJSON struct {
 	For   json.RawMessage
 	Error i18n.Text
 }
 
-func appendForm(b []byte, letter byte, v any) ([]byte, error) {
+func appendJSON(b []byte, letter byte, v any) ([]byte, error) {
 	form, err := i18n.Marshal(v)
 	return append(append(b, letter), form...), err
 }
@@ -103,7 +103,7 @@ func DecodeEvent(data []byte) (fsm.Event, error) {
 		m, err := unlimitedCodec.Decode(rest)
 		return fsm.Delivered{Msg: m}, err
 	case 'E':
-		return fromForm[Ended](rest)
+		return decodeJSON[Ended](rest)
 	case 'W':
 		return fsm.Woken{Timer: string(rest)}, nil
 	case 'C':
@@ -113,19 +113,19 @@ func DecodeEvent(data []byte) (fsm.Event, error) {
 	case 'S':
 		return Stopping{Reason: string(rest)}, nil
 	case 'l':
-		return fromForm[FilesChecked](rest)
+		return decodeJSON[FilesChecked](rest)
 	case 'k':
-		return fromForm[ChunkStored](rest)
+		return decodeJSON[ChunkStored](rest)
 	case 'w':
-		return fromForm[Written](rest)
+		return decodeJSON[Written](rest)
 	case 'p':
-		return fromForm[Probed](rest)
+		return decodeJSON[Probed](rest)
 	case 'r':
-		return fromForm[ProbesRead](rest)
+		return decodeJSON[ProbesRead](rest)
 	case 'v':
-		return fromForm[ServiceChanged](rest)
+		return decodeJSON[ServiceChanged](rest)
 	case 's':
-		form, err := fromForm[switchedForm](rest)
+		form, err := decodeJSON[switchedJSON](rest)
 		if err != nil {
 			return nil, err
 		}
@@ -136,7 +136,7 @@ func DecodeEvent(data []byte) (fsm.Event, error) {
 	return nil, fmt.Errorf("read an event: unknown type %q", data[0])
 }
 
-func fromForm[T any](data []byte) (v T, err error) {
+func decodeJSON[T any](data []byte) (v T, err error) {
 	if err = i18n.Unmarshal(data, &v); err != nil {
 		err = fmt.Errorf("read an event: %w", err)
 	}

@@ -18,20 +18,20 @@ const BackendPrefix = "http-backend"
 const failingVariable = BackendPrefix + ".failing"
 
 // servesWhileFailing reports whether an instance is not ready, but its exports are published to the balancers.
-func (a *Agent) servesFailing(i int32) bool {
-	in := &a.insts[i]
-	early := a.policy(i).EarlyFor
+func (a *Agent) servesWhileFailing(i int32) bool {
+	inst := &a.instances[i]
+	early := a.policyOf(i).EarlyFor
 	isForBalancers := func(p publication) bool {
 		isEarly := early != "" && strings.Join(p.add.For, " ") == early
 		return p.add.Prefix == BackendPrefix && !isEarly
 	}
 
-	return in.process == processUnready && in.live && slices.ContainsFunc(in.sent, isForBalancers)
+	return inst.process == processUnready && inst.published && slices.ContainsFunc(inst.publications, isForBalancers)
 }
 
 // offerWhileFailing publishes an unready instance to the balancers if it listens, and withdraws it otherwise.
-func (a *Agent) offerFailing(i int32, listens bool) {
-	if listens == a.servesFailing(i) {
+func (a *Agent) offerWhileFailing(i int32, listens bool) {
+	if listens == a.servesWhileFailing(i) {
 		return
 	}
 
@@ -42,34 +42,34 @@ func (a *Agent) offerFailing(i int32, listens bool) {
 
 	a.computeExports(i)
 
-	in := &a.insts[i]
-	isBackend := func(g group) bool { return g.prefix == BackendPrefix }
-	at := slices.IndexFunc(in.groups, isBackend)
-	if at < 0 || a.hidden(i) || a.stopsSoon(i) {
+	inst := &a.instances[i]
+	isBackend := func(g exportGroup) bool { return g.prefix == BackendPrefix }
+	at := slices.IndexFunc(inst.groups, isBackend)
+	if at < 0 || a.isPublishingBlocked(i) || a.willStopSoon(i) {
 		return
 	}
 
-	backend := in.groups[at]
+	backend := inst.groups[at]
 	backend.vars = append(slices.Clone(backend.vars), model.Variable{Name: failingVariable, Value: model.Text("true")})
 	slices.SortFunc(backend.vars, func(x, y model.Variable) int { return strings.Compare(x.Name, y.Name) })
 
-	var early []group
-	if in.live {
+	var early []exportGroup
+	if inst.published {
 		early = slices.DeleteFunc(slices.Clone(a.currentGroups(i)), isBackend)
 	}
 
-	a.listen(i)
-	a.renew(in, append(early, backend))
-	a.publish(i, "")
+	a.bindExportRequests(i)
+	a.renewPublications(inst, append(early, backend))
+	a.publishExports(i, "")
 }
 
 // withdrawDescendants replaces stopServing for an instance that is no longer ready, but still listens. It withdraws
 // only the exports of the descendants. The instance's own exports stay unchanged, so that no balancer reloads.
-func (a *Agent) keepFailing(i int32) {
-	for _, d := range a.deepestFirst(i) {
+func (a *Agent) withdrawDescendants(i int32) {
+	for _, d := range a.subtreeDeepestFirst(i) {
 		if d != i {
-			a.withdraw(d)
+			a.withdrawExports(d)
 		}
 	}
-	a.needFollowUp(i)
+	a.scheduleFollowUp(i)
 }

@@ -7,7 +7,7 @@ import (
 
 // asProtocol0 returns a message without the fields that agents of protocol 0 did not know. Their journals contain the
 // bytes that they received, even from a newer manager, and a replay must not act on fields that they ignored.
-func firstProtocol(m *message.Envelope) *message.Envelope {
+func asProtocol0(m *message.Envelope) *message.Envelope {
 	read := *m
 	switch b := m.Body.(type) {
 	case *message.ModelSet:

@@ -35,22 +35,22 @@ const omitempty = jsoncodec.OmitEmpty
 // like the state after a crash.
 func (a *Agent) Image() *Journal {
 	c := a.Clone()
-	return &Journal{kept: c.memory, mid: c}
+	return &Journal{state: c.persistentState, transient: c}
 }
 
 // Resume creates an agent that continues from an Image, with the same configuration. The caller then applies the events
 // that came after the image.
 func Resume(c Config, j *Journal) *Agent {
 	a := New(c, nil)
-	a.memory = j.kept.clone()
-	a.firstRules = j.firstRules
+	a.persistentState = j.state.clone()
+	a.protocol0 = j.protocol0
 
-	if m := j.mid; m != nil {
+	if m := j.transient; m != nil {
 		from := m.Clone()
 		from.cfg = a.cfg
-		from.unicast = a.unicast
-		from.memory = a.memory
-		from.firstRules = j.firstRules
+		from.managerTarget = a.managerTarget
+		from.persistentState = a.persistentState
+		from.protocol0 = j.protocol0
 		from.ids = message.NewIDs(a.cfg.Epoch, from.ids.Given())
 		return from
 	}
@@ -60,13 +60,13 @@ func Resume(c Config, j *Journal) *Agent {
 
 // Knows reports whether the agent has already received the message with the given ID (MS-60).
 func (a *Agent) Knows(id string) bool {
-	_, known := a.recall(id)
+	_, known := a.lookupResult(id)
 	return known
 }
 
 // Idle reports whether the agent has no work, neither current nor queued.
 func (a *Agent) Idle() bool {
-	return a.running.id == 0 && a.pause.id == 0 && len(a.work) == 0 && len(a.queue) == 0 && !a.followUps
+	return a.running.id == 0 && a.pause.id == 0 && len(a.work) == 0 && len(a.queue) == 0 && !a.mayNeedFollowUp
 }
 
 // Counts holds the counters that number messages: how many IDs were used, and how many messages were sent to the
@@ -74,13 +74,13 @@ func (a *Agent) Idle() bool {
 type Counts struct{ IDs, ToManager uint64 }
 
 // Counts returns the counters after the last message.
-func (a *Agent) Counts() Counts { return Counts{IDs: a.ids.Given(), ToManager: a.toManager} }
+func (a *Agent) Counts() Counts { return Counts{IDs: a.ids.Given(), ToManager: a.managerSeq} }
 
 // Recount sets the counters. A replay needs this because heartbeats are numbered, but not recorded in the journal.
 func (a *Agent) Recount(c Counts) {
 	if c != a.Counts() {
 		a.ids = message.NewIDs(a.cfg.Epoch, c.IDs)
-		a.toManager = c.ToManager
+		a.managerSeq = c.ToManager
 	}
 }
 
@@ -89,10 +89,10 @@ func EncodeJournal(j *Journal) ([]byte, error) {
 	w := jsoncodec.NewWriter(journalRules)
 	format := imageFormat
 	jsoncodec.Int(&w, "Format", &format, jsoncodec.Optional)
-	j.kept.walk(&w)
+	j.state.walk(&w)
 
-	if j.mid != nil {
-		w.Object("Mid", jsoncodec.Optional, func() { j.mid.walk(&w) })
+	if j.transient != nil {
+		w.Object("Mid", jsoncodec.Optional, func() { j.transient.walk(&w) })
 	}
 
 	if err := w.Err(); err != nil {
@@ -118,20 +118,20 @@ func DecodeJournal(data []byte) (*Journal, error) {
 		return nil, fmt.Errorf("%w: format %d, this version reads up to %d", ErrNewer, format, imageFormat)
 	}
 
-	j.firstRules = format < 2
-	j.kept.walk(&r)
+	j.protocol0 = format < 2
+	j.state.walk(&r)
 
 	r.Object("Mid", jsoncodec.Optional, func() {
-		j.mid = &Agent{}
-		j.mid.walk(&r)
+		j.transient = &Agent{}
+		j.transient.walk(&r)
 	})
 
 	if err = r.Err(); err == nil {
-		err = j.kept.coherent()
+		err = j.state.checkAndIndex()
 	}
 
-	if err == nil && j.mid != nil {
-		err = j.mid.coherentWith(&j.kept)
+	if err == nil && j.transient != nil {
+		err = j.transient.checkAgainst(&j.state)
 	}
 
 	if err != nil {
@@ -143,58 +143,58 @@ func DecodeJournal(data []byte) (*Journal, error) {
 
 // walk encodes or decodes the persistent state, depending on the direction of the coder. The other walk functions of
 // this package work in both directions too.
-func (m *memory) walk(c *jsoncodec.Coder) {
-	m.walkModel(c)
-	jsoncodec.Int(c, "Revision", &m.revision, omitempty)
-	jsoncodec.Int(c, "Gen", &m.gen, omitempty)
-	jsoncodec.Map(c, "Bindings", &m.bindings, omitempty, func(prefix string, apps *[]string) {
+func (ps *persistentState) walk(c *jsoncodec.Coder) {
+	ps.walkModel(c)
+	jsoncodec.Int(c, "Revision", &ps.revision, omitempty)
+	jsoncodec.Int(c, "Gen", &ps.gen, omitempty)
+	jsoncodec.Map(c, "Bindings", &ps.bindings, omitempty, func(prefix string, apps *[]string) {
 		c.Texts(prefix, apps, omitempty)
 	})
-	c.Opt("BootID", &m.bootID)
-	c.Flag("Replaced", &m.replaced, omitempty)
-	m.walkInstances(c)
-	c.Any("Free", &m.free)
-	c.Count("PubSeqs", &m.pubSeqs, omitempty)
-	m.walkHeard(c)
-	c.Time("NextPurge", &m.nextPurge, omitempty)
-	walkSeen(c, "Seen", "Results", &m.seen)
-	walkSeen(c, "Past", "PastResults", &m.past)
-	jsoncodec.List(c, "Queue", &m.queue, omitempty, func(it *item) { it.walk(c) })
-	walkMessage(c, "InHand", &m.current)
-	c.Object("Result", omitempty, func() { walkResult(c, &m.result) })
-	c.Time("Began", &m.began, omitempty)
-	c.Flag("Fetching", &m.fetching, omitempty)
-	c.Flag("Restored", &m.restored, omitempty)
-	c.Any("Again", &m.again)
-	c.Any("Awaited", &m.awaited)
-	c.Flag("Restarts", &m.restarts, omitempty)
-	jsoncodec.List(c, "Jobs", &m.jobs, omitempty, func(i *message.Import) {
+	c.Opt("BootID", &ps.bootID)
+	c.Flag("Replaced", &ps.replaced, omitempty)
+	ps.walkInstances(c)
+	c.Any("Free", &ps.freeSlots)
+	c.Count("PubSeqs", &ps.maxRemovedPubSeq, omitempty)
+	ps.walkReceived(c)
+	c.Time("NextPurge", &ps.nextPurge, omitempty)
+	walkSeen(c, "Seen", "Results", &ps.recentIDs)
+	walkSeen(c, "Past", "PastResults", &ps.olderIDs)
+	jsoncodec.List(c, "Queue", &ps.queue, omitempty, func(it *queueItem) { it.walk(c) })
+	walkMessage(c, "InHand", &ps.current)
+	c.Object("Result", omitempty, func() { walkResult(c, &ps.result) })
+	c.Time("Began", &ps.currentSince, omitempty)
+	c.Flag("Fetching", &ps.fetching, omitempty)
+	c.Flag("Restored", &ps.restored, omitempty)
+	c.Any("Again", &ps.startAfterReboot)
+	c.Any("Awaited", &ps.postponed)
+	c.Flag("Restarts", &ps.mayNeedRestart, omitempty)
+	jsoncodec.List(c, "Jobs", &ps.jobExports, omitempty, func(i *message.Import) {
 		walkImport(c, &i.Prefix, &i.App, &i.Path, &i.Vars)
 	})
 }
 
 // walkModel encodes or decodes the model, which is stored as a message.
-func (m *memory) walkModel(c *jsoncodec.Coder) {
+func (ps *persistentState) walkModel(c *jsoncodec.Coder) {
 	var e *message.Envelope
-	if m.model != nil {
-		e = &message.Envelope{ID: noID, Domain: "-", From: noSender, Body: m.model}
+	if ps.model != nil {
+		e = &message.Envelope{ID: noID, Domain: "-", From: noSender, Body: ps.model}
 	}
 
 	walkMessage(c, "Model", &e)
 
 	if c.Reading && e != nil {
 		var ok bool
-		m.model, ok = e.Body.(*message.ModelSet)
+		ps.model, ok = e.Body.(*message.ModelSet)
 		if !ok {
 			c.Fail("Model", "unexpected message type %s", e.Type)
 		}
 	}
 }
 
-func (it *item) walk(c *jsoncodec.Coder) {
+func (it *queueItem) walk(c *jsoncodec.Coder) {
 	var forget []string
-	if it.forget != nil {
-		forget = []string{it.forget.app, it.forget.prefix, it.forget.path}
+	if it.unconfirmed != nil {
+		forget = []string{it.unconfirmed.app, it.unconfirmed.prefix, it.unconfirmed.path}
 	}
 
 	walkMessage(c, "Msg", &it.msg)
@@ -204,33 +204,33 @@ func (it *item) walk(c *jsoncodec.Coder) {
 	case !c.Reading:
 		// Only a decoded item needs to be completed and checked.
 	case len(forget) == 3:
-		it.forget = &source{forget[0], forget[1], forget[2]}
+		it.unconfirmed = &source{forget[0], forget[1], forget[2]}
 	case it.msg == nil:
 		c.Fail("Msg", "is missing")
 	}
 }
 
-func (m *memory) walkHeard(c *jsoncodec.Coder) {
-	sources := slices.SortedFunc(maps.Keys(m.heard), compareSources)
+func (ps *persistentState) walkReceived(c *jsoncodec.Coder) {
+	sources := slices.SortedFunc(maps.Keys(ps.received), compareSources)
 	jsoncodec.List(c, "Heard", &sources, omitempty, func(from *source) {
-		h := m.heard[*from]
+		h := ps.received[*from]
 		walkImport(c, &from.prefix, &from.app, &from.path, &h.vars)
 		jsoncodec.Int(c, "Gen", &h.gen, omitempty)
 		c.Count("Seq", &h.seq, omitempty)
-		c.Flag("Gone", &h.gone, omitempty)
+		c.Flag("Gone", &h.withdrawn, omitempty)
 		c.Flag("Final", &h.final, omitempty)
-		c.Flag("Suspect", &h.suspect, omitempty)
-		c.Time("At", &h.at, omitempty)
+		c.Flag("Suspect", &h.unconfirmed, omitempty)
+		c.Time("At", &h.receivedAt, omitempty)
 
 		if !c.Reading {
 			return
 		}
 
-		if m.heard == nil {
-			m.heard = map[source]heard{}
+		if ps.received == nil {
+			ps.received = map[source]exportRecord{}
 		}
 
-		m.heard[*from] = h
+		ps.received[*from] = h
 	})
 }
 
@@ -262,17 +262,17 @@ func walkSeen(c *jsoncodec.Coder, name, resultsName string, seen *map[string]*me
 	}
 
 	slices.Sort(ids)
-	bare := strings.Join(ids, " ")
-	c.Opt(name, &bare)
+	joinedIDs := strings.Join(ids, " ")
+	c.Opt(name, &joinedIDs)
 	jsoncodec.Map(c, resultsName, &results, omitempty, func(id string, r **message.RequestResult) {
 		c.Object(id, jsoncodec.Required, func() { walkResult(c, jsoncodec.New(c, r)) })
 	})
 
-	if !c.Reading || (bare == "" && len(results) == 0) {
+	if !c.Reading || (joinedIDs == "" && len(results) == 0) {
 		return
 	}
 
-	for _, id := range strings.Fields(bare) {
+	for _, id := range strings.Fields(joinedIDs) {
 		if results[id] == nil {
 			results[id] = nil
 		}
@@ -321,43 +321,43 @@ func walkMessage(c *jsoncodec.Coder, name string, e **message.Envelope) {
 
 // walkInstances encodes or decodes the instances and their components. The component of an instance can be older than
 // the current graph.
-func (m *memory) walkInstances(c *jsoncodec.Coder) {
-	var kinds []*kind
+func (ps *persistentState) walkInstances(c *jsoncodec.Coder) {
+	var components []*componentInfo
 	var current []int // indexes of the components of the current graph
-	for _, name := range slices.Sorted(maps.Keys(m.kinds)) {
-		current = append(current, len(kinds))
-		kinds = append(kinds, m.kinds[name])
+	for _, name := range slices.Sorted(maps.Keys(ps.components)) {
+		current = append(current, len(components))
+		components = append(components, ps.components[name])
 	}
 
-	for i := range m.insts {
-		if k := m.insts[i].kind; k != nil && !slices.Contains(kinds, k) {
-			kinds = append(kinds, k)
+	for i := range ps.instances {
+		if info := ps.instances[i].component; info != nil && !slices.Contains(components, info) {
+			components = append(components, info)
 		}
 	}
 
-	jsoncodec.List(c, "Kinds", &kinds, omitempty, func(k **kind) { jsoncodec.New(c, k).walk(c) })
+	jsoncodec.List(c, "Kinds", &components, omitempty, func(info **componentInfo) { jsoncodec.New(c, info).walk(c) })
 	c.Any("Current", &current)
 
 	if c.Reading && len(current) > 0 {
-		m.kinds = map[string]*kind{}
+		ps.components = map[string]*componentInfo{}
 		for _, n := range current {
-			if n < 0 || n >= len(kinds) {
+			if n < 0 || n >= len(components) {
 				c.Fail("Current", "component %d does not exist", n)
 				return
 			}
-			m.kinds[kinds[n].name] = kinds[n]
+			ps.components[components[n].name] = components[n]
 		}
 	}
 
-	jsoncodec.List(c, "Insts", &m.insts, omitempty, func(in *instance) { in.walk(c, kinds) })
+	jsoncodec.List(c, "Insts", &ps.instances, omitempty, func(inst *instance) { inst.walk(c, components) })
 }
 
-func (k *kind) walk(c *jsoncodec.Coder) {
-	c.Opt("Name", &k.name)
-	c.Opt("Installer", &k.installer)
-	c.Flag("Machine", &k.machine, omitempty)
+func (info *componentInfo) walk(c *jsoncodec.Coder) {
+	c.Opt("Name", &info.name)
+	c.Opt("Installer", &info.installer)
+	c.Flag("Machine", &info.isMachine, omitempty)
 
-	jsoncodec.List(c, "Prefixes", &k.prefixes, omitempty, func(p *prefix) {
+	jsoncodec.List(c, "Prefixes", &info.prefixes, omitempty, func(p *importedPrefix) {
 		c.Opt("Name", &p.name)
 		c.Flag("External", &p.external, omitempty)
 		c.Flag("Mandatory", &p.mandatory, omitempty)
@@ -366,41 +366,41 @@ func (k *kind) walk(c *jsoncodec.Coder) {
 	})
 }
 
-func (in *instance) walk(c *jsoncodec.Coder, kinds []*kind) {
-	c.Opt("Path", &in.path)
+func (inst *instance) walk(c *jsoncodec.Coder, components []*componentInfo) {
+	c.Opt("Path", &inst.path)
 
-	if in.path == "" {
+	if inst.path == "" {
 		return // The slot is free.
 	}
 
-	rank := slices.Index(kinds, in.kind)
+	rank := slices.Index(components, inst.component)
 	jsoncodec.Int(c, "Kind", &rank, jsoncodec.Optional)
 
 	if c.Reading {
-		if rank < 0 || rank >= len(kinds) {
+		if rank < 0 || rank >= len(components) {
 			c.Fail("Kind", "component %d does not exist", rank)
 			return
 		}
-		in.kind = kinds[rank]
-		in.decl = &model.Instance{Name: in.path[strings.LastIndexByte(in.path, '/')+1:]}
+		inst.component = components[rank]
+		inst.decl = &model.Instance{Name: inst.path[strings.LastIndexByte(inst.path, '/')+1:]}
 	}
 
-	walkDeclaration(c, in.decl)
-	jsoncodec.Int(c, "Parent", &in.parent, jsoncodec.Optional)
-	c.Any("Children", &in.children)
-	walkState(c, "State", &in.state)
-	c.Flag("Tried", &in.tried, omitempty)
-	c.Any("Problem", &in.problem)
-	c.Count("StateSeq", &in.stateSeq, omitempty)
-	jsoncodec.Int(c, "Fails", &in.fails, omitempty)
-	c.Time("Retry", &in.retry, omitempty)
-	in.walkImports(c)
-	c.Count("PubSeq", &in.pubSeq, omitempty)
-	c.Flag("Live", &in.live, omitempty)
-	c.Flag("KeepsExports", &in.keepsExports, omitempty)
-	c.Flag("Skip", &in.skip, omitempty)
+	walkDeclaration(c, inst.decl)
+	jsoncodec.Int(c, "Parent", &inst.parent, jsoncodec.Optional)
+	c.Any("Children", &inst.children)
+	walkState(c, "State", &inst.state)
+	c.Flag("Tried", &inst.autoStartFailed, omitempty)
+	c.Any("Problem", &inst.problem)
+	c.Count("StateSeq", &inst.stateSeq, omitempty)
+	jsoncodec.Int(c, "Fails", &inst.failedStarts, omitempty)
+	c.Time("Retry", &inst.retryAt, omitempty)
+	inst.walkImports(c)
+	c.Count("PubSeq", &inst.pubSeq, omitempty)
+	c.Flag("Live", &inst.published, omitempty)
+	c.Flag("KeepsExports", &inst.keepsExports, omitempty)
+	c.Flag("Skip", &inst.skip, omitempty)
 
-	jsoncodec.List(c, "Sent", &in.sent, omitempty, func(p *publication) {
+	jsoncodec.List(c, "Sent", &inst.publications, omitempty, func(p *publication) {
 		add := jsoncodec.New(c, &p.add)
 		walkImport(c, &add.Prefix, &add.App, &add.Path, &add.Vars)
 		jsoncodec.Int(c, "Gen", &add.Gen, omitempty)
@@ -409,27 +409,27 @@ func (in *instance) walk(c *jsoncodec.Coder, kinds []*kind) {
 		c.Texts("For", &add.For, omitempty)
 	})
 
-	jsoncodec.List(c, "Ears", &in.requestBindings, omitempty, func(to *message.Target) { walkTarget(c, to) })
+	jsoncodec.List(c, "Ears", &inst.requestBindings, omitempty, func(to *message.Target) { walkTarget(c, to) })
 
-	if c.Reading || in.previous != nil {
+	if c.Reading || inst.previousValues != nil {
 		c.Object("Former", jsoncodec.Optional, func() {
-			previous := jsoncodec.New(c, &in.previous)
+			previous := jsoncodec.New(c, &inst.previousValues)
 			walkVariables(c, "Own", &previous.Own)
 			walkVariables(c, "Machine", &previous.Machine)
 		})
 	}
 
-	if c.Reading || in.owed != nil {
-		c.Object("Owed", omitempty, func() { jsoncodec.New(c, &in.owed).walk(c) })
+	if c.Reading || inst.pendingUpdate != nil {
+		c.Object("Owed", omitempty, func() { jsoncodec.New(c, &inst.pendingUpdate).walk(c) })
 	}
 
-	in.service.walk(c)
-	walkVersion(c, "Version", &in.version)
-	walkVersion(c, "Next", &in.next)
-	c.Flag("HalfUpgraded", &in.halfUpgraded, omitempty)
-	c.Flag("Drained", &in.drained, omitempty)
-	c.Maybe("Weight", &in.weight.Set, &in.weight.Text)
-	c.Any("Policy", &in.policy)
+	inst.service.walk(c)
+	walkVersion(c, "Version", &inst.version)
+	walkVersion(c, "Next", &inst.nextVersion)
+	c.Flag("HalfUpgraded", &inst.halfUpgraded, omitempty)
+	c.Flag("Drained", &inst.drained, omitempty)
+	c.Maybe("Weight", &inst.weight.Set, &inst.weight.Text)
+	c.Any("Policy", &inst.policy)
 }
 
 func (change *Change) walk(c *jsoncodec.Coder) {
@@ -443,16 +443,16 @@ func (change *Change) walk(c *jsoncodec.Coder) {
 func (s *service) walk(c *jsoncodec.Coder) {
 	jsoncodec.Int(c, "Process", &s.process, omitempty)
 
-	if s.process > processLeft {
+	if s.process > processLeftover {
 		c.Fail("Process", "state %d is unknown", s.process)
 	}
 
-	c.Flag("FollowUp", &s.followUp, omitempty)
+	c.Flag("FollowUp", &s.needsFollowUp, omitempty)
 	c.Flag("Resumes", &s.resumes, omitempty)
 	jsoncodec.Int(c, "Crashes", &s.crashes, omitempty)
 	c.Time("Since", &s.since, omitempty)
-	c.Time("Failing", &s.failing, omitempty)
-	jsoncodec.List(c, "Missed", &s.missed, omitempty, func(change *Change) { change.walk(c) })
+	c.Time("Failing", &s.failingSince, omitempty)
+	jsoncodec.List(c, "Missed", &s.missedChanges, omitempty, func(change *Change) { change.walk(c) })
 
 	if c.Reading || s.restart != nil {
 		c.Object("Restart", omitempty, func() { jsoncodec.New(c, &s.restart).walk(c) })
@@ -515,8 +515,8 @@ func walkState(c *jsoncodec.Coder, name string, s *lifecycle.State) {
 }
 
 // walkImports encodes or decodes the imports of all prefixes as one list.
-func (in *instance) walkImports(c *jsoncodec.Coder) {
-	list := in.flat()
+func (inst *instance) walkImports(c *jsoncodec.Coder) {
+	list := inst.allImports()
 	jsoncodec.List(c, "Imports", &list, omitempty, func(i *message.Import) {
 		walkImport(c, &i.Prefix, &i.App, &i.Path, &i.Vars)
 	})
@@ -525,14 +525,14 @@ func (in *instance) walkImports(c *jsoncodec.Coder) {
 		return
 	}
 
-	in.imports = make([][]message.Import, len(in.kind.prefixes))
+	inst.imports = make([][]message.Import, len(inst.component.prefixes))
 	for _, i := range list {
-		at := in.kind.index(i.Prefix)
+		at := inst.component.prefixIndex(i.Prefix)
 		if at < 0 {
-			c.Fail("Imports", "%s does not import %s", in.path, i.Prefix)
+			c.Fail("Imports", "%s does not import %s", inst.path, i.Prefix)
 			return
 		}
-		in.imports[at] = append(in.imports[at], i)
+		inst.imports[at] = append(inst.imports[at], i)
 	}
 }
 

@@ -21,17 +21,17 @@ func (a *Agent) walk(c *jsoncodec.Coder) {
 		a.ids = message.NewIDs("", ids)
 	}
 
-	c.Count("ToManager", &a.toManager, omitempty)
-	c.Count("Runs", &a.runs, omitempty)
-	c.Count("Pauses", &a.pauses, omitempty)
-	walkCounts(c, "Seqs", &a.seqs)
-	walkCounts(c, "Binds", &a.binds)
+	c.Count("ToManager", &a.managerSeq, omitempty)
+	c.Count("Runs", &a.runCount, omitempty)
+	c.Count("Pauses", &a.pauseCount, omitempty)
+	walkCounts(c, "Seqs", &a.targetSeqs)
+	walkCounts(c, "Binds", &a.bindCounts)
 	c.Flag("Online", &a.online, omitempty)
-	c.Flag("Leaving", &a.leaving, omitempty)
+	c.Flag("Leaving", &a.shuttingDown, omitempty)
 	c.Flag("Resetting", &a.resetting, omitempty)
-	jsoncodec.Int(c, "Ending", &a.ending, omitempty)
-	c.Flag("Failed", &a.failed, omitempty)
-	c.Flag("Have", &a.have, omitempty)
+	jsoncodec.Int(c, "Ending", &a.teardown, omitempty)
+	c.Flag("Failed", &a.recipeFailed, omitempty)
+	c.Flag("Have", &a.hasFiles, omitempty)
 	jsoncodec.List(c, "Work", &a.work, omitempty, func(s *step) { s.walk(c) })
 
 	if r := &a.running; c.Reading || r.id != 0 {
@@ -39,7 +39,7 @@ func (a *Agent) walk(c *jsoncodec.Coder) {
 			c.Count("ID", &r.id, omitempty)
 			jsoncodec.Int(c, "Inst", &r.inst, omitempty)
 			jsoncodec.Int(c, "Op", &r.op, omitempty)
-			walkState(c, "Back", &r.back)
+			walkState(c, "Back", &r.previousState)
 			c.Flag("Cancelled", &r.cancelled, omitempty)
 			jsoncodec.Int(c, "Superseded", &r.superseded, omitempty)
 			jsoncodec.Int(c, "Upgrade", &r.upgrade, omitempty)
@@ -51,29 +51,29 @@ func (a *Agent) walk(c *jsoncodec.Coder) {
 	if p := &a.pause; c.Reading || p.id != 0 {
 		c.Object("Pause", omitempty, func() {
 			c.Count("ID", &p.id, omitempty)
-			jsoncodec.Int(c, "What", &p.what, omitempty)
+			jsoncodec.Int(c, "What", &p.kind, omitempty)
 			c.Texts("Missing", &p.missing, omitempty)
 		})
 	}
 
-	c.Any("Sync", &a.sync)
-	c.Any("Answered", &a.answered)
+	c.Any("Sync", &a.pendingSync)
+	c.Any("Answered", &a.answeredAt)
 	c.Texts("Unanswered", &a.unanswered, omitempty)
 }
 
 func (s *step) walk(c *jsoncodec.Coder) {
-	jsoncodec.Int(c, "What", &s.what, omitempty)
+	jsoncodec.Int(c, "What", &s.kind, omitempty)
 	jsoncodec.Int(c, "Inst", &s.inst, omitempty)
 	jsoncodec.Int(c, "Pos", &s.pos, omitempty)
 	jsoncodec.Int(c, "Op", &s.op, omitempty)
 	c.Any("Why", &s.reason)
 
-	if c.Reading || s.news != nil {
+	if c.Reading || s.update != nil {
 		c.Object("News", omitempty, func() {
-			n := jsoncodec.New(c, &s.news)
-			walkImport(c, &n.prefix, &n.app, &n.path, &n.vars)
-			c.Flag("Lost", &n.lost, omitempty)
-			c.Texts("For", &n.consumers, omitempty)
+			update := jsoncodec.New(c, &s.update)
+			walkImport(c, &update.prefix, &update.app, &update.path, &update.vars)
+			c.Flag("Lost", &update.lost, omitempty)
+			c.Texts("For", &update.consumers, omitempty)
 		})
 	}
 }
@@ -101,27 +101,27 @@ func walkCounts[N int | uint64](c *jsoncodec.Coder, name string, counts *map[mes
 }
 
 // checkAgainst checks that the decoded transient state refers only to things that exist in the persistent state.
-func (a *Agent) coherentWith(m *memory) error {
+func (a *Agent) checkAgainst(ps *persistentState) error {
 	for _, s := range a.work {
-		if err := m.checkStep(s); err != nil {
+		if err := ps.checkStep(s); err != nil {
 			return err
 		}
 	}
 
 	if r := a.running; r.id != 0 {
-		if r.op > lifecycle.Undeploy || r.upgrade > message.Redeploy || r.superseded > byUpgrade {
+		if r.op > lifecycle.Undeploy || r.upgrade > message.Redeploy || r.superseded > supersededByUpgrade {
 			return fmt.Errorf("recipe type %d is unknown", r.op)
 		}
 
-		if err := m.checkSlots([]int32{r.inst}); err != nil {
+		if err := ps.checkSlots([]int32{r.inst}); err != nil {
 			return fmt.Errorf("the recipe that runs: %w", err)
 		}
 	}
 
 	if p := a.pause; p.id != 0 {
-		lacksMessage := m.current == nil && p.what == forFiles
-		lacksMachine := p.what == forScripts && len(m.order) == 0
-		if lacksMessage || lacksMachine || p.what > forReading {
+		lacksMessage := ps.current == nil && p.kind == pauseForFiles
+		lacksMachine := p.kind == pauseForScripts && len(ps.order) == 0
+		if lacksMessage || lacksMachine || p.kind > pauseForProbeQuery {
 			return errors.New("a pause has nothing to wait for")
 		}
 	}
@@ -130,28 +130,28 @@ func (a *Agent) coherentWith(m *memory) error {
 }
 
 // checkStep returns an error if a step refers to something that does not exist.
-func (m *memory) checkStep(s step) error {
-	switch s.what {
+func (ps *persistentState) checkStep(s step) error {
+	switch s.kind {
 	case stepImport:
-		if s.news == nil || s.pos < 0 {
+		if s.update == nil || s.pos < 0 {
 			return fmt.Errorf("an import step has no content")
 		}
 		return nil
-	case stepSweep, stepRelease:
+	case stepStartWaiting, stepFinishReset:
 		if s.pos < 0 {
 			return fmt.Errorf("a step has a negative position")
 		}
 		return nil
-	case stepScripts, stepReady:
-		if len(m.order) == 0 {
+	case stepScripts, stepAnnounceMachine:
+		if len(ps.order) == 0 {
 			return errTree
 		}
 		return nil
 	}
 
-	if s.what > stepRestarted || s.op > lifecycle.Undeploy {
-		return fmt.Errorf("step type %d is unknown", s.what)
+	if s.kind > stepFinishRestart || s.op > lifecycle.Undeploy {
+		return fmt.Errorf("step type %d is unknown", s.kind)
 	}
 
-	return m.checkSlots([]int32{s.inst})
+	return ps.checkSlots([]int32{s.inst})
 }

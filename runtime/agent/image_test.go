@@ -339,54 +339,54 @@ func BenchmarkDecodeJournal(b *testing.B) {
 func dump(a *Agent) string {
 	c := a.Clone()
 	var b strings.Builder
-	for i := range c.insts {
-		in := &c.insts[i]
-		if in.kind != nil {
-			fmt.Fprintf(&b, "%+v %s %+v", *in.kind, in.decl.Component, in.decl.Overrides)
+	for i := range c.instances {
+		inst := &c.instances[i]
+		if inst.component != nil {
+			fmt.Fprintf(&b, "%+v %s %+v", *inst.component, inst.decl.Component, inst.decl.Overrides)
 		}
-		if in.problem != nil {
-			fmt.Fprintf(&b, " %+v", *in.problem)
+		if inst.problem != nil {
+			fmt.Fprintf(&b, " %+v", *inst.problem)
 		}
 
-		for _, p := range in.sent {
+		for _, p := range inst.publications {
 			fmt.Fprintf(&b, " %+v %v", *p.add, p.external)
 		}
 
-		if r := in.restart; r != nil {
+		if r := inst.restart; r != nil {
 			fmt.Fprintf(&b, " restarts %+v %v %v", r.change, r.withdrawn, r.until)
-			in.restart = nil
+			inst.restart = nil
 		}
 
-		if in.owed != nil {
-			fmt.Fprintf(&b, " owes %+v", *in.owed)
+		if inst.pendingUpdate != nil {
+			fmt.Fprintf(&b, " owes %+v", *inst.pendingUpdate)
 		}
 
-		fmt.Fprintf(&b, " keeps %+v %+v", in.policy, in.previous)
-		in.decl = nil
-		in.kind = nil
-		in.problem = nil
-		in.owed = nil
-		in.policy = nil
-		in.previous = nil
-		in.sent = nil
-		in.listed = nil
-		in.vars = nil
-		in.groups = nil
-		in.above = nil
-		in.known = false
+		fmt.Fprintf(&b, " keeps %+v %+v", inst.policy, inst.previousValues)
+		inst.decl = nil
+		inst.component = nil
+		inst.problem = nil
+		inst.pendingUpdate = nil
+		inst.policy = nil
+		inst.previousValues = nil
+		inst.publications = nil
+		inst.cachedImports = nil
+		inst.exports = nil
+		inst.groups = nil
+		inst.cachedAncestors = nil
+		inst.exportsValid = false
 
-		for k := range in.imports {
-			in.imports[k] = slices.Clone(in.imports[k])
+		for k := range inst.imports {
+			inst.imports[k] = slices.Clone(inst.imports[k])
 		}
 
-		fmt.Fprintf(&b, " %+v\n", *in)
+		fmt.Fprintf(&b, " %+v\n", *inst)
 	}
 
 	for _, it := range c.queue {
 		if it.msg != nil {
 			b.WriteString(it.msg.ID)
 		} else {
-			fmt.Fprint(&b, *it.forget)
+			fmt.Fprint(&b, *it.unconfirmed)
 		}
 		b.WriteString(" waits\n")
 	}
@@ -396,13 +396,13 @@ func dump(a *Agent) string {
 	}
 
 	for k := range c.work {
-		if n := c.work[k].news; n != nil {
-			fmt.Fprintf(&b, "%+v\n", *n)
+		if update := c.work[k].update; update != nil {
+			fmt.Fprintf(&b, "%+v\n", *update)
 		}
-		c.work[k].news = nil
+		c.work[k].update = nil
 	}
 
-	for _, seen := range []map[string]*message.RequestResult{c.seen, c.past} {
+	for _, seen := range []map[string]*message.RequestResult{c.recentIDs, c.olderIDs} {
 		for _, id := range slices.Sorted(maps.Keys(seen)) {
 			if seen[id] != nil {
 				fmt.Fprintf(&b, "%s %+v\n", id, *seen[id])
@@ -410,24 +410,25 @@ func dump(a *Agent) string {
 		}
 	}
 
-	fmt.Fprintln(&b, c.ids.Given(), len(c.seen), len(c.past), slices.Sorted(maps.Keys(c.kinds)), c.byPref)
+	fmt.Fprintln(&b, c.ids.Given(), len(c.recentIDs), len(c.olderIDs),
+		slices.Sorted(maps.Keys(c.components)), c.importers)
 	c.ids = message.IDs{}
 	c.model = nil
-	c.kinds = nil
-	c.insts = nil
+	c.components = nil
+	c.instances = nil
 	c.queue = nil
 	c.current = nil
-	c.seen = nil
-	c.past = nil
-	c.byPref = nil
+	c.recentIDs = nil
+	c.olderIDs = nil
+	c.importers = nil
 	c.digest = ""
-	fmt.Fprintf(&b, "%+v", c.sync)
-	c.sync = nil
-	c.out = nil
-	c.beat = nil
+	fmt.Fprintf(&b, "%+v", c.pendingSync)
+	c.pendingSync = nil
+	c.effects = nil
+	c.lastHeartbeat = nil
 	c.now = time.Time{}
 	c.dirty = false
-	c.followUps = false
+	c.mayNeedFollowUp = false
 	fmt.Fprintf(&b, "%+v", *c)
 
 	return b.String()
@@ -447,13 +448,13 @@ func TestImageKeepsTheRare(t *testing.T) {
 		t.Fatal("no recipe runs")
 	}
 
-	x.a.insts[1].tried = true
-	x.a.pubSeqs = 7
+	x.a.instances[1].autoStartFailed = true
+	x.a.maxRemovedPubSeq = 7
 	x.a.running.outputBytes = 3
 	x.a.running.cancelled = true
 	x.a.resetting = true
-	x.a.queue = append(x.a.queue, item{forget: &source{"a", "p", "/x"}})
-	x.a.heard = map[source]heard{{"a", "p", "/x"}: {gen: 2, seq: 9, gone: true, final: true}}
+	x.a.queue = append(x.a.queue, queueItem{unconfirmed: &source{"a", "p", "/x"}})
+	x.a.received = map[source]exportRecord{{"a", "p", "/x"}: {gen: 2, seq: 9, withdrawn: true, final: true}}
 
 	one := dump(x.a)
 	two := dump(Resume(x.a.cfg, through(t, x.a.Image())))

@@ -11,15 +11,15 @@ import (
 
 // Journal is the part of the state that an agent keeps on disk (LC-104). It is immutable.
 type Journal struct {
-	kept memory
+	state persistentState
 	// transient holds the state that a crash would lose. Only Image sets it, and its own persistent state is not used.
-	mid *Agent
+	transient *Agent
 	// protocol0 means that an agent of protocol 0 wrote the journal.
-	firstRules bool
+	protocol0 bool
 }
 
 // Journal returns the state that must survive a crash.
-func (a *Agent) Journal() *Journal { return &Journal{kept: a.memory.clone()} }
+func (a *Agent) Journal() *Journal { return &Journal{state: a.persistentState.clone()} }
 
 // Empty reports whether the journal contains nothing, because the agent has no model or was reset.
 func (j *Journal) Empty() bool {
@@ -27,12 +27,12 @@ func (j *Journal) Empty() bool {
 		return true
 	}
 
-	return j.kept.model == nil && len(j.kept.queue) == 0 && !j.kept.replaced
+	return j.state.model == nil && len(j.state.queue) == 0 && !j.state.replaced
 }
 
 // restore loads the state saved by a previous process, and recovers from whatever was interrupted (LC-104).
 func (a *Agent) restore(j *Journal) {
-	a.memory = j.kept.clone()
+	a.persistentState = j.state.clone()
 
 	if a.replaced {
 		return
@@ -40,41 +40,41 @@ func (a *Agent) restore(j *Journal) {
 
 	a.restored = a.model != nil
 	bootChanged := a.bootID != a.cfg.BootID && a.cfg.OnReboot == Restart
-	reboot := bootChanged || a.bootID == allStopped
-	a.distrustImports()
+	reboot := bootChanged || a.bootID == bootIDAllStopped
+	a.markImportsUnconfirmed()
 
 	if a.fetching {
-		a.queue = append([]item{{msg: a.current}}, a.queue...)
+		a.queue = append([]queueItem{{msg: a.current}}, a.queue...)
 		a.current = nil
 		a.fetching = false
 	}
 
 	if len(a.order) > 0 {
-		a.settleMachine()
+		a.recoverMachine()
 	}
 
 	a.bootID = a.cfg.BootID
 
 	for _, i := range a.order {
-		in := &a.insts[i]
+		inst := &a.instances[i]
 
 		// The address of the machine may have changed.
-		in.requestBindings = nil
-		in.known = false
-		in.above = nil
-		in.keepsExports = in.keepsExports && !reboot
+		inst.requestBindings = nil
+		inst.exportsValid = false
+		inst.cachedAncestors = nil
+		inst.keepsExports = inst.keepsExports && !reboot
 
-		if in.state == lifecycle.Stopping && in.parent >= 0 && a.stopsAgain(i) {
-			in.process = processLeft
+		if inst.state == lifecycle.Stopping && inst.parent >= 0 && a.mustRepeatStop(i) {
+			inst.process = processLeftover
 		}
 
-		a.normalise(i, reboot)
+		a.recoverState(i, reboot)
 
-		if !in.active() {
-			in.owed = nil // The next start uses the current imports.
+		if !inst.isActive() {
+			inst.pendingUpdate = nil // The next start uses the current imports.
 		}
 
-		a.normaliseProcess(i, reboot)
+		a.recoverProcess(i, reboot)
 	}
 
 	if a.current != nil && !a.postponeResult() {
@@ -91,16 +91,16 @@ func (a *Agent) restore(j *Journal) {
 // mustRepeatStop reports whether the interrupted stop script of an instance must run again, as it does for a service.
 // This applies to an instance that is drained or upgraded in place, because its previous program would keep running
 // beside the next one.
-func (a *Agent) stopsAgain(i int32) bool {
-	return a.insts[i].drained || a.model.KeepVersions
+func (a *Agent) mustRepeatStop(i int32) bool {
+	return a.instances[i].drained || a.model.KeepVersions
 }
 
 // markImportsUnconfirmed marks all exports received so far as unconfirmed.
-func (a *Agent) distrustImports() {
-	for from, h := range a.heard { // The entries are independent, so their order does not matter.
-		if !h.gone {
-			h.suspect = true
-			a.heard[from] = h
+func (a *Agent) markImportsUnconfirmed() {
+	for from, h := range a.received { // The entries are independent, so their order does not matter.
+		if !h.withdrawn {
+			h.unconfirmed = true
+			a.received[from] = h
 		}
 	}
 }
@@ -109,84 +109,84 @@ func (a *Agent) distrustImports() {
 // machines may have rebooted too and have new addresses. Instances then start with the values that the exporters
 // publish now.
 func (a *Agent) dropImports() {
-	maps.DeleteFunc(a.heard, func(_ source, h heard) bool { return !h.gone })
+	maps.DeleteFunc(a.received, func(_ source, h exportRecord) bool { return !h.withdrawn })
 	for _, i := range a.order {
-		in := &a.insts[i]
-		in.imports = make([][]message.Import, len(in.kind.prefixes))
-		in.listed = nil
+		inst := &a.instances[i]
+		inst.imports = make([][]message.Import, len(inst.component.prefixes))
+		inst.cachedImports = nil
 	}
 }
 
 // recoverMachine marks the machine as started if the previous process exited during the scripts of the target. The
 // scripts are not run again.
-func (a *Agent) settleMachine() {
-	if root := &a.insts[a.order[0]]; root.state != lifecycle.DeployedStarted {
+func (a *Agent) recoverMachine() {
+	if root := &a.instances[a.order[0]]; root.state != lifecycle.DeployedStarted {
 		root.state = lifecycle.DeployedStarted
-		root.problem = interruption(scriptOperation)
+		root.problem = interruptedFailure(scriptOperation)
 	}
 }
 
 // recoverState sets the state of an instance after a crash of the agent or a reboot of the machine. It must be called
 // for parents before their children.
-func (a *Agent) normalise(i int32, reboot bool) {
-	in := &a.insts[i]
-	if in.parent < 0 {
+func (a *Agent) recoverState(i int32, reboot bool) {
+	inst := &a.instances[i]
+	if inst.parent < 0 {
 		return
 	}
 
 	switch {
-	case in.state == lifecycle.Starting && in.process != noProcess:
+	case inst.state == lifecycle.Starting && inst.process != noProcess:
 		// The instance is a service, whose process outlives the agent.
-	case in.state == lifecycle.Stopping && in.resumes:
-		in.state = lifecycle.WaitingForAncestor
-		in.resumes = false
-	case in.halfUpgraded && (in.problem == nil || in.failedIn(lifecycle.Stop.String())):
-		in.problem = interruption(lifecycle.Deploy.String())
-		in.state = lifecycle.DeployedStopped
+	case inst.state == lifecycle.Stopping && inst.resumes:
+		inst.state = lifecycle.WaitingForAncestor
+		inst.resumes = false
+	case inst.halfUpgraded && (inst.problem == nil || inst.failedIn(lifecycle.Stop.String())):
+		inst.problem = interruptedFailure(lifecycle.Deploy.String())
+		inst.state = lifecycle.DeployedStopped
 		return
-	case in.state.Transitive():
-		in.problem = interruption(interruptedOperation(in.state))
-		in.state = in.state.Settled()
-		if in.state == lifecycle.NotDeployed {
-			in.version = message.InstanceVersion{}
+	case inst.state.Transitive():
+		inst.problem = interruptedFailure(interruptedOperation(inst.state))
+		inst.state = inst.state.Settled()
+		if inst.state == lifecycle.NotDeployed {
+			inst.version = message.InstanceVersion{}
 		}
 		return
 	}
 
 	// A job that has succeeded is not run again.
-	job := a.done(i) && a.insts[in.parent].state == lifecycle.DeployedStarted
-	wasUp := in.active() || in.state.Waits()
-	if reboot && !job && wasUp {
-		in.state = lifecycle.DeployedStopped
-		a.again = append(a.again, i)
+	isDoneJob := a.isDone(i) && a.instances[inst.parent].state == lifecycle.DeployedStarted
+	wasUp := inst.isActive() || inst.state.Waits()
+	if reboot && !isDoneJob && wasUp {
+		inst.state = lifecycle.DeployedStopped
+		a.startAfterReboot = append(a.startAfterReboot, i)
 		return
 	}
 
-	p := &a.insts[in.parent]
-	if p.followUp && !reboot {
+	parent := &a.instances[inst.parent]
+	if parent.needsFollowUp && !reboot {
 		return // runFollowUp stops the children.
 	}
 
 	// An instance neither runs nor waits below a stopped parent (LC-43).
-	needsStartedParent := in.state == lifecycle.Unresolved || in.active()
-	waitsInVain := in.state == lifecycle.WaitingForAncestor && !p.state.Waits() && !p.active()
-	if (needsStartedParent && p.state != lifecycle.DeployedStarted) || waitsInVain {
-		in.state = lifecycle.DeployedStopped
+	needsStartedParent := inst.state == lifecycle.Unresolved || inst.isActive()
+	waitsInVain := inst.state == lifecycle.WaitingForAncestor && !parent.state.Waits() && !parent.isActive()
+	if (needsStartedParent && parent.state != lifecycle.DeployedStarted) || waitsInVain {
+		inst.state = lifecycle.DeployedStopped
 	}
 }
 
 // recoverProcess sets the state of an instance's process after a crash or a reboot. It is called after recoverState.
-func (a *Agent) normaliseProcess(i int32, reboot bool) {
-	in := &a.insts[i]
+func (a *Agent) recoverProcess(i int32, reboot bool) {
+	inst := &a.instances[i]
 	switch {
 	case reboot:
-		in.service = service{crashes: in.crashes, failing: in.failing}
-		if in.failedIn(lifecycle.Unready) {
-			in.problem = nil
+		inst.service = service{crashes: inst.crashes, failingSince: inst.failingSince}
+		if inst.failedIn(lifecycle.Unready) {
+			inst.problem = nil
 		}
-	case in.process != noProcess && !in.active():
-		in.process = processLeft
-		a.needFollowUp(i)
+	case inst.process != noProcess && !inst.isActive():
+		inst.process = processLeftover
+		a.scheduleFollowUp(i)
 	}
 }
 
@@ -209,74 +209,74 @@ func interruptedOperation(s lifecycle.State) string {
 func (a *Agent) announceRestored() {
 	a.restored = false
 	a.dirty = true
-	a.finish() // Report the result of the interrupted message.
+	a.finishMessage() // Report the result of the interrupted message.
 
 	for _, i := range a.order {
-		a.restoreOne(i)
+		a.restoreExports(i)
 	}
 
 	a.bindImports(a.order)
-	a.requestAll(a.order)
+	a.requestImports(a.order)
 	a.publishStarted()
 
 	for _, i := range a.order {
-		a.notify(i, a.whyReturned(i))
+		a.reportStatus(i, a.restoreReason(i))
 	}
 
-	if len(a.heard) > 0 && a.online {
-		a.do(fsm.Wait{Timer: timerResync, After: a.cfg.ResyncGrace})
+	if len(a.received) > 0 && a.online {
+		a.emit(fsm.Wait{Timer: timerResync, After: a.cfg.ResyncGrace})
 	}
 
 	a.setRetryTimer()
-	a.push(a.unfinished()...)
+	a.pushSteps(a.unfinishedSteps()...)
 }
 
 // unfinishedSteps returns the steps that the previous process did not complete: interrupted updates, withdrawals,
 // starts after a reboot, and finally the starts of all instances that can start automatically.
-func (a *Agent) unfinished() []step {
+func (a *Agent) unfinishedSteps() []step {
 	var steps []step
 	if a.cfg.ScriptsOnRestart {
-		steps = append(steps, step{what: stepScripts})
+		steps = append(steps, step{kind: stepScripts})
 	}
 
 	for _, i := range a.order {
-		if a.insts[i].owed != nil {
-			steps = append(steps, step{what: stepOwed, inst: i})
+		if a.instances[i].pendingUpdate != nil {
+			steps = append(steps, step{kind: stepPendingUpdate, inst: i})
 		}
 	}
 
-	for _, n := range a.leftovers() {
-		steps = append(steps, step{what: stepImport, news: n})
+	for _, update := range a.staleImports() {
+		steps = append(steps, step{kind: stepImport, update: update})
 	}
 
-	for _, i := range a.again {
-		steps = append(steps, step{what: stepThenStart, inst: i, reason: message.Why{Kind: message.WhyReboot}})
+	for _, i := range a.startAfterReboot {
+		steps = append(steps, step{kind: stepStartIfDeployed, inst: i, reason: message.Why{Kind: message.WhyReboot}})
 	}
 
-	a.again = nil
+	a.startAfterReboot = nil
 
 	for _, i := range a.order {
-		in := &a.insts[i]
-		if in.state == lifecycle.Unresolved && !in.failedIn(lifecycle.Start.String()) && !in.pausing() {
-			steps = append(steps, step{what: stepArmed, inst: i})
+		inst := &a.instances[i]
+		if inst.state == lifecycle.Unresolved && !inst.failedIn(lifecycle.Start.String()) && !inst.isBackingOff() {
+			steps = append(steps, step{kind: stepStartIfResolved, inst: i})
 		}
 	}
 
-	return append(steps, step{what: stepSweep})
+	return append(steps, step{kind: stepStartWaiting})
 }
 
 // staleImports returns a loss for each import that an instance still has although its exporter withdrew it before the
 // crash.
-func (a *Agent) leftovers() []*news {
-	var list []*news
+func (a *Agent) staleImports() []*importUpdate {
+	var list []*importUpdate
 	for _, i := range a.order {
-		for _, held := range a.insts[i].flat() {
+		for _, held := range a.instances[i].allImports() {
 			from := source{held.App, held.Prefix, held.Path}
-			known := slices.ContainsFunc(list, func(n *news) bool { return n.source == from })
-			h, ok := a.heard[from]
-			isWithdrawn := !ok || h.gone
-			if isWithdrawn && !known {
-				list = append(list, &news{source: from, lost: true})
+			isListed := slices.ContainsFunc(list, func(update *importUpdate) bool { return update.source == from })
+			h, ok := a.received[from]
+			isWithdrawn := !ok || h.withdrawn
+			if isWithdrawn && !isListed {
+				list = append(list, &importUpdate{source: from, lost: true})
 			}
 		}
 	}
@@ -286,35 +286,35 @@ func (a *Agent) leftovers() []*news {
 
 // restoreExports subscribes to the export requests for a started instance, or withdraws the exports of an instance that
 // no longer runs. It also sets the time of an interruption that has none yet.
-func (a *Agent) restoreOne(i int32) {
-	in := &a.insts[i]
-	if p := in.problem; p != nil && p.Kind == lifecycle.Interrupted && p.Time.IsZero() {
+func (a *Agent) restoreExports(i int32) {
+	inst := &a.instances[i]
+	if p := inst.problem; p != nil && p.Kind == lifecycle.Interrupted && p.Time.IsZero() {
 		stamped := *p
 		stamped.Time = a.now
-		in.problem = &stamped
+		inst.problem = &stamped
 	}
 
-	if in.publishes() {
-		a.listen(i)
+	if inst.isPublishing() {
+		a.bindExportRequests(i)
 		return
 	}
 
-	if in.sent != nil && a.online { // Without a connection, withdrawUnstarted does this later.
-		a.withdrawAll(i, in.sent)
-		in.live = false
+	if inst.publications != nil && a.online { // Without a connection, withdrawUnstarted does this later.
+		a.withdrawPublications(i, inst.publications)
+		inst.published = false
 	}
 }
 
 // restoreReason returns the reason to report with the status of a restored instance.
-func (a *Agent) whyReturned(i int32) message.Why {
-	in := &a.insts[i]
-	switch p := in.problem; {
+func (a *Agent) restoreReason(i int32) message.Why {
+	inst := &a.instances[i]
+	switch p := inst.problem; {
 	case p != nil && p.Kind == lifecycle.Interrupted && p.Time.Equal(a.now):
 		// This restart interrupted the operation, not an earlier one.
 		return message.Why{Kind: message.WhyInterrupted, Detail: p.Operation}
-	case in.owed != nil:
+	case inst.pendingUpdate != nil:
 		return message.Why{Kind: message.WhyInterrupted, Detail: lifecycle.Update.String()}
-	case slices.Contains(a.again, i):
+	case slices.Contains(a.startAfterReboot, i):
 		return message.Why{Kind: message.WhyReboot}
 	}
 
@@ -322,6 +322,6 @@ func (a *Agent) whyReturned(i int32) message.Why {
 }
 
 // interruptedFailure returns the failure for an operation during which the agent exited.
-func interruption(operation string) *lifecycle.Failure {
+func interruptedFailure(operation string) *lifecycle.Failure {
 	return lifecycle.Failure{Operation: operation, Kind: lifecycle.Interrupted}.Because("[[recipe]]interrupted")
 }

@@ -12,7 +12,7 @@ import (
 
 // persistentState is the state that survives a crash (LC-104). Slices inside its elements are replaced or appended to,
 // but never changed in place, so clone copies only the outer ones.
-type memory struct {
+type persistentState struct {
 	// model is the last model received, or nil before the first one arrives.
 	model *message.ModelSet
 	// revision is the revision of the model, including the instances added and removed since it arrived.
@@ -22,105 +22,105 @@ type memory struct {
 	bootID   string
 	replaced bool // see IsReplaced
 
-	kinds map[string]*kind
-	insts []instance // indexed by slot
-	free  []int32
-	paths map[string]int32
+	components map[string]*componentInfo
+	instances  []instance // indexed by slot
+	freeSlots  []int32
+	slotByPath map[string]int32
 	// order lists the slots breadth first. The slice is replaced, never modified.
 	order []int32
 	// importers lists the importers of each prefix, breadth first. The map is replaced, never modified.
-	byPref map[string][]int32
+	importers map[string][]int32
 	// digest caches the result of modelDigest. It is "" when it must be computed again.
 	digest string
 
 	// maxRemovedPubSeq is the highest sequence number that a removed instance has published. A new instance at the same
 	// path continues from there.
-	pubSeqs uint64
+	maxRemovedPubSeq uint64
 
 	// jobExports holds the exports of the last JobsDone message. The slice is never modified.
-	jobs []message.Import
+	jobExports []message.Import
 
-	heard     map[source]heard
+	received  map[source]exportRecord
 	nextPurge time.Time
 	// recentIDs and olderIDs hold the IDs of the last messages with their results, in two generations of at most
 	// maxRememberedIDs entries.
-	seen, past map[string]*message.RequestResult
+	recentIDs, olderIDs map[string]*message.RequestResult
 	// queue holds the waiting messages, oldest first.
-	queue []item
+	queue []queueItem
 	// current is the message that is being handled.
 	current *message.Envelope
 	// result is the result of the current message, if that message is a request.
-	result message.RequestResult
-	began  time.Time
+	result       message.RequestResult
+	currentSince time.Time
 	// fetching is set while the current message waits for files or probes, before any work has been done for it.
 	fetching bool
 
 	// postponed lists the start requests that have no result yet. The slice is replaced, never modified.
-	awaited   []awaited
-	followUps bool
-	restarts  bool
+	postponed       []postponedStart
+	mayNeedFollowUp bool
+	mayNeedRestart  bool
 	// nextRetry is the time of the earliest pending retry, or zero if there is none.
 	nextRetry time.Time
 
 	// restored is set if New has restored the state, and the agent has not announced it yet.
 	restored bool
 	// startAfterReboot lists the instances to start again after a reboot.
-	again []int32
+	startAfterReboot []int32
 }
 
-// remembered is the number of message IDs in one generation (MS-60).
-const remembered = 10_000
+// maxRememberedIDs is the number of message IDs in one generation (MS-60).
+const maxRememberedIDs = 10_000
 
-// item is an entry of the queue: a message, or an unconfirmed import to remove.
-type item struct {
-	msg    *message.Envelope
-	forget *source
+// queueItem is an entry of the queue: a message, or an unconfirmed import to remove.
+type queueItem struct {
+	msg         *message.Envelope
+	unconfirmed *source
 }
 
 // source identifies an import (LC-54).
 type source struct{ app, prefix, path string }
 
 // exportRecord is the last publication or withdrawal received from a source (MS-60).
-type heard struct {
+type exportRecord struct {
 	gen int
 	seq uint64
 	// withdrawn means that the record is a tombstone.
-	gone bool
+	withdrawn bool
 	// final means that the exporter has closed this generation, and sends nothing more for it.
 	final bool
 	// unconfirmed means that the record was restored, and the exporter has not confirmed it yet.
-	suspect bool
-	at      time.Time
-	vars    []model.Variable
+	unconfirmed bool
+	receivedAt  time.Time
+	vars        []model.Variable
 }
 
 // instance is an instance on the agent's machine.
 type instance struct {
-	path     string
-	decl     *model.Instance // the declaration, whose children are not used
-	kind     *kind
-	parent   int32 // slot of the parent, or -1 for the scoped instance
-	depth    int32 // distance from the scoped instance
-	children []int32
-	state    lifecycle.State
+	path      string
+	decl      *model.Instance // the declaration, whose children are not used
+	component *componentInfo
+	parent    int32 // slot of the parent, or -1 for the scoped instance
+	depth     int32 // distance from the scoped instance
+	children  []int32
+	state     lifecycle.State
 	// autoStartFailed is set if an automatic start failed while the instance was waiting for its parent.
-	tried bool
+	autoStartFailed bool
 	// failedStarts is the number of consecutive failed starts.
-	fails int
+	failedStarts int
 	// retryAt is the time of the next start attempt, or zero if there is none.
-	retry    time.Time
+	retryAt  time.Time
 	problem  *lifecycle.Failure
 	stateSeq uint64
 	// imports holds the imports of each prefix, in the order of component.prefixes.
 	imports [][]message.Import
 	// cachedImports caches the result of allImports.
-	listed []message.Import
+	cachedImports []message.Import
 	service
 
 	version message.InstanceVersion
 	// nextVersion is the version of the files written since the last start, or zero if there are none.
-	next message.InstanceVersion
-	skip bool // see InstanceRequest.Skip
+	nextVersion message.InstanceVersion
+	skip        bool // see InstanceRequest.Skip
 	// halfUpgraded is set if an upgrade began while the instance was not running, and has not succeeded.
 	halfUpgraded bool
 	// drained means that the exports stay withdrawn until the instance is stopped.
@@ -131,31 +131,31 @@ type instance struct {
 	// policy is set while the instance keeps the policy and the component of a previous model. It is immutable.
 	policy *model.Policy
 	// previousValues holds the values that the instance keeps while the model has different ones. It is immutable.
-	previous *message.Values
+	previousValues *message.Values
 	// exports holds the effective exports.
-	vars []model.Variable
+	exports []model.Variable
 	// groups holds the exports grouped by prefix, plus the variables for other applications.
-	groups []group
+	groups []exportGroup
 	// exportsValid means that exports and groups are up to date.
-	known bool
+	exportsValid bool
 	// cachedAncestors caches the result of ancestorsOf. It is nil when it must be computed again.
-	above  []Ancestor
-	pubSeq uint64
+	cachedAncestors []Ancestor
+	pubSeq          uint64
 	// keepsExports is set for a job that runs again while its last publication stays in place (LC-174).
 	keepsExports bool
 	// published means that the exports were published and have not been withdrawn.
-	live bool
+	published bool
 	// publications holds the last publication, with one entry for each group.
-	sent []publication
+	publications []publication
 	// pendingUpdate is the change of an unfinished update, which the next process repeats. It is immutable.
-	owed *Change
+	pendingUpdate *Change
 	// requestBindings lists the bindings through which the agent receives export requests for the instance.
 	requestBindings []message.Target
 }
 
 // failedIn reports whether the last failure of the instance occurred in one of the given operations.
-func (in *instance) failedIn(operations ...string) bool {
-	return in.problem != nil && slices.Contains(operations, in.problem.Operation)
+func (inst *instance) failedIn(operations ...string) bool {
+	return inst.problem != nil && slices.Contains(operations, inst.problem.Operation)
 }
 
 // publication is the message sent for one group.
@@ -164,24 +164,24 @@ type publication struct {
 	external bool
 }
 
-// group holds the variables published under one prefix.
-type group struct {
+// exportGroup holds the variables published under one prefix.
+type exportGroup struct {
 	prefix    string
 	external  bool
 	vars      []model.Variable
 	consumers []string // see message.ImportAdd.For
 }
 
-// flat returns the imports as one list, sorted by prefix, then in order of arrival.
-func (in *instance) flat() []message.Import {
-	if in.listed != nil {
-		return in.listed
+// allImports returns the imports as one list, sorted by prefix, then in order of arrival.
+func (inst *instance) allImports() []message.Import {
+	if inst.cachedImports != nil {
+		return inst.cachedImports
 	}
 
 	filled := 0
 	last := -1
-	for k := range in.imports {
-		if len(in.imports[k]) > 0 {
+	for k := range inst.imports {
+		if len(inst.imports[k]) > 0 {
 			filled++
 			last = k
 		}
@@ -191,33 +191,33 @@ func (in *instance) flat() []message.Import {
 	case 0:
 		return nil
 	case 1:
-		in.listed = in.imports[last]
+		inst.cachedImports = inst.imports[last]
 	default:
-		in.listed = slices.Concat(in.imports...)
+		inst.cachedImports = slices.Concat(inst.imports...)
 	}
 
-	return in.listed
+	return inst.cachedImports
 }
 
-func (m *memory) clone() memory {
-	c := *m
-	c.bindings = maps.Clone(m.bindings)
-	c.kinds = maps.Clone(m.kinds)
-	c.insts = slices.Clone(m.insts)
-	c.free = slices.Clone(m.free)
-	c.paths = maps.Clone(m.paths)
-	c.heard = maps.Clone(m.heard)
-	c.seen = maps.Clone(m.seen)
-	c.past = maps.Clone(m.past)
-	c.queue = slices.Clone(m.queue)
-	c.again = slices.Clone(m.again)
+func (ps *persistentState) clone() persistentState {
+	c := *ps
+	c.bindings = maps.Clone(ps.bindings)
+	c.components = maps.Clone(ps.components)
+	c.instances = slices.Clone(ps.instances)
+	c.freeSlots = slices.Clone(ps.freeSlots)
+	c.slotByPath = maps.Clone(ps.slotByPath)
+	c.received = maps.Clone(ps.received)
+	c.recentIDs = maps.Clone(ps.recentIDs)
+	c.olderIDs = maps.Clone(ps.olderIDs)
+	c.queue = slices.Clone(ps.queue)
+	c.startAfterReboot = slices.Clone(ps.startAfterReboot)
 
-	for i := range c.insts {
-		in := &c.insts[i]
-		in.imports = slices.Clone(in.imports)
-		for k := range in.imports {
+	for i := range c.instances {
+		inst := &c.instances[i]
+		inst.imports = slices.Clone(inst.imports)
+		for k := range inst.imports {
 			// Clip the slice, so that an append does not write into the array of the original.
-			in.imports[k] = slices.Clip(in.imports[k])
+			inst.imports[k] = slices.Clip(inst.imports[k])
 		}
 	}
 
@@ -227,64 +227,64 @@ func (m *memory) clone() memory {
 // Clone returns an independent copy of the agent.
 func (a *Agent) Clone() *Agent {
 	c := *a
-	c.memory = a.memory.clone()
-	c.seqs = maps.Clone(a.seqs)
-	c.binds = maps.Clone(a.binds)
+	c.persistentState = a.persistentState.clone()
+	c.targetSeqs = maps.Clone(a.targetSeqs)
+	c.bindCounts = maps.Clone(a.bindCounts)
 	c.work = slices.Clone(a.work)
-	c.answered = maps.Clone(a.answered)
+	c.answeredAt = maps.Clone(a.answeredAt)
 	c.unanswered = slices.Clone(a.unanswered)
-	c.out = nil
+	c.effects = nil
 
 	return &c
 }
 
-// remember records the ID of a message. It reports whether the ID is new (MS-60).
-func (m *memory) remember(id string) bool {
-	if _, twice := m.recall(id); twice {
+// rememberMessage records the ID of a message. It reports whether the ID is new (MS-60).
+func (ps *persistentState) rememberMessage(id string) bool {
+	if _, known := ps.lookupResult(id); known {
 		return false
 	}
 
-	if m.seen == nil {
-		m.seen = map[string]*message.RequestResult{}
+	if ps.recentIDs == nil {
+		ps.recentIDs = map[string]*message.RequestResult{}
 	}
 
-	m.seen[id] = nil
-	if len(m.seen) >= remembered {
-		m.past = m.seen
-		m.seen = nil
+	ps.recentIDs[id] = nil
+	if len(ps.recentIDs) >= maxRememberedIDs {
+		ps.olderIDs = ps.recentIDs
+		ps.recentIDs = nil
 	}
 
 	return true
 }
 
 // lookupResult returns the stored result of a message, which may be nil, and reports whether its ID is known.
-func (m *memory) recall(id string) (*message.RequestResult, bool) {
-	if r, ok := m.seen[id]; ok {
+func (ps *persistentState) lookupResult(id string) (*message.RequestResult, bool) {
+	if r, ok := ps.recentIDs[id]; ok {
 		return r, true
 	}
-	r, ok := m.past[id]
+	r, ok := ps.olderIDs[id]
 	return r, ok
 }
 
 // storeResult records the result of a message, so that it can be sent again if the message is repeated.
-func (m *memory) conclude(id string, r *message.RequestResult) {
-	if _, ok := m.past[id]; ok {
-		m.past[id] = r
+func (ps *persistentState) storeResult(id string, r *message.RequestResult) {
+	if _, ok := ps.olderIDs[id]; ok {
+		ps.olderIDs[id] = r
 		return
 	}
 
-	if m.seen == nil {
-		m.seen = map[string]*message.RequestResult{}
+	if ps.recentIDs == nil {
+		ps.recentIDs = map[string]*message.RequestResult{}
 	}
 
-	m.seen[id] = r
+	ps.recentIDs[id] = r
 }
 
 // InState returns the number of instances that are in state s.
 func (a *Agent) InState(s lifecycle.State) int {
 	n := 0
 	for _, i := range a.order {
-		if a.insts[i].state == s {
+		if a.instances[i].state == s {
 			n++
 		}
 	}

@@ -48,22 +48,22 @@ type ProbesRead struct {
 
 // queryProbes pauses the current message until the effect handler has read the checks (LC-162).
 func (a *Agent) queryProbes(m *message.ProbeQuery) {
-	switch i, known := a.paths[m.Path]; {
+	switch i, known := a.slotByPath[m.Path]; {
 	case !known:
-		a.refuse(i18n.Textf("%s is not known here", m.Path))
-	case a.insts[i].state != lifecycle.DeployedStarted:
-		a.refuse("it is not started")
+		a.rejectMessage(i18n.Textf("%s is not known here", m.Path))
+	case a.instances[i].state != lifecycle.DeployedStarted:
+		a.rejectMessage("it is not started")
 	default:
 		// The next process repeats the query, because a failure would mean that the condition holds.
 		a.fetching = true
-		a.hold(forReading)
-		a.do(ReadProbes{ID: a.pause.id, Query: *m})
+		a.beginPause(pauseForProbeQuery)
+		a.emit(ReadProbes{ID: a.pause.id, Query: *m})
 	}
 }
 
 // handleProbesRead resumes the paused probe query and sets its result.
-func (a *Agent) probesRead(e ProbesRead) {
-	if e.ID != a.pause.id || a.pause.what != forReading {
+func (a *Agent) handleProbesRead(e ProbesRead) {
+	if e.ID != a.pause.id || a.pause.kind != pauseForProbeQuery {
 		return
 	}
 
@@ -71,17 +71,17 @@ func (a *Agent) probesRead(e ProbesRead) {
 
 	switch {
 	case !e.Measured:
-		a.refuse(e.Reason)
+		a.rejectMessage(e.Reason)
 	case e.Holds:
-		a.settle(message.Failed, e.Reason)
+		a.setOutcome(message.Failed, e.Reason)
 	default:
-		a.settle(message.Done, e.Reason)
+		a.setOutcome(message.Done, e.Reason)
 	}
 }
 
 // handleProbeNote sends a note to the manager as a line of output for the user.
-func (a *Agent) noted(ev ProbeNote) {
-	if _, ok := a.paths[ev.Path]; !ok {
+func (a *Agent) handleProbeNote(ev ProbeNote) {
+	if _, ok := a.slotByPath[ev.Path]; !ok {
 		return
 	}
 
@@ -102,23 +102,23 @@ func (a *Agent) noted(ev ProbeNote) {
 
 // handleProbed sends the probe event of a started instance to the manager. Without a connection, an event that is
 // raised at every check is kept only once.
-func (a *Agent) probed(ev Probed) {
-	i, ok := a.paths[ev.Path]
-	if !ok || a.insts[i].state != lifecycle.DeployedStarted {
+func (a *Agent) handleProbed(ev Probed) {
+	i, ok := a.slotByPath[ev.Path]
+	if !ok || a.instances[i].state != lifecycle.DeployedStarted {
 		return
 	}
 
 	if key := [3]string{ev.Path, ev.Handler, ev.Event}; !a.online && !ev.Once {
-		if a.offline[key] {
+		if a.offlineEvents[key] {
 			return
 		}
 
-		a.offline = maps.Clone(a.offline) // Clones of the agent share the map.
-		if a.offline == nil {
-			a.offline = map[[3]string]bool{}
+		a.offlineEvents = maps.Clone(a.offlineEvents) // Clones of the agent share the map.
+		if a.offlineEvents == nil {
+			a.offlineEvents = map[[3]string]bool{}
 		}
 
-		a.offline[key] = true
+		a.offlineEvents[key] = true
 	}
 
 	a.reply(nil, &message.ProbeEvent{
@@ -135,8 +135,8 @@ type Checked struct{ Report message.ProbeReport }
 
 // handleChecked sends the result of a check to the manager. Without a connection the result is dropped, because it
 // would be stale when it arrives.
-func (a *Agent) checked(ev Checked) {
-	if i, ok := a.paths[ev.Report.Path]; ok && a.online && a.insts[i].state == lifecycle.DeployedStarted {
+func (a *Agent) handleChecked(ev Checked) {
+	if i, ok := a.slotByPath[ev.Report.Path]; ok && a.online && a.instances[i].state == lifecycle.DeployedStarted {
 		a.reply(nil, &ev.Report)
 	}
 }

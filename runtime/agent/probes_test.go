@@ -27,7 +27,7 @@ func TestMonitor(t *testing.T) {
 		x.do(Ended{ID: x.a.running.id})
 	}
 
-	if got := last(); got != "/vm/s0 script Server "+x.a.insts[x.a.paths["/vm/s0"]].state.String() {
+	if got := last(); got != "/vm/s0 script Server "+x.a.instances[x.a.slotByPath["/vm/s0"]].state.String() {
 		t.Error(got)
 	}
 
@@ -84,7 +84,7 @@ func TestProbed(t *testing.T) {
 	changed.Once = true
 	changed.Event = "full"
 
-	if x.a.insts[x.a.order[0]].state != lifecycle.DeployedStarted {
+	if x.a.instances[x.a.order[0]].state != lifecycle.DeployedStarted {
 		t.Fatal("the machine is not started")
 	}
 

@@ -34,35 +34,35 @@ type Program struct {
 // Programs returns the services and jobs that are deployed on the machine. It changes no state.
 func (a *Agent) Programs(now time.Time) (list []Program) {
 	for _, i := range a.order {
-		in := &a.insts[i]
-		isDeployed := in.state != lifecycle.NotDeployed && in.state != lifecycle.Deploying
-		if in.parent < 0 || !isDeployed {
+		inst := &a.instances[i]
+		isDeployed := inst.state != lifecycle.NotDeployed && inst.state != lifecycle.Deploying
+		if inst.parent < 0 || !isDeployed {
 			continue
 		}
 
-		if a.policy(i).Service() || a.policy(i).Job {
-			list = append(list, Program{a.view(i), a.phase(i, now), in.problem})
+		if a.policyOf(i).Service() || a.policyOf(i).Job {
+			list = append(list, Program{a.buildView(i), a.programPhase(i, now), inst.problem})
 		}
 	}
 
 	return list
 }
 
-func (a *Agent) phase(i int32, now time.Time) ProgramPhase {
-	switch in := &a.insts[i]; {
-	case a.leaving || a.ends():
+func (a *Agent) programPhase(i int32, now time.Time) ProgramPhase {
+	switch inst := &a.instances[i]; {
+	case a.shuttingDown || a.isTearingDown():
 		return ProgramIdle
 	case a.runsRecipe(i, lifecycle.Start):
 		return ProgramStarting
-	case in.active() && !a.policy(i).Job:
+	case inst.isActive() && !a.policyOf(i).Job:
 		return ProgramStarted
-	case a.restored || a.missing(i) != "" || a.insts[in.parent].state != lifecycle.DeployedStarted:
+	case a.restored || a.missingPrefixes(i) != "" || a.instances[inst.parent].state != lifecycle.DeployedStarted:
 		return ProgramIdle
-	case !in.retry.IsZero() && !now.Before(in.retry):
+	case !inst.retryAt.IsZero() && !now.Before(inst.retryAt):
 		return ProgramStarting
-	case a.mayRepeat(i):
+	case a.canRerunJob(i):
 		return ProgramDone
-	case in.failedToRun():
+	case inst.failedToRun():
 		return ProgramFailed
 	}
 
@@ -71,19 +71,19 @@ func (a *Agent) phase(i int32, now time.Time) ProgramPhase {
 
 // handleServicePatched runs a job again, or starts a failed service, after its files were changed. A service that had
 // finished already has a new process, and becomes ready.
-func (a *Agent) servicePatched(path string) {
-	i, known := a.paths[path]
+func (a *Agent) handleServicePatched(path string) {
+	i, known := a.slotByPath[path]
 	if !known {
 		return
 	}
 
-	if in := &a.insts[i]; a.done(i) && in.failedIn(lifecycle.Finished) {
-		in.process = processReady
-		in.problem = nil
-		in.since = a.now
-		a.notify(i, onRequest)
-	} else if a.mayRepeat(i) {
-		in.retry = a.now
+	if inst := &a.instances[i]; a.isDone(i) && inst.failedIn(lifecycle.Finished) {
+		inst.process = processReady
+		inst.problem = nil
+		inst.since = a.now
+		a.reportStatus(i, onRequest)
+	} else if a.canRerunJob(i) {
+		inst.retryAt = a.now
 		a.setRetryTimer()
 	}
 
@@ -91,23 +91,23 @@ func (a *Agent) servicePatched(path string) {
 }
 
 // canRerunJob reports whether an instance is a job that has succeeded and has no children.
-func (a *Agent) mayRepeat(i int32) bool {
-	return a.done(i) && a.policy(i).Job && len(a.insts[i].children) == 0
+func (a *Agent) canRerunJob(i int32) bool {
+	return a.isDone(i) && a.policyOf(i).Job && len(a.instances[i].children) == 0
 }
 
 // prepareDueStart returns the step that starts an instance whose retry is due. A job that runs again keeps its exports
 // (LC-174). The manager sees the job as starting, so that no plan interrupts it (LC-178).
-func (a *Agent) dueStart(i int32) step {
-	if !a.mayRepeat(i) {
-		return step{what: stepStart, inst: i, reason: message.Why{Kind: message.WhyRetry}}
+func (a *Agent) prepareDueStart(i int32) step {
+	if !a.canRerunJob(i) {
+		return step{kind: stepStart, inst: i, reason: message.Why{Kind: message.WhyRetry}}
 	}
 
 	a.keepExports(i, true)
 
-	if !a.insts[i].keepsExports {
-		a.unlisten(i)
+	if !a.instances[i].keepsExports {
+		a.unbindExportRequests(i)
 	}
 
-	a.insts[i].state = lifecycle.DeployedStopped
-	return step{what: stepStart, inst: i, reason: onRequest}
+	a.instances[i].state = lifecycle.DeployedStopped
+	return step{kind: stepStart, inst: i, reason: onRequest}
 }

@@ -179,7 +179,7 @@ func (p *storyGenerator) move() {
 
 func (p *storyGenerator) path() string {
 	i := p.a.order[p.chance.IntN(len(p.a.order))]
-	return p.a.insts[i].path
+	return p.a.instances[i].path
 }
 
 // gossip lets an exporter on another machine publish or withdraw, sometimes with a delay.
@@ -268,7 +268,7 @@ func digest(k int) string { return strings.Repeat(fmt.Sprintf("%02x", k), 32) }
 func (p *storyGenerator) answerPause() {
 	at := p.a.pause
 	switch {
-	case at.what != forFiles:
+	case at.kind != pauseForFiles:
 		e := Written{ID: at.id}
 		if p.chance.IntN(4) == 0 {
 			e.ExitCode = 1
@@ -278,7 +278,7 @@ func (p *storyGenerator) answerPause() {
 
 	case at.missing == nil:
 		e := FilesChecked{ID: at.id}
-		for k := range len(p.a.files()) {
+		for k := range len(p.a.currentFiles()) {
 			if p.chance.IntN(2) == 0 {
 				e.Missing = append(e.Missing, digest(k))
 			}
@@ -412,7 +412,7 @@ func (p *storyGenerator) watch(e fsm.Effect) {
 		}
 
 		if e.Op == lifecycle.Update &&
-			(e.Change == nil || p.a.insts[p.a.paths[e.View.Path]].state != lifecycle.DeployedStarted) {
+			(e.Change == nil || p.a.instances[p.a.slotByPath[e.View.Path]].state != lifecycle.DeployedStarted) {
 			p.t.Errorf("LC-25: update of %s", e.View.Path)
 		}
 	}
@@ -444,30 +444,30 @@ func (p *storyGenerator) moved(c *message.InstanceChanged) {
 
 func (p *storyGenerator) invariants() {
 	for _, i := range p.a.order {
-		in := &p.a.insts[i]
-		if in.parent < 0 {
+		inst := &p.a.instances[i]
+		if inst.parent < 0 {
 			continue
 		}
 
-		up := p.a.insts[in.parent].state
-		switch s := in.state; {
-		case (s.Transitive() && (s != lifecycle.Starting || in.process == noProcess)) || s == lifecycle.Problem:
-			p.t.Errorf("LC-5: %s rests in %s", in.path, s)
-		case (in.active() || s == lifecycle.Unresolved) && up != lifecycle.DeployedStarted:
-			p.t.Errorf("LC-43: %s is %s under %s", in.path, s, up)
+		up := p.a.instances[inst.parent].state
+		switch s := inst.state; {
+		case (s.Transitive() && (s != lifecycle.Starting || inst.process == noProcess)) || s == lifecycle.Problem:
+			p.t.Errorf("LC-5: %s rests in %s", inst.path, s)
+		case (inst.isActive() || s == lifecycle.Unresolved) && up != lifecycle.DeployedStarted:
+			p.t.Errorf("LC-43: %s is %s under %s", inst.path, s, up)
 		case s == lifecycle.WaitingForAncestor && !up.Waits() && up != lifecycle.Starting &&
-			!(up == lifecycle.DeployedStarted && in.tried):
-			p.t.Errorf("LC-43: %s is %s under %s", in.path, s, up)
+			!(up == lifecycle.DeployedStarted && inst.autoStartFailed):
+			p.t.Errorf("LC-43: %s is %s under %s", inst.path, s, up)
 		case up == lifecycle.NotDeployed && s != lifecycle.NotDeployed:
-			p.t.Errorf("LC-43: %s is %s under %s", in.path, s, up)
-		case in.live != (s == lifecycle.DeployedStarted && len(in.groups) > 0 && !in.drained):
-			p.t.Errorf("LC-62: %s is %s, and published: %v", in.path, s, in.live)
+			p.t.Errorf("LC-43: %s is %s under %s", inst.path, s, up)
+		case inst.published != (s == lifecycle.DeployedStarted && len(inst.groups) > 0 && !inst.drained):
+			p.t.Errorf("LC-62: %s is %s, and published: %v", inst.path, s, inst.published)
 		}
 
-		if known := p.states[in.path]; known != in.state && p.a.stateSeqOf(i) > 0 {
-			p.t.Errorf("LC-142: the manager knows %s as %s, it is %s", in.path, known, in.state)
+		if known := p.states[inst.path]; known != inst.state && p.a.stateSeqOf(i) > 0 {
+			p.t.Errorf("LC-142: the manager knows %s as %s, it is %s", inst.path, known, inst.state)
 		}
 	}
 }
 
-func (a *Agent) stateSeqOf(i int32) uint64 { return a.insts[i].stateSeq }
+func (a *Agent) stateSeqOf(i int32) uint64 { return a.instances[i].stateSeq }

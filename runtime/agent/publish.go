@@ -13,25 +13,26 @@ import (
 
 // computeExports computes the exports of an instance, once for each model (LC-62).
 func (a *Agent) computeExports(i int32) {
-	in := &a.insts[i]
-	if in.known {
+	inst := &a.instances[i]
+	if inst.exportsValid {
 		return
 	}
 
-	in.known = true
-	in.vars = bare(model.ResolvedExports(a.model.Graph, in.path, in.decl, a.address(), a.find))
-	in.groups = a.groupsOf(in, in.vars)
+	inst.exportsValid = true
+	inst.exports = withoutPositions(model.ResolvedExports(a.model.Graph,
+		inst.path, inst.decl, a.machineAddress(), a.findDeclaration))
+	inst.groups = a.groupExports(inst, inst.exports)
 
-	if in.previous != nil {
-		a.usePreviousValues(in)
+	if inst.previousValues != nil {
+		a.usePreviousValues(inst)
 	}
 }
 
 // groupExports splits sorted variables into one group for each prefix. It adds a group for other applications, unless
 // the instance is restricted to some types of this application (MOD-117).
-func (a *Agent) groupsOf(in *instance, vars []model.Variable) (groups []group) {
-	vars = message.WithWeight(vars, in.weight)
-	consumers := model.Consumers(a.model.Graph, in.decl)
+func (a *Agent) groupExports(inst *instance, vars []model.Variable) (groups []exportGroup) {
+	vars = message.WithWeight(vars, inst.weight)
+	consumers := model.Consumers(a.model.Graph, inst.decl)
 	for from := 0; from < len(vars); {
 		p := prefixOf(vars[from].Name)
 		to := from + 1
@@ -40,14 +41,14 @@ func (a *Agent) groupsOf(in *instance, vars []model.Variable) (groups []group) {
 		}
 
 		if p != "" {
-			groups = append(groups, group{prefix: p, vars: vars[from:to:to], consumers: consumers})
+			groups = append(groups, exportGroup{prefix: p, vars: vars[from:to:to], consumers: consumers})
 		}
 
 		from = to
 	}
 
-	if outside := a.outside(vars); outside != nil && consumers == nil {
-		groups = append(groups, group{prefix: a.model.ExternalPrefix, external: true, vars: outside})
+	if outside := a.externalExports(vars); outside != nil && consumers == nil {
+		groups = append(groups, exportGroup{prefix: a.model.ExternalPrefix, external: true, vars: outside})
 	}
 
 	return groups
@@ -55,7 +56,7 @@ func (a *Agent) groupsOf(in *instance, vars []model.Variable) (groups []group) {
 
 // withoutPositions returns a copy of the variables with only names and values. Other agents do not need the source
 // positions.
-func bare(vars []model.Variable) []model.Variable {
+func withoutPositions(vars []model.Variable) []model.Variable {
 	out := make([]model.Variable, len(vars))
 	for k, v := range vars {
 		out[k] = model.Variable{Name: v.Name, Value: v.Value}
@@ -63,8 +64,8 @@ func bare(vars []model.Variable) []model.Variable {
 	return out
 }
 
-// outside returns the variables that other applications can import, under their aliases (MS-20).
-func (a *Agent) outside(vars []model.Variable) []model.Variable {
+// externalExports returns the variables that other applications can import, under their aliases (MS-20).
+func (a *Agent) externalExports(vars []model.Variable) []model.Variable {
 	var out []model.Variable
 	for _, e := range a.model.ExternalExports {
 		for _, v := range vars {
@@ -79,7 +80,7 @@ func (a *Agent) outside(vars []model.Variable) []model.Variable {
 }
 
 // machineAddress returns the address of the machine, or else the address of the nearest ancestor machine that has one.
-func (a *Agent) address() string {
+func (a *Agent) machineAddress() string {
 	if a.cfg.Address != "" {
 		return a.cfg.Address
 	}
@@ -95,22 +96,22 @@ func (a *Agent) address() string {
 
 // publishExports sends the exports of an instance (MS-20). If onlyPrefix is not empty, it sends only the exports under
 // that prefix. Unchanged exports keep their sequence number (MS-60).
-func (a *Agent) publish(i int32, only string) {
+func (a *Agent) publishExports(i int32, onlyPrefix string) {
 	a.computeExports(i)
-	in := &a.insts[i]
+	inst := &a.instances[i]
 	switch groups := a.currentGroups(i); {
-	case in.keepsExports:
+	case inst.keepsExports:
 	// Repeat the last publication. The values of the job's next run only count once that run has succeeded.
-	case a.servesFailing(i):
+	case a.servesWhileFailing(i):
 	// Repeat the last publication, which the balancers already have.
-	case len(groups) == 0, !in.live && (a.hidden(i) || a.stopsSoon(i)):
+	case len(groups) == 0, !inst.published && (a.isPublishingBlocked(i) || a.willStopSoon(i)):
 		return
-	case !in.live || !sameGroups(in.sent, groups):
-		a.renew(in, groups)
+	case !inst.published || !sameGroups(inst.publications, groups):
+		a.renewPublications(inst, groups)
 	}
 
-	for _, p := range in.sent {
-		if only == "" || p.add.Prefix == only {
+	for _, p := range inst.publications {
+		if onlyPrefix == "" || p.add.Prefix == onlyPrefix {
 			a.broadcast(message.Importers(a.cfg.App, p.add.Prefix, p.external), p.add)
 		}
 	}
@@ -118,14 +119,14 @@ func (a *Agent) publish(i int32, only string) {
 
 // currentGroups returns the groups that an instance may publish now. While the instance is starting, they are
 // restricted to the components that do not wait until it is ready.
-func (a *Agent) currentGroups(i int32) (groups []group) {
-	in := &a.insts[i]
-	early := a.policy(i).EarlyFor
-	if in.state != lifecycle.Starting || early == "" {
-		return in.groups
+func (a *Agent) currentGroups(i int32) (groups []exportGroup) {
+	inst := &a.instances[i]
+	early := a.policyOf(i).EarlyFor
+	if inst.state != lifecycle.Starting || early == "" {
+		return inst.groups
 	}
 
-	for _, g := range in.groups {
+	for _, g := range inst.groups {
 		if g.consumers == nil && !g.external {
 			g.consumers = strings.Fields(early)
 			groups = append(groups, g)
@@ -136,95 +137,95 @@ func (a *Agent) currentGroups(i int32) (groups []group) {
 }
 
 // renewPublications replaces the publications of an instance with new ones that have the next sequence number.
-func (a *Agent) renew(in *instance, groups []group) {
+func (a *Agent) renewPublications(inst *instance, groups []exportGroup) {
 	a.dirty = true
-	in.live = true
+	inst.published = true
 
-	in.pubSeq++
-	in.sent = make([]publication, len(groups))
+	inst.pubSeq++
+	inst.publications = make([]publication, len(groups))
 	for k, g := range groups {
-		in.sent[k] = publication{external: g.external, add: &message.ImportAdd{
+		inst.publications[k] = publication{external: g.external, add: &message.ImportAdd{
 			App:    a.cfg.App,
 			Prefix: g.prefix,
-			Path:   in.path,
+			Path:   inst.path,
 			Vars:   g.vars,
 			Gen:    a.gen,
-			Seq:    in.pubSeq,
+			Seq:    inst.pubSeq,
 			For:    g.consumers,
 		}}
 	}
 }
 
 // sameGroups reports whether the publications have exactly the content of the groups.
-func sameGroups(sent []publication, groups []group) bool {
-	return slices.EqualFunc(sent, groups, func(p publication, g group) bool {
+func sameGroups(sent []publication, groups []exportGroup) bool {
+	return slices.EqualFunc(sent, groups, func(p publication, g exportGroup) bool {
 		sameAudience := p.add.Prefix == g.prefix && p.external == g.external && slices.Equal(p.add.For, g.consumers)
 		return sameAudience && slices.EqualFunc(p.add.Vars, g.vars, sameVariable)
 	})
 }
 
-// withdraw withdraws the published exports of an instance (MS-21).
-func (a *Agent) withdraw(i int32) {
-	in := &a.insts[i]
-	if in.keepsExports {
-		in.keepsExports = false
-		a.unlisten(i)
+// withdrawExports withdraws the published exports of an instance (MS-21).
+func (a *Agent) withdrawExports(i int32) {
+	inst := &a.instances[i]
+	if inst.keepsExports {
+		inst.keepsExports = false
+		a.unbindExportRequests(i)
 	}
 
-	if !in.live {
+	if !inst.published {
 		return
 	}
 
-	a.withdrawAll(i, in.sent)
-	in.live = false
+	a.withdrawPublications(i, inst.publications)
+	inst.published = false
 }
 
 // keepExports decides before a stop whether the exports of a job stay published (LC-174). If they do not, it withdraws
 // any exports that were kept before.
 func (a *Agent) keepExports(i int32, keep bool) {
-	switch in := &a.insts[i]; {
-	case keep && in.live && a.policy(i).Job:
-		in.keepsExports = true
-	case in.keepsExports:
-		a.withdraw(i)
+	switch inst := &a.instances[i]; {
+	case keep && inst.published && a.policyOf(i).Job:
+		inst.keepsExports = true
+	case inst.keepsExports:
+		a.withdrawExports(i)
 	}
 }
 
 // republishKeptExports publishes the kept exports of a job in a new generation, because the manager has closed the
 // previous generation.
-func (a *Agent) renewKept(i int32) {
-	in := &a.insts[i]
-	in.pubSeq = 1
-	in.sent = slices.Clone(in.sent)
-	for k := range in.sent {
-		add := *in.sent[k].add
+func (a *Agent) republishKeptExports(i int32) {
+	inst := &a.instances[i]
+	inst.pubSeq = 1
+	inst.publications = slices.Clone(inst.publications)
+	for k := range inst.publications {
+		add := *inst.publications[k].add
 		add.Gen = a.gen
-		add.Seq = in.pubSeq
-		in.sent[k].add = &add
+		add.Seq = inst.pubSeq
+		inst.publications[k].add = &add
 	}
 
-	a.publish(i, "")
+	a.publishExports(i, "")
 }
 
 // isPublishing reports whether importers can get the exports of the instance. It does not take a drain into account.
-func (in *instance) publishes() bool {
-	publishesEarly := in.state == lifecycle.Starting && in.live
-	return in.state == lifecycle.DeployedStarted || in.keepsExports || publishesEarly
+func (inst *instance) isPublishing() bool {
+	publishesEarly := inst.state == lifecycle.Starting && inst.published
+	return inst.state == lifecycle.DeployedStarted || inst.keepsExports || publishesEarly
 }
 
 // withdrawPublications sends a withdrawal for each of the given publications of an instance.
-func (a *Agent) withdrawAll(i int32, published []publication) {
+func (a *Agent) withdrawPublications(i int32, published []publication) {
 	a.dirty = true
 
-	in := &a.insts[i]
-	in.pubSeq++
+	inst := &a.instances[i]
+	inst.pubSeq++
 	for _, p := range published {
 		a.broadcast(message.Importers(a.cfg.App, p.add.Prefix, p.external), &message.ImportRemove{
 			App:    p.add.App,
 			Prefix: p.add.Prefix,
 			Path:   p.add.Path,
 			Gen:    a.gen,
-			Seq:    in.pubSeq,
+			Seq:    inst.pubSeq,
 			Origin: message.FromAgent,
 		})
 	}
@@ -232,11 +233,11 @@ func (a *Agent) withdrawAll(i int32, published []publication) {
 
 // handleImportRequest answers a request for exports (MS-22). Requests that arrive soon after an answer share the next
 // answer.
-func (a *Agent) answer(m *message.ImportRequest) {
-	last, recent := a.answered[m.Prefix]
+func (a *Agent) handleImportRequest(m *message.ImportRequest) {
+	last, recent := a.answeredAt[m.Prefix]
 	wait := a.cfg.AnswerEvery - a.now.Sub(last)
 	if !recent || wait <= 0 {
-		a.answerNow(m.Prefix)
+		a.answerPrefix(m.Prefix)
 		return
 	}
 
@@ -245,125 +246,125 @@ func (a *Agent) answer(m *message.ImportRequest) {
 	}
 
 	if len(a.unanswered) == 0 {
-		a.do(fsm.Wait{Timer: timerAnswer, After: wait})
+		a.emit(fsm.Wait{Timer: timerAnswer, After: wait})
 	}
 
 	a.unanswered = append(a.unanswered, m.Prefix)
 }
 
 // answerDelayedRequests answers the requests that were held back because of Config.AnswerEvery.
-func (a *Agent) answerAll() {
+func (a *Agent) answerDelayedRequests() {
 	list := a.unanswered
 	a.unanswered = nil
 
-	for prefix, at := range a.answered {
+	for prefix, at := range a.answeredAt {
 		if a.now.Sub(at) >= a.cfg.AnswerEvery {
-			delete(a.answered, prefix)
+			delete(a.answeredAt, prefix)
 		}
 	}
 
 	for _, prefix := range list {
-		a.answerNow(prefix)
+		a.answerPrefix(prefix)
 	}
 }
 
-// answerNow publishes the matching exports of each started instance to all importers.
-func (a *Agent) answerNow(prefix string) {
+// answerPrefix publishes the matching exports of each started instance to all importers.
+func (a *Agent) answerPrefix(prefix string) {
 	for _, i := range a.order {
-		in := &a.insts[i]
-		if in.publishes() && a.exports(i, prefix) {
-			a.publish(i, prefix)
-			if a.answered == nil {
-				a.answered = map[string]time.Time{}
+		inst := &a.instances[i]
+		if inst.isPublishing() && a.exportsPrefix(i, prefix) {
+			a.publishExports(i, prefix)
+			if a.answeredAt == nil {
+				a.answeredAt = map[string]time.Time{}
 			}
-			a.answered[prefix] = a.now
+			a.answeredAt[prefix] = a.now
 		}
 	}
 }
 
-func (a *Agent) exports(i int32, prefix string) bool {
+func (a *Agent) exportsPrefix(i int32, prefix string) bool {
 	a.computeExports(i)
-	return slices.ContainsFunc(a.insts[i].groups, func(g group) bool { return g.prefix == prefix })
+	return slices.ContainsFunc(a.instances[i].groups, func(g exportGroup) bool { return g.prefix == prefix })
 }
 
 // publishStarted publishes the exports of every started instance (LC-101, LC-107).
 func (a *Agent) publishStarted() {
 	for _, i := range a.order {
-		if a.insts[i].publishes() {
-			a.publish(i, "")
+		if a.instances[i].isPublishing() {
+			a.publishExports(i, "")
 		}
 	}
 }
 
-// listen subscribes to requests for the exports of an instance (MS-10).
-func (a *Agent) listen(i int32) {
+// bindExportRequests subscribes to requests for the exports of an instance (MS-10).
+func (a *Agent) bindExportRequests(i int32) {
 	a.computeExports(i)
 
-	in := &a.insts[i]
-	if in.requestBindings != nil {
+	inst := &a.instances[i]
+	if inst.requestBindings != nil {
 		return
 	}
 
-	for _, g := range in.groups {
-		in.requestBindings = append(in.requestBindings, message.Exporters(a.cfg.App, g.prefix, g.external))
+	for _, g := range inst.groups {
+		inst.requestBindings = append(inst.requestBindings, message.Exporters(a.cfg.App, g.prefix, g.external))
 	}
 
-	for _, to := range in.requestBindings {
+	for _, to := range inst.requestBindings {
 		a.bind(to)
 	}
 }
 
-func (a *Agent) unlisten(i int32) {
-	in := &a.insts[i]
-	for _, to := range in.requestBindings {
+func (a *Agent) unbindExportRequests(i int32) {
+	inst := &a.instances[i]
+	for _, to := range inst.requestBindings {
 		a.unbind(to)
 	}
-	in.requestBindings = nil
+	inst.requestBindings = nil
 }
 
 // bind adds a reference to a binding. Only the first reference creates the binding (MS-11).
 func (a *Agent) bind(to message.Target) {
-	a.binds[to]++
-	if a.binds[to] == 1 {
-		a.do(fsm.Bind{To: to})
+	a.bindCounts[to]++
+	if a.bindCounts[to] == 1 {
+		a.emit(fsm.Bind{To: to})
 	}
 }
 
 // unbind releases a reference to a binding. Only the last reference removes the binding (MS-11).
 func (a *Agent) unbind(to message.Target) {
-	switch a.binds[to] {
+	switch a.bindCounts[to] {
 	case 0:
 		// There is no reference to release.
 	case 1:
-		delete(a.binds, to)
+		delete(a.bindCounts, to)
 		if !a.cfg.EndsWithMachine { // A successor shares the queue, and may need the binding.
-			a.do(fsm.Unbind{To: to})
+			a.emit(fsm.Unbind{To: to})
 		}
 	default:
-		a.binds[to]--
+		a.bindCounts[to]--
 	}
 }
 
 // bindImports subscribes to the exports that the listed instances import.
 func (a *Agent) bindImports(list []int32) {
 	for _, i := range list {
-		for _, p := range a.insts[i].kind.prefixes {
+		for _, p := range a.instances[i].component.prefixes {
 			a.bind(message.Importers(a.cfg.App, p.name, p.external))
 		}
 	}
 }
 
-func (a *Agent) unbindImports(k *kind) {
-	for _, p := range k.prefixes {
+func (a *Agent) unbindImports(info *componentInfo) {
+	for _, p := range info.prefixes {
 		a.unbind(message.Importers(a.cfg.App, p.name, p.external))
 	}
 }
 
 // requestImports requests the exports that the listed instances import, once for each prefix (MS-22).
-func (a *Agent) requestAll(list []int32) {
+func (a *Agent) requestImports(list []int32) {
 	var asked []message.Target
 	for _, i := range list {
-		for _, p := range a.insts[i].kind.prefixes {
+		for _, p := range a.instances[i].component.prefixes {
 			to := message.Exporters(a.cfg.App, p.name, p.external)
 			if slices.Contains(asked, to) {
 				continue

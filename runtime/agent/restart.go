@@ -27,15 +27,15 @@ type pendingRestart struct {
 
 // defersRestart reports whether an update of an instance must not restart its process.
 func (a *Agent) defersRestart(i int32) bool {
-	canWaitForTurn := a.coordinated() && a.online
-	return canWaitForTurn && a.insts[i].process == processReady && !a.usesLostImport(i)
+	canWaitForTurn := a.isCoordinated() && a.online
+	return canWaitForTurn && a.instances[i].process == processReady && !a.usesLostImport(i)
 }
 
 // recordRestartNeed records whether the process of an instance still uses its previous imports after an update. It
 // reports whether the manager must be notified.
-func (a *Agent) noteRestart(i int32, needed bool) (changed bool) {
-	in := &a.insts[i]
-	before := in.restart
+func (a *Agent) recordRestartNeed(i int32, needed bool) (changed bool) {
+	inst := &a.instances[i]
+	before := inst.restart
 	if before == nil && !needed {
 		return false
 	}
@@ -46,132 +46,134 @@ func (a *Agent) noteRestart(i int32, needed bool) (changed bool) {
 	}
 
 	if needed {
-		next.change = in.owed
+		next.change = inst.pendingUpdate
 	}
 
-	in.restart = &next
-	a.restarts = true
+	inst.restart = &next
+	a.mayNeedRestart = true
 	a.dirty = true
 
 	if !needed && !next.withdrawn {
-		in.restart = nil
+		inst.restart = nil
 	}
 
-	return before == nil || in.restart == nil
+	return before == nil || inst.restart == nil
 }
 
 // handleInstanceRestart performs the step of a pending restart that the manager requests. It restarts the process, or
 // extends the wait for the turn and possibly withdraws the exports.
-func (a *Agent) restartStep(m *message.InstanceRestart) {
-	i, known := a.paths[m.Path]
+func (a *Agent) handleInstanceRestart(m *message.InstanceRestart) {
+	i, known := a.slotByPath[m.Path]
 	switch {
-	case !known || a.insts[i].restart == nil:
-		a.settle(message.Noop, i18n.Textf("%s needs no restart", m.Path))
+	case !known || a.instances[i].restart == nil:
+		a.setOutcome(message.Noop, i18n.Textf("%s needs no restart", m.Path))
 
 	case m.Step == message.RestartNow:
 		a.restartProcess(i)
 
 	default:
-		next := *a.insts[i].restart
+		next := *a.instances[i].restart
 		next.until = a.now.Add(turnTimeout)
 
 		if m.Step == message.RestartWithdraw {
 			next.withdrawn = true
-			for _, d := range a.deepestFirst(i) {
-				a.withdraw(d)
+			for _, d := range a.subtreeDeepestFirst(i) {
+				a.withdrawExports(d)
 			}
 		}
 
-		a.insts[i].restart = &next
+		a.instances[i].restart = &next
 	}
 }
 
 // restartProcess runs the update that replaces the process. While an import is missing, the process keeps running,
 // because the return of that import causes another update.
 func (a *Agent) restartProcess(i int32) {
-	in := &a.insts[i]
-	a.push(step{what: stepRestarted, inst: i})
-	if in.restart.change == nil || !in.active() || a.missing(i) != "" {
+	inst := &a.instances[i]
+	a.pushSteps(step{kind: stepFinishRestart, inst: i})
+	if inst.restart.change == nil || !inst.isActive() || a.missingPrefixes(i) != "" {
 		return
 	}
 
-	in.owed = in.restart.change
-	r := Run{Op: lifecycle.Update, Change: in.owed, Drained: in.restart.withdrawn}
-	a.notify(i, message.Why{Kind: message.WhyRestarting})
-	a.launch(i, r)
+	inst.pendingUpdate = inst.restart.change
+	r := Run{Op: lifecycle.Update, Change: inst.pendingUpdate, Drained: inst.restart.withdrawn}
+	a.reportStatus(i, message.Why{Kind: message.WhyRestarting})
+	a.launchRecipe(i, r)
 }
 
 // finishRestart clears the pending restart of an instance, notifies the manager and publishes the withdrawn exports
 // again.
-func (a *Agent) restarted(i int32) {
-	if in := &a.insts[i]; in.restart != nil {
-		in.restart = nil
-		a.notify(i, message.Why{Kind: message.WhyRestarted})
-		a.publishBelow(i)
+func (a *Agent) finishRestart(i int32) {
+	if inst := &a.instances[i]; inst.restart != nil {
+		inst.restart = nil
+		a.reportStatus(i, message.Why{Kind: message.WhyRestarted})
+		a.publishSubtree(i)
 	}
 }
 
-// overdueRestart returns an instance that has waited too long for its turn.
-func (a *Agent) overdueRestart() (i int32, found bool) {
-	if !a.restarts {
+// findOverdueRestart returns an instance that has waited too long for its turn.
+func (a *Agent) findOverdueRestart() (i int32, found bool) {
+	if !a.mayNeedRestart {
 		return 0, false
 	}
 
-	some := false
+	anyPending := false
 	for _, i := range a.order {
-		if in := &a.insts[i]; in.needsRestart() {
-			some = true
-			if !a.now.Before(in.restart.until) {
+		if inst := &a.instances[i]; inst.needsRestart() {
+			anyPending = true
+			if !a.now.Before(inst.restart.until) {
 				return i, true
 			}
 		}
 	}
 
-	a.restarts = some
-	a.dirty = a.dirty || !some
+	a.mayNeedRestart = anyPending
+	a.dirty = a.dirty || !anyPending
 	return 0, false
 }
 
-func (in *instance) needsRestart() bool { return in.restart != nil && in.active() }
+func (inst *instance) needsRestart() bool { return inst.restart != nil && inst.isActive() }
 
-func (in *instance) withdrawnForRestart() bool { return in.needsRestart() && in.restart.withdrawn }
+func (inst *instance) isWithdrawnForRestart() bool {
+	return inst.needsRestart() && inst.restart.withdrawn
+}
 
 // respawnDueServices starts the crashed services whose retry is due while the agent is busy with another instance. A
 // service with children has to wait, because the children need recipes.
-func (a *Agent) respawn() {
+func (a *Agent) respawnDueServices() {
 	isRetryDue := !a.nextRetry.IsZero() && !a.now.Before(a.nextRetry)
-	isStopping := a.leaving || a.resetting
-	if !a.coordinated() || isStopping || !isRetryDue {
+	isStopping := a.shuttingDown || a.resetting
+	if !a.isCoordinated() || isStopping || !isRetryDue {
 		return
 	}
 
-	inHand := a.current
+	previous := a.current
 	a.current = nil
 
 	for _, i := range a.order {
-		if in := &a.insts[i]; !in.retry.IsZero() && !a.now.Before(in.retry) && a.mayRespawn(i) {
-			in.followUp = false
+		if inst := &a.instances[i]; !inst.retryAt.IsZero() && !a.now.Before(inst.retryAt) && a.mayRespawn(i) {
+			inst.needsFollowUp = false
 			a.beginStart(i, message.Why{Kind: message.WhyRetry})
-			a.do(Respawn{View: a.view(i)})
+			a.emit(Respawn{View: a.buildView(i)})
 		}
 	}
 
-	a.current = inHand
+	a.current = previous
 }
 
 // mayRespawn reports whether a crashed service can start while the agent is busy with work that does not affect it.
 func (a *Agent) mayRespawn(i int32) bool {
-	in := &a.insts[i]
-	isDown := in.state == lifecycle.Unresolved && in.process == noProcess
-	if !isDown || len(in.children) > 0 || !a.policy(i).Service() {
+	inst := &a.instances[i]
+	isDown := inst.state == lifecycle.Unresolved && inst.process == noProcess
+	if !isDown || len(inst.children) > 0 || !a.policyOf(i).Service() {
 		return false
 	}
 
-	if a.insts[in.parent].state != lifecycle.DeployedStarted || a.missing(i) != "" {
+	if a.instances[inst.parent].state != lifecycle.DeployedStarted || a.missingPrefixes(i) != "" {
 		return false
 	}
 
-	if a.running.id != 0 && model.Within(in.path, a.insts[a.running.inst].path) {
+	if a.running.id != 0 && model.Within(inst.path, a.instances[a.running.inst].path) {
 		return false
 	}
 
@@ -181,6 +183,6 @@ func (a *Agent) mayRespawn(i int32) bool {
 		}
 	}
 
-	isPausedForOther := a.pause.id != 0 && a.result.Path != in.path
+	isPausedForOther := a.pause.id != 0 && a.result.Path != inst.path
 	return a.running.id != 0 || isPausedForOther
 }

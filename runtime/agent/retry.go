@@ -12,85 +12,87 @@ import (
 // These limits apply to the retries of a service.
 const (
 	// maxServiceBackoff is the longest delay between two attempts, unless the first delay of the service is longer.
-	maxServicePause = 30 * time.Second
+	maxServiceBackoff = 30 * time.Second
 	// persistentAfter is how long a service must keep failing before callers stop waiting for it. With the default
 	// delays, this is reached at the sixth failure.
 	persistentAfter = 7 * time.Second
 	// The program of an image may fail until its database has started, so its delays are limited to maxImageBackoff
 	// during imageStartup.
-	maxImagePause = 4 * time.Second
-	imageStartup  = 2 * time.Minute
+	maxImageBackoff = 4 * time.Second
+	imageStartup    = 2 * time.Minute
 )
 
 // isDone reports whether an instance is a job that has succeeded, or a program that has finished as expected. Changes
 // of its imports are then ignored.
-func (a *Agent) done(i int32) bool {
-	in := &a.insts[i]
-	if in.state != lifecycle.DeployedStarted {
+func (a *Agent) isDone(i int32) bool {
+	inst := &a.instances[i]
+	if inst.state != lifecycle.DeployedStarted {
 		return false
 	}
 
-	return a.policy(i).Job || in.failedIn(lifecycle.Finished)
+	return a.policyOf(i).Job || inst.failedIn(lifecycle.Finished)
 }
 
 // scheduleRetry counts the last failure of an instance, and schedules a retry if one is wanted and the policy allows
 // another. It returns a description of what happens next.
 func (a *Agent) scheduleRetry(i int32, wanted bool) i18n.Text {
-	in := &a.insts[i]
-	p := a.policy(i)
-	in.fails++
-	f := *in.problem
-	f.Tries = in.fails
+	inst := &a.instances[i]
+	policy := a.policyOf(i)
+	inst.failedStarts++
+	failure := *inst.problem
+	failure.Tries = inst.failedStarts
 
-	if p.Retries < model.Unlimited {
-		f.Most = p.Retries + 1
+	if policy.Retries < model.Unlimited {
+		failure.Most = policy.Retries + 1
 	}
 
-	wait := p.Wait(in.fails)
-	if p.Service() {
-		if in.fails == 1 {
-			in.failing = in.since
+	wait := policy.Wait(inst.failedStarts)
+	if policy.Service() {
+		if inst.failedStarts == 1 {
+			inst.failingSince = inst.since
 		}
 
-		wait = min(wait, max(p.Delay, maxServicePause))
-		f.Persistent = f.Most == 0 && a.now.Sub(in.failing) >= persistentAfter
+		wait = min(wait, max(policy.Delay, maxServiceBackoff))
+		failure.Persistent = failure.Most == 0 && a.now.Sub(inst.failingSince) >= persistentAfter
 
-		if p.Image && a.now.Sub(in.failing) < imageStartup {
-			wait = min(wait, max(p.Delay, maxImagePause))
+		if policy.Image && a.now.Sub(inst.failingSince) < imageStartup {
+			wait = min(wait, max(policy.Delay, maxImageBackoff))
 		}
 	}
 
-	in.retry = time.Time{}
-	if in.fails <= p.Retries && wanted {
-		in.retry = a.now.Add(wait)
+	inst.retryAt = time.Time{}
+	if inst.failedStarts <= policy.Retries && wanted {
+		inst.retryAt = a.now.Add(wait)
 	}
 
-	f.Next = in.retry
-	in.problem = &f
+	failure.Next = inst.retryAt
+	inst.problem = &failure
 	a.setRetryTimer()
 
-	return f.Retry(a.now)
+	return failure.Retry(a.now)
 }
 
 // isBackingOff reports whether a service is waiting for its retry after a crash. Changes of its imports do not shorten
 // that delay, because two services that import from each other would then restart each other without any delay.
-func (in *instance) pausing() bool { return !in.retry.IsZero() && in.failedIn(lifecycle.Crashed) }
+func (inst *instance) isBackingOff() bool {
+	return !inst.retryAt.IsZero() && inst.failedIn(lifecycle.Crashed)
+}
 
 // setRetryTimer sets the timer for the earliest pending retry.
 func (a *Agent) setRetryTimer() {
 	next := time.Time{}
 	endless := true
 	for _, i := range a.order {
-		in := &a.insts[i]
-		if in.retry.IsZero() {
+		inst := &a.instances[i]
+		if inst.retryAt.IsZero() {
 			continue
 		}
 
-		if next.IsZero() || in.retry.Before(next) {
-			next = in.retry
+		if next.IsZero() || inst.retryAt.Before(next) {
+			next = inst.retryAt
 		}
 
-		endless = endless && !in.problem.Retried()
+		endless = endless && !inst.problem.Retried()
 	}
 
 	if next.IsZero() && a.nextRetry.IsZero() {
@@ -106,25 +108,25 @@ func (a *Agent) setRetryTimer() {
 		name, other = other, name
 	}
 
-	a.do(fsm.Wait{Timer: other, After: -1})
+	a.emit(fsm.Wait{Timer: other, After: -1})
 
 	if next.IsZero() {
-		a.do(fsm.Wait{Timer: name, After: -1})
+		a.emit(fsm.Wait{Timer: name, After: -1})
 		return
 	}
 
-	a.do(fsm.Wait{Timer: name, After: max(0, next.Sub(a.now))})
+	a.emit(fsm.Wait{Timer: name, After: max(0, next.Sub(a.now))})
 }
 
 // takeDueRetry returns an instance whose retry is due, and clears its retry time.
-func (a *Agent) due() (i int32, found bool) {
+func (a *Agent) takeDueRetry() (i int32, found bool) {
 	if a.nextRetry.IsZero() || a.now.Before(a.nextRetry) {
 		return 0, false
 	}
 
 	for _, i := range a.order {
-		if in := &a.insts[i]; !in.retry.IsZero() && !a.now.Before(in.retry) {
-			in.retry = time.Time{}
+		if inst := &a.instances[i]; !inst.retryAt.IsZero() && !a.now.Before(inst.retryAt) {
+			inst.retryAt = time.Time{}
 			a.setRetryTimer()
 			return i, true
 		}
@@ -138,30 +140,30 @@ func (a *Agent) due() (i int32, found bool) {
 // then notifies the manager, and services below the instance continue to retry.
 func (a *Agent) cancelRetries(i int32, stops bool) {
 	changed := false
-	for _, d := range a.below(i) {
-		in := &a.insts[d]
-		mayContinue := d != i || in.active()
-		if !stops && mayContinue && a.policy(d).Service() {
+	for _, d := range a.subtreeOf(i) {
+		inst := &a.instances[d]
+		mayContinue := d != i || inst.isActive()
+		if !stops && mayContinue && a.policyOf(d).Service() {
 			continue
 		}
 
-		in.fails = 0
+		inst.failedStarts = 0
 
-		if in.retry.IsZero() {
+		if inst.retryAt.IsZero() {
 			continue
 		}
 
-		in.retry = time.Time{}
+		inst.retryAt = time.Time{}
 		changed = true
 
-		if in.problem != nil {
-			f := *in.problem
+		if inst.problem != nil {
+			f := *inst.problem
 			f.Next = time.Time{}
-			in.problem = &f
+			inst.problem = &f
 		}
 
 		if stops {
-			a.notify(d, onRequest)
+			a.reportStatus(d, onRequest)
 		}
 	}
 
@@ -172,17 +174,17 @@ func (a *Agent) cancelRetries(i int32, stops bool) {
 
 // resetTries allows a new start after a failed one, because files of the recipe have changed.
 func (a *Agent) resetTries(i int32) {
-	in := &a.insts[i]
-	if in.failedToRun() {
-		in.fails = 0
-		in.retry = a.now
-		in.tried = false
+	inst := &a.instances[i]
+	if inst.failedToRun() {
+		inst.failedStarts = 0
+		inst.retryAt = a.now
+		inst.autoStartFailed = false
 		a.setRetryTimer()
 	}
 }
 
 // failedToRun reports whether the instance is down because of a failure, and has not been stopped on request since.
-func (in *instance) failedToRun() bool {
-	shouldRun := in.fails > 0 || in.state.Waits()
-	return in.failedIn(lifecycle.Start.String(), lifecycle.Crashed) && shouldRun && !in.active()
+func (inst *instance) failedToRun() bool {
+	shouldRun := inst.failedStarts > 0 || inst.state.Waits()
+	return inst.failedIn(lifecycle.Start.String(), lifecycle.Crashed) && shouldRun && !inst.isActive()
 }

@@ -17,56 +17,56 @@ func (a *Agent) setModel(m *message.ModelSet) {
 	case a.model != nil && m.Revision <= a.revision && m.Gen <= a.gen:
 		return
 	case m.Graph.Component(m.Root.Component) == nil:
-		a.refuse(i18n.Textf("the model of %s does not declare its component %s", a.cfg.Scope, m.Root.Component))
+		a.rejectMessage(i18n.Textf("the model of %s does not declare its component %s", a.cfg.Scope, m.Root.Component))
 		return
 	case !m.Graph.IsMachine(m.Graph.Component(m.Root.Component)):
-		a.refuse(i18n.Textf("%s is not a machine: its component %s does not have the installer `target`",
+		a.rejectMessage(i18n.Textf("%s is not a machine: its component %s does not have the installer `target`",
 			a.cfg.Scope, m.Root.Component))
 		return
 	case a.model != nil:
-		a.reconcile(m)
+		a.reconcileModel(m)
 		return
 	}
 
-	if reason := a.wrongFiles(m.Scripts); reason != "" {
-		a.refuse(reason)
+	if reason := a.validateFiles(m.Scripts); reason != "" {
+		a.rejectMessage(reason)
 		return
 	}
 
-	if a.await(m.Scripts) {
+	if a.awaitFiles(m.Scripts) {
 		return
 	}
 
-	a.adopt(m)
+	a.storeModel(m)
 	a.addTree(m.Root, -1, a.cfg.Scope)
-	a.index()
-	a.push(step{what: stepScripts}, step{what: stepReady})
+	a.rebuildIndexes()
+	a.pushSteps(step{kind: stepScripts}, step{kind: stepAnnounceMachine})
 }
 
-// ready marks the machine as started and announces it (LC-101 from step 3 on).
-func (a *Agent) ready() {
+// announceMachineStarted marks the machine as started and announces it (LC-101 from step 3 on).
+func (a *Agent) announceMachineStarted() {
 	root := a.order[0]
-	a.move(root, lifecycle.DeployedStarted, message.Why{Kind: message.WhyModel})
-	a.listen(root)
+	a.setState(root, lifecycle.DeployedStarted, message.Why{Kind: message.WhyModel})
+	a.bindExportRequests(root)
 
-	all := a.depthFirst(nil, root)
+	all := a.appendDepthFirst(nil, root)
 	a.bindImports(all)
-	a.requestAll(all)
+	a.requestImports(all)
 	a.publishStarted()
 }
 
 // appendDepthFirst appends i and its descendants to list, each parent directly before its children.
-func (a *Agent) depthFirst(list []int32, i int32) []int32 {
+func (a *Agent) appendDepthFirst(list []int32, i int32) []int32 {
 	list = append(list, i)
-	for _, c := range a.insts[i].children {
-		list = a.depthFirst(list, c)
+	for _, c := range a.instances[i].children {
+		list = a.appendDepthFirst(list, c)
 	}
 	return list
 }
 
 // storeModel stores everything in a model except its instances, and invalidates the values derived from the previous
 // model.
-func (a *Agent) adopt(m *message.ModelSet) {
+func (a *Agent) storeModel(m *message.ModelSet) {
 	a.dirty = true
 	a.model = m
 	a.revision = m.Revision
@@ -78,18 +78,18 @@ func (a *Agent) adopt(m *message.ModelSet) {
 		a.bindings[b.Prefix] = b.Apps
 	}
 
-	a.kinds = map[string]*kind{}
+	a.components = map[string]*componentInfo{}
 
-	for i := range a.insts {
-		a.insts[i].known = false
-		a.insts[i].above = nil
+	for i := range a.instances {
+		a.instances[i].exportsValid = false
+		a.instances[i].cachedAncestors = nil
 	}
 }
 
 // lookupComponent returns the facts about a component, or nil if the graph does not declare it.
-func (a *Agent) kindOf(component string) *kind {
-	if k := a.kinds[component]; k != nil {
-		return k
+func (a *Agent) lookupComponent(component string) *componentInfo {
+	if info := a.components[component]; info != nil {
+		return info
 	}
 
 	c := a.model.Graph.Component(component)
@@ -97,19 +97,19 @@ func (a *Agent) kindOf(component string) *kind {
 		return nil
 	}
 
-	k := newKind(a.model.Graph, c)
-	a.kinds[component] = k
-	return k
+	info := newComponentInfo(a.model.Graph, c)
+	a.components[component] = info
+	return info
 }
 
 // addTree adds a tree of instances below a parent. It returns the new instances, parents first. It skips instances of
 // other agents and leaves existing ones unchanged.
 func (a *Agent) addTree(node *model.Instance, parent int32, path string) []int32 {
-	n := size(node)
-	a.insts = slices.Grow(a.insts, max(0, n-len(a.free)))
+	n := treeSize(node)
+	a.instances = slices.Grow(a.instances, max(0, n-len(a.freeSlots)))
 
-	if a.paths == nil {
-		a.paths = make(map[string]int32, n)
+	if a.slotByPath == nil {
+		a.slotByPath = make(map[string]int32, n)
 	}
 
 	added := make([]int32, 0, n)
@@ -117,41 +117,41 @@ func (a *Agent) addTree(node *model.Instance, parent int32, path string) []int32
 	return added
 }
 
-// size returns the number of instances in a tree.
-func size(node *model.Instance) int {
+// treeSize returns the number of instances in a tree.
+func treeSize(node *model.Instance) int {
 	n := 1
 	for _, child := range node.Children {
-		n += size(child)
+		n += treeSize(child)
 	}
 	return n
 }
 
 // addNode adds the tree recursively, and appends the new instances to added.
 func (a *Agent) addNode(added *[]int32, node *model.Instance, parent int32, path string) {
-	k := a.kindOf(node.Component)
-	if k == nil || (parent >= 0 && k.machine) {
+	info := a.lookupComponent(node.Component)
+	if info == nil || (parent >= 0 && info.isMachine) {
 		return
 	}
 
-	i, there := a.paths[path]
-	if !there {
-		i = a.slot()
-		a.insts[i] = instance{
-			path:    path,
-			decl:    node,
-			kind:    k,
-			parent:  parent,
-			imports: make([][]message.Import, len(k.prefixes)),
-			pubSeq:  a.pubSeqs,
+	i, exists := a.slotByPath[path]
+	if !exists {
+		i = a.allocateSlot()
+		a.instances[i] = instance{
+			path:      path,
+			decl:      node,
+			component: info,
+			parent:    parent,
+			imports:   make([][]message.Import, len(info.prefixes)),
+			pubSeq:    a.maxRemovedPubSeq,
 		}
 
 		if parent >= 0 {
-			p := &a.insts[parent]
-			a.insts[i].depth = p.depth + 1
+			p := &a.instances[parent]
+			a.instances[i].depth = p.depth + 1
 			p.children = append(slices.Clip(p.children), i)
 		}
 
-		a.paths[path] = i
+		a.slotByPath[path] = i
 		*added = append(*added, i)
 	}
 
@@ -161,33 +161,33 @@ func (a *Agent) addNode(added *[]int32, node *model.Instance, parent int32, path
 }
 
 // allocateSlot returns an empty slot for a new instance, reusing a free one if possible.
-func (a *Agent) slot() int32 {
-	if n := len(a.free); n > 0 {
-		i := a.free[n-1]
-		a.free = a.free[:n-1]
+func (a *Agent) allocateSlot() int32 {
+	if n := len(a.freeSlots); n > 0 {
+		i := a.freeSlots[n-1]
+		a.freeSlots = a.freeSlots[:n-1]
 		return i
 	}
-	a.insts = append(a.insts, instance{})
-	return int32(len(a.insts) - 1)
+	a.instances = append(a.instances, instance{})
+	return int32(len(a.instances) - 1)
 }
 
 // rebuildIndexes recomputes the breadth-first order and the importers of each prefix after instances have changed.
-func (a *Agent) index() {
+func (a *Agent) rebuildIndexes() {
 	a.digest = ""
 	a.dirty = true
 
-	root, ok := a.paths[a.cfg.Scope]
+	root, ok := a.slotByPath[a.cfg.Scope]
 	if !ok {
 		a.order = nil
-		a.byPref = nil
+		a.importers = nil
 		return
 	}
 
-	a.order = a.below(root)
-	a.byPref = map[string][]int32{}
+	a.order = a.subtreeOf(root)
+	a.importers = map[string][]int32{}
 	for _, i := range a.order {
-		for _, p := range a.insts[i].kind.prefixes {
-			a.byPref[p.name] = append(a.byPref[p.name], i)
+		for _, p := range a.instances[i].component.prefixes {
+			a.importers[p.name] = append(a.importers[p.name], i)
 		}
 	}
 }
@@ -201,7 +201,7 @@ func (a *Agent) modelDigest() string {
 	if a.digest == "" {
 		known := make([][2]string, 0, len(a.order))
 		for _, i := range a.order {
-			known = append(known, [2]string{a.insts[i].path, a.insts[i].decl.Component})
+			known = append(known, [2]string{a.instances[i].path, a.instances[i].decl.Component})
 		}
 		a.digest = message.Digest(known)
 	}
@@ -209,34 +209,35 @@ func (a *Agent) modelDigest() string {
 	return a.digest
 }
 
-// add handles the request to add an instance (LC-70).
-func (a *Agent) add(m *message.InstanceAdd) {
+// handleInstanceAdd handles the request to add an instance (LC-70).
+func (a *Agent) handleInstanceAdd(m *message.InstanceAdd) {
 	if a.model == nil {
-		a.refuse(i18n.Textf("the agent of %s has no model yet", a.cfg.Scope))
+		a.rejectMessage(i18n.Textf("the agent of %s has no model yet", a.cfg.Scope))
 		return
 	}
 
-	parent, ok := a.paths[m.Parent]
+	parent, ok := a.slotByPath[m.Parent]
 	if !ok {
-		a.refuse(i18n.Textf("%s cannot be added below %s: the agent does not know that parent", m.Node.Name, m.Parent))
+		a.rejectMessage(i18n.Textf("%s cannot be added below %s: the agent does not know that parent",
+			m.Node.Name, m.Parent))
 		return
 	}
 
-	if reason := a.misplaced(a.insts[parent].decl.Component, m.Node); reason != "" {
-		a.refuse(reason)
+	if reason := a.checkPlacement(a.instances[parent].decl.Component, m.Node); reason != "" {
+		a.rejectMessage(reason)
 		return
 	}
 
 	a.revision = max(a.revision, m.Revision)
 	added := a.addTree(m.Node, parent, m.Parent+"/"+m.Node.Name)
-	a.index()
+	a.rebuildIndexes()
 	a.bindImports(added)
-	a.requestAll(added)
+	a.requestImports(added)
 }
 
 // checkPlacement returns the reason why a tree is not allowed below an instance of the parent component (MOD-95), or ""
 // if it is allowed.
-func (a *Agent) misplaced(parent string, node *model.Instance) i18n.Text {
+func (a *Agent) checkPlacement(parent string, node *model.Instance) i18n.Text {
 	g := a.model.Graph
 	c := g.Component(node.Component)
 	if c == nil {
@@ -250,7 +251,7 @@ func (a *Agent) misplaced(parent string, node *model.Instance) i18n.Text {
 	}
 
 	for _, child := range node.Children {
-		if reason := a.misplaced(node.Component, child); reason != "" {
+		if reason := a.checkPlacement(node.Component, child); reason != "" {
 			return reason
 		}
 	}
@@ -258,90 +259,92 @@ func (a *Agent) misplaced(parent string, node *model.Instance) i18n.Text {
 	return ""
 }
 
-// remove handles the request to remove an instance (LC-70). It confirms the removal first, then removes the bindings.
-func (a *Agent) remove(m *message.InstanceRemove) {
-	i, ok := a.paths[m.Path]
+// handleInstanceRemove handles the request to remove an instance (LC-70). It confirms the removal first, then removes
+// the bindings.
+func (a *Agent) handleInstanceRemove(m *message.InstanceRemove) {
+	i, ok := a.slotByPath[m.Path]
 	switch {
 	case !ok:
 		a.send(&message.InstanceRemoved{Path: m.Path}) // The instance was already removed, so confirm it again.
 		return
-	case a.insts[i].parent < 0:
-		a.refuse(i18n.Textf("%s is the machine of this agent: only the manager can remove it", m.Path))
+	case a.instances[i].parent < 0:
+		a.rejectMessage(i18n.Textf("%s is the machine of this agent: only the manager can remove it", m.Path))
 		return
 	}
 
-	below := a.below(i)
-	for _, d := range below {
-		if a.insts[d].state != lifecycle.NotDeployed {
-			a.refuse(i18n.Textf("%s cannot be removed: %s is %s", m.Path, a.insts[d].path, a.insts[d].state.String()))
+	subtree := a.subtreeOf(i)
+	for _, d := range subtree {
+		if a.instances[d].state != lifecycle.NotDeployed {
+			a.rejectMessage(i18n.Textf("%s cannot be removed: %s is %s",
+				m.Path, a.instances[d].path, a.instances[d].state.String()))
 			return
 		}
 	}
 
 	a.revision = max(a.revision, m.Revision)
 	a.send(&message.InstanceRemoved{Path: m.Path})
-	a.removeTree(i, below)
+	a.removeTree(i, subtree)
 }
 
 // removeTree detaches instance i from its parent and frees the slots of its subtree, which includes i.
-func (a *Agent) removeTree(i int32, below []int32) {
-	p := &a.insts[a.insts[i].parent]
+func (a *Agent) removeTree(i int32, subtree []int32) {
+	p := &a.instances[a.instances[i].parent]
 	p.children = slices.DeleteFunc(slices.Clone(p.children), func(c int32) bool { return c == i })
 
-	for k := len(below) - 1; k >= 0; k-- {
-		d := below[k]
-		a.unbindImports(a.insts[d].kind)
-		delete(a.paths, a.insts[d].path)
-		a.pubSeqs = max(a.pubSeqs, a.insts[d].pubSeq)
-		a.insts[d] = instance{}
-		a.free = append(a.free, d)
+	for k := len(subtree) - 1; k >= 0; k-- {
+		d := subtree[k]
+		a.unbindImports(a.instances[d].component)
+		delete(a.slotByPath, a.instances[d].path)
+		a.maxRemovedPubSeq = max(a.maxRemovedPubSeq, a.instances[d].pubSeq)
+		a.instances[d] = instance{}
+		a.freeSlots = append(a.freeSlots, d)
 	}
 
-	a.index()
+	a.rebuildIndexes()
 }
 
 // reconcileModel applies a newer model. All instances keep their states, and instances that keep their version also
 // keep its values and policy.
-func (a *Agent) reconcile(m *message.ModelSet) {
-	fresh := m.Gen != a.gen
-	before := a.bindings
-	values := a.keepVersions(m)
-	a.adopt(m)
-	a.redeclare(m.Root, a.cfg.Scope)
+func (a *Agent) reconcileModel(m *message.ModelSet) {
+	isNewGeneration := m.Gen != a.gen
+	previousBindings := a.bindings
+	values := a.pinVersions(m)
+	a.storeModel(m)
+	a.updateDeclarations(m.Root, a.cfg.Scope)
 	a.keepValues(values)
 
 	added := a.addTree(m.Root, -1, a.cfg.Scope)
-	a.index()
+	a.rebuildIndexes()
 	a.bindImports(added)
 
 	for _, i := range a.order {
-		if in := &a.insts[i]; fresh && in.keepsExports {
-			a.renewKept(i)
-		} else if fresh {
-			in.pubSeq = 0
-			in.live = false
+		if inst := &a.instances[i]; isNewGeneration && inst.keepsExports {
+			a.republishKeptExports(i)
+		} else if isNewGeneration {
+			inst.pubSeq = 0
+			inst.published = false
 		}
-		a.republish(i)
+		a.republishExports(i)
 	}
 
-	a.requestAll(a.order)
+	a.requestImports(a.order)
 	a.reportUnknown(m)
 
 	for _, i := range a.order {
-		in := &a.insts[i]
-		isResolved := in.state == lifecycle.Unresolved && a.missing(i) == ""
-		if isResolved && !in.pausing() && !a.failedJob(i) {
-			a.push(step{what: stepStart, inst: i, reason: message.Why{Kind: message.WhyModel}})
+		inst := &a.instances[i]
+		isResolved := inst.state == lifecycle.Unresolved && a.missingPrefixes(i) == ""
+		if isResolved && !inst.isBackingOff() && !a.isFailedJob(i) {
+			a.pushSteps(step{kind: stepStart, inst: i, reason: message.Why{Kind: message.WhyModel}})
 		}
 	}
 
-	for _, prefix := range externals(before, a.bindings) {
-		a.rebind(prefix, before[prefix], a.bindings[prefix])
+	for _, prefix := range boundPrefixes(previousBindings, a.bindings) {
+		a.rebindPrefix(prefix, previousBindings[prefix], a.bindings[prefix])
 	}
 }
 
 // boundPrefixes returns the sorted prefixes of all given bindings, without duplicates.
-func externals(bindings ...map[string][]string) []string {
+func boundPrefixes(bindings ...map[string][]string) []string {
 	var list []string
 	for _, b := range bindings {
 		list = slices.AppendSeq(list, maps.Keys(b))
@@ -351,87 +354,88 @@ func externals(bindings ...map[string][]string) []string {
 	return slices.Compact(list)
 }
 
-// redeclare updates the declarations of known instances from the new model.
-func (a *Agent) redeclare(node *model.Instance, path string) {
-	i, ok := a.paths[path]
-	k := a.kindOf(node.Component)
-	if !ok || k == nil {
+// updateDeclarations updates the declarations of known instances from the new model.
+func (a *Agent) updateDeclarations(node *model.Instance, path string) {
+	i, ok := a.slotByPath[path]
+	info := a.lookupComponent(node.Component)
+	if !ok || info == nil {
 		return
 	}
 
-	in := &a.insts[i]
-	in.decl = node
-	if in.policy == nil {
-		a.rekind(i, k)
+	inst := &a.instances[i]
+	inst.decl = node
+	if inst.policy == nil {
+		a.setComponent(i, info)
 	}
 
 	for _, child := range node.Children {
-		a.redeclare(child, path+"/"+child.Name)
+		a.updateDeclarations(child, path+"/"+child.Name)
 	}
 }
 
-// rekind changes the component of an instance. It keeps the imports of the prefixes that are still declared.
-func (a *Agent) rekind(i int32, k *kind) {
-	in := &a.insts[i]
-	old := in.kind
-	held := in.imports
-	in.kind = k
+// setComponent changes the component of an instance. It keeps the imports of the prefixes that are still declared.
+func (a *Agent) setComponent(i int32, info *componentInfo) {
+	inst := &a.instances[i]
+	old := inst.component
+	oldImports := inst.imports
+	inst.component = info
 
-	in.imports = make([][]message.Import, len(k.prefixes))
-	in.listed = nil
-	for _, p := range k.prefixes {
+	inst.imports = make([][]message.Import, len(info.prefixes))
+	inst.cachedImports = nil
+	for _, p := range info.prefixes {
 		a.bind(message.Importers(a.cfg.App, p.name, p.external))
-		if was := old.index(p.name); was >= 0 {
-			in.imports[k.index(p.name)] = held[was]
+		if oldIndex := old.prefixIndex(p.name); oldIndex >= 0 {
+			inst.imports[info.prefixIndex(p.name)] = oldImports[oldIndex]
 		}
 	}
 
 	a.unbindImports(old)
 }
 
-// republish withdraws the prefixes that a started instance no longer exports, then publishes the others.
-func (a *Agent) republish(i int32) {
-	in := &a.insts[i]
-	if in.state != lifecycle.DeployedStarted {
+// republishExports withdraws the prefixes that a started instance no longer exports, then publishes the others.
+func (a *Agent) republishExports(i int32) {
+	inst := &a.instances[i]
+	if inst.state != lifecycle.DeployedStarted {
 		return
 	}
 
 	a.computeExports(i)
-	var gone []publication
-	for _, p := range in.sent {
-		if in.live && !slices.ContainsFunc(in.groups, func(g group) bool { return g.prefix == p.add.Prefix }) {
-			gone = append(gone, p)
+	var removed []publication
+	for _, p := range inst.publications {
+		if inst.published &&
+			!slices.ContainsFunc(inst.groups, func(g exportGroup) bool { return g.prefix == p.add.Prefix }) {
+			removed = append(removed, p)
 		}
 	}
 
-	if gone != nil {
-		a.withdrawAll(i, gone)
-		in.live = len(in.groups) > 0
+	if removed != nil {
+		a.withdrawPublications(i, removed)
+		inst.published = len(inst.groups) > 0
 	}
 
-	listener := in.requestBindings
-	in.requestBindings = nil
-	a.listen(i)
+	oldBindings := inst.requestBindings
+	inst.requestBindings = nil
+	a.bindExportRequests(i)
 
-	for _, to := range listener {
+	for _, to := range oldBindings {
 		a.unbind(to)
 	}
 
-	a.publish(i, "")
+	a.publishExports(i, "")
 }
 
 // reportUnknown sends the manager the status of the instances that are missing from its model.
 func (a *Agent) reportUnknown(m *message.ModelSet) {
 	for _, i := range a.order {
-		pathInModel := "/" + m.Root.Name + a.insts[i].path[len(a.cfg.Scope):]
+		pathInModel := "/" + m.Root.Name + a.instances[i].path[len(a.cfg.Scope):]
 		if model.Find([]*model.Instance{m.Root}, pathInModel) == nil {
-			a.notify(i, message.Why{Kind: message.WhyReport})
+			a.reportStatus(i, message.Why{Kind: message.WhyReport})
 		}
 	}
 }
 
 // handleReset undeploys all instances, deepest first and ignoring failures, then deletes the state (LC-106).
-func (a *Agent) reset(m *message.AgentReset) {
+func (a *Agent) handleReset(m *message.AgentReset) {
 	if m.Epoch != "" && m.Epoch != a.cfg.Epoch {
 		return // The reset is meant for the agent of a previous machine.
 	}
@@ -441,23 +445,23 @@ func (a *Agent) reset(m *message.AgentReset) {
 
 	var steps []step
 	if a.model != nil {
-		for _, i := range a.deepestFirst(a.order[0]) {
-			if in := &a.insts[i]; in.parent >= 0 && in.state != lifecycle.NotDeployed {
-				steps = append(steps, step{what: stepReset, inst: i, reason: message.Why{Kind: message.WhyReset}})
+		for _, i := range a.subtreeDeepestFirst(a.order[0]) {
+			if inst := &a.instances[i]; inst.parent >= 0 && inst.state != lifecycle.NotDeployed {
+				steps = append(steps, step{kind: stepReset, inst: i, reason: message.Why{Kind: message.WhyReset}})
 			}
 		}
 	}
 
-	a.push(append(steps, step{what: stepRelease})...)
+	a.pushSteps(append(steps, step{kind: stepFinishReset})...)
 }
 
 // resetInstance undeploys an instance during a reset. A started instance is stopped first (LC-106).
-func (a *Agent) clear(s step) {
-	switch a.insts[s.inst].state {
+func (a *Agent) resetInstance(s step) {
+	switch a.instances[s.inst].state {
 	case lifecycle.NotDeployed:
 		// The instance was undeployed together with its parent.
 	case lifecycle.DeployedStarted, lifecycle.Starting:
-		a.push(s)
+		a.pushSteps(s)
 		a.stop(s.inst, s.reason)
 	default:
 		a.undeploy(s.inst, s.reason)
@@ -465,14 +469,14 @@ func (a *Agent) clear(s step) {
 }
 
 // finishReset withdraws the exports of the machine, deletes the state and exits.
-func (a *Agent) release() {
+func (a *Agent) finishReset() {
 	if a.model != nil {
 		root := a.order[0]
-		a.unlisten(root)
-		a.withdraw(root)
+		a.unbindExportRequests(root)
+		a.withdrawExports(root)
 	}
 
-	a.memory = memory{}
+	a.persistentState = persistentState{}
 	a.dirty = true
-	a.leave(message.Released)
+	a.exitProcess(message.Released)
 }

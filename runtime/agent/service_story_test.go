@@ -78,8 +78,8 @@ func (p *storyGenerator) serviceMove() {
 		next.Coordinated = true
 		p.send(&next)
 
-	case n == 14 && len(p.a.awaited) > 0:
-		p.send(&message.OperationCancel{Request: p.a.awaited[0].ID})
+	case n == 14 && len(p.a.postponed) > 0:
+		p.send(&message.OperationCancel{Request: p.a.postponed[0].ID})
 
 	case n == 16:
 		steps := []message.RestartStep{message.RestartWait, message.RestartWithdraw, message.RestartNow}
@@ -106,10 +106,10 @@ func (s *serviceStory) before(a *Agent, ev fsm.Event) {
 
 	switch ev := ev.(type) {
 	case Ended:
-		switch path := a.insts[a.running.inst].path; {
+		switch path := a.instances[a.running.inst].path; {
 		case a.running.op == lifecycle.Stop:
 			delete(s.processes, path)
-		case a.running.op == lifecycle.Start && !ev.Failed() && a.policy(a.running.inst).Service():
+		case a.running.op == lifecycle.Start && !ev.Failed() && a.policyOf(a.running.inst).Service():
 			s.processes[path] = false
 		}
 	case ServiceChanged:
@@ -159,18 +159,18 @@ func (p *storyGenerator) watchService(e fsm.Effect) {
 			delete(p.services.open, r.Request)
 		}
 	case Run:
-		i := p.a.paths[e.View.Path]
-		in := &p.a.insts[i]
-		_, exists := p.services.processes[in.path]
+		i := p.a.slotByPath[e.View.Path]
+		inst := &p.a.instances[i]
+		_, exists := p.services.processes[inst.path]
 		switch {
 		case exists && e.Op != lifecycle.Update && e.Op != lifecycle.Stop:
-			p.t.Errorf("%s of %s while its process runs", e.Op, in.path)
-		case e.Op == lifecycle.Update && !in.active():
-			p.t.Errorf("LC-25: update of %s, which is %s", in.path, in.state)
-		case (e.Op == lifecycle.Start || e.Op == lifecycle.Update) && p.a.missing(i) != "":
-			p.t.Errorf("LC-50: %s of %s without %s", e.Op, in.path, p.a.missing(i))
-		case e.Op == lifecycle.Start && (in.version.Deploy == 1 || in.version.Start == 1): // see Interrupted
-			p.t.Errorf("%s starts half upgraded", in.path)
+			p.t.Errorf("%s of %s while its process runs", e.Op, inst.path)
+		case e.Op == lifecycle.Update && !inst.isActive():
+			p.t.Errorf("LC-25: update of %s, which is %s", inst.path, inst.state)
+		case (e.Op == lifecycle.Start || e.Op == lifecycle.Update) && p.a.missingPrefixes(i) != "":
+			p.t.Errorf("LC-50: %s of %s without %s", e.Op, inst.path, p.a.missingPrefixes(i))
+		case e.Op == lifecycle.Start && (inst.version.Deploy == 1 || inst.version.Start == 1): // see Interrupted
+			p.t.Errorf("%s starts half upgraded", inst.path)
 		}
 	}
 }
@@ -182,20 +182,20 @@ func (p *storyGenerator) serviceInvariants() {
 	}
 
 	for _, i := range p.a.order {
-		in := &p.a.insts[i]
-		ready, exists := p.services.processes[in.path]
-		if exists != (in.active() && p.a.policy(i).Service()) ||
-			(exists && ready != (in.state == lifecycle.DeployedStarted)) {
-			p.t.Errorf("%s is %s; its process exists: %v, is ready: %v", in.path, in.state, exists, ready)
+		inst := &p.a.instances[i]
+		ready, exists := p.services.processes[inst.path]
+		if exists != (inst.isActive() && p.a.policyOf(i).Service()) ||
+			(exists && ready != (inst.state == lifecycle.DeployedStarted)) {
+			p.t.Errorf("%s is %s; its process exists: %v, is ready: %v", inst.path, inst.state, exists, ready)
 		}
 
-		if in.state == lifecycle.NotDeployed && !in.version.IsZero() {
-			p.t.Errorf("%s is not deployed and has a version", in.path)
+		if inst.state == lifecycle.NotDeployed && !inst.version.IsZero() {
+			p.t.Errorf("%s is not deployed and has a version", inst.path)
 		}
 	}
 
 	for id, open := range p.services.open {
-		if open && !slices.ContainsFunc(p.a.awaited, func(w awaited) bool { return w.ID == id }) {
+		if open && !slices.ContainsFunc(p.a.postponed, func(w postponedStart) bool { return w.ID == id }) {
 			p.t.Errorf("LC-13: request %s has no result", id)
 		}
 	}

@@ -82,7 +82,7 @@ func (x *carrier) report(path string, s ServiceState) {
 func (x *carrier) finish() string {
 	var runs []string
 	for r := x.a.running; r.id != 0; r = x.a.running {
-		runs = append(runs, r.op.String()+" "+x.a.insts[r.inst].path)
+		runs = append(runs, r.op.String()+" "+x.a.instances[r.inst].path)
 		x.do(Ended{ID: r.id})
 	}
 	return strings.Join(runs, ", ")

@@ -2,25 +2,25 @@ package agent
 
 import "github.com/roboconf/workbench/runtime/message"
 
-// stopsSoon reports whether a queued message will stop a started instance, because it removes an import that the
+// willStopSoon reports whether a queued message will stop a started instance, because it removes an import that the
 // instance or one of its parents needs. The exports of the instance are then not published. Otherwise two instances
 // on different machines that import from each other would start and stop each other forever (LC-57): each would start
 // because of an export that is already withdrawn.
-func (a *Agent) stopsSoon(i int32) bool {
+func (a *Agent) willStopSoon(i int32) bool {
 	if len(a.queue) == 0 {
 		return false
 	}
 
-	for ; i >= 0; i = a.insts[i].parent { // An instance stops with its parents.
-		in := &a.insts[i]
+	for ; i >= 0; i = a.instances[i].parent { // An instance stops with its parents.
+		inst := &a.instances[i]
 
-		survivesLoss := a.done(i) || (a.coordinated() && a.outlivesImports(i))
+		survivesLoss := a.isDone(i) || (a.isCoordinated() && a.outlivesImports(i))
 		if survivesLoss {
 			continue
 		}
 
-		for k := range in.kind.prefixes {
-			if in.kind.prefixes[k].mandatory && !in.kind.machine && a.runsOut(in, k) {
+		for k := range inst.component.prefixes {
+			if inst.component.prefixes[k].mandatory && !inst.component.isMachine && a.willLoseLastImport(inst, k) {
 				return true
 			}
 		}
@@ -31,19 +31,19 @@ func (a *Agent) stopsSoon(i int32) bool {
 
 // willLoseLastImport reports whether the queued messages remove the last import of an instance's prefix at index k. If
 // this is uncertain, it returns false, because an unnecessary publication is withdrawn later.
-func (a *Agent) runsOut(in *instance, k int) bool {
-	p := &in.kind.prefixes[k]
-	holds := map[source]bool{}
-	for _, imp := range in.imports[k] {
-		holds[source{imp.App, imp.Prefix, imp.Path}] = true
+func (a *Agent) willLoseLastImport(inst *instance, k int) bool {
+	p := &inst.component.prefixes[k]
+	remaining := map[source]bool{}
+	for _, imp := range inst.imports[k] {
+		remaining[source{imp.App, imp.Prefix, imp.Path}] = true
 	}
 
-	later := map[source]heard{} // the last queued message of each source so far
-	known := func(from source) heard {
-		if h, ok := later[from]; ok {
+	queued := map[source]exportRecord{} // the last queued message of each source so far
+	lastRecord := func(from source) exportRecord {
+		if h, ok := queued[from]; ok {
 			return h
 		}
-		return a.heard[from]
+		return a.received[from]
 	}
 
 	for _, next := range a.queue {
@@ -54,33 +54,33 @@ func (a *Agent) runsOut(in *instance, k int) bool {
 		switch m := next.msg.Body.(type) {
 		case *message.ImportAdd:
 			from := source{m.App, m.Prefix, m.Path}
-			if m.Prefix == p.name && a.concerns(in, p, &news{source: from}) {
-				last := known(from)
-				fresh := compareVersions(m.Gen, m.Seq, last.gen, last.seq) > 0
-				if a.admits(m.For, m.Path, in) {
-					holds[from] = true
-				} else if fresh && !last.final && !a.outdated(from, m.Gen, m.Seq) {
-					delete(holds, from)
+			if m.Prefix == p.name && a.importsFrom(inst, p, &importUpdate{source: from}) {
+				last := lastRecord(from)
+				isNewer := compareVersions(m.Gen, m.Seq, last.gen, last.seq) > 0
+				if a.isConsumer(m.For, m.Path, inst) {
+					remaining[from] = true
+				} else if isNewer && !last.final && !a.isOutdatedLocalExport(from, m.Gen, m.Seq) {
+					delete(remaining, from)
 				}
 
-				if fresh {
-					later[from] = heard{gen: m.Gen, seq: m.Seq}
+				if isNewer {
+					queued[from] = exportRecord{gen: m.Gen, seq: m.Seq}
 				}
 			}
 
 		case *message.ImportRemove:
 			from := source{m.App, m.Prefix, m.Path}
-			isEffective := holds[from] && newer(m, known(from)) && !a.outdatedRemoval(m)
-			if isEffective && !a.jobDone(from) {
-				delete(holds, from)
-				later[from] = heard{gen: m.Gen, seq: m.Seq, gone: true, final: m.Final}
+			isEffective := remaining[from] && isNewerRemoval(m, lastRecord(from)) && !a.isOutdatedLocalRemoval(m)
+			if isEffective && !a.isDoneJobExport(from) {
+				delete(remaining, from)
+				queued[from] = exportRecord{gen: m.Gen, seq: m.Seq, withdrawn: true, final: m.Final}
 			}
 
 		case *message.ModelSet, *message.BindingChange, *message.JobsDone:
 			return false // The message may change which imports are needed.
 		}
 
-		if len(holds) == 0 {
+		if len(remaining) == 0 {
 			return true
 		}
 	}

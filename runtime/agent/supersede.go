@@ -23,24 +23,24 @@ const (
 	stopGrace = time.Minute
 	// sequenceWindow is the interval within which two requests count as a sequence. The second request then waits for
 	// the first.
-	sentTogether = time.Second
+	sequenceWindow = time.Second
 )
 
 // supersedeReason is the kind of message that cancels a recipe.
-type supersession uint8
+type supersedeReason uint8
 
 const (
-	notSuperseded supersession = iota
-	byStop                     // a drain, a stop, an undeployment or a reset
-	byFiles
-	byUpgrade
+	notSuperseded    supersedeReason = iota
+	supersededByStop                 // a drain, a stop, an undeployment or a reset
+	supersededByFiles
+	supersededByUpgrade
 )
 
-var supersessionWords = [...]i18n.Text{
-	notSuperseded: "[[recipe]]cancelled",
-	byStop:        "ended by a later request",
-	byFiles:       "ended because its recipe changed",
-	byUpgrade:     "ended for a newer version",
+var supersedeTexts = [...]i18n.Text{
+	notSuperseded:       "[[recipe]]cancelled",
+	supersededByStop:    "ended by a later request",
+	supersededByFiles:   "ended because its recipe changed",
+	supersededByUpgrade: "ended for a newer version",
 }
 
 // supersedeByQueue cancels the running recipe if a queued message supersedes it.
@@ -50,7 +50,7 @@ func (a *Agent) supersedeByQueue() {
 	}
 
 	for _, next := range a.queue {
-		if next.msg != nil && a.supersedeBy(next.msg) {
+		if next.msg != nil && a.supersedeByMessage(next.msg) {
 			return
 		}
 	}
@@ -58,14 +58,14 @@ func (a *Agent) supersedeByQueue() {
 
 // supersedeByMessage reports whether a message supersedes the running recipe. If so, it cancels the recipe, either
 // immediately or once recipeGrace has passed.
-func (a *Agent) supersedeBy(m *message.Envelope) bool {
+func (a *Agent) supersedeByMessage(m *message.Envelope) bool {
 	r := &a.running
-	if r.id == 0 || r.cancelled || a.firstRules {
+	if r.id == 0 || r.cancelled || a.protocol0 {
 		return false
 	}
 
-	by := a.supersedes(m)
-	if by == notSuperseded || a.sparesJob(m, by) {
+	reason := a.supersedeReasonFor(m)
+	if reason == notSuperseded || a.waitsForJob(m, reason) {
 		return false
 	}
 
@@ -73,39 +73,39 @@ func (a *Agent) supersedeBy(m *message.Envelope) bool {
 	case r.op >= lifecycle.Stop && ran < stopGrace:
 		return false
 	case ran < recipeGrace:
-		a.do(fsm.Wait{Timer: timerSupersede, After: recipeGrace - ran})
+		a.emit(fsm.Wait{Timer: timerSupersede, After: recipeGrace - ran})
 	default:
-		a.cancelRecipe(by)
+		a.cancelRecipe(reason)
 	}
 
 	return true
 }
 
 // supersedeReasonFor returns why a message supersedes the running recipe, or notSuperseded if it does not.
-func (a *Agent) supersedes(m *message.Envelope) supersession {
+func (a *Agent) supersedeReasonFor(m *message.Envelope) supersedeReason {
 	r := &a.running
-	in := &a.insts[r.inst]
+	inst := &a.instances[r.inst]
 	switch b := m.Body.(type) {
 	case *message.AgentReset:
 		if b.Epoch == "" || b.Epoch == a.cfg.Epoch {
-			return byStop
+			return supersededByStop
 		}
 
 	case *message.InstanceDrain:
 		// The manager only sends the stop request after the drain has been answered.
 		startsOrUpdates := r.op == lifecycle.Start || r.op == lifecycle.Update
-		if !b.Undo && startsOrUpdates && model.Within(in.path, b.Path) {
-			return byStop
+		if !b.Undo && startsOrUpdates && model.Within(inst.path, b.Path) {
+			return supersededByStop
 		}
 
 	case *message.ProbesSet:
-		var has []message.File
+		var existing []message.File
 		if current := a.currentRequest(r.inst); current != nil && r.op <= lifecycle.Deploy {
-			has = current.Files
+			existing = current.Files
 		}
 
-		if b.Path == in.path && r.upgrade == message.UpToDate && changesRecipe(b.Files, has) {
-			return byFiles
+		if b.Path == inst.path && r.upgrade == message.UpToDate && changesRecipe(b.Files, existing) {
+			return supersededByFiles
 		}
 
 	case *message.InstanceRequest:
@@ -113,11 +113,11 @@ func (a *Agent) supersedes(m *message.Envelope) supersession {
 		case b.DryRun:
 			// A dry run changes nothing.
 		case b.Status != lifecycle.DeployedStarted:
-			if a.stopsRecipe(m, b) {
-				return byStop
+			if a.requestCancelsRecipe(m, b) {
+				return supersededByStop
 			}
-		case b.Upgrade && b.Path == in.path && a.otherVersion(b):
-			return byUpgrade
+		case b.Upgrade && b.Path == inst.path && a.isOtherVersion(b):
+			return supersededByUpgrade
 		}
 	}
 
@@ -125,16 +125,17 @@ func (a *Agent) supersedes(m *message.Envelope) supersession {
 }
 
 // requestCancelsRecipe reports whether a request to stop or undeploy cancels the running recipe.
-func (a *Agent) stopsRecipe(m *message.Envelope, b *message.InstanceRequest) bool {
+func (a *Agent) requestCancelsRecipe(m *message.Envelope, b *message.InstanceRequest) bool {
 	r := &a.running
-	top, known := a.paths[b.Path]
-	isValid := known && a.insts[top].parent >= 0 && b.Status.Requestable()
-	if !isValid || !model.Within(a.insts[r.inst].path, b.Path) {
+	top, known := a.slotByPath[b.Path]
+	isValid := known && a.instances[top].parent >= 0 && b.Status.Requestable()
+	if !isValid || !model.Within(a.instances[r.inst].path, b.Path) {
 		return false
 	}
 
 	if a.current != nil {
-		if _, asked := a.current.Body.(*message.InstanceRequest); asked && m.Time.Sub(a.current.Time) < sentTogether {
+		if _, isRequest := a.current.Body.(*message.InstanceRequest); isRequest &&
+			m.Time.Sub(a.current.Time) < sequenceWindow {
 			return false
 		}
 	}
@@ -150,12 +151,12 @@ func (a *Agent) stopsRecipe(m *message.Envelope, b *message.InstanceRequest) boo
 		return false
 	}
 
-	return top == r.inst || a.insts[top].state != lifecycle.DeployedStopped
+	return top == r.inst || a.instances[top].state != lifecycle.DeployedStopped
 }
 
 // isOtherVersion reports whether a request asks for a different version than the running recipe belongs to.
-func (a *Agent) otherVersion(b *message.InstanceRequest) bool {
-	version := a.insts[a.running.inst].version
+func (a *Agent) isOtherVersion(b *message.InstanceRequest) bool {
+	version := a.instances[a.running.inst].version
 	if current := a.currentRequest(a.running.inst); current != nil && a.running.upgrade != message.UpToDate {
 		version = current.Version
 	} else if version.IsZero() {
@@ -166,10 +167,10 @@ func (a *Agent) otherVersion(b *message.InstanceRequest) bool {
 
 // changesRecipe reports whether files contains a file that is neither a probe file nor identical to one of the recipe's
 // existing files.
-func changesRecipe(files, has []message.File) bool {
+func changesRecipe(files, existing []message.File) bool {
 	return slices.ContainsFunc(files, func(f message.File) bool {
 		name := strings.TrimSuffix(strings.TrimSuffix(f.Name, ".properties"), ".json")
-		return !strings.HasSuffix(name, ".measures") && !slices.ContainsFunc(has, func(h message.File) bool {
+		return !strings.HasSuffix(name, ".measures") && !slices.ContainsFunc(existing, func(h message.File) bool {
 			return h.Name == f.Name && h.SHA256 == f.SHA256 && h.Mode == f.Mode
 		})
 	})
@@ -177,46 +178,46 @@ func changesRecipe(files, has []message.File) bool {
 
 // handleSuperseded continues after a later message has cancelled a deploy, start or update recipe. The instance keeps a
 // failure only if that message has to repeat the recipe.
-func (a *Agent) superseded(r running) {
+func (a *Agent) handleSuperseded(r runningRecipe) {
 	i := r.inst
-	in := &a.insts[r.inst]
+	inst := &a.instances[r.inst]
 	a.dirty = true
-	repeated := r.superseded == byFiles && a.requeue(i)
+	repeated := r.superseded == supersededByFiles && a.requeueRequest(i)
 
 	if a.currentRequest(i) != nil {
-		a.settle(message.Cancelled,
-			i18n.Textf("[[recipe]]%s of %s: %s", r.op, in.path, supersessionWords[r.superseded]))
+		a.setOutcome(message.Cancelled,
+			i18n.Textf("[[recipe]]%s of %s: %s", r.op, inst.path, supersedeTexts[r.superseded]))
 	}
 
-	if in.failedIn(r.op.String()) {
-		in.problem = nil // The failure belongs to an earlier attempt.
+	if inst.failedIn(r.op.String()) {
+		inst.problem = nil // The failure belongs to an earlier attempt.
 	}
-	if r.superseded != byStop && !repeated {
-		in.problem = lifecycle.Failure{Time: a.now, Operation: r.op.String()}.Because(supersessionWords[r.superseded])
+	if r.superseded != supersededByStop && !repeated {
+		inst.problem = lifecycle.Failure{Time: a.now, Operation: r.op.String()}.Because(supersedeTexts[r.superseded])
 	}
 
 	reason := message.Why{Kind: message.WhyInterrupted, Detail: r.op.String()}
 	switch r.op {
 	case lifecycle.Update:
-		a.notify(i, reason)
+		a.reportStatus(i, reason)
 	case lifecycle.Start:
-		in.process = processLeft
-		in.fails = 1
-		in.tried = r.back == lifecycle.WaitingForAncestor
-		a.needFollowUp(i) // The script may have left a daemon running.
-		a.move(i, r.back, reason)
+		inst.process = processLeftover
+		inst.failedStarts = 1
+		inst.autoStartFailed = r.previousState == lifecycle.WaitingForAncestor
+		a.scheduleFollowUp(i) // The script may have left a daemon running.
+		a.setState(i, r.previousState, reason)
 	default:
 		a.forgetVersion(i)
-		a.move(i, lifecycle.NotDeployed, reason)
-		if r.superseded == byStop {
-			a.answerStops(in.path)
+		a.setState(i, lifecycle.NotDeployed, reason)
+		if r.superseded == supersededByStop {
+			a.answerQueuedStops(inst.path)
 		}
 	}
 }
 
 // requeueRequest puts the current request for an instance back into the queue. It goes behind the changed files of that
 // instance and before all other messages, which may depend on it. The result is false if there is no such request.
-func (a *Agent) requeue(i int32) bool {
+func (a *Agent) requeueRequest(i int32) bool {
 	current := a.currentRequest(i)
 	if current == nil {
 		return false
@@ -227,7 +228,7 @@ func (a *Agent) requeue(i int32) bool {
 	envelope.Body = &request
 
 	request.Files = slices.Clone(request.Files)
-	var first, rest []item
+	var fileChanges, rest []queueItem
 	for _, next := range a.queue {
 		var set *message.ProbesSet
 		if next.msg != nil {
@@ -239,7 +240,7 @@ func (a *Agent) requeue(i int32) bool {
 			continue
 		}
 
-		first = append(first, next)
+		fileChanges = append(fileChanges, next)
 
 		for _, f := range set.Files {
 			hasSameName := func(o message.File) bool { return o.Name == f.Name }
@@ -251,14 +252,14 @@ func (a *Agent) requeue(i int32) bool {
 		}
 	}
 
-	a.queue = slices.Concat(first, []item{{msg: &envelope}}, rest)
+	a.queue = slices.Concat(fileChanges, []queueItem{{msg: &envelope}}, rest)
 	a.current = nil
 	return true
 }
 
 // answerQueuedStops answers the next queued stop requests for an instance whose deployment was cancelled, because
 // executing them would deploy the instance again.
-func (a *Agent) answerStops(path string) {
+func (a *Agent) answerQueuedStops(path string) {
 	for k := 0; k < len(a.queue); k++ {
 		if a.queue[k].msg == nil {
 			continue
@@ -270,7 +271,7 @@ func (a *Agent) answerStops(path string) {
 		case r.Status != lifecycle.DeployedStopped:
 			return
 		default:
-			a.dequeue(k, message.Done, i18n.Textf("the deployment of %s was ended", path))
+			a.answerQueued(k, message.Done, i18n.Textf("the deployment of %s was ended", path))
 			k--
 		}
 	}

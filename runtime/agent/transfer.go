@@ -21,24 +21,24 @@ const maxOutput = 1<<20 + 64<<10
 // pause describes what the current message waits for. Its id is 0 when nothing is awaited.
 type pause struct {
 	id      uint64
-	what    pauseKind
+	kind    pauseKind
 	missing []string // digests of the missing files
 }
 
 type pauseKind uint8
 
 const (
-	forFiles pauseKind = iota
-	forProbes
-	forScripts
-	forReading
+	pauseForFiles pauseKind = iota
+	pauseForProbes
+	pauseForScripts
+	pauseForProbeQuery
 )
 
 // scriptOperation is the operation named in a failure of the scripts of a target.
 const scriptOperation = "agent script"
 
 // validateFiles returns what is wrong with the files of a message (MS-65), or "" if they are valid.
-func (a *Agent) wrongFiles(files []message.File) i18n.Text {
+func (a *Agent) validateFiles(files []message.File) i18n.Text {
 	if len(files) == 0 {
 		return ""
 	}
@@ -74,31 +74,31 @@ func (a *Agent) wrongFiles(files []message.File) i18n.Text {
 	return ""
 }
 
-// await requests the files of the current message. It reports whether the message has to wait for them.
-func (a *Agent) await(files []message.File) bool {
-	if len(files) == 0 || !a.cfg.Transfer || a.have {
+// awaitFiles requests the files of the current message. It reports whether the message has to wait for them.
+func (a *Agent) awaitFiles(files []message.File) bool {
+	if len(files) == 0 || !a.cfg.Transfer || a.hasFiles {
 		return false
 	}
 
 	a.fetching = true
 	a.dirty = true
-	a.hold(forFiles)
-	a.do(CheckFiles{ID: a.pause.id, Files: files})
+	a.beginPause(pauseForFiles)
+	a.emit(CheckFiles{ID: a.pause.id, Files: files})
 
 	return true
 }
 
 // isWaitingForFiles reports whether the current message is paused until its files arrive.
-func (a *Agent) isWaitingForFiles() bool { return a.pause.id != 0 && a.pause.what == forFiles }
+func (a *Agent) isWaitingForFiles() bool { return a.pause.id != 0 && a.pause.kind == pauseForFiles }
 
-// hold pauses the current message until the effect handler answers.
-func (a *Agent) hold(what pauseKind) {
-	a.pauses++
-	a.pause = pause{id: a.pauses, what: what}
+// beginPause pauses the current message until the effect handler answers.
+func (a *Agent) beginPause(kind pauseKind) {
+	a.pauseCount++
+	a.pause = pause{id: a.pauseCount, kind: kind}
 }
 
-// files returns the files that belong to the current message.
-func (a *Agent) files() []message.File {
+// currentFiles returns the files that belong to the current message.
+func (a *Agent) currentFiles() []message.File {
 	switch b := a.current.Body.(type) {
 	case *message.InstanceRequest:
 		return b.Files
@@ -113,28 +113,28 @@ func (a *Agent) files() []message.File {
 	return nil
 }
 
-// filesChecked requests the missing files from the manager.
-func (a *Agent) filesChecked(e FilesChecked) {
-	if e.ID == 0 || e.ID != a.pause.id || a.pause.what != forFiles {
+// handleFilesChecked requests the missing files from the manager.
+func (a *Agent) handleFilesChecked(e FilesChecked) {
+	if e.ID == 0 || e.ID != a.pause.id || a.pause.kind != pauseForFiles {
 		return
 	}
 
 	if e.Error != "" {
-		a.abandon(message.Failed, e.Error)
+		a.abortTransfer(message.Failed, e.Error)
 		return
 	}
 
-	a.pause.missing = slices.Clone(window(a.files(), e.Missing))
-	a.progress()
+	a.pause.missing = slices.Clone(firstWindow(a.currentFiles(), e.Missing))
+	a.continueTransfer()
 
 	if a.pause.id != 0 {
-		a.want()
+		a.requestMissingFiles()
 	}
 }
 
 // firstWindow returns the leading digests of missing whose files are requested together. Requesting all large files at
 // once would fill the memory of the manager and the broker.
-func window(files []message.File, missing []string) []string {
+func firstWindow(files []message.File, missing []string) []string {
 	if !message.Large(files) {
 		return missing
 	}
@@ -155,13 +155,13 @@ func window(files []message.File, missing []string) []string {
 	return missing
 }
 
-func (a *Agent) want() {
+func (a *Agent) requestMissingFiles() {
 	if len(a.pause.missing) == 0 {
 		return
 	}
 
 	want := &message.BlobWant{Items: slices.Clone(a.pause.missing)}
-	if message.Large(a.files()) {
+	if message.Large(a.currentFiles()) {
 		want.Length = message.Window
 	}
 
@@ -169,32 +169,32 @@ func (a *Agent) want() {
 }
 
 // prefetchFiles fetches the contents of files before they are needed.
-func (a *Agent) fetch(m *message.FilesFetch) {
-	if reason := a.wrongFiles(m.Files); reason != "" {
-		a.refuse(reason)
+func (a *Agent) prefetchFiles(m *message.FilesFetch) {
+	if reason := a.validateFiles(m.Files); reason != "" {
+		a.rejectMessage(reason)
 	} else {
-		a.await(m.Files)
+		a.awaitFiles(m.Files)
 	}
 }
 
 // continueTransfer resumes the current message if all its files have arrived, and restarts the timeout otherwise. There
 // is no timeout without a connection (see handleConnectionLost).
-func (a *Agent) progress() {
+func (a *Agent) continueTransfer() {
 	if len(a.pause.missing) > 0 {
 		if a.online {
-			a.do(fsm.Wait{Timer: timerFiles, After: fileTimeout})
+			a.emit(fsm.Wait{Timer: timerFiles, After: fileTimeout})
 		}
 		return
 	}
 
 	a.endPause()
-	a.have = true
-	a.dispatch()
+	a.hasFiles = true
+	a.dispatchMessage()
 }
 
 func (a *Agent) endPause() {
-	if a.pause.what == forFiles {
-		a.do(fsm.Wait{Timer: timerFiles, After: -1})
+	if a.pause.kind == pauseForFiles {
+		a.emit(fsm.Wait{Timer: timerFiles, After: -1})
 	}
 
 	a.pause = pause{}
@@ -203,7 +203,7 @@ func (a *Agent) endPause() {
 }
 
 // abortTransfer finishes the current message with the given outcome, because its files are not available.
-func (a *Agent) abandon(o message.Outcome, reason i18n.Text) {
+func (a *Agent) abortTransfer(o message.Outcome, reason i18n.Text) {
 	a.endPause()
 	a.result.Outcome = o
 	a.result.SetReason(reason)
@@ -211,120 +211,122 @@ func (a *Agent) abandon(o message.Outcome, reason i18n.Text) {
 
 // handleChunk stores a chunk of a file. Chunks bypass the queue, because the current message is waiting for them
 // (MS-65).
-func (a *Agent) chunk(c *message.BlobChunk) {
+func (a *Agent) handleChunk(c *message.BlobChunk) {
 	if !slices.Contains(a.pause.missing, c.SHA256) {
 		return // The file is already complete, or no longer needed.
 	}
 
-	at := slices.IndexFunc(a.files(), func(f message.File) bool { return f.SHA256 == c.SHA256 })
+	at := slices.IndexFunc(a.currentFiles(), func(f message.File) bool { return f.SHA256 == c.SHA256 })
 	switch {
 	case at < 0:
 		// The file does not belong to the current message.
 	case c.Missing:
-		a.abandon(message.Failed, i18n.Textf("the manager no longer has the file %q", a.files()[at].Name))
-	case c.Total != a.files()[at].Size:
-		a.abandon(message.Failed,
-			i18n.Textf("the file %q has %d bytes instead of %d", a.files()[at].Name, c.Total, a.files()[at].Size))
+		a.abortTransfer(message.Failed, i18n.Textf("the manager no longer has the file %q", a.currentFiles()[at].Name))
+	case c.Total != a.currentFiles()[at].Size:
+		a.abortTransfer(message.Failed,
+			i18n.Textf("the file %q has %d bytes instead of %d",
+				a.currentFiles()[at].Name, c.Total, a.currentFiles()[at].Size))
 	default:
-		a.do(StoreChunk{Chunk: c})
+		a.emit(StoreChunk{Chunk: c})
 
 		end := c.Offset + int64(len(c.Data))
 		completesWindow := end%message.Window == 0 && end < c.Total
-		if completesWindow && message.Large(a.files()) {
+		if completesWindow && message.Large(a.currentFiles()) {
 			a.send(&message.BlobWant{Items: []string{c.SHA256}, Offset: end, Length: message.Window})
 		}
 	}
 }
 
-func (a *Agent) chunkStored(e ChunkStored) {
+func (a *Agent) handleChunkStored(e ChunkStored) {
 	at := slices.Index(a.pause.missing, e.SHA256)
 	switch {
 	case at < 0:
 		// The file is no longer awaited.
 
 	case e.Error != "":
-		a.abandon(message.Failed, e.Error)
+		a.abortTransfer(message.Failed, e.Error)
 
 	default:
 		if e.Complete {
 			a.pause.missing = slices.Delete(slices.Clone(a.pause.missing), at, at+1)
 		}
 
-		if len(a.pause.missing) == 0 && message.Large(a.files()) { // Continue with the next window.
-			a.do(CheckFiles{ID: a.pause.id, Files: a.files()})
+		if len(a.pause.missing) == 0 && message.Large(a.currentFiles()) { // Continue with the next window.
+			a.emit(CheckFiles{ID: a.pause.id, Files: a.currentFiles()})
 		} else {
-			a.progress()
+			a.continueTransfer()
 		}
 	}
 }
 
 // handleFileTimeout fails the current message if it is still waiting for files.
-func (a *Agent) filesTimedOut() {
+func (a *Agent) handleFileTimeout() {
 	if a.isWaitingForFiles() {
-		a.abandon(message.Failed, i18n.Textf("timeout: %d of %d files are missing, no data received for %v",
-			len(a.pause.missing), len(a.files()), fileTimeout))
+		a.abortTransfer(message.Failed, i18n.Textf("timeout: %d of %d files are missing, no data received for %v",
+			len(a.pause.missing), len(a.currentFiles()), fileTimeout))
 	}
 }
 
 // setProbes writes changed files into the directory of an instance: probe files, or files for its next recipe.
 func (a *Agent) setProbes(m *message.ProbesSet) {
-	i, known := a.paths[m.Path]
-	switch reason := a.wrongFiles(m.Files); {
+	i, known := a.slotByPath[m.Path]
+	switch reason := a.validateFiles(m.Files); {
 	case !known:
-		a.refuse(i18n.Textf("%s is unknown to this agent: its files are ignored", m.Path))
+		a.rejectMessage(i18n.Textf("%s is unknown to this agent: its files are ignored", m.Path))
 	case reason != "":
-		a.refuse(reason)
+		a.rejectMessage(reason)
 	case !a.cfg.Transfer:
-		a.filesWritten(i, m)
-	case a.await(m.Files):
+		a.recordWrittenFiles(i, m)
+	case a.awaitFiles(m.Files):
 		// The message is dispatched again when its files have arrived.
 	default:
-		a.hold(forProbes)
-		a.do(WriteProbes{ID: a.pause.id, Place: a.place(i), Files: m.Files, User: a.policy(i).User})
+		a.beginPause(pauseForProbes)
+		a.emit(WriteProbes{ID: a.pause.id, Place: a.instanceDir(i), Files: m.Files, User: a.policyOf(i).User})
 	}
 }
 
-func (a *Agent) place(i int32) InstanceDir {
-	return InstanceDir{Path: a.insts[i].path, Installer: a.insts[i].kind.installer}
+func (a *Agent) instanceDir(i int32) InstanceDir {
+	return InstanceDir{Path: a.instances[i].path, Installer: a.instances[i].component.installer}
 }
 
-// scripts runs the scripts that came with the model, before any other work on the machine (LC-101.2).
-func (a *Agent) scripts() {
+// runTargetScripts runs the scripts that came with the model, before any other work on the machine (LC-101.2).
+func (a *Agent) runTargetScripts() {
 	if len(a.model.Scripts) == 0 || !a.cfg.Transfer {
 		return
 	}
 
 	a.dirty = true
-	a.hold(forScripts)
-	a.do(RunScripts{ID: a.pause.id, View: a.view(a.order[0]), Files: a.model.Scripts})
+	a.beginPause(pauseForScripts)
+	a.emit(RunScripts{ID: a.pause.id, View: a.buildView(a.order[0]), Files: a.model.Scripts})
 }
 
 // handleWritten resumes the current message after the effect handler has written probe files or run the scripts of the
 // target.
-func (a *Agent) written(e Written) {
-	if e.ID != a.pause.id || a.pause.what == forFiles {
+func (a *Agent) handleWritten(e Written) {
+	if e.ID != a.pause.id || a.pause.kind == pauseForFiles {
 		return
 	}
 
-	what := a.pause.what
+	kind := a.pause.kind
 	a.endPause()
 	switch {
-	case what == forScripts:
-		a.scripted(e)
+	case kind == pauseForScripts:
+		a.recordScriptsResult(e)
 	case e.Error != "":
-		a.settle(message.Failed, i18n.Textf("files of %s: %s", a.result.Path, e.Error))
+		a.setOutcome(message.Failed, i18n.Textf("files of %s: %s", a.result.Path, e.Error))
 	default:
-		if i, known := a.paths[a.result.Path]; known && a.current != nil {
+		if i, known := a.slotByPath[a.result.Path]; known && a.current != nil {
 			if m, ok := a.current.Body.(*message.ProbesSet); ok {
-				a.filesWritten(i, m)
+				a.recordWrittenFiles(i, m)
 			}
 		}
 	}
 }
 
-// scripted records the result of the scripts in the status of the machine. A failure does not stop the other work.
-func (a *Agent) scripted(e Written) {
-	root := &a.insts[a.order[0]]
+// recordScriptsResult records the result of the scripts in the status of the machine. A failure does not stop the other
+// work.
+func (a *Agent) recordScriptsResult(e Written) {
+	root := &a.instances[a.order[0]]
 	reason := message.Why{Kind: message.WhyRecipe, Detail: scriptOperation}
 	if e.Error == "" {
 		if root.problem == nil || root.problem.Operation != scriptOperation {
@@ -333,18 +335,18 @@ func (a *Agent) scripted(e Written) {
 		root.problem = nil
 	} else {
 		root.problem = lifecycle.Failure{Time: a.now, Operation: scriptOperation, ExitCode: e.ExitCode}.Because(e.Error)
-		a.settle(message.Failed, e.Error)
+		a.setOutcome(message.Failed, e.Error)
 		a.result.ExitCode = e.ExitCode
 		reason.Kind = message.WhyFailed
 	}
 
 	if root.state == lifecycle.DeployedStarted {
-		a.notify(a.order[0], reason)
+		a.reportStatus(a.order[0], reason)
 	}
 }
 
-// printed sends the output of the current recipe to the manager.
-func (a *Agent) printed(e Output) {
+// forwardRecipeOutput sends the output of the current recipe to the manager.
+func (a *Agent) forwardRecipeOutput(e Output) {
 	r := &a.running
 	if r.id == 0 || r.id != e.ID || r.outputBytes+len(e.Text) > maxOutput {
 		return
@@ -355,7 +357,7 @@ func (a *Agent) printed(e Output) {
 	out := &message.RecipeOutput{
 		// The ID includes the start time, because a new machine at this path counts from 1 again.
 		Run:       fmt.Sprintf("%d-%d", r.id, r.since.UnixMilli()),
-		Path:      a.insts[r.inst].path,
+		Path:      a.instances[r.inst].path,
 		Operation: r.op,
 		Stream:    e.Stream,
 		Offset:    e.Offset,
@@ -364,7 +366,7 @@ func (a *Agent) printed(e Output) {
 	}
 
 	if a.current != nil {
-		if _, asked := a.current.Body.(*message.InstanceRequest); asked {
+		if _, isRequest := a.current.Body.(*message.InstanceRequest); isRequest {
 			out.Request = a.current.ID
 		}
 	}
@@ -372,8 +374,8 @@ func (a *Agent) printed(e Output) {
 	a.send(out)
 }
 
-// switched reports to the manager whether the other broker can be used (MS-90).
-func (a *Agent) switched(e Switched) {
+// handleSwitched reports to the manager whether the other broker can be used (MS-90).
+func (a *Agent) handleSwitched(e Switched) {
 	r := &message.RequestResult{Request: e.For.ID, Outcome: message.Done}
 	r.SetReason(e.Error)
 
@@ -382,6 +384,6 @@ func (a *Agent) switched(e Switched) {
 	}
 
 	a.dirty = true
-	a.conclude(e.For.ID, r)
+	a.storeResult(e.For.ID, r)
 	a.reply(e.For, r)
 }

@@ -120,7 +120,7 @@ func TestUpgradeOfAFailingService(t *testing.T) {
 	x := newSite(t, site(1, "serve", "80")).started(server)
 	for range 8 {
 		x.report(server, ServiceExited)
-		x.wait(maxServicePause)
+		x.wait(maxServiceBackoff)
 		x.finish()
 	}
 

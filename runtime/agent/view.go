@@ -90,30 +90,30 @@ type Exit struct {
 
 // ViewOf returns the data that a recipe of an instance would get now, or the zero View if the path is unknown.
 func (a *Agent) ViewOf(path string) View {
-	if i, known := a.paths[path]; known {
-		return a.view(i)
+	if i, known := a.slotByPath[path]; known {
+		return a.buildView(i)
 	}
 	return View{}
 }
 
-// view returns the data for a recipe of instance i.
-func (a *Agent) view(i int32) View {
-	in := &a.insts[i]
+// buildView returns the data for a recipe of instance i.
+func (a *Agent) buildView(i int32) View {
+	inst := &a.instances[i]
 	v := View{
-		Path:      in.path,
-		Name:      in.decl.Name,
-		Component: in.decl.Component,
-		Installer: in.kind.installer,
-		Exports:   a.final(i),
-		Data:      in.decl.Data,
-		Ancestors: a.ancestors(i),
-		Policy:    a.policy(i),
+		Path:      inst.path,
+		Name:      inst.decl.Name,
+		Component: inst.decl.Component,
+		Installer: inst.component.installer,
+		Exports:   a.effectiveExports(i),
+		Data:      inst.decl.Data,
+		Ancestors: a.ancestorsOf(i),
+		Policy:    a.policyOf(i),
 	}
 
-	if n := len(in.kind.prefixes); n > 0 {
+	if n := len(inst.component.prefixes); n > 0 {
 		v.Imports = make([]Imports, n)
-		for k, p := range in.kind.prefixes {
-			v.Imports[k] = Imports{Prefix: p.name, From: in.imports[k]}
+		for k, p := range inst.component.prefixes {
+			v.Imports[k] = Imports{Prefix: p.name, From: inst.imports[k]}
 		}
 	}
 
@@ -121,22 +121,22 @@ func (a *Agent) view(i int32) View {
 }
 
 // ancestorsOf returns the ancestors of an instance on this machine, followed by the ancestors of the machine.
-func (a *Agent) ancestors(i int32) []Ancestor {
-	if known := a.insts[i].above; known != nil {
+func (a *Agent) ancestorsOf(i int32) []Ancestor {
+	if known := a.instances[i].cachedAncestors; known != nil {
 		return known
 	}
 
 	above := a.model.Ancestors
-	list := make([]Ancestor, 0, int(a.insts[i].depth)+len(above))
-	for child := i; a.insts[child].parent >= 0; child = a.insts[child].parent {
-		in := &a.insts[a.insts[child].parent]
-		list = append(list, Ancestor{Path: in.path, Component: in.decl.Component, Exports: a.parentValues(child)})
+	list := make([]Ancestor, 0, int(a.instances[i].depth)+len(above))
+	for child := i; a.instances[child].parent >= 0; child = a.instances[child].parent {
+		inst := &a.instances[a.instances[child].parent]
+		list = append(list, Ancestor{Path: inst.path, Component: inst.decl.Component, Exports: a.parentValues(child)})
 	}
 
 	for k := len(above) - 1; k >= 0; k-- {
 		list = append(list, Ancestor{Path: above[k].Path, Component: above[k].Component, Exports: above[k].Exports})
 	}
 
-	a.insts[i].above = list
+	a.instances[i].cachedAncestors = list
 	return list
 }

@@ -8,18 +8,18 @@ import (
 
 // setWeight overrides the weight that an instance publishes, or restores the instance's own weight (LC-161).
 func (a *Agent) setWeight(m *message.InstanceWeight) {
-	i, known := a.paths[m.Path]
+	i, known := a.slotByPath[m.Path]
 	if !known {
-		a.refuse(i18n.Textf("%s is not known here", m.Path))
+		a.rejectMessage(i18n.Textf("%s is not known here", m.Path))
 		return
 	}
 
-	in := &a.insts[i]
-	in.weight = m.Value()
-	in.known = false
+	inst := &a.instances[i]
+	inst.weight = m.Value()
+	inst.exportsValid = false
 	a.computeExports(i)
 
-	if in.state == lifecycle.DeployedStarted && in.live {
-		a.publish(i, "")
+	if inst.state == lifecycle.DeployedStarted && inst.published {
+		a.publishExports(i, "")
 	}
 }

@@ -52,7 +52,7 @@ func TestWeight(t *testing.T) {
 	x.wantWeight("0")
 	x.ask(&message.InstanceWeight{Path: server, Weight: 5})
 	x.wantWeight("5")
-	if own := x.a.final(x.a.paths[server]); own[0].Value.Text != "50" {
+	if own := x.a.effectiveExports(x.a.slotByPath[server]); own[0].Value.Text != "50" {
 		t.Errorf("its recipes get %v", own)
 	}
 	x.ask(weighted(2, "60"))
@@ -95,7 +95,7 @@ func TestJournalWithoutWeightsIsRead(t *testing.T) {
 	}
 
 	a := New(Config{App: "app", Scope: "/vm", Epoch: "next", BootID: "b"}, j)
-	if in := a.insts[a.paths[server]]; in.state != lifecycle.DeployedStarted || in.weight.Set {
-		t.Errorf("the server is %s, with the weight %v", in.state, in.weight)
+	if inst := a.instances[a.slotByPath[server]]; inst.state != lifecycle.DeployedStarted || inst.weight.Set {
+		t.Errorf("the server is %s, with the weight %v", inst.state, inst.weight)
 	}
 }

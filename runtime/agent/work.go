@@ -13,66 +13,66 @@ import (
 // step is a small part of the work for a message. The remaining steps are plain data on a stack, so that the agent
 // can be copied at any point.
 type step struct {
-	what what
+	kind stepKind
 	inst int32
 	// pos is the next position in the list of importers for stepImport, and in the breadth-first order for
 	// stepStartWaiting.
 	pos    int32
 	op     lifecycle.Operation
 	reason message.Why
-	news   *news
+	update *importUpdate
 }
 
 // stepKind says what a step does.
-type what uint8
+type stepKind uint8
 
 const (
-	stepStart      what = iota // start inst, if possible
-	stepThenStart              // start inst, if it was deployed
-	stepArmed                  // start inst, if it is resolved by then
-	stepThenRemove             // undeploy inst, if it was stopped
-	stepChildren               // start the children that wait for inst
-	stepRun                    // run recipe op of inst
-	stepStopped                // set the final states after a stop of inst
-	stepUndeployed             // set the final states after an undeployment of inst
-	stepImport                 // apply update to its importers, from pos on
-	stepSweep                  // start instances that wait for a started parent, from pos on
-	stepReset                  // undeploy inst, ignoring failures
-	stepRelease                // say goodbye and delete the state
-	stepScripts                // run the scripts of the target
-	stepReady                  // mark the machine as started
-	stepOwed                   // repeat the interrupted update of inst
-	stepSuspended              // set the final states below a service that is not serving
-	stepUpgrade                // upgrade inst, which is not running, then start it
-	stepRestarted              // finish the restart of inst for its imports
+	stepStart             stepKind = iota // start inst, if possible
+	stepStartIfDeployed                   // start inst, if it was deployed
+	stepStartIfResolved                   // start inst, if it is resolved by then
+	stepUndeployIfStopped                 // undeploy inst, if it was stopped
+	stepStartChildren                     // start the children that wait for inst
+	stepRun                               // run recipe op of inst
+	stepFinishStop                        // set the final states after a stop of inst
+	stepFinishUndeploy                    // set the final states after an undeployment of inst
+	stepImport                            // apply update to its importers, from pos on
+	stepStartWaiting                      // start instances that wait for a started parent, from pos on
+	stepReset                             // undeploy inst, ignoring failures
+	stepFinishReset                       // say goodbye and delete the state
+	stepScripts                           // run the scripts of the target
+	stepAnnounceMachine                   // mark the machine as started
+	stepPendingUpdate                     // repeat the interrupted update of inst
+	stepFinishSuspend                     // set the final states below a service that is not serving
+	stepUpgrade                           // upgrade inst, which is not running, then start it
+	stepFinishRestart                     // finish the restart of inst for its imports
 )
 
 // runningRecipe describes the recipe that is running. Its id is 0 if there is none.
-type running struct {
-	id          uint64
-	inst        int32
-	op          lifecycle.Operation
-	back        lifecycle.State // state to return to when a start fails
-	upgrade     message.Upgrade // the upgrade that the recipe is a part of
-	cancelled   bool
-	superseded  supersession // why it was cancelled
-	since       time.Time
-	outputBytes int // bytes of output sent to the manager
+type runningRecipe struct {
+	id            uint64
+	inst          int32
+	op            lifecycle.Operation
+	previousState lifecycle.State // state to return to when a start fails
+	upgrade       message.Upgrade // the upgrade that the recipe is a part of
+	cancelled     bool
+	superseded    supersedeReason // why it was cancelled
+	since         time.Time
+	outputBytes   int // bytes of output sent to the manager
 }
 
 // pushSteps puts steps on the work stack. They are performed in the order given.
-func (a *Agent) push(steps ...step) {
+func (a *Agent) pushSteps(steps ...step) {
 	slices.Reverse(steps)
 	a.work = append(a.work, steps...)
 }
 
 // processWork performs steps, follow-ups, due retries and queued messages until a recipe runs, a pause begins or
 // nothing is left to do.
-func (a *Agent) proceed() {
-	for a.running.id == 0 && a.pause.id == 0 && !a.gone {
+func (a *Agent) processWork() {
+	for a.running.id == 0 && a.pause.id == 0 && !a.exited {
 		if a.restored { // The restored state must be announced first, which needs a connection.
-			if a.leaving {
-				a.leave(message.Shutdown)
+			if a.shuttingDown {
+				a.exitProcess(message.Shutdown)
 			}
 			return
 		}
@@ -80,31 +80,31 @@ func (a *Agent) proceed() {
 		if n := len(a.work); n > 0 {
 			s := a.work[n-1]
 			a.work = a.work[:n-1]
-			a.perform(s)
+			a.performStep(s)
 			continue
 		}
 
-		a.finish()
+		a.finishMessage()
 
-		if a.leaving {
-			a.leave(message.Shutdown)
+		if a.shuttingDown {
+			a.exitProcess(message.Shutdown)
 			return
 		}
 
 		if i, found := a.nextFollowUp(); found {
-			a.followUp(i)
+			a.runFollowUp(i)
 			continue
 		}
 
-		if i, found := a.overdueRestart(); found {
+		if i, found := a.findOverdueRestart(); found {
 			a.restartProcess(i)
 			continue
 		}
 
 		a.answerSync()
 
-		if i, found := a.due(); found {
-			a.push(a.dueStart(i))
+		if i, found := a.takeDueRetry(); found {
+			a.pushSteps(a.prepareDueStart(i))
 			continue
 		}
 
@@ -116,62 +116,62 @@ func (a *Agent) proceed() {
 		next := a.queue[0]
 		a.queue = a.queue[1:]
 		a.dirty = true
-		a.begin(next)
+		a.beginItem(next)
 	}
 }
 
-func (a *Agent) perform(s step) {
-	switch s.what {
+func (a *Agent) performStep(s step) {
+	switch s.kind {
 	case stepStart:
 		a.start(s.inst, s.reason)
-	case stepThenStart:
-		if in := &a.insts[s.inst]; in.state == lifecycle.DeployedStopped && !in.halfUpgraded {
+	case stepStartIfDeployed:
+		if inst := &a.instances[s.inst]; inst.state == lifecycle.DeployedStopped && !inst.halfUpgraded {
 			a.start(s.inst, s.reason)
 		}
-	case stepArmed:
-		if a.insts[s.inst].state == lifecycle.Unresolved && a.missing(s.inst) == "" {
+	case stepStartIfResolved:
+		if a.instances[s.inst].state == lifecycle.Unresolved && a.missingPrefixes(s.inst) == "" {
 			a.start(s.inst, message.Why{Kind: message.WhyReport})
 		}
-	case stepThenRemove:
-		if a.insts[s.inst].state == lifecycle.DeployedStopped {
+	case stepUndeployIfStopped:
+		if a.instances[s.inst].state == lifecycle.DeployedStopped {
 			a.undeploy(s.inst, s.reason)
 		}
-	case stepChildren:
+	case stepStartChildren:
 		a.startChildren(s.inst)
 	case stepRun:
-		a.run(s.inst, s.op, nil)
-	case stepStopped:
-		a.stopped(s.inst, s.reason)
-	case stepUndeployed:
-		a.undeployed(s.inst, s.reason)
+		a.runRecipe(s.inst, s.op, nil)
+	case stepFinishStop:
+		a.finishStop(s.inst, s.reason)
+	case stepFinishUndeploy:
+		a.finishUndeploy(s.inst, s.reason)
 	case stepImport:
-		a.updateImporters(s.news, s.pos)
-	case stepSweep:
-		a.sweep(s.pos)
+		a.updateImporters(s.update, s.pos)
+	case stepStartWaiting:
+		a.startWaitingInstances(s.pos)
 	case stepReset:
-		a.clear(s)
-	case stepRelease:
-		a.release()
+		a.resetInstance(s)
+	case stepFinishReset:
+		a.finishReset()
 	case stepScripts:
-		a.scripts()
-	case stepReady:
-		a.ready()
-	case stepOwed:
-		if in := &a.insts[s.inst]; in.owed != nil && in.active() {
-			a.run(s.inst, lifecycle.Update, in.owed)
+		a.runTargetScripts()
+	case stepAnnounceMachine:
+		a.announceMachineStarted()
+	case stepPendingUpdate:
+		if inst := &a.instances[s.inst]; inst.pendingUpdate != nil && inst.isActive() {
+			a.runRecipe(s.inst, lifecycle.Update, inst.pendingUpdate)
 		}
-	case stepSuspended:
-		a.suspended(s.inst)
+	case stepFinishSuspend:
+		a.finishSuspend(s.inst)
 	case stepUpgrade:
-		a.upgrade(s.inst)
-	case stepRestarted:
-		a.restarted(s.inst)
+		a.upgradeStopped(s.inst)
+	case stepFinishRestart:
+		a.finishRestart(s.inst)
 	}
 }
 
 // handleDelivered handles a message from the bus. A few messages are handled immediately (LC-131), and the others are
 // queued (LC-130).
-func (a *Agent) delivered(m *message.Envelope) {
+func (a *Agent) handleDelivered(m *message.Envelope) {
 	isForOtherDisk := m.Disk != "" && m.Disk != message.DiskOf(a.cfg.Epoch)
 	if m.Domain != a.cfg.Domain || m.Expired(a.now) || isForOtherDisk {
 		return
@@ -179,88 +179,88 @@ func (a *Agent) delivered(m *message.Envelope) {
 
 	switch b := m.Body.(type) {
 	case *message.Ping:
-		a.reply(m, &message.Pong{Text: b.Text, Nonce: b.Nonce, Busy: a.busy()})
+		a.reply(m, &message.Pong{Text: b.Text, Nonce: b.Nonce, Busy: a.busyStatus()})
 		return
 	case *message.OperationCancel:
-		a.cancel(b.Request)
+		a.cancelRequest(b.Request)
 		return
 	case *message.BlobChunk:
-		a.chunk(b)
+		a.handleChunk(b)
 		return
 	case *message.AgentReset:
 		meansReplacement := b.Replaced || a.cfg.EndsWithMachine
 		if b.Epoch == a.cfg.Epoch && meansReplacement {
-			a.replace()
+			a.markReplaced()
 			return
 		}
 	}
 
 	a.dirty = true
 
-	if !a.remember(m.ID) {
-		if r, _ := a.recall(m.ID); r != nil {
+	if !a.rememberMessage(m.ID) {
+		if r, _ := a.lookupResult(m.ID); r != nil {
 			a.reply(m, r) // Send the result of a known request again (MS-60).
 		}
 		return
 	}
 
-	if a.firstRules {
-		m = firstProtocol(m)
+	if a.protocol0 {
+		m = asProtocol0(m)
 	}
 
-	a.queue = append(a.queue, item{msg: m})
-	a.supersedeBy(m)
+	a.queue = append(a.queue, queueItem{msg: m})
+	a.supersedeByMessage(m)
 }
 
 // beginItem begins to handle an item from the queue.
-func (a *Agent) begin(next item) {
-	if next.forget != nil {
-		a.forget(*next.forget)
+func (a *Agent) beginItem(next queueItem) {
+	if next.unconfirmed != nil {
+		a.removeUnconfirmedImport(*next.unconfirmed)
 		return
 	}
 
 	m := next.msg
 	a.current = m
-	a.began = a.now
-	a.have = false
+	a.currentSince = a.now
+	a.hasFiles = false
 	a.result = message.RequestResult{Request: m.ID, Outcome: message.Done}
-	a.dispatch()
+	a.dispatchMessage()
 }
 
 // dispatchMessage passes the current message to its handler. It is called a second time if the message had to wait for
 // files.
-func (a *Agent) dispatch() {
+func (a *Agent) dispatchMessage() {
 	switch b := a.current.Body.(type) {
 	case *message.InstanceRequest:
 		a.result.Path = b.Path
-		a.request(b)
+		a.handleInstanceRequest(b)
 	case *message.ImportAdd:
-		a.importAdded(b)
+		a.handleImportAdd(b)
 	case *message.ImportRemove:
-		a.importRemoved(b)
+		a.handleImportRemove(b)
 	case *message.ImportRequest:
-		a.answer(b)
+		a.handleImportRequest(b)
 	case *message.ImportsSync:
-		a.sync = &pendingSync{ID: a.current.ID, Versions: b.Versions, Until: a.now.Add(syncTimeout)}
+		a.pendingSync = &pendingSync{ID: a.current.ID, Versions: b.Versions, Until: a.now.Add(syncTimeout)}
 	case *message.InstanceRestart:
 		a.result.Path = b.Path
-		a.restartStep(b)
+		a.handleInstanceRestart(b)
 	default:
-		a.dispatchRare(a.current)
+		a.dispatchRareMessage(a.current)
 	}
 }
 
 // dispatchRareMessage passes the less frequent messages to their handlers.
-func (a *Agent) dispatchRare(m *message.Envelope) {
+func (a *Agent) dispatchRareMessage(m *message.Envelope) {
 	switch b := m.Body.(type) {
 	case *message.ModelSet:
 		a.setModel(b)
 	case *message.InstanceAdd:
 		a.result.Path = b.Parent + "/" + b.Node.Name
-		a.add(b)
+		a.handleInstanceAdd(b)
 	case *message.InstanceRemove:
 		a.result.Path = b.Path
-		a.remove(b)
+		a.handleInstanceRemove(b)
 	case *message.InstanceDrain:
 		a.result.Path = b.Path
 		a.drainInstance(b)
@@ -271,55 +271,55 @@ func (a *Agent) dispatchRare(m *message.Envelope) {
 		a.result.Path = b.Path
 		a.queryProbes(b)
 	case *message.JobsDone:
-		a.setJobs(b)
+		a.handleJobsDone(b)
 	case *message.BindingChange:
 		a.changeBinding(b)
 	case *message.InstancesSend:
 		for _, i := range a.order {
-			a.notify(i, message.Why{Kind: message.WhyReport})
+			a.reportStatus(i, message.Why{Kind: message.WhyReport})
 		}
 	case *message.ExportsResync:
 		a.publishStarted()
 		if b.Imports {
-			a.confirmImports()
+			a.reconfirmImports()
 		}
 	case *message.AgentReset:
-		a.reset(b)
+		a.handleReset(b)
 	case *message.ProbesSet:
 		a.result.Path = b.Path
 		a.setProbes(b)
 	case *message.FilesFetch:
 		a.result.Path = b.Path
-		a.fetch(b)
+		a.prefetchFiles(b)
 	case *message.LogLevel:
-		a.do(SetLogLevel{Level: b.Level, Logger: b.Logger})
+		a.emit(SetLogLevel{Level: b.Level, Logger: b.Logger})
 	case *message.LogsGather:
-		a.do(GatherLogs{For: m, MaxBytes: b.MaxBytes, Since: b.Since})
+		a.emit(GatherLogs{For: m, MaxBytes: b.MaxBytes, Since: b.Since})
 	case *message.MessagingSwitch:
-		a.do(SwitchBus{For: m, To: b})
+		a.emit(SwitchBus{For: m, To: b})
 	}
 }
 
 // finishMessage completes the current message. The manager always gets the result of a request. For other messages, it
 // only gets a rejection or a failure.
-func (a *Agent) finish() {
+func (a *Agent) finishMessage() {
 	m := a.current
 	if m == nil {
 		return
 	}
 
-	if a.reports(m) && !a.postponeResult() {
+	if a.shouldReportResult(m) && !a.postponeResult() {
 		r := a.result
-		r.Took = a.now.Sub(a.began)
-		a.conclude(m.ID, &r)
+		r.Took = a.now.Sub(a.currentSince)
+		a.storeResult(m.ID, &r)
 		a.send(&r)
 	}
 
 	a.current = nil
 }
 
-// reports reports whether the manager gets the result of the current message.
-func (a *Agent) reports(m *message.Envelope) bool {
+// shouldReportResult reports whether the manager gets the result of the current message.
+func (a *Agent) shouldReportResult(m *message.Envelope) bool {
 	switch m.Body.(type) {
 	case *message.InstanceRequest, *message.InstanceDrain, *message.InstanceWeight, *message.ProbeQuery,
 		*message.FilesFetch, *message.InstanceRestart:
@@ -332,121 +332,121 @@ func (a *Agent) reports(m *message.Envelope) bool {
 }
 
 // runRecipe starts the recipe for an operation of instance i.
-func (a *Agent) run(i int32, op lifecycle.Operation, change *Change) {
-	a.launch(i, Run{
+func (a *Agent) runRecipe(i int32, op lifecycle.Operation, change *Change) {
+	a.launchRecipe(i, Run{
 		Op:        op,
 		Change:    change,
-		Remove:    a.removes(i, op),
-		Drained:   op == lifecycle.Stop && a.insts[i].drained,
+		Remove:    a.dirsToRemove(i, op),
+		Drained:   op == lifecycle.Stop && a.instances[i].drained,
 		NoRestart: op == lifecycle.Update && a.defersRestart(i),
 	})
 }
 
 // launchRecipe fills in the remaining fields of a Run, records it as the running recipe and emits it.
-func (a *Agent) launch(i int32, r Run) {
-	a.runs++
-	a.running = running{id: a.runs, inst: i, op: r.Op, since: a.now}
-	r.ID = a.runs
-	r.View = a.view(i)
+func (a *Agent) launchRecipe(i int32, r Run) {
+	a.runCount++
+	a.running = runningRecipe{id: a.runCount, inst: i, op: r.Op, since: a.now}
+	r.ID = a.runCount
+	r.View = a.buildView(i)
 	r.For = a.current
-	a.do(r)
+	a.emit(r)
 }
 
 // dirsToRemove returns the directories to delete with the last recipe of an undeployment. It returns nil for any other
 // recipe, or if an earlier recipe has failed (LC-23).
-func (a *Agent) removes(i int32, op lifecycle.Operation) []InstanceDir {
+func (a *Agent) dirsToRemove(i int32, op lifecycle.Operation) []InstanceDir {
 	n := len(a.work) - 1
-	isLastRecipe := n >= 0 && a.work[n].what == stepUndeployed
-	if op != lifecycle.Undeploy || a.failed || !isLastRecipe {
+	isLastRecipe := n >= 0 && a.work[n].kind == stepFinishUndeploy
+	if op != lifecycle.Undeploy || a.recipeFailed || !isLastRecipe {
 		return nil
 	}
 
-	below := a.below(i)
-	list := make([]InstanceDir, len(below))
-	for k, d := range below {
-		list[k] = a.place(d)
+	subtree := a.subtreeOf(i)
+	list := make([]InstanceDir, len(subtree))
+	for k, d := range subtree {
+		list[k] = a.instanceDir(d)
 	}
 
 	return list
 }
 
 // handleEnded continues the work after a recipe has finished.
-func (a *Agent) ended(e Ended) {
+func (a *Agent) handleEnded(e Ended) {
 	r := a.running
 	if r.id == 0 || e.ID != r.id {
 		return // The recipe belongs to a previous process.
 	}
 
-	a.running = running{}
-	in := &a.insts[r.inst]
-	if r.op == lifecycle.Stop && in.process != noProcess {
-		left := in.process == processLeft
-		in.process = noProcess
+	a.running = runningRecipe{}
+	inst := &a.instances[r.inst]
+	if r.op == lifecycle.Stop && inst.process != noProcess {
+		wasLeftover := inst.process == processLeftover
+		inst.process = noProcess
 		a.dirty = true
 
-		if e.Failed() && a.leaving { // The shutdown may have interrupted the recipe.
-			in.process = processLeft
-			a.needFollowUp(r.inst)
+		if e.Failed() && a.shuttingDown { // The shutdown may have interrupted the recipe.
+			inst.process = processLeftover
+			a.scheduleFollowUp(r.inst)
 		}
 
-		if left {
+		if wasLeftover {
 			return // A script may fail because there was nothing to stop.
 		}
 	}
 
 	wasCancelled := r.superseded != notSuperseded && e.Failed()
 	switch {
-	case r.op == lifecycle.Start && !e.Failed() && in.process == processStarting:
+	case r.op == lifecycle.Start && !e.Failed() && inst.process == processStarting:
 		a.dirty = true // A ServiceChanged event follows.
-		if a.policy(r.inst).EarlyFor != "" {
-			a.listen(r.inst)
-			a.publish(r.inst, "")
+		if a.policyOf(r.inst).EarlyFor != "" {
+			a.bindExportRequests(r.inst)
+			a.publishExports(r.inst, "")
 		}
 	case wasCancelled && r.op < lifecycle.Stop && r.upgrade == message.UpToDate:
-		a.superseded(r)
+		a.handleSuperseded(r)
 	default:
-		a.recipeEnded(r, e)
+		a.applyRecipeResult(r, e)
 	}
 }
 
 // applyRecipeResult records the result of a recipe, and sets the resulting state.
-func (a *Agent) recipeEnded(r running, e Ended) {
-	in := &a.insts[r.inst]
-	before := in.problem
+func (a *Agent) applyRecipeResult(r runningRecipe, e Ended) {
+	inst := &a.instances[r.inst]
+	before := inst.problem
 	cleared := a.updateFailure(r, e)
 
-	if r.op == lifecycle.Update && in.state != lifecycle.DeployedStarted {
-		in.problem = before // The failure of the process is more informative.
+	if r.op == lifecycle.Update && inst.state != lifecycle.DeployedStarted {
+		inst.problem = before // The failure of the process is more informative.
 	}
 
-	if cleared || e.Failed() || !a.forgettable(r) {
+	if cleared || e.Failed() || !a.canSkipSave(r) {
 		a.dirty = true
 	}
 
 	switch {
 	case r.upgrade != message.UpToDate:
-		a.upgraded(r, e)
+		a.handleUpgradeEnded(r, e)
 
 	case r.op == lifecycle.Initialize, r.op == lifecycle.Deploy:
-		a.deployed(r, e)
+		a.handleDeployEnded(r, e)
 
 	case r.op == lifecycle.Start:
-		a.started(r, e)
+		a.handleStartEnded(r, e)
 
 	case r.op == lifecycle.Update:
-		changed := !e.Failed() && a.noteRestart(r.inst, e.NeedsRestart)
+		changed := !e.Failed() && a.recordRestartNeed(r.inst, e.NeedsRestart)
 
-		if !e.Failed() || !a.leaving { // The shutdown may have interrupted the recipe.
-			in.owed = nil
+		if !e.Failed() || !a.shuttingDown { // The shutdown may have interrupted the recipe.
+			inst.pendingUpdate = nil
 		}
 
 		switch {
 		case changed && e.NeedsRestart:
-			a.notify(r.inst, message.Why{Kind: message.WhyNeedsRestart})
+			a.reportStatus(r.inst, message.Why{Kind: message.WhyNeedsRestart})
 		case changed:
-			a.notify(r.inst, message.Why{Kind: message.WhyRestarted})
+			a.reportStatus(r.inst, message.Why{Kind: message.WhyRestarted})
 		case e.Failed() || cleared:
-			a.notify(r.inst, outcome(r.op, e))
+			a.reportStatus(r.inst, recipeReason(r.op, e))
 		}
 	}
 }
@@ -454,7 +454,7 @@ func (a *Agent) recipeEnded(r running, e Ended) {
 // canSkipSave reports whether the success of a recipe need not be synced to disk. This is true for an update caused by
 // an import, because it changes no state, and after a power failure the update merely runs once more. This saves one
 // sync for each changed export.
-func (a *Agent) forgettable(r running) bool {
+func (a *Agent) canSkipSave(r runningRecipe) bool {
 	if r.op != lifecycle.Update || a.current == nil {
 		return false
 	}
@@ -469,20 +469,20 @@ func (a *Agent) forgettable(r running) bool {
 
 // updateFailure records or clears the last failure of an instance (LC-140), and reports whether it cleared one. A
 // failure is also added to the result of the request.
-func (a *Agent) updateFailure(r running, e Ended) (cleared bool) {
-	in := &a.insts[r.inst]
+func (a *Agent) updateFailure(r runningRecipe, e Ended) (cleared bool) {
+	inst := &a.instances[r.inst]
 
 	if !e.Failed() {
-		p := in.problem
+		p := inst.problem
 		if p != nil && r.upgrade == message.Copy && p.Request == "" {
 			return false // Copying files does not repeat a failed update for an import.
 		}
 
 		// A start uses all current imports, so it also makes up for a failed update.
 		restarted := p != nil && p.Operation == lifecycle.Update.String() && r.op == lifecycle.Start
-		repeated := p != nil && sameKind(p.Operation, r.op)
+		repeated := p != nil && isSameOperation(p.Operation, r.op)
 		if restarted || repeated {
-			in.problem = nil
+			inst.problem = nil
 			return true
 		}
 
@@ -494,20 +494,20 @@ func (a *Agent) updateFailure(r running, e Ended) (cleared bool) {
 		Operation: r.op.String(),
 		ExitCode:  e.ExitCode,
 		Cause:     e.Cause,
-	}.Because(words(r, e))
+	}.Because(failureText(r, e))
 
 	if r.cancelled && r.superseded == notSuperseded {
 		f.Kind = lifecycle.Cancelled
 	}
 
 	if a.current != nil {
-		if _, asked := a.current.Body.(*message.InstanceRequest); asked {
+		if _, isRequest := a.current.Body.(*message.InstanceRequest); isRequest {
 			f.Request = a.current.ID
 		}
 	}
 
-	in.problem = f
-	a.failed = true
+	inst.problem = f
+	a.recipeFailed = true
 	a.reportFailure(r, f)
 
 	return false
@@ -515,13 +515,13 @@ func (a *Agent) updateFailure(r running, e Ended) (cleared bool) {
 
 // reportFailure adds a failure to the result of the current request. After a failed stop the request still succeeds,
 // because the instance counts as stopped.
-func (a *Agent) reportFailure(r running, f *lifecycle.Failure) {
+func (a *Agent) reportFailure(r runningRecipe, f *lifecycle.Failure) {
 	if a.result.Outcome != message.Done {
 		return
 	}
 
 	a.result.ExitCode = f.ExitCode
-	a.result.SetReason(failureOf(a.insts[r.inst].path, f))
+	a.result.SetReason(describeFailure(a.instances[r.inst].path, f))
 
 	switch {
 	case r.cancelled:
@@ -533,28 +533,28 @@ func (a *Agent) reportFailure(r running, f *lifecycle.Failure) {
 	}
 }
 
-func failureOf(path string, f *lifecycle.Failure) i18n.Text {
+func describeFailure(path string, f *lifecycle.Failure) i18n.Text {
 	return i18n.Textf("[[recipe]]%s of %s: %s", f.Operation, path, f.Reason())
 }
 
 // isSameOperation reports whether op repeats the operation that failed. A deploy also counts for a failed initialize.
-func sameKind(failed string, op lifecycle.Operation) bool {
+func isSameOperation(failed string, op lifecycle.Operation) bool {
 	return failed == op.String() || (op == lifecycle.Deploy && failed == lifecycle.Initialize.String())
 }
 
 // failureText returns the reason why a recipe failed.
-func words(r running, e Ended) i18n.Text {
+func failureText(r runningRecipe, e Ended) i18n.Text {
 	switch {
 	case r.cancelled:
-		return supersessionWords[r.superseded]
+		return supersedeTexts[r.superseded]
 	case e.Error != "":
 		return e.Error
 	}
 	return i18n.Textf("exit code %d", e.ExitCode)
 }
 
-// outcome returns the reason for the state change after a recipe.
-func outcome(op lifecycle.Operation, e Ended) message.Why {
+// recipeReason returns the reason for the state change after a recipe.
+func recipeReason(op lifecycle.Operation, e Ended) message.Why {
 	if e.Failed() {
 		return message.Why{Kind: message.WhyFailed, Detail: op.String()}
 	}
@@ -563,35 +563,38 @@ func outcome(op lifecycle.Operation, e Ended) message.Why {
 
 // cancelRequest cancels a request, whether it is current, queued or postponed (LC-132). It kills the running recipe of
 // the current request.
-func (a *Agent) cancel(request string) {
-	isCurrent := a.current != nil && a.current.ID == request
+func (a *Agent) cancelRequest(requestID string) {
+	isCurrent := a.current != nil && a.current.ID == requestID
 	if isCurrent && a.running.id != 0 && !a.running.cancelled {
 		a.cancelRecipe(notSuperseded)
 		return
 	}
 
 	if isCurrent && a.isWaitingForFiles() {
-		a.abandon(message.Cancelled, "cancelled while its files were being transferred")
+		a.abortTransfer(message.Cancelled, "cancelled while its files were being transferred")
 		return
 	}
 
-	if k := slices.IndexFunc(a.queue, func(it item) bool { return it.msg != nil && it.msg.ID == request }); k >= 0 {
-		a.dequeue(k, message.Cancelled, "cancelled before it began")
+	if k := slices.IndexFunc(a.queue, func(it queueItem) bool {
+		return it.msg != nil &&
+			it.msg.ID == requestID
+	}); k >= 0 {
+		a.answerQueued(k, message.Cancelled, "cancelled before it began")
 		return
 	}
 
-	a.cancelAwaited(request)
+	a.cancelPostponed(requestID)
 }
 
 // cancelRecipe kills the running recipe.
-func (a *Agent) cancelRecipe(by supersession) {
+func (a *Agent) cancelRecipe(reason supersedeReason) {
 	a.running.cancelled = true
-	a.running.superseded = by
-	a.do(Cancel{ID: a.running.id})
+	a.running.superseded = reason
+	a.emit(Cancel{ID: a.running.id})
 }
 
 // answerQueued removes the message at position k from the queue, and answers it without handling it.
-func (a *Agent) dequeue(k int, o message.Outcome, reason i18n.Text) {
+func (a *Agent) answerQueued(k int, o message.Outcome, reason i18n.Text) {
 	m := a.queue[k].msg
 	a.queue = slices.Delete(slices.Clone(a.queue), k, k+1)
 	a.dirty = true
@@ -602,7 +605,7 @@ func (a *Agent) dequeue(k int, o message.Outcome, reason i18n.Text) {
 		r.Path = b.Path
 	}
 
-	a.conclude(m.ID, r)
+	a.storeResult(m.ID, r)
 	a.reply(m, r)
 }
 
