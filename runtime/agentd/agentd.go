@@ -34,92 +34,106 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/service"
 )
 
-// Config contains the identity of an agent and everything that it works with.
+// Config contains the identity of an agent, its settings and its dependencies.
 type Config struct {
-	Domain     string // "default" when empty
-	App, Scope string // the application, the path of the scoped instance
-	// Address is the address of the machine, announced by heartbeats. FindAddress determines it if the user gives
+	// Domain is the namespace of the agent's manager. The default is "default".
+	Domain string
+	// App is the name of the application, and Scope is the path of the agent's scoped instance.
+	App, Scope string
+	// Address is the address of the machine, which heartbeats announce. FindAddress determines it if the user gives
 	// none.
 	Address string
-	// Dir is the folder of the agent, created if necessary: journal, files, directories of instances, logs.
-	Dir     string
-	Version string // of the program
-	BootID  string // changes when the machine reboots; read from the system when ""
+	// Dir is the agent's folder, which is created if necessary. It holds the journal, the stored files, the directories
+	// of instances and the logs.
+	Dir string
+	// Version is the version of the agent program.
+	Version string
+	// BootID changes when the machine reboots. If it is empty, it is read from the system.
+	BootID string
 	// Bus opens the connection to the broker.
 	Bus bus.Opener
-	// Plugins serve installers. Any serves all other installers, nil for none (LC-12, PL-6).
+	// Plugins serve installers. Any, which may be nil, serves all other installers (LC-12, PL-6).
 	Plugins plugin.Registry
 	Any     plugin.Plugin
-	// Services simulates the processes of services. When nil, they really run, unless a mock serves the scripts.
+	// Services simulates the processes of services. If it is nil, the processes really run, unless a mock serves the
+	// scripts.
 	Services *mock.Services
-	// SharedHost means that the machine uses the system of the user's host, which gets no packages and no accounts.
+	// SharedHost means that the machine shares the operating system of the user's host, so the agent installs no
+	// packages and creates no accounts.
 	SharedHost bool
-	// Machine is the id with which the target marks the processes of the machine; "" for none.
+	// Machine is the ID with which the target marks the processes of the machine. It may be empty.
 	Machine string
 	Setup   Setup
 
-	Heartbeat        time.Duration // 60 s when zero (LC-90)
-	ResyncGrace      time.Duration // two heartbeats when zero (LC-104)
+	// Heartbeat is the interval between two heartbeats (LC-90). The default is 60 s.
+	Heartbeat time.Duration
+	// ResyncGrace is how long restored imports may stay unconfirmed (LC-104). The default is two heartbeat intervals.
+	ResyncGrace      time.Duration
 	Cascade          agent.Cascade
 	OnReboot         agent.OnReboot
 	ScriptsOnRestart bool
-	MaxRecipeBytes   int64         // of the files of one request; 3 GiB when zero (MS-65)
-	Timeout          time.Duration // time limit of a recipe without its own; 15 min when zero (PL-70)
-	// Drain is how long a recipe may continue after a shutdown request. Then it is cancelled. 60 s when zero.
+	// MaxRecipeBytes limits the total size of the files of one request (MS-65). The default is 3 GiB.
+	MaxRecipeBytes int64
+	// Timeout is the time limit of a recipe that has no limit of its own (PL-70). The default is 15 min.
+	Timeout time.Duration
+	// Drain is how long a recipe may continue after a shutdown request before it is cancelled. The default is 60 s.
 	Drain time.Duration
-	// EndsWithMachine makes a shutdown stop the instances, because the whole machine ends.
+	// EndsWithMachine makes a shutdown stop the instances, because the whole machine stops with the agent.
 	EndsWithMachine bool
-	// Probes runs the probes of started instances, every ProbeEvery if they do not say it; probe.Every when zero
-	// (AU-4).
+	// Probes enables the probes of started instances (AU-4). ProbeEvery is the interval of probes that set none, and
+	// defaults to probe.Every.
 	Probes     bool
 	ProbeEvery time.Duration
-	// DeleteAnywhere allows probes to delete files outside of the directory of their instance and of temporary folders
-	// (AU-7).
+	// DeleteAnywhere allows probes to delete files outside their instance's directory and the temporary folders (AU-7).
 	DeleteAnywhere bool
-	// Environ is the environment of recipes, as "KEY=value" (PL-35). When nil, it is OwnEnviron.
+	// Environ is the environment of recipes, as "KEY=value" entries (PL-35). The default is OwnEnviron.
 	Environ []string
-	// Programs, Peers, Held and Console are for a machine that runs an image, see service.Options.
+	// Programs, Peers, Held and Console apply to a machine that runs an image. See service.Options.
 	Programs map[string]string
 	Peers    []string
 	Held     program.HeldPorts
 	Console  string
 	// Secrets are masked in the output of recipes (PL-72).
 	Secrets []string
-	RunAs   map[string]string // the user that runs the recipes of an installer, by installer in lower case (PL-73)
-	// Turn is locked while a recipe runs. Agents that share a machine within one process share it (LC-136). Nil for
-	// none.
+	// RunAs maps the lower-case name of an installer to the user that runs its recipes (PL-73).
+	RunAs map[string]string
+	// Turn, if not nil, is locked while a recipe runs. Agents that share a machine within one process share this lock
+	// (LC-136).
 	Turn sync.Locker
-	// Switch returns the opener for another broker (MS-90), or nil if the agent already uses that one (MS-41). If
+	// Switch returns the opener for another broker (MS-90), or nil if the agent already uses that broker (MS-41). If
 	// Switch is nil, the agent cannot change its broker.
 	Switch func(kind string, settings map[string]string) (bus.Opener, error)
-	// Switched is called when the agent uses another broker, before the manager is notified. It must save the
-	// settings, because the old broker may end afterwards. It may be nil.
+	// Switched is called once the agent uses another broker, before the manager is notified. It must save the settings,
+	// because the previous broker may stop afterwards. It may be nil.
 	Switched func(kind string, settings map[string]string)
-	// Inject is a folder with templates of configuration files (PL-80); "" for none.
+	// Inject is a folder with templates of configuration files (PL-80). It may be empty.
 	Inject string
-	// Own is the absolute path of the agent's configuration file, which templates must not replace; "" for none.
+	// Own is the absolute path of the agent's configuration file, which templates must not replace. It may be empty.
 	Own string
-	// Level is changed by log.level messages; nil if the level is fixed.
+	// Level is the log level that log.level messages change. It is nil if the level is fixed.
 	Level *slog.LevelVar
 	// Reset makes the agent undeploy everything and delete its state (LC-106), like the manager's agent.reset.
 	Reset bool
-	// Sessions lets roboconf exec and forward reach the instances. This program must be that of package launch.
+	// Sessions lets roboconf exec and roboconf forward reach the instances. It requires the running executable to be
+	// the program of package launch.
 	Sessions bool
 	// NoSync skips fsync. It is meant for many agents in one process.
 	NoSync bool
-	Log    *slog.Logger // nil for no log
+	// Log is the logger. If it is nil, nothing is logged.
+	Log *slog.Logger
 }
 
-// Run runs an agent until the context ends or the manager resets it. Then it drains (LC-105): it finishes the current
-// recipe and says goodbye. The next Run with the same folder continues with the remaining work. Run returns errors of
-// the settings, the folder and the disk.
+// Run runs an agent until the context is cancelled or the manager resets the agent. The agent then drains (LC-105): it
+// finishes the current recipe and says goodbye. The next Run with the same folder continues with the remaining work.
+// Run returns an error if the settings are invalid, or if the folder or the disk cannot be used.
 func Run(ctx context.Context, c Config) error {
 	if err := c.complete(); err != nil {
 		return fmt.Errorf("start the agent: %w", err)
 	}
 
 	if err := c.inject(); err != nil {
-		c.Log.Warn("write configuration files", "error", err) // PL-80: the agent works without these files
+		// The agent works without these files (PL-80).
+		c.Log.Warn("write configuration files", "error", err)
 	}
 
 	if found, err := process.Reap(c.group(), 0); found || err != nil {
@@ -134,7 +148,7 @@ func Run(ctx context.Context, c Config) error {
 	return h.serve(ctx, left)
 }
 
-// complete checks the settings and fills in what was left out.
+// applyDefaults validates the settings and fills in the defaults.
 func (c *Config) complete() error {
 	switch {
 	case c.App == "" || c.Scope == "":
@@ -174,7 +188,7 @@ func (c *Config) complete() error {
 	return err
 }
 
-// Prefix is the prefix of the agent's settings in an environment.
+// Prefix is the prefix of the environment variables that hold the agent's settings.
 const Prefix = "ROBOCONF_AGENT_"
 
 // OwnEnviron returns the environment of the process without the settings of the agent, because they contain secrets
@@ -183,8 +197,11 @@ func OwnEnviron() []string {
 	return slices.DeleteFunc(os.Environ(), func(s string) bool { return strings.HasPrefix(s, Prefix) })
 }
 
+// pathOf returns the path of a file in the agent's folder.
 func (c *Config) path(name string) string { return filepath.Join(c.Dir, name) }
-func (c *Config) group() string           { return c.path("running") }
+
+// processGroupFile returns the path of the file that records the process group of the running recipe.
+func (c *Config) group() string { return c.path("running") }
 
 // agentConfig returns the configuration of the state machine.
 func (c *Config) agentConfig() agent.Config {
@@ -214,14 +231,15 @@ func (c *Config) agentConfig() agent.Config {
 
 		slices.Sort(m.Installers)
 		if m.Installers == nil {
-			m.Installers = []string{plugin.Reserved} // an empty list would mean that every installer is served
+			// An empty list would mean that every installer is served.
+			m.Installers = []string{plugin.Reserved}
 		}
 	}
 
 	return m
 }
 
-// find returns the plugin of an installer.
+// findPlugin returns the plugin that serves an installer.
 func (c *Config) find(installer string) (plugin.Plugin, bool) {
 	if p, ok := c.Plugins.Find(installer); ok {
 		return p, true
@@ -229,14 +247,16 @@ func (c *Config) find(installer string) (plugin.Plugin, bool) {
 	return c.Any, c.Any != nil
 }
 
-// open loads the state of an earlier process and creates the effect handler.
+// openHandler loads the state of a previous process and creates the effect handler.
 func open(c Config) (*effectHandler, journal.Recovered, error) {
 	j, left, err := journal.Open(c.path("journal"), c.BootID, journal.Options{NoSync: c.NoSync})
 	if err != nil {
 		return nil, left, err
 	}
 
-	if o := left.Config; left.Memory != nil && (o.App != c.App || o.Scope != c.Scope || o.Domain != c.Domain) {
+	o := left.Config
+	isOtherAgent := o.App != c.App || o.Scope != c.Scope || o.Domain != c.Domain
+	if left.Memory != nil && isOtherAgent {
 		err := fmt.Errorf("%s belongs to the agent of %s in %s, domain %s: use another folder",
 			c.Dir, o.Scope, o.App, o.Domain)
 		return nil, left, errors.Join(err, j.Close())
@@ -287,7 +307,7 @@ func open(c Config) (*effectHandler, journal.Recovered, error) {
 	return h, left, nil
 }
 
-// supervisor returns what runs the processes of services.
+// newSupervisor returns the supervisor that runs or simulates the processes of services.
 func (h *effectHandler) supervisor() plugin.Supervisor {
 	c := &h.c
 	scripts, _ := c.find(script.Name)
@@ -311,7 +331,7 @@ func (h *effectHandler) supervisor() plugin.Supervisor {
 	})
 }
 
-// serve runs the agent until it ends.
+// serve starts the agent's goroutines, and runs the event loop until the agent exits.
 func (h *effectHandler) serve(ctx context.Context, left journal.Recovered) (err error) {
 	work, stop := context.WithCancel(context.WithoutCancel(ctx))
 	h.stop = stop
@@ -323,7 +343,7 @@ func (h *effectHandler) serve(ctx context.Context, left journal.Recovered) (err 
 
 	defer h.serveSessions()()
 
-	for _, m := range left.Inbox { // before new messages from the bus
+	for _, m := range left.Inbox { // These must precede new messages from the bus.
 		h.loop.Post(fsm.Delivered{Msg: m})
 	}
 
@@ -368,7 +388,7 @@ func (h *effectHandler) serve(ctx context.Context, left journal.Recovered) (err 
 	return nil
 }
 
-// resetItself returns the message that the manager would send to recycle the machine (TG-41, "@reset@").
+// resetMessage returns the message that the manager would send to recycle the machine (TG-41, "@reset@").
 func (h *effectHandler) resetItself() fsm.Delivered {
 	now := time.Now().UTC()
 	ids := message.NewIDs(rand.Text(), 0)
@@ -383,7 +403,8 @@ func (h *effectHandler) resetItself() fsm.Delivered {
 	}}
 }
 
-// drain requests the shutdown when ctx ends, and cancels a recipe that takes too long.
+// drainOnCancel requests a shutdown when ctx is cancelled, and then cancels a recipe that takes too long. It returns
+// early when work is cancelled.
 func (h *effectHandler) drain(ctx, work context.Context) {
 	select {
 	case <-work.Done():
@@ -404,14 +425,14 @@ func (h *effectHandler) drain(ctx, work context.Context) {
 	}
 }
 
-// flushLimit limits the time to send the last messages. awayLimit replaces it without a connection to the broker,
-// because the next process sends them anyway.
+// flushTimeout limits the time to send the last messages. offlineFlushTimeout applies instead when the broker is not
+// connected, because the next process sends the messages anyway.
 const (
 	flushLimit = 5 * time.Second
 	awayLimit  = 500 * time.Millisecond
 )
 
-// shutDown sends the last messages and releases all resources.
+// shutDown sends the last messages and releases all resources. After a reset, it also deletes the agent's stored state.
 func (h *effectHandler) shutDown() error {
 	limit := flushLimit
 	if h.bus != nil && h.bus.State().Status != bus.Ready {
@@ -434,8 +455,8 @@ func (h *effectHandler) shutDown() error {
 	}
 
 	err = h.journal.Wipe()
-	for name := range strings.FieldsSeq("blobs instances services config data logs running journal patch user-data " +
-		secretsFile) {
+	names := "blobs instances services config data logs running journal patch user-data " + secretsFile
+	for name := range strings.FieldsSeq(names) {
 		err = errors.Join(err, os.RemoveAll(h.c.path(name)))
 	}
 

@@ -11,7 +11,8 @@ import (
 	"github.com/roboconf/workbench/runtime/bus"
 )
 
-// dial opens the bus. If the agent can change its broker, the bus supports that (MS-40).
+// openBus opens the connection to the broker. If the agent may change its broker, the returned bus supports switching
+// (MS-40).
 func (h *effectHandler) dial() (bus.Bus, error) {
 	id := bus.Identity{Domain: h.c.Domain, App: h.c.App, Scope: h.c.Scope}
 	l := listener{h}
@@ -23,15 +24,15 @@ func (h *effectHandler) dial() (bus.Bus, error) {
 	return bus.NewSwitch(h.c.Bus, id, l)
 }
 
-// leaving is the period in which an agent still receives messages from its previous broker.
+// brokerHandover is the period in which an agent still receives messages from its previous broker.
 type leaving struct {
 	cut  context.CancelFunc
 	done chan struct{} // closed at the end of the period
 }
 
-// change moves the agent to another broker (MS-90). It checks the connection, saves the settings, then notifies the
-// manager. The agent receives messages from the old broker until the deadline or the next change. An agent that
-// already uses the broker only confirms.
+// switchBroker moves the agent to another broker (MS-90). It checks the connection, saves the settings, then notifies
+// the manager. The agent receives messages from the previous broker until the deadline or the next switch. If the agent
+// already uses the requested broker, it only confirms the request.
 func (h *effectHandler) change(ctx context.Context, e agent.SwitchBus) {
 	until, cut := context.WithDeadline(ctx, e.To.Deadline)
 	defer cut()
@@ -57,7 +58,7 @@ func (h *effectHandler) change(ctx context.Context, e agent.SwitchBus) {
 	}
 
 	if s != nil && h.c.Switched != nil {
-		// before the manager is notified, because the old broker may end afterwards
+		// Save the settings before notifying the manager, because the previous broker may stop afterwards.
 		h.c.Switched(e.To.Kind, e.To.Settings)
 	}
 
@@ -68,10 +69,10 @@ func (h *effectHandler) change(ctx context.Context, e agent.SwitchBus) {
 	}
 
 	h.c.Log.Info("switched to another broker", "until", e.To.Deadline)
-	<-until.Done() // until then, messages sent through the old broker still arrive
+	<-until.Done() // Until then, messages sent through the previous broker still arrive.
 
 	if ctx.Err() != nil {
-		return // the agent ends, with all its subscriptions
+		return // The agent is exiting, which closes all its subscriptions.
 	}
 
 	end, cancel := context.WithTimeout(context.WithoutCancel(ctx), flushLimit)
@@ -82,7 +83,7 @@ func (h *effectHandler) change(ctx context.Context, e agent.SwitchBus) {
 	}
 }
 
-// toOther connects to another broker. It returns nil without an error if the agent already uses it.
+// connectToBroker connects to another broker. It returns nil without an error if the agent already uses that broker.
 func (h *effectHandler) toOther(until context.Context, e agent.SwitchBus) (*bus.Switch, error) {
 	s, ok := h.bus.(*bus.Switch)
 	if !ok {

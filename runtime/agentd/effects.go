@@ -24,7 +24,8 @@ type messageEnvelope = message.Envelope
 
 // effectHandler executes the effects of the agent's state machine.
 type effectHandler struct {
-	keepTempDir func() error // is called before each recipe
+	// keepTempDir recreates the temporary folder if necessary. It is called before each recipe.
+	keepTempDir func() error
 
 	c       Config
 	journal *journal.Journal
@@ -32,35 +33,43 @@ type effectHandler struct {
 	watched *journaledAgent
 	loop    *eventloop.Loop
 	bus     bus.Bus
-	full    atomic.Bool        // the outbox of the bus reached its limit
-	online  atomic.Bool        // the broker is connected
-	blocked atomic.Bool        // the broker accepts no messages
-	stop    context.CancelFunc // ends the loop
-	all     sync.WaitGroup     // every goroutine of the agent
+	full    atomic.Bool        // whether the outbox of the bus has reached its limit
+	online  atomic.Bool        // whether the broker is connected
+	blocked atomic.Bool        // whether the broker refuses messages
+	stop    context.CancelFunc // stops the event loop
+	all     sync.WaitGroup     // all goroutines of the agent
 
-	// Only the goroutine of the event loop uses these.
+	// Only the goroutine of the event loop uses the following fields.
 	steps         []journal.Step
 	subscriptions bus.Subscriptions
 	released      bool
-	backlog       []fsm.Publish  // messages that did not fit into the bus, in order
+	backlog       []fsm.Publish  // messages that did not fit into the outbox of the bus, in order
 	begun         uint64         // ID of the last recipe that was started
-	runs          chan agent.Run // to the goroutine that runs recipes; capacity 1
+	runs          chan agent.Run // passes recipes to the goroutine that runs them; capacity 1
 
-	mu         sync.Mutex
-	deliveries map[*messageEnvelope]bus.Delivery // not acknowledged yet
-	running    uint64                            // ID of the running recipe; 0 for none
-	cancel     context.CancelCauseFunc           // of that recipe; nil until its goroutine has started it
-	cancelled  error                             // reason of a cancellation before that start
-	respawns   map[string]<-chan struct{}        // by path; each is closed at its end
-	left       leaving                           // the last change of the broker
+	mu sync.Mutex
+	// deliveries holds the messages that have not been acknowledged yet.
+	deliveries map[*messageEnvelope]bus.Delivery
+	// runningID is the ID of the running recipe, or 0 if there is none.
+	running uint64
+	// cancel cancels the running recipe. It is nil until the recipe goroutine has started the recipe.
+	cancel context.CancelCauseFunc
+	// cancelCause is the reason for a cancellation that arrived before the recipe started.
+	cancelled error
+	// respawns holds a channel for each respawning instance, by path. The channel is closed when the respawn finishes.
+	respawns map[string]<-chan struct{}
+	// handover belongs to the last change of the broker.
+	left leaving
 
-	betweenRecipes chan func()           // to the goroutine that runs recipes
+	betweenRecipes chan func()           // passes functions to the goroutine that runs recipes
 	usageQueries   chan *messageEnvelope // capacity 1
 
-	conflicts chan struct{} // gets a value for a bus.ErrConflict; capacity 1
+	conflicts chan struct{} // receives a value for each bus.ErrConflict; capacity 1
 
-	exclusive sync.Mutex    // held by a recipe until its end is posted, and by a restart for patches
-	patches   *patch.Server // nil if the machine takes none
+	// recipeMu is held by a recipe until its result is posted, and by a restart for patches.
+	exclusive sync.Mutex
+	// patches is nil if the machine accepts no patches.
+	patches *patch.Server
 
 	disk     *tasks // reads and writes files
 	probes   *probes
@@ -69,18 +78,18 @@ type effectHandler struct {
 	secrets  secretClient
 }
 
-// journaledAgent is the state machine plus the data about each step that the journal needs.
+// journaledAgent wraps the state machine, and collects the data about each step that the journal needs.
 type journaledAgent struct {
 	a      *agent.Agent
-	counts []agent.Counts // before each step of the batch
-	// marking means that a journal.TakeImage was posted and its image is not written yet.
+	counts []agent.Counts // message counters before each step of the batch
+	// imageRequested means that a journal.TakeImage was posted, and its image has not been written yet.
 	marking bool
 }
 
-// compact is an effect of this package: write an image to the journal.
+// compactJournal is an internal effect: write an image to the journal.
 type compact struct{ image *agent.Journal }
 
-// retry is an event of this package: the bus may accept messages again.
+// retryPublish is an internal event: the bus may accept messages again.
 type retry struct{}
 
 // Step applies an event to the agent. It rounds the time to what the journal can store.
@@ -112,7 +121,7 @@ func (h *effectHandler) Record(steps []eventloop.Step) error {
 	for k := range steps {
 		s := &steps[k]
 		if s.Event == nil {
-			continue // the initial effects: no event was applied
+			continue // These are the initial effects, for which no event was applied.
 		}
 
 		step := journal.Step{
@@ -130,7 +139,7 @@ func (h *effectHandler) Record(steps []eventloop.Step) error {
 
 		switch s.Event.(type) {
 		case retry, programsQuery, viewRequest:
-			step.Event = agent.Output{} // an event that the journal leaves out
+			step.Event = agent.Output{} // The journal leaves this event out.
 		}
 
 		h.steps = append(h.steps, step)
@@ -152,15 +161,17 @@ func (h *effectHandler) Record(steps []eventloop.Step) error {
 	return h.journal.Done()
 }
 
-// early returns a function that starts an update while the disk syncs, because other instances wait for it. That is
-// safe because an update may run again after a power failure (PL-74). It returns nil if the steps contain no update.
+// earlyUpdate returns a function that starts an update while the disk syncs, because other instances are waiting for
+// the update. This is safe because an update may run again after a power failure (PL-74). It returns nil if the steps
+// contain no update.
 func (h *effectHandler) early(steps []eventloop.Step) func() {
 	for k := range steps {
 		for _, e := range steps[k].Effects {
 			if r, ok := e.(agent.Run); ok && r.Op == lifecycle.Update {
 				return func() {
 					h.begin(r)
-					// otherwise the goroutine of the recipe waits for this processor, which the sync blocks
+					// Yield, because otherwise the recipe's goroutine would wait for this processor, which the sync
+					// blocks.
 					runtime.Gosched()
 				}
 			}
@@ -170,7 +181,7 @@ func (h *effectHandler) early(steps []eventloop.Step) func() {
 	return nil
 }
 
-// marked reports whether an image is already requested, and requests it if not.
+// markImageRequested records that an image is requested, and reports whether one had already been requested.
 func (h *effectHandler) marked() bool {
 	if h.watched.marking {
 		return true
@@ -179,12 +190,14 @@ func (h *effectHandler) marked() bool {
 	return false
 }
 
+// rawMessage returns the wire form of a message that has not been acknowledged yet.
 func (h *effectHandler) raw(m *messageEnvelope) []byte {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.deliveries[m].Raw
 }
 
+// acknowledgeBatch acknowledges the messages of the recorded steps to the broker.
 func (h *effectHandler) acknowledge() {
 	for k := range h.steps {
 		d, ok := h.steps[k].Event.(fsm.Delivered)
@@ -203,7 +216,7 @@ func (h *effectHandler) acknowledge() {
 	}
 }
 
-// Do executes an effect, or passes it to the goroutine that does.
+// Do executes an effect, or passes it to the goroutine that executes it.
 func (h *effectHandler) Do(ctx context.Context, e fsm.Effect) {
 	switch e := e.(type) {
 	case fsm.Publish:
@@ -224,12 +237,13 @@ func (h *effectHandler) Do(ctx context.Context, e fsm.Effect) {
 	}
 }
 
+// doRare executes the less frequent effects.
 func (h *effectHandler) doRare(ctx context.Context, e fsm.Effect) {
 	switch e := e.(type) {
 	case compact:
 		h.watched.marking = false
 		if err := h.journal.Compact(e.image); err != nil {
-			h.c.Log.Error("compact the journal", "error", err) // the old journal remains in use
+			h.c.Log.Error("compact the journal", "error", err) // The previous journal remains in use.
 		}
 	case retry:
 		h.sendBacklog()
@@ -262,8 +276,8 @@ func (h *effectHandler) doRare(ctx context.Context, e fsm.Effect) {
 	}
 }
 
-// publish sends a message to the bus. If the outbox of the bus is full, the message waits in the backlog; the journal
-// contains it too (MS-72).
+// publish sends a message to the bus. If the outbox of the bus is full, the message waits in the backlog, and the
+// journal contains it too (MS-72). A status in the backlog is replaced by a newer status of the same instance.
 func (h *effectHandler) publish(p fsm.Publish) {
 	if len(h.backlog) == 0 {
 		err := h.bus.Publish(p.To, p.Msg)
@@ -280,7 +294,7 @@ func (h *effectHandler) publish(p fsm.Publish) {
 	}
 
 	if !agent.Lasting(p.Msg.Body) {
-		return // it only describes a past moment
+		return // The message would be stale by the time it is sent.
 	}
 
 	if now, ok := p.Msg.Body.(*message.InstanceChanged); ok {
@@ -295,6 +309,7 @@ func (h *effectHandler) publish(p fsm.Publish) {
 	h.backlog = append(h.backlog, p)
 }
 
+// sendBacklog publishes the waiting messages in order, until the outbox of the bus is full again.
 func (h *effectHandler) sendBacklog() {
 	for k, p := range h.backlog {
 		if err := h.bus.Publish(p.To, p.Msg); errors.Is(err, bus.ErrFull) {

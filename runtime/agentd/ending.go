@@ -11,18 +11,19 @@ import (
 )
 
 var (
-	// ErrReplaced is returned by Run, now and for each later Run with the same folder.
+	// ErrReplaced is returned by Run when another agent has taken over the machine, and by each later Run with the same
+	// folder.
 	ErrReplaced = errors.New("another agent has taken over its machine, so it has stopped its instances; " +
 		"to use this copy again, end the other one and delete the folder of this agent")
-	// ErrReload is the cause of the end of a context after which the agent runs again at once.
+	// ErrReload is the cause with which the caller cancels the context when it runs the agent again immediately.
 	ErrReload = errors.New("the settings have changed")
 )
 
-// conflictLimit is how long the broker may keep the dead connection of an earlier process: two of its heartbeats, and a
-// margin. A consumer that stays longer is another agent.
+// conflictTimeout is how long the broker may keep the dead connection of a previous process: two of its heartbeats,
+// plus a margin. A consumer that stays longer is another agent.
 const conflictLimit = 25 * time.Second
 
-// endReason returns why the agent stops after the end of ctx.
+// stopReason returns why the agent stops after ctx was cancelled.
 func (c *Config) endReason(ctx context.Context) string {
 	if c.EndsWithMachine && !errors.Is(context.Cause(ctx), ErrReload) {
 		return message.Ended
@@ -30,8 +31,8 @@ func (c *Config) endReason(ctx context.Context) string {
 	return message.Shutdown
 }
 
-// watchConflicts ends an agent whose queue another one consumes. The manager cannot tell it so, because it gets no
-// messages then.
+// watchConflicts stops the agent if another agent is consuming its queue. The manager cannot tell it to stop, because
+// it receives no messages in that case.
 func (h *effectHandler) watchConflicts(work context.Context) {
 	var due <-chan time.Time
 	for {
@@ -55,6 +56,6 @@ func (h *effectHandler) disconnect(ctx context.Context) {
 	h.all.Go(func() {
 		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), awayLimit)
 		defer cancel()
-		_ = h.bus.Close(ctx) // the manager has withdrawn the exports too
+		_ = h.bus.Close(ctx) // The manager has withdrawn the exports too.
 	})
 }

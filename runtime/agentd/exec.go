@@ -13,13 +13,13 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/service"
 )
 
-// viewRequest is an event of this package, which the journal leaves out: send the view of an instance.
+// viewRequest is an internal event that asks for the view of an instance. The journal leaves it out.
 type viewRequest struct {
 	path string
 	view chan agent.View // capacity 1
 }
 
-// serveSessions answers the helpers of roboconf exec and forward, until stop is called.
+// serveSessions answers the helper processes of roboconf exec and roboconf forward until stop is called.
 func (h *effectHandler) serveSessions() (stop func()) {
 	if h.c.Sessions {
 		stop, err := session.Listen(h.c.Dir, h.execContext)
@@ -32,14 +32,14 @@ func (h *effectHandler) serveSessions() (stop func()) {
 	return func() {}
 }
 
-// execContext returns what an instance gets with the imports that it has now.
+// execContext returns the context in which a command runs in an instance, based on its current imports.
 func (h *effectHandler) execContext(ctx context.Context, path string) (none service.ExecContext, err error) {
 	supervisor, runs := h.services.(*service.Supervisor)
 	if !runs {
 		return none, i18n.Errorf("its recipes are only simulated, so it has no program")
 	}
 
-	if path == h.c.Scope { // only its ports are of use
+	if path == h.c.Scope { // For the machine itself, only its ports are of use.
 		return service.ExecContext{Address: h.c.Address}, nil
 	}
 
@@ -63,7 +63,7 @@ func (h *effectHandler) execContext(ctx context.Context, path string) (none serv
 	return supervisor.ExecContext(h.newCall(r))
 }
 
-// completeSecrets fetches the secrets of imports that no recipe has got yet.
+// fetchMissingSecrets fetches the secrets of imports that no recipe has received yet.
 func (h *effectHandler) completeSecrets(ctx context.Context, r agent.Run) error {
 	if len(h.secrets.kept.missing(secretsOf(h.c.App, r))) == 0 {
 		return nil

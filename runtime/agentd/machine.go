@@ -38,12 +38,12 @@ func Level(word string) (slog.Level, error) {
 	return 0, fmt.Errorf("%q is not a log level: use off, error, warn, info, debug or trace", word)
 }
 
-// systemBoot returns an ID that changes when the machine reboots. The machine may be a container, which can restart
-// without its host. So the ID contains the start time of the first process.
+// systemBootID returns an ID that changes when the machine reboots. The machine may be a container, which can restart
+// without its host, so the ID contains the start time of process 1.
 func systemBoot() string {
 	id := boot.ID()
 	if id == "" {
-		return "" // unknown: every start of the agent counts as a reboot
+		return "" // The ID is unknown, so every start of the agent counts as a reboot.
 	}
 
 	if stat, err := os.ReadFile("/proc/1/stat"); err == nil {
@@ -56,8 +56,8 @@ func systemBoot() string {
 	return id
 }
 
-// FindAddress returns the address of this machine for other machines: that of the given network interface if it
-// exists, else the source address for connections to the broker, else the first address that is not a loopback
+// FindAddress returns the address at which other machines reach this machine. It prefers the address of the given
+// network interface, then the source address for connections to a broker, then the first address that is not a loopback
 // address.
 func FindAddress(networkInterface string, brokers []string) string {
 	if i, err := net.InterfaceByName(networkInterface); err == nil {
@@ -72,7 +72,7 @@ func FindAddress(networkInterface string, brokers []string) string {
 		}
 	}
 
-	all, _ := net.Interfaces() // on an error, the result below is used
+	all, _ := net.Interfaces() // After an error, the fallback below is used.
 	for k := range all {
 		if i := &all[k]; i.Flags&net.FlagUp != 0 && i.Flags&net.FlagLoopback == 0 {
 			if a := addressOf(i); a != "" {
@@ -84,7 +84,7 @@ func FindAddress(networkInterface string, brokers []string) string {
 	return "127.0.0.1"
 }
 
-// sourceTo returns the source address for packets to a host. It sends nothing.
+// sourceAddressFor returns the source address of packets to a broker, or "" if it is unknown. It sends nothing.
 func sourceTo(broker string) string {
 	host, _, err := net.SplitHostPort(broker)
 	if err != nil {
@@ -92,7 +92,7 @@ func sourceTo(broker string) string {
 	}
 
 	if net.ParseIP(host) == nil {
-		return "" // resolving a name may take long
+		return "" // Resolving a name may take a long time.
 	}
 
 	c, err := net.Dial("udp", net.JoinHostPort(host, "9"))
@@ -109,7 +109,7 @@ func sourceTo(broker string) string {
 	return a.IP.String()
 }
 
-// addressOf returns the first address of an interface that others can reach, IPv4 before IPv6.
+// interfaceAddress returns the first address of an interface that other machines can reach, preferring IPv4 to IPv6.
 func addressOf(i *net.Interface) (found string) {
 	addresses, err := i.Addrs()
 	if err != nil {
@@ -120,6 +120,7 @@ func addressOf(i *net.Interface) (found string) {
 		n, ok := a.(*net.IPNet)
 		switch {
 		case !ok || n.IP.IsLinkLocalUnicast() || n.IP.IsMulticast():
+			// Other machines cannot use this address.
 		case n.IP.To4() != nil:
 			return n.IP.String()
 		case found == "":
@@ -130,11 +131,12 @@ func addressOf(i *net.Interface) (found string) {
 	return found
 }
 
-// template is the suffix of templates of configuration files (PL-80).
+// templateSuffix is the suffix of the templates of configuration files (PL-80).
 const template = ".cfg.tpl"
 
-// inject writes configuration files from templates (PL-80). They go to the parent of the templates' folder, in the
-// same subfolder, without ".tpl" in their name. After an error it continues with the next template.
+// writeConfigFiles writes configuration files from templates (PL-80). Each file goes into the parent of the templates'
+// folder, in the same subfolder as its template, and without ".tpl" in its name. After an error it continues with the
+// next template.
 func (c *Config) inject() error {
 	if c.Inject == "" {
 		return nil
@@ -167,8 +169,8 @@ func (c *Config) injectOne(root fs.FS, name string, values *strings.Replacer) er
 		return err
 	}
 
-	to := filepath.Join(filepath.Dir(filepath.Dir(filepath.Clean(c.Inject))),
-		filepath.FromSlash(strings.TrimSuffix(name, ".tpl")))
+	base := filepath.Dir(filepath.Dir(filepath.Clean(c.Inject)))
+	to := filepath.Join(base, filepath.FromSlash(strings.TrimSuffix(name, ".tpl")))
 	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
 		return err
 	}

@@ -13,13 +13,13 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/logfile"
 )
 
-// Limits of the output of a recipe that is collected before it is sent (PL-72).
+// The output of a recipe is buffered up to this size and for this long before it is sent (PL-72).
 const (
 	sendBytes = 16 << 10
 	sendDelay = 200 * time.Millisecond
 )
 
-// outputSender collects the output lines of a recipe and sends them soon, but not one message for each line.
+// outputSender buffers the output lines of a recipe for a short time, so that it does not send one message per line.
 type outputSender struct {
 	id   uint64
 	post func(fsm.Event)
@@ -30,6 +30,7 @@ type outputSender struct {
 	ended   bool
 }
 
+// stream buffers the output of stdout or stderr.
 type stream struct {
 	text      strings.Builder
 	offset    int64
@@ -40,7 +41,7 @@ func newOutputSender(id uint64, post func(fsm.Event)) *outputSender {
 	return &outputSender{id: id, post: post}
 }
 
-// line adds a line. It is the Output function of a plugin.Call.
+// addLine adds a line to the buffer. It is the Output function of a plugin.Call.
 func (t *outputSender) line(l plugin.Line) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -79,7 +80,7 @@ func (t *outputSender) due() {
 	}
 }
 
-// end sends the remaining output. Later lines are ignored.
+// close sends the remaining output. Later lines are ignored.
 func (t *outputSender) end() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -121,7 +122,7 @@ func (t *outputSender) flush(s *stream) {
 	s.truncated = false
 }
 
-// lateLog is the log file of a call. It is created when there is something to write.
+// lazyLog is the log file of a call. The file is only created when there is something to write.
 type lateLog struct {
 	folder logfile.Folder
 	view   agent.View
@@ -130,7 +131,7 @@ type lateLog struct {
 	mu   sync.Mutex
 	file *logfile.File
 	err  error
-	last cause.Output // read it after close
+	last cause.Output // the last lines of output; must only be read after close
 }
 
 func (l *lateLog) line(line plugin.Line) {

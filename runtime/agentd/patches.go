@@ -17,8 +17,8 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/service"
 )
 
-// servePatches begins to accept the clients of package patch, until the context ends. Only the account of the agent
-// can reach the socket.
+// servePatches accepts the clients of package patch in the background, until the context is cancelled. Only the agent's
+// account can reach the socket.
 func (h *effectHandler) servePatches(ctx context.Context) error {
 	services, real := h.services.(*service.Supervisor)
 	if !real || h.c.Dir != patch.AgentDir {
@@ -33,7 +33,7 @@ func (h *effectHandler) servePatches(ctx context.Context) error {
 	}
 
 	for _, encoded := range h.c.Programs {
-		p, _ := program.Decode(encoded) // its start reports that
+		p, _ := program.Decode(encoded) // Starting the program reports this error.
 		o.Keep = append(o.Keep, filepath.Clean(p.Dir))
 	}
 
@@ -51,7 +51,7 @@ func (h *effectHandler) servePatches(ctx context.Context) error {
 
 	h.all.Go(func() {
 		<-ctx.Done()
-		_ = listener.Close() // it ends Accept
+		_ = listener.Close() // This makes Accept return.
 	})
 
 	h.all.Go(func() {
@@ -65,13 +65,14 @@ func (h *effectHandler) servePatches(ctx context.Context) error {
 
 // undoPatches restores the directory of an instance before a recipe replaces or removes its files.
 func (h *effectHandler) undoPatches(dir string, r agent.Run) error {
-	if h.patches == nil || (!r.Replace && r.Op != lifecycle.Initialize && r.Op != lifecycle.Undeploy) {
+	changesFiles := r.Replace || r.Op == lifecycle.Initialize || r.Op == lifecycle.Undeploy
+	if h.patches == nil || !changesFiles {
 		return nil
 	}
 	return h.patches.Reset(dir)
 }
 
-// patchedFiles returns the paths that come from a client, not from a program.
+// patchedFiles returns the paths of the files that a client has written, as opposed to a program.
 func (h *effectHandler) patchedFiles() []string {
 	if h.patches == nil {
 		return nil

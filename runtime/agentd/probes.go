@@ -23,18 +23,18 @@ import (
 	"github.com/roboconf/workbench/runtime/probe/handler"
 )
 
-// probes runs the checks of started instances (AU-4). Each run has its own goroutine, so a slow one delays no other.
-// Only the goroutine of tasks uses the fields.
+// probeRunner runs the checks of started instances (AU-4). Each run has its own goroutine, so a slow check delays no
+// other. Only the goroutine of the task queue uses the fields.
 type probes struct {
 	*tasks
 	h       *effectHandler
-	places  map[string]agent.Monitor // the instances with their last state
+	places  map[string]agent.Monitor // the last known state of each instance, by path
 	monitor probe.Monitor
-	funcs   map[uint64]handler.Func // by the ID of their runs
+	funcs   map[uint64]handler.Func // the functions of the checks, by run ID
 	timer   *time.Timer
 }
 
-// follow starts or ends the checks of an instance when its state changes.
+// handleMonitor starts or stops the checks of an instance when its state changes.
 func (p *probes) follow(e agent.Monitor) {
 	path := e.Place.Path
 	before := p.places[path]
@@ -75,6 +75,7 @@ func (p *probes) reload(path string) {
 	p.set(path, checks)
 }
 
+// setChecks replaces the checks of an instance, and schedules those that are due.
 func (p *probes) set(path string, checks []measure.Check) {
 	list := make([]probe.Check, len(checks))
 	for i, c := range checks {
@@ -87,12 +88,12 @@ func (p *probes) set(path string, checks []measure.Check) {
 	p.add(p.begin)
 }
 
-// clean forgets the functions of checks that have ended.
+// pruneFuncs forgets the functions of checks that have stopped.
 func (p *probes) clean() {
 	maps.DeleteFunc(p.funcs, func(id uint64, _ handler.Func) bool { return !p.monitor.Runs(id) })
 }
 
-// begin runs the checks that are due, and sets the timer for the next ones.
+// runDueChecks runs the checks that are due, and sets the timer for the next ones.
 func (p *probes) begin(ctx context.Context) {
 	now := time.Now()
 	runs, next := p.monitor.Due(now)
@@ -116,6 +117,7 @@ func (p *probes) begin(ctx context.Context) {
 	}
 }
 
+// describeInstance returns what a probe handler needs to know about the instance at path.
 func (p *probes) instance(path string) handler.Instance {
 	c := &p.h.c
 	e := p.places[path]
@@ -135,17 +137,17 @@ func (p *probes) instance(path string) handler.Instance {
 	return on
 }
 
-// checkStopTimeout is how long the end of the agent waits for a check.
+// checkStopTimeout is how long an exiting agent waits for a running check.
 const checkStopTimeout = 3 * time.Second
 
-// measure makes a check within its time limit. A check that does not end then blocks only itself, and its timeout is
-// reported again in place of the runs that it prevents.
+// runCheck runs a check within its time limit. A check that does not return in time blocks only itself, and its timeout
+// is reported again for each run that it prevents.
 func (p *probes) measure(ctx context.Context, r probe.Run, f handler.Func) {
 	limited, cancel := context.WithTimeout(ctx, r.Check.Timeout)
 	defer cancel()
 
 	report := func(all []probe.Measurement, err error) {
-		if ctx.Err() == nil { // the end of the agent says nothing about the instance
+		if ctx.Err() == nil { // An error caused by the agent's exit says nothing about the instance.
 			p.add(func(context.Context) { p.measured(r, all, err) })
 		}
 	}
@@ -185,7 +187,7 @@ func (p *probes) measure(ctx context.Context, r probe.Run, f handler.Func) {
 	}
 }
 
-// measured reports the result of a check.
+// reportResult passes the result of a check to the monitor, and posts the resulting events to the agent.
 func (p *probes) measured(r probe.Run, all []probe.Measurement, err error) {
 	result := p.monitor.Measured(time.Now(), r.ID, all, err)
 	if result.Note != "" {
@@ -227,7 +229,7 @@ func (p *probes) measured(r probe.Run, all []probe.Measurement, err error) {
 	}
 }
 
-// read reports what the checks of an instance have measured for an event.
+// answerQuery reports what the checks of an instance have measured for an event.
 func (p *probes) read(e agent.ReadProbes) {
 	r := p.monitor.Query(time.Now(), e.Query.Path, e.Query.Event, e.Query.Within)
 	if !p.h.c.Probes {
@@ -241,13 +243,14 @@ func (p *probes) read(e agent.ReadProbes) {
 // maxText limits the texts of an event, in bytes.
 const maxText = 4 << 10
 
-// short returns a copy of the beginning of a text, in a form that messages accept. The whole text can be freed then.
+// truncateText returns a copy of the beginning of a text, in a form that messages accept. Because it is a copy, the
+// whole text can be freed.
 func short(text string) string {
 	text = strings.Clone(text[:min(len(text), maxText)])
 	return strings.ReplaceAll(strings.ToValidUTF8(text, "\ufffd"), "\x00", "\ufffd")
 }
 
-// readChecks reads the checks for the instances of a component; none if there is no file.
+// readChecks reads the checks for the instances of a component. It returns none if the file does not exist.
 func readChecks(dir, component string) (list []measure.Check, err error) {
 	text, err := os.ReadFile(filepath.Join(dir, component+message.ParsedProbes))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -261,8 +264,8 @@ func readChecks(dir, component string) (list []measure.Check, err error) {
 	return list, err
 }
 
-// removeChecks deletes the checks in the directory of an instance that are not in a list of files, because their probe
-// file was deleted.
+// removeChecks deletes the checks in an instance's directory that are not listed in keep, because their probe file was
+// deleted.
 func removeChecks(dir string, keep []message.File) error {
 	names, err := fs.Glob(os.DirFS(dir), "*"+message.ParsedProbes)
 	for _, name := range names {

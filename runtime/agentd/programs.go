@@ -18,32 +18,34 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/service"
 )
 
-// programs implements patch.Processes. It replaces the processes of started services between two recipes. Jobs, and
-// services that have failed, are started by the state machine.
+// programRunner implements patch.Processes. It replaces the processes of started services between two recipes. The
+// state machine starts jobs and failed services.
 type programs struct {
 	h        *effectHandler
 	services *service.Supervisor
-	work     context.Context // ends with the agent, not with a client
+	work     context.Context // cancelled when the agent exits, not when a client disconnects
 }
 
-// programsQuery is an event of this package, which the journal leaves out. The channel has room for the answer.
+// programsQuery is an internal event that asks for the programs of the machine. The journal leaves it out. The channel
+// must have room for the answer.
 type programsQuery chan []agent.Program
 
-// list returns some programs, or all, after the events that were posted so far.
+// listPrograms returns the programs at the given paths, or all programs if there are no paths. The result reflects all
+// events posted so far.
 func (p *programs) list(ctx context.Context, paths ...string) ([]agent.Program, error) {
 	answer := make(programsQuery, 1)
 	p.h.loop.Post(answer)
 	select {
 	case all := <-answer:
-		return slices.DeleteFunc(all, func(one agent.Program) bool {
-			return len(paths) > 0 && !slices.Contains(paths, one.View.Path)
-		}), ctx.Err()
+		isUnwanted := func(one agent.Program) bool { return len(paths) > 0 && !slices.Contains(paths, one.View.Path) }
+		return slices.DeleteFunc(all, isUnwanted), ctx.Err()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
 }
 
-// current returns a program as it is now. It is idle if it is gone, or if the context has ended.
+// refresh returns the current state of a program. The program is idle if it no longer exists, or if the context is
+// cancelled.
 func (p *programs) current(ctx context.Context, one agent.Program) agent.Program {
 	if list, err := p.list(ctx, one.View.Path); err == nil && len(list) > 0 {
 		return list[0]
@@ -51,10 +53,12 @@ func (p *programs) current(ctx context.Context, one agent.Program) agent.Program
 	return agent.Program{View: one.View}
 }
 
+// startCall returns the plugin call that starts a program.
 func (p *programs) callOf(one agent.Program) *plugin.Call {
 	return p.h.newCall(agent.Run{Op: lifecycle.Start, View: one.View})
 }
 
+// Programs lists the services and jobs of the machine.
 func (p *programs) Programs(ctx context.Context) (list []patch.Program, err error) {
 	all, err := p.list(ctx)
 	for _, one := range all {
@@ -70,7 +74,8 @@ func (p *programs) Programs(ctx context.Context) (list []patch.Program, err erro
 	return list, err
 }
 
-// Restart runs the jobs first, because the services may need their results.
+// Restart restarts the programs at the given paths, and waits for the outcome. It runs the jobs first, because the
+// services may need their results.
 func (p *programs) Restart(ctx context.Context, paths []string) (patch.Outcome, error) {
 	jobs, _, _ := p.restart(paths, true)
 	first := p.await(p.work, jobs, false)
@@ -87,22 +92,24 @@ func (p *programs) Restart(ctx context.Context, paths []string) (patch.Outcome, 
 	return o, nil
 }
 
+// Settled waits until the services at the given paths have been checked, and returns the worst outcome.
 func (p *programs) Settled(ctx context.Context, paths []string) (patch.Outcome, error) {
 	all, err := p.list(ctx, paths...)
 	return p.await(ctx, ofKind(all, false), true), err
 }
 
+// filterByKind returns only the jobs if jobs is true, and only the services otherwise. It modifies the slice.
 func ofKind(all []agent.Program, jobs bool) []agent.Program {
 	return slices.DeleteFunc(all, func(one agent.Program) bool { return one.View.Policy.Job != jobs })
 }
 
-// restart begins the restart of the jobs or of the services among some programs, after the running recipe. So a start
-// that the state machine has requested has not begun, and gets the present files.
+// beginRestart begins to restart either the jobs or the services at the given paths. It first waits for the running
+// recipe, so a start that the state machine has requested has not begun yet, and uses the current files.
 func (p *programs) restart(paths []string, jobs bool) (_ []agent.Program, revived bool, _ service.Stopped) {
 	p.h.exclusive.Lock()
 	defer p.h.exclusive.Unlock()
 
-	all, _ := p.list(p.work, paths...) // the end of the agent ends the stream too
+	all, _ := p.list(p.work, paths...) // If the agent exits, the client's stream is closed too.
 	all = ofKind(all, jobs)
 
 	var restarts sync.WaitGroup
@@ -131,7 +138,7 @@ func (p *programs) restart(paths []string, jobs bool) (_ []agent.Program, revive
 	return all, anyRevived.Load(), service.Stopped{Killed: anyKilled.Load(), GaveUp: anyGaveUp.Load()}
 }
 
-// await returns the outcome with the greatest state.
+// awaitWorstOutcome waits for all given programs, and returns the outcome with the highest state.
 func (p *programs) await(ctx context.Context, all []agent.Program, checked bool) (worst patch.Outcome) {
 	for k, one := range all {
 		o := p.outcome(ctx, one, checked)
@@ -150,7 +157,7 @@ func (p *programs) await(ctx context.Context, all []agent.Program, checked bool)
 	return worst
 }
 
-// outcome waits for the end of the start of a program, then for its process.
+// awaitOutcome waits until a program is no longer starting, then waits for its process.
 func (p *programs) outcome(ctx context.Context, one agent.Program, checked bool) (o patch.Outcome) {
 	process.Until(ctx, func() bool {
 		if one.Phase != agent.ProgramIdle {
@@ -175,6 +182,7 @@ func (p *programs) outcome(ctx context.Context, one agent.Program, checked bool)
 	return o
 }
 
+// Run runs a command beside the program of the machine's image.
 func (p *programs) Run(ctx context.Context, c patch.Command) error {
 	all, err := p.list(ctx)
 	at := slices.IndexFunc(all, func(one agent.Program) bool { return one.View.Policy.Image })
@@ -185,6 +193,7 @@ func (p *programs) Run(ctx context.Context, c patch.Command) error {
 	return p.services.RunBeside(ctx, p.callOf(all[at]), c, p.h.c.Timeout)
 }
 
+// Hold makes the balancers of the machine keep new requests waiting until the returned function is called.
 func (p *programs) Hold(ctx context.Context) (func(), error) {
 	return p.services.Hold(ctx)
 }

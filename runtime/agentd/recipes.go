@@ -24,8 +24,8 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/settings"
 )
 
-// begin passes a recipe to the goroutine that runs recipes. It ignores a second call for the same run. The result
-// comes as an Ended event.
+// submitRecipe passes a recipe to the goroutine that runs recipes. It ignores a second call for the same run. The
+// result is posted as an Ended event.
 func (h *effectHandler) begin(r agent.Run) {
 	if h.begun == r.ID {
 		return
@@ -38,10 +38,10 @@ func (h *effectHandler) begin(r agent.Run) {
 	h.cancelled = nil
 	h.mu.Unlock()
 
-	h.runs <- r // does not block: the agent requests one recipe at a time
+	h.runs <- r // This does not block, because the agent requests one recipe at a time.
 }
 
-// recipes runs one recipe after another until the context ends.
+// runRecipes runs one recipe after another until the context is cancelled.
 func (h *effectHandler) recipes(ctx context.Context) {
 	for {
 		select {
@@ -55,6 +55,7 @@ func (h *effectHandler) recipes(ctx context.Context) {
 	}
 }
 
+// runAndReport runs one recipe under the locks that serialise recipes, and posts its result.
 func (h *effectHandler) one(ctx context.Context, r agent.Run) {
 	if h.c.Turn != nil {
 		h.c.Turn.Lock()
@@ -96,7 +97,7 @@ func (h *effectHandler) one(ctx context.Context, r agent.Run) {
 	h.services.Resume(r.View.Path)
 }
 
-// cancelRun kills a recipe (LC-132), unless it has already ended.
+// cancelRun kills the recipe with the given ID (LC-132), unless it has already finished.
 func (h *effectHandler) cancelRun(id uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -105,7 +106,7 @@ func (h *effectHandler) cancelRun(id uint64) {
 	}
 }
 
-// cancelRecipe kills the running recipe, if any, for a reason.
+// cancelRecipe kills the running recipe, if there is one, with the given cause.
 func (h *effectHandler) cancelRecipe(cause error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
@@ -114,7 +115,7 @@ func (h *effectHandler) cancelRecipe(cause error) {
 	}
 }
 
-// kill cancels the running recipe, or the one about to start. The caller holds mu.
+// cancelLocked cancels the recipe that is running or about to start. The caller must hold mu.
 func (h *effectHandler) kill(cause error) {
 	h.cancelled = cause
 	if h.cancel != nil {
@@ -122,7 +123,8 @@ func (h *effectHandler) kill(cause error) {
 	}
 }
 
-// recipe executes one operation on one instance. It writes the files before and removes directories afterwards.
+// runRecipe executes one operation on one instance. It prepares the machine, the secrets and the files beforehand, and
+// removes directories after an undeployment.
 func (h *effectHandler) recipe(ctx context.Context, r agent.Run) plugin.Result {
 	p, served := h.c.find(r.View.Installer)
 	if !served {
@@ -172,7 +174,8 @@ func (h *effectHandler) recipe(ctx context.Context, r agent.Run) plugin.Result {
 	return result
 }
 
-// shareFiles lets a temporary copy use the files that its original has written, and hands its own over at its end.
+// shareFiles lets a temporary replica use the files that the original instance has written. When the replica is
+// undeployed, it hands the replica's files over to the original.
 func (h *effectHandler) shareFiles(c *plugin.Call) error {
 	original := c.View.Data[model.SurgeOf]
 	if original == "" {
@@ -184,21 +187,23 @@ func (h *effectHandler) shareFiles(c *plugin.Call) error {
 	case lifecycle.Start:
 		return s.Share()
 	case lifecycle.Undeploy:
-		uid, gid, _ := process.Owner(cmp.Or(c.View.Policy.User, c.RunAs)) // without its account, the copy has not run
+		// If the account does not exist, the replica has never run.
+		uid, gid, _ := process.Owner(cmp.Or(c.View.Policy.User, c.RunAs))
 		return s.HandOver(uid, gid)
 	}
 
 	return nil
 }
 
-// newCall returns the call for a recipe with the values of its secrets, without functions for its output.
+// newCall returns the plugin call for a recipe, with the values of its secrets filled in. The caller sets the functions
+// that receive the output.
 func (h *effectHandler) newCall(r agent.Run) *plugin.Call {
 	c := &h.c
 	path := r.View.Path
 	r = replaceSecrets(c.App, r, h.secrets.kept.value)
 
 	dataOf := path
-	if r.Op != lifecycle.Undeploy { // that script may delete the data
+	if r.Op != lifecycle.Undeploy { // The undeploy script may delete the data.
 		dataOf = cmp.Or(r.View.Data[model.SurgeOf], path)
 	}
 
@@ -237,10 +242,11 @@ func (h *effectHandler) writeFiles(ctx context.Context, p plugin.Plugin, c *plug
 
 		err := files.Replace(c.Dir, r.Files(), h.c.MaxRecipeBytes, h.blobs.Open)
 		if err == nil && strings.EqualFold(r.View.Installer, script.Name) {
-			err = script.New().Initialize(ctx, c) // scripts call each other, so all must be executable
+			err = script.New().Initialize(ctx, c) // Scripts call each other, so all must be executable.
 		}
 
-		if uid, gid, _ := process.Owner(r.View.Policy.User); err == nil && uid >= 0 { // a new account gets them later
+		// An account that does not exist yet gets the files later.
+		if uid, gid, _ := process.Owner(r.View.Policy.User); err == nil && uid >= 0 {
 			err = files.GivePrivate(c.Dir, uid, gid)
 		}
 
@@ -253,8 +259,8 @@ func (h *effectHandler) writeFiles(ctx context.Context, p plugin.Plugin, c *plug
 	return nil
 }
 
-// limit returns the time limit of a recipe: that of the request, else of the recipe itself, else of the agent
-// (PL-70).
+// recipeTimeout returns the time limit of a recipe (PL-70). The limit of the request takes precedence over the recipe's
+// own limit, which takes precedence over the agent's default.
 func (h *effectHandler) limit(dir string, r agent.Run) (time.Duration, error) {
 	if d := r.Timeout(); d > 0 {
 		return d, nil
@@ -268,7 +274,7 @@ func (h *effectHandler) limit(dir string, r agent.Run) (time.Duration, error) {
 	return d, err
 }
 
-// call runs the operation, and passes its output on.
+// callPlugin runs the operation, logs its output and determines the cause of a failure.
 func (h *effectHandler) call(ctx context.Context, p plugin.Plugin, c *plugin.Call, r agent.Run) plugin.Result {
 	log := h.c.Log.With("path", r.View.Path, "operation", r.Op.String())
 	file := &lateLog{folder: logfile.Folder{Path: h.c.path("logs")}, view: r.View, op: r.Op}
@@ -294,10 +300,12 @@ func (h *effectHandler) call(ctx context.Context, p plugin.Plugin, c *plugin.Cal
 	return result
 }
 
-// execute runs the operation within its time limit. Waiting for connections does not count.
+// runWithTimeout runs the operation within its time limit. The wait for open connections does not count towards the
+// limit.
 func (h *effectHandler) execute(ctx context.Context, p plugin.Plugin, c *plugin.Call, r agent.Run) plugin.Result {
 	limit, err := h.limit(c.Dir, r)
-	if err != nil && (r.Op != lifecycle.Stop || !r.View.Policy.Service()) { // a service ends in any case
+	stopsService := r.Op == lifecycle.Stop && r.View.Policy.Service()
+	if err != nil && !stopsService { // A service is stopped in any case.
 		return plugin.ResultOf(err)
 	}
 
@@ -305,7 +313,7 @@ func (h *effectHandler) execute(ctx context.Context, p plugin.Plugin, c *plugin.
 		h.services.Drain(ctx, c)
 	}
 
-	// The cause names the whole limit: what is left of it when the plugin begins is shorter.
+	// The cause names the whole limit, because less of it remains when the plugin begins.
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, i18n.Errorf("timeout after %v", limit))
 	defer cancel()
 
@@ -316,8 +324,8 @@ func (h *effectHandler) execute(ctx context.Context, p plugin.Plugin, c *plugin.
 	return h.services.Run(ctx, p, c)
 }
 
-// explain returns the cause of a failure: the last line, and the place that the output names, else the script or
-// the external installer.
+// findFailureCause returns the cause of a failure: the last line of output, and the location that the output names. If
+// it names none, the location is the script or the external installer.
 func explain(p plugin.Plugin, c *plugin.Call, r plugin.Result, output *cause.Output) lifecycle.Cause {
 	if r.Cause.File != "" {
 		r.Cause.Output = cmp.Or(r.Cause.Output, output.Last())

@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/mock"
 )
 
-// respawn starts a crashed service beside the running recipe.
+// respawn starts a crashed service concurrently with the running recipe.
 func (h *effectHandler) respawn(ctx context.Context, e agent.Respawn) {
 	ended := make(chan struct{})
 
@@ -39,21 +39,23 @@ func (h *effectHandler) respawn(ctx context.Context, e agent.Respawn) {
 	})
 }
 
-// startAgain runs the start of a service with the secrets that the agent has. Its output goes to the log file alone.
+// restartService runs the start operation of a service with the secrets that the agent already has. The output only
+// goes to the log file.
 func (h *effectHandler) startAgain(ctx context.Context, v agent.View) plugin.Result {
 	r := agent.Run{Op: lifecycle.Start, View: v}
 	p, served := h.c.find(v.Installer)
 	_, simulated := p.(*mock.Plugin)
-	if !served || (!simulated && len(h.secrets.kept.missing(secretsOf(h.c.App, r))) > 0) {
+	lacksSecrets := served && !simulated && len(h.secrets.kept.missing(secretsOf(h.c.App, r))) > 0
+	if !served || lacksSecrets {
 		return plugin.Fail("it can only start after the running recipe")
 	}
 
 	c := h.newCall(r)
-	c.Group = "" // that file belongs to the running recipe
+	c.Group = "" // The process group file belongs to the running recipe.
 	return h.call(ctx, p, c, r)
 }
 
-// awaitRespawn waits until no Respawn of an instance is under way.
+// awaitRespawn waits until the Respawn of an instance has finished, if one is in progress.
 func (h *effectHandler) awaitRespawn(path string) {
 	h.mu.Lock()
 	ended := h.respawns[path]

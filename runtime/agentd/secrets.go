@@ -20,17 +20,20 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
-// How long an agent waits for the answer to a secret.want.
+// These durations limit how long an agent waits for the answer to a secret.want. After secretReplyTimeout it uses its
+// stored values, or asks again at intervals of up to maxSecretRetryInterval.
 const (
-	keptAfter = 3 * time.Second // then it uses the values that it has kept, or asks again
+	keptAfter = 3 * time.Second
 	maxAskGap = 30 * time.Second
 )
 
-// secretClient asks the manager for secrets (MS-66). It works beside the state machine, which only knows references.
+// secretClient asks the manager for secrets (MS-66). It bypasses the state machine, which only knows references to
+// secrets.
 type secretClient struct {
 	kept    *keptSecrets
 	pending atomic.Pointer[secretRequest]
-	// unanswered means that nothing came from the manager since a request timed out. Recipes do not wait again then.
+	// unanswered means that nothing has arrived from the manager since a request timed out. Recipes then do not wait
+	// again.
 	unanswered atomic.Bool
 }
 
@@ -40,7 +43,8 @@ type secretRequest struct {
 	answer chan *message.SecretGive // capacity 1
 }
 
-// take reports whether a message from the bus was for the client.
+// consumeMessage passes the manager's answer to the pending request. It reports whether the message was meant for the
+// secret client.
 func (s *secretClient) take(m *message.Envelope) bool {
 	if m.From.Kind == message.FromManager {
 		s.unanswered.Store(false)
@@ -50,22 +54,24 @@ func (s *secretClient) take(m *message.Envelope) bool {
 	if r := s.pending.Load(); ok && r != nil && r.corr == m.Corr {
 		select {
 		case r.answer <- give:
-		default: // the request was repeated
+		default: // The request was repeated, and already has an answer.
 		}
 	}
 
 	return ok
 }
 
-// fetchSecrets gets the secrets of a recipe before it runs. It asks for those that it has too, because they may have
-// changed. A recipe that ends something runs without a secret that is refused, because its exporter may be deleted.
+// fetchSecrets gets the secrets of a recipe before it runs. It also asks for secrets that are already stored, because
+// they may have changed. A recipe that stops or removes something runs without a secret that the manager refuses,
+// because the exporter may have been deleted.
 //
-// unused are the secrets that the instance has no more after this recipe, and that the manager refuses now. Those of an
-// exporter that is only stopped stay, because it may come back while the manager is away.
+// unused lists the secrets that the instance no longer has after this recipe, and that the manager now refuses. The
+// secrets of an exporter that is only stopped are kept, because it may come back while the manager is unreachable.
 func (h *effectHandler) fetchSecrets(
 	ctx context.Context, r agent.Run, out *outputSender,
 ) (unused []message.SecretID, err error) {
-	kept, ids := h.secrets.kept, secretsOf(h.c.App, r)
+	kept := h.secrets.kept
+	ids := secretsOf(h.c.App, r)
 	asked := slices.Concat(ids, without(kept.usedBy(r.View.Path), ids))
 	if len(asked) == 0 {
 		return nil, nil
@@ -80,8 +86,8 @@ func (h *effectHandler) fetchSecrets(
 		return nil, err
 	}
 
-	ends := r.Op == lifecycle.Stop || r.Op == lifecycle.Undeploy ||
-		(r.Change != nil && r.Change.Status != lifecycle.DeployedStarted)
+	losesImport := r.Change != nil && r.Change.Status != lifecycle.DeployedStarted
+	ends := r.Op == lifecycle.Stop || r.Op == lifecycle.Undeploy || losesImport
 	for _, id := range kept.missing(ids) {
 		problem := fmt.Sprintf("the manager refuses the secret %s: %s", id.Ref, refused[id])
 		if !ends {
@@ -93,18 +99,20 @@ func (h *effectHandler) fetchSecrets(
 	return without(slices.Collect(maps.Keys(refused)), secretsOf(h.c.App, agent.Run{View: r.View})), nil
 }
 
+// withoutIDs removes the IDs in others from ids. It modifies ids.
 func without(ids, others []message.SecretID) []message.SecretID {
 	return slices.DeleteFunc(ids, func(id message.SecretID) bool { return slices.Contains(others, id) })
 }
 
-// dropSecrets ends the use of secrets by an instance.
+// dropSecrets records that an instance no longer uses the given secrets.
 func (h *effectHandler) dropSecrets(path string, ids []message.SecretID) {
 	if err := h.secrets.kept.release(path, ids); err != nil {
 		h.c.Log.Warn("delete secrets", "path", path, "error", err)
 	}
 }
 
-// receiveSecrets returns the values that the manager sends, and its reasons for the others.
+// receiveSecrets requests secrets from the manager. It returns the decrypted values, and the reason for each secret
+// that the manager refuses.
 func (h *effectHandler) receiveSecrets(
 	ctx context.Context, r agent.Run, ids []message.SecretID, out *outputSender,
 ) (values, refused map[message.SecretID]string, err error) {
@@ -131,7 +139,8 @@ func (h *effectHandler) receiveSecrets(
 	return values, refused, err
 }
 
-// askForSecrets returns the answer of the manager. It returns nothing if the manager is away and all values are kept.
+// askForSecrets sends a request until the manager answers, and returns the answer. It returns nothing if the manager is
+// unreachable and all values are already stored.
 func (h *effectHandler) askForSecrets(
 	ctx context.Context, r agent.Run, want *message.SecretWant, out *outputSender,
 ) ([]message.SealedSecret, error) {
@@ -139,7 +148,8 @@ func (h *effectHandler) askForSecrets(
 	began := time.Now()
 
 	missing := refsOf(s.kept.missing(want.Secrets))
-	if (missing == "" && !h.online.Load()) || h.bus == nil { // a replaced agent has no bus
+	useStored := missing == "" && !h.online.Load()
+	if useStored || h.bus == nil { // A replaced agent has no bus.
 		return nil, nil
 	}
 
@@ -189,6 +199,7 @@ func (h *effectHandler) askForSecrets(
 	}
 }
 
+// joinRefs returns the references of the secrets, separated by commas.
 func refsOf(ids []message.SecretID) string {
 	refs := make([]string, len(ids))
 	for k, id := range ids {
@@ -197,7 +208,7 @@ func refsOf(ids []message.SecretID) string {
 	return strings.Join(refs, ", ")
 }
 
-// secretsOf returns the secrets in the values of a recipe, each once.
+// secretsOf returns the secrets that the values of a recipe refer to, without duplicates.
 func secretsOf(app string, r agent.Run) (ids []message.SecretID) {
 	replaceSecrets(app, r, func(id message.SecretID) string {
 		if !slices.Contains(ids, id) {
@@ -208,8 +219,8 @@ func secretsOf(app string, r agent.Run) (ids []message.SecretID) {
 	return ids
 }
 
-// replaceSecrets returns a recipe of an application with values in place of references. It copies what it changes,
-// because the state machine shares it.
+// replaceSecrets returns a recipe in which the references to secrets are replaced by their values. It copies whatever
+// it changes, because the state machine shares that data.
 func replaceSecrets(app string, r agent.Run, value func(message.SecretID) string) agent.Run {
 	replace := func(app string, vars []model.Variable) []model.Variable {
 		if !slices.ContainsFunc(vars, func(v model.Variable) bool { return model.HasSecretRef(v.Value.Text) }) {
@@ -248,11 +259,12 @@ func replaceSecrets(app string, r agent.Run, value func(message.SecretID) string
 
 	if r.Change != nil {
 		change := *r.Change
-		change.Vars, r.Change = replace(change.App, change.Vars), &change
+		change.Vars = replace(change.App, change.Vars)
+		r.Change = &change
 	}
 
 	return r
 }
 
-// masked returns the texts that no output may contain.
+// textsToMask returns the texts that no output may contain.
 func (h *effectHandler) masked() []string { return slices.Concat(h.c.Secrets, h.secrets.kept.forms()) }

@@ -15,7 +15,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// The file in which an agent keeps secrets, and the version of its format.
+// secretsFile is the file in which an agent stores secrets, and secretsFormat is the version of its format.
 const (
 	secretsFile   = "secrets.json"
 	secretsFormat = 1
@@ -29,16 +29,19 @@ type secretsForm struct {
 
 // keptSecret is a secret that the manager has sent.
 type keptSecret struct {
-	App    string   `json:"app"`
-	Ref    string   `json:"ref"`
-	Value  []byte   `json:"value"`
-	Former [][]byte `json:"former,omitempty"` // still masked, because a process may have them
-	Users  []string `json:"users"`            // the deployed instances whose recipes got it
+	App   string `json:"app"`
+	Ref   string `json:"ref"`
+	Value []byte `json:"value"`
+	// Former holds previous values. They are still masked, because a process may have them.
+	Former [][]byte `json:"former,omitempty"`
+	// Users lists the deployed instances whose recipes have received the secret.
+	Users []string `json:"users"`
 }
 
 func (s keptSecret) id() message.SecretID { return message.SecretID{App: s.App, Ref: s.Ref} }
 
-// keptSecrets are the secrets of a machine. They are on its disk, so that instances start again without a manager.
+// secretStore holds the secrets of a machine. They are stored on its disk, so that instances can start again without a
+// manager.
 type keptSecrets struct {
 	file string
 
@@ -46,7 +49,8 @@ type keptSecrets struct {
 	list []keptSecret
 }
 
-// readSecrets returns the secrets that an earlier process kept. After an error there are none; the manager has them.
+// openSecretStore reads the secrets that a previous process has stored. After an error it returns an empty store,
+// because the manager still has the secrets.
 func readSecrets(file string) (*keptSecrets, error) {
 	k := &keptSecrets{file: file}
 
@@ -59,7 +63,8 @@ func readSecrets(file string) (*keptSecrets, error) {
 	}
 
 	var form secretsForm
-	if json.Unmarshal(text, &form) != nil || form.Format != secretsFormat { // the error could quote a secret
+	// The JSON error is not returned, because it could quote a secret.
+	if json.Unmarshal(text, &form) != nil || form.Format != secretsFormat {
 		return k, fmt.Errorf("%s is damaged, or of a later release", file)
 	}
 
@@ -71,7 +76,7 @@ func indexOf(list []keptSecret, id message.SecretID) int {
 	return slices.IndexFunc(list, func(s keptSecret) bool { return s.id() == id })
 }
 
-// value returns a secret; "" if it is missing.
+// lookupValue returns the value of a secret, or "" if it is not stored.
 func (k *keptSecrets) value(id message.SecretID) string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -83,14 +88,14 @@ func (k *keptSecrets) value(id message.SecretID) string {
 	return ""
 }
 
-// missing returns those of some secrets that are not kept.
+// missingIDs returns the given secrets that are not stored.
 func (k *keptSecrets) missing(ids []message.SecretID) []message.SecretID {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 	return slices.DeleteFunc(slices.Clone(ids), func(id message.SecretID) bool { return indexOf(k.list, id) >= 0 })
 }
 
-// update notes that an instance uses some secrets, and stores the values that came for them.
+// update records that an instance uses the given secrets, and stores the values received for them.
 func (k *keptSecrets) update(path string, ids []message.SecretID, values map[message.SecretID]string) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -129,7 +134,7 @@ func (k *keptSecrets) update(path string, ids []message.SecretID, values map[mes
 	return k.write(list)
 }
 
-// usedBy returns the secrets that the recipes of an instance have got.
+// usedBy returns the secrets that the recipes of an instance have received.
 func (k *keptSecrets) usedBy(path string) (ids []message.SecretID) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -143,7 +148,8 @@ func (k *keptSecrets) usedBy(path string) (ids []message.SecretID) {
 	return ids
 }
 
-// release notes that an instance does not use some secrets any more, and deletes those that no other one uses.
+// release records that an instance no longer uses the given secrets, and deletes the secrets that no other instance
+// uses.
 func (k *keptSecrets) release(path string, ids []message.SecretID) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -164,7 +170,7 @@ func (k *keptSecrets) release(path string, ids []message.SecretID) error {
 	return k.write(slices.DeleteFunc(list, func(s keptSecret) bool { return len(s.Users) == 0 }))
 }
 
-// write replaces the secrets. The caller holds mu.
+// writeLocked replaces the stored secrets. The caller must hold mu.
 func (k *keptSecrets) write(list []keptSecret) error {
 	text, err := json.Marshal(secretsForm{secretsFormat, list})
 	if err == nil {
@@ -179,7 +185,8 @@ func (k *keptSecrets) write(list []keptSecret) error {
 	return nil
 }
 
-// forms returns all values as output may contain them: also in a URL, and in the JSON of ROBOCONF_CONTEXT_FILE.
+// allEncodings returns all values in each form in which output may contain them, including in a URL and in the JSON of
+// ROBOCONF_CONTEXT_FILE.
 func (k *keptSecrets) forms() (texts []string) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
@@ -187,9 +194,9 @@ func (k *keptSecrets) forms() (texts []string) {
 	for _, s := range k.list {
 		for _, value := range append([][]byte{s.Value}, s.Former...) {
 			if plain := secretenv.Forms(string(value)); plain != nil {
-				quoted, _ := json.Marshal(string(value)) // every string has a JSON form
-				texts = append(append(texts, plain...),
-					model.PercentEncode(string(value)), string(quoted[1:len(quoted)-1]))
+				quoted, _ := json.Marshal(string(value)) // Every string can be encoded.
+				texts = append(texts, plain...)
+				texts = append(texts, model.PercentEncode(string(value)), string(quoted[1:len(quoted)-1]))
 			}
 		}
 	}

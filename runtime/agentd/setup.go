@@ -14,29 +14,34 @@ import (
 	"github.com/roboconf/workbench/runtime/plugin/packages"
 )
 
-// Setup is what a machine gets before its recipes, unless it is a container, whose engine provides that.
+// Setup lists what the agent prepares on a machine before it runs recipes. It is not used for a container, whose engine
+// provides these things.
 type Setup struct {
 	Packages []string
 	Volumes  []mounts.Volume // in the order of mounts.Parse
-	Folders  []string        // those of all volumes of the model, also if they are on the disk of the machine
+	// Folders lists the folders of all volumes of the model, including volumes on the machine's own disk.
+	Folders []string
 }
 
 // deviceTimeout is how long a device may take to appear after the start of the agent.
 const deviceTimeout = 3 * time.Minute
 
-// setupState says what this process has done of a Setup. Only the goroutine that runs recipes uses it.
+// setupState records how much of a Setup this process has completed. Only the goroutine that runs recipes uses it.
 type setupState struct {
 	installed, mounted bool
-	deadline           time.Time // for devices
+	deadline           time.Time // time by which the devices must have appeared
 }
 
-// setUp does what is left of the Setup before a recipe. What fails is tried again before the next one. Packages are
-// only installed for a deployment, so that a machine starts again without a mirror.
+// setUpMachine completes the remaining parts of the Setup before a recipe. A part that fails is tried again before the
+// next recipe. Packages are only installed for a deployment, so that a machine can start again without a package
+// mirror.
 func (h *effectHandler) setUp(ctx context.Context, r agent.Run, out *outputSender) plugin.Result {
 	s := &h.setup
 	want := h.c.Setup
-	install := !s.installed && len(want.Packages) > 0 && (r.Op == lifecycle.Initialize || r.Op == lifecycle.Deploy)
-	if !install && (s.mounted || len(want.Volumes)+len(want.Folders) == 0) {
+	deploys := r.Op == lifecycle.Initialize || r.Op == lifecycle.Deploy
+	install := !s.installed && len(want.Packages) > 0 && deploys
+	mount := !s.mounted && len(want.Volumes)+len(want.Folders) > 0
+	if !install && !mount {
 		return plugin.Result{}
 	}
 
@@ -60,7 +65,8 @@ func (h *effectHandler) setUp(ctx context.Context, r agent.Run, out *outputSende
 	defer cancel()
 
 	var err error
-	if install { // first, because a new volume gets what the packages put into its folder
+	// Packages come first, because a new volume receives what the packages have put into its folder.
+	if install {
 		err = packages.System{Shared: h.c.SharedHost}.InstallForMachine(ctx, c, want.Packages)
 		s.installed = err == nil
 	}
@@ -82,14 +88,14 @@ func (h *effectHandler) setUp(ctx context.Context, r agent.Run, out *outputSende
 		log.Warn("the set-up of the machine failed", "error", err)
 	}
 	if install && !s.installed {
-		result.Cause.Output = file.last.Last() // the reason of apt-get
+		result.Cause.Output = file.last.Last() // The last line has the reason given by apt-get.
 	}
 
 	return result
 }
 
-// makeFolders creates the folders of volumes. The account of a host may lack the right, and its recipes may not need
-// it.
+// makeFolders creates the folders of volumes. A failure is only a warning, because the account on a host may lack the
+// permission, and the recipes may not need the folder.
 func makeFolders(c *plugin.Call, folders []string) {
 	for _, folder := range folders {
 		if err := os.MkdirAll(folder, 0o755); err != nil {

@@ -1,6 +1,7 @@
 package agentd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -32,8 +33,8 @@ func (h *effectHandler) checkFiles(e agent.CheckFiles) {
 	h.loop.Post(answer)
 }
 
-// storeChunk adds a piece of a file to the store. It ignores a piece after a gap: it belongs to an interrupted
-// transfer, and the next transfer sends the whole file.
+// storeChunk adds a chunk of a file to the store. It ignores a chunk that follows a gap, because that chunk belongs to
+// an interrupted transfer, and the next transfer sends the whole file.
 func (h *effectHandler) storeChunk(e agent.StoreChunk) {
 	whole, err := h.blobs.Put(e.Chunk)
 	if errors.Is(err, files.ErrGap) {
@@ -59,7 +60,8 @@ func (h *effectHandler) writeProbes(e agent.WriteProbes) {
 		err = removeChecks(dir, e.Files)
 	}
 
-	if uid, gid, _ := process.Owner(e.User); err == nil && uid >= 0 { // a new account gets them later
+	// An account that does not exist yet gets the files later.
+	if uid, gid, _ := process.Owner(e.User); err == nil && uid >= 0 {
 		err = files.GivePrivate(dir, uid, gid)
 	}
 
@@ -71,11 +73,11 @@ func (h *effectHandler) writeProbes(e agent.WriteProbes) {
 	h.loop.Post(answer)
 }
 
-// scriptMark is contained in the names of those target files that agents run.
+// scriptMark is part of the name of each target file that agents run.
 const scriptMark = "agent.script."
 
 // runScripts writes the files of a target into the directory of the machine, then runs its scripts in byte order. All
-// of them run. The first failure is reported.
+// scripts run even if one fails, and the first failure is reported.
 func (h *effectHandler) runScripts(ctx context.Context, e agent.RunScripts) {
 	answer := agent.Written{ID: e.ID}
 
@@ -97,16 +99,17 @@ func (h *effectHandler) runScripts(ctx context.Context, e agent.RunScripts) {
 	for _, name := range names {
 		r := h.script(ctx, e.View, filepath.Join(dir, filepath.FromSlash(name)))
 		if r.Failed() && answer.Error == "" {
-			answer.ExitCode, answer.Error = r.ExitCode, i18n.Textf("%s: %s", name, r.Reason())
+			answer.ExitCode = r.ExitCode
+			answer.Error = i18n.Textf("%s: %s", name, r.Reason())
 		}
 	}
 
-	if ctx.Err() == nil { // otherwise the next process reports that they were interrupted
+	if ctx.Err() == nil { // Otherwise the next process reports that the scripts were interrupted.
 		h.loop.Post(answer)
 	}
 }
 
-// script runs one script of a target in the folder of the script, with the environment of the agent only.
+// runTargetScript runs one script of a target in the script's folder, with only the agent's environment.
 func (h *effectHandler) script(ctx context.Context, view agent.View, file string) plugin.Result {
 	ctx, cancel := context.WithTimeout(ctx, h.c.Timeout)
 	defer cancel()
@@ -148,14 +151,14 @@ func (h *effectHandler) setLevel(e agent.SetLogLevel) {
 	h.c.Log.Info("log level changed", "level", e.Level)
 }
 
-// Limits for gathered logs, in bytes.
+// These are the default and maximum total size of gathered logs and the size of one chunk, in bytes.
 const (
 	logsDefault = 8 << 20
 	logsMost    = 64 << 20
 	logsPiece   = 256 << 10
 )
 
-// gatherLogs sends the newest logs within the requested size, those of the agent first.
+// gatherLogs sends the newest logs that fit into the requested size, beginning with the agent's own logs.
 func (h *effectHandler) gatherLogs(e agent.GatherLogs) {
 	limit := min(e.MaxBytes, logsMost)
 	if limit <= 0 {
@@ -174,11 +177,12 @@ func (h *effectHandler) gatherLogs(e agent.GatherLogs) {
 		}
 
 		if int64(len(data)) > f.size {
-			data = data[:f.size] // it has grown since
+			data = data[:f.size] // The file has grown since it was listed.
 		}
 
 		limit -= int64(len(data))
-		data = []byte(process.Mask(string(data), h.masked())) // a service writes its own file
+		// A service writes its own log file, so secrets are masked here.
+		data = []byte(process.Mask(string(data), h.masked()))
 		for at := 0; at == 0 || at < len(data); at += logsPiece {
 			h.loop.Post(agent.LogPart{For: e.For, Part: message.LogsChunk{
 				Request: e.For.ID,
@@ -198,7 +202,8 @@ type logFile struct {
 	time int64
 }
 
-// logs lists the agent's log files, then those of recipes and services, the newest first.
+// listLogFiles lists the agent's log files, then the log files of recipes and of services. Each group is sorted newest
+// first.
 func (h *effectHandler) logs(e agent.GatherLogs) (list []logFile) {
 	root := os.DirFS(h.c.Dir)
 	for _, pattern := range []string{"agent.log*", "logs/*/*.log", "services/*/*.log"} {
@@ -216,7 +221,7 @@ func (h *effectHandler) logs(e agent.GatherLogs) (list []logFile) {
 			}
 		}
 
-		slices.SortStableFunc(list[from:], func(a, b logFile) int { return int(min(max(b.time-a.time, -1), 1)) })
+		slices.SortStableFunc(list[from:], func(a, b logFile) int { return cmp.Compare(b.time, a.time) })
 	}
 
 	return list

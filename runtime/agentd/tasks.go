@@ -5,16 +5,16 @@ import (
 	"sync"
 )
 
-// tasks is a queue of functions that one goroutine calls in order. Use newTasks to create it.
+// taskQueue is a queue of functions that one goroutine calls in order. Use newTaskQueue to create it.
 type tasks struct {
 	mu    sync.Mutex
 	queue []func(context.Context)
-	more  chan struct{} // signals a new entry of queue; capacity 1
+	more  chan struct{} // signals a new entry in queue; capacity 1
 }
 
 func newTasks() *tasks { return &tasks{more: make(chan struct{}, 1)} }
 
-// add may be called from any goroutine. It does not block.
+// add appends a function to the queue. It may be called from any goroutine, and does not block.
 func (t *tasks) add(f func(context.Context)) {
 	t.mu.Lock()
 	t.queue = append(t.queue, f)
@@ -26,7 +26,7 @@ func (t *tasks) add(f func(context.Context)) {
 	}
 }
 
-// run calls the functions until the context ends.
+// run calls the queued functions until the context is cancelled.
 func (t *tasks) run(ctx context.Context) {
 	for {
 		t.mu.Lock()

@@ -11,8 +11,9 @@ import (
 	"syscall"
 )
 
-// tempDirKeeper returns a function that makes the TMPDIR of recipes again if it is gone: systemd-tmpfiles removes old
-// folders below /tmp (tmpfiles.d(5), "Age"). It only cares for a folder that belongs to this account now.
+// tempDirKeeper returns a function that recreates the TMPDIR of recipes if it is gone, because systemd-tmpfiles removes
+// old folders below /tmp (tmpfiles.d(5), "Age"). The function does nothing unless the folder belongs to this account
+// when tempDirKeeper is called.
 func tempDirKeeper(environ []string) func() error {
 	dir := ""
 	for _, variable := range environ {
@@ -30,9 +31,9 @@ func tempDirKeeper(environ []string) func() error {
 		now, err := os.Lstat(dir)
 		if errors.Is(err, fs.ErrNotExist) {
 			if err = os.Mkdir(dir, 0o700); err == nil {
-				err = os.Chmod(dir, first.Mode()) // whatever the umask is
+				err = os.Chmod(dir, first.Mode()) // Restore the mode regardless of the umask.
 			}
-		} else if err == nil && !isOwnDir(now) { // anybody can take a free name in /tmp
+		} else if err == nil && !isOwnDir(now) { // Any user can take a free name in /tmp.
 			err = fmt.Errorf("%s is not a folder of this account any more; remove it", dir)
 		}
 

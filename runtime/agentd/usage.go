@@ -13,19 +13,20 @@ import (
 	"github.com/roboconf/workbench/runtime/probe/handler"
 )
 
-// The limits of the period over which the use of processors is averaged.
+// These are the limits of the period over which CPU usage is averaged.
 const (
 	shortestPeriod = 500 * time.Millisecond
 	longestPeriod  = 10 * time.Second
 )
 
-// usageSample has the counters of a machine and its services at one moment.
+// usageSample holds the usage counters of a machine and its services at one moment.
 type usageSample struct {
 	at     time.Time
 	byPath map[string]process.Usage
 }
 
-// takeUsageQuery reports whether a message from the bus asks for figures. Only the newest query waits.
+// consumeUsageQuery queues a usage query of the manager, and reports whether the message was a usage query. Only the
+// newest query is kept.
 func (h *effectHandler) takeUsageQuery(m *message.Envelope) bool {
 	_, ok := m.Body.(*message.UsageQuery)
 	if ok && m.From.Kind == message.FromManager {
@@ -33,13 +34,13 @@ func (h *effectHandler) takeUsageQuery(m *message.Envelope) bool {
 		case <-h.usageQueries:
 		default:
 		}
-		h.usageQueries <- m // one goroutine calls the listener
+		h.usageQueries <- m // This does not block, because only one goroutine calls the listener.
 	}
 
 	return ok
 }
 
-// serveUsage answers queries until the context ends. It works beside the state machine.
+// serveUsage answers usage queries until the context is cancelled. It bypasses the state machine.
 func (h *effectHandler) serveUsage(ctx context.Context) {
 	from := message.From{Kind: message.FromAgent, App: h.c.App, Scope: h.c.Scope, Epoch: rand.Text()}
 	ids := message.NewIDs(from.Epoch, 0)
@@ -50,7 +51,8 @@ func (h *effectHandler) serveUsage(ctx context.Context) {
 		case query := <-h.usageQueries:
 			report := h.measureUsage(ctx, last)
 			from.Seq++
-			_ = h.bus.Publish(message.Manager(h.c.App), &message.Envelope{ // the manager asks again
+			// An error is ignored, because the manager asks again.
+			_ = h.bus.Publish(message.Manager(h.c.App), &message.Envelope{
 				ID:     ids.Next(),
 				Type:   report.Type(),
 				Time:   time.Now(),
@@ -63,7 +65,8 @@ func (h *effectHandler) serveUsage(ctx context.Context) {
 	}
 }
 
-// measureUsage returns the figures since the last sample, which it replaces. Simulated services have none.
+// measureUsage returns the usage since the last sample, and replaces that sample. The report is empty if services are
+// simulated.
 func (h *effectHandler) measureUsage(ctx context.Context, last *usageSample) *message.UsageReport {
 	supervisor, runs := h.services.(*service.Supervisor)
 	if !runs {
@@ -94,13 +97,13 @@ func (h *effectHandler) sampleUsage(supervisor *service.Supervisor) usageSample 
 	return s
 }
 
-// since returns the loads between two samples.
+// loadsSince returns the loads between an earlier sample and this one.
 func (s usageSample) since(before usageSample) (loads []message.Load) {
 	period := max(s.at.Sub(before.at), time.Millisecond)
 	for _, path := range slices.Sorted(maps.Keys(s.byPath)) {
 		now := s.byPath[path]
 		if old, seen := before.byPath[path]; seen && old.PID == now.PID {
-			used := max(now.Time-old.Time, 0) // an orphan takes its time with it
+			used := max(now.Time-old.Time, 0) // An orphaned process takes its CPU time with it.
 			loads = append(loads, message.Load{Path: path, MilliCPU: int64(1000 * used / period), Memory: now.Memory})
 		}
 	}

@@ -10,7 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/fsm"
 )
 
-// Step is the result of one event. The Step is valid during Record only; Event and Effects may be kept.
+// Step is the result of one event. A Step is only valid during Record, but its Event and the individual Effects may be
+// kept.
 type Step struct {
 	At    time.Time
 	Event fsm.Event // nil for the effects of Options.Start
@@ -22,21 +23,21 @@ type Step struct {
 
 // EffectHandler executes the effects of a state machine. The loop makes one call at a time, from its own goroutine.
 type EffectHandler interface {
-	// Record makes steps durable, in order, before any of their effects is executed. Events that wait together are
-	// recorded together, with one fsync. An error ends the loop, because a state machine that cannot save its state
-	// must not act.
+	// Record makes steps durable, in order, before any of their effects is executed. Events that are waiting at the
+	// same time are recorded together, with one fsync. An error stops the loop, because a state machine that cannot
+	// save its state must not act.
 	Record(steps []Step) error
-	// Do executes an effect, or passes it to a goroutine that does. It must return quickly. Results are posted as
-	// events.
+	// Do executes an effect, or passes it to a goroutine that executes it. It must return quickly. Results are posted
+	// as events.
 	Do(ctx context.Context, e fsm.Effect)
 }
 
 // Options configure a loop.
 type Options struct {
-	// Batch is the maximum number of events recorded together; 256 when zero.
+	// Batch is the maximum number of events that are recorded together. The default is 256.
 	Batch int
-	// Now is the clock; time.Now when nil.
+	// Now returns the current time. The default is time.Now.
 	Now func() time.Time
-	// Start returns the initial effects, before any event; nil for none.
+	// Start returns the initial effects, which are executed before any event. It may be nil.
 	Start func(now time.Time) []fsm.Effect
 }

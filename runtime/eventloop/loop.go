@@ -19,19 +19,19 @@ type Loop struct {
 	batch   int
 
 	mu     sync.Mutex
-	posted []fsm.Event   // not handled yet, the oldest first
+	posted []fsm.Event   // events that have not been handled yet, oldest first
 	ready  chan struct{} // signals a new event; capacity 1
 
-	// Only the goroutine of Run uses these.
-	taken   []fsm.Event // removed from posted; those from next on are not handled yet
+	// Only the goroutine of Run uses the following fields.
+	taken   []fsm.Event // events moved out of posted; taken[next:] have not been handled yet
 	next    int
 	timers  timers
 	steps   []Step
 	counts  []int        // number of effects of each step
-	effects []fsm.Effect // of all steps of a batch, in order
+	effects []fsm.Effect // effects of all steps of the batch, in order
 }
 
-// New creates a loop; Run starts it.
+// New creates a loop. Call Run to start it.
 func New(m fsm.StateMachine, h EffectHandler, o Options) *Loop {
 	l := &Loop{machine: m, handler: h, start: o.Start, now: o.Now, batch: o.Batch, ready: make(chan struct{}, 1)}
 	if l.now == nil {
@@ -44,8 +44,8 @@ func New(m fsm.StateMachine, h EffectHandler, o Options) *Loop {
 	return l
 }
 
-// Post adds an event. It may be called from any goroutine, also by the effect handler and before Run. It never blocks
-// and never loses an event. Events of one goroutine keep their order.
+// Post adds an event. It may be called from any goroutine, including the effect handler's, and before Run. It never
+// blocks and never loses an event. Events posted by one goroutine keep their order.
 func (l *Loop) Post(ev fsm.Event) {
 	l.mu.Lock()
 	l.posted = append(l.posted, ev)
@@ -64,8 +64,8 @@ func (l *Loop) Waiting() int {
 	return len(l.posted)
 }
 
-// Run runs the state machine until ctx ends, completes the current batch and returns nil. The only errors are those
-// of Record. Run may be called once.
+// Run runs the state machine until ctx is cancelled, then completes the current batch and returns nil. It only returns
+// an error if Record fails. Run must only be called once.
 func (l *Loop) Run(ctx context.Context) error {
 	timer := time.NewTimer(time.Hour)
 	defer timer.Stop()
@@ -105,7 +105,7 @@ func (l *Loop) Run(ctx context.Context) error {
 	return nil
 }
 
-// begin clears the last batch, so that its content can be freed.
+// resetBatch clears the previous batch, so that its content can be freed.
 func (l *Loop) begin() {
 	clear(l.steps)
 	clear(l.effects)
@@ -114,7 +114,7 @@ func (l *Loop) begin() {
 	l.effects = l.effects[:0]
 }
 
-// take applies a batch of due timers and posted events.
+// fillBatch applies due timers and posted events to the state machine, until the batch is full or none is left.
 func (l *Loop) take() {
 	for len(l.steps) < l.batch {
 		now := l.now()
@@ -131,6 +131,7 @@ func (l *Loop) take() {
 	}
 }
 
+// nextTimerEvent removes a timer that is due, and returns its event.
 func (l *Loop) due(now time.Time) (fsm.Event, bool) {
 	name, some := l.timers.due(now)
 	if !some {
@@ -139,7 +140,7 @@ func (l *Loop) due(now time.Time) (fsm.Event, bool) {
 	return fsm.Woken{Timer: name}, true
 }
 
-// event returns the oldest posted event.
+// nextPostedEvent removes and returns the oldest posted event.
 func (l *Loop) event() (fsm.Event, bool) {
 	if l.next == len(l.taken) {
 		clear(l.taken)
@@ -159,7 +160,8 @@ func (l *Loop) event() (fsm.Event, bool) {
 	return l.taken[l.next-1], true
 }
 
-// add adds a step and its effects to the batch. It sets timers immediately, because they have no effect outside.
+// addStep adds a step and its effects to the batch. It sets timers immediately, because they have no effect outside the
+// loop.
 func (l *Loop) add(s Step, effects []fsm.Effect) {
 	before := len(l.effects)
 
@@ -181,7 +183,8 @@ func (l *Loop) add(s Step, effects []fsm.Effect) {
 // finish records the batch, then executes its effects.
 func (l *Loop) finish(ctx context.Context) error {
 	from := 0
-	for k, n := range l.counts { // now that no append can move the array
+	// The effects are only sliced now, because an append could have moved the array.
+	for k, n := range l.counts {
 		l.steps[k].Effects = slices.Clip(l.effects[from : from+n])
 		from += n
 	}

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// timers contains the timers of a state machine, the next one first. Timers for the same moment fire in the order in
+// timers holds the timers of a state machine, ordered by deadline. Timers for the same moment fire in the order in
 // which they were set.
 type timers struct {
 	heap  timerHeap
@@ -16,16 +16,17 @@ type timers struct {
 type timer struct {
 	name string
 	at   time.Time
-	rank uint64 // order of setting
-	pos  int    // in the heap
+	rank uint64 // order in which the timer was set
+	pos  int    // index in the heap
 }
 
-// set starts or moves a timer. If on is false, it cancels the timer.
+// set starts or reschedules a timer. If enabled is false, it cancels the timer.
 func (t *timers) set(name string, at time.Time, on bool) {
 	one := t.names[name]
 	t.count++
 	switch {
 	case one == nil && !on:
+		// There is no timer to cancel.
 	case one == nil:
 		if t.names == nil {
 			t.names = map[string]*timer{}
@@ -43,7 +44,7 @@ func (t *timers) set(name string, at time.Time, on bool) {
 	}
 }
 
-// first returns the time of the next timer.
+// nextDeadline returns the time at which the next timer fires.
 func (t *timers) first() (at time.Time, some bool) {
 	if len(t.heap) == 0 {
 		return at, false

@@ -1,8 +1,8 @@
 // Package fsm defines the interface of deterministic state machines.
 //
-// Agent and manager are such state machines. Step takes one event with its time, and returns the effects that the
-// caller must execute in order, as plain data. It does not read a clock, use random numbers, start a goroutine or
-// access a file. So the simulator, the tests and real machines all run the same code.
+// The agent and the manager are such state machines. Step takes one event with its time, and returns the effects that
+// the caller must execute in order, as plain data. It does not read a clock, use random numbers, start a goroutine or
+// access a file. This lets the simulator, the tests and real machines run the same code.
 package fsm
 
 import (
@@ -17,8 +17,8 @@ type Event interface{}
 // Effect is a request to the caller of Step. Each state machine adds its own types.
 type Effect interface{}
 
-// StateMachine is implemented by agent and manager. The slice that Step returns is valid until the next Step, so
-// callers that keep it must copy it. The effects in it are immutable.
+// StateMachine is implemented by the agent and the manager. The slice that Step returns is valid until the next Step,
+// so callers that keep it must copy it. The effects in it are immutable.
 type StateMachine interface {
 	Step(now time.Time, ev Event) []Effect
 }
@@ -30,13 +30,13 @@ type Connected struct{}
 // order (MS-72).
 type Lost struct{ Reason string }
 
-// Blocked is an event: the broker accepts no messages, for a reason; "" when it accepts them again.
+// Blocked is an event: the broker has stopped accepting messages. An empty Reason means that it accepts them again.
 type Blocked struct{ Reason string }
 
 // Delivered is an event: a message arrived.
 type Delivered struct{ Msg *message.Envelope }
 
-// Woken is an event: the delay of a Wait is over.
+// Woken is an event: the delay of a Wait has elapsed.
 type Woken struct{ Timer string }
 
 // Publish is an effect: send a message. Messages are sent in the order of these effects.
@@ -48,11 +48,11 @@ type Publish struct {
 // Bind is an effect: subscribe to a target.
 type Bind struct{ To message.Target }
 
-// Unbind is an effect: end the subscription to a target.
+// Unbind is an effect: unsubscribe from a target.
 type Unbind struct{ To message.Target }
 
-// Wait is an effect: deliver Woken{Timer} after a delay. It replaces a running timer of the same name. A negative
-// delay cancels it.
+// Wait is an effect: deliver Woken{Timer} after a delay. It replaces a running timer of the same name. A negative delay
+// cancels the timer.
 type Wait struct {
 	Timer string
 	After time.Duration
