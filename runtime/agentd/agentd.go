@@ -127,29 +127,29 @@ type Config struct {
 // finishes the current recipe and says goodbye. The next Run with the same folder continues with the remaining work.
 // Run returns an error if the settings are invalid, or if the folder or the disk cannot be used.
 func Run(ctx context.Context, c Config) error {
-	if err := c.complete(); err != nil {
+	if err := c.applyDefaults(); err != nil {
 		return fmt.Errorf("start the agent: %w", err)
 	}
 
-	if err := c.inject(); err != nil {
+	if err := c.writeConfigFiles(); err != nil {
 		// The agent works without these files (PL-80).
 		c.Log.Warn("write configuration files", "error", err)
 	}
 
-	if found, err := process.Reap(c.group(), 0); found || err != nil {
+	if found, err := process.Reap(c.processGroupFile(), 0); found || err != nil {
 		c.Log.Warn("ended a recipe that an earlier process of this agent left running", "error", err)
 	}
 
-	h, left, err := open(c)
+	h, recovered, err := openHandler(c)
 	if err != nil {
 		return fmt.Errorf("start the agent of %s: %w", c.Scope, err)
 	}
 
-	return h.serve(ctx, left)
+	return h.serve(ctx, recovered)
 }
 
 // applyDefaults validates the settings and fills in the defaults.
-func (c *Config) complete() error {
+func (c *Config) applyDefaults() error {
 	switch {
 	case c.App == "" || c.Scope == "":
 		return errors.New("the identity is missing: set the application and the path of a scoped instance")
@@ -165,7 +165,7 @@ func (c *Config) complete() error {
 		c.Domain = "default"
 	}
 	if c.BootID == "" {
-		c.BootID = systemBoot()
+		c.BootID = systemBootID()
 	}
 	if c.Timeout <= 0 {
 		c.Timeout = 15 * time.Minute
@@ -198,14 +198,14 @@ func OwnEnviron() []string {
 }
 
 // pathOf returns the path of a file in the agent's folder.
-func (c *Config) path(name string) string { return filepath.Join(c.Dir, name) }
+func (c *Config) pathOf(name string) string { return filepath.Join(c.Dir, name) }
 
 // processGroupFile returns the path of the file that records the process group of the running recipe.
-func (c *Config) group() string { return c.path("running") }
+func (c *Config) processGroupFile() string { return c.pathOf("running") }
 
 // agentConfig returns the configuration of the state machine.
 func (c *Config) agentConfig() agent.Config {
-	m := agent.Config{
+	agentCfg := agent.Config{
 		Domain:           c.Domain,
 		App:              c.App,
 		Scope:            c.Scope,
@@ -226,21 +226,21 @@ func (c *Config) agentConfig() agent.Config {
 
 	if c.Any == nil {
 		for name := range c.Plugins {
-			m.Installers = append(m.Installers, name)
+			agentCfg.Installers = append(agentCfg.Installers, name)
 		}
 
-		slices.Sort(m.Installers)
-		if m.Installers == nil {
+		slices.Sort(agentCfg.Installers)
+		if agentCfg.Installers == nil {
 			// An empty list would mean that every installer is served.
-			m.Installers = []string{plugin.Reserved}
+			agentCfg.Installers = []string{plugin.Reserved}
 		}
 	}
 
-	return m
+	return agentCfg
 }
 
 // findPlugin returns the plugin that serves an installer.
-func (c *Config) find(installer string) (plugin.Plugin, bool) {
+func (c *Config) findPlugin(installer string) (plugin.Plugin, bool) {
 	if p, ok := c.Plugins.Find(installer); ok {
 		return p, true
 	}
@@ -248,45 +248,45 @@ func (c *Config) find(installer string) (plugin.Plugin, bool) {
 }
 
 // openHandler loads the state of a previous process and creates the effect handler.
-func open(c Config) (*effectHandler, journal.Recovered, error) {
-	j, left, err := journal.Open(c.path("journal"), c.BootID, journal.Options{NoSync: c.NoSync})
+func openHandler(c Config) (*effectHandler, journal.Recovered, error) {
+	j, recovered, err := journal.Open(c.pathOf("journal"), c.BootID, journal.Options{NoSync: c.NoSync})
 	if err != nil {
-		return nil, left, err
+		return nil, recovered, err
 	}
 
-	o := left.Config
-	isOtherAgent := o.App != c.App || o.Scope != c.Scope || o.Domain != c.Domain
-	if left.Memory != nil && isOtherAgent {
+	previous := recovered.Config
+	isOtherAgent := previous.App != c.App || previous.Scope != c.Scope || previous.Domain != c.Domain
+	if recovered.Memory != nil && isOtherAgent {
 		err := fmt.Errorf("%s belongs to the agent of %s in %s, domain %s: use another folder",
-			c.Dir, o.Scope, o.App, o.Domain)
-		return nil, left, errors.Join(err, j.Close())
+			c.Dir, previous.Scope, previous.App, previous.Domain)
+		return nil, recovered, errors.Join(err, j.Close())
 	}
 
-	blobs, err := files.OpenBlobs(c.path("blobs"), 0)
+	blobs, err := files.OpenBlobs(c.pathOf("blobs"), 0)
 	if err != nil {
-		return nil, left, errors.Join(err, j.Close())
+		return nil, recovered, errors.Join(err, j.Close())
 	}
 
-	m := c.agentConfig()
-	m.Epoch = message.NextEpoch(left.Config.Epoch, m.Epoch)
+	agentCfg := c.agentConfig()
+	agentCfg.Epoch = message.NextEpoch(recovered.Config.Epoch, agentCfg.Epoch)
 
-	a := agent.New(m, left.Memory)
-	if err := j.Begin(m, a, c.BootID, left); err != nil {
-		return nil, left, errors.Join(err, j.Close())
+	a := agent.New(agentCfg, recovered.Memory)
+	if err := j.Begin(agentCfg, a, c.BootID, recovered); err != nil {
+		return nil, recovered, errors.Join(err, j.Close())
 	}
 
-	if left.Torn > 0 {
+	if recovered.Torn > 0 {
 		c.Log.Warn("ignored an incomplete record at the end of the journal: its messages were not acknowledged",
-			"bytes", left.Torn)
+			"bytes", recovered.Torn)
 	}
 
 	h := &effectHandler{
-		c:              c,
+		cfg:            c,
 		journal:        j,
 		blobs:          blobs,
-		watched:        &journaledAgent{a: a},
+		machine:        &journaledAgent{agent: a},
 		deliveries:     map[*messageEnvelope]bus.Delivery{},
-		disk:           newTasks(),
+		disk:           newTaskQueue(),
 		runs:           make(chan agent.Run, 1),
 		keepTempDir:    tempDirKeeper(c.Environ),
 		setup:          setupState{deadline: time.Now().Add(deviceTimeout)},
@@ -295,22 +295,22 @@ func open(c Config) (*effectHandler, journal.Recovered, error) {
 		usageQueries:   make(chan *message.Envelope, 1),
 	}
 
-	h.secrets.kept, err = readSecrets(c.path(secretsFile))
+	h.secrets.store, err = openSecretStore(c.pathOf(secretsFile))
 	if err != nil {
 		c.Log.Warn("read the secrets of an earlier process: the manager is asked again", "error", err)
 	}
 
-	h.probes = &probes{tasks: newTasks(), h: h}
-	h.loop = eventloop.New(h.watched, h, eventloop.Options{Start: a.Start})
-	h.services = h.supervisor()
+	h.probes = &probeRunner{taskQueue: newTaskQueue(), h: h}
+	h.loop = eventloop.New(h.machine, h, eventloop.Options{Start: a.Start})
+	h.services = h.newSupervisor()
 
-	return h, left, nil
+	return h, recovered, nil
 }
 
 // newSupervisor returns the supervisor that runs or simulates the processes of services.
-func (h *effectHandler) supervisor() plugin.Supervisor {
-	c := &h.c
-	scripts, _ := c.find(script.Name)
+func (h *effectHandler) newSupervisor() plugin.Supervisor {
+	c := &h.cfg
+	scripts, _ := c.findPlugin(script.Name)
 	if _, simulated := scripts.(*mock.Plugin); simulated || c.Services != nil {
 		return cmp.Or(c.Services, &mock.Services{}).Supervisor(h.loop.Post)
 	}
@@ -327,69 +327,70 @@ func (h *effectHandler) supervisor() plugin.Supervisor {
 		Peers:      c.Peers,
 		Held:       c.Held,
 		Console:    c.Console,
-		Online:     func() bool { return h.online.Load() && !h.blocked.Load() && !h.full.Load() },
+		Online:     func() bool { return h.online.Load() && !h.blocked.Load() && !h.outboxFull.Load() },
 	})
 }
 
 // serve starts the agent's goroutines, and runs the event loop until the agent exits.
-func (h *effectHandler) serve(ctx context.Context, left journal.Recovered) (err error) {
+func (h *effectHandler) serve(ctx context.Context, recovered journal.Recovered) (err error) {
 	work, stop := context.WithCancel(context.WithoutCancel(ctx))
 	h.stop = stop
 	defer func() {
 		stop()
-		h.all.Wait()
+		h.wg.Wait()
 		err = errors.Join(err, h.services.Close(h.released), h.shutDown())
 	}()
 
 	defer h.serveSessions()()
 
-	for _, m := range left.Inbox { // These must precede new messages from the bus.
+	for _, m := range recovered.Inbox { // These must precede new messages from the bus.
 		h.loop.Post(fsm.Delivered{Msg: m})
 	}
 
-	if h.c.Reset {
-		h.loop.Post(h.resetItself())
+	if h.cfg.Reset {
+		h.loop.Post(h.resetMessage())
 	}
 
-	if !h.watched.a.IsReplaced() {
-		h.bus, err = h.dial()
+	if !h.machine.agent.IsReplaced() {
+		h.bus, err = h.openBus()
 		if err != nil {
-			return fmt.Errorf("open the bus of %s: %w", h.c.Scope, err)
+			return fmt.Errorf("open the bus of %s: %w", h.cfg.Scope, err)
 		}
 
-		for _, p := range left.Outbox {
+		for _, p := range recovered.Outbox {
 			h.publish(fsm.Publish(p))
 		}
 	}
 
 	if err := h.servePatches(work); err != nil {
-		h.c.Log.Warn("prepare for live reload", "error", err)
+		h.cfg.Log.Warn("prepare for live reload", "error", err)
 	}
 
-	if h.c.EndsWithMachine {
-		h.all.Go(func() { h.watchConflicts(work) })
+	if h.cfg.EndsWithMachine {
+		h.wg.Go(func() { h.watchConflicts(work) })
 	}
 
-	h.all.Go(func() { h.disk.run(work) })
-	h.all.Go(func() { h.probes.run(work) })
-	h.all.Go(func() { h.serveUsage(work) })
-	h.all.Go(func() { h.recipes(work) })
-	h.all.Go(func() { h.drain(ctx, work) })
-	h.c.Log.Info("agent started", "domain", h.c.Domain, "dir", h.c.Dir, "address", h.c.Address, "replayed", left.Steps)
+	h.wg.Go(func() { h.disk.run(work) })
+	h.wg.Go(func() { h.probes.run(work) })
+	h.wg.Go(func() { h.serveUsage(work) })
+	h.wg.Go(func() { h.runRecipes(work) })
+	h.wg.Go(func() { h.drainOnCancel(ctx, work) })
+	h.cfg.Log.Info("agent started", "domain", h.cfg.Domain, "dir",
+		h.cfg.Dir, "address", h.cfg.Address, "replayed", recovered.Steps)
 
-	if err = h.loop.Run(work); err == nil && h.watched.a.IsReplaced() {
+	if err = h.loop.Run(work); err == nil && h.machine.agent.IsReplaced() {
 		err = ErrReplaced
 	}
 
 	if err != nil {
-		return fmt.Errorf("the agent of %s: %w", h.c.Scope, err)
+		return fmt.Errorf("the agent of %s: %w", h.cfg.Scope, err)
 	}
 
 	return nil
 }
 
 // resetMessage returns the message that the manager would send to recycle the machine (TG-41, "@reset@").
-func (h *effectHandler) resetItself() fsm.Delivered {
+func (h *effectHandler) resetMessage() fsm.Delivered {
 	now := time.Now().UTC()
 	ids := message.NewIDs(rand.Text(), 0)
 	body := &message.AgentReset{Reason: "requested on the machine"}
@@ -397,30 +398,30 @@ func (h *effectHandler) resetItself() fsm.Delivered {
 		ID:     ids.Next(),
 		Type:   body.Type(),
 		Time:   now,
-		Domain: h.c.Domain,
+		Domain: h.cfg.Domain,
 		Body:   body,
-		From:   message.From{Kind: message.FromAgent, App: h.c.App, Scope: h.c.Scope, Epoch: "itself", Seq: 1},
+		From:   message.From{Kind: message.FromAgent, App: h.cfg.App, Scope: h.cfg.Scope, Epoch: "itself", Seq: 1},
 	}}
 }
 
 // drainOnCancel requests a shutdown when ctx is cancelled, and then cancels a recipe that takes too long. It returns
 // early when work is cancelled.
-func (h *effectHandler) drain(ctx, work context.Context) {
+func (h *effectHandler) drainOnCancel(ctx, work context.Context) {
 	select {
 	case <-work.Done():
 		return
 	case <-ctx.Done():
 	}
 
-	h.c.Log.Info("shutdown requested")
-	h.loop.Post(agent.Stopping{Reason: h.c.endReason(ctx)})
-	late := time.NewTimer(h.c.Drain)
-	defer late.Stop()
+	h.cfg.Log.Info("shutdown requested")
+	h.loop.Post(agent.Stopping{Reason: h.cfg.stopReason(ctx)})
+	timeout := time.NewTimer(h.cfg.Drain)
+	defer timeout.Stop()
 
 	select {
 	case <-work.Done():
-	case <-late.C:
-		h.c.Log.Warn("the current recipe takes too long: it is cancelled")
+	case <-timeout.C:
+		h.cfg.Log.Warn("the current recipe takes too long: it is cancelled")
 		h.cancelRecipe(errors.New("the agent is shutting down"))
 	}
 }
@@ -428,15 +429,15 @@ func (h *effectHandler) drain(ctx, work context.Context) {
 // flushTimeout limits the time to send the last messages. offlineFlushTimeout applies instead when the broker is not
 // connected, because the next process sends the messages anyway.
 const (
-	flushLimit = 5 * time.Second
-	awayLimit  = 500 * time.Millisecond
+	flushTimeout        = 5 * time.Second
+	offlineFlushTimeout = 500 * time.Millisecond
 )
 
 // shutDown sends the last messages and releases all resources. After a reset, it also deletes the agent's stored state.
 func (h *effectHandler) shutDown() error {
-	limit := flushLimit
+	limit := flushTimeout
 	if h.bus != nil && h.bus.State().Status != bus.Ready {
-		limit = awayLimit
+		limit = offlineFlushTimeout
 	}
 
 	ctx, cancel := context.WithTimeout(context.Background(), limit)
@@ -447,7 +448,7 @@ func (h *effectHandler) shutDown() error {
 		err = h.bus.Close(ctx)
 	}
 	if err != nil {
-		h.c.Log.Warn("some messages were not sent; the next process sends them", "error", err)
+		h.cfg.Log.Warn("some messages were not sent; the next process sends them", "error", err)
 	}
 
 	if !h.released {
@@ -457,7 +458,7 @@ func (h *effectHandler) shutDown() error {
 	err = h.journal.Wipe()
 	names := "blobs instances services config data logs running journal patch user-data " + secretsFile
 	for name := range strings.FieldsSeq(names) {
-		err = errors.Join(err, os.RemoveAll(h.c.path(name)))
+		err = errors.Join(err, os.RemoveAll(h.cfg.pathOf(name)))
 	}
 
 	return err

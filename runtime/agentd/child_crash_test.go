@@ -113,16 +113,16 @@ func runChild(text string) error {
 		},
 	}
 
-	if err := c.complete(); err != nil {
+	if err := c.applyDefaults(); err != nil {
 		return err
 	}
 
-	h, left, err := open(c)
+	h, left, err := openHandler(c)
 	if err != nil {
 		return err
 	}
 
-	h.loop = eventloop.New(h.watched, mortal{h, r}, eventloop.Options{Start: h.watched.a.Start})
+	h.loop = eventloop.New(h.machine, mortal{h, r}, eventloop.Options{Start: h.machine.agent.Start})
 	return h.serve(ctx, left)
 }
 
@@ -169,7 +169,7 @@ func (m mortal) Record(steps []eventloop.Step) error {
 		return err
 	}
 
-	if m.r.at(afterRecord)%5 == 4 && !m.h.marked() {
+	if m.r.at(afterRecord)%5 == 4 && !m.h.markImageRequested() {
 		m.h.loop.Post(journal.TakeImage{})
 	}
 

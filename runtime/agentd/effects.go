@@ -27,39 +27,39 @@ type effectHandler struct {
 	// keepTempDir recreates the temporary folder if necessary. It is called before each recipe.
 	keepTempDir func() error
 
-	c       Config
-	journal *journal.Journal
-	blobs   *files.Blobs
-	watched *journaledAgent
-	loop    *eventloop.Loop
-	bus     bus.Bus
-	full    atomic.Bool        // whether the outbox of the bus has reached its limit
-	online  atomic.Bool        // whether the broker is connected
-	blocked atomic.Bool        // whether the broker refuses messages
-	stop    context.CancelFunc // stops the event loop
-	all     sync.WaitGroup     // all goroutines of the agent
+	cfg        Config
+	journal    *journal.Journal
+	blobs      *files.Blobs
+	machine    *journaledAgent
+	loop       *eventloop.Loop
+	bus        bus.Bus
+	outboxFull atomic.Bool        // whether the outbox of the bus has reached its limit
+	online     atomic.Bool        // whether the broker is connected
+	blocked    atomic.Bool        // whether the broker refuses messages
+	stop       context.CancelFunc // stops the event loop
+	wg         sync.WaitGroup     // all goroutines of the agent
 
 	// Only the goroutine of the event loop uses the following fields.
 	steps         []journal.Step
 	subscriptions bus.Subscriptions
 	released      bool
 	backlog       []fsm.Publish  // messages that did not fit into the outbox of the bus, in order
-	begun         uint64         // ID of the last recipe that was started
+	lastStartedID uint64         // ID of the last recipe that was started
 	runs          chan agent.Run // passes recipes to the goroutine that runs them; capacity 1
 
 	mu sync.Mutex
 	// deliveries holds the messages that have not been acknowledged yet.
 	deliveries map[*messageEnvelope]bus.Delivery
 	// runningID is the ID of the running recipe, or 0 if there is none.
-	running uint64
+	runningID uint64
 	// cancel cancels the running recipe. It is nil until the recipe goroutine has started the recipe.
 	cancel context.CancelCauseFunc
 	// cancelCause is the reason for a cancellation that arrived before the recipe started.
-	cancelled error
+	cancelCause error
 	// respawns holds a channel for each respawning instance, by path. The channel is closed when the respawn finishes.
 	respawns map[string]<-chan struct{}
 	// handover belongs to the last change of the broker.
-	left leaving
+	handover brokerHandover
 
 	betweenRecipes chan func()           // passes functions to the goroutine that runs recipes
 	usageQueries   chan *messageEnvelope // capacity 1
@@ -67,12 +67,12 @@ type effectHandler struct {
 	conflicts chan struct{} // receives a value for each bus.ErrConflict; capacity 1
 
 	// recipeMu is held by a recipe until its result is posted, and by a restart for patches.
-	exclusive sync.Mutex
+	recipeMu sync.Mutex
 	// patches is nil if the machine accepts no patches.
 	patches *patch.Server
 
-	disk     *tasks // reads and writes files
-	probes   *probes
+	disk     *taskQueue // reads and writes files
+	probes   *probeRunner
 	services plugin.Supervisor
 	setup    setupState
 	secrets  secretClient
@@ -80,36 +80,36 @@ type effectHandler struct {
 
 // journaledAgent wraps the state machine, and collects the data about each step that the journal needs.
 type journaledAgent struct {
-	a      *agent.Agent
+	agent  *agent.Agent
 	counts []agent.Counts // message counters before each step of the batch
 	// imageRequested means that a journal.TakeImage was posted, and its image has not been written yet.
-	marking bool
+	imageRequested bool
 }
 
 // compactJournal is an internal effect: write an image to the journal.
-type compact struct{ image *agent.Journal }
+type compactJournal struct{ image *agent.Journal }
 
 // retryPublish is an internal event: the bus may accept messages again.
-type retry struct{}
+type retryPublish struct{}
 
 // Step applies an event to the agent. It rounds the time to what the journal can store.
-func (w *journaledAgent) Step(now time.Time, ev fsm.Event) []fsm.Effect {
-	w.counts = append(w.counts, w.a.Counts())
+func (j *journaledAgent) Step(now time.Time, ev fsm.Event) []fsm.Effect {
+	j.counts = append(j.counts, j.agent.Counts())
 
 	switch ev := ev.(type) {
 	case viewRequest:
-		ev.view <- w.a.ViewOf(ev.path)
+		ev.view <- j.agent.ViewOf(ev.path)
 		return nil
 	case programsQuery:
-		ev <- w.a.Programs(now)
+		ev <- j.agent.Programs(now)
 		return nil
 	case journal.TakeImage:
-		return []fsm.Effect{compact{image: w.a.Image()}}
-	case retry:
-		return []fsm.Effect{retry{}}
+		return []fsm.Effect{compactJournal{image: j.agent.Image()}}
+	case retryPublish:
+		return []fsm.Effect{retryPublish{}}
 	}
 
-	return w.a.Step(now.Round(0).UTC(), ev)
+	return j.agent.Step(now.Round(0).UTC(), ev)
 }
 
 // Record writes steps to disk, then acknowledges their messages (MS-74).
@@ -128,33 +128,33 @@ func (h *effectHandler) Record(steps []eventloop.Step) error {
 			At:      s.At.Round(0),
 			Event:   s.Event,
 			Saves:   s.Saves,
-			Counts:  h.watched.counts[len(h.steps)],
+			Counts:  h.machine.counts[len(h.steps)],
 			Effects: s.Effects,
 		}
 
 		if d, ok := s.Event.(fsm.Delivered); ok {
-			step.Raw = h.raw(d.Msg)
+			step.Raw = h.rawMessage(d.Msg)
 			acks++
 		}
 
 		switch s.Event.(type) {
-		case retry, programsQuery, viewRequest:
+		case retryPublish, programsQuery, viewRequest:
 			step.Event = agent.Output{} // The journal leaves this event out.
 		}
 
 		h.steps = append(h.steps, step)
 	}
 
-	h.watched.counts = h.watched.counts[:0]
+	h.machine.counts = h.machine.counts[:0]
 
-	if err := h.journal.Record(h.steps, h.early(steps)); err != nil {
+	if err := h.journal.Record(h.steps, h.earlyUpdate(steps)); err != nil {
 		return err
 	}
 
 	if acks > 0 {
-		h.acknowledge()
+		h.acknowledgeBatch()
 	}
-	if h.journal.Heavy(h.watched.a.Idle()) && !h.marked() {
+	if h.journal.Heavy(h.machine.agent.Idle()) && !h.markImageRequested() {
 		h.loop.Post(journal.TakeImage{})
 	}
 
@@ -164,12 +164,12 @@ func (h *effectHandler) Record(steps []eventloop.Step) error {
 // earlyUpdate returns a function that starts an update while the disk syncs, because other instances are waiting for
 // the update. This is safe because an update may run again after a power failure (PL-74). It returns nil if the steps
 // contain no update.
-func (h *effectHandler) early(steps []eventloop.Step) func() {
+func (h *effectHandler) earlyUpdate(steps []eventloop.Step) func() {
 	for k := range steps {
 		for _, e := range steps[k].Effects {
 			if r, ok := e.(agent.Run); ok && r.Op == lifecycle.Update {
 				return func() {
-					h.begin(r)
+					h.submitRecipe(r)
 					// Yield, because otherwise the recipe's goroutine would wait for this processor, which the sync
 					// blocks.
 					runtime.Gosched()
@@ -182,23 +182,23 @@ func (h *effectHandler) early(steps []eventloop.Step) func() {
 }
 
 // markImageRequested records that an image is requested, and reports whether one had already been requested.
-func (h *effectHandler) marked() bool {
-	if h.watched.marking {
+func (h *effectHandler) markImageRequested() bool {
+	if h.machine.imageRequested {
 		return true
 	}
-	h.watched.marking = true
+	h.machine.imageRequested = true
 	return false
 }
 
 // rawMessage returns the wire form of a message that has not been acknowledged yet.
-func (h *effectHandler) raw(m *messageEnvelope) []byte {
+func (h *effectHandler) rawMessage(m *messageEnvelope) []byte {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	return h.deliveries[m].Raw
 }
 
 // acknowledgeBatch acknowledges the messages of the recorded steps to the broker.
-func (h *effectHandler) acknowledge() {
+func (h *effectHandler) acknowledgeBatch() {
 	for k := range h.steps {
 		d, ok := h.steps[k].Event.(fsm.Delivered)
 		if !ok {
@@ -226,7 +226,7 @@ func (h *effectHandler) Do(ctx context.Context, e fsm.Effect) {
 	case fsm.Unbind:
 		h.subscriptions.Unbind(h.bus, e.To)
 	case agent.Run:
-		h.begin(e)
+		h.submitRecipe(e)
 	case agent.Cancel:
 		h.cancelRun(e.ID)
 	case agent.Exit:
@@ -240,12 +240,12 @@ func (h *effectHandler) Do(ctx context.Context, e fsm.Effect) {
 // doRare executes the less frequent effects.
 func (h *effectHandler) doRare(ctx context.Context, e fsm.Effect) {
 	switch e := e.(type) {
-	case compact:
-		h.watched.marking = false
+	case compactJournal:
+		h.machine.imageRequested = false
 		if err := h.journal.Compact(e.image); err != nil {
-			h.c.Log.Error("compact the journal", "error", err) // The previous journal remains in use.
+			h.cfg.Log.Error("compact the journal", "error", err) // The previous journal remains in use.
 		}
-	case retry:
+	case retryPublish:
 		h.sendBacklog()
 	case agent.Disconnect:
 		h.disconnect(ctx)
@@ -266,13 +266,13 @@ func (h *effectHandler) doRare(ctx context.Context, e fsm.Effect) {
 	case agent.GatherLogs:
 		h.disk.add(func(context.Context) { h.gatherLogs(e) })
 	case agent.Monitor:
-		h.probes.add(func(context.Context) { h.probes.follow(e) })
+		h.probes.add(func(context.Context) { h.probes.handleMonitor(e) })
 	case agent.ReadProbes:
-		h.probes.add(func(context.Context) { h.probes.read(e) })
+		h.probes.add(func(context.Context) { h.probes.answerQuery(e) })
 	case agent.SwitchBus:
-		h.all.Go(func() { h.change(ctx, e) })
+		h.wg.Go(func() { h.switchBroker(ctx, e) })
 	default:
-		h.c.Log.Error("unknown effect", "effect", e)
+		h.cfg.Log.Error("unknown effect", "effect", e)
 	}
 }
 
@@ -286,9 +286,9 @@ func (h *effectHandler) publish(p fsm.Publish) {
 		}
 
 		if errors.Is(err, bus.ErrFull) {
-			h.full.Store(true)
+			h.outboxFull.Store(true)
 		} else {
-			h.c.Log.Error("cannot send a message", "type", p.Msg.Type, "error", err)
+			h.cfg.Log.Error("cannot send a message", "type", p.Msg.Type, "error", err)
 			return
 		}
 	}
@@ -297,9 +297,9 @@ func (h *effectHandler) publish(p fsm.Publish) {
 		return // The message would be stale by the time it is sent.
 	}
 
-	if now, ok := p.Msg.Body.(*message.InstanceChanged); ok {
+	if status, ok := p.Msg.Body.(*message.InstanceChanged); ok {
 		for k, old := range h.backlog {
-			if b, ok := old.Msg.Body.(*message.InstanceChanged); ok && b.Path == now.Path {
+			if b, ok := old.Msg.Body.(*message.InstanceChanged); ok && b.Path == status.Path {
 				h.backlog = append(h.backlog[:k], h.backlog[k+1:]...)
 				break
 			}
@@ -313,11 +313,11 @@ func (h *effectHandler) publish(p fsm.Publish) {
 func (h *effectHandler) sendBacklog() {
 	for k, p := range h.backlog {
 		if err := h.bus.Publish(p.To, p.Msg); errors.Is(err, bus.ErrFull) {
-			h.full.Store(true)
+			h.outboxFull.Store(true)
 			h.backlog = h.backlog[k:]
 			return
 		} else if err != nil {
-			h.c.Log.Error("cannot send a message", "type", p.Msg.Type, "error", err)
+			h.cfg.Log.Error("cannot send a message", "type", p.Msg.Type, "error", err)
 		}
 	}
 

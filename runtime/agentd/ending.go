@@ -21,10 +21,10 @@ var (
 
 // conflictTimeout is how long the broker may keep the dead connection of a previous process: two of its heartbeats,
 // plus a margin. A consumer that stays longer is another agent.
-const conflictLimit = 25 * time.Second
+const conflictTimeout = 25 * time.Second
 
 // stopReason returns why the agent stops after ctx was cancelled.
-func (c *Config) endReason(ctx context.Context) string {
+func (c *Config) stopReason(ctx context.Context) string {
 	if c.EndsWithMachine && !errors.Is(context.Cause(ctx), ErrReload) {
 		return message.Ended
 	}
@@ -40,7 +40,7 @@ func (h *effectHandler) watchConflicts(work context.Context) {
 		case <-work.Done():
 			return
 		case <-h.conflicts:
-			due = time.After(conflictLimit)
+			due = time.After(conflictTimeout)
 		case <-due:
 			if h.bus.State().Status == bus.Failing {
 				h.loop.Post(agent.Stopping{Reason: agent.Replaced})
@@ -51,10 +51,10 @@ func (h *effectHandler) watchConflicts(work context.Context) {
 
 // disconnect executes agent.Disconnect.
 func (h *effectHandler) disconnect(ctx context.Context) {
-	h.c.Log.Warn("another agent has taken over this machine: the instances are stopped, and nothing is undeployed")
+	h.cfg.Log.Warn("another agent has taken over this machine: the instances are stopped, and nothing is undeployed")
 	h.online.Store(false)
-	h.all.Go(func() {
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), awayLimit)
+	h.wg.Go(func() {
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), offlineFlushTimeout)
 		defer cancel()
 		_ = h.bus.Close(ctx) // The manager has withdrawn the exports too.
 	})

@@ -21,12 +21,12 @@ type viewRequest struct {
 
 // serveSessions answers the helper processes of roboconf exec and roboconf forward until stop is called.
 func (h *effectHandler) serveSessions() (stop func()) {
-	if h.c.Sessions {
-		stop, err := session.Listen(h.c.Dir, h.execContext)
+	if h.cfg.Sessions {
+		stop, err := session.Listen(h.cfg.Dir, h.execContext)
 		if err == nil {
 			return stop
 		}
-		h.c.Log.Warn("roboconf exec and forward will not work", "error", err)
+		h.cfg.Log.Warn("roboconf exec and forward will not work", "error", err)
 	}
 
 	return func() {}
@@ -34,13 +34,13 @@ func (h *effectHandler) serveSessions() (stop func()) {
 
 // execContext returns the context in which a command runs in an instance, based on its current imports.
 func (h *effectHandler) execContext(ctx context.Context, path string) (none service.ExecContext, err error) {
-	supervisor, runs := h.services.(*service.Supervisor)
-	if !runs {
+	supervisor, isReal := h.services.(*service.Supervisor)
+	if !isReal {
 		return none, i18n.Errorf("its recipes are only simulated, so it has no program")
 	}
 
-	if path == h.c.Scope { // For the machine itself, only its ports are of use.
-		return service.ExecContext{Address: h.c.Address}, nil
+	if path == h.cfg.Scope { // For the machine itself, only its ports are of use.
+		return service.ExecContext{Address: h.cfg.Address}, nil
 	}
 
 	q := viewRequest{path, make(chan agent.View, 1)}
@@ -52,11 +52,11 @@ func (h *effectHandler) execContext(ctx context.Context, path string) (none serv
 		return none, ctx.Err()
 	}
 
-	if _, err := os.Stat(files.Dir(h.c.Dir, r.View.Installer, path)); err != nil || r.View.Path == "" {
+	if _, err := os.Stat(files.Dir(h.cfg.Dir, r.View.Installer, path)); err != nil || r.View.Path == "" {
 		return none, i18n.Errorf("it is not deployed; see roboconf why %s", path)
 	}
 
-	if err := h.completeSecrets(ctx, r); err != nil {
+	if err := h.fetchMissingSecrets(ctx, r); err != nil {
 		return none, err
 	}
 
@@ -64,15 +64,15 @@ func (h *effectHandler) execContext(ctx context.Context, path string) (none serv
 }
 
 // fetchMissingSecrets fetches the secrets of imports that no recipe has received yet.
-func (h *effectHandler) completeSecrets(ctx context.Context, r agent.Run) error {
-	if len(h.secrets.kept.missing(secretsOf(h.c.App, r))) == 0 {
+func (h *effectHandler) fetchMissingSecrets(ctx context.Context, r agent.Run) error {
+	if len(h.secrets.store.missingIDs(secretsOf(h.cfg.App, r))) == 0 {
 		return nil
 	}
 
 	result := make(chan error, 1)
 	fetch := func() {
 		out := newOutputSender(0, func(fsm.Event) {})
-		defer out.end()
+		defer out.close()
 		_, err := h.fetchSecrets(ctx, r, out)
 		result <- err
 	}

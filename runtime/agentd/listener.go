@@ -12,22 +12,22 @@ import (
 type listener struct{ h *effectHandler }
 
 func (l listener) Connected() {
-	l.h.c.Log.Info("connected to the broker")
-	l.h.loop.Post(retry{})
+	l.h.cfg.Log.Info("connected to the broker")
+	l.h.loop.Post(retryPublish{})
 	l.h.loop.Post(fsm.Connected{})
 	l.h.blocked.Store(false)
 	l.h.online.Store(true)
 }
 
 func (l listener) Lost(reason error) {
-	l.h.c.Log.Warn("lost the connection to the broker", "error", reason)
+	l.h.cfg.Log.Warn("lost the connection to the broker", "error", reason)
 	l.h.online.Store(false)
 	l.h.loop.Post(fsm.Lost{Reason: reason.Error()})
 }
 
 // Delivered posts a message. Record acknowledges it as soon as the journal contains it (MS-74).
 func (l listener) Delivered(d bus.Delivery) {
-	if l.h.secrets.take(d.Msg) || l.h.takeUsageQuery(d.Msg) {
+	if l.h.secrets.consumeMessage(d.Msg) || l.h.consumeUsageQuery(d.Msg) {
 		d.Ack()
 		return
 	}
@@ -41,27 +41,27 @@ func (l listener) Delivered(d bus.Delivery) {
 
 func (l listener) Confirmed(m *message.Envelope) {
 	l.h.journal.Confirmed(m)
-	if l.h.full.CompareAndSwap(true, false) {
-		l.h.loop.Post(retry{})
+	if l.h.outboxFull.CompareAndSwap(true, false) {
+		l.h.loop.Post(retryPublish{})
 	}
 }
 
 // Returned only logs the message, because the bus sends it again (MS-72).
 func (l listener) Returned(_ message.Target, m *message.Envelope) {
-	l.h.c.Log.Warn("no queue for a message: it is sent again later", "type", m.Type)
+	l.h.cfg.Log.Warn("no queue for a message: it is sent again later", "type", m.Type)
 }
 
 func (l listener) Blocked(reason string) {
 	l.h.blocked.Store(reason != "")
 	if reason == "" {
-		l.h.c.Log.Info("the broker accepts messages again")
+		l.h.cfg.Log.Info("the broker accepts messages again")
 		return
 	}
-	l.h.c.Log.Warn("the broker accepts no messages: they wait in the agent", "reason", reason)
+	l.h.cfg.Log.Warn("the broker accepts no messages: they wait in the agent", "reason", reason)
 }
 
 func (l listener) Failed(err error) {
-	l.h.c.Log.Error("cannot use the broker", "error", err)
+	l.h.cfg.Log.Error("cannot use the broker", "error", err)
 	if errors.Is(err, bus.ErrConflict) {
 		select {
 		case l.h.conflicts <- struct{}{}:

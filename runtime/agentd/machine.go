@@ -40,7 +40,7 @@ func Level(word string) (slog.Level, error) {
 
 // systemBootID returns an ID that changes when the machine reboots. The machine may be a container, which can restart
 // without its host, so the ID contains the start time of process 1.
-func systemBoot() string {
+func systemBootID() string {
 	id := boot.ID()
 	if id == "" {
 		return "" // The ID is unknown, so every start of the agent counts as a reboot.
@@ -61,13 +61,13 @@ func systemBoot() string {
 // address.
 func FindAddress(networkInterface string, brokers []string) string {
 	if i, err := net.InterfaceByName(networkInterface); err == nil {
-		if a := addressOf(i); a != "" {
+		if a := interfaceAddress(i); a != "" {
 			return a
 		}
 	}
 
 	for _, b := range brokers {
-		if a := sourceTo(b); a != "" {
+		if a := sourceAddressFor(b); a != "" {
 			return a
 		}
 	}
@@ -75,7 +75,7 @@ func FindAddress(networkInterface string, brokers []string) string {
 	all, _ := net.Interfaces() // After an error, the fallback below is used.
 	for k := range all {
 		if i := &all[k]; i.Flags&net.FlagUp != 0 && i.Flags&net.FlagLoopback == 0 {
-			if a := addressOf(i); a != "" {
+			if a := interfaceAddress(i); a != "" {
 				return a
 			}
 		}
@@ -85,7 +85,7 @@ func FindAddress(networkInterface string, brokers []string) string {
 }
 
 // sourceAddressFor returns the source address of packets to a broker, or "" if it is unknown. It sends nothing.
-func sourceTo(broker string) string {
+func sourceAddressFor(broker string) string {
 	host, _, err := net.SplitHostPort(broker)
 	if err != nil {
 		host = broker
@@ -110,7 +110,7 @@ func sourceTo(broker string) string {
 }
 
 // interfaceAddress returns the first address of an interface that other machines can reach, preferring IPv4 to IPv6.
-func addressOf(i *net.Interface) (found string) {
+func interfaceAddress(i *net.Interface) (found string) {
 	addresses, err := i.Addrs()
 	if err != nil {
 		return ""
@@ -132,12 +132,12 @@ func addressOf(i *net.Interface) (found string) {
 }
 
 // templateSuffix is the suffix of the templates of configuration files (PL-80).
-const template = ".cfg.tpl"
+const templateSuffix = ".cfg.tpl"
 
 // writeConfigFiles writes configuration files from templates (PL-80). Each file goes into the parent of the templates'
 // folder, in the same subfolder as its template, and without ".tpl" in its name. After an error it continues with the
 // next template.
-func (c *Config) inject() error {
+func (c *Config) writeConfigFiles() error {
 	if c.Inject == "" {
 		return nil
 	}
@@ -153,8 +153,8 @@ func (c *Config) inject() error {
 			return fs.SkipAll
 		case err != nil:
 			errs = append(errs, err)
-		case d.Type().IsRegular() && strings.HasSuffix(name, template):
-			errs = append(errs, c.injectOne(root, name, values))
+		case d.Type().IsRegular() && strings.HasSuffix(name, templateSuffix):
+			errs = append(errs, c.writeConfigFile(root, name, values))
 		}
 
 		return nil
@@ -163,21 +163,21 @@ func (c *Config) inject() error {
 	return errors.Join(append(errs, err)...)
 }
 
-func (c *Config) injectOne(root fs.FS, name string, values *strings.Replacer) error {
+func (c *Config) writeConfigFile(root fs.FS, name string, values *strings.Replacer) error {
 	text, err := fs.ReadFile(root, name)
 	if err != nil {
 		return err
 	}
 
 	base := filepath.Dir(filepath.Dir(filepath.Clean(c.Inject)))
-	to := filepath.Join(base, filepath.FromSlash(strings.TrimSuffix(name, ".tpl")))
-	if err := os.MkdirAll(filepath.Dir(to), 0o755); err != nil {
+	dest := filepath.Join(base, filepath.FromSlash(strings.TrimSuffix(name, ".tpl")))
+	if err := os.MkdirAll(filepath.Dir(dest), 0o755); err != nil {
 		return err
 	}
 
-	if own, err := filepath.Abs(to); c.Own != "" && err == nil && own == c.Own {
-		return fmt.Errorf("%s is the agent's own configuration: a template must not replace it", to)
+	if absDest, err := filepath.Abs(dest); c.Own != "" && err == nil && absDest == c.Own {
+		return fmt.Errorf("%s is the agent's own configuration: a template must not replace it", dest)
 	}
 
-	return atomicfile.Write(to, []byte(values.Replace(string(text))), 0o644)
+	return atomicfile.Write(dest, []byte(values.Replace(string(text))), 0o644)
 }

@@ -47,7 +47,7 @@ func TestInject(t *testing.T) {
 		Own:     filepath.Join(conf, "agent.cfg"),
 	}
 
-	err := c.inject()
+	err := c.writeConfigFiles()
 	if err == nil || !strings.Contains(err.Error(), "agent's own") || !strings.Contains(err.Error(), "folder.cfg") {
 		t.Errorf("it says %v", err)
 	}
@@ -65,7 +65,7 @@ func TestInject(t *testing.T) {
 
 	c.Inject = filepath.Join(conf, "nothing", "there")
 
-	if err := c.inject(); err != nil {
+	if err := c.writeConfigFiles(); err != nil {
 		t.Errorf("no folder of templates: %v", err)
 	}
 }
@@ -86,7 +86,7 @@ func TestFindAddress(t *testing.T) {
 	}
 
 	for k := range all {
-		if want := addressOf(&all[k]); want != "" {
+		if want := interfaceAddress(&all[k]); want != "" {
 			if a := FindAddress(all[k].Name, nil); a != want {
 				t.Errorf("%s: %s, want %s", all[k].Name, a, want)
 			}
@@ -114,7 +114,7 @@ func TestLevels(t *testing.T) {
 	}
 
 	v := &slog.LevelVar{}
-	h := &effectHandler{c: Config{Level: v, Log: slog.New(slog.DiscardHandler)}}
+	h := &effectHandler{cfg: Config{Level: v, Log: slog.New(slog.DiscardHandler)}}
 	h.setLevel(agent.SetLogLevel{Level: "debug"})
 	h.setLevel(agent.SetLogLevel{Level: "?"})
 	if v.Level() != slog.LevelDebug {
@@ -126,13 +126,13 @@ func TestLevels(t *testing.T) {
 func TestTeller(t *testing.T) {
 	var told []agent.Output
 	x := newOutputSender(7, func(ev fsm.Event) { told = append(told, ev.(agent.Output)) })
-	x.line(plugin.Line{Stream: "err", Text: "e"})
+	x.addLine(plugin.Line{Stream: "err", Text: "e"})
 
 	big := strings.Repeat("x", sendBytes)
-	x.line(plugin.Line{Stream: "out", Text: big, Cut: true})
-	x.line(plugin.Line{Stream: "out", Text: "a\x00b"})
-	x.end()
-	x.line(plugin.Line{Stream: "out", Text: "late"})
+	x.addLine(plugin.Line{Stream: "out", Text: big, Cut: true})
+	x.addLine(plugin.Line{Stream: "out", Text: "a\x00b"})
+	x.close()
+	x.addLine(plugin.Line{Stream: "out", Text: "late"})
 
 	want := []agent.Output{
 		{ID: 7, Stream: "out", Text: big + "\n", Truncated: true},
@@ -158,8 +158,8 @@ func TestOwnEnviron(t *testing.T) {
 
 // A boot ID changes with the first process of the machine.
 func TestSystemBoot(t *testing.T) {
-	a := systemBoot()
-	b := systemBoot()
+	a := systemBootID()
+	b := systemBootID()
 	if a != b {
 		t.Errorf("%q, then %q", a, b)
 	}

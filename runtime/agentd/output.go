@@ -27,7 +27,7 @@ type outputSender struct {
 	mu      sync.Mutex
 	streams [2]stream // out, err
 	timer   *time.Timer
-	ended   bool
+	closed  bool
 }
 
 // stream buffers the output of stdout or stderr.
@@ -42,17 +42,17 @@ func newOutputSender(id uint64, post func(fsm.Event)) *outputSender {
 }
 
 // addLine adds a line to the buffer. It is the Output function of a plugin.Call.
-func (t *outputSender) line(l plugin.Line) {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+func (o *outputSender) addLine(l plugin.Line) {
+	o.mu.Lock()
+	defer o.mu.Unlock()
 
-	if t.ended {
+	if o.closed {
 		return
 	}
 
-	s := &t.streams[0]
+	s := &o.streams[0]
 	if l.Stream == "err" {
-		s = &t.streams[1]
+		s = &o.streams[1]
 	}
 
 	s.truncated = s.truncated || l.Cut || l.Left > 0
@@ -60,57 +60,57 @@ func (t *outputSender) line(l plugin.Line) {
 	s.text.WriteByte('\n')
 
 	if s.text.Len() >= sendBytes {
-		t.flush(s)
+		o.flush(s)
 		return
 	}
 
-	if t.timer == nil {
-		t.timer = time.AfterFunc(sendDelay, t.due)
+	if o.timer == nil {
+		o.timer = time.AfterFunc(sendDelay, o.flushOnTimer)
 	}
 }
 
-func (t *outputSender) due() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+func (o *outputSender) flushOnTimer() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
 
-	t.timer = nil
+	o.timer = nil
 
-	if !t.ended {
-		t.flushAll()
+	if !o.closed {
+		o.flushAll()
 	}
 }
 
 // close sends the remaining output. Later lines are ignored.
-func (t *outputSender) end() {
-	t.mu.Lock()
-	defer t.mu.Unlock()
+func (o *outputSender) close() {
+	o.mu.Lock()
+	defer o.mu.Unlock()
 
-	t.flushAll()
-	t.ended = true
+	o.flushAll()
+	o.closed = true
 
-	if t.timer != nil {
-		t.timer.Stop()
+	if o.timer != nil {
+		o.timer.Stop()
 	}
 }
 
-func (t *outputSender) flushAll() {
-	for k := range t.streams {
-		t.flush(&t.streams[k])
+func (o *outputSender) flushAll() {
+	for k := range o.streams {
+		o.flush(&o.streams[k])
 	}
 }
 
-func (t *outputSender) flush(s *stream) {
+func (o *outputSender) flush(s *stream) {
 	if s.text.Len() == 0 {
 		return
 	}
 
 	name := "out"
-	if s == &t.streams[1] {
+	if s == &o.streams[1] {
 		name = "err"
 	}
 
-	t.post(agent.Output{
-		ID:        t.id,
+	o.post(agent.Output{
+		ID:        o.id,
 		Stream:    name,
 		Offset:    s.offset,
 		Text:      strings.ReplaceAll(s.text.String(), "\x00", "\ufffd"),
@@ -123,7 +123,7 @@ func (t *outputSender) flush(s *stream) {
 }
 
 // lazyLog is the log file of a call. The file is only created when there is something to write.
-type lateLog struct {
+type lazyLog struct {
 	folder logfile.Folder
 	view   agent.View
 	op     lifecycle.Operation
@@ -134,7 +134,7 @@ type lateLog struct {
 	last cause.Output // the last lines of output; must only be read after close
 }
 
-func (l *lateLog) line(line plugin.Line) {
+func (l *lazyLog) writeLine(line plugin.Line) {
 	l.mu.Lock()
 	if l.file == nil && l.err == nil {
 		l.file, l.err = l.folder.Create(l.view.Path, l.op, time.Now())
@@ -149,7 +149,7 @@ func (l *lateLog) line(line plugin.Line) {
 	}
 }
 
-func (l *lateLog) close(r plugin.Result) error {
+func (l *lazyLog) close(r plugin.Result) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 

@@ -20,8 +20,8 @@ import (
 // servePatches accepts the clients of package patch in the background, until the context is cancelled. Only the agent's
 // account can reach the socket.
 func (h *effectHandler) servePatches(ctx context.Context) error {
-	services, real := h.services.(*service.Supervisor)
-	if !real || h.c.Dir != patch.AgentDir {
+	services, isReal := h.services.(*service.Supervisor)
+	if !isReal || h.cfg.Dir != patch.AgentDir {
 		return nil
 	}
 
@@ -29,10 +29,10 @@ func (h *effectHandler) servePatches(ctx context.Context) error {
 		Dir:       patch.Dir,
 		Inherited: tree.InheritedPrefix,
 		Mounts:    tree.Mounts,
-		Source:    func(name string) (string, time.Time) { return files.SourceOf(h.c.Dir, name) },
+		Source:    func(name string) (string, time.Time) { return files.SourceOf(h.cfg.Dir, name) },
 	}
 
-	for _, encoded := range h.c.Programs {
+	for _, encoded := range h.cfg.Programs {
 		p, _ := program.Decode(encoded) // Starting the program reports this error.
 		o.Keep = append(o.Keep, filepath.Clean(p.Dir))
 	}
@@ -47,16 +47,16 @@ func (h *effectHandler) servePatches(ctx context.Context) error {
 		return err
 	}
 
-	h.patches = &patch.Server{Files: changed, Processes: &programs{h: h, services: services, work: ctx}}
+	h.patches = &patch.Server{Files: changed, Processes: &programRunner{h: h, services: services, agentCtx: ctx}}
 
-	h.all.Go(func() {
+	h.wg.Go(func() {
 		<-ctx.Done()
 		_ = listener.Close() // This makes Accept return.
 	})
 
-	h.all.Go(func() {
+	h.wg.Go(func() {
 		for stream, err := listener.Accept(); err == nil; stream, err = listener.Accept() {
-			h.all.Go(func() { h.patches.Serve(ctx, stream) })
+			h.wg.Go(func() { h.patches.Serve(ctx, stream) })
 		}
 	})
 

@@ -25,76 +25,76 @@ import (
 
 // probeRunner runs the checks of started instances (AU-4). Each run has its own goroutine, so a slow check delays no
 // other. Only the goroutine of the task queue uses the fields.
-type probes struct {
-	*tasks
+type probeRunner struct {
+	*taskQueue
 	h       *effectHandler
-	places  map[string]agent.Monitor // the last known state of each instance, by path
+	states  map[string]agent.Monitor // the last known state of each instance, by path
 	monitor probe.Monitor
 	funcs   map[uint64]handler.Func // the functions of the checks, by run ID
 	timer   *time.Timer
 }
 
 // handleMonitor starts or stops the checks of an instance when its state changes.
-func (p *probes) follow(e agent.Monitor) {
+func (p *probeRunner) handleMonitor(e agent.Monitor) {
 	path := e.Place.Path
-	before := p.places[path]
+	before := p.states[path]
 	if before == e {
 		return
 	}
 
-	if p.places == nil {
-		p.places = map[string]agent.Monitor{}
-		p.monitor.Mask = func(text string) string { return process.Mask(text, p.h.masked()) }
+	if p.states == nil {
+		p.states = map[string]agent.Monitor{}
+		p.monitor.Mask = func(text string) string { return process.Mask(text, p.h.textsToMask()) }
 	}
 
-	p.places[path] = e
+	p.states[path] = e
 	switch e.State {
 	case lifecycle.DeployedStarted:
-		p.reload(path)
+		p.reloadChecks(path)
 	case lifecycle.NotDeployed:
-		delete(p.places, path)
-		p.set(path, nil)
+		delete(p.states, path)
+		p.setChecks(path, nil)
 	default:
 		p.monitor.Stop(path)
-		p.clean()
+		p.pruneFuncs()
 	}
 }
 
-// reload reads the checks of an instance again, if it is started.
-func (p *probes) reload(path string) {
-	e := p.places[path]
+// reloadChecks reads the checks of an instance again, if it is started.
+func (p *probeRunner) reloadChecks(path string) {
+	e := p.states[path]
 	if e.State != lifecycle.DeployedStarted {
 		return
 	}
 
-	checks, err := readChecks(files.Dir(p.h.c.Dir, e.Place.Installer, path), e.Component)
+	checks, err := readChecks(files.Dir(p.h.cfg.Dir, e.Place.Installer, path), e.Component)
 	if err != nil {
-		p.h.c.Log.Warn("read the probes of an instance", "path", path, "error", err)
+		p.h.cfg.Log.Warn("read the probes of an instance", "path", path, "error", err)
 	}
 
-	p.set(path, checks)
+	p.setChecks(path, checks)
 }
 
 // setChecks replaces the checks of an instance, and schedules those that are due.
-func (p *probes) set(path string, checks []measure.Check) {
+func (p *probeRunner) setChecks(path string, checks []measure.Check) {
 	list := make([]probe.Check, len(checks))
 	for i, c := range checks {
-		c.Source = strings.ReplaceAll(c.Source, measure.OwnAddress, p.h.c.Address)
-		list[i] = probe.New(c, p.h.c.ProbeEvery)
+		c.Source = strings.ReplaceAll(c.Source, measure.OwnAddress, p.h.cfg.Address)
+		list[i] = probe.New(c, p.h.cfg.ProbeEvery)
 	}
 
 	p.monitor.Start(time.Now(), path, list)
-	p.clean()
-	p.add(p.begin)
+	p.pruneFuncs()
+	p.add(p.runDueChecks)
 }
 
 // pruneFuncs forgets the functions of checks that have stopped.
-func (p *probes) clean() {
+func (p *probeRunner) pruneFuncs() {
 	maps.DeleteFunc(p.funcs, func(id uint64, _ handler.Func) bool { return !p.monitor.Runs(id) })
 }
 
 // runDueChecks runs the checks that are due, and sets the timer for the next ones.
-func (p *probes) begin(ctx context.Context) {
+func (p *probeRunner) runDueChecks(ctx context.Context) {
 	now := time.Now()
 	runs, next := p.monitor.Due(now)
 	for _, r := range runs {
@@ -103,25 +103,25 @@ func (p *probes) begin(ctx context.Context) {
 			if p.funcs == nil {
 				p.funcs = map[uint64]handler.Func{}
 			}
-			f = handler.New(r.Check, p.instance(r.Instance))
+			f = handler.New(r.Check, p.describeInstance(r.Instance))
 			p.funcs[r.ID] = f
 		}
-		p.h.all.Go(func() { p.measure(ctx, r, f) })
+		p.h.wg.Go(func() { p.runCheck(ctx, r, f) })
 	}
 
 	if p.timer != nil {
 		p.timer.Stop()
 	}
 	if !next.IsZero() {
-		p.timer = time.AfterFunc(next.Sub(now), func() { p.add(p.begin) })
+		p.timer = time.AfterFunc(next.Sub(now), func() { p.add(p.runDueChecks) })
 	}
 }
 
 // describeInstance returns what a probe handler needs to know about the instance at path.
-func (p *probes) instance(path string) handler.Instance {
-	c := &p.h.c
-	e := p.places[path]
-	on := handler.Instance{
+func (p *probeRunner) describeInstance(path string) handler.Instance {
+	c := &p.h.cfg
+	e := p.states[path]
+	instance := handler.Instance{
 		Path:      path,
 		Component: e.Component,
 		Dir:       files.Dir(c.Dir, e.Place.Installer, path),
@@ -131,10 +131,10 @@ func (p *probes) instance(path string) handler.Instance {
 	}
 
 	if c.DeleteAnywhere {
-		on.Deletable = []string{"/"}
+		instance.Deletable = []string{"/"}
 	}
 
-	return on
+	return instance
 }
 
 // checkStopTimeout is how long an exiting agent waits for a running check.
@@ -142,22 +142,22 @@ const checkStopTimeout = 3 * time.Second
 
 // runCheck runs a check within its time limit. A check that does not return in time blocks only itself, and its timeout
 // is reported again for each run that it prevents.
-func (p *probes) measure(ctx context.Context, r probe.Run, f handler.Func) {
+func (p *probeRunner) runCheck(ctx context.Context, r probe.Run, f handler.Func) {
 	limited, cancel := context.WithTimeout(ctx, r.Check.Timeout)
 	defer cancel()
 
-	report := func(all []probe.Measurement, err error) {
+	report := func(measurements []probe.Measurement, err error) {
 		if ctx.Err() == nil { // An error caused by the agent's exit says nothing about the instance.
-			p.add(func(context.Context) { p.measured(r, all, err) })
+			p.add(func(context.Context) { p.reportResult(r, measurements, err) })
 		}
 	}
 
-	var all []probe.Measurement
+	var measurements []probe.Measurement
 	var err error
 	returned := make(chan struct{})
 	go func() {
 		defer close(returned)
-		all, err = f(limited)
+		measurements, err = f(limited)
 	}()
 
 	select {
@@ -165,7 +165,7 @@ func (p *probes) measure(ctx context.Context, r probe.Run, f handler.Func) {
 		if deadline, _ := limited.Deadline(); err != nil && !time.Now().Before(deadline) {
 			err = probe.ErrTimeout
 		}
-		report(all, err)
+		report(measurements, err)
 	case <-limited.Done():
 		report(nil, probe.ErrTimeout)
 	}
@@ -188,26 +188,26 @@ func (p *probes) measure(ctx context.Context, r probe.Run, f handler.Func) {
 }
 
 // reportResult passes the result of a check to the monitor, and posts the resulting events to the agent.
-func (p *probes) measured(r probe.Run, all []probe.Measurement, err error) {
-	result := p.monitor.Measured(time.Now(), r.ID, all, err)
+func (p *probeRunner) reportResult(r probe.Run, measurements []probe.Measurement, err error) {
+	result := p.monitor.Measured(time.Now(), r.ID, measurements, err)
 	if result.Note != "" {
 		level := slog.LevelDebug
 		if result.Failed {
 			level = slog.LevelWarn
 		}
-		p.h.c.Log.Log(context.Background(), level, "probe", "path", r.Instance, "result", result.Note)
-		p.h.loop.Post(agent.ProbeNote{Path: r.Instance, Text: short(result.Note), Failed: result.Failed})
+		p.h.cfg.Log.Log(context.Background(), level, "probe", "path", r.Instance, "result", result.Note)
+		p.h.loop.Post(agent.ProbeNote{Path: r.Instance, Text: truncateText(result.Note), Failed: result.Failed})
 	}
 
-	if of := result.Report; of != nil {
+	if checkReport := result.Report; checkReport != nil {
 		report := message.ProbeReport{
 			Path:     r.Instance,
-			Check:    of.Check,
-			Quantity: short(r.Check.Quantity()),
-			Value:    short(of.Value),
-			Holds:    of.Holds,
-			Failure:  short(of.Failure),
-			Every:    of.Every,
+			Check:    checkReport.Check,
+			Quantity: truncateText(r.Check.Quantity()),
+			Value:    truncateText(checkReport.Value),
+			Holds:    checkReport.Holds,
+			Failure:  truncateText(checkReport.Failure),
+			Every:    checkReport.Every,
 		}
 
 		if !r.Check.Gauge {
@@ -223,30 +223,30 @@ func (p *probes) measured(r probe.Run, all []probe.Measurement, err error) {
 			Handler: r.Check.Handler,
 			Event:   result.Event.Name,
 			Once:    r.Check.OnChange,
-			Info:    short(result.Event.Info),
-			Value:   short(result.Event.Value),
+			Info:    truncateText(result.Event.Info),
+			Value:   truncateText(result.Event.Value),
 		})
 	}
 }
 
 // answerQuery reports what the checks of an instance have measured for an event.
-func (p *probes) read(e agent.ReadProbes) {
+func (p *probeRunner) answerQuery(e agent.ReadProbes) {
 	r := p.monitor.Query(time.Now(), e.Query.Path, e.Query.Event, e.Query.Within)
-	if !p.h.c.Probes {
+	if !p.h.cfg.Probes {
 		r.Reason = "its agent runs no checks"
 	}
 
-	reason := r.Reason.Mask(func(text string) string { return short(process.Mask(text, p.h.masked())) })
+	reason := r.Reason.Mask(func(text string) string { return truncateText(process.Mask(text, p.h.textsToMask())) })
 	p.h.loop.Post(agent.ProbesRead{ID: e.ID, Measured: r.Measured, Holds: r.Holds, Reason: reason})
 }
 
-// maxText limits the texts of an event, in bytes.
-const maxText = 4 << 10
+// maxTextBytes limits the texts of an event, in bytes.
+const maxTextBytes = 4 << 10
 
 // truncateText returns a copy of the beginning of a text, in a form that messages accept. Because it is a copy, the
 // whole text can be freed.
-func short(text string) string {
-	text = strings.Clone(text[:min(len(text), maxText)])
+func truncateText(text string) string {
+	text = strings.Clone(text[:min(len(text), maxTextBytes)])
 	return strings.ReplaceAll(strings.ToValidUTF8(text, "\ufffd"), "\x00", "\ufffd")
 }
 

@@ -26,29 +26,29 @@ import (
 
 // submitRecipe passes a recipe to the goroutine that runs recipes. It ignores a second call for the same run. The
 // result is posted as an Ended event.
-func (h *effectHandler) begin(r agent.Run) {
-	if h.begun == r.ID {
+func (h *effectHandler) submitRecipe(r agent.Run) {
+	if h.lastStartedID == r.ID {
 		return
 	}
 
-	h.begun = r.ID
+	h.lastStartedID = r.ID
 
 	h.mu.Lock()
-	h.running = r.ID
-	h.cancelled = nil
+	h.runningID = r.ID
+	h.cancelCause = nil
 	h.mu.Unlock()
 
 	h.runs <- r // This does not block, because the agent requests one recipe at a time.
 }
 
 // runRecipes runs one recipe after another until the context is cancelled.
-func (h *effectHandler) recipes(ctx context.Context) {
+func (h *effectHandler) runRecipes(ctx context.Context) {
 	for {
 		select {
 		case <-ctx.Done():
 			return
 		case r := <-h.runs:
-			h.one(ctx, r)
+			h.runAndReport(ctx, r)
 		case do := <-h.betweenRecipes:
 			do()
 		}
@@ -56,14 +56,14 @@ func (h *effectHandler) recipes(ctx context.Context) {
 }
 
 // runAndReport runs one recipe under the locks that serialise recipes, and posts its result.
-func (h *effectHandler) one(ctx context.Context, r agent.Run) {
-	if h.c.Turn != nil {
-		h.c.Turn.Lock()
-		defer h.c.Turn.Unlock()
+func (h *effectHandler) runAndReport(ctx context.Context, r agent.Run) {
+	if h.cfg.Turn != nil {
+		h.cfg.Turn.Lock()
+		defer h.cfg.Turn.Unlock()
 	}
 
-	h.exclusive.Lock()
-	defer h.exclusive.Unlock()
+	h.recipeMu.Lock()
+	defer h.recipeMu.Unlock()
 
 	work, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -71,25 +71,25 @@ func (h *effectHandler) one(ctx context.Context, r agent.Run) {
 	h.mu.Lock()
 	h.cancel = cancel
 
-	if h.cancelled != nil {
-		cancel(h.cancelled)
+	if h.cancelCause != nil {
+		cancel(h.cancelCause)
 	}
 	h.mu.Unlock()
 
-	begun := time.Now()
+	startTime := time.Now()
 	h.awaitRespawn(r.View.Path)
-	result := h.recipe(work, r)
+	result := h.runRecipe(work, r)
 
 	h.mu.Lock()
 	h.cancel = nil
-	h.running = 0
+	h.runningID = 0
 	h.mu.Unlock()
 
 	h.loop.Post(agent.Ended{
 		ID:           r.ID,
 		ExitCode:     result.ExitCode,
 		Error:        result.Reason(),
-		Took:         time.Since(begun),
+		Took:         time.Since(startTime),
 		Cause:        result.Cause,
 		NeedsRestart: result.NeedsRestart,
 	})
@@ -101,8 +101,8 @@ func (h *effectHandler) one(ctx context.Context, r agent.Run) {
 func (h *effectHandler) cancelRun(id uint64) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.running == id {
-		h.kill(context.Canceled)
+	if h.runningID == id {
+		h.cancelLocked(context.Canceled)
 	}
 }
 
@@ -110,14 +110,14 @@ func (h *effectHandler) cancelRun(id uint64) {
 func (h *effectHandler) cancelRecipe(cause error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if h.running != 0 {
-		h.kill(cause)
+	if h.runningID != 0 {
+		h.cancelLocked(cause)
 	}
 }
 
 // cancelLocked cancels the recipe that is running or about to start. The caller must hold mu.
-func (h *effectHandler) kill(cause error) {
-	h.cancelled = cause
+func (h *effectHandler) cancelLocked(cause error) {
+	h.cancelCause = cause
 	if h.cancel != nil {
 		h.cancel(cause)
 	}
@@ -125,8 +125,8 @@ func (h *effectHandler) kill(cause error) {
 
 // runRecipe executes one operation on one instance. It prepares the machine, the secrets and the files beforehand, and
 // removes directories after an undeployment.
-func (h *effectHandler) recipe(ctx context.Context, r agent.Run) plugin.Result {
-	p, served := h.c.find(r.View.Installer)
+func (h *effectHandler) runRecipe(ctx context.Context, r agent.Run) plugin.Result {
+	p, served := h.cfg.findPlugin(r.View.Installer)
 	if !served {
 		return plugin.Fail(i18n.Textf("no plugin serves the installer %q", r.View.Installer))
 	}
@@ -136,9 +136,9 @@ func (h *effectHandler) recipe(ctx context.Context, r agent.Run) plugin.Result {
 	}
 
 	out := newOutputSender(r.ID, h.loop.Post)
-	defer out.end()
+	defer out.close()
 
-	if result := h.setUp(ctx, r, out); result.Failed() {
+	if result := h.setUpMachine(ctx, r, out); result.Failed() {
 		return result
 	}
 
@@ -151,7 +151,7 @@ func (h *effectHandler) recipe(ctx context.Context, r agent.Run) plugin.Result {
 	}
 
 	c := h.newCall(r)
-	c.Output = out.line
+	c.Output = out.addLine
 	if err := h.writeFiles(ctx, p, c, r); err != nil || r.CopyOnly {
 		return plugin.ResultOf(err)
 	}
@@ -160,14 +160,14 @@ func (h *effectHandler) recipe(ctx context.Context, r agent.Run) plugin.Result {
 		return plugin.ResultOf(i18n.Errorf("share the written files with %s: %w", r.View.Data[model.SurgeOf], err))
 	}
 
-	result := h.call(ctx, p, c, r)
+	result := h.callPlugin(ctx, p, c, r)
 	if r.Op == lifecycle.Undeploy && !result.Failed() {
 		for _, place := range r.Remove {
-			dir := files.Dir(h.c.Dir, place.Installer, place.Path)
-			if err := errors.Join(files.Remove(dir), service.Remove(h.c.Dir, place.Path)); err != nil {
+			dir := files.Dir(h.cfg.Dir, place.Installer, place.Path)
+			if err := errors.Join(files.Remove(dir), service.Remove(h.cfg.Dir, place.Path)); err != nil {
 				return plugin.ResultOf(err)
 			}
-			h.dropSecrets(place.Path, h.secrets.kept.usedBy(place.Path))
+			h.dropSecrets(place.Path, h.secrets.store.usedBy(place.Path))
 		}
 	}
 
@@ -182,7 +182,7 @@ func (h *effectHandler) shareFiles(c *plugin.Call) error {
 		return nil
 	}
 
-	s := files.Surge{Copy: c.Dir, Original: files.Dir(h.c.Dir, c.View.Installer, original), Patched: h.patchedFiles()}
+	s := files.Surge{Copy: c.Dir, Original: files.Dir(h.cfg.Dir, c.View.Installer, original), Patched: h.patchedFiles()}
 	switch c.Op {
 	case lifecycle.Start:
 		return s.Share()
@@ -198,9 +198,9 @@ func (h *effectHandler) shareFiles(c *plugin.Call) error {
 // newCall returns the plugin call for a recipe, with the values of its secrets filled in. The caller sets the functions
 // that receive the output.
 func (h *effectHandler) newCall(r agent.Run) *plugin.Call {
-	c := &h.c
+	c := &h.cfg
 	path := r.View.Path
-	r = replaceSecrets(c.App, r, h.secrets.kept.value)
+	r = replaceSecrets(c.App, r, h.secrets.store.lookupValue)
 
 	dataOf := path
 	if r.Op != lifecycle.Undeploy { // The undeploy script may delete the data.
@@ -217,9 +217,9 @@ func (h *effectHandler) newCall(r agent.Run) *plugin.Call {
 		NoRestart: r.NoRestart,
 		Drained:   r.Drained,
 		Environ:   c.Environ,
-		Secrets:   h.masked(),
+		Secrets:   h.textsToMask(),
 		RunAs:     c.RunAs[strings.ToLower(r.View.Installer)],
-		Group:     c.group(),
+		Group:     c.processGroupFile(),
 		Who:       plugin.Who{Domain: c.Domain, App: c.App, Scope: c.Scope, Request: r.Request(), Trace: r.Trace()},
 	}
 }
@@ -238,9 +238,9 @@ func (h *effectHandler) writeFiles(ctx context.Context, p plugin.Plugin, c *plug
 
 	switch {
 	case r.Replace:
-		defer h.probes.add(func(context.Context) { h.probes.reload(r.View.Path) })
+		defer h.probes.add(func(context.Context) { h.probes.reloadChecks(r.View.Path) })
 
-		err := files.Replace(c.Dir, r.Files(), h.c.MaxRecipeBytes, h.blobs.Open)
+		err := files.Replace(c.Dir, r.Files(), h.cfg.MaxRecipeBytes, h.blobs.Open)
 		if err == nil && strings.EqualFold(r.View.Installer, script.Name) {
 			err = script.New().Initialize(ctx, c) // Scripts call each other, so all must be executable.
 		}
@@ -253,7 +253,7 @@ func (h *effectHandler) writeFiles(ctx context.Context, p plugin.Plugin, c *plug
 		return err
 
 	case r.Op == lifecycle.Initialize:
-		return files.Write(c.Dir, r.Files(), h.c.MaxRecipeBytes, h.blobs.Open)
+		return files.Write(c.Dir, r.Files(), h.cfg.MaxRecipeBytes, h.blobs.Open)
 	}
 
 	return nil
@@ -261,27 +261,27 @@ func (h *effectHandler) writeFiles(ctx context.Context, p plugin.Plugin, c *plug
 
 // recipeTimeout returns the time limit of a recipe (PL-70). The limit of the request takes precedence over the recipe's
 // own limit, which takes precedence over the agent's default.
-func (h *effectHandler) limit(dir string, r agent.Run) (time.Duration, error) {
+func (h *effectHandler) recipeTimeout(dir string, r agent.Run) (time.Duration, error) {
 	if d := r.Timeout(); d > 0 {
 		return d, nil
 	}
 
 	d, set, err := settings.Timeout(dir, r.Op)
 	if !set || err != nil {
-		d = h.c.Timeout
+		d = h.cfg.Timeout
 	}
 
 	return d, err
 }
 
 // callPlugin runs the operation, logs its output and determines the cause of a failure.
-func (h *effectHandler) call(ctx context.Context, p plugin.Plugin, c *plugin.Call, r agent.Run) plugin.Result {
-	log := h.c.Log.With("path", r.View.Path, "operation", r.Op.String())
-	file := &lateLog{folder: logfile.Folder{Path: h.c.path("logs")}, view: r.View, op: r.Op}
-	c.Log = file.line
+func (h *effectHandler) callPlugin(ctx context.Context, p plugin.Plugin, c *plugin.Call, r agent.Run) plugin.Result {
+	log := h.cfg.Log.With("path", r.View.Path, "operation", r.Op.String())
+	file := &lazyLog{folder: logfile.Folder{Path: h.cfg.pathOf("logs")}, view: r.View, op: r.Op}
+	c.Log = file.writeLine
 	c.Warn = func(text string) { log.Warn(process.Mask(text, c.Secrets)) }
 
-	result := h.execute(ctx, p, c, r)
+	result := h.runWithTimeout(ctx, p, c, r)
 	result = result.Because(process.MaskText(result.Reason(), c.Secrets))
 	if err := file.close(result); err != nil {
 		log.Warn("save the output of a recipe", "error", err)
@@ -289,7 +289,7 @@ func (h *effectHandler) call(ctx context.Context, p plugin.Plugin, c *plugin.Cal
 
 	if result.Failed() {
 		log.Warn("recipe failed", "exitCode", result.ExitCode, "error", result.Error)
-		result.Cause = explain(p, c, result, &file.last)
+		result.Cause = findFailureCause(p, c, result, &file.last)
 		if result.Error == "" {
 			result = result.Because(i18n.Textf("exit code %d", result.ExitCode))
 		}
@@ -302,8 +302,10 @@ func (h *effectHandler) call(ctx context.Context, p plugin.Plugin, c *plugin.Cal
 
 // runWithTimeout runs the operation within its time limit. The wait for open connections does not count towards the
 // limit.
-func (h *effectHandler) execute(ctx context.Context, p plugin.Plugin, c *plugin.Call, r agent.Run) plugin.Result {
-	limit, err := h.limit(c.Dir, r)
+func (h *effectHandler) runWithTimeout(
+	ctx context.Context, p plugin.Plugin, c *plugin.Call, r agent.Run,
+) plugin.Result {
+	limit, err := h.recipeTimeout(c.Dir, r)
 	stopsService := r.Op == lifecycle.Stop && r.View.Policy.Service()
 	if err != nil && !stopsService { // A service is stopped in any case.
 		return plugin.ResultOf(err)
@@ -326,7 +328,7 @@ func (h *effectHandler) execute(ctx context.Context, p plugin.Plugin, c *plugin.
 
 // findFailureCause returns the cause of a failure: the last line of output, and the location that the output names. If
 // it names none, the location is the script or the external installer.
-func explain(p plugin.Plugin, c *plugin.Call, r plugin.Result, output *cause.Output) lifecycle.Cause {
+func findFailureCause(p plugin.Plugin, c *plugin.Call, r plugin.Result, output *cause.Output) lifecycle.Cause {
 	if r.Cause.File != "" {
 		r.Cause.Output = cmp.Or(r.Cause.Output, output.Last())
 		return r.Cause

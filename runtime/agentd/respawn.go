@@ -11,20 +11,20 @@ import (
 
 // respawn starts a crashed service concurrently with the running recipe.
 func (h *effectHandler) respawn(ctx context.Context, e agent.Respawn) {
-	ended := make(chan struct{})
+	done := make(chan struct{})
 
 	h.mu.Lock()
 	if h.respawns == nil {
 		h.respawns = map[string]<-chan struct{}{}
 	}
 
-	h.respawns[e.View.Path] = ended
+	h.respawns[e.View.Path] = done
 	h.mu.Unlock()
 
-	h.all.Go(func() {
-		defer close(ended)
+	h.wg.Go(func() {
+		defer close(done)
 
-		if r := h.startAgain(ctx, e.View); r.Failed() {
+		if r := h.restartService(ctx, e.View); r.Failed() {
 			h.loop.Post(agent.ServiceChanged{
 				Path:     e.View.Path,
 				State:    agent.ServiceExited,
@@ -41,28 +41,28 @@ func (h *effectHandler) respawn(ctx context.Context, e agent.Respawn) {
 
 // restartService runs the start operation of a service with the secrets that the agent already has. The output only
 // goes to the log file.
-func (h *effectHandler) startAgain(ctx context.Context, v agent.View) plugin.Result {
+func (h *effectHandler) restartService(ctx context.Context, v agent.View) plugin.Result {
 	r := agent.Run{Op: lifecycle.Start, View: v}
-	p, served := h.c.find(v.Installer)
+	p, served := h.cfg.findPlugin(v.Installer)
 	_, simulated := p.(*mock.Plugin)
-	lacksSecrets := served && !simulated && len(h.secrets.kept.missing(secretsOf(h.c.App, r))) > 0
+	lacksSecrets := served && !simulated && len(h.secrets.store.missingIDs(secretsOf(h.cfg.App, r))) > 0
 	if !served || lacksSecrets {
 		return plugin.Fail("it can only start after the running recipe")
 	}
 
 	c := h.newCall(r)
 	c.Group = "" // The process group file belongs to the running recipe.
-	return h.call(ctx, p, c, r)
+	return h.callPlugin(ctx, p, c, r)
 }
 
 // awaitRespawn waits until the Respawn of an instance has finished, if one is in progress.
 func (h *effectHandler) awaitRespawn(path string) {
 	h.mu.Lock()
-	ended := h.respawns[path]
+	done := h.respawns[path]
 	delete(h.respawns, path)
 	h.mu.Unlock()
 
-	if ended != nil {
-		<-ended
+	if done != nil {
+		<-done
 	}
 }

@@ -23,14 +23,14 @@ import (
 // These durations limit how long an agent waits for the answer to a secret.want. After secretReplyTimeout it uses its
 // stored values, or asks again at intervals of up to maxSecretRetryInterval.
 const (
-	keptAfter = 3 * time.Second
-	maxAskGap = 30 * time.Second
+	secretReplyTimeout     = 3 * time.Second
+	maxSecretRetryInterval = 30 * time.Second
 )
 
 // secretClient asks the manager for secrets (MS-66). It bypasses the state machine, which only knows references to
 // secrets.
 type secretClient struct {
-	kept    *keptSecrets
+	store   *secretStore
 	pending atomic.Pointer[secretRequest]
 	// unanswered means that nothing has arrived from the manager since a request timed out. Recipes then do not wait
 	// again.
@@ -45,7 +45,7 @@ type secretRequest struct {
 
 // consumeMessage passes the manager's answer to the pending request. It reports whether the message was meant for the
 // secret client.
-func (s *secretClient) take(m *message.Envelope) bool {
+func (s *secretClient) consumeMessage(m *message.Envelope) bool {
 	if m.From.Kind == message.FromManager {
 		s.unanswered.Store(false)
 	}
@@ -70,16 +70,16 @@ func (s *secretClient) take(m *message.Envelope) bool {
 func (h *effectHandler) fetchSecrets(
 	ctx context.Context, r agent.Run, out *outputSender,
 ) (unused []message.SecretID, err error) {
-	kept := h.secrets.kept
-	ids := secretsOf(h.c.App, r)
-	asked := slices.Concat(ids, without(kept.usedBy(r.View.Path), ids))
+	store := h.secrets.store
+	ids := secretsOf(h.cfg.App, r)
+	asked := slices.Concat(ids, withoutIDs(store.usedBy(r.View.Path), ids))
 	if len(asked) == 0 {
 		return nil, nil
 	}
 
 	values, refused, err := h.receiveSecrets(ctx, r, asked, out)
 	if err == nil {
-		err = kept.update(r.View.Path, ids, values)
+		err = store.update(r.View.Path, ids, values)
 	}
 
 	if err != nil {
@@ -87,27 +87,27 @@ func (h *effectHandler) fetchSecrets(
 	}
 
 	losesImport := r.Change != nil && r.Change.Status != lifecycle.DeployedStarted
-	ends := r.Op == lifecycle.Stop || r.Op == lifecycle.Undeploy || losesImport
-	for _, id := range kept.missing(ids) {
+	toleratesRefusal := r.Op == lifecycle.Stop || r.Op == lifecycle.Undeploy || losesImport
+	for _, id := range store.missingIDs(ids) {
 		problem := fmt.Sprintf("the manager refuses the secret %s: %s", id.Ref, refused[id])
-		if !ends {
+		if !toleratesRefusal {
 			return nil, errors.New(problem)
 		}
-		out.line(plugin.Line{Stream: "err", Text: "warning: " + problem + "; it is empty for this recipe"})
+		out.addLine(plugin.Line{Stream: "err", Text: "warning: " + problem + "; it is empty for this recipe"})
 	}
 
-	return without(slices.Collect(maps.Keys(refused)), secretsOf(h.c.App, agent.Run{View: r.View})), nil
+	return withoutIDs(slices.Collect(maps.Keys(refused)), secretsOf(h.cfg.App, agent.Run{View: r.View})), nil
 }
 
 // withoutIDs removes the IDs in others from ids. It modifies ids.
-func without(ids, others []message.SecretID) []message.SecretID {
+func withoutIDs(ids, others []message.SecretID) []message.SecretID {
 	return slices.DeleteFunc(ids, func(id message.SecretID) bool { return slices.Contains(others, id) })
 }
 
 // dropSecrets records that an instance no longer uses the given secrets.
 func (h *effectHandler) dropSecrets(path string, ids []message.SecretID) {
-	if err := h.secrets.kept.release(path, ids); err != nil {
-		h.c.Log.Warn("delete secrets", "path", path, "error", err)
+	if err := h.secrets.store.release(path, ids); err != nil {
+		h.cfg.Log.Warn("delete secrets", "path", path, "error", err)
 	}
 }
 
@@ -121,7 +121,7 @@ func (h *effectHandler) receiveSecrets(
 		return nil, nil, err
 	}
 
-	limit := cmp.Or(r.Timeout(), h.c.Timeout)
+	limit := cmp.Or(r.Timeout(), h.cfg.Timeout)
 	ctx, cancel := context.WithTimeoutCause(ctx, limit, i18n.Errorf("timeout after %v", limit))
 	defer cancel()
 
@@ -145,9 +145,9 @@ func (h *effectHandler) askForSecrets(
 	ctx context.Context, r agent.Run, want *message.SecretWant, out *outputSender,
 ) ([]message.SealedSecret, error) {
 	s := &h.secrets
-	began := time.Now()
+	startTime := time.Now()
 
-	missing := refsOf(s.kept.missing(want.Secrets))
+	missing := joinRefs(s.store.missingIDs(want.Secrets))
 	useStored := missing == "" && !h.online.Load()
 	if useStored || h.bus == nil { // A replaced agent has no bus.
 		return nil, nil
@@ -158,21 +158,21 @@ func (h *effectHandler) askForSecrets(
 	defer s.pending.Store(nil)
 
 	ids := message.NewIDs(request.corr, 0)
-	from := message.From{Kind: message.FromAgent, App: h.c.App, Scope: h.c.Scope, Epoch: request.corr}
-	for gap := keptAfter; ; gap = min(2*gap, maxAskGap) {
+	from := message.From{Kind: message.FromAgent, App: h.cfg.App, Scope: h.cfg.Scope, Epoch: request.corr}
+	for interval := secretReplyTimeout; ; interval = min(2*interval, maxSecretRetryInterval) {
 		from.Seq++
 
-		err := h.bus.Publish(message.Manager(h.c.App), &message.Envelope{
+		err := h.bus.Publish(message.Manager(h.cfg.App), &message.Envelope{
 			ID:     ids.Next(),
 			Type:   want.Type(),
 			Time:   time.Now(),
-			Domain: h.c.Domain,
+			Domain: h.cfg.Domain,
 			From:   from,
 			Corr:   request.corr,
 			Body:   want,
 		})
 		if err != nil {
-			h.c.Log.Warn("ask the manager for secrets", "error", err)
+			h.cfg.Log.Warn("ask the manager for secrets", "error", err)
 		}
 
 		if missing == "" && s.unanswered.Load() {
@@ -183,8 +183,8 @@ func (h *effectHandler) askForSecrets(
 		case give := <-request.answer:
 			return give.Secrets, nil
 		case <-ctx.Done():
-			return nil, i18n.Errorf("wait for secrets from the manager: %s", plugin.WhyOver(ctx, began))
-		case <-time.After(gap):
+			return nil, i18n.Errorf("wait for secrets from the manager: %s", plugin.WhyOver(ctx, startTime))
+		case <-time.After(interval):
 		}
 
 		if missing == "" {
@@ -193,14 +193,14 @@ func (h *effectHandler) askForSecrets(
 		}
 
 		if from.Seq == 1 {
-			h.c.Log.Warn("a recipe waits for secrets from the manager", "path", r.View.Path, "secrets", missing)
-			out.line(plugin.Line{Stream: "out", Text: "waiting for the manager to send " + missing})
+			h.cfg.Log.Warn("a recipe waits for secrets from the manager", "path", r.View.Path, "secrets", missing)
+			out.addLine(plugin.Line{Stream: "out", Text: "waiting for the manager to send " + missing})
 		}
 	}
 }
 
 // joinRefs returns the references of the secrets, separated by commas.
-func refsOf(ids []message.SecretID) string {
+func joinRefs(ids []message.SecretID) string {
 	refs := make([]string, len(ids))
 	for k, id := range ids {
 		refs[k] = id.Ref
@@ -267,4 +267,6 @@ func replaceSecrets(app string, r agent.Run, value func(message.SecretID) string
 }
 
 // textsToMask returns the texts that no output may contain.
-func (h *effectHandler) masked() []string { return slices.Concat(h.c.Secrets, h.secrets.kept.forms()) }
+func (h *effectHandler) textsToMask() []string {
+	return slices.Concat(h.cfg.Secrets, h.secrets.store.allEncodings())
+}

@@ -21,14 +21,14 @@ const (
 	secretsFormat = 1
 )
 
-// secretsForm is the content of secretsFile.
-type secretsForm struct {
-	Format  int          `json:"format"`
-	Secrets []keptSecret `json:"secrets"`
+// secretsJSON is the content of secretsFile.
+type secretsJSON struct {
+	Format  int            `json:"format"`
+	Secrets []storedSecret `json:"secrets"`
 }
 
-// keptSecret is a secret that the manager has sent.
-type keptSecret struct {
+// storedSecret is a secret that the manager has sent.
+type storedSecret struct {
 	App   string `json:"app"`
 	Ref   string `json:"ref"`
 	Value []byte `json:"value"`
@@ -38,69 +38,69 @@ type keptSecret struct {
 	Users []string `json:"users"`
 }
 
-func (s keptSecret) id() message.SecretID { return message.SecretID{App: s.App, Ref: s.Ref} }
+func (s storedSecret) id() message.SecretID { return message.SecretID{App: s.App, Ref: s.Ref} }
 
 // secretStore holds the secrets of a machine. They are stored on its disk, so that instances can start again without a
 // manager.
-type keptSecrets struct {
+type secretStore struct {
 	file string
 
 	mu   sync.Mutex
-	list []keptSecret
+	list []storedSecret
 }
 
 // openSecretStore reads the secrets that a previous process has stored. After an error it returns an empty store,
 // because the manager still has the secrets.
-func readSecrets(file string) (*keptSecrets, error) {
-	k := &keptSecrets{file: file}
+func openSecretStore(file string) (*secretStore, error) {
+	store := &secretStore{file: file}
 
 	text, err := os.ReadFile(file)
 	if errors.Is(err, fs.ErrNotExist) {
-		return k, nil
+		return store, nil
 	}
 	if err != nil {
-		return k, err
+		return store, err
 	}
 
-	var form secretsForm
+	var form secretsJSON
 	// The JSON error is not returned, because it could quote a secret.
 	if json.Unmarshal(text, &form) != nil || form.Format != secretsFormat {
-		return k, fmt.Errorf("%s is damaged, or of a later release", file)
+		return store, fmt.Errorf("%s is damaged, or of a later release", file)
 	}
 
-	k.list = form.Secrets
-	return k, nil
+	store.list = form.Secrets
+	return store, nil
 }
 
-func indexOf(list []keptSecret, id message.SecretID) int {
-	return slices.IndexFunc(list, func(s keptSecret) bool { return s.id() == id })
+func indexOf(list []storedSecret, id message.SecretID) int {
+	return slices.IndexFunc(list, func(s storedSecret) bool { return s.id() == id })
 }
 
 // lookupValue returns the value of a secret, or "" if it is not stored.
-func (k *keptSecrets) value(id message.SecretID) string {
-	k.mu.Lock()
-	defer k.mu.Unlock()
+func (store *secretStore) lookupValue(id message.SecretID) string {
+	store.mu.Lock()
+	defer store.mu.Unlock()
 
-	if at := indexOf(k.list, id); at >= 0 {
-		return string(k.list[at].Value)
+	if at := indexOf(store.list, id); at >= 0 {
+		return string(store.list[at].Value)
 	}
 
 	return ""
 }
 
 // missingIDs returns the given secrets that are not stored.
-func (k *keptSecrets) missing(ids []message.SecretID) []message.SecretID {
-	k.mu.Lock()
-	defer k.mu.Unlock()
-	return slices.DeleteFunc(slices.Clone(ids), func(id message.SecretID) bool { return indexOf(k.list, id) >= 0 })
+func (store *secretStore) missingIDs(ids []message.SecretID) []message.SecretID {
+	store.mu.Lock()
+	defer store.mu.Unlock()
+	return slices.DeleteFunc(slices.Clone(ids), func(id message.SecretID) bool { return indexOf(store.list, id) >= 0 })
 }
 
 // update records that an instance uses the given secrets, and stores the values received for them.
-func (k *keptSecrets) update(path string, ids []message.SecretID, values map[message.SecretID]string) error {
-	k.mu.Lock()
-	defer k.mu.Unlock()
+func (store *secretStore) update(path string, ids []message.SecretID, values map[message.SecretID]string) error {
+	store.mu.Lock()
+	defer store.mu.Unlock()
 
-	list := slices.Clone(k.list)
+	list := slices.Clone(store.list)
 	changed := false
 	for _, id := range ids {
 		value, given := values[id]
@@ -111,7 +111,7 @@ func (k *keptSecrets) update(path string, ids []message.SecretID, values map[mes
 
 		if at < 0 {
 			at = len(list)
-			list = append(list, keptSecret{App: id.App, Ref: id.Ref, Value: []byte(value)})
+			list = append(list, storedSecret{App: id.App, Ref: id.Ref, Value: []byte(value)})
 		}
 
 		s := &list[at]
@@ -131,15 +131,15 @@ func (k *keptSecrets) update(path string, ids []message.SecretID, values map[mes
 		return nil
 	}
 
-	return k.write(list)
+	return store.writeLocked(list)
 }
 
 // usedBy returns the secrets that the recipes of an instance have received.
-func (k *keptSecrets) usedBy(path string) (ids []message.SecretID) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
+func (store *secretStore) usedBy(path string) (ids []message.SecretID) {
+	store.mu.Lock()
+	defer store.mu.Unlock()
 
-	for _, s := range k.list {
+	for _, s := range store.list {
 		if slices.Contains(s.Users, path) {
 			ids = append(ids, s.id())
 		}
@@ -150,11 +150,11 @@ func (k *keptSecrets) usedBy(path string) (ids []message.SecretID) {
 
 // release records that an instance no longer uses the given secrets, and deletes the secrets that no other instance
 // uses.
-func (k *keptSecrets) release(path string, ids []message.SecretID) error {
-	k.mu.Lock()
-	defer k.mu.Unlock()
+func (store *secretStore) release(path string, ids []message.SecretID) error {
+	store.mu.Lock()
+	defer store.mu.Unlock()
 
-	list := slices.Clone(k.list)
+	list := slices.Clone(store.list)
 	changed := false
 	for n, s := range list {
 		if at := slices.Index(s.Users, path); at >= 0 && slices.Contains(ids, s.id()) {
@@ -167,31 +167,31 @@ func (k *keptSecrets) release(path string, ids []message.SecretID) error {
 		return nil
 	}
 
-	return k.write(slices.DeleteFunc(list, func(s keptSecret) bool { return len(s.Users) == 0 }))
+	return store.writeLocked(slices.DeleteFunc(list, func(s storedSecret) bool { return len(s.Users) == 0 }))
 }
 
 // writeLocked replaces the stored secrets. The caller must hold mu.
-func (k *keptSecrets) write(list []keptSecret) error {
-	text, err := json.Marshal(secretsForm{secretsFormat, list})
+func (store *secretStore) writeLocked(list []storedSecret) error {
+	text, err := json.Marshal(secretsJSON{secretsFormat, list})
 	if err == nil {
-		err = atomicfile.Write(k.file, text, 0o600)
+		err = atomicfile.Write(store.file, text, 0o600)
 	}
 
 	if err != nil {
 		return fmt.Errorf("keep the secrets of this machine: %w", err)
 	}
 
-	k.list = list
+	store.list = list
 	return nil
 }
 
 // allEncodings returns all values in each form in which output may contain them, including in a URL and in the JSON of
 // ROBOCONF_CONTEXT_FILE.
-func (k *keptSecrets) forms() (texts []string) {
-	k.mu.Lock()
-	defer k.mu.Unlock()
+func (store *secretStore) allEncodings() (texts []string) {
+	store.mu.Lock()
+	defer store.mu.Unlock()
 
-	for _, s := range k.list {
+	for _, s := range store.list {
 		for _, value := range append([][]byte{s.Value}, s.Former...) {
 			if plain := secretenv.Forms(string(value)); plain != nil {
 				quoted, _ := json.Marshal(string(value)) // Every string can be encoded.

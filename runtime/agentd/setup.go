@@ -35,25 +35,25 @@ type setupState struct {
 // setUpMachine completes the remaining parts of the Setup before a recipe. A part that fails is tried again before the
 // next recipe. Packages are only installed for a deployment, so that a machine can start again without a package
 // mirror.
-func (h *effectHandler) setUp(ctx context.Context, r agent.Run, out *outputSender) plugin.Result {
+func (h *effectHandler) setUpMachine(ctx context.Context, r agent.Run, out *outputSender) plugin.Result {
 	s := &h.setup
-	want := h.c.Setup
+	setup := h.cfg.Setup
 	deploys := r.Op == lifecycle.Initialize || r.Op == lifecycle.Deploy
-	install := !s.installed && len(want.Packages) > 0 && deploys
-	mount := !s.mounted && len(want.Volumes)+len(want.Folders) > 0
+	install := !s.installed && len(setup.Packages) > 0 && deploys
+	mount := !s.mounted && len(setup.Volumes)+len(setup.Folders) > 0
 	if !install && !mount {
 		return plugin.Result{}
 	}
 
-	log := h.c.Log.With("path", r.View.Path, "operation", r.Op.String())
-	file := &lateLog{folder: logfile.Folder{Path: h.c.path("logs")}, view: r.View, op: r.Op}
+	log := h.cfg.Log.With("path", r.View.Path, "operation", r.Op.String())
+	file := &lazyLog{folder: logfile.Folder{Path: h.cfg.pathOf("logs")}, view: r.View, op: r.Op}
 	c := &plugin.Call{
-		Dir:     h.c.Dir,
-		Environ: h.c.Environ,
-		Secrets: h.c.Secrets,
-		Group:   h.c.group(),
-		Output:  out.line,
-		Log:     file.line,
+		Dir:     h.cfg.Dir,
+		Environ: h.cfg.Environ,
+		Secrets: h.cfg.Secrets,
+		Group:   h.cfg.processGroupFile(),
+		Output:  out.addLine,
+		Log:     file.writeLine,
 	}
 
 	c.Warn = func(text string) {
@@ -61,21 +61,21 @@ func (h *effectHandler) setUp(ctx context.Context, r agent.Run, out *outputSende
 		c.Print("warning: " + text)
 	}
 
-	ctx, cancel := context.WithTimeoutCause(ctx, h.c.Timeout, i18n.Errorf("timeout after %v", h.c.Timeout))
+	ctx, cancel := context.WithTimeoutCause(ctx, h.cfg.Timeout, i18n.Errorf("timeout after %v", h.cfg.Timeout))
 	defer cancel()
 
 	var err error
 	// Packages come first, because a new volume receives what the packages have put into its folder.
 	if install {
-		err = packages.System{Shared: h.c.SharedHost}.InstallForMachine(ctx, c, want.Packages)
+		err = packages.System{Shared: h.cfg.SharedHost}.InstallForMachine(ctx, c, setup.Packages)
 		s.installed = err == nil
 	}
 
 	if err == nil && !s.mounted {
-		err = mounts.Mount(ctx, want.Volumes, time.Until(s.deadline), c.Print)
+		err = mounts.Mount(ctx, setup.Volumes, time.Until(s.deadline), c.Print)
 		s.mounted = err == nil
 		if s.mounted {
-			makeFolders(c, want.Folders)
+			makeFolders(c, setup.Folders)
 		}
 	}
 

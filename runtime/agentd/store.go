@@ -25,7 +25,7 @@ import (
 // checkFiles reports which files are missing (MS-65).
 func (h *effectHandler) checkFiles(e agent.CheckFiles) {
 	answer := agent.FilesChecked{ID: e.ID}
-	if err := files.Check(e.Files, h.c.MaxRecipeBytes); err != nil {
+	if err := files.Check(e.Files, h.cfg.MaxRecipeBytes); err != nil {
 		answer.Error = i18n.FromError(err)
 	} else {
 		answer.Missing = h.blobs.Missing(e.Files)
@@ -36,13 +36,13 @@ func (h *effectHandler) checkFiles(e agent.CheckFiles) {
 // storeChunk adds a chunk of a file to the store. It ignores a chunk that follows a gap, because that chunk belongs to
 // an interrupted transfer, and the next transfer sends the whole file.
 func (h *effectHandler) storeChunk(e agent.StoreChunk) {
-	whole, err := h.blobs.Put(e.Chunk)
+	complete, err := h.blobs.Put(e.Chunk)
 	if errors.Is(err, files.ErrGap) {
-		h.c.Log.Debug("ignored a piece of a file after a gap", "sha256", e.Chunk.SHA256)
+		h.cfg.Log.Debug("ignored a piece of a file after a gap", "sha256", e.Chunk.SHA256)
 		return
 	}
 
-	answer := agent.ChunkStored{SHA256: e.Chunk.SHA256, Complete: whole}
+	answer := agent.ChunkStored{SHA256: e.Chunk.SHA256, Complete: complete}
 	if err != nil {
 		answer.Error = i18n.FromError(err)
 	}
@@ -54,8 +54,8 @@ func (h *effectHandler) storeChunk(e agent.StoreChunk) {
 func (h *effectHandler) writeProbes(e agent.WriteProbes) {
 	answer := agent.Written{ID: e.ID}
 
-	dir := files.Dir(h.c.Dir, e.Place.Installer, e.Place.Path)
-	err := files.Add(dir, e.Files, h.c.MaxRecipeBytes, h.blobs.Open)
+	dir := files.Dir(h.cfg.Dir, e.Place.Installer, e.Place.Path)
+	err := files.Add(dir, e.Files, h.cfg.MaxRecipeBytes, h.blobs.Open)
 	if err == nil {
 		err = removeChecks(dir, e.Files)
 	}
@@ -69,7 +69,7 @@ func (h *effectHandler) writeProbes(e agent.WriteProbes) {
 		answer.Error = i18n.FromError(err)
 	}
 
-	h.probes.add(func(context.Context) { h.probes.reload(e.Place.Path) })
+	h.probes.add(func(context.Context) { h.probes.reloadChecks(e.Place.Path) })
 	h.loop.Post(answer)
 }
 
@@ -81,8 +81,8 @@ const scriptMark = "agent.script."
 func (h *effectHandler) runScripts(ctx context.Context, e agent.RunScripts) {
 	answer := agent.Written{ID: e.ID}
 
-	dir := files.Dir(h.c.Dir, plugin.Reserved, e.View.Path)
-	if err := files.Add(dir, e.Files, h.c.MaxRecipeBytes, h.blobs.Open); err != nil {
+	dir := files.Dir(h.cfg.Dir, plugin.Reserved, e.View.Path)
+	if err := files.Add(dir, e.Files, h.cfg.MaxRecipeBytes, h.blobs.Open); err != nil {
 		answer.Error = i18n.FromError(err)
 		h.loop.Post(answer)
 		return
@@ -97,7 +97,7 @@ func (h *effectHandler) runScripts(ctx context.Context, e agent.RunScripts) {
 
 	slices.Sort(names)
 	for _, name := range names {
-		r := h.script(ctx, e.View, filepath.Join(dir, filepath.FromSlash(name)))
+		r := h.runTargetScript(ctx, e.View, filepath.Join(dir, filepath.FromSlash(name)))
 		if r.Failed() && answer.Error == "" {
 			answer.ExitCode = r.ExitCode
 			answer.Error = i18n.Textf("%s: %s", name, r.Reason())
@@ -110,30 +110,30 @@ func (h *effectHandler) runScripts(ctx context.Context, e agent.RunScripts) {
 }
 
 // runTargetScript runs one script of a target in the script's folder, with only the agent's environment.
-func (h *effectHandler) script(ctx context.Context, view agent.View, file string) plugin.Result {
-	ctx, cancel := context.WithTimeout(ctx, h.c.Timeout)
+func (h *effectHandler) runTargetScript(ctx context.Context, view agent.View, file string) plugin.Result {
+	ctx, cancel := context.WithTimeout(ctx, h.cfg.Timeout)
 	defer cancel()
 
 	if err := os.Chmod(file, 0o700); err != nil {
 		return plugin.ResultOf(err)
 	}
 
-	log := &lateLog{folder: logfile.Folder{Path: h.c.path("logs")}, view: view, op: lifecycle.Initialize}
+	log := &lazyLog{folder: logfile.Folder{Path: h.cfg.pathOf("logs")}, view: view, op: lifecycle.Initialize}
 	r := process.Run(ctx, process.Command{
 		Path:    file,
 		Dir:     filepath.Dir(file),
-		Env:     h.c.Environ,
-		Log:     log.line,
-		Secrets: h.c.Secrets,
-		Group:   h.c.group(),
+		Env:     h.cfg.Environ,
+		Log:     log.writeLine,
+		Secrets: h.cfg.Secrets,
+		Group:   h.cfg.processGroupFile(),
 	})
 
 	if err := log.close(r); err != nil {
-		h.c.Log.Warn("save the output of a script", "error", err)
+		h.cfg.Log.Warn("save the output of a script", "error", err)
 	}
 
 	if r.Failed() {
-		h.c.Log.Warn("a script of the target failed", "script", file, "exitCode", r.ExitCode, "error", r.Error)
+		h.cfg.Log.Warn("a script of the target failed", "script", file, "exitCode", r.ExitCode, "error", r.Error)
 	}
 
 	return r
@@ -142,37 +142,37 @@ func (h *effectHandler) script(ctx context.Context, view agent.View, file string
 // setLevel changes the log level.
 func (h *effectHandler) setLevel(e agent.SetLogLevel) {
 	level, err := Level(e.Level)
-	if err != nil || h.c.Level == nil {
-		h.c.Log.Warn("the log level cannot be changed", "requested", e.Level)
+	if err != nil || h.cfg.Level == nil {
+		h.cfg.Log.Warn("the log level cannot be changed", "requested", e.Level)
 		return
 	}
 
-	h.c.Level.Set(level)
-	h.c.Log.Info("log level changed", "level", e.Level)
+	h.cfg.Level.Set(level)
+	h.cfg.Log.Info("log level changed", "level", e.Level)
 }
 
 // These are the default and maximum total size of gathered logs and the size of one chunk, in bytes.
 const (
-	logsDefault = 8 << 20
-	logsMost    = 64 << 20
-	logsPiece   = 256 << 10
+	defaultLogBytes = 8 << 20
+	maxLogBytes     = 64 << 20
+	logChunkBytes   = 256 << 10
 )
 
 // gatherLogs sends the newest logs that fit into the requested size, beginning with the agent's own logs.
 func (h *effectHandler) gatherLogs(e agent.GatherLogs) {
-	limit := min(e.MaxBytes, logsMost)
+	limit := min(e.MaxBytes, maxLogBytes)
 	if limit <= 0 {
-		limit = logsDefault
+		limit = defaultLogBytes
 	}
 
-	for _, f := range h.logs(e) {
+	for _, f := range h.listLogFiles(e) {
 		if f.size > limit {
 			continue
 		}
 
-		data, err := os.ReadFile(h.c.path(f.name))
+		data, err := os.ReadFile(h.cfg.pathOf(f.name))
 		if err != nil {
-			h.c.Log.Warn("gather logs", "error", err)
+			h.cfg.Log.Warn("gather logs", "error", err)
 			continue
 		}
 
@@ -182,14 +182,14 @@ func (h *effectHandler) gatherLogs(e agent.GatherLogs) {
 
 		limit -= int64(len(data))
 		// A service writes its own log file, so secrets are masked here.
-		data = []byte(process.Mask(string(data), h.masked()))
-		for at := 0; at == 0 || at < len(data); at += logsPiece {
+		data = []byte(process.Mask(string(data), h.textsToMask()))
+		for at := 0; at == 0 || at < len(data); at += logChunkBytes {
 			h.loop.Post(agent.LogPart{For: e.For, Part: message.LogsChunk{
 				Request: e.For.ID,
 				File:    filepath.ToSlash(f.name),
 				Offset:  int64(at),
 				Total:   int64(len(data)),
-				Data:    data[at:min(at+logsPiece, len(data))],
+				Data:    data[at:min(at+logChunkBytes, len(data))],
 			}})
 		}
 	}
@@ -197,31 +197,31 @@ func (h *effectHandler) gatherLogs(e agent.GatherLogs) {
 
 // logFile is a log file in the folder of the agent.
 type logFile struct {
-	name string
-	size int64
-	time int64
+	name    string
+	size    int64
+	modTime int64
 }
 
 // listLogFiles lists the agent's log files, then the log files of recipes and of services. Each group is sorted newest
 // first.
-func (h *effectHandler) logs(e agent.GatherLogs) (list []logFile) {
-	root := os.DirFS(h.c.Dir)
+func (h *effectHandler) listLogFiles(e agent.GatherLogs) (list []logFile) {
+	root := os.DirFS(h.cfg.Dir)
 	for _, pattern := range []string{"agent.log*", "logs/*/*.log", "services/*/*.log"} {
 		names, err := fs.Glob(root, pattern)
 		if err != nil {
-			h.c.Log.Warn("gather logs", "error", fmt.Errorf("list %s: %w", pattern, err))
+			h.cfg.Log.Warn("gather logs", "error", fmt.Errorf("list %s: %w", pattern, err))
 		}
 
 		from := len(list)
 
 		for _, name := range names {
-			info, err := os.Stat(h.c.path(name))
+			info, err := os.Stat(h.cfg.pathOf(name))
 			if err == nil && info.Mode().IsRegular() && !info.ModTime().Before(e.Since) {
-				list = append(list, logFile{name: name, size: info.Size(), time: info.ModTime().UnixNano()})
+				list = append(list, logFile{name: name, size: info.Size(), modTime: info.ModTime().UnixNano()})
 			}
 		}
 
-		slices.SortStableFunc(list[from:], func(a, b logFile) int { return cmp.Compare(b.time, a.time) })
+		slices.SortStableFunc(list[from:], func(a, b logFile) int { return cmp.Compare(b.modTime, a.modTime) })
 	}
 
 	return list

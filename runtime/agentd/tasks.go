@@ -6,33 +6,33 @@ import (
 )
 
 // taskQueue is a queue of functions that one goroutine calls in order. Use newTaskQueue to create it.
-type tasks struct {
+type taskQueue struct {
 	mu    sync.Mutex
 	queue []func(context.Context)
-	more  chan struct{} // signals a new entry in queue; capacity 1
+	wake  chan struct{} // signals a new entry in queue; capacity 1
 }
 
-func newTasks() *tasks { return &tasks{more: make(chan struct{}, 1)} }
+func newTaskQueue() *taskQueue { return &taskQueue{wake: make(chan struct{}, 1)} }
 
 // add appends a function to the queue. It may be called from any goroutine, and does not block.
-func (t *tasks) add(f func(context.Context)) {
-	t.mu.Lock()
-	t.queue = append(t.queue, f)
-	t.mu.Unlock()
+func (q *taskQueue) add(f func(context.Context)) {
+	q.mu.Lock()
+	q.queue = append(q.queue, f)
+	q.mu.Unlock()
 
 	select {
-	case t.more <- struct{}{}:
+	case q.wake <- struct{}{}:
 	default:
 	}
 }
 
 // run calls the queued functions until the context is cancelled.
-func (t *tasks) run(ctx context.Context) {
+func (q *taskQueue) run(ctx context.Context) {
 	for {
-		t.mu.Lock()
-		queue := t.queue
-		t.queue = nil
-		t.mu.Unlock()
+		q.mu.Lock()
+		queue := q.queue
+		q.queue = nil
+		q.mu.Unlock()
 
 		for _, f := range queue {
 			if ctx.Err() != nil {
@@ -48,7 +48,7 @@ func (t *tasks) run(ctx context.Context) {
 		select {
 		case <-ctx.Done():
 			return
-		case <-t.more:
+		case <-q.wake:
 		}
 	}
 }

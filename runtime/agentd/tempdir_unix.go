@@ -22,18 +22,18 @@ func tempDirKeeper(environ []string) func() error {
 		}
 	}
 
-	first, err := os.Lstat(dir)
-	if err != nil || !isOwnDir(first) {
+	original, err := os.Lstat(dir)
+	if err != nil || !isOwnDir(original) {
 		return func() error { return nil }
 	}
 
 	return func() error {
-		now, err := os.Lstat(dir)
+		current, err := os.Lstat(dir)
 		if errors.Is(err, fs.ErrNotExist) {
 			if err = os.Mkdir(dir, 0o700); err == nil {
-				err = os.Chmod(dir, first.Mode()) // Restore the mode regardless of the umask.
+				err = os.Chmod(dir, original.Mode()) // Restore the mode regardless of the umask.
 			}
-		} else if err == nil && !isOwnDir(now) { // Any user can take a free name in /tmp.
+		} else if err == nil && !isOwnDir(current) { // Any user can take a free name in /tmp.
 			err = fmt.Errorf("%s is not a folder of this account any more; remove it", dir)
 		}
 

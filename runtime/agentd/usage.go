@@ -27,7 +27,7 @@ type usageSample struct {
 
 // consumeUsageQuery queues a usage query of the manager, and reports whether the message was a usage query. Only the
 // newest query is kept.
-func (h *effectHandler) takeUsageQuery(m *message.Envelope) bool {
+func (h *effectHandler) consumeUsageQuery(m *message.Envelope) bool {
 	_, ok := m.Body.(*message.UsageQuery)
 	if ok && m.From.Kind == message.FromManager {
 		select {
@@ -42,7 +42,7 @@ func (h *effectHandler) takeUsageQuery(m *message.Envelope) bool {
 
 // serveUsage answers usage queries until the context is cancelled. It bypasses the state machine.
 func (h *effectHandler) serveUsage(ctx context.Context) {
-	from := message.From{Kind: message.FromAgent, App: h.c.App, Scope: h.c.Scope, Epoch: rand.Text()}
+	from := message.From{Kind: message.FromAgent, App: h.cfg.App, Scope: h.cfg.Scope, Epoch: rand.Text()}
 	ids := message.NewIDs(from.Epoch, 0)
 	for last := new(usageSample); ; {
 		select {
@@ -52,11 +52,11 @@ func (h *effectHandler) serveUsage(ctx context.Context) {
 			report := h.measureUsage(ctx, last)
 			from.Seq++
 			// An error is ignored, because the manager asks again.
-			_ = h.bus.Publish(message.Manager(h.c.App), &message.Envelope{
+			_ = h.bus.Publish(message.Manager(h.cfg.App), &message.Envelope{
 				ID:     ids.Next(),
 				Type:   report.Type(),
 				Time:   time.Now(),
-				Domain: h.c.Domain,
+				Domain: h.cfg.Domain,
 				From:   from,
 				Corr:   query.Corr,
 				Body:   report,
@@ -68,8 +68,8 @@ func (h *effectHandler) serveUsage(ctx context.Context) {
 // measureUsage returns the usage since the last sample, and replaces that sample. The report is empty if services are
 // simulated.
 func (h *effectHandler) measureUsage(ctx context.Context, last *usageSample) *message.UsageReport {
-	supervisor, runs := h.services.(*service.Supervisor)
-	if !runs {
+	supervisor, isReal := h.services.(*service.Supervisor)
+	if !isReal {
 		return &message.UsageReport{}
 	}
 
@@ -84,27 +84,31 @@ func (h *effectHandler) measureUsage(ctx context.Context, last *usageSample) *me
 	}
 
 	*last = h.sampleUsage(supervisor)
-	return &message.UsageReport{Loads: last.since(before), Backends: supervisor.Backends()}
+	return &message.UsageReport{Loads: last.loadsSince(before), Backends: supervisor.Backends()}
 }
 
 func (h *effectHandler) sampleUsage(supervisor *service.Supervisor) usageSample {
 	s := usageSample{byPath: supervisor.Usage(), at: time.Now()}
-	if !h.c.SharedHost {
+	if !h.cfg.SharedHost {
 		if used, memory, known := handler.MachineUsage(); known {
-			s.byPath[h.c.Scope] = process.Usage{Time: used, Memory: memory}
+			s.byPath[h.cfg.Scope] = process.Usage{Time: used, Memory: memory}
 		}
 	}
 	return s
 }
 
 // loadsSince returns the loads between an earlier sample and this one.
-func (s usageSample) since(before usageSample) (loads []message.Load) {
+func (s usageSample) loadsSince(before usageSample) (loads []message.Load) {
 	period := max(s.at.Sub(before.at), time.Millisecond)
 	for _, path := range slices.Sorted(maps.Keys(s.byPath)) {
-		now := s.byPath[path]
-		if old, seen := before.byPath[path]; seen && old.PID == now.PID {
-			used := max(now.Time-old.Time, 0) // An orphaned process takes its CPU time with it.
-			loads = append(loads, message.Load{Path: path, MilliCPU: int64(1000 * used / period), Memory: now.Memory})
+		current := s.byPath[path]
+		if old, seen := before.byPath[path]; seen && old.PID == current.PID {
+			used := max(current.Time-old.Time, 0) // An orphaned process takes its CPU time with it.
+			loads = append(loads, message.Load{
+				Path:     path,
+				MilliCPU: int64(1000 * used / period),
+				Memory:   current.Memory,
+			})
 		}
 	}
 

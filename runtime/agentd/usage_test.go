@@ -13,7 +13,7 @@ func TestLoadNeedsTwoSamplesOfOneProcess(t *testing.T) {
 	now := usageSample{time.Unix(2, 0), map[string]process.Usage{
 		"/a": {PID: 1, Time: 4 * time.Second, Memory: 7}, "/b": {PID: 3}, "/c": {PID: 4},
 	}}
-	if got := fmt.Sprint(now.since(before)); got != "[{/a 1500 7}]" {
+	if got := fmt.Sprint(now.loadsSince(before)); got != "[{/a 1500 7}]" {
 		t.Error(got)
 	}
 }

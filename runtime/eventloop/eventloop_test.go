@@ -309,8 +309,8 @@ func BenchmarkTimers(b *testing.B) {
 
 	b.ReportAllocs()
 	for b.Loop() {
-		at, _ := t.first()
-		name, _ := t.due(at)
+		at, _ := t.nextDeadline()
+		name, _ := t.popDue(at)
 		t.set(name, at.Add(time.Second), true)
 	}
 }

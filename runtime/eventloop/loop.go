@@ -12,33 +12,33 @@ import (
 
 // Loop runs a state machine. Use New to create it.
 type Loop struct {
-	machine fsm.StateMachine
-	handler EffectHandler
-	start   func(now time.Time) []fsm.Effect
-	now     func() time.Time
-	batch   int
+	machine   fsm.StateMachine
+	handler   EffectHandler
+	start     func(now time.Time) []fsm.Effect
+	now       func() time.Time
+	batchSize int
 
 	mu     sync.Mutex
 	posted []fsm.Event   // events that have not been handled yet, oldest first
 	ready  chan struct{} // signals a new event; capacity 1
 
 	// Only the goroutine of Run uses the following fields.
-	taken   []fsm.Event // events moved out of posted; taken[next:] have not been handled yet
-	next    int
-	timers  timers
-	steps   []Step
-	counts  []int        // number of effects of each step
-	effects []fsm.Effect // effects of all steps of the batch, in order
+	taken        []fsm.Event // events moved out of posted; taken[next:] have not been handled yet
+	next         int
+	timers       timers
+	steps        []Step
+	effectCounts []int        // number of effects of each step
+	effects      []fsm.Effect // effects of all steps of the batch, in order
 }
 
 // New creates a loop. Call Run to start it.
 func New(m fsm.StateMachine, h EffectHandler, o Options) *Loop {
-	l := &Loop{machine: m, handler: h, start: o.Start, now: o.Now, batch: o.Batch, ready: make(chan struct{}, 1)}
+	l := &Loop{machine: m, handler: h, start: o.Start, now: o.Now, batchSize: o.Batch, ready: make(chan struct{}, 1)}
 	if l.now == nil {
 		l.now = time.Now
 	}
-	if l.batch <= 0 {
-		l.batch = 256
+	if l.batchSize <= 0 {
+		l.batchSize = 256
 	}
 
 	return l
@@ -71,19 +71,19 @@ func (l *Loop) Run(ctx context.Context) error {
 	defer timer.Stop()
 
 	if l.start != nil {
-		l.begin()
-		l.add(Step{At: l.now()}, l.start(l.now()))
-		if err := l.finish(ctx); err != nil {
+		l.resetBatch()
+		l.addStep(Step{At: l.now()}, l.start(l.now()))
+		if err := l.commitBatch(ctx); err != nil {
 			return err
 		}
 	}
 
 	for ctx.Err() == nil {
-		l.begin()
-		l.take()
+		l.resetBatch()
+		l.fillBatch()
 
 		if len(l.steps) > 0 {
-			if err := l.finish(ctx); err != nil {
+			if err := l.commitBatch(ctx); err != nil {
 				return err
 			}
 			continue
@@ -91,7 +91,7 @@ func (l *Loop) Run(ctx context.Context) error {
 
 		timer.Stop()
 
-		if at, some := l.timers.first(); some {
+		if at, ok := l.timers.nextDeadline(); ok {
 			timer.Reset(at.Sub(l.now()))
 		}
 
@@ -106,42 +106,42 @@ func (l *Loop) Run(ctx context.Context) error {
 }
 
 // resetBatch clears the previous batch, so that its content can be freed.
-func (l *Loop) begin() {
+func (l *Loop) resetBatch() {
 	clear(l.steps)
 	clear(l.effects)
 	l.steps = l.steps[:0]
-	l.counts = l.counts[:0]
+	l.effectCounts = l.effectCounts[:0]
 	l.effects = l.effects[:0]
 }
 
 // fillBatch applies due timers and posted events to the state machine, until the batch is full or none is left.
-func (l *Loop) take() {
-	for len(l.steps) < l.batch {
+func (l *Loop) fillBatch() {
+	for len(l.steps) < l.batchSize {
 		now := l.now()
-		ev, some := l.due(now)
-		if !some {
-			ev, some = l.event()
+		ev, ok := l.nextTimerEvent(now)
+		if !ok {
+			ev, ok = l.nextPostedEvent()
 		}
 
-		if !some {
+		if !ok {
 			return
 		}
 
-		l.add(Step{At: now, Event: ev}, l.machine.Step(now, ev))
+		l.addStep(Step{At: now, Event: ev}, l.machine.Step(now, ev))
 	}
 }
 
 // nextTimerEvent removes a timer that is due, and returns its event.
-func (l *Loop) due(now time.Time) (fsm.Event, bool) {
-	name, some := l.timers.due(now)
-	if !some {
+func (l *Loop) nextTimerEvent(now time.Time) (fsm.Event, bool) {
+	name, ok := l.timers.popDue(now)
+	if !ok {
 		return nil, false
 	}
 	return fsm.Woken{Timer: name}, true
 }
 
 // nextPostedEvent removes and returns the oldest posted event.
-func (l *Loop) event() (fsm.Event, bool) {
+func (l *Loop) nextPostedEvent() (fsm.Event, bool) {
 	if l.next == len(l.taken) {
 		clear(l.taken)
 
@@ -162,7 +162,7 @@ func (l *Loop) event() (fsm.Event, bool) {
 
 // addStep adds a step and its effects to the batch. It sets timers immediately, because they have no effect outside the
 // loop.
-func (l *Loop) add(s Step, effects []fsm.Effect) {
+func (l *Loop) addStep(s Step, effects []fsm.Effect) {
 	before := len(l.effects)
 
 	for _, e := range effects {
@@ -177,14 +177,14 @@ func (l *Loop) add(s Step, effects []fsm.Effect) {
 	}
 
 	l.steps = append(l.steps, s)
-	l.counts = append(l.counts, len(l.effects)-before)
+	l.effectCounts = append(l.effectCounts, len(l.effects)-before)
 }
 
-// finish records the batch, then executes its effects.
-func (l *Loop) finish(ctx context.Context) error {
+// commitBatch records the batch, then executes its effects.
+func (l *Loop) commitBatch(ctx context.Context) error {
 	from := 0
 	// The effects are only sliced now, because an append could have moved the array.
-	for k, n := range l.counts {
+	for k, n := range l.effectCounts {
 		l.steps[k].Effects = slices.Clip(l.effects[from : from+n])
 		from += n
 	}

@@ -8,9 +8,9 @@ import (
 // timers holds the timers of a state machine, ordered by deadline. Timers for the same moment fire in the order in
 // which they were set.
 type timers struct {
-	heap  timerHeap
-	names map[string]*timer
-	count uint64
+	heap   timerHeap
+	byName map[string]*timer
+	count  uint64
 }
 
 type timer struct {
@@ -21,46 +21,46 @@ type timer struct {
 }
 
 // set starts or reschedules a timer. If enabled is false, it cancels the timer.
-func (t *timers) set(name string, at time.Time, on bool) {
-	one := t.names[name]
+func (t *timers) set(name string, at time.Time, enabled bool) {
+	entry := t.byName[name]
 	t.count++
 	switch {
-	case one == nil && !on:
+	case entry == nil && !enabled:
 		// There is no timer to cancel.
-	case one == nil:
-		if t.names == nil {
-			t.names = map[string]*timer{}
+	case entry == nil:
+		if t.byName == nil {
+			t.byName = map[string]*timer{}
 		}
-		one = &timer{name: name, at: at, rank: t.count}
-		t.names[name] = one
-		heap.Push(&t.heap, one)
-	case !on:
-		heap.Remove(&t.heap, one.pos)
-		delete(t.names, name)
+		entry = &timer{name: name, at: at, rank: t.count}
+		t.byName[name] = entry
+		heap.Push(&t.heap, entry)
+	case !enabled:
+		heap.Remove(&t.heap, entry.pos)
+		delete(t.byName, name)
 	default:
-		one.at = at
-		one.rank = t.count
-		heap.Fix(&t.heap, one.pos)
+		entry.at = at
+		entry.rank = t.count
+		heap.Fix(&t.heap, entry.pos)
 	}
 }
 
 // nextDeadline returns the time at which the next timer fires.
-func (t *timers) first() (at time.Time, some bool) {
+func (t *timers) nextDeadline() (at time.Time, ok bool) {
 	if len(t.heap) == 0 {
 		return at, false
 	}
 	return t.heap[0].at, true
 }
 
-// due removes and returns a timer that is due.
-func (t *timers) due(now time.Time) (name string, some bool) {
+// popDue removes and returns a timer that is due.
+func (t *timers) popDue(now time.Time) (name string, ok bool) {
 	if len(t.heap) == 0 || t.heap[0].at.After(now) {
 		return "", false
 	}
 
-	one := heap.Pop(&t.heap).(*timer)
-	delete(t.names, one.name)
-	return one.name, true
+	entry := heap.Pop(&t.heap).(*timer)
+	delete(t.byName, entry.name)
+	return entry.name, true
 }
 
 // timerHeap implements heap.Interface.
@@ -82,15 +82,15 @@ func (h timerHeap) Swap(i, j int) {
 }
 
 func (h *timerHeap) Push(x any) {
-	one := x.(*timer)
-	one.pos = len(*h)
-	*h = append(*h, one)
+	entry := x.(*timer)
+	entry.pos = len(*h)
+	*h = append(*h, entry)
 }
 
 func (h *timerHeap) Pop() any {
 	last := len(*h) - 1
-	one := (*h)[last]
+	entry := (*h)[last]
 	(*h)[last] = nil
 	*h = (*h)[:last]
-	return one
+	return entry
 }
