@@ -2,7 +2,7 @@ package simulator
 
 import "github.com/roboconf/workbench/runtime/fault"
 
-// Faults returns the faults of the broker, of machines and of their links that have not ended.
+// Faults returns the active faults of the broker, of machines and of their links.
 func (w *World) Faults() (list []fault.Fault) {
 	add := func(holds bool, f fault.Fault) {
 		if holds {
@@ -20,7 +20,10 @@ func (w *World) Faults() (list []fault.Fault) {
 			list = append(list, fault.Split{Machine: c.path})
 		}
 
-		sound := !c.paused && !l.cut && l.drop == 0 && l.dup == 0 && l.delay == 0 && l.rate == 0 && c.box.power != off
+		isLossy := l.drop != 0 || l.dup != 0
+		isSlow := l.delay != 0 || l.rate != 0
+		hasLinkFault := l.cut || isLossy || isSlow
+		sound := !hasLinkFault && !c.paused && c.box.power != off
 		if sound || c.box.power == gone {
 			continue
 		}

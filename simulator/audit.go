@@ -15,23 +15,23 @@ import (
 	"github.com/roboconf/workbench/simulator/property"
 )
 
-// audit records what rules and jobs do to instances. The expectations about automation read it.
+// audit records what rules and jobs do to instances. Expectations about automation are checked against it.
 type audit struct {
 	rules      []rule.Rule
-	quantities []string       // whose values they read
-	invariants []rollout.Line // those that hold between rollouts
+	quantities []string       // the quantities whose values the rules read
+	invariants []rollout.Line // the invariants that also hold between rollouts
 
-	runs    map[string]*action // by ID
-	actions []*action          // those that changed something, in order
-	last    map[string]change  // by path
-	begun   []*action          // all whose first command has begun, in order
-	failure Defect             // of the first command that failed
+	runs    map[string]*action // all actions, by ID
+	actions []*action          // the actions that changed something, in order
+	last    map[string]change  // the last change of each instance, by path
+	begun   []*action          // the actions whose first command has begun, in order
+	failure Defect             // the defect of the first command that failed
 	growth  growth
 	losses  []loss
-	surge   map[string]string // of the last push, see plan.Plan
-	guard   *guard            // nil unless invariants are followed
-	jobs    bool              // one has run
-	unlucky bool              // the profile made a recipe or a machine fail
+	surge   map[string]string // the temporary machines of the last push; see plan.Plan
+	guard   *guard            // nil unless invariants are being checked
+	jobs    bool              // whether a job has run
+	unlucky bool              // whether the profile has made a recipe or a machine fail
 }
 
 // action is one run of a rule or of a job.
@@ -40,19 +40,20 @@ type action struct {
 	rule            *rule.Rule // nil for a job
 	event           string
 	at              time.Duration
-	repair          bool // it reacts to something broken, not to a load
-	builtIn         bool // it runs rule.Repair
+	repair          bool // whether it reacts to a failure, as opposed to a load
+	builtIn         bool // whether it runs rule.Repair
 	running, failed bool
 	changes         []change
-	retried         []string // instances that it asked again to start
-	recorded        bool     // it is in audit.actions
+	retried         []string // instances whose start it requested again
+	recorded        bool     // whether it is in audit.actions
 
-	commands       []string // that have begun
-	requests       int      // operations that the manager accepted
-	skipped        bool     // an instruction was skipped
-	limited        bool     // a limit has ended it
-	added, deleted []string // paths
-	finished       string   // an instance that runs once, which it asked to start although that was done
+	commands       []string // the commands that have begun
+	requests       int      // number of operations that the manager accepted
+	skipped        bool     // whether an instruction was skipped
+	limited        bool     // whether a limit has stopped it
+	added, deleted []string // paths of instances
+	// finishedJob is the path of a run-once instance that the action asked to start although it had already finished.
+	finished string
 }
 
 // change is the request of an action to add or start an instance, or to stop or remove it.
@@ -61,9 +62,10 @@ type change struct {
 	at              time.Duration
 	path, component string
 	up              bool
-	host            bool // a machine with software, which counts in its place
+	host            bool // whether it is a machine with software, which is counted instead of the machine
 }
 
+// Words names the rule or the job of the action for the user.
 func (a *action) Words() i18n.Text {
 	if a.rule == nil {
 		return i18n.Textf("[[actor]]schedule %s", a.name)
@@ -89,6 +91,7 @@ func Rules(scripts []model.Script) (list []rule.Rule) {
 // Standing reports whether a line of a rollout file is an invariant that also holds between rollouts.
 func Standing(l rollout.Line) bool { return l.Kind.Invariant() && !l.Aged() && !l.Amount.Percent }
 
+// loadScripts reads the rules, the quantities that they use and the standing invariants from the scripts.
 func (a *audit) read(scripts []model.Script) {
 	a.rules = Rules(scripts)
 	a.quantities = nil
@@ -107,7 +110,7 @@ func (a *audit) read(scripts []model.Script) {
 	a.invariants = slices.DeleteFunc(rollout.Of(scripts), func(l rollout.Line) bool { return !Standing(l) })
 }
 
-// ruleRan begins the action of a rule.
+// recordRuleRun begins the action of a rule.
 func (w *World) ruleRan(e manager.RuleRan) {
 	k := slices.IndexFunc(w.audit.rules, func(r rule.Rule) bool { return r.Name.Text == e.Rule })
 	if k < 0 || e.Observed {
@@ -124,7 +127,7 @@ func (w *World) ruleRan(e manager.RuleRan) {
 	}
 }
 
-// commandBegan begins the action of a job, or continues that of a rule.
+// recordCommandBegan begins the action of a job, or continues the action of a rule.
 func (w *World) commandBegan(e manager.CommandBegan) {
 	if e.Origin == manager.FromSchedule {
 		w.audit.runs[e.ID] = &action{name: e.By, at: w.now}
@@ -150,13 +153,14 @@ func (w *World) commandEnded(e manager.CommandEnded) {
 	}
 }
 
-// routine reports whether a message belongs to a job that has asked only for states that its instances have.
+// isRoutineMessage reports whether a message belongs to a job that has only requested states that its instances already
+// have.
 func (w *World) routine(m *message.Envelope) bool {
 	a := w.audit.runs[m.Corr]
 	return a != nil && a.rule == nil && !a.recorded
 }
 
-// record notes an operation of a command. It must be called before the requested states change.
+// recordOperation records an operation of a command. It must be called before the requested states are updated.
 func (w *World) record(e manager.Requested) {
 	a := w.audit.runs[e.ID]
 	if a == nil {
@@ -210,7 +214,8 @@ func (w *World) recordRemoval(a *action, path string) {
 	w.recordRequest(a, list, lifecycle.NotDeployed)
 	w.recordAbandonedVolumes(a, path)
 
-	if c := w.audit.last[path]; list == nil && c.up { // it was not deployed, so it is gone already
+	// An instance that was not deployed is already gone, so reverse the changes that added it.
+	if c := w.audit.last[path]; list == nil && c.up {
 		for _, c := range c.by.changes {
 			if c.up && model.Within(c.path, path) {
 				c.by = a
@@ -223,6 +228,7 @@ func (w *World) recordRemoval(a *action, path string) {
 	}
 }
 
+// recordRequest records the effect of requesting a state for the listed instances.
 func (w *World) recordRequest(a *action, list []*property.Instance, state lifecycle.State) {
 	up := state == lifecycle.DeployedStarted
 
@@ -233,6 +239,7 @@ func (w *World) recordRequest(a *action, list []*property.Instance, state lifecy
 	for _, i := range list {
 		switch was := w.wanted[i.Path] == lifecycle.DeployedStarted; {
 		case i.Machine && state == lifecycle.DeployedStopped:
+			// Machines are never stopped.
 		case was != up:
 			w.recordChange(a, i, up)
 		case up && i.State != lifecycle.DeployedStarted:
@@ -248,16 +255,25 @@ func (w *World) recordChange(a *action, i *property.Instance, up bool) {
 		return
 	}
 
-	c := change{a, w.now, i.Path, i.Declared.Component, up, i.Machine && len(i.Children) > 0}
+	c := change{
+		by:        a,
+		at:        w.now,
+		path:      i.Path,
+		component: i.Declared.Component,
+		up:        up,
+		host:      i.Machine && len(i.Children) > 0,
+	}
+
 	a.changes = append(a.changes, c)
 	w.audit.last[i.Path] = c
 }
 
-// balance returns how many more instances of a component an action has started than stopped.
+// netChange returns how many more instances of a component the action has started than stopped.
 func (a *action) balance(component string) (n int) {
 	for _, c := range a.changes {
 		switch {
 		case c.component != component || c.host:
+			// The change does not count for this component.
 		case c.up:
 			n++
 		default:
@@ -268,7 +284,7 @@ func (a *action) balance(component string) (n int) {
 	return n
 }
 
-// Scaled returns the components whose number of instances rules have changed, in the order of their first change.
+// Scaled returns the components whose number of instances was changed by rules, in the order of their first change.
 func (w *World) Scaled() (components []string) {
 	for _, a := range w.audit.actions {
 		for _, c := range a.changes {
@@ -284,7 +300,7 @@ func (w *World) Scaled() (components []string) {
 // Unlucky reports whether the profile has made a recipe or a machine fail.
 func (w *World) Unlucky() bool { return w.audit.unlucky }
 
-// braked returns the rules that have stopped with a question.
+// suspendedRules returns the names of the rules that the manager has stopped with a question to the user.
 func (w *World) braked() (names []string) {
 	for _, r := range w.Automation().Rules {
 		if len(r.Asks) > 0 {

@@ -11,10 +11,10 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// errandTime is how long a message or a file takes that a command asks for.
+// externalActionTime is how long it takes to send a message or write a file for a command.
 const errandTime = 100 * time.Millisecond
 
-// react executes the effects of commands and rules.
+// applyAutomationEffect executes an effect of a command or a rule.
 func (w *World) react(e fsm.Effect) {
 	switch e := e.(type) {
 	case manager.RuleRan:
@@ -53,7 +53,7 @@ func (w *World) react(e fsm.Effect) {
 	}
 }
 
-// errand pretends to send a message or to write a file.
+// runExternalAction pretends to send a message or to write a file for a command, and reports the result to the manager.
 func (w *World) errand(n uint64) {
 	e := w.errands[n]
 	done := manager.OutsideDone{App: w.app, ID: e.ID}

@@ -12,8 +12,8 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// latest contains the messages that one side accepted at the latest moment. Their confirmations may still be in
-// transit.
+// recentMessages holds the messages that one side accepted at the most recent instant. Their confirmations may still be
+// in transit.
 type latest[T any] struct {
 	at   time.Duration
 	list []T
@@ -21,14 +21,14 @@ type latest[T any] struct {
 
 func (l *latest[T]) add(now time.Duration, one T) {
 	if l.at != now {
-		clear(l.list) // otherwise the messages of the busiest moment stay in memory
+		clear(l.list) // Otherwise the messages of the busiest instant would stay in memory.
 		l.at = now
 		l.list = l.list[:0]
 	}
 	l.list = append(l.list, one)
 }
 
-// breakBroker executes the faults of the broker itself.
+// injectBrokerFault injects a fault of the broker itself.
 func (w *World) breakBroker(f fault.Fault) error {
 	switch f := f.(type) {
 	case fault.StartBroker:
@@ -81,12 +81,13 @@ func (w *World) startBroker() {
 	})
 }
 
-// orphan ends the connection of a client because the broker stopped. The client notices at once unless its link is cut.
+// disconnectFromStoppedBroker closes the connection of a client because the broker has stopped. The client notices
+// immediately, unless its link is cut.
 func (w *World) orphan(c *client) {
 	l := &c.link
 	switch {
 	case c.mind == nil:
-		w.reopen(c) // its last messages wait for the broker
+		w.reopen(c) // The last messages of the exited process wait for the broker.
 	case w.severed(c):
 		l.stale = l.connected
 	case l.connected:
@@ -94,7 +95,7 @@ func (w *World) orphan(c *client) {
 	}
 }
 
-// lost ends the session between a client and the broker while messages may be in transit.
+// dropSession ends the session between a client and the broker, although messages may still be in transit.
 func (w *World) lost(c *client, reason string) {
 	c.link.connected = false
 	c.link.stale = false
@@ -103,8 +104,8 @@ func (w *World) lost(c *client, reason string) {
 	w.step(c, fsm.Lost{Reason: reason})
 }
 
-// unanswered repeats messages of the last moment whose confirmation was still in transit: a client sends unconfirmed
-// messages again (MS-72), and the broker delivers unacknowledged ones again (MS-74).
+// resendUnconfirmed repeats the most recent messages if their confirmation was still in transit. A client sends
+// unconfirmed messages again (MS-72), and the broker delivers unacknowledged messages again (MS-74).
 func (w *World) unanswered(c *client) {
 	l := &c.link
 	if sent := l.sent; len(sent.list) > 0 && sent.at+w.latency(l) > w.now {
@@ -120,7 +121,7 @@ func (w *World) unanswered(c *client) {
 	l.heard.list = nil
 }
 
-// confirmed records what the broker took from a client.
+// recordConfirmed records a message that the broker has accepted from a client.
 func (w *World) confirmed(l *link, p posted) {
 	if !beats(p.msg) {
 		p.again = true
@@ -128,14 +129,15 @@ func (w *World) confirmed(l *link, p posted) {
 	}
 }
 
-// acknowledged records what a client took from the broker.
+// recordAcknowledged records a message that a client has accepted from the broker.
 func (w *World) acknowledged(l *link, m *message.Envelope) {
 	if !beats(m) {
 		l.heard.add(w.now, m)
 	}
 }
 
-// met records that the manager is connected again. From now on it waits for agents that do not reconnect.
+// noteManagerConnected starts the period in which the manager waits for agents to reconnect. It does nothing if the
+// client is an agent.
 func (w *World) met(c *client) {
 	if c.box == nil {
 		w.waits = w.now + manager.Returning

@@ -2,14 +2,15 @@ package simulator
 
 import "time"
 
-// grain is the unit of virtual time. Every delay is a multiple of it, so the text of a trace shows exact times.
+// timeResolution is the unit of virtual time. Every delay is a multiple of it, so the text of a trace shows exact
+// times.
 const grain = time.Millisecond
 
-// chance is a random source with a seed (splitmix64). Each entity has its own source, derived from the seed of the run,
-// so that events of one machine do not change the random numbers of another.
+// rng is a seeded source of random numbers (splitmix64). Each entity has its own source, derived from the seed of the
+// run, so that the events of one machine do not change the random numbers of another.
 type chance uint64
 
-// luck derives the source of an entity from the seed of the run.
+// newRNG derives the random source of an entity from the seed of the run.
 func luck(seed uint64, kind, entity string) chance {
 	h := uint64(14695981039346656037) // FNV-1a
 	for _, s := range [...]string{kind, "\x00", entity} {
@@ -32,7 +33,7 @@ func (c *chance) next() uint64 {
 	return mix(uint64(*c))
 }
 
-// below returns a number from 0 to n-1; 0 if n is not positive.
+// intN returns a random number from 0 to n-1, or 0 if n is not positive.
 func (c *chance) below(n int) int {
 	if n <= 1 {
 		return 0
@@ -40,7 +41,7 @@ func (c *chance) below(n int) int {
 	return int(c.next() % uint64(n))
 }
 
-// hits returns true with a given probability. It draws no number if the result is certain.
+// happens returns true with the given probability. It draws no number if the result is certain.
 func (c *chance) hits(rate float64) bool {
 	switch {
 	case rate <= 0:
@@ -51,7 +52,7 @@ func (c *chance) hits(rate float64) bool {
 	return float64(c.next()>>11)/(1<<53) < rate
 }
 
-// between returns a random duration in a range, both ends included, in multiples of grain.
+// durationBetween returns a random multiple of timeResolution between low and high, inclusive.
 func (c *chance) between(low, high time.Duration) time.Duration {
 	low = low.Round(grain)
 	steps := int64((high - low) / grain)

@@ -16,38 +16,39 @@ import (
 // client is a process that is connected to the broker: the manager, or the agent of a machine.
 type client struct {
 	index  int32
-	path   string           // of the machine; "" for the manager
+	path   string           // path of the machine, or "" for the manager
 	mind   fsm.StateMachine // nil if the process is not running
 	agent  *agent.Agent
 	timers []timer
 	link   link
 	queue  memory.Queue
 	box    *box    // nil for the manager
-	run    running // for an agent: the recipe that it runs
-	named  []named // for an agent: the first instances that it named
-	paused bool    // its machine is paused
-	frozen []event // events that were due while it was paused
+	run    running // the recipe that an agent is running
+	named  []named // the first instances that an agent has referred to
+	paused bool    // whether its machine is paused
+	frozen []event // events that became due while it was paused
 
 	// After a fault.Split, the two agents of a machine refer to each other.
 	previous, successor *client
-	displaced           bool // the former one has the queue
+	// displaced means that the previous agent has taken the queue.
+	displaced bool
 }
 
 // timer is a Wait effect of a state machine. Its generation invalidates the events of replaced timers.
 type timer struct {
 	name  string
 	gen   uint32
-	woken fsm.Event // allocated once, because most events of an idle fleet are of this kind
+	woken fsm.Event // allocated once, because most events of an idle fleet are timers
 }
 
-// periodic reports whether a timer repeats forever at rest, so it must not keep a world from settling. Unknown names
-// have no effect.
+// isPeriodicTimer reports whether a timer repeats forever at rest, so that it must not keep a world from settling. It
+// returns false for unknown names.
 func periodic(timer string) bool {
 	switch timer {
 	case "heartbeat", "check", "flush", "retry-endless", "descent", "react", "drain":
 		return true
 	}
-	// Manager.Undecided tells whether the last ones still count.
+	// Manager.Undecided reports whether these timers still matter.
 	return strings.HasPrefix(timer, "stall ") || strings.HasPrefix(timer, "gate ")
 }
 
@@ -58,7 +59,7 @@ func (w *World) client(path string, m fsm.StateMachine) *client {
 	return c
 }
 
-// declare creates the queue of a client.
+// declareQueue creates the queue of a client.
 func (w *World) declare(c *client) memory.Queue {
 	q := w.broker.Declare()
 	for len(w.owners) < int(q) {
@@ -69,12 +70,12 @@ func (w *World) declare(c *client) memory.Queue {
 	return q
 }
 
-// at schedules an event of a client.
+// schedule adds an event for a client, which happens after the given delay.
 func (w *World) at(c *client, k kind, in time.Duration, arg uint64) {
 	w.queue.push(event{at: w.now + max(in, 0), who: c.index, kind: k, arg: arg, idle: k == onUp || k == onDown})
 }
 
-// step passes an event to a state machine, then executes its effects.
+// stepClient passes an event to the state machine of a client, then executes its effects.
 func (w *World) step(c *client, ev fsm.Event) {
 	w.steps++
 	effects := c.mind.Step(w.clock(), ev)
@@ -84,12 +85,16 @@ func (w *World) step(c *client, ev fsm.Event) {
 
 	w.apply(c, effects)
 
-	if c.box != nil && c.run.id == 0 && (c.agent == nil || c.agent.Idle()) {
+	if c.box == nil || c.run.id != 0 {
+		return
+	}
+
+	if c.agent == nil || c.agent.Idle() {
 		w.inspect(c)
 	}
 }
 
-// keep copies the journal as a disk would: only when the state machine returns Save.
+// saveJournal copies the agent's journal as a disk would, which is only when the state machine returns a Save.
 func (c *client) keep(effects []fsm.Effect) {
 	for _, e := range effects {
 		if _, ok := e.(fsm.Save); ok {
@@ -106,7 +111,8 @@ func (w *World) apply(c *client, effects []fsm.Effect) {
 		return
 	}
 
-	var answer fsm.Event // applied last, because a step reuses the memory of effects
+	// The answer is applied last, because a step reuses the array behind effects.
+	var answer fsm.Event
 	for _, e := range effects {
 		switch e := e.(type) {
 		case fsm.Publish:
@@ -131,10 +137,13 @@ func (w *World) apply(c *client, effects []fsm.Effect) {
 			answer = w.readProbes(e)
 		case agent.Exit:
 			w.exit(c)
-		case fsm.Save, manager.Probed: // a probe repeats its event while the condition holds
-		case manager.RuleRan, manager.CommandBegan, manager.CommandEnded: // a rule can run forever without an effect
+		case fsm.Save, manager.Probed:
+		// Neither counts as activity. A probe repeats its event as long as the condition holds.
+		case manager.RuleRan, manager.CommandBegan, manager.CommandEnded:
+			// These do not count as activity, because a rule can run forever without any effect.
 			w.react(e)
-		case manager.Outside, manager.Requested, manager.Finished, manager.Alarm, manager.Notify: // and so can a job
+		case manager.Outside, manager.Requested, manager.Finished, manager.Alarm, manager.Notify:
+			// These do not count as activity, because a job can also run forever without any effect.
 			w.react(e)
 		default:
 			w.active = w.now
@@ -147,6 +156,7 @@ func (w *World) apply(c *client, effects []fsm.Effect) {
 	}
 }
 
+// publishMessage observes and traces a message of a client, then puts it on the link to the broker.
 func (w *World) publish(c *client, p fsm.Publish) {
 	if !beats(p.Msg) {
 		if !w.routine(p.Msg) {
@@ -179,7 +189,7 @@ func (w *World) publish(c *client, p fsm.Publish) {
 	w.send(c, posted{what: publication, to: p.To, msg: msg})
 }
 
-// rewire returns the message as its receivers decode it (MS-80).
+// encodeAndDecode returns the message as its receivers would decode it (MS-80).
 func (w *World) rewire(m *message.Envelope) *message.Envelope {
 	data, err := message.Encode(m)
 	if err == nil {
@@ -193,7 +203,7 @@ func (w *World) rewire(m *message.Envelope) *message.Envelope {
 	return m
 }
 
-// address describes a target in words.
+// describeTarget describes a target in words.
 func address(to message.Target) i18n.Text {
 	switch to.Kind {
 	case message.ToManager:
@@ -207,6 +217,7 @@ func address(to message.Target) i18n.Text {
 	return i18n.Textf("those that export %s", to.Prefix)
 }
 
+// setTimer executes a Wait effect: it replaces or cancels the client's timer of that name.
 func (w *World) wait(c *client, e fsm.Wait) {
 	slot := -1
 	for i := range c.timers {
@@ -226,7 +237,7 @@ func (w *World) wait(c *client, e fsm.Wait) {
 		return
 	}
 
-	// A timer never fires early, because it would be set again for the rest, which is no time at all.
+	// Round up, because a timer that fired early would be set again for the remainder, which is no virtual time at all.
 	w.queue.push(event{
 		at:   w.now + (e.After + grain - 1).Truncate(grain),
 		who:  c.index,
@@ -236,6 +247,7 @@ func (w *World) wait(c *client, e fsm.Wait) {
 	})
 }
 
+// fireTimer wakes the state machine of a client, unless the timer has been replaced or the process has exited.
 func (w *World) timer(c *client, e event) {
 	slot := &c.timers[e.arg>>32]
 	if c.mind != nil && slot.gen == uint32(e.arg) {
@@ -243,14 +255,14 @@ func (w *World) timer(c *client, e event) {
 	}
 }
 
-// silence invalidates every timer, because the process has ended.
+// cancelTimers invalidates every timer of a process that has exited.
 func (c *client) silence() {
 	for i := range c.timers {
 		c.timers[i].gen++
 	}
 }
 
-// manage executes the effects that only the manager can return.
+// applyManagerEffect executes an effect that only the manager can return.
 func (w *World) manage(e fsm.Effect) {
 	switch e := e.(type) {
 	case manager.Answer:
@@ -279,7 +291,7 @@ func (w *World) answer(a manager.Answer) {
 	}
 }
 
-// refuse records that a request is not executed.
+// recordRefusal records that a request was refused.
 func (w *World) refuse(path string, words i18n.Text) {
 	w.refused++
 	w.note(trace.Entry{Kind: trace.Operation, Path: path, Words: i18n.Textf("refused: %s", words), Problem: true})

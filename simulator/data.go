@@ -14,17 +14,17 @@ import (
 	"github.com/roboconf/workbench/simulator/property"
 )
 
-// Storage says what is left of the data on a machine after its end.
+// Storage says what remains of the data on a machine after the machine is terminated.
 type Storage uint8
 
 // The kinds of storage.
 const (
 	NoVolume      Storage = iota
-	DeletedVolume         // its volumes are deleted with it
-	KeptVolume            // the next machine at its path gets a volume again
+	DeletedVolume         // The volumes are deleted with the machine.
+	KeptVolume            // The next machine at the same path gets a volume again.
 )
 
-// StorageOf returns the storage of a machine, from its data and from the target of its component.
+// StorageOf returns the kind of storage of a machine, based on its data and on the target of its component.
 func (o Options) StorageOf(machine *model.Instance) (s Storage) {
 	keys := map[string]string{}
 	maps.Copy(keys, model.WithDockerNames(o.Targets[machine.Component]))
@@ -33,7 +33,7 @@ func (o Options) StorageOf(machine *model.Instance) (s Storage) {
 		return KeptVolume
 	}
 
-	for key, list := range keys { // a maximum, so the order does not matter
+	for key, list := range keys { // The result is a maximum, so the order does not matter.
 		cloud, ok := strings.CutSuffix(key, ".use-block-storage")
 		if !ok {
 			continue
@@ -52,7 +52,8 @@ func (o Options) StorageOf(machine *model.Instance) (s Storage) {
 	return s
 }
 
-// Stateful guesses which components keep data: by their name, their command line, a backup on them, or volumes.
+// Stateful guesses which components keep data, based on their name, their command line, a backup deployed on them, or
+// their volumes.
 func (o Options) Stateful(app *model.Application) (components []string) {
 	g := app.Graph
 
@@ -86,18 +87,19 @@ func (o Options) Stateful(app *model.Application) (components []string) {
 	return slices.DeleteFunc(components, func(c string) bool { return bare[c] && !hinted[c] })
 }
 
-// loss is the end of what an instance had on its disk.
+// dataLoss is the loss of the data that an instance had on its disk.
 type loss struct {
 	component string
 	text      i18n.Text
-	volumeOf  string // the machine whose return would undo it; "" if nothing does
+	volumeOf  string // the machine whose return would undo the loss, or "" if nothing can
 }
 
-// recordLosses notes the instances whose machine an action gives up. The data folder outlives any other undeployment.
+// recordLosses records a data loss for the instances whose machine an action undeploys. The data folder survives any
+// other undeployment.
 func (w *World) recordLosses(a *action, undeployed []*property.Instance) {
 	for _, i := range undeployed {
-		if !undeployed[0].Machine || !w.hasData(i) || w.replicated(i, undeployed[0].Path) ||
-			slices.Contains(w.options.Persistent, i.Declared.Component) {
+		losesOnlyCopy := undeployed[0].Machine && w.hasData(i) && !w.replicated(i, undeployed[0].Path)
+		if !losesOnlyCopy || slices.Contains(w.options.Persistent, i.Declared.Component) {
 			continue
 		}
 
@@ -114,7 +116,7 @@ func (w *World) recordLosses(a *action, undeployed []*property.Instance) {
 	}
 }
 
-// recordSurge notes the start of an instance on a temporary machine of a rollout.
+// recordSurge records a data loss if an instance starts on a temporary machine of a rollout and is not replicated.
 func (w *World) recordSurge(c *client, i *instance) {
 	if w.audit.surge[c.path] != "" && !w.replicated(&i.Instance, c.path) {
 		text := i18n.Textf("a push starts %s, which keeps data, on a machine that it removes at its end", i.Path)
@@ -122,8 +124,8 @@ func (w *World) recordSurge(c *client, i *instance) {
 	}
 }
 
-// replicated reports whether an instance outside of a machine may have the same data. Replicas must know each other, so
-// their component imports from its own kind.
+// isReplicated reports whether an instance outside the given machine may have the same data as i. Replicas must know
+// each other, so their component imports from its own type.
 func (w *World) replicated(i *property.Instance, machine string) bool {
 	component := i.Declared.Component
 	own := func(imp model.Import) bool { return rollout.Is(w.graph, component, imp.Prefix) }
@@ -136,15 +138,19 @@ func (w *World) replicated(i *property.Instance, machine string) bool {
 	return c != nil && slices.ContainsFunc(w.graph.Supers(c), imports) && slices.ContainsFunc(w.truth.order, peer)
 }
 
-// hasData reports whether software has run on a disk that still exists, and is to stay there.
+// hasData reports whether an instance is software that has run on a disk that still exists, and is meant to stay there.
 func (w *World) hasData(i *property.Instance) bool {
 	c := w.agentOf(i)
-	return !i.Machine && c != nil && w.known(i.Path).ranOn == c.box && c.box.power != gone &&
-		w.wanted[i.Path] != lifecycle.NotDeployed
+	if i.Machine || c == nil {
+		return false
+	}
+
+	ranOnExistingDisk := w.known(i.Path).ranOn == c.box && c.box.power != gone
+	return ranOnExistingDisk && w.wanted[i.Path] != lifecycle.NotDeployed
 }
 
-// recordAbandonedVolumes notes that an action deletes a machine of the files with a volume, which only a machine at the
-// same path would get.
+// recordAbandonedVolumes records a data loss if an action deletes a machine that is declared in the files and has a
+// volume. Only a machine at the same path would get that volume.
 func (w *World) recordAbandonedVolumes(a *action, path string) {
 	machine := model.Find(w.files.Instances, path)
 	if machine == nil || w.options.StorageOf(machine) != KeptVolume {
@@ -157,12 +163,16 @@ func (w *World) recordAbandonedVolumes(a *action, path string) {
 	}
 }
 
-// LostDataWords describes the first time that automation destroyed data of some components; "" if it never did.
+// LostDataWords describes the first time that automation destroyed data of the given components. It returns "" if that
+// never happened.
 func (w *World) LostDataWords(components ...string) i18n.Text {
 	for _, l := range w.audit.losses {
 		back := w.known(l.volumeOf)
-		if slices.Contains(components, l.component) &&
-			(back == nil || w.options.StorageOf(back.Declared) != KeptVolume) {
+		if !slices.Contains(components, l.component) {
+			continue
+		}
+
+		if back == nil || w.options.StorageOf(back.Declared) != KeptVolume {
 			return l.text
 		}
 	}

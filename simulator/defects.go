@@ -17,15 +17,15 @@ import (
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 
-// Defect says how automation does not do its work. Its Text is "" if it does.
+// Defect describes how automation fails to do its work. Its Text is "" if there is no defect.
 type Defect struct {
 	Text, Cure i18n.Text
-	Files      []string // below the folder of the application
-	// Inherent means that no fault explains it, as when a command cannot even begin, or starts nothing.
+	Files      []string // paths relative to the folder of the application
+	// Inherent means that no fault explains the defect, as when a command cannot even begin or starts nothing.
 	Inherent bool
 }
 
-// Check returns what is wrong with an expectation about the work of automation. It ignores other steps.
+// Check checks an expectation about automation, and returns the defect that it finds. It ignores other steps.
 func (w *World) Check(s scenario.Step) Defect {
 	switch s := s.(type) {
 	case scenario.ExpectAtLeast:
@@ -60,6 +60,7 @@ func instancesOf(roots []*model.Instance, component string) (list []*model.Insta
 	return list
 }
 
+// countDefect returns a defect if the component is unknown, or with the given text if its number of instances is wrong.
 func (w *World) wrongCount(component string, wrong bool, text i18n.Text) Defect {
 	switch {
 	case w.graph.Component(component) == nil:
@@ -70,6 +71,7 @@ func (w *World) wrongCount(component string, wrong bool, text i18n.Text) Defect 
 	return Defect{}
 }
 
+// checkRuleRan returns a defect if the named rule does not exist or has never run.
 func (w *World) idleRule(name string) Defect {
 	rules := w.Automation().Rules
 	switch k := slices.IndexFunc(rules, func(r manager.RuleStatus) bool { return r.Name == name }); {
@@ -82,10 +84,16 @@ func (w *World) idleRule(name string) Defect {
 	return Defect{}
 }
 
+// checkNoRepair returns a defect for the first instance that a rule has repaired.
 func (w *World) firstRepair() Defect {
 	for _, a := range w.audit.actions {
 		for _, c := range a.changes {
-			if a.rule != nil && !c.up && !c.host && (a.builtIn || a.balance(c.component) == 0) {
+			isStopByRule := a.rule != nil && !c.up && !c.host
+			if !isStopByRule {
+				continue
+			}
+
+			if a.builtIn || a.balance(c.component) == 0 {
 				return Defect{Text: i18n.Textf("%s repairs %s", a, c.path), Files: w.filesOf(a)}
 			}
 		}
@@ -94,7 +102,8 @@ func (w *World) firstRepair() Defect {
 	return Defect{}
 }
 
-// wrongEnd lets time pass while the rollout advances by itself.
+// checkRolloutEnd advances the time while the rollout progresses automatically, then returns a defect if it has not
+// ended as expected.
 func (w *World) wrongEnd(s scenario.ExpectRollout) Defect {
 	end := cmp.Or(w.options.Until, w.now+scenario.Longest)
 	r := w.Rollout()
@@ -115,7 +124,7 @@ func (w *World) wrongEnd(s scenario.ExpectRollout) Defect {
 	return Defect{Text: r.Headline()}
 }
 
-// WrongSchedule describes a job that never runs, or whose expression has a * where a 0 is meant.
+// WrongSchedule returns a defect for a job that never runs, or whose expression has a * where a 0 is meant.
 func WrongSchedule(scripts []model.Script) Defect {
 	for _, j := range job.Of(scripts) {
 		d := Defect{Files: []string{jobFile(j)}}
@@ -138,7 +147,7 @@ func WrongSchedule(scripts []model.Script) Defect {
 	return Defect{}
 }
 
-// bursts reports whether a * lets a job run at each of 60 steps, before a pause.
+// runsInBursts reports whether a * makes a job run 60 times at intervals of step, followed by a gap longer than pause.
 func bursts(j job.Job, step, pause time.Duration) bool {
 	first, _ := j.Schedule.Next(Epoch.Add(-time.Second))
 	last := first
@@ -150,29 +159,35 @@ func bursts(j job.Job, step, pause time.Duration) bool {
 	return last.Sub(first) == 59*step && next.Sub(last) > pause && !strings.Contains(j.Schedule.String(), "0-59")
 }
 
-// recordResult keeps the first failure of a command that a rule or a job has run.
+// recordResult records the first failure of a command that a rule or a job has run.
 func (w *World) recordResult(e manager.CommandEnded) {
 	a := w.audit.runs[e.ID]
 	if a != nil {
 		a.skipped = a.skipped || slices.ContainsFunc(e.Lines, func(l status.Outcome) bool { return l.Skipped })
 	}
 
+	hasFailed := e.Error != "" && !e.Skipped && !e.Cancelled
+	isBuiltIn := e.Command == rule.Repair || e.Command == rule.Scaling
 	switch {
-	case e.Error == "" || e.Skipped || e.Cancelled || w.audit.failure.Text != "":
-	case a == nil && e.Origin == manager.FromSchedule: // it has not begun (SCH-4)
+	case !hasFailed || w.audit.failure.Text != "":
+	// Only the first failure is recorded.
+	case a == nil && e.Origin == manager.FromSchedule: // The command has not begun (SCH-4).
 		w.audit.failure = w.overlap(&action{name: e.By})
-	case a == nil || a.limited || w.early(a) || e.Command == rule.Repair || e.Command == rule.Scaling:
+	case a == nil, isBuiltIn, a.limited || w.early(a):
+		// The failure is not a defect of the user's rules and jobs.
 	default:
 		w.audit.failure = w.failure(a, e)
 	}
 }
 
-// early reports whether a job has met the operation of a user, such as the first deployment.
+// coincidesWithUser reports whether a job ran at about the same time as an operation of the user, such as the first
+// deployment.
 func (w *World) early(a *action) bool {
 	return a.rule == nil &&
 		slices.ContainsFunc(w.deeds, func(d Deed) bool { return d.Op != nil && (a.at-d.At).Abs() < reach })
 }
 
+// commandDefect describes the failure of an action's command, and suggests a remedy.
 func (w *World) failure(a *action, e manager.CommandEnded) Defect {
 	number := slices.Index(w.runsOf(a), a) + 1
 	d := Defect{
@@ -185,13 +200,15 @@ func (w *World) failure(a *action, e manager.CommandEnded) Defect {
 		a.commands = append(a.commands, e.Command)
 	}
 
-	switch kind := lastInstruction(e); {
+	kind := lastInstruction(e)
+	limitable := []command.Kind{command.Create, command.Replicate, command.Bulk, command.Change}
+	switch {
 	case kind == command.Wait:
 		d.Cure = "request that state before the wait, wait for longer, or run it when nothing else stops the instance"
 		d.Inherent = false
-	case a.rule != nil &&
-		slices.Contains([]command.Kind{command.Create, command.Replicate, command.Bulk, command.Change}, kind):
-		a.limited = true // the instruction was valid when the command began (CMD-51), so a brake has refused it
+	case a.rule != nil && slices.Contains(limitable, kind):
+		// The instruction was valid when the command began (CMD-51), so a limit has refused it.
+		a.limited = true
 		return Defect{}
 	case number > 1:
 		d.Cure = `make the command repeatable: delete what it creates or name that with $(SMART_INDEX), ` +
@@ -202,7 +219,7 @@ func (w *World) failure(a *action, e manager.CommandEnded) Defect {
 	return d
 }
 
-// lastInstruction returns the kind of the one with which a command has ended; "" if none has begun.
+// lastInstruction returns the kind of the instruction with which a command ended, or "" if no instruction has begun.
 func lastInstruction(e manager.CommandEnded) command.Kind {
 	if n := len(e.Lines); n > 0 {
 		if list := command.AsWritten(command.Parse("", e.Command, e.Lines[n-1].Text), nil); len(list) > 0 {
@@ -212,10 +229,16 @@ func lastInstruction(e manager.CommandEnded) command.Kind {
 	return ""
 }
 
-// overlap describes why a job loses a run. It is no defect if a short command of another caller is in its way.
+// overlapDefect describes why a job loses a run. It is not a defect if a short command of another caller is in the way.
 func (w *World) overlap(lost *action) Defect {
 	for _, a := range slices.Backward(w.audit.begun) {
-		if took := w.now - a.at; a.running && ((a.sameCaller(lost) && !w.early(a)) || took >= time.Hour) {
+		if !a.running {
+			continue
+		}
+
+		took := w.now - a.at
+		blocksItself := a.sameCaller(lost) && !w.early(a)
+		if blocksItself || took >= time.Hour {
 			return Defect{
 				Text: i18n.Textf("%s loses a run, because the command of %s still runs after %s", lost, a,
 					rollout.Duration(took.Round(time.Second))),
@@ -228,16 +251,17 @@ func (w *World) overlap(lost *action) Defect {
 	return Defect{}
 }
 
+// sameCaller reports whether two actions belong to the same rule or the same job.
 func (a *action) sameCaller(b *action) bool {
 	return a.name == b.name && (a.rule == nil) == (b.rule == nil)
 }
 
-// runsOf returns all actions of the rule or the job of one.
+// runsOf returns all actions of the rule or the job that a belongs to.
 func (w *World) runsOf(a *action) []*action {
 	return slices.DeleteFunc(slices.Clone(w.audit.begun), func(b *action) bool { return !a.sameCaller(b) })
 }
 
-// callers returns one action of each rule and job.
+// firstActionPerCaller returns the first action of each rule and each job.
 func callers(actions []*action) (first []*action) {
 	for _, a := range actions {
 		if !slices.ContainsFunc(first, a.sameCaller) {
@@ -247,9 +271,10 @@ func callers(actions []*action) (first []*action) {
 	return first
 }
 
-// ActiveFiles returns the files of the rules and jobs that have changed instances, and those of their commands.
+// ActiveFiles returns the files of the rules and jobs that have changed instances, and the files of their commands.
 func (w *World) ActiveFiles() []string { return w.filesOf(callers(w.audit.actions)...) }
 
+// filesOf returns the sorted files of the rules, jobs and commands behind the actions.
 func (w *World) filesOf(actions ...*action) (files []string) {
 	scripts := w.files.Scripts
 	for _, a := range actions {
@@ -271,7 +296,7 @@ func (w *World) filesOf(actions ...*action) (files []string) {
 	return slices.Compact(files)
 }
 
-// RuleFiles returns the file of a rule, then those of its commands.
+// RuleFiles returns the file of a rule, followed by the files of its commands.
 func RuleFiles(scripts []model.Script, name string) []string {
 	for k, s := range scripts {
 		if list := Rules(scripts[k : k+1]); len(list) == 1 && list[0].Name.Text == name {

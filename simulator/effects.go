@@ -16,7 +16,7 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// missingEffect describes a rule or a job whose commands succeed, but do not do their work.
+// missingEffect returns a defect for a rule or a job whose commands succeed, but do not have the intended effect.
 func (w *World) missingEffect() Defect {
 	for _, first := range callers(w.audit.begun) {
 		runs := slices.DeleteFunc(w.runsOf(first), func(a *action) bool { return a.running || a.failed || a.builtIn })
@@ -24,9 +24,8 @@ func (w *World) missingEffect() Defect {
 			continue
 		}
 
-		for _, find := range []func([]*action) Defect{
-			w.neverServed, w.leftEmpty, w.notDeleted, w.inVain, w.leftStopped,
-		} {
+		finders := []func([]*action) Defect{w.neverServed, w.leftEmpty, w.notDeleted, w.inVain, w.leftStopped}
+		for _, find := range finders {
 			if d := find(runs); d.Text != "" {
 				if d.Files == nil {
 					d.Files = w.filesOf(first)
@@ -39,15 +38,23 @@ func (w *World) missingEffect() Defect {
 	return Defect{}
 }
 
-// due reports whether an action has had the time for its effect. What a job begins, any other job may complete.
+// isEffectDue reports whether an action has had enough time to take effect. What one job begins, any other job may
+// complete.
 func (w *World) due(a *action) bool {
-	return w.now-a.at >= reach && (a.rule != nil || !slices.ContainsFunc(job.Of(w.files.Scripts), func(j job.Job) bool {
+	if w.now-a.at < reach {
+		return false
+	}
+
+	mayStillComplete := func(j job.Job) bool {
 		next, some := j.Schedule.Next(Epoch.Add(a.at))
-		return j.Enabled && some && next.Add(reach).After(w.clock()) && w.commandDoes(j.Command, command.Changes)
-	}))
+		isPending := j.Enabled && some && next.Add(reach).After(w.clock())
+		return isPending && w.commandDoes(j.Command, command.Changes)
+	}
+
+	return a.rule != nil || !slices.ContainsFunc(job.Of(w.files.Scripts), mayStillComplete)
 }
 
-// commandDoes reports whether a command has a property; with "", whether any has.
+// commandHas reports whether the named command has a property. If name is "", it reports whether any command has it.
 func (w *World) commandDoes(name string, has func(*command.File, map[string]*command.File) bool) bool {
 	all := Commands(w.files.Scripts)
 	if name != "" {
@@ -56,7 +63,7 @@ func (w *World) commandDoes(name string, has func(*command.File, map[string]*com
 	return slices.ContainsFunc(w.files.Scripts, func(s model.Script) bool { return has(all[commandName(s)], all) })
 }
 
-// Commands returns those among the scripts of an application, by name.
+// Commands parses the commands among the scripts of an application, and returns them by name.
 func Commands(scripts []model.Script) map[string]*command.File {
 	all := map[string]*command.File{}
 	for _, s := range scripts {
@@ -67,7 +74,7 @@ func Commands(scripts []model.Script) map[string]*command.File {
 	return all
 }
 
-// commandName returns "" for a script that is no command.
+// commandName returns the name of the command in a script, or "" if the script is not a command.
 func commandName(s model.Script) string {
 	if name, ok := strings.CutSuffix(s.Name[strings.LastIndex(s.Name, "/")+1:], ".commands"); ok {
 		return name
@@ -75,12 +82,12 @@ func commandName(s model.Script) string {
 	return ""
 }
 
-// keepsRunning reports whether an instance is software that does not end by itself.
+// keepsRunning reports whether an instance is software that does not exit by itself.
 func (w *World) keepsRunning(i *property.Instance) bool {
 	return !i.Machine && !w.graph.Policy(i.Declared.Component).Job
 }
 
-// neverServed finds a component of which the runs add or start instances, and none of them ever starts.
+// findNeverStarted returns a defect if the runs add or start instances of a component, and none of them ever starts.
 func (w *World) neverServed(runs []*action) Defect {
 	started := map[string]time.Duration{}
 	served := map[string]bool{}
@@ -93,7 +100,9 @@ func (w *World) neverServed(runs []*action) Defect {
 	for _, a := range runs {
 		for _, c := range a.changes {
 			i := w.known(c.path)
-			if c.up && (started[c.path] >= c.at || (i != nil && i.State == lifecycle.DeployedStarted)) {
+			isStarted := i != nil && i.State == lifecycle.DeployedStarted
+			hasStarted := isStarted || started[c.path] >= c.at
+			if c.up && hasStarted {
 				served[c.component] = true
 			}
 		}
@@ -113,7 +122,8 @@ func (w *World) neverServed(runs []*action) Defect {
 				Text: i18n.Textf("%s: %s is stopped or removed before it has started", text, c.path),
 				Cure: `start it, and write "wait until PATH is deployed and started for at most 10m" before its end`,
 			}
-		case i == nil || !last.up: // another caller has removed it
+		case i == nil || !last.up:
+			// Another caller has removed the instance.
 		case w.wanted[c.path] != lifecycle.DeployedStarted:
 			return Defect{
 				Text:     i18n.Textf("%s: %s is added, and nothing starts it", text, c.path),
@@ -131,7 +141,8 @@ func (w *World) neverServed(runs []*action) Defect {
 	return Defect{}
 }
 
-// leftEmpty finds an addition without the software that all such instances of the files carry.
+// findEmptyAddition returns a defect if an added instance lacks software, although all instances of its component in
+// the files have some.
 func (w *World) leftEmpty(runs []*action) Defect {
 	bare := func(i *model.Instance) bool {
 		return !slices.ContainsFunc(i.Children, func(c *model.Instance) bool {
@@ -141,12 +152,13 @@ func (w *World) leftEmpty(runs []*action) Defect {
 
 	for _, path := range runs[0].added {
 		i := w.known(path)
-		if i == nil || len(i.Children) > 0 || !w.audit.last[path].up || w.everCarried(path) {
+		isEmpty := i != nil && len(i.Children) == 0
+		if !isEmpty || !w.audit.last[path].up || w.everCarried(path) {
 			continue
 		}
 
-		if all := instancesOf(w.files.Instances, i.Declared.Component); len(all) > 0 &&
-			!slices.ContainsFunc(all, bare) {
+		all := instancesOf(w.files.Instances, i.Declared.Component)
+		if len(all) > 0 && !slices.ContainsFunc(all, bare) {
 			return Defect{
 				Text:     i18n.Textf("%s adds %s, but nothing runs on it", runs[0], path),
 				Cure:     `copy a whole machine with "replicate", or "create" the software under it`,
@@ -158,18 +170,21 @@ func (w *World) leftEmpty(runs []*action) Defect {
 	return Defect{}
 }
 
+// everHadChildren reports whether any action has changed a child of the instance at path.
 func (w *World) everCarried(path string) bool {
 	return slices.ContainsFunc(w.audit.actions, func(a *action) bool {
 		return slices.ContainsFunc(a.changes, func(c change) bool { return model.Parent(c.path) == path })
 	})
 }
 
-// notDeleted finds a deletion that waits for an undeployment which nothing requests (CMD-50).
+// findStuckDeletion returns a defect if a deletion waits for an undeployment that nothing requests (CMD-50).
 func (w *World) notDeleted(runs []*action) Defect {
 	for _, path := range runs[0].deleted {
 		i := w.known(path)
 		last := w.audit.last[path]
-		if i != nil && i.State != lifecycle.NotDeployed && !last.up && w.now-last.at >= reach && w.queue.busy == 0 {
+		isDeployed := i != nil && i.State != lifecycle.NotDeployed
+		isOverdue := w.now-last.at >= reach && w.queue.busy == 0
+		if isDeployed && !last.up && isOverdue {
 			return Defect{
 				Text: i18n.Textf("%s deletes %s, but it stays, because it is still deployed", runs[0], path),
 				Cure: `write "undeploy all" with the same path before "delete"`,
@@ -180,20 +195,20 @@ func (w *World) notDeleted(runs []*action) Defect {
 	return Defect{}
 }
 
-// inVain finds runs that start what is done already, or that skip their changes for instances that cannot exist.
+// findUselessRuns returns a defect if the runs of a job start something that has already finished, or skip their
+// changes because of instances that cannot exist.
 func (w *World) inVain(runs []*action) Defect {
 	a := runs[len(runs)-1]
 	switch {
 	case a.rule != nil || len(runs) < 2:
+		// Only repeated runs of a job are checked.
 	case !slices.ContainsFunc(runs[1:], func(a *action) bool { return a.finished == "" }):
 		return Defect{
 			Text: i18n.Textf("%s does not run %s again: that is done already, so its start changes nothing",
 				a, a.finished),
 			Cure: "stop or undeploy it first, and wait until it has that state",
 		}
-	case !slices.ContainsFunc(runs, func(a *action) bool { return !a.skipped || a.requests > 0 }) &&
-		w.commandDoes(a.commands[0], command.Changes) && !w.commandDoes("", addsInstances) &&
-		!slices.ContainsFunc(w.audit.rules, func(r rule.Rule) bool { return r.Scale != nil }):
+	case w.skipsAllChanges(runs):
 		return Defect{
 			Text: i18n.Textf("%s skips all its changes: no instance has the name that it looks for", a),
 			Cure: `correct the path after "if exists", or the name and the bound of $(EXISTING_INDEX)`,
@@ -203,8 +218,21 @@ func (w *World) inVain(runs []*action) Defect {
 	return Defect{}
 }
 
-// leftStopped finds an instance of the files that a job stops for good, although a job is there to start it: one that
-// starts the others, or that never changes anything. A job that only stops may rely on users, or on a rule.
+// skipsAllChanges reports whether every run of a job has skipped its changes, although no command and no rule could
+// add the instances that it looks for.
+func (w *World) skipsAllChanges(runs []*action) bool {
+	didNotSkip := func(a *action) bool { return !a.skipped || a.requests > 0 }
+	if slices.ContainsFunc(runs, didNotSkip) || !w.commandDoes(runs[len(runs)-1].commands[0], command.Changes) {
+		return false
+	}
+
+	scales := func(r rule.Rule) bool { return r.Scale != nil }
+	return !w.commandDoes("", addsInstances) && !slices.ContainsFunc(w.audit.rules, scales)
+}
+
+// findLeftStopped returns a defect if a job permanently stops an instance declared in the files, although another job
+// is meant to start it. Such a job either starts the other stopped instances, or never changes anything. A job that
+// only stops instances may rely on users or on a rule.
 func (w *World) leftStopped(runs []*action) Defect {
 	a := runs[0]
 	wakes := func(r rule.Rule) bool {
@@ -216,8 +244,12 @@ func (w *World) leftStopped(runs []*action) Defect {
 
 	for _, c := range a.changes {
 		i := w.known(c.path)
-		if c.up || w.audit.last[c.path] != c || i == nil || !w.keepsRunning(&i.Instance) ||
-			model.Find(w.files.Instances, c.path) == nil {
+		isLastingStop := !c.up && w.audit.last[c.path] == c
+		if !isLastingStop || i == nil {
+			continue
+		}
+
+		if !w.keepsRunning(&i.Instance) || model.Find(w.files.Instances, c.path) == nil {
 			continue
 		}
 
@@ -243,7 +275,7 @@ func (w *World) leftStopped(runs []*action) Defect {
 	return Defect{}
 }
 
-// disabledStart returns a disabled job that starts instances which exist; nil for none.
+// disabledStartJob returns a disabled job that starts existing instances, or nil if there is none.
 func (w *World) disabledStart() *action {
 	for _, j := range job.Of(w.files.Scripts) {
 		if !j.Enabled && w.commandDoes(j.Command, command.Starts) && !w.commandDoes(j.Command, addsInstances) {
@@ -260,7 +292,7 @@ func addsInstances(f *command.File, all map[string]*command.File) bool {
 // briefStop matches the names that users give to jobs whose stops are not meant to last.
 var briefStop = regexp.MustCompile(`(?i)restart|reboot|recycle|refresh|backup`)
 
-// counterpart reports whether a job seems meant to undo the stops of an action.
+// isCounterpart reports whether the job of other seems meant to undo the stops of an action.
 func (w *World) counterpart(other, stop *action) bool {
 	vain := other.requests > 0
 	for _, a := range w.runsOf(other) {
@@ -276,6 +308,10 @@ func (w *World) counterpart(other, stop *action) bool {
 		return vain
 	}
 
-	return briefStop.MatchString(stop.name+" "+stop.commands[0]) || (w.commandDoes(stop.commands[0], command.Starts) &&
-		!slices.ContainsFunc(stop.changes, func(c change) bool { return c.up }))
+	if briefStop.MatchString(stop.name + " " + stop.commands[0]) {
+		return true
+	}
+
+	isStart := func(c change) bool { return c.up }
+	return w.commandDoes(stop.commands[0], command.Starts) && !slices.ContainsFunc(stop.changes, isStart)
 }

@@ -58,7 +58,7 @@ func (w *World) Break(f fault.Fault) error {
 		return w.onInstance(f, f.Path, func(i *instance) { i.recipes[f.Op].fail += int32(f.Times) })
 
 	case fault.Slow:
-		if i := w.known(f.Path); i != nil && i.Machine { // a machine: slows its processor
+		if i := w.known(f.Path); i != nil && i.Machine { // For a machine, the fault slows down the CPU.
 			return w.onMachine(f, f.Path, func(*client) { i.slow = f.Factor })
 		}
 		return w.onInstance(f, f.Path, func(i *instance) { i.slow = f.Factor })
@@ -70,7 +70,7 @@ func (w *World) Break(f fault.Fault) error {
 	return w.breakLink(f)
 }
 
-// breakLink executes the faults of links.
+// injectLinkFault injects a fault of one link or of all links.
 func (w *World) breakLink(f fault.Fault) error {
 	switch f := f.(type) {
 	case fault.Drop:
@@ -111,7 +111,7 @@ func (w *World) breakLink(f fault.Fault) error {
 	return i18n.Errorf("break %T: unknown fault", f)
 }
 
-// mend removes all faults of a link.
+// clearLinkFaults removes all faults of a client's link.
 func (w *World) mend(c *client) {
 	l := &c.link
 	l.cut = false
@@ -121,7 +121,7 @@ func (w *World) mend(c *client) {
 	l.jitter = 0
 	l.rate = 0
 
-	for i := range l.out { // messages in transit arrive at once
+	for i := range l.out { // Messages in transit arrive immediately.
 		l.out[i].at = min(l.out[i].at, w.now)
 	}
 
@@ -129,7 +129,7 @@ func (w *World) mend(c *client) {
 	w.heal(c)
 }
 
-// pause stops a machine: its events wait, and its link transfers nothing.
+// pauseMachine freezes a machine: its events wait, and its link transfers nothing.
 func (w *World) pause(c *client) {
 	if !c.paused {
 		c.paused = true
@@ -138,7 +138,7 @@ func (w *World) pause(c *client) {
 	}
 }
 
-// thaw resumes a paused machine. Its overdue events happen now, in their order.
+// resumeMachine resumes a paused machine. Its overdue events happen now, in their original order.
 func (w *World) thaw(c *client) {
 	if !c.paused {
 		return
@@ -162,6 +162,7 @@ func (w *World) thaw(c *client) {
 	w.heal(c)
 }
 
+// crashMachine powers a machine off. Its agent and its services are killed, but its disk remains.
 func (w *World) crash(c *client) {
 	w.kill(c)
 	c.paused = false
@@ -171,7 +172,7 @@ func (w *World) crash(c *client) {
 	c.box.life++
 }
 
-// withInner applies a function to a machine and to the machines that run on it, the innermost first.
+// withNestedMachines calls fn for a machine and for the machines that run on it, innermost first.
 func (w *World) withInner(c *client, do func(*client)) {
 	for _, other := range slices.Backward(w.clients[1:]) {
 		if b := other.box; strings.HasPrefix(other.path, c.path+"/") && b.power != gone && b.power != asked {
@@ -187,6 +188,7 @@ func (w *World) everywhere(do func(*client)) {
 	}
 }
 
+// onMachine calls fn for the machine at path. It returns an error that names the fault if there is no such machine.
 func (w *World) onMachine(f fault.Fault, path string, do func(*client)) error {
 	c := w.agents[path]
 	if c == nil || c.box.power == gone || c.box.power == asked {
@@ -197,6 +199,7 @@ func (w *World) onMachine(f fault.Fault, path string, do func(*client)) error {
 	return nil
 }
 
+// onInstance calls fn for the instance at path. It returns an error that names the fault if there is no such instance.
 func (w *World) onInstance(f fault.Fault, path string, do func(*instance)) error {
 	i := w.known(path)
 	if i == nil {
@@ -207,6 +210,7 @@ func (w *World) onInstance(f fault.Fault, path string, do func(*instance)) error
 	return nil
 }
 
+// onProcess calls fn for the agent at path. It returns an error that names the fault if no agent is running there.
 func (w *World) onProcess(f fault.Fault, path string, do func(*client)) error {
 	c := w.agents[path]
 	if c == nil || c.mind == nil {
@@ -217,8 +221,8 @@ func (w *World) onProcess(f fault.Fault, path string, do func(*client)) error {
 	return nil
 }
 
-// endFaults ends the faults of a machine and of the machines that run on it, or all faults. Machines without faults are
-// not changed.
+// healFaults removes the faults of a machine and of the machines that run on it, or all faults if no machine is given.
+// Machines without faults are not changed.
 func (w *World) endFaults(f fault.Heal) error {
 	if f.Machine != "" {
 		return w.onMachine(f, f.Machine, func(c *client) { w.withInner(c, w.revive) })
@@ -241,7 +245,8 @@ func (w *World) endFaults(f fault.Heal) error {
 	return nil
 }
 
-// revive removes the faults of the link of a client, resumes its machine, or starts what was halted, killed or crashed.
+// reviveClient removes the faults of a client's link, resumes its machine, and restarts whatever was stopped, killed or
+// crashed.
 func (w *World) revive(c *client) {
 	w.mend(c)
 
@@ -258,6 +263,7 @@ func (w *World) revive(c *client) {
 
 	switch {
 	case c.mind != nil || c.box.power == booting:
+		// The process is running, or about to start.
 	case c.box.power == off:
 		c.box.boots++
 		w.switchOn(c)

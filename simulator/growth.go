@@ -10,15 +10,15 @@ import (
 	"github.com/roboconf/workbench/simulator/property"
 )
 
-// runaway is the number of additions without a limit at which their observation ends early.
+// runawayThreshold is the number of unlimited additions at which the observation stops early.
 const runaway = 32
 
-// growth follows the instances that automation has added without a limit.
+// growth tracks the instances that automation has added without a limit.
 type growth struct {
-	present []string // their paths
+	present []string // paths of the added instances that still exist
 	peak    int
-	peakAt  time.Duration // when it was first reached
-	by      *action       // that reached it
+	peakAt  time.Duration // when the peak was first reached
+	by      *action       // the action that reached the peak
 }
 
 func (g *growth) add(a *action, path string, now time.Duration) {
@@ -38,13 +38,13 @@ func (g *growth) remove(path string) {
 	g.present = slices.DeleteFunc(g.present, func(p string) bool { return p == path })
 }
 
-// limited reports whether the manager would refuse an addition of these instances from some number on.
+// isAdditionLimited reports whether the manager would refuse to add such instances beyond some number.
 func (w *World) limited(a *action, added []*property.Instance) bool {
 	switch {
 	case len(added) == 0:
 		return true
 	case added[0].Parent != nil && w.audit.last[added[0].Parent.Path].by == a:
-		return true // it counts with its new parent
+		return true // The addition counts together with its new parent.
 	case a.rule == nil:
 		return false
 	case a.rule.Scale != nil, added[0].Parent == nil && w.Automation().Limits.Limited:
@@ -60,14 +60,16 @@ func (w *World) limited(a *action, added []*property.Instance) bool {
 	})
 }
 
-// Runaway reports whether automation has added so many instances without a limit that more would only cost time.
+// Runaway reports whether automation has added so many instances without a limit that simulating more would only cost
+// time.
 func (w *World) Runaway() bool { return w.audit.growth.peak >= runaway }
 
-// GrowthWords describes additions without a limit that have reached a new height since a time, or that only a brake has
-// ended; "" if there are none.
+// GrowthWords describes unlimited additions that have reached a new peak since the given time, or that were only
+// stopped because the manager suspended the rule. It returns "" if there are none.
 func (w *World) GrowthWords(from time.Duration) i18n.Text {
 	switch g := &w.audit.growth; {
 	case g.peak < 2:
+		// A single addition is not growth.
 	case g.by.rule != nil && slices.Contains(w.braked(), g.by.name):
 		return i18n.Textf("%s has no limit: it added %d instances, and only an alarm stopped it", g.by, g.peak)
 	case g.peakAt >= from || w.Runaway():
@@ -77,7 +79,8 @@ func (w *World) GrowthWords(from time.Duration) i18n.Text {
 	return ""
 }
 
-// expectBounded lets time pass. It returns what is wrong if additions without a limit go on in its second half.
+// expectBounded advances the time by the given duration. It describes the problem if unlimited additions continue in
+// the second half.
 func (t *scenarioRun) expectBounded(during time.Duration) i18n.Text {
 	half := t.now + during/2
 	for end := t.limit(during); t.now < end && !t.Runaway(); {

@@ -9,11 +9,11 @@ import (
 	"github.com/roboconf/workbench/simulator/property"
 )
 
-// reach is for how long a request counts as the cause of what instances do.
+// causeWindow is how long a request counts as the cause of what instances do.
 const reach = 15 * time.Minute
 
-// guard follows the standing invariants of the rollout file. It counts by the messages of agents, not by the manager,
-// because it checks the manager too.
+// invariantChecker tracks the standing invariants of the rollout file. It counts instances from the messages of agents,
+// not from the manager's state, because it checks the manager too.
 type guard struct {
 	lines   []guarded
 	now     map[string]property.Presence
@@ -21,13 +21,14 @@ type guard struct {
 	broken  i18n.Text
 }
 
-// guarded is an invariant with the numbers of its instances.
+// trackedInvariant is an invariant with the current counts of its instances.
 type guarded struct {
 	rollout.Line
 	subject, other rollout.Count
 }
 
-// followInvariants checks the invariants of the rollout file after each event from now on. It uses Changes.
+// trackInvariants makes the world check the invariants of the rollout file after each event from now on. The checks use
+// Changes.
 func (w *World) followInvariants() {
 	if len(w.audit.invariants) == 0 || w.audit.guard != nil {
 		return
@@ -41,7 +42,7 @@ func (w *World) followInvariants() {
 	w.checkInvariants()
 }
 
-// BrokenInvariantWords describes the first invariant that a rule or a job has broken; "" for none.
+// BrokenInvariantWords describes the first invariant that a rule or a job has broken, or returns "" if there is none.
 func (w *World) BrokenInvariantWords() i18n.Text {
 	if w.audit.guard == nil {
 		return ""
@@ -49,6 +50,7 @@ func (w *World) BrokenInvariantWords() i18n.Text {
 	return w.audit.guard.broken
 }
 
+// checkInvariants updates the counts from the latest changes, and records the first violation that an action caused.
 func (w *World) checkInvariants() {
 	g := w.audit.guard
 	g.changes = w.Changes(g.changes[:0])
@@ -85,6 +87,7 @@ func (w *World) checkInvariants() {
 	}
 }
 
+// addToCounts adds n to each count of an invariant that includes the instance.
 func (w *World) count(l *guarded, p property.Presence, n int) {
 	add := func(c *rollout.Count, typ string) {
 		if p.Running && typ != "" && rollout.Is(w.graph, p.Component, typ) {
@@ -99,7 +102,8 @@ func (w *World) count(l *guarded, p property.Presence, n int) {
 	add(&l.other, l.Other.Type)
 }
 
-// culprit returns the action by which an instance has just made an invariant worse; nil if a user or a fault did.
+// responsibleAction returns the action through which an instance has just made an invariant worse. It returns nil if a
+// user or a fault is responsible.
 func (w *World) culprit(kind rollout.Kind, path string) *action {
 	since := w.now - reach
 	for _, d := range w.deeds {
@@ -118,21 +122,25 @@ func (w *World) culprit(kind rollout.Kind, path string) *action {
 		return nil
 	}
 
-	if !direct { // it may have lost an import
+	if !direct { // The instance may have lost an import.
 		c = w.lastStop()
 		if c.by == nil || c.at < since || w.Rollout().Open() {
 			return nil
 		}
 	}
 
-	if c.by.repair || w.shaken() || (!direct && w.damaged()) { // what is repaired counts as broken already
+	// Whatever is being repaired already counts as broken.
+	if c.by.repair || w.shaken() {
+		return nil
+	}
+	if !direct && w.damaged() {
 		return nil
 	}
 
 	return c.by
 }
 
-// lastStop returns the last request of automation to stop an instance; the zero value for none.
+// lastStop returns the last request of automation to stop an instance, or the zero value if there is none.
 func (w *World) lastStop() change {
 	for _, a := range slices.Backward(w.audit.actions) {
 		for _, c := range slices.Backward(a.changes) {
@@ -145,13 +153,13 @@ func (w *World) lastStop() change {
 	return change{}
 }
 
-// shaken reports whether a fault or a repair is so recent that automation may not know its consequences.
+// hadRecentFault reports whether a fault or a repair is so recent that automation may not know its consequences yet.
 func (w *World) shaken() bool {
 	return slices.ContainsFunc(w.deeds, func(d Deed) bool { return d.Fault != nil && w.now-d.At < reach }) ||
 		slices.ContainsFunc(w.audit.actions, func(a *action) bool { return a.repair && w.now-a.at < reach })
 }
 
-// damaged reports whether a fault or a failure lasts.
+// hasOngoingFault reports whether a fault is still active, or an instance still has a failure.
 func (w *World) damaged() bool {
 	failed := func(i *property.Instance) bool { return w.Status(i.Path).Failure != nil }
 	return len(w.Faults()) > 0 || slices.ContainsFunc(w.truth.order, failed)

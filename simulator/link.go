@@ -12,29 +12,33 @@ import (
 
 const (
 	retry             = time.Second      // time until a lost message is sent again (MS-72)
-	cutDetectionDelay = 20 * time.Second // time until a cut link is noticed by missing heartbeats of the broker
-	prefetch          = 32               // messages delivered at once (MS-74)
+	cutDetectionDelay = 20 * time.Second // time until missing heartbeats of the broker reveal a cut link
+	prefetch          = 32               // number of messages delivered together (MS-74)
 )
 
 // link is the connection between a client and the broker, with the messages in transit. The messages of one client stay
-// in order, and so do those in its queue. Messages of different clients can arrive in any order.
+// in order, as do the messages in its queue. Messages of different clients can arrive in any order.
 type link struct {
 	luck      chance
-	connected bool // the client has a session with the broker
-	cut       bool // by a partition of this link
-	open      bool // connected and not cut: messages can pass
-	stale     bool // its session has ended, but the client does not know yet
+	connected bool // whether the client has a session with the broker
+	cut       bool // whether this link is partitioned
+	open      bool // whether messages can pass, because it is connected and not cut
+	stale     bool // whether the session has ended without the client knowing yet
 	gen       uint32
 
 	delay, jitter time.Duration
 	drop, dup     float64
-	rate          int // bytes a second; 0 for no limit
+	rate          int // bytes per second, or 0 for no limit
 
-	out           []posted // sent, not yet at the broker: out[head:]
-	head          int
-	lastAt        time.Duration // when the last of out arrives
-	sentAt        int           // number of the step that sent the last of out
-	upBusy, downB bool          // an arrival is scheduled
+	// out[head:] holds the messages that were sent, but have not reached the broker yet.
+	out  []posted
+	head int
+	// lastAt is the time at which the last message of out arrives.
+	lastAt time.Duration
+	// sentAtStep is the number of the step that sent the last message of out.
+	sentAt int
+	// upScheduled and downScheduled are set while an arrival at the broker or at the client is scheduled.
+	upBusy, downB bool
 
 	sent  latest[posted]            // the latest messages that the broker accepted
 	heard latest[*message.Envelope] // the latest messages that the client accepted
@@ -48,11 +52,11 @@ const (
 	unbinding
 )
 
-// posted is a message or request from a client to the broker.
+// outgoing is a message or a request on its way from a client to the broker.
 type posted struct {
 	at    time.Duration // earliest arrival
 	what  postedKind
-	again bool // a duplicate, because its publisher missed the confirmation
+	again bool // whether it is a duplicate, sent because the publisher missed the confirmation
 	to    message.Target
 	msg   *message.Envelope
 }
@@ -68,7 +72,7 @@ func (w *World) latency(l *link) time.Duration {
 	return took
 }
 
-// weight returns the time that a message occupies a link with a limited rate.
+// transferTime returns how long a message occupies a link with a limited rate.
 func (l *link) weight(m *message.Envelope) time.Duration {
 	if l.rate == 0 || m == nil {
 		return 0
@@ -76,13 +80,13 @@ func (l *link) weight(m *message.Envelope) time.Duration {
 
 	text, err := message.Encode(m)
 	if err != nil {
-		return 0 // it cannot be encoded, so it is not sent (see rewire)
+		return 0 // A message that cannot be encoded is not sent (see encodeAndDecode).
 	}
 
 	return (time.Duration(len(text)) * time.Second / time.Duration(l.rate)).Round(grain)
 }
 
-// send adds a message to the link. Messages of one step usually arrive together.
+// sendToBroker adds a message to the link of a client. Messages of one step usually arrive together.
 func (w *World) send(c *client, p posted) {
 	l := &c.link
 	if l.sentAt == w.steps && len(l.out) > l.head && l.luck.below(8) != 0 {
@@ -98,7 +102,7 @@ func (w *World) send(c *client, p posted) {
 	w.pumpUp(c)
 }
 
-// pumpUp schedules the next arrival from a client at the broker.
+// scheduleUpstream schedules the next arrival of a client's messages at the broker.
 func (w *World) pumpUp(c *client) {
 	l := &c.link
 	if !l.open || l.upBusy || l.head == len(l.out) {
@@ -109,7 +113,7 @@ func (w *World) pumpUp(c *client) {
 	w.at(c, onUp, l.out[l.head].at-w.now, uint64(l.gen))
 }
 
-// up delivers everything that is due to the broker.
+// deliverToBroker passes all due messages of a client to the broker.
 func (w *World) up(c *client, gen uint64) {
 	l := &c.link
 	if uint64(l.gen) != gen {
@@ -134,7 +138,7 @@ func (w *World) up(c *client, gen uint64) {
 	w.pumpUp(c)
 }
 
-// shrink frees the memory of arrived messages.
+// compact frees the memory of the messages that have arrived.
 func (l *link) shrink() {
 	if l.head == len(l.out) {
 		l.out = l.out[:0]
@@ -147,7 +151,7 @@ func (l *link) shrink() {
 	}
 }
 
-// arrive lets the broker process a message or request.
+// handleAtBroker lets the broker process a message or a request.
 func (w *World) arrive(c *client, p posted) {
 	switch p.what {
 	case binding:
@@ -180,18 +184,19 @@ func (w *World) arrive(c *client, p posted) {
 	}
 }
 
-// unroutable records a direct message without recipient: its machine and the queue of that machine do not exist any
-// more.
+// noteUnroutable traces a direct message that has no recipient, because its machine and that machine's queue no longer
+// exist.
 func (w *World) unroutable(p posted) {
 	if w.options.Messages {
 		w.note(trace.Entry{Kind: trace.Message, Path: p.to.Path, Words: i18n.Textf("nobody receives %s", p.msg.Type)})
 	}
 }
 
-// pumpDown schedules the next delivery from the queue of a client.
+// scheduleDownstream schedules the next delivery from the queue of a client.
 func (w *World) pumpDown(c *client) {
 	l := &c.link
-	if c.mind == nil || !l.open || l.downB || w.broker.Ready(c.queue) == 0 {
+	canReceive := c.mind != nil && l.open
+	if !canReceive || l.downB || w.broker.Ready(c.queue) == 0 {
 		return
 	}
 
@@ -207,7 +212,7 @@ func (w *World) pumpDown(c *client) {
 	w.at(c, onDown, took, uint64(l.gen))
 }
 
-// down delivers the messages in the queue of a client.
+// deliverToClient delivers a batch of messages from the queue of a client.
 func (w *World) down(c *client, gen uint64) {
 	l := &c.link
 	if uint64(l.gen) != gen || c.mind == nil {
@@ -221,7 +226,7 @@ func (w *World) down(c *client, gen uint64) {
 	}
 
 	if l.rate > 0 {
-		maximum = 1 // with a limited rate, messages are delivered one by one
+		maximum = 1 // With a limited rate, messages are delivered one by one.
 	}
 
 	for n := min(w.broker.Ready(c.queue), maximum); n > 0 && c.mind != nil; n-- {
@@ -236,6 +241,7 @@ func (w *World) down(c *client, gen uint64) {
 	w.pumpDown(c)
 }
 
+// deliverNextMessage passes the next message in the queue to the client, and acknowledges it.
 func (w *World) deliver(c *client) {
 	d, ok := w.broker.Take(c.queue)
 	if !ok {
@@ -262,10 +268,11 @@ func (w *World) deliver(c *client) {
 	w.acknowledged(&c.link, d.Msg)
 }
 
-// connect opens the session of a process with the broker, as soon as the link allows it.
+// connectClient opens the session of a process with the broker, if the link allows it.
 func (w *World) connect(c *client, gen uint64) {
 	l := &c.link
-	if uint64(l.gen) != gen || c.mind == nil || l.connected || w.isCut(c) {
+	isObsolete := uint64(l.gen) != gen || c.mind == nil
+	if isObsolete || l.connected || w.isCut(c) {
 		return
 	}
 
@@ -285,12 +292,13 @@ func (w *World) connect(c *client, gen uint64) {
 	w.step(c, fsm.Connected{})
 }
 
+// isCut reports whether a client cannot reach the broker, because it is partitioned or the broker is stopped.
 func (w *World) isCut(c *client) bool { return w.severed(c) || w.stopped }
 
-// severed reports whether no message can pass between a client and the broker.
+// isPartitioned reports whether the network lets no message pass between a client and the broker.
 func (w *World) severed(c *client) bool { return c.link.cut || w.away || c.paused || c.displaced }
 
-// reopen computes whether messages can pass, invalidates scheduled arrivals, and schedules them again.
+// refreshLink recomputes whether messages can pass, invalidates the scheduled arrivals and schedules them again.
 func (w *World) reopen(c *client) {
 	l := &c.link
 	l.gen++
@@ -302,7 +310,7 @@ func (w *World) reopen(c *client) {
 	w.pumpDown(c)
 }
 
-// partition cuts a link. Its client notices it later.
+// partitionLink cuts the link of a client. The client notices this later.
 func (w *World) partition(c *client) {
 	w.reopen(c)
 	if c.link.connected && c.mind != nil {
@@ -310,7 +318,7 @@ func (w *World) partition(c *client) {
 	}
 }
 
-// lose informs a client that the broker is unreachable.
+// reportUnreachable informs a client that the broker is unreachable.
 func (w *World) lose(c *client, gen uint64) {
 	l := &c.link
 	if uint64(l.gen) != gen || c.mind == nil || !w.isCut(c) {
@@ -323,7 +331,7 @@ func (w *World) lose(c *client, gen uint64) {
 	w.step(c, fsm.Lost{Reason: "the broker does not answer"})
 }
 
-// reset breaks the connection of a client. The client notices it at once and connects again.
+// resetConnection breaks the connection of a client. The client notices this immediately and reconnects.
 func (w *World) reset(c *client) {
 	if c.mind == nil || !c.link.connected || c.paused {
 		return
@@ -336,7 +344,7 @@ func (w *World) reset(c *client) {
 	}
 }
 
-// heal restores a link. The client may then learn that its session has ended.
+// restoreLink restores the link of a client. The client may then learn that its session has ended.
 func (w *World) heal(c *client) {
 	if c.link.stale && c.mind != nil && !w.severed(c) {
 		w.lost(c, "the broker ended")
@@ -349,12 +357,12 @@ func (w *World) heal(c *client) {
 	}
 }
 
-// join schedules the first connection of a process.
+// scheduleConnect schedules the connection of a process to the broker.
 func (w *World) join(c *client) {
 	w.at(c, onConnect, c.link.luck.between(profile.Join.Min, profile.Join.Max)+c.link.delay, uint64(c.link.gen))
 }
 
-// matters reports whether a message other than a heartbeat is on its way to the broker.
+// hasPendingTraffic reports whether anything other than a periodic message is on its way to the broker.
 func (l *link) matters() bool {
 	for i := l.head; i < len(l.out); i++ {
 		if l.out[i].what != publication {
@@ -368,7 +376,7 @@ func (l *link) matters() bool {
 	return false
 }
 
-// beats reports whether a message is periodic, so it is also sent at rest.
+// isPeriodicMessage reports whether a message is periodic, and therefore also sent at rest.
 func beats(m *message.Envelope) bool {
 	switch m.Body.(type) {
 	case *message.AgentHeartbeat, *message.ProbeEvent, *message.ProbeReport:
@@ -377,7 +385,7 @@ func beats(m *message.Envelope) bool {
 	return false
 }
 
-// survive keeps the part of a dead process's outbox that was saved to disk.
+// keepDurableMessages reduces the outbox of a killed process to the messages that it had saved to disk.
 func (l *link) survive() {
 	kept := l.out[:0:0]
 	for _, p := range l.out[l.head:] {
@@ -390,6 +398,7 @@ func (l *link) survive() {
 	l.head = 0
 }
 
+// isDurable reports whether an agent saves a message to disk before it sends the message.
 func durable(b message.Body) bool {
 	switch b.(type) {
 	case *message.InstanceChanged, *message.InstanceRemoved, *message.RequestResult,

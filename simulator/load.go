@@ -19,26 +19,27 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// checkFailure is the reason of a check that a scenario lets fail.
+// checkFailure is the reason reported for a check that a scenario makes fail.
 const checkFailure = "the scenario lets it fail"
 
-// demand is a value that probes measure, as a scenario set it. It changes evenly until its time is over.
+// simulatedLoad is a value that a scenario has set for probes to measure. It changes linearly until its duration is
+// over.
 type demand struct {
 	scenario.Load
-	component string  // of the instances whose probes measure it
-	from      float64 // its value when it was set
+	component string  // component of the instances whose probes measure the load
+	from      float64 // value at the time when the load was set
 	since     time.Duration
-	cured     bool // its instance has started since, see scenario.Load.Curable
+	cured     bool // whether the instance has started since then; see scenario.Load.Curable
 }
 
-// poll is a check that runs regularly on the instances of a demand.
+// polledCheck is a check that runs regularly on the instances of a load.
 type poll struct {
 	of      *demand
 	check   checks.Check
-	over    bool                     // the check is not in the probe file any more
+	over    bool                     // whether the check is no longer in the probe file
 	watches map[string]*checks.Watch // by path
-	calm    bool                     // the last measurement was reported, and raised nothing
-	index   int                      // of the check among those of its component
+	calm    bool                     // whether the last measurement was reported and raised nothing
+	index   int                      // position among the checks of the component
 }
 
 // Load sets what probes measure from now on.
@@ -88,7 +89,7 @@ func (w *World) Load(s scenario.Load) error {
 	return nil
 }
 
-// unknownComponent returns the error for a name that is no component, with the similar ones.
+// unknownComponentError returns the error for a name that is not a component, and suggests similar names.
 func (w *World) unknownComponent(name string) error {
 	var all []string
 	for _, c := range w.Graph().Components() {
@@ -120,7 +121,8 @@ func unmeasured(l *demand, all []checks.Check) error {
 		l.component, l.Name, strings.Join(slices.Compact(quantities), ", "))
 }
 
-// watch begins the checks of a demand that do not run yet, and ends those that are not in the probe file any more.
+// updatePolls starts the checks of a load that are not running yet, and stops the checks that are no longer in the
+// probe file.
 func (w *World) watch(l *demand) {
 	all := Checks(w.Automation().Scripts, l.component)
 	missing := slices.DeleteFunc(slices.Clone(all), func(c checks.Check) bool { return !l.measuredBy(c) })
@@ -148,7 +150,7 @@ func (w *World) watch(l *demand) {
 	}
 }
 
-// Probes returns the probe file of a component (PRB-1); nil if it has none.
+// Probes returns the probe file of a component (PRB-1), or nil if it has none.
 func Probes(scripts []model.Script, component string) *probe.File {
 	return automation.Probes(scripts, component)
 }
@@ -171,25 +173,32 @@ func (w *World) schedule(n int) {
 	w.queue.push(event{at: w.now + w.polls[n].check.Every, kind: onPoll, arg: uint64(n), idle: true})
 }
 
-// applies reports whether an instance measures a demand. That of its path wins over that of its component.
+// loadApplies reports whether an instance measures a load. A load set for its path takes precedence over a load set for
+// its component.
 func (w *World) applies(l *demand, path, component string) bool {
 	own := func(o *demand) bool { return o.Of == path && o.Name == l.Name && !o.cured }
-	return own(l) || (l.Of[0] == '@' && l.component == component && !slices.ContainsFunc(w.demands, own))
+	if own(l) {
+		return true
+	}
+
+	return l.Of[0] == '@' && l.component == component && !slices.ContainsFunc(w.demands, own)
 }
 
-// sick reports whether an instance has a load that only its restart ends.
+// hasCurableLoad reports whether an instance has a load that only its restart removes.
 func (w *World) sick(path string) bool {
 	return slices.ContainsFunc(w.demands, func(l *demand) bool { return l.Curable && !l.cured && l.Of == path })
 }
 
-// restarted ends such loads.
+// cureLoads removes the curable loads of an instance that has just started.
 func (w *World) restarted(path string) {
 	for _, l := range w.demands {
-		l.cured = l.cured || (l.Curable && l.Of == path)
+		if l.Curable && l.Of == path {
+			l.cured = true
+		}
 	}
 }
 
-// total returns the current value of a demand, before it is shared.
+// totalValue returns the current value of a load, before it is shared among instances.
 func (w *World) total(l *demand) float64 {
 	past := w.now - l.since
 	if past >= l.Over {
@@ -198,7 +207,7 @@ func (w *World) total(l *demand) float64 {
 	return l.from + (l.Value-l.from)*float64(past)/float64(l.Over)
 }
 
-// measurement returns what a check measures of a demand now.
+// measureLoad returns what a check currently measures for a load.
 func (w *World) measurement(l *demand) checks.Measurement {
 	if l.Text != "" {
 		return checks.Text(l.Name, l.Text)
@@ -212,7 +221,7 @@ func (w *World) measurement(l *demand) checks.Measurement {
 	return checks.Number(l.Name, value)
 }
 
-// readProbes answers a query with the present loads. A check without a load counts as run, and raises nothing.
+// readProbes answers a query with the current loads. A check without a load counts as having run, and raises nothing.
 func (w *World) readProbes(e agent.ReadProbes) agent.ProbesRead {
 	path := e.Query.Path
 	component := ""
@@ -251,17 +260,18 @@ func (w *World) readProbes(e agent.ReadProbes) agent.ProbesRead {
 }
 
 // manyInstances is the number of instances from which agents report only the measurements that matter to a rule. The
-// others only feed the values that users see, and would be most of the events of a day.
+// other measurements only feed the values that users see, and would make up most of the events of a day.
 const manyInstances = 100
 
-// matters reports whether a measurement fails, fulfils the condition of its check, or has a value that a rule reads.
+// isRelevantMeasurement reports whether a measurement fails, meets the condition of its check, or has a value that a
+// rule reads.
 func (w *World) matters(p *poll, m checks.Measurement) bool {
 	first := checks.Watch{Check: p.check}
 	first.Step(w.clock(), m)
 	return p.of.Fails || !first.Since.IsZero() || slices.Contains(w.audit.quantities, p.of.Name)
 }
 
-// poll runs a check on all instances of its demand.
+// runPoll runs a check on all instances of its load, and schedules the next run.
 func (w *World) poll(n int) {
 	p := w.polls[n]
 	if p.over {
@@ -298,7 +308,7 @@ func (w *World) started(component string) (count int) {
 	return count
 }
 
-// measure passes a value to the check of an instance, and its event to the agent.
+// measureInstance passes a measurement to the check of an instance, then passes the report and any event to the agent.
 func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 	watch := p.watches[i.Path]
 	if watch == nil {
@@ -313,7 +323,7 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 
 	if machine == nil || i.State != lifecycle.DeployedStarted {
 		watch.Pause()
-		p.calm = p.calm && !watch.Raised // its end is still to be measured
+		p.calm = p.calm && !watch.Raised // The end of the condition has yet to be measured.
 		return
 	}
 
@@ -355,7 +365,10 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 	w.step(c, agent.Checked{Report: report})
 
 	if before != watch.Raised && !p.of.Fails {
-		format := map[bool]i18n.Text{true: "%s begins: %s is %s", false: "%s ends: %s is %s"}[watch.Raised]
+		var format i18n.Text = "%s ends: %s is %s"
+		if watch.Raised {
+			format = "%s begins: %s is %s"
+		}
 		w.note(trace.Entry{
 			Kind:  trace.Note,
 			Path:  i.Path,

@@ -19,31 +19,31 @@ import (
 type power uint8
 
 const (
-	asked   power = iota // the target is creating it
-	booting              // it is starting
+	asked   power = iota // The target is creating the machine.
+	booting              // The machine is starting.
 	on
-	off  // crashed: its disk still exists
-	gone // terminated, destroyed, or never created
+	off  // The machine has crashed, but its disk still exists.
+	gone // The machine was terminated, destroyed or never created.
 )
 
-// box is a simulated machine. If an instance gets a new machine, that is another box.
+// simMachine is a simulated machine. If an instance gets a new machine, it gets a new simMachine.
 type box struct {
 	gen           int
 	id, address   string
 	power         power
 	component     string
 	since         time.Duration  // when it was created
-	life          uint64         // incremented at each start or stop, so that a scheduled boot is ignored
+	life          uint64         // incremented at each start or stop, to invalidate a scheduled boot
 	journal       *agent.Journal // contents of its disk
-	epoch         string         // of the last agent process on that disk
-	evicted       bool           // it is wiped when its agent has ended
+	epoch         string         // epoch of the last agent process on that disk
+	evicted       bool           // whether it is wiped once its agent has exited
 	starts, boots int
 	touched       []*instance // instances that changed since the properties were checked
 	services      []*service
-	spawned       uint64 // last serial of a service
+	spawned       uint64 // last serial number given to a service
 }
 
-// rule returns the duration and the failures of a target's act for a machine.
+// targetRule returns the profile's rule for the duration and the failures of a target operation on a machine.
 func (w *World) rule(c *client, act profile.Act) profile.Rule {
 	var kinds []string
 	if i := w.known(c.path); i != nil {
@@ -52,9 +52,11 @@ func (w *World) rule(c *client, act profile.Act) profile.Rule {
 	return w.options.Profile.Machine(c.path, kinds, act)
 }
 
-const failure = 1 // argument of the event of a failed act
+// failedArg is set in the argument of an event if the target operation has failed.
+const failure = 1
 
-// target simulates an act of a target. The event reports whether it succeeded.
+// simulateTargetOperation schedules the event that completes a target operation. The event says whether the operation
+// succeeded.
 func (w *World) target(c *client, act profile.Act, k kind, arg uint64) {
 	t := &tally{}
 	if i := w.known(c.path); i != nil {
@@ -69,6 +71,7 @@ func (w *World) target(c *client, act profile.Act, k kind, arg uint64) {
 	w.at(c, k, took, arg)
 }
 
+// failureMessage returns the message of a profile's rule, or the fallback if it has none.
 func words(r profile.Rule, otherwise i18n.Text) i18n.Text {
 	if r.Message != "" {
 		return i18n.Raw(r.Message)
@@ -76,8 +79,8 @@ func words(r profile.Rule, otherwise i18n.Text) i18n.Text {
 	return otherwise
 }
 
-// create simulates the creation of a machine. If a target is asked again for the same machine, it returns the existing
-// one (TG-110).
+// createMachine simulates the creation of a machine. A target that is asked again for the same machine returns the
+// existing one (TG-110).
 func (w *World) create(e manager.CreateMachine) {
 	if old := w.agents[e.Path]; old != nil && old.box.power != gone {
 		switch {
@@ -98,16 +101,20 @@ func (w *World) create(e manager.CreateMachine) {
 	w.target(c, profile.Create, onCreated, 0)
 }
 
-// terminate simulates the end of a machine. The machine is found by its key, because its path may have changed.
+// terminateMachine simulates the termination of a machine. The machine is found by its key, because its path may have
+// changed.
 func (w *World) terminate(e manager.TerminateMachine) {
 	c := w.agents[e.Path]
 	for _, other := range w.clients[1:] {
-		if (c == nil || c.box.gen != e.Gen) && other.path == e.Path && other.box.gen == e.Gen {
+		isFound := c != nil && c.box.gen == e.Gen
+		if !isFound && other.path == e.Path && other.box.gen == e.Gen {
 			c = other
 		}
 	}
 
-	if c == nil || c.box.gen != e.Gen || (e.MachineID != "" && c.box.id != e.MachineID) {
+	isFound := c != nil && c.box.gen == e.Gen
+	hasOtherID := isFound && e.MachineID != "" && c.box.id != e.MachineID
+	if !isFound || hasOtherID {
 		w.fail("no machine without an owner", e.Path, "is asked to be terminated with another machine id")
 		return
 	}
@@ -121,9 +128,9 @@ func (w *World) query(e manager.QueryMachine) {
 	}
 }
 
-// machine handles the events of machines.
+// handleMachineEvent passes an event of a machine to its handler.
 func (w *World) machine(c *client, e event) {
-	if c.successor != nil { // it has ended
+	if c.successor != nil { // The client is a replaced agent that has exited.
 		w.dropPrevious(c.successor)
 		return
 	}
@@ -176,7 +183,7 @@ func (w *World) made(c *client, fails bool) {
 	w.step(w.clients[0], manager.MachineCreated{App: w.app, Path: c.path, Gen: c.box.gen, MachineID: c.box.id})
 }
 
-// baseless reports whether the machine below another one does not exist any more.
+// isHostDown reports whether the machine that hosts a nested machine is gone or powered off.
 func (w *World) baseless(c *client) bool {
 	for path := c.path; path != ""; {
 		path = model.Parent(path)
@@ -187,7 +194,7 @@ func (w *World) baseless(c *client) bool {
 	return false
 }
 
-// switchOn starts a machine, then its agent.
+// powerUp starts a machine, and schedules the start of its agent.
 func (w *World) switchOn(c *client) {
 	c.box.power = booting
 	c.box.life++
@@ -213,10 +220,12 @@ func (w *World) configured(c *client, fails bool) {
 	w.step(w.clients[0], manager.MachineConfigured{App: w.app, Path: c.path, Gen: c.box.gen, Error: text})
 }
 
-// boot starts the agent of a machine. A machine that fails to boot sends nothing, so its manager waits for a heartbeat.
+// bootAgent starts the agent of a machine. A machine that fails to boot sends nothing, so the manager keeps waiting for
+// a heartbeat.
 func (w *World) boot(c *client, life uint64, fails bool) {
 	b := c.box
-	if b.life != life || (b.power != booting && b.power != on) || c.mind != nil {
+	isPowered := b.power == booting || b.power == on
+	if b.life != life || !isPowered || c.mind != nil {
 		return
 	}
 
@@ -226,7 +235,7 @@ func (w *World) boot(c *client, life uint64, fails bool) {
 		return
 	}
 
-	if b.evicted { // its agent was killed first
+	if b.evicted { // The agent was killed before it could exit.
 		w.wipe(c)
 		return
 	}
@@ -253,7 +262,7 @@ func (w *World) boot(c *client, life uint64, fails bool) {
 	w.join(c)
 }
 
-// exit ends a process at its own request. Its last messages are still sent.
+// handleExit ends an agent process at its own request. Its last messages are still sent.
 func (w *World) exit(c *client) {
 	c.box.journal = c.agent.Journal()
 	if c.box.journal.Empty() {
@@ -268,7 +277,7 @@ func (w *World) exit(c *client) {
 	}
 }
 
-// end removes the process of a client.
+// clearProcess removes the process of a client.
 func (c *client) end() {
 	c.frozen = nil
 	c.mind = nil
@@ -283,9 +292,9 @@ func (c *client) end() {
 	c.silence()
 }
 
-// kill ends a process at once. Its disk stays.
+// killAgent terminates an agent process immediately. Its disk remains.
 func (w *World) kill(c *client) {
-	w.truth.markBelow(c.path) // its machine may end too
+	w.truth.markBelow(c.path) // The machine may stop too.
 
 	if c.agent == nil {
 		return
@@ -301,7 +310,7 @@ func (w *World) kill(c *client) {
 	w.reopen(c)
 }
 
-// raze ends a machine and everything on it.
+// destroyMachine removes a machine and everything on it.
 func (w *World) raze(c *client) {
 	w.kill(c)
 	w.dropPrevious(c)
@@ -328,7 +337,7 @@ func (w *World) raze(c *client) {
 	w.reopen(c)
 }
 
-// Usage is how long a machine existed.
+// Usage records how long a machine has existed.
 type Usage struct {
 	Path, Component string
 	For             time.Duration
@@ -336,7 +345,7 @@ type Usage struct {
 
 func (w *World) usage(c *client) Usage { return Usage{c.path, c.box.component, w.now - c.box.since} }
 
-// Usages returns how long each machine has existed so far, those that are gone first.
+// Usages returns how long each machine has existed so far. Machines that are gone come first.
 func (w *World) Usages() []Usage {
 	all := slices.Clone(w.used)
 	for _, c := range w.clients[1:] {
@@ -367,7 +376,8 @@ func (w *World) terminated(c *client, fails bool) {
 	w.step(w.clients[0], manager.MachineTerminated{App: w.app, Path: c.path, Gen: c.box.gen})
 }
 
-// seen reports to the manager whether a machine runs. If the machine no longer exists, its queue is deleted.
+// reportMachineState tells the manager whether a machine is running. If the machine no longer exists, its queue is
+// deleted.
 func (w *World) seen(c *client) {
 	answer := manager.IsRunning
 	switch c.box.power {
@@ -376,7 +386,8 @@ func (w *World) seen(c *client) {
 	case gone:
 		answer = manager.NotRunning
 		for _, other := range w.clients[1:] {
-			if other == c || (strings.HasPrefix(other.path, c.path+"/") && other.box.power == gone) {
+			isGoneNested := strings.HasPrefix(other.path, c.path+"/") && other.box.power == gone
+			if other == c || isGoneNested {
 				w.broker.Delete(other.queue)
 			}
 		}

@@ -2,8 +2,8 @@ package simulator
 
 import "github.com/roboconf/workbench/model"
 
-// perInstance is how many bytes of memory the deployment of an instance takes with one garbage collection
-// (BenchmarkFleet).
+// bytesPerInstance is how much memory the deployment of an instance takes with one garbage collection, as measured by
+// BenchmarkFleet.
 const perInstance = 7 << 10
 
 // Memory estimates how many bytes a run needs until everything is started.

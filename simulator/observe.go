@@ -14,20 +14,20 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// truth holds the real state of every instance, which may differ from what the manager knows: a message of an agent
-// counts when it is sent, not when it arrives. The state of machines is that of the manager.
+// groundTruth holds the real state of every instance, which may differ from what the manager knows, because a message
+// of an agent counts when it is sent, not when it arrives. The state of machines is taken from the manager.
 type truth struct {
 	known map[string]*instance
 	order []*property.Instance // parents first
-	stale bool                 // instances were added, removed or renamed
+	stale bool                 // whether instances were added, removed or renamed
 	told  map[string]bool      // violations that were already reported
 	past  map[runKey]int32     // number of recipe runs of removed instances
-	ran   map[string]bool      // components of which an instance was started
-	// weights are the requests that no agent has handled yet, by the IDs of their messages.
+	ran   map[string]bool      // components that have had a started instance
+	// weights holds the weight requests that no agent has handled yet, by message ID.
 	weights map[string]*message.InstanceWeight
 
-	followed bool        // Changes was called
-	changed  []*instance // since its last call
+	followed bool        // whether Changes has been called
+	changed  []*instance // instances that changed since the last call of Changes
 	visit    *visiting   // nil without a visitor
 }
 
@@ -38,14 +38,14 @@ type instance struct {
 	recipes    [lifecycle.Undeploy + 1]tally
 	acts       [profile.Query + 1]tally
 	ranOn      *box            // the machine of its last start
-	slow       float64         // factor for the duration of its recipes; 0 for none
-	traits     model.Traits    // of the files that it runs
+	slow       float64         // factor for the duration of its recipes, or 0 for none
+	traits     model.Traits    // traits of the files that it runs
 	applied    []agent.Imports // the imports that its program uses
-	restarts   int             // within updates
-	stoppedFor string          // see noteStop
+	restarts   int             // number of process restarts within updates
+	stoppedFor string          // see recordStopCause
 }
 
-// known returns an instance by path, or nil.
+// lookupInstance returns the instance at path, or nil if there is none.
 func (w *World) known(path string) *instance {
 	if w.truth.stale {
 		w.refresh()
@@ -53,18 +53,18 @@ func (w *World) known(path string) *instance {
 	return w.truth.known[path]
 }
 
-// named is an instance with the string by which its agent names it. Equal strings at one address are compared without
-// reading them.
+// cachedInstance is an instance together with the string by which its agent refers to it. Equal strings at the same
+// address are compared without reading their content.
 type named struct {
 	path string
 	*instance
 }
 
-// nearby is the number of instances that a client keeps at hand.
+// maxCachedInstances is the number of instances in the cache of a client.
 const nearby = 16
 
-// knownTo returns an instance of an agent. It first tries those that the agent named before, because the table of all
-// instances of a large application is much larger than the caches of a processor.
+// lookupCached returns an instance of an agent. It first tries the instances that the agent has referred to before,
+// because the table of all instances of a large application is much larger than the CPU caches.
 func (w *World) knownTo(c *client, path string) *instance {
 	if w.truth.stale {
 		w.refresh()
@@ -84,7 +84,7 @@ func (w *World) knownTo(c *client, path string) *instance {
 	return i
 }
 
-// refresh updates the list of instances from the model of the manager. The state of existing instances stays.
+// refreshInstances updates the list of instances from the manager's model. Existing instances keep their state.
 func (w *World) refresh() {
 	t := &w.truth
 	old := t.known
@@ -113,7 +113,7 @@ func (w *World) refresh() {
 	}
 }
 
-// remember keeps the number of recipe runs of a removed instance.
+// keepRunCounts stores the numbers of recipe runs of a removed instance.
 func (t *truth) remember(i *instance) {
 	for op, r := range i.recipes {
 		if r.count > 0 {
@@ -125,6 +125,7 @@ func (t *truth) remember(i *instance) {
 	}
 }
 
+// addInstances adds declared instances and their descendants to the ground truth, reusing the entries in old.
 func (w *World) enter(old map[string]*instance, parent *property.Instance, above string, list []*model.Instance) {
 	t := &w.truth
 	for _, declared := range list {
@@ -153,7 +154,7 @@ func (w *World) enter(old map[string]*instance, parent *property.Instance, above
 	}
 }
 
-// observe updates the state from a message of an agent, at the moment when it is sent.
+// observeMessage updates the ground truth from a message of an agent, at the moment when it is sent.
 func (w *World) observe(c *client, m *message.Envelope) {
 	w.observeWeight(c, m)
 
@@ -183,7 +184,7 @@ func (w *World) observe(c *client, m *message.Envelope) {
 	}
 }
 
-// observeWeight gives an instance a requested weight with the first message that its agent sends for that request.
+// observeWeight applies a requested weight to an instance when its agent sends the first message for that request.
 func (w *World) observeWeight(c *client, m *message.Envelope) {
 	t := &w.truth
 	if b, ok := m.Body.(*message.InstanceWeight); ok {
@@ -194,13 +195,14 @@ func (w *World) observeWeight(c *client, m *message.Envelope) {
 	} else if b := t.weights[m.Cause]; b != nil && c.box != nil {
 		delete(t.weights, m.Cause)
 		r, isResult := m.Body.(*message.RequestResult)
-		if i := w.known(b.Path); i != nil && (!isResult || r.Outcome == message.Done) {
+		isAccepted := !isResult || r.Outcome == message.Done
+		if i := w.known(b.Path); i != nil && isAccepted {
 			i.Weight = b.Value()
 		}
 	}
 }
 
-// resetWeights gives the instances of a machine their own weights, because its agent has lost its journal.
+// resetWeights restores the own weights of a machine's instances, because its agent has lost its journal.
 func resetWeights(i *property.Instance) {
 	i.Weight = model.Value{}
 	for _, child := range i.Children {
@@ -210,6 +212,7 @@ func resetWeights(i *property.Instance) {
 	}
 }
 
+// observeStatus updates an instance from a status that its agent sends, and traces a change of state.
 func (w *World) moved(c *client, b *message.InstanceChanged) {
 	i := w.knownTo(c, b.Path)
 	if i == nil {
@@ -252,8 +255,10 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 		Words: b.Why.Words(),
 	}
 
-	e.Problem = b.Why.Kind == message.WhyFailed || b.Why.Kind == message.WhyInterrupted ||
-		b.Why.Kind == message.WhyCrashed || b.Why.Kind == message.WhyUnready
+	switch b.Why.Kind {
+	case message.WhyFailed, message.WhyInterrupted, message.WhyCrashed, message.WhyUnready:
+		e.Problem = true
+	}
 
 	switch b.Why.Kind {
 	case message.WhyCrashed:
@@ -270,34 +275,43 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 		i.StartedWith = nil
 	}
 
-	i.Succeeded = i.Succeeded || (b.Status == lifecycle.DeployedStarted && w.graph.Policy(i.Declared.Component).Job)
+	if b.Status == lifecycle.DeployedStarted && w.graph.Policy(i.Declared.Component).Job {
+		i.Succeeded = true
+	}
+
 	i.State = b.Status
 	if i.State == lifecycle.DeployedStarted || i.State == lifecycle.NotDeployed {
 		i.Kept = nil
 	}
 }
 
-// changed updates the state from a decision of the manager.
+// observeManagerChange updates the ground truth from a decision of the manager.
 func (w *World) changed(e manager.Changed) {
 	if e.Created || e.Removed {
 		w.truth.stale = true
-		if w.asked > 1 { // the first operation creates the application, which is not a change
+		if w.asked > 1 { // The first operation creates the application, which is not a change.
 			w.appeared(e)
 		}
 		return
 	}
 
 	if !w.truth.stale && e.Why.Kind != "" && e.To != lifecycle.NotDeployed {
-		return // from a message of an agent, which was counted when it was sent
+		return // The change comes from a message of an agent, which was counted when it was sent.
 	}
 
 	i := w.known(e.Path)
-	if i != nil && i.Machine && e.From == e.To && e.Cause != "" {
+	if i == nil {
+		return
+	}
+
+	if i.Machine && e.From == e.To && e.Cause != "" {
 		w.note(trace.Entry{Kind: trace.Machine, Path: e.Path, Words: e.Cause, Problem: true})
 		return
 	}
 
-	if i == nil || (!i.Machine && (e.To != lifecycle.NotDeployed || w.owned(&i.Instance))) || i.State == e.To {
+	// The manager only decides the state of machines, and of instances whose agent is gone.
+	managerDecides := i.Machine || (e.To == lifecycle.NotDeployed && !w.owned(&i.Instance))
+	if !managerDecides || i.State == e.To {
 		return
 	}
 
@@ -322,7 +336,8 @@ func (w *World) changed(e manager.Changed) {
 	}
 }
 
-// bury marks instances on a lost machine as not deployed, including changes that its agent could not send any more.
+// markUndeployed marks the instances on a lost machine as not deployed, including changes that its agent could no
+// longer send.
 func (w *World) bury(i *property.Instance, cause i18n.Text) {
 	i.Imports = nil
 	i.Kept = nil
@@ -347,6 +362,7 @@ func (w *World) bury(i *property.Instance, cause i18n.Text) {
 	}
 }
 
+// noteAddedOrRemoved traces that an instance was added to the model or removed from it.
 func (w *World) appeared(e manager.Changed) {
 	entry := trace.Entry{Kind: trace.State, Path: e.Path, To: e.To.String(), Words: e.Reason()}
 	if e.Removed {
@@ -357,14 +373,18 @@ func (w *World) appeared(e manager.Changed) {
 	w.note(entry)
 }
 
-// owned reports whether the agent of an instance runs or may restart. Its state is then more recent than that of the
-// manager.
+// hasLiveAgent reports whether the agent of an instance is running or may restart. The agent's state is then more
+// recent than the manager's.
 func (w *World) owned(i *property.Instance) bool {
 	c := w.agentOf(i)
-	return c != nil && c.box.power != gone && (c.mind != nil || c.box.journal != nil)
+	if c == nil || c.box.power == gone {
+		return false
+	}
+
+	return c.mind != nil || c.box.journal != nil
 }
 
-// agentOf returns the client of the machine of an instance, or nil.
+// agentOf returns the client of the machine that an instance is on, or nil if there is none.
 func (w *World) agentOf(i *property.Instance) *client {
 	for i != nil && !i.Machine {
 		i = i.Parent
@@ -377,7 +397,7 @@ func (w *World) agentOf(i *property.Instance) *client {
 	return w.agents[i.Path]
 }
 
-// inspect checks the instances that an agent changed, after it has finished its work (LC-43).
+// checkHierarchy checks the instances that an agent has changed, once the agent has finished its work (LC-43).
 func (w *World) inspect(c *client) {
 	for _, i := range c.box.touched {
 		if b, broken := property.Hierarchy(&i.Instance); broken {
@@ -394,11 +414,12 @@ func (w *World) inspect(c *client) {
 	c.box.touched = c.box.touched[:0]
 }
 
-// fail records a violated property, once.
+// reportViolation records that the named property is violated.
 func (w *World) fail(name i18n.Text, path string, text i18n.Text) {
 	w.failed(property.Violation(name, path, text))
 }
 
+// recordViolation records and traces a violated property, unless it has already been recorded.
 func (w *World) failed(b property.Broken) {
 	if w.truth.told == nil {
 		w.truth.told = map[string]bool{}

@@ -10,20 +10,21 @@ import (
 	"github.com/roboconf/workbench/simulator/property"
 )
 
-// activity is what the messages of an agent have shown of an instance, besides its state.
+// activity holds what the messages of an agent have revealed about an instance, besides its state.
 type activity struct {
 	files           message.InstanceVersion
 	version, served int32    // see property.Presence
-	prefixes        []string // that it publishes
-	withdrawn       bool     // it has published some since its start, and none is left
+	prefixes        []string // the prefixes that it publishes
+	withdrawn       bool     // whether it has published since its start, and withdrawn everything
 	weightless      bool
-	outdated        bool // it runs with former values
+	outdated        bool // whether it runs with previous values
 	stopFailed      bool
-	wasStarted      bool // since it was deployed
-	listed          bool // it is in truth.changed
+	wasStarted      bool // whether it has been started since it was deployed
+	listed          bool // whether it is in groundTruth.changed
 }
 
-// Changes appends the instances whose presence may have changed since the last call; at the first call, all.
+// Changes appends to list the instances whose presence may have changed since the last call. The first call appends all
+// instances.
 func (w *World) Changes(list []property.Presence) []property.Presence {
 	t := &w.truth
 	if t.stale {
@@ -64,13 +65,16 @@ func (w *World) presence(i *instance) property.Presence {
 	done := i.wasStarted && !i.withdrawn && w.graph.Policy(p.Component).Job
 	started := i.State == lifecycle.DeployedStarted || done
 	p.Machine = c.path
-	p.Serving = started && !i.withdrawn && !i.weightless && c.box.power == on && !c.box.restarting(i.Path)
-	p.Running = started || i.Machine || i.stopFailed || i.State == lifecycle.Starting || i.State == lifecycle.Stopping
+	isOffered := started && !i.withdrawn && !i.weightless
+	p.Serving = isOffered && c.box.power == on && !c.box.restarting(i.Path)
+
+	mayRun := i.stopFailed || i.State == lifecycle.Starting || i.State == lifecycle.Stopping
+	p.Running = started || i.Machine || mayRun
 
 	return p
 }
 
-// mark lets the next call of Changes return an instance.
+// markChanged makes the next call of Changes return an instance.
 func (t *truth) mark(i *instance) {
 	if t.followed && i != nil && !i.listed {
 		i.listed = true
@@ -78,16 +82,17 @@ func (t *truth) mark(i *instance) {
 	}
 }
 
-// show lets the visitor see an instance again.
+// notifyVisitor makes the visitor look at an instance again.
 func (t *truth) show(i *instance) {
 	if t.visit != nil {
 		t.visit.changed = append(t.visit.changed, i)
 	}
 }
 
-// markBelow is mark and show for the instance at a path and all below it.
+// markSubtree calls markChanged and notifyVisitor for the instance at path and its descendants.
 func (t *truth) markBelow(path string) {
-	if (!t.followed && t.visit == nil) || t.known[path] == nil {
+	isObserved := t.followed || t.visit != nil
+	if !isObserved || t.known[path] == nil {
 		return
 	}
 
@@ -99,11 +104,13 @@ func (t *truth) markBelow(path string) {
 	}
 }
 
-// report follows a message about the state of an instance that was in another one, or in the same.
+// applyStatus updates the activity from a status message. previous is the state that the instance had before, which may
+// equal the new one.
 func (a *activity) report(was lifecycle.State, b *message.InstanceChanged) {
 	switch b.Status {
 	case lifecycle.Starting, lifecycle.DeployedStarted:
-		if b.Version != a.files || (a.outdated && b.Outdated == "") {
+		gotNewValues := a.outdated && b.Outdated == ""
+		if b.Version != a.files || gotNewValues {
 			a.version++
 		}
 
@@ -126,7 +133,9 @@ func (a *activity) report(was lifecycle.State, b *message.InstanceChanged) {
 
 	default:
 		a.outdated = a.outdated || b.Outdated != ""
-		a.stopFailed = a.stopFailed || (was == lifecycle.Stopping && b.Why.Kind == message.WhyFailed)
+		if was == lifecycle.Stopping && b.Why.Kind == message.WhyFailed {
+			a.stopFailed = true
+		}
 	}
 }
 

@@ -19,7 +19,7 @@ import (
 // promoteAfter is how long a pushed release stays at a gate that waits for a user.
 const promoteAfter = time.Minute
 
-// ConflictError is the error of a push for which the rollout file allows no order.
+// ConflictError is returned for a push if the rollout file allows no order of steps.
 type ConflictError struct{ *plan.Conflict }
 
 func (e ConflictError) Error() string { return e.Headline().String() }
@@ -27,8 +27,8 @@ func (e ConflictError) Error() string { return e.Headline().String() }
 // Words returns the error as a text that can be translated.
 func (e ConflictError) Words() i18n.Text { return e.Headline() }
 
-// Prepare must precede the deployment for each later step. A push needs instances that know their version, so their
-// component gets a recipe if it has none.
+// Prepare sets the world up for a later step of a scenario. It must be called for each step before the deployment. A
+// push needs instances that know their version, so their component gets a recipe if it has none.
 func (w *World) Prepare(step scenario.Step) {
 	switch s := step.(type) {
 	case scenario.ExpectInvariants:
@@ -42,12 +42,14 @@ func (w *World) Prepare(step scenario.Step) {
 	}
 }
 
+// fakeRecipe returns a recipe with one file, whose digest depends on the version.
 func madeUpRecipe(component string, version int) manager.Recipe {
 	file := message.File{Name: "scripts/start.sh", Mode: "0755", SHA256: fmt.Sprintf("%064x", version)}
 	return manager.Recipe{Component: component, Files: []message.File{file}}
 }
 
-// push begins the rollout of a release in which the recipe of a component differs, as the rollout file says.
+// pushRelease begins the rollout of a release that changes the recipe of one component. The rollout follows the rollout
+// file.
 func (w *World) push(s scenario.Push) error {
 	w.note(trace.Entry{Kind: trace.Operation, Words: scenario.Describe(s)})
 
@@ -93,8 +95,9 @@ func (w *World) push(s scenario.Push) error {
 	return errors.Join(w.Refused(w.Do(r))...)
 }
 
-// replacements returns the machines that a new version of a component replaces, as in a deployment: those of an image.
-// A machine with volumes gets no temporary copy, because a simulation cannot look into them.
+// machinesToReplace returns the machines that a new version of a component replaces. As in a real deployment, these are
+// the machines of an image. A machine with volumes gets no temporary replica, because a simulation cannot look into the
+// volumes.
 func (w *World) replacements(component string, have plan.Have) (map[string]plan.Replacement, map[string]plan.Overlap) {
 	if !have.Graph.Policy(component).Image {
 		return nil, nil

@@ -2,15 +2,15 @@ package simulator
 
 import "time"
 
-// kind is the kind of an event.
+// eventKind says what an event means.
 type kind uint8
 
 const (
-	onTimer      kind = iota // the time of a Wait effect is over
+	onTimer      kind = iota // the delay of a Wait effect has elapsed
 	onUp                     // a message of a client reaches the broker
 	onDown                   // a message in the queue of a client reaches it
-	onEnded                  // a recipe ends
-	onService                // a service is ready, or has ended
+	onEnded                  // a recipe finishes
+	onService                // a service becomes ready or exits
 	onConnect                // a client connects to the broker
 	onLost                   // a client notices that the broker is unreachable
 	onCreated                // a target has created a machine
@@ -20,35 +20,44 @@ const (
 	onSeen                   // a target reports whether a machine runs
 	onBroker                 // the broker starts again
 	onKnown                  // a target that was asked again for a machine returns the existing one
-	onErrand                 // a message was sent, or a file written, for a command
+	onErrand                 // a message was sent or a file was written for a command
 	onPoll                   // a check measures its instances
 )
 
-// inside reports whether the event happens on a machine, so that it waits while the machine is paused.
+// happensOnMachine reports whether the event happens on a machine, and must therefore wait while the machine is paused.
 func (k kind) inside() bool {
-	return k == onTimer || k == onEnded || k == onService || k == onBoot || k == onLost
+	switch k {
+	case onTimer, onEnded, onService, onBoot, onLost:
+		return true
+	}
+
+	return false
 }
 
 // event is a scheduled event of one client. It is small and has no pointer, so a queue of millions is cheap.
 type event struct {
 	at   time.Duration
 	seq  uint64
-	arg  uint64 // depends on the kind: a life, a run, a timer
+	arg  uint64 // depends on the kind: a generation, a run or a timer
 	who  int32  // index of the client
 	kind kind
-	idle bool // repeats forever at rest: heartbeats, checks
+	idle bool // whether it repeats forever at rest, like heartbeats and checks
 }
 
 func (e *event) before(o *event) bool {
-	return e.at < o.at || (e.at == o.at && e.seq < o.seq)
+	if e.at != o.at {
+		return e.at < o.at
+	}
+
+	return e.seq < o.seq
 }
 
-// queue orders events by time, then by sequence number. It is a heap with four children for each node: half as deep as
-// a binary heap, and the children share a cache line.
+// eventQueue orders events by time, then by sequence number. It is a heap with four children per node, which is half as
+// deep as a binary heap and lets the children share a cache line.
 type queue struct {
 	heap []event
 	seq  uint64
-	busy int // events that are not idle
+	busy int // number of events that are not idle
 }
 
 func (q *queue) push(e event) {
@@ -63,7 +72,7 @@ func (q *queue) push(e event) {
 	q.up(len(q.heap) - 1)
 }
 
-// next returns the time of the first event.
+// nextTime returns the time of the first event.
 func (q *queue) next() (time.Duration, bool) {
 	if len(q.heap) == 0 {
 		return 0, false

@@ -12,13 +12,13 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// tally counts the runs of one recipe of an instance, or of one act of a target.
+// runCounter counts the runs of one recipe of an instance, or of one target operation.
 type tally struct {
 	count int32 // runs so far
-	fail  int32 // number of next runs that must fail
+	fail  int32 // number of upcoming runs that must fail
 }
 
-// draw returns the duration and the result of the next run. Each run has its own random source, so that its result
+// drawOutcome draws the duration and the result of the next run. Each run has its own random source, so that its result
 // does not depend on other runs.
 func (w *World) draw(t *tally, path, what string, r profile.Rule) (took time.Duration, fails bool) {
 	t.count++
@@ -32,7 +32,7 @@ func (w *World) draw(t *tally, path, what string, r profile.Rule) (took time.Dur
 	return took, fails
 }
 
-// running is the recipe that an agent runs; id 0 means none.
+// runningRecipe is the recipe that an agent is running. Its id is 0 if there is none.
 type running struct {
 	id    uint64
 	path  string
@@ -41,15 +41,15 @@ type running struct {
 	rule  profile.Rule
 	fails bool
 
-	imports      []agent.Imports // those that it got
+	imports      []agent.Imports // the imports that the recipe received
 	needsRestart bool            // see agent.Ended
 }
 
-// begin simulates the start of a recipe.
+// beginRecipe simulates the start of a recipe.
 func (w *World) begin(c *client, r agent.Run) {
 	i := w.runner(c, r)
 
-	if r.CopyOnly { // it takes no time
+	if r.CopyOnly { // Copying files takes no time.
 		c.run = running{id: r.ID, path: r.View.Path, op: r.Op, began: w.now, imports: i.applied}
 		w.endIn(c, 0)
 		return
@@ -58,8 +58,10 @@ func (w *World) begin(c *client, r agent.Run) {
 	run, took := w.drawRun(c, i, r)
 	text := about(r)
 	s := c.box.service(run.path)
+	updatesProcess := r.Op == lifecycle.Update && !run.fails && s.alive()
 	switch {
-	case r.Op != lifecycle.Update || run.fails || !s.alive() || !i.needsRestart(r):
+	case !updatesProcess || !i.needsRestart(r):
+		// The recipe does not replace a process.
 	case r.NoRestart:
 		run.needsRestart = true
 		took = 0
@@ -80,11 +82,12 @@ func (w *World) begin(c *client, r agent.Run) {
 	w.endIn(c, took)
 }
 
-// runner returns the instance of a recipe, with the files and the imports that it has from now on.
+// prepareInstance returns the instance that a recipe runs for, and records the files and imports that it has from now
+// on.
 func (w *World) runner(c *client, r agent.Run) *instance {
 	i := w.knownTo(c, r.View.Path)
 	if i == nil {
-		i = &instance{} // an agent may have an instance that the manager removed
+		i = &instance{} // An agent may have an instance that the manager has removed.
 	}
 
 	starts := r.Op == lifecycle.Start && !r.CopyOnly
@@ -110,7 +113,7 @@ func (w *World) drawRun(c *client, i *instance, r agent.Run) (run running, took 
 	return run, w.slowed(c, i, took)
 }
 
-// slowed returns a duration of a recipe with the faults of its instance and its machine.
+// applySlowdown stretches the duration of a recipe by the slowdown faults of its instance and its machine.
 func (w *World) slowed(c *client, i *instance, took time.Duration) time.Duration {
 	slow := max(1, i.slow)
 	if m := w.knownTo(c, c.path); m != nil && m.slow > 1 && m != i {
@@ -130,12 +133,13 @@ func (w *World) noteBegin(r running, took time.Duration, text i18n.Text) {
 	}
 }
 
-// endIn schedules the end of the recipe of an agent.
+// scheduleRecipeEnd schedules the end of the recipe that an agent is running.
 func (w *World) endIn(c *client, took time.Duration) {
 	w.at(c, onEnded, took, c.run.id<<16|uint64(c.box.starts)&0xffff)
 }
 
-// checkValues records the values of a start. It checks that updates and the stop get the same ones (LC-63).
+// checkValues records the values that an instance starts with, and checks that its updates and its stop get the same
+// values (LC-63).
 func (w *World) checkValues(i *instance, r agent.Run) {
 	switch r.Op {
 	case lifecycle.Start:
@@ -157,7 +161,8 @@ func (w *World) checkValues(i *instance, r agent.Run) {
 
 // Runs returns the number of times that a recipe has run, including runs of removed instances.
 func (w *World) Runs(path string, op lifecycle.Operation) int {
-	i := w.known(path) // first, because this updates the list of removed instances
+	// Look the instance up first, because this updates the run counts of removed instances.
+	i := w.known(path)
 	runs := w.truth.past[runKey{path, op}]
 	if i != nil {
 		runs += i.recipes[op].count
@@ -166,9 +171,10 @@ func (w *World) Runs(path string, op lifecycle.Operation) int {
 	return int(runs)
 }
 
-// readiness checks that an instance has its imports when it starts (LC-21, LC-50).
+// checkImportsPresent checks that an instance has its mandatory imports when it starts or is updated (LC-21, LC-50).
 func (w *World) readiness(r agent.Run) {
-	if r.Op != lifecycle.Start && (r.Op != lifecycle.Update || r.View.Policy.OutlivesImports()) {
+	updateNeedsImports := r.Op == lifecycle.Update && !r.View.Policy.OutlivesImports()
+	if r.Op != lifecycle.Start && !updateNeedsImports {
 		return
 	}
 
@@ -178,7 +184,7 @@ func (w *World) readiness(r agent.Run) {
 				return len(i.From) > 0
 			}
 		}
-		return true // the version that the instance keeps does not import it
+		return true // The version that the instance keeps does not import the prefix.
 	}
 
 	if missing := property.Missing(w.graph, r.View.Component, has); len(missing) > 0 {
@@ -186,7 +192,7 @@ func (w *World) readiness(r agent.Run) {
 	}
 }
 
-// about describes the change that causes an update.
+// describeChange describes the change that causes an update.
 func about(r agent.Run) i18n.Text {
 	switch {
 	case r.Change == nil:
@@ -197,7 +203,7 @@ func about(r agent.Run) i18n.Text {
 	return i18n.Textf("%s appeared or changed, from %s", r.Change.Prefix, r.Change.Path)
 }
 
-// ended ends the recipe of an agent.
+// finishRecipe completes the recipe of an agent, and reports the result to the agent.
 func (w *World) ended(c *client, arg uint64) {
 	r := c.run
 	if c.mind == nil || r.id != arg>>16 || uint64(c.box.starts)&0xffff != arg&0xffff {
@@ -223,7 +229,7 @@ func (w *World) ended(c *client, arg uint64) {
 	w.step(c, agent.Ended{ID: r.id, ExitCode: exit, Error: reason, Took: w.now - r.began, NeedsRestart: r.needsRestart})
 }
 
-// result returns the exit code of a recipe, and the reason of a failure.
+// result returns the exit code of the recipe, and the reason if it fails.
 func (r running) result() (exit int, reason i18n.Text) {
 	if !r.fails {
 		return 0, ""
@@ -249,7 +255,7 @@ func (w *World) noteEnd(r running, exit int, reason i18n.Text) {
 	}
 }
 
-// cancel ends a recipe early. The state machine gets the same event as for a failure (LC-132).
+// cancelRecipe kills a recipe. The state machine gets the same event as for a failure (LC-132).
 func (w *World) cancel(c *client, e agent.Cancel) {
 	if c.run.id == e.ID {
 		if c.run.op == lifecycle.Start {
@@ -262,7 +268,8 @@ func (w *World) cancel(c *client, e agent.Cancel) {
 	}
 }
 
-// kindsOf returns a component and the components that it extends, the nearest first, for profiles.
+// typeNamesOf returns the names of a component and of the components that it extends, nearest first. Profiles select
+// their rules by these names.
 func (w *World) kindsOf(component string) []string {
 	if kinds, ok := w.kinds[component]; ok {
 		return kinds

@@ -11,14 +11,14 @@ import (
 
 // Deed is an operation, a fault or a load that was applied to a world from outside. Only one of the three is set.
 type Deed struct {
-	After int           // number of events of the world before it
+	After int           // number of events that the world had handled before
 	At    time.Duration // virtual time
 	Op    manager.Op
 	Fault fault.Fault
 	Load  scenario.Load
 }
 
-// Step returns the step of a scenario that does the same.
+// Step returns the scenario step that is equivalent to the deed.
 func (d Deed) Step() scenario.Step {
 	switch {
 	case d.Op != nil:
@@ -29,19 +29,19 @@ func (d Deed) Step() scenario.Step {
 	return d.Load
 }
 
-// Deeds returns the operations and faults so far, in order.
+// Deeds returns the operations, faults and loads applied so far, in order.
 func (w *World) Deeds() []Deed { return slices.Clone(w.deeds) }
 
-// did records an operation or a fault.
+// recordDeed records an operation, a fault or a load at the current time.
 func (w *World) did(d Deed) {
 	d.After = w.handled
 	d.At = w.now
 	w.deeds = append(w.deeds, d)
 }
 
-// Replay repeats the run of another world in a new one, up to the event that wrote a given entry of the trace. With the
-// same model, options and deeds, everything happens as before. Later deeds are left out. It returns the number of
-// repeated deeds.
+// Replay repeats the run of another world in this new world, up to the event that wrote the given entry of the trace.
+// With the same model, options and deeds, everything happens as before. Later deeds are left out. It returns the number
+// of repeated deeds.
 func (w *World) Replay(deeds []Deed, entry int) int {
 	for n, d := range deeds {
 		if !w.until(d.After, entry) {
@@ -50,7 +50,8 @@ func (w *World) Replay(deeds []Deed, entry int) int {
 
 		w.now = max(w.now, d.At)
 
-		switch { // what fails also failed in the original run
+		// Errors are ignored, because whatever fails here also failed in the original run.
+		switch {
 		case d.Op != nil:
 			w.Do(d.Op)
 		case d.Fault != nil:
@@ -64,8 +65,8 @@ func (w *World) Replay(deeds []Deed, entry int) int {
 	return len(deeds)
 }
 
-// until runs up to a number of events, -1 for any, or up to an entry of the trace. It returns false if the entry came
-// first.
+// runUntil runs until the given number of events is handled, or until the given entry of the trace is written. If
+// events is -1, their number is unlimited. It returns false if the entry came first.
 func (w *World) until(events, entry int) bool {
 	for w.trace.Len() <= entry {
 		if w.handled == events || !w.Step() {

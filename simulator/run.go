@@ -23,23 +23,23 @@ type Unmet struct {
 	Path  string
 	Want  lifecycle.State
 	State lifecycle.State
-	Why   string // in words
+	Why   string // the reason in words
 	// Answer is the full explanation with advice. Only the first unmet instances have it.
 	Answer explain.Answer
 
 	reason i18n.Text
 }
 
-// explained is the number of unmet instances with a full explanation.
+// maxExplained is the number of unmet instances that get a full explanation.
 const explained = 20
 
 // Report is the result of a run.
 type Report struct {
 	Seed    uint64
-	Events  int           // taken by the state machines
-	Virtual time.Duration // at the end
+	Events  int           // number of events that the state machines handled
+	Virtual time.Duration // virtual time at the end of the run
 	Trace   *trace.Trace
-	Hash    string // of the trace
+	Hash    string // hash of the trace
 
 	Machines []Usage // how long each machine existed
 
@@ -47,7 +47,7 @@ type Report struct {
 	Unmet   []Unmet
 	Broken  []property.Broken
 	Failed  []string // failed expectations and faults of the scenario, with file and line
-	// Failures are the same as values.
+	// Failures holds the same failures as Failed, as structured values.
 	Failures []Failure
 }
 
@@ -117,12 +117,12 @@ func (w *World) Tell(story *scenario.Story) *Report {
 type scenarioRun struct {
 	*World
 	settled bool
-	// judged means that the scenario ends with an expectation about automation. Faults may last then, and rules may be
-	// at work, so the states at the end do not count.
+	// skipFinalCheck means that the scenario ends with an expectation about automation. Faults may then still be
+	// active, and rules may still be working, so the final states do not count.
 	judged  bool
 	failed  []Failure
 	counted []runKey // recipes whose number of runs the scenario checks
-	mark    mark     // at the last Do or Break
+	mark    mark     // taken at the last Do or Break
 }
 
 // runKey identifies a recipe of an instance.
@@ -131,7 +131,7 @@ type runKey struct {
 	op   lifecycle.Operation
 }
 
-// mark is the start of what expectations count: the last Do or Break.
+// checkpoint is the moment from which expectations count, which is the last Do or Break.
 type mark struct {
 	trace, refused int
 	runs           map[runKey]int // number of runs before that moment
@@ -158,9 +158,10 @@ func (t *scenarioRun) marked() mark {
 	return m
 }
 
+// isPastDeadline reports whether the virtual time has reached Options.Until.
 func (t *scenarioRun) over() bool { return t.options.Until > 0 && t.now >= t.options.Until }
 
-// limit returns the latest virtual time for a step.
+// deadlineAfter returns the virtual time at which a step of the given duration must end.
 func (t *scenarioRun) limit(last time.Duration) time.Duration {
 	if t.options.Until > 0 {
 		return min(t.now+last, t.options.Until)
@@ -168,7 +169,7 @@ func (t *scenarioRun) limit(last time.Duration) time.Duration {
 	return t.now + last
 }
 
-// Apply executes an operation, a fault, a load or a push. It ignores other steps. A refused operation is no error.
+// Apply executes an operation, a fault, a load or a push. It ignores other steps. A refused operation is not an error.
 func (w *World) Apply(s scenario.Step) error {
 	switch s := s.(type) {
 	case scenario.Do:
@@ -220,7 +221,8 @@ func (t *scenarioRun) fails(a scenario.Act, words i18n.Text) {
 	t.note(trace.Entry{Kind: trace.Note, Words: words, Problem: true})
 }
 
-// expect checks an expectation of a scenario. It returns "" if it is met, else what is wrong.
+// checkExpectation checks an expectation of a scenario. It returns "" if the expectation is met, and what is wrong
+// otherwise.
 func (t *scenarioRun) expect(s scenario.Step) i18n.Text {
 	switch s := s.(type) {
 	case scenario.Expect:
@@ -317,7 +319,7 @@ func (t *scenarioRun) expectQuiet() i18n.Text {
 	return ""
 }
 
-// report checks the world and builds the report.
+// buildReport checks the world and builds the report.
 func (t *scenarioRun) report() *Report {
 	if t.settled && !t.judged && t.idle() {
 		t.check()
@@ -355,10 +357,11 @@ func (t *scenarioRun) report() *Report {
 	return r
 }
 
-// idle reports whether the properties of a world at rest can be checked: nothing is in progress and no link has a
-// fault.
+// isIdle reports whether the properties of a world at rest can be checked, which requires that nothing is in progress
+// and no link has a fault.
 func (w *World) idle() bool {
-	if w.queue.busy > 0 || w.travelling() || w.away || w.stopped {
+	isBrokerDown := w.away || w.stopped
+	if w.queue.busy > 0 || w.travelling() || isBrokerDown {
 		return false
 	}
 
@@ -371,7 +374,8 @@ func (w *World) idle() bool {
 	return true
 }
 
-// check checks the properties of a world at rest, for the real state and for the state that the manager knows.
+// checkAtRest checks the properties of a world at rest, both for the real state and for the state that the manager
+// knows.
 func (w *World) check() {
 	s := w.System()
 	for _, b := range s.AtRest() {
@@ -388,7 +392,7 @@ func (w *World) check() {
 	}
 }
 
-// explain explains the state of an instance.
+// explainState says why an instance is in its current state.
 func (w *World) explain(i *property.Instance) i18n.Text {
 	if status, ok := w.manager.Status(w.app, i.Path); ok && status.Failure != nil {
 		return i18n.Textf("[[instance]]failed to %s: %s", status.Failure.Operation, status.Failure.Reason())

@@ -15,22 +15,23 @@ import (
 
 // service is the simulated process of an instance. It belongs to the machine, so it outlives the agent.
 type service struct {
-	serial  uint64        // identifies it in events
+	serial  uint64        // identifies the service in events
 	start   running       // the start that the profile drew for it
-	due     time.Duration // when that start ends
+	due     time.Duration // when that start completes
 	state   agent.ServiceState
 	exit    int
 	reason  i18n.Text
-	watched bool // the present agent process started or adopted it
+	watched bool // whether the current agent process started or adopted it
 
-	reported   agent.ServiceState // to that agent process
-	restarting bool               // an update has started it, and it is not ready yet
+	reported   agent.ServiceState // the last state reported to that agent process
+	restarting bool               // whether an update has started it, and it is not ready yet
 }
 
 // alive reports whether the process exists.
 func (s *service) alive() bool { return s != nil && s.state != agent.ServiceExited }
 
-// service returns the process of an instance, or nil. One that has ended is kept until its agent knows.
+// findService returns the process of an instance, or nil if there is none. A process that has exited is kept until its
+// agent knows about the exit.
 func (b *box) service(path string) *service {
 	for _, s := range b.services {
 		if s.start.path == path {
@@ -52,7 +53,8 @@ func (w *World) addService(c *client, s *service) {
 	c.box.services = append(c.box.services, s)
 }
 
-// spawn starts the process of a service. It is ready, or fails, when its start would have ended as a script.
+// spawnService starts the process of a service. The process becomes ready or fails at the time when a start script
+// would have finished.
 func (w *World) spawn(c *client, start running, took time.Duration) *service {
 	s := &service{start: start, due: w.now + took}
 	w.addService(c, s)
@@ -60,7 +62,7 @@ func (w *World) spawn(c *client, start running, took time.Duration) *service {
 	return s
 }
 
-// respawn starts a service again, beside the recipe of another instance.
+// respawnService starts a service again while the recipe of another instance is running.
 func (w *World) respawn(c *client, e agent.Respawn) {
 	r := agent.Run{Op: lifecycle.Start, View: e.View}
 	run, took := w.drawRun(c, w.runner(c, r), r)
@@ -68,7 +70,7 @@ func (w *World) respawn(c *client, e agent.Respawn) {
 	w.spawn(c, run, took)
 }
 
-// adopt lets a new agent process watch a service.
+// adoptService lets a new agent process watch a service.
 func (w *World) adopt(c *client, e agent.Adopt) {
 	s := c.box.service(e.View.Path)
 	if s == nil {
@@ -80,7 +82,8 @@ func (w *World) adopt(c *client, e agent.Adopt) {
 	w.at(c, onService, s.due-w.now, s.serial)
 }
 
-// serviceDue ends the start of a service if its time has come, and reports its state to the agent that watches it.
+// handleServiceEvent completes the start of a service if its time has come, and reports its state to the agent that
+// watches it.
 func (w *World) serviceDue(c *client, serial uint64) {
 	at := slices.IndexFunc(c.box.services, func(s *service) bool { return s.serial == serial })
 	if at < 0 {
@@ -91,7 +94,7 @@ func (w *World) serviceDue(c *client, serial uint64) {
 	w.active = w.now
 	w.truth.markBelow(s.start.path)
 
-	if s.restarting { // the trace has the end of its update
+	if s.restarting { // The trace shows the end of the update instead.
 		s.state = cmp.Or(s.state, agent.ServiceReady)
 		s.restarting = false
 	} else if s.state == 0 {
@@ -132,10 +135,11 @@ func (w *World) crashService(f fault.Crash, i *instance) error {
 	return i18n.Errorf("%s: no service runs at %s now", f.Fault(), i.Path)
 }
 
-// checkProcess checks a recipe against the process that its instance has.
+// checkProcess checks that a recipe is allowed while the process of its instance is running.
 func (w *World) checkProcess(c *client, r agent.Run) {
 	switch s := c.box.service(r.View.Path); {
 	case !s.alive():
+		// Any recipe may run without a process.
 	case r.Op == lifecycle.Start:
 		w.fail("no process twice", r.View.Path, "is started while its process runs")
 	case r.Op != lifecycle.Update && r.Op != lifecycle.Stop:
@@ -143,7 +147,8 @@ func (w *World) checkProcess(c *client, r agent.Run) {
 	}
 }
 
-// checkAdoption checks a report of a new agent process: an instance whose process lives must still run.
+// checkAdoption checks a status from a new agent process. An instance whose process is alive must still be reported as
+// running.
 func (w *World) checkAdoption(c *client, i *instance, b *message.InstanceChanged) {
 	restored := b.Why.Kind == message.WhyReport ||
 		b.Why.Kind == message.WhyInterrupted || b.Why.Kind == message.WhyReboot
@@ -154,7 +159,7 @@ func (w *World) checkAdoption(c *client, i *instance, b *message.InstanceChanged
 	}
 }
 
-// runsProcess reports whether an instance has a process.
+// runsProcess reports whether an instance has a running process.
 func (w *World) runsProcess(i *property.Instance) bool {
 	c := w.agentOf(i)
 	return c != nil && c.box.service(i.Path).alive()

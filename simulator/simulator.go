@@ -28,29 +28,31 @@ type Options struct {
 	Profile *profile.Profile // nil for default durations
 	// Wire encodes and decodes every message as JSON. Otherwise the immutable values are passed directly.
 	Wire bool
-	// Heartbeat is the period of heartbeats and checks; 5 s when zero.
+	// Heartbeat is the interval of heartbeats and checks. The default is 5 s.
 	Heartbeat time.Duration
-	// EarlierAgents makes agents announce the protocol before message.SyncProtocol, so their services restart at once.
+	// EarlierAgents makes agents announce the protocol before message.SyncProtocol, so their services restart
+	// immediately.
 	EarlierAgents bool
 	// Messages records every message in the trace, not only its consequences.
 	Messages bool
 	// Strict copies the journal of an agent at each Save, as a disk would. Otherwise the journal is read at the moment
 	// of a crash. This is faster, and gives the same result if the state machines save all their changes.
 	Strict bool
-	// Limits are the limits of rules at the start, as the preferences of the application set them.
+	// Limits are the initial limits of rules, as the preferences of the application set them.
 	Limits manager.SetLimits
-	// Recipes are the files of the application. They only decide what an upgrade does; nothing of them runs.
+	// Recipes are the files of the application. They only determine what an upgrade does, and are never run.
 	Recipes []manager.Recipe
 	// Targets are the properties of the default targets, by component. They only say which machines have volumes.
 	Targets map[string]map[string]string
-	// Persistent are the components whose images keep their data in volumes, whatever their machines have.
+	// Persistent lists the components whose images keep their data in volumes, regardless of the storage of their
+	// machines.
 	Persistent []string
-	// Abandon is asked now and then. Once it returns true, the world has no more events. It may be nil.
+	// Abandon is called periodically. Once it returns true, the world has no more events. It may be nil.
 	Abandon func() bool
 
-	// Scenario is the scenario that Run executes; nil for scenario.Default. New ignores it.
+	// Scenario is the scenario that Run executes. The default is scenario.Default. New ignores it.
 	Scenario *scenario.Story
-	// Until ends Run at this virtual time, even if steps of the scenario remain; 0 for no limit. New ignores it.
+	// Until stops Run at this virtual time, even if steps of the scenario remain. Zero means no limit. New ignores it.
 	Until time.Duration
 }
 
@@ -68,37 +70,39 @@ type World struct {
 	steps     int // number of events handled by state machines
 	handled   int // number of events taken from the queue
 	deeds     []Deed
-	abandoned bool // see Options
+	abandoned bool // see Options.Abandon
 
 	broker  memory.Broker
 	clients []*client // clients[0] is the manager
-	owners  []int32   // client by memory.Queue-1
+	owners  []int32   // index of the client that owns each queue, at memory.Queue-1
 	agents  map[string]*client
 	manager *manager.Manager
 	graph   *model.Graph
-	created int // number of created machines, for their addresses
-	asked   int // number of operations, for their ids
+	created int // number of created machines, used for their addresses
+	asked   int // number of operations, used for their IDs
 	wanted  map[string]lifecycle.State
 	kinds   map[string][]string
-	away    bool          // the broker is unreachable for all clients
-	stopped bool          // the broker is stopped
-	outage  uint64        // incremented when the broker stops, so that a scheduled start of an earlier stop is ignored
-	waits   time.Duration // until this time, the manager waits for agents to reconnect
+	away    bool // whether the broker is unreachable for all clients
+	stopped bool // whether the broker is stopped
+	// outageGen is incremented when the broker stops, so that a start scheduled for an earlier stop is ignored.
+	outage uint64
+	// reconnectDeadline is the time until which the manager waits for agents to reconnect.
+	waits time.Duration
 
 	truth   truth
 	audit   audit
 	trace   trace.Trace
 	broken  []property.Broken
 	answers map[string][]error
-	errands []manager.Outside // what commands asked for
-	used    []Usage           // machines that are gone
+	errands []manager.Outside // the messages and files that commands have asked for
+	used    []Usage           // usage of the machines that are gone
 	demands []*demand
 	polls   []*poll
-	refused int           // operations that were refused, by the manager or by an agent
+	refused int           // number of operations that the manager or an agent refused
 	active  time.Duration // time of the last event that was not a heartbeat
 }
 
-// New returns a world with the application, nothing deployed, at virtual time 0.
+// New returns a world that contains the application with nothing deployed, at virtual time 0.
 func New(app *model.Application, o Options) *World {
 	if o.Heartbeat <= 0 {
 		o.Heartbeat = 5 * time.Second
@@ -139,17 +143,18 @@ func New(app *model.Application, o Options) *World {
 	return w
 }
 
-// manager returns the settings of a process of the manager.
+// managerConfig returns the settings of a manager process.
 func (o Options) manager(epoch string) manager.Config {
 	return manager.Config{Epoch: epoch, CheckEvery: o.Heartbeat, Pretend: true}
 }
 
-// RestartManager replaces the manager by a new process, which only has what the old one stored (LC-110).
+// RestartManager replaces the manager with a new process, which only has the state that the previous process stored
+// (LC-110).
 func (w *World) RestartManager() {
 	c := w.clients[0]
 	c.silence()
-	w.manager = manager.Restore(w.options.manager(fmt.Sprintf("manager/%d@%d", w.options.Seed, w.steps)),
-		w.manager.Journal())
+	cfg := w.options.manager(fmt.Sprintf("manager/%d@%d", w.options.Seed, w.steps))
+	w.manager = manager.Restore(cfg, w.manager.Journal())
 	c.mind = w.manager
 	w.active = w.now
 	w.apply(c, w.manager.Start(w.clock()))
@@ -166,7 +171,7 @@ func (w *World) Now() time.Duration { return w.now }
 // clock returns the wall-clock time that the state machines get.
 func (w *World) clock() time.Time { return Epoch.Add(w.now) }
 
-// Events returns the number of events that the state machines took so far.
+// Events returns the number of events that the state machines have handled so far.
 func (w *World) Events() int { return w.steps }
 
 // Do sends an operation to the manager at the current virtual time and returns its id. The trace shows the result.
@@ -183,7 +188,7 @@ func (w *World) Do(op manager.Op) string {
 	return id
 }
 
-// requested follows an operation that the manager accepted.
+// trackOperation updates the requested states, the audit and the checks after the manager has accepted an operation.
 func (w *World) requested(op manager.Op) {
 	w.want(op)
 	if _, changed := op.(manager.SetScripts); changed {
@@ -194,6 +199,7 @@ func (w *World) requested(op manager.Op) {
 	}
 }
 
+// submitOperation passes an operation to the manager and returns its ID.
 func (w *World) ask(op manager.Op) string {
 	w.asked++
 	id := fmt.Sprintf("operation-%d", w.asked)
@@ -202,12 +208,13 @@ func (w *World) ask(op manager.Op) string {
 	return id
 }
 
-// Refused returns the errors of a refused operation; none if it was accepted.
+// Refused returns the errors of a refused operation, or none if the operation was accepted.
 func (w *World) Refused(id string) []error { return w.answers[id] }
 
 // Step handles the next event. It returns false if there is none.
 func (w *World) Step() bool {
-	if w.abandoned || (w.options.Abandon != nil && w.handled%64 == 63 && w.options.Abandon()) {
+	shouldAsk := w.options.Abandon != nil && w.handled%64 == 63
+	if w.abandoned || (shouldAsk && w.options.Abandon()) {
 		w.abandoned = true
 		w.queue = queue{}
 		return false
@@ -222,7 +229,8 @@ func (w *World) Step() bool {
 
 	w.handled++
 	w.now = max(w.now, e.at)
-	if w.queue.busy < busy { // something long has ended: a new agent sends messages soon
+	// A long operation has finished, which counts as activity because a new agent sends messages soon.
+	if w.queue.busy < busy {
 		w.active = w.now
 	}
 
@@ -236,10 +244,10 @@ func (w *World) Step() bool {
 	return true
 }
 
-// Abandoned reports whether Options.Abandon has ended the world, whose state then means nothing.
+// Abandoned reports whether Options.Abandon has stopped the world. Its state is then meaningless.
 func (w *World) Abandoned() bool { return w.abandoned }
 
-// Next returns the virtual time of the next event; false if there is none.
+// Next returns the virtual time of the next event, or false if there is none.
 func (w *World) Next() (at time.Duration, some bool) { return w.queue.next() }
 
 // Run handles all events up to a virtual time, and sets the clock to it.
@@ -266,7 +274,7 @@ func (w *World) Settle(limit time.Duration) bool {
 				return true
 			}
 
-			if !w.audit.jobs { // a job may be at work at the end of each quiet period
+			if !w.audit.jobs { // A job may be working at the end of each quiet period.
 				w.active = w.now
 			}
 		}
@@ -285,19 +293,20 @@ func (w *World) Settle(limit time.Duration) bool {
 	}
 }
 
-// AtRest reports whether only heartbeats and checks are left, for so long that nothing else will happen.
+// AtRest reports whether only heartbeats and checks have happened for so long that nothing else will happen.
 func (w *World) AtRest() bool {
-	return w.queue.busy == 0 && w.quiet() >= w.quietPeriod() && !w.travelling() && !w.manager.Undecided()
+	isQuiet := w.queue.busy == 0 && w.quiet() >= w.quietPeriod()
+	return isQuiet && !w.travelling() && !w.manager.Undecided()
 }
 
-// quiet returns for how long nothing has happened and the manager has not waited for an agent.
+// quietTime returns how long nothing has happened and the manager has not been waiting for an agent.
 func (w *World) quiet() time.Duration { return w.now - max(w.active, w.waits) }
 
-// steadyPeriod is for how long nothing must change under a load until the rules have found the right number of
+// steadyPeriod is how long nothing must change under a load before the rules count as having found the right number of
 // instances.
 const steadyPeriod = 20 * time.Minute
 
-// quietPeriod returns for how long nothing must happen in a settled world: long enough for the manager to miss
+// quietPeriod returns how long nothing must happen in a settled world. It is long enough for the manager to miss
 // heartbeats, and for the slowest link to deliver.
 func (w *World) quietPeriod() time.Duration {
 	slowest := time.Duration(0)
@@ -313,7 +322,7 @@ func (w *World) quietPeriod() time.Duration {
 	return period
 }
 
-// travelling reports whether a message other than a heartbeat is on its way to a client that will receive it.
+// hasMessagesInTransit reports whether a message other than a heartbeat is on its way to a client that will receive it.
 func (w *World) travelling() bool {
 	for _, c := range w.clients {
 		if !c.link.open || c.link.drop >= 1 {
@@ -345,7 +354,7 @@ func (w *World) Graph() *model.Graph { return w.manager.Graph(w.app) }
 // Automation returns the commands and rules of the manager.
 func (w *World) Automation() manager.Automation { return w.manager.Automation(w.app) }
 
-// Recovering is manager.Manager.Recovering for the application.
+// Recovering returns the result of manager.Manager.Recovering for the application.
 func (w *World) Recovering() bool { return w.manager.Recovering(w.app) }
 
 // Barrier returns whether the application has settled.
@@ -354,10 +363,10 @@ func (w *World) Barrier() barrier.Result { return w.manager.Barrier(w.app) }
 // Rollout returns the last rollout of the application.
 func (w *World) Rollout() manager.RolloutStatus { return w.manager.Rollout(w.app) }
 
-// RolloutBegun returns the number of the steps that it has begun.
+// RolloutBegun returns the number of steps that the last rollout has begun.
 func (w *World) RolloutBegun() int { return w.manager.RolloutBegun(w.app) }
 
-// Status returns one of Statuses; the zero value if there is none.
+// Status returns the status of the instance at path as the manager knows it, or the zero value if there is none.
 func (w *World) Status(path string) manager.Status {
 	st, _ := w.manager.Status(w.app, path)
 	return st
@@ -366,10 +375,10 @@ func (w *World) Status(path string) manager.Status {
 // Instances returns the root instances of the manager.
 func (w *World) Instances() []*model.Instance { return w.manager.Instances(w.app) }
 
-// Broken returns the properties that were violated so far, each once.
+// Broken returns the properties that have been violated so far, without duplicates.
 func (w *World) Broken() []property.Broken { return w.broken }
 
-// handle passes an event to the code of its kind.
+// handleEvent passes an event to the handler for its kind.
 func (w *World) handle(e event) {
 	c := w.clients[e.who]
 	if c.paused && e.kind.inside() {
@@ -409,6 +418,7 @@ func (w *World) noteProblem(path string, text i18n.Text) {
 	w.note(trace.Entry{Kind: trace.Note, Path: path, Words: text, Problem: true})
 }
 
+// addTrace adds an entry to the trace at the current time.
 func (w *World) note(e trace.Entry) {
 	e.At = w.now
 	w.trace.Add(e)

@@ -10,28 +10,31 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// Lasting is the number of turns from which rules count as flapping. Fewer may be the correction of one step too many.
+// Lasting is the number of changes of direction at which rules count as flapping. Fewer changes may just correct an
+// overshoot.
 const Lasting = 3
 
-// aftermath is how long a change counts as the consequence of a job, or of a minimum by time of day.
+// consequenceWindow is how long a change counts as the consequence of a job, or of a minimum that depends on the time
+// of day.
 const aftermath = 2 * time.Hour
 
-// Unrest is what automation did and undid in some time.
+// Unrest summarises what automation did and undid during a period.
 type Unrest struct {
 	During time.Duration
 	By     []string // the rules and jobs that took part, sorted
-	// Added instances were created, deployed or started; Removed ones were stopped, undeployed or deleted. An instance
-	// counts together with those below it.
+	// Added counts the instances that were created, deployed or started, and Removed counts the instances that were
+	// stopped, undeployed or deleted. An instance and its descendants count as one.
 	Added, Removed int
-	// Turns is how often the number of instances of one component changed its direction.
+	// Turns is how often the number of instances of one component changed direction.
 	Turns int
-	// Repairs are the runs of rules that started something again. They caused the starts of Restarted.
+	// Repairs counts the runs of rules that started something again. Restarted counts the starts that they caused.
 	Repairs, Restarted int
-	// Braked means that it has ended only because the manager stopped one of the rules.
+	// Braked means that the unrest only ended because the manager stopped one of the rules.
 	Braked bool
 }
 
-// Steady lets time pass. It returns how many instances rules and jobs added and removed meanwhile, see Unrest.
+// Steady advances the time by the given duration. It returns how many instances rules and jobs added and removed in
+// that time (see Unrest).
 func (w *World) Steady(during time.Duration) (added, removed int) {
 	from := w.now
 	w.Run(from + during)
@@ -39,7 +42,8 @@ func (w *World) Steady(during time.Duration) (added, removed int) {
 	return u.Added, u.Removed
 }
 
-// Unrest returns what automation did since a time. If a brake has ended flapping before that, it returns that flapping.
+// Unrest returns what automation did since the given time. If the manager has already stopped a flapping rule before
+// that time, it returns that flapping instead.
 func (w *World) Unrest(from time.Duration) Unrest {
 	u := w.unrest(from)
 	if u.Turns >= Lasting || len(w.deeds) == 0 {
@@ -59,13 +63,14 @@ func (w *World) Unrest(from time.Duration) Unrest {
 	return u
 }
 
+// computeUnrest summarises the finished actions since the given time.
 func (w *World) unrest(from time.Duration) Unrest {
 	u := Unrest{During: w.now - from}
 	previous := map[string]*action{}
 	turns := map[string]int{}
 	repaired := map[string]bool{}
 	for _, a := range w.audit.actions {
-		if a.at < from || a.running { // it may still start what it has stopped
+		if a.at < from || a.running { // A running action may still start what it has stopped.
 			continue
 		}
 
@@ -89,7 +94,7 @@ func (w *World) unrest(from time.Duration) Unrest {
 			previous[c.component] = a
 		}
 
-		if a.repair && !a.builtIn && len(again) > 0 { // rule.Repair gives up by itself
+		if a.repair && !a.builtIn && len(again) > 0 { // rule.Repair gives up automatically.
 			u.Repairs++
 			u.By = append(u.By, a.name)
 			for _, path := range again {
@@ -105,15 +110,15 @@ func (w *World) unrest(from time.Duration) Unrest {
 	return u
 }
 
-// count counts a change, unless that of its parent includes it, or a job only restarts the instance.
+// countChange counts a change, unless the change of its parent includes it, or a job only restarts the instance.
 func (u *Unrest) count(c change) {
 	reverses := func(o change) bool { return o.up != c.up && o.path == c.path }
+	includes := func(o change) bool { return o.up == c.up && o.path == model.Parent(c.path) }
 	switch {
-	case slices.ContainsFunc(c.by.changes, func(o change) bool {
-		return o.up == c.up &&
-			o.path == model.Parent(c.path)
-	}):
+	case slices.ContainsFunc(c.by.changes, includes):
+	// The change is counted with its parent.
 	case c.by.rule == nil && slices.ContainsFunc(c.by.changes, reverses):
+		// The job restarts the instance.
 	case c.up:
 		u.Added++
 	default:
@@ -121,16 +126,17 @@ func (u *Unrest) count(c change) {
 	}
 }
 
-// undoes reports whether an action that goes in the other direction than an earlier one works against it. Changes at
-// fixed times are meant, and so is what rules do long after them.
+// counteracts reports whether an action that goes in the opposite direction to an earlier action works against it.
+// Changes at fixed times are intended, and so is what rules do long after them.
 func undoes(a, before *action) bool {
 	if a.timed() && before.timed() {
 		return a.rule != before.rule && a.at-before.at < aftermath
 	}
-	return (!a.timed() && !before.timed()) || a.at-before.at < aftermath
+	neitherIsTimed := !a.timed() && !before.timed()
+	return neitherIsTimed || a.at-before.at < aftermath
 }
 
-// timed reports whether the time of day has caused an action.
+// isTimed reports whether the time of day has caused the action.
 func (a *action) timed() bool {
 	if a.rule == nil || a.rule.Scale == nil {
 		return a.rule == nil
@@ -141,7 +147,7 @@ func (a *action) timed() bool {
 	return !next.IsZero() && !next.After(at)
 }
 
-// starts returns how often some instances began to start since a time.
+// countStarts returns how often the instances at the given paths began to start since the given time.
 func (w *World) starts(paths map[string]bool, from time.Duration) (count int) {
 	for k := w.trace.Len() - 1; len(paths) > 0 && k >= 0 && w.trace.At(k).At >= from; k-- {
 		if e := w.trace.At(k); e.Kind == trace.State && e.To == lifecycle.Starting.String() && paths[e.Path] {
@@ -151,10 +157,10 @@ func (w *World) starts(paths map[string]bool, from time.Duration) (count int) {
 	return count
 }
 
-// Loops reports whether repairs start instances again and again.
+// Loops reports whether repairs keep restarting instances.
 func (u Unrest) Loops() bool { return u.Repairs >= Lasting && u.Restarted >= Lasting }
 
-// expectSteady lets time pass. It returns what is wrong if rules undo each other's work.
+// expectSteady advances the time by the given duration. It describes the problem if rules undo each other's work.
 func (t *scenarioRun) expectSteady(during time.Duration) i18n.Text {
 	from := t.now
 	t.Run(t.limit(during))

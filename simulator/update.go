@@ -14,8 +14,8 @@ import (
 	"github.com/roboconf/workbench/simulator/property"
 )
 
-// Release announces the files that the next operations bring. An instance has their traits from its next start or
-// upgrade on.
+// Release announces the files that the next operations will deploy. An instance takes on their traits at its next start
+// or upgrade.
 func (w *World) Release(app *model.Application) {
 	traits := map[string]model.Traits{}
 	maps.Copy(traits, w.traits)
@@ -26,13 +26,13 @@ func (w *World) Release(app *model.Application) {
 	w.traits = traits
 }
 
-// needsRestart reports whether only a new process can apply an update of a service. Package service decides that on
-// real machines.
+// needsRestart reports whether an update of a service can only be applied by a new process. On real machines, package
+// service makes this decision.
 func (i *instance) needsRestart(r agent.Run) bool {
 	switch p := r.View.Policy; {
 	case i.traits.UpdateScript || p.Reload != "":
 		return false
-	case r.Replace: // a template has changed
+	case r.Replace: // A template has changed.
 		return true
 	case p.Run == model.RunImage && !i.traits.Templates:
 		return slices.ContainsFunc(strings.Fields(i.traits.Variables), func(name string) bool {
@@ -45,7 +45,7 @@ func (i *instance) needsRestart(r agent.Run) bool {
 	})
 }
 
-// ignoresUpdates reports whether a script has started the program of an instance, and none updates it.
+// ignoresUpdates reports whether a script has started the program of the instance, and no script updates it.
 func (i *instance) ignoresUpdates() bool {
 	return !i.Service && i.traits.StartScript && !i.traits.UpdateScript
 }
@@ -55,7 +55,7 @@ func sameImport(a, b agent.Import) bool {
 	return a.Path == b.Path && slices.EqualFunc(a.Vars, b.Vars, same)
 }
 
-// lookup returns the value that imports give to a variable of a recipe, such as Db_0_ip.
+// importedValue returns the value that the imports give to a variable of a recipe, such as Db_0_ip.
 func lookup(imports []agent.Imports, name string) string {
 	for _, list := range imports {
 		m := recipe.Names{Imports: map[string][]string{list.Prefix: nil}}.Decode(name)
@@ -79,7 +79,7 @@ func lookup(imports []agent.Imports, name string) string {
 	return ""
 }
 
-// restart replaces the process of a service within an update, and returns how long its stop and its start take.
+// restartService replaces the process of a service within an update, and returns how long its stop and its start take.
 func (w *World) restart(c *client, i *instance, v agent.View) (took time.Duration) {
 	for _, op := range [...]lifecycle.Operation{lifecycle.Stop, lifecycle.Start} {
 		rule := w.options.Profile.Recipe(v.Path, w.kindsOf(v.Component), op)
@@ -107,15 +107,14 @@ func (w *World) Restarts(path string) int {
 	return 0
 }
 
-// restarting reports whether an update is replacing the process of an instance, or that of one above it.
+// isRestarting reports whether an update is replacing the process of an instance or of one of its ancestors.
 func (b *box) restarting(path string) bool {
 	return slices.ContainsFunc(b.services, func(s *service) bool {
-		return s.restarting &&
-			model.Within(path, s.start.path)
+		return s.restarting && model.Within(path, s.start.path)
 	})
 }
 
-// Unapplied describes the started programs that use other imports than those that are published now.
+// Unapplied describes the started programs whose imports differ from the exports that are published now.
 func (w *World) Unapplied() []property.Broken {
 	return w.System().Applied(func(i *property.Instance) (imports []agent.Import) {
 		for _, list := range w.known(i.Path).applied {

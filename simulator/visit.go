@@ -13,12 +13,12 @@ import (
 	"github.com/roboconf/workbench/simulator/visitor"
 )
 
-// visiting tells a visitor what the processes of a world do.
+// visitState keeps a visitor informed of what the processes of a world do.
 type visiting struct {
 	visitor.Visitor
-	changed []*instance        // since the last check
+	changed []*instance        // instances that changed since the last check
 	routes  map[string][]route // by the path of the caller
-	skipped map[string]bool    // paths of the instances that are not called, also of removed ones
+	skipped map[string]bool    // paths of the instances that are not called, including removed ones
 }
 
 // route is a service that a process calls, or has called. A balancer has one for each host name.
@@ -28,7 +28,7 @@ type route struct {
 	visitor.Call
 }
 
-// Visit returns a new visitor, which sends its requests after each event from now on. It replaces an earlier one.
+// Visit returns a new visitor, which sends its requests after each event from now on. It replaces any previous visitor.
 func (w *World) Visit() *visitor.Visitor {
 	v := &visiting{routes: map[string][]route{}, skipped: map[string]bool{}}
 	all := w.System().Instances
@@ -53,11 +53,12 @@ func (w *World) Visit() *visitor.Visitor {
 	return &v.Visitor
 }
 
+// entryPoints returns the entry points at which a visitor's requests arrive.
 func (w *World) entries() []string {
 	return services.Entries(&model.Application{Graph: w.graph, Instances: w.Instances(), Traits: w.traits})
 }
 
-// checkVisit lets the visitor, if there is one, see what has changed.
+// updateVisitor shows the latest changes to the visitor, if there is one, and lets it send its requests.
 func (w *World) checkVisit() {
 	v := w.truth.visit
 	if v != nil && w.truth.stale {
@@ -77,6 +78,7 @@ func (w *World) checkVisit() {
 	v.Check(w.now)
 }
 
+// showChanges passes the processes of the changed instances to the visitor.
 func (w *World) showChanges() {
 	v := w.truth.visit
 	removed := false
@@ -98,14 +100,14 @@ func (w *World) showChanges() {
 		return
 	}
 
-	for _, i := range w.truth.order { // a route may end with its last endpoint
+	for _, i := range w.truth.order { // A route may disappear with its last endpoint.
 		if slices.ContainsFunc(v.routes[i.Path], func(r route) bool { return r.To == nil }) {
 			v.Set(w.process(w.known(i.Path)))
 		}
 	}
 }
 
-// process returns what the program of an instance does now.
+// describeProcess returns what the program of an instance is doing now.
 func (w *World) process(i *instance) visitor.Process {
 	v := w.truth.visit
 	p := visitor.Process{Component: i.Declared.Component, Gone: w.known(i.Path) != i, Because: i.stoppedFor}
@@ -139,7 +141,7 @@ func (w *World) process(i *instance) visitor.Process {
 	return p
 }
 
-// listens reports whether the program of an instance takes requests. It need not be published for that.
+// isListening reports whether the program of an instance accepts requests. Its exports need not be published for that.
 func (w *World) listens(i *instance) bool {
 	c := w.agentOf(&i.Instance)
 	if c == nil || c.box.power != on || c.paused {
@@ -166,7 +168,8 @@ func (w *World) routesOf(i *instance, list agent.Imports) (routes []route) {
 
 	for _, from := range list.From {
 		if v.skipped[from.Path] {
-			routes = slices.DeleteFunc(routes, func(r route) bool { return r.To == nil }) // a stand-in has taken over
+			// A stand-in has taken over.
+			routes = slices.DeleteFunc(routes, func(r route) bool { return r.To == nil })
 			continue
 		}
 
@@ -191,7 +194,7 @@ func (w *World) routesOf(i *instance, list agent.Imports) (routes []route) {
 	return routes
 }
 
-// emptyRoutes returns the routes of an instance whose endpoints were down before the visitor came.
+// emptyRoutes returns the routes of an instance whose endpoints were already down when the visitor was created.
 func (w *World) emptyRoutes(i *instance) (routes []route) {
 	for _, list := range i.applied {
 		if len(list.From) > 0 {
@@ -211,17 +214,21 @@ func (w *World) emptyRoutes(i *instance) (routes []route) {
 	return routes
 }
 
-// misses reports whether requests fail because a route has no endpoint. Of optional imports, only the backends of a
-// balancer count: they have weights, or it needs nothing else.
+// failsWithoutEndpoint reports whether requests fail when a route has no endpoint. Among optional imports, only the
+// backends of a balancer count. They are recognised by their weights, or because the balancer has no mandatory imports.
 func (w *World) misses(i *instance, r route) bool {
 	mandatory := property.Missing(w.graph, i.Declared.Component, func(string) bool { return false })
-	if r.host == "" && (r.weighted || slices.Contains(mandatory, r.prefix)) {
+	isRequired := r.weighted || slices.Contains(mandatory, r.prefix)
+	if r.host == "" && isRequired {
 		return true
 	}
-	return w.known(r.Last) != nil && (r.host != "" || mandatory == nil)
+
+	isBackend := r.host != "" || mandatory == nil
+	return w.known(r.Last) != nil && isBackend
 }
 
-// endpoint returns where an import leads. The successor of an image has its address, unlike a simulated machine.
+// endpointOf returns the endpoint that an import leads to. It omits the IP address of an image, because the successor
+// of a real container keeps its address, unlike a simulated machine.
 func (w *World) endpoint(from agent.Import) visitor.Endpoint {
 	at := visitor.Address{Prefix: from.Prefix, IP: valueIn(from.Vars, "ip"), Port: valueIn(from.Vars, "port")}
 	if i := w.known(from.Path); i != nil && w.graph.Policy(i.Declared.Component).Image {
@@ -238,6 +245,7 @@ func hostOf(from agent.Import) string {
 	return valueIn(from.Vars, "host")
 }
 
+// variableValue returns the value of the variable with the given local name, or "" if there is none.
 func valueIn(vars []model.Variable, name string) string {
 	for _, v := range vars {
 		if _, local := model.SplitName(v.Name); local == name {
@@ -247,8 +255,8 @@ func valueIn(vars []model.Variable, name string) string {
 	return ""
 }
 
-// noteStop keeps the instance for which another one stops, from a change of its state. That still explains why callers
-// lack it shortly after its next start.
+// recordStopCause records which instance caused this instance to stop, based on a change of its state. The cause is
+// kept, because it still explains why callers miss the instance shortly after its next start.
 func (i *instance) noteStop(b *message.InstanceChanged) {
 	if i.State != lifecycle.DeployedStarted {
 		return

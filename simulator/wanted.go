@@ -6,12 +6,13 @@ import (
 	"github.com/roboconf/workbench/simulator/property"
 )
 
-// want records the states that an accepted operation requests, by instance. A run succeeds when all are reached.
+// recordWanted records the state that an accepted operation requests for each instance. A run succeeds when all these
+// states are reached.
 func (w *World) want(op manager.Op) {
 	switch op := op.(type) {
 	case manager.Request:
 		if op.State != lifecycle.DeployedStarted {
-			w.wantBelow(op.Path, op.State) // the instances below follow (LC-42)
+			w.wantBelow(op.Path, op.State) // The descendants follow (LC-42).
 		}
 		w.wanted[op.Path] = op.State
 	case manager.StartAlone:
@@ -27,7 +28,7 @@ func (w *World) want(op manager.Op) {
 			w.wantBelow(op.Path, lifecycle.NotDeployed)
 		}
 	case manager.Rename:
-		clear(w.wanted) // only undeployed instances can be renamed, so earlier requests are void
+		clear(w.wanted) // Only undeployed instances can be renamed, so earlier requests are void.
 	}
 }
 
@@ -35,13 +36,14 @@ func (w *World) want(op manager.Op) {
 // cannot be stopped.
 func (w *World) wantBelow(path string, s lifecycle.State) {
 	for _, i := range w.subtree(path) {
-		if s != lifecycle.DeployedStopped || (!i.Machine && w.wanted[i.Path] == lifecycle.DeployedStarted) {
+		canStop := !i.Machine && w.wanted[i.Path] == lifecycle.DeployedStarted
+		if s != lifecycle.DeployedStopped || canStop {
 			w.wanted[i.Path] = s
 		}
 	}
 }
 
-// subtree returns an instance and those below it, parents first; all instances for "".
+// subtreeOf returns an instance and its descendants, parents first. It returns all instances if path is "".
 func (w *World) subtree(path string) (list []*property.Instance) {
 	if path == "" {
 		return w.System().Instances

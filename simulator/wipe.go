@@ -11,14 +11,15 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// nextAddress returns an address that no machine has had.
+// nextAddress returns an address that no machine has had yet.
 func (w *World) nextAddress() string {
 	n := w.created
 	w.created++
 	return fmt.Sprintf("10.%d.%d.%d", n/62500%250, n/250%250, n%250+1)
 }
 
-// evict asks an agent to end with its machine. One that does not run cannot take part.
+// evictMachine asks an agent to stop together with its machine. If the agent is not running, the machine is wiped
+// immediately.
 func (w *World) evict(c *client) {
 	if c.agent == nil || c.paused {
 		w.wipe(c)
@@ -30,7 +31,7 @@ func (w *World) evict(c *client) {
 	w.step(c, agent.Stopping{Reason: message.Ended})
 }
 
-// wipe starts a machine anew, with an empty disk and another address. The machines in it are lost.
+// wipeMachine restarts a machine with an empty disk and another address. The machines nested in it are lost.
 func (w *World) wipe(c *client) {
 	b := c.box
 	l := &c.link
@@ -71,9 +72,10 @@ func (w *World) wipe(c *client) {
 	w.switchOn(c)
 }
 
-// split wipes a machine, and keeps its agent aside with what that has not sent yet.
+// splitMachine wipes a machine, and sets its agent aside with the messages that the agent has not sent yet.
 func (w *World) split(c *client) {
-	if c.previous == nil && !c.box.evicted && w.registered(c) && !c.agent.Journal().Empty() {
+	canSplit := c.previous == nil && !c.box.evicted && w.registered(c)
+	if canSplit && !c.agent.Journal().Empty() {
 		f := w.client(c.path, nil)
 		f.successor = c
 		f.agent = c.agent
@@ -89,11 +91,12 @@ func (w *World) split(c *client) {
 	w.wipe(c)
 }
 
-// registered reports whether the manager has heard the present copy of a machine.
+// isRegistered reports whether the manager has heard from the current incarnation of a machine.
 func (w *World) registered(c *client) bool { return w.Status(c.path).Address == c.box.address }
 
-// rejoin brings back the former agent of a machine in the worst way: it gets the queue, and its successor has to wait.
-// If the manager knows no successor yet, the engine is the first to end it.
+// restorePreviousAgent brings back the previous agent of a machine in the worst way: it gets the queue, and its
+// successor has to wait. If the manager does not know the successor yet, the engine terminates the previous agent
+// first.
 func (w *World) rejoin(c *client) {
 	f := c.previous
 	if f == nil || c.displaced {
@@ -124,7 +127,7 @@ func (w *World) rejoin(c *client) {
 	w.join(f)
 }
 
-// dropPrevious ends the former agent of a machine, and gives the queue back.
+// dropPreviousAgent terminates the previous agent of a machine, and gives the queue back to the current agent.
 func (w *World) dropPrevious(c *client) {
 	if f := c.previous; f != nil {
 		f.end()
@@ -135,7 +138,8 @@ func (w *World) dropPrevious(c *client) {
 	}
 }
 
-// applyPrevious is apply for an agent that was replaced. Its instances are not those of the application any more.
+// applyPreviousEffects replaces applyEffects for an agent that was replaced. Its instances no longer belong to the
+// application.
 func (w *World) applyPrevious(f *client, effects []fsm.Effect) {
 	for _, e := range effects {
 		switch e := e.(type) {
