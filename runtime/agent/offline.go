@@ -48,13 +48,13 @@ func (a *Agent) startOffline() {
 // children.
 func (a *Agent) sortExportersFirst(list []int32) (ordered []int32) {
 	remaining := slices.Clone(list)
+	isFromRemaining := func(held message.Import) bool {
+		exporter, here := a.slotByPath[held.Path]
+		return here && held.App == a.cfg.App && slices.Contains(remaining, exporter)
+	}
 	waits := func(i int32) bool {
 		inst := &a.instances[i]
-		return slices.Contains(remaining, inst.parent) ||
-			slices.ContainsFunc(inst.allImports(), func(held message.Import) bool {
-				exporter, here := a.slotByPath[held.Path]
-				return here && held.App == a.cfg.App && slices.Contains(remaining, exporter)
-			})
+		return slices.Contains(remaining, inst.parent) || slices.ContainsFunc(inst.allImports(), isFromRemaining)
 	}
 
 	for len(remaining) > 0 {

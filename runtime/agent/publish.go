@@ -19,8 +19,8 @@ func (a *Agent) computeExports(i int32) {
 	}
 
 	inst.exportsValid = true
-	inst.exports = withoutPositions(model.ResolvedExports(a.model.Graph,
-		inst.path, inst.decl, a.machineAddress(), a.findDeclaration))
+	resolved := model.ResolvedExports(a.model.Graph, inst.path, inst.decl, a.machineAddress(), a.findDeclaration)
+	inst.exports = withoutPositions(resolved)
 	inst.groups = a.groupExports(inst, inst.exports)
 
 	if inst.previousValues != nil {

@@ -402,8 +402,8 @@ func (a *Agent) republishExports(i int32) {
 	a.computeExports(i)
 	var removed []publication
 	for _, p := range inst.publications {
-		if inst.published &&
-			!slices.ContainsFunc(inst.groups, func(g exportGroup) bool { return g.prefix == p.add.Prefix }) {
+		hasPrefix := func(g exportGroup) bool { return g.prefix == p.add.Prefix }
+		if inst.published && !slices.ContainsFunc(inst.groups, hasPrefix) {
 			removed = append(removed, p)
 		}
 	}

@@ -134,8 +134,8 @@ func (a *Agent) requestCancelsRecipe(m *message.Envelope, b *message.InstanceReq
 	}
 
 	if a.current != nil {
-		if _, isRequest := a.current.Body.(*message.InstanceRequest); isRequest &&
-			m.Time.Sub(a.current.Time) < sequenceWindow {
+		_, isRequest := a.current.Body.(*message.InstanceRequest)
+		if isRequest && m.Time.Sub(a.current.Time) < sequenceWindow {
 			return false
 		}
 	}

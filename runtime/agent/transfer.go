@@ -223,9 +223,8 @@ func (a *Agent) handleChunk(c *message.BlobChunk) {
 	case c.Missing:
 		a.abortTransfer(message.Failed, i18n.Textf("the manager no longer has the file %q", a.currentFiles()[at].Name))
 	case c.Total != a.currentFiles()[at].Size:
-		a.abortTransfer(message.Failed,
-			i18n.Textf("the file %q has %d bytes instead of %d",
-				a.currentFiles()[at].Name, c.Total, a.currentFiles()[at].Size))
+		f := a.currentFiles()[at]
+		a.abortTransfer(message.Failed, i18n.Textf("the file %q has %d bytes instead of %d", f.Name, c.Total, f.Size))
 	default:
 		a.emit(StoreChunk{Chunk: c})
 

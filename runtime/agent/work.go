@@ -575,10 +575,8 @@ func (a *Agent) cancelRequest(requestID string) {
 		return
 	}
 
-	if k := slices.IndexFunc(a.queue, func(it queueItem) bool {
-		return it.msg != nil &&
-			it.msg.ID == requestID
-	}); k >= 0 {
+	isRequest := func(it queueItem) bool { return it.msg != nil && it.msg.ID == requestID }
+	if k := slices.IndexFunc(a.queue, isRequest); k >= 0 {
 		a.answerQueued(k, message.Cancelled, "cancelled before it began")
 		return
 	}

@@ -375,8 +375,8 @@ func (h *effectHandler) serve(ctx context.Context, recovered journal.Recovered) 
 	h.wg.Go(func() { h.serveUsage(work) })
 	h.wg.Go(func() { h.runRecipes(work) })
 	h.wg.Go(func() { h.drainOnCancel(ctx, work) })
-	h.cfg.Log.Info("agent started", "domain", h.cfg.Domain, "dir",
-		h.cfg.Dir, "address", h.cfg.Address, "replayed", recovered.Steps)
+	h.cfg.Log.Info("agent started",
+		"domain", h.cfg.Domain, "dir", h.cfg.Dir, "address", h.cfg.Address, "replayed", recovered.Steps)
 
 	if err = h.loop.Run(work); err == nil && h.machine.agent.IsReplaced() {
 		err = ErrReplaced
