@@ -4,14 +4,14 @@ import "github.com/roboconf/workbench/runtime/fault"
 
 // Faults returns the active faults of the broker, of machines and of their links.
 func (w *World) Faults() (list []fault.Fault) {
-	add := func(holds bool, f fault.Fault) {
-		if holds {
+	add := func(isActive bool, f fault.Fault) {
+		if isActive {
 			list = append(list, f)
 		}
 	}
 
-	add(w.stopped, fault.StopBroker{})
-	add(w.away, fault.Partition{})
+	add(w.brokerStopped, fault.StopBroker{})
+	add(w.brokerUnreachable, fault.Partition{})
 
 	for _, c := range w.clients[1:] {
 		l := &c.link
@@ -23,12 +23,12 @@ func (w *World) Faults() (list []fault.Fault) {
 		isLossy := l.drop != 0 || l.dup != 0
 		isSlow := l.delay != 0 || l.rate != 0
 		hasLinkFault := l.cut || isLossy || isSlow
-		sound := !hasLinkFault && !c.paused && c.box.power != off
-		if sound || c.box.power == gone {
+		isHealthy := !hasLinkFault && !c.paused && c.machine.power != powerOff
+		if isHealthy || c.machine.power == powerGone {
 			continue
 		}
 
-		add(c.box.power == off, fault.Crash{Machine: c.path})
+		add(c.machine.power == powerOff, fault.Crash{Machine: c.path})
 		add(c.paused, fault.Pause{Machine: c.path})
 		add(l.cut, fault.Partition{Machine: c.path})
 		add(l.drop > 0, fault.Drop{Machine: c.path, Rate: l.drop})

@@ -21,17 +21,17 @@ type audit struct {
 	quantities []string       // the quantities whose values the rules read
 	invariants []rollout.Line // the invariants that also hold between rollouts
 
-	runs    map[string]*action // all actions, by ID
-	actions []*action          // the actions that changed something, in order
-	last    map[string]change  // the last change of each instance, by path
-	begun   []*action          // the actions whose first command has begun, in order
-	failure Defect             // the defect of the first command that failed
-	growth  growth
-	losses  []loss
-	surge   map[string]string // the temporary machines of the last push; see plan.Plan
-	guard   *guard            // nil unless invariants are being checked
-	jobs    bool              // whether a job has run
-	unlucky bool              // whether the profile has made a recipe or a machine fail
+	runs          map[string]*action // all actions, by ID
+	actions       []*action          // the actions that changed something, in order
+	lastChange    map[string]change  // the last change of each instance, by path
+	begun         []*action          // the actions whose first command has begun, in order
+	failure       Defect             // the defect of the first command that failed
+	growth        growth
+	losses        []dataLoss
+	surge         map[string]string // the temporary machines of the last push; see plan.Plan
+	checker       *invariantChecker // nil unless invariants are being checked
+	jobHasRun     bool              // whether a job has run
+	profileFailed bool              // whether the profile has made a recipe or a machine fail
 }
 
 // action is one run of a rule or of a job.
@@ -40,7 +40,7 @@ type action struct {
 	rule            *rule.Rule // nil for a job
 	event           string
 	at              time.Duration
-	repair          bool // whether it reacts to a failure, as opposed to a load
+	isRepair        bool // whether it reacts to a failure, as opposed to a load
 	builtIn         bool // whether it runs rule.Repair
 	running, failed bool
 	changes         []change
@@ -53,16 +53,16 @@ type action struct {
 	limited        bool     // whether a limit has stopped it
 	added, deleted []string // paths of instances
 	// finishedJob is the path of a run-once instance that the action asked to start although it had already finished.
-	finished string
+	finishedJob string
 }
 
 // change is the request of an action to add or start an instance, or to stop or remove it.
 type change struct {
-	by              *action
+	action          *action
 	at              time.Duration
 	path, component string
-	up              bool
-	host            bool // whether it is a machine with software, which is counted instead of the machine
+	isStart         bool
+	isHost          bool // whether it is a machine with software, which is counted instead of the machine
 }
 
 // Words names the rule or the job of the action for the user.
@@ -92,7 +92,7 @@ func Rules(scripts []model.Script) (list []rule.Rule) {
 func Standing(l rollout.Line) bool { return l.Kind.Invariant() && !l.Aged() && !l.Amount.Percent }
 
 // loadScripts reads the rules, the quantities that they use and the standing invariants from the scripts.
-func (a *audit) read(scripts []model.Script) {
+func (a *audit) loadScripts(scripts []model.Script) {
 	a.rules = Rules(scripts)
 	a.quantities = nil
 	for _, r := range a.rules {
@@ -111,7 +111,7 @@ func (a *audit) read(scripts []model.Script) {
 }
 
 // recordRuleRun begins the action of a rule.
-func (w *World) ruleRan(e manager.RuleRan) {
+func (w *World) recordRuleRun(e manager.RuleRan) {
 	k := slices.IndexFunc(w.audit.rules, func(r rule.Rule) bool { return r.Name.Text == e.Rule })
 	if k < 0 || e.Observed {
 		return
@@ -119,25 +119,25 @@ func (w *World) ruleRan(e manager.RuleRan) {
 
 	r := &w.audit.rules[k]
 	w.audit.runs[e.ID] = &action{
-		name:   e.Rule,
-		rule:   r,
-		event:  e.Event,
-		at:     w.now,
-		repair: r.Scale == nil && (rule.IsPlatform(e.Event) || w.sick(e.Instance)),
+		name:     e.Rule,
+		rule:     r,
+		event:    e.Event,
+		at:       w.now,
+		isRepair: r.Scale == nil && (rule.IsPlatform(e.Event) || w.hasCurableLoad(e.Instance)),
 	}
 }
 
 // recordCommandBegan begins the action of a job, or continues the action of a rule.
-func (w *World) commandBegan(e manager.CommandBegan) {
+func (w *World) recordCommandBegan(e manager.CommandBegan) {
 	if e.Origin == manager.FromSchedule {
 		w.audit.runs[e.ID] = &action{name: e.By, at: w.now}
-		w.audit.jobs = true
+		w.audit.jobHasRun = true
 	}
 
 	if a := w.audit.runs[e.ID]; a != nil {
 		a.running = true
 		a.builtIn = a.builtIn || e.Command == rule.Repair
-		a.repair = a.repair || a.builtIn
+		a.isRepair = a.isRepair || a.builtIn
 		a.commands = append(a.commands, e.Command)
 		if len(a.commands) == 1 {
 			w.audit.begun = append(w.audit.begun, a)
@@ -145,7 +145,7 @@ func (w *World) commandBegan(e manager.CommandBegan) {
 	}
 }
 
-func (w *World) commandEnded(e manager.CommandEnded) {
+func (w *World) recordCommandEnded(e manager.CommandEnded) {
 	w.recordResult(e)
 	if a := w.audit.runs[e.ID]; a != nil && e.Origin != manager.FromCommand {
 		a.running = false
@@ -155,13 +155,13 @@ func (w *World) commandEnded(e manager.CommandEnded) {
 
 // isRoutineMessage reports whether a message belongs to a job that has only requested states that its instances already
 // have.
-func (w *World) routine(m *message.Envelope) bool {
+func (w *World) isRoutineMessage(m *message.Envelope) bool {
 	a := w.audit.runs[m.Corr]
 	return a != nil && a.rule == nil && !a.recorded
 }
 
 // recordOperation records an operation of a command. It must be called before the requested states are updated.
-func (w *World) record(e manager.Requested) {
+func (w *World) recordOperation(e manager.Requested) {
 	a := w.audit.runs[e.ID]
 	if a == nil {
 		return
@@ -175,13 +175,13 @@ func (w *World) record(e manager.Requested) {
 	case manager.Replicate:
 		w.recordAddition(a, "/"+op.Name)
 	case manager.DeployAndStart:
-		w.recordRequest(a, w.subtree(op.Path), lifecycle.DeployedStarted)
+		w.recordRequest(a, w.subtreeOf(op.Path), lifecycle.DeployedStarted)
 	case manager.StopAll:
-		w.recordRequest(a, w.subtree(op.Path), lifecycle.DeployedStopped)
+		w.recordRequest(a, w.subtreeOf(op.Path), lifecycle.DeployedStopped)
 	case manager.UndeployAll:
-		w.recordRequest(a, w.subtree(op.Path), lifecycle.NotDeployed)
+		w.recordRequest(a, w.subtreeOf(op.Path), lifecycle.NotDeployed)
 	case manager.Request:
-		list := w.subtree(op.Path)
+		list := w.subtreeOf(op.Path)
 		if op.State == lifecycle.DeployedStarted {
 			list = list[:min(1, len(list))]
 		}
@@ -198,31 +198,31 @@ func (w *World) record(e manager.Requested) {
 
 func (w *World) recordAddition(a *action, path string) {
 	a.added = append(a.added, path)
-	list := w.subtree(path)
+	list := w.subtreeOf(path)
 	for _, i := range list {
 		w.recordChange(a, i, true)
 	}
 
-	if !w.limited(a, list) {
+	if !w.isAdditionLimited(a, list) {
 		w.audit.growth.add(a, path, w.now)
 	}
 }
 
 func (w *World) recordRemoval(a *action, path string) {
 	a.deleted = append(a.deleted, path)
-	list := w.subtree(path)
+	list := w.subtreeOf(path)
 	w.recordRequest(a, list, lifecycle.NotDeployed)
 	w.recordAbandonedVolumes(a, path)
 
 	// An instance that was not deployed is already gone, so reverse the changes that added it.
-	if c := w.audit.last[path]; list == nil && c.up {
-		for _, c := range c.by.changes {
-			if c.up && model.Within(c.path, path) {
-				c.by = a
+	if c := w.audit.lastChange[path]; list == nil && c.isStart {
+		for _, c := range c.action.changes {
+			if c.isStart && model.Within(c.path, path) {
+				c.action = a
 				c.at = w.now
-				c.up = false
+				c.isStart = false
 				a.changes = append(a.changes, c)
-				w.audit.last[c.path] = c
+				w.audit.lastChange[c.path] = c
 			}
 		}
 	}
@@ -237,44 +237,44 @@ func (w *World) recordRequest(a *action, list []*property.Instance, state lifecy
 	}
 
 	for _, i := range list {
-		switch was := w.wanted[i.Path] == lifecycle.DeployedStarted; {
+		switch wasStarted := w.wanted[i.Path] == lifecycle.DeployedStarted; {
 		case i.Machine && state == lifecycle.DeployedStopped:
 			// Machines are never stopped.
-		case was != up:
+		case wasStarted != up:
 			w.recordChange(a, i, up)
 		case up && i.State != lifecycle.DeployedStarted:
 			a.retried = append(a.retried, i.Path)
 		case up && w.graph.Policy(i.Declared.Component).Job && !slices.ContainsFunc(list, w.keepsRunning):
-			a.finished = i.Path
+			a.finishedJob = i.Path
 		}
 	}
 }
 
 func (w *World) recordChange(a *action, i *property.Instance, up bool) {
-	if last := w.audit.last[i.Path]; last.by == a && last.up == up {
+	if last := w.audit.lastChange[i.Path]; last.action == a && last.isStart == up {
 		return
 	}
 
 	c := change{
-		by:        a,
+		action:    a,
 		at:        w.now,
 		path:      i.Path,
 		component: i.Declared.Component,
-		up:        up,
-		host:      i.Machine && len(i.Children) > 0,
+		isStart:   up,
+		isHost:    i.Machine && len(i.Children) > 0,
 	}
 
 	a.changes = append(a.changes, c)
-	w.audit.last[i.Path] = c
+	w.audit.lastChange[i.Path] = c
 }
 
 // netChange returns how many more instances of a component the action has started than stopped.
-func (a *action) balance(component string) (n int) {
+func (a *action) netChange(component string) (n int) {
 	for _, c := range a.changes {
 		switch {
-		case c.component != component || c.host:
+		case c.component != component || c.isHost:
 			// The change does not count for this component.
-		case c.up:
+		case c.isStart:
 			n++
 		default:
 			n--
@@ -288,7 +288,7 @@ func (a *action) balance(component string) (n int) {
 func (w *World) Scaled() (components []string) {
 	for _, a := range w.audit.actions {
 		for _, c := range a.changes {
-			if a.rule != nil && !slices.Contains(components, c.component) && a.balance(c.component) != 0 {
+			if a.rule != nil && !slices.Contains(components, c.component) && a.netChange(c.component) != 0 {
 				components = append(components, c.component)
 			}
 		}
@@ -298,10 +298,10 @@ func (w *World) Scaled() (components []string) {
 }
 
 // Unlucky reports whether the profile has made a recipe or a machine fail.
-func (w *World) Unlucky() bool { return w.audit.unlucky }
+func (w *World) Unlucky() bool { return w.audit.profileFailed }
 
 // suspendedRules returns the names of the rules that the manager has stopped with a question to the user.
-func (w *World) braked() (names []string) {
+func (w *World) suspendedRules() (names []string) {
 	for _, r := range w.Automation().Rules {
 		if len(r.Asks) > 0 {
 			names = append(names, r.Name)

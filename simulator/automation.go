@@ -12,60 +12,60 @@ import (
 )
 
 // externalActionTime is how long it takes to send a message or write a file for a command.
-const errandTime = 100 * time.Millisecond
+const externalActionTime = 100 * time.Millisecond
 
 // applyAutomationEffect executes an effect of a command or a rule.
-func (w *World) react(e fsm.Effect) {
+func (w *World) applyAutomationEffect(e fsm.Effect) {
 	switch e := e.(type) {
 	case manager.RuleRan:
-		w.ruleRan(e)
-		w.note(trace.Entry{Kind: trace.Operation, Words: e.Words()})
+		w.recordRuleRun(e)
+		w.addTrace(trace.Entry{Kind: trace.Operation, Words: e.Words()})
 
 	case manager.Alarm:
-		w.note(trace.Entry{Kind: trace.Note, Words: e.Words(), Problem: true})
+		w.addTrace(trace.Entry{Kind: trace.Note, Words: e.Words(), Problem: true})
 
 	case manager.CommandBegan:
-		w.commandBegan(e)
+		w.recordCommandBegan(e)
 
 	case manager.CommandEnded:
-		w.commandEnded(e)
+		w.recordCommandEnded(e)
 		run := trace.Run{Command: e.Command, Origin: e.Origin.String()}
 		if !e.Skipped {
 			run.Failure = e.Error
 		}
-		w.note(trace.Entry{Kind: trace.Operation, Words: e.Words(), Problem: e.Error != "", Run: run})
+		w.addTrace(trace.Entry{Kind: trace.Operation, Words: e.Words(), Problem: e.Error != "", Run: run})
 
 	case manager.Requested:
-		w.record(e)
-		w.requested(e.Op)
+		w.recordOperation(e)
+		w.trackOperation(e.Op)
 
 	case manager.RolloutChanged:
 		aborted := e.Rollout.State == manager.RolloutAborted
-		w.note(trace.Entry{Kind: trace.Operation, Words: e.Words(), Problem: e.Rollout.Failed, Aborted: aborted})
+		w.addTrace(trace.Entry{Kind: trace.Operation, Words: e.Words(), Problem: e.Rollout.Failed, Aborted: aborted})
 
 	case manager.Outside:
-		w.errands = append(w.errands, e)
-		at := w.now + errandTime
+		w.externalActions = append(w.externalActions, e)
+		at := w.now + externalActionTime
 		if e.Kind == manager.CheckFile {
 			at = w.now
 		}
-		w.queue.push(event{at: at, kind: onErrand, arg: uint64(len(w.errands) - 1), idle: true})
+		w.queue.push(event{at: at, kind: onExternalAction, arg: uint64(len(w.externalActions) - 1), idle: true})
 	}
 }
 
 // runExternalAction pretends to send a message or to write a file for a command, and reports the result to the manager.
-func (w *World) errand(n uint64) {
-	e := w.errands[n]
+func (w *World) runExternalAction(n uint64) {
+	e := w.externalActions[n]
 	done := manager.OutsideDone{App: w.app, ID: e.ID}
 	switch {
 	case e.File != "" && !command.Writable(e.File):
 		done.Error = i18n.Textf("write %s: %s", e.File, command.ErrForbiddenFile)
 	case e.Kind != manager.CheckFile:
-		w.note(trace.Entry{
+		w.addTrace(trace.Entry{
 			Kind:  trace.Operation,
 			Words: i18n.Textf("%s %s%s: %s", e.Kind, strings.Join(e.To, ", "), e.File, e.Text),
 		})
 	}
 
-	w.step(w.clients[0], done)
+	w.stepClient(w.clients[0], done)
 }

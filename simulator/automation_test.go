@@ -116,17 +116,17 @@ func TestRulesKeepTheirLimits(t *testing.T) {
 		u.install(w)
 
 		r := &ruled{StateMachine: u, w: w, at: map[string][]time.Duration{}, again: map[string]bool{}}
-		w.clients[0].mind = r
+		w.clients[0].stateMachine = r
 		w.Do(manager.SetRule{Do: manager.Accept})
 		w.Do(manager.SetLimits{Limited: true, Machines: 2})
 		w.Do(manager.DeployAndStart{})
 
-		c := luck(seed, "loads", "")
+		c := newRNG(seed, "loads", "")
 		for range 25 {
 			load := scenario.Load{
 				Of:     "/front/haproxy",
 				Name:   "sessions",
-				Value:  float64(c.below(1000)),
+				Value:  float64(c.intN(1000)),
 				Shared: "Tomcat",
 			}
 
@@ -134,7 +134,7 @@ func TestRulesKeepTheirLimits(t *testing.T) {
 				t.Fatal(err)
 			}
 
-			w.Run(w.Now() + time.Duration(1+c.below(20))*time.Minute)
+			w.Run(w.Now() + time.Duration(1+c.intN(20))*time.Minute)
 		}
 
 		u.deaths = 0
@@ -246,7 +246,7 @@ func TestChangedProbeUnderALoad(t *testing.T) {
 		run 10m
 	`))
 
-	if w.known("/app3") != nil {
+	if w.lookupInstance("/app3") != nil {
 		t.Fatal("150 sessions are not many, but a machine was added")
 	}
 
@@ -257,7 +257,7 @@ func TestChangedProbeUnderALoad(t *testing.T) {
 
 	w.Do(manager.SetScripts{Scripts: scripts})
 	w.Run(w.Now() + 10*time.Minute)
-	if w.known("/app3") == nil {
+	if w.lookupInstance("/app3") == nil {
 		t.Error("the old threshold still counts")
 	}
 }
@@ -434,7 +434,7 @@ func TestKilledAtEveryStepOfRules(t *testing.T) {
 		u.install(w)
 
 		r := &ruled{StateMachine: u, w: w, at: map[string][]time.Duration{}, again: map[string]bool{}}
-		w.clients[0].mind = r
+		w.clients[0].stateMachine = r
 		play(t, w, "accept rules\ndeploy all\nsettle")
 		u.diesIn = killedAt
 

@@ -75,7 +75,7 @@ func BenchmarkFleet(b *testing.B) {
 					b.Fatal("it does not settle")
 				}
 
-				if bad := w.unmet(); len(bad) > 0 {
+				if bad := w.unmetInstances(); len(bad) > 0 {
 					b.Fatalf("%d are not started, such as %s", len(bad), bad[0].Path)
 				}
 

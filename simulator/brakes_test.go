@@ -104,7 +104,10 @@ func withEarlierAgents(t *testing.T, test func(t *testing.T, agents func(*World)
 	for name, reports := range map[string]bool{"reports": true, "no reports": false} {
 		t.Run(name, func(t *testing.T) {
 			test(t, func(w *World) *World {
-				w.clients[0].mind = reportFilter{w.clients[0].mind, func(*message.ProbeReport) bool { return reports }}
+				w.clients[0].stateMachine = reportFilter{
+					w.clients[0].stateMachine,
+					func(*message.ProbeReport) bool { return reports },
+				}
 				return w
 			})
 		})
@@ -191,7 +194,7 @@ func TestGoodCheckEndsSeries(t *testing.T) {
 	} {
 		for _, failure := range []string{"", "refused"} {
 			w := workerFarm(t, 2, "", tt.when, tt.then)
-			w.clients[0].mind = reportFilter{w.clients[0].mind, func(r *message.ProbeReport) bool {
+			w.clients[0].stateMachine = reportFilter{w.clients[0].stateMachine, func(r *message.ProbeReport) bool {
 				if r.Value == "50" || (r.Quantity == "errors" && !r.Holds) {
 					r.Failure = failure
 				}

@@ -35,7 +35,7 @@ func TestTheBrokerEndsAfterAnyMessage(t *testing.T) {
 			t.Fatalf("stopped after message %d, it does not settle", n)
 		}
 
-		w.check()
+		w.checkAtRest()
 		for _, b := range append(w.Broken(), w.System().Everything()...) {
 			t.Errorf("stopped after message %d: %s", n, b)
 		}
@@ -85,7 +85,7 @@ func TestABrokerIsStoppedOnce(t *testing.T) {
 	}
 
 	w.Run(w.Now() + 2*time.Minute)
-	if !w.stopped {
+	if !w.brokerStopped {
 		t.Error("the end of an earlier restart starts a broker that was stopped later")
 	}
 }

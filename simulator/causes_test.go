@@ -35,11 +35,11 @@ type witness struct {
 
 func (x *witness) install(w *World, scripts []model.Script, counts map[string]int) {
 	*x = witness{
-		StateMachine: w.clients[0].mind, w: w, scripts: scripts, counts: counts,
+		StateMachine: w.clients[0].stateMachine, w: w, scripts: scripts, counts: counts,
 		accepted: map[string]bool{}, states: map[string]manager.Changed{}, since: map[string]time.Time{},
 		reported: map[[2]string]time.Time{}, fired: map[string]manager.RuleRan{}, changing: map[string]bool{},
 	}
-	w.clients[0].mind = x
+	w.clients[0].stateMachine = x
 }
 
 func (x *witness) Step(now time.Time, ev fsm.Event) []fsm.Effect {
@@ -134,7 +134,7 @@ func (x *witness) began(e manager.CommandBegan, now time.Time) {
 	x.counts[fmt.Sprint(e.Origin, " ", e.Command)]++
 
 	if b, broken := property.Caused(c); broken {
-		x.w.failed(b)
+		x.w.recordViolation(b)
 	}
 }
 
@@ -158,8 +158,8 @@ func (x *witness) over(event, path string, now time.Time) bool {
 const randomRules = 3
 
 // randomScripts returns rules, a job, their commands, and a probe on each kind of software.
-func randomScripts(c *chance, s *sketch) []model.Script {
-	pick := func(from ...string) string { return from[c.below(len(from))] }
+func randomScripts(r *rng, s *sketch) []model.Script {
+	pick := func(from ...string) string { return from[r.intN(len(from))] }
 	scripts := []model.Script{
 		{Name: "commands/long.commands", Text: "wait " + pick("2m", "10m") + "\n"},
 		{Name: "commands/pause.commands", Text: "wait " + pick("10s", "90s") + "\n"},
@@ -195,15 +195,15 @@ func randomScripts(c *chance, s *sketch) []model.Script {
 }
 
 // edited returns the scripts with one of them rewritten or, if it is a rule or a job, perhaps removed.
-func edited(c *chance, s *sketch, scripts []model.Script) []model.Script {
-	other := randomScripts(c, s)
-	changed := other[c.below(6+randomRules)]
-	if c.hits(0.4) {
+func edited(r *rng, s *sketch, scripts []model.Script) []model.Script {
+	other := randomScripts(r, s)
+	changed := other[r.intN(6+randomRules)]
+	if r.happens(0.4) {
 		changed = other[5] // the job
 	}
 
 	scripts = slices.DeleteFunc(slices.Clone(scripts), func(old model.Script) bool { return old.Name == changed.Name })
-	if strings.HasPrefix(changed.Name, "commands/") || c.hits(0.85) {
+	if strings.HasPrefix(changed.Name, "commands/") || r.happens(0.85) {
 		scripts = append(scripts, changed)
 	}
 
@@ -211,8 +211,8 @@ func edited(c *chance, s *sketch, scripts []model.Script) []model.Script {
 }
 
 // plotCauses returns steps in which causes begin and end while commands wait.
-func plotCauses(c *chance, s *sketch, scripts []model.Script) []scenario.Step {
-	p := &plotter{chance: c, sketch: s, paths: s.paths}
+func plotCauses(r *rng, s *sketch, scripts []model.Script) []scenario.Step {
+	p := &plotter{rng: r, sketch: s, paths: s.paths}
 	do := func(op manager.Op) scenario.Step { return scenario.Do{Op: op} }
 	steps := []scenario.Step{
 		do(manager.DeployAndStart{}), do(manager.SetRule{Do: manager.Accept}),
@@ -221,7 +221,7 @@ func plotCauses(c *chance, s *sketch, scripts []model.Script) []scenario.Step {
 
 	for range 12 {
 		var step scenario.Step
-		switch m := p.of(s.machines); c.below(13) {
+		switch m := p.of(s.machines); r.intN(13) {
 		case 0, 1:
 			step = do(manager.RunCommand{Command: "long"})
 		case 2:
@@ -231,22 +231,22 @@ func plotCauses(c *chance, s *sketch, scripts []model.Script) []scenario.Step {
 		case 4, 5:
 			step = scenario.Break{Fault: fault.Heal{}}
 		case 6, 7:
-			step = scenario.Load{Of: "@" + p.of(s.software), Name: "errors", Value: float64(c.below(2))}
+			step = scenario.Load{Of: "@" + p.of(s.software), Name: "errors", Value: float64(r.intN(2))}
 		case 8:
 			step = do(manager.SetRule{Do: []manager.RuleControl{
 				manager.Freeze, manager.Thaw, manager.Hold,
 				manager.Release,
-			}[c.below(4)]})
+			}[r.intN(4)]})
 		case 9:
-			step = do(manager.SetRule{Name: fmt.Sprint("r", c.below(randomRules)), Do: manager.RuleControl(c.below(2))})
+			step = do(manager.SetRule{Name: fmt.Sprint("r", r.intN(randomRules)), Do: manager.RuleControl(r.intN(2))})
 		case 10, 11:
-			scripts = edited(c, s, scripts)
+			scripts = edited(r, s, scripts)
 			step = do(manager.SetScripts{Scripts: scripts})
 		default:
 			step = do(p.op())
 		}
 
-		steps = append(steps, step, scenario.Run{For: c.between(time.Second, 3*time.Minute)})
+		steps = append(steps, step, scenario.Run{For: r.durationBetween(time.Second, 3*time.Minute)})
 	}
 
 	return steps
@@ -258,9 +258,9 @@ func causesTrial(t *testing.T, n uint64) *trial {
 		return nil
 	})
 
-	c := luck(n, "causes", "")
-	tr.app.Scripts = randomScripts(&c, tr.sketch)
-	tr.steps = plotCauses(&c, tr.sketch, tr.app.Scripts)
+	r := newRNG(n, "causes", "")
+	tr.app.Scripts = randomScripts(&r, tr.sketch)
+	tr.steps = plotCauses(&r, tr.sketch, tr.app.Scripts)
 
 	return tr
 }

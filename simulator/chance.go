@@ -4,21 +4,21 @@ import "time"
 
 // timeResolution is the unit of virtual time. Every delay is a multiple of it, so the text of a trace shows exact
 // times.
-const grain = time.Millisecond
+const timeResolution = time.Millisecond
 
 // rng is a seeded source of random numbers (splitmix64). Each entity has its own source, derived from the seed of the
 // run, so that the events of one machine do not change the random numbers of another.
-type chance uint64
+type rng uint64
 
 // newRNG derives the random source of an entity from the seed of the run.
-func luck(seed uint64, kind, entity string) chance {
+func newRNG(seed uint64, kind, entity string) rng {
 	h := uint64(14695981039346656037) // FNV-1a
 	for _, s := range [...]string{kind, "\x00", entity} {
 		for i := range len(s) {
 			h = (h ^ uint64(s[i])) * 1099511628211
 		}
 	}
-	return chance(mix(seed+0x9e3779b97f4a7c15) ^ h)
+	return rng(mix(seed+0x9e3779b97f4a7c15) ^ h)
 }
 
 // mix distributes each bit of x over the whole result.
@@ -28,37 +28,37 @@ func mix(x uint64) uint64 {
 	return x ^ x>>31
 }
 
-func (c *chance) next() uint64 {
-	*c += 0x9e3779b97f4a7c15
-	return mix(uint64(*c))
+func (r *rng) next() uint64 {
+	*r += 0x9e3779b97f4a7c15
+	return mix(uint64(*r))
 }
 
 // intN returns a random number from 0 to n-1, or 0 if n is not positive.
-func (c *chance) below(n int) int {
+func (r *rng) intN(n int) int {
 	if n <= 1 {
 		return 0
 	}
-	return int(c.next() % uint64(n))
+	return int(r.next() % uint64(n))
 }
 
 // happens returns true with the given probability. It draws no number if the result is certain.
-func (c *chance) hits(rate float64) bool {
+func (r *rng) happens(rate float64) bool {
 	switch {
 	case rate <= 0:
 		return false
 	case rate >= 1:
 		return true
 	}
-	return float64(c.next()>>11)/(1<<53) < rate
+	return float64(r.next()>>11)/(1<<53) < rate
 }
 
 // durationBetween returns a random multiple of timeResolution between low and high, inclusive.
-func (c *chance) between(low, high time.Duration) time.Duration {
-	low = low.Round(grain)
-	steps := int64((high - low) / grain)
+func (r *rng) durationBetween(low, high time.Duration) time.Duration {
+	low = low.Round(timeResolution)
+	steps := int64((high - low) / timeResolution)
 	if steps <= 0 {
 		return max(low, 0)
 	}
 
-	return low + time.Duration(c.next()%uint64(steps+1))*grain
+	return low + time.Duration(r.next()%uint64(steps+1))*timeResolution
 }

@@ -15,18 +15,18 @@ import (
 
 // client is a process that is connected to the broker: the manager, or the agent of a machine.
 type client struct {
-	index  int32
-	path   string           // path of the machine, or "" for the manager
-	mind   fsm.StateMachine // nil if the process is not running
-	agent  *agent.Agent
-	timers []timer
-	link   link
-	queue  memory.Queue
-	box    *box    // nil for the manager
-	run    running // the recipe that an agent is running
-	named  []named // the first instances that an agent has referred to
-	paused bool    // whether its machine is paused
-	frozen []event // events that became due while it was paused
+	index          int32
+	path           string           // path of the machine, or "" for the manager
+	stateMachine   fsm.StateMachine // nil if the process is not running
+	agent          *agent.Agent
+	timers         []timer
+	link           link
+	queue          memory.Queue
+	machine        *simMachine      // nil for the manager
+	run            runningRecipe    // the recipe that an agent is running
+	cache          []cachedInstance // the first instances that an agent has referred to
+	paused         bool             // whether its machine is paused
+	deferredEvents []event          // events that became due while it was paused
 
 	// After a fault.Split, the two agents of a machine refer to each other.
 	previous, successor *client
@@ -43,7 +43,7 @@ type timer struct {
 
 // isPeriodicTimer reports whether a timer repeats forever at rest, so that it must not keep a world from settling. It
 // returns false for unknown names.
-func periodic(timer string) bool {
+func isPeriodicTimer(timer string) bool {
 	switch timer {
 	case "heartbeat", "check", "flush", "retry-endless", "descent", "react", "drain":
 		return true
@@ -52,62 +52,68 @@ func periodic(timer string) bool {
 	return strings.HasPrefix(timer, "stall ") || strings.HasPrefix(timer, "gate ")
 }
 
-func (w *World) client(path string, m fsm.StateMachine) *client {
-	c := &client{index: int32(len(w.clients)), path: path, mind: m}
-	c.link.luck = luck(w.options.Seed, "link", path)
+func (w *World) newClient(path string, m fsm.StateMachine) *client {
+	c := &client{index: int32(len(w.clients)), path: path, stateMachine: m}
+	c.link.rng = newRNG(w.options.Seed, "link", path)
 	w.clients = append(w.clients, c)
 	return c
 }
 
 // declareQueue creates the queue of a client.
-func (w *World) declare(c *client) memory.Queue {
+func (w *World) declareQueue(c *client) memory.Queue {
 	q := w.broker.Declare()
-	for len(w.owners) < int(q) {
-		w.owners = append(w.owners, 0)
+	for len(w.queueOwners) < int(q) {
+		w.queueOwners = append(w.queueOwners, 0)
 	}
 
-	w.owners[q-1] = c.index
+	w.queueOwners[q-1] = c.index
 	return q
 }
 
-// schedule adds an event for a client, which happens after the given delay.
-func (w *World) at(c *client, k kind, in time.Duration, arg uint64) {
-	w.queue.push(event{at: w.now + max(in, 0), who: c.index, kind: k, arg: arg, idle: k == onUp || k == onDown})
+// scheduleEvent adds an event for a client, which happens after the given delay.
+func (w *World) scheduleEvent(c *client, k eventKind, delay time.Duration, arg uint64) {
+	w.queue.push(event{
+		at:     w.now + max(delay, 0),
+		client: c.index,
+		kind:   k,
+		arg:    arg,
+		idle:   k == onBrokerArrival || k == onClientArrival,
+	})
 }
 
 // stepClient passes an event to the state machine of a client, then executes its effects.
-func (w *World) step(c *client, ev fsm.Event) {
+func (w *World) stepClient(c *client, ev fsm.Event) {
 	w.steps++
-	effects := c.mind.Step(w.clock(), ev)
+	effects := c.stateMachine.Step(w.clock(), ev)
 	if c.agent != nil && w.options.Strict {
-		c.keep(effects)
+		c.saveJournal(effects)
 	}
 
-	w.apply(c, effects)
+	w.applyEffects(c, effects)
 
-	if c.box == nil || c.run.id != 0 {
+	if c.machine == nil || c.run.id != 0 {
 		return
 	}
 
 	if c.agent == nil || c.agent.Idle() {
-		w.inspect(c)
+		w.checkHierarchy(c)
 	}
 }
 
 // saveJournal copies the agent's journal as a disk would, which is only when the state machine returns a Save.
-func (c *client) keep(effects []fsm.Effect) {
+func (c *client) saveJournal(effects []fsm.Effect) {
 	for _, e := range effects {
 		if _, ok := e.(fsm.Save); ok {
-			c.box.journal = c.agent.Journal()
+			c.machine.journal = c.agent.Journal()
 			return
 		}
 	}
 }
 
-// apply executes the effects of a state machine, in order.
-func (w *World) apply(c *client, effects []fsm.Effect) {
+// applyEffects executes the effects of a state machine, in order.
+func (w *World) applyEffects(c *client, effects []fsm.Effect) {
 	if c.successor != nil {
-		w.applyPrevious(c, effects)
+		w.applyPreviousEffects(c, effects)
 		return
 	}
 
@@ -116,60 +122,60 @@ func (w *World) apply(c *client, effects []fsm.Effect) {
 	for _, e := range effects {
 		switch e := e.(type) {
 		case fsm.Publish:
-			w.publish(c, e)
+			w.publishMessage(c, e)
 		case fsm.Bind:
-			w.send(c, posted{what: binding, to: e.To})
+			w.sendToBroker(c, outgoing{kind: binding, to: e.To})
 		case fsm.Unbind:
-			w.send(c, posted{what: unbinding, to: e.To})
+			w.sendToBroker(c, outgoing{kind: unbinding, to: e.To})
 		case fsm.Wait:
-			w.wait(c, e)
+			w.setTimer(c, e)
 		case agent.Run:
-			w.active = w.now
-			w.begin(c, e)
+			w.lastActivity = w.now
+			w.beginRecipe(c, e)
 		case agent.Cancel:
-			w.cancel(c, e)
+			w.cancelRecipe(c, e)
 		case agent.Respawn:
-			w.active = w.now
-			w.respawn(c, e)
+			w.lastActivity = w.now
+			w.respawnService(c, e)
 		case agent.Adopt:
-			w.adopt(c, e)
+			w.adoptService(c, e)
 		case agent.ReadProbes:
 			answer = w.readProbes(e)
 		case agent.Exit:
-			w.exit(c)
+			w.handleExit(c)
 		case fsm.Save, manager.Probed:
 		// Neither counts as activity. A probe repeats its event as long as the condition holds.
 		case manager.RuleRan, manager.CommandBegan, manager.CommandEnded:
 			// These do not count as activity, because a rule can run forever without any effect.
-			w.react(e)
+			w.applyAutomationEffect(e)
 		case manager.Outside, manager.Requested, manager.Finished, manager.Alarm, manager.Notify:
 			// These do not count as activity, because a job can also run forever without any effect.
-			w.react(e)
+			w.applyAutomationEffect(e)
 		default:
-			w.active = w.now
-			w.manage(e)
+			w.lastActivity = w.now
+			w.applyManagerEffect(e)
 		}
 	}
 
-	if answer != nil && c.mind != nil {
-		w.step(c, answer)
+	if answer != nil && c.stateMachine != nil {
+		w.stepClient(c, answer)
 	}
 }
 
 // publishMessage observes and traces a message of a client, then puts it on the link to the broker.
-func (w *World) publish(c *client, p fsm.Publish) {
-	if !beats(p.Msg) {
-		if !w.routine(p.Msg) {
-			w.active = w.now
+func (w *World) publishMessage(c *client, p fsm.Publish) {
+	if !isPeriodicMessage(p.Msg) {
+		if !w.isRoutineMessage(p.Msg) {
+			w.lastActivity = w.now
 		}
-		w.observe(c, p.Msg)
+		w.observeMessage(c, p.Msg)
 	}
 
 	if w.options.Messages {
-		w.note(trace.Entry{
+		w.addTrace(trace.Entry{
 			Kind:  trace.Message,
 			Path:  c.path,
-			Words: i18n.Textf("sends %s to %s", p.Msg.Type, address(p.To)),
+			Words: i18n.Textf("sends %s to %s", p.Msg.Type, describeTarget(p.To)),
 		})
 	}
 
@@ -183,28 +189,29 @@ func (w *World) publish(c *client, p fsm.Publish) {
 	}
 
 	if w.options.Wire {
-		msg = w.rewire(msg)
+		msg = w.encodeAndDecode(msg)
 	}
 
-	w.send(c, posted{what: publication, to: p.To, msg: msg})
+	w.sendToBroker(c, outgoing{kind: publication, to: p.To, msg: msg})
 }
 
 // encodeAndDecode returns the message as its receivers would decode it (MS-80).
-func (w *World) rewire(m *message.Envelope) *message.Envelope {
+func (w *World) encodeAndDecode(m *message.Envelope) *message.Envelope {
 	data, err := message.Encode(m)
 	if err == nil {
-		var back *message.Envelope
-		if back, err = message.Decode(data); err == nil {
-			return back
+		var decoded *message.Envelope
+		if decoded, err = message.Decode(data); err == nil {
+			return decoded
 		}
 	}
 
-	w.fail(i18n.Raw("MS-80"), m.From.Scope, i18n.Textf("a message of type %s does not travel: %s", m.Type, err))
+	w.reportViolation(i18n.Raw("MS-80"), m.From.Scope,
+		i18n.Textf("a message of type %s does not travel: %s", m.Type, err))
 	return m
 }
 
 // describeTarget describes a target in words.
-func address(to message.Target) i18n.Text {
+func describeTarget(to message.Target) i18n.Text {
 	switch to.Kind {
 	case message.ToManager:
 		return "the manager"
@@ -218,7 +225,7 @@ func address(to message.Target) i18n.Text {
 }
 
 // setTimer executes a Wait effect: it replaces or cancels the client's timer of that name.
-func (w *World) wait(c *client, e fsm.Wait) {
+func (w *World) setTimer(c *client, e fsm.Wait) {
 	slot := -1
 	for i := range c.timers {
 		if c.timers[i].name == e.Timer {
@@ -239,60 +246,60 @@ func (w *World) wait(c *client, e fsm.Wait) {
 
 	// Round up, because a timer that fired early would be set again for the remainder, which is no virtual time at all.
 	w.queue.push(event{
-		at:   w.now + (e.After + grain - 1).Truncate(grain),
-		who:  c.index,
-		kind: onTimer,
-		arg:  uint64(slot)<<32 | uint64(c.timers[slot].gen),
-		idle: periodic(e.Timer),
+		at:     w.now + (e.After + timeResolution - 1).Truncate(timeResolution),
+		client: c.index,
+		kind:   onTimer,
+		arg:    uint64(slot)<<32 | uint64(c.timers[slot].gen),
+		idle:   isPeriodicTimer(e.Timer),
 	})
 }
 
 // fireTimer wakes the state machine of a client, unless the timer has been replaced or the process has exited.
-func (w *World) timer(c *client, e event) {
+func (w *World) fireTimer(c *client, e event) {
 	slot := &c.timers[e.arg>>32]
-	if c.mind != nil && slot.gen == uint32(e.arg) {
-		w.step(c, slot.woken)
+	if c.stateMachine != nil && slot.gen == uint32(e.arg) {
+		w.stepClient(c, slot.woken)
 	}
 }
 
 // cancelTimers invalidates every timer of a process that has exited.
-func (c *client) silence() {
+func (c *client) cancelTimers() {
 	for i := range c.timers {
 		c.timers[i].gen++
 	}
 }
 
 // applyManagerEffect executes an effect that only the manager can return.
-func (w *World) manage(e fsm.Effect) {
+func (w *World) applyManagerEffect(e fsm.Effect) {
 	switch e := e.(type) {
 	case manager.Answer:
-		w.answer(e)
+		w.recordAnswer(e)
 	case manager.Changed:
-		w.changed(e)
+		w.observeManagerChange(e)
 	case manager.AppChanged:
 		w.truth.stale = true
 	case manager.Ponged:
-		w.note(trace.Entry{Kind: trace.Machine, Path: e.Machine, Words: "agent answered"})
+		w.addTrace(trace.Entry{Kind: trace.Machine, Path: e.Machine, Words: "agent answered"})
 	case manager.CreateMachine:
-		w.create(e)
+		w.createMachine(e)
 	case manager.TerminateMachine:
-		w.terminate(e)
+		w.terminateMachine(e)
 	case manager.QueryMachine:
-		w.query(e)
+		w.queryMachine(e)
 	default:
-		w.react(e)
+		w.applyAutomationEffect(e)
 	}
 }
 
-func (w *World) answer(a manager.Answer) {
+func (w *World) recordAnswer(a manager.Answer) {
 	w.answers[a.ID] = a.Errors
 	for _, err := range a.Errors {
-		w.refuse("", i18n.FromError(err))
+		w.recordRefusal("", i18n.FromError(err))
 	}
 }
 
 // recordRefusal records that a request was refused.
-func (w *World) refuse(path string, words i18n.Text) {
-	w.refused++
-	w.note(trace.Entry{Kind: trace.Operation, Path: path, Words: i18n.Textf("refused: %s", words), Problem: true})
+func (w *World) recordRefusal(path string, words i18n.Text) {
+	w.refusedCount++
+	w.addTrace(trace.Entry{Kind: trace.Operation, Path: path, Words: i18n.Textf("refused: %s", words), Problem: true})
 }

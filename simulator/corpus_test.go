@@ -84,8 +84,8 @@ func TestCorpusCommands(t *testing.T) {
 			}
 
 			w := New(loadFS(t, files), Options{Seed: 1})
-			m := &ended{StateMachine: w.clients[0].mind}
-			w.clients[0].mind = m
+			m := &ended{StateMachine: w.clients[0].stateMachine}
+			w.clients[0].stateMachine = m
 			w.Do(manager.SetTarget{
 				Target: manager.Target{ID: "1", Properties: map[string]string{"handler": "in-memory"}},
 			})
@@ -128,8 +128,8 @@ func TestCorpusRules(t *testing.T) {
 		}
 
 		w := lampWith(t, scripts...)
-		m := &ended{StateMachine: w.clients[0].mind}
-		w.clients[0].mind = m
+		m := &ended{StateMachine: w.clients[0].stateMachine}
+		w.clients[0].stateMachine = m
 		play(t, w, strings.Repeat("raise event-1 at /front\nrun 5s\n", 3))
 
 		var ran []string

@@ -58,7 +58,7 @@ func (o Options) Stateful(app *model.Application) (components []string) {
 	g := app.Graph
 
 	hinted := map[string]bool{}
-	bare := map[string]bool{}
+	lacksVolume := map[string]bool{}
 	backup := func(i *model.Instance) bool { return strings.Contains(strings.ToLower(i.Component), "backup") }
 	storage := map[string]Storage{} // by path
 	for path, i := range model.Walk(app.Instances) {
@@ -81,14 +81,14 @@ func (o Options) Stateful(app *model.Application) (components []string) {
 		}
 
 		hinted[c.Name] = hinted[c.Name] || slices.ContainsFunc(i.Children, backup)
-		bare[c.Name] = bare[c.Name] || storage[path] == NoVolume
+		lacksVolume[c.Name] = lacksVolume[c.Name] || storage[path] == NoVolume
 	}
 
-	return slices.DeleteFunc(components, func(c string) bool { return bare[c] && !hinted[c] })
+	return slices.DeleteFunc(components, func(c string) bool { return lacksVolume[c] && !hinted[c] })
 }
 
 // dataLoss is the loss of the data that an instance had on its disk.
-type loss struct {
+type dataLoss struct {
 	component string
 	text      i18n.Text
 	volumeOf  string // the machine whose return would undo the loss, or "" if nothing can
@@ -98,13 +98,13 @@ type loss struct {
 // other undeployment.
 func (w *World) recordLosses(a *action, undeployed []*property.Instance) {
 	for _, i := range undeployed {
-		losesOnlyCopy := undeployed[0].Machine && w.hasData(i) && !w.replicated(i, undeployed[0].Path)
+		losesOnlyCopy := undeployed[0].Machine && w.hasData(i) && !w.isReplicated(i, undeployed[0].Path)
 		if !losesOnlyCopy || slices.Contains(w.options.Persistent, i.Declared.Component) {
 			continue
 		}
 
 		var reason i18n.Text = "its machine has no volume"
-		switch w.options.StorageOf(w.known(w.agentOf(i).path).Declared) {
+		switch w.options.StorageOf(w.lookupInstance(w.agentOf(i).path).Declared) {
 		case KeptVolume:
 			continue
 		case DeletedVolume:
@@ -112,24 +112,24 @@ func (w *World) recordLosses(a *action, undeployed []*property.Instance) {
 		}
 
 		text := i18n.Textf("%s undeploys %s, which keeps data, and %s", a, i.Path, reason)
-		w.audit.losses = append(w.audit.losses, loss{component: i.Declared.Component, text: text})
+		w.audit.losses = append(w.audit.losses, dataLoss{component: i.Declared.Component, text: text})
 	}
 }
 
 // recordSurge records a data loss if an instance starts on a temporary machine of a rollout and is not replicated.
 func (w *World) recordSurge(c *client, i *instance) {
-	if w.audit.surge[c.path] != "" && !w.replicated(&i.Instance, c.path) {
+	if w.audit.surge[c.path] != "" && !w.isReplicated(&i.Instance, c.path) {
 		text := i18n.Textf("a push starts %s, which keeps data, on a machine that it removes at its end", i.Path)
-		w.audit.losses = append(w.audit.losses, loss{component: i.Declared.Component, text: text})
+		w.audit.losses = append(w.audit.losses, dataLoss{component: i.Declared.Component, text: text})
 	}
 }
 
 // isReplicated reports whether an instance outside the given machine may have the same data as i. Replicas must know
 // each other, so their component imports from its own type.
-func (w *World) replicated(i *property.Instance, machine string) bool {
+func (w *World) isReplicated(i *property.Instance, machine string) bool {
 	component := i.Declared.Component
-	own := func(imp model.Import) bool { return rollout.Is(w.graph, component, imp.Prefix) }
-	imports := func(c *model.Component) bool { return slices.ContainsFunc(c.Imports, own) }
+	isOwnType := func(imp model.Import) bool { return rollout.Is(w.graph, component, imp.Prefix) }
+	imports := func(c *model.Component) bool { return slices.ContainsFunc(c.Imports, isOwnType) }
 	peer := func(o *property.Instance) bool {
 		return o.Declared.Component == component && !model.Within(o.Path, machine) && w.hasData(o)
 	}
@@ -145,7 +145,7 @@ func (w *World) hasData(i *property.Instance) bool {
 		return false
 	}
 
-	ranOnExistingDisk := w.known(i.Path).ranOn == c.box && c.box.power != gone
+	ranOnExistingDisk := w.lookupInstance(i.Path).ranOn == c.machine && c.machine.power != powerGone
 	return ranOnExistingDisk && w.wanted[i.Path] != lifecycle.NotDeployed
 }
 
@@ -159,7 +159,7 @@ func (w *World) recordAbandonedVolumes(a *action, path string) {
 
 	for _, i := range model.Walk(machine.Children) {
 		text := i18n.Textf("%s deletes %s, and no other machine gets the volume of its %s", a, path, i.Component)
-		w.audit.losses = append(w.audit.losses, loss{i.Component, text, path})
+		w.audit.losses = append(w.audit.losses, dataLoss{i.Component, text, path})
 	}
 }
 
@@ -167,12 +167,12 @@ func (w *World) recordAbandonedVolumes(a *action, path string) {
 // never happened.
 func (w *World) LostDataWords(components ...string) i18n.Text {
 	for _, l := range w.audit.losses {
-		back := w.known(l.volumeOf)
+		successor := w.lookupInstance(l.volumeOf)
 		if !slices.Contains(components, l.component) {
 			continue
 		}
 
-		if back == nil || w.options.StorageOf(back.Declared) != KeptVolume {
+		if successor == nil || w.options.StorageOf(successor.Declared) != KeptVolume {
 			return l.text
 		}
 	}

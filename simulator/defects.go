@@ -30,22 +30,22 @@ func (w *World) Check(s scenario.Step) Defect {
 	switch s := s.(type) {
 	case scenario.ExpectAtLeast:
 		n := w.Working(s.Component)
-		return w.wrongCount(s.Component, n < s.Count, i18n.Textf("%d are started", n))
+		return w.countDefect(s.Component, n < s.Count, i18n.Textf("%d are started", n))
 	case scenario.ExpectAtMost:
 		n := len(instancesOf(w.Instances(), s.Component))
-		return w.wrongCount(s.Component, n > s.Count, i18n.Textf("there are %d", n))
+		return w.countDefect(s.Component, n > s.Count, i18n.Textf("there are %d", n))
 	case scenario.ExpectCommands:
 		return w.audit.failure
 	case scenario.ExpectEffects:
 		return w.missingEffect()
 	case scenario.ExpectRule:
-		return w.idleRule(s.Name)
+		return w.checkRuleRan(s.Name)
 	case scenario.ExpectNoRepair:
-		return w.firstRepair()
+		return w.checkNoRepair()
 	case scenario.ExpectSchedules:
 		return WrongSchedule(w.files.Scripts)
 	case scenario.ExpectRollout:
-		return w.wrongEnd(s)
+		return w.checkRolloutEnd(s)
 	}
 
 	return Defect{}
@@ -61,10 +61,10 @@ func instancesOf(roots []*model.Instance, component string) (list []*model.Insta
 }
 
 // countDefect returns a defect if the component is unknown, or with the given text if its number of instances is wrong.
-func (w *World) wrongCount(component string, wrong bool, text i18n.Text) Defect {
+func (w *World) countDefect(component string, wrong bool, text i18n.Text) Defect {
 	switch {
 	case w.graph.Component(component) == nil:
-		return Defect{Text: i18n.FromError(w.unknownComponent(component))}
+		return Defect{Text: i18n.FromError(w.unknownComponentError(component))}
 	case wrong:
 		return Defect{Text: text}
 	}
@@ -72,7 +72,7 @@ func (w *World) wrongCount(component string, wrong bool, text i18n.Text) Defect 
 }
 
 // checkRuleRan returns a defect if the named rule does not exist or has never run.
-func (w *World) idleRule(name string) Defect {
+func (w *World) checkRuleRan(name string) Defect {
 	rules := w.Automation().Rules
 	switch k := slices.IndexFunc(rules, func(r manager.RuleStatus) bool { return r.Name == name }); {
 	case k < 0:
@@ -85,15 +85,15 @@ func (w *World) idleRule(name string) Defect {
 }
 
 // checkNoRepair returns a defect for the first instance that a rule has repaired.
-func (w *World) firstRepair() Defect {
+func (w *World) checkNoRepair() Defect {
 	for _, a := range w.audit.actions {
 		for _, c := range a.changes {
-			isStopByRule := a.rule != nil && !c.up && !c.host
+			isStopByRule := a.rule != nil && !c.isStart && !c.isHost
 			if !isStopByRule {
 				continue
 			}
 
-			if a.builtIn || a.balance(c.component) == 0 {
+			if a.builtIn || a.netChange(c.component) == 0 {
 				return Defect{Text: i18n.Textf("%s repairs %s", a, c.path), Files: w.filesOf(a)}
 			}
 		}
@@ -104,11 +104,11 @@ func (w *World) firstRepair() Defect {
 
 // checkRolloutEnd advances the time while the rollout progresses automatically, then returns a defect if it has not
 // ended as expected.
-func (w *World) wrongEnd(s scenario.ExpectRollout) Defect {
+func (w *World) checkRolloutEnd(s scenario.ExpectRollout) Defect {
 	end := cmp.Or(w.options.Until, w.now+scenario.Longest)
 	r := w.Rollout()
 	for ; r.State == manager.RolloutRunning && w.now < end && !w.abandoned; r = w.Rollout() {
-		if r.Until.IsZero() && w.quiet() > time.Hour {
+		if r.Until.IsZero() && w.quietTime() > time.Hour {
 			break
 		}
 		w.Run(min(end, w.now+time.Minute))
@@ -128,13 +128,13 @@ func (w *World) wrongEnd(s scenario.ExpectRollout) Defect {
 func WrongSchedule(scripts []model.Script) Defect {
 	for _, j := range job.Of(scripts) {
 		d := Defect{Files: []string{jobFile(j)}}
-		switch _, some := j.Schedule.Next(Epoch); {
+		switch _, ok := j.Schedule.Next(Epoch); {
 		case !j.Enabled:
 			continue
-		case !some:
+		case !ok:
 			d.Text = i18n.Textf("schedule %s never runs: no future date matches %q", j.Name, j.Schedule)
 			d.Cure = "correct the day, the month or the year"
-		case bursts(j, time.Second, time.Minute), bursts(j, time.Minute, 3*time.Hour):
+		case runsInBursts(j, time.Second, time.Minute), runsInBursts(j, time.Minute, 3*time.Hour):
 			d.Text = i18n.Textf("schedule %s runs 60 times in a row, because of a * in %q", j.Name, j.Schedule)
 			d.Cure = "write 0 for the minute and the second, or 0-59 if each one is meant"
 		default:
@@ -148,7 +148,7 @@ func WrongSchedule(scripts []model.Script) Defect {
 }
 
 // runsInBursts reports whether a * makes a job run 60 times at intervals of step, followed by a gap longer than pause.
-func bursts(j job.Job, step, pause time.Duration) bool {
+func runsInBursts(j job.Job, step, pause time.Duration) bool {
 	first, _ := j.Schedule.Next(Epoch.Add(-time.Second))
 	last := first
 	for range 59 {
@@ -172,28 +172,28 @@ func (w *World) recordResult(e manager.CommandEnded) {
 	case !hasFailed || w.audit.failure.Text != "":
 	// Only the first failure is recorded.
 	case a == nil && e.Origin == manager.FromSchedule: // The command has not begun (SCH-4).
-		w.audit.failure = w.overlap(&action{name: e.By})
-	case a == nil, isBuiltIn, a.limited || w.early(a):
+		w.audit.failure = w.overlapDefect(&action{name: e.By})
+	case a == nil, isBuiltIn, a.limited || w.coincidesWithUser(a):
 		// The failure is not a defect of the user's rules and jobs.
 	default:
-		w.audit.failure = w.failure(a, e)
+		w.audit.failure = w.commandDefect(a, e)
 	}
 }
 
 // coincidesWithUser reports whether a job ran at about the same time as an operation of the user, such as the first
 // deployment.
-func (w *World) early(a *action) bool {
+func (w *World) coincidesWithUser(a *action) bool {
 	return a.rule == nil &&
-		slices.ContainsFunc(w.deeds, func(d Deed) bool { return d.Op != nil && (a.at-d.At).Abs() < reach })
+		slices.ContainsFunc(w.deeds, func(d Deed) bool { return d.Op != nil && (a.at-d.At).Abs() < causeWindow })
 }
 
 // commandDefect describes the failure of an action's command, and suggests a remedy.
-func (w *World) failure(a *action, e manager.CommandEnded) Defect {
-	number := slices.Index(w.runsOf(a), a) + 1
+func (w *World) commandDefect(a *action, e manager.CommandEnded) Defect {
+	runNumber := slices.Index(w.runsOf(a), a) + 1
 	d := Defect{
-		Text:     i18n.Textf("%s fails at its run %d, in the command %s: %s", a, number, e.Command, e.Error),
+		Text:     i18n.Textf("%s fails at its run %d, in the command %s: %s", a, runNumber, e.Command, e.Error),
 		Cure:     "correct that instruction, or what its caller passes to it",
-		Inherent: a.rule != nil && number == 1,
+		Inherent: a.rule != nil && runNumber == 1,
 	}
 
 	if !slices.Contains(a.commands, e.Command) {
@@ -210,7 +210,7 @@ func (w *World) failure(a *action, e manager.CommandEnded) Defect {
 		// The instruction was valid when the command began (CMD-51), so a limit has refused it.
 		a.limited = true
 		return Defect{}
-	case number > 1:
+	case runNumber > 1:
 		d.Cure = `make the command repeatable: delete what it creates or name that with $(SMART_INDEX), ` +
 			`and write "if exists" before what may be gone`
 	}
@@ -230,14 +230,14 @@ func lastInstruction(e manager.CommandEnded) command.Kind {
 }
 
 // overlapDefect describes why a job loses a run. It is not a defect if a short command of another caller is in the way.
-func (w *World) overlap(lost *action) Defect {
+func (w *World) overlapDefect(lost *action) Defect {
 	for _, a := range slices.Backward(w.audit.begun) {
 		if !a.running {
 			continue
 		}
 
 		took := w.now - a.at
-		blocksItself := a.sameCaller(lost) && !w.early(a)
+		blocksItself := a.sameCaller(lost) && !w.coincidesWithUser(a)
 		if blocksItself || took >= time.Hour {
 			return Defect{
 				Text: i18n.Textf("%s loses a run, because the command of %s still runs after %s", lost, a,
@@ -262,7 +262,7 @@ func (w *World) runsOf(a *action) []*action {
 }
 
 // firstActionPerCaller returns the first action of each rule and each job.
-func callers(actions []*action) (first []*action) {
+func firstActionPerCaller(actions []*action) (first []*action) {
 	for _, a := range actions {
 		if !slices.ContainsFunc(first, a.sameCaller) {
 			first = append(first, a)
@@ -272,7 +272,7 @@ func callers(actions []*action) (first []*action) {
 }
 
 // ActiveFiles returns the files of the rules and jobs that have changed instances, and the files of their commands.
-func (w *World) ActiveFiles() []string { return w.filesOf(callers(w.audit.actions)...) }
+func (w *World) ActiveFiles() []string { return w.filesOf(firstActionPerCaller(w.audit.actions)...) }
 
 // filesOf returns the sorted files of the rules, jobs and commands behind the actions.
 func (w *World) filesOf(actions ...*action) (files []string) {

@@ -14,72 +14,72 @@ import (
 // Break injects a fault at the current virtual time. It returns an error if the machine does not exist or is not in a
 // suitable state.
 func (w *World) Break(f fault.Fault) error {
-	defer w.checkVisit()
+	defer w.updateVisitor()
 
-	w.did(Deed{Fault: f})
-	w.note(trace.Entry{Kind: trace.Fault, Words: fault.Words(f)})
-	w.active = w.now
+	w.recordDeed(Deed{Fault: f})
+	w.addTrace(trace.Entry{Kind: trace.Fault, Words: fault.Words(f)})
+	w.lastActivity = w.now
 
 	switch f := f.(type) {
 	case fault.Stop:
 		if c := w.agents[f.Machine]; c != nil && c.paused {
 			return i18n.Errorf("%s: it stands still; heal it first", f.Fault())
 		}
-		return w.onProcess(f, f.Machine, func(c *client) { w.step(c, agent.Stopping{Reason: message.Shutdown}) })
+		return w.onProcess(f, f.Machine, func(c *client) { w.stepClient(c, agent.Stopping{Reason: message.Shutdown}) })
 
 	case fault.Kill:
-		return w.onProcess(f, f.Machine, w.kill)
+		return w.onProcess(f, f.Machine, w.killAgent)
 
 	case fault.Crash:
-		if i := w.known(f.Machine); i != nil && !i.Machine {
+		if i := w.lookupInstance(f.Machine); i != nil && !i.Machine {
 			return w.crashService(f, i)
 		}
-		return w.onMachine(f, f.Machine, func(c *client) { w.withInner(c, w.crash) })
+		return w.onMachine(f, f.Machine, func(c *client) { w.withNestedMachines(c, w.crashMachine) })
 
 	case fault.Destroy:
-		return w.onMachine(f, f.Machine, func(c *client) { w.withInner(c, w.raze) })
+		return w.onMachine(f, f.Machine, func(c *client) { w.withNestedMachines(c, w.destroyMachine) })
 
 	case fault.Evict:
-		return w.onMachine(f, f.Machine, w.evict)
+		return w.onMachine(f, f.Machine, w.evictMachine)
 
 	case fault.Wipe:
-		return w.onMachine(f, f.Machine, w.wipe)
+		return w.onMachine(f, f.Machine, w.wipeMachine)
 
 	case fault.Split:
-		return w.onProcess(f, f.Machine, w.split)
+		return w.onProcess(f, f.Machine, w.splitMachine)
 
 	case fault.Pause:
-		return w.onMachine(f, f.Machine, func(c *client) { w.withInner(c, w.pause) })
+		return w.onMachine(f, f.Machine, func(c *client) { w.withNestedMachines(c, w.pauseMachine) })
 
 	case fault.Heal:
-		return w.endFaults(f)
+		return w.healFaults(f)
 
 	case fault.Fail:
-		return w.onInstance(f, f.Path, func(i *instance) { i.recipes[f.Op].fail += int32(f.Times) })
+		return w.onInstance(f, f.Path, func(i *instance) { i.recipes[f.Op].failNext += int32(f.Times) })
 
 	case fault.Slow:
-		if i := w.known(f.Path); i != nil && i.Machine { // For a machine, the fault slows down the CPU.
-			return w.onMachine(f, f.Path, func(*client) { i.slow = f.Factor })
+		if i := w.lookupInstance(f.Path); i != nil && i.Machine { // For a machine, the fault slows down the CPU.
+			return w.onMachine(f, f.Path, func(*client) { i.slowdown = f.Factor })
 		}
-		return w.onInstance(f, f.Path, func(i *instance) { i.slow = f.Factor })
+		return w.onInstance(f, f.Path, func(i *instance) { i.slowdown = f.Factor })
 
 	case fault.StopBroker, fault.StartBroker, fault.RestartBroker:
-		return w.breakBroker(f)
+		return w.injectBrokerFault(f)
 	}
 
-	return w.breakLink(f)
+	return w.injectLinkFault(f)
 }
 
 // injectLinkFault injects a fault of one link or of all links.
-func (w *World) breakLink(f fault.Fault) error {
+func (w *World) injectLinkFault(f fault.Fault) error {
 	switch f := f.(type) {
 	case fault.Drop:
 		return w.onMachine(f, f.Machine, func(c *client) { c.link.drop = f.Rate })
 
 	case fault.Delay:
 		return w.onMachine(f, f.Machine, func(c *client) {
-			c.link.delay = max(f.By, 0).Round(grain)
-			c.link.jitter = max(f.Most-f.By, 0).Round(grain)
+			c.link.delay = max(f.By, 0).Round(timeResolution)
+			c.link.jitter = max(f.Most-f.By, 0).Round(timeResolution)
 		})
 
 	case fault.Limit:
@@ -90,29 +90,29 @@ func (w *World) breakLink(f fault.Fault) error {
 
 	case fault.Partition:
 		if f.Machine == "" {
-			w.away = true
-			w.everywhere(w.partition)
+			w.brokerUnreachable = true
+			w.forEachClient(w.partitionLink)
 			return nil
 		}
 
 		return w.onMachine(f, f.Machine, func(c *client) {
 			c.link.cut = true
-			w.partition(c)
+			w.partitionLink(c)
 		})
 
 	case fault.Reset:
 		if f.Machine == "" {
-			w.everywhere(w.reset)
+			w.forEachClient(w.resetConnection)
 			return nil
 		}
-		return w.onMachine(f, f.Machine, w.reset)
+		return w.onMachine(f, f.Machine, w.resetConnection)
 	}
 
 	return i18n.Errorf("break %T: unknown fault", f)
 }
 
 // clearLinkFaults removes all faults of a client's link.
-func (w *World) mend(c *client) {
+func (w *World) clearLinkFaults(c *client) {
 	l := &c.link
 	l.cut = false
 	l.drop = 0
@@ -126,149 +126,151 @@ func (w *World) mend(c *client) {
 	}
 
 	l.lastAt = min(l.lastAt, w.now)
-	w.heal(c)
+	w.restoreLink(c)
 }
 
 // pauseMachine freezes a machine: its events wait, and its link transfers nothing.
-func (w *World) pause(c *client) {
+func (w *World) pauseMachine(c *client) {
 	if !c.paused {
 		c.paused = true
-		w.truth.markBelow(c.path)
-		w.partition(c)
+		w.truth.markSubtree(c.path)
+		w.partitionLink(c)
 	}
 }
 
 // resumeMachine resumes a paused machine. Its overdue events happen now, in their original order.
-func (w *World) thaw(c *client) {
+func (w *World) resumeMachine(c *client) {
 	if !c.paused {
 		return
 	}
 
 	c.paused = false
-	w.truth.markBelow(c.path)
+	w.truth.markSubtree(c.path)
 
-	for _, e := range c.frozen {
+	for _, e := range c.deferredEvents {
 		e.at = w.now
 		w.queue.push(e)
 	}
 
-	c.frozen = nil
+	c.deferredEvents = nil
 
-	if w.severed(c) {
-		w.partition(c)
+	if w.isPartitioned(c) {
+		w.partitionLink(c)
 		return
 	}
 
-	w.heal(c)
+	w.restoreLink(c)
 }
 
 // crashMachine powers a machine off. Its agent and its services are killed, but its disk remains.
-func (w *World) crash(c *client) {
-	w.kill(c)
+func (w *World) crashMachine(c *client) {
+	w.killAgent(c)
 	c.paused = false
-	c.frozen = nil
-	c.box.power = off
-	c.box.services = nil
-	c.box.life++
+	c.deferredEvents = nil
+	c.machine.power = powerOff
+	c.machine.services = nil
+	c.machine.lifeGen++
 }
 
 // withNestedMachines calls fn for a machine and for the machines that run on it, innermost first.
-func (w *World) withInner(c *client, do func(*client)) {
+func (w *World) withNestedMachines(c *client, fn func(*client)) {
 	for _, other := range slices.Backward(w.clients[1:]) {
-		if b := other.box; strings.HasPrefix(other.path, c.path+"/") && b.power != gone && b.power != asked {
-			do(other)
+		m := other.machine
+		if strings.HasPrefix(other.path, c.path+"/") && m.power != powerGone && m.power != powerCreating {
+			fn(other)
 		}
 	}
-	do(c)
+	fn(c)
 }
 
-func (w *World) everywhere(do func(*client)) {
+func (w *World) forEachClient(fn func(*client)) {
 	for _, c := range w.clients {
-		do(c)
+		fn(c)
 	}
 }
 
 // onMachine calls fn for the machine at path. It returns an error that names the fault if there is no such machine.
-func (w *World) onMachine(f fault.Fault, path string, do func(*client)) error {
+func (w *World) onMachine(f fault.Fault, path string, fn func(*client)) error {
 	c := w.agents[path]
-	if c == nil || c.box.power == gone || c.box.power == asked {
+	if c == nil || c.machine.power == powerGone || c.machine.power == powerCreating {
 		return i18n.Errorf("%s: there is no machine at %s now", f.Fault(), path)
 	}
 
-	do(c)
+	fn(c)
 	return nil
 }
 
 // onInstance calls fn for the instance at path. It returns an error that names the fault if there is no such instance.
-func (w *World) onInstance(f fault.Fault, path string, do func(*instance)) error {
-	i := w.known(path)
+func (w *World) onInstance(f fault.Fault, path string, fn func(*instance)) error {
+	i := w.lookupInstance(path)
 	if i == nil {
 		return i18n.Errorf("%s: there is no instance %s", f.Fault(), path)
 	}
 
-	do(i)
+	fn(i)
 	return nil
 }
 
 // onProcess calls fn for the agent at path. It returns an error that names the fault if no agent is running there.
-func (w *World) onProcess(f fault.Fault, path string, do func(*client)) error {
+func (w *World) onProcess(f fault.Fault, path string, fn func(*client)) error {
 	c := w.agents[path]
-	if c == nil || c.mind == nil {
+	if c == nil || c.stateMachine == nil {
 		return i18n.Errorf("%s: no agent runs at %s now", f.Fault(), path)
 	}
 
-	do(c)
+	fn(c)
 	return nil
 }
 
 // healFaults removes the faults of a machine and of the machines that run on it, or all faults if no machine is given.
 // Machines without faults are not changed.
-func (w *World) endFaults(f fault.Heal) error {
+func (w *World) healFaults(f fault.Heal) error {
 	if f.Machine != "" {
-		return w.onMachine(f, f.Machine, func(c *client) { w.withInner(c, w.revive) })
+		return w.onMachine(f, f.Machine, func(c *client) { w.withNestedMachines(c, w.reviveClient) })
 	}
 
-	w.away = false
+	w.brokerUnreachable = false
 
-	if w.stopped {
+	if w.brokerStopped {
 		w.startBroker()
 	}
 
-	for _, i := range w.truth.known {
-		i.slow = 0
+	for _, i := range w.truth.byPath {
+		i.slowdown = 0
 		for op := range i.recipes {
-			i.recipes[op].fail = 0
+			i.recipes[op].failNext = 0
 		}
 	}
 
-	w.everywhere(w.revive)
+	w.forEachClient(w.reviveClient)
 	return nil
 }
 
 // reviveClient removes the faults of a client's link, resumes its machine, and restarts whatever was stopped, killed or
 // crashed.
-func (w *World) revive(c *client) {
-	w.mend(c)
+func (w *World) reviveClient(c *client) {
+	w.clearLinkFaults(c)
 
-	if c.box == nil || c.box.power == gone || c.box.power == asked {
+	if c.machine == nil || c.machine.power == powerGone || c.machine.power == powerCreating {
 		return
 	}
 
-	w.thaw(c)
-	w.rejoin(c)
+	w.resumeMachine(c)
+	w.restorePreviousAgent(c)
 
-	if i := w.known(c.path); i != nil {
-		i.slow = 0
+	if i := w.lookupInstance(c.path); i != nil {
+		i.slowdown = 0
 	}
 
 	switch {
-	case c.mind != nil || c.box.power == booting:
+	case c.stateMachine != nil || c.machine.power == powerBooting:
 		// The process is running, or about to start.
-	case c.box.power == off:
-		c.box.boots++
-		w.switchOn(c)
+	case c.machine.power == powerOff:
+		c.machine.boots++
+		w.powerUp(c)
 	default:
-		c.box.life++
-		w.at(c, onBoot, c.link.luck.between(grain*100, grain*300), c.box.life<<1)
+		c.machine.lifeGen++
+		w.scheduleEvent(c, onBoot,
+			c.link.rng.durationBetween(timeResolution*100, timeResolution*300), c.machine.lifeGen<<1)
 	}
 }

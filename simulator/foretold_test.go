@@ -19,8 +19,8 @@ func TestWaitingIsForetold(t *testing.T) {
 	waits := 0
 	sound := 0
 	for _, seed := range seeds(t) {
-		c := luck(seed, "story", "")
-		s := draw(&c)
+		r := newRNG(seed, "story", "")
+		s := draw(&r)
 		app, told, predicted := foretell(s)
 		stuck := map[string]bool{}
 		for _, u := range Run(app, Options{Seed: seed}).Unmet {

@@ -11,14 +11,14 @@ import (
 )
 
 // runawayThreshold is the number of unlimited additions at which the observation stops early.
-const runaway = 32
+const runawayThreshold = 32
 
 // growth tracks the instances that automation has added without a limit.
 type growth struct {
-	present []string // paths of the added instances that still exist
-	peak    int
-	peakAt  time.Duration // when the peak was first reached
-	by      *action       // the action that reached the peak
+	present    []string // paths of the added instances that still exist
+	peak       int
+	peakAt     time.Duration // when the peak was first reached
+	peakAction *action       // the action that reached the peak
 }
 
 func (g *growth) add(a *action, path string, now time.Duration) {
@@ -30,7 +30,7 @@ func (g *growth) add(a *action, path string, now time.Duration) {
 	if len(g.present) > g.peak {
 		g.peak = len(g.present)
 		g.peakAt = now
-		g.by = a
+		g.peakAction = a
 	}
 }
 
@@ -39,11 +39,11 @@ func (g *growth) remove(path string) {
 }
 
 // isAdditionLimited reports whether the manager would refuse to add such instances beyond some number.
-func (w *World) limited(a *action, added []*property.Instance) bool {
+func (w *World) isAdditionLimited(a *action, added []*property.Instance) bool {
 	switch {
 	case len(added) == 0:
 		return true
-	case added[0].Parent != nil && w.audit.last[added[0].Parent.Path].by == a:
+	case added[0].Parent != nil && w.audit.lastChange[added[0].Parent.Path].action == a:
 		return true // The addition counts together with its new parent.
 	case a.rule == nil:
 		return false
@@ -62,7 +62,7 @@ func (w *World) limited(a *action, added []*property.Instance) bool {
 
 // Runaway reports whether automation has added so many instances without a limit that simulating more would only cost
 // time.
-func (w *World) Runaway() bool { return w.audit.growth.peak >= runaway }
+func (w *World) Runaway() bool { return w.audit.growth.peak >= runawayThreshold }
 
 // GrowthWords describes unlimited additions that have reached a new peak since the given time, or that were only
 // stopped because the manager suspended the rule. It returns "" if there are none.
@@ -70,10 +70,10 @@ func (w *World) GrowthWords(from time.Duration) i18n.Text {
 	switch g := &w.audit.growth; {
 	case g.peak < 2:
 		// A single addition is not growth.
-	case g.by.rule != nil && slices.Contains(w.braked(), g.by.name):
-		return i18n.Textf("%s has no limit: it added %d instances, and only an alarm stopped it", g.by, g.peak)
+	case g.peakAction.rule != nil && slices.Contains(w.suspendedRules(), g.peakAction.name):
+		return i18n.Textf("%s has no limit: it added %d instances, and only an alarm stopped it", g.peakAction, g.peak)
 	case g.peakAt >= from || w.Runaway():
-		return i18n.Textf("%s has no limit: it added %d instances, and goes on", g.by, g.peak)
+		return i18n.Textf("%s has no limit: it added %d instances, and goes on", g.peakAction, g.peak)
 	}
 
 	return ""
@@ -81,10 +81,10 @@ func (w *World) GrowthWords(from time.Duration) i18n.Text {
 
 // expectBounded advances the time by the given duration. It describes the problem if unlimited additions continue in
 // the second half.
-func (t *scenarioRun) expectBounded(during time.Duration) i18n.Text {
-	half := t.now + during/2
-	for end := t.limit(during); t.now < end && !t.Runaway(); {
-		t.Run(min(end, t.now+time.Minute))
+func (sr *scenarioRun) expectBounded(during time.Duration) i18n.Text {
+	half := sr.now + during/2
+	for end := sr.deadlineAfter(during); sr.now < end && !sr.Runaway(); {
+		sr.Run(min(end, sr.now+time.Minute))
 	}
-	return t.GrowthWords(half)
+	return sr.GrowthWords(half)
 }

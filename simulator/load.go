@@ -24,7 +24,7 @@ const checkFailure = "the scenario lets it fail"
 
 // simulatedLoad is a value that a scenario has set for probes to measure. It changes linearly until its duration is
 // over.
-type demand struct {
+type simulatedLoad struct {
 	scenario.Load
 	component string  // component of the instances whose probes measure the load
 	from      float64 // value at the time when the load was set
@@ -33,10 +33,10 @@ type demand struct {
 }
 
 // polledCheck is a check that runs regularly on the instances of a load.
-type poll struct {
-	of      *demand
+type polledCheck struct {
+	load    *simulatedLoad
 	check   checks.Check
-	over    bool                     // whether the check is no longer in the probe file
+	removed bool                     // whether the check is no longer in the probe file
 	watches map[string]*checks.Watch // by path
 	calm    bool                     // whether the last measurement was reported and raised nothing
 	index   int                      // position among the checks of the component
@@ -44,30 +44,30 @@ type poll struct {
 
 // Load sets what probes measure from now on.
 func (w *World) Load(s scenario.Load) error {
-	w.did(Deed{Load: s})
-	w.note(trace.Entry{Kind: trace.Operation, Words: scenario.Describe(s)})
-	w.active = w.now
+	w.recordDeed(Deed{Load: s})
+	w.addTrace(trace.Entry{Kind: trace.Operation, Words: scenario.Describe(s)})
+	w.lastActivity = w.now
 
 	if s.Shared != "" && w.Graph().Component(s.Shared) == nil {
-		return w.unknownComponent(s.Shared)
+		return w.unknownComponentError(s.Shared)
 	}
 	if s.Curable && strings.HasPrefix(s.Of, "@") {
 		return i18n.Errorf("a restart cures one instance: write its path")
 	}
 
-	for _, l := range w.demands {
-		if l.Of == s.Of && l.Name == s.Name {
-			l.from = w.total(l)
-			l.since = w.now
-			l.Load = s
-			l.cured = false
+	for _, load := range w.loads {
+		if load.Of == s.Of && load.Name == s.Name {
+			load.from = w.totalValue(load)
+			load.since = w.now
+			load.Load = s
+			load.cured = false
 			return nil
 		}
 	}
 
-	component, each := strings.CutPrefix(s.Of, "@")
-	if !each {
-		i := w.known(s.Of)
+	component, isComponent := strings.CutPrefix(s.Of, "@")
+	if !isComponent {
+		i := w.lookupInstance(s.Of)
 		if i == nil {
 			return i18n.Errorf("there is no such instance")
 		}
@@ -75,22 +75,22 @@ func (w *World) Load(s scenario.Load) error {
 	}
 
 	if w.Graph().Component(component) == nil {
-		return w.unknownComponent(component)
+		return w.unknownComponentError(component)
 	}
 
-	l := &demand{Load: s, component: component, since: w.now}
+	load := &simulatedLoad{Load: s, component: component, since: w.now}
 	all := Checks(w.Automation().Scripts, component)
-	if !slices.ContainsFunc(all, l.measuredBy) {
-		return unmeasured(l, all)
+	if !slices.ContainsFunc(all, load.measuredBy) {
+		return unmeasuredLoadError(load, all)
 	}
 
-	w.demands = append(w.demands, l)
-	w.watch(l)
+	w.loads = append(w.loads, load)
+	w.updatePolls(load)
 	return nil
 }
 
 // unknownComponentError returns the error for a name that is not a component, and suggests similar names.
-func (w *World) unknownComponent(name string) error {
+func (w *World) unknownComponentError(name string) error {
 	var all []string
 	for _, c := range w.Graph().Components() {
 		all = append(all, c.Name)
@@ -103,12 +103,12 @@ func (w *World) unknownComponent(name string) error {
 	return i18n.Errorf("there is no component %s", name)
 }
 
-func (l *demand) measuredBy(c checks.Check) bool { return c.Quantity() == l.Name }
+func (load *simulatedLoad) measuredBy(c checks.Check) bool { return c.Quantity() == load.Name }
 
-// unmeasured returns the error for a load that no check of its component measures.
-func unmeasured(l *demand, all []checks.Check) error {
+// unmeasuredLoadError returns the error for a load that no check of its component measures.
+func unmeasuredLoadError(load *simulatedLoad, all []checks.Check) error {
 	if len(all) == 0 {
-		return i18n.Errorf("%s has no probes", l.component)
+		return i18n.Errorf("%s has no probes", load.component)
 	}
 
 	var quantities []string
@@ -118,35 +118,35 @@ func unmeasured(l *demand, all []checks.Check) error {
 
 	slices.Sort(quantities)
 	return i18n.Errorf("no probe of %s measures %s; they measure %s",
-		l.component, l.Name, strings.Join(slices.Compact(quantities), ", "))
+		load.component, load.Name, strings.Join(slices.Compact(quantities), ", "))
 }
 
 // updatePolls starts the checks of a load that are not running yet, and stops the checks that are no longer in the
 // probe file.
-func (w *World) watch(l *demand) {
-	all := Checks(w.Automation().Scripts, l.component)
-	missing := slices.DeleteFunc(slices.Clone(all), func(c checks.Check) bool { return !l.measuredBy(c) })
+func (w *World) updatePolls(load *simulatedLoad) {
+	all := Checks(w.Automation().Scripts, load.component)
+	missing := slices.DeleteFunc(slices.Clone(all), func(c checks.Check) bool { return !load.measuredBy(c) })
 	for _, p := range w.polls {
-		if p.of != l || p.over {
+		if p.load != load || p.removed {
 			continue
 		}
 
 		i := slices.Index(missing, p.check)
-		p.over = i < 0
-		if !p.over {
+		p.removed = i < 0
+		if !p.removed {
 			missing = slices.Delete(missing, i, i+1)
 			p.index = slices.Index(all, p.check)
 		}
 	}
 
 	for _, c := range missing {
-		w.polls = append(w.polls, &poll{
-			of:      l,
+		w.polls = append(w.polls, &polledCheck{
+			load:    load,
 			check:   c,
 			index:   slices.Index(all, c),
 			watches: map[string]*checks.Watch{},
 		})
-		w.schedule(len(w.polls) - 1)
+		w.schedulePoll(len(w.polls) - 1)
 	}
 }
 
@@ -169,77 +169,78 @@ func Checks(scripts []model.Script, component string) (list []checks.Check) {
 	return list
 }
 
-func (w *World) schedule(n int) {
+func (w *World) schedulePoll(n int) {
 	w.queue.push(event{at: w.now + w.polls[n].check.Every, kind: onPoll, arg: uint64(n), idle: true})
 }
 
 // loadApplies reports whether an instance measures a load. A load set for its path takes precedence over a load set for
 // its component.
-func (w *World) applies(l *demand, path, component string) bool {
-	own := func(o *demand) bool { return o.Of == path && o.Name == l.Name && !o.cured }
-	if own(l) {
+func (w *World) loadApplies(load *simulatedLoad, path, component string) bool {
+	isForPath := func(o *simulatedLoad) bool { return o.Of == path && o.Name == load.Name && !o.cured }
+	if isForPath(load) {
 		return true
 	}
 
-	return l.Of[0] == '@' && l.component == component && !slices.ContainsFunc(w.demands, own)
+	return load.Of[0] == '@' && load.component == component && !slices.ContainsFunc(w.loads, isForPath)
 }
 
 // hasCurableLoad reports whether an instance has a load that only its restart removes.
-func (w *World) sick(path string) bool {
-	return slices.ContainsFunc(w.demands, func(l *demand) bool { return l.Curable && !l.cured && l.Of == path })
+func (w *World) hasCurableLoad(path string) bool {
+	isCurable := func(load *simulatedLoad) bool { return load.Curable && !load.cured && load.Of == path }
+	return slices.ContainsFunc(w.loads, isCurable)
 }
 
 // cureLoads removes the curable loads of an instance that has just started.
-func (w *World) restarted(path string) {
-	for _, l := range w.demands {
-		if l.Curable && l.Of == path {
-			l.cured = true
+func (w *World) cureLoads(path string) {
+	for _, load := range w.loads {
+		if load.Curable && load.Of == path {
+			load.cured = true
 		}
 	}
 }
 
 // totalValue returns the current value of a load, before it is shared among instances.
-func (w *World) total(l *demand) float64 {
-	past := w.now - l.since
-	if past >= l.Over {
-		return l.Value
+func (w *World) totalValue(load *simulatedLoad) float64 {
+	past := w.now - load.since
+	if past >= load.Over {
+		return load.Value
 	}
-	return l.from + (l.Value-l.from)*float64(past)/float64(l.Over)
+	return load.from + (load.Value-load.from)*float64(past)/float64(load.Over)
 }
 
 // measureLoad returns what a check currently measures for a load.
-func (w *World) measurement(l *demand) checks.Measurement {
-	if l.Text != "" {
-		return checks.Text(l.Name, l.Text)
+func (w *World) measureLoad(load *simulatedLoad) checks.Measurement {
+	if load.Text != "" {
+		return checks.Text(load.Name, load.Text)
 	}
 
-	value := w.total(l)
-	if l.Shared != "" {
-		value /= float64(max(w.started(l.Shared), 1))
+	value := w.totalValue(load)
+	if load.Shared != "" {
+		value /= float64(max(w.countStarted(load.Shared), 1))
 	}
 
-	return checks.Number(l.Name, value)
+	return checks.Number(load.Name, value)
 }
 
 // readProbes answers a query with the current loads. A check without a load counts as having run, and raises nothing.
 func (w *World) readProbes(e agent.ReadProbes) agent.ProbesRead {
 	path := e.Query.Path
 	component := ""
-	if i := w.known(path); i != nil {
+	if i := w.lookupInstance(path); i != nil {
 		component = i.Declared.Component
 	}
 
 	var all []checks.Reading
 	for _, p := range w.polls {
-		if p.over || p.check.Event != e.Query.Event || !w.applies(p.of, path, component) {
+		if p.removed || p.check.Event != e.Query.Event || !w.loadApplies(p.load, path, component) {
 			continue
 		}
-		if p.of.Fails {
+		if p.load.Fails {
 			return agent.ProbesRead{ID: e.ID, Reason: checkFailure}
 		}
 
 		watch := checks.Watch{Check: p.check}
-		m := w.measurement(p.of)
+		m := w.measureLoad(p.load)
 
 		if polled := p.watches[path]; polled != nil {
 			watch = *polled
@@ -265,41 +266,41 @@ const manyInstances = 100
 
 // isRelevantMeasurement reports whether a measurement fails, meets the condition of its check, or has a value that a
 // rule reads.
-func (w *World) matters(p *poll, m checks.Measurement) bool {
+func (w *World) isRelevantMeasurement(p *polledCheck, m checks.Measurement) bool {
 	first := checks.Watch{Check: p.check}
 	first.Step(w.clock(), m)
-	return p.of.Fails || !first.Since.IsZero() || slices.Contains(w.audit.quantities, p.of.Name)
+	return p.load.Fails || !first.Since.IsZero() || slices.Contains(w.audit.quantities, p.load.Name)
 }
 
 // runPoll runs a check on all instances of its load, and schedules the next run.
-func (w *World) poll(n int) {
+func (w *World) runPoll(n int) {
 	p := w.polls[n]
-	if p.over {
+	if p.removed {
 		return
 	}
 
-	w.schedule(n)
+	w.schedulePoll(n)
 
-	m := w.measurement(p.of)
-	if p.calm && len(w.truth.order) >= manyInstances && !w.matters(p, m) {
+	m := w.measureLoad(p.load)
+	if p.calm && len(w.truth.order) >= manyInstances && !w.isRelevantMeasurement(p, m) {
 		return
 	}
 
-	p.calm = !p.of.Fails
+	p.calm = !p.load.Fails
 
-	if strings.HasPrefix(p.of.Of, "@") {
+	if strings.HasPrefix(p.load.Of, "@") {
 		for _, i := range w.System().Instances {
-			if c := i.Declared.Component; c == p.of.component && w.applies(p.of, i.Path, c) {
-				w.measure(p, i, m)
+			if c := i.Declared.Component; c == p.load.component && w.loadApplies(p.load, i.Path, c) {
+				w.measureInstance(p, i, m)
 			}
 		}
-	} else if i := w.known(p.of.Of); i != nil && !p.of.cured {
-		w.measure(p, &i.Instance, m)
+	} else if i := w.lookupInstance(p.load.Of); i != nil && !p.load.cured {
+		w.measureInstance(p, &i.Instance, m)
 	}
 }
 
-// started returns the number of started instances of a component.
-func (w *World) started(component string) (count int) {
+// countStarted returns the number of started instances of a component.
+func (w *World) countStarted(component string) (count int) {
 	for _, i := range w.System().Instances {
 		if i.State == lifecycle.DeployedStarted && i.Declared.Component == component {
 			count++
@@ -309,7 +310,7 @@ func (w *World) started(component string) (count int) {
 }
 
 // measureInstance passes a measurement to the check of an instance, then passes the report and any event to the agent.
-func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
+func (w *World) measureInstance(p *polledCheck, i *property.Instance, m checks.Measurement) {
 	watch := p.watches[i.Path]
 	if watch == nil {
 		watch = &checks.Watch{Check: p.check}
@@ -328,7 +329,7 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 	}
 
 	c := w.agents[machine.Path]
-	if c == nil || c.mind == nil || c.paused {
+	if c == nil || c.stateMachine == nil || c.paused {
 		return
 	}
 
@@ -336,7 +337,7 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 
 	e := checks.Event{}
 	raised := false
-	if p.of.Fails {
+	if p.load.Fails {
 		watch.Pause()
 	} else {
 		e, raised = watch.Step(w.clock(), m)
@@ -353,7 +354,7 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 		Every:    p.check.Every,
 	}
 
-	if p.of.Fails {
+	if p.load.Fails {
 		report.Value = ""
 		report.Failure = checkFailure
 	}
@@ -362,14 +363,14 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 		report.Event = p.check.Event
 	}
 
-	w.step(c, agent.Checked{Report: report})
+	w.stepClient(c, agent.Checked{Report: report})
 
-	if before != watch.Raised && !p.of.Fails {
+	if before != watch.Raised && !p.load.Fails {
 		var format i18n.Text = "%s ends: %s is %s"
 		if watch.Raised {
 			format = "%s begins: %s is %s"
 		}
-		w.note(trace.Entry{
+		w.addTrace(trace.Entry{
 			Kind:  trace.Note,
 			Path:  i.Path,
 			Words: i18n.Textf(format, p.check.Event, p.check.Name, m.Value()),
@@ -377,7 +378,7 @@ func (w *World) measure(p *poll, i *property.Instance, m checks.Measurement) {
 	}
 
 	if raised {
-		w.step(c, agent.Probed{
+		w.stepClient(c, agent.Probed{
 			Path:    i.Path,
 			Handler: p.check.Handler,
 			Event:   e.Name,

@@ -15,201 +15,216 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// power is the state of a simulated machine.
-type power uint8
+// powerState is the state of a simulated machine.
+type powerState uint8
 
 const (
-	asked   power = iota // The target is creating the machine.
-	booting              // The machine is starting.
-	on
-	off  // The machine has crashed, but its disk still exists.
-	gone // The machine was terminated, destroyed or never created.
+	powerCreating powerState = iota // The target is creating the machine.
+	powerBooting                    // The machine is starting.
+	powerOn
+	powerOff  // The machine has crashed, but its disk still exists.
+	powerGone // The machine was terminated, destroyed or never created.
 )
 
 // simMachine is a simulated machine. If an instance gets a new machine, it gets a new simMachine.
-type box struct {
+type simMachine struct {
 	gen           int
 	id, address   string
-	power         power
+	power         powerState
 	component     string
 	since         time.Duration  // when it was created
-	life          uint64         // incremented at each start or stop, to invalidate a scheduled boot
+	lifeGen       uint64         // incremented at each start or stop, to invalidate a scheduled boot
 	journal       *agent.Journal // contents of its disk
 	epoch         string         // epoch of the last agent process on that disk
 	evicted       bool           // whether it is wiped once its agent has exited
 	starts, boots int
 	touched       []*instance // instances that changed since the properties were checked
 	services      []*service
-	spawned       uint64 // last serial number given to a service
+	lastSerial    uint64 // last serial number given to a service
 }
 
 // targetRule returns the profile's rule for the duration and the failures of a target operation on a machine.
-func (w *World) rule(c *client, act profile.Act) profile.Rule {
+func (w *World) targetRule(c *client, act profile.Act) profile.Rule {
 	var kinds []string
-	if i := w.known(c.path); i != nil {
-		kinds = w.kindsOf(i.Declared.Component)
+	if i := w.lookupInstance(c.path); i != nil {
+		kinds = w.typeNamesOf(i.Declared.Component)
 	}
 	return w.options.Profile.Machine(c.path, kinds, act)
 }
 
 // failedArg is set in the argument of an event if the target operation has failed.
-const failure = 1
+const failedArg = 1
 
 // simulateTargetOperation schedules the event that completes a target operation. The event says whether the operation
 // succeeded.
-func (w *World) target(c *client, act profile.Act, k kind, arg uint64) {
-	t := &tally{}
-	if i := w.known(c.path); i != nil {
-		t = &i.acts[act]
+func (w *World) simulateTargetOperation(c *client, act profile.Act, k eventKind, arg uint64) {
+	t := &runCounter{}
+	if i := w.lookupInstance(c.path); i != nil {
+		t = &i.targetOps[act]
 	}
 
-	took, fails := w.draw(t, c.path, act.String(), w.rule(c, act))
+	took, fails := w.drawOutcome(t, c.path, act.String(), w.targetRule(c, act))
 	if fails {
-		arg |= failure
+		arg |= failedArg
 	}
 
-	w.at(c, k, took, arg)
+	w.scheduleEvent(c, k, took, arg)
 }
 
 // failureMessage returns the message of a profile's rule, or the fallback if it has none.
-func words(r profile.Rule, otherwise i18n.Text) i18n.Text {
+func failureMessage(r profile.Rule, fallback i18n.Text) i18n.Text {
 	if r.Message != "" {
 		return i18n.Raw(r.Message)
 	}
-	return otherwise
+	return fallback
 }
 
 // createMachine simulates the creation of a machine. A target that is asked again for the same machine returns the
 // existing one (TG-110).
-func (w *World) create(e manager.CreateMachine) {
-	if old := w.agents[e.Path]; old != nil && old.box.power != gone {
+func (w *World) createMachine(e manager.CreateMachine) {
+	if old := w.agents[e.Path]; old != nil && old.machine.power != powerGone {
 		switch {
-		case old.box.gen != e.Gen:
-			w.fail(i18n.Raw("LC-135"), e.Path, "gets a second machine")
-		case old.box.power != asked:
-			w.at(old, onKnown, 0, 0)
-			w.target(old, profile.Configure, onConfigured, 0)
+		case old.machine.gen != e.Gen:
+			w.reportViolation(i18n.Raw("LC-135"), e.Path, "gets a second machine")
+		case old.machine.power != powerCreating:
+			w.scheduleEvent(old, onAlreadyCreated, 0, 0)
+			w.simulateTargetOperation(old, profile.Configure, onConfigured, 0)
 			return
 		default:
 			return
 		}
 	}
 
-	c := w.client(e.Path, nil)
-	c.box = &box{gen: e.Gen}
+	c := w.newClient(e.Path, nil)
+	c.machine = &simMachine{gen: e.Gen}
 	w.agents[e.Path] = c
-	w.target(c, profile.Create, onCreated, 0)
+	w.simulateTargetOperation(c, profile.Create, onCreated, 0)
 }
 
 // terminateMachine simulates the termination of a machine. The machine is found by its key, because its path may have
 // changed.
-func (w *World) terminate(e manager.TerminateMachine) {
+func (w *World) terminateMachine(e manager.TerminateMachine) {
 	c := w.agents[e.Path]
 	for _, other := range w.clients[1:] {
-		isFound := c != nil && c.box.gen == e.Gen
-		if !isFound && other.path == e.Path && other.box.gen == e.Gen {
+		isFound := c != nil && c.machine.gen == e.Gen
+		if !isFound && other.path == e.Path && other.machine.gen == e.Gen {
 			c = other
 		}
 	}
 
-	isFound := c != nil && c.box.gen == e.Gen
-	hasOtherID := isFound && e.MachineID != "" && c.box.id != e.MachineID
+	isFound := c != nil && c.machine.gen == e.Gen
+	hasOtherID := isFound && e.MachineID != "" && c.machine.id != e.MachineID
 	if !isFound || hasOtherID {
-		w.fail("no machine without an owner", e.Path, "is asked to be terminated with another machine id")
+		w.reportViolation("no machine without an owner", e.Path, "is asked to be terminated with another machine id")
 		return
 	}
 
-	w.target(c, profile.Terminate, onTerminated, 0)
+	w.simulateTargetOperation(c, profile.Terminate, onTerminated, 0)
 }
 
-func (w *World) query(e manager.QueryMachine) {
+func (w *World) queryMachine(e manager.QueryMachine) {
 	if c := w.agents[e.Path]; c != nil {
-		w.target(c, profile.Query, onSeen, 0)
+		w.simulateTargetOperation(c, profile.Query, onMachineQueried, 0)
 	}
 }
 
 // handleMachineEvent passes an event of a machine to its handler.
-func (w *World) machine(c *client, e event) {
+func (w *World) handleMachineEvent(c *client, e event) {
 	if c.successor != nil { // The client is a replaced agent that has exited.
-		w.dropPrevious(c.successor)
+		w.dropPreviousAgent(c.successor)
 		return
 	}
 
 	switch e.kind {
 	case onCreated:
-		w.made(c, e.arg == failure)
+		w.handleCreated(c, e.arg == failedArg)
 	case onConfigured:
-		w.configured(c, e.arg == failure)
+		w.handleConfigured(c, e.arg == failedArg)
 	case onBoot:
-		w.boot(c, e.arg>>1, e.arg&failure != 0)
+		w.bootAgent(c, e.arg>>1, e.arg&failedArg != 0)
 	case onTerminated:
-		w.terminated(c, e.arg == failure)
-	case onSeen:
-		w.seen(c)
-	case onKnown:
-		w.step(w.clients[0], manager.MachineCreated{App: w.app, Path: c.path, Gen: c.box.gen, MachineID: c.box.id})
+		w.handleTerminated(c, e.arg == failedArg)
+	case onMachineQueried:
+		w.reportMachineState(c)
+	case onAlreadyCreated:
+		w.stepClient(w.clients[0], manager.MachineCreated{
+			App:       w.app,
+			Path:      c.path,
+			Gen:       c.machine.gen,
+			MachineID: c.machine.id,
+		})
 	}
 }
 
-func (w *World) made(c *client, fails bool) {
-	if fails || w.baseless(c) {
-		c.box.power = gone
-		text := words(w.rule(c, profile.Create), "the target could not create the machine")
-		w.note(trace.Entry{
+func (w *World) handleCreated(c *client, fails bool) {
+	if fails || w.isHostDown(c) {
+		c.machine.power = powerGone
+		text := failureMessage(w.targetRule(c, profile.Create), "the target could not create the machine")
+		w.addTrace(trace.Entry{
 			Kind:    trace.Machine,
 			Path:    c.path,
 			Words:   i18n.Textf("not created: %s", text),
 			Problem: true,
 		})
 
-		w.step(w.clients[0], manager.MachineCreated{App: w.app, Path: c.path, Gen: c.box.gen, Error: text})
+		w.stepClient(w.clients[0], manager.MachineCreated{App: w.app, Path: c.path, Gen: c.machine.gen, Error: text})
 		return
 	}
 
-	c.box.address = w.nextAddress()
-	c.box.power = booting
-	c.box.boots = 1
-	c.box.id = fmt.Sprintf("machine-%d", w.created)
-	c.box.since = w.now
+	c.machine.address = w.nextAddress()
+	c.machine.power = powerBooting
+	c.machine.boots = 1
+	c.machine.id = fmt.Sprintf("machine-%d", w.machineCount)
+	c.machine.since = w.now
 
-	if i := w.known(c.path); i != nil {
-		c.box.component = i.Declared.Component
+	if i := w.lookupInstance(c.path); i != nil {
+		c.machine.component = i.Declared.Component
 	}
 
-	address := i18n.Raw(c.box.address)
-	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: i18n.Textf("created, %s", address), Detail: address})
-	w.target(c, profile.Configure, onConfigured, 0)
-	w.switchOn(c)
-	w.step(w.clients[0], manager.MachineCreated{App: w.app, Path: c.path, Gen: c.box.gen, MachineID: c.box.id})
+	address := i18n.Raw(c.machine.address)
+	w.addTrace(trace.Entry{
+		Kind:   trace.Machine,
+		Path:   c.path,
+		Words:  i18n.Textf("created, %s", address),
+		Detail: address,
+	})
+	w.simulateTargetOperation(c, profile.Configure, onConfigured, 0)
+	w.powerUp(c)
+	w.stepClient(w.clients[0], manager.MachineCreated{
+		App:       w.app,
+		Path:      c.path,
+		Gen:       c.machine.gen,
+		MachineID: c.machine.id,
+	})
 }
 
 // isHostDown reports whether the machine that hosts a nested machine is gone or powered off.
-func (w *World) baseless(c *client) bool {
+func (w *World) isHostDown(c *client) bool {
 	for path := c.path; path != ""; {
 		path = model.Parent(path)
 		if outer := w.agents[path]; outer != nil {
-			return outer.box.power == gone || outer.box.power == off
+			return outer.machine.power == powerGone || outer.machine.power == powerOff
 		}
 	}
 	return false
 }
 
 // powerUp starts a machine, and schedules the start of its agent.
-func (w *World) switchOn(c *client) {
-	c.box.power = booting
-	c.box.life++
-	w.target(c, profile.Boot, onBoot, c.box.life<<1)
+func (w *World) powerUp(c *client) {
+	c.machine.power = powerBooting
+	c.machine.lifeGen++
+	w.simulateTargetOperation(c, profile.Boot, onBoot, c.machine.lifeGen<<1)
 }
 
-func (w *World) configured(c *client, fails bool) {
-	if c.box.power == gone {
+func (w *World) handleConfigured(c *client, fails bool) {
+	if c.machine.power == powerGone {
 		return
 	}
 
 	var text i18n.Text
 	if fails {
-		text = words(w.rule(c, profile.Configure), "the target could not configure the machine")
-		w.note(trace.Entry{
+		text = failureMessage(w.targetRule(c, profile.Configure), "the target could not configure the machine")
+		w.addTrace(trace.Entry{
 			Kind:    trace.Machine,
 			Path:    c.path,
 			Words:   i18n.Textf("not configured: %s", text),
@@ -217,124 +232,124 @@ func (w *World) configured(c *client, fails bool) {
 		})
 	}
 
-	w.step(w.clients[0], manager.MachineConfigured{App: w.app, Path: c.path, Gen: c.box.gen, Error: text})
+	w.stepClient(w.clients[0], manager.MachineConfigured{App: w.app, Path: c.path, Gen: c.machine.gen, Error: text})
 }
 
 // bootAgent starts the agent of a machine. A machine that fails to boot sends nothing, so the manager keeps waiting for
 // a heartbeat.
-func (w *World) boot(c *client, life uint64, fails bool) {
-	b := c.box
-	isPowered := b.power == booting || b.power == on
-	if b.life != life || !isPowered || c.mind != nil {
+func (w *World) bootAgent(c *client, life uint64, fails bool) {
+	m := c.machine
+	isPowered := m.power == powerBooting || m.power == powerOn
+	if m.lifeGen != life || !isPowered || c.stateMachine != nil {
 		return
 	}
 
 	if fails {
-		b.power = off
-		w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "does not boot", Problem: true})
+		m.power = powerOff
+		w.addTrace(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "does not boot", Problem: true})
 		return
 	}
 
-	if b.evicted { // The agent was killed before it could exit.
-		w.wipe(c)
+	if m.evicted { // The agent was killed before it could exit.
+		w.wipeMachine(c)
 		return
 	}
 
-	b.power = on
-	w.truth.markBelow(c.path)
+	m.power = powerOn
+	w.truth.markSubtree(c.path)
 
-	b.starts++
-	b.epoch = message.NextEpoch(b.epoch, fmt.Sprintf("%d#%d.%d", w.options.Seed, c.index, b.starts))
+	m.starts++
+	m.epoch = message.NextEpoch(m.epoch, fmt.Sprintf("%d#%d.%d", w.options.Seed, c.index, m.starts))
 	c.agent = agent.New(agent.Config{
 		App:       w.app,
 		Scope:     c.path,
-		Address:   b.address,
+		Address:   m.address,
 		Heartbeat: w.options.Heartbeat,
-		Epoch:     b.epoch,
-		BootID:    fmt.Sprintf("%s#%d.%d", c.path, c.index, b.boots),
-	}, b.journal)
+		Epoch:     m.epoch,
+		BootID:    fmt.Sprintf("%s#%d.%d", c.path, c.index, m.boots),
+	}, m.journal)
 
-	c.mind = c.agent
+	c.stateMachine = c.agent
 	c.link.connected = false
-	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "agent started"})
-	w.apply(c, c.agent.Start(w.clock()))
-	w.reopen(c)
-	w.join(c)
+	w.addTrace(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "agent started"})
+	w.applyEffects(c, c.agent.Start(w.clock()))
+	w.refreshLink(c)
+	w.scheduleConnect(c)
 }
 
 // handleExit ends an agent process at its own request. Its last messages are still sent.
-func (w *World) exit(c *client) {
-	c.box.journal = c.agent.Journal()
-	if c.box.journal.Empty() {
-		c.box.journal = nil
+func (w *World) handleExit(c *client) {
+	c.machine.journal = c.agent.Journal()
+	if c.machine.journal.Empty() {
+		c.machine.journal = nil
 	}
 
-	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "agent ended"})
-	c.end()
+	w.addTrace(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "agent ended"})
+	c.clearProcess()
 
-	if c.box.evicted {
-		w.wipe(c)
+	if c.machine.evicted {
+		w.wipeMachine(c)
 	}
 }
 
 // clearProcess removes the process of a client.
-func (c *client) end() {
-	c.frozen = nil
-	c.mind = nil
+func (c *client) clearProcess() {
+	c.deferredEvents = nil
+	c.stateMachine = nil
 	c.agent = nil
-	c.run = running{}
-	c.box.life++
+	c.run = runningRecipe{}
+	c.machine.lifeGen++
 
-	for _, s := range c.box.services {
+	for _, s := range c.machine.services {
 		s.watched = false
 	}
 
-	c.silence()
+	c.cancelTimers()
 }
 
 // killAgent terminates an agent process immediately. Its disk remains.
-func (w *World) kill(c *client) {
-	w.truth.markBelow(c.path) // The machine may stop too.
+func (w *World) killAgent(c *client) {
+	w.truth.markSubtree(c.path) // The machine may stop too.
 
 	if c.agent == nil {
 		return
 	}
 
 	if !w.options.Strict {
-		c.box.journal = c.agent.Journal()
+		c.machine.journal = c.agent.Journal()
 	}
 
-	c.end()
-	c.link.survive()
+	c.clearProcess()
+	c.link.keepDurableMessages()
 	c.link.connected = false
-	w.reopen(c)
+	w.refreshLink(c)
 }
 
 // destroyMachine removes a machine and everything on it.
-func (w *World) raze(c *client) {
-	w.kill(c)
-	w.dropPrevious(c)
+func (w *World) destroyMachine(c *client) {
+	w.killAgent(c)
+	w.dropPreviousAgent(c)
 
-	if c.box.power != gone && c.box.id != "" {
-		w.used = append(w.used, w.usage(c))
+	if c.machine.power != powerGone && c.machine.id != "" {
+		w.pastUsages = append(w.pastUsages, w.usageOf(c))
 	}
 
 	c.paused = false
-	c.frozen = nil
-	c.box.power = gone
-	c.box.journal = nil
-	c.box.services = nil
-	c.box.life++
+	c.deferredEvents = nil
+	c.machine.power = powerGone
+	c.machine.journal = nil
+	c.machine.services = nil
+	c.machine.lifeGen++
 
-	if i := w.truth.known[c.path]; i != nil {
-		i.slow = 0
+	if i := w.truth.byPath[c.path]; i != nil {
+		i.slowdown = 0
 		resetWeights(&i.Instance)
 	}
 
 	c.link.out = nil
 	c.link.head = 0
 	c.link.connected = false
-	w.reopen(c)
+	w.refreshLink(c)
 }
 
 // Usage records how long a machine has existed.
@@ -343,55 +358,57 @@ type Usage struct {
 	For             time.Duration
 }
 
-func (w *World) usage(c *client) Usage { return Usage{c.path, c.box.component, w.now - c.box.since} }
+func (w *World) usageOf(c *client) Usage {
+	return Usage{c.path, c.machine.component, w.now - c.machine.since}
+}
 
 // Usages returns how long each machine has existed so far. Machines that are gone come first.
 func (w *World) Usages() []Usage {
-	all := slices.Clone(w.used)
+	all := slices.Clone(w.pastUsages)
 	for _, c := range w.clients[1:] {
-		if c.box.power != gone && c.box.id != "" {
-			all = append(all, w.usage(c))
+		if c.machine.power != powerGone && c.machine.id != "" {
+			all = append(all, w.usageOf(c))
 		}
 	}
 	return all
 }
 
-func (w *World) terminated(c *client, fails bool) {
-	if fails && c.box.power != gone {
-		text := words(w.rule(c, profile.Terminate), "the target could not terminate the machine")
-		w.note(trace.Entry{
+func (w *World) handleTerminated(c *client, fails bool) {
+	if fails && c.machine.power != powerGone {
+		text := failureMessage(w.targetRule(c, profile.Terminate), "the target could not terminate the machine")
+		w.addTrace(trace.Entry{
 			Kind:    trace.Machine,
 			Path:    c.path,
 			Words:   i18n.Textf("not terminated: %s", text),
 			Problem: true,
 		})
 
-		w.step(w.clients[0], manager.MachineTerminated{App: w.app, Path: c.path, Gen: c.box.gen, Error: text})
+		w.stepClient(w.clients[0], manager.MachineTerminated{App: w.app, Path: c.path, Gen: c.machine.gen, Error: text})
 		return
 	}
 
-	w.raze(c)
+	w.destroyMachine(c)
 	w.broker.Delete(c.queue)
-	w.note(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "terminated"})
-	w.step(w.clients[0], manager.MachineTerminated{App: w.app, Path: c.path, Gen: c.box.gen})
+	w.addTrace(trace.Entry{Kind: trace.Machine, Path: c.path, Words: "terminated"})
+	w.stepClient(w.clients[0], manager.MachineTerminated{App: w.app, Path: c.path, Gen: c.machine.gen})
 }
 
 // reportMachineState tells the manager whether a machine is running. If the machine no longer exists, its queue is
 // deleted.
-func (w *World) seen(c *client) {
+func (w *World) reportMachineState(c *client) {
 	answer := manager.IsRunning
-	switch c.box.power {
-	case off:
+	switch c.machine.power {
+	case powerOff:
 		answer = manager.CannotTell
-	case gone:
+	case powerGone:
 		answer = manager.NotRunning
 		for _, other := range w.clients[1:] {
-			isGoneNested := strings.HasPrefix(other.path, c.path+"/") && other.box.power == gone
+			isGoneNested := strings.HasPrefix(other.path, c.path+"/") && other.machine.power == powerGone
 			if other == c || isGoneNested {
 				w.broker.Delete(other.queue)
 			}
 		}
 	}
 
-	w.step(w.clients[0], manager.MachineSeen{App: w.app, Path: c.path, Gen: c.box.gen, Running: answer})
+	w.stepClient(w.clients[0], manager.MachineSeen{App: w.app, Path: c.path, Gen: c.machine.gen, Running: answer})
 }

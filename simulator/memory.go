@@ -4,15 +4,15 @@ import "github.com/roboconf/workbench/model"
 
 // bytesPerInstance is how much memory the deployment of an instance takes with one garbage collection, as measured by
 // BenchmarkFleet.
-const perInstance = 7 << 10
+const bytesPerInstance = 7 << 10
 
 // Memory estimates how many bytes a run needs until everything is started.
-func Memory(app *model.Application) int64 { return count(app.Instances) * perInstance }
+func Memory(app *model.Application) int64 { return countInstances(app.Instances) * bytesPerInstance }
 
-func count(list []*model.Instance) int64 {
+func countInstances(list []*model.Instance) int64 {
 	n := int64(len(list))
 	for _, i := range list {
-		n += count(i.Children)
+		n += countInstances(i.Children)
 	}
 	return n
 }

@@ -16,29 +16,29 @@ import (
 
 // groundTruth holds the real state of every instance, which may differ from what the manager knows, because a message
 // of an agent counts when it is sent, not when it arrives. The state of machines is taken from the manager.
-type truth struct {
-	known map[string]*instance
-	order []*property.Instance // parents first
-	stale bool                 // whether instances were added, removed or renamed
-	told  map[string]bool      // violations that were already reported
-	past  map[runKey]int32     // number of recipe runs of removed instances
-	ran   map[string]bool      // components that have had a started instance
+type groundTruth struct {
+	byPath      map[string]*instance
+	order       []*property.Instance // parents first
+	stale       bool                 // whether instances were added, removed or renamed
+	reported    map[string]bool      // violations that were already reported
+	removedRuns map[runKey]int32     // number of recipe runs of removed instances
+	hasStarted  map[string]bool      // components that have had a started instance
 	// weights holds the weight requests that no agent has handled yet, by message ID.
 	weights map[string]*message.InstanceWeight
 
-	followed bool        // whether Changes has been called
-	changed  []*instance // instances that changed since the last call of Changes
-	visit    *visiting   // nil without a visitor
+	tracksChanges bool        // whether Changes has been called
+	changed       []*instance // instances that changed since the last call of Changes
+	visit         *visitState // nil without a visitor
 }
 
 // instance is the real state of an instance, with its simulated properties.
 type instance struct {
 	property.Instance
 	activity
-	recipes    [lifecycle.Undeploy + 1]tally
-	acts       [profile.Query + 1]tally
-	ranOn      *box            // the machine of its last start
-	slow       float64         // factor for the duration of its recipes, or 0 for none
+	recipes    [lifecycle.Undeploy + 1]runCounter
+	targetOps  [profile.Query + 1]runCounter
+	ranOn      *simMachine     // the machine of its last start
+	slowdown   float64         // factor for the duration of its recipes, or 0 for none
 	traits     model.Traits    // traits of the files that it runs
 	applied    []agent.Imports // the imports that its program uses
 	restarts   int             // number of process restarts within updates
@@ -46,96 +46,98 @@ type instance struct {
 }
 
 // lookupInstance returns the instance at path, or nil if there is none.
-func (w *World) known(path string) *instance {
+func (w *World) lookupInstance(path string) *instance {
 	if w.truth.stale {
-		w.refresh()
+		w.refreshInstances()
 	}
-	return w.truth.known[path]
+	return w.truth.byPath[path]
 }
 
 // cachedInstance is an instance together with the string by which its agent refers to it. Equal strings at the same
 // address are compared without reading their content.
-type named struct {
+type cachedInstance struct {
 	path string
 	*instance
 }
 
 // maxCachedInstances is the number of instances in the cache of a client.
-const nearby = 16
+const maxCachedInstances = 16
 
 // lookupCached returns an instance of an agent. It first tries the instances that the agent has referred to before,
 // because the table of all instances of a large application is much larger than the CPU caches.
-func (w *World) knownTo(c *client, path string) *instance {
+func (w *World) lookupCached(c *client, path string) *instance {
 	if w.truth.stale {
-		w.refresh()
+		w.refreshInstances()
 	}
 
-	for _, n := range slices.Backward(c.named) {
+	for _, n := range slices.Backward(c.cache) {
 		if n.path == path {
 			return n.instance
 		}
 	}
 
-	i := w.truth.known[path]
-	if len(c.named) < nearby {
-		c.named = append(c.named, named{path, i})
+	i := w.truth.byPath[path]
+	if len(c.cache) < maxCachedInstances {
+		c.cache = append(c.cache, cachedInstance{path, i})
 	}
 
 	return i
 }
 
 // refreshInstances updates the list of instances from the manager's model. Existing instances keep their state.
-func (w *World) refresh() {
+func (w *World) refreshInstances() {
 	t := &w.truth
-	old := t.known
+	old := t.byPath
 	before := t.order
 	t.stale = false
 	t.order = make([]*property.Instance, 0, len(before))
-	t.known = make(map[string]*instance, len(old))
+	t.byPath = make(map[string]*instance, len(old))
 
 	for _, c := range w.clients {
-		c.named = c.named[:0]
+		c.cache = c.cache[:0]
 	}
 
 	if g := w.manager.Graph(w.app); g != nil && g != w.graph {
 		w.graph = g
-		clear(w.kinds)
+		clear(w.typeNames)
 	}
 
-	w.enter(old, nil, "", w.manager.Instances(w.app))
+	w.addInstances(old, nil, "", w.manager.Instances(w.app))
 
 	for _, i := range before {
-		if t.known[i.Path] == nil {
-			t.remember(old[i.Path])
-			t.mark(old[i.Path])
-			t.show(old[i.Path])
+		if t.byPath[i.Path] == nil {
+			t.keepRunCounts(old[i.Path])
+			t.markChanged(old[i.Path])
+			t.notifyVisitor(old[i.Path])
 		}
 	}
 }
 
 // keepRunCounts stores the numbers of recipe runs of a removed instance.
-func (t *truth) remember(i *instance) {
+func (t *groundTruth) keepRunCounts(i *instance) {
 	for op, r := range i.recipes {
 		if r.count > 0 {
-			if t.past == nil {
-				t.past = map[runKey]int32{}
+			if t.removedRuns == nil {
+				t.removedRuns = map[runKey]int32{}
 			}
-			t.past[runKey{i.Path, lifecycle.Operation(op)}] += r.count
+			t.removedRuns[runKey{i.Path, lifecycle.Operation(op)}] += r.count
 		}
 	}
 }
 
 // addInstances adds declared instances and their descendants to the ground truth, reusing the entries in old.
-func (w *World) enter(old map[string]*instance, parent *property.Instance, above string, list []*model.Instance) {
+func (w *World) addInstances(
+	old map[string]*instance, parent *property.Instance, parentPath string, list []*model.Instance,
+) {
 	t := &w.truth
 	for _, declared := range list {
-		path := above + "/" + declared.Name
+		path := parentPath + "/" + declared.Name
 		i := old[path]
 		if i == nil {
 			i = &instance{}
 			i.Path = path
-			t.mark(i)
-			t.show(i)
+			t.markChanged(i)
+			t.notifyVisitor(i)
 		}
 
 		c := w.graph.Component(declared.Component)
@@ -148,38 +150,38 @@ func (w *World) enter(old map[string]*instance, parent *property.Instance, above
 			parent.Children = append(parent.Children, &i.Instance)
 		}
 
-		t.known[path] = i
+		t.byPath[path] = i
 		t.order = append(t.order, &i.Instance)
-		w.enter(old, &i.Instance, path, declared.Children)
+		w.addInstances(old, &i.Instance, path, declared.Children)
 	}
 }
 
 // observeMessage updates the ground truth from a message of an agent, at the moment when it is sent.
-func (w *World) observe(c *client, m *message.Envelope) {
+func (w *World) observeMessage(c *client, m *message.Envelope) {
 	w.observeWeight(c, m)
 
 	switch b := m.Body.(type) {
 	case *message.InstanceChanged:
-		w.moved(c, b)
+		w.observeStatus(c, b)
 	case *message.ImportAdd:
-		if i := w.knownTo(c, b.Path); i != nil {
-			i.publish(b)
-			w.truth.mark(i)
+		if i := w.lookupCached(c, b.Path); i != nil {
+			i.applyPublication(b)
+			w.truth.markChanged(i)
 			if broken, ok := property.Publication(&i.Instance, b.Prefix, b.Vars); ok {
-				w.failed(broken)
+				w.recordViolation(broken)
 			}
 		}
 	case *message.ImportRemove:
-		if i := w.knownTo(c, b.Path); i != nil {
-			i.withdraw(b.Prefix)
-			w.truth.mark(i)
+		if i := w.lookupCached(c, b.Path); i != nil {
+			i.applyWithdrawal(b.Prefix)
+			w.truth.markChanged(i)
 			if b.Origin == message.FromAgent {
 				i.Kept = nil
 			}
 		}
 	case *message.RequestResult:
 		if b.Outcome == message.Rejected {
-			w.refuse(b.Path, b.Words())
+			w.recordRefusal(b.Path, b.Words())
 		}
 	}
 }
@@ -192,11 +194,11 @@ func (w *World) observeWeight(c *client, m *message.Envelope) {
 			t.weights = map[string]*message.InstanceWeight{}
 		}
 		t.weights[m.ID] = b
-	} else if b := t.weights[m.Cause]; b != nil && c.box != nil {
+	} else if b := t.weights[m.Cause]; b != nil && c.machine != nil {
 		delete(t.weights, m.Cause)
 		r, isResult := m.Body.(*message.RequestResult)
 		isAccepted := !isResult || r.Outcome == message.Done
-		if i := w.known(b.Path); i != nil && isAccepted {
+		if i := w.lookupInstance(b.Path); i != nil && isAccepted {
 			i.Weight = b.Value()
 		}
 	}
@@ -213,24 +215,24 @@ func resetWeights(i *property.Instance) {
 }
 
 // observeStatus updates an instance from a status that its agent sends, and traces a change of state.
-func (w *World) moved(c *client, b *message.InstanceChanged) {
-	i := w.knownTo(c, b.Path)
+func (w *World) observeStatus(c *client, b *message.InstanceChanged) {
+	i := w.lookupCached(c, b.Path)
 	if i == nil {
 		return
 	}
 
 	i.Imports = b.Imports
-	i.report(i.State, b)
-	w.truth.mark(i)
+	i.applyStatus(i.State, b)
+	w.truth.markChanged(i)
 
 	if i.State != b.Status {
-		w.truth.show(i)
+		w.truth.notifyVisitor(i)
 	}
 
-	c.box.touched = append(c.box.touched, i)
+	c.machine.touched = append(c.machine.touched, i)
 
 	if k := b.Why.Kind; k == message.WhyNeedsRestart || k == message.WhyRestarting || k == message.WhyRestarted {
-		w.note(trace.Entry{Kind: trace.Note, Path: b.Path, Words: b.Why.Words()})
+		w.addTrace(trace.Entry{Kind: trace.Note, Path: b.Path, Words: b.Why.Words()})
 	}
 
 	if i.Machine || i.State == b.Status {
@@ -238,12 +240,12 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 	}
 
 	w.checkAdoption(c, i, b)
-	i.noteStop(b)
+	i.recordStopCause(b)
 
 	if b.Status == lifecycle.DeployedStarted {
-		i.ranOn = c.box
-		w.truth.ran[i.Declared.Component] = true
-		w.restarted(b.Path)
+		i.ranOn = c.machine
+		w.truth.hasStarted[i.Declared.Component] = true
+		w.cureLoads(b.Path)
 		w.recordSurge(c, i)
 	}
 
@@ -269,7 +271,7 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 		e.Failed = lifecycle.Unready
 	}
 
-	w.note(e)
+	w.addTrace(e)
 
 	if b.Why.Kind == message.WhyDoneBefore {
 		i.StartedWith = nil
@@ -286,11 +288,11 @@ func (w *World) moved(c *client, b *message.InstanceChanged) {
 }
 
 // observeManagerChange updates the ground truth from a decision of the manager.
-func (w *World) changed(e manager.Changed) {
+func (w *World) observeManagerChange(e manager.Changed) {
 	if e.Created || e.Removed {
 		w.truth.stale = true
-		if w.asked > 1 { // The first operation creates the application, which is not a change.
-			w.appeared(e)
+		if w.operationCount > 1 { // The first operation creates the application, which is not a change.
+			w.noteAddedOrRemoved(e)
 		}
 		return
 	}
@@ -299,23 +301,23 @@ func (w *World) changed(e manager.Changed) {
 		return // The change comes from a message of an agent, which was counted when it was sent.
 	}
 
-	i := w.known(e.Path)
+	i := w.lookupInstance(e.Path)
 	if i == nil {
 		return
 	}
 
 	if i.Machine && e.From == e.To && e.Cause != "" {
-		w.note(trace.Entry{Kind: trace.Machine, Path: e.Path, Words: e.Cause, Problem: true})
+		w.addTrace(trace.Entry{Kind: trace.Machine, Path: e.Path, Words: e.Cause, Problem: true})
 		return
 	}
 
 	// The manager only decides the state of machines, and of instances whose agent is gone.
-	managerDecides := i.Machine || (e.To == lifecycle.NotDeployed && !w.owned(&i.Instance))
+	managerDecides := i.Machine || (e.To == lifecycle.NotDeployed && !w.hasLiveAgent(&i.Instance))
 	if !managerDecides || i.State == e.To {
 		return
 	}
 
-	w.note(trace.Entry{
+	w.addTrace(trace.Entry{
 		Kind:    trace.State,
 		Path:    e.Path,
 		From:    i.State.String(),
@@ -325,30 +327,30 @@ func (w *World) changed(e manager.Changed) {
 	})
 
 	i.State = e.To
-	w.truth.markBelow(e.Path)
+	w.truth.markSubtree(e.Path)
 
 	if c := w.agents[e.Path]; c != nil {
-		i.Address = c.box.address
+		i.Address = c.machine.address
 	}
 
 	if e.To == lifecycle.NotDeployed {
-		w.bury(&i.Instance, e.Reason())
+		w.markUndeployed(&i.Instance, e.Reason())
 	}
 }
 
 // markUndeployed marks the instances on a lost machine as not deployed, including changes that its agent could no
 // longer send.
-func (w *World) bury(i *property.Instance, cause i18n.Text) {
+func (w *World) markUndeployed(i *property.Instance, cause i18n.Text) {
 	i.Imports = nil
 	i.Kept = nil
 
 	for _, child := range i.Children {
-		if child.Machine || w.owned(child) {
+		if child.Machine || w.hasLiveAgent(child) {
 			continue
 		}
 
 		if child.State != lifecycle.NotDeployed {
-			w.note(trace.Entry{
+			w.addTrace(trace.Entry{
 				Kind:  trace.State,
 				Path:  child.Path,
 				From:  child.State.String(),
@@ -358,30 +360,30 @@ func (w *World) bury(i *property.Instance, cause i18n.Text) {
 		}
 
 		child.State = lifecycle.NotDeployed
-		w.bury(child, cause)
+		w.markUndeployed(child, cause)
 	}
 }
 
 // noteAddedOrRemoved traces that an instance was added to the model or removed from it.
-func (w *World) appeared(e manager.Changed) {
+func (w *World) noteAddedOrRemoved(e manager.Changed) {
 	entry := trace.Entry{Kind: trace.State, Path: e.Path, To: e.To.String(), Words: e.Reason()}
 	if e.Removed {
 		w.audit.growth.remove(e.Path)
 		entry.From = e.From.String()
 		entry.To = ""
 	}
-	w.note(entry)
+	w.addTrace(entry)
 }
 
 // hasLiveAgent reports whether the agent of an instance is running or may restart. The agent's state is then more
 // recent than the manager's.
-func (w *World) owned(i *property.Instance) bool {
+func (w *World) hasLiveAgent(i *property.Instance) bool {
 	c := w.agentOf(i)
-	if c == nil || c.box.power == gone {
+	if c == nil || c.machine.power == powerGone {
 		return false
 	}
 
-	return c.mind != nil || c.box.journal != nil
+	return c.stateMachine != nil || c.machine.journal != nil
 }
 
 // agentOf returns the client of the machine that an instance is on, or nil if there is none.
@@ -398,45 +400,45 @@ func (w *World) agentOf(i *property.Instance) *client {
 }
 
 // checkHierarchy checks the instances that an agent has changed, once the agent has finished its work (LC-43).
-func (w *World) inspect(c *client) {
-	for _, i := range c.box.touched {
+func (w *World) checkHierarchy(c *client) {
+	for _, i := range c.machine.touched {
 		if b, broken := property.Hierarchy(&i.Instance); broken {
-			w.failed(b)
+			w.recordViolation(b)
 		}
 
 		for _, child := range i.Children {
 			if b, broken := property.Hierarchy(child); broken {
-				w.failed(b)
+				w.recordViolation(b)
 			}
 		}
 	}
 
-	c.box.touched = c.box.touched[:0]
+	c.machine.touched = c.machine.touched[:0]
 }
 
 // reportViolation records that the named property is violated.
-func (w *World) fail(name i18n.Text, path string, text i18n.Text) {
-	w.failed(property.Violation(name, path, text))
+func (w *World) reportViolation(name i18n.Text, path string, text i18n.Text) {
+	w.recordViolation(property.Violation(name, path, text))
 }
 
 // recordViolation records and traces a violated property, unless it has already been recorded.
-func (w *World) failed(b property.Broken) {
-	if w.truth.told == nil {
-		w.truth.told = map[string]bool{}
+func (w *World) recordViolation(b property.Broken) {
+	if w.truth.reported == nil {
+		w.truth.reported = map[string]bool{}
 	}
 
-	if key := b.String(); !w.truth.told[key] {
-		w.truth.told[key] = true
+	if key := b.String(); !w.truth.reported[key] {
+		w.truth.reported[key] = true
 		w.broken = append(w.broken, b)
 		words := i18n.Textf("broken: %s: %s", i18n.FromKey(b.Property), b.Reason())
-		w.note(trace.Entry{Kind: trace.Note, Path: b.Path, Words: words, Problem: true})
+		w.addTrace(trace.Entry{Kind: trace.Note, Path: b.Path, Words: words, Problem: true})
 	}
 }
 
 // System returns the current real state. Callers must not change it.
 func (w *World) System() *property.System {
 	if w.truth.stale {
-		w.refresh()
+		w.refreshInstances()
 	}
 
 	return &property.System{
@@ -446,7 +448,7 @@ func (w *World) System() *property.System {
 		Process:   w.runsProcess,
 		Reachable: func(m *property.Instance) bool {
 			c := w.agents[m.Path]
-			return c != nil && c.mind != nil && c.link.open
+			return c != nil && c.stateMachine != nil && c.link.open
 		},
 	}
 }

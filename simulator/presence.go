@@ -28,30 +28,30 @@ type activity struct {
 func (w *World) Changes(list []property.Presence) []property.Presence {
 	t := &w.truth
 	if t.stale {
-		w.refresh()
+		w.refreshInstances()
 	}
 
-	if !t.followed {
-		t.followed = true
+	if !t.tracksChanges {
+		t.tracksChanges = true
 		for _, i := range t.order {
-			t.mark(t.known[i.Path])
+			t.markChanged(t.byPath[i.Path])
 		}
 	}
 
 	for _, i := range t.changed {
 		i.listed = false
-		list = append(list, w.presence(i))
+		list = append(list, w.presenceOf(i))
 	}
 
 	t.changed = t.changed[:0]
 	return list
 }
 
-func (w *World) presence(i *instance) property.Presence {
+func (w *World) presenceOf(i *instance) property.Presence {
 	p := property.Presence{
 		Path:       i.Path,
 		Component:  i.Declared.Component,
-		Gone:       w.truth.known[i.Path] != i,
+		Gone:       w.truth.byPath[i.Path] != i,
 		Weightless: i.weightless,
 		Version:    i.version,
 		Served:     i.served,
@@ -62,11 +62,11 @@ func (w *World) presence(i *instance) property.Presence {
 		return p
 	}
 
-	done := i.wasStarted && !i.withdrawn && w.graph.Policy(p.Component).Job
-	started := i.State == lifecycle.DeployedStarted || done
+	isDoneJob := i.wasStarted && !i.withdrawn && w.graph.Policy(p.Component).Job
+	started := i.State == lifecycle.DeployedStarted || isDoneJob
 	p.Machine = c.path
 	isOffered := started && !i.withdrawn && !i.weightless
-	p.Serving = isOffered && c.box.power == on && !c.box.restarting(i.Path)
+	p.Serving = isOffered && c.machine.power == powerOn && !c.machine.isRestarting(i.Path)
 
 	mayRun := i.stopFailed || i.State == lifecycle.Starting || i.State == lifecycle.Stopping
 	p.Running = started || i.Machine || mayRun
@@ -75,38 +75,38 @@ func (w *World) presence(i *instance) property.Presence {
 }
 
 // markChanged makes the next call of Changes return an instance.
-func (t *truth) mark(i *instance) {
-	if t.followed && i != nil && !i.listed {
+func (t *groundTruth) markChanged(i *instance) {
+	if t.tracksChanges && i != nil && !i.listed {
 		i.listed = true
 		t.changed = append(t.changed, i)
 	}
 }
 
 // notifyVisitor makes the visitor look at an instance again.
-func (t *truth) show(i *instance) {
+func (t *groundTruth) notifyVisitor(i *instance) {
 	if t.visit != nil {
 		t.visit.changed = append(t.visit.changed, i)
 	}
 }
 
 // markSubtree calls markChanged and notifyVisitor for the instance at path and its descendants.
-func (t *truth) markBelow(path string) {
-	isObserved := t.followed || t.visit != nil
-	if !isObserved || t.known[path] == nil {
+func (t *groundTruth) markSubtree(path string) {
+	isObserved := t.tracksChanges || t.visit != nil
+	if !isObserved || t.byPath[path] == nil {
 		return
 	}
 
-	t.mark(t.known[path])
-	t.show(t.known[path])
+	t.markChanged(t.byPath[path])
+	t.notifyVisitor(t.byPath[path])
 
-	for _, child := range t.known[path].Children {
-		t.markBelow(child.Path)
+	for _, child := range t.byPath[path].Children {
+		t.markSubtree(child.Path)
 	}
 }
 
 // applyStatus updates the activity from a status message. previous is the state that the instance had before, which may
 // equal the new one.
-func (a *activity) report(was lifecycle.State, b *message.InstanceChanged) {
+func (a *activity) applyStatus(previous lifecycle.State, b *message.InstanceChanged) {
 	switch b.Status {
 	case lifecycle.Starting, lifecycle.DeployedStarted:
 		gotNewValues := a.outdated && b.Outdated == ""
@@ -133,13 +133,13 @@ func (a *activity) report(was lifecycle.State, b *message.InstanceChanged) {
 
 	default:
 		a.outdated = a.outdated || b.Outdated != ""
-		if was == lifecycle.Stopping && b.Why.Kind == message.WhyFailed {
+		if previous == lifecycle.Stopping && b.Why.Kind == message.WhyFailed {
 			a.stopFailed = true
 		}
 	}
 }
 
-func (a *activity) publish(b *message.ImportAdd) {
+func (a *activity) applyPublication(b *message.ImportAdd) {
 	a.withdrawn = false
 
 	if !slices.Contains(a.prefixes, b.Prefix) {
@@ -153,7 +153,7 @@ func (a *activity) publish(b *message.ImportAdd) {
 	}
 }
 
-func (a *activity) withdraw(prefix string) {
+func (a *activity) applyWithdrawal(prefix string) {
 	a.prefixes = slices.DeleteFunc(a.prefixes, func(p string) bool { return p == prefix })
 	a.withdrawn = len(a.prefixes) == 0
 }

@@ -55,9 +55,9 @@ type trial struct {
 }
 
 func newTrial(t *testing.T, seed uint64, chaos bool, judge func(w *World) []property.Broken) *trial {
-	c := luck(seed, "story", "")
+	c := newRNG(seed, "story", "")
 	s := draw(&c)
-	other := luck(seed, "services", "")
+	other := newRNG(seed, "services", "")
 	s.drawServices(&other)
 
 	files := fstest.MapFS{
@@ -214,13 +214,13 @@ func rest(w *World) []property.Broken {
 		return []property.Broken{{Property: "nothing goes on for ever", Text: "it does not settle"}}
 	}
 
-	quiet := w.active
+	quiet := w.lastActivity
 	w.Run(w.Now() + 10*time.Minute)
-	if w.active != quiet {
+	if w.lastActivity != quiet {
 		return []property.Broken{{Property: "at rest only heartbeats", Text: "something goes on"}}
 	}
 
-	w.check()
+	w.checkAtRest()
 	return nil
 }
 
@@ -292,7 +292,7 @@ func nothingLeft(w *World) []property.Broken {
 	}
 
 	for _, c := range w.clients[1:] {
-		if c.box.power != gone || len(w.broker.Bound(c.queue)) > 0 {
+		if c.machine.power != powerGone || len(w.broker.Bound(c.queue)) > 0 {
 			all = append(all, property.Broken{
 				Property: "no machine without an owner",
 				Path:     c.path,
@@ -353,8 +353,8 @@ func TestLostDisksOnlyDelay(t *testing.T) {
 			continue // inner machines are destroyed with the disk
 		}
 
-		c := luck(seed, "disks", "")
-		p := &plotter{chance: &c}
+		r := newRNG(seed, "disks", "")
+		p := &plotter{rng: &r}
 
 		tr.begin = func(w *World) {
 			w.Do(manager.DeployAndStart{})

@@ -32,30 +32,30 @@ func (e ConflictError) Words() i18n.Text { return e.Headline() }
 func (w *World) Prepare(step scenario.Step) {
 	switch s := step.(type) {
 	case scenario.ExpectInvariants:
-		w.followInvariants()
+		w.trackInvariants()
 	case scenario.Push:
 		recipes := w.manager.Recipes(w.app)
 		has := slices.ContainsFunc(recipes, func(r manager.Recipe) bool { return r.Component == s.Component })
 		if !has && w.graph.Component(s.Component) != nil {
-			w.ask(manager.SetRecipes{Recipes: append(slices.Clip(recipes), madeUpRecipe(s.Component, 0))})
+			w.submitOperation(manager.SetRecipes{Recipes: append(slices.Clip(recipes), fakeRecipe(s.Component, 0))})
 		}
 	}
 }
 
 // fakeRecipe returns a recipe with one file, whose digest depends on the version.
-func madeUpRecipe(component string, version int) manager.Recipe {
+func fakeRecipe(component string, version int) manager.Recipe {
 	file := message.File{Name: "scripts/start.sh", Mode: "0755", SHA256: fmt.Sprintf("%064x", version)}
 	return manager.Recipe{Component: component, Files: []message.File{file}}
 }
 
 // pushRelease begins the rollout of a release that changes the recipe of one component. The rollout follows the rollout
 // file.
-func (w *World) push(s scenario.Push) error {
-	w.note(trace.Entry{Kind: trace.Operation, Words: scenario.Describe(s)})
+func (w *World) pushRelease(s scenario.Push) error {
+	w.addTrace(trace.Entry{Kind: trace.Operation, Words: scenario.Describe(s)})
 
 	switch c := w.Graph().Component(s.Component); {
 	case c == nil:
-		return w.unknownComponent(s.Component)
+		return w.unknownComponentError(s.Component)
 	case w.Graph().IsMachine(c):
 		return i18n.Errorf("%s is a machine, which has no recipe", s.Component)
 	}
@@ -73,9 +73,9 @@ func (w *World) push(s scenario.Push) error {
 	recipes := slices.DeleteFunc(slices.Clone(have.Recipes), func(r manager.Recipe) bool {
 		return r.Component == s.Component
 	})
-	recipes = append(recipes, madeUpRecipe(s.Component, w.asked))
+	recipes = append(recipes, fakeRecipe(s.Component, w.operationCount))
 	want := plan.Want{App: w.files, Recipes: recipes, Start: true, Restart: true}
-	want.Replace, want.Overlap = w.replacements(s.Component, have)
+	want.Replace, want.Overlap = w.machinesToReplace(s.Component, have)
 
 	p := plan.Make(want, have)
 	if p.Conflict != nil {
@@ -98,7 +98,9 @@ func (w *World) push(s scenario.Push) error {
 // machinesToReplace returns the machines that a new version of a component replaces. As in a real deployment, these are
 // the machines of an image. A machine with volumes gets no temporary replica, because a simulation cannot look into the
 // volumes.
-func (w *World) replacements(component string, have plan.Have) (map[string]plan.Replacement, map[string]plan.Overlap) {
+func (w *World) machinesToReplace(
+	component string, have plan.Have,
+) (map[string]plan.Replacement, map[string]plan.Overlap) {
 	if !have.Graph.Policy(component).Image {
 		return nil, nil
 	}
@@ -113,18 +115,18 @@ func (w *World) replacements(component string, have plan.Have) (map[string]plan.
 			continue
 		}
 
-		holds := false
+		hasComponent := false
 		stateless := data[model.DockerPorts]+data[model.DockerVolumes] == ""
 		for _, i := range model.Walk([]*model.Instance{root}) {
 			t := w.files.Traits[i.Component]
-			holds = holds || i.Component == component
+			hasComponent = hasComponent || i.Component == component
 			stateless = stateless && t.Ports == "" && !t.Volumes
 		}
 
-		if holds {
+		if hasComponent {
 			all[st.Path] = plan.Replacement{Reason: "its image changed"}
 		}
-		if holds && stateless && followed {
+		if hasComponent && stateless && followed {
 			overlap[st.Path] = plan.OverlapServing
 		}
 	}

@@ -3,31 +3,31 @@ package simulator
 import "time"
 
 // eventKind says what an event means.
-type kind uint8
+type eventKind uint8
 
 const (
-	onTimer      kind = iota // the delay of a Wait effect has elapsed
-	onUp                     // a message of a client reaches the broker
-	onDown                   // a message in the queue of a client reaches it
-	onEnded                  // a recipe finishes
-	onService                // a service becomes ready or exits
-	onConnect                // a client connects to the broker
-	onLost                   // a client notices that the broker is unreachable
-	onCreated                // a target has created a machine
-	onConfigured             // a target has configured a machine
-	onBoot                   // the agent of a machine starts
-	onTerminated             // a target has terminated a machine
-	onSeen                   // a target reports whether a machine runs
-	onBroker                 // the broker starts again
-	onKnown                  // a target that was asked again for a machine returns the existing one
-	onErrand                 // a message was sent or a file was written for a command
-	onPoll                   // a check measures its instances
+	onTimer          eventKind = iota // the delay of a Wait effect has elapsed
+	onBrokerArrival                   // a message of a client reaches the broker
+	onClientArrival                   // a message in the queue of a client reaches it
+	onRecipeEnded                     // a recipe finishes
+	onService                         // a service becomes ready or exits
+	onConnect                         // a client connects to the broker
+	onLost                            // a client notices that the broker is unreachable
+	onCreated                         // a target has created a machine
+	onConfigured                      // a target has configured a machine
+	onBoot                            // the agent of a machine starts
+	onTerminated                      // a target has terminated a machine
+	onMachineQueried                  // a target reports whether a machine runs
+	onBrokerStart                     // the broker starts again
+	onAlreadyCreated                  // a target that was asked again for a machine returns the existing one
+	onExternalAction                  // a message was sent or a file was written for a command
+	onPoll                            // a check measures its instances
 )
 
 // happensOnMachine reports whether the event happens on a machine, and must therefore wait while the machine is paused.
-func (k kind) inside() bool {
+func (k eventKind) happensOnMachine() bool {
 	switch k {
-	case onTimer, onEnded, onService, onBoot, onLost:
+	case onTimer, onRecipeEnded, onService, onBoot, onLost:
 		return true
 	}
 
@@ -36,12 +36,12 @@ func (k kind) inside() bool {
 
 // event is a scheduled event of one client. It is small and has no pointer, so a queue of millions is cheap.
 type event struct {
-	at   time.Duration
-	seq  uint64
-	arg  uint64 // depends on the kind: a generation, a run or a timer
-	who  int32  // index of the client
-	kind kind
-	idle bool // whether it repeats forever at rest, like heartbeats and checks
+	at     time.Duration
+	seq    uint64
+	arg    uint64 // depends on the kind: a generation, a run or a timer
+	client int32  // index of the client
+	kind   eventKind
+	idle   bool // whether it repeats forever at rest, like heartbeats and checks
 }
 
 func (e *event) before(o *event) bool {
@@ -54,13 +54,13 @@ func (e *event) before(o *event) bool {
 
 // eventQueue orders events by time, then by sequence number. It is a heap with four children per node, which is half as
 // deep as a binary heap and lets the children share a cache line.
-type queue struct {
+type eventQueue struct {
 	heap []event
 	seq  uint64
 	busy int // number of events that are not idle
 }
 
-func (q *queue) push(e event) {
+func (q *eventQueue) push(e event) {
 	e.seq = q.seq
 	q.seq++
 
@@ -69,18 +69,18 @@ func (q *queue) push(e event) {
 	}
 
 	q.heap = append(q.heap, e)
-	q.up(len(q.heap) - 1)
+	q.siftUp(len(q.heap) - 1)
 }
 
 // nextTime returns the time of the first event.
-func (q *queue) next() (time.Duration, bool) {
+func (q *eventQueue) nextTime() (time.Duration, bool) {
 	if len(q.heap) == 0 {
 		return 0, false
 	}
 	return q.heap[0].at, true
 }
 
-func (q *queue) pop() (event, bool) {
+func (q *eventQueue) pop() (event, bool) {
 	n := len(q.heap)
 	if n == 0 {
 		return event{}, false
@@ -89,7 +89,7 @@ func (q *queue) pop() (event, bool) {
 	first := q.heap[0]
 	q.heap[0] = q.heap[n-1]
 	q.heap = q.heap[:n-1]
-	q.down(0)
+	q.siftDown(0)
 
 	if !first.idle {
 		q.busy--
@@ -98,7 +98,7 @@ func (q *queue) pop() (event, bool) {
 	return first, true
 }
 
-func (q *queue) up(i int) {
+func (q *eventQueue) siftUp(i int) {
 	e := q.heap[i]
 	for i > 0 {
 		parent := (i - 1) / 4
@@ -112,7 +112,7 @@ func (q *queue) up(i int) {
 	q.heap[i] = e
 }
 
-func (q *queue) down(i int) {
+func (q *eventQueue) siftDown(i int) {
 	n := len(q.heap)
 	if i >= n {
 		return
@@ -120,23 +120,23 @@ func (q *queue) down(i int) {
 
 	e := q.heap[i]
 	for {
-		minimum := 4*i + 1
-		if minimum >= n {
+		smallest := 4*i + 1
+		if smallest >= n {
 			break
 		}
 
-		for c := minimum + 1; c < min(minimum+4, n); c++ {
-			if q.heap[c].before(&q.heap[minimum]) {
-				minimum = c
+		for c := smallest + 1; c < min(smallest+4, n); c++ {
+			if q.heap[c].before(&q.heap[smallest]) {
+				smallest = c
 			}
 		}
 
-		if !q.heap[minimum].before(&e) {
+		if !q.heap[smallest].before(&e) {
 			break
 		}
 
-		q.heap[i] = q.heap[minimum]
-		i = minimum
+		q.heap[i] = q.heap[smallest]
+		i = smallest
 	}
 
 	q.heap[i] = e

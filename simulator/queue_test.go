@@ -9,11 +9,11 @@ import (
 // Events are ordered by time, then by the order in which they were scheduled.
 func TestQueueOrder(t *testing.T) {
 	for seed := range uint64(50) {
-		c := luck(seed, "test", "queue")
-		var q queue
+		r := newRNG(seed, "test", "queue")
+		var q eventQueue
 		var want []event
 		for len(want) < 300 {
-			e := event{at: time.Duration(c.below(40)), arg: uint64(len(want)), idle: c.hits(0.3)}
+			e := event{at: time.Duration(r.intN(40)), arg: uint64(len(want)), idle: r.happens(0.3)}
 			q.push(e)
 			e.seq = uint64(len(want))
 			want = append(want, e)
@@ -33,23 +33,23 @@ func TestQueueOrder(t *testing.T) {
 }
 
 func TestLuckIsOnesOwn(t *testing.T) {
-	first := luck(7, "link", "/vm")
-	again := luck(7, "link", "/vm")
-	if first != again || first == luck(8, "link", "/vm") || first == luck(7, "link", "/vm2") {
+	first := newRNG(7, "link", "/vm")
+	again := newRNG(7, "link", "/vm")
+	if first != again || first == newRNG(8, "link", "/vm") || first == newRNG(7, "link", "/vm2") {
 		t.Error("luck must depend on the seed and on the entity, on nothing else")
 	}
 }
 
 func TestLuckStaysInBounds(t *testing.T) {
-	c := luck(1, "test", "bounds")
+	r := newRNG(1, "test", "bounds")
 	hits := 0
 	for range 10_000 {
-		if d := c.between(2*time.Millisecond, 5*time.Millisecond); d < 2*time.Millisecond ||
-			d > 5*time.Millisecond || d%grain != 0 {
+		if d := r.durationBetween(2*time.Millisecond, 5*time.Millisecond); d < 2*time.Millisecond ||
+			d > 5*time.Millisecond || d%timeResolution != 0 {
 			t.Fatalf("%v is not between 2 and 5 ms", d)
 		}
 
-		if c.hits(0.25) {
+		if r.happens(0.25) {
 			hits++
 		}
 	}
@@ -57,21 +57,21 @@ func TestLuckStaysInBounds(t *testing.T) {
 	if hits < 2300 || hits > 2700 {
 		t.Errorf("a rate of 25%% hits %d times of 10000", hits)
 	}
-	if c.hits(0) || !c.hits(1) || c.below(1) != 0 || c.between(time.Second, time.Second) != time.Second {
+	if r.happens(0) || !r.happens(1) || r.intN(1) != 0 || r.durationBetween(time.Second, time.Second) != time.Second {
 		t.Error("certain luck is not certain")
 	}
 }
 
 func BenchmarkQueue(b *testing.B) {
-	var q queue
-	c := luck(1, "bench", "queue")
+	var q eventQueue
+	r := newRNG(1, "bench", "queue")
 	for range 100_000 {
-		q.push(event{at: c.between(0, time.Minute)})
+		q.push(event{at: r.durationBetween(0, time.Minute)})
 	}
 
 	for b.Loop() {
 		e, _ := q.pop()
-		e.at += c.between(0, time.Minute)
+		e.at += r.durationBetween(0, time.Minute)
 		q.push(e)
 	}
 }

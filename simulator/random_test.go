@@ -36,9 +36,9 @@ func (s *sketch) recipes() (files []txtar.File) {
 }
 
 // drawServices makes most components services in every other sketch.
-func (s *sketch) drawServices(c *chance) {
-	if c.hits(0.5) {
-		s.services = slices.DeleteFunc(slices.Clone(s.software), func(string) bool { return c.hits(0.3) })
+func (s *sketch) drawServices(r *rng) {
+	if r.happens(0.5) {
+		s.services = slices.DeleteFunc(slices.Clone(s.software), func(string) bool { return r.happens(0.3) })
 	}
 }
 
@@ -52,16 +52,16 @@ type types struct {
 // draw returns a random application: machines, possibly nested, and software on them and on other software. Imports
 // have any direction, are mandatory or optional, and refer to components or facets. Dependencies by mandatory imports
 // and by hosts may be cyclic.
-func draw(c *chance) *sketch {
+func draw(r *rng) *sketch {
 	k := types{names: []string{"VM"}, hosts: [][]int{nil}, machine: []bool{true}}
-	if c.hits(0.2) {
+	if r.happens(0.2) {
 		k.add("Box", true)
 		k.hosts[0] = append(k.hosts[0], 1)
 	}
 
 	s := &sketch{}
 	first := len(k.names)
-	for n := 2 + c.below(5); n > 0; n-- {
+	for n := 2 + r.intN(5); n > 0; n-- {
 		name := string(rune('A' + len(k.names)))
 		s.software = append(s.software, name)
 		k.add(name, false)
@@ -73,16 +73,16 @@ func draw(c *chance) *sketch {
 		}
 
 		for host := first; host < at; host++ {
-			if c.hits(0.35) {
+			if r.happens(0.35) {
 				k.hosts[host] = append(k.hosts[host], at)
 			}
 		}
 	}
 
-	s.graph = k.text(c, s.software)
+	s.graph = k.text(r, s.software)
 	var b strings.Builder
-	for n := 1 + c.below(4); n > 0; n-- {
-		k.instance(&b, c, s, 0, "", fmt.Sprintf("m%d", n), 0)
+	for n := 1 + r.intN(4); n > 0; n-- {
+		k.instance(&b, r, s, 0, "", fmt.Sprintf("m%d", n), 0)
 	}
 
 	s.instances = b.String()
@@ -96,13 +96,13 @@ func (k *types) add(name string, machine bool) {
 }
 
 // text returns the graph file.
-func (k *types) text(c *chance, software []string) string {
+func (k *types) text(r *rng, software []string) string {
 	var b strings.Builder
 	b.WriteString("facet shared {\n\texports: common = 1;\n}\n")
 
 	faceted := make([]bool, len(k.names))
 	for i := range faceted {
-		faceted[i] = !k.machine[i] && c.hits(0.25)
+		faceted[i] = !k.machine[i] && r.happens(0.25)
 	}
 
 	for i, name := range k.names {
@@ -121,11 +121,11 @@ func (k *types) text(c *chance, software []string) string {
 			fmt.Fprintf(&b, "\tchildren: %s;\n", strings.Join(children, ", "))
 		}
 
-		if exports := exported(c); exports != "" && (!k.machine[i] || c.hits(0.3)) {
+		if exports := exported(r); exports != "" && (!k.machine[i] || r.happens(0.3)) {
 			fmt.Fprintf(&b, "\texports: %s;\n", exports)
 		}
 
-		if imports := k.imported(c, i, software); len(imports) > 0 {
+		if imports := k.imported(r, i, software); len(imports) > 0 {
 			fmt.Fprintf(&b, "\timports: %s;\n", strings.Join(imports, ", "))
 		}
 
@@ -143,12 +143,12 @@ func (k *types) children(i int) []string {
 	return names
 }
 
-func exported(c *chance) string {
-	return [...]string{"", "ip", "port = 80", "ip, port = 8080", "ip, port = 1, path = \"/x y\""}[c.below(5)]
+func exported(r *rng) string {
+	return [...]string{"", "ip", "port = 80", "ip, port = 8080", "ip, port = 1, path = \"/x y\""}[r.intN(5)]
 }
 
 // imported returns random imports with wildcards. Some of them have no exporter.
-func (k *types) imported(c *chance, i int, software []string) []string {
+func (k *types) imported(r *rng, i int, software []string) []string {
 	if k.machine[i] {
 		return nil
 	}
@@ -162,8 +162,8 @@ func (k *types) imported(c *chance, i int, software []string) []string {
 		}
 
 		switch {
-		case !c.hits(rate):
-		case self || c.hits(0.35):
+		case !r.happens(rate):
+		case self || r.happens(0.35):
 			names = append(names, from+".* (optional)")
 		default:
 			names = append(names, from+".*")
@@ -174,7 +174,7 @@ func (k *types) imported(c *chance, i int, software []string) []string {
 }
 
 // instance writes an instance and its children.
-func (k *types) instance(b *strings.Builder, c *chance, s *sketch, component int, above, name string, depth int) {
+func (k *types) instance(b *strings.Builder, r *rng, s *sketch, component int, above, name string, depth int) {
 	path := above + "/" + name
 	s.paths = append(s.paths, path)
 
@@ -189,9 +189,9 @@ func (k *types) instance(b *strings.Builder, c *chance, s *sketch, component int
 	fmt.Fprintf(b, "%sinstance of %s {\n%s\tname: %s;\n", indent, k.names[component], indent, name)
 
 	if hosts := k.hosts[component]; len(hosts) > 0 && depth < 4 {
-		for n := c.below(4 - depth); n > 0; n-- {
-			child := hosts[c.below(len(hosts))]
-			k.instance(b, c, s, child, path, fmt.Sprintf("%s%d", strings.ToLower(k.names[child]), n), depth+1)
+		for n := r.intN(4 - depth); n > 0; n-- {
+			child := hosts[r.intN(len(hosts))]
+			k.instance(b, r, s, child, path, fmt.Sprintf("%s%d", strings.ToLower(k.names[child]), n), depth+1)
 		}
 	}
 
@@ -199,18 +199,18 @@ func (k *types) instance(b *strings.Builder, c *chance, s *sketch, component int
 }
 
 // plot returns random steps for a sketch. If chaos is set, machines may crash and recipes may fail.
-func plot(c *chance, s *sketch, chaos bool) []scenario.Step {
+func plot(r *rng, s *sketch, chaos bool) []scenario.Step {
 	var steps []scenario.Step
-	if c.hits(0.9) {
+	if r.happens(0.9) {
 		steps = append(steps, scenario.Do{Op: manager.DeployAndStart{}})
 	}
 
-	p := &plotter{chance: c, sketch: s, paths: slices.Clone(s.paths), roots: slices.Clone(s.roots)}
-	for n := 1 + c.below(12); n > 0; n-- {
+	p := &plotter{rng: r, sketch: s, paths: slices.Clone(s.paths), roots: slices.Clone(s.roots)}
+	for n := 1 + r.intN(12); n > 0; n-- {
 		switch {
-		case c.hits(0.45):
+		case r.happens(0.45):
 			steps = append(steps, scenario.Run{For: p.pause()})
-		case c.hits(0.5):
+		case r.happens(0.5):
 			steps = append(steps, scenario.Do{Op: p.op()})
 		case chaos:
 			steps = append(steps, scenario.Break{Fault: p.fault()})
@@ -223,7 +223,7 @@ func plot(c *chance, s *sketch, chaos bool) []scenario.Step {
 }
 
 type plotter struct {
-	*chance
+	*rng
 	*sketch
 	paths, roots []string
 	made         int
@@ -233,18 +233,18 @@ func (p *plotter) of(list []string) string {
 	if len(list) == 0 {
 		return "/nobody"
 	}
-	return list[p.below(len(list))]
+	return list[p.intN(len(list))]
 }
 
 // pause returns a random pause: from the time between two messages to the time until everything is settled.
 func (p *plotter) pause() time.Duration {
-	longest := [...]time.Duration{20 * time.Millisecond, time.Second, 10 * time.Second, time.Minute}[p.below(4)]
-	return max(p.between(0, longest), grain)
+	longest := [...]time.Duration{20 * time.Millisecond, time.Second, 10 * time.Second, time.Minute}[p.intN(4)]
+	return max(p.durationBetween(0, longest), timeResolution)
 }
 
 func (p *plotter) op() manager.Op {
 	path := p.of(p.paths)
-	switch p.below(14) {
+	switch p.intN(14) {
 	case 0, 1, 2:
 		return manager.Request{Path: path, State: lifecycle.DeployedStarted}
 	case 3, 4, 5:
@@ -256,7 +256,7 @@ func (p *plotter) op() manager.Op {
 	case 9:
 		return manager.StopAll{Path: path}
 	case 10:
-		return manager.Remove{Path: path, Deferred: p.hits(0.7)}
+		return manager.Remove{Path: path, Deferred: p.happens(0.7)}
 	case 11:
 		return p.replicate()
 	case 12:
@@ -281,7 +281,7 @@ func (p *plotter) replicate() manager.Op {
 
 func (p *plotter) insert() manager.Op {
 	parent := p.of(p.paths)
-	name := fmt.Sprintf("n%d", p.below(2))
+	name := fmt.Sprintf("n%d", p.intN(2))
 	p.paths = append(p.paths, parent+"/"+name)
 	return manager.Add{Parent: parent, Instance: &model.Instance{Name: name, Component: p.of(p.software)}}
 }
@@ -289,11 +289,11 @@ func (p *plotter) insert() manager.Op {
 func (p *plotter) fault() fault.Fault {
 	m := p.of(p.machines)
 
-	if len(p.services) > 0 && p.hits(0.3) {
+	if len(p.services) > 0 && p.happens(0.3) {
 		return fault.Crash{Machine: p.of(p.paths)}
 	}
 
-	switch p.below(15) {
+	switch p.intN(15) {
 	case 13, 14:
 		return p.lostDisk(m)
 	case 12:
@@ -309,20 +309,20 @@ func (p *plotter) fault() fault.Fault {
 	case 6, 7:
 		return fault.Heal{Machine: m}
 	case 8:
-		return fault.Fail{Path: p.of(p.paths), Op: lifecycle.Operation(p.below(6)), Times: 1 + p.below(2)}
+		return fault.Fail{Path: p.of(p.paths), Op: lifecycle.Operation(p.intN(6)), Times: 1 + p.intN(2)}
 	case 9:
-		return fault.Slow{Path: p.of(p.paths), Factor: float64(2 + p.below(20))}
+		return fault.Slow{Path: p.of(p.paths), Factor: float64(2 + p.intN(20))}
 	}
 
 	return p.linkFault(m)
 }
 
 func (p *plotter) lostDisk(m string) fault.Fault {
-	return [...]fault.Fault{fault.Evict{Machine: m}, fault.Wipe{Machine: m}, fault.Split{Machine: m}}[p.below(3)]
+	return [...]fault.Fault{fault.Evict{Machine: m}, fault.Wipe{Machine: m}, fault.Split{Machine: m}}[p.intN(3)]
 }
 
 func (p *plotter) linkFault(m string) fault.Fault {
-	switch p.below(13) {
+	switch p.intN(13) {
 	case 10:
 		return fault.StopBroker{}
 	case 11:
@@ -330,24 +330,24 @@ func (p *plotter) linkFault(m string) fault.Fault {
 	case 12:
 		return fault.RestartBroker{Away: p.pause()}
 	case 7:
-		return fault.Limit{Machine: m, Rate: 500 + p.below(100_000)}
+		return fault.Limit{Machine: m, Rate: 500 + p.intN(100_000)}
 	case 8:
 		return fault.Reset{Machine: m}
 	case 9:
 		return fault.Reset{}
 	case 0:
-		return fault.Drop{Machine: m, Rate: float64(1+p.below(9)) / 10}
+		return fault.Drop{Machine: m, Rate: float64(1+p.intN(9)) / 10}
 	case 1:
-		return fault.Delay{Machine: m, By: p.between(time.Millisecond, 8*time.Second)}
+		return fault.Delay{Machine: m, By: p.durationBetween(time.Millisecond, 8*time.Second)}
 	case 2, 3:
-		return fault.Duplicate{Machine: m, Rate: float64(1+p.below(10)) / 10}
+		return fault.Duplicate{Machine: m, Rate: float64(1+p.intN(10)) / 10}
 	case 4:
 		return fault.Partition{Machine: m}
 	case 5:
 		return fault.Partition{}
 	}
 
-	if p.hits(0.5) {
+	if p.happens(0.5) {
 		return fault.Heal{}
 	}
 

@@ -13,27 +13,27 @@ import (
 )
 
 // runCounter counts the runs of one recipe of an instance, or of one target operation.
-type tally struct {
-	count int32 // runs so far
-	fail  int32 // number of upcoming runs that must fail
+type runCounter struct {
+	count    int32 // runs so far
+	failNext int32 // number of upcoming runs that must fail
 }
 
 // drawOutcome draws the duration and the result of the next run. Each run has its own random source, so that its result
 // does not depend on other runs.
-func (w *World) draw(t *tally, path, what string, r profile.Rule) (took time.Duration, fails bool) {
+func (w *World) drawOutcome(t *runCounter, path, name string, r profile.Rule) (took time.Duration, fails bool) {
 	t.count++
-	c := luck(w.options.Seed+uint64(t.count)<<32, what, path)
-	took = c.between(r.Min, r.Max)
-	fails = c.hits(r.Rate) || int(t.count) <= r.First
-	w.audit.unlucky = w.audit.unlucky || fails
-	fails = fails || t.fail > 0
-	t.fail = max(t.fail-1, 0)
+	random := newRNG(w.options.Seed+uint64(t.count)<<32, name, path)
+	took = random.durationBetween(r.Min, r.Max)
+	fails = random.happens(r.Rate) || int(t.count) <= r.First
+	w.audit.profileFailed = w.audit.profileFailed || fails
+	fails = fails || t.failNext > 0
+	t.failNext = max(t.failNext-1, 0)
 
 	return took, fails
 }
 
 // runningRecipe is the recipe that an agent is running. Its id is 0 if there is none.
-type running struct {
+type runningRecipe struct {
 	id    uint64
 	path  string
 	op    lifecycle.Operation
@@ -46,18 +46,18 @@ type running struct {
 }
 
 // beginRecipe simulates the start of a recipe.
-func (w *World) begin(c *client, r agent.Run) {
-	i := w.runner(c, r)
+func (w *World) beginRecipe(c *client, r agent.Run) {
+	i := w.prepareInstance(c, r)
 
 	if r.CopyOnly { // Copying files takes no time.
-		c.run = running{id: r.ID, path: r.View.Path, op: r.Op, began: w.now, imports: i.applied}
-		w.endIn(c, 0)
+		c.run = runningRecipe{id: r.ID, path: r.View.Path, op: r.Op, began: w.now, imports: i.applied}
+		w.scheduleRecipeEnd(c, 0)
 		return
 	}
 
 	run, took := w.drawRun(c, i, r)
-	text := about(r)
-	s := c.box.service(run.path)
+	text := describeChange(r)
+	s := c.machine.findService(run.path)
 	updatesProcess := r.Op == lifecycle.Update && !run.fails && s.alive()
 	switch {
 	case !updatesProcess || !i.needsRestart(r):
@@ -66,26 +66,26 @@ func (w *World) begin(c *client, r agent.Run) {
 		run.needsRestart = true
 		took = 0
 	default:
-		took = w.restart(c, i, r.View)
+		took = w.restartService(c, i, r.View)
 		text = i18n.Join("; ", text, "its process restarts")
 	}
 
 	w.noteBegin(run, took, text)
 
 	if r.Op == lifecycle.Start && i.Service {
-		w.spawn(c, run, took)
+		w.spawnService(c, run, took)
 		run.fails = false
 		took = 0
 	}
 
 	c.run = run
-	w.endIn(c, took)
+	w.scheduleRecipeEnd(c, took)
 }
 
 // prepareInstance returns the instance that a recipe runs for, and records the files and imports that it has from now
 // on.
-func (w *World) runner(c *client, r agent.Run) *instance {
-	i := w.knownTo(c, r.View.Path)
+func (w *World) prepareInstance(c *client, r agent.Run) *instance {
+	i := w.lookupCached(c, r.View.Path)
 	if i == nil {
 		i = &instance{} // An agent may have an instance that the manager has removed.
 	}
@@ -102,40 +102,40 @@ func (w *World) runner(c *client, r agent.Run) *instance {
 }
 
 // drawRun checks that a recipe may run, and draws its result and its duration.
-func (w *World) drawRun(c *client, i *instance, r agent.Run) (run running, took time.Duration) {
-	w.readiness(r)
+func (w *World) drawRun(c *client, i *instance, r agent.Run) (run runningRecipe, took time.Duration) {
+	w.checkImportsPresent(r)
 	w.checkProcess(c, r)
 	w.checkValues(i, r)
-	run = running{id: r.ID, path: r.View.Path, op: r.Op, began: w.now, imports: r.View.Imports}
-	run.rule = w.options.Profile.Recipe(run.path, w.kindsOf(r.View.Component), r.Op)
-	took, run.fails = w.draw(&i.recipes[r.Op], run.path, r.Op.String(), run.rule)
+	run = runningRecipe{id: r.ID, path: r.View.Path, op: r.Op, began: w.now, imports: r.View.Imports}
+	run.rule = w.options.Profile.Recipe(run.path, w.typeNamesOf(r.View.Component), r.Op)
+	took, run.fails = w.drawOutcome(&i.recipes[r.Op], run.path, r.Op.String(), run.rule)
 
-	return run, w.slowed(c, i, took)
+	return run, w.applySlowdown(c, i, took)
 }
 
 // applySlowdown stretches the duration of a recipe by the slowdown faults of its instance and its machine.
-func (w *World) slowed(c *client, i *instance, took time.Duration) time.Duration {
-	slow := max(1, i.slow)
-	if m := w.knownTo(c, c.path); m != nil && m.slow > 1 && m != i {
-		slow *= m.slow
+func (w *World) applySlowdown(c *client, i *instance, took time.Duration) time.Duration {
+	slow := max(1, i.slowdown)
+	if m := w.lookupCached(c, c.path); m != nil && m.slowdown > 1 && m != i {
+		slow *= m.slowdown
 	}
 
 	if slow > 1 {
-		took = time.Duration(float64(took) * slow).Round(grain)
+		took = time.Duration(float64(took) * slow).Round(timeResolution)
 	}
 
 	return took
 }
 
-func (w *World) noteBegin(r running, took time.Duration, text i18n.Text) {
+func (w *World) noteBegin(r runningRecipe, took time.Duration, text i18n.Text) {
 	if took > 0 {
-		w.note(trace.Entry{Kind: trace.Recipe, Path: r.path, From: r.op.String(), To: trace.Began, Words: text})
+		w.addTrace(trace.Entry{Kind: trace.Recipe, Path: r.path, From: r.op.String(), To: trace.Began, Words: text})
 	}
 }
 
 // scheduleRecipeEnd schedules the end of the recipe that an agent is running.
-func (w *World) endIn(c *client, took time.Duration) {
-	w.at(c, onEnded, took, c.run.id<<16|uint64(c.box.starts)&0xffff)
+func (w *World) scheduleRecipeEnd(c *client, took time.Duration) {
+	w.scheduleEvent(c, onRecipeEnded, took, c.run.id<<16|uint64(c.machine.starts)&0xffff)
 }
 
 // checkValues records the values that an instance starts with, and checks that its updates and its stop get the same
@@ -148,7 +148,7 @@ func (w *World) checkValues(i *instance, r agent.Run) {
 
 	case lifecycle.Update, lifecycle.Stop:
 		if b, broken := property.Recipe(&i.Instance, r.View.Exports); broken {
-			w.failed(b)
+			w.recordViolation(b)
 		}
 
 		if r.For != nil && r.Op == lifecycle.Stop {
@@ -162,8 +162,8 @@ func (w *World) checkValues(i *instance, r agent.Run) {
 // Runs returns the number of times that a recipe has run, including runs of removed instances.
 func (w *World) Runs(path string, op lifecycle.Operation) int {
 	// Look the instance up first, because this updates the run counts of removed instances.
-	i := w.known(path)
-	runs := w.truth.past[runKey{path, op}]
+	i := w.lookupInstance(path)
+	runs := w.truth.removedRuns[runKey{path, op}]
 	if i != nil {
 		runs += i.recipes[op].count
 	}
@@ -172,7 +172,7 @@ func (w *World) Runs(path string, op lifecycle.Operation) int {
 }
 
 // checkImportsPresent checks that an instance has its mandatory imports when it starts or is updated (LC-21, LC-50).
-func (w *World) readiness(r agent.Run) {
+func (w *World) checkImportsPresent(r agent.Run) {
 	updateNeedsImports := r.Op == lifecycle.Update && !r.View.Policy.OutlivesImports()
 	if r.Op != lifecycle.Start && !updateNeedsImports {
 		return
@@ -188,12 +188,12 @@ func (w *World) readiness(r agent.Run) {
 	}
 
 	if missing := property.Missing(w.graph, r.View.Component, has); len(missing) > 0 {
-		w.fail(i18n.Raw("LC-50"), r.View.Path, i18n.Textf("runs %s without %v", r.Op.String(), missing))
+		w.reportViolation(i18n.Raw("LC-50"), r.View.Path, i18n.Textf("runs %s without %v", r.Op.String(), missing))
 	}
 }
 
 // describeChange describes the change that causes an update.
-func about(r agent.Run) i18n.Text {
+func describeChange(r agent.Run) i18n.Text {
 	switch {
 	case r.Change == nil:
 		return ""
@@ -204,41 +204,47 @@ func about(r agent.Run) i18n.Text {
 }
 
 // finishRecipe completes the recipe of an agent, and reports the result to the agent.
-func (w *World) ended(c *client, arg uint64) {
+func (w *World) finishRecipe(c *client, arg uint64) {
 	r := c.run
-	if c.mind == nil || r.id != arg>>16 || uint64(c.box.starts)&0xffff != arg&0xffff {
+	if c.stateMachine == nil || r.id != arg>>16 || uint64(c.machine.starts)&0xffff != arg&0xffff {
 		return
 	}
 
-	c.run = running{}
+	c.run = runningRecipe{}
 
 	if r.op == lifecycle.Stop {
-		c.box.removeService(r.path)
-		w.truth.markBelow(r.path)
+		c.machine.removeService(r.path)
+		w.truth.markSubtree(r.path)
 	}
 
 	if r.op == lifecycle.Update && !r.fails && !r.needsRestart {
-		if i := w.knownTo(c, r.path); i != nil && !i.ignoresUpdates() {
+		if i := w.lookupCached(c, r.path); i != nil && !i.ignoresUpdates() {
 			i.applied = r.imports
-			w.truth.show(i)
+			w.truth.notifyVisitor(i)
 		}
 	}
 
 	exit, reason := r.result()
 	w.noteEnd(r, exit, reason)
-	w.step(c, agent.Ended{ID: r.id, ExitCode: exit, Error: reason, Took: w.now - r.began, NeedsRestart: r.needsRestart})
+	w.stepClient(c, agent.Ended{
+		ID:           r.id,
+		ExitCode:     exit,
+		Error:        reason,
+		Took:         w.now - r.began,
+		NeedsRestart: r.needsRestart,
+	})
 }
 
 // result returns the exit code of the recipe, and the reason if it fails.
-func (r running) result() (exit int, reason i18n.Text) {
+func (r runningRecipe) result() (exit int, reason i18n.Text) {
 	if !r.fails {
 		return 0, ""
 	}
-	return max(r.rule.Exit, 1), words(r.rule, "the recipe failed, as it was told to")
+	return max(r.rule.Exit, 1), failureMessage(r.rule, "the recipe failed, as it was told to")
 }
 
 // noteEnd adds the end of a recipe to the trace.
-func (w *World) noteEnd(r running, exit int, reason i18n.Text) {
+func (w *World) noteEnd(r runningRecipe, exit int, reason i18n.Text) {
 	took := w.now - r.began
 	e := trace.Entry{Kind: trace.Recipe, Path: r.path, From: r.op.String(), To: trace.Ended}
 	switch {
@@ -248,30 +254,30 @@ func (w *World) noteEnd(r running, exit int, reason i18n.Text) {
 		e.Words = i18n.Textf("exit code %d after %s: %s", exit, took, reason)
 		e.Failed = e.From
 		e.Detail = reason
-		w.note(e)
+		w.addTrace(e)
 	case took > 0:
 		e.Words = i18n.Textf("after %s", took.String())
-		w.note(e)
+		w.addTrace(e)
 	}
 }
 
 // cancelRecipe kills a recipe. The state machine gets the same event as for a failure (LC-132).
-func (w *World) cancel(c *client, e agent.Cancel) {
+func (w *World) cancelRecipe(c *client, e agent.Cancel) {
 	if c.run.id == e.ID {
 		if c.run.op == lifecycle.Start {
-			c.box.removeService(c.run.path)
+			c.machine.removeService(c.run.path)
 		}
 		c.run.fails = true
 		c.run.rule.Message = "killed"
 		c.run.rule.Exit = 137
-		w.endIn(c, 0)
+		w.scheduleRecipeEnd(c, 0)
 	}
 }
 
 // typeNamesOf returns the names of a component and of the components that it extends, nearest first. Profiles select
 // their rules by these names.
-func (w *World) kindsOf(component string) []string {
-	if kinds, ok := w.kinds[component]; ok {
+func (w *World) typeNamesOf(component string) []string {
+	if kinds, ok := w.typeNames[component]; ok {
 		return kinds
 	}
 
@@ -283,6 +289,6 @@ func (w *World) kindsOf(component string) []string {
 		}
 	}
 
-	w.kinds[component] = kinds
+	w.typeNames[component] = kinds
 	return kinds
 }

@@ -31,8 +31,8 @@ func (l *runLog) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 }
 
 func runsDuring(t *testing.T, w *World, text string) string {
-	l := &runLog{StateMachine: w.clients[0].mind, from: w.clock()}
-	w.clients[0].mind = l
+	l := &runLog{StateMachine: w.clients[0].stateMachine, from: w.clock()}
+	w.clients[0].stateMachine = l
 	play(t, w, text)
 	return strings.Join(l.runs, ", ")
 }

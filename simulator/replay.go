@@ -33,7 +33,7 @@ func (d Deed) Step() scenario.Step {
 func (w *World) Deeds() []Deed { return slices.Clone(w.deeds) }
 
 // recordDeed records an operation, a fault or a load at the current time.
-func (w *World) did(d Deed) {
+func (w *World) recordDeed(d Deed) {
 	d.After = w.handled
 	d.At = w.now
 	w.deeds = append(w.deeds, d)
@@ -44,7 +44,7 @@ func (w *World) did(d Deed) {
 // of repeated deeds.
 func (w *World) Replay(deeds []Deed, entry int) int {
 	for n, d := range deeds {
-		if !w.until(d.After, entry) {
+		if !w.runUntil(d.After, entry) {
 			return n
 		}
 
@@ -61,13 +61,13 @@ func (w *World) Replay(deeds []Deed, entry int) int {
 		}
 	}
 
-	w.until(-1, entry)
+	w.runUntil(-1, entry)
 	return len(deeds)
 }
 
 // runUntil runs until the given number of events is handled, or until the given entry of the trace is written. If
 // events is -1, their number is unlimited. It returns false if the entry came first.
-func (w *World) until(events, entry int) bool {
+func (w *World) runUntil(events, entry int) bool {
 	for w.trace.Len() <= entry {
 		if w.handled == events || !w.Step() {
 			return true

@@ -72,7 +72,7 @@ func TestReplayLeavesOutWhatCameLater(t *testing.T) {
 	}
 
 	again.Settle(settleTimeout)
-	if len(again.unmet()) != 0 || again.Trace().Len() != rested+1 {
-		t.Errorf("%d entries, %d instances are not started", again.Trace().Len(), len(again.unmet()))
+	if len(again.unmetInstances()) != 0 || again.Trace().Len() != rested+1 {
+		t.Errorf("%d entries, %d instances are not started", again.Trace().Len(), len(again.unmetInstances()))
 	}
 }

@@ -17,7 +17,7 @@ import (
 // continues from its saved state, which is an encoded snapshot and the events since then.
 type undying struct {
 	w    *World
-	luck chance
+	luck rng
 	// deaths is the probability of a crash for each step that saves. After a crash, the manager asks for the state of
 	// each machine and saves the answers, so a higher value would cause an endless loop.
 	deaths float64
@@ -30,9 +30,9 @@ type undying struct {
 
 func (u *undying) install(w *World) {
 	u.w = w
-	u.luck = luck(w.options.Seed, "undying", "")
+	u.luck = newRNG(w.options.Seed, "undying", "")
 	u.shot = u.bytes(w.manager)
-	w.clients[0].mind = u
+	w.clients[0].stateMachine = u
 }
 
 func (u *undying) bytes(m *manager.Manager) []byte {
@@ -56,14 +56,14 @@ func (u *undying) Step(now time.Time, ev fsm.Event) []fsm.Effect {
 
 	u.record(now, manager.JournalEvent(ev, effects))
 
-	if u.luck.hits(0.01) {
+	if u.luck.happens(0.01) {
 		u.shot = u.bytes(u.w.manager)
 		u.log = nil
 		u.times = nil
 	}
 
 	u.diesIn--
-	if !u.luck.hits(u.deaths) && u.diesIn != 0 {
+	if !u.luck.happens(u.deaths) && u.diesIn != 0 {
 		return effects
 	}
 
@@ -88,7 +88,7 @@ func (u *undying) replay() *manager.Manager {
 	}
 
 	u.lives++
-	m := manager.Restore(u.w.options.manager(fmt.Sprintf("manager/%d#%d", u.w.options.Seed, u.lives)), j)
+	m := manager.Restore(u.w.options.managerConfig(fmt.Sprintf("manager/%d#%d", u.w.options.Seed, u.lives)), j)
 	for i, data := range u.log {
 		ev, err := manager.DecodeEvent(data)
 		if err != nil {
@@ -113,7 +113,7 @@ func (u *undying) rise(now time.Time, lost []fsm.Effect) []fsm.Effect {
 
 	m := u.replay()
 	if !bytes.Equal(u.bytes(m), u.bytes(u.w.manager)) {
-		u.w.fail("a replay is the living mind", "", i18n.Textf("after %d events", len(u.log)))
+		u.w.reportViolation("a replay is the living mind", "", i18n.Textf("after %d events", len(u.log)))
 	}
 
 	u.w.manager = m
@@ -141,7 +141,7 @@ func TestManagerDiesInChaos(t *testing.T) {
 		}
 
 		tr := newTrial(t, seed, true, func(w *World) []property.Broken {
-			w.clients[0].mind.(*undying).deaths = 0 // otherwise the world would not settle
+			w.clients[0].stateMachine.(*undying).deaths = 0 // otherwise the world would not settle
 			return judgeChaos(w)
 		})
 

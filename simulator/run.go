@@ -31,7 +31,7 @@ type Unmet struct {
 }
 
 // maxExplained is the number of unmet instances that get a full explanation.
-const explained = 20
+const maxExplained = 20
 
 // Report is the result of a run.
 type Report struct {
@@ -102,15 +102,15 @@ func Run(app *model.Application, o Options) *Report {
 
 // Tell executes a scenario in this world and returns a report.
 func (w *World) Tell(story *scenario.Story) *Report {
-	t := w.scenarioRun(story)
+	sr := w.newScenarioRun(story)
 	for _, act := range story.Acts {
-		if t.over() {
+		if sr.isPastDeadline() {
 			break
 		}
-		t.act(act)
+		sr.runAct(act)
 	}
 
-	return t.report()
+	return sr.buildReport()
 }
 
 // scenarioRun executes one scenario.
@@ -119,10 +119,10 @@ type scenarioRun struct {
 	settled bool
 	// skipFinalCheck means that the scenario ends with an expectation about automation. Faults may then still be
 	// active, and rules may still be working, so the final states do not count.
-	judged  bool
-	failed  []Failure
-	counted []runKey // recipes whose number of runs the scenario checks
-	mark    mark     // taken at the last Do or Break
+	skipFinalCheck bool
+	failed         []Failure
+	counted        []runKey   // recipes whose number of runs the scenario checks
+	checkpoint     checkpoint // taken at the last Do or Break
 }
 
 // runKey identifies a recipe of an instance.
@@ -132,41 +132,43 @@ type runKey struct {
 }
 
 // checkpoint is the moment from which expectations count, which is the last Do or Break.
-type mark struct {
+type checkpoint struct {
 	trace, refused int
 	runs           map[runKey]int // number of runs before that moment
 }
 
-func (w *World) scenarioRun(story *scenario.Story) *scenarioRun {
-	t := &scenarioRun{World: w, settled: true}
+func (w *World) newScenarioRun(story *scenario.Story) *scenarioRun {
+	sr := &scenarioRun{World: w, settled: true}
 	for _, a := range story.Acts {
 		if s, ok := a.Step.(scenario.ExpectRuns); ok {
-			t.counted = append(t.counted, runKey{s.Path, s.Op})
+			sr.counted = append(sr.counted, runKey{s.Path, s.Op})
 		}
 		w.Prepare(a.Step)
 	}
 
-	t.mark = t.marked()
-	return t
+	sr.checkpoint = sr.takeCheckpoint()
+	return sr
 }
 
-func (t *scenarioRun) marked() mark {
-	m := mark{trace: t.trace.Len(), refused: t.refused, runs: map[runKey]int{}}
-	for _, k := range t.counted {
-		m.runs[k] = t.Runs(k.path, k.op)
+func (sr *scenarioRun) takeCheckpoint() checkpoint {
+	m := checkpoint{trace: sr.trace.Len(), refused: sr.refusedCount, runs: map[runKey]int{}}
+	for _, k := range sr.counted {
+		m.runs[k] = sr.Runs(k.path, k.op)
 	}
 	return m
 }
 
 // isPastDeadline reports whether the virtual time has reached Options.Until.
-func (t *scenarioRun) over() bool { return t.options.Until > 0 && t.now >= t.options.Until }
+func (sr *scenarioRun) isPastDeadline() bool {
+	return sr.options.Until > 0 && sr.now >= sr.options.Until
+}
 
 // deadlineAfter returns the virtual time at which a step of the given duration must end.
-func (t *scenarioRun) limit(last time.Duration) time.Duration {
-	if t.options.Until > 0 {
-		return min(t.now+last, t.options.Until)
+func (sr *scenarioRun) deadlineAfter(duration time.Duration) time.Duration {
+	if sr.options.Until > 0 {
+		return min(sr.now+duration, sr.options.Until)
 	}
-	return t.now + last
+	return sr.now + duration
 }
 
 // Apply executes an operation, a fault, a load or a push. It ignores other steps. A refused operation is not an error.
@@ -179,107 +181,107 @@ func (w *World) Apply(s scenario.Step) error {
 	case scenario.Load:
 		return w.Load(s)
 	case scenario.Push:
-		return w.push(s)
+		return w.pushRelease(s)
 	}
 
 	return nil
 }
 
-func (t *scenarioRun) act(a scenario.Act) {
+func (sr *scenarioRun) runAct(a scenario.Act) {
 	switch s := a.Step.(type) {
 	case scenario.Do, scenario.Break, scenario.Load, scenario.Push:
-		t.mark = t.marked()
-		t.judged = false
-		if err := t.Apply(s); err != nil {
-			t.fails(a, i18n.FromError(err))
+		sr.checkpoint = sr.takeCheckpoint()
+		sr.skipFinalCheck = false
+		if err := sr.Apply(s); err != nil {
+			sr.recordFailure(a, i18n.FromError(err))
 		}
 	case scenario.Run:
-		t.Run(t.limit(s.For))
+		sr.Run(sr.deadlineAfter(s.For))
 	case scenario.Settle:
-		t.settle(s.Limit)
+		sr.runUntilSettled(s.Limit)
 	default:
-		if words := t.expect(a.Step); words != "" {
-			t.fails(a, words)
+		if words := sr.checkExpectation(a.Step); words != "" {
+			sr.recordFailure(a, words)
 		}
 	}
 }
 
-func (t *scenarioRun) settle(last time.Duration) {
-	if last == 0 {
-		last = settleTimeout
+func (sr *scenarioRun) runUntilSettled(duration time.Duration) {
+	if duration == 0 {
+		duration = settleTimeout
 	}
 
-	limit := t.limit(last)
-	if !t.Settle(limit) && limit != t.options.Until {
-		t.settled = false
+	limit := sr.deadlineAfter(duration)
+	if !sr.Settle(limit) && limit != sr.options.Until {
+		sr.settled = false
 	}
 }
 
-func (t *scenarioRun) fails(a scenario.Act, words i18n.Text) {
+func (sr *scenarioRun) recordFailure(a scenario.Act, words i18n.Text) {
 	words = i18n.Textf("[[failed step]]%s: %s", a.Step.String(), words)
-	t.failed = append(t.failed, Failure{a.Step, i18n.Textf("line %d: %s", a.Line, words)})
-	t.note(trace.Entry{Kind: trace.Note, Words: words, Problem: true})
+	sr.failed = append(sr.failed, Failure{a.Step, i18n.Textf("line %d: %s", a.Line, words)})
+	sr.addTrace(trace.Entry{Kind: trace.Note, Words: words, Problem: true})
 }
 
 // checkExpectation checks an expectation of a scenario. It returns "" if the expectation is met, and what is wrong
 // otherwise.
-func (t *scenarioRun) expect(s scenario.Step) i18n.Text {
+func (sr *scenarioRun) checkExpectation(s scenario.Step) i18n.Text {
 	switch s := s.(type) {
 	case scenario.Expect:
-		return t.expectState(s)
+		return sr.expectState(s)
 	case scenario.ExpectGone:
-		if t.known(s.Path) != nil {
+		if sr.lookupInstance(s.Path) != nil {
 			return "it is still there"
 		}
 	case scenario.ExpectRuns:
 		k := runKey{s.Path, s.Op}
-		if n := t.Runs(s.Path, s.Op) - t.mark.runs[k]; n != s.Times {
+		if n := sr.Runs(s.Path, s.Op) - sr.checkpoint.runs[k]; n != s.Times {
 			return i18n.Textf("it ran %d times", n)
 		}
 	case scenario.ExpectImports:
-		return t.expectImports(s)
+		return sr.expectImports(s)
 	case scenario.ExpectQuiet:
-		return t.expectQuiet()
+		return sr.expectQuiet()
 	case scenario.ExpectRefused:
-		if t.refused == t.mark.refused {
+		if sr.refusedCount == sr.checkpoint.refused {
 			return "nothing was refused"
 		}
 	case scenario.ExpectAtLeast:
-		return t.Check(s).Text
+		return sr.Check(s).Text
 	default:
-		return t.expectOfAutomation(s)
+		return sr.checkAutomationExpectation(s)
 	}
 
 	return ""
 }
 
-func (t *scenarioRun) expectOfAutomation(s scenario.Step) i18n.Text {
-	t.judged = true
+func (sr *scenarioRun) checkAutomationExpectation(s scenario.Step) i18n.Text {
+	sr.skipFinalCheck = true
 	switch s := s.(type) {
 	case scenario.ExpectSteady:
-		t.judged = slices.ContainsFunc(t.deeds, func(d Deed) bool { return d.Fault != nil })
-		return t.expectSteady(s.For)
+		sr.skipFinalCheck = slices.ContainsFunc(sr.deeds, func(d Deed) bool { return d.Fault != nil })
+		return sr.expectSteady(s.For)
 	case scenario.ExpectBounded:
-		return t.expectBounded(s.For)
+		return sr.expectBounded(s.For)
 	case scenario.ExpectRecovered:
-		return t.RecoveryWords(t.limit(s.For)-t.now, t.Runaway)
+		return sr.RecoveryWords(sr.deadlineAfter(s.For)-sr.now, sr.Runaway)
 	case scenario.ExpectInvariants:
-		return t.BrokenInvariantWords()
+		return sr.BrokenInvariantWords()
 	case scenario.ExpectData:
 		if s.Component == "" {
-			return t.LostDataWords(t.options.Stateful(t.files)...)
+			return sr.LostDataWords(sr.options.Stateful(sr.files)...)
 		}
-		if t.graph.Component(s.Component) == nil {
-			return i18n.FromError(t.unknownComponent(s.Component))
+		if sr.graph.Component(s.Component) == nil {
+			return i18n.FromError(sr.unknownComponentError(s.Component))
 		}
-		return t.LostDataWords(s.Component)
+		return sr.LostDataWords(s.Component)
 	}
 
-	return t.Check(s).Text
+	return sr.Check(s).Text
 }
 
-func (t *scenarioRun) expectState(s scenario.Expect) i18n.Text {
-	i := t.known(s.Path)
+func (sr *scenarioRun) expectState(s scenario.Expect) i18n.Text {
+	i := sr.lookupInstance(s.Path)
 	switch {
 	case i == nil:
 		return "there is no such instance"
@@ -290,8 +292,8 @@ func (t *scenarioRun) expectState(s scenario.Expect) i18n.Text {
 	return ""
 }
 
-func (t *scenarioRun) expectImports(s scenario.ExpectImports) i18n.Text {
-	i := t.known(s.Path)
+func (sr *scenarioRun) expectImports(s scenario.ExpectImports) i18n.Text {
+	i := sr.lookupInstance(s.Path)
 	if i == nil {
 		return "there is no such instance"
 	}
@@ -310,8 +312,8 @@ func (t *scenarioRun) expectImports(s scenario.ExpectImports) i18n.Text {
 	return ""
 }
 
-func (t *scenarioRun) expectQuiet() i18n.Text {
-	for e := range t.trace.Since(t.mark.trace) {
+func (sr *scenarioRun) expectQuiet() i18n.Text {
+	for e := range sr.trace.Since(sr.checkpoint.trace) {
 		if e.Kind == trace.State || e.Kind == trace.Recipe {
 			return i18n.Textf("something happened: %s", strings.TrimSpace(e.String()))
 		}
@@ -320,36 +322,36 @@ func (t *scenarioRun) expectQuiet() i18n.Text {
 }
 
 // buildReport checks the world and builds the report.
-func (t *scenarioRun) report() *Report {
-	if t.settled && !t.judged && t.idle() {
-		t.check()
+func (sr *scenarioRun) buildReport() *Report {
+	if sr.settled && !sr.skipFinalCheck && sr.isIdle() {
+		sr.checkAtRest()
 	}
 
 	r := &Report{
-		Seed:     t.options.Seed,
-		Events:   t.steps,
-		Virtual:  t.now,
-		Trace:    &t.trace,
-		Hash:     t.trace.Hash(),
-		Settled:  t.settled,
-		Broken:   t.broken,
-		Failures: t.failed,
-		Machines: t.Usages(),
+		Seed:     sr.options.Seed,
+		Events:   sr.steps,
+		Virtual:  sr.now,
+		Trace:    &sr.trace,
+		Hash:     sr.trace.Hash(),
+		Settled:  sr.settled,
+		Broken:   sr.broken,
+		Failures: sr.failed,
+		Machines: sr.Usages(),
 	}
 
-	for _, f := range t.failed {
+	for _, f := range sr.failed {
 		r.Failed = append(r.Failed, f.Text.String())
 	}
 
-	if t.judged {
+	if sr.skipFinalCheck {
 		return r
 	}
 
-	for _, i := range t.unmet() {
-		u := Unmet{Path: i.Path, Want: t.wanted[i.Path], State: i.State, reason: t.explain(i)}
+	for _, i := range sr.unmetInstances() {
+		u := Unmet{Path: i.Path, Want: sr.wanted[i.Path], State: i.State, reason: sr.explainState(i)}
 		u.Why = u.reason.String()
-		if len(r.Unmet) < explained {
-			u.Answer = explain.Why(t.graph, t.Statuses(), i.Path)
+		if len(r.Unmet) < maxExplained {
+			u.Answer = explain.Why(sr.graph, sr.Statuses(), i.Path)
 		}
 		r.Unmet = append(r.Unmet, u)
 	}
@@ -359,9 +361,9 @@ func (t *scenarioRun) report() *Report {
 
 // isIdle reports whether the properties of a world at rest can be checked, which requires that nothing is in progress
 // and no link has a fault.
-func (w *World) idle() bool {
-	isBrokerDown := w.away || w.stopped
-	if w.queue.busy > 0 || w.travelling() || isBrokerDown {
+func (w *World) isIdle() bool {
+	isBrokerDown := w.brokerUnreachable || w.brokerStopped
+	if w.queue.busy > 0 || w.hasMessagesInTransit() || isBrokerDown {
 		return false
 	}
 
@@ -376,10 +378,10 @@ func (w *World) idle() bool {
 
 // checkAtRest checks the properties of a world at rest, both for the real state and for the state that the manager
 // knows.
-func (w *World) check() {
+func (w *World) checkAtRest() {
 	s := w.System()
 	for _, b := range s.AtRest() {
-		w.failed(b)
+		w.recordViolation(b)
 	}
 
 	known := map[string]lifecycle.State{}
@@ -388,12 +390,12 @@ func (w *World) check() {
 	}
 
 	for _, b := range s.Same(known) {
-		w.failed(b)
+		w.recordViolation(b)
 	}
 }
 
 // explainState says why an instance is in its current state.
-func (w *World) explain(i *property.Instance) i18n.Text {
+func (w *World) explainState(i *property.Instance) i18n.Text {
 	if status, ok := w.manager.Status(w.app, i.Path); ok && status.Failure != nil {
 		return i18n.Textf("[[instance]]failed to %s: %s", status.Failure.Operation, status.Failure.Reason())
 	}

@@ -174,18 +174,18 @@ func TestTargetsThatFail(t *testing.T) {
 	w := New(sampleApp(t, "lamp"), Options{Seed: 1, Profile: p})
 	w.Do(manager.DeployAndStart{})
 	w.Run(5 * time.Second)
-	if s := w.known("/app1").State; s != lifecycle.Problem {
+	if s := w.lookupInstance("/app1").State; s != lifecycle.Problem {
 		t.Errorf("a machine that was not configured is %s", s)
 	}
 
 	w.Settle(time.Hour)
-	if s := w.known("/back").State; s != lifecycle.Deploying {
+	if s := w.lookupInstance("/back").State; s != lifecycle.Deploying {
 		t.Errorf("a machine that does not boot is %s", s)
 	}
 
 	w.Do(manager.UndeployAll{})
 	w.Settle(w.Now() + time.Hour)
-	if s := w.known("/app2").State; s != lifecycle.DeployedStarted {
+	if s := w.lookupInstance("/app2").State; s != lifecycle.DeployedStarted {
 		t.Errorf("a machine that was not terminated is %s", s)
 	}
 
@@ -208,11 +208,11 @@ func TestTruthIsNotWhatTheManagerKnows(t *testing.T) {
 
 	w.Do(manager.Request{Path: "/back/mysql", State: lifecycle.DeployedStopped})
 	w.Run(w.Now() + time.Minute)
-	if s := w.known("/back/mysql").State; s != lifecycle.DeployedStarted {
+	if s := w.lookupInstance("/back/mysql").State; s != lifecycle.DeployedStarted {
 		t.Errorf("a request passes a partition: %s", s)
 	}
 
-	if s := w.known("/back").State; s != lifecycle.Problem {
+	if s := w.lookupInstance("/back").State; s != lifecycle.Problem {
 		t.Errorf("a machine that is not heard is %s", s)
 	}
 
@@ -221,7 +221,7 @@ func TestTruthIsNotWhatTheManagerKnows(t *testing.T) {
 	}
 
 	w.Settle(w.Now() + time.Hour)
-	if s := w.known("/back/mysql").State; s != lifecycle.DeployedStopped {
+	if s := w.lookupInstance("/back/mysql").State; s != lifecycle.DeployedStopped {
 		t.Errorf("after the partition it is %s", s)
 	}
 }

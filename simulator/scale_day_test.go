@@ -22,13 +22,13 @@ const (
 // dayLoad returns the sessions of each second of a day: a drift from 150 at night to 900 at noon, a spike of 700 more
 // that rises in a minute and lasts 20, and noise of up to 10 % that changes every 10 s.
 func dayLoad(seed uint64) []float64 {
-	c := luck(seed, "day", "")
+	r := newRNG(seed, "day", "")
 	loads := make([]float64, 24*3600)
-	spike := 3600 + c.below(22*3600)
+	spike := 3600 + r.intN(22*3600)
 	noise := 0.0
 	for s := range loads {
 		if s%10 == 0 {
-			noise = 0.9 + float64(c.below(2001))/10000
+			noise = 0.9 + float64(r.intN(2001))/10000
 		}
 		drift := 525 - 375*math.Cos(2*math.Pi*float64(s)/float64(len(loads)))
 		loads[s] = noise * (drift + 700*max(0, min(1, float64(s-spike)/60, float64(spike+1320-s)/60)))
@@ -113,7 +113,7 @@ func (r *dayResult) play(t testing.TB, way string, seed uint64) {
 			}
 
 			sum = total
-			ready = w.started("Web")
+			ready = w.countStarted("Web")
 		}
 
 		w.Run(begin + second)
@@ -121,7 +121,7 @@ func (r *dayResult) play(t testing.TB, way string, seed uint64) {
 		if way == "kubernetes" && s%15 == 0 {
 			k.step(w, sum, ready)
 		}
-		if total > dayOverload*float64(w.started("Web")) {
+		if total > dayOverload*float64(w.countStarted("Web")) {
 			r.overload += time.Second
 		}
 	}
@@ -134,7 +134,7 @@ func (r *dayResult) play(t testing.TB, way string, seed uint64) {
 	}
 
 	r.machines -= dayMin * begin
-	r.changes = r.changes - dayMin - w.started("Web")
+	r.changes = r.changes - dayMin - w.countStarted("Web")
 }
 
 func TestScaleIsNoWorseThanKubernetes(t *testing.T) {

@@ -249,15 +249,15 @@ func TestScaleSurvivesItsManager(t *testing.T) {
 	u := &undying{deaths: 0.02}
 	u.install(w)
 
-	c := luck(1, "loads", "")
+	r := newRNG(1, "loads", "")
 	for range 12 {
-		total := float64(c.below(1100))
+		total := float64(r.intN(1100))
 		if err := w.Load(scenario.Load{Of: "/front/gate", Name: "sessions", Value: total, Shared: "Web"}); err != nil {
 			t.Fatal(err)
 		}
 
 		w.Run(w.Now() + 15*time.Minute)
-		n := float64(w.started("Web"))
+		n := float64(w.countStarted("Web"))
 		if n < 2 || n > 6 || (n < 6 && total/n > 165) ||
 			(n > 2 && total/(n-1) <= 150) || len(w.Instances()) != int(n)+1 {
 			t.Errorf("%v instances on %d machines for %v sessions", n, len(w.Instances())-1, total)
@@ -291,7 +291,7 @@ func TestScaleStopsForCrashingCopies(t *testing.T) {
 	play(t, w, "load /front/gate sessions 450 shared by Web")
 	for range 300 {
 		w.Run(w.Now() + 5*time.Second)
-		if w.started("Web") > 2 {
+		if w.countStarted("Web") > 2 {
 			w.Tell(story(t, "crash /"+w.Instances()[3].Name+"/web\nrun 10ms"))
 		}
 	}

@@ -66,40 +66,40 @@ type World struct {
 	files     *model.Application
 	traits    map[string]model.Traits // see Release
 	now       time.Duration
-	queue     queue
+	queue     eventQueue
 	steps     int // number of events handled by state machines
 	handled   int // number of events taken from the queue
 	deeds     []Deed
 	abandoned bool // see Options.Abandon
 
-	broker  memory.Broker
-	clients []*client // clients[0] is the manager
-	owners  []int32   // index of the client that owns each queue, at memory.Queue-1
-	agents  map[string]*client
-	manager *manager.Manager
-	graph   *model.Graph
-	created int // number of created machines, used for their addresses
-	asked   int // number of operations, used for their IDs
-	wanted  map[string]lifecycle.State
-	kinds   map[string][]string
-	away    bool // whether the broker is unreachable for all clients
-	stopped bool // whether the broker is stopped
+	broker            memory.Broker
+	clients           []*client // clients[0] is the manager
+	queueOwners       []int32   // index of the client that owns each queue, at memory.Queue-1
+	agents            map[string]*client
+	manager           *manager.Manager
+	graph             *model.Graph
+	machineCount      int // number of created machines, used for their addresses
+	operationCount    int // number of operations, used for their IDs
+	wanted            map[string]lifecycle.State
+	typeNames         map[string][]string
+	brokerUnreachable bool // whether the broker is unreachable for all clients
+	brokerStopped     bool // whether the broker is stopped
 	// outageGen is incremented when the broker stops, so that a start scheduled for an earlier stop is ignored.
-	outage uint64
+	outageGen uint64
 	// reconnectDeadline is the time until which the manager waits for agents to reconnect.
-	waits time.Duration
+	reconnectDeadline time.Duration
 
-	truth   truth
-	audit   audit
-	trace   trace.Trace
-	broken  []property.Broken
-	answers map[string][]error
-	errands []manager.Outside // the messages and files that commands have asked for
-	used    []Usage           // usage of the machines that are gone
-	demands []*demand
-	polls   []*poll
-	refused int           // number of operations that the manager or an agent refused
-	active  time.Duration // time of the last event that was not a heartbeat
+	truth           groundTruth
+	audit           audit
+	trace           trace.Trace
+	broken          []property.Broken
+	answers         map[string][]error
+	externalActions []manager.Outside // the messages and files that commands have asked for
+	pastUsages      []Usage           // usage of the machines that are gone
+	loads           []*simulatedLoad
+	polls           []*polledCheck
+	refusedCount    int           // number of operations that the manager or an agent refused
+	lastActivity    time.Duration // time of the last event that was not a heartbeat
 }
 
 // New returns a world that contains the application with nothing deployed, at virtual time 0.
@@ -109,34 +109,34 @@ func New(app *model.Application, o Options) *World {
 	}
 
 	w := &World{
-		options: o,
-		app:     app.Descriptor.Name,
-		files:   app,
-		graph:   app.Graph,
-		traits:  app.Traits,
-		agents:  map[string]*client{},
-		wanted:  map[string]lifecycle.State{},
-		kinds:   map[string][]string{},
-		answers: map[string][]error{},
+		options:   o,
+		app:       app.Descriptor.Name,
+		files:     app,
+		graph:     app.Graph,
+		traits:    app.Traits,
+		agents:    map[string]*client{},
+		wanted:    map[string]lifecycle.State{},
+		typeNames: map[string][]string{},
+		answers:   map[string][]error{},
 	}
 
-	w.truth.known = map[string]*instance{}
-	w.truth.ran = map[string]bool{}
+	w.truth.byPath = map[string]*instance{}
+	w.truth.hasStarted = map[string]bool{}
 	w.audit.runs = map[string]*action{}
-	w.audit.last = map[string]change{}
-	w.audit.read(app.Scripts)
-	w.manager = manager.New(o.manager(fmt.Sprintf("manager/%d", o.Seed)))
+	w.audit.lastChange = map[string]change{}
+	w.audit.loadScripts(app.Scripts)
+	w.manager = manager.New(o.managerConfig(fmt.Sprintf("manager/%d", o.Seed)))
 
-	c := w.client("", w.manager)
-	w.apply(c, w.manager.Start(w.clock()))
+	c := w.newClient("", w.manager)
+	w.applyEffects(c, w.manager.Start(w.clock()))
 	c.link.connected = true
 	c.link.open = true
-	c.queue = w.declare(c)
-	w.step(c, fsm.Connected{})
-	w.ask(manager.Create{Template: app, Recipes: o.Recipes})
+	c.queue = w.declareQueue(c)
+	w.stepClient(c, fsm.Connected{})
+	w.submitOperation(manager.Create{Template: app, Recipes: o.Recipes})
 
 	if o.Limits.Limited {
-		w.ask(o.Limits)
+		w.submitOperation(o.Limits)
 	}
 
 	w.truth.stale = true
@@ -144,7 +144,7 @@ func New(app *model.Application, o Options) *World {
 }
 
 // managerConfig returns the settings of a manager process.
-func (o Options) manager(epoch string) manager.Config {
+func (o Options) managerConfig(epoch string) manager.Config {
 	return manager.Config{Epoch: epoch, CheckEvery: o.Heartbeat, Pretend: true}
 }
 
@@ -152,16 +152,16 @@ func (o Options) manager(epoch string) manager.Config {
 // (LC-110).
 func (w *World) RestartManager() {
 	c := w.clients[0]
-	c.silence()
-	cfg := w.options.manager(fmt.Sprintf("manager/%d@%d", w.options.Seed, w.steps))
+	c.cancelTimers()
+	cfg := w.options.managerConfig(fmt.Sprintf("manager/%d@%d", w.options.Seed, w.steps))
 	w.manager = manager.Restore(cfg, w.manager.Journal())
-	c.mind = w.manager
-	w.active = w.now
-	w.apply(c, w.manager.Start(w.clock()))
-	w.step(c, w.manager.Restored())
+	c.stateMachine = w.manager
+	w.lastActivity = w.now
+	w.applyEffects(c, w.manager.Start(w.clock()))
+	w.stepClient(c, w.manager.Restored())
 
 	if c.link.connected {
-		w.step(c, fsm.Connected{})
+		w.stepClient(c, fsm.Connected{})
 	}
 }
 
@@ -176,35 +176,35 @@ func (w *World) Events() int { return w.steps }
 
 // Do sends an operation to the manager at the current virtual time and returns its id. The trace shows the result.
 func (w *World) Do(op manager.Op) string {
-	w.did(Deed{Op: op})
-	w.note(trace.Entry{Kind: trace.Operation, Words: operation.Text(op)})
+	w.recordDeed(Deed{Op: op})
+	w.addTrace(trace.Entry{Kind: trace.Operation, Words: operation.Text(op)})
 
-	id := w.ask(op)
+	id := w.submitOperation(op)
 	if len(w.answers[id]) > 0 {
 		return id
 	}
 
-	w.requested(op)
+	w.trackOperation(op)
 	return id
 }
 
 // trackOperation updates the requested states, the audit and the checks after the manager has accepted an operation.
-func (w *World) requested(op manager.Op) {
-	w.want(op)
+func (w *World) trackOperation(op manager.Op) {
+	w.recordWanted(op)
 	if _, changed := op.(manager.SetScripts); changed {
-		w.audit.read(w.Automation().Scripts)
-		for _, l := range w.demands {
-			w.watch(l)
+		w.audit.loadScripts(w.Automation().Scripts)
+		for _, load := range w.loads {
+			w.updatePolls(load)
 		}
 	}
 }
 
 // submitOperation passes an operation to the manager and returns its ID.
-func (w *World) ask(op manager.Op) string {
-	w.asked++
-	id := fmt.Sprintf("operation-%d", w.asked)
-	w.active = w.now
-	w.step(w.clients[0], manager.Do{ID: id, App: w.app, Op: op})
+func (w *World) submitOperation(op manager.Op) string {
+	w.operationCount++
+	id := fmt.Sprintf("operation-%d", w.operationCount)
+	w.lastActivity = w.now
+	w.stepClient(w.clients[0], manager.Do{ID: id, App: w.app, Op: op})
 	return id
 }
 
@@ -216,7 +216,7 @@ func (w *World) Step() bool {
 	shouldAsk := w.options.Abandon != nil && w.handled%64 == 63
 	if w.abandoned || (shouldAsk && w.options.Abandon()) {
 		w.abandoned = true
-		w.queue = queue{}
+		w.queue = eventQueue{}
 		return false
 	}
 
@@ -231,13 +231,13 @@ func (w *World) Step() bool {
 	w.now = max(w.now, e.at)
 	// A long operation has finished, which counts as activity because a new agent sends messages soon.
 	if w.queue.busy < busy {
-		w.active = w.now
+		w.lastActivity = w.now
 	}
 
-	w.handle(e)
-	w.checkVisit()
+	w.handleEvent(e)
+	w.updateVisitor()
 
-	if w.audit.guard != nil {
+	if w.audit.checker != nil {
 		w.checkInvariants()
 	}
 
@@ -248,12 +248,12 @@ func (w *World) Step() bool {
 func (w *World) Abandoned() bool { return w.abandoned }
 
 // Next returns the virtual time of the next event, or false if there is none.
-func (w *World) Next() (at time.Duration, some bool) { return w.queue.next() }
+func (w *World) Next() (at time.Duration, ok bool) { return w.queue.nextTime() }
 
 // Run handles all events up to a virtual time, and sets the clock to it.
 func (w *World) Run(until time.Duration) {
 	for {
-		at, ok := w.queue.next()
+		at, ok := w.queue.nextTime()
 		if !ok || at > until {
 			break
 		}
@@ -267,19 +267,19 @@ func (w *World) Run(until time.Duration) {
 // world settled. A world at rest is observed for a while, because the manager notices a dead machine only by missing
 // heartbeats.
 func (w *World) Settle(limit time.Duration) bool {
-	w.active = w.now
+	w.lastActivity = w.now
 	for {
-		if quiet := w.quiet(); w.queue.busy == 0 && quiet >= 5*w.options.Heartbeat && quiet >= w.quietPeriod() {
-			if !w.travelling() && !w.manager.Undecided() {
+		if quiet := w.quietTime(); w.queue.busy == 0 && quiet >= 5*w.options.Heartbeat && quiet >= w.quietPeriod() {
+			if !w.hasMessagesInTransit() && !w.manager.Undecided() {
 				return true
 			}
 
-			if !w.audit.jobs { // A job may be working at the end of each quiet period.
-				w.active = w.now
+			if !w.audit.jobHasRun { // A job may be working at the end of each quiet period.
+				w.lastActivity = w.now
 			}
 		}
 
-		at, ok := w.queue.next()
+		at, ok := w.queue.nextTime()
 		if !ok {
 			return true
 		}
@@ -295,12 +295,12 @@ func (w *World) Settle(limit time.Duration) bool {
 
 // AtRest reports whether only heartbeats and checks have happened for so long that nothing else will happen.
 func (w *World) AtRest() bool {
-	isQuiet := w.queue.busy == 0 && w.quiet() >= w.quietPeriod()
-	return isQuiet && !w.travelling() && !w.manager.Undecided()
+	isQuiet := w.queue.busy == 0 && w.quietTime() >= w.quietPeriod()
+	return isQuiet && !w.hasMessagesInTransit() && !w.manager.Undecided()
 }
 
 // quietTime returns how long nothing has happened and the manager has not been waiting for an agent.
-func (w *World) quiet() time.Duration { return w.now - max(w.active, w.waits) }
+func (w *World) quietTime() time.Duration { return w.now - max(w.lastActivity, w.reconnectDeadline) }
 
 // steadyPeriod is how long nothing must change under a load before the rules count as having found the right number of
 // instances.
@@ -323,17 +323,17 @@ func (w *World) quietPeriod() time.Duration {
 }
 
 // hasMessagesInTransit reports whether a message other than a heartbeat is on its way to a client that will receive it.
-func (w *World) travelling() bool {
+func (w *World) hasMessagesInTransit() bool {
 	for _, c := range w.clients {
 		if !c.link.open || c.link.drop >= 1 {
 			continue
 		}
-		if c.link.matters() {
+		if c.link.hasPendingTraffic() {
 			return true
 		}
 
 		for m := range w.broker.Waiting(c.queue) {
-			if c.mind != nil && !beats(m) {
+			if c.stateMachine != nil && !isPeriodicMessage(m) {
 				return true
 			}
 		}
@@ -379,47 +379,47 @@ func (w *World) Instances() []*model.Instance { return w.manager.Instances(w.app
 func (w *World) Broken() []property.Broken { return w.broken }
 
 // handleEvent passes an event to the handler for its kind.
-func (w *World) handle(e event) {
-	c := w.clients[e.who]
-	if c.paused && e.kind.inside() {
-		c.frozen = append(c.frozen, e)
+func (w *World) handleEvent(e event) {
+	c := w.clients[e.client]
+	if c.paused && e.kind.happensOnMachine() {
+		c.deferredEvents = append(c.deferredEvents, e)
 		return
 	}
 
 	switch e.kind {
 	case onTimer:
-		w.timer(c, e)
-	case onUp:
-		w.up(c, e.arg)
-	case onDown:
-		w.down(c, e.arg)
-	case onEnded:
-		w.ended(c, e.arg)
+		w.fireTimer(c, e)
+	case onBrokerArrival:
+		w.deliverToBroker(c, e.arg)
+	case onClientArrival:
+		w.deliverToClient(c, e.arg)
+	case onRecipeEnded:
+		w.finishRecipe(c, e.arg)
 	case onService:
-		w.serviceDue(c, e.arg)
+		w.handleServiceEvent(c, e.arg)
 	case onConnect:
-		w.connect(c, e.arg)
+		w.connectClient(c, e.arg)
 	case onLost:
-		w.lose(c, e.arg)
-	case onBroker:
-		if w.stopped && w.outage == e.arg {
+		w.reportUnreachable(c, e.arg)
+	case onBrokerStart:
+		if w.brokerStopped && w.outageGen == e.arg {
 			w.startBroker()
 		}
-	case onErrand:
-		w.errand(e.arg)
+	case onExternalAction:
+		w.runExternalAction(e.arg)
 	case onPoll:
-		w.poll(int(e.arg))
+		w.runPoll(int(e.arg))
 	default:
-		w.machine(c, e)
+		w.handleMachineEvent(c, e)
 	}
 }
 
 func (w *World) noteProblem(path string, text i18n.Text) {
-	w.note(trace.Entry{Kind: trace.Note, Path: path, Words: text, Problem: true})
+	w.addTrace(trace.Entry{Kind: trace.Note, Path: path, Words: text, Problem: true})
 }
 
 // addTrace adds an entry to the trace at the current time.
-func (w *World) note(e trace.Entry) {
+func (w *World) addTrace(e trace.Entry) {
 	e.At = w.now
 	w.trace.Add(e)
 }

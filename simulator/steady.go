@@ -16,7 +16,7 @@ const Lasting = 3
 
 // consequenceWindow is how long a change counts as the consequence of a job, or of a minimum that depends on the time
 // of day.
-const aftermath = 2 * time.Hour
+const consequenceWindow = 2 * time.Hour
 
 // Unrest summarises what automation did and undid during a period.
 type Unrest struct {
@@ -38,23 +38,23 @@ type Unrest struct {
 func (w *World) Steady(during time.Duration) (added, removed int) {
 	from := w.now
 	w.Run(from + during)
-	u := w.unrest(from)
+	u := w.computeUnrest(from)
 	return u.Added, u.Removed
 }
 
 // Unrest returns what automation did since the given time. If the manager has already stopped a flapping rule before
 // that time, it returns that flapping instead.
 func (w *World) Unrest(from time.Duration) Unrest {
-	u := w.unrest(from)
+	u := w.computeUnrest(from)
 	if u.Turns >= Lasting || len(w.deeds) == 0 {
 		return u
 	}
 
 	last := w.deeds[len(w.deeds)-1]
 
-	earlier := w.unrest(last.At + last.Load.Over)
-	took := func(name string) bool { return slices.Contains(earlier.By, name) }
-	earlier.Braked = earlier.Turns >= Lasting && slices.ContainsFunc(w.braked(), took)
+	earlier := w.computeUnrest(last.At + last.Load.Over)
+	tookPart := func(name string) bool { return slices.Contains(earlier.By, name) }
+	earlier.Braked = earlier.Turns >= Lasting && slices.ContainsFunc(w.suspendedRules(), tookPart)
 	if earlier.Braked {
 		earlier.During = w.audit.actions[len(w.audit.actions)-1].at - last.At
 		return earlier
@@ -64,7 +64,7 @@ func (w *World) Unrest(from time.Duration) Unrest {
 }
 
 // computeUnrest summarises the finished actions since the given time.
-func (w *World) unrest(from time.Duration) Unrest {
+func (w *World) computeUnrest(from time.Duration) Unrest {
 	u := Unrest{During: w.now - from}
 	previous := map[string]*action{}
 	turns := map[string]int{}
@@ -74,18 +74,18 @@ func (w *World) unrest(from time.Duration) Unrest {
 			continue
 		}
 
-		again := slices.Clone(a.retried)
+		restartedPaths := slices.Clone(a.retried)
 		for _, c := range a.changes {
-			u.count(c)
+			u.countChange(c)
 			before := previous[c.component]
 
-			balance := a.balance(c.component)
+			balance := a.netChange(c.component)
 			if balance == 0 {
-				again = append(again, c.path)
+				restartedPaths = append(restartedPaths, c.path)
 				continue
 			}
 
-			if before != nil && before.balance(c.component)*balance < 0 && undoes(a, before) {
+			if before != nil && before.netChange(c.component)*balance < 0 && counteracts(a, before) {
 				turns[c.component]++
 				u.Turns = max(u.Turns, turns[c.component])
 				u.By = append(u.By, a.name, before.name)
@@ -94,16 +94,16 @@ func (w *World) unrest(from time.Duration) Unrest {
 			previous[c.component] = a
 		}
 
-		if a.repair && !a.builtIn && len(again) > 0 { // rule.Repair gives up automatically.
+		if a.isRepair && !a.builtIn && len(restartedPaths) > 0 { // rule.Repair gives up automatically.
 			u.Repairs++
 			u.By = append(u.By, a.name)
-			for _, path := range again {
+			for _, path := range restartedPaths {
 				repaired[path] = true
 			}
 		}
 	}
 
-	u.Restarted = w.starts(repaired, from)
+	u.Restarted = w.countStarts(repaired, from)
 	slices.Sort(u.By)
 	u.By = slices.Compact(u.By)
 
@@ -111,15 +111,15 @@ func (w *World) unrest(from time.Duration) Unrest {
 }
 
 // countChange counts a change, unless the change of its parent includes it, or a job only restarts the instance.
-func (u *Unrest) count(c change) {
-	reverses := func(o change) bool { return o.up != c.up && o.path == c.path }
-	includes := func(o change) bool { return o.up == c.up && o.path == model.Parent(c.path) }
+func (u *Unrest) countChange(c change) {
+	reverses := func(o change) bool { return o.isStart != c.isStart && o.path == c.path }
+	includes := func(o change) bool { return o.isStart == c.isStart && o.path == model.Parent(c.path) }
 	switch {
-	case slices.ContainsFunc(c.by.changes, includes):
+	case slices.ContainsFunc(c.action.changes, includes):
 	// The change is counted with its parent.
-	case c.by.rule == nil && slices.ContainsFunc(c.by.changes, reverses):
+	case c.action.rule == nil && slices.ContainsFunc(c.action.changes, reverses):
 		// The job restarts the instance.
-	case c.up:
+	case c.isStart:
 		u.Added++
 	default:
 		u.Removed++
@@ -128,27 +128,27 @@ func (u *Unrest) count(c change) {
 
 // counteracts reports whether an action that goes in the opposite direction to an earlier action works against it.
 // Changes at fixed times are intended, and so is what rules do long after them.
-func undoes(a, before *action) bool {
-	if a.timed() && before.timed() {
-		return a.rule != before.rule && a.at-before.at < aftermath
+func counteracts(a, before *action) bool {
+	if a.isTimed() && before.isTimed() {
+		return a.rule != before.rule && a.at-before.at < consequenceWindow
 	}
-	neitherIsTimed := !a.timed() && !before.timed()
-	return neitherIsTimed || a.at-before.at < aftermath
+	neitherIsTimed := !a.isTimed() && !before.isTimed()
+	return neitherIsTimed || a.at-before.at < consequenceWindow
 }
 
 // isTimed reports whether the time of day has caused the action.
-func (a *action) timed() bool {
+func (a *action) isTimed() bool {
 	if a.rule == nil || a.rule.Scale == nil {
 		return a.rule == nil
 	}
 
 	at := Epoch.Add(a.at)
-	next := a.rule.Scale.NextChange(at.Add(-aftermath - a.rule.Scale.ShrinkAfter))
+	next := a.rule.Scale.NextChange(at.Add(-consequenceWindow - a.rule.Scale.ShrinkAfter))
 	return !next.IsZero() && !next.After(at)
 }
 
 // countStarts returns how often the instances at the given paths began to start since the given time.
-func (w *World) starts(paths map[string]bool, from time.Duration) (count int) {
+func (w *World) countStarts(paths map[string]bool, from time.Duration) (count int) {
 	for k := w.trace.Len() - 1; len(paths) > 0 && k >= 0 && w.trace.At(k).At >= from; k-- {
 		if e := w.trace.At(k); e.Kind == trace.State && e.To == lifecycle.Starting.String() && paths[e.Path] {
 			count++
@@ -161,10 +161,10 @@ func (w *World) starts(paths map[string]bool, from time.Duration) (count int) {
 func (u Unrest) Loops() bool { return u.Repairs >= Lasting && u.Restarted >= Lasting }
 
 // expectSteady advances the time by the given duration. It describes the problem if rules undo each other's work.
-func (t *scenarioRun) expectSteady(during time.Duration) i18n.Text {
-	from := t.now
-	t.Run(t.limit(during))
-	switch u := t.Unrest(from); {
+func (sr *scenarioRun) expectSteady(during time.Duration) i18n.Text {
+	from := sr.now
+	sr.Run(sr.deadlineAfter(during))
+	switch u := sr.Unrest(from); {
 	case u.Braked:
 		return i18n.Textf("%d instances were added and %d removed, until an alarm stopped it", u.Added, u.Removed)
 	case u.Turns > 0:

@@ -43,17 +43,17 @@ func tellFile(t *testing.T, file string) {
 
 	app, prof, story := readArchive(t, archive)
 	w := New(app, Options{Seed: 1, Profile: prof, Wire: true, Strict: true})
-	told := w.scenarioRun(story)
+	told := w.newScenarioRun(story)
 	from := 0
 	for i := range story.Acts {
-		told.act(story.Acts[i])
+		told.runAct(story.Acts[i])
 		if a := &story.Acts[i]; a.HasGolden {
 			a.Golden = linesSince(w, from)
 			from = w.Trace().Len()
 		}
 	}
 
-	r := told.report()
+	r := told.buildReport()
 	for _, words := range r.Failed {
 		t.Error(words)
 	}

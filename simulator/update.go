@@ -36,7 +36,7 @@ func (i *instance) needsRestart(r agent.Run) bool {
 		return true
 	case p.Run == model.RunImage && !i.traits.Templates:
 		return slices.ContainsFunc(strings.Fields(i.traits.Variables), func(name string) bool {
-			return lookup(i.applied, name) != lookup(r.View.Imports, name)
+			return importedValue(i.applied, name) != importedValue(r.View.Imports, name)
 		})
 	}
 
@@ -56,7 +56,7 @@ func sameImport(a, b agent.Import) bool {
 }
 
 // importedValue returns the value that the imports give to a variable of a recipe, such as Db_0_ip.
-func lookup(imports []agent.Imports, name string) string {
+func importedValue(imports []agent.Imports, name string) string {
 	for _, list := range imports {
 		m := recipe.Names{Imports: map[string][]string{list.Prefix: nil}}.Decode(name)
 		k, err := strconv.Atoi(m.Index)
@@ -80,36 +80,36 @@ func lookup(imports []agent.Imports, name string) string {
 }
 
 // restartService replaces the process of a service within an update, and returns how long its stop and its start take.
-func (w *World) restart(c *client, i *instance, v agent.View) (took time.Duration) {
+func (w *World) restartService(c *client, i *instance, v agent.View) (took time.Duration) {
 	for _, op := range [...]lifecycle.Operation{lifecycle.Stop, lifecycle.Start} {
-		rule := w.options.Profile.Recipe(v.Path, w.kindsOf(v.Component), op)
-		chance := luck(w.options.Seed+uint64(i.recipes[lifecycle.Update].count)<<32, "restart "+op.String(), v.Path)
-		took += chance.between(rule.Min, rule.Max)
+		rule := w.options.Profile.Recipe(v.Path, w.typeNamesOf(v.Component), op)
+		random := newRNG(w.options.Seed+uint64(i.recipes[lifecycle.Update].count)<<32, "restart "+op.String(), v.Path)
+		took += random.durationBetween(rule.Min, rule.Max)
 	}
 
-	took = w.slowed(c, i, took)
-	reported := c.box.service(v.Path).reported
-	s := w.spawn(c, running{path: v.Path}, took)
+	took = w.applySlowdown(c, i, took)
+	reported := c.machine.findService(v.Path).reported
+	s := w.spawnService(c, runningRecipe{path: v.Path}, took)
 	s.reported = reported
 	s.restarting = true
 	i.applied = v.Imports
 	i.restarts++
-	w.truth.markBelow(v.Path)
+	w.truth.markSubtree(v.Path)
 
 	return took
 }
 
 // Restarts returns how often an update has replaced the process of an instance.
 func (w *World) Restarts(path string) int {
-	if i := w.known(path); i != nil {
+	if i := w.lookupInstance(path); i != nil {
 		return i.restarts
 	}
 	return 0
 }
 
 // isRestarting reports whether an update is replacing the process of an instance or of one of its ancestors.
-func (b *box) restarting(path string) bool {
-	return slices.ContainsFunc(b.services, func(s *service) bool {
+func (m *simMachine) isRestarting(path string) bool {
+	return slices.ContainsFunc(m.services, func(s *service) bool {
 		return s.restarting && model.Within(path, s.start.path)
 	})
 }
@@ -117,7 +117,7 @@ func (b *box) restarting(path string) bool {
 // Unapplied describes the started programs whose imports differ from the exports that are published now.
 func (w *World) Unapplied() []property.Broken {
 	return w.System().Applied(func(i *property.Instance) (imports []agent.Import) {
-		for _, list := range w.known(i.Path).applied {
+		for _, list := range w.lookupInstance(i.Path).applied {
 			imports = append(imports, list.From...)
 		}
 		return imports

@@ -14,7 +14,7 @@ import (
 )
 
 // visitState keeps a visitor informed of what the processes of a world do.
-type visiting struct {
+type visitState struct {
 	visitor.Visitor
 	changed []*instance        // instances that changed since the last check
 	routes  map[string][]route // by the path of the caller
@@ -30,10 +30,10 @@ type route struct {
 
 // Visit returns a new visitor, which sends its requests after each event from now on. It replaces any previous visitor.
 func (w *World) Visit() *visitor.Visitor {
-	v := &visiting{routes: map[string][]route{}, skipped: map[string]bool{}}
+	v := &visitState{routes: map[string][]route{}, skipped: map[string]bool{}}
 	all := w.System().Instances
 
-	entries := w.entries()
+	entries := w.entryPoints()
 	w.truth.visit = nil
 	if entries == nil {
 		return &v.Visitor
@@ -42,8 +42,8 @@ func (w *World) Visit() *visitor.Visitor {
 	w.truth.visit = v
 
 	for _, i := range all {
-		v.changed = append(v.changed, w.known(i.Path))
-		v.routes[i.Path] = w.emptyRoutes(w.known(i.Path))
+		v.changed = append(v.changed, w.lookupInstance(i.Path))
+		v.routes[i.Path] = w.emptyRoutes(w.lookupInstance(i.Path))
 	}
 
 	w.showChanges()
@@ -54,15 +54,15 @@ func (w *World) Visit() *visitor.Visitor {
 }
 
 // entryPoints returns the entry points at which a visitor's requests arrive.
-func (w *World) entries() []string {
+func (w *World) entryPoints() []string {
 	return services.Entries(&model.Application{Graph: w.graph, Instances: w.Instances(), Traits: w.traits})
 }
 
 // updateVisitor shows the latest changes to the visitor, if there is one, and lets it send its requests.
-func (w *World) checkVisit() {
+func (w *World) updateVisitor() {
 	v := w.truth.visit
 	if v != nil && w.truth.stale {
-		w.refresh()
+		w.refreshInstances()
 	}
 
 	if v == nil || len(v.changed) == 0 {
@@ -72,7 +72,7 @@ func (w *World) checkVisit() {
 	w.showChanges()
 
 	if v.LockedOut() {
-		v.Enter(w.entries())
+		v.Enter(w.entryPoints())
 	}
 
 	v.Check(w.now)
@@ -83,7 +83,7 @@ func (w *World) showChanges() {
 	v := w.truth.visit
 	removed := false
 	for _, i := range v.changed {
-		if w.known(i.Path) == i {
+		if w.lookupInstance(i.Path) == i {
 			v.skipped[i.Path] = !services.Callable(w.graph, i.Declared)
 		} else {
 			removed = true
@@ -91,7 +91,7 @@ func (w *World) showChanges() {
 	}
 
 	for _, i := range v.changed {
-		v.Set(w.process(i))
+		v.Set(w.describeProcess(i))
 	}
 
 	v.changed = v.changed[:0]
@@ -102,19 +102,19 @@ func (w *World) showChanges() {
 
 	for _, i := range w.truth.order { // A route may disappear with its last endpoint.
 		if slices.ContainsFunc(v.routes[i.Path], func(r route) bool { return r.To == nil }) {
-			v.Set(w.process(w.known(i.Path)))
+			v.Set(w.describeProcess(w.lookupInstance(i.Path)))
 		}
 	}
 }
 
 // describeProcess returns what the program of an instance is doing now.
-func (w *World) process(i *instance) visitor.Process {
+func (w *World) describeProcess(i *instance) visitor.Process {
 	v := w.truth.visit
-	p := visitor.Process{Component: i.Declared.Component, Gone: w.known(i.Path) != i, Because: i.stoppedFor}
+	p := visitor.Process{Component: i.Declared.Component, Gone: w.lookupInstance(i.Path) != i, Because: i.stoppedFor}
 	p.Path = i.Path
 	p.Exports = i.StartedWith
 
-	p.Up = !p.Gone && !v.skipped[i.Path] && w.listens(i)
+	p.Up = !p.Gone && !v.skipped[i.Path] && w.isListening(i)
 	if !p.Up {
 		return p
 	}
@@ -133,7 +133,7 @@ func (w *World) process(i *instance) visitor.Process {
 	v.routes[i.Path] = routes
 
 	for _, r := range routes {
-		if r.To != nil || w.misses(i, r) {
+		if r.To != nil || w.failsWithoutEndpoint(i, r) {
 			p.Calls = append(p.Calls, r.Call)
 		}
 	}
@@ -142,17 +142,17 @@ func (w *World) process(i *instance) visitor.Process {
 }
 
 // isListening reports whether the program of an instance accepts requests. Its exports need not be published for that.
-func (w *World) listens(i *instance) bool {
+func (w *World) isListening(i *instance) bool {
 	c := w.agentOf(&i.Instance)
-	if c == nil || c.box.power != on || c.paused {
+	if c == nil || c.machine.power != powerOn || c.paused {
 		return false
 	}
 
-	if s := c.box.service(i.Path); i.Service {
+	if s := c.machine.findService(i.Path); i.Service {
 		return s != nil && s.state == agent.ServiceReady && i.State != lifecycle.Stopping
 	}
 
-	return i.State == lifecycle.DeployedStarted && i.ranOn == c.box
+	return i.State == lifecycle.DeployedStarted && i.ranOn == c.machine
 }
 
 // routesOf returns the routes of an instance for the imports of one prefix.
@@ -174,7 +174,7 @@ func (w *World) routesOf(i *instance, list agent.Imports) (routes []route) {
 		}
 
 		host := hostOf(from)
-		weight := valueIn(from.Vars, rollout.WeightVariable)
+		weight := variableValue(from.Vars, rollout.WeightVariable)
 
 		at := slices.IndexFunc(routes, func(r route) bool { return r.host == host })
 		if at < 0 {
@@ -187,7 +187,7 @@ func (w *World) routesOf(i *instance, list agent.Imports) (routes []route) {
 		r.weighted = weight != ""
 
 		if weight != "0" {
-			r.To = append(r.To, w.endpoint(from))
+			r.To = append(r.To, w.endpointOf(from))
 		}
 	}
 
@@ -216,7 +216,7 @@ func (w *World) emptyRoutes(i *instance) (routes []route) {
 
 // failsWithoutEndpoint reports whether requests fail when a route has no endpoint. Among optional imports, only the
 // backends of a balancer count. They are recognised by their weights, or because the balancer has no mandatory imports.
-func (w *World) misses(i *instance, r route) bool {
+func (w *World) failsWithoutEndpoint(i *instance, r route) bool {
 	mandatory := property.Missing(w.graph, i.Declared.Component, func(string) bool { return false })
 	isRequired := r.weighted || slices.Contains(mandatory, r.prefix)
 	if r.host == "" && isRequired {
@@ -224,14 +224,18 @@ func (w *World) misses(i *instance, r route) bool {
 	}
 
 	isBackend := r.host != "" || mandatory == nil
-	return w.known(r.Last) != nil && isBackend
+	return w.lookupInstance(r.Last) != nil && isBackend
 }
 
 // endpointOf returns the endpoint that an import leads to. It omits the IP address of an image, because the successor
 // of a real container keeps its address, unlike a simulated machine.
-func (w *World) endpoint(from agent.Import) visitor.Endpoint {
-	at := visitor.Address{Prefix: from.Prefix, IP: valueIn(from.Vars, "ip"), Port: valueIn(from.Vars, "port")}
-	if i := w.known(from.Path); i != nil && w.graph.Policy(i.Declared.Component).Image {
+func (w *World) endpointOf(from agent.Import) visitor.Endpoint {
+	at := visitor.Address{
+		Prefix: from.Prefix,
+		IP:     variableValue(from.Vars, "ip"),
+		Port:   variableValue(from.Vars, "port"),
+	}
+	if i := w.lookupInstance(from.Path); i != nil && w.graph.Policy(i.Declared.Component).Image {
 		at.IP = ""
 	}
 	return visitor.Endpoint{Path: from.Path, Address: at}
@@ -242,11 +246,11 @@ func hostOf(from agent.Import) string {
 	if from.Prefix != "http-backend" {
 		return ""
 	}
-	return valueIn(from.Vars, "host")
+	return variableValue(from.Vars, "host")
 }
 
 // variableValue returns the value of the variable with the given local name, or "" if there is none.
-func valueIn(vars []model.Variable, name string) string {
+func variableValue(vars []model.Variable, name string) string {
 	for _, v := range vars {
 		if _, local := model.SplitName(v.Name); local == name {
 			return v.Value.Text
@@ -257,7 +261,7 @@ func valueIn(vars []model.Variable, name string) string {
 
 // recordStopCause records which instance caused this instance to stop, based on a change of its state. The cause is
 // kept, because it still explains why callers miss the instance shortly after its next start.
-func (i *instance) noteStop(b *message.InstanceChanged) {
+func (i *instance) recordStopCause(b *message.InstanceChanged) {
 	if i.State != lifecycle.DeployedStarted {
 		return
 	}
