@@ -11,9 +11,11 @@ SDKS    := github.com/aws github.com/Azure github.com/AzureAD github.com/gopherc
 FLAGS   := -trimpath -gcflags=all=-dwarf=false $(foreach sdk,$(SDKS),"-gcflags=$(sdk)/...=-N -l -dwarf=false")
 export GOFLAGS := $(strip $(subst $(FLAGS),,$(shell go env GOFLAGS)) $(FLAGS))
 # Programs have the time of their commit, whatever go env says: it decides which one replaces a manager.
-BUILD   := go build -buildvcs=$(if $(filter unversioned,$(VERSION)),false,auto) -ldflags '-s -w -X main.version=$(VERSION)'
+STAMP   := -buildvcs=$(if $(filter unversioned,$(VERSION)),false,auto) -ldflags '-s -w -X main.version=$(VERSION)'
+BUILD   := go build $(STAMP)
 # SOURCE tells bin/roboconf where to build the Linux programs that it lacks.
 SOURCE  := github.com/roboconf/workbench/internal/sys/linuxbin.sourceDir=$(CURDIR)
+STAMP_WITH_SOURCE := $(subst -s -w,-s -w -X "$(SOURCE)",$(STAMP))
 # TIMES=1 prints the times of the packages and of the slowest tests.
 TIMES ?=
 TESTRUN := go run ./internal/testing/testrun $(if $(TIMES),-times)
@@ -53,7 +55,7 @@ env: ## print the settings with which the go command shares the build cache of m
 
 build: ## make bin/roboconf; needs only Go
 	@rm -f bin/roboconf*-linux-*
-	@$(subst go build,tools/build.sh,$(subst -s -w,-s -w -X "$(SOURCE)",$(BUILD)))
+	@tools/build.sh bin $(STAMP_WITH_SOURCE)
 
 linux-programs: build ## add the Linux programs for amd64 and arm64 to bin/; otherwise roboconf builds them on demand
 	for arch in amd64 arm64; do for program in roboconf roboconf-agent; do \
@@ -71,13 +73,9 @@ compile: build ## compile the tests into the build cache, without running them
 compile-race: ## the same for make race and make e2e RACE=1
 	CGO_ENABLED=1 go list -race -tags e2e -export -test ./... >/dev/null
 
-run: build ## open the workbench on samples/lamp; without a terminal, simulate that sample
-	@if [ -t 0 ] && [ -t 1 ]; then \
-		bin/roboconf samples/lamp; \
-	else \
-		echo "This is not a terminal, so the sample is simulated: bin/roboconf sim samples/lamp"; \
-		bin/roboconf sim samples/lamp; \
-	fi
+run: ## build, and open the workbench on samples/lamp; without a terminal, simulate that sample
+	@rm -f bin/roboconf*-linux-*
+	@tools/run.sh $(STAMP_WITH_SOURCE)
 
 # Tests and their linker trade memory for time.
 test race stories: export GOGC ?= 400
@@ -125,6 +123,7 @@ tidy-check: ## see that go.mod and go.sum list exactly what the code needs
 
 vet: ## go vet
 	go vet -tags e2e,soak ./...
+	go vet -tags preview ./cmd/roboconf
 
 staticcheck: ## staticcheck
 	$(TOOL) honnef.co/go/tools/cmd/staticcheck -tags e2e,soak ./...

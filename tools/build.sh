@@ -1,9 +1,12 @@
 #!/usr/bin/env bash
-# build.sh FLAG... builds the programs into bin/ with these flags of go build. make build calls it.
+# build.sh DIR FLAG... builds the programs into DIR with these flags of go build. make build calls it.
 #
 # The first build takes minutes, so it reports its progress: in place on a terminal, otherwise every 100 packages.
 set -euo pipefail
 cd "$(dirname "$0")/.."
+
+dir=$1
+shift
 
 # The compiler trades memory for time. It needs 2 GB for the largest package.
 export GOGC=${GOGC:-400}
@@ -21,22 +24,24 @@ show_progress() {
 
 		count=$((count + 1))
 		if [ -n "$erase" ]; then
-			printf '%sCompiling package %d of %d: %s' "$erase" "$count" "$total" "${line##*/}"
+			printf '%sCompiling package %d of at most %d: %s' "$erase" "$count" "$total" "${line##*/}"
 		elif ((count % 100 == 0)); then
-			printf 'Compiling package %d of %d\n' "$count" "$total"
+			printf 'Compiling package %d of at most %d\n' "$count" "$total"
 		fi
 	done
 
 	printf '%s' "$erase"
 }
 
-if [ ! -e bin/roboconf ]; then
-	echo "Building Roboconf. With empty caches this takes a few minutes; later builds take seconds."
-	total=$(go list -deps ./cmd/... | wc -l)
+echo "Building $dir/roboconf"
+
+if [ ! -e "$dir/roboconf" ]; then
+	packages=$(go list "$@" -deps ./cmd/...)
 
 	# The largest SDKs come first, so that the other cores have work while one of them compiles an SDK.
-	go build -v ./runtime/target/ec2 ./runtime/target/azure ./cmd/... 2>&1 | show_progress $((total))
+	largest=$(grep -E '/service/ec2$|/armnetwork/' <<<"$packages" || true)
+	# shellcheck disable=SC2086 # one word for each package
+	go build "$@" -v $largest ./cmd/... 2>&1 | show_progress $(($(wc -l <<<"$packages")))
 fi
 
-echo "Building bin/roboconf and bin/roboconf-agent"
-go build "$@" -o bin/ ./cmd/...
+go build "$@" -o "$dir/" ./cmd/...

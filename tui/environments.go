@@ -32,6 +32,11 @@ func (rc *runController) environmentActions() []pane.Action {
 
 // chooseDestinationKind lists the kinds of destinations. The container engine comes first, because it needs no account.
 func (rc *runController) chooseDestinationKind() {
+	if rc.cfg.Reopen != nil {
+		rc.dispatch(reopen{})
+		return
+	}
+
 	if rc.plain {
 		rc.dispatch(rc.plainKindMenu())
 		return

@@ -38,6 +38,8 @@ func (m *Model) dispatch(intent pane.Intent) {
 		m.focusPane(i.Pane)
 	case pane.Act:
 		m.runGlobalAction(i.ID)
+	case reopen:
+		m.offerReopen()
 	default:
 		for _, p := range m.parts {
 			if p.handleIntent(intent) {

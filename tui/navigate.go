@@ -24,9 +24,12 @@ func (m *Model) toggleExplorer() {
 }
 
 // quit exits the program. If there are unsaved changes, it asks first.
-func (m *Model) quit() {
+func (m *Model) quit() { m.confirmQuit(m.sessions.quitNow) }
+
+// confirmQuit asks about unsaved changes and about a running lab. It then calls quit, unless the user cancels.
+func (m *Model) confirmQuit(quit func()) {
 	if len(m.snap.Dirty) == 0 {
-		m.runs.confirmLeave(m.sessions.quitNow)
+		m.runs.confirmLeave(quit)
 		return
 	}
 
@@ -36,9 +39,9 @@ func (m *Model) quit() {
 		Options: []pane.Action{
 			newAction("quit.stay", "n", "Cancel", "", func() {}),
 			newAction("quit.save", "s", "Save, then quit", "", func() {
-				m.files.saveAllThen(func() { m.runs.confirmLeave(m.sessions.quitNow) })
+				m.files.saveAllThen(func() { m.runs.confirmLeave(quit) })
 			}),
-			newAction("quit.lose", "d", "Quit without saving", "", func() { m.runs.confirmLeave(m.sessions.quitNow) }),
+			newAction("quit.lose", "d", "Quit without saving", "", func() { m.runs.confirmLeave(quit) }),
 		},
 	})
 }

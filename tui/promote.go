@@ -20,6 +20,11 @@ import (
 
 // showPromote shows the possible destinations of the application.
 func (rc *runController) showPromote() {
+	if rc.cfg.Reopen != nil {
+		rc.dispatch(reopen{})
+		return
+	}
+
 	rc.switchLens(Promote, "promote")
 	rc.panes["promote"].Update(promote.Requested(true))
 	rc.runPreflight()

@@ -129,6 +129,9 @@ type Config struct {
 	// Prices returns what the application of a folder costs, without sending a request. It is nil if prices are not
 	// known.
 	Prices func(dir string, s *weak.Subject, r *weak.Report) []weak.Price
+	// Reopen is only set in a preview build, which lacks the clients of clouds. It arranges for the complete program to
+	// open a folder after this one has quit. The workbench offers that in place of promotion.
+	Reopen func(dir string) error
 	// NewWorld creates a simulation. The default is simulator.New.
 	NewWorld func(app *model.Application, o simulator.Options) session.World
 }

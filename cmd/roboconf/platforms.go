@@ -13,12 +13,8 @@ import (
 	"github.com/roboconf/workbench/runtime/platform/process"
 	"github.com/roboconf/workbench/runtime/platform/ssh"
 	"github.com/roboconf/workbench/runtime/target"
-	"github.com/roboconf/workbench/runtime/target/azure"
-	"github.com/roboconf/workbench/runtime/target/ec2"
 	"github.com/roboconf/workbench/runtime/target/kubernetes"
-	"github.com/roboconf/workbench/runtime/target/openstack"
 	sshtarget "github.com/roboconf/workbench/runtime/target/ssh"
-	"github.com/roboconf/workbench/runtime/target/vsphere"
 )
 
 // newHost returns this host with all that the program supports.
@@ -30,6 +26,7 @@ func newHost(progress func(i18n.Text)) *reach.Host {
 		NewHandler: newHandler,
 		Labs:       labKinds,
 		Progress:   progress,
+		Reopen:     reopener(),
 	}
 }
 
@@ -44,16 +41,6 @@ func platforms() platform.Registry {
 		cluster.Platform(swarm.Name, "a Docker Swarm", func() cluster.Engine {
 			return swarm.New(docker.HostDiscovery())
 		}),
-	}
-}
-
-// clouds returns the handlers of clouds.
-func clouds() cloud.Handlers {
-	return cloud.Handlers{
-		azure.Name:     azure.NewHandler,
-		ec2.Name:       func() target.Handler { return ec2.New(nil) },
-		openstack.Name: func() target.Handler { return openstack.New(nil) },
-		vsphere.Name:   func() target.Handler { return vsphere.New(nil) },
 	}
 }
 

@@ -28,6 +28,8 @@ type Host struct {
 	NewHandler func(name string) target.Proposer
 	// Progress receives what takes time while a connection is made, and which deployment was chosen by default.
 	Progress func(i18n.Text)
+	// Reopen is only set in a preview build. See tui.Config.
+	Reopen func(dir string) error
 
 	known      map[string]Deployed // by reference
 	closers    []func() error

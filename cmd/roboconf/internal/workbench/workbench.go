@@ -6,6 +6,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -126,6 +127,10 @@ func show(ctx context.Context, s cli.Streams, h *reach.Host, cfg tui.Config, dom
 	}
 	cfg.LoadSession = own.LoadSession
 	cfg.SaveSession = own.SaveSession
+	if h.Reopen != nil {
+		restrictToLabs(&cfg, h.Reopen)
+	}
+
 	cfg.Autosave = own.Autosave()
 	defer addEngine(ctx, h, &cfg)(s)
 	defer attendClass(ctx, &cfg)()
@@ -143,6 +148,18 @@ func show(ctx context.Context, s cli.Streams, h *reach.Host, cfg tui.Config, dom
 	cfg.WaitForSettings, cfg.Tour = own.Watch(ctx), own.Tour(cfg.Language)
 	err := tui.Show(ctx, cfg, s.In, s.Out)
 	return errors.Join(err, open.leave(context.WithoutCancel(ctx)))
+}
+
+// restrictToLabs hides the environments from a preview build, which may lack their clients.
+func restrictToLabs(cfg *tui.Config, reopen func(dir string) error) {
+	cfg.Reopen = reopen
+	cfg.Preflight = nil
+	cfg.Environment = nil
+
+	all := cfg.Deployments
+	cfg.Deployments = func(ctx context.Context, dir string) []tui.Deployment {
+		return slices.DeleteFunc(all(ctx, dir), func(d tui.Deployment) bool { return d.Lab.Environment != "" })
+	}
 }
 
 // openAll opens an application, or all applications in a folder that only contains applications.
