@@ -11,31 +11,37 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// When a consumer gets another binding, the former one leaves first, because the consumer could not choose between two.
-// Its jobs are stopped before that and started after it. So they run with the new one, and their importers wait for
-// that (LC-175).
+// When a consumer gets another binding, the previous binding is removed first, because the consumer could not choose
+// between two. The jobs of the consumer are stopped before the removal and started after it. They therefore run with
+// the new binding, and their importers wait for them (LC-175).
 
-// rerun is a job that runs again, because another exporter replaces the one that it has used.
+// rerun is a job that runs again, because the exporter that it has used is replaced.
 type rerun struct {
-	path     string
-	reason   i18n.Text
+	path   string
+	reason i18n.Text
+	// the exporters before and after the plan
 	from, to []exporter
 }
 
-// exporter is an instance that an importer gets a prefix from.
+// exporter is an instance from which an importer gets the variables of a prefix.
 type exporter struct {
 	path, component string
-	binding         bool // it has the property "for"
+	// isBinding is true if the instance has the property "for".
+	binding bool
 }
 
-// rebound reports whether a binding in a new instance replaces one in an instance that is removed.
+// isBindingReplaced reports whether a binding in a new instance replaces a binding in the removed instance.
 func (m *planner) rebound(g gone) bool {
 	return slices.ContainsFunc(m.new, func(n added) bool { return m.succeeds(n, g) })
 }
 
-// predecessors returns the numbers of the removals whose bindings or ports a new instance takes over.
+// predecessorSteps returns the numbers of the steps that remove the instances whose bindings or ports a new instance
+// takes over.
 func (m *planner) predecessors(n added) (numbers []int) {
-	if len(m.gone) == 0 || (bindings(m.want.App.Graph, n.decl) == nil && m.chosenPorts(n.decl) == nil) {
+	if len(m.gone) == 0 {
+		return nil
+	}
+	if bindings(m.want.App.Graph, n.decl) == nil && m.chosenPorts(n.decl) == nil {
 		return nil
 	}
 
@@ -48,7 +54,8 @@ func (m *planner) predecessors(n added) (numbers []int) {
 	return numbers
 }
 
-// succeeds reports whether a new and a removed tree have bindings with a common prefix, for a common component.
+// takesOverBinding reports whether an added and a removed tree of instances have bindings that offer the same prefix to
+// the same component.
 func (m *planner) succeeds(n added, g gone) bool {
 	was := m.have.Graph
 	is := m.want.App.Graph
@@ -68,7 +75,7 @@ func (m *planner) succeeds(n added, g gone) bool {
 	return false
 }
 
-// bindings returns the instances of a tree that have the property "for".
+// bindingsIn returns the instances of a tree that have the property "for".
 func bindings(g *model.Graph, top *model.Instance) (list []*model.Instance) {
 	for _, i := range model.Walk([]*model.Instance{top}) {
 		if model.ForOverride(g, i) != nil {
@@ -78,7 +85,8 @@ func bindings(g *model.Graph, top *model.Instance) (list []*model.Instance) {
 	return list
 }
 
-// findReruns fills m.reruns. These jobs need no restart, because their start upgrades them.
+// findReruns fills p.reruns. It takes these jobs off the lists of restarts and reloads, because starting a job again
+// upgrades it.
 func (m *planner) findReruns() {
 	if len(m.new)+len(m.revalued) == 0 {
 		return
@@ -90,14 +98,17 @@ func (m *planner) findReruns() {
 			continue
 		}
 
-		// A stopped one may be left by an interrupted plan.
-		if s := m.state[path]; s != lifecycle.DeployedStarted && !(s == lifecycle.DeployedStopped && m.want.Resume) {
+		// An interrupted plan may have left the job stopped.
+		state := m.state[path]
+		isResumed := state == lifecycle.DeployedStopped && m.want.Resume
+		if state != lifecycle.DeployedStarted && !isResumed {
 			continue
 		}
 
 		if r, found := m.rerunOf(path, i.Component); found {
 			m.reruns = append(m.reruns, r)
 			m.upgraded[path] = true
+
 			same := func(other restart) bool { return other.path == path }
 			m.restarts = slices.DeleteFunc(m.restarts, same)
 			m.reloads = slices.DeleteFunc(m.reloads, same)
@@ -107,24 +118,25 @@ func (m *planner) findReruns() {
 	}
 }
 
-// runsAgain reports whether an instance is one of m.reruns.
+// runsAgain reports whether the instance at path is a job that the plan runs again.
 func (m *planner) runsAgain(path string) bool {
 	return slices.ContainsFunc(m.reruns, func(r rerun) bool { return r.path == path })
 }
 
-// rerunOf reports whether a job loses all exporters of a prefix and gets others, with a binding among them.
+// rerunOf returns the rerun of the job at path, if the job needs one. It does if it loses all exporters of a prefix and
+// gets others, and one of the previous or new exporters is a binding.
 func (m *planner) rerunOf(path, component string) (r rerun, found bool) {
 	g := m.want.App.Graph
 	for _, need := range bind.Needs(g, g.Component(component)) {
 		from, to := m.exporters(path, component, need.Prefix)
 		stays := func(e exporter) bool {
 			return slices.ContainsFunc(to, func(o exporter) bool {
-				return o.path == e.path &&
-					o.component == e.component
+				return o.path == e.path && o.component == e.component
 			})
 		}
-		if len(from) == 0 || len(to) == 0 || slices.ContainsFunc(from, stays) ||
-			!slices.ContainsFunc(slices.Concat(from, to), func(e exporter) bool { return e.binding }) {
+		allReplaced := len(from) > 0 && len(to) > 0 && !slices.ContainsFunc(from, stays)
+		hasBinding := slices.ContainsFunc(slices.Concat(from, to), func(e exporter) bool { return e.binding })
+		if !allReplaced || !hasBinding {
 			continue
 		}
 
@@ -138,15 +150,17 @@ func (m *planner) rerunOf(path, component string) (r rerun, found bool) {
 	return r, r.path != ""
 }
 
-// exporters returns the instances that give a prefix to an importer, before and after the plan.
+// findExporters returns the instances that export a prefix to an importer, before and after the plan.
 func (m *planner) exporters(importer, component, prefix string) (before, after []exporter) {
 	add := func(list []exporter, g *model.Graph, path string, i *model.Instance) []exporter {
 		consumers := model.Consumers(g, i)
-		if path == importer || !bind.Publishes(g, g.Component(i.Component), prefix) ||
-			!g.Admits(consumers, component) ||
-			!model.Reaches(consumers, path, importer) {
+		if path == importer || !bind.Publishes(g, g.Component(i.Component), prefix) {
 			return list
 		}
+		if !g.Admits(consumers, component) || !model.Reaches(consumers, path, importer) {
+			return list
+		}
+
 		return append(list, exporter{path, i.Component, consumers != nil})
 	}
 
@@ -173,7 +187,7 @@ func (m *planner) exporters(importer, component, prefix string) (before, after [
 	return before, after
 }
 
-// stopJobs stops the jobs that run again, and returns the numbers of these steps.
+// stopJobs adds the steps that stop the jobs that run again, and returns the numbers of these steps.
 func (m *planner) stopJobs() (numbers []int) {
 	for _, r := range m.reruns {
 		op := manager.Request{Path: r.path, State: lifecycle.DeployedStopped}
@@ -182,8 +196,8 @@ func (m *planner) stopJobs() (numbers []int) {
 	return numbers
 }
 
-// startJobs starts the jobs that run again, when their former exporters have left and the new ones are started. For an
-// exporter that is added later, the job waits by itself.
+// startJobs adds the steps that start the jobs that run again. Each job starts when its previous exporters are removed
+// and its new exporters are started. If an exporter is added later, the job waits for it automatically.
 func (m *planner) startJobs() {
 	for _, r := range m.reruns {
 		m.confirmConsumers(slices.Concat(r.from, r.to))
@@ -204,13 +218,16 @@ func (m *planner) startJobs() {
 	}
 }
 
-// confirmConsumers requests the start of exporters that run and get other consumers. That changes nothing, but the
-// answer proves that they have published for these.
+// confirmConsumers requests the start of the exporters that already run and get other consumers. The request changes
+// nothing, but its answer proves that the exporter has published for the new consumers.
 func (m *planner) confirmConsumers(list []exporter) {
 	for _, e := range list {
-		if m.state[e.path] == lifecycle.DeployedStarted && m.state[m.machineOf(e.path)] == lifecycle.DeployedStarted &&
-			slices.ContainsFunc(m.revalued, func(r revalued) bool { return r.path == e.path }) &&
-			!slices.ContainsFunc(m.steps, func(s Step) bool { return s.Kind == Start && s.Path == e.path }) {
+		isRunning := m.state[e.path] == lifecycle.DeployedStarted &&
+			m.state[m.machineOf(e.path)] == lifecycle.DeployedStarted
+		changesValues := func(r revalued) bool { return r.path == e.path }
+		startsExporter := func(s Step) bool { return s.Kind == Start && s.Path == e.path }
+		if isRunning && slices.ContainsFunc(m.revalued, changesValues) &&
+			!slices.ContainsFunc(m.steps, startsExporter) {
 			m.start(e.path, "it keeps running, and confirms its consumers", m.before...)
 		}
 	}

@@ -8,20 +8,23 @@ import (
 	"github.com/roboconf/workbench/runtime/plan/search"
 )
 
-// Conflict says why a change has no plan.
+// Conflict explains why a change has no plan.
 type Conflict struct {
-	Lines   []rollout.Line // the fewest that no order keeps together; nil if the search gave up
+	// Lines is the smallest set of lines that no order can satisfy together. It is nil if the search gave up.
+	Lines   []rollout.Line
 	Reasons []i18n.Text
-	Fixes   []Fix // the best first; each has a plan, which is not simulated yet
+	// Fixes lists the alternatives, the best first. Each has a plan, which has not been simulated yet.
+	Fixes []Fix
 
-	final bool // a job has run; no other line changes that
+	// unfixable is true if the conflict is caused by a job that has already run, which no edit of a line can change.
+	final bool
 }
 
 // Fix is another way to apply the same change.
 type Fix struct {
 	Text i18n.Text // such as `add the line "surge Web by 1"`, or "push --at-once"
 	Plan Plan
-	// AtOnce and Back are those of the Want of the plan, if no line changes.
+	// AtOnce and Back are the options of the Want that Plan was made for. They are only set if the fix changes no line.
 	AtOnce, Back bool
 }
 
@@ -39,7 +42,7 @@ func (c *Conflict) Headline() i18n.Text {
 	return i18n.Textf("no rollout keeps %s", i18n.Join(" and ", i18n.RawAll(cited)...))
 }
 
-// written returns a line of the problem as the file has it.
+// writtenLine returns a line of the search problem as it is written in the rollout file.
 func (o *orderer) written(l rollout.Line) rollout.Line {
 	l = o.lines[slices.IndexFunc(o.lines, func(own rollout.Line) bool { return own.Number == l.Number })]
 	if o.want.Back {
@@ -48,7 +51,7 @@ func (o *orderer) written(l rollout.Line) rollout.Line {
 	return l
 }
 
-// conflict describes a search without a result.
+// describeConflict returns the Conflict for a search that found no order.
 func (o *orderer) conflict(result search.Result) *Conflict {
 	c := &Conflict{}
 	for _, obstacle := range result.Conflict {
@@ -72,16 +75,21 @@ func (o *orderer) conflict(result search.Result) *Conflict {
 	return c
 }
 
-// reasons explains what a line forbids.
+// explainObstacle returns the sentences that tell the user what a line forbids.
 func (o *orderer) reasons(obstacle search.Obstacle) []i18n.Text {
 	l := o.written(o.problem.Lines[obstacle.Line])
 	count := obstacle.Count
-	effect := map[rollout.Kind]i18n.Text{
-		rollout.AtLeast:      i18n.Textf("only %d %s would serve", count.Serving, l.Subject),
-		rollout.AtMost:       i18n.Textf("%d %s would run", count.Running, l.Subject),
-		rollout.NeverWith:    i18n.Textf("%s and %s would run together", l.Subject, l.Other),
-		rollout.NeverWithout: i18n.Textf("%s would run without %s", l.Subject, l.Other),
-	}[l.Kind]
+	var effect i18n.Text
+	switch l.Kind {
+	case rollout.AtLeast:
+		effect = i18n.Textf("only %d %s would serve", count.Serving, l.Subject)
+	case rollout.AtMost:
+		effect = i18n.Textf("%d %s would run", count.Running, l.Subject)
+	case rollout.NeverWith:
+		effect = i18n.Textf("%s and %s would run together", l.Subject, l.Other)
+	case rollout.NeverWithout:
+		effect = i18n.Textf("%s would run without %s", l.Subject, l.Other)
+	}
 
 	if l.Kind == rollout.AtLeast && count.Serving == 0 {
 		effect = i18n.Textf("no %s would serve", l.Subject)
@@ -122,12 +130,14 @@ func (o *orderer) reasons(obstacle search.Obstacle) []i18n.Text {
 	return append([]i18n.Text{cause, effect}, o.notServing(l.Subject)...)
 }
 
-// notServing names the instances of a subject that do not serve before the change.
+// describeNotServing returns a sentence that names the instances of a subject that do not serve before the change, or
+// nil if all of them serve.
 func (o *orderer) notServing(s rollout.Subject) []i18n.Text {
 	var paths []string
 	for _, u := range o.units {
 		for _, p := range u.before {
-			if (p.idle || p.waiting) && o.matches(p, s) {
+			notServing := p.idle || p.waiting
+			if notServing && o.matches(p, s) {
 				paths = append(paths, p.path)
 			}
 		}
@@ -140,8 +150,8 @@ func (o *orderer) notServing(s rollout.Subject) []i18n.Text {
 	return []i18n.Text{i18n.Textf("not serving now: %s", someInstances(paths))}
 }
 
-// irreversible returns a changed job among some instances, and the line that forbids the former release once the new
-// job has begun; nil for none.
+// findIrreversibleJob looks among instances for a changed job after whose start a line forbids the previous release. It
+// returns the path of the job and that line, or a nil line if there is no such job.
 func (o *orderer) irreversible(parts []part) (job string, line *rollout.Line) {
 	previous := func(s rollout.Subject) bool {
 		if o.want.Back {
@@ -157,15 +167,14 @@ func (o *orderer) irreversible(parts []part) (job string, line *rollout.Line) {
 
 		isJob := func(s rollout.Subject) bool { return slices.Contains(o.typesOf(p.decl.Component), s.Type) }
 		excludes := func(job, other rollout.Subject) bool {
-			return isJob(job) &&
-				job.Age != rollout.Old && previous(other)
+			return isJob(job) && job.Age != rollout.Old && previous(other)
 		}
 
 		for _, l := range o.problem.Lines {
 			l = o.written(l)
-			if (l.Kind == rollout.NeverWith && (excludes(l.Subject, l.Other) || excludes(l.Other, l.Subject))) ||
-				(l.Kind == rollout.NeverWithout && isJob(l.Other) &&
-					l.Other.Age == rollout.Old && previous(l.Subject)) {
+			forbidsBoth := l.Kind == rollout.NeverWith && (excludes(l.Subject, l.Other) || excludes(l.Other, l.Subject))
+			needsOldJob := l.Kind == rollout.NeverWithout && isJob(l.Other) && l.Other.Age == rollout.Old
+			if forbidsBoth || (needsOldJob && previous(l.Subject)) {
 				return p.path, &l
 			}
 		}
@@ -174,7 +183,8 @@ func (o *orderer) irreversible(parts []part) (job string, line *rollout.Line) {
 	return "", nil
 }
 
-// noWayBack returns the conflict of a way back from beyond the point of no return; nil for any other plan.
+// rollbackConflict returns a conflict if the plan is a rollback of a release that has passed its point of no return. It
+// returns nil for any other plan.
 func (o *orderer) noWayBack() *Conflict {
 	if !o.want.Back {
 		return nil
@@ -200,7 +210,8 @@ func (o *orderer) noWayBack() *Conflict {
 	}}
 }
 
-// findFixes returns small changes that give a plan. Dropping a line is the last resort.
+// findFixes returns the small changes to the lines or the options that make a plan possible. Dropping a line is the
+// last resort.
 func (c *Conflict) findFixes(want Want, have Have, lines []rollout.Line) (fixes []Fix) {
 	if c.final {
 		return nil
@@ -219,7 +230,7 @@ func (c *Conflict) findFixes(want Want, have Have, lines []rollout.Line) (fixes 
 	const maxEdits = 4
 	editable := c.Lines[:min(maxEdits, len(c.Lines))]
 	command := "push --at-once"
-	if want.Back { // the files of a release cannot be changed
+	if want.Back { // The files of a release cannot be changed.
 		editable = nil
 		command = "back --at-once"
 	}
@@ -236,7 +247,12 @@ func (c *Conflict) findFixes(want Want, have Have, lines []rollout.Line) (fixes 
 		}
 
 		looser := l
-		looser.Amount.N += map[rollout.Kind]int{rollout.AtLeast: -1, rollout.AtMost: 1}[l.Kind]
+		switch l.Kind {
+		case rollout.AtLeast:
+			looser.Amount.N--
+		case rollout.AtMost:
+			looser.Amount.N++
+		}
 		if looser.Amount.N > 0 && !l.Amount.Percent {
 			try(i18n.Textf(`change line %d to "%s"`, l.Number, looser), append(without(l), looser))
 		}

@@ -13,11 +13,12 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// maxDigits is the maximum number of digits in a name of a copy.
+// maxDigits is the maximum number of digits in the name of a replica.
 const maxDigits = 9
 
-// asNamed renames the copies in files to their existing names. The name of a copy depends on the count: web for one,
-// web1 for four, web01 for ten. A changed count must not replace the copies that stay.
+// withExistingNames returns the instances in files, with each replica renamed to the name that it already has in the
+// deployment. The name of a replica depends on the count: web for one, web1 for four, web01 for ten. A changed count
+// must not replace the replicas that stay.
 func asNamed(files, have []*model.Instance) []*model.Instance {
 	there := byName(have)
 	taken := byName(files)
@@ -30,18 +31,17 @@ func asNamed(files, have []*model.Instance) []*model.Instance {
 		for _, name := range otherNames(i) {
 			old := there[name]
 
-			// Without a count, the instance can only be the first copy of one that had a count. Otherwise the equal
-			// name is a coincidence.
-			if old != nil && (i.Count > 0 || old.Count > 1) && old.Component == i.Component && taken[name] == nil {
+			// An instance without a count can only be the first replica of an instance that had a count. Otherwise
+			// the equal name is a coincidence.
+			isReplica := old != nil && (i.Count > 0 || old.Count > 1)
+			if isReplica && old.Component == i.Component && taken[name] == nil {
 				if named == nil {
 					named = append(named, files...)
 				}
 
 				same := *i
-
-				// if it is replaced, it still is a copy
 				same.Name = name
-				same.Count = max(i.Count, old.Count)
+				same.Count = max(i.Count, old.Count) // If the instance is replaced, it still is a replica.
 				named[at] = &same
 				taken[name] = &same
 				break
@@ -56,13 +56,13 @@ func asNamed(files, have []*model.Instance) []*model.Instance {
 	return named
 }
 
-// RenamedCopies returns the paths of the instances in the files that exist under the name of another count, each
-// with the path that it has there.
+// RenamedCopies finds the replicas that are deployed under the name that another count gave them. It maps the path of
+// each in the files to its path in the deployment.
 func RenamedCopies(files []*model.Instance, statuses []manager.Status) map[string]string {
 	children := map[string][]*model.Instance{}
 	for _, s := range statuses {
 		above := model.Parent(s.Path)
-		// A status has no count, so each instance may be a copy.
+		// A status has no count, so each instance may be a replica.
 		i := &model.Instance{Name: s.Path[len(above)+1:], Component: s.Component, Count: 2}
 		children[above] = append(children[above], i)
 	}
@@ -91,7 +91,7 @@ func RenamedCopies(files []*model.Instance, statuses []manager.Status) map[strin
 	return renamed
 }
 
-// AsDeployed returns the instances of the files, each under the name that it has in a deployment.
+// AsDeployed returns the instances of the files, each under the name that it has in the deployment.
 func AsDeployed(files []*model.Instance, statuses []manager.Status) []*model.Instance {
 	renamed := RenamedCopies(files, statuses)
 	if len(renamed) == 0 {
@@ -116,8 +116,8 @@ func AsDeployed(files []*model.Instance, statuses []manager.Status) []*model.Ins
 	return rename("", files)
 }
 
-// CopyNotes warns of commands, rules and jobs that name a copy as the files do while it runs under another name,
-// because they will not find it.
+// CopyNotes returns warnings for the commands, rules and jobs that refer to a replica by its name in the files while it
+// runs under another name, because they will not find it.
 func CopyNotes(app *model.Application, statuses []manager.Status) (notes []planline.Line) {
 	if len(app.Scripts) == 0 {
 		return nil
@@ -126,7 +126,7 @@ func CopyNotes(app *model.Application, statuses []manager.Status) (notes []planl
 	renamed := RenamedCopies(app.Instances, statuses)
 	for _, file := range slices.Sorted(maps.Keys(renamed)) {
 		if renamed[model.Parent(file)] != "" {
-			continue // the note of its parent covers it
+			continue // The warning for its parent covers it.
 		}
 
 		named := regexp.MustCompile(`(?m)^[^#\n]*[\s"=(,]` + regexp.QuoteMeta(file) + `(?:$|[\s"/),;])`)
@@ -142,7 +142,7 @@ func CopyNotes(app *model.Application, statuses []manager.Status) (notes []planl
 	return notes
 }
 
-// otherNames returns the names that a copy would have with other counts.
+// namesForOtherCounts returns the names that a replica would have with other counts.
 func otherNames(i *model.Instance) []string {
 	base := i.Name
 	number := 1
@@ -150,7 +150,7 @@ func otherNames(i *model.Instance) []string {
 		at := max(0, len(i.Name)-len(strconv.Itoa(i.Count)))
 		n, err := strconv.Atoi(i.Name[at:])
 		if err != nil {
-			return nil // it was renamed
+			return nil // The instance was renamed.
 		}
 		base = i.Name[:at]
 		number = n
@@ -168,7 +168,7 @@ func otherNames(i *model.Instance) []string {
 	return names
 }
 
-// originalOf returns the root instance in the files that an existing one is a copy of; nil for none.
+// originalOf returns the root instance in files of which an existing instance is a replica, or nil if there is none.
 func (m *planner) originalOf(path string, i *model.Instance, files map[string]*model.Instance) *model.Instance {
 	s := m.status[path]
 	if s == nil || s.CopyOf == "" {
@@ -182,8 +182,8 @@ func (m *planner) originalOf(path string, i *model.Instance, files map[string]*m
 	return nil
 }
 
-// asCopy returns what the files want of a copy: the values and children of its original. Its name and data stay,
-// because the manager copies no data.
+// replicaDeclaration returns the declaration that the files imply for an existing replica: it gets the values and
+// children of its original. It keeps its name and its data, because the manager copies no data.
 func asCopy(original, old *model.Instance) *model.Instance {
 	c := &model.Instance{
 		Name:      old.Name,
@@ -205,21 +205,22 @@ func asCopy(original, old *model.Instance) *model.Instance {
 	return c
 }
 
-// inCopy reports whether the instance at a path is a copy of a root, or below one.
+// isInReplica reports whether the instance at path is a replica of a root instance, or is below such a replica.
 func (m *planner) inCopy(path string) bool {
 	root, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
 	s := m.status["/"+root]
 	return s != nil && s.CopyOf != ""
 }
 
-// adopted returns an instance that a command created and that the files now declare, as if they had created it. It is
-// not replaced for that, and goes when they no longer have it.
+// adoptIfDeclared returns an existing instance as if the files had created it, if a command created it and the files
+// now declare it. The adoption does not replace the instance, and the instance is removed once the files no longer
+// declare it. Any other instance is returned unchanged.
 func adopted(old, now *model.Instance) *model.Instance {
 	if old.Data[manager.ByRule] == "" || now.Data[manager.ByRule] != "" {
 		return old
 	}
 
-	const application = "application.name" // the loader gives it to roots
+	const application = "application.name" // The loader sets this key on root instances.
 	same := *old
 	same.Data = maps.Clone(old.Data)
 	delete(same.Data, manager.ByRule)

@@ -12,18 +12,19 @@ import (
 )
 
 // A component that the rollout file does not order has the default line "at least all but one batch, and at least 1".
-// Unlike a written line it refuses no plan, and does not count the stops for lack of an import.
+// Unlike a written line, a default line never refuses a plan, and it ignores the instances that stop because they lack
+// an import.
 
-// hasDefaults reports whether no written line decides how many instances of a component serve.
+// usesDefaultLine reports whether no written line decides how many instances of a component must serve.
 func (o *orderer) hasDefaults(component string) bool {
 	types := o.typesOf(component)
 	return !o.want.AtOnce && !slices.ContainsFunc(o.lines, func(l rollout.Line) bool {
-		return l.Kind != rollout.Surge && l.Kind != rollout.Watch &&
-			(slices.Contains(types, l.Subject.Type) || slices.Contains(types, l.Other.Type))
+		mentionsComponent := slices.Contains(types, l.Subject.Type) || slices.Contains(types, l.Other.Type)
+		return l.Kind != rollout.Surge && l.Kind != rollout.Watch && mentionsComponent
 	})
 }
 
-// findFloors fills the floors of the problem.
+// findFloors fills the floors of the search problem for the components that use the default line.
 func (o *orderer) findFloors() {
 	members := map[string][]int{}
 	for k, m := range o.members {
@@ -42,7 +43,8 @@ func (o *orderer) findFloors() {
 	}
 }
 
-// floorOf returns how many instances of a component should keep serving; 0 if none can stand in for another.
+// floorOf returns how many instances of a component should keep serving, given the members that stand for the
+// component. It returns 0 if no instance can stand in for another.
 func (o *orderer) floorOf(members []int) int {
 	all := 0
 	able := 0
@@ -51,7 +53,10 @@ func (o *orderer) floorOf(members []int) int {
 	for _, k := range members {
 		m := o.members[k]
 		stays := !m.group.Temporary && (m.after || m.group.Change == search.Keep)
-		changes = changes || (m.group.Change != search.Keep && !m.after)
+		if m.group.Change != search.Keep && !m.after {
+			changes = true
+		}
+
 		for _, u := range m.group.units {
 			p := m.in(u)
 			if !p.idle {
@@ -74,7 +79,7 @@ func (o *orderer) floorOf(members []int) int {
 	return max(1, min(all-all/share, able-1))
 }
 
-// defaultLines returns the floors that some moves keep, as lines for the manager.
+// defaultLines returns the floors that all moves keep, as lines for the manager.
 func (o *orderer) defaultLines(moves []search.Move) (lines []rollout.Line) {
 	for k, f := range o.problem.Floors {
 		if !slices.ContainsFunc(moves, func(m search.Move) bool { return slices.Contains(m.Below, k) }) {
@@ -87,7 +92,7 @@ func (o *orderer) defaultLines(moves []search.Move) (lines []rollout.Line) {
 	return lines
 }
 
-// countStates fills o.serving, o.rolling and o.staying.
+// countServing fills o.serving, o.rolling and o.staying.
 func (o *orderer) countStates() {
 	o.serving = map[string]int{}
 	o.rolling = map[string]int{}
@@ -108,20 +113,27 @@ func (o *orderer) countStates() {
 	}
 }
 
-// relievesLast reports whether an instance has to serve before the last serving one of its component is upgraded.
+// relievesLastServing reports whether an instance has to serve before the only serving instance of its component is
+// upgraded.
 func (o *orderer) relievesLast(p part) bool {
 	c := p.decl.Component
 	return o.serving[c] == 1 && o.rolling[c] == 1 && o.hasDefaults(c)
 }
 
-// awaited returns why the changes of its component wait for an instance that starts by itself; "" if they do not. A
-// version that broke one instance then does not reach the next before that one runs again.
+// awaitReason returns why the changes of a component wait for an instance of it that starts automatically, or "" if
+// they do not wait. Waiting keeps a version that broke one instance from reaching the next until the broken instance
+// runs again.
 func (o *orderer) awaited(s *manager.Status) i18n.Text {
 	waits := i18n.Textf("the others of %s wait until it runs", s.Component)
 	succeedsAll := o.serving[s.Component] > 0 && o.staying[s.Component] == 0 && s.Failure == nil
+	othersChange := o.rolling[s.Component] > 0 || succeedsAll
+	followsWrittenLines := !o.want.Live && !o.hasDefaults(s.Component)
+
 	switch {
-	case (o.rolling[s.Component] == 0 && !succeedsAll) || o.upgraded[s.Path]:
-	case !o.want.Live && !o.hasDefaults(s.Component) && (o.want.AtOnce || s.Failure != nil):
+	case !othersChange || o.upgraded[s.Path]:
+	// No change could wait for the instance, or the plan upgrades the instance itself.
+	case followsWrittenLines && (o.want.AtOnce || s.Failure != nil):
+		// The written lines or Want.AtOnce decide the order.
 	case retrying(*s):
 		return i18n.Join("; ", "it keeps failing", waits)
 	case s.State == lifecycle.Starting || s.State == lifecycle.Deploying || s.Restarting:
@@ -131,7 +143,8 @@ func (o *orderer) awaited(s *manager.Status) i18n.Text {
 	return ""
 }
 
-// markUnawaited marks the additions that no other change relies on, so that a slow or failing one holds up nothing.
+// markUnawaited marks the additions that no other change relies on, so that a slow or failing addition delays nothing.
+// uses lists the groups that each group depends on.
 func (o *orderer) markUnawaited(uses map[*group][]*group) {
 	if o.want.phased || slices.ContainsFunc(o.units, func(u *unit) bool { return u.first || len(u.gone) > 0 }) {
 		return

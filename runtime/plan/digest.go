@@ -13,8 +13,8 @@ const digestBytes = 8
 
 // Digest returns a short text that is equal for two plans exactly when they execute the same steps.
 //
-// It covers Want.Context; of each step its kind, path, operation with all contents, and what it waits for; of
-// each refusal its kind and path. Texts for users, instances that stay, and positions in files do not count.
+// The digest covers Want.Context, the kind, path, complete operation and dependencies of each step, and the kind and
+// path of each refusal. It ignores texts for users, instances that stay, and positions in files.
 func (p Plan) Digest() string {
 	h := sha256.New()
 	fmt.Fprintf(h, "%q %t\n", p.context, p.inPlace)
@@ -34,8 +34,8 @@ func (p Plan) Digest() string {
 	return hex.EncodeToString(h.Sum(nil)[:digestBytes])
 }
 
-// encoded returns an operation as the manager stores it before it executes it. Thus an operation that cannot be encoded
-// cannot be executed either.
+// encodeOp encodes an operation in the way that the manager stores it before executing it. An operation that cannot be
+// encoded therefore cannot be executed either.
 func encoded(op manager.Op) []byte {
 	if op == nil {
 		return nil

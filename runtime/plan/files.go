@@ -12,8 +12,9 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// withDeployedModes returns the wanted recipes with the modes that their scripts have in the deployment. Agents make
-// all scripts executable, so these modes mean nothing, but the versions of deployed instances contain them.
+// withDeployedModes returns the wanted recipes with the file modes that their scripts have in the deployment. These
+// modes have no effect, because agents make all scripts executable, but they are part of the versions of deployed
+// instances.
 func withDeployedModes(want Want, have Have) []manager.Recipe {
 	g := want.App.Graph
 	deployed := filesOf(have.Recipes)
@@ -34,7 +35,7 @@ func withDeployedModes(want Want, have Have) []manager.Recipe {
 	return list
 }
 
-// changeOf says how some of the changed files of a component have changed.
+// describeFileChanges tells the user how the named files of a component have changed.
 func (m *planner) changeOf(component string, names []string) i18n.Text {
 	var contents, removed, modes, packs []string
 	for _, name := range names {
@@ -68,7 +69,7 @@ func (m *planner) changeOf(component string, names []string) i18n.Text {
 	return i18n.Join("; ", parts...)
 }
 
-// describeFiles names the files with another content, and those that are gone.
+// describeFiles returns the phrases that name the files whose content changed and the files that were removed.
 func describeFiles(changed, removed []string) (parts []i18n.Text) {
 	if len(changed) > 0 {
 		parts = append(parts, i18n.Textf("%s changed", someFiles(changed)))
@@ -80,17 +81,21 @@ func describeFiles(changed, removed []string) (parts []i18n.Text) {
 	return parts
 }
 
+// changedFile identifies a file in the recipe of a component.
 type changedFile struct{ component, name string }
 
+// changeKind says how a file has changed.
 type changeKind uint8
 
 const (
 	contentChanged changeKind = iota
 	fileRemoved
 	modeChanged
-	packChanged // one of the files that follow it in its pack, or the file itself
+	// packChanged means that the file itself has changed, or one of the files that follow it in its pack.
+	packChanged
 )
 
+// kindOfChange classifies the difference between two versions of a file. A removed file is the zero File.
 func kindOfChange(old, now message.File) changeKind {
 	switch {
 	case old.Mode == message.ModePack || now.Mode == message.ModePack:
@@ -106,7 +111,7 @@ func kindOfChange(old, now message.File) changeKind {
 
 func sameFile(x, y message.File) bool { return x.SHA256 == y.SHA256 && x.Mode == y.Mode }
 
-// filesOf returns files by component and name.
+// filesByComponent indexes the files of recipes by component and file name.
 func filesOf(list []manager.Recipe) map[string]map[string]message.File {
 	all := make(map[string]map[string]message.File, len(list))
 	for _, r := range list {
@@ -123,8 +128,9 @@ func filesOf(list []manager.Recipe) map[string]map[string]message.File {
 	return all
 }
 
-// changedFiles returns the names of changed files for each component that uses them: its own files, else those of the
-// component that it extends (PL-10). Parsed probes are left out, because users do not write them.
+// findChangedFiles returns the names of the changed files of each component, and how each file has changed. A component
+// uses its own files or, if it has none, the files of the component that it extends (PL-10). Parsed probes are left
+// out, because users do not write them.
 func changedFiles(have Have, want Want) (map[string][]string, map[changedFile]changeKind) {
 	before := filesOf(have.Recipes)
 	after := filesOf(want.Recipes)
@@ -146,7 +152,9 @@ func changedFiles(have Have, want Want) (map[string][]string, map[changedFile]ch
 		for _, name := range slices.Sorted(maps.Keys(both)) {
 			x, had := old[name]
 			y, ok := now[name]
-			if parsed := strings.HasSuffix(name, message.ParsedProbes); !parsed && (had != ok || !sameFile(x, y)) {
+			isParsedProbes := strings.HasSuffix(name, message.ParsedProbes)
+			differs := had != ok || !sameFile(x, y)
+			if differs && !isParsedProbes {
 				changed[c.Name] = append(changed[c.Name], name)
 				kinds[changedFile{c.Name, name}] = kindOfChange(x, y)
 			}
@@ -156,6 +164,8 @@ func changedFiles(have Have, want Want) (map[string][]string, map[changedFile]ch
 	return changed, kinds
 }
 
+// effectiveFiles returns the files that a component uses: its own, or the files of the nearest component that it
+// extends and that has any.
 func effective(g *model.Graph, c *model.Component, files map[string]map[string]message.File) map[string]message.File {
 	for _, super := range g.Supers(c) {
 		if own := files[super.Name]; own != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-// changes describes the differences between two graphs; "" when they are equivalent. Positions, comments and order do
-// not matter.
+// describeGraphChanges describes the differences between two graphs, or returns "" if they are equivalent. Positions,
+// comments and order do not matter.
 func changes(old, now *model.Graph) i18n.Text {
 	if old == now {
 		return ""
@@ -52,7 +52,8 @@ func changes(old, now *model.Graph) i18n.Text {
 	return i18n.Join("; ", words...)
 }
 
-// variableChanges names the variables of a component that differ, without their values; "" if none does.
+// variableChanges names the variables of a component that differ between two graphs, without their values. It returns
+// "" if none differs.
 func variableChanges(old, now *model.Graph, component string) i18n.Text {
 	names := old.Policy(component).Variables.Changed(now.Policy(component).Variables)
 	if len(names) == 0 {
@@ -67,6 +68,7 @@ func variableChanges(old, now *model.Graph, component string) i18n.Text {
 	return i18n.Textf("its variables changed (%s)", strings.Join(names, ", "))
 }
 
+// componentChanges lists the properties that differ between two versions of a component.
 func componentChanges(a, b *model.Component) string {
 	var words []string
 	note := func(same bool, word string) {
@@ -85,6 +87,7 @@ func componentChanges(a, b *model.Component) string {
 	return strings.Join(words, ", ")
 }
 
+// facetChanges lists the properties that differ between two versions of a facet.
 func facetChanges(a, b *model.Facet) string {
 	var words []string
 	note := func(same bool, word string) {

@@ -14,31 +14,38 @@ import (
 // group is a list of units that the search cannot tell apart.
 type group struct {
 	search.Group
-	units     []*unit
-	rank      rank
-	unawaited bool // later steps do not wait for its starts
+	units []*unit
+	rank  rank
+	// unawaited is true if later steps do not wait for the starts of this group.
+	unawaited bool
 }
 
 // rank says how early a group should change.
 type rank uint8
 
 const (
-	rankRerun rank = iota // jobs stop before the bindings that they have used
+	// rankRerun comes first, because jobs stop before the bindings that they have used.
+	rankRerun rank = iota
+	// rankSurplus is for the temporary replicas that an earlier rollout has left.
 	rankSurplus
-	rankBroken // its upgrade costs nothing
+	// rankBroken is for instances that do not serve or whose update failed, so that upgrading them costs nothing.
+	rankBroken
 	rankAddition
 	rankUpgrade
 	rankRemoval
-	rankUnreachable // it must not hold up the others
+	// rankUnreachable comes last, because an unreachable instance must not delay the others.
+	rankUnreachable
 )
 
 // member locates a search.Member in the units of its group.
 type member struct {
 	group *group
+	// after is true if index refers to unit.after, and false if it refers to unit.before.
 	after bool
 	index int
 }
 
+// instanceIn returns the instance that the member stands for in a unit.
 func (m member) in(u *unit) part {
 	if m.after {
 		return u.after[m.index]
@@ -46,9 +53,13 @@ func (m member) in(u *unit) part {
 	return u.before[m.index]
 }
 
+// firstInstance returns the instance that the member stands for in the first unit of its group.
 func (m member) example() part { return m.in(m.group.units[0]) }
 
+// rankOf returns how early a unit should change.
 func (o *orderer) rankOf(u *unit) rank {
+	isBroken := func(p part) bool { return p.old && (p.idle || o.status[p.path].UpdateFailed()) }
+
 	switch s := o.status[u.top().path]; {
 	case u.first && len(u.after) > 0:
 		return rankRerun
@@ -60,17 +71,15 @@ func (o *orderer) rankOf(u *unit) rank {
 		return rankUnreachable
 	case len(u.after) == 0:
 		return rankRemoval
-	case slices.ContainsFunc(u.before, func(p part) bool {
-		return p.old &&
-			(p.idle || o.status[p.path].UpdateFailed())
-	}):
+	case slices.ContainsFunc(u.before, isBroken):
 		return rankBroken
 	}
 
 	return rankUpgrade
 }
 
-// graphOf returns the graph that defines what an instance runs.
+// graphOf returns the graph that defines what an instance runs: the deployed graph for an old instance, otherwise the
+// new graph.
 func (o *orderer) graphOf(p part) *model.Graph {
 	if p.old {
 		return o.have.Graph
@@ -78,11 +87,11 @@ func (o *orderer) graphOf(p part) *model.Graph {
 	return o.want.App.Graph
 }
 
-// findGroups fills o.groups, o.members, and the groups and members of o.problem.
+// findGroups gathers equal units into groups. It fills o.groups, o.members, and the groups and members of o.problem.
 func (o *orderer) findGroups() {
 	byKey := map[string]*group{}
 	membersAt := map[string][]int{}
-	for _, u := range o.units { // parents come first
+	for _, u := range o.units { // Parents come first.
 		key := fmt.Appendln(nil, o.change(u), o.rankOf(u), u.first, u.moves, u.surgeOf != "", u.restartable(),
 			u.replaces, u.onlyCopies(), len(u.gone), len(u.added), len(u.before))
 		parts := slices.Concat(u.before, u.after)
@@ -117,7 +126,7 @@ func (o *orderer) findGroups() {
 	o.markUnawaited(uses)
 
 	for _, g := range o.groups {
-		// The canaries of a rollout that this one replaces go first.
+		// If this rollout replaces another, the canaries of that rollout change first.
 		slices.SortStableFunc(g.units, func(x, y *unit) int { return o.canaries(y) - o.canaries(x) })
 		g.Size = len(g.units)
 		g.Batch = o.batchOf(g)
@@ -126,6 +135,7 @@ func (o *orderer) findGroups() {
 	}
 }
 
+// countCanaries returns how many instances of a unit are new instances of an unfinished rollout.
 func (o *orderer) canaries(u *unit) (n int) {
 	for _, p := range u.before {
 		if o.status[p.path].Age == rollout.New {
@@ -135,19 +145,21 @@ func (o *orderer) canaries(u *unit) (n int) {
 	return n
 }
 
+// parentIndex returns the index of the parent of child in instances, or -1 if it is not there.
 func parentIn(parts []part, child part) int {
 	above := model.Parent(child.path)
 	return slices.IndexFunc(parts, func(p part) bool { return p.path == above })
 }
 
-// addMembers adds the members for one side of the first unit of a group, and returns their numbers.
+// addMembers adds a member for each instance of the first unit of a group, either before or after the change, and
+// returns the numbers of the members.
 func (o *orderer) addMembers(g *group, parts []part, after bool, membersAt map[string][]int) (numbers []int) {
 	for k, p := range parts {
 		policy := o.graphOf(p).Policy(p.decl.Component)
 		m := search.Member{Job: policy.Job, Outlives: policy.OutlivesImports(), Idle: p.idle, Waiting: p.waiting}
 		if at := parentIn(parts, p); at >= 0 {
 			m.Parent = []int{numbers[at]}
-		} else if after || !o.isMachine(p.decl) { // a machine outlasts the stop of its parent
+		} else if after || !o.isMachine(p.decl) { // A machine keeps running when its parent stops.
 			m.Parent = membersAt[model.Parent(p.path)]
 		}
 
@@ -166,7 +178,8 @@ func (o *orderer) addMembers(g *group, parts []part, after bool, membersAt map[s
 	return numbers
 }
 
-// linkImports sets the needs of all members. It returns the groups that each group uses in the end, also optionally.
+// linkImports sets the Needs of all members. It returns the groups that each group depends on after the change,
+// including through optional imports.
 func (o *orderer) linkImports() map[*group][]*group {
 	exporters := map[string][]int{}
 	uses := map[*group][]*group{}
@@ -190,16 +203,18 @@ func (o *orderer) linkImports() map[*group][]*group {
 		used := slices.Clone(sm.Parent)
 		c := g.Component(p.decl.Component)
 		moves := m.after && m.group.units[0].moves
-		waits := !g.IsMachine(c) && (moves || !g.Policy(p.decl.Component).Image || o.runsAgain(p.path))
+		waitsForImports := !g.IsMachine(c) && (moves || !g.Policy(p.decl.Component).Image || o.runsAgain(p.path))
 		for _, need := range bind.Needs(g, c) {
 			from := slices.DeleteFunc(slices.Clone(exporters[need.Prefix]), func(e int) bool {
-				return !g.Admits(consumers[e], c.Name) || (moves && consumers[e] != nil && o.members[e].example().old)
+				isPreviousBinding := moves && consumers[e] != nil && o.members[e].example().old
+				return !g.Admits(consumers[e], c.Name) || isPreviousBinding
 			})
 
-			// It serves although the plan starts no exporter: that is in another application, or its exports are kept.
+			// The component may serve although the plan starts no exporter for it, because the exporter is in another
+			// application or its exports are kept.
 			given := o.serving[c.Name] > 0 && !slices.ContainsFunc(from, mayServe)
 			used = append(used, from...)
-			if !need.Optional && !given && waits {
+			if !need.Optional && !given && waitsForImports {
 				sm.Needs = append(sm.Needs, from)
 			}
 		}
@@ -234,8 +249,9 @@ func (o *orderer) sortGroups(uses map[*group][]*group) {
 
 		for _, used := range byRank(uses[g]) {
 			// A new machine cannot start without its imports, and an image has no Needs that say so.
-			if (g.rank > rankBroken || g.units[0].replaces) &&
-				(used.rank <= rankUpgrade || used.Change == search.Keep) {
+			followsExporters := g.rank > rankBroken || g.units[0].replaces
+			canGoFirst := used.rank <= rankUpgrade || used.Change == search.Keep
+			if followsExporters && canGoFirst {
 				visit(used)
 			}
 		}
@@ -250,7 +266,7 @@ func (o *orderer) sortGroups(uses map[*group][]*group) {
 	o.groups = sorted
 }
 
-// batchOf returns how many units of a group should change together.
+// batchSize returns how many units of a group should change together.
 func (o *orderer) batchOf(g *group) int {
 	var limits []int
 	for _, l := range o.lines {
@@ -259,13 +275,16 @@ func (o *orderer) batchOf(g *group) int {
 		}
 	}
 
+	restartsWithoutFile := !o.want.phased && o.want.Restart && !o.want.App.Rollout
 	switch {
 	case o.want.AtOnce || g.rank <= rankBroken:
+	// All units change together.
 	case limits != nil:
 		return max(1, slices.Min(limits))
 	case !o.want.phased && g.units[0].onlyCopies():
-	case !o.want.phased && o.want.Restart && !o.want.App.Rollout && slices.ContainsFunc(g.units, (*unit).getsRecipes):
-		return 1 // --restart promises one after another
+	// Copying files interrupts nothing, so all units change together.
+	case restartsWithoutFile && slices.ContainsFunc(g.units, (*unit).getsRecipes):
+		return 1 // --restart promises to upgrade one instance after another.
 	case g.Change != search.Remove:
 		return max(1, len(g.units)/share)
 	}

@@ -6,7 +6,8 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// some lists the first names, and counts the others with the text for one or for many.
+// shortList lists the first few names and counts the rest, using the format one for a single further name and many for
+// several.
 func some(names []string, one, many i18n.Text) i18n.Text {
 	const shown = 3
 	if len(names) <= shown {
@@ -18,6 +19,7 @@ func some(names []string, one, many i18n.Text) i18n.Text {
 func someInstances(names []string) i18n.Text {
 	return some(names, "%d more instance", "%d more instances")
 }
+
 func someJobs(names []string) i18n.Text   { return some(names, "%d more job", "%d more jobs") }
 func someFiles(names []string) i18n.Text  { return some(names, "%d more file", "%d more files") }
 func somePlaces(names []string) i18n.Text { return some(names, "%d more place", "%d more places") }

@@ -28,16 +28,19 @@ func Make(want Want, have Have) Plan {
 		return want.App.Graph.Policy(s.Component).Service() || have.Graph.Policy(s.Component).Service()
 	}
 	unfinished := func(s manager.Status) bool { return s.Surge || s.Weight != nil }
-	want.phased = (len(lines) > 0 && !want.Live) || want.AtOnce || len(want.Replace)+len(want.First) > 0 ||
-		slices.ContainsFunc(have.Statuses, unfinished)
+	followsLines := len(lines) > 0 && !want.Live
+	changesMachines := len(want.Replace)+len(want.First) > 0
+	want.phased = followsLines || want.AtOnce || changesMachines || slices.ContainsFunc(have.Statuses, unfinished)
 	want.Restart = want.Restart || want.phased || secretsNeedRestart(want, have)
+
 	if !want.Restart && !want.App.Rollout && !slices.ContainsFunc(have.Statuses, isService) {
 		return compare(want, have).inWaves()
 	}
 
 	lines = append(lines, overlapLines(want, have, lines)...)
 	p := ordered(want, have, lines)
-	for want.Live && p.Conflict != nil && len(lines) > 0 { // a save is never refused
+	// The plan for a saved file is never refused, so conflicting lines are dropped.
+	for want.Live && p.Conflict != nil && len(lines) > 0 {
 		lines = slices.DeleteFunc(lines, func(l rollout.Line) bool {
 			return p.Conflict.Lines == nil || l.Number == p.Conflict.Lines[0].Number
 		})
@@ -51,7 +54,8 @@ func Make(want Want, have Have) Plan {
 	return p
 }
 
-// Differs reports whether Make would return a plan that is not empty. It is faster, because it searches no order.
+// Differs reports whether Make would return a plan that is not empty. It is faster than Make, because it does not
+// search for an order.
 func Differs(want Want, have Have) bool {
 	if have.Graph == nil {
 		return true
@@ -62,7 +66,7 @@ func Differs(want Want, have Have) bool {
 	return len(m.restarts)+len(m.reloads) > 0 || !m.inWaves().Empty()
 }
 
-// compare finds the differences between an existing application and its files.
+// findDifferences compares an existing application with its files, and returns a planner that holds the differences.
 func compare(want Want, have Have) *planner {
 	m := &planner{
 		want:      want,
@@ -84,8 +88,11 @@ func compare(want Want, have Have) *planner {
 		m.failed[s.Path] = s.State != lifecycle.DeployedStarted &&
 			s.Failure != nil && s.Failure.Operation == lifecycle.Start.String()
 
-		for at := len(s.Path); s.State != lifecycle.NotDeployed &&
-			at > 0; at = strings.LastIndexByte(s.Path[:at], '/') {
+		if s.State == lifecycle.NotDeployed {
+			continue
+		}
+
+		for at := len(s.Path); at > 0; at = strings.LastIndexByte(s.Path[:at], '/') {
 			m.busy[s.Path[:at]] = true
 		}
 	}
@@ -107,68 +114,88 @@ func compare(want Want, have Have) *planner {
 	return m
 }
 
-// allInPlace reports whether all components are upgraded in place.
+// upgradesAllInPlace reports whether all components are upgraded in place.
 func (m *planner) allInPlace() bool { return m.want.Restart || m.want.App.Rollout }
 
-// inPlace reports whether the instances of a component keep their version until their turn, and are never undeployed
-// for a change.
+// upgradesInPlace reports whether the instances of a component are upgraded in place. They then keep their version
+// until their turn, and are never undeployed for a change.
 func (m *planner) inPlace(component string) bool {
 	return m.allInPlace() || m.want.App.Graph.Policy(component).Service() || m.have.Graph.Policy(component).Service()
 }
 
+// planner holds the differences between an application and its files, and collects the steps that resolve them. Unless
+// noted otherwise, the keys of its maps are paths of instances.
 type planner struct {
-	want    Want
-	have    Have
-	state   map[string]lifecycle.State
-	status  map[string]*manager.Status
-	leaving map[string]bool // the paths of all instances that are removed
+	want   Want
+	have   Have
+	state  map[string]lifecycle.State
+	status map[string]*manager.Status
+	// removedPaths has the paths of all removals.
+	leaving map[string]bool
 	gone    []gone
 	new     []added
+	// kept has the instances that stay although they are not in the files.
 	kept    []string
 	refused []Refusal
 	steps   []Step
-	busy    map[string]bool // paths with a deployed instance, at the path or below
-	failed  map[string]bool // paths whose last start failed
+	// hasDeployed is true for each path with a deployed instance at it or below it.
+	busy map[string]bool
+	// startFailed is true for the instances whose last start failed.
+	failed map[string]bool
 
-	graphChanges       i18n.Text           // see changes
-	changedFiles       map[string][]string // see changedFiles
-	changeKinds        map[changedFile]changeKind
-	revalued           []revalued
-	restarts           []restart
-	restartAt          map[string]bool // their paths
-	reloads            []restart
-	reruns             []rerun
-	upgraded           map[string]bool // the paths that one of both brings up to date
-	stale              map[string]bool // the paths of the stopped instances that their next start upgrades
-	outdated, replaced []string        // see Plan
-	machines           map[string]bool // paths; nil until machineOf needs them
+	// graphChanges describes how the graph changes, and is "" if it does not.
+	graphChanges i18n.Text
+	// changedFiles has the names of the changed recipe files, by component.
+	changedFiles map[string][]string
+	changeKinds  map[changedFile]changeKind
+	revalued     []revalued
+	restarts     []restart
+	// restartAt has the paths of restarts.
+	restartAt map[string]bool
+	reloads   []restart
+	reruns    []rerun
+	// upgraded has the instances that the plan brings up to date, for example by a restart or a reload.
+	upgraded map[string]bool
+	// stale has the stopped instances that their next start upgrades.
+	stale map[string]bool
+	// outdated and replaced become Plan.Outdated and Plan.Replaced.
+	outdated, replaced []string
+	// machines has the paths of the existing machines. It is nil until machineOf needs it.
+	machines map[string]bool
 
-	misfits []int          // numbers of the removals that must precede the change of the graph
-	removed map[string]int // numbers of the removals by path
-	before  []int          // numbers of the steps that additions wait for: graph, recipes
+	// misfitSteps has the numbers of the Remove steps that must precede the change of the graph.
+	misfits []int
+	// removeStepAt has the number of the Remove step of each removed instance.
+	removed map[string]int
+	// prerequisites has the numbers of the steps that additions wait for, such as the changes of graph and recipes.
+	before []int
 }
 
-// gone is an instance to remove.
+// removal is an instance to remove.
 type gone struct {
 	path   string
 	reason i18n.Text
 	old    *model.Instance
-	parent *model.Component // in the new graph; nil for a root
+	// parent is the component of the parent instance in the new graph. It is nil for a root instance.
+	parent *model.Component
 }
 
-// added is an instance to add. If it replaces another one, again is the state of that one.
+// addition is an instance to add.
 type added struct {
 	parent string
 	decl   *model.Instance
 	reason i18n.Text
-	again  lifecycle.State
-	takes  bool
-	gate   bool // see Step
+	// previousState is the state of the instance that this one replaces.
+	again lifecycle.State
+	// isReplacement is true if the instance takes the place of a removed instance.
+	takes bool
+	// gate becomes Step.Gate of the step that starts the instance.
+	gate bool
 }
 
 func (a added) path() string { return a.parent + "/" + a.decl.Name }
 
-// step adds a step that waits for others. It returns its number.
+// addStep appends a step that waits for the steps in after, and returns its number.
 func (m *planner) step(s Step, after ...int) int {
 	s.Number = len(m.steps) + 1
 	s.After = slices.Compact(slices.Sorted(slices.Values(after)))
@@ -176,11 +203,12 @@ func (m *planner) step(s Step, after ...int) int {
 	return s.Number
 }
 
+// refuse records a change that is not possible.
 func (m *planner) refuse(kind Kind, path string, text, reason i18n.Text) {
 	m.refused = append(m.refused, Refusal{Kind: kind, Path: path, Text: text, Reason: reason})
 }
 
-// create creates the application and starts it.
+// createApplication adds the steps that create the application and, if wanted, start it.
 func (m *planner) create() {
 	k := m.step(Step{
 		Kind:   Create,
@@ -193,13 +221,14 @@ func (m *planner) create() {
 	}
 }
 
-// descriptor handles changes of the descriptor. The manager can change only the description, because other
-// applications depend on the rest.
+// compareDescriptor adds the step or the refusals for a changed descriptor. The manager can change only the
+// description, because other applications depend on the rest.
 func (m *planner) descriptor() {
 	old := m.have.Descriptor
 	now := m.want.App.Descriptor
 	const again i18n.Text = "create the application again from its files"
-	if old.Name != now.Name && old.Name != "" && m.have.Template.Name != now.Name { // it may have its own name
+	// An application may have a name of its own, which differs from the name of its template.
+	if old.Name != now.Name && old.Name != "" && m.have.Template.Name != now.Name {
 		m.refuse(Rename, "", i18n.Textf("change the name to %s", now.Name),
 			i18n.Textf("the name of an application cannot change, it is %s; %s", old.Name, again))
 	}
@@ -222,12 +251,14 @@ func (m *planner) descriptor() {
 	}
 }
 
-// level compares siblings, then the children of those that stay. parent is their component in the new graph.
+// compareSiblings compares the existing children of the instance at parentPath with the wanted children, and then the
+// children of those that stay. parent is the component of that instance in the new graph, and previous lists its
+// children in the previous files.
 func (m *planner) level(above string, parent *model.Component, have, want, files []*model.Instance) {
 	g := m.want.App.Graph
 	want = asNamed(want, have)
-
 	files = asNamed(files, have)
+
 	there := byName(have)
 	wanted := byName(want)
 	filed := byName(files)
@@ -238,13 +269,15 @@ func (m *planner) level(above string, parent *model.Component, have, want, files
 		said := filed[old.Name]
 		original := m.originalOf(path, old, wanted)
 		copied := said != nil && said.Data[manager.ByRule] == "" && m.inCopy(above)
+		wasDeclared := (m.have.Files == nil || said != nil) && old.Data[manager.ByRule] == ""
+
 		switch {
 		case m.status[path] != nil && m.status[path].Surge:
 			m.gone = append(m.gone, gone{path, "the surge of an earlier rollout ends", old, parent})
 			delete(there, old.Name)
 		case now == nil && m.atWork(path) && m.fits(parent, old):
 			m.kept = append(m.kept, path)
-		case now == nil && (copied || ((m.have.Files == nil || said != nil) && old.Data[manager.ByRule] == "")):
+		case now == nil && (copied || wasDeclared):
 			m.gone = append(m.gone, gone{path, "not in the files", old, parent})
 		case now == nil && !m.fits(parent, old):
 			m.gone = append(m.gone, gone{
@@ -270,17 +303,19 @@ func (m *planner) level(above string, parent *model.Component, have, want, files
 	}
 }
 
-// atWork reports whether an instance is a job that has not ended, such as a backup that a command has begun.
+// isRunningJob reports whether the instance at path is a job that has not finished, such as a backup that a command has
+// started.
 func (m *planner) atWork(path string) bool {
 	s := m.status[path]
 	return s != nil && s.Job && s.Failure == nil && (s.State == lifecycle.Deploying || s.State == lifecycle.Starting)
 }
 
-// both handles an instance that exists and is wanted.
+// compareInstance decides whether an instance that exists and is wanted stays, gets other values or is replaced. If it
+// is not replaced, its children are compared too. previous is its declaration in the previous files, or nil.
 func (m *planner) both(path string, parent *model.Component, old, now, said *model.Instance) {
 	stored := old
-
 	old = adopted(old, now)
+
 	another := m.another(path, old, now)
 	decl := old
 	settings := i18n.Text("")
@@ -292,13 +327,16 @@ func (m *planner) both(path string, parent *model.Component, old, now, said *mod
 	}
 
 	machine := m.want.App.Graph.IsMachine(m.want.App.Graph.Component(now.Component))
+	onlySettingsChanged := another == "" && settings != ""
+	takesSettings := func() bool { return m.replaces(path) || (!machine && m.staysInPlace(path, old)) }
+
 	switch {
-	case another == "" && settings != "" && (m.replaces(path) || (!machine && m.staysInPlace(path, old))):
+	case onlySettingsChanged && takesSettings():
 		decl = m.withDrawnPorts(path, old, now)
 		decl.Data = now.Data
 		m.revalue(path, stored, decl)
 
-	case another == "" && settings != "" && machine && m.deployed(path):
+	case onlySettingsChanged && machine && m.deployed(path):
 		m.refuse(Add, path, "[[step]]change",
 			i18n.Textf("%s; the settings of a deployed machine cannot change: undeploy it first", settings))
 		last := &m.refused[len(m.refused)-1]
@@ -335,18 +373,20 @@ func (m *planner) both(path string, parent *model.Component, old, now, said *mod
 	m.level(path, m.want.App.Graph.Component(now.Component), old.Children, now.Children, below)
 }
 
-// staysInPlace reports whether an instance, or a deployed one below it, must not be undeployed for other settings.
+// staysInPlace reports whether an instance, or a deployed instance below it, must not be undeployed when its settings
+// change.
 func (m *planner) staysInPlace(path string, old *model.Instance) bool {
 	for below, i := range model.Walk([]*model.Instance{old}) {
-		if m.inPlace(i.Component) && (i == old || m.deployed(model.Parent(path)+below)) {
+		isAffected := i == old || m.deployed(model.Parent(path)+below)
+		if isAffected && m.inPlace(i.Component) {
 			return true
 		}
 	}
 	return false
 }
 
-// extra returns the path of an instance that was added below another one while the application ran, and would be
-// removed with it; "" for none.
+// findUndeclaredChild returns the path of an instance that was added below old while the application ran, and that
+// would be removed with old. It returns "" if there is none.
 func (m *planner) extra(path string, old, now, said *model.Instance) string {
 	if m.have.Files == nil {
 		return ""
@@ -375,8 +415,8 @@ func (m *planner) extra(path string, old, now, said *model.Instance) string {
 	return ""
 }
 
-// another returns why an instance must be removed and added again, instead of only getting other values; "" if it
-// need not.
+// replacementReason returns why an instance must be removed and added again instead of only getting other values, or ""
+// if it can stay.
 func (m *planner) another(path string, old, now *model.Instance) i18n.Text {
 	if old.Component != now.Component {
 		return i18n.Textf("was %s, is %s", old.Component, now.Component)
@@ -392,8 +432,8 @@ func (m *planner) another(path string, old, now *model.Instance) i18n.Text {
 
 	a := before.Installer(was)
 	b := after.Installer(is)
-	switch {
-	case before.IsMachine(was) != after.IsMachine(is), a != b && m.deployed(path):
+	kindChanged := before.IsMachine(was) != after.IsMachine(is)
+	if kindChanged || (a != b && m.deployed(path)) {
 		return i18n.Textf("the installer of %s was %s, is %s", now.Component, a, b)
 	}
 
@@ -413,8 +453,8 @@ func (m *planner) sameSettings(old, now *model.Instance) bool {
 	return maps.Equal(before, after) && otherData(old, now) == ""
 }
 
-// otherData describes how the data of an instance changed; "" if they did not. Channels do not count, because they have
-// no meaning for the manager.
+// describeDataChange describes how the data of an instance changed, or returns "" if they did not. Channels are
+// ignored, because they have no meaning for the manager.
 func otherData(old, now *model.Instance) i18n.Text {
 	before := model.WithDockerNames(old.Data)
 	after := model.WithDockerNames(now.Data)
@@ -434,7 +474,7 @@ func publishedPorts(i *model.Instance) string {
 	return model.WithDockerNames(i.Data)[model.DockerPorts]
 }
 
-// namedLike returns data with the keys that the first of some examples has for them.
+// withKeysLike returns a copy of data in which each key is spelled as in the first of the examples that has it.
 func namedLike(data map[string]string, examples ...map[string]string) map[string]string {
 	data = maps.Clone(data)
 	named := map[string]bool{}
@@ -452,7 +492,7 @@ func namedLike(data map[string]string, examples ...map[string]string) map[string
 	return data
 }
 
-// randoms returns the full and the local names of the random variables of an instance.
+// randomPortNames returns the full and the local names of the variables of an instance that are random ports.
 func (m *planner) randoms(i *model.Instance) (names []string) {
 	g := m.want.App.Graph
 	c := g.Component(i.Component)
@@ -470,6 +510,7 @@ func (m *planner) randoms(i *model.Instance) (names []string) {
 	return names
 }
 
+// overrideValues returns the values of the overrides of an instance, by name.
 func values(i *model.Instance) map[string]string {
 	all := make(map[string]string, len(i.Overrides))
 	for _, o := range i.Overrides {
@@ -478,7 +519,8 @@ func values(i *model.Instance) map[string]string {
 	return all
 }
 
-// difference describes the first difference, without values, because they may be secrets.
+// describeFirstDifference describes the first key that differs between two maps, or returns "" if they are equal.
+// format turns the key into a phrase. The values are left out, because they may be secrets.
 func difference(what i18n.Text, before, after map[string]string) i18n.Text {
 	both := maps.Clone(before)
 	if both == nil {
@@ -502,10 +544,10 @@ func difference(what i18n.Text, before, after map[string]string) i18n.Text {
 	return ""
 }
 
-// deployed reports whether an instance is deployed at a path or below.
+// isDeployed reports whether the instance at path, or an instance below it, is deployed.
 func (m *planner) deployed(path string) bool { return m.busy[path] }
 
-// byName returns siblings by name.
+// indexByName indexes sibling instances by name.
 func byName(list []*model.Instance) map[string]*model.Instance {
 	all := make(map[string]*model.Instance, len(list))
 	for _, i := range list {

@@ -8,18 +8,22 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// A release pairs programs with databases. If a plan changes both, the former program stops before its binding changes,
-// and the next one starts after that. Otherwise a migration would run on a database that it was not meant for (LC-175).
+// A release pairs programs with databases. If a plan changes both, the previous program stops before its binding
+// changes, and the new program starts afterwards. Otherwise a migration would run on a database that it was not meant
+// for (LC-175).
 
-// stopBeforeMoves lets the units stop first whose programs change together with their database.
+// stopBeforeMoves marks the units whose programs change together with their database, so that they stop first. moved
+// lists the bindings that change.
 func (o *orderer) stopBeforeMoves(moved []part) {
 	moves := func(p part) bool {
 		return p.old && slices.ContainsFunc(moved, func(b part) bool { return o.consumes(p, b) })
 	}
+
 	for _, u := range o.units {
 		holdsRerun := u.replaces &&
 			slices.ContainsFunc(o.reruns, func(r rerun) bool { return model.Within(r.path, u.top().path) })
-		if holdsRerun || (!u.keeps && slices.ContainsFunc(u.before, moves)) {
+		changesDatabase := !u.keeps && slices.ContainsFunc(u.before, moves)
+		if holdsRerun || changesDatabase {
 			u.first = true
 			u.moves = true
 			u.restart = nil
@@ -27,7 +31,7 @@ func (o *orderer) stopBeforeMoves(moved []part) {
 	}
 }
 
-// movedBindings returns the bindings that name other data after the plan, or that another one replaces.
+// movedBindings returns the bindings that refer to other data after the plan, or that another binding replaces.
 func (m *planner) movedBindings() (moved []part) {
 	before := func(path string) *model.Instance { return model.Find(m.have.Instances, path) }
 	after := func(path string) *model.Instance {
@@ -46,9 +50,12 @@ func (m *planner) movedBindings() (moved []part) {
 			return slices.ContainsFunc(r.from, func(e exporter) bool { return e.path == path })
 		}
 		replaced := func(g gone) bool { return model.Within(path, g.path) && m.rebound(g) }
-		if slices.ContainsFunc(m.reruns, left) ||
-			slices.ContainsFunc(m.gone, replaced) || (m.upgraded[path] && !m.isRemoved(path) &&
-			manager.DataOf(m.have.Graph, path, before) != manager.DataOf(m.want.App.Graph, path, after)) {
+		hasOtherData := func() bool {
+			return m.upgraded[path] && !m.isRemoved(path) &&
+				manager.DataOf(m.have.Graph, path, before) != manager.DataOf(m.want.App.Graph, path, after)
+		}
+
+		if slices.ContainsFunc(m.reruns, left) || slices.ContainsFunc(m.gone, replaced) || hasOtherData() {
 			moved = append(moved, part{path: path, decl: i})
 		}
 	}
@@ -56,7 +63,7 @@ func (m *planner) movedBindings() (moved []part) {
 	return moved
 }
 
-// consumes reports whether an instance imports from a binding before the plan.
+// importsFrom reports whether an instance imports from a binding before the plan.
 func (m *planner) consumes(p, binding part) bool {
 	g := m.have.Graph
 	consumers := model.Consumers(g, binding.decl)

@@ -13,17 +13,22 @@ import (
 	"github.com/roboconf/workbench/runtime/plan/search"
 )
 
-// writer turns moves into steps. Steps begin in their order, so only the first one of a batch has to wait.
+// stepWriter turns the moves of a search into steps. Steps begin in their order, so only the first step of a batch has
+// to wait.
 type writer struct {
 	*orderer
-	running  map[rollout.Subject]int // after the present move
-	awaited  int                     // number of the steps before the last barrier
-	started  map[string]bool         // the paths that have started with the new files
-	drafts   []draft
-	noReturn bool // the point of no return is written
+	// running counts the instances of each subject that run after the current move.
+	running map[rollout.Subject]int
+	// awaitedSteps is the number of steps before the last barrier.
+	awaited int
+	// started has the paths of the instances that have started with the new files.
+	started map[string]bool
+	drafts  []draft
+	// noReturnWritten is true once a step is marked as the point of no return.
+	noReturn bool
 }
 
-// write adds all steps of a result, and returns their phases.
+// writeSteps adds the steps for all moves of a result, and returns their phases.
 func (o *orderer) write(result search.Result) []Phase {
 	w := &writer{orderer: o, running: map[rollout.Subject]int{}, started: map[string]bool{}}
 	for _, u := range o.units {
@@ -35,7 +40,9 @@ func (o *orderer) write(result search.Result) []Phase {
 		w.move(moves[0])
 	}
 
-	w.changeModel() // before the weights, which may have to wait: a repair must not deploy a rejected version
+	// The model changes before the weights, which may have to wait, because a repair must not deploy a rejected
+	// version.
+	w.changeModel()
 
 	for _, op := range o.reweigh {
 		w.weigh(op)
@@ -48,7 +55,7 @@ func (o *orderer) write(result search.Result) []Phase {
 	for _, s := range o.strategies {
 		canary := func(u *unit) bool { return u.keeps && o.canaries(u) > 0 && o.matches(u.top(), newOf(s.gate.Type)) }
 		if slices.ContainsFunc(o.units, canary) {
-			w.writeStages(s) // the rollout that this one replaces may not have passed them
+			w.writeStages(s) // The rollout that this one replaces may not have passed the stages.
 		}
 	}
 
@@ -61,7 +68,8 @@ func (o *orderer) write(result search.Result) []Phase {
 	return w.phases()
 }
 
-// barrier returns the steps that the next one has to wait for, so that all earlier ones have had their effect.
+// advanceBarrier returns the steps written since the last barrier, and moves the barrier behind them. A step that waits
+// for them begins after all earlier steps have had their effect.
 func (w *writer) barrier() (after []int) {
 	for ; w.awaited < len(w.steps); w.awaited++ {
 		after = append(after, w.awaited+1)
@@ -69,7 +77,8 @@ func (w *writer) barrier() (after []int) {
 	return after
 }
 
-// batch lets the steps that a function adds wait for all earlier ones.
+// writeBatch calls add, and makes the steps that it adds wait for all earlier steps. In a plan without phases, they do
+// not wait for Files and Scripts steps.
 func (w *writer) batch(add func()) {
 	first := len(w.steps)
 	add()
@@ -79,12 +88,15 @@ func (w *writer) batch(add func()) {
 
 	s := &w.steps[first]
 	for s.After = nil; w.awaited < first; w.awaited++ {
-		if w.want.phased || (w.steps[w.awaited].Kind != Files && w.steps[w.awaited].Kind != Scripts) {
+		kind := w.steps[w.awaited].Kind
+		onlyChangesFiles := kind == Files || kind == Scripts
+		if w.want.phased || !onlyChangesFiles {
 			s.After = append(s.After, w.awaited+1)
 		}
 	}
 
-	for k := first + 1; k < len(w.steps) && !w.want.phased; k++ { // users see what each step waits for
+	// A plan without phases is shown step by step, so each step says what it waits for.
+	for k := first + 1; k < len(w.steps) && !w.want.phased; k++ {
 		if next := &w.steps[k]; next.Kind == Start && w.steps[k-1].Kind == Add {
 			next.After = []int{k}
 		} else if next.After == nil {
@@ -93,7 +105,7 @@ func (w *writer) batch(add func()) {
 	}
 }
 
-// changeModel writes the steps that stop and start nothing.
+// writeModelChanges writes the steps that change the model without stopping or starting a unit.
 func (w *writer) changeModel() {
 	m := w.planner
 	if len(w.gone) > 0 {
@@ -134,7 +146,8 @@ func (w *writer) changeModel() {
 
 		for _, s := range w.have.Statuses {
 			silent := s.Machine && s.State == lifecycle.Problem && !s.SetupFailed
-			if w.want.Resume && silent && !w.isRemoved(s.Path) && !w.replaces(s.Path) {
+			stays := !w.isRemoved(s.Path) && !w.replaces(s.Path)
+			if w.want.Resume && silent && stays {
 				w.step(Step{Kind: Start, Path: s.Path, Reason: Unstarted(s), Op: manager.StartAlone{Path: s.Path}})
 			}
 		}
@@ -149,7 +162,7 @@ func (w *writer) changeModel() {
 	}
 }
 
-// move writes one move with its weights and gates.
+// writeMove writes the steps of one move, with its weights and gates.
 func (w *writer) move(move search.Move) {
 	g := w.groups[move.Group]
 	earlier := maps.Clone(w.running)
@@ -164,7 +177,8 @@ func (w *writer) move(move search.Move) {
 	grown := slices.DeleteFunc(slices.Clone(w.strategies), func(s *strategy) bool {
 		return w.running[newOf(s.gate.Type)] <= earlier[newOf(s.gate.Type)]
 	})
-	for _, s := range grown { // an instance must have its weight before it publishes
+	// An instance must have its weight before it publishes its exports.
+	for _, s := range grown {
 		if s.passed < len(s.stages) && s.stages[s.passed] != (rollout.Amount{N: 100, Percent: true}) {
 			w.weighStage(s)
 		}
@@ -180,8 +194,10 @@ func (w *writer) move(move search.Move) {
 		w.replaceUnits(g, units, starts)
 
 	default:
-		undeployed := len(units[0].gone) > 0 && units[0].gone[0].path == units[0].top().path // that stops it
-		if g.Change != search.Remove && (w.want.phased || !undeployed) {
+		// Undeploying a unit also stops it.
+		undeployed := len(units[0].gone) > 0 && units[0].gone[0].path == units[0].top().path
+		needsStops := w.want.phased || !undeployed
+		if g.Change != search.Remove && needsStops {
 			w.stopMembers(stops, g)
 		}
 
@@ -190,11 +206,8 @@ func (w *writer) move(move search.Move) {
 		}
 
 		if move.Down && units[0].replaces {
-			w.phase(entry{
-				verb:   verbUndeploy,
-				of:     member{group: g},
-				reason: units[0].reason,
-			}, units, func() { w.undeployMachines(units) })
+			e := entry{verb: verbUndeploy, of: member{group: g}, reason: units[0].reason}
+			w.phase(e, units, func() { w.undeployMachines(units) })
 		}
 
 		added := move.Whole && g.Change == search.Add && len(units[0].added) > 0
@@ -217,13 +230,14 @@ func (w *writer) move(move search.Move) {
 	}
 }
 
+// updateRunning adds the instances of actions to w.running if sign is 1, or subtracts them if it is -1.
 func (w *writer) count(actions []search.Action, sign int) {
 	for _, a := range actions {
 		w.tally(w.running, []part{w.members[a.Member].example()}, sign*(a.To-a.From))
 	}
 }
 
-// stopMembers writes stops. cause is the group that changes.
+// stopMembers writes the Stop steps for actions, except for machines. cause is the group whose change requires them.
 func (w *writer) stopMembers(actions []search.Action, cause *group) {
 	for _, a := range actions {
 		m := w.members[a.Member]
@@ -243,14 +257,15 @@ func (w *writer) stopMembers(actions []search.Action, cause *group) {
 	}
 }
 
-// startMembers writes starts. With gate, the next step waits for them.
+// startMembers writes the Start steps for actions. If gate is true, the next step waits until the instances are
+// started.
 func (w *writer) startMembers(actions []search.Action, gate bool) {
 	for _, a := range actions {
 		m := w.members[a.Member]
 		e := entry{verb: verbStart, of: m}
 		upgrades := func(p part) bool {
-			return m.after &&
-				!w.started[p.path] && (w.upgraded[p.path] || w.stale[p.path])
+			isOutdated := w.upgraded[p.path] || w.stale[p.path]
+			return m.after && !w.started[p.path] && isOutdated
 		}
 
 		switch {
@@ -289,18 +304,22 @@ func (w *writer) startMembers(actions []search.Action, gate bool) {
 	}
 }
 
+// restartUnits writes one Restart or Reload step for each unit.
 func (w *writer) restartUnits(g *group, units []*unit) {
-	verb := map[search.Change]verb{
-		search.Replace: verbUpgrade,
-		search.Reload:  verbReload,
-		search.Rerun:   verbRun,
-	}[g.Change]
-
-	if g.Change == search.Rerun && w.want.Back { // the job only gets its former files
-		verb = verbUpgrade
+	var action verb
+	switch g.Change {
+	case search.Replace:
+		action = verbUpgrade
+	case search.Reload:
+		action = verbReload
+	case search.Rerun:
+		action = verbRun
+		if w.want.Back { // In a rollback, the job only gets its previous files.
+			action = verbUpgrade
+		}
 	}
 
-	e := entry{verb: verb, of: member{group: g}, reason: units[0].reason, started: units[0].after}
+	e := entry{verb: action, of: member{group: g}, reason: units[0].reason, started: units[0].after}
 	w.each(e, units, func(u *unit) {
 		w.step(w.upgradeStep(*u.restart))
 		for _, p := range u.after {
@@ -309,6 +328,7 @@ func (w *writer) restartUnits(g *group, units []*unit) {
 	})
 }
 
+// removeUnits writes the steps that undeploy and then remove the instances that the units lose.
 func (w *writer) removeUnits(g *group, units []*unit) {
 	for k, first := range units[0].gone {
 		at := max(0, slices.IndexFunc(units[0].before, func(p part) bool { return model.Within(p.path, first.path) }))
@@ -324,6 +344,7 @@ func (w *writer) removeUnits(g *group, units []*unit) {
 	}
 }
 
+// addUnits writes the steps that add the new instances of the units and, if start is true, start them.
 func (w *writer) addUnits(g *group, units []*unit, start bool) {
 	for k, first := range units[0].added {
 		at := slices.IndexFunc(units[0].after, func(p part) bool { return p.path == first.path() })
@@ -345,7 +366,8 @@ func (w *writer) addUnits(g *group, units []*unit, start bool) {
 	}
 }
 
-// finish requests the starts that will wait, and removes what only the rollout has needed.
+// writeFinalSteps requests the start of the unresolved members, which will wait for an import. It then removes what
+// only the rollout has needed: the temporary replicas and the bridge graph.
 func (w *writer) finish(unresolved []int) {
 	for _, k := range unresolved {
 		if m := w.members[k]; !m.example().waiting && !m.group.Temporary && m.group.Change != search.Rerun {
@@ -378,7 +400,7 @@ func (w *writer) finish(unresolved []int) {
 	}
 }
 
-// summary describes the steps that change the model in one line.
+// summarizeSteps describes the steps that change the model in one line.
 func summary(steps []Step) i18n.Text {
 	var texts []i18n.Text
 	for len(steps) > 0 {

@@ -11,31 +11,39 @@ import (
 	"github.com/roboconf/workbench/runtime/plan/search"
 )
 
-// orderer makes the plans that follow written and default lines. It describes the differences that its maker has
-// found as a search.Problem, and writes the moves as steps.
+// orderer makes the plans that follow written and default lines. It describes the differences that its planner has
+// found as a search.Problem, and writes the resulting moves as steps.
 type orderer struct {
 	*planner
-	lines  []rollout.Line
-	bridge *model.Graph // the new graph, with the components that only the instances to remove need
+	lines []rollout.Line
+	// bridge is the new graph, extended by the components that only the instances to remove need.
+	bridge *model.Graph
 	units  []*unit
 
-	serving, rolling map[string]int // by component: the instances that serve, and those of them that restart
-	staying          map[string]int // those of the serving ones that are not removed
+	// serving counts the serving instances of each component, and rolling counts how many of them are restarted.
+	serving, rolling map[string]int
+	// staying counts the serving instances of each component that are not removed.
+	staying map[string]int
 
-	types         map[string][]string     // cache of typesOf
-	changing      map[string]bool         // the components whose instances have an age
-	before, after map[rollout.Subject]int // numbers of instances, without surge copies
+	// types caches the results of typesOf.
+	types map[string][]string
+	// changing has the components whose instances are either old or new.
+	changing map[string]bool
+	// countBefore and countAfter count the instances of each subject, without the temporary replicas of a surge.
+	before, after map[rollout.Subject]int
 	strategies    []*strategy
-	reweigh       []manager.Weigh // what becomes of the weights of an earlier rollout
+	// reweigh has the operations that change the weights left by an earlier rollout.
+	reweigh []manager.Weigh
 
-	groups   []*group
-	members  []member
-	problem  search.Problem
-	warnings []i18n.Text // see Plan
+	groups  []*group
+	members []member
+	problem search.Problem
+	// warnings becomes Plan.warnings.
+	warnings []i18n.Text
 }
 
-// linesFor returns the lines that a plan follows. The way back takes those of the release that it leaves, because they
-// have allowed this change in the other direction. What was new is then old, and there are no gates.
+// linesFor returns the lines that a plan follows. A rollback takes the lines of the release that it leaves, because
+// they have allowed this change in the other direction. What was new is then old, and there are no gates.
 func linesFor(want Want, have Have) (lines []rollout.Line) {
 	switch {
 	case want.Live:
@@ -53,14 +61,15 @@ func linesFor(want Want, have Have) (lines []rollout.Line) {
 	return lines
 }
 
-// reversed swaps old and new in a line.
+// swapAges returns a line with old and new swapped.
 func reversed(l rollout.Line) rollout.Line {
 	opposite := map[rollout.Age]rollout.Age{rollout.Old: rollout.New, rollout.New: rollout.Old}
-	l.Subject.Age, l.Other.Age = opposite[l.Subject.Age], opposite[l.Other.Age]
+	l.Subject.Age = opposite[l.Subject.Age]
+	l.Other.Age = opposite[l.Other.Age]
 	return l
 }
 
-// ordered returns the plan that follows some lines, or their conflict without cures.
+// makeOrderedPlan returns a plan that follows lines. If no order does, the plan has a Conflict without Fixes.
 func ordered(want Want, have Have, lines []rollout.Line) Plan {
 	if want.AtOnce {
 		lines = slices.DeleteFunc(slices.Clone(lines), func(l rollout.Line) bool {
@@ -68,8 +77,9 @@ func ordered(want Want, have Have, lines []rollout.Line) Plan {
 		})
 	}
 
+	// A rollback first tries without temporary replicas, because machines cost time and money.
 	written := func(l rollout.Line) bool { return isSurge(l) && !l.Default() }
-	if want.Back && slices.ContainsFunc(lines, written) { // machines take time and money
+	if want.Back && slices.ContainsFunc(lines, written) {
 		rest := slices.DeleteFunc(slices.Clone(lines), written)
 		if p := ordered(want, have, append(rest, overlapLines(want, have, rest)...)); p.Conflict == nil {
 			return p
@@ -78,7 +88,7 @@ func ordered(want Want, have Have, lines []rollout.Line) Plan {
 
 	o := &orderer{planner: compare(want, have), lines: lines, bridge: want.App.Graph, types: map[string][]string{}}
 	o.countStates()
-	moved := o.movedBindings() // the units take the removals away
+	moved := o.movedBindings() // This comes first, because findUnits moves the removals into the units.
 	o.findUnits()
 
 	if !o.needsOrder() {
@@ -100,7 +110,8 @@ func ordered(want Want, have Have, lines []rollout.Line) Plan {
 
 	o.problem.AtOnce = want.AtOnce
 	result := o.solve()
-	if result.Outcome != search.Found && len(o.problem.Lines) == 0 { // the agents then stop and start importers
+	if result.Outcome != search.Found && len(o.problem.Lines) == 0 {
+		// Search again without regard to imports. The agents then stop and start the importers.
 		for k := range o.problem.Members {
 			o.problem.Members[k].Needs = nil
 		}
@@ -114,17 +125,22 @@ func ordered(want Want, have Have, lines []rollout.Line) Plan {
 	return o.plan(result)
 }
 
-// needsOrder reports whether the order of the units matters. Without written lines it does not if all only start, or if
-// all only leave.
+// needsOrder reports whether the order of the units matters. Without written lines, it does not matter if all units
+// only start, or if all units are only removed.
 func (o *orderer) needsOrder() bool {
 	stops := slices.ContainsFunc(o.units, func(u *unit) bool { return !u.keeps && len(u.before) > 0 })
 	starts := slices.ContainsFunc(o.units, func(u *unit) bool { return len(u.after) > 0 })
 	moves := slices.ContainsFunc(o.steps, func(s Step) bool { return s.Kind == Rename }) ||
 		slices.ContainsFunc(o.gone, func(g gone) bool { return o.deployed(g.path) })
-	return (starts && (stops || moves)) || (o.want.phased && (stops || starts))
+	if o.want.phased {
+		return stops || starts
+	}
+
+	return starts && (stops || moves)
 }
 
-// solve searches an order in which changed jobs run before their importers move. If there is none, any order will do.
+// searchOrder searches for an order in which changed jobs run again before their importers change. If there is no such
+// order, it adds a warning and accepts any order.
 func (o *orderer) solve() search.Result {
 	strict := o.problem
 	strict.Members = slices.Clone(strict.Members)
@@ -151,12 +167,14 @@ func (o *orderer) solve() search.Result {
 	return search.Solve(&o.problem)
 }
 
+// warn adds a warning to the plan, unless the plan already has it.
 func (o *orderer) warn(format i18n.Text, args ...any) {
 	if text := i18n.Textf(format, args...); !slices.Contains(o.warnings, text) {
 		o.warnings = append(o.warnings, text)
 	}
 }
 
+// buildPlan returns the plan that executes the moves of a successful search.
 func (o *orderer) plan(result search.Result) Plan {
 	phases := o.write(result)
 
@@ -200,7 +218,8 @@ func (o *orderer) plan(result search.Result) Plan {
 		}
 
 		for _, part := range slices.Concat(u.before, u.after) {
-			if (part.old || o.stale[part.path]) && o.inPlace(part.decl.Component) {
+			isOld := part.old || o.stale[part.path]
+			if isOld && o.inPlace(part.decl.Component) {
 				p.order.Old = append(p.order.Old, part.path)
 			}
 		}
@@ -209,7 +228,7 @@ func (o *orderer) plan(result search.Result) Plan {
 	return p
 }
 
-// typesOf returns the types in the lines that a component belongs to.
+// typesOf returns the types that the lines mention and that a component belongs to.
 func (o *orderer) typesOf(component string) []string {
 	types, known := o.types[component]
 	if known {
@@ -233,8 +252,9 @@ func (o *orderer) typesOf(component string) []string {
 	return types
 }
 
-// findAges fills o.changing, o.before and o.after. A component changes if an instance of it is upgraded, if it gets its
-// first instance or loses its last one, if new instances replace others, or if an unfinished rollout of it is undone.
+// findAges fills o.changing, o.countBefore and o.countAfter. A component changes if one of its instances is upgraded,
+// if it gets its first instance or loses its last, if new instances replace others, or if an unfinished rollout of it
+// is undone.
 func (o *orderer) findAges() {
 	o.changing = map[string]bool{}
 	o.before = map[rollout.Subject]int{}
@@ -244,7 +264,9 @@ func (o *orderer) findAges() {
 	has := map[string]bool{}
 	for _, s := range o.have.Statuses {
 		had[s.Component] = true
-		if o.upgraded[s.Path] || o.stale[s.Path] || (o.want.Back && s.Age != rollout.AnyAge) || s.Weight != nil {
+		isOutdated := o.upgraded[s.Path] || o.stale[s.Path]
+		inUnfinishedRollout := (o.want.Back && s.Age != rollout.AnyAge) || s.Weight != nil
+		if isOutdated || inUnfinishedRollout {
 			o.changing[s.Component] = true
 		}
 	}
@@ -268,7 +290,8 @@ func (o *orderer) findAges() {
 
 	for _, p := range is {
 		has[p.decl.Component] = true
-		if loses[p.decl.Component] && (o.status[p.path] == nil || o.isRemoved(p.path)) {
+		isNew := o.status[p.path] == nil || o.isRemoved(p.path)
+		if loses[p.decl.Component] && isNew {
 			o.changing[p.decl.Component] = true
 		}
 	}
@@ -283,7 +306,7 @@ func (o *orderer) findAges() {
 	o.tally(o.after, is, 1)
 }
 
-// tally adds n to the count of each subject, for each of its instances in a list.
+// addToCounts adds n to the count of a subject for each of the instances that belongs to the subject.
 func (o *orderer) tally(counts map[rollout.Subject]int, parts []part, n int) {
 	for _, p := range parts {
 		for _, typ := range o.typesOf(p.decl.Component) {
@@ -295,6 +318,7 @@ func (o *orderer) tally(counts map[rollout.Subject]int, parts []part, n int) {
 	}
 }
 
+// ageOf returns whether an instance is old or new, or AnyAge if its component does not change.
 func (o *orderer) age(p part) rollout.Age {
 	switch {
 	case !o.changing[p.decl.Component]:
@@ -305,10 +329,12 @@ func (o *orderer) age(p part) rollout.Age {
 	return rollout.New
 }
 
+// matchesSubject reports whether an instance has the type and the age of a subject.
 func (o *orderer) matches(p part, s rollout.Subject) bool {
 	return (s.Age == rollout.AnyAge || s.Age == o.age(p)) && slices.Contains(o.typesOf(p.decl.Component), s.Type)
 }
 
+// countMatching returns how many of the instances match a subject.
 func (o *orderer) countIn(parts []part, s rollout.Subject) (n int) {
 	for _, p := range parts {
 		if o.matches(p, s) {
@@ -321,12 +347,14 @@ func (o *orderer) countIn(parts []part, s rollout.Subject) (n int) {
 func oldOf(typ string) rollout.Subject { return rollout.Subject{Age: rollout.Old, Type: typ} }
 func newOf(typ string) rollout.Subject { return rollout.Subject{Age: rollout.New, Type: typ} }
 
-// findInvariants fills the lines of the problem. Percentages allow the numbers before and after the change.
+// findInvariants fills the lines of the search problem. It resolves each percentage so that the numbers of instances
+// both before and after the change satisfy it.
 func (o *orderer) findInvariants() {
 	atEnd := func(s rollout.Subject) rollout.Count { return rollout.Count{Serving: o.after[s], Running: o.after[s]} }
 	skipped := func(s rollout.Subject) bool {
 		return s.Age != rollout.AnyAge && o.before[oldOf(s.Type)]+o.after[newOf(s.Type)] == 0
 	}
+
 	for _, l := range o.lines {
 		all := max(o.before[l.Subject], o.after[l.Subject])
 		if l.Kind == rollout.AtLeast {
@@ -338,7 +366,8 @@ func (o *orderer) findInvariants() {
 		}
 
 		l = l.Resolved(all)
-		if o.want.Back && l.Excess(atEnd(l.Subject), atEnd(l.Other)) > 0 { // the former release did not keep it
+		// The previous release did not keep this line.
+		if o.want.Back && l.Excess(atEnd(l.Subject), atEnd(l.Other)) > 0 {
 			l.Amount.N = o.after[l.Subject]
 			if l.Kind > rollout.AtMost || l.Amount.N == 0 {
 				continue

@@ -11,23 +11,24 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// Overlap says whether a temporary copy with the new version starts before the machine of an image is replaced.
+// Overlap says whether a temporary replica with the new version starts before the machine of an image is replaced.
 type Overlap uint8
 
 // The kinds of overlap.
 const (
-	// OverlapOnRequest starts a copy only for a line of the rollout file.
+	// OverlapOnRequest starts a temporary replica only if a line of the rollout file asks for it.
 	OverlapOnRequest Overlap = iota
-	// OverlapServing starts a copy that takes requests meanwhile.
+	// OverlapServing starts a temporary replica that takes requests during the replacement.
 	OverlapServing
-	// OverlapTrial starts a copy that gets no requests. It only shows that the new version works.
+	// OverlapTrial starts a temporary replica that gets no requests. It only shows that the new version works.
 	OverlapTrial
-	// OverlapNever starts no copy, whatever the rollout file says, because a database would get two writers.
+	// OverlapNever starts no replica, whatever the rollout file says, because a database would get two writers.
 	OverlapNever
 )
 
-// overlapLines returns the lines that start a temporary copy before the only instance of an image is replaced. After a
-// save, all instances are replaced at once instead, because an old one would hide the errors of the new version.
+// overlapLines returns the lines that start a temporary replica before the only instance of an image is replaced. After
+// a save, the lines replace all instances together instead, because an old instance would hide the errors of the new
+// version.
 func overlapLines(want Want, have Have, lines []rollout.Line) []rollout.Line {
 	graph := want.App.Graph
 	permanent := PermanentInstances(have.Statuses)
@@ -39,7 +40,8 @@ func overlapLines(want Want, have Have, lines []rollout.Line) []rollout.Line {
 		policy := graph.Policy(s.Component)
 		_, replaced := want.Replace[machine]
 		overlaps := want.Overlap[machine] == OverlapServing || want.Overlap[machine] == OverlapTrial
-		if !replaced || !overlaps || !policy.Image || policy.Job {
+		isImageService := policy.Image && !policy.Job
+		if !replaced || !overlaps || !isImageService {
 			continue
 		}
 
@@ -66,12 +68,12 @@ func overlapLines(want Want, have Have, lines []rollout.Line) []rollout.Line {
 	return added
 }
 
-// PermanentInstances returns the statuses without the temporary copies that an unfinished rollout has left.
+// PermanentInstances returns the statuses without the temporary replicas that an unfinished rollout has left.
 func PermanentInstances(statuses []manager.Status) []manager.Status {
 	temporary := map[string]bool{}
 
 	var permanent []manager.Status
-	for _, s := range statuses { // parents come first
+	for _, s := range statuses { // Parents come first.
 		temporary[s.Path] = s.Surge || temporary[model.Parent(s.Path)]
 		if !temporary[s.Path] {
 			permanent = append(permanent, s)
@@ -96,7 +98,8 @@ type Callers uint8
 // The kinds of callers.
 const (
 	NoCallers Callers = iota
-	// CallersFollow means that all importers follow their imports, as balancers do, so they use a temporary copy.
+	// CallersFollow means that all importers follow their imports, as load balancers do, so they will use a temporary
+	// replica.
 	CallersFollow
 	// CallersByName means that an importer is an image, which calls the component by its name or remembers its address.
 	CallersByName
@@ -107,7 +110,7 @@ func CallersOf(g *model.Graph, component string, statuses []manager.Status) Call
 	return callersOf(g, component, countByComponent(statuses))
 }
 
-// callersOf is CallersOf for the numbers of instances by component.
+// callersOf implements CallersOf. count has the number of instances of each component.
 func callersOf(g *model.Graph, component string, count map[string]int) Callers {
 	prefixes := bind.Prefixes(g, g.Component(component))
 	needsComponent := func(n bind.Need) bool { return slices.Contains(prefixes, n.Prefix) }
@@ -126,30 +129,30 @@ func callersOf(g *model.Graph, component string, count map[string]int) Callers {
 	return callers
 }
 
-// AsksForCopies reports whether the rollout file has a line that starts temporary copies of a component.
+// AsksForCopies reports whether the rollout file has a line that starts temporary replicas of a component.
 func AsksForCopies(want Want, have Have, component string) bool {
 	return slices.ContainsFunc(linesFor(want, have), func(l rollout.Line) bool {
 		return isSurge(l) && rollout.Is(want.App.Graph, component, l.Subject.Type)
 	})
 }
 
-// CopyServes reports whether a temporary copy of a machine takes requests while the plan replaces that machine.
+// CopyServes reports whether a temporary replica of a machine takes requests while the plan replaces that machine.
 func (p Plan) CopyServes(machine string) bool {
 	return slices.ContainsFunc(p.Steps, func(s Step) bool {
-		return p.Surge[s.Path] == machine &&
-			s.Kind == Add && !addsTrial(s)
+		return p.Surge[s.Path] == machine && s.Kind == Add && !addsTrial(s)
 	})
 }
 
-// HasTrial reports whether the plan starts a temporary copy that gets no requests.
+// HasTrial reports whether the plan starts a temporary replica that gets no requests.
 func (p Plan) HasTrial() bool { return slices.ContainsFunc(p.Steps, addsTrial) }
 
+// addsTrial reports whether a step adds a trial replica.
 func addsTrial(s Step) bool {
 	add, isAdd := s.Op.(manager.Add)
 	return isAdd && add.Instance.Data[model.DockerTrial] != ""
 }
 
-// trialData returns the data that make a machine a trial copy.
+// trialData returns the data that make a machine a trial replica.
 func trialData(snapshots []string) map[string]string {
 	data := map[string]string{model.DockerTrial: "true"}
 	if len(snapshots) > 0 {

@@ -9,33 +9,40 @@ import (
 	"github.com/roboconf/workbench/runtime/api/planline"
 )
 
-// Phase is a run of steps that users see as one line, such as the upgrade of a group of equal instances.
+// Phase is a sequence of steps that users see as one line, such as the upgrade of a group of equal instances.
 type Phase struct {
-	First, Last int // numbers of steps
+	// First and Last are the numbers of the first and the last step.
+	First, Last int
 	Text        i18n.Text
-	NoReturn    i18n.Text // why the rollout cannot be aborted once this phase has begun; "" if it can
+	// NoReturn says why the rollout cannot be aborted once this phase has begun. It is "" if the rollout can be
+	// aborted.
+	NoReturn i18n.Text
 
-	path string // the first instance that Text names
+	// path is the first instance that Text names.
+	path string
 }
 
-// draft is a phase that may still grow.
+// draftPhase is a phase to which steps may still be added.
 type draft struct {
 	Phase
-	entries []entry // they take turns
+	// entries are the actions of the phase, which alternate in rounds.
+	entries []entry
 	gates   []i18n.Text
 }
 
-// entry says what is done to one member of a group.
+// phaseEntry describes what a phase does to one member of a group.
 type entry struct {
-	verb           verb
-	reason         i18n.Text
-	of             member
-	started        []part // what it starts with the new version, in the first unit
-	paths          []string
-	batches, batch int // their number, and the size of the largest
+	verb   verb
+	reason i18n.Text
+	of     member
+	// started lists the instances of the first unit that the entry starts with the new version.
+	started []part
+	paths   []string
+	// batchCount is the number of batches, and largestBatch is the size of the largest.
+	batches, batch int
 }
 
-// verb is what an entry does.
+// verb is the action of a phaseEntry.
 type verb uint8
 
 const (
@@ -62,7 +69,7 @@ func (v verb) Words() i18n.Text {
 	}[v]
 }
 
-// described returns the number of the steps that belong to a phase.
+// lastStepInPhase returns the number of the last step that belongs to a phase, or 0 if there is no phase yet.
 func (w *writer) described() int {
 	if len(w.drafts) == 0 {
 		return 0
@@ -70,12 +77,12 @@ func (w *writer) described() int {
 	return w.drafts[len(w.drafts)-1].Last
 }
 
-// addPhase makes a phase of the steps that have none.
+// addPhase makes a phase of the steps that do not belong to a phase yet.
 func (w *writer) addPhase(text i18n.Text) {
 	w.drafts = append(w.drafts, draft{Phase: Phase{First: w.described() + 1, Last: len(w.steps), Text: text}})
 }
 
-// remark adds a gate to the last phase.
+// addGateToPhase extends the last phase to the latest step, and adds the text of a gate to it.
 func (w *writer) remark(gate i18n.Text) {
 	d := &w.drafts[len(w.drafts)-1]
 	d.Last = len(w.steps)
@@ -84,7 +91,7 @@ func (w *writer) remark(gate i18n.Text) {
 	}
 }
 
-// each writes a phase that is one batch, with steps for each unit.
+// writeBatchPhase writes a phase that consists of one batch. It calls add to write the steps of each unit.
 func (w *writer) each(e entry, units []*unit, add func(*unit)) {
 	w.phase(e, units, func() {
 		w.batch(func() {
@@ -95,8 +102,8 @@ func (w *writer) each(e entry, units []*unit, add func(*unit)) {
 	})
 }
 
-// phase describes the steps that a function writes for units. If one of the last phases did the same, they all become
-// one.
+// writePhase calls write, and records the steps that it writes for units as a phase. If one of the last phases did the
+// same to other units, that phase and all later phases are merged into one.
 func (w *writer) phase(e entry, units []*unit, write func()) {
 	const longestTurn = 8
 	first := len(w.steps)
@@ -139,13 +146,13 @@ func (w *writer) phase(e entry, units []*unit, write func()) {
 	d.entries = []entry{e}
 
 	if job, l := w.irreversible(e.started); l != nil && !w.noReturn && !w.want.Back {
-		d.NoReturn = i18n.Textf("nothing undoes the job %s, and %s forbids the way back",
-			job, l.Cite())
+		d.NoReturn = i18n.Textf("nothing undoes the job %s, and %s forbids the way back", job, l.Cite())
 		w.noReturn = true
 		w.steps[first].noReturn = d.NoReturn
 	}
 }
 
+// finishPhases gives each draft its text, and returns the phases.
 func (w *writer) phases() (phases []Phase) {
 	for _, d := range w.drafts {
 		if len(d.entries) == 1 {
@@ -170,7 +177,7 @@ func (w *writer) phases() (phases []Phase) {
 	return phases
 }
 
-// inRounds describes entries that take turns.
+// describeRounds describes the entries of a phase that alternate in rounds.
 func inRounds(entries []entry) i18n.Text {
 	var texts []i18n.Text
 	for _, e := range entries {
@@ -185,6 +192,7 @@ func inRounds(entries []entry) i18n.Text {
 	return i18n.Join(": ", text, entries[0].reason)
 }
 
+// describe returns the text of a phase that has only this entry.
 func (e entry) words() i18n.Text {
 	const named = 3
 	text := i18n.Raw(strings.Join(e.paths, ", "))

@@ -20,12 +20,18 @@ import (
 // Have describes the application as known to the manager.
 type Have struct {
 	Descriptor model.Descriptor
-	Template   manager.TemplateID // template of the application; the zero value when it does not matter
-	Graph      *model.Graph       // nil if the application does not exist yet
-	Instances  []*model.Instance  // Manager.Instances
-	Statuses   []manager.Status   // Manager.Statuses; an instance without a status is not deployed
-	Recipes    []manager.Recipe   // Manager.Recipes
-	Scripts    []model.Script     // of Manager.Automation
+	// Template is the template of the application, or the zero value if it does not matter.
+	Template manager.TemplateID
+	// Graph is nil if the application does not exist yet.
+	Graph *model.Graph
+	// Instances is the result of Manager.Instances.
+	Instances []*model.Instance
+	// Statuses is the result of Manager.Statuses. An instance without a status is not deployed.
+	Statuses []manager.Status
+	// Recipes is the result of Manager.Recipes.
+	Recipes []manager.Recipe
+	// Scripts are the scripts of Manager.Automation.
+	Scripts []model.Script
 	// Files are the instances in the files before the change. Instances that were never in the files were added while
 	// the application ran, so they stay. If Files is nil, all instances that are not in the new files are removed,
 	// except those that a rule, a job or a command created.
@@ -34,38 +40,46 @@ type Have struct {
 
 // Want describes the new files. The model must not have severe findings.
 type Want struct {
-	App      *model.Application
-	Template manager.TemplateID // template version of the files
+	App *model.Application
+	// Template is the template version of the files.
+	Template manager.TemplateID
 	Recipes  []manager.Recipe
-	Start    bool // also start new instances if their machine is deployed or new too
-	Resume   bool // also start the other instances that are not started, see Unstarted
-	Restart  bool // upgrade all components in place, as model.Application.Rollout does
-	// Sources has the source folders of components, as users call them. Reasons name files by them.
+	// Start also starts the new instances whose machine is deployed or is new too.
+	Start bool
+	// Resume also starts the existing instances that are not started. See Unstarted.
+	Resume bool
+	// Restart upgrades all components in place, as model.Application.Rollout does.
+	Restart bool
+	// Sources has the source folder of each component, as the user calls it. The reasons of steps use it to name files.
 	Sources map[string]string
-	// AtOnce stops all that changes, then upgrades and starts it. It ignores "at least" and the strategies.
+	// AtOnce stops everything that changes, then upgrades and starts it. It ignores "at least" and the strategies.
 	AtOnce bool
-	// Back means that the files are those of an earlier release. There are no stages, and jobs that ran stay new.
+	// Back means that the plan is a rollback to the files of an earlier release. There are no stages, and jobs that
+	// have run stay new.
 	Back bool
-	// Live means that a saved file causes the plan, which then follows only "roll", and "at least" where it can.
+	// Live means that a saved file causes the plan. The plan then follows only "roll", and "at least" where it can.
 	Live bool
-	// FixedHosts means that machines come from a list, so a new one may need the host of one that is removed.
+	// FixedHosts means that machines come from a list of hosts, so a new machine may need the host of a removed
+	// machine.
 	FixedHosts bool
-	// Replace has the machines that differ from the files in what only a new one can get, by path.
+	// Replace has, by path, the machines that differ from the files in settings that only a new machine can get.
 	Replace map[string]Replacement
-	// Overlap says which machines of images get a temporary copy first, by path.
+	// Overlap says, by path, which machines of images get a temporary replica first.
 	Overlap map[string]Overlap
-	// Snapshots has the folders that the trial copy of a machine must not share with it, by the path of the machine.
+	// Snapshots has, by the path of a machine, the folders that its trial replica must not share with it.
 	Snapshots map[string][]string
-	// Revisions are for the instances that are not in the files. Those of App have theirs in their data.
+	// Revisions has the revisions of secrets for the instances that are not in the files. The instances of App have
+	// their revisions in their data.
 	Revisions Revisions
-	// First are the paths of removed or replaced machines that must end before anything starts, because another one
-	// gets their port or their volume.
+	// First lists the paths of the removed or replaced machines that must stop before anything starts, because another
+	// machine gets their port or their volume.
 	First []string
 	// Context identifies the application, and contains what the caller uses to execute the steps, such as targets.
 	// Plans with different contexts have different digests.
 	Context string
 
-	phased bool // the plan gets Phases
+	// phased is true if the plan gets Phases.
+	phased bool
 }
 
 // Kind is the kind of a step.
@@ -81,14 +95,14 @@ const (
 	Graph                // change the graph
 	Recipes              // change the files of recipes
 	Scripts              // change commands, rules, jobs and probes
-	// tell which files of a running instance change; they are used by its next recipe, and there is no operation
+	// report which files of a running instance change; its next recipe uses them, and the step has no operation
 	Files
 	Upgrade // change the template version of the application (MG-16)
 	Add     // add an instance and everything below it
 	Start   // start an instance that was started before, or is new
 	Values  // change the overrides of an instance that stays
 	Restart // stop an instance and the software on it, then start them again; nothing is undeployed
-	Reload  // bring templates or synced files to an instance that keeps running
+	Reload  // update the templates or synced files of an instance that keeps running
 	Stop    // stop an instance, which a later step starts again or removes
 	Weigh   // set the weight of the old or the new instances of a type
 	Watch   // wait at a gate
@@ -127,36 +141,49 @@ func (k Kind) Words() i18n.Text { return kinds[k].words }
 
 // Step is a step of a plan.
 type Step struct {
-	Number  int   // from 1
-	After   []int // numbers of the steps that must have had their effect
-	Kind    Kind
-	Path    string    // of the instance; "" for the application
-	Detail  i18n.Text // more text for users, such as the new name or the files
-	Reason  i18n.Text
-	Destroy bool       // the step ends something that runs, so it is counted separately (TG-131)
-	Gate    bool       // the step has its effect when the instance and everything below it is started; a Stop, stopped
-	Op      manager.Op // the operation for the manager; nil for none
+	// Number is the position of the step in the plan, starting at 1.
+	Number int
+	// After has the numbers of the steps that must have had their effect before this step begins.
+	After []int
+	Kind  Kind
+	// Path is the path of the instance, or "" for the application.
+	Path string
+	// Detail is additional text for users, such as the new name or the files.
+	Detail i18n.Text
+	Reason i18n.Text
+	// Destroy is true if the step stops something that runs. Such steps are counted separately (TG-131).
+	Destroy bool
+	// Gate means that the step has its effect only when the instance and everything below it is started or, for a Stop,
+	// stopped.
+	Gate bool
+	// Op is the operation for the manager, or nil if there is none.
+	Op manager.Op
 	// Changed are the variables that a Restart changes, as far as they are known.
 	Changed []Variable
-	// Upgrade is what a Restart or a Reload does to an instance that keeps its version; UpToDate for others.
+	// Upgrade is what a Restart or a Reload does to an instance that keeps its version until then. It is UpToDate for
+	// other instances.
 	Upgrade message.Upgrade
 
-	noReturn   i18n.Text // see Phase
-	scripts    []string  // the files that a step of the kind Scripts changes
-	deployOnly bool      // a step of the kind Start leaves its instance stopped
+	// noReturn is Phase.NoReturn, on the first step of that phase.
+	noReturn i18n.Text
+	// scripts lists the files that a Scripts step changes.
+	scripts []string
+	// deployOnly is true if a Start step only deploys its instance and leaves it stopped.
+	deployOnly bool
 }
 
 // Variable names a variable of the instances of a component.
 type Variable struct{ Component, Name string }
 
-// Refusal is a change that is not possible in the current state of the application. Kind is that of the step that would
-// do it.
+// Refusal is a change that is not possible in the current state of the application. Kind is the kind of the step that
+// would make the change.
 type Refusal struct {
 	Kind         Kind
 	Path         string
 	Text, Reason i18n.Text
-	Ports        bool // the change includes the published ports of a machine
-	// Settings is set if the change needs another machine.
+	// Ports is set if the change includes the published ports of a machine.
+	Ports bool
+	// Settings is set if the change needs a new machine.
 	Settings bool
 }
 
@@ -167,33 +194,38 @@ func (r Refusal) Change() i18n.Text { return i18n.Join(" ", r.Text, i18n.Raw(r.P
 type Plan struct {
 	Steps   []Step
 	Refused []Refusal
-	// paths of instances that are not in the files, because they were added while the application ran
-	Kept      []string
-	Unchanged int // number of instances that no step concerns
+	// Kept lists the paths of the instances that stay although they are not in the files, because they were added while
+	// the application ran.
+	Kept []string
+	// Unchanged is the number of instances that no step affects.
+	Unchanged int
 	// Outdated are the paths of the started instances that keep an earlier recipe, because they are not upgraded in
 	// place.
 	Outdated []string
 	// Replaced are the paths of the deployed instances that are undeployed only because their values changed.
 	Replaced []string
 
-	// Machines are the paths of those in Want.Replace that the steps replace.
+	// Machines are the paths of the machines in Want.Replace that the steps replace.
 	Machines []string
 
 	// Phases divide the steps for a rollout file with lines, for Want.AtOnce and for Want.Replace. Other plans are
 	// shown step by step.
 	Phases []Phase
-	// Invariants are the written ones of a plan with Phases, without percentages. Their ages are those of
-	// manager.Status.
+	// Invariants are the written invariants of a plan with Phases, with percentages resolved. Old and new mean the same
+	// in them as in manager.Status.
 	Invariants []rollout.Line
 	// Conflict is set if no order was found. There are no steps then.
 	Conflict *Conflict
-	// Surge has the temporary machines: by the path of each, the path of the machine in the files that it copies.
+	// Surge maps the path of each temporary machine to the path of the machine in the files that it replicates.
 	Surge map[string]string
 
-	warnings []i18n.Text // where the order does not do what a line suggests
-	inPlace  bool        // see manager.Rollout
-	order    *manager.Order
-	context  string // see Want
+	// warnings point out where the order does not do what a line suggests.
+	warnings []i18n.Text
+	// inPlace becomes InPlace of the manager.Rollout.
+	inPlace bool
+	order   *manager.Order
+	// context is Want.Context.
+	context string
 }
 
 // Empty reports whether there are no steps, no refusals and no conflict.
@@ -202,7 +234,7 @@ func (p Plan) Empty() bool { return len(p.Steps) == 0 && len(p.Refused) == 0 && 
 // Ordered reports whether a search has ordered the steps.
 func (p Plan) Ordered() bool { return p.order != nil }
 
-// Destroys returns the number of steps that end something that runs.
+// Destroys returns the number of steps that stop something that runs.
 func (p Plan) Destroys() int {
 	n := 0
 	for _, s := range p.Steps {
@@ -213,7 +245,8 @@ func (p Plan) Destroys() int {
 	return n
 }
 
-// Rollout returns the operation that executes the steps. A first plan has none: its application must be created.
+// Rollout returns the operation that executes the steps. It does not apply to the first plan of an application, which
+// must create the application.
 func (p Plan) Rollout() manager.Rollout {
 	r := manager.Rollout{Steps: make([]manager.RolloutStep, len(p.Steps)), InPlace: p.inPlace, Order: p.order}
 	for k, s := range p.Steps {
@@ -229,8 +262,8 @@ func (p Plan) Rollout() manager.Rollout {
 	return r
 }
 
-// Notes returns what a plan loses or leaves outdated because the application has no rollout file, and its point of no
-// return.
+// Notes returns the warnings of a plan. They say what it loses or leaves outdated because the application has no
+// rollout file, and where its point of no return is.
 func (p Plan) Notes() (notes []planline.Line) {
 	if len(p.Replaced) > 0 {
 		notes = append(notes, planline.Warningf(
@@ -257,7 +290,8 @@ func (p Plan) Notes() (notes []planline.Line) {
 	return notes
 }
 
-// Lines returns the plan as a table: number, the steps that it waits for, step, reason. Phases replace the steps.
+// Lines returns the plan as a table. Each row has the number of a step, the steps that it waits for, its action and its
+// reason. If the plan has phases, they are listed instead of the steps.
 func (p Plan) Lines() []planline.Line {
 	lines := p.phaseLines()
 	row := func(kind planline.Kind, path string, columns ...i18n.Text) {
@@ -284,7 +318,7 @@ func (p Plan) Lines() []planline.Line {
 // String returns the plan in English, one line for each step.
 func (p Plan) String() string { return strings.Join(planline.Strings(p.Lines()), "\n") }
 
-// what says what a step does to some instances.
+// describeAction says what a step does to the instances in paths.
 func (s Step) what(paths i18n.Text) i18n.Text {
 	if s.deployOnly {
 		return i18n.Textf("start %s without starting it", paths)
@@ -292,7 +326,8 @@ func (s Step) what(paths i18n.Text) i18n.Text {
 	return i18n.Join(" ", s.Kind.Words(), paths, s.Detail)
 }
 
-// after returns the steps that a step waits for: "after 2 and 3", "after 1 to 5"; "" for none.
+// describeAfter names the steps that a step waits for, such as "after 2 and 3" or "after 1 to 5". It returns "" if
+// there are none.
 func (s Step) after() i18n.Text {
 	numbers := slices.Compact(slices.Sorted(slices.Values(s.After)))
 	last := len(numbers) - 1

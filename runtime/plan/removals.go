@@ -9,7 +9,7 @@ import (
 
 // When the architecture changes in place, additions come first, then importers move, and removals come last.
 
-// competes reports whether a new instance may need the host of an instance that is removed, or one of its ports.
+// competesWith reports whether a new instance may need the host or one of the ports of a removed instance.
 func (m *planner) competes(n added, g gone) bool {
 	now := m.want.App.Graph
 
@@ -23,16 +23,14 @@ func (m *planner) competes(n added, g gone) bool {
 	used := ports(m.have.Graph, g.old)
 	needed := ports(now, n.decl)
 	return used == nil || needed == nil ||
-		slices.ContainsFunc(used, func(p string) bool { return slices.Contains(needed, p) })
+		slices.ContainsFunc(used, func(port string) bool { return slices.Contains(needed, port) })
 }
 
-// takesPort reports whether a new instance asks for a port of a removed one. The manager would draw another one as long
-// as that is in the model (MOD-122).
+// takesPort reports whether a new instance asks for a port of a removed instance. The manager would draw another port
+// as long as the removed instance is in the model (MOD-122).
 func (m *planner) takesPort(n added, g gone) bool {
-	return m.machineOf(n.parent) == m.machineOf(g.path) &&
-		slices.ContainsFunc(m.chosenPorts(n.decl), func(p string) bool {
-			return slices.Contains(m.chosenPorts(g.old), p)
-		})
+	isTaken := func(port string) bool { return slices.Contains(m.chosenPorts(g.old), port) }
+	return m.machineOf(n.parent) == m.machineOf(g.path) && slices.ContainsFunc(m.chosenPorts(n.decl), isTaken)
 }
 
 // chosenPorts returns the values that a tree of instances gives to random ports.
@@ -48,7 +46,7 @@ func (m *planner) chosenPorts(top *model.Instance) (list []string) {
 	return list
 }
 
-// ports returns the values of the variables named port in a tree of instances.
+// exportedPorts returns the values of the variables named port in a tree of instances.
 func ports(g *model.Graph, top *model.Instance) (list []string) {
 	for path, i := range model.Walk([]*model.Instance{top}) {
 		for _, v := range model.ResolvedExports(g, path, i, "", model.FinderOf([]*model.Instance{top})) {
@@ -61,7 +59,8 @@ func ports(g *model.Graph, top *model.Instance) (list []string) {
 	return list
 }
 
-// widened returns a graph that also allows an instance that is removed; nil if there is none.
+// widenGraph returns g, extended if necessary so that it also allows an instance that is going to be removed. It
+// returns nil if no such graph exists.
 func (m *planner) widened(g *model.Graph, leaves gone) *model.Graph {
 	above := func(g *model.Graph) *model.Component {
 		if leaves.parent == nil {
@@ -82,8 +81,8 @@ func (m *planner) widened(g *model.Graph, leaves gone) *model.Graph {
 	for _, c := range old.Components() {
 		if g.Component(c.Name) == nil {
 			components = append(components, c)
-			if p, own := old.Policies()[c.Name]; own {
-				policies[c.Name] = p
+			if policy, ok := old.Policies()[c.Name]; ok {
+				policies[c.Name] = policy
 			}
 		}
 	}
@@ -95,7 +94,7 @@ func (m *planner) widened(g *model.Graph, leaves gone) *model.Graph {
 	}
 
 	for k, c := range components {
-		if was := old.Component(c.Name); was != nil && was != c { // it may contain what it did
+		if was := old.Component(c.Name); was != nil && was != c { // It may still have its previous children.
 			both := *c
 			both.Children = slices.Clone(c.Children)
 			for _, child := range was.Children {

@@ -15,7 +15,7 @@ type Replacement struct {
 	Reason i18n.Text
 }
 
-// replaces reports whether the plan replaces the machine at a path.
+// willReplace reports whether the plan replaces the machine at path.
 func (m *planner) replaces(path string) bool {
 	_, replaced := m.want.Replace[path]
 	return replaced && !m.isRemoved(path)
@@ -30,7 +30,8 @@ func (m *planner) markReplaced() {
 	}
 }
 
-// replaceUnits writes the replacement of machines as one phase. starts are those of their instances.
+// replaceUnits writes the replacement of machines as one phase. starts are the actions that start the instances on
+// them.
 func (w *writer) replaceUnits(g *group, units []*unit, starts []search.Action) {
 	e := entry{verb: verbReplace, of: member{group: g}, reason: units[0].reason, started: units[0].after}
 	w.phase(e, units, func() {
@@ -55,7 +56,8 @@ func (w *writer) replaceUnits(g *group, units []*unit, starts []search.Action) {
 	})
 }
 
-// undeployMachines undeploys machines that are replaced. The manager drains and stops their software first.
+// undeployMachines writes the steps that undeploy the machines that are replaced. The manager drains and stops their
+// software first.
 func (w *writer) undeployMachines(units []*unit) {
 	w.batch(func() {
 		for _, u := range units {
@@ -65,8 +67,9 @@ func (w *writer) undeployMachines(units []*unit) {
 	})
 }
 
-// restartClients requests the start of the images that stay while another one is replaced, because many programs end
-// when they lose their database. It changes nothing for those that still run, so the steps join the last phase.
+// restartClients requests the start of the images that stay while another image is replaced, because many programs exit
+// when they lose their database. The request changes nothing for an image that still runs, so the steps join the last
+// phase.
 func (w *writer) restartClients() {
 	isImage := func(p part) bool {
 		policy := w.graphOf(p).Policy(p.decl.Component)

@@ -23,7 +23,7 @@ const (
 	withFiles
 )
 
-// restartDetail is what a restart or a reload brings to its instance.
+// restartDetail says what a restart or a reload changes for its instance.
 type restartDetail uint8
 
 var restartDetails = [...]i18n.Text{
@@ -37,26 +37,34 @@ var restartDetails = [...]i18n.Text{
 
 // restart is an instance that is stopped and started in place, with the software on it.
 type restart struct {
-	path    string
-	detail  restartDetail
-	reason  i18n.Text
-	old     *model.Instance
-	changed []Variable      // see Step
-	upgrade message.Upgrade // see Step
+	path   string
+	detail restartDetail
+	reason i18n.Text
+	old    *model.Instance
+	// changed becomes Step.Changed.
+	changed []Variable
+	// upgrade becomes Step.Upgrade.
+	upgrade message.Upgrade
 }
 
-// restartFinder finds the instances that stay, but run with other values or recipes than the files have.
+// restartFinder finds the instances that stay, but run with other values or recipes than the files have. The keys of
+// its maps are paths.
 type restartFinder struct {
 	*planner
-	was, is  *manager.Versions
-	decls    map[string]*model.Instance // where overrides change
-	visited  map[string]*model.Instance // as the manager has them
-	outdated map[string]string          // see manager.Status
-	behind   map[string]bool            // instances whose last update failed
-	working  map[string]bool            // machines whose agent runs a recipe
+	was, is *manager.Versions
+	// newDecls has the new declarations of the instances whose overrides change.
+	decls map[string]*model.Instance
+	// visited has the instances that were visited, as the manager has them.
+	visited map[string]*model.Instance
+	// outdatedDigests has Outdated of each manager.Status in which it is set.
+	outdated map[string]string
+	// updateFailed has the instances whose last update failed.
+	behind map[string]bool
+	// busyMachines has the machines whose agent is running a recipe.
+	working map[string]bool
 }
 
-// findRestarts fills m.restarts. It needs the complete list of the instances that leave.
+// findRestarts fills p.restarts and p.reloads. The list of removals must be complete when it is called.
 func (m *planner) findRestarts() {
 	f := restartFinder{
 		planner:  m,
@@ -93,13 +101,15 @@ func (m *planner) findRestarts() {
 	}
 }
 
-// visit searches the children of an instance. covered is true if the instance or a parent on its machine is restarted.
+// visitChildren looks for restarts and reloads among the children of an instance and below them. covered is true if the
+// instance, or one of its parents on the same machine, is restarted.
 func (f restartFinder) visit(above, machine string, children []*model.Instance, covered bool) {
 	for _, i := range children {
 		path := above + "/" + i.Name
 		f.visited[path] = i
 		switch {
 		case f.leaving[path]:
+			// An instance that is removed needs no restart.
 
 		case f.isMachine(i):
 			f.visit(path, path, i.Children, false)
@@ -127,7 +137,8 @@ func (f restartFinder) visit(above, machine string, children []*model.Instance, 
 	}
 }
 
-// covering returns the restart that stops an instance. Only those of nested machines were found after it.
+// coveringRestart returns the restart that stops the instance at path. It searches backwards, because only the restarts
+// on nested machines were found after that restart.
 func (f restartFinder) covering(path string) *restart {
 	k := len(f.restarts) - 1
 	for !f.covers(f.restarts[k].path, path) {
@@ -136,8 +147,9 @@ func (f restartFinder) covering(path string) *restart {
 	return &f.restarts[k]
 }
 
-// check reports whether an instance needs a restart or a reload. Unless it keeps its version, one that is not started
-// gets the new values when it starts, except if its agent is busy: then its start may come before the new model.
+// checkInstance returns the restart or reload of an instance, and reports whether the instance needs it. An instance
+// that is not started gets the new values when it starts, unless it keeps its version. A busy agent is an exception,
+// because it may start the instance before it receives the new model.
 func (f restartFinder) check(path, machine string, i *model.Instance) (r restart, needed bool) {
 	r = restart{path: path, old: i, detail: withValues}
 
@@ -145,25 +157,33 @@ func (f restartFinder) check(path, machine string, i *model.Instance) (r restart
 	inPlace := f.inPlace(i.Component)
 	started := state == lifecycle.DeployedStarted
 	active := f.active(path)
-	if started || (inPlace && active) || f.working[machine] || (state.Waits() && len(f.working) > 0) {
+	mayStartEarly := f.working[machine] || (state.Waits() && len(f.working) > 0)
+	keepsVersion := inPlace && active
+	if started || keepsVersion || mayStartEarly {
 		r.reason, r.changed = f.otherValues(path, i)
 	}
 
 	need := message.UpToDate
+	isStopped := state == lifecycle.DeployedStopped || state == lifecycle.Stopping
 	if active {
 		need = f.need(path, inPlace)
-	} else if inPlace && (state == lifecycle.DeployedStopped || state == lifecycle.Stopping) {
+	} else if inPlace && isStopped {
 		values, _ := f.otherValues(path, i)
 		f.stale[path] = values != "" || f.need(path, true) != message.UpToDate
 	}
 
+	hasChanged := need != message.UpToDate || r.reason != ""
+	missesRestart := need == message.Restart && r.reason == "" && !f.behind[path]
+	staysOutdated := need == message.Redeploy || missesRestart
+
 	switch {
-	case inPlace && (need != message.UpToDate || r.reason != ""):
+	case inPlace && hasChanged:
 		f.describe(&r, need, started && !f.behind[path])
-	case state == lifecycle.Deploying && !onlyProbes(f.changedFiles[i.Component]): // the new files end its recipe
+	case state == lifecycle.Deploying && !onlyProbes(f.changedFiles[i.Component]):
+		// The new files abort the recipe that is running.
 		r.reason = f.changeOf(i.Component, f.changedFiles[i.Component])
 		r.detail = withRecipes
-	case started && (need == message.Redeploy || (need == message.Restart && r.reason == "" && !f.behind[path])):
+	case started && staysOutdated:
 		f.planner.outdated = append(f.planner.outdated, path)
 	}
 
@@ -175,16 +195,17 @@ func (f restartFinder) check(path, machine string, i *model.Instance) (r restart
 	return r, r.reason != ""
 }
 
-// active reports whether an instance is deployed or being deployed, and no user has stopped it.
+// isActive reports whether an instance is deployed or being deployed, and no user has stopped it.
 func (m *planner) active(path string) bool {
 	s := m.status[path]
 	if s == nil || m.state[m.machineOf(path)] == lifecycle.Undeploying {
 		return false
 	}
 
-	// Its agent may have the request already, with the former version.
-	starts := s.Requested != nil && *s.Requested == lifecycle.DeployedStarted && s.Replay.IsZero() &&
-		m.state[m.machineOf(path)] == lifecycle.DeployedStarted
+	// The agent may already have the request to start the instance, with the previous version.
+	startRequested := s.Requested != nil && *s.Requested == lifecycle.DeployedStarted
+	starts := startRequested && s.Replay.IsZero() && m.state[m.machineOf(path)] == lifecycle.DeployedStarted
+
 	switch s.State {
 	case lifecycle.NotDeployed:
 		return starts
@@ -197,8 +218,9 @@ func (m *planner) active(path string) bool {
 	return true
 }
 
-// need returns what brings a deployed instance to the version of the files. One whose upgrade is under way has its own
-// version or that of the former files, whichever needs more.
+// neededUpgrade returns the kind of upgrade that brings a deployed instance to the version of the files. An instance
+// whose upgrade is under way may have its own version or the version of the previous files, so the larger of both
+// upgrades is returned.
 func (f restartFinder) need(path string, inPlace bool) message.Upgrade {
 	s := f.status[path]
 	wanted := f.is.Of(path, f.wanted)
@@ -210,7 +232,8 @@ func (f restartFinder) need(path string, inPlace bool) message.Upgrade {
 	return need
 }
 
-// describe completes the upgrade of an instance in place. Only one that serves can be reloaded.
+// describeUpgrade sets the kind, the detail and the reason of an upgrade in place. Only an instance that serves can be
+// reloaded.
 func (f restartFinder) describe(r *restart, need message.Upgrade, serves bool) {
 	if need >= message.Restart {
 		r.reason = cmp.Or(r.reason, variableChanges(f.have.Graph, f.want.App.Graph, r.old.Component))
@@ -241,6 +264,7 @@ func (f restartFinder) describe(r *restart, need message.Upgrade, serves bool) {
 	case len(files) > 0:
 		r.reason = f.changeOf(r.old.Component, files)
 	case values:
+		// The reason already names the changed values.
 	case f.decls[r.path] != nil:
 		r.reason = cmp.Or(otherData(r.old, f.decls[r.path]), "its values changed")
 		r.detail = withValues
@@ -251,7 +275,8 @@ func (f restartFinder) describe(r *restart, need message.Upgrade, serves bool) {
 	}
 }
 
-// otherValues describes how the values of an instance differ from those that it was started with; "" if they do not.
+// describeValueChange describes how the new values of an instance differ from the values that it was started with. The
+// reason is "" if they do not differ.
 func (f restartFinder) otherValues(path string, i *model.Instance) (reason i18n.Text, changed []Variable) {
 	g := f.want.App.Graph
 	was := message.ValuesOf(f.have.Graph, path, f.present)
@@ -262,7 +287,7 @@ func (f restartFinder) otherValues(path string, i *model.Instance) (reason i18n.
 		started = was.Digest()
 	}
 
-	drawn := model.Unset(g, f.wanted(path)) // the manager draws them with the change of the graph
+	drawn := model.Unset(g, f.wanted(path)) // The manager draws these when the graph changes.
 	if f.graphChanges == "" {
 		drawn = nil
 	}
@@ -288,15 +313,15 @@ func (f restartFinder) otherValues(path string, i *model.Instance) (reason i18n.
 	return "it still runs with former values", nil
 }
 
-// present returns an instance that was visited, as the manager has it.
+// currentInstance returns a visited instance as the manager has it.
 func (f restartFinder) present(path string) *model.Instance { return f.visited[path] }
 
-// wanted returns an instance that was visited, with the overrides that it gets.
+// wantedInstance returns a visited instance with the overrides that the plan gives it.
 func (f restartFinder) wanted(path string) *model.Instance {
 	return cmp.Or(f.decls[path], f.visited[path])
 }
 
-// differing returns the names of the variables that were changed, added or removed, sorted.
+// differingNames returns the sorted names of the variables that were changed, added or removed.
 func differing(before, after []model.Variable) []string {
 	was := byVariable(before)
 	is := byVariable(after)
@@ -305,12 +330,12 @@ func differing(before, after []model.Variable) []string {
 	return slices.DeleteFunc(slices.Sorted(maps.Keys(both)), func(name string) bool { return was[name] == is[name] })
 }
 
-// covers reports whether the restart of the instance at top stops the one at path.
+// restartCovers reports whether restarting the instance at top stops the instance at path.
 func (m *planner) covers(top, path string) bool {
 	return model.Within(path, top) && m.machineOf(path) == m.machineOf(top)
 }
 
-// restarted reports whether a restart stops the instance at a path.
+// isRestarted reports whether a restart stops the instance at path.
 func (m *planner) restarted(path string) bool {
 	for at := path; at != "" && len(m.restarts) > 0; at = model.Parent(at) {
 		if m.restartAt[at] {
@@ -320,6 +345,7 @@ func (m *planner) restarted(path string) bool {
 	return false
 }
 
+// upgradeStep returns the Restart or Reload step for r.
 func (m *planner) upgradeStep(r restart) Step {
 	s := Step{
 		Kind:    Restart,

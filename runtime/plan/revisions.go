@@ -24,13 +24,14 @@ func RevisionsOf(roots []*model.Instance) Revisions {
 	return all
 }
 
-// Apply returns an application whose instances have the revisions in their data.
+// Apply returns a copy of app whose instances have the revisions in their data.
 func (r Revisions) Apply(app *model.Application) *model.Application {
 	with := *app
 	with.Instances = r.below("", app.Instances)
 	return &with
 }
 
+// applyToChildren calls applyToTree for the children of the instance at parent, and returns the results.
 func (r Revisions) below(parent string, children []*model.Instance) []*model.Instance {
 	children = slices.Clone(children)
 	for k, i := range children {
@@ -39,7 +40,7 @@ func (r Revisions) below(parent string, children []*model.Instance) []*model.Ins
 	return children
 }
 
-// inTree is in for an instance and those below it.
+// applyToTree is like applyToInstance, but also updates the instances below i.
 func (r Revisions) inTree(path string, i *model.Instance) *model.Instance {
 	if children := r.below(path, i.Children); !slices.Equal(children, i.Children) {
 		with := *i
@@ -49,7 +50,7 @@ func (r Revisions) inTree(path string, i *model.Instance) *model.Instance {
 	return r.in(path, i)
 }
 
-// in returns an instance with its revisions in its data; the same one if it has them.
+// applyToInstance returns a copy of i with its revisions in its data, or i itself if it already has them.
 func (r Revisions) in(path string, i *model.Instance) *model.Instance {
 	text := r[path].String()
 	if r == nil || i.Data[manager.RevisionsKey] == text {
@@ -67,7 +68,7 @@ func (r Revisions) in(path string, i *model.Instance) *model.Instance {
 	return &with
 }
 
-// ChangedSecrets names the secrets whose revisions differ; "" if none does.
+// ChangedSecrets names the secrets whose revisions differ, or returns "" if none does.
 func ChangedSecrets(before, after manager.Revisions) i18n.Text {
 	names := slices.AppendSeq(slices.Collect(maps.Keys(before)), maps.Keys(after))
 	slices.Sort(names)
@@ -82,8 +83,8 @@ func ChangedSecrets(before, after manager.Revisions) i18n.Text {
 	return i18n.Textf("the secrets %s changed", strings.Join(names, ", "))
 }
 
-// secretsNeedRestart reports whether a secret has changed for an instance that is no service. Without Want.Restart it
-// would be undeployed for its other data.
+// secretsNeedRestart reports whether a secret has changed for an instance that is not a service. Without Want.Restart,
+// that instance would be undeployed because its data have changed.
 func secretsNeedRestart(want Want, have Have) bool {
 	has := RevisionsOf(have.Instances)
 	if len(has)+len(want.Revisions)+len(RevisionsOf(want.App.Instances)) == 0 {

@@ -13,19 +13,25 @@ import (
 	"github.com/roboconf/workbench/runtime/plan/search"
 )
 
-// strategy has the stages and the gate of one type.
+// strategy holds the stages and the gate of one type, and how far they are written.
 type strategy struct {
-	gate     manager.Watch
-	stages   []rollout.Amount
-	counts   []int // how many new instances each stage needs
-	copies   int   // instances on surge machines
+	gate   manager.Watch
+	stages []rollout.Amount
+	// counts has the number of new instances that each stage needs.
+	counts []int
+	// surgeInstances is the number of instances on surge machines.
+	copies int
+	// weighted is true if the stages can share the requests by weights.
 	weighted bool
 
-	passed  int     // number of the stages that are written
-	weights weights // after the steps that are written
+	// stagesWritten is the number of stages whose steps are written.
+	passed int
+	// weights are the weights that apply after the steps written so far.
+	weights weights
 }
 
-// weights are those of each old and each new instance. The zero value stands for their own.
+// weights holds the weight of each old and of each new instance. The zero value means that the instances have their own
+// weights.
 type weights struct{ old, new int }
 
 // fullWeight is the weight of the instances that get more requests than the others.
@@ -50,7 +56,7 @@ func weightsFor(percent, olds, news int) weights {
 	return weights{scale(old), scale(now)}
 }
 
-// findStrategies fills o.strategies and the stages of the problem, and adds the units of surges.
+// findStrategies fills o.strategies and the stages of the search problem, and adds the units for surges.
 func (o *orderer) findStrategies() {
 	byType := map[string]*strategy{}
 	for _, l := range o.lines {
@@ -71,12 +77,14 @@ func (o *orderer) findStrategies() {
 
 		switch {
 		case o.want.Back:
+			// A rollback has no gates and no stages.
 		case l.Kind == rollout.Watch:
 			s.gate.For = max(s.gate.For, l.For)
 			if l.Event != "" {
 				s.gate.Events = append(s.gate.Events, l.Event)
 			}
 		case o.before[oldOf(l.Subject.Type)] == 0:
+			// Stages need old instances.
 		case l.Kind == rollout.Canary:
 			s.stages = l.Stages
 		case l.Kind == rollout.BlueGreen:
@@ -89,8 +97,9 @@ func (o *orderer) findStrategies() {
 	}
 }
 
-// countStages sets how many new instances each stage needs. If some already serve with their own weight, stages are
-// shares of the others, because a small weight for all new ones would overload the few old ones.
+// countStageInstances sets how many new instances each stage needs. If some new instances already serve with their own
+// weight, the stages are shares of the other instances, because a small weight for all new instances would overload the
+// few old ones.
 func (o *orderer) countStages(s *strategy) {
 	subject := newOf(s.gate.Type)
 	unchanged := 0
@@ -98,7 +107,7 @@ func (o *orderer) countStages(s *strategy) {
 		if u.keeps && o.matches(u.top(), subject) && o.status[u.top().path].Weight == nil {
 			s.weighted = false
 			unchanged = unchanged + 1 - o.canaries(u)
-		} else if o.change(u) == search.Rerun { // a job is no canary
+		} else if o.change(u) == search.Rerun { // A job is not a canary.
 			unchanged += o.countIn(u.after, subject)
 		}
 	}
@@ -107,7 +116,7 @@ func (o *orderer) countStages(s *strategy) {
 	for _, stage := range s.stages {
 		n := min(all, stage.Ceil(all))
 		if stage.Percent && stage.N < 100 {
-			n = min(n, all+s.copies-1) // an old instance gets the other requests
+			n = min(n, all+s.copies-1) // An old instance gets the other requests.
 		}
 
 		if stage.Percent && s.weighted {
@@ -120,13 +129,14 @@ func (o *orderer) countStages(s *strategy) {
 	}
 }
 
-// abandoned counts the canaries of a replaced rollout that are upgraded again. That comes before the first gate,
-// because they would get the weight of the old instances.
+// countAbandonedCanaries counts the canaries of a replaced rollout that are upgraded again. They are upgraded before
+// the first gate, because they would otherwise get the weight of the old instances.
 func (o *orderer) abandoned(typ string) (n int) {
 	for _, u := range o.units {
 		for _, p := range u.before {
-			if s := o.status[p.path]; len(u.after) > 0 &&
-				o.matches(p, oldOf(typ)) && s.Age == rollout.New && s.Weight != nil {
+			s := o.status[p.path]
+			isUpgraded := len(u.after) > 0 && o.matches(p, oldOf(typ))
+			if isUpgraded && s.Age == rollout.New && s.Weight != nil {
 				n++
 			}
 		}
@@ -135,7 +145,7 @@ func (o *orderer) abandoned(typ string) (n int) {
 	return n
 }
 
-// weighted reports whether all old and new instances of a type export a weight.
+// allExportWeight reports whether all old and new instances of a type export a weight.
 func (o *orderer) weighted(s rollout.Subject) bool {
 	lacks := func(p part) bool {
 		g := o.graphOf(p)
@@ -146,8 +156,8 @@ func (o *orderer) weighted(s rollout.Subject) bool {
 	})
 }
 
-// takeOverWeights decides about the weights that an unfinished rollout has left. Instances that stay get the full one.
-// On the way back they then take all requests at once, if they are enough.
+// takeOverWeights decides what happens to the weights that an unfinished rollout has left. Instances that stay get the
+// full weight. In a rollback they then take all requests immediately, if there are enough of them.
 func (o *orderer) takeOverWeights() {
 	weighed := map[string]bool{}
 	staying := map[string]int{}
@@ -164,18 +174,23 @@ func (o *orderer) takeOverWeights() {
 
 	silenced := map[string]bool{}
 	for _, c := range slices.Sorted(maps.Keys(weighed)) {
-		if staying[c] == 0 || (!o.want.Back && o.hasStages(c)) {
+		stagesSetWeights := !o.want.Back && o.hasStages(c)
+		if staying[c] == 0 || stagesSetWeights {
 			continue
 		}
 
 		o.reweigh = append(o.reweigh, manager.Weigh{Subject: newOf(c), Weight: fullWeight})
 
-		silenced[c] = o.want.Back && !slices.ContainsFunc(o.problem.Lines, func(l rollout.Line) bool {
-			return (l.Kind == rollout.AtLeast && l.Amount.N > staying[c] &&
-				slices.Contains(o.typesOf(c), l.Subject.Type)) ||
-				(l.Kind == rollout.NeverWithout && l.Other.Age == rollout.Old &&
-					slices.Contains(o.typesOf(c), l.Other.Type))
-		})
+		needsOldInstances := func(l rollout.Line) bool {
+			switch l.Kind {
+			case rollout.AtLeast:
+				return l.Amount.N > staying[c] && slices.Contains(o.typesOf(c), l.Subject.Type)
+			case rollout.NeverWithout:
+				return l.Other.Age == rollout.Old && slices.Contains(o.typesOf(c), l.Other.Type)
+			}
+			return false
+		}
+		silenced[c] = o.want.Back && !slices.ContainsFunc(o.problem.Lines, needsOldInstances)
 
 		if silenced[c] {
 			o.reweigh = append(o.reweigh, manager.Weigh{Subject: oldOf(c)})
@@ -184,18 +199,20 @@ func (o *orderer) takeOverWeights() {
 
 	for _, u := range o.units {
 		for k, p := range u.before {
-			if w := o.status[p.path].Weight; p.old && (silenced[p.decl.Component] || (w != nil && *w == 0)) {
+			weight := o.status[p.path].Weight
+			getsNoRequests := silenced[p.decl.Component] || (weight != nil && *weight == 0)
+			if p.old && getsNoRequests {
 				u.before[k].idle = true
 			}
 		}
 	}
 }
 
-// hasStages reports whether the plan has stages for a component, which set its weights.
+// hasStages reports whether the plan has stages for a component. The stages then set its weights.
 func (o *orderer) hasStages(component string) bool {
 	return slices.ContainsFunc(o.lines, func(l rollout.Line) bool {
-		return (l.Kind == rollout.Canary || l.Kind == rollout.BlueGreen) && o.before[oldOf(l.Subject.Type)] > 0 &&
-			slices.Contains(o.typesOf(component), l.Subject.Type)
+		isStaged := l.Kind == rollout.Canary || l.Kind == rollout.BlueGreen
+		return isStaged && o.before[oldOf(l.Subject.Type)] > 0 && slices.Contains(o.typesOf(component), l.Subject.Type)
 	})
 }
 
@@ -208,19 +225,23 @@ func (w *writer) weighStage(s *strategy) {
 	w.setWeights(s, next)
 }
 
-// setWeights writes the steps that change weights. Their order avoids that all have the weight 0, and that new
-// instances outweigh old ones whose own weight is small.
+// setWeights writes the steps that change the weights of a type to next. The steps are ordered so that the instances
+// never all have the weight 0, and so that new instances never outweigh old instances whose own weight is small.
 func (w *writer) setWeights(s *strategy, next weights) {
 	own := next == weights{}
 	was := s.weights
 	both := own != (was == weights{})
+
 	var ops []manager.Weigh
 	if both || next.new != was.new {
 		ops = append(ops, manager.Weigh{Subject: newOf(s.gate.Type), Weight: next.new, Reset: own})
 	}
-	if (both || next.old != was.old) && !(own && was.old == 0) { // requests do not return to the old version
+	oldChanges := both || next.old != was.old
+	returnsToOld := own && was.old == 0 // Requests must not return to the old version.
+	if oldChanges && !returnsToOld {
 		ops = append(ops, manager.Weigh{Subject: oldOf(s.gate.Type), Weight: next.old, Reset: own})
 	}
+
 	if next.old > was.old {
 		slices.Reverse(ops)
 	}
@@ -232,6 +253,7 @@ func (w *writer) setWeights(s *strategy, next weights) {
 	s.weights = next
 }
 
+// writeWeighStep writes a Weigh step that waits for all earlier steps.
 func (w *writer) weigh(op manager.Weigh) {
 	detail := i18n.Textf("of %s to %d", op.Subject, op.Weight)
 	if op.Reset {
@@ -253,7 +275,8 @@ func (w *writer) writeStages(s *strategy) (some bool) {
 				stage, news, olds+news, s.gate.Type)
 		}
 
-		for olds == 0 && s.passed+1 < len(s.stages) && news >= s.counts[s.passed+1] { // their gates would be equal
+		// Without old instances, the gates of the stages that are reached would be equal, so only the last is written.
+		for olds == 0 && s.passed+1 < len(s.stages) && news >= s.counts[s.passed+1] {
 			s.passed++
 		}
 
@@ -288,6 +311,7 @@ func (w *writer) writeGates(s *strategy) {
 	}
 }
 
+// writeWatchStep writes a step that waits at the gate of a strategy, after all earlier steps.
 func (w *writer) watch(s *strategy, stage i18n.Text) {
 	op := s.gate
 	op.Stage = stage.String()
@@ -295,7 +319,7 @@ func (w *writer) watch(s *strategy, stage i18n.Text) {
 	w.step(Step{Kind: Watch, Detail: stage, Reason: s.condition(), Op: op}, w.barrier()...)
 }
 
-// condition says what the gate waits for.
+// describeGate says what the gate waits for.
 func (s *strategy) condition() i18n.Text {
 	if s.gate.For == 0 {
 		return "wait for promote"

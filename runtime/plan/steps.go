@@ -13,38 +13,42 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// rename finds instances that were only renamed: one removed and one added sibling with the same content, if no third
-// one is equal. The manager can rename instances that are not deployed (LC-70). Deployed ones are removed and added
-// again.
+// findRenames finds the instances that were only renamed: a removed and an added sibling with the same content, if no
+// third sibling is equal to them. The manager can rename instances that are not deployed (LC-70). Deployed instances
+// are removed and added again.
 func (m *planner) rename() {
+	// pairs has, for each content, the indexes of the removals and of the additions.
 	pairs := map[string][2][]int{}
 	for k, g := range m.gone {
 		if !m.taken(g.path) {
-			p := pairs[m.likeness(model.Parent(g.path), g.old)]
-			p[0] = append(p[0], k)
-			pairs[m.likeness(model.Parent(g.path), g.old)] = p
+			key := m.likeness(model.Parent(g.path), g.old)
+			pair := pairs[key]
+			pair[0] = append(pair[0], k)
+			pairs[key] = pair
 		}
 	}
 
 	for k, n := range m.new {
 		if !n.takes {
-			p := pairs[m.likeness(n.parent, n.decl)]
-			p[1] = append(p[1], k)
-			pairs[m.likeness(n.parent, n.decl)] = p
+			key := m.likeness(n.parent, n.decl)
+			pair := pairs[key]
+			pair[1] = append(pair[1], k)
+			pairs[key] = pair
 		}
 	}
 
 	var goneDone, newDone []int
-	for _, like := range slices.Sorted(maps.Keys(pairs)) {
-		p := pairs[like]
-		if len(p[0]) != 1 || len(p[1]) != 1 {
+	for _, key := range slices.Sorted(maps.Keys(pairs)) {
+		pair := pairs[key]
+		if len(pair[0]) != 1 || len(pair[1]) != 1 {
 			continue
 		}
 
-		g := &m.gone[p[0][0]]
-		n := &m.new[p[1][0]]
+		g := &m.gone[pair[0][0]]
+		n := &m.new[pair[1][0]]
 		switch {
 		case !m.alike(g.old, n.decl):
+			// The instances differ in more than their name.
 
 		case m.machineDeployed(g.path):
 			g.reason = i18n.Textf("renamed to %s: a name cannot change while its machine is deployed", n.decl.Name)
@@ -61,8 +65,8 @@ func (m *planner) rename() {
 				Op:     manager.Rename{Path: g.path, Name: n.decl.Name},
 			})
 
-			goneDone = append(goneDone, p[0][0])
-			newDone = append(newDone, p[1][0])
+			goneDone = append(goneDone, pair[0][0])
+			newDone = append(newDone, pair[1][0])
 		}
 	}
 
@@ -70,20 +74,21 @@ func (m *planner) rename() {
 	m.new = without(m.new, newDone)
 }
 
-// alike reports whether two instances with the same likeness are really equal, because likeness ignores random ports
-// fixed in the files.
+// sameContent reports whether two instances with the same contentKey are really equal. The key alone cannot tell,
+// because it ignores random ports that are fixed in the files.
 func (m *planner) alike(old, now *model.Instance) bool {
 	before := values(old)
 	after := values(now)
 	wanted := byName(now.Children)
-	if !m.sameSettings(old, now) || slices.ContainsFunc(m.randoms(now),
-		func(name string) bool { return after[name] != "" && after[name] != before[name] }) {
+	portChanged := func(name string) bool { return after[name] != "" && after[name] != before[name] }
+	if !m.sameSettings(old, now) || slices.ContainsFunc(m.randoms(now), portChanged) {
 		return false
 	}
 
 	return !slices.ContainsFunc(old.Children, func(c *model.Instance) bool { return !m.alike(c, wanted[c.Name]) })
 }
 
+// withoutIndexes returns the elements of list whose indexes are not in drop.
 func without[T any](list []T, drop []int) []T {
 	var rest []T
 	for k, v := range list {
@@ -94,12 +99,12 @@ func without[T any](list []T, drop []int) []T {
 	return rest
 }
 
-// taken reports whether another instance replaces a removed one at the same path.
+// isPathReused reports whether a new instance replaces the removed instance at path.
 func (m *planner) taken(path string) bool {
 	return slices.ContainsFunc(m.new, func(n added) bool { return n.takes && n.path() == path })
 }
 
-// machineDeployed reports whether an instance is deployed at or below a path, or a parent is.
+// isMachineDeployed reports whether the instance at path, an instance below it, or one of its parents is deployed.
 func (m *planner) machineDeployed(path string) bool {
 	if m.deployed(path) {
 		return true
@@ -114,7 +119,7 @@ func (m *planner) machineDeployed(path string) bool {
 	return false
 }
 
-// likeness returns a text that is equal for instances that differ only in their own name.
+// contentKey returns a string that is equal for siblings that differ only in their own name.
 func (m *planner) likeness(parent string, i *model.Instance) string {
 	var b strings.Builder
 	b.WriteString(parent + "\n")
@@ -122,6 +127,7 @@ func (m *planner) likeness(parent string, i *model.Instance) string {
 	return b.String()
 }
 
+// writeContentKey writes the key of an instance and its children to b, with name in place of the name of the instance.
 func (m *planner) like(b *strings.Builder, i *model.Instance, name string) {
 	random := m.randoms(i)
 	b.WriteString(strconv.Quote(name) + " " + strconv.Quote(i.Component) + "(")
@@ -134,56 +140,58 @@ func (m *planner) like(b *strings.Builder, i *model.Instance, name string) {
 		b.WriteString("|")
 	}
 
-	for _, c := range slices.SortedFunc(slices.Values(i.Children), func(x, y *model.Instance) int {
-		return strings.Compare(x.Name, y.Name)
-	}) {
+	compareNames := func(x, y *model.Instance) int { return strings.Compare(x.Name, y.Name) }
+	for _, c := range slices.SortedFunc(slices.Values(i.Children), compareNames) {
 		m.like(b, c, c.Name)
 	}
 
 	b.WriteString(")")
 }
 
-// remove undeploys an instance, then removes it. It begins after other steps.
+// undeployAndRemove adds the steps that undeploy an instance and then remove it. They wait for the steps in after.
 func (m *planner) remove(g gone, after ...int) { m.drop(g, m.undeploy(g, after...)...) }
 
-// undeploy undeploys the deployed parts of an instance, inner machines first. It returns what its removal waits for.
+// addUndeploySteps adds the steps that undeploy the deployed parts of an instance, inner machines first. It returns the
+// numbers of the steps that the removal of the instance must wait for.
 func (m *planner) undeploy(g gone, after ...int) []int {
 	top := m.isMachine(g.old)
 	inner := m.machinesBelow(g.path, g.old)
 	if top {
-		inner = nil // the manager undeploys them before the machine (LC-82.2)
+		inner = nil // The manager undeploys them before the machine (LC-82.2).
 	}
 
 	for _, path := range append(inner, g.path) {
-		switch state := m.state[path]; {
-		case state == lifecycle.Undeploying || (state == lifecycle.NotDeployed && !m.arrives(path)):
-
-		default:
-			reason := g.reason
-			if state == lifecycle.Problem {
-				reason = i18n.Join("; ", reason, "its agent does not answer, so no stop or undeploy recipe runs")
-			}
-
-			after = []int{m.step(Step{
-				Kind:    Undeploy,
-				Path:    path,
-				Reason:  reason,
-				Destroy: true,
-				Op:      manager.Request{Path: path, State: lifecycle.NotDeployed},
-			}, after...)}
+		state := m.state[path]
+		staysUndeployed := state == lifecycle.NotDeployed && !m.arrives(path)
+		if state == lifecycle.Undeploying || staysUndeployed {
+			continue
 		}
+
+		reason := g.reason
+		if state == lifecycle.Problem {
+			reason = i18n.Join("; ", reason, "its agent does not answer, so no stop or undeploy recipe runs")
+		}
+
+		after = []int{m.step(Step{
+			Kind:    Undeploy,
+			Path:    path,
+			Reason:  reason,
+			Destroy: true,
+			Op:      manager.Request{Path: path, State: lifecycle.NotDeployed},
+		}, after...)}
 	}
 
 	return after
 }
 
-// arrives reports whether the agent of an instance has an open request that deploys it.
+// isDeployRequested reports whether the agent of an instance has an open request that deploys the instance.
 func (m *planner) arrives(path string) bool {
 	s := m.status[path]
-	return s != nil && s.Requested != nil && *s.Requested != lifecycle.NotDeployed && m.hosted(path)
+	isRequested := s != nil && s.Requested != nil && *s.Requested != lifecycle.NotDeployed
+	return isRequested && m.hosted(path)
 }
 
-// drop removes an instance that is undeployed by then.
+// addRemoveStep adds the step that removes an instance. The instance must be undeployed when the step begins.
 func (m *planner) drop(g gone, after ...int) {
 	k := m.step(Step{
 		Kind:    Remove,
@@ -200,7 +208,7 @@ func (m *planner) drop(g gone, after ...int) {
 	}
 }
 
-// machinesBelow returns the machines inside of an instance, the deepest first.
+// machinesBelow returns the paths of the machines inside an instance, the deepest first.
 func (m *planner) machinesBelow(path string, i *model.Instance) []string {
 	var all []string
 	for _, c := range i.Children {
@@ -214,11 +222,12 @@ func (m *planner) machinesBelow(path string, i *model.Instance) []string {
 	return all
 }
 
-// fits reports whether the new graph allows an existing instance at its place (MOD-93 to MOD-96).
+// fitsNewGraph reports whether the new graph allows an existing instance below parent (MOD-93 to MOD-96).
 func (m *planner) fits(parent *model.Component, i *model.Instance) bool {
 	return m.fitsIn(m.want.App.Graph, parent, i)
 }
 
+// fitsGraph reports whether g allows an existing instance below parent, or as a root instance if parent is nil.
 func (m *planner) fitsIn(g *model.Graph, parent *model.Component, i *model.Instance) bool {
 	before := m.have.Graph
 	c := g.Component(i.Component)
@@ -233,11 +242,12 @@ func (m *planner) fitsIn(g *model.Graph, parent *model.Component, i *model.Insta
 	return slices.Contains(g.Ancestors(c), parent)
 }
 
+// treeFitsNewGraph reports whether the new graph allows an existing instance and all instances below it.
 func (m *planner) fitsBelow(parent *model.Component, i *model.Instance) bool {
 	return m.allFitIn(m.want.App.Graph, parent, i)
 }
 
-// allFitIn reports whether a graph allows an existing instance and those below it. parent is a component of that graph.
+// treeFitsGraph reports whether g allows an existing instance and all instances below it. parent is a component of g.
 func (m *planner) allFitIn(g *model.Graph, parent *model.Component, i *model.Instance) bool {
 	if !m.fitsIn(g, parent, i) {
 		return false
@@ -246,7 +256,8 @@ func (m *planner) allFitIn(g *model.Graph, parent *model.Component, i *model.Ins
 	return !slices.ContainsFunc(i.Children, func(child *model.Instance) bool { return !m.allFitIn(g, c, child) })
 }
 
-// graph changes the graph after the removal of instances that do not fit it. g is the new one, or a bridge to it.
+// addGraphStep adds the step that changes the graph to g, after the removal of the instances that do not fit g. g is
+// the new graph or a bridge to it.
 func (m *planner) graph(g *model.Graph) {
 	if reason := changes(m.have.Graph, g); reason != "" {
 		s := Step{Kind: Graph, Reason: reason, Op: manager.SetGraph{Graph: g}}
@@ -254,8 +265,8 @@ func (m *planner) graph(g *model.Graph) {
 	}
 }
 
-// recipes changes the files of recipes, after removed instances were undeployed with the old ones. It also adds a
-// step for each running instance with changed files.
+// addRecipeSteps adds the step that changes the files of recipes, after the removed instances were undeployed with the
+// old files. It also adds a Files step for each running instance whose files change.
 func (m *planner) recipes() {
 	if sameRecipes(m.have.Recipes, m.want.Recipes) {
 		return
@@ -283,9 +294,10 @@ func (m *planner) recipes() {
 		}
 
 		what := i18n.Text("used by its next recipe, without a restart")
+		isPartOfUpgrade := m.inPlace(i.Component) && (!onlyProbes(files) || m.upgraded[path])
 		switch {
-		case m.inPlace(i.Component) && (!onlyProbes(files) || m.upgraded[path]):
-			continue // it gets them with its upgrade
+		case isPartOfUpgrade:
+			continue // The instance gets the files with its upgrade.
 		case m.failed[path]:
 			what = "its failed start is tried again"
 		case m.restarted(path):
@@ -298,12 +310,12 @@ func (m *planner) recipes() {
 	}
 }
 
-// onlyProbes reports whether none of the files is used by a recipe.
+// areAllProbeFiles reports whether all files belong to probes, so that no recipe uses them.
 func onlyProbes(files []string) bool {
 	return !slices.ContainsFunc(files, func(name string) bool { return !manager.IsProbeFile(name) })
 }
 
-// scripts changes the files of commands, rules, jobs and probes.
+// addScriptsStep adds the step that changes the files of commands, rules, jobs and probes, if any of them differs.
 func (m *planner) scripts() {
 	old := map[string]string{}
 	now := map[string]string{}
@@ -337,8 +349,8 @@ func (m *planner) scripts() {
 	}
 }
 
-// upgrade changes the template version of the application, whose targets are used for added machines. If a change is
-// refused, the application keeps its version (MG-16).
+// addTemplateStep adds the step that changes the template version of the application. The targets of that version are
+// used for added machines. If a change is refused, the application keeps its version (MG-16).
 func (m *planner) upgrade() {
 	old := m.have.Template
 	now := m.want.Template
@@ -372,7 +384,7 @@ func (m *planner) isRemoved(path string) bool {
 	return false
 }
 
-// add adds an instance and starts it if necessary.
+// addAndStart adds the steps that add an instance and, if necessary, start it.
 func (m *planner) add(n added) {
 	after := slices.Clone(m.before)
 	if k, was := m.removed[n.path()]; was {
@@ -388,6 +400,8 @@ func (m *planner) add(n added) {
 	}, after...)
 
 	g := m.want.App.Graph
+	mayStart := m.want.Start && (n.parent == "" || m.hosted(n.parent))
+
 	switch {
 	case n.takes && m.failed[n.path()]:
 		m.start(n.path(), "its start failed before", k)
@@ -403,20 +417,20 @@ func (m *planner) add(n added) {
 	case n.takes && n.again != lifecycle.NotDeployed && n.again != lifecycle.Undeploying:
 		m.start(n.path(), i18n.Textf("it was %s before", n.again.Words()), k)
 		m.steps[len(m.steps)-1].Gate = n.gate
-	case !n.takes && m.want.Start && (n.parent == "" || m.hosted(n.parent)):
+	case !n.takes && mayStart:
 		m.start(n.path(), "new instances are started", k)
 		m.steps[len(m.steps)-1].Gate = n.gate
 	}
 }
 
-// hosted reports whether the machine of an instance is deployed.
+// hasDeployedMachine reports whether the machine of an instance is deployed.
 func (m *planner) hosted(path string) bool {
 	state := m.state[m.machineOf(path)]
 	return state != lifecycle.NotDeployed && state != lifecycle.Undeploying
 }
 
-// machineOf returns the path of the machine of an existing instance: its own, or that of its nearest parent that is
-// one.
+// machineOf returns the path of the machine of an existing instance: its own path if it is a machine, otherwise the
+// path of the nearest parent that is a machine.
 func (m *planner) machineOf(path string) string {
 	if m.machines == nil {
 		m.machines = map[string]bool{}
@@ -439,6 +453,7 @@ func (m *planner) isMachine(i *model.Instance) bool {
 	return m.have.Graph.IsMachine(m.have.Graph.Component(i.Component))
 }
 
+// addStartStep adds a step that deploys and starts the instance at path, after the steps in after.
 func (m *planner) start(path string, reason i18n.Text, after ...int) {
 	m.step(Step{Kind: Start, Path: path, Reason: reason, Op: manager.DeployAndStart{Path: path}}, after...)
 }

@@ -9,11 +9,11 @@ import (
 	"github.com/roboconf/workbench/runtime/plan/search"
 )
 
-// statelessVariable is the export by which an instance says that it keeps no data on its disk.
+// statelessVariable is the export by which an instance declares that it keeps no data on its disk.
 const statelessVariable = "stateless"
 
-// addSuccessors adds a temporary copy beside the only instance of a stateless service, which serves while that
-// restarts. A save gets none, because it would take twice as long.
+// addSuccessors adds a temporary replica beside the only instance of a stateless service. The replica serves while that
+// instance restarts. The plan for a saved file gets no replica, because it would take twice as long.
 func (o *orderer) addSuccessors() {
 	if o.want.Live || o.want.AtOnce {
 		return
@@ -35,7 +35,9 @@ func (o *orderer) addSuccessors() {
 		p := u.top()
 		c := p.decl.Component
 		parent := model.Parent(p.path)
-		if count[c] != 1 || p.idle || !u.restartable() || o.change(u) != search.Replace || !o.hasDefaults(c) {
+		isOnlyServing := count[c] == 1 && !p.idle
+		isRestarted := u.restartable() && o.change(u) == search.Replace
+		if !isOnlyServing || !isRestarted || !o.hasDefaults(c) {
 			continue
 		}
 
@@ -56,14 +58,17 @@ func (o *orderer) addSuccessors() {
 	}
 }
 
-// runsTwice reports whether a copy of an instance can do its work on the same machine. It must get another port, but no
-// other secret.
+// canRunTwice reports whether a replica of an instance can do its work on the same machine. The replica must get
+// another port, but not another secret.
 func (o *orderer) runsTwice(path string, i *model.Instance) bool {
 	g := o.want.App.Graph
 	stateless := func(v model.Variable) bool { return local(v.Name) == statelessVariable && v.Value.Text == "true" }
 	secret := func(v model.Variable) bool { return v.Random && !v.RandomPort() }
 
-	return len(i.Children) == 0 && slices.ContainsFunc(model.EffectiveExports(g, path, i, ""), stateless) &&
-		slices.Contains(o.randoms(i), "port") && o.chosenPorts(i) == nil &&
-		!slices.ContainsFunc(g.Exports(g.Component(i.Component)), secret)
+	if len(i.Children) > 0 || !slices.ContainsFunc(model.EffectiveExports(g, path, i, ""), stateless) {
+		return false
+	}
+
+	getsOtherPort := slices.Contains(o.randoms(i), "port") && o.chosenPorts(i) == nil
+	return getsOtherPort && !slices.ContainsFunc(g.Exports(g.Component(i.Component)), secret)
 }

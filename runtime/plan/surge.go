@@ -10,13 +10,14 @@ import (
 	"github.com/roboconf/workbench/runtime/plan/search"
 )
 
-// maxCopies limits a surge that asks for more copies than there are machines to upgrade.
+// maxSurgeMachines limits a surge that asks for more temporary machines than there are machines to upgrade.
 const maxCopies = 20
 
+// isSurge reports whether a line starts temporary replicas.
 func isSurge(l rollout.Line) bool { return l.Kind == rollout.Surge || l.Kind == rollout.BlueGreen }
 
-// addSurge adds units that copy the machines on which a type is upgraded or restarted. It returns the number of its
-// instances on them.
+// addSurge adds units that replicate the machines on which the type of a line is upgraded or restarted. It returns the
+// number of instances of that type on the temporary machines.
 func (o *orderer) addSurge(l rollout.Line) (instances int) {
 	files := byName(AsDeployed(o.want.App.Instances, o.have.Statuses))
 
@@ -27,7 +28,10 @@ func (o *orderer) addSurge(l rollout.Line) (instances int) {
 	for _, u := range o.units {
 		root, _, _ := strings.Cut(u.top().path[1:], "/")
 		taken[root] = true
-		if seen[root] || u.moves || o.countIn(u.before, l.Subject) == 0 || o.countIn(u.after, l.Subject) == 0 {
+		if seen[root] || u.moves {
+			continue
+		}
+		if o.countIn(u.before, l.Subject) == 0 || o.countIn(u.after, l.Subject) == 0 {
 			continue
 		}
 		if o.want.Overlap["/"+root] == OverlapNever {
@@ -70,9 +74,10 @@ func (o *orderer) addSurge(l rollout.Line) (instances int) {
 	return instances
 }
 
-// branch copies the instances of a type in a tree, with those above and below them; nil if it has none. Their
-// neighbours are left out, because a second database would be empty and a job would run twice. Machines lose their
-// data, such as published ports and volumes.
+// copyBranch copies the instances of a type in the tree i, together with the instances above and below them. It returns
+// nil if the tree has no instance of the type. Their neighbours are left out, because a second database would be empty
+// and a job would run twice. Machines lose their data, such as published ports and volumes. inside is true below an
+// instance of the type.
 func (o *orderer) branch(i *model.Instance, typ string, inside bool) *model.Instance {
 	g := o.want.App.Graph
 	c := &model.Instance{Name: i.Name, Component: i.Component, Channels: i.Channels, Overrides: i.Overrides}
@@ -80,13 +85,14 @@ func (o *orderer) branch(i *model.Instance, typ string, inside bool) *model.Inst
 		c.Data = i.Data
 	}
 
-	inside = (inside && !g.Policy(i.Component).Job) || slices.Contains(o.typesOf(i.Component), typ)
+	comesWithParent := inside && !g.Policy(i.Component).Job
+	inside = comesWithParent || slices.Contains(o.typesOf(i.Component), typ)
 	needed := inside
 	for _, child := range i.Children {
 		if copied := o.branch(child, typ, inside); copied != nil {
 			c.Children = append(c.Children, copied)
 			needed = true
-		} else if model.IsStandIn(child) { // it serves only its own machine
+		} else if model.IsStandIn(child) { // A stand-in serves only its own machine.
 			c.Children = append(c.Children, child)
 		}
 	}
@@ -98,19 +104,21 @@ func (o *orderer) branch(i *model.Instance, typ string, inside bool) *model.Inst
 	return c
 }
 
-// surgesFor returns the groups of copies that must run before a group is upgraded.
+// surgesFor returns the numbers of the groups of temporary replicas that must run before a group is upgraded.
 func (o *orderer) surgesFor(g *group) (numbers []int) {
 	staged := func(p part) bool { return !o.want.Back && o.hasStages(p.decl.Component) }
-	waits := g.rank == rankUpgrade || (g.rank == rankBroken && slices.ContainsFunc(g.units[0].before, staged))
+	isStagedRepair := g.rank == rankBroken && slices.ContainsFunc(g.units[0].before, staged)
+	waits := g.rank == rankUpgrade || isStagedRepair
 	if !waits || g.Change == search.Keep {
 		return nil
 	}
 
 	for k, other := range o.groups {
-		if other.Temporary && slices.ContainsFunc(o.lines, func(l rollout.Line) bool {
+		replicatesGroup := func(l rollout.Line) bool {
 			return isSurge(l) && o.countIn(g.units[0].before, l.Subject) > 0 &&
 				o.countIn(other.units[0].after, l.Subject) > 0
-		}) {
+		}
+		if other.Temporary && slices.ContainsFunc(o.lines, replicatesGroup) {
 			numbers = append(numbers, k)
 		}
 	}

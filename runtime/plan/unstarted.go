@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// Unstarted returns why a start must be requested for an instance; "" when it is started or will start by itself. An
-// instance that is being stopped or undeployed needs a request too.
+// Unstarted returns why a start must be requested for an instance, or "" if the instance is started or will start
+// automatically. An instance that is being stopped or undeployed needs a request too.
 func Unstarted(s manager.Status) i18n.Text {
 	failed := s.Failure != nil && s.Failure.Operation == lifecycle.Start.String()
 	switch s.State {
@@ -20,7 +20,7 @@ func Unstarted(s manager.Status) i18n.Text {
 		case s.Failure == nil:
 			return i18n.Textf("[[instance]]it is %s", s.State.Words())
 		case !s.Failure.Next.IsZero():
-			return "" // it is tried again automatically
+			return "" // The start is tried again automatically.
 		}
 		return i18n.Textf("it is %s after a failure (%s)", s.State.Words(), s.Failure.Words())
 	case lifecycle.Stopping, lifecycle.Undeploying:
@@ -39,10 +39,11 @@ func Unstarted(s manager.Status) i18n.Text {
 	return ""
 }
 
-// resume starts the instances that are not started, if that is wanted and no other step does it. It returns the number
-// of instances that no step concerns.
+// startUnstarted adds steps that start the instances that are not started, if Want.Resume is set and no other step
+// starts them. It returns the number of instances that no step affects.
 func (m *planner) resume() (unchanged int) {
-	steps := map[string][Watch + 1]int{} // by path and kind: the number of the step
+	// steps has the number of the step for each path and kind.
+	steps := map[string][Watch + 1]int{}
 	for _, s := range m.steps {
 		numbers := steps[s.Path]
 		numbers[s.Kind] = s.Number
@@ -57,7 +58,7 @@ func (m *planner) resume() (unchanged int) {
 			for kind, number := range steps[s.Path[:at]] {
 				switch {
 				case number == 0 || Kind(kind) == Files || Kind(kind) == Values:
-					// nothing changes before the next recipe
+					// There is no such step, or it changes nothing before the next recipe runs.
 				case Kind(kind) == Add:
 					added = append(added, number)
 				default:
@@ -69,9 +70,12 @@ func (m *planner) resume() (unchanged int) {
 
 		reason := Unstarted(s)
 		switch {
-		case started, concerned && added == nil: // a replaced instance gets back its state: none, after a failure
-		case added != nil && !m.steps[added[0]-1].adds(s.Path): // it leaves with its replaced parent
-		case m.restartAt[s.Path] && manager.Broken(s.State, s.Failure): // its restart mends it
+		case started, concerned && added == nil:
+		// Other steps decide its state. A replaced instance gets its state back, but has none after a failure.
+		case added != nil && !m.steps[added[0]-1].adds(s.Path):
+		// The instance is removed with its replaced parent.
+		case m.restartAt[s.Path] && manager.Broken(s.State, s.Failure):
+			// Its restart repairs the instance.
 		case m.want.Resume && reason != "":
 			m.start(s.Path, reason, added...)
 		case m.want.Resume && m.holdsUpRestarts(s):
@@ -84,19 +88,24 @@ func (m *planner) resume() (unchanged int) {
 	return unchanged
 }
 
-// holdsUpRestarts reports whether an instance keeps failing while others of its component are to be restarted.
+// delaysRestarts reports whether an instance keeps failing while other instances of its component are going to be
+// restarted.
 func (m *planner) holdsUpRestarts(s manager.Status) bool {
 	return retrying(s) && !m.restarted(s.Path) &&
 		slices.ContainsFunc(m.restarts, func(r restart) bool { return r.old.Component == s.Component })
 }
 
-// retrying reports whether an instance has failed, and its agent keeps trying to start it.
+// isRetrying reports whether an instance has failed, and its agent keeps trying to start it.
 func retrying(s manager.Status) bool {
-	return s.Failure != nil &&
-		(s.State == lifecycle.Starting || (manager.Broken(s.State, s.Failure) && !s.Failure.Next.IsZero()))
+	if s.Failure == nil {
+		return false
+	}
+
+	retryScheduled := manager.Broken(s.State, s.Failure) && !s.Failure.Next.IsZero()
+	return s.State == lifecycle.Starting || retryScheduled
 }
 
-// adds reports whether a step adds an instance at a path.
+// addsInstance reports whether a step adds an instance at path, directly or as part of a tree.
 func (s Step) adds(path string) bool {
 	op, ok := s.Op.(manager.Add)
 	return ok && model.Find([]*model.Instance{op.Instance}, strings.TrimPrefix(path, op.Parent)) != nil

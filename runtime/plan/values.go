@@ -11,22 +11,25 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// revalued is an instance that stays, with other overrides.
+// valueChange is an instance that stays, but gets other overrides.
 type revalued struct {
-	path     string
-	reason   i18n.Text
-	decl     *model.Instance
+	path   string
+	reason i18n.Text
+	decl   *model.Instance
+	// withData is true if the data of the instance change too.
 	withData bool
 }
 
-// ownValues compares the overrides of an instance with those in the files. If they change what the instance ends up
-// with, it returns why the instance is replaced. Otherwise it returns the declaration that the manager should have.
+// compareOverrides compares the overrides of an existing instance with its overrides in the files. If the difference
+// changes the effective values of the instance, it returns the reason for replacing the instance. Otherwise it returns
+// the declaration that the manager should have. previous is the declaration in the previous files, or nil.
 func (m *planner) ownValues(path string, old, now, said *model.Instance) (decl *model.Instance, replace i18n.Text) {
 	if len(old.Overrides)+len(now.Overrides) == 0 {
 		return old, ""
 	}
 
-	if said != nil { // only the former files tell a port that was fixed from one that was drawn
+	// Only the previous files can tell a port that was fixed from a port that the manager drew.
+	if said != nil {
 		for _, name := range m.randoms(now) {
 			if port(said, name) != "" && port(now, name) == "" {
 				return old, i18n.Textf("the value of %s is no longer set", name)
@@ -45,7 +48,7 @@ func (m *planner) ownValues(path string, old, now, said *model.Instance) (decl *
 	was := exports(m.have.Graph, path, old)
 	is := exports(g, path, decl)
 	byGraph := exports(g, path, untouched)
-	random := m.randoms(now) // the manager may refuse such a port, which must not undeploy anything
+	random := m.randoms(now) // The manager may refuse such a port, which must not undeploy anything.
 	for _, name := range slices.Concat(slices.Sorted(maps.Keys(is)), slices.Sorted(maps.Keys(byGraph))) {
 		if is[name] != was[name] && is[name] != byGraph[name] && !slices.Contains(random, name) {
 			return old, difference("the value of %s", values(untouched), values(decl))
@@ -55,8 +58,8 @@ func (m *planner) ownValues(path string, old, now, said *model.Instance) (decl *
 	return decl, ""
 }
 
-// withDrawnPorts returns an instance with the overrides of the files, and with the ports that the manager drew: for
-// random variables without a value, and for those whose value is not free on the machine (MOD-122).
+// withDrawnPorts returns a copy of old with the overrides of the files, and with the ports that the manager drew. A
+// drawn port is kept for each random variable that has no value, or whose value is not free on the machine (MOD-122).
 func (m *planner) withDrawnPorts(path string, old, now *model.Instance) *model.Instance {
 	decl := *old
 	decl.Overrides = now.Overrides
@@ -64,9 +67,11 @@ func (m *planner) withDrawnPorts(path string, old, now *model.Instance) *model.I
 	unset := model.Unset(m.want.App.Graph, now)
 	for _, name := range m.randoms(now) {
 		fixed := port(now, name)
-		if !slices.Contains(unset, name) && (fixed == "" || fixed == port(old, name) || m.portFree(path, fixed)) {
+		isUsable := func() bool { return fixed == "" || fixed == port(old, name) || m.portFree(path, fixed) }
+		if !slices.Contains(unset, name) && isUsable() {
 			continue
 		}
+
 		named := func(o model.Override) bool { return local(o.Name) == name }
 		drawn := slices.DeleteFunc(slices.Clone(old.Overrides), func(o model.Override) bool { return !named(o) })
 		decl.Overrides = append(slices.DeleteFunc(slices.Clone(decl.Overrides), named), drawn...)
@@ -93,7 +98,7 @@ func (m *planner) withoutPreviousPorts(i *model.Instance) *model.Instance {
 	return &decl
 }
 
-// portFree reports whether the manager would accept a fixed port for a random variable of the instance at a path.
+// isPortFree reports whether the manager would accept a fixed port for a random variable of the instance at path.
 func (m *planner) portFree(path, value string) bool {
 	if n, err := strconv.Atoi(value); err == nil && slices.Contains(model.ForbiddenPorts, n) {
 		return false
@@ -114,29 +119,32 @@ func (m *planner) portFree(path, value string) bool {
 	return !slices.ContainsFunc(m.revalued, func(r revalued) bool { return holds(r.path, r.decl) })
 }
 
-// port returns the value that an instance gives to a variable, by its local name; "" for none.
+// overrideValue returns the value that an instance gives to the variable with a local name, or "" if it gives none.
 func port(i *model.Instance, name string) string {
 	value := ""
 	for _, o := range i.Overrides {
-		if local(o.Name) == name && (value == "" || o.Name != name) { // a full name wins (MOD-112)
+		takesPrecedence := value == "" || o.Name != name // A full name wins (MOD-112).
+		if local(o.Name) == name && takesPrecedence {
 			value = o.Value
 		}
 	}
 	return value
 }
 
+// localName returns the name of a variable without its prefix.
 func local(name string) string {
 	_, local := model.SplitName(name)
 	return local
 }
 
-// exports returns the values that an instance ends up with, by name. Addresses do not count. References are not
-// replaced, because a value that changes through one replaces nothing.
+// effectiveValues returns the effective exports of an instance, by name. Addresses are ignored. References are not
+// resolved, because a value that changes through a reference replaces no instance.
 func exports(g *model.Graph, path string, i *model.Instance) map[string]string {
 	return byVariable(model.EffectiveExports(g, path, i, ""))
 }
 
-// byVariable returns values by name, in a form for comparisons: no variable has the text "".
+// comparableValues returns the values of variables by name, in a form that is only meant for comparisons. No value is
+// "", so a missing variable differs from every other.
 func byVariable(vars []model.Variable) map[string]string {
 	all := make(map[string]string, len(vars))
 	for _, v := range model.WithAddress(vars, "-") {
@@ -145,7 +153,7 @@ func byVariable(vars []model.Variable) map[string]string {
 	return all
 }
 
-// revalue records the declaration of an instance that stays, if its overrides change.
+// recordValueChange records the new declaration of an instance that stays, if its overrides or its data change.
 func (m *planner) revalue(path string, old, decl *model.Instance) {
 	if old == decl {
 		return
@@ -157,8 +165,9 @@ func (m *planner) revalue(path string, old, decl *model.Instance) {
 	}
 }
 
-// setValues changes the overrides of instances that stay. That comes before the change of the graph, so that the plan
-// after an interruption does not take a value of the new graph for one that the instance changed.
+// addValueSteps adds the steps that change the overrides of the instances that stay. They come before the change of the
+// graph, so that a plan made after an interruption does not mistake a value of the new graph for a value that the
+// instance has changed.
 func (m *planner) setValues(after []int) {
 	for _, r := range m.revalued {
 		op := manager.SetValues{Path: r.path, Overrides: r.decl.Overrides}

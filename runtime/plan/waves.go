@@ -8,12 +8,12 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// share is the part of the instances of a component that are replaced or restarted at the same time: one in four, at
-// least one.
+// batchDivisor determines how many instances of a component are replaced or restarted at the same time: one in four,
+// and at least one.
 const share = 4
 
-// inWaves returns the plan for a change that needs no search: nothing is upgraded in place, or nothing takes over from
-// something else. Removals come first.
+// planInWaves returns the plan for a change that needs no search, because nothing is upgraded in place or no instance
+// takes over from another. Removals come first.
 func (m *planner) inWaves() Plan {
 	waves := m.waves()
 	turns := m.turns()
@@ -51,14 +51,15 @@ func (m *planner) inWaves() Plan {
 	}
 }
 
-// replacement is an instance that another one of the same path replaces.
+// instanceReplacement is a removed instance together with the new instance that gets its path.
 type replacement struct {
 	old gone
 	now added
 }
 
-// waves takes the replacements that need not happen at once out of the lists of removed and added instances, when a
-// component has several: the others go on meanwhile. An instance must fit the graph until its turn.
+// takeReplacementWaves takes the replacements that can wait out of the lists of removals and additions, and returns
+// them in waves. It does so for components with several replacements, whose other instances then keep running. An
+// instance must fit the graph until its turn.
 func (m *planner) waves() (waves [][]replacement) {
 	var components []string
 	all := map[string][]replacement{}
@@ -94,8 +95,8 @@ func (m *planner) waves() (waves [][]replacement) {
 	return waves
 }
 
-// keeps reports whether an instance can stay until its turn, and whether it can be seen to run again: all of it is
-// started.
+// canWaitForWave reports whether an instance can stay until its wave replaces it. The whole instance must be started,
+// because only then can the plan see that it runs again.
 func (m *planner) keeps(g gone, n added) bool {
 	if g.old.Component != n.decl.Component || !m.fitsBelow(g.parent, g.old) {
 		return false
@@ -110,7 +111,8 @@ func (m *planner) keeps(g gone, n added) bool {
 	return true
 }
 
-// replace replaces instances wave by wave. Each wave begins when the one before is started again.
+// replaceInWaves adds the steps that replace instances wave by wave. Each wave begins when the previous wave is started
+// again.
 func (m *planner) replace(waves [][]replacement) {
 	gates := m.before
 	for _, wave := range waves {
@@ -128,21 +130,28 @@ func (m *planner) replace(waves [][]replacement) {
 	}
 }
 
-// turn is the restarts of a component for changed values, or a new instance that waits for such restarts.
+// restartGroup is either the restarts of one component for changed values, or a new instance that waits for such
+// restarts.
 type turn struct {
-	restarts           []restart
-	added              *added
+	restarts []restart
+	added    *added
+	// exported and imported are the prefixes that its instances export and import.
 	exported, imported map[string]bool
 }
 
-// follows reports whether a turn imports from another one, or stands on it.
+// dependsOn reports whether a group imports from another group, or is a new instance below one of the restarts of that
+// group.
 func (t *turn) follows(other *turn) bool {
-	return uses(t.imported, other.exported) || (t.added != nil &&
-		slices.ContainsFunc(other.restarts, func(r restart) bool { return model.Within(t.added.parent, r.path) }))
+	if uses(t.imported, other.exported) {
+		return true
+	}
+
+	hostsAddition := func(r restart) bool { return model.Within(t.added.parent, r.path) }
+	return t.added != nil && slices.ContainsFunc(other.restarts, hostsAddition)
 }
 
-// turns returns the restarts by component. It moves the new instances that follow them to that list, because they may
-// need a variable that only the new graph has.
+// groupRestarts groups the restarts by component. It also moves the new instances that depend on these restarts from
+// p.additions to the result, because they may need a variable that only the new graph has.
 func (m *planner) turns() (turns []*turn) {
 	byComponent := map[string]*turn{}
 	instances := map[*turn][]*model.Instance{}
@@ -184,8 +193,8 @@ func (m *planner) turns() (turns []*turn) {
 	return turns
 }
 
-// restartInWaves adds the steps of turns, exporters first. What is broken comes before all others, and what is
-// unreachable after them.
+// restartInWaves adds the steps for groups, exporters first. Broken instances are restarted before all others, and
+// unreachable instances after them.
 func (m *planner) restartInWaves(turns []*turn) {
 	m.awaitGates(0)
 	silent := func(r restart) bool { return m.unreachable(r.path) }
@@ -207,7 +216,8 @@ func (m *planner) restartInWaves(turns []*turn) {
 		seen[t] = true
 
 		for _, other := range turns {
-			if t.follows(other) && (other.added == nil || !other.follows(t)) {
+			inCycleWithAddition := other.added != nil && other.follows(t)
+			if t.follows(other) && !inCycleWithAddition {
 				visit(other)
 			}
 		}
@@ -227,12 +237,14 @@ func (m *planner) restartInWaves(turns []*turn) {
 	m.restartSome(m.restarts, share, silent)
 }
 
-// awaitGates lets later steps wait for the starts from an index on: for gates, and for failed instances of components
-// that are restarted.
+// awaitGates makes later steps wait for some of the Start steps from the index from on: for the gates, and for the
+// failed instances of components that are restarted.
 func (m *planner) awaitGates(from int) {
 	for k := from; k < len(m.steps); k++ {
 		s := &m.steps[k]
-		if st := m.status[s.Path]; s.Kind == Start && st != nil && st.Failure != nil && !m.isRemoved(s.Path) {
+		st := m.status[s.Path]
+		hasFailed := st != nil && st.Failure != nil
+		if s.Kind == Start && hasFailed && !m.isRemoved(s.Path) {
 			s.Gate = s.Gate ||
 				slices.ContainsFunc(m.restarts, func(r restart) bool { return r.old.Component == st.Component })
 		}
@@ -243,7 +255,7 @@ func (m *planner) awaitGates(from int) {
 	}
 }
 
-// restartSome restarts the selected instances of a list, in about so many waves.
+// restartSelected adds the steps for the selected restarts of a list, divided into about waveCount waves.
 func (m *planner) restartSome(list []restart, waves int, selected func(restart) bool) {
 	list = slices.DeleteFunc(slices.Clone(list), func(r restart) bool { return !selected(r) })
 	for wave := range slices.Chunk(list, max(1, len(list)/waves)) {
@@ -255,7 +267,8 @@ func (m *planner) restartSome(list []restart, waves int, selected func(restart) 
 	}
 }
 
-// prefixes returns what some instances and those below them export and import in the new graph.
+// collectPrefixes returns the prefixes that some instances, and the instances below them, export and import in the new
+// graph.
 func (m *planner) prefixes(list ...*model.Instance) (exported, imported map[string]bool) {
 	exported = map[string]bool{}
 	imported = map[string]bool{}
@@ -283,7 +296,7 @@ func (m *planner) prefixes(list ...*model.Instance) (exported, imported map[stri
 	return exported, imported
 }
 
-// uses reports whether one of the imported prefixes is exported.
+// importsAny reports whether one of the imported prefixes is exported.
 func uses(imported, exported map[string]bool) bool {
 	both := func(prefix string) bool { return imported[prefix] && exported[prefix] }
 	return slices.ContainsFunc(slices.Sorted(maps.Keys(imported)), both)

@@ -7,7 +7,7 @@ import (
 	"github.com/roboconf/workbench/runtime/plan"
 )
 
-// Have describes a deployment for the planner.
+// Have converts the snapshot of a deployed application to the input of the planner.
 func Have(app api.App) plan.Have {
 	return plan.Have{
 		Descriptor: model.Descriptor{
@@ -25,8 +25,8 @@ func Have(app api.App) plan.Have {
 	}
 }
 
-// Behind reports whether the instances and types of the deployment differ from those of a text, which need not
-// be saved. It ignores files of recipes.
+// Behind reports whether the instances and types of the deployment differ from the model in text, which need not be
+// saved. It ignores the files of recipes.
 func Behind(app api.App, text *model.Application) bool {
 	if app.Graph == nil {
 		return false

@@ -8,8 +8,8 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-// withImagesOf gives the machines of a text the data that a build has added to the deployed ones
-// (template.WithImages). It does not notice that the text has dropped a key of such a machine.
+// withImagesOf returns a copy of text whose machines have the data that a build has added to the deployed machines (see
+// template.WithImages). It does not notice when text has dropped a key of such a machine.
 func withImagesOf(deployed []*model.Instance, text *model.Application) *model.Application {
 	with := *text
 	with.Instances = slices.Clone(text.Instances)
@@ -27,7 +27,8 @@ func withImagesOf(deployed []*model.Instance, text *model.Application) *model.Ap
 		own := model.WithDockerNames(machine.Data)
 		machine.Data = maps.Clone(old.Data)
 		for key, value := range own {
-			if !strings.HasPrefix(old.Data[key], value+", ") { // the items of an image follow those of its machine
+			// The items that an image adds follow the items of its machine.
+			if !strings.HasPrefix(old.Data[key], value+", ") {
 				machine.Data[key] = value
 			}
 		}

@@ -10,19 +10,20 @@ import (
 // path is a sequence of moves with the state that it leads to.
 type path struct {
 	state
-	moves  []Move
-	byLine bool // it stops a member only because of a line
+	moves []Move
+	// stopsForLine is true if the moves stop a member only because of a line.
+	byLine bool
 }
 
-// then returns a path that continues with another one.
+// followedBy returns the path that consists of p and then next.
 func (p path) then(next path) path {
 	return path{next.state, append(p.moves, next.moves...), p.byLine || next.byLine}
 }
 
-// batchFunc changes n units of a group. It reports whether that keeps the invariants.
+// batchFunc changes n units of group g. It reports whether the change keeps the invariants.
 type batchFunc func(from state, g, n int) (path, bool)
 
-// down stops old units.
+// stopUnits is the batchFunc that stops n old units, and the members that depend on them.
 func (r *run) down(from state, g, n int) (path, bool) {
 	s := r.copy(from)
 
@@ -52,7 +53,7 @@ func (r *run) down(from state, g, n int) (path, bool) {
 	return path{s, []Move{move}, byLine}, ok && r.allows(from, s, move)
 }
 
-// up starts units that are down.
+// startUnits is the batchFunc that starts n units that are down, and the members that can run again then.
 func (r *run) up(from state, g, n int) (path, bool) {
 	s := r.copy(from)
 	group := &r.Groups[g]
@@ -61,7 +62,7 @@ func (r *run) up(from state, g, n int) (path, bool) {
 	s.new[g] += n
 	for _, m := range group.After {
 		if s.up[m] {
-			if !r.mayRun(s, m) { // a job that has lost an import
+			if !r.mayRun(s, m) { // The member is a job that has lost an import.
 				return path{}, false
 			}
 			move.Starts = append(move.Starts, Action{m, move.Span})
@@ -72,7 +73,8 @@ func (r *run) up(from state, g, n int) (path, bool) {
 	return path{state: s, moves: []Move{move}}, r.allows(from, s, move)
 }
 
-// replace stops old units and starts them again. That is one move if they need not wait for each other in between.
+// replaceUnits is the batchFunc that stops n old units and starts them with the new version. This takes a single move
+// if the units need not wait for each other in between.
 func (r *run) replace(from state, g, n int) (path, bool) {
 	first, ok := r.down(from, g, n)
 	if !ok {
@@ -80,8 +82,11 @@ func (r *run) replace(from state, g, n int) (path, bool) {
 	}
 
 	second, ok := r.up(first.state, g, n)
-	if !ok || (n > 1 && r.overlaps(from, second.state, g)) {
-		return first.then(second), ok
+	if !ok {
+		return first.then(second), false
+	}
+	if n > 1 && r.overlaps(from, second.state, g) {
+		return first.then(second), true
 	}
 
 	first.moves[0].Up = true
@@ -91,7 +96,7 @@ func (r *run) replace(from state, g, n int) (path, bool) {
 	return first, true
 }
 
-// reload changes units while they serve. Each has one member.
+// reloadUnits is the batchFunc that changes n units while they serve. Each of these units has one member.
 func (r *run) reload(from state, g, n int) (path, bool) {
 	s := r.copy(from)
 	before := r.Groups[g].Before[0]
@@ -99,13 +104,19 @@ func (r *run) reload(from state, g, n int) (path, bool) {
 	move := Move{Group: g, Span: Span{s.new[g], s.new[g] + n}, Down: true, Up: true, Whole: true}
 	move.OwnStops = []Action{{before, move.Span}}
 	move.OwnStarts = []Action{{after, move.Span}}
-	s.old[g], s.new[g] = s.old[g]-n, s.new[g]+n
+	s.old[g] -= n
+	s.new[g] += n
 	s.up[before] = s.old[g] > 0
 	s.up[after] = true
 
 	stops, byLine := r.lower(from, s)
 	stops, ok := r.dependentsFirst(from, stops)
-	if !ok || !from.up[before] || (r.goal.up[after] && !r.mayRun(s, after)) || !r.allows(from, s, move) {
+	if !ok || !from.up[before] {
+		return path{}, false
+	}
+
+	cannotRunYet := r.goal.up[after] && !r.mayRun(s, after)
+	if cannotRunYet || !r.allows(from, s, move) {
 		return path{}, false
 	}
 
@@ -113,10 +124,16 @@ func (r *run) reload(from state, g, n int) (path, bool) {
 	move.Stops = stops
 	move.Starts = r.raise(s, nil)
 
-	return path{s, []Move{move}, byLine}, r.allows(from, s, move) && (n == 1 || !r.overlaps(from, s, g))
+	ok = r.allows(from, s, move)
+	if ok && n != 1 {
+		ok = !r.overlaps(from, s, g)
+	}
+
+	return path{s, []Move{move}, byLine}, ok
 }
 
-// overlaps reports whether a line is broken if one unit of a batch is new while another one is still old.
+// forbidsMixedBatch reports whether a line is broken while one unit of a batch is already new and another unit is still
+// old.
 func (r *run) overlaps(from, to state, g int) bool {
 	both := to.clone()
 	both.old[g] = from.old[g]
@@ -129,7 +146,8 @@ func (r *run) overlaps(from, to state, g int) bool {
 	})
 }
 
-// allows reports whether a move makes no invariant worse. It records the smallest move that each line forbids.
+// allowsMove reports whether a move makes no invariant worse. It also records in r.obstacles the smallest move that
+// each line has forbidden.
 func (r *run) allows(from, to state, move Move) bool {
 	l := r.worse(from, to)
 	if l == nil {
@@ -144,7 +162,8 @@ func (r *run) allows(from, to state, move Move) bool {
 	return false
 }
 
-// repeat changes up to left units, in the largest batches that the invariants and the stages allow.
+// changeInBatches applies change to at most remaining units of group g, in the largest batches that batchSize, the
+// invariants and the stages allow.
 func (r *run) repeat(change batchFunc, from state, g, left, batch int) path {
 	all := path{state: from}
 	for left > 0 {
@@ -170,7 +189,7 @@ func (r *run) repeat(change batchFunc, from state, g, left, batch int) path {
 	return all
 }
 
-// untilStage returns how many more units of a group reach the next stage.
+// unitsUntilStage returns how many more units of a group must become new to reach the next stage.
 func (x *space) untilStage(s state, g int) int {
 	n := x.Groups[g].Size
 	for k, members := range x.stages {
@@ -189,8 +208,8 @@ func (x *space) untilStage(s state, g int) int {
 	return n
 }
 
-// dependentsFirst sorts stops, so that no member outlasts what it needs: in the reverse of an order in which they could
-// start. It reports false if they need each other.
+// sortDependentsFirst sorts stops so that no member outlasts what it needs, which is the reverse of an order in which
+// the members could start. It returns false if they need each other.
 func (x *space) dependentsFirst(from state, stops []Action) (sorted []Action, ok bool) {
 	if len(stops) < 2 {
 		return stops, true
@@ -215,7 +234,8 @@ func (x *space) dependentsFirst(from state, stops []Action) (sorted []Action, ok
 	return sorted, true
 }
 
-// asWhole sets Move.Whole if all members of the batch stop last and start first, and no line orders them.
+// markWhole returns the move with Whole set if the members of the batch itself stop last and start first, and no line
+// orders them. Otherwise it returns the move unchanged.
 func (x *space) asWhole(move Move) Move {
 	group := &x.Groups[move.Group]
 	own := func(m int) bool { return x.group[m] == move.Group }

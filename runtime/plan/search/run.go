@@ -7,26 +7,32 @@ import (
 	"github.com/roboconf/workbench/model/rollout"
 )
 
-// run is one depth-first search. It tries the moves that disturb least first, so it rarely has to go back.
+// searchRun is one depth-first search. It tries the least disruptive moves first, so it rarely has to backtrack.
 type run struct {
 	*space
-	goal      state
-	work      int    // what is left of its budget
-	rolling   []bool // by group: its units must not stay down while others move
-	seen      map[string]bool
-	obstacles map[int]Obstacle // by line
+	goal state
+	// budget is the amount of work that the search may still do.
+	work int
+	// mustRoll is true for each group whose units must not stay down while other groups move.
+	rolling []bool
+	seen    map[string]bool
+	// obstacles has the smallest move that each line has forbidden, by the index of the line.
+	obstacles map[int]Obstacle
 	moves     []Move
-	last      state // after the moves, once they reach the goal
+	// lastState is the state after moves, once they reach the goal.
+	last state
 
-	keepsFloors bool // during advanceAboveFloors
+	// keepsFloors is true while advanceAboveFloors runs.
+	keepsFloors bool
 }
 
-// copy returns a state to change, and counts the work for it.
+// cloneState returns a copy of a state that the caller may change, and charges the work to the budget.
 func (r *run) copy(s state) state {
 	r.work -= r.size
 	return s.clone()
 }
 
+// search stops the groups that are marked First, and then searches for moves that reach the goal.
 func (r *run) search() Outcome {
 	at := path{state: r.start()}
 	for g, group := range r.Groups {
@@ -49,7 +55,8 @@ func (r *run) search() Outcome {
 	return None
 }
 
-// visit reports whether the goal can be reached after some more moves.
+// visit appends the moves of p to r.moves, and reports whether the goal can be reached from there. If it cannot, the
+// moves are removed again.
 func (r *run) visit(p path) bool {
 	key := p.key()
 	if r.seen[key] {
@@ -77,24 +84,32 @@ func (r *run) visit(p path) bool {
 	return false
 }
 
+// isGroupDone reports whether group g has nothing left to change in a state.
 func (r *run) changed(s state, g int) bool {
 	group := &r.Groups[g]
-	return r.ignored[g] || group.Change == Keep || (s.old[g] == 0 && (group.Change == Remove || s.new[g] == group.Size))
+	if r.ignored[g] || group.Change == Keep {
+		return true
+	}
+
+	allStarted := group.Change == Remove || s.new[g] == group.Size
+	return s.old[g] == 0 && allStarted
 }
 
+// isGoalReached reports whether all groups are done, and all members that can run at the end are started.
 func (r *run) reached(s state) bool {
 	for m, g := range r.group {
-		if !r.changed(s, g) || (r.goal.up[m] && !s.up[m] && !r.ignored[g]) {
+		stillDown := r.goal.up[m] && !s.up[m] && !r.ignored[g]
+		if !r.changed(s, g) || stillDown {
 			return false
 		}
 	}
 	return true
 }
 
-// tactic returns moves of one group; none if it does not apply.
+// tactic proposes moves for group g in a state. It returns no moves if it does not apply.
 type tactic func(s state, g int) path
 
-// successors returns what can follow a state, the best first.
+// successors yields the paths that can follow a state, the best first.
 func (r *run) successors(s state) iter.Seq[path] {
 	tactics := []tactic{
 		r.harmless(r.advance), r.harmless(r.recreate), r.harmless(r.remove), r.advanceFully, r.stopAll,
@@ -117,8 +132,16 @@ func (r *run) successors(s state) iter.Seq[path] {
 				}
 
 				next := try(s, g)
-				useful := len(next.moves) > 0 && !(r.rolling[g] && r.leavesWaiting(next, g))
-				if r.work <= 0 || (useful && !yield(next)) {
+				if r.work <= 0 {
+					return
+				}
+
+				staysDown := r.rolling[g] && r.leavesWaiting(next, g)
+				if len(next.moves) == 0 || staysDown {
+					continue
+				}
+
+				if !yield(next) {
 					return
 				}
 			}
@@ -126,7 +149,8 @@ func (r *run) successors(s state) iter.Seq[path] {
 	}
 }
 
-// harmless limits a tactic to moves that leave no further member stopped, and stop none because of a line.
+// onlyIfHarmless limits a tactic to moves that leave no additional member stopped, and that stop no member because of a
+// line.
 func (r *run) harmless(try tactic) tactic {
 	return func(s state, g int) path {
 		p := try(s, g)
@@ -135,7 +159,9 @@ func (r *run) harmless(try tactic) tactic {
 		}
 
 		for m, up := range p.up {
-			if !up && r.span(p.state, m).len() > 0 && (s.up[m] || r.group[m] == g) {
+			isDown := !up && r.span(p.state, m).len() > 0
+			causedByMoves := s.up[m] || r.group[m] == g
+			if isDown && causedByMoves {
 				return path{}
 			}
 		}
@@ -144,7 +170,7 @@ func (r *run) harmless(try tactic) tactic {
 	}
 }
 
-// stopped returns the number of units that can be started.
+// countStartable returns the number of units of a group that are down and can be started.
 func (r *run) stopped(s state, g int) int {
 	if r.Groups[g].Change == Remove {
 		return 0
@@ -152,7 +178,7 @@ func (r *run) stopped(s state, g int) int {
 	return r.Groups[g].Size - s.old[g] - s.new[g]
 }
 
-// advance brings as many units as possible to the new version.
+// advance is the tactic that brings as many units as possible to the new version.
 func (r *run) advance(s state, g int) path {
 	switch n := r.stopped(s, g); {
 	case r.Groups[g].Early && slices.Max(s.new) == 0:
@@ -163,7 +189,7 @@ func (r *run) advance(s state, g int) path {
 	return r.roll(s, g, s.old[g])
 }
 
-// advanceFully is advance, unless that stops units that cannot start again yet.
+// advanceFully is like advance, but returns no moves if advance would stop units that cannot start again yet.
 func (r *run) advanceFully(s state, g int) path {
 	if p := r.advance(s, g); !r.leavesWaiting(p, g) {
 		return p
@@ -171,11 +197,14 @@ func (r *run) advanceFully(s state, g int) path {
 	return path{}
 }
 
+// leavesWaiting reports whether a path stops units of group g and leaves one of their members unable to start.
 func (r *run) leavesWaiting(p path, g int) bool {
 	waits := func(m int) bool { return r.goal.up[m] && !p.up[m] }
 	return len(p.moves) > 0 && p.moves[0].Down && slices.ContainsFunc(r.Groups[g].After, waits)
 }
 
+// rollUnits replaces or reloads up to n units of a group, batch by batch. It returns no moves for a removal, or while
+// units of the group are down.
 func (r *run) roll(s state, g, n int) path {
 	switch group := &r.Groups[g]; {
 	case group.Change == Remove || r.stopped(s, g) > 0:
@@ -187,6 +216,7 @@ func (r *run) roll(s state, g, n int) path {
 	}
 }
 
+// addGroup is the tactic that starts the units of a group that is added.
 func (r *run) add(s state, g int) path {
 	if r.Groups[g].Change != Add {
 		return path{}
@@ -194,6 +224,7 @@ func (r *run) add(s state, g int) path {
 	return r.advance(s, g)
 }
 
+// removeGroup is the tactic that stops the units of a group that is removed, batch by batch.
 func (r *run) remove(s state, g int) path {
 	if r.Groups[g].Change != Remove {
 		return path{}
@@ -201,6 +232,7 @@ func (r *run) remove(s state, g int) path {
 	return r.repeat(r.down, s, g, s.old[g], r.Groups[g].Batch)
 }
 
+// stopAll is the tactic that stops as many old units of a group as possible, without starting any.
 func (r *run) stopAll(s state, g int) path {
 	if c := r.Groups[g].Change; c == Remove || c == Rerun || r.rolling[g] {
 		return path{}
@@ -208,7 +240,7 @@ func (r *run) stopAll(s state, g int) path {
 	return r.repeat(r.down, s, g, s.old[g], s.old[g])
 }
 
-// recreate stops all old units, then starts all.
+// recreate is the tactic that stops all old units of a group, and then starts all of them with the new version.
 func (r *run) recreate(s state, g int) path {
 	p := r.stopAll(s, g)
 	if len(p.moves) == 0 || p.old[g] > 0 {
@@ -223,9 +255,12 @@ func (r *run) recreate(s state, g int) path {
 	return p
 }
 
-// The first new unit and the last old one decide about imports and "never". The numbers between them only matter to
-// "at least" and "at most".
+// Only the first new unit and the last old unit of a group matter for imports and for "never". The numbers in between
+// matter only for "at least" and "at most". The following tactics therefore go unit by unit only where such a line
+// counts several changing groups.
 
+// rollOne is the tactic that changes the next unit of a group or, where the numbers do not matter, all old units but
+// the last.
 func (r *run) rollOne(s state, g int) path {
 	if s.new[g] == 0 || r.shares(g) {
 		return r.roll(s, g, 1)
@@ -233,6 +268,7 @@ func (r *run) rollOne(s state, g int) path {
 	return r.roll(s, g, s.old[g]-1)
 }
 
+// startOne is the tactic that starts one unit of a group that is down.
 func (r *run) startOne(s state, g int) path {
 	if s.new[g] > 0 && !r.shares(g) {
 		return path{}
@@ -240,6 +276,7 @@ func (r *run) startOne(s state, g int) path {
 	return r.repeat(r.up, s, g, min(1, r.stopped(s, g)), 1)
 }
 
+// stopOne is the tactic that stops one old unit of a group.
 func (r *run) stopOne(s state, g int) path {
 	if r.Groups[g].Change == Rerun || r.rolling[g] || !r.shares(g) {
 		return path{}
@@ -247,7 +284,7 @@ func (r *run) stopOne(s state, g int) path {
 	return r.repeat(r.down, s, g, min(1, s.old[g]), 1)
 }
 
-// shares reports whether "at least" or "at most" counts a group together with another one that changes.
+// sharesLimit reports whether an "at least" or "at most" line counts group g together with another group that changes.
 func (r *run) shares(g int) bool {
 	own := func(m int) bool { return r.group[m] == g }
 	other := func(m int) bool { return !own(m) && !r.ignored[r.group[m]] && r.Groups[r.group[m]].Change != Keep }

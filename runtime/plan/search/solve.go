@@ -5,12 +5,13 @@ import (
 	"slices"
 )
 
-// Budgets count members that are looked at, not time, so that every host gives the same answer.
+// Budgets count the members that the search looks at instead of time, so that every host gives the same answer.
 const (
-	stateCost   = 40 // of a state without members
+	// stateCost is the cost of a state without members.
+	stateCost   = 40
 	smallBudget = 1_000_000
 	largeBudget = 20_000_000
-	// statesPerUnit is enough for a search that never goes back. It is added to the budget of the first one.
+	// statesPerUnit is enough for a search that never backtracks. It is added to the budget of the first search.
 	statesPerUnit = 8
 )
 
@@ -18,10 +19,12 @@ const (
 type solver struct {
 	*Problem
 	goal state
-	work int // what is left for the present task
+	// budget is the amount of work that is left for the current task, which may run several searches.
+	work int
 }
 
-// Solve returns moves that make no invariant worse than it is, or the fewest lines that allow none.
+// Solve returns moves that make no invariant worse than it already is. If there are no such moves, it returns the
+// smallest set of lines that prevents them.
 func Solve(p *Problem) Result {
 	v := &solver{Problem: p, goal: end(p)}
 	lines := make([]int, len(p.Lines))
@@ -62,6 +65,7 @@ func Solve(p *Problem) Result {
 	return v.withFewerStops(r).result()
 }
 
+// newRun returns a search that keeps the lines with the given indexes, and does not move the ignored groups.
 func (v *solver) newRun(lines []int, ignored []bool) *run {
 	r := &run{
 		space:     newSpace(v.Problem, lines),
@@ -76,14 +80,15 @@ func (v *solver) newRun(lines []int, ignored []bool) *run {
 	return r
 }
 
-// try runs a search at the expense of the present task.
+// runSearch runs a search, and charges its work to the budget of the current task.
 func (v *solver) try(r *run) Outcome {
-	const setup = 10 // as much as so many states
+	const setup = 10 // Setting up a search costs as much as this number of states.
 	outcome := r.search()
 	v.work -= smallBudget - r.work + setup*r.size
 	return outcome
 }
 
+// lineIndexes returns the indexes in Problem.Lines of the invariants of the space.
 func (x *space) lines() (lines []int) {
 	for _, l := range x.invariants {
 		lines = append(lines, l.index)
@@ -91,6 +96,7 @@ func (x *space) lines() (lines []int) {
 	return lines
 }
 
+// buildResult returns the Result of a successful search.
 func (r *run) result() (result Result) {
 	for _, move := range r.moves {
 		result.Moves = append(result.Moves, r.asWhole(move))
@@ -105,13 +111,17 @@ func (r *run) result() (result Result) {
 	return result
 }
 
-// withFewerStops searches again for each group that stays down for a while, because the first order that is found may
-// stop a group that only had to wait.
+// withFewerStops improves a successful search by searching again for each group that stays down for a while. The first
+// order that is found may stop a group that only had to wait.
 func (v *solver) withFewerStops(best *run) *run {
 	v.work = largeBudget
 	for g, group := range v.Groups {
+		if v.AtOnce || v.work <= 0 {
+			continue
+		}
+
 		stays := func(m Move) bool { return m.Group == g && !m.Up }
-		if v.AtOnce || v.work <= 0 || group.Change == Remove || !slices.ContainsFunc(best.moves, stays) {
+		if group.Change == Remove || !slices.ContainsFunc(best.moves, stays) {
 			continue
 		}
 
@@ -127,8 +137,9 @@ func (v *solver) withFewerStops(best *run) *run {
 	return best
 }
 
-// unsolvablePart returns a search that fails although it ignores most groups; nil if it finds none. Then the whole
-// problem has no order either. It tries each group alone, then with more and more of those that share a line with it.
+// findUnsolvablePart returns a search that fails although it ignores most groups, which proves that the whole problem
+// has no order either. It returns nil if it finds no such search. It tries each group alone, and then with more and
+// more of the groups that share a line with it.
 func (v *solver) unsolvablePart(whole *space) *run {
 	const widest = 4
 	v.work = largeBudget
@@ -152,7 +163,7 @@ func (v *solver) unsolvablePart(whole *space) *run {
 	return nil
 }
 
-// beyond marks the groups that more than some lines separate from one group.
+// groupsBeyond returns, for each group, whether more than distance lines separate it from group g.
 func (x *space) beyond(g, distance int) []bool {
 	far := slices.Repeat([]bool{true}, len(x.Groups))
 	far[g] = false
@@ -171,7 +182,8 @@ func (x *space) beyond(g, distance int) []bool {
 	return far
 }
 
-// conflict reduces the lines of a failed search. It drops one after the other, then looks for a smaller set among all.
+// minimizeConflict reduces the lines of a failed search to a smallest set that still fails. It first drops one line
+// after the other, and then looks for a smaller set among all subsets.
 func (v *solver) conflict(failed *run) Result {
 	v.work = largeBudget
 	all := failed.lines()
@@ -207,7 +219,7 @@ func (v *solver) conflict(failed *run) Result {
 	return result
 }
 
-// subsets returns the subsets of a list that have a size.
+// subsetsOfSize yields the subsets of list that have size elements.
 func subsets(list []int, size int) iter.Seq[[]int] {
 	return func(yield func([]int) bool) {
 		if size == 0 {

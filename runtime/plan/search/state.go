@@ -7,23 +7,27 @@ import (
 	"github.com/roboconf/workbench/model/rollout"
 )
 
-// state is a moment between two moves. The first units of a group are new, the last ones old, those between are down.
+// state is the situation between two moves. The first units of a group are new, the last units are old, and the units
+// in between are down.
 type state struct {
-	old, new []int  // numbers of units, by group
-	up       []bool // by member: it is started in the units that have it
+	// old and new are the numbers of old and of new units in each group.
+	old, new []int
+	// up is true for each member that is started in the units that have it.
+	up []bool
 }
 
 func (s state) clone() state {
 	return state{slices.Clone(s.old), slices.Clone(s.new), slices.Clone(s.up)}
 }
 
+// key returns a string that is equal exactly for equal states.
 func (s state) key() string {
 	var key []byte
 	for g := range s.old {
 		key = binary.AppendUvarint(binary.AppendUvarint(key, uint64(s.old[g])), uint64(s.new[g]))
 	}
 
-	key, _ = binary.Append(key, binary.BigEndian, s.up) // its elements have a fixed size
+	key, _ = binary.Append(key, binary.BigEndian, s.up) // This cannot fail, because the elements have a fixed size.
 	return string(key)
 }
 
@@ -34,19 +38,26 @@ type invariant struct {
 	subject, other []int
 }
 
-// space has the states of a problem under some of its lines.
+// stateSpace describes the states of a problem under a subset of its lines.
 type space struct {
 	*Problem
 	invariants []invariant
-	group      []int     // by member
-	after      []bool    // by member: it is in Group.After
-	guards     [][][]int // by member: for each "never A without B", the members of B
-	stages     [][]int   // the members of each stage
-	// ignored groups never move. They serve as old and new at once and take no room, so they are in no order's way.
+	// groupOf has the group of each member.
+	group []int
+	// isAfter is true for each member that is in Group.After.
+	after []bool
+	// guards has, for each member and each line "never A without B" that counts it as A, the members of B.
+	guards [][][]int
+	// stageMembers has the members that each stage counts.
+	stages [][]int
+	// ignored is true for the groups that never move. They serve as both old and new, and do not count as running, so
+	// they block no order.
 	ignored []bool
-	size    int // the work for one state
+	// costPerState is the amount of work that one state takes.
+	size int
 }
 
+// newStateSpace returns the space of a problem under the lines with the given indexes.
 func newSpace(p *Problem, lines []int) *space {
 	n := len(p.Members)
 	x := &space{
@@ -89,11 +100,12 @@ func newSpace(p *Problem, lines []int) *space {
 	return x
 }
 
+// emptyState returns a state in which all units and members are down.
 func (x *space) empty() state {
 	return state{make([]int, len(x.Groups)), make([]int, len(x.Groups)), make([]bool, len(x.Members))}
 }
 
-// start returns the state before the change.
+// initialState returns the state before the change.
 func (x *space) start() state {
 	s := x.empty()
 	for g, group := range x.Groups {
@@ -106,14 +118,15 @@ func (x *space) start() state {
 	}
 
 	for m, member := range x.Members {
-		s.up[m] = x.ignored[x.group[m]] || (!x.after[m] && !member.Waiting)
+		startedBefore := !x.after[m] && !member.Waiting
+		s.up[m] = x.ignored[x.group[m]] || startedBefore
 	}
 
 	x.raise(s, nil)
 	return s
 }
 
-// end returns the state after a change, whatever its lines say.
+// finalState returns the state after the change, regardless of the lines of the problem.
 func end(p *Problem) state {
 	x := newSpace(p, nil)
 	s := x.empty()
@@ -123,7 +136,8 @@ func end(p *Problem) state {
 			s.old[g] = group.Size
 			for _, m := range group.Before {
 				member := p.Members[m]
-				s.up[m] = member.Idle || ((member.Job || member.Outlives) && !member.Waiting)
+				outlivesImports := member.Job || member.Outlives
+				s.up[m] = member.Idle || (outlivesImports && !member.Waiting)
 			}
 		case !group.Temporary:
 			s.new[g] = group.Size
@@ -134,7 +148,7 @@ func end(p *Problem) state {
 	return s
 }
 
-// span returns the units that have a member.
+// unitsWith returns the range of units that have member m in a state.
 func (x *space) span(s state, m int) Span {
 	g := x.group[m]
 	if x.after[m] {
@@ -145,6 +159,7 @@ func (x *space) span(s state, m int) Span {
 
 func (s Span) len() int { return s.To - s.From }
 
+// countInstances returns how many instances of the members serve and run in a state.
 func (x *space) count(s state, members []int) (c rollout.Count) {
 	for _, m := range members {
 		if !s.up[m] {
@@ -164,11 +179,13 @@ func (x *space) count(s state, members []int) (c rollout.Count) {
 	return c
 }
 
+// excess returns by how much a state breaks an invariant.
 func (x *space) excess(s state, l invariant) int {
 	return l.Excess(x.count(s, l.subject), x.count(s, l.other))
 }
 
-// worse returns the first invariant that a state breaks by more than an earlier one; nil for none.
+// findWorsened returns the first invariant that the state to breaks by more than the state from does, or nil if there
+// is none.
 func (x *space) worse(from, to state) *invariant {
 	for k, l := range x.invariants {
 		if n := x.excess(to, l); n > 0 && n > x.excess(from, l) {
@@ -178,7 +195,7 @@ func (x *space) worse(from, to state) *invariant {
 	return nil
 }
 
-// served reports whether a member of each list serves.
+// allServed reports whether each of the lists has a member that serves.
 func (x *space) served(s state, lists [][]int) bool {
 	for _, list := range lists {
 		if !slices.ContainsFunc(list, func(m int) bool { return s.up[m] && !x.Members[m].Idle }) {
@@ -188,12 +205,12 @@ func (x *space) served(s state, lists [][]int) bool {
 	return true
 }
 
-// resolved reports whether a member has its parent and its imports.
+// isResolved reports whether a member has its parent and its imports.
 func (x *space) resolved(s state, m int) bool {
 	return x.hosted(s, m) && x.served(s, x.Members[m].Needs)
 }
 
-// hosted reports whether a member has its parent. A parent in another group must run in all units.
+// isHosted reports whether the parent of a member runs. A parent in another group must run in all units of that group.
 func (x *space) hosted(s state, m int) bool {
 	if parent := x.Members[m].Parent; len(parent) > 0 {
 		n := 0
@@ -204,7 +221,8 @@ func (x *space) hosted(s state, m int) bool {
 			}
 		}
 
-		if n == 0 || (g != x.group[m] && n < x.Groups[g].Size) {
+		isPartlyDown := g != x.group[m] && n < x.Groups[g].Size
+		if n == 0 || isPartlyDown {
 			return false
 		}
 	}
@@ -212,9 +230,11 @@ func (x *space) hosted(s state, m int) bool {
 	return true
 }
 
+// mayRun reports whether a member is resolved, and no line "never A without B" keeps it from running.
 func (x *space) mayRun(s state, m int) bool { return x.resolved(s, m) && x.served(s, x.guards[m]) }
 
-// raise starts all members that may run, the preferred ones first.
+// startRunnable starts all members that may run, beginning with the preferred members. It changes s, and returns the
+// starts in their order.
 func (x *space) raise(s state, preferred []int) (starts []Action) {
 	try := func(m int) bool {
 		if s.up[m] || x.span(s, m).len() == 0 || !x.mayRun(s, m) {
@@ -240,8 +260,8 @@ func (x *space) raise(s state, preferred []int) (starts []Action) {
 	return starts
 }
 
-// lower stops the members that could run in an earlier state, and no longer can. byLine is set if only a line stops
-// one.
+// stopUnrunnable stops the members that could run in the state from, but can no longer run in s. It changes s, and
+// returns the stops. byLine is true if a member is stopped only because of a line.
 func (x *space) lower(from, s state) (stops []Action, byLine bool) {
 	for more := true; more; {
 		more = false
@@ -255,7 +275,8 @@ func (x *space) lower(from, s state) (stops []Action, byLine bool) {
 				lost = !x.hosted(s, m) && x.hosted(from, m)
 			}
 
-			if lost || (!x.served(s, x.guards[m]) && x.served(from, x.guards[m])) {
+			lostGuard := !x.served(s, x.guards[m]) && x.served(from, x.guards[m])
+			if lost || lostGuard {
 				s.up[m] = false
 				more = true
 				byLine = byLine || !lost
