@@ -27,27 +27,27 @@ type rerun struct {
 type exporter struct {
 	path, component string
 	// isBinding is true if the instance has the property "for".
-	binding bool
+	isBinding bool
 }
 
 // isBindingReplaced reports whether a binding in a new instance replaces a binding in the removed instance.
-func (m *planner) rebound(g gone) bool {
-	return slices.ContainsFunc(m.new, func(n added) bool { return m.succeeds(n, g) })
+func (p *planner) isBindingReplaced(rem removal) bool {
+	return slices.ContainsFunc(p.additions, func(add addition) bool { return p.takesOverBinding(add, rem) })
 }
 
 // predecessorSteps returns the numbers of the steps that remove the instances whose bindings or ports a new instance
 // takes over.
-func (m *planner) predecessors(n added) (numbers []int) {
-	if len(m.gone) == 0 {
+func (p *planner) predecessorSteps(add addition) (numbers []int) {
+	if len(p.removals) == 0 {
 		return nil
 	}
-	if bindings(m.want.App.Graph, n.decl) == nil && m.chosenPorts(n.decl) == nil {
+	if bindingsIn(p.want.App.Graph, add.decl) == nil && p.chosenPorts(add.decl) == nil {
 		return nil
 	}
 
-	for _, g := range m.gone {
-		if m.succeeds(n, g) || m.takesPort(n, g) {
-			numbers = append(numbers, m.removed[g.path])
+	for _, rem := range p.removals {
+		if p.takesOverBinding(add, rem) || p.takesPort(add, rem) {
+			numbers = append(numbers, p.removeStepAt[rem.path])
 		}
 	}
 
@@ -56,17 +56,19 @@ func (m *planner) predecessors(n added) (numbers []int) {
 
 // takesOverBinding reports whether an added and a removed tree of instances have bindings that offer the same prefix to
 // the same component.
-func (m *planner) succeeds(n added, g gone) bool {
-	was := m.have.Graph
-	is := m.want.App.Graph
-	for _, old := range bindings(was, g.old) {
-		for _, now := range bindings(is, n.decl) {
-			exported := func(prefix string) bool { return bind.Publishes(is, is.Component(now.Component), prefix) }
-			consumes := func(c *model.Component) bool {
-				return model.MayImport(was, c.Name, old) && model.MayImport(is, c.Name, now)
+func (p *planner) takesOverBinding(add addition, rem removal) bool {
+	oldGraph := p.have.Graph
+	newGraph := p.want.App.Graph
+	for _, oldBinding := range bindingsIn(oldGraph, rem.old) {
+		for _, newBinding := range bindingsIn(newGraph, add.decl) {
+			exported := func(prefix string) bool {
+				return bind.Publishes(newGraph, newGraph.Component(newBinding.Component), prefix)
 			}
-			if slices.ContainsFunc(bind.Prefixes(was, was.Component(old.Component)), exported) &&
-				slices.ContainsFunc(is.Components(), consumes) {
+			consumes := func(c *model.Component) bool {
+				return model.MayImport(oldGraph, c.Name, oldBinding) && model.MayImport(newGraph, c.Name, newBinding)
+			}
+			if slices.ContainsFunc(bind.Prefixes(oldGraph, oldGraph.Component(oldBinding.Component)), exported) &&
+				slices.ContainsFunc(newGraph.Components(), consumes) {
 				return true
 			}
 		}
@@ -76,7 +78,7 @@ func (m *planner) succeeds(n added, g gone) bool {
 }
 
 // bindingsIn returns the instances of a tree that have the property "for".
-func bindings(g *model.Graph, top *model.Instance) (list []*model.Instance) {
+func bindingsIn(g *model.Graph, top *model.Instance) (list []*model.Instance) {
 	for _, i := range model.Walk([]*model.Instance{top}) {
 		if model.ForOverride(g, i) != nil {
 			list = append(list, i)
@@ -87,55 +89,55 @@ func bindings(g *model.Graph, top *model.Instance) (list []*model.Instance) {
 
 // findReruns fills p.reruns. It takes these jobs off the lists of restarts and reloads, because starting a job again
 // upgrades it.
-func (m *planner) findReruns() {
-	if len(m.new)+len(m.revalued) == 0 {
+func (p *planner) findReruns() {
+	if len(p.additions)+len(p.valueChanges) == 0 {
 		return
 	}
 
-	g := m.want.App.Graph
-	for path, i := range model.Walk(m.have.Instances) {
-		if !g.Policy(i.Component).Job || m.isRemoved(path) {
+	g := p.want.App.Graph
+	for path, i := range model.Walk(p.have.Instances) {
+		if !g.Policy(i.Component).Job || p.isRemoved(path) {
 			continue
 		}
 
 		// An interrupted plan may have left the job stopped.
-		state := m.state[path]
-		isResumed := state == lifecycle.DeployedStopped && m.want.Resume
+		state := p.state[path]
+		isResumed := state == lifecycle.DeployedStopped && p.want.Resume
 		if state != lifecycle.DeployedStarted && !isResumed {
 			continue
 		}
 
-		if r, found := m.rerunOf(path, i.Component); found {
-			m.reruns = append(m.reruns, r)
-			m.upgraded[path] = true
+		if r, found := p.rerunOf(path, i.Component); found {
+			p.reruns = append(p.reruns, r)
+			p.upgraded[path] = true
 
-			same := func(other restart) bool { return other.path == path }
-			m.restarts = slices.DeleteFunc(m.restarts, same)
-			m.reloads = slices.DeleteFunc(m.reloads, same)
-			m.outdated = slices.DeleteFunc(m.outdated, func(other string) bool { return other == path })
-			delete(m.restartAt, path)
+			isThisJob := func(other restart) bool { return other.path == path }
+			p.restarts = slices.DeleteFunc(p.restarts, isThisJob)
+			p.reloads = slices.DeleteFunc(p.reloads, isThisJob)
+			p.outdated = slices.DeleteFunc(p.outdated, func(other string) bool { return other == path })
+			delete(p.restartAt, path)
 		}
 	}
 }
 
 // runsAgain reports whether the instance at path is a job that the plan runs again.
-func (m *planner) runsAgain(path string) bool {
-	return slices.ContainsFunc(m.reruns, func(r rerun) bool { return r.path == path })
+func (p *planner) runsAgain(path string) bool {
+	return slices.ContainsFunc(p.reruns, func(r rerun) bool { return r.path == path })
 }
 
 // rerunOf returns the rerun of the job at path, if the job needs one. It does if it loses all exporters of a prefix and
 // gets others, and one of the previous or new exporters is a binding.
-func (m *planner) rerunOf(path, component string) (r rerun, found bool) {
-	g := m.want.App.Graph
+func (p *planner) rerunOf(path, component string) (r rerun, found bool) {
+	g := p.want.App.Graph
 	for _, need := range bind.Needs(g, g.Component(component)) {
-		from, to := m.exporters(path, component, need.Prefix)
+		from, to := p.findExporters(path, component, need.Prefix)
 		stays := func(e exporter) bool {
 			return slices.ContainsFunc(to, func(o exporter) bool {
 				return o.path == e.path && o.component == e.component
 			})
 		}
 		allReplaced := len(from) > 0 && len(to) > 0 && !slices.ContainsFunc(from, stays)
-		hasBinding := slices.ContainsFunc(slices.Concat(from, to), func(e exporter) bool { return e.binding })
+		hasBinding := slices.ContainsFunc(slices.Concat(from, to), func(e exporter) bool { return e.isBinding })
 		if !allReplaced || !hasBinding {
 			continue
 		}
@@ -151,8 +153,8 @@ func (m *planner) rerunOf(path, component string) (r rerun, found bool) {
 }
 
 // findExporters returns the instances that export a prefix to an importer, before and after the plan.
-func (m *planner) exporters(importer, component, prefix string) (before, after []exporter) {
-	add := func(list []exporter, g *model.Graph, path string, i *model.Instance) []exporter {
+func (p *planner) findExporters(importer, component, prefix string) (before, after []exporter) {
+	appendIfExporter := func(list []exporter, g *model.Graph, path string, i *model.Instance) []exporter {
 		consumers := model.Consumers(g, i)
 		if path == importer || !bind.Publishes(g, g.Component(i.Component), prefix) {
 			return list
@@ -164,23 +166,23 @@ func (m *planner) exporters(importer, component, prefix string) (before, after [
 		return append(list, exporter{path, i.Component, consumers != nil})
 	}
 
-	for path, i := range model.Walk(m.have.Instances) {
-		before = add(before, m.have.Graph, path, i)
+	for path, i := range model.Walk(p.have.Instances) {
+		before = appendIfExporter(before, p.have.Graph, path, i)
 
-		if m.isRemoved(path) {
+		if p.isRemoved(path) {
 			continue
 		}
 
-		if at := slices.IndexFunc(m.revalued, func(r revalued) bool { return r.path == path }); at >= 0 {
-			i = m.revalued[at].decl
+		if at := slices.IndexFunc(p.valueChanges, func(r valueChange) bool { return r.path == path }); at >= 0 {
+			i = p.valueChanges[at].decl
 		}
 
-		after = add(after, m.want.App.Graph, path, i)
+		after = appendIfExporter(after, p.want.App.Graph, path, i)
 	}
 
-	for _, n := range m.new {
-		for path, i := range model.Walk([]*model.Instance{n.decl}) {
-			after = add(after, m.want.App.Graph, n.parent+path, i)
+	for _, newInstance := range p.additions {
+		for path, i := range model.Walk([]*model.Instance{newInstance.decl}) {
+			after = appendIfExporter(after, p.want.App.Graph, newInstance.parent+path, i)
 		}
 	}
 
@@ -188,22 +190,22 @@ func (m *planner) exporters(importer, component, prefix string) (before, after [
 }
 
 // stopJobs adds the steps that stop the jobs that run again, and returns the numbers of these steps.
-func (m *planner) stopJobs() (numbers []int) {
-	for _, r := range m.reruns {
+func (p *planner) stopJobs() (numbers []int) {
+	for _, r := range p.reruns {
 		op := manager.Request{Path: r.path, State: lifecycle.DeployedStopped}
-		numbers = append(numbers, m.step(Step{Kind: Stop, Path: r.path, Reason: r.reason, Gate: true, Op: op}))
+		numbers = append(numbers, p.addStep(Step{Kind: Stop, Path: r.path, Reason: r.reason, Gate: true, Op: op}))
 	}
 	return numbers
 }
 
 // startJobs adds the steps that start the jobs that run again. Each job starts when its previous exporters are removed
 // and its new exporters are started. If an exporter is added later, the job waits for it automatically.
-func (m *planner) startJobs() {
-	for _, r := range m.reruns {
-		m.confirmConsumers(slices.Concat(r.from, r.to))
-		after := slices.Clone(m.before)
-		for k := range m.steps {
-			s := &m.steps[k]
+func (p *planner) startJobs() {
+	for _, r := range p.reruns {
+		p.confirmConsumers(slices.Concat(r.from, r.to))
+		after := slices.Clone(p.prerequisites)
+		for k := range p.steps {
+			s := &p.steps[k]
 			concerns := func(e exporter) bool { return s.Path != "" && model.Within(e.path, s.Path) }
 			switch {
 			case s.Kind == Remove && slices.ContainsFunc(r.from, concerns):
@@ -214,21 +216,21 @@ func (m *planner) startJobs() {
 			}
 		}
 
-		m.start(r.path, i18n.Textf("%s, so it runs again", r.reason), after...)
+		p.addStartStep(r.path, i18n.Textf("%s, so it runs again", r.reason), after...)
 	}
 }
 
 // confirmConsumers requests the start of the exporters that already run and get other consumers. The request changes
 // nothing, but its answer proves that the exporter has published for the new consumers.
-func (m *planner) confirmConsumers(list []exporter) {
+func (p *planner) confirmConsumers(list []exporter) {
 	for _, e := range list {
-		isRunning := m.state[e.path] == lifecycle.DeployedStarted &&
-			m.state[m.machineOf(e.path)] == lifecycle.DeployedStarted
-		changesValues := func(r revalued) bool { return r.path == e.path }
+		isRunning := p.state[e.path] == lifecycle.DeployedStarted &&
+			p.state[p.machineOf(e.path)] == lifecycle.DeployedStarted
+		changesValues := func(r valueChange) bool { return r.path == e.path }
 		startsExporter := func(s Step) bool { return s.Kind == Start && s.Path == e.path }
-		if isRunning && slices.ContainsFunc(m.revalued, changesValues) &&
-			!slices.ContainsFunc(m.steps, startsExporter) {
-			m.start(e.path, "it keeps running, and confirms its consumers", m.before...)
+		if isRunning && slices.ContainsFunc(p.valueChanges, changesValues) &&
+			!slices.ContainsFunc(p.steps, startsExporter) {
+			p.addStartStep(e.path, "it keeps running, and confirms its consumers", p.prerequisites...)
 		}
 	}
 }

@@ -17,7 +17,7 @@ type Conflict struct {
 	Fixes []Fix
 
 	// unfixable is true if the conflict is caused by a job that has already run, which no edit of a line can change.
-	final bool
+	unfixable bool
 }
 
 // Fix is another way to apply the same change.
@@ -43,20 +43,20 @@ func (c *Conflict) Headline() i18n.Text {
 }
 
 // writtenLine returns a line of the search problem as it is written in the rollout file.
-func (o *orderer) written(l rollout.Line) rollout.Line {
+func (o *orderer) writtenLine(l rollout.Line) rollout.Line {
 	l = o.lines[slices.IndexFunc(o.lines, func(own rollout.Line) bool { return own.Number == l.Number })]
 	if o.want.Back {
-		return reversed(l)
+		return swapAges(l)
 	}
 	return l
 }
 
 // describeConflict returns the Conflict for a search that found no order.
-func (o *orderer) conflict(result search.Result) *Conflict {
+func (o *orderer) describeConflict(result search.Result) *Conflict {
 	c := &Conflict{}
 	for _, obstacle := range result.Conflict {
-		c.Lines = append(c.Lines, o.written(o.problem.Lines[obstacle.Line]))
-		for _, reason := range o.reasons(obstacle) {
+		c.Lines = append(c.Lines, o.writtenLine(o.problem.Lines[obstacle.Line]))
+		for _, reason := range o.explainObstacle(obstacle) {
 			if !slices.Contains(c.Reasons, reason) {
 				c.Reasons = append(c.Reasons, reason)
 			}
@@ -76,8 +76,8 @@ func (o *orderer) conflict(result search.Result) *Conflict {
 }
 
 // explainObstacle returns the sentences that tell the user what a line forbids.
-func (o *orderer) reasons(obstacle search.Obstacle) []i18n.Text {
-	l := o.written(o.problem.Lines[obstacle.Line])
+func (o *orderer) explainObstacle(obstacle search.Obstacle) []i18n.Text {
+	l := o.writtenLine(o.problem.Lines[obstacle.Line])
 	count := obstacle.Count
 	var effect i18n.Text
 	switch l.Kind {
@@ -111,33 +111,33 @@ func (o *orderer) reasons(obstacle search.Obstacle) []i18n.Text {
 		return []i18n.Text{i18n.Textf("if %s started with the new files, %s", u.after[0].path, effect)}
 	}
 
-	cause := i18n.Textf("%s has changed and must stop", u.top().path)
+	cause := i18n.Textf("%s has changed and must stop", u.topInstance().path)
 	if g.Change == search.Remove {
-		cause = i18n.Textf("%s is removed", u.top().path)
+		cause = i18n.Textf("%s is removed", u.topInstance().path)
 	}
 
 	effect = i18n.Textf("then %s", effect)
 	for _, a := range move.Stops {
-		if m := o.members[a.Member]; m.group != g && o.matches(m.example(), l.Subject) {
+		if m := o.members[a.Member]; m.group != g && o.matchesSubject(m.firstInstance(), l.Subject) {
 			format := i18n.Text("it is the last %s, so every %s stops")
 			if g.Size == 1 {
 				format = "it is the only %s, so every %s stops"
 			}
-			effect = i18n.Textf(format, u.top().decl.Component, m.example().decl.Component)
+			effect = i18n.Textf(format, u.topInstance().decl.Component, m.firstInstance().decl.Component)
 		}
 	}
 
-	return append([]i18n.Text{cause, effect}, o.notServing(l.Subject)...)
+	return append([]i18n.Text{cause, effect}, o.describeNotServing(l.Subject)...)
 }
 
 // describeNotServing returns a sentence that names the instances of a subject that do not serve before the change, or
 // nil if all of them serve.
-func (o *orderer) notServing(s rollout.Subject) []i18n.Text {
+func (o *orderer) describeNotServing(s rollout.Subject) []i18n.Text {
 	var paths []string
 	for _, u := range o.units {
 		for _, p := range u.before {
 			notServing := p.idle || p.waiting
-			if notServing && o.matches(p, s) {
+			if notServing && o.matchesSubject(p, s) {
 				paths = append(paths, p.path)
 			}
 		}
@@ -147,34 +147,34 @@ func (o *orderer) notServing(s rollout.Subject) []i18n.Text {
 		return nil
 	}
 
-	return []i18n.Text{i18n.Textf("not serving now: %s", someInstances(paths))}
+	return []i18n.Text{i18n.Textf("not serving now: %s", listInstances(paths))}
 }
 
 // findIrreversibleJob looks among instances for a changed job after whose start a line forbids the previous release. It
 // returns the path of the job and that line, or a nil line if there is no such job.
-func (o *orderer) irreversible(parts []part) (job string, line *rollout.Line) {
-	previous := func(s rollout.Subject) bool {
+func (o *orderer) findIrreversibleJob(instances []unitInstance) (job string, line *rollout.Line) {
+	isPreviousRelease := func(s rollout.Subject) bool {
 		if o.want.Back {
-			return s.Age == rollout.Old && o.after[newOf(s.Type)] > 0
+			return s.Age == rollout.Old && o.countAfter[newSubject(s.Type)] > 0
 		}
-		return s.Age == rollout.Old && o.before[s] > 0
+		return s.Age == rollout.Old && o.countBefore[s] > 0
 	}
 
-	for _, p := range parts {
+	for _, p := range instances {
 		if !o.graphOf(p).Policy(p.decl.Component).Job || !o.changing[p.decl.Component] {
 			continue
 		}
 
 		isJob := func(s rollout.Subject) bool { return slices.Contains(o.typesOf(p.decl.Component), s.Type) }
 		excludes := func(job, other rollout.Subject) bool {
-			return isJob(job) && job.Age != rollout.Old && previous(other)
+			return isJob(job) && job.Age != rollout.Old && isPreviousRelease(other)
 		}
 
 		for _, l := range o.problem.Lines {
-			l = o.written(l)
+			l = o.writtenLine(l)
 			forbidsBoth := l.Kind == rollout.NeverWith && (excludes(l.Subject, l.Other) || excludes(l.Other, l.Subject))
 			needsOldJob := l.Kind == rollout.NeverWithout && isJob(l.Other) && l.Other.Age == rollout.Old
-			if forbidsBoth || (needsOldJob && previous(l.Subject)) {
+			if forbidsBoth || (needsOldJob && isPreviousRelease(l.Subject)) {
 				return p.path, &l
 			}
 		}
@@ -185,12 +185,12 @@ func (o *orderer) irreversible(parts []part) (job string, line *rollout.Line) {
 
 // rollbackConflict returns a conflict if the plan is a rollback of a release that has passed its point of no return. It
 // returns nil for any other plan.
-func (o *orderer) noWayBack() *Conflict {
+func (o *orderer) rollbackConflict() *Conflict {
 	if !o.want.Back {
 		return nil
 	}
 
-	var ran []part
+	var ran []unitInstance
 	for _, u := range o.units {
 		for _, p := range slices.Concat(u.before, u.after) {
 			if p.old || o.stale[p.path] {
@@ -199,12 +199,12 @@ func (o *orderer) noWayBack() *Conflict {
 		}
 	}
 
-	job, l := o.irreversible(ran)
+	job, l := o.findIrreversibleJob(ran)
 	if l == nil {
 		return nil
 	}
 
-	return &Conflict{Lines: []rollout.Line{*l}, final: true, Reasons: []i18n.Text{
+	return &Conflict{Lines: []rollout.Line{*l}, unfixable: true, Reasons: []i18n.Text{
 		i18n.Textf("the job %s has run with the later release, and nothing undoes a job", job),
 		"push a corrected release; or restore the data, then push the former files",
 	}}
@@ -213,12 +213,12 @@ func (o *orderer) noWayBack() *Conflict {
 // findFixes returns the small changes to the lines or the options that make a plan possible. Dropping a line is the
 // last resort.
 func (c *Conflict) findFixes(want Want, have Have, lines []rollout.Line) (fixes []Fix) {
-	if c.final {
+	if c.unfixable {
 		return nil
 	}
 
-	try := func(text i18n.Text, lines []rollout.Line) {
-		if p := ordered(want, have, lines); p.Conflict == nil {
+	tryLines := func(text i18n.Text, lines []rollout.Line) {
+		if p := makeOrderedPlan(want, have, lines); p.Conflict == nil {
 			fixes = append(fixes, Fix{Text: text, Plan: p})
 		}
 	}
@@ -239,11 +239,11 @@ func (c *Conflict) findFixes(want Want, have Have, lines []rollout.Line) (fixes 
 		surged := func(other rollout.Line) bool { return isSurge(other) && other.Subject == l.Subject }
 		if l.Kind == rollout.AtLeast && !slices.ContainsFunc(lines, surged) {
 			surge := rollout.Line{File: l.File, Kind: rollout.Surge, Subject: l.Subject, Amount: rollout.Amount{N: 1}}
-			try(i18n.Textf(`add the line "%s"`, surge), append(slices.Clone(lines), surge))
+			tryLines(i18n.Textf(`add the line "%s"`, surge), append(slices.Clone(lines), surge))
 		}
 
 		if at := slices.IndexFunc(lines, surged); l.Kind == rollout.AtMost && at >= 0 {
-			try(i18n.Textf("remove the line %s", lines[at].Cite()), without(lines[at]))
+			tryLines(i18n.Textf("remove the line %s", lines[at].Cite()), without(lines[at]))
 		}
 
 		looser := l
@@ -254,13 +254,13 @@ func (c *Conflict) findFixes(want Want, have Have, lines []rollout.Line) (fixes 
 			looser.Amount.N++
 		}
 		if looser.Amount.N > 0 && !l.Amount.Percent {
-			try(i18n.Textf(`change line %d to "%s"`, l.Number, looser), append(without(l), looser))
+			tryLines(i18n.Textf(`change line %d to "%s"`, l.Number, looser), append(without(l), looser))
 		}
 	}
 
 	if !want.AtOnce {
 		want.AtOnce = true
-		if p := ordered(want, have, lines); p.Conflict == nil {
+		if p := makeOrderedPlan(want, have, lines); p.Conflict == nil {
 			fixes = append(fixes, Fix{Text: i18n.Raw(command), Plan: p, AtOnce: true, Back: want.Back})
 		}
 		want.AtOnce = false
@@ -268,7 +268,7 @@ func (c *Conflict) findFixes(want Want, have Have, lines []rollout.Line) (fixes 
 
 	for _, l := range editable {
 		if fixes == nil {
-			try(i18n.Textf("remove the line %s", l.Cite()), without(l))
+			tryLines(i18n.Textf("remove the line %s", l.Cite()), without(l))
 		}
 	}
 

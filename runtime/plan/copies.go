@@ -19,41 +19,41 @@ const maxDigits = 9
 // withExistingNames returns the instances in files, with each replica renamed to the name that it already has in the
 // deployment. The name of a replica depends on the count: web for one, web1 for four, web01 for ten. A changed count
 // must not replace the replicas that stay.
-func asNamed(files, have []*model.Instance) []*model.Instance {
-	there := byName(have)
-	taken := byName(files)
-	var named []*model.Instance
-	for at, i := range files {
-		if there[i.Name] != nil {
+func withExistingNames(files, have []*model.Instance) []*model.Instance {
+	existing := indexByName(have)
+	taken := indexByName(files)
+	var result []*model.Instance
+	for index, i := range files {
+		if existing[i.Name] != nil {
 			continue
 		}
 
-		for _, name := range otherNames(i) {
-			old := there[name]
+		for _, name := range namesForOtherCounts(i) {
+			old := existing[name]
 
 			// An instance without a count can only be the first replica of an instance that had a count. Otherwise
 			// the equal name is a coincidence.
 			isReplica := old != nil && (i.Count > 0 || old.Count > 1)
 			if isReplica && old.Component == i.Component && taken[name] == nil {
-				if named == nil {
-					named = append(named, files...)
+				if result == nil {
+					result = append(result, files...)
 				}
 
-				same := *i
-				same.Name = name
-				same.Count = max(i.Count, old.Count) // If the instance is replaced, it still is a replica.
-				named[at] = &same
-				taken[name] = &same
+				renamed := *i
+				renamed.Name = name
+				renamed.Count = max(i.Count, old.Count) // If the instance is replaced, it still is a replica.
+				result[index] = &renamed
+				taken[name] = &renamed
 				break
 			}
 		}
 	}
 
-	if named == nil {
+	if result == nil {
 		return files
 	}
 
-	return named
+	return result
 }
 
 // RenamedCopies finds the replicas that are deployed under the name that another count gave them. It maps the path of
@@ -61,29 +61,29 @@ func asNamed(files, have []*model.Instance) []*model.Instance {
 func RenamedCopies(files []*model.Instance, statuses []manager.Status) map[string]string {
 	children := map[string][]*model.Instance{}
 	for _, s := range statuses {
-		above := model.Parent(s.Path)
+		parentPath := model.Parent(s.Path)
 		// A status has no count, so each instance may be a replica.
-		i := &model.Instance{Name: s.Path[len(above)+1:], Component: s.Component, Count: 2}
-		children[above] = append(children[above], i)
+		i := &model.Instance{Name: s.Path[len(parentPath)+1:], Component: s.Component, Count: 2}
+		children[parentPath] = append(children[parentPath], i)
 	}
 
 	renamed := map[string]string{}
-	var visit func(inFiles, inRun string, list []*model.Instance)
-	visit = func(inFiles, inRun string, list []*model.Instance) {
-		there := byName(children[inRun])
-		for k, i := range asNamed(list, children[inRun]) {
-			file := inFiles + "/" + list[k].Name
-			run := inRun + "/" + i.Name
+	var visit func(parentInFiles, deployedParent string, list []*model.Instance)
+	visit = func(parentInFiles, deployedParent string, list []*model.Instance) {
+		existing := indexByName(children[deployedParent])
+		for k, i := range withExistingNames(list, children[deployedParent]) {
+			pathInFiles := parentInFiles + "/" + list[k].Name
+			deployedPath := deployedParent + "/" + i.Name
 
-			if there[i.Name] == nil {
+			if existing[i.Name] == nil {
 				continue
 			}
 
-			if file != run {
-				renamed[file] = run
+			if pathInFiles != deployedPath {
+				renamed[pathInFiles] = deployedPath
 			}
 
-			visit(file, run, i.Children)
+			visit(pathInFiles, deployedPath, i.Children)
 		}
 	}
 
@@ -98,16 +98,16 @@ func AsDeployed(files []*model.Instance, statuses []manager.Status) []*model.Ins
 		return files
 	}
 
-	var rename func(above string, list []*model.Instance) []*model.Instance
-	rename = func(above string, list []*model.Instance) (named []*model.Instance) {
+	var rename func(parentPath string, list []*model.Instance) []*model.Instance
+	rename = func(parentPath string, list []*model.Instance) (named []*model.Instance) {
 		for _, i := range list {
-			same := *i
-			inFiles := above + "/" + i.Name
-			if run := renamed[inFiles]; run != "" {
-				same.Name = run[len(model.Parent(run))+1:]
+			instance := *i
+			inFiles := parentPath + "/" + i.Name
+			if deployedPath := renamed[inFiles]; deployedPath != "" {
+				instance.Name = deployedPath[len(model.Parent(deployedPath))+1:]
 			}
-			same.Children = rename(inFiles, i.Children)
-			named = append(named, &same)
+			instance.Children = rename(inFiles, i.Children)
+			named = append(named, &instance)
 		}
 
 		return named
@@ -124,17 +124,17 @@ func CopyNotes(app *model.Application, statuses []manager.Status) (notes []planl
 	}
 
 	renamed := RenamedCopies(app.Instances, statuses)
-	for _, file := range slices.Sorted(maps.Keys(renamed)) {
-		if renamed[model.Parent(file)] != "" {
+	for _, pathInFiles := range slices.Sorted(maps.Keys(renamed)) {
+		if renamed[model.Parent(pathInFiles)] != "" {
 			continue // The warning for its parent covers it.
 		}
 
-		named := regexp.MustCompile(`(?m)^[^#\n]*[\s"=(,]` + regexp.QuoteMeta(file) + `(?:$|[\s"/),;])`)
+		reference := regexp.MustCompile(`(?m)^[^#\n]*[\s"=(,]` + regexp.QuoteMeta(pathInFiles) + `(?:$|[\s"/),;])`)
 		for _, s := range app.Scripts {
-			if !strings.HasSuffix(s.Name, ".measures") && named.MatchString(s.Text) {
+			if !strings.HasSuffix(s.Name, ".measures") && reference.MatchString(s.Text) {
 				notes = append(notes, planline.Warningf(
 					"%s will not find %s: it keeps the name %s of an earlier count until it is created again",
-					s.Name, file, renamed[file]))
+					s.Name, pathInFiles, renamed[pathInFiles]))
 			}
 		}
 	}
@@ -143,7 +143,7 @@ func CopyNotes(app *model.Application, statuses []manager.Status) (notes []planl
 }
 
 // namesForOtherCounts returns the names that a replica would have with other counts.
-func otherNames(i *model.Instance) []string {
+func namesForOtherCounts(i *model.Instance) []string {
 	base := i.Name
 	number := 1
 	if i.Count > 1 {
@@ -169,8 +169,8 @@ func otherNames(i *model.Instance) []string {
 }
 
 // originalOf returns the root instance in files of which an existing instance is a replica, or nil if there is none.
-func (m *planner) originalOf(path string, i *model.Instance, files map[string]*model.Instance) *model.Instance {
-	s := m.status[path]
+func (p *planner) originalOf(path string, i *model.Instance, files map[string]*model.Instance) *model.Instance {
+	s := p.status[path]
 	if s == nil || s.CopyOf == "" {
 		return nil
 	}
@@ -184,7 +184,7 @@ func (m *planner) originalOf(path string, i *model.Instance, files map[string]*m
 
 // replicaDeclaration returns the declaration that the files imply for an existing replica: it gets the values and
 // children of its original. It keeps its name and its data, because the manager copies no data.
-func asCopy(original, old *model.Instance) *model.Instance {
+func replicaDeclaration(original, old *model.Instance) *model.Instance {
 	c := &model.Instance{
 		Name:      old.Name,
 		Component: original.Component,
@@ -193,40 +193,40 @@ func asCopy(original, old *model.Instance) *model.Instance {
 		Data:      old.Data,
 	}
 
-	there := byName(old.Children)
+	existing := indexByName(old.Children)
 	for _, child := range original.Children {
-		was := there[child.Name]
-		if was == nil {
-			was = &model.Instance{Name: child.Name}
+		oldChild := existing[child.Name]
+		if oldChild == nil {
+			oldChild = &model.Instance{Name: child.Name}
 		}
-		c.Children = append(c.Children, asCopy(child, was))
+		c.Children = append(c.Children, replicaDeclaration(child, oldChild))
 	}
 
 	return c
 }
 
 // isInReplica reports whether the instance at path is a replica of a root instance, or is below such a replica.
-func (m *planner) inCopy(path string) bool {
+func (p *planner) isInReplica(path string) bool {
 	root, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
-	s := m.status["/"+root]
+	s := p.status["/"+root]
 	return s != nil && s.CopyOf != ""
 }
 
 // adoptIfDeclared returns an existing instance as if the files had created it, if a command created it and the files
 // now declare it. The adoption does not replace the instance, and the instance is removed once the files no longer
 // declare it. Any other instance is returned unchanged.
-func adopted(old, now *model.Instance) *model.Instance {
-	if old.Data[manager.ByRule] == "" || now.Data[manager.ByRule] != "" {
+func adoptIfDeclared(old, wanted *model.Instance) *model.Instance {
+	if old.Data[manager.ByRule] == "" || wanted.Data[manager.ByRule] != "" {
 		return old
 	}
 
 	const application = "application.name" // The loader sets this key on root instances.
-	same := *old
-	same.Data = maps.Clone(old.Data)
-	delete(same.Data, manager.ByRule)
-	if name, ok := now.Data[application]; ok {
-		same.Data[application] = name
+	adopted := *old
+	adopted.Data = maps.Clone(old.Data)
+	delete(adopted.Data, manager.ByRule)
+	if name, ok := wanted.Data[application]; ok {
+		adopted.Data[application] = name
 	}
 
-	return &same
+	return &adopted
 }

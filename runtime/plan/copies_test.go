@@ -77,7 +77,7 @@ func TestAnotherCountKeepsCopies(t *testing.T) {
 					have = append(have, &model.Instance{Name: s.Path[1:], Component: "VM"})
 				case plan.Remove:
 					steps = append(steps, "remove "+s.Path)
-					have = without(have, s.Path[1:])
+					have = withoutIndexes(have, s.Path[1:])
 				}
 			}
 
@@ -91,7 +91,7 @@ func TestAnotherCountKeepsCopies(t *testing.T) {
 	}
 }
 
-func without(list []*model.Instance, name string) (rest []*model.Instance) {
+func withoutIndexes(list []*model.Instance, name string) (rest []*model.Instance) {
 	for _, i := range list {
 		if i.Name != name {
 			rest = append(rest, i)

@@ -16,7 +16,7 @@ import (
 // an import.
 
 // usesDefaultLine reports whether no written line decides how many instances of a component must serve.
-func (o *orderer) hasDefaults(component string) bool {
+func (o *orderer) usesDefaultLine(component string) bool {
 	types := o.typesOf(component)
 	return !o.want.AtOnce && !slices.ContainsFunc(o.lines, func(l rollout.Line) bool {
 		mentionsComponent := slices.Contains(types, l.Subject.Type) || slices.Contains(types, l.Other.Type)
@@ -28,10 +28,10 @@ func (o *orderer) hasDefaults(component string) bool {
 func (o *orderer) findFloors() {
 	members := map[string][]int{}
 	for k, m := range o.members {
-		p := m.example()
+		p := m.firstInstance()
 		g := o.graphOf(p)
 		c := p.decl.Component
-		if !g.IsMachine(g.Component(c)) && !g.Policy(c).Job && o.hasDefaults(c) {
+		if !g.IsMachine(g.Component(c)) && !g.Policy(c).Job && o.usesDefaultLine(c) {
 			members[c] = append(members[c], k)
 		}
 	}
@@ -46,8 +46,8 @@ func (o *orderer) findFloors() {
 // floorOf returns how many instances of a component should keep serving, given the members that stand for the
 // component. It returns 0 if no instance can stand in for another.
 func (o *orderer) floorOf(members []int) int {
-	all := 0
-	able := 0
+	total := 0
+	ableToServe := 0
 	changes := false
 	units := map[*unit]bool{}
 	for _, k := range members {
@@ -58,25 +58,25 @@ func (o *orderer) floorOf(members []int) int {
 		}
 
 		for _, u := range m.group.units {
-			p := m.in(u)
+			p := m.instanceIn(u)
 			if !p.idle {
 				units[u] = true
 			}
 
 			if stays {
-				all++
+				total++
 			}
-			if stays && !p.idle && !o.unreachable(p.path) {
-				able++
+			if stays && !p.idle && !o.isUnreachable(p.path) {
+				ableToServe++
 			}
 		}
 	}
 
-	if !changes || all == 0 || len(units) < 2 {
+	if !changes || total == 0 || len(units) < 2 {
 		return 0
 	}
 
-	return max(1, min(all-all/share, able-1))
+	return max(1, min(total-total/batchDivisor, ableToServe-1))
 }
 
 // defaultLines returns the floors that all moves keep, as lines for the manager.
@@ -93,18 +93,18 @@ func (o *orderer) defaultLines(moves []search.Move) (lines []rollout.Line) {
 }
 
 // countServing fills o.serving, o.rolling and o.staying.
-func (o *orderer) countStates() {
+func (o *orderer) countServing() {
 	o.serving = map[string]int{}
 	o.rolling = map[string]int{}
 	o.staying = map[string]int{}
 	for _, s := range o.have.Statuses {
-		if s.Machine || !o.serves(s.Path) {
+		if s.Machine || !o.isServing(s.Path) {
 			continue
 		}
 
 		o.serving[s.Component]++
 
-		if o.restarted(s.Path) || o.replaces(o.machineOf(s.Path)) {
+		if o.isRestarted(s.Path) || o.willReplace(o.machineOf(s.Path)) {
 			o.rolling[s.Component]++
 		}
 		if !o.isRemoved(s.Path) {
@@ -115,26 +115,26 @@ func (o *orderer) countStates() {
 
 // relievesLastServing reports whether an instance has to serve before the only serving instance of its component is
 // upgraded.
-func (o *orderer) relievesLast(p part) bool {
+func (o *orderer) relievesLastServing(p unitInstance) bool {
 	c := p.decl.Component
-	return o.serving[c] == 1 && o.rolling[c] == 1 && o.hasDefaults(c)
+	return o.serving[c] == 1 && o.rolling[c] == 1 && o.usesDefaultLine(c)
 }
 
 // awaitReason returns why the changes of a component wait for an instance of it that starts automatically, or "" if
 // they do not wait. Waiting keeps a version that broke one instance from reaching the next until the broken instance
 // runs again.
-func (o *orderer) awaited(s *manager.Status) i18n.Text {
+func (o *orderer) awaitReason(s *manager.Status) i18n.Text {
 	waits := i18n.Textf("the others of %s wait until it runs", s.Component)
-	succeedsAll := o.serving[s.Component] > 0 && o.staying[s.Component] == 0 && s.Failure == nil
-	othersChange := o.rolling[s.Component] > 0 || succeedsAll
-	followsWrittenLines := !o.want.Live && !o.hasDefaults(s.Component)
+	replacesAllServing := o.serving[s.Component] > 0 && o.staying[s.Component] == 0 && s.Failure == nil
+	othersChange := o.rolling[s.Component] > 0 || replacesAllServing
+	followsWrittenLines := !o.want.Live && !o.usesDefaultLine(s.Component)
 
 	switch {
 	case !othersChange || o.upgraded[s.Path]:
 	// No change could wait for the instance, or the plan upgrades the instance itself.
 	case followsWrittenLines && (o.want.AtOnce || s.Failure != nil):
 		// The written lines or Want.AtOnce decide the order.
-	case retrying(*s):
+	case isRetrying(*s):
 		return i18n.Join("; ", "it keeps failing", waits)
 	case s.State == lifecycle.Starting || s.State == lifecycle.Deploying || s.Restarting:
 		return i18n.Join("; ", "it is starting", waits)
@@ -146,25 +146,26 @@ func (o *orderer) awaited(s *manager.Status) i18n.Text {
 // markUnawaited marks the additions that no other change relies on, so that a slow or failing addition delays nothing.
 // uses lists the groups that each group depends on.
 func (o *orderer) markUnawaited(uses map[*group][]*group) {
-	if o.want.phased || slices.ContainsFunc(o.units, func(u *unit) bool { return u.first || len(u.gone) > 0 }) {
+	if o.want.phased ||
+		slices.ContainsFunc(o.units, func(u *unit) bool { return u.stopsFirst || len(u.removals) > 0 }) {
 		return
 	}
 
 	needed := map[*group]bool{}
-	var need func(g *group)
-	need = func(g *group) {
+	var markNeeded func(g *group)
+	markNeeded = func(g *group) {
 		if !needed[g] {
 			needed[g] = true
 			for _, used := range uses[g] {
-				need(used)
+				markNeeded(used)
 			}
 		}
 	}
 
-	takesTurn := func(p part) bool { return o.rolling[p.decl.Component] > 0 || o.stale[p.path] }
+	takesTurn := func(p unitInstance) bool { return o.rolling[p.decl.Component] > 0 || o.stale[p.path] }
 	for _, g := range o.groups {
 		if g.Change > search.Add || slices.ContainsFunc(g.units[0].after, takesTurn) {
-			need(g)
+			markNeeded(g)
 		}
 	}
 

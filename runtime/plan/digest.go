@@ -20,11 +20,11 @@ func (p Plan) Digest() string {
 	fmt.Fprintf(h, "%q %t\n", p.context, p.inPlace)
 
 	if p.order != nil {
-		fmt.Fprintf(h, "%x\n", encoded(manager.Rollout{Order: p.order}))
+		fmt.Fprintf(h, "%x\n", encodeOp(manager.Rollout{Order: p.order}))
 	}
 
 	for _, s := range p.Steps {
-		fmt.Fprintf(h, "%d %q %v %t %x\n", s.Kind, s.Path, s.After, s.Gate, encoded(s.Op))
+		fmt.Fprintf(h, "%d %q %v %t %x\n", s.Kind, s.Path, s.After, s.Gate, encodeOp(s.Op))
 	}
 
 	for _, r := range p.Refused {
@@ -36,7 +36,7 @@ func (p Plan) Digest() string {
 
 // encodeOp encodes an operation in the way that the manager stores it before executing it. An operation that cannot be
 // encoded therefore cannot be executed either.
-func encoded(op manager.Op) []byte {
+func encodeOp(op manager.Op) []byte {
 	if op == nil {
 		return nil
 	}

@@ -34,7 +34,7 @@ func TestDigest(t *testing.T) {
 				t.Fatalf("replay with ROBOCONF_SEED=%d: the words of step %d count:\n%s", first+n, k+1, p)
 			}
 
-			for what, other := range changes(p, k) {
+			for what, other := range describeGraphChanges(p, k) {
 				if other.Digest() == digest {
 					t.Fatalf("replay with ROBOCONF_SEED=%d: step %d with another %s has the same digest:\n%s",
 						first+n, k+1, what, p)
@@ -79,8 +79,8 @@ func edited(p plan.Plan, k int, edit func(*plan.Step)) plan.Plan {
 	return p
 }
 
-// changes returns the plans that differ from a plan in one thing about a step.
-func changes(p plan.Plan, k int) map[string]plan.Plan {
+// describeGraphChanges returns the plans that differ from a plan in one thing about a step.
+func describeGraphChanges(p plan.Plan, k int) map[string]plan.Plan {
 	all := map[string]plan.Plan{
 		"kind":         edited(p, k, func(s *plan.Step) { s.Kind = (s.Kind + 1) % (plan.Start + 1) }),
 		"path":         edited(p, k, func(s *plan.Step) { s.Path += "/x" }),

@@ -17,7 +17,7 @@ import (
 // instances.
 func withDeployedModes(want Want, have Have) []manager.Recipe {
 	g := want.App.Graph
-	deployed := filesOf(have.Recipes)
+	deployed := filesByComponent(have.Recipes)
 	list := slices.Clone(want.Recipes)
 	for k, r := range want.Recipes {
 		if c := g.Component(r.Component); c == nil || !strings.EqualFold(g.Installer(c), "script") {
@@ -36,13 +36,13 @@ func withDeployedModes(want Want, have Have) []manager.Recipe {
 }
 
 // describeFileChanges tells the user how the named files of a component have changed.
-func (m *planner) changeOf(component string, names []string) i18n.Text {
+func (p *planner) describeFileChanges(component string, names []string) i18n.Text {
 	var contents, removed, modes, packs []string
 	for _, name := range names {
-		kind := m.changeKinds[changedFile{component, name}]
+		kind := p.changeKinds[changedFile{component, name}]
 
-		if inner, below := strings.CutPrefix(name, "files/"); below && m.want.Sources[component] != "" {
-			name = path.Join(m.want.Sources[component], inner)
+		if inner, below := strings.CutPrefix(name, "files/"); below && p.want.Sources[component] != "" {
+			name = path.Join(p.want.Sources[component], inner)
 		}
 
 		switch kind {
@@ -59,11 +59,11 @@ func (m *planner) changeOf(component string, names []string) i18n.Text {
 
 	parts := describeFiles(contents, removed)
 	if packs != nil {
-		parts = append(parts, i18n.Textf("files near %s changed", somePlaces(packs)))
+		parts = append(parts, i18n.Textf("files near %s changed", listPlaces(packs)))
 	}
 
 	if modes != nil {
-		parts = append(parts, i18n.Textf("mode changed: %s", someFiles(modes)))
+		parts = append(parts, i18n.Textf("mode changed: %s", listFiles(modes)))
 	}
 
 	return i18n.Join("; ", parts...)
@@ -72,10 +72,10 @@ func (m *planner) changeOf(component string, names []string) i18n.Text {
 // describeFiles returns the phrases that name the files whose content changed and the files that were removed.
 func describeFiles(changed, removed []string) (parts []i18n.Text) {
 	if len(changed) > 0 {
-		parts = append(parts, i18n.Textf("%s changed", someFiles(changed)))
+		parts = append(parts, i18n.Textf("%s changed", listFiles(changed)))
 	}
 	if len(removed) > 0 {
-		parts = append(parts, i18n.Textf("[[files]]%s removed", someFiles(removed)))
+		parts = append(parts, i18n.Textf("[[files]]%s removed", listFiles(removed)))
 	}
 
 	return parts
@@ -96,13 +96,13 @@ const (
 )
 
 // kindOfChange classifies the difference between two versions of a file. A removed file is the zero File.
-func kindOfChange(old, now message.File) changeKind {
+func kindOfChange(old, wanted message.File) changeKind {
 	switch {
-	case old.Mode == message.ModePack || now.Mode == message.ModePack:
+	case old.Mode == message.ModePack || wanted.Mode == message.ModePack:
 		return packChanged
-	case now.Name == "":
+	case wanted.Name == "":
 		return fileRemoved
-	case old.SHA256 == now.SHA256 && old.Mode != message.ModeLink && now.Mode != message.ModeLink:
+	case old.SHA256 == wanted.SHA256 && old.Mode != message.ModeLink && wanted.Mode != message.ModeLink:
 		return modeChanged
 	}
 
@@ -112,7 +112,7 @@ func kindOfChange(old, now message.File) changeKind {
 func sameFile(x, y message.File) bool { return x.SHA256 == y.SHA256 && x.Mode == y.Mode }
 
 // filesByComponent indexes the files of recipes by component and file name.
-func filesOf(list []manager.Recipe) map[string]map[string]message.File {
+func filesByComponent(list []manager.Recipe) map[string]map[string]message.File {
 	all := make(map[string]map[string]message.File, len(list))
 	for _, r := range list {
 		if len(r.Files) == 0 {
@@ -131,27 +131,27 @@ func filesOf(list []manager.Recipe) map[string]map[string]message.File {
 // findChangedFiles returns the names of the changed files of each component, and how each file has changed. A component
 // uses its own files or, if it has none, the files of the component that it extends (PL-10). Parsed probes are left
 // out, because users do not write them.
-func changedFiles(have Have, want Want) (map[string][]string, map[changedFile]changeKind) {
-	before := filesOf(have.Recipes)
-	after := filesOf(want.Recipes)
+func findChangedFiles(have Have, want Want) (map[string][]string, map[changedFile]changeKind) {
+	before := filesByComponent(have.Recipes)
+	after := filesByComponent(want.Recipes)
 	changed := map[string][]string{}
 	kinds := map[changedFile]changeKind{}
 	for _, c := range want.App.Graph.Components() {
-		old := map[string]message.File(nil)
+		oldFiles := map[string]message.File(nil)
 		if was := have.Graph.Component(c.Name); was != nil {
-			old = effective(have.Graph, was, before)
+			oldFiles = effectiveFiles(have.Graph, was, before)
 		}
 
-		now := effective(want.App.Graph, c, after)
-		both := maps.Clone(old)
-		if both == nil {
-			both = map[string]message.File{}
+		newFiles := effectiveFiles(want.App.Graph, c, after)
+		allFiles := maps.Clone(oldFiles)
+		if allFiles == nil {
+			allFiles = map[string]message.File{}
 		}
 
-		maps.Copy(both, now)
-		for _, name := range slices.Sorted(maps.Keys(both)) {
-			x, had := old[name]
-			y, ok := now[name]
+		maps.Copy(allFiles, newFiles)
+		for _, name := range slices.Sorted(maps.Keys(allFiles)) {
+			x, had := oldFiles[name]
+			y, ok := newFiles[name]
 			isParsedProbes := strings.HasSuffix(name, message.ParsedProbes)
 			differs := had != ok || !sameFile(x, y)
 			if differs && !isParsedProbes {
@@ -166,7 +166,9 @@ func changedFiles(have Have, want Want) (map[string][]string, map[changedFile]ch
 
 // effectiveFiles returns the files that a component uses: its own, or the files of the nearest component that it
 // extends and that has any.
-func effective(g *model.Graph, c *model.Component, files map[string]map[string]message.File) map[string]message.File {
+func effectiveFiles(
+	g *model.Graph, c *model.Component, files map[string]map[string]message.File,
+) map[string]message.File {
 	for _, super := range g.Supers(c) {
 		if own := files[super.Name]; own != nil {
 			return own

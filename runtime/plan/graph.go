@@ -10,40 +10,40 @@ import (
 
 // describeGraphChanges describes the differences between two graphs, or returns "" if they are equivalent. Positions,
 // comments and order do not matter.
-func changes(old, now *model.Graph) i18n.Text {
-	if old == now {
+func describeGraphChanges(old, wanted *model.Graph) i18n.Text {
+	if old == wanted {
 		return ""
 	}
 
 	var words []i18n.Text
-	for _, c := range now.Components() {
-		if was := old.Component(c.Name); was == nil {
+	for _, c := range wanted.Components() {
+		if previous := old.Component(c.Name); previous == nil {
 			words = append(words, i18n.Textf("%s is new", c.Name))
-		} else if what := componentChanges(was, c); what != "" {
+		} else if what := componentChanges(previous, c); what != "" {
 			words = append(words, i18n.Textf("%s: %s", c.Name, what))
-		} else if what := variableChanges(old, now, c.Name); what != "" {
+		} else if what := variableChanges(old, wanted, c.Name); what != "" {
 			words = append(words, i18n.Textf("%s: %s", c.Name, what))
-		} else if old.Policy(c.Name) != now.Policy(c.Name) {
+		} else if old.Policy(c.Name) != wanted.Policy(c.Name) {
 			words = append(words, i18n.Textf("%s: %s", c.Name, "recipe.properties"))
 		}
 	}
 
 	for _, c := range old.Components() {
-		if now.Component(c.Name) == nil {
+		if wanted.Component(c.Name) == nil {
 			words = append(words, i18n.Textf("%s was removed", c.Name))
 		}
 	}
 
-	for _, f := range now.Facets() {
-		if was := old.Facet(f.Name); was == nil {
+	for _, f := range wanted.Facets() {
+		if previous := old.Facet(f.Name); previous == nil {
 			words = append(words, i18n.Textf("the facet %s is new", f.Name))
-		} else if what := facetChanges(was, f); what != "" {
+		} else if what := facetChanges(previous, f); what != "" {
 			words = append(words, i18n.Textf("the facet %s: %s", f.Name, what))
 		}
 	}
 
 	for _, f := range old.Facets() {
-		if now.Facet(f.Name) == nil {
+		if wanted.Facet(f.Name) == nil {
 			words = append(words, i18n.Textf("the facet %s was removed", f.Name))
 		}
 	}
@@ -54,8 +54,8 @@ func changes(old, now *model.Graph) i18n.Text {
 
 // variableChanges names the variables of a component that differ between two graphs, without their values. It returns
 // "" if none differs.
-func variableChanges(old, now *model.Graph, component string) i18n.Text {
-	names := old.Policy(component).Variables.Changed(now.Policy(component).Variables)
+func variableChanges(old, wanted *model.Graph, component string) i18n.Text {
+	names := old.Policy(component).Variables.Changed(wanted.Policy(component).Variables)
 	if len(names) == 0 {
 		return ""
 	}

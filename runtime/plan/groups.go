@@ -46,7 +46,7 @@ type member struct {
 }
 
 // instanceIn returns the instance that the member stands for in a unit.
-func (m member) in(u *unit) part {
+func (m member) instanceIn(u *unit) unitInstance {
 	if m.after {
 		return u.after[m.index]
 	}
@@ -54,20 +54,20 @@ func (m member) in(u *unit) part {
 }
 
 // firstInstance returns the instance that the member stands for in the first unit of its group.
-func (m member) example() part { return m.in(m.group.units[0]) }
+func (m member) firstInstance() unitInstance { return m.instanceIn(m.group.units[0]) }
 
 // rankOf returns how early a unit should change.
 func (o *orderer) rankOf(u *unit) rank {
-	isBroken := func(p part) bool { return p.old && (p.idle || o.status[p.path].UpdateFailed()) }
+	isBroken := func(p unitInstance) bool { return p.old && (p.idle || o.status[p.path].UpdateFailed()) }
 
-	switch s := o.status[u.top().path]; {
-	case u.first && len(u.after) > 0:
+	switch s := o.status[u.topInstance().path]; {
+	case u.stopsFirst && len(u.after) > 0:
 		return rankRerun
 	case len(u.before) == 0:
 		return rankAddition
 	case s.Surge:
 		return rankSurplus
-	case o.unreachable(s.Path) && !slices.ContainsFunc(u.after, o.relievesLast):
+	case o.isUnreachable(s.Path) && !slices.ContainsFunc(u.after, o.relievesLastServing):
 		return rankUnreachable
 	case len(u.after) == 0:
 		return rankRemoval
@@ -80,7 +80,7 @@ func (o *orderer) rankOf(u *unit) rank {
 
 // graphOf returns the graph that defines what an instance runs: the deployed graph for an old instance, otherwise the
 // new graph.
-func (o *orderer) graphOf(p part) *model.Graph {
+func (o *orderer) graphOf(p unitInstance) *model.Graph {
 	if p.old {
 		return o.have.Graph
 	}
@@ -92,19 +92,20 @@ func (o *orderer) findGroups() {
 	byKey := map[string]*group{}
 	membersAt := map[string][]int{}
 	for _, u := range o.units { // Parents come first.
-		key := fmt.Appendln(nil, o.change(u), o.rankOf(u), u.first, u.moves, u.surgeOf != "", u.restartable(),
-			u.replaces, u.onlyCopies(), len(u.gone), len(u.added), len(u.before))
-		parts := slices.Concat(u.before, u.after)
-		for _, p := range parts {
+		key := fmt.Appendln(nil, o.changeOf(u), o.rankOf(u), u.stopsFirst,
+			u.changesDatabase, u.surgeOf != "", u.isRestartable(),
+			u.replacesMachine, u.onlyCopiesFiles(), len(u.removals), len(u.additions), len(u.before))
+		instances := slices.Concat(u.before, u.after)
+		for _, p := range instances {
 			key = fmt.Appendln(key, p.decl.Component, p.old, p.idle, p.waiting, model.Consumers(o.graphOf(p), p.decl),
-				membersAt[model.Parent(p.path)], parentIn(parts, p))
+				membersAt[model.Parent(p.path)], parentIndex(instances, p))
 		}
 
 		g := byKey[string(key)]
 		if g == nil {
 			g = &group{
 				rank:  o.rankOf(u),
-				Group: search.Group{Change: o.change(u), First: u.first, Temporary: u.surgeOf != ""},
+				Group: search.Group{Change: o.changeOf(u), First: u.stopsFirst, Temporary: u.surgeOf != ""},
 			}
 
 			g.Early = g.rank == rankSurplus && g.Change == search.Remove
@@ -117,7 +118,7 @@ func (o *orderer) findGroups() {
 		g.units = append(g.units, u)
 
 		for k, m := range slices.Concat(g.Before, g.After) {
-			membersAt[parts[k].path] = append(membersAt[parts[k].path], m)
+			membersAt[instances[k].path] = append(membersAt[instances[k].path], m)
 		}
 	}
 
@@ -127,16 +128,16 @@ func (o *orderer) findGroups() {
 
 	for _, g := range o.groups {
 		// If this rollout replaces another, the canaries of that rollout change first.
-		slices.SortStableFunc(g.units, func(x, y *unit) int { return o.canaries(y) - o.canaries(x) })
+		slices.SortStableFunc(g.units, func(x, y *unit) int { return o.countCanaries(y) - o.countCanaries(x) })
 		g.Size = len(g.units)
-		g.Batch = o.batchOf(g)
+		g.Batch = o.batchSize(g)
 		g.Follows = o.surgesFor(g)
 		o.problem.Groups = append(o.problem.Groups, g.Group)
 	}
 }
 
 // countCanaries returns how many instances of a unit are new instances of an unfinished rollout.
-func (o *orderer) canaries(u *unit) (n int) {
+func (o *orderer) countCanaries(u *unit) (n int) {
 	for _, p := range u.before {
 		if o.status[p.path].Age == rollout.New {
 			n++
@@ -146,18 +147,20 @@ func (o *orderer) canaries(u *unit) (n int) {
 }
 
 // parentIndex returns the index of the parent of child in instances, or -1 if it is not there.
-func parentIn(parts []part, child part) int {
+func parentIndex(instances []unitInstance, child unitInstance) int {
 	above := model.Parent(child.path)
-	return slices.IndexFunc(parts, func(p part) bool { return p.path == above })
+	return slices.IndexFunc(instances, func(p unitInstance) bool { return p.path == above })
 }
 
 // addMembers adds a member for each instance of the first unit of a group, either before or after the change, and
 // returns the numbers of the members.
-func (o *orderer) addMembers(g *group, parts []part, after bool, membersAt map[string][]int) (numbers []int) {
-	for k, p := range parts {
+func (o *orderer) addMembers(
+	g *group, instances []unitInstance, after bool, membersAt map[string][]int,
+) (numbers []int) {
+	for k, p := range instances {
 		policy := o.graphOf(p).Policy(p.decl.Component)
 		m := search.Member{Job: policy.Job, Outlives: policy.OutlivesImports(), Idle: p.idle, Waiting: p.waiting}
-		if at := parentIn(parts, p); at >= 0 {
+		if at := parentIndex(instances, p); at >= 0 {
 			m.Parent = []int{numbers[at]}
 		} else if after || !o.isMachine(p.decl) { // A machine keeps running when its parent stops.
 			m.Parent = membersAt[model.Parent(p.path)]
@@ -165,7 +168,7 @@ func (o *orderer) addMembers(g *group, parts []part, after bool, membersAt map[s
 
 		for _, typ := range o.typesOf(p.decl.Component) {
 			m.Subjects = append(m.Subjects, rollout.Subject{Type: typ})
-			if age := o.age(p); age != rollout.AnyAge {
+			if age := o.ageOf(p); age != rollout.AnyAge {
 				m.Subjects = append(m.Subjects, rollout.Subject{Age: age, Type: typ})
 			}
 		}
@@ -186,7 +189,7 @@ func (o *orderer) linkImports() map[*group][]*group {
 
 	consumers := make([][]string, len(o.members))
 	for k, m := range o.members {
-		p := m.example()
+		p := m.firstInstance()
 		g := o.graphOf(p)
 		consumers[k] = model.Consumers(g, p.decl)
 		for _, prefix := range bind.Prefixes(g, g.Component(p.decl.Component)) {
@@ -196,26 +199,27 @@ func (o *orderer) linkImports() map[*group][]*group {
 
 	mayServe := func(e int) bool { return !o.problem.Members[e].Idle }
 	for k, m := range o.members {
-		p := m.example()
-		sm := &o.problem.Members[k]
+		p := m.firstInstance()
+		searchMember := &o.problem.Members[k]
 		g := o.graphOf(p)
 
-		used := slices.Clone(sm.Parent)
+		used := slices.Clone(searchMember.Parent)
 		c := g.Component(p.decl.Component)
-		moves := m.after && m.group.units[0].moves
-		waitsForImports := !g.IsMachine(c) && (moves || !g.Policy(p.decl.Component).Image || o.runsAgain(p.path))
+		changesDatabase := m.after && m.group.units[0].changesDatabase
+		waitsForImports := !g.IsMachine(c) &&
+			(changesDatabase || !g.Policy(p.decl.Component).Image || o.runsAgain(p.path))
 		for _, need := range bind.Needs(g, c) {
 			from := slices.DeleteFunc(slices.Clone(exporters[need.Prefix]), func(e int) bool {
-				isPreviousBinding := moves && consumers[e] != nil && o.members[e].example().old
+				isPreviousBinding := changesDatabase && consumers[e] != nil && o.members[e].firstInstance().old
 				return !g.Admits(consumers[e], c.Name) || isPreviousBinding
 			})
 
 			// The component may serve although the plan starts no exporter for it, because the exporter is in another
 			// application or its exports are kept.
-			given := o.serving[c.Name] > 0 && !slices.ContainsFunc(from, mayServe)
+			isProvided := o.serving[c.Name] > 0 && !slices.ContainsFunc(from, mayServe)
 			used = append(used, from...)
-			if !need.Optional && !given && waitsForImports {
-				sm.Needs = append(sm.Needs, from)
+			if !need.Optional && !isProvided && waitsForImports {
+				searchMember.Needs = append(searchMember.Needs, from)
 			}
 		}
 
@@ -249,7 +253,7 @@ func (o *orderer) sortGroups(uses map[*group][]*group) {
 
 		for _, used := range byRank(uses[g]) {
 			// A new machine cannot start without its imports, and an image has no Needs that say so.
-			followsExporters := g.rank > rankBroken || g.units[0].replaces
+			followsExporters := g.rank > rankBroken || g.units[0].replacesMachine
 			canGoFirst := used.rank <= rankUpgrade || used.Change == search.Keep
 			if followsExporters && canGoFirst {
 				visit(used)
@@ -267,11 +271,11 @@ func (o *orderer) sortGroups(uses map[*group][]*group) {
 }
 
 // batchSize returns how many units of a group should change together.
-func (o *orderer) batchOf(g *group) int {
+func (o *orderer) batchSize(g *group) int {
 	var limits []int
 	for _, l := range o.lines {
-		if each := o.countIn(g.units[0].before, l.Subject); l.Kind == rollout.Roll && each > 0 {
-			limits = append(limits, l.Amount.Floor(o.before[l.Subject])/each)
+		if each := o.countMatching(g.units[0].before, l.Subject); l.Kind == rollout.Roll && each > 0 {
+			limits = append(limits, l.Amount.Floor(o.countBefore[l.Subject])/each)
 		}
 	}
 
@@ -281,12 +285,12 @@ func (o *orderer) batchOf(g *group) int {
 	// All units change together.
 	case limits != nil:
 		return max(1, slices.Min(limits))
-	case !o.want.phased && g.units[0].onlyCopies():
+	case !o.want.phased && g.units[0].onlyCopiesFiles():
 	// Copying files interrupts nothing, so all units change together.
 	case restartsWithoutFile && slices.ContainsFunc(g.units, (*unit).getsRecipes):
 		return 1 // --restart promises to upgrade one instance after another.
 	case g.Change != search.Remove:
-		return max(1, len(g.units)/share)
+		return max(1, len(g.units)/batchDivisor)
 	}
 
 	return len(g.units)

@@ -8,7 +8,7 @@ import (
 
 // shortList lists the first few names and counts the rest, using the format one for a single further name and many for
 // several.
-func some(names []string, one, many i18n.Text) i18n.Text {
+func shortList(names []string, one, many i18n.Text) i18n.Text {
 	const shown = 3
 	if len(names) <= shown {
 		return i18n.Raw(strings.Join(names, ", "))
@@ -16,10 +16,11 @@ func some(names []string, one, many i18n.Text) i18n.Text {
 	return i18n.Textf("%s, %s", strings.Join(names[:shown], ", "), i18n.Plural(len(names)-shown, one, many))
 }
 
-func someInstances(names []string) i18n.Text {
-	return some(names, "%d more instance", "%d more instances")
+func listInstances(names []string) i18n.Text {
+	return shortList(names, "%d more instance", "%d more instances")
 }
 
-func someJobs(names []string) i18n.Text   { return some(names, "%d more job", "%d more jobs") }
-func someFiles(names []string) i18n.Text  { return some(names, "%d more file", "%d more files") }
-func somePlaces(names []string) i18n.Text { return some(names, "%d more place", "%d more places") }
+func listJobs(names []string) i18n.Text { return shortList(names, "%d more job", "%d more jobs") }
+func listFiles(names []string) i18n.Text { return shortList(names, "%d more file", "%d more files") }
+
+func listPlaces(names []string) i18n.Text { return shortList(names, "%d more place", "%d more places") }

@@ -14,49 +14,49 @@ import (
 
 // stopBeforeMoves marks the units whose programs change together with their database, so that they stop first. moved
 // lists the bindings that change.
-func (o *orderer) stopBeforeMoves(moved []part) {
-	moves := func(p part) bool {
-		return p.old && slices.ContainsFunc(moved, func(b part) bool { return o.consumes(p, b) })
+func (o *orderer) stopBeforeMoves(moved []unitInstance) {
+	usesMovedBinding := func(p unitInstance) bool {
+		return p.old && slices.ContainsFunc(moved, func(b unitInstance) bool { return o.importsFrom(p, b) })
 	}
 
 	for _, u := range o.units {
-		holdsRerun := u.replaces &&
-			slices.ContainsFunc(o.reruns, func(r rerun) bool { return model.Within(r.path, u.top().path) })
-		changesDatabase := !u.keeps && slices.ContainsFunc(u.before, moves)
+		holdsRerun := u.replacesMachine &&
+			slices.ContainsFunc(o.reruns, func(r rerun) bool { return model.Within(r.path, u.topInstance().path) })
+		changesDatabase := !u.isKept && slices.ContainsFunc(u.before, usesMovedBinding)
 		if holdsRerun || changesDatabase {
-			u.first = true
-			u.moves = true
+			u.stopsFirst = true
+			u.changesDatabase = true
 			u.restart = nil
 		}
 	}
 }
 
 // movedBindings returns the bindings that refer to other data after the plan, or that another binding replaces.
-func (m *planner) movedBindings() (moved []part) {
-	before := func(path string) *model.Instance { return model.Find(m.have.Instances, path) }
+func (p *planner) movedBindings() (moved []unitInstance) {
+	before := func(path string) *model.Instance { return model.Find(p.have.Instances, path) }
 	after := func(path string) *model.Instance {
-		if at := slices.IndexFunc(m.revalued, func(r revalued) bool { return r.path == path }); at >= 0 {
-			return m.revalued[at].decl
+		if at := slices.IndexFunc(p.valueChanges, func(r valueChange) bool { return r.path == path }); at >= 0 {
+			return p.valueChanges[at].decl
 		}
 		return before(path)
 	}
 
-	for path, i := range model.Walk(m.have.Instances) {
-		if model.Parent(path) == "" || model.ForOverride(m.have.Graph, i) == nil {
+	for path, i := range model.Walk(p.have.Instances) {
+		if model.Parent(path) == "" || model.ForOverride(p.have.Graph, i) == nil {
 			continue
 		}
 
-		left := func(r rerun) bool {
+		isLeftByJob := func(r rerun) bool {
 			return slices.ContainsFunc(r.from, func(e exporter) bool { return e.path == path })
 		}
-		replaced := func(g gone) bool { return model.Within(path, g.path) && m.rebound(g) }
+		replaced := func(rem removal) bool { return model.Within(path, rem.path) && p.isBindingReplaced(rem) }
 		hasOtherData := func() bool {
-			return m.upgraded[path] && !m.isRemoved(path) &&
-				manager.DataOf(m.have.Graph, path, before) != manager.DataOf(m.want.App.Graph, path, after)
+			return p.upgraded[path] && !p.isRemoved(path) &&
+				manager.DataOf(p.have.Graph, path, before) != manager.DataOf(p.want.App.Graph, path, after)
 		}
 
-		if slices.ContainsFunc(m.reruns, left) || slices.ContainsFunc(m.gone, replaced) || hasOtherData() {
-			moved = append(moved, part{path: path, decl: i})
+		if slices.ContainsFunc(p.reruns, isLeftByJob) || slices.ContainsFunc(p.removals, replaced) || hasOtherData() {
+			moved = append(moved, unitInstance{path: path, decl: i})
 		}
 	}
 
@@ -64,10 +64,10 @@ func (m *planner) movedBindings() (moved []part) {
 }
 
 // importsFrom reports whether an instance imports from a binding before the plan.
-func (m *planner) consumes(p, binding part) bool {
-	g := m.have.Graph
+func (p *planner) importsFrom(importer, binding unitInstance) bool {
+	g := p.have.Graph
 	consumers := model.Consumers(g, binding.decl)
 	given := func(n bind.Need) bool { return bind.Publishes(g, g.Component(binding.decl.Component), n.Prefix) }
-	return g.Admits(consumers, p.decl.Component) && model.Reaches(consumers, binding.path, p.path) &&
-		slices.ContainsFunc(bind.Needs(g, g.Component(p.decl.Component)), given)
+	return g.Admits(consumers, importer.decl.Component) && model.Reaches(consumers, binding.path, importer.path) &&
+		slices.ContainsFunc(bind.Needs(g, g.Component(importer.decl.Component)), given)
 }

@@ -15,37 +15,37 @@ import (
 
 // stepWriter turns the moves of a search into steps. Steps begin in their order, so only the first step of a batch has
 // to wait.
-type writer struct {
+type stepWriter struct {
 	*orderer
 	// running counts the instances of each subject that run after the current move.
 	running map[rollout.Subject]int
 	// awaitedSteps is the number of steps before the last barrier.
-	awaited int
+	awaitedSteps int
 	// started has the paths of the instances that have started with the new files.
 	started map[string]bool
-	drafts  []draft
+	drafts  []draftPhase
 	// noReturnWritten is true once a step is marked as the point of no return.
-	noReturn bool
+	noReturnWritten bool
 }
 
 // writeSteps adds the steps for all moves of a result, and returns their phases.
-func (o *orderer) write(result search.Result) []Phase {
-	w := &writer{orderer: o, running: map[rollout.Subject]int{}, started: map[string]bool{}}
+func (o *orderer) writeSteps(result search.Result) []Phase {
+	w := &stepWriter{orderer: o, running: map[rollout.Subject]int{}, started: map[string]bool{}}
 	for _, u := range o.units {
-		o.tally(w.running, u.before, 1)
+		o.addToCounts(w.running, u.before, 1)
 	}
 
 	moves := result.Moves
 	for ; len(moves) > 0 && o.groups[moves[0].Group].First && !moves[0].Up; moves = moves[1:] {
-		w.move(moves[0])
+		w.writeMove(moves[0])
 	}
 
 	// The model changes before the weights, which may have to wait, because a repair must not deploy a rejected
 	// version.
-	w.changeModel()
+	w.writeModelChanges()
 
 	for _, op := range o.reweigh {
-		w.weigh(op)
+		w.writeWeighStep(op)
 	}
 
 	if o.reweigh != nil {
@@ -53,33 +53,36 @@ func (o *orderer) write(result search.Result) []Phase {
 	}
 
 	for _, s := range o.strategies {
-		canary := func(u *unit) bool { return u.keeps && o.canaries(u) > 0 && o.matches(u.top(), newOf(s.gate.Type)) }
+		canary := func(u *unit) bool {
+			return u.isKept && o.countCanaries(u) > 0 &&
+				o.matchesSubject(u.topInstance(), newSubject(s.gate.Type))
+		}
 		if slices.ContainsFunc(o.units, canary) {
 			w.writeStages(s) // The rollout that this one replaces may not have passed the stages.
 		}
 	}
 
 	for _, move := range moves {
-		w.move(move)
+		w.writeMove(move)
 	}
 
 	w.restartClients()
-	w.finish(result.Unresolved)
-	return w.phases()
+	w.writeFinalSteps(result.Unresolved)
+	return w.finishPhases()
 }
 
 // advanceBarrier returns the steps written since the last barrier, and moves the barrier behind them. A step that waits
 // for them begins after all earlier steps have had their effect.
-func (w *writer) barrier() (after []int) {
-	for ; w.awaited < len(w.steps); w.awaited++ {
-		after = append(after, w.awaited+1)
+func (w *stepWriter) advanceBarrier() (after []int) {
+	for ; w.awaitedSteps < len(w.steps); w.awaitedSteps++ {
+		after = append(after, w.awaitedSteps+1)
 	}
 	return after
 }
 
 // writeBatch calls add, and makes the steps that it adds wait for all earlier steps. In a plan without phases, they do
 // not wait for Files and Scripts steps.
-func (w *writer) batch(add func()) {
+func (w *stepWriter) writeBatch(add func()) {
 	first := len(w.steps)
 	add()
 	if len(w.steps) == first {
@@ -87,11 +90,11 @@ func (w *writer) batch(add func()) {
 	}
 
 	s := &w.steps[first]
-	for s.After = nil; w.awaited < first; w.awaited++ {
-		kind := w.steps[w.awaited].Kind
+	for s.After = nil; w.awaitedSteps < first; w.awaitedSteps++ {
+		kind := w.steps[w.awaitedSteps].Kind
 		onlyChangesFiles := kind == Files || kind == Scripts
 		if w.want.phased || !onlyChangesFiles {
-			s.After = append(s.After, w.awaited+1)
+			s.After = append(s.After, w.awaitedSteps+1)
 		}
 	}
 
@@ -106,38 +109,38 @@ func (w *writer) batch(add func()) {
 }
 
 // writeModelChanges writes the steps that change the model without stopping or starting a unit.
-func (w *writer) changeModel() {
-	m := w.planner
-	if len(w.gone) > 0 {
+func (w *stepWriter) writeModelChanges() {
+	p := w.planner
+	if len(w.removals) > 0 {
 		var paths []string
-		w.batch(func() {
-			for _, g := range w.gone {
-				m.remove(g)
-				paths = append(paths, g.path)
+		w.writeBatch(func() {
+			for _, rem := range w.removals {
+				p.undeployAndRemove(rem)
+				paths = append(paths, rem.path)
 			}
 		})
 
-		w.addPhase(i18n.Textf("remove %s: %s", someInstances(paths), w.gone[0].reason))
+		w.addPhase(i18n.Textf("remove %s: %s", listInstances(paths), w.removals[0].reason))
 		w.drafts[len(w.drafts)-1].path = paths[0]
 	}
 
-	first := w.described()
+	first := w.lastStepInPhase()
 
-	w.batch(func() {
-		m.setValues(nil)
-		m.graph(w.bridge)
-		m.recipes()
-		m.scripts()
-		m.upgrade()
+	w.writeBatch(func() {
+		p.addValueSteps(nil)
+		p.addGraphStep(w.bridge)
+		p.addRecipeSteps()
+		p.addScriptsStep()
+		p.addTemplateStep()
 
-		for _, n := range w.new {
-			m.add(n)
+		for _, add := range w.additions {
+			p.addAndStart(add)
 		}
 
 		confirmations := len(w.steps)
 
 		for _, r := range w.reruns {
-			m.confirmConsumers(slices.Concat(r.from, r.to))
+			p.confirmConsumers(slices.Concat(r.from, r.to))
 		}
 
 		for k := confirmations; k < len(w.steps); k++ {
@@ -145,16 +148,16 @@ func (w *writer) changeModel() {
 		}
 
 		for _, s := range w.have.Statuses {
-			silent := s.Machine && s.State == lifecycle.Problem && !s.SetupFailed
-			stays := !w.isRemoved(s.Path) && !w.replaces(s.Path)
-			if w.want.Resume && silent && stays {
-				w.step(Step{Kind: Start, Path: s.Path, Reason: Unstarted(s), Op: manager.StartAlone{Path: s.Path}})
+			isUnreachable := s.Machine && s.State == lifecycle.Problem && !s.SetupFailed
+			stays := !w.isRemoved(s.Path) && !w.willReplace(s.Path)
+			if w.want.Resume && isUnreachable && stays {
+				w.addStep(Step{Kind: Start, Path: s.Path, Reason: Unstarted(s), Op: manager.StartAlone{Path: s.Path}})
 			}
 		}
 	})
 
 	if first < len(w.steps) {
-		w.addPhase(summary(w.steps[first:]))
+		w.addPhase(summarizeSteps(w.steps[first:]))
 		d := &w.drafts[len(w.drafts)-1]
 		for _, s := range w.steps[first:] {
 			d.path = cmp.Or(d.path, s.Path)
@@ -163,7 +166,7 @@ func (w *writer) changeModel() {
 }
 
 // writeMove writes the steps of one move, with its weights and gates.
-func (w *writer) move(move search.Move) {
+func (w *stepWriter) writeMove(move search.Move) {
 	g := w.groups[move.Group]
 	earlier := maps.Clone(w.running)
 	first := len(w.steps)
@@ -171,15 +174,15 @@ func (w *writer) move(move search.Move) {
 	stops := move.OwnStops
 	starts := move.OwnStarts
 
-	w.count(slices.Concat(move.Stops, stops), -1)
-	w.count(slices.Concat(move.Starts, starts), 1)
+	w.updateRunning(slices.Concat(move.Stops, stops), -1)
+	w.updateRunning(slices.Concat(move.Starts, starts), 1)
 
 	grown := slices.DeleteFunc(slices.Clone(w.strategies), func(s *strategy) bool {
-		return w.running[newOf(s.gate.Type)] <= earlier[newOf(s.gate.Type)]
+		return w.running[newSubject(s.gate.Type)] <= earlier[newSubject(s.gate.Type)]
 	})
 	// An instance must have its weight before it publishes its exports.
 	for _, s := range grown {
-		if s.passed < len(s.stages) && s.stages[s.passed] != (rollout.Amount{N: 100, Percent: true}) {
+		if s.stagesWritten < len(s.stages) && s.stages[s.stagesWritten] != (rollout.Amount{N: 100, Percent: true}) {
 			w.weighStage(s)
 		}
 	}
@@ -187,15 +190,15 @@ func (w *writer) move(move search.Move) {
 	w.stopMembers(move.Stops, g)
 
 	switch whole := move.Whole && move.Down && move.Up; {
-	case whole && units[0].restartable():
+	case whole && units[0].isRestartable():
 		w.restartUnits(g, units)
 
-	case whole && units[0].replaces && len(units[0].gone)+len(units[0].added) == 0:
+	case whole && units[0].replacesMachine && len(units[0].removals)+len(units[0].additions) == 0:
 		w.replaceUnits(g, units, starts)
 
 	default:
 		// Undeploying a unit also stops it.
-		undeployed := len(units[0].gone) > 0 && units[0].gone[0].path == units[0].top().path
+		undeployed := len(units[0].removals) > 0 && units[0].removals[0].path == units[0].topInstance().path
 		needsStops := w.want.phased || !undeployed
 		if g.Change != search.Remove && needsStops {
 			w.stopMembers(stops, g)
@@ -205,16 +208,16 @@ func (w *writer) move(move search.Move) {
 			w.removeUnits(g, units)
 		}
 
-		if move.Down && units[0].replaces {
-			e := entry{verb: verbUndeploy, of: member{group: g}, reason: units[0].reason}
-			w.phase(e, units, func() { w.undeployMachines(units) })
+		if move.Down && units[0].replacesMachine {
+			e := phaseEntry{verb: verbUndeploy, member: member{group: g}, reason: units[0].reason}
+			w.writePhase(e, units, func() { w.undeployMachines(units) })
 		}
 
-		added := move.Whole && g.Change == search.Add && len(units[0].added) > 0
+		startsWithAdd := move.Whole && g.Change == search.Add && len(units[0].additions) > 0
 		if move.Up {
-			w.addUnits(g, units, added)
+			w.addUnits(g, units, startsWithAdd)
 		}
-		if !added {
+		if !startsWithAdd {
 			w.startMembers(starts, true)
 		}
 	}
@@ -231,39 +234,39 @@ func (w *writer) move(move search.Move) {
 }
 
 // updateRunning adds the instances of actions to w.running if sign is 1, or subtracts them if it is -1.
-func (w *writer) count(actions []search.Action, sign int) {
+func (w *stepWriter) updateRunning(actions []search.Action, sign int) {
 	for _, a := range actions {
-		w.tally(w.running, []part{w.members[a.Member].example()}, sign*(a.To-a.From))
+		w.addToCounts(w.running, []unitInstance{w.members[a.Member].firstInstance()}, sign*(a.To-a.From))
 	}
 }
 
 // stopMembers writes the Stop steps for actions, except for machines. cause is the group whose change requires them.
-func (w *writer) stopMembers(actions []search.Action, cause *group) {
+func (w *stepWriter) stopMembers(actions []search.Action, cause *group) {
 	for _, a := range actions {
 		m := w.members[a.Member]
-		e := entry{verb: verbStop, of: m, reason: cause.units[0].reason}
+		e := phaseEntry{verb: verbStop, member: m, reason: cause.units[0].reason}
 		if m.group != cause {
-			e.reason = i18n.Textf("it depends on %s", cause.units[0].top().path)
+			e.reason = i18n.Textf("it depends on %s", cause.units[0].topInstance().path)
 		}
 
-		if g := w.graphOf(m.example()); g.IsMachine(g.Component(m.example().decl.Component)) {
+		if g := w.graphOf(m.firstInstance()); g.IsMachine(g.Component(m.firstInstance().decl.Component)) {
 			continue
 		}
 
-		w.each(e, m.group.units[a.From:a.To], func(u *unit) {
-			op := manager.Request{Path: m.in(u).path, State: lifecycle.DeployedStopped}
-			w.step(Step{Kind: Stop, Path: op.Path, Reason: e.reason, Destroy: true, Gate: true, Op: op})
+		w.writeBatchPhase(e, m.group.units[a.From:a.To], func(u *unit) {
+			op := manager.Request{Path: m.instanceIn(u).path, State: lifecycle.DeployedStopped}
+			w.addStep(Step{Kind: Stop, Path: op.Path, Reason: e.reason, Destroy: true, Gate: true, Op: op})
 		})
 	}
 }
 
 // startMembers writes the Start steps for actions. If gate is true, the next step waits until the instances are
 // started.
-func (w *writer) startMembers(actions []search.Action, gate bool) {
+func (w *stepWriter) startMembers(actions []search.Action, gate bool) {
 	for _, a := range actions {
 		m := w.members[a.Member]
-		e := entry{verb: verbStart, of: m}
-		upgrades := func(p part) bool {
+		e := phaseEntry{verb: verbStart, member: m}
+		upgrades := func(p unitInstance) bool {
 			isOutdated := w.upgraded[p.path] || w.stale[p.path]
 			return m.after && !w.started[p.path] && isOutdated
 		}
@@ -271,27 +274,27 @@ func (w *writer) startMembers(actions []search.Action, gate bool) {
 		switch {
 		case !gate:
 			e.reason = "it will wait for an import"
-		case upgrades(m.in(m.group.units[a.From])):
+		case upgrades(m.instanceIn(m.group.units[a.From])):
 			e.verb = verbUpgradeAndStart
 		case m.group.Change == search.Add:
 			e.reason = m.group.units[0].reason
 		}
 
 		if m.after {
-			e.started = []part{m.example()}
+			e.started = []unitInstance{m.firstInstance()}
 		}
 
-		w.each(e, m.group.units[a.From:a.To], func(u *unit) {
-			p := m.in(u)
+		w.writeBatchPhase(e, m.group.units[a.From:a.To], func(u *unit) {
+			p := m.instanceIn(u)
 			reason := i18n.Text("what it needs runs again")
 			if m.after && !w.started[p.path] {
 				reason = u.reason
-				if len(u.added) > 0 {
+				if len(u.additions) > 0 {
 					reason = "new instances are started"
 				}
 			}
 
-			w.step(Step{
+			w.addStep(Step{
 				Kind:   Start,
 				Path:   p.path,
 				Reason: cmp.Or(e.reason, reason),
@@ -305,7 +308,7 @@ func (w *writer) startMembers(actions []search.Action, gate bool) {
 }
 
 // restartUnits writes one Restart or Reload step for each unit.
-func (w *writer) restartUnits(g *group, units []*unit) {
+func (w *stepWriter) restartUnits(g *group, units []*unit) {
 	var action verb
 	switch g.Change {
 	case search.Replace:
@@ -319,9 +322,9 @@ func (w *writer) restartUnits(g *group, units []*unit) {
 		}
 	}
 
-	e := entry{verb: action, of: member{group: g}, reason: units[0].reason, started: units[0].after}
-	w.each(e, units, func(u *unit) {
-		w.step(w.upgradeStep(*u.restart))
+	e := phaseEntry{verb: action, member: member{group: g}, reason: units[0].reason, started: units[0].after}
+	w.writeBatchPhase(e, units, func(u *unit) {
+		w.addStep(w.upgradeStep(*u.restart))
 		for _, p := range u.after {
 			w.started[p.path] = true
 		}
@@ -329,37 +332,38 @@ func (w *writer) restartUnits(g *group, units []*unit) {
 }
 
 // removeUnits writes the steps that undeploy and then remove the instances that the units lose.
-func (w *writer) removeUnits(g *group, units []*unit) {
-	for k, first := range units[0].gone {
-		at := max(0, slices.IndexFunc(units[0].before, func(p part) bool { return model.Within(p.path, first.path) }))
+func (w *stepWriter) removeUnits(g *group, units []*unit) {
+	for k, first := range units[0].removals {
+		at := max(0,
+			slices.IndexFunc(units[0].before, func(p unitInstance) bool { return model.Within(p.path, first.path) }))
 
-		w.batch(func() {
+		w.writeBatch(func() {
 			for _, u := range units {
-				w.undeploy(u.gone[k])
+				w.addUndeploySteps(u.removals[k])
 			}
 		})
 
-		e := entry{verb: verbRemove, of: member{g, false, at}, reason: first.reason}
-		w.each(e, units, func(u *unit) { w.drop(u.gone[k]) })
+		e := phaseEntry{verb: verbRemove, member: member{g, false, at}, reason: first.reason}
+		w.writeBatchPhase(e, units, func(u *unit) { w.addRemoveStep(u.removals[k]) })
 	}
 }
 
 // addUnits writes the steps that add the new instances of the units and, if start is true, start them.
-func (w *writer) addUnits(g *group, units []*unit, start bool) {
-	for k, first := range units[0].added {
-		at := slices.IndexFunc(units[0].after, func(p part) bool { return p.path == first.path() })
-		e := entry{verb: verbAdd, of: member{g, true, at}, reason: first.reason}
+func (w *stepWriter) addUnits(g *group, units []*unit, start bool) {
+	for k, first := range units[0].additions {
+		at := slices.IndexFunc(units[0].after, func(p unitInstance) bool { return p.path == first.path() })
+		e := phaseEntry{verb: verbAdd, member: member{g, true, at}, reason: first.reason}
 		if start {
 			e.started = units[0].after
 		}
 
-		w.each(e, units, func(u *unit) {
-			n := u.added[k]
-			op := manager.Add{Parent: n.parent, Instance: n.decl, SurgeOf: u.surgeOf}
-			w.step(Step{Kind: Add, Path: n.path(), Reason: n.reason, Op: op})
+		w.writeBatchPhase(e, units, func(u *unit) {
+			add := u.additions[k]
+			op := manager.Add{Parent: add.parent, Instance: add.decl, SurgeOf: u.surgeOf}
+			w.addStep(Step{Kind: Add, Path: add.path(), Reason: add.reason, Op: op})
 
 			if start {
-				w.start(n.path(), "new instances are started")
+				w.addStartStep(add.path(), "new instances are started")
 				w.steps[len(w.steps)-1].Gate = true
 			}
 		})
@@ -368,9 +372,9 @@ func (w *writer) addUnits(g *group, units []*unit, start bool) {
 
 // writeFinalSteps requests the start of the unresolved members, which will wait for an import. It then removes what
 // only the rollout has needed: the temporary replicas and the bridge graph.
-func (w *writer) finish(unresolved []int) {
+func (w *stepWriter) writeFinalSteps(unresolved []int) {
 	for _, k := range unresolved {
-		if m := w.members[k]; !m.example().waiting && !m.group.Temporary && m.group.Change != search.Rerun {
+		if m := w.members[k]; !m.firstInstance().waiting && !m.group.Temporary && m.group.Change != search.Rerun {
 			w.startMembers([]search.Action{{Member: k, Span: search.Span{To: m.group.Size}}}, false)
 		}
 	}
@@ -381,27 +385,31 @@ func (w *writer) finish(unresolved []int) {
 			continue
 		}
 
-		w.batch(func() {
+		w.writeBatch(func() {
 			for _, u := range g.units {
-				op := manager.Request{Path: u.top().path, State: lifecycle.NotDeployed}
-				w.step(Step{Kind: Undeploy, Path: op.Path, Reason: reason, Op: op})
+				op := manager.Request{Path: u.topInstance().path, State: lifecycle.NotDeployed}
+				w.addStep(Step{Kind: Undeploy, Path: op.Path, Reason: reason, Op: op})
 			}
 		})
 
-		w.each(entry{verb: verbRemove, of: member{g, true, 0}}, g.units, func(u *unit) {
-			op := manager.Remove{Path: u.top().path, Deferred: true}
-			w.step(Step{Kind: Remove, Path: op.Path, Reason: reason, Op: op})
+		w.writeBatchPhase(phaseEntry{verb: verbRemove, member: member{g, true, 0}}, g.units, func(u *unit) {
+			op := manager.Remove{Path: u.topInstance().path, Deferred: true}
+			w.addStep(Step{Kind: Remove, Path: op.Path, Reason: reason, Op: op})
 		})
 	}
 
-	if reason := changes(w.bridge, w.want.App.Graph); reason != "" {
-		w.step(Step{Kind: Graph, Reason: reason, Op: manager.SetGraph{Graph: w.want.App.Graph}}, w.barrier()...)
+	if reason := describeGraphChanges(w.bridge, w.want.App.Graph); reason != "" {
+		w.addStep(Step{
+			Kind:   Graph,
+			Reason: reason,
+			Op:     manager.SetGraph{Graph: w.want.App.Graph},
+		}, w.advanceBarrier()...)
 		w.addPhase(i18n.Textf("change graph: %s", reason))
 	}
 }
 
 // summarizeSteps describes the steps that change the model in one line.
-func summary(steps []Step) i18n.Text {
+func summarizeSteps(steps []Step) i18n.Text {
 	var texts []i18n.Text
 	for len(steps) > 0 {
 		s := steps[0]
@@ -410,10 +418,10 @@ func summary(steps []Step) i18n.Text {
 			paths = append(paths, steps[0].Path)
 		}
 
-		what := s.what(someInstances(paths))
+		what := s.describeAction(listInstances(paths))
 		switch s.Kind {
 		case Scripts:
-			texts = append(texts, i18n.Textf("change %s", someFiles(s.scripts)))
+			texts = append(texts, i18n.Textf("change %s", listFiles(s.scripts)))
 		case Graph:
 			texts = append(texts, i18n.Textf("%s (%s)", what, s.Reason))
 		default:

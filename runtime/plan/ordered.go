@@ -30,8 +30,8 @@ type orderer struct {
 	// changing has the components whose instances are either old or new.
 	changing map[string]bool
 	// countBefore and countAfter count the instances of each subject, without the temporary replicas of a surge.
-	before, after map[rollout.Subject]int
-	strategies    []*strategy
+	countBefore, countAfter map[rollout.Subject]int
+	strategies              []*strategy
 	// reweigh has the operations that change the weights left by an earlier rollout.
 	reweigh []manager.Weigh
 
@@ -55,14 +55,14 @@ func linesFor(want Want, have Have) (lines []rollout.Line) {
 	}
 
 	for _, l := range rollout.Of(have.Scripts) {
-		lines = append(lines, reversed(l))
+		lines = append(lines, swapAges(l))
 	}
 
 	return lines
 }
 
 // swapAges returns a line with old and new swapped.
-func reversed(l rollout.Line) rollout.Line {
+func swapAges(l rollout.Line) rollout.Line {
 	opposite := map[rollout.Age]rollout.Age{rollout.Old: rollout.New, rollout.New: rollout.Old}
 	l.Subject.Age = opposite[l.Subject.Age]
 	l.Other.Age = opposite[l.Other.Age]
@@ -70,7 +70,7 @@ func reversed(l rollout.Line) rollout.Line {
 }
 
 // makeOrderedPlan returns a plan that follows lines. If no order does, the plan has a Conflict without Fixes.
-func ordered(want Want, have Have, lines []rollout.Line) Plan {
+func makeOrderedPlan(want Want, have Have, lines []rollout.Line) Plan {
 	if want.AtOnce {
 		lines = slices.DeleteFunc(slices.Clone(lines), func(l rollout.Line) bool {
 			return l.Kind == rollout.AtLeast || !l.Kind.Invariant()
@@ -81,18 +81,23 @@ func ordered(want Want, have Have, lines []rollout.Line) Plan {
 	written := func(l rollout.Line) bool { return isSurge(l) && !l.Default() }
 	if want.Back && slices.ContainsFunc(lines, written) {
 		rest := slices.DeleteFunc(slices.Clone(lines), written)
-		if p := ordered(want, have, append(rest, overlapLines(want, have, rest)...)); p.Conflict == nil {
+		if p := makeOrderedPlan(want, have, append(rest, overlapLines(want, have, rest)...)); p.Conflict == nil {
 			return p
 		}
 	}
 
-	o := &orderer{planner: compare(want, have), lines: lines, bridge: want.App.Graph, types: map[string][]string{}}
-	o.countStates()
+	o := &orderer{
+		planner: findDifferences(want, have),
+		lines:   lines,
+		bridge:  want.App.Graph,
+		types:   map[string][]string{},
+	}
+	o.countServing()
 	moved := o.movedBindings() // This comes first, because findUnits moves the removals into the units.
 	o.findUnits()
 
 	if !o.needsOrder() {
-		return compare(want, have).inWaves()
+		return findDifferences(want, have).planInWaves()
 	}
 
 	o.stopBeforeMoves(moved)
@@ -104,34 +109,34 @@ func ordered(want Want, have Have, lines []rollout.Line) Plan {
 	o.findGroups()
 	o.findFloors()
 
-	if c := o.noWayBack(); c != nil {
+	if c := o.rollbackConflict(); c != nil {
 		return Plan{Conflict: c, context: want.Context}
 	}
 
 	o.problem.AtOnce = want.AtOnce
-	result := o.solve()
+	result := o.searchOrder()
 	if result.Outcome != search.Found && len(o.problem.Lines) == 0 {
 		// Search again without regard to imports. The agents then stop and start the importers.
 		for k := range o.problem.Members {
 			o.problem.Members[k].Needs = nil
 		}
-		result = o.solve()
+		result = o.searchOrder()
 	}
 
 	if result.Outcome != search.Found {
-		return Plan{Conflict: o.conflict(result), context: want.Context}
+		return Plan{Conflict: o.describeConflict(result), context: want.Context}
 	}
 
-	return o.plan(result)
+	return o.buildPlan(result)
 }
 
 // needsOrder reports whether the order of the units matters. Without written lines, it does not matter if all units
 // only start, or if all units are only removed.
 func (o *orderer) needsOrder() bool {
-	stops := slices.ContainsFunc(o.units, func(u *unit) bool { return !u.keeps && len(u.before) > 0 })
+	stops := slices.ContainsFunc(o.units, func(u *unit) bool { return !u.isKept && len(u.before) > 0 })
 	starts := slices.ContainsFunc(o.units, func(u *unit) bool { return len(u.after) > 0 })
 	moves := slices.ContainsFunc(o.steps, func(s Step) bool { return s.Kind == Rename }) ||
-		slices.ContainsFunc(o.gone, func(g gone) bool { return o.deployed(g.path) })
+		slices.ContainsFunc(o.removals, func(rem removal) bool { return o.isDeployed(rem.path) })
 	if o.want.phased {
 		return stops || starts
 	}
@@ -141,7 +146,7 @@ func (o *orderer) needsOrder() bool {
 
 // searchOrder searches for an order in which changed jobs run again before their importers change. If there is no such
 // order, it adds a warning and accepts any order.
-func (o *orderer) solve() search.Result {
+func (o *orderer) searchOrder() search.Result {
 	strict := o.problem
 	strict.Members = slices.Clone(strict.Members)
 
@@ -152,7 +157,7 @@ func (o *orderer) solve() search.Result {
 			if at := slices.IndexFunc(from, oldJob); at >= 0 && m.after {
 				strict.Members[k].Needs = slices.Clone(strict.Members[k].Needs)
 				strict.Members[k].Needs[n] = slices.DeleteFunc(slices.Clone(from), oldJob)
-				jobs = append(jobs, o.members[from[at]].example().path)
+				jobs = append(jobs, o.members[from[at]].firstInstance().path)
 			}
 		}
 	}
@@ -163,7 +168,7 @@ func (o *orderer) solve() search.Result {
 	}
 
 	o.warn("new instances start before %s has run again, because no other order keeps the invariants",
-		someJobs(slices.Compact(slices.Sorted(slices.Values(jobs)))))
+		listJobs(slices.Compact(slices.Sorted(slices.Values(jobs)))))
 	return search.Solve(&o.problem)
 }
 
@@ -175,8 +180,8 @@ func (o *orderer) warn(format i18n.Text, args ...any) {
 }
 
 // buildPlan returns the plan that executes the moves of a successful search.
-func (o *orderer) plan(result search.Result) Plan {
-	phases := o.write(result)
+func (o *orderer) buildPlan(result search.Result) Plan {
+	phases := o.writeSteps(result)
 
 	p := Plan{
 		Steps:    o.steps,
@@ -186,7 +191,7 @@ func (o *orderer) plan(result search.Result) Plan {
 		Replaced: o.replaced,
 		Surge:    map[string]string{},
 		warnings: o.warnings,
-		inPlace:  o.allInPlace(),
+		inPlace:  o.upgradesAllInPlace(),
 		context:  o.want.Context,
 	}
 
@@ -207,20 +212,20 @@ func (o *orderer) plan(result search.Result) Plan {
 	}
 
 	for _, u := range o.units {
-		if u.keeps && !stopped[u.top().path] {
+		if u.isKept && !stopped[u.topInstance().path] {
 			p.Unchanged++
 		}
-		if u.replaces {
-			p.Machines = append(p.Machines, u.top().path)
+		if u.replacesMachine {
+			p.Machines = append(p.Machines, u.topInstance().path)
 		}
 		if u.surgeOf != "" && model.Parent(u.surgeOf) == "" {
-			p.Surge[u.top().path] = u.surgeOf
+			p.Surge[u.topInstance().path] = u.surgeOf
 		}
 
-		for _, part := range slices.Concat(u.before, u.after) {
-			isOld := part.old || o.stale[part.path]
-			if isOld && o.inPlace(part.decl.Component) {
-				p.order.Old = append(p.order.Old, part.path)
+		for _, instance := range slices.Concat(u.before, u.after) {
+			isOld := instance.old || o.stale[instance.path]
+			if isOld && o.upgradesInPlace(instance.decl.Component) {
+				p.order.Old = append(p.order.Old, instance.path)
 			}
 		}
 	}
@@ -257,13 +262,13 @@ func (o *orderer) typesOf(component string) []string {
 // is undone.
 func (o *orderer) findAges() {
 	o.changing = map[string]bool{}
-	o.before = map[rollout.Subject]int{}
-	o.after = map[rollout.Subject]int{}
+	o.countBefore = map[rollout.Subject]int{}
+	o.countAfter = map[rollout.Subject]int{}
 
-	had := map[string]bool{}
-	has := map[string]bool{}
+	hadInstance := map[string]bool{}
+	hasInstance := map[string]bool{}
 	for _, s := range o.have.Statuses {
-		had[s.Component] = true
+		hadInstance[s.Component] = true
 		isOutdated := o.upgraded[s.Path] || o.stale[s.Path]
 		inUnfinishedRollout := (o.want.Back && s.Age != rollout.AnyAge) || s.Weight != nil
 		if isOutdated || inUnfinishedRollout {
@@ -271,47 +276,47 @@ func (o *orderer) findAges() {
 		}
 	}
 
-	var was, is []part
+	var before, after []unitInstance
 	for _, u := range o.units {
-		is = append(is, u.after...)
-		if u.keeps {
-			is = append(is, u.before...)
+		after = append(after, u.after...)
+		if u.isKept {
+			after = append(after, u.before...)
 		}
 
 		if o.rankOf(u) != rankSurplus {
-			was = append(was, u.before...)
+			before = append(before, u.before...)
 		}
 	}
 
-	loses := map[string]bool{}
-	for _, p := range was {
-		loses[p.decl.Component] = loses[p.decl.Component] || p.old
+	losesOldInstance := map[string]bool{}
+	for _, p := range before {
+		losesOldInstance[p.decl.Component] = losesOldInstance[p.decl.Component] || p.old
 	}
 
-	for _, p := range is {
-		has[p.decl.Component] = true
+	for _, p := range after {
+		hasInstance[p.decl.Component] = true
 		isNew := o.status[p.path] == nil || o.isRemoved(p.path)
-		if loses[p.decl.Component] && isNew {
+		if losesOldInstance[p.decl.Component] && isNew {
 			o.changing[p.decl.Component] = true
 		}
 	}
 
-	for _, p := range slices.Concat(was, is) {
-		if c := p.decl.Component; had[c] != has[c] {
+	for _, p := range slices.Concat(before, after) {
+		if c := p.decl.Component; hadInstance[c] != hasInstance[c] {
 			o.changing[c] = true
 		}
 	}
 
-	o.tally(o.before, was, 1)
-	o.tally(o.after, is, 1)
+	o.addToCounts(o.countBefore, before, 1)
+	o.addToCounts(o.countAfter, after, 1)
 }
 
 // addToCounts adds n to the count of a subject for each of the instances that belongs to the subject.
-func (o *orderer) tally(counts map[rollout.Subject]int, parts []part, n int) {
-	for _, p := range parts {
+func (o *orderer) addToCounts(counts map[rollout.Subject]int, instances []unitInstance, n int) {
+	for _, p := range instances {
 		for _, typ := range o.typesOf(p.decl.Component) {
 			counts[rollout.Subject{Type: typ}] += n
-			if age := o.age(p); age != rollout.AnyAge {
+			if age := o.ageOf(p); age != rollout.AnyAge {
 				counts[rollout.Subject{Age: age, Type: typ}] += n
 			}
 		}
@@ -319,7 +324,7 @@ func (o *orderer) tally(counts map[rollout.Subject]int, parts []part, n int) {
 }
 
 // ageOf returns whether an instance is old or new, or AnyAge if its component does not change.
-func (o *orderer) age(p part) rollout.Age {
+func (o *orderer) ageOf(p unitInstance) rollout.Age {
 	switch {
 	case !o.changing[p.decl.Component]:
 		return rollout.AnyAge
@@ -330,45 +335,47 @@ func (o *orderer) age(p part) rollout.Age {
 }
 
 // matchesSubject reports whether an instance has the type and the age of a subject.
-func (o *orderer) matches(p part, s rollout.Subject) bool {
-	return (s.Age == rollout.AnyAge || s.Age == o.age(p)) && slices.Contains(o.typesOf(p.decl.Component), s.Type)
+func (o *orderer) matchesSubject(p unitInstance, s rollout.Subject) bool {
+	return (s.Age == rollout.AnyAge || s.Age == o.ageOf(p)) && slices.Contains(o.typesOf(p.decl.Component), s.Type)
 }
 
 // countMatching returns how many of the instances match a subject.
-func (o *orderer) countIn(parts []part, s rollout.Subject) (n int) {
-	for _, p := range parts {
-		if o.matches(p, s) {
+func (o *orderer) countMatching(instances []unitInstance, s rollout.Subject) (n int) {
+	for _, p := range instances {
+		if o.matchesSubject(p, s) {
 			n++
 		}
 	}
 	return n
 }
 
-func oldOf(typ string) rollout.Subject { return rollout.Subject{Age: rollout.Old, Type: typ} }
-func newOf(typ string) rollout.Subject { return rollout.Subject{Age: rollout.New, Type: typ} }
+func oldSubject(typ string) rollout.Subject { return rollout.Subject{Age: rollout.Old, Type: typ} }
+func newSubject(typ string) rollout.Subject { return rollout.Subject{Age: rollout.New, Type: typ} }
 
 // findInvariants fills the lines of the search problem. It resolves each percentage so that the numbers of instances
 // both before and after the change satisfy it.
 func (o *orderer) findInvariants() {
-	atEnd := func(s rollout.Subject) rollout.Count { return rollout.Count{Serving: o.after[s], Running: o.after[s]} }
+	atEnd := func(s rollout.Subject) rollout.Count {
+		return rollout.Count{Serving: o.countAfter[s], Running: o.countAfter[s]}
+	}
 	skipped := func(s rollout.Subject) bool {
-		return s.Age != rollout.AnyAge && o.before[oldOf(s.Type)]+o.after[newOf(s.Type)] == 0
+		return s.Age != rollout.AnyAge && o.countBefore[oldSubject(s.Type)]+o.countAfter[newSubject(s.Type)] == 0
 	}
 
 	for _, l := range o.lines {
-		all := max(o.before[l.Subject], o.after[l.Subject])
+		total := max(o.countBefore[l.Subject], o.countAfter[l.Subject])
 		if l.Kind == rollout.AtLeast {
-			all = min(o.before[l.Subject], o.after[l.Subject])
+			total = min(o.countBefore[l.Subject], o.countAfter[l.Subject])
 		}
 
 		if !l.Kind.Invariant() || skipped(l.Subject) || skipped(l.Other) {
 			continue
 		}
 
-		l = l.Resolved(all)
+		l = l.Resolved(total)
 		// The previous release did not keep this line.
 		if o.want.Back && l.Excess(atEnd(l.Subject), atEnd(l.Other)) > 0 {
-			l.Amount.N = o.after[l.Subject]
+			l.Amount.N = o.countAfter[l.Subject]
 			if l.Kind > rollout.AtMost || l.Amount.N == 0 {
 				continue
 			}

@@ -23,23 +23,23 @@ type Phase struct {
 }
 
 // draftPhase is a phase to which steps may still be added.
-type draft struct {
+type draftPhase struct {
 	Phase
 	// entries are the actions of the phase, which alternate in rounds.
-	entries []entry
+	entries []phaseEntry
 	gates   []i18n.Text
 }
 
 // phaseEntry describes what a phase does to one member of a group.
-type entry struct {
+type phaseEntry struct {
 	verb   verb
 	reason i18n.Text
-	of     member
+	member member
 	// started lists the instances of the first unit that the entry starts with the new version.
-	started []part
+	started []unitInstance
 	paths   []string
 	// batchCount is the number of batches, and largestBatch is the size of the largest.
-	batches, batch int
+	batchCount, largestBatch int
 }
 
 // verb is the action of a phaseEntry.
@@ -70,7 +70,7 @@ func (v verb) Words() i18n.Text {
 }
 
 // lastStepInPhase returns the number of the last step that belongs to a phase, or 0 if there is no phase yet.
-func (w *writer) described() int {
+func (w *stepWriter) lastStepInPhase() int {
 	if len(w.drafts) == 0 {
 		return 0
 	}
@@ -78,12 +78,14 @@ func (w *writer) described() int {
 }
 
 // addPhase makes a phase of the steps that do not belong to a phase yet.
-func (w *writer) addPhase(text i18n.Text) {
-	w.drafts = append(w.drafts, draft{Phase: Phase{First: w.described() + 1, Last: len(w.steps), Text: text}})
+func (w *stepWriter) addPhase(text i18n.Text) {
+	w.drafts = append(w.drafts, draftPhase{
+		Phase: Phase{First: w.lastStepInPhase() + 1, Last: len(w.steps), Text: text},
+	})
 }
 
 // addGateToPhase extends the last phase to the latest step, and adds the text of a gate to it.
-func (w *writer) remark(gate i18n.Text) {
+func (w *stepWriter) addGateToPhase(gate i18n.Text) {
 	d := &w.drafts[len(w.drafts)-1]
 	d.Last = len(w.steps)
 	if !slices.Contains(d.gates, gate) {
@@ -92,9 +94,9 @@ func (w *writer) remark(gate i18n.Text) {
 }
 
 // writeBatchPhase writes a phase that consists of one batch. It calls add to write the steps of each unit.
-func (w *writer) each(e entry, units []*unit, add func(*unit)) {
-	w.phase(e, units, func() {
-		w.batch(func() {
+func (w *stepWriter) writeBatchPhase(e phaseEntry, units []*unit, add func(*unit)) {
+	w.writePhase(e, units, func() {
+		w.writeBatch(func() {
 			for _, u := range units {
 				add(u)
 			}
@@ -104,25 +106,25 @@ func (w *writer) each(e entry, units []*unit, add func(*unit)) {
 
 // writePhase calls write, and records the steps that it writes for units as a phase. If one of the last phases did the
 // same to other units, that phase and all later phases are merged into one.
-func (w *writer) phase(e entry, units []*unit, write func()) {
-	const longestTurn = 8
+func (w *stepWriter) writePhase(e phaseEntry, units []*unit, write func()) {
+	const maxPhasesPerRound = 8
 	first := len(w.steps)
 	write()
 
 	for _, u := range units {
-		e.paths = append(e.paths, e.of.in(u).path)
+		e.paths = append(e.paths, e.member.instanceIn(u).path)
 	}
 
-	for k := len(w.drafts) - 1; k >= max(0, len(w.drafts)-longestTurn) && w.drafts[k].entries != nil; k-- {
+	for k := len(w.drafts) - 1; k >= max(0, len(w.drafts)-maxPhasesPerRound) && w.drafts[k].entries != nil; k-- {
 		d := &w.drafts[k]
-		at := slices.IndexFunc(d.entries, func(o entry) bool {
-			return o.verb == e.verb && o.of == e.of && o.paths[0] != e.paths[0]
+		at := slices.IndexFunc(d.entries, func(o phaseEntry) bool {
+			return o.verb == e.verb && o.member == e.member && o.paths[0] != e.paths[0]
 		})
 		if at >= 0 {
 			o := &d.entries[at]
 			o.paths = append(o.paths, e.paths...)
-			o.batches++
-			o.batch = max(o.batch, len(units))
+			o.batchCount++
+			o.largestBatch = max(o.largestBatch, len(units))
 
 			for _, later := range w.drafts[k+1:] {
 				d.entries = append(d.entries, later.entries...)
@@ -141,24 +143,24 @@ func (w *writer) phase(e entry, units []*unit, write func()) {
 
 	w.addPhase("")
 	d := &w.drafts[len(w.drafts)-1]
-	e.batches = 1
-	e.batch = len(units)
-	d.entries = []entry{e}
+	e.batchCount = 1
+	e.largestBatch = len(units)
+	d.entries = []phaseEntry{e}
 
-	if job, l := w.irreversible(e.started); l != nil && !w.noReturn && !w.want.Back {
+	if job, l := w.findIrreversibleJob(e.started); l != nil && !w.noReturnWritten && !w.want.Back {
 		d.NoReturn = i18n.Textf("nothing undoes the job %s, and %s forbids the way back", job, l.Cite())
-		w.noReturn = true
+		w.noReturnWritten = true
 		w.steps[first].noReturn = d.NoReturn
 	}
 }
 
 // finishPhases gives each draft its text, and returns the phases.
-func (w *writer) phases() (phases []Phase) {
+func (w *stepWriter) finishPhases() (phases []Phase) {
 	for _, d := range w.drafts {
 		if len(d.entries) == 1 {
-			d.Text = d.entries[0].words()
+			d.Text = d.entries[0].describe()
 		} else if d.entries != nil {
-			d.Text = inRounds(d.entries)
+			d.Text = describeRounds(d.entries)
 		}
 
 		if d.entries != nil {
@@ -166,7 +168,7 @@ func (w *writer) phases() (phases []Phase) {
 		}
 
 		gates := i18n.Join(", ", d.gates...)
-		if gates != "" && d.entries != nil && d.entries[0].batches > 1 {
+		if gates != "" && d.entries != nil && d.entries[0].batchCount > 1 {
 			gates = i18n.Textf("%s after each", gates)
 		}
 
@@ -178,7 +180,7 @@ func (w *writer) phases() (phases []Phase) {
 }
 
 // describeRounds describes the entries of a phase that alternate in rounds.
-func inRounds(entries []entry) i18n.Text {
+func describeRounds(entries []phaseEntry) i18n.Text {
 	var texts []i18n.Text
 	for _, e := range entries {
 		paths := e.paths[0]
@@ -188,23 +190,23 @@ func inRounds(entries []entry) i18n.Text {
 		texts = append(texts, i18n.Textf("%s %s", e.verb, paths))
 	}
 
-	text := i18n.Textf("in %d rounds: %s", entries[0].batches, i18n.Join(", ", texts...))
+	text := i18n.Textf("in %d rounds: %s", entries[0].batchCount, i18n.Join(", ", texts...))
 	return i18n.Join(": ", text, entries[0].reason)
 }
 
 // describe returns the text of a phase that has only this entry.
-func (e entry) words() i18n.Text {
-	const named = 3
+func (e phaseEntry) describe() i18n.Text {
+	const maxNamed = 3
 	text := i18n.Raw(strings.Join(e.paths, ", "))
-	if last := len(e.paths) - 1; last >= named {
-		text = i18n.Textf("%d %s, %s to %s", last+1, e.of.example().decl.Component, e.paths[0], e.paths[last])
+	if last := len(e.paths) - 1; last >= maxNamed {
+		text = i18n.Textf("%d %s, %s to %s", last+1, e.member.firstInstance().decl.Component, e.paths[0], e.paths[last])
 	}
 
 	switch {
-	case e.batch == 1 && len(e.paths) <= named:
+	case e.largestBatch == 1 && len(e.paths) <= maxNamed:
 		text = i18n.Join(", then ", i18n.RawAll(e.paths)...)
-	case e.batches > 1:
-		text = i18n.Textf("%s, %d at a time", text, e.batch)
+	case e.batchCount > 1:
+		text = i18n.Textf("%s, %d at a time", text, e.largestBatch)
 	}
 
 	return i18n.Join(": ", i18n.Textf("%s %s", e.verb, text), e.reason)

@@ -268,13 +268,13 @@ func (p Plan) Notes() (notes []planline.Line) {
 	if len(p.Replaced) > 0 {
 		notes = append(notes, planline.Warningf(
 			"the undeploy recipe may delete the data of %s; with the file %s, changed values are applied in place",
-			someInstances(p.Replaced), model.RolloutFile))
+			listInstances(p.Replaced), model.RolloutFile))
 	}
 
 	if len(p.Outdated) > 0 {
 		notes = append(notes, planline.Warningf(
 			"outdated after this: %s; --restart upgrades in place, and so does an empty file %s",
-			someInstances(p.Outdated), model.RolloutFile))
+			listInstances(p.Outdated), model.RolloutFile))
 	}
 
 	for _, text := range p.warnings {
@@ -299,7 +299,8 @@ func (p Plan) Lines() []planline.Line {
 	}
 	for _, s := range p.Steps {
 		if p.Phases == nil {
-			row(planline.Step, s.Path, i18n.Raw(strconv.Itoa(s.Number)), s.after(), s.what(i18n.Raw(s.Path)), s.Reason)
+			row(planline.Step, s.Path, i18n.Raw(strconv.Itoa(s.Number)),
+				s.describeAfter(), s.describeAction(i18n.Raw(s.Path)), s.Reason)
 		}
 	}
 
@@ -319,7 +320,7 @@ func (p Plan) Lines() []planline.Line {
 func (p Plan) String() string { return strings.Join(planline.Strings(p.Lines()), "\n") }
 
 // describeAction says what a step does to the instances in paths.
-func (s Step) what(paths i18n.Text) i18n.Text {
+func (s Step) describeAction(paths i18n.Text) i18n.Text {
 	if s.deployOnly {
 		return i18n.Textf("start %s without starting it", paths)
 	}
@@ -328,7 +329,7 @@ func (s Step) what(paths i18n.Text) i18n.Text {
 
 // describeAfter names the steps that a step waits for, such as "after 2 and 3" or "after 1 to 5". It returns "" if
 // there are none.
-func (s Step) after() i18n.Text {
+func (s Step) describeAfter() i18n.Text {
 	numbers := slices.Compact(slices.Sorted(slices.Values(s.After)))
 	last := len(numbers) - 1
 	switch {

@@ -10,34 +10,34 @@ import (
 // When the architecture changes in place, additions come first, then importers move, and removals come last.
 
 // competesWith reports whether a new instance may need the host or one of the ports of a removed instance.
-func (m *planner) competes(n added, g gone) bool {
-	now := m.want.App.Graph
+func (p *planner) competesWith(add addition, rem removal) bool {
+	newGraph := p.want.App.Graph
 
-	if m.isMachine(g.old) {
-		return m.want.FixedHosts && now.IsMachine(now.Component(n.decl.Component))
+	if p.isMachine(rem.old) {
+		return p.want.FixedHosts && newGraph.IsMachine(newGraph.Component(add.decl.Component))
 	}
-	if m.machineOf(n.parent) != m.machineOf(g.path) {
+	if p.machineOf(add.parent) != p.machineOf(rem.path) {
 		return false
 	}
 
-	used := ports(m.have.Graph, g.old)
-	needed := ports(now, n.decl)
+	used := exportedPorts(p.have.Graph, rem.old)
+	needed := exportedPorts(newGraph, add.decl)
 	return used == nil || needed == nil ||
 		slices.ContainsFunc(used, func(port string) bool { return slices.Contains(needed, port) })
 }
 
 // takesPort reports whether a new instance asks for a port of a removed instance. The manager would draw another port
 // as long as the removed instance is in the model (MOD-122).
-func (m *planner) takesPort(n added, g gone) bool {
-	isTaken := func(port string) bool { return slices.Contains(m.chosenPorts(g.old), port) }
-	return m.machineOf(n.parent) == m.machineOf(g.path) && slices.ContainsFunc(m.chosenPorts(n.decl), isTaken)
+func (p *planner) takesPort(add addition, rem removal) bool {
+	isTaken := func(port string) bool { return slices.Contains(p.chosenPorts(rem.old), port) }
+	return p.machineOf(add.parent) == p.machineOf(rem.path) && slices.ContainsFunc(p.chosenPorts(add.decl), isTaken)
 }
 
 // chosenPorts returns the values that a tree of instances gives to random ports.
-func (m *planner) chosenPorts(top *model.Instance) (list []string) {
+func (p *planner) chosenPorts(top *model.Instance) (list []string) {
 	for _, i := range model.Walk([]*model.Instance{top}) {
 		for _, o := range i.Overrides {
-			if slices.Contains(m.randoms(i), o.Name) {
+			if slices.Contains(p.randomPortNames(i), o.Name) {
 				list = append(list, o.Value)
 			}
 		}
@@ -47,10 +47,10 @@ func (m *planner) chosenPorts(top *model.Instance) (list []string) {
 }
 
 // exportedPorts returns the values of the variables named port in a tree of instances.
-func ports(g *model.Graph, top *model.Instance) (list []string) {
+func exportedPorts(g *model.Graph, top *model.Instance) (list []string) {
 	for path, i := range model.Walk([]*model.Instance{top}) {
 		for _, v := range model.ResolvedExports(g, path, i, "", model.FinderOf([]*model.Instance{top})) {
-			if local(v.Name) == "port" {
+			if localName(v.Name) == "port" {
 				list = append(list, v.Value.Text)
 			}
 		}
@@ -61,54 +61,56 @@ func ports(g *model.Graph, top *model.Instance) (list []string) {
 
 // widenGraph returns g, extended if necessary so that it also allows an instance that is going to be removed. It
 // returns nil if no such graph exists.
-func (m *planner) widened(g *model.Graph, leaves gone) *model.Graph {
-	above := func(g *model.Graph) *model.Component {
-		if leaves.parent == nil {
+func (p *planner) widenGraph(g *model.Graph, removed removal) *model.Graph {
+	parentIn := func(g *model.Graph) *model.Component {
+		if removed.parent == nil {
 			return nil
 		}
-		return g.Component(leaves.parent.Name)
+		return g.Component(removed.parent.Name)
 	}
-	if m.allFitIn(g, above(g), leaves.old) {
+	if p.treeFitsGraph(g, parentIn(g), removed.old) {
 		return g
 	}
 
-	old := m.have.Graph
+	oldGraph := p.have.Graph
 	components := slices.Clone(g.Components())
 	facets := slices.Clone(g.Facets())
 
 	policies := map[string]model.Policy{}
 	maps.Copy(policies, g.Policies())
-	for _, c := range old.Components() {
+	for _, c := range oldGraph.Components() {
 		if g.Component(c.Name) == nil {
 			components = append(components, c)
-			if policy, ok := old.Policies()[c.Name]; ok {
+			if policy, ok := oldGraph.Policies()[c.Name]; ok {
 				policies[c.Name] = policy
 			}
 		}
 	}
 
-	for _, f := range old.Facets() {
+	for _, f := range oldGraph.Facets() {
 		if g.Facet(f.Name) == nil {
 			facets = append(facets, f)
 		}
 	}
 
 	for k, c := range components {
-		if was := old.Component(c.Name); was != nil && was != c { // It may still have its previous children.
-			both := *c
-			both.Children = slices.Clone(c.Children)
-			for _, child := range was.Children {
+		// It may still have its previous children.
+		if previous := oldGraph.Component(c.Name); previous != nil && previous != c {
+			merged := *c
+			merged.Children = slices.Clone(c.Children)
+			for _, child := range previous.Children {
 				if !slices.ContainsFunc(c.Children, func(r model.Ref) bool { return r.Name == child.Name }) {
-					both.Children = append(both.Children, child)
+					merged.Children = append(merged.Children, child)
 				}
 			}
-			components[k] = &both
+			components[k] = &merged
 		}
 	}
 
 	wider := model.NewGraph(components, facets).WithPolicies(policies)
 	misplacedRoot := func(i *model.Instance) bool { return len(wider.Ancestors(wider.Component(i.Component))) > 0 }
-	if !m.allFitIn(wider, above(wider), leaves.old) || slices.ContainsFunc(m.want.App.Instances, misplacedRoot) {
+	if !p.treeFitsGraph(wider, parentIn(wider), removed.old) ||
+		slices.ContainsFunc(p.want.App.Instances, misplacedRoot) {
 		return nil
 	}
 

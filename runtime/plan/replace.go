@@ -16,33 +16,33 @@ type Replacement struct {
 }
 
 // willReplace reports whether the plan replaces the machine at path.
-func (m *planner) replaces(path string) bool {
-	_, replaced := m.want.Replace[path]
-	return replaced && !m.isRemoved(path)
+func (p *planner) willReplace(path string) bool {
+	_, replaced := p.want.Replace[path]
+	return replaced && !p.isRemoved(path)
 }
 
 // markReplaced records that the instances of the replaced machines get the new version.
-func (m *planner) markReplaced() {
-	for path := range model.Walk(m.have.Instances) {
-		if len(m.want.Replace) > 0 && m.replaces(m.machineOf(path)) && !m.isRemoved(path) {
-			m.upgraded[path] = true
+func (p *planner) markReplaced() {
+	for path := range model.Walk(p.have.Instances) {
+		if len(p.want.Replace) > 0 && p.willReplace(p.machineOf(path)) && !p.isRemoved(path) {
+			p.upgraded[path] = true
 		}
 	}
 }
 
 // replaceUnits writes the replacement of machines as one phase. starts are the actions that start the instances on
 // them.
-func (w *writer) replaceUnits(g *group, units []*unit, starts []search.Action) {
-	e := entry{verb: verbReplace, of: member{group: g}, reason: units[0].reason, started: units[0].after}
-	w.phase(e, units, func() {
+func (w *stepWriter) replaceUnits(g *group, units []*unit, starts []search.Action) {
+	e := phaseEntry{verb: verbReplace, member: member{group: g}, reason: units[0].reason, started: units[0].after}
+	w.writePhase(e, units, func() {
 		w.undeployMachines(units)
 
 		for _, a := range starts {
 			m := w.members[a.Member]
-			w.batch(func() {
+			w.writeBatch(func() {
 				for _, u := range m.group.units[a.From:a.To] {
-					path := m.in(u).path
-					w.step(Step{
+					path := m.instanceIn(u).path
+					w.addStep(Step{
 						Kind:   Start,
 						Path:   path,
 						Reason: u.reason,
@@ -58,11 +58,11 @@ func (w *writer) replaceUnits(g *group, units []*unit, starts []search.Action) {
 
 // undeployMachines writes the steps that undeploy the machines that are replaced. The manager drains and stops their
 // software first.
-func (w *writer) undeployMachines(units []*unit) {
-	w.batch(func() {
+func (w *stepWriter) undeployMachines(units []*unit) {
+	w.writeBatch(func() {
 		for _, u := range units {
-			op := manager.Request{Path: u.top().path, State: lifecycle.NotDeployed}
-			w.step(Step{Kind: Undeploy, Path: op.Path, Reason: u.reason, Destroy: true, Op: op})
+			op := manager.Request{Path: u.topInstance().path, State: lifecycle.NotDeployed}
+			w.addStep(Step{Kind: Undeploy, Path: op.Path, Reason: u.reason, Destroy: true, Op: op})
 		}
 	})
 }
@@ -70,22 +70,25 @@ func (w *writer) undeployMachines(units []*unit) {
 // restartClients requests the start of the images that stay while another image is replaced, because many programs exit
 // when they lose their database. The request changes nothing for an image that still runs, so the steps join the last
 // phase.
-func (w *writer) restartClients() {
-	isImage := func(p part) bool {
+func (w *stepWriter) restartClients() {
+	isImage := func(p unitInstance) bool {
 		policy := w.graphOf(p).Policy(p.decl.Component)
 		return policy.Image && !policy.Job
 	}
 
-	interrupts := func(u *unit) bool { return (u.replaces || u.first) && slices.ContainsFunc(u.before, isImage) }
+	interrupts := func(u *unit) bool {
+		return (u.replacesMachine || u.stopsFirst) &&
+			slices.ContainsFunc(u.before, isImage)
+	}
 	if !slices.ContainsFunc(w.units, interrupts) {
 		return
 	}
 
-	w.batch(func() {
+	w.writeBatch(func() {
 		for _, u := range w.units {
-			if p := u.top(); u.keeps && isImage(p) && w.serves(p.path) {
+			if p := u.topInstance(); u.isKept && isImage(p) && w.isServing(p.path) {
 				const reason = "it may have ended with another instance"
-				w.step(Step{
+				w.addStep(Step{
 					Kind:   Start,
 					Path:   p.path,
 					Reason: reason,

@@ -51,76 +51,76 @@ type restart struct {
 // its maps are paths.
 type restartFinder struct {
 	*planner
-	was, is *manager.Versions
+	oldVersions, newVersions *manager.Versions
 	// newDecls has the new declarations of the instances whose overrides change.
-	decls map[string]*model.Instance
+	newDecls map[string]*model.Instance
 	// visited has the instances that were visited, as the manager has them.
 	visited map[string]*model.Instance
 	// outdatedDigests has Outdated of each manager.Status in which it is set.
-	outdated map[string]string
+	outdatedDigests map[string]string
 	// updateFailed has the instances whose last update failed.
-	behind map[string]bool
+	updateFailed map[string]bool
 	// busyMachines has the machines whose agent is running a recipe.
-	working map[string]bool
+	busyMachines map[string]bool
 }
 
 // findRestarts fills p.restarts and p.reloads. The list of removals must be complete when it is called.
-func (m *planner) findRestarts() {
+func (p *planner) findRestarts() {
 	f := restartFinder{
-		planner:  m,
-		was:      manager.NewVersions(m.have.Graph, m.have.Recipes),
-		is:       manager.NewVersions(m.want.App.Graph, m.want.Recipes),
-		decls:    map[string]*model.Instance{},
-		visited:  map[string]*model.Instance{},
-		outdated: map[string]string{},
-		behind:   map[string]bool{},
-		working:  map[string]bool{},
+		planner:         p,
+		oldVersions:     manager.NewVersions(p.have.Graph, p.have.Recipes),
+		newVersions:     manager.NewVersions(p.want.App.Graph, p.want.Recipes),
+		newDecls:        map[string]*model.Instance{},
+		visited:         map[string]*model.Instance{},
+		outdatedDigests: map[string]string{},
+		updateFailed:    map[string]bool{},
+		busyMachines:    map[string]bool{},
 	}
 
-	for _, r := range m.revalued {
-		f.decls[r.path] = r.decl
+	for _, r := range p.valueChanges {
+		f.newDecls[r.path] = r.decl
 	}
 
-	changes := m.graphChanges != "" || m.allInPlace() || len(m.changedFiles) > 0
-	for _, s := range m.have.Statuses {
-		changes = changes || s.Upgrade != message.UpToDate
+	mayChange := p.graphChanges != "" || p.upgradesAllInPlace() || len(p.changedFiles) > 0
+	for _, s := range p.have.Statuses {
+		mayChange = mayChange || s.Upgrade != message.UpToDate
 
 		if s.Outdated != "" {
-			f.outdated[s.Path] = s.Outdated
+			f.outdatedDigests[s.Path] = s.Outdated
 		}
-		if m.want.Resume && s.UpdateFailed() {
-			f.behind[s.Path] = true
+		if p.want.Resume && s.UpdateFailed() {
+			f.updateFailed[s.Path] = true
 		}
 		if !s.Machine && s.State.Transitive() {
-			f.working[m.machineOf(s.Path)] = true
+			f.busyMachines[p.machineOf(s.Path)] = true
 		}
 	}
 
-	if changes || len(f.decls)+len(f.outdated)+len(f.behind) > 0 {
-		f.visit("", "", m.have.Instances, false)
+	if mayChange || len(f.newDecls)+len(f.outdatedDigests)+len(f.updateFailed) > 0 {
+		f.visitChildren("", "", p.have.Instances, false)
 	}
 }
 
 // visitChildren looks for restarts and reloads among the children of an instance and below them. covered is true if the
 // instance, or one of its parents on the same machine, is restarted.
-func (f restartFinder) visit(above, machine string, children []*model.Instance, covered bool) {
+func (f restartFinder) visitChildren(parentPath, machine string, children []*model.Instance, covered bool) {
 	for _, i := range children {
-		path := above + "/" + i.Name
+		path := parentPath + "/" + i.Name
 		f.visited[path] = i
 		switch {
-		case f.leaving[path]:
+		case f.removedPaths[path]:
 			// An instance that is removed needs no restart.
 
 		case f.isMachine(i):
-			f.visit(path, path, i.Children, false)
+			f.visitChildren(path, path, i.Children, false)
 
 		default:
-			r, needed := f.check(path, machine, i)
+			r, needed := f.checkInstance(path, machine, i)
 			stops := needed && (r.upgrade == message.UpToDate || r.upgrade >= message.Restart)
 			f.upgraded[path] = needed
 			switch {
 			case needed && covered:
-				top := f.covering(path)
+				top := f.coveringRestart(path)
 				top.changed = append(top.changed, r.changed...)
 				if r.upgrade == message.Redeploy {
 					top.reason = i18n.Join("; ", top.reason, i18n.Textf("%s is deployed again", path))
@@ -132,16 +132,16 @@ func (f restartFinder) visit(above, machine string, children []*model.Instance, 
 				f.reloads = append(f.reloads, r)
 			}
 
-			f.visit(path, machine, i.Children, covered || stops)
+			f.visitChildren(path, machine, i.Children, covered || stops)
 		}
 	}
 }
 
 // coveringRestart returns the restart that stops the instance at path. It searches backwards, because only the restarts
 // on nested machines were found after that restart.
-func (f restartFinder) covering(path string) *restart {
+func (f restartFinder) coveringRestart(path string) *restart {
 	k := len(f.restarts) - 1
-	for !f.covers(f.restarts[k].path, path) {
+	for !f.restartCovers(f.restarts[k].path, path) {
 		k--
 	}
 	return &f.restarts[k]
@@ -150,44 +150,44 @@ func (f restartFinder) covering(path string) *restart {
 // checkInstance returns the restart or reload of an instance, and reports whether the instance needs it. An instance
 // that is not started gets the new values when it starts, unless it keeps its version. A busy agent is an exception,
 // because it may start the instance before it receives the new model.
-func (f restartFinder) check(path, machine string, i *model.Instance) (r restart, needed bool) {
+func (f restartFinder) checkInstance(path, machine string, i *model.Instance) (r restart, needed bool) {
 	r = restart{path: path, old: i, detail: withValues}
 
 	state := f.state[path]
-	inPlace := f.inPlace(i.Component)
+	inPlace := f.upgradesInPlace(i.Component)
 	started := state == lifecycle.DeployedStarted
-	active := f.active(path)
-	mayStartEarly := f.working[machine] || (state.Waits() && len(f.working) > 0)
+	active := f.isActive(path)
+	mayStartEarly := f.busyMachines[machine] || (state.Waits() && len(f.busyMachines) > 0)
 	keepsVersion := inPlace && active
 	if started || keepsVersion || mayStartEarly {
-		r.reason, r.changed = f.otherValues(path, i)
+		r.reason, r.changed = f.describeValueChange(path, i)
 	}
 
 	need := message.UpToDate
 	isStopped := state == lifecycle.DeployedStopped || state == lifecycle.Stopping
 	if active {
-		need = f.need(path, inPlace)
+		need = f.neededUpgrade(path, inPlace)
 	} else if inPlace && isStopped {
-		values, _ := f.otherValues(path, i)
-		f.stale[path] = values != "" || f.need(path, true) != message.UpToDate
+		values, _ := f.describeValueChange(path, i)
+		f.stale[path] = values != "" || f.neededUpgrade(path, true) != message.UpToDate
 	}
 
 	hasChanged := need != message.UpToDate || r.reason != ""
-	missesRestart := need == message.Restart && r.reason == "" && !f.behind[path]
+	missesRestart := need == message.Restart && r.reason == "" && !f.updateFailed[path]
 	staysOutdated := need == message.Redeploy || missesRestart
 
 	switch {
 	case inPlace && hasChanged:
-		f.describe(&r, need, started && !f.behind[path])
-	case state == lifecycle.Deploying && !onlyProbes(f.changedFiles[i.Component]):
+		f.describeUpgrade(&r, need, started && !f.updateFailed[path])
+	case state == lifecycle.Deploying && !areAllProbeFiles(f.changedFiles[i.Component]):
 		// The new files abort the recipe that is running.
-		r.reason = f.changeOf(i.Component, f.changedFiles[i.Component])
+		r.reason = f.describeFileChanges(i.Component, f.changedFiles[i.Component])
 		r.detail = withRecipes
 	case started && staysOutdated:
 		f.planner.outdated = append(f.planner.outdated, path)
 	}
 
-	if r.reason == "" && f.behind[path] {
+	if r.reason == "" && f.updateFailed[path] {
 		r.detail = withImports
 		r.reason = "its update failed"
 	}
@@ -196,15 +196,15 @@ func (f restartFinder) check(path, machine string, i *model.Instance) (r restart
 }
 
 // isActive reports whether an instance is deployed or being deployed, and no user has stopped it.
-func (m *planner) active(path string) bool {
-	s := m.status[path]
-	if s == nil || m.state[m.machineOf(path)] == lifecycle.Undeploying {
+func (p *planner) isActive(path string) bool {
+	s := p.status[path]
+	if s == nil || p.state[p.machineOf(path)] == lifecycle.Undeploying {
 		return false
 	}
 
 	// The agent may already have the request to start the instance, with the previous version.
 	startRequested := s.Requested != nil && *s.Requested == lifecycle.DeployedStarted
-	starts := startRequested && s.Replay.IsZero() && m.state[m.machineOf(path)] == lifecycle.DeployedStarted
+	starts := startRequested && s.Replay.IsZero() && p.state[p.machineOf(path)] == lifecycle.DeployedStarted
 
 	switch s.State {
 	case lifecycle.NotDeployed:
@@ -221,12 +221,12 @@ func (m *planner) active(path string) bool {
 // neededUpgrade returns the kind of upgrade that brings a deployed instance to the version of the files. An instance
 // whose upgrade is under way may have its own version or the version of the previous files, so the larger of both
 // upgrades is returned.
-func (f restartFinder) need(path string, inPlace bool) message.Upgrade {
+func (f restartFinder) neededUpgrade(path string, inPlace bool) message.Upgrade {
 	s := f.status[path]
-	wanted := f.is.Of(path, f.wanted)
+	wanted := f.newVersions.Of(path, f.wantedInstance)
 	need := manager.UpgradeOf(s.Version, wanted, inPlace)
 	if s.Version.IsZero() || s.Restarting {
-		need = max(need, manager.UpgradeOf(f.was.Of(path, f.present), wanted, inPlace))
+		need = max(need, manager.UpgradeOf(f.oldVersions.Of(path, f.currentInstance), wanted, inPlace))
 	}
 
 	return need
@@ -234,14 +234,14 @@ func (f restartFinder) need(path string, inPlace bool) message.Upgrade {
 
 // describeUpgrade sets the kind, the detail and the reason of an upgrade in place. Only an instance that serves can be
 // reloaded.
-func (f restartFinder) describe(r *restart, need message.Upgrade, serves bool) {
+func (f restartFinder) describeUpgrade(r *restart, need message.Upgrade, serves bool) {
 	if need >= message.Restart {
 		r.reason = cmp.Or(r.reason, variableChanges(f.have.Graph, f.want.App.Graph, r.old.Component))
 	}
 
-	values := r.reason != ""
+	valuesChanged := r.reason != ""
 	r.upgrade = need
-	if values || !serves {
+	if valuesChanged || !serves {
 		r.upgrade = max(need, message.Restart)
 	}
 
@@ -253,20 +253,20 @@ func (f restartFinder) describe(r *restart, need message.Upgrade, serves bool) {
 		r.detail = withTemplates
 	case r.upgrade == message.Copy:
 		r.detail = withFiles
-	case !values:
+	case !valuesChanged:
 		r.detail = withRecipes
 	}
 
 	files := slices.DeleteFunc(slices.Clone(f.changedFiles[r.old.Component]), manager.IsProbeFile)
 	switch {
-	case len(files) > 0 && values:
-		r.reason = i18n.Textf("%s; %s", f.changeOf(r.old.Component, files), r.reason)
+	case len(files) > 0 && valuesChanged:
+		r.reason = i18n.Textf("%s; %s", f.describeFileChanges(r.old.Component, files), r.reason)
 	case len(files) > 0:
-		r.reason = f.changeOf(r.old.Component, files)
-	case values:
+		r.reason = f.describeFileChanges(r.old.Component, files)
+	case valuesChanged:
 		// The reason already names the changed values.
-	case f.decls[r.path] != nil:
-		r.reason = cmp.Or(otherData(r.old, f.decls[r.path]), "its values changed")
+	case f.newDecls[r.path] != nil:
+		r.reason = cmp.Or(describeDataChange(r.old, f.newDecls[r.path]), "its values changed")
 		r.detail = withValues
 	case f.status[r.path].Upgrade == message.UpToDate && f.graphChanges != "":
 		r.reason = i18n.Textf("the definition of %s changed", r.old.Component)
@@ -277,35 +277,35 @@ func (f restartFinder) describe(r *restart, need message.Upgrade, serves bool) {
 
 // describeValueChange describes how the new values of an instance differ from the values that it was started with. The
 // reason is "" if they do not differ.
-func (f restartFinder) otherValues(path string, i *model.Instance) (reason i18n.Text, changed []Variable) {
+func (f restartFinder) describeValueChange(path string, i *model.Instance) (reason i18n.Text, changed []Variable) {
 	g := f.want.App.Graph
-	was := message.ValuesOf(f.have.Graph, path, f.present)
-	is := message.ValuesOf(g, path, f.wanted)
+	oldValues := message.ValuesOf(f.have.Graph, path, f.currentInstance)
+	newValues := message.ValuesOf(g, path, f.wantedInstance)
 
-	started := f.outdated[path]
-	if started == "" {
-		started = was.Digest()
+	startedDigest := f.outdatedDigests[path]
+	if startedDigest == "" {
+		startedDigest = oldValues.Digest()
 	}
 
-	drawn := model.Unset(g, f.wanted(path)) // The manager draws these when the graph changes.
+	drawn := model.Unset(g, f.wantedInstance(path)) // The manager draws these when the graph changes.
 	if f.graphChanges == "" {
 		drawn = nil
 	}
 
-	if started == is.Digest() && len(drawn) == 0 {
+	if startedDigest == newValues.Digest() && len(drawn) == 0 {
 		return "", nil
 	}
 
-	own := differing(was.Own, is.Own)
-	for _, name := range own {
+	ownChanges := differingNames(oldValues.Own, newValues.Own)
+	for _, name := range ownChanges {
 		changed = append(changed, Variable{i.Component, name})
 	}
 
-	switch ofMachine := differing(was.Machine, is.Machine); {
-	case len(own) > 0:
-		return i18n.Textf("the value of %s changed", own[0]), changed
-	case len(ofMachine) > 0:
-		return i18n.Textf("the value of %s changed", ofMachine[0]), nil
+	switch machineChanges := differingNames(oldValues.Machine, newValues.Machine); {
+	case len(ownChanges) > 0:
+		return i18n.Textf("the value of %s changed", ownChanges[0]), changed
+	case len(machineChanges) > 0:
+		return i18n.Textf("the value of %s changed", machineChanges[0]), nil
 	case len(drawn) > 0:
 		return i18n.Textf("the value of %s changed", drawn[0]), nil
 	}
@@ -314,39 +314,41 @@ func (f restartFinder) otherValues(path string, i *model.Instance) (reason i18n.
 }
 
 // currentInstance returns a visited instance as the manager has it.
-func (f restartFinder) present(path string) *model.Instance { return f.visited[path] }
+func (f restartFinder) currentInstance(path string) *model.Instance { return f.visited[path] }
 
 // wantedInstance returns a visited instance with the overrides that the plan gives it.
-func (f restartFinder) wanted(path string) *model.Instance {
-	return cmp.Or(f.decls[path], f.visited[path])
+func (f restartFinder) wantedInstance(path string) *model.Instance {
+	return cmp.Or(f.newDecls[path], f.visited[path])
 }
 
 // differingNames returns the sorted names of the variables that were changed, added or removed.
-func differing(before, after []model.Variable) []string {
-	was := byVariable(before)
-	is := byVariable(after)
-	both := maps.Clone(was)
-	maps.Copy(both, is)
-	return slices.DeleteFunc(slices.Sorted(maps.Keys(both)), func(name string) bool { return was[name] == is[name] })
+func differingNames(before, after []model.Variable) []string {
+	oldValues := comparableValues(before)
+	newValues := comparableValues(after)
+	allNames := maps.Clone(oldValues)
+	maps.Copy(allNames, newValues)
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(allNames)), func(name string) bool {
+		return oldValues[name] == newValues[name]
+	})
 }
 
 // restartCovers reports whether restarting the instance at top stops the instance at path.
-func (m *planner) covers(top, path string) bool {
-	return model.Within(path, top) && m.machineOf(path) == m.machineOf(top)
+func (p *planner) restartCovers(top, path string) bool {
+	return model.Within(path, top) && p.machineOf(path) == p.machineOf(top)
 }
 
 // isRestarted reports whether a restart stops the instance at path.
-func (m *planner) restarted(path string) bool {
-	for at := path; at != "" && len(m.restarts) > 0; at = model.Parent(at) {
-		if m.restartAt[at] {
-			return m.covers(at, path)
+func (p *planner) isRestarted(path string) bool {
+	for at := path; at != "" && len(p.restarts) > 0; at = model.Parent(at) {
+		if p.restartAt[at] {
+			return p.restartCovers(at, path)
 		}
 	}
 	return false
 }
 
 // upgradeStep returns the Restart or Reload step for r.
-func (m *planner) upgradeStep(r restart) Step {
+func (p *planner) upgradeStep(r restart) Step {
 	s := Step{
 		Kind:    Restart,
 		Path:    r.path,
@@ -359,7 +361,7 @@ func (m *planner) upgradeStep(r restart) Step {
 		Upgrade: r.upgrade,
 	}
 
-	if !m.restartAt[r.path] {
+	if !p.restartAt[r.path] {
 		s.Kind = Reload
 		s.Destroy = false
 		s.Op = manager.Reload{Path: r.path}

@@ -26,46 +26,46 @@ func RevisionsOf(roots []*model.Instance) Revisions {
 
 // Apply returns a copy of app whose instances have the revisions in their data.
 func (r Revisions) Apply(app *model.Application) *model.Application {
-	with := *app
-	with.Instances = r.below("", app.Instances)
-	return &with
+	updated := *app
+	updated.Instances = r.applyToChildren("", app.Instances)
+	return &updated
 }
 
 // applyToChildren calls applyToTree for the children of the instance at parent, and returns the results.
-func (r Revisions) below(parent string, children []*model.Instance) []*model.Instance {
+func (r Revisions) applyToChildren(parent string, children []*model.Instance) []*model.Instance {
 	children = slices.Clone(children)
 	for k, i := range children {
-		children[k] = r.inTree(parent+"/"+i.Name, i)
+		children[k] = r.applyToTree(parent+"/"+i.Name, i)
 	}
 	return children
 }
 
 // applyToTree is like applyToInstance, but also updates the instances below i.
-func (r Revisions) inTree(path string, i *model.Instance) *model.Instance {
-	if children := r.below(path, i.Children); !slices.Equal(children, i.Children) {
-		with := *i
-		i = &with
-		with.Children = children
+func (r Revisions) applyToTree(path string, i *model.Instance) *model.Instance {
+	if children := r.applyToChildren(path, i.Children); !slices.Equal(children, i.Children) {
+		updated := *i
+		i = &updated
+		updated.Children = children
 	}
-	return r.in(path, i)
+	return r.applyToInstance(path, i)
 }
 
 // applyToInstance returns a copy of i with its revisions in its data, or i itself if it already has them.
-func (r Revisions) in(path string, i *model.Instance) *model.Instance {
+func (r Revisions) applyToInstance(path string, i *model.Instance) *model.Instance {
 	text := r[path].String()
 	if r == nil || i.Data[manager.RevisionsKey] == text {
 		return i
 	}
 
-	with := *i
-	with.Data = map[string]string{}
-	maps.Copy(with.Data, i.Data)
-	with.Data[manager.RevisionsKey] = text
+	updated := *i
+	updated.Data = map[string]string{}
+	maps.Copy(updated.Data, i.Data)
+	updated.Data[manager.RevisionsKey] = text
 	if text == "" {
-		delete(with.Data, manager.RevisionsKey)
+		delete(updated.Data, manager.RevisionsKey)
 	}
 
-	return &with
+	return &updated
 }
 
 // ChangedSecrets names the secrets whose revisions differ, or returns "" if none does.
@@ -86,19 +86,20 @@ func ChangedSecrets(before, after manager.Revisions) i18n.Text {
 // secretsNeedRestart reports whether a secret has changed for an instance that is not a service. Without Want.Restart,
 // that instance would be undeployed because its data have changed.
 func secretsNeedRestart(want Want, have Have) bool {
-	has := RevisionsOf(have.Instances)
-	if len(has)+len(want.Revisions)+len(RevisionsOf(want.App.Instances)) == 0 {
+	deployed := RevisionsOf(have.Instances)
+	if len(deployed)+len(want.Revisions)+len(RevisionsOf(want.App.Instances)) == 0 {
 		return false
 	}
 
 	files := AsDeployed(want.App.Instances, have.Statuses)
 	for path, old := range model.Walk(have.Instances) {
-		now := model.Find(files, path)
-		if now == nil {
-			now = want.Revisions.in(path, old)
+		wanted := model.Find(files, path)
+		if wanted == nil {
+			wanted = want.Revisions.applyToInstance(path, old)
 		}
 
-		if !have.Graph.Policy(old.Component).Service() && !maps.Equal(has[path], manager.RevisionsIn(now.Data)) {
+		if !have.Graph.Policy(old.Component).Service() &&
+			!maps.Equal(deployed[path], manager.RevisionsIn(wanted.Data)) {
 			return true
 		}
 	}

@@ -20,12 +20,12 @@ type strategy struct {
 	// counts has the number of new instances that each stage needs.
 	counts []int
 	// surgeInstances is the number of instances on surge machines.
-	copies int
+	surgeInstances int
 	// weighted is true if the stages can share the requests by weights.
 	weighted bool
 
 	// stagesWritten is the number of stages whose steps are written.
-	passed int
+	stagesWritten int
 	// weights are the weights that apply after the steps written so far.
 	weights weights
 }
@@ -38,11 +38,11 @@ type weights struct{ old, new int }
 const fullWeight = message.MaxWeight
 
 // weightsFor returns the weights that give the new instances a percentage of the requests.
-func weightsFor(percent, olds, news int) weights {
-	old := float64((100 - percent) * news)
-	now := float64(percent * olds)
+func weightsFor(percent, oldCount, newCount int) weights {
+	oldShare := float64((100 - percent) * newCount)
+	newShare := float64(percent * oldCount)
 
-	if olds == 0 || news == 0 {
+	if oldCount == 0 || newCount == 0 {
 		return weights{}
 	}
 
@@ -50,10 +50,10 @@ func weightsFor(percent, olds, news int) weights {
 		if w == 0 {
 			return 0
 		}
-		return max(1, int(math.Round(fullWeight*w/max(old, now))))
+		return max(1, int(math.Round(fullWeight*w/max(oldShare, newShare))))
 	}
 
-	return weights{scale(old), scale(now)}
+	return weights{scale(oldShare), scale(newShare)}
 }
 
 // findStrategies fills o.strategies and the stages of the search problem, and adds the units for surges.
@@ -66,13 +66,13 @@ func (o *orderer) findStrategies() {
 
 		s := byType[l.Subject.Type]
 		if s == nil {
-			s = &strategy{gate: manager.Watch{Type: l.Subject.Type}, weighted: o.weighted(l.Subject)}
+			s = &strategy{gate: manager.Watch{Type: l.Subject.Type}, weighted: o.allExportWeight(l.Subject)}
 			byType[l.Subject.Type] = s
 			o.strategies = append(o.strategies, s)
 		}
 
 		if isSurge(l) {
-			s.copies += o.addSurge(l)
+			s.surgeInstances += o.addSurge(l)
 		}
 
 		switch {
@@ -83,7 +83,7 @@ func (o *orderer) findStrategies() {
 			if l.Event != "" {
 				s.gate.Events = append(s.gate.Events, l.Event)
 			}
-		case o.before[oldOf(l.Subject.Type)] == 0:
+		case o.countBefore[oldSubject(l.Subject.Type)] == 0:
 			// Stages need old instances.
 		case l.Kind == rollout.Canary:
 			s.stages = l.Stages
@@ -93,34 +93,34 @@ func (o *orderer) findStrategies() {
 	}
 
 	for _, s := range o.strategies {
-		o.countStages(s)
+		o.countStageInstances(s)
 	}
 }
 
 // countStageInstances sets how many new instances each stage needs. If some new instances already serve with their own
 // weight, the stages are shares of the other instances, because a small weight for all new instances would overload the
 // few old ones.
-func (o *orderer) countStages(s *strategy) {
-	subject := newOf(s.gate.Type)
+func (o *orderer) countStageInstances(s *strategy) {
+	subject := newSubject(s.gate.Type)
 	unchanged := 0
 	for _, u := range o.units {
-		if u.keeps && o.matches(u.top(), subject) && o.status[u.top().path].Weight == nil {
+		if u.isKept && o.matchesSubject(u.topInstance(), subject) && o.status[u.topInstance().path].Weight == nil {
 			s.weighted = false
-			unchanged = unchanged + 1 - o.canaries(u)
-		} else if o.change(u) == search.Rerun { // A job is not a canary.
-			unchanged += o.countIn(u.after, subject)
+			unchanged = unchanged + 1 - o.countCanaries(u)
+		} else if o.changeOf(u) == search.Rerun { // A job is not a canary.
+			unchanged += o.countMatching(u.after, subject)
 		}
 	}
 
-	all := o.after[subject] - unchanged
+	total := o.countAfter[subject] - unchanged
 	for _, stage := range s.stages {
-		n := min(all, stage.Ceil(all))
+		n := min(total, stage.Ceil(total))
 		if stage.Percent && stage.N < 100 {
-			n = min(n, all+s.copies-1) // An old instance gets the other requests.
+			n = min(n, total+s.surgeInstances-1) // An old instance gets the other requests.
 		}
 
 		if stage.Percent && s.weighted {
-			n = max(n, s.copies+min(all-1, o.abandoned(s.gate.Type)))
+			n = max(n, s.surgeInstances+min(total-1, o.countAbandonedCanaries(s.gate.Type)))
 		}
 
 		n = unchanged + max(1, n)
@@ -131,11 +131,11 @@ func (o *orderer) countStages(s *strategy) {
 
 // countAbandonedCanaries counts the canaries of a replaced rollout that are upgraded again. They are upgraded before
 // the first gate, because they would otherwise get the weight of the old instances.
-func (o *orderer) abandoned(typ string) (n int) {
+func (o *orderer) countAbandonedCanaries(typ string) (n int) {
 	for _, u := range o.units {
 		for _, p := range u.before {
 			s := o.status[p.path]
-			isUpgraded := len(u.after) > 0 && o.matches(p, oldOf(typ))
+			isUpgraded := len(u.after) > 0 && o.matchesSubject(p, oldSubject(typ))
 			if isUpgraded && s.Age == rollout.New && s.Weight != nil {
 				n++
 			}
@@ -146,10 +146,10 @@ func (o *orderer) abandoned(typ string) (n int) {
 }
 
 // allExportWeight reports whether all old and new instances of a type export a weight.
-func (o *orderer) weighted(s rollout.Subject) bool {
-	lacks := func(p part) bool {
+func (o *orderer) allExportWeight(s rollout.Subject) bool {
+	lacks := func(p unitInstance) bool {
 		g := o.graphOf(p)
-		return o.matches(p, s) && !rollout.Weighted(g, g.Component(p.decl.Component))
+		return o.matchesSubject(p, s) && !rollout.Weighted(g, g.Component(p.decl.Component))
 	}
 	return !slices.ContainsFunc(o.units, func(u *unit) bool {
 		return slices.ContainsFunc(u.before, lacks) || slices.ContainsFunc(u.after, lacks)
@@ -166,7 +166,7 @@ func (o *orderer) takeOverWeights() {
 			if o.status[p.path].Weight != nil {
 				weighed[p.decl.Component] = true
 			}
-			if !p.old && o.serves(p.path) {
+			if !p.old && o.isServing(p.path) {
 				staying[p.decl.Component]++
 			}
 		}
@@ -179,7 +179,7 @@ func (o *orderer) takeOverWeights() {
 			continue
 		}
 
-		o.reweigh = append(o.reweigh, manager.Weigh{Subject: newOf(c), Weight: fullWeight})
+		o.reweigh = append(o.reweigh, manager.Weigh{Subject: newSubject(c), Weight: fullWeight})
 
 		needsOldInstances := func(l rollout.Line) bool {
 			switch l.Kind {
@@ -193,7 +193,7 @@ func (o *orderer) takeOverWeights() {
 		silenced[c] = o.want.Back && !slices.ContainsFunc(o.problem.Lines, needsOldInstances)
 
 		if silenced[c] {
-			o.reweigh = append(o.reweigh, manager.Weigh{Subject: oldOf(c)})
+			o.reweigh = append(o.reweigh, manager.Weigh{Subject: oldSubject(c)})
 		}
 	}
 
@@ -212,115 +212,122 @@ func (o *orderer) takeOverWeights() {
 func (o *orderer) hasStages(component string) bool {
 	return slices.ContainsFunc(o.lines, func(l rollout.Line) bool {
 		isStaged := l.Kind == rollout.Canary || l.Kind == rollout.BlueGreen
-		return isStaged && o.before[oldOf(l.Subject.Type)] > 0 && slices.Contains(o.typesOf(component), l.Subject.Type)
+		return isStaged && o.countBefore[oldSubject(l.Subject.Type)] > 0 &&
+			slices.Contains(o.typesOf(component), l.Subject.Type)
 	})
 }
 
 // weighStage writes the steps that give a type the weights of its next stage.
-func (w *writer) weighStage(s *strategy) {
+func (w *stepWriter) weighStage(s *strategy) {
 	var next weights
-	if stage := s.stages[s.passed]; s.weighted && stage.Percent {
-		next = weightsFor(stage.N, w.running[oldOf(s.gate.Type)], w.running[newOf(s.gate.Type)])
+	if stage := s.stages[s.stagesWritten]; s.weighted && stage.Percent {
+		next = weightsFor(stage.N, w.running[oldSubject(s.gate.Type)], w.running[newSubject(s.gate.Type)])
 	}
 	w.setWeights(s, next)
 }
 
 // setWeights writes the steps that change the weights of a type to next. The steps are ordered so that the instances
 // never all have the weight 0, and so that new instances never outweigh old instances whose own weight is small.
-func (w *writer) setWeights(s *strategy, next weights) {
-	own := next == weights{}
-	was := s.weights
-	both := own != (was == weights{})
+func (w *stepWriter) setWeights(s *strategy, next weights) {
+	resetsWeights := next == weights{}
+	current := s.weights
+	setsBoth := resetsWeights != (current == weights{})
 
 	var ops []manager.Weigh
-	if both || next.new != was.new {
-		ops = append(ops, manager.Weigh{Subject: newOf(s.gate.Type), Weight: next.new, Reset: own})
+	if setsBoth || next.new != current.new {
+		ops = append(ops, manager.Weigh{Subject: newSubject(s.gate.Type), Weight: next.new, Reset: resetsWeights})
 	}
-	oldChanges := both || next.old != was.old
-	returnsToOld := own && was.old == 0 // Requests must not return to the old version.
+	oldChanges := setsBoth || next.old != current.old
+	returnsToOld := resetsWeights && current.old == 0 // Requests must not return to the old version.
 	if oldChanges && !returnsToOld {
-		ops = append(ops, manager.Weigh{Subject: oldOf(s.gate.Type), Weight: next.old, Reset: own})
+		ops = append(ops, manager.Weigh{Subject: oldSubject(s.gate.Type), Weight: next.old, Reset: resetsWeights})
 	}
 
-	if next.old > was.old {
+	if next.old > current.old {
 		slices.Reverse(ops)
 	}
 
 	for _, op := range ops {
-		w.weigh(op)
+		w.writeWeighStep(op)
 	}
 
 	s.weights = next
 }
 
 // writeWeighStep writes a Weigh step that waits for all earlier steps.
-func (w *writer) weigh(op manager.Weigh) {
+func (w *stepWriter) writeWeighStep(op manager.Weigh) {
 	detail := i18n.Textf("of %s to %d", op.Subject, op.Weight)
 	if op.Reset {
 		detail = i18n.Textf("of %s to its own", op.Subject)
 	}
-	w.step(Step{Kind: Weigh, Detail: detail, Reason: "its share of the requests changes", Op: op}, w.barrier()...)
+	w.addStep(Step{
+		Kind:   Weigh,
+		Detail: detail,
+		Reason: "its share of the requests changes",
+		Op:     op,
+	}, w.advanceBarrier()...)
 }
 
 // writeStages writes the stages that the running instances have reached. It reports whether there were any.
-func (w *writer) writeStages(s *strategy) (some bool) {
-	olds := w.running[oldOf(s.gate.Type)]
-	news := w.running[newOf(s.gate.Type)]
-	for ; s.passed < len(s.stages) && news >= s.counts[s.passed]; some = true {
-		switch stage := s.stages[s.passed]; {
-		case olds == 0 && stage != (rollout.Amount{N: 100, Percent: true}):
+func (w *stepWriter) writeStages(s *strategy) (wroteStage bool) {
+	oldCount := w.running[oldSubject(s.gate.Type)]
+	newCount := w.running[newSubject(s.gate.Type)]
+	for ; s.stagesWritten < len(s.stages) && newCount >= s.counts[s.stagesWritten]; wroteStage = true {
+		switch stage := s.stages[s.stagesWritten]; {
+		case oldCount == 0 && stage != (rollout.Amount{N: 100, Percent: true}):
 			w.warn("at the stage %s, new %s gets all requests, because no old one serves then", stage, s.gate.Type)
-		case stage.Percent && !s.weighted && 100*news > 2*stage.N*(olds+news):
+		case stage.Percent && !s.weighted && 100*newCount > 2*stage.N*(oldCount+newCount):
 			w.warn("the stage %s has %d of %d %s; a smaller share needs a type whose instances all change and export weight",
-				stage, news, olds+news, s.gate.Type)
+				stage, newCount, oldCount+newCount, s.gate.Type)
 		}
 
 		// Without old instances, the gates of the stages that are reached would be equal, so only the last is written.
-		for olds == 0 && s.passed+1 < len(s.stages) && news >= s.counts[s.passed+1] {
-			s.passed++
+		for oldCount == 0 && s.stagesWritten+1 < len(s.stages) && newCount >= s.counts[s.stagesWritten+1] {
+			s.stagesWritten++
 		}
 
 		w.weighStage(s)
-		share := i18n.Textf("new %s on %d of %d instances", s.gate.Type, news, olds+news)
+		share := i18n.Textf("new %s on %d of %d instances", s.gate.Type, newCount, oldCount+newCount)
 		if s.weights != (weights{}) {
-			part := float64(s.weights.new * news)
-			share = i18n.Textf("new %s at %.0f%%", s.gate.Type, 100*part/(part+float64(s.weights.old*olds)))
+			newWeight := float64(s.weights.new * newCount)
+			share = i18n.Textf("new %s at %.0f%%",
+				s.gate.Type, 100*newWeight/(newWeight+float64(s.weights.old*oldCount)))
 		}
 
-		s.passed++
-		stage := i18n.Textf("%s, stage %d of %d", share, s.passed, len(s.stages))
-		w.watch(s, stage)
+		s.stagesWritten++
+		stage := i18n.Textf("%s, stage %d of %d", share, s.stagesWritten, len(s.stages))
+		w.writeWatchStep(s, stage)
 
-		if s.passed == len(s.stages) {
+		if s.stagesWritten == len(s.stages) {
 			w.setWeights(s, weights{})
 		}
 
-		w.addPhase(i18n.Textf("%s: %s", stage, s.condition()))
+		w.addPhase(i18n.Textf("%s: %s", stage, s.describeGate()))
 	}
 
-	return some
+	return wroteStage
 }
 
 // writeGates writes the gates after a batch that has started new instances of a type.
-func (w *writer) writeGates(s *strategy) {
+func (w *stepWriter) writeGates(s *strategy) {
 	if !w.writeStages(s) && s.gate.For > 0 {
 		typ := s.gate.Type
-		w.watch(s, i18n.Textf("new %s on %d of %d instances",
-			typ, w.running[newOf(typ)], w.running[rollout.Subject{Type: typ}]))
-		w.remark(s.condition())
+		w.writeWatchStep(s, i18n.Textf("new %s on %d of %d instances",
+			typ, w.running[newSubject(typ)], w.running[rollout.Subject{Type: typ}]))
+		w.addGateToPhase(s.describeGate())
 	}
 }
 
 // writeWatchStep writes a step that waits at the gate of a strategy, after all earlier steps.
-func (w *writer) watch(s *strategy, stage i18n.Text) {
+func (w *stepWriter) writeWatchStep(s *strategy, stage i18n.Text) {
 	op := s.gate
 	op.Stage = stage.String()
 	op.StageText = stage
-	w.step(Step{Kind: Watch, Detail: stage, Reason: s.condition(), Op: op}, w.barrier()...)
+	w.addStep(Step{Kind: Watch, Detail: stage, Reason: s.describeGate(), Op: op}, w.advanceBarrier()...)
 }
 
 // describeGate says what the gate waits for.
-func (s *strategy) condition() i18n.Text {
+func (s *strategy) describeGate() i18n.Text {
 	if s.gate.For == 0 {
 		return "wait for promote"
 	}

@@ -25,24 +25,25 @@ func (o *orderer) addSuccessors() {
 			count[p.decl.Component]++
 		}
 
-		if u.keeps {
-			count[u.top().decl.Component]++
+		if u.isKept {
+			count[u.topInstance().decl.Component]++
 		}
 	}
 
 	files := AsDeployed(o.want.App.Instances, o.have.Statuses)
 	for _, u := range o.units {
-		p := u.top()
+		p := u.topInstance()
 		c := p.decl.Component
 		parent := model.Parent(p.path)
 		isOnlyServing := count[c] == 1 && !p.idle
-		isRestarted := u.restartable() && o.change(u) == search.Replace
-		if !isOnlyServing || !isRestarted || !o.hasDefaults(c) {
+		isRestarted := u.isRestartable() && o.changeOf(u) == search.Replace
+		if !isOnlyServing || !isRestarted || !o.usesDefaultLine(c) {
 			continue
 		}
 
 		original := model.Find(files, p.path)
-		if original == nil || !o.runsTwice(p.path, original) || callersOf(o.want.App.Graph, c, count) != CallersFollow {
+		if original == nil || !o.canRunTwice(p.path, original) ||
+			callersOf(o.want.App.Graph, c, count) != CallersFollow {
 			continue
 		}
 
@@ -54,21 +55,25 @@ func (o *orderer) addSuccessors() {
 		})
 
 		reason := i18n.Textf("it serves while %s restarts", p.path)
-		o.newUnit(unit{surgeOf: p.path, reason: reason}).add(added{parent: parent, decl: &decl, reason: reason})
+		o.addUnit(unit{surgeOf: p.path, reason: reason}).appendAddition(addition{
+			parent: parent,
+			decl:   &decl,
+			reason: reason,
+		})
 	}
 }
 
 // canRunTwice reports whether a replica of an instance can do its work on the same machine. The replica must get
 // another port, but not another secret.
-func (o *orderer) runsTwice(path string, i *model.Instance) bool {
+func (o *orderer) canRunTwice(path string, i *model.Instance) bool {
 	g := o.want.App.Graph
-	stateless := func(v model.Variable) bool { return local(v.Name) == statelessVariable && v.Value.Text == "true" }
+	stateless := func(v model.Variable) bool { return localName(v.Name) == statelessVariable && v.Value.Text == "true" }
 	secret := func(v model.Variable) bool { return v.Random && !v.RandomPort() }
 
 	if len(i.Children) > 0 || !slices.ContainsFunc(model.EffectiveExports(g, path, i, ""), stateless) {
 		return false
 	}
 
-	getsOtherPort := slices.Contains(o.randoms(i), "port") && o.chosenPorts(i) == nil
+	getsOtherPort := slices.Contains(o.randomPortNames(i), "port") && o.chosenPorts(i) == nil
 	return getsOtherPort && !slices.ContainsFunc(g.Exports(g.Component(i.Component)), secret)
 }

@@ -11,7 +11,7 @@ import (
 )
 
 // maxSurgeMachines limits a surge that asks for more temporary machines than there are machines to upgrade.
-const maxCopies = 20
+const maxSurgeMachines = 20
 
 // isSurge reports whether a line starts temporary replicas.
 func isSurge(l rollout.Line) bool { return l.Kind == rollout.Surge || l.Kind == rollout.BlueGreen }
@@ -19,19 +19,19 @@ func isSurge(l rollout.Line) bool { return l.Kind == rollout.Surge || l.Kind == 
 // addSurge adds units that replicate the machines on which the type of a line is upgraded or restarted. It returns the
 // number of instances of that type on the temporary machines.
 func (o *orderer) addSurge(l rollout.Line) (instances int) {
-	files := byName(AsDeployed(o.want.App.Instances, o.have.Statuses))
+	files := indexByName(AsDeployed(o.want.App.Instances, o.have.Statuses))
 
 	var originals []*model.Instance
 	taken := map[string]bool{}
 	seen := map[string]bool{}
 	machines := 0
 	for _, u := range o.units {
-		root, _, _ := strings.Cut(u.top().path[1:], "/")
+		root, _, _ := strings.Cut(u.topInstance().path[1:], "/")
 		taken[root] = true
-		if seen[root] || u.moves {
+		if seen[root] || u.changesDatabase {
 			continue
 		}
-		if o.countIn(u.before, l.Subject) == 0 || o.countIn(u.after, l.Subject) == 0 {
+		if o.countMatching(u.before, l.Subject) == 0 || o.countMatching(u.after, l.Subject) == 0 {
 			continue
 		}
 		if o.want.Overlap["/"+root] == OverlapNever {
@@ -41,14 +41,14 @@ func (o *orderer) addSurge(l rollout.Line) (instances int) {
 		seen[root] = true
 		machines++
 
-		if i := files[root]; i != nil && o.branch(i, l.Subject.Type, false) != nil {
+		if i := files[root]; i != nil && o.copyBranch(i, l.Subject.Type, false) != nil {
 			originals = append(originals, i)
 		}
 	}
 
 	if l.Kind == rollout.Surge {
 		asked := l.Amount.Ceil(machines)
-		machines = min(asked, max(machines, maxCopies))
+		machines = min(asked, max(machines, maxSurgeMachines))
 		if machines < asked && originals != nil {
 			o.warn("%s is limited to %d, because no more copies are needed", l.Cite(), machines)
 		}
@@ -56,7 +56,7 @@ func (o *orderer) addSurge(l rollout.Line) (instances int) {
 
 	for k := 0; k < machines && originals != nil; k++ {
 		original := originals[k%len(originals)]
-		decl := o.branch(original, l.Subject.Type, false)
+		decl := o.copyBranch(original, l.Subject.Type, false)
 		decl.Name = model.FreeName(original.Name+"-surge", func(name string) bool {
 			return taken[name] || files[name] != nil || o.status["/"+name] != nil
 		})
@@ -66,9 +66,9 @@ func (o *orderer) addSurge(l rollout.Line) (instances int) {
 			decl.Data = trialData(o.want.Snapshots["/"+original.Name])
 		}
 
-		u := o.newUnit(unit{surgeOf: "/" + original.Name, reason: i18n.Raw(l.String())})
-		u.add(added{decl: decl, reason: u.reason})
-		instances += o.countIn(u.after, l.Subject)
+		u := o.addUnit(unit{surgeOf: "/" + original.Name, reason: i18n.Raw(l.String())})
+		u.appendAddition(addition{decl: decl, reason: u.reason})
+		instances += o.countMatching(u.after, l.Subject)
 	}
 
 	return instances
@@ -78,7 +78,7 @@ func (o *orderer) addSurge(l rollout.Line) (instances int) {
 // nil if the tree has no instance of the type. Their neighbours are left out, because a second database would be empty
 // and a job would run twice. Machines lose their data, such as published ports and volumes. inside is true below an
 // instance of the type.
-func (o *orderer) branch(i *model.Instance, typ string, inside bool) *model.Instance {
+func (o *orderer) copyBranch(i *model.Instance, typ string, inside bool) *model.Instance {
 	g := o.want.App.Graph
 	c := &model.Instance{Name: i.Name, Component: i.Component, Channels: i.Channels, Overrides: i.Overrides}
 	if !g.IsMachine(g.Component(i.Component)) {
@@ -89,7 +89,7 @@ func (o *orderer) branch(i *model.Instance, typ string, inside bool) *model.Inst
 	inside = comesWithParent || slices.Contains(o.typesOf(i.Component), typ)
 	needed := inside
 	for _, child := range i.Children {
-		if copied := o.branch(child, typ, inside); copied != nil {
+		if copied := o.copyBranch(child, typ, inside); copied != nil {
 			c.Children = append(c.Children, copied)
 			needed = true
 		} else if model.IsStandIn(child) { // A stand-in serves only its own machine.
@@ -106,7 +106,7 @@ func (o *orderer) branch(i *model.Instance, typ string, inside bool) *model.Inst
 
 // surgesFor returns the numbers of the groups of temporary replicas that must run before a group is upgraded.
 func (o *orderer) surgesFor(g *group) (numbers []int) {
-	staged := func(p part) bool { return !o.want.Back && o.hasStages(p.decl.Component) }
+	staged := func(p unitInstance) bool { return !o.want.Back && o.hasStages(p.decl.Component) }
 	isStagedRepair := g.rank == rankBroken && slices.ContainsFunc(g.units[0].before, staged)
 	waits := g.rank == rankUpgrade || isStagedRepair
 	if !waits || g.Change == search.Keep {
@@ -115,8 +115,8 @@ func (o *orderer) surgesFor(g *group) (numbers []int) {
 
 	for k, other := range o.groups {
 		replicatesGroup := func(l rollout.Line) bool {
-			return isSurge(l) && o.countIn(g.units[0].before, l.Subject) > 0 &&
-				o.countIn(other.units[0].after, l.Subject) > 0
+			return isSurge(l) && o.countMatching(g.units[0].before, l.Subject) > 0 &&
+				o.countMatching(other.units[0].after, l.Subject) > 0
 		}
 		if other.Temporary && slices.ContainsFunc(o.lines, replicatesGroup) {
 			numbers = append(numbers, k)

@@ -41,18 +41,18 @@ func Unstarted(s manager.Status) i18n.Text {
 
 // startUnstarted adds steps that start the instances that are not started, if Want.Resume is set and no other step
 // starts them. It returns the number of instances that no step affects.
-func (m *planner) resume() (unchanged int) {
+func (p *planner) startUnstarted() (unchanged int) {
 	// steps has the number of the step for each path and kind.
 	steps := map[string][Watch + 1]int{}
-	for _, s := range m.steps {
+	for _, s := range p.steps {
 		numbers := steps[s.Path]
 		numbers[s.Kind] = s.Number
 		steps[s.Path] = numbers
 	}
 
-	for _, s := range m.have.Statuses {
-		var added []int
-		concerned := false
+	for _, s := range p.have.Statuses {
+		var addSteps []int
+		affected := false
 		started := false
 		for at := len(s.Path); at > 0; at = strings.LastIndexByte(s.Path[:at], '/') {
 			for kind, number := range steps[s.Path[:at]] {
@@ -60,9 +60,9 @@ func (m *planner) resume() (unchanged int) {
 				case number == 0 || Kind(kind) == Files || Kind(kind) == Values:
 					// There is no such step, or it changes nothing before the next recipe runs.
 				case Kind(kind) == Add:
-					added = append(added, number)
+					addSteps = append(addSteps, number)
 				default:
-					concerned = true
+					affected = true
 					started = started || Kind(kind) == Start
 				}
 			}
@@ -70,17 +70,17 @@ func (m *planner) resume() (unchanged int) {
 
 		reason := Unstarted(s)
 		switch {
-		case started, concerned && added == nil:
+		case started, affected && addSteps == nil:
 		// Other steps decide its state. A replaced instance gets its state back, but has none after a failure.
-		case added != nil && !m.steps[added[0]-1].adds(s.Path):
+		case addSteps != nil && !p.steps[addSteps[0]-1].addsInstance(s.Path):
 		// The instance is removed with its replaced parent.
-		case m.restartAt[s.Path] && manager.Broken(s.State, s.Failure):
+		case p.restartAt[s.Path] && manager.Broken(s.State, s.Failure):
 			// Its restart repairs the instance.
-		case m.want.Resume && reason != "":
-			m.start(s.Path, reason, added...)
-		case m.want.Resume && m.holdsUpRestarts(s):
-			m.start(s.Path, i18n.Textf("it keeps failing; the others of %s wait until it runs", s.Component))
-		case !m.restarted(s.Path) && !m.upgraded[s.Path]:
+		case p.want.Resume && reason != "":
+			p.addStartStep(s.Path, reason, addSteps...)
+		case p.want.Resume && p.delaysRestarts(s):
+			p.addStartStep(s.Path, i18n.Textf("it keeps failing; the others of %s wait until it runs", s.Component))
+		case !p.isRestarted(s.Path) && !p.upgraded[s.Path]:
 			unchanged++
 		}
 	}
@@ -90,13 +90,13 @@ func (m *planner) resume() (unchanged int) {
 
 // delaysRestarts reports whether an instance keeps failing while other instances of its component are going to be
 // restarted.
-func (m *planner) holdsUpRestarts(s manager.Status) bool {
-	return retrying(s) && !m.restarted(s.Path) &&
-		slices.ContainsFunc(m.restarts, func(r restart) bool { return r.old.Component == s.Component })
+func (p *planner) delaysRestarts(s manager.Status) bool {
+	return isRetrying(s) && !p.isRestarted(s.Path) &&
+		slices.ContainsFunc(p.restarts, func(r restart) bool { return r.old.Component == s.Component })
 }
 
 // isRetrying reports whether an instance has failed, and its agent keeps trying to start it.
-func retrying(s manager.Status) bool {
+func isRetrying(s manager.Status) bool {
 	if s.Failure == nil {
 		return false
 	}
@@ -106,7 +106,7 @@ func retrying(s manager.Status) bool {
 }
 
 // addsInstance reports whether a step adds an instance at path, directly or as part of a tree.
-func (s Step) adds(path string) bool {
+func (s Step) addsInstance(path string) bool {
 	op, ok := s.Op.(manager.Add)
 	return ok && model.Find([]*model.Instance{op.Instance}, strings.TrimPrefix(path, op.Parent)) != nil
 }

@@ -10,100 +10,106 @@ import (
 
 // batchDivisor determines how many instances of a component are replaced or restarted at the same time: one in four,
 // and at least one.
-const share = 4
+const batchDivisor = 4
 
 // planInWaves returns the plan for a change that needs no search, because nothing is upgraded in place or no instance
 // takes over from another. Removals come first.
-func (m *planner) inWaves() Plan {
-	waves := m.waves()
-	turns := m.turns()
+func (p *planner) planInWaves() Plan {
+	waves := p.takeReplacementWaves()
+	restartGroups := p.groupRestarts()
 
-	stops := m.stopJobs()
-	for _, g := range m.gone {
-		m.remove(g, stops...)
+	stops := p.stopJobs()
+	for _, rem := range p.removals {
+		p.undeployAndRemove(rem, stops...)
 	}
 
-	m.before = slices.Clone(stops)
-	m.setValues(stops)
-	m.graph(m.want.App.Graph)
-	m.recipes()
-	m.scripts()
-	m.upgrade()
+	p.prerequisites = slices.Clone(stops)
+	p.addValueSteps(stops)
+	p.addGraphStep(p.want.App.Graph)
+	p.addRecipeSteps()
+	p.addScriptsStep()
+	p.addTemplateStep()
 
-	for _, n := range m.new {
-		m.add(n)
+	for _, add := range p.additions {
+		p.addAndStart(add)
 	}
 
-	m.startJobs()
-	m.replace(waves)
+	p.startJobs()
+	p.replaceInWaves(waves)
 
-	unchanged := m.resume()
-	m.restartInWaves(turns)
+	unchanged := p.startUnstarted()
+	p.restartInWaves(restartGroups)
 	return Plan{
-		Steps:     m.steps,
-		Refused:   m.refused,
-		Kept:      m.kept,
+		Steps:     p.steps,
+		Refused:   p.refused,
+		Kept:      p.kept,
 		Unchanged: unchanged,
-		Outdated:  m.outdated,
-		Replaced:  m.replaced,
-		inPlace:   m.allInPlace(),
-		context:   m.want.Context,
+		Outdated:  p.outdated,
+		Replaced:  p.replaced,
+		inPlace:   p.upgradesAllInPlace(),
+		context:   p.want.Context,
 	}
 }
 
 // instanceReplacement is a removed instance together with the new instance that gets its path.
-type replacement struct {
-	old gone
-	now added
+type instanceReplacement struct {
+	removal  removal
+	addition addition
 }
 
 // takeReplacementWaves takes the replacements that can wait out of the lists of removals and additions, and returns
 // them in waves. It does so for components with several replacements, whose other instances then keep running. An
 // instance must fit the graph until its turn.
-func (m *planner) waves() (waves [][]replacement) {
+func (p *planner) takeReplacementWaves() (waves [][]instanceReplacement) {
 	var components []string
-	all := map[string][]replacement{}
-	for _, n := range m.new {
-		at := slices.IndexFunc(m.gone, func(g gone) bool { return n.takes && g.path == n.path() })
-		if at < 0 || !m.keeps(m.gone[at], n) {
+	byComponent := map[string][]instanceReplacement{}
+	for _, add := range p.additions {
+		at := slices.IndexFunc(p.removals, func(rem removal) bool {
+			return add.isReplacement &&
+				rem.path == add.path()
+		})
+		if at < 0 || !p.canWaitForWave(p.removals[at], add) {
 			continue
 		}
 
-		if all[n.decl.Component] == nil {
-			components = append(components, n.decl.Component)
+		if byComponent[add.decl.Component] == nil {
+			components = append(components, add.decl.Component)
 		}
 
-		n.gate = true
-		all[n.decl.Component] = append(all[n.decl.Component], replacement{m.gone[at], n})
+		add.gate = true
+		byComponent[add.decl.Component] = append(byComponent[add.decl.Component],
+			instanceReplacement{p.removals[at], add})
 	}
 
 	later := map[string]bool{}
 	for _, c := range components {
-		if len(all[c]) < 2 {
+		if len(byComponent[c]) < 2 {
 			continue
 		}
 
-		for _, r := range all[c] {
-			later[r.old.path] = true
+		for _, r := range byComponent[c] {
+			later[r.removal.path] = true
 		}
 
-		waves = slices.AppendSeq(waves, slices.Chunk(all[c], max(1, len(all[c])/share)))
+		waves = slices.AppendSeq(waves, slices.Chunk(byComponent[c], max(1, len(byComponent[c])/batchDivisor)))
 	}
 
-	m.gone = slices.DeleteFunc(m.gone, func(g gone) bool { return later[g.path] })
-	m.new = slices.DeleteFunc(m.new, func(n added) bool { return n.takes && later[n.path()] })
+	p.removals = slices.DeleteFunc(p.removals, func(rem removal) bool { return later[rem.path] })
+	p.additions = slices.DeleteFunc(p.additions, func(add addition) bool {
+		return add.isReplacement && later[add.path()]
+	})
 	return waves
 }
 
 // canWaitForWave reports whether an instance can stay until its wave replaces it. The whole instance must be started,
 // because only then can the plan see that it runs again.
-func (m *planner) keeps(g gone, n added) bool {
-	if g.old.Component != n.decl.Component || !m.fitsBelow(g.parent, g.old) {
+func (p *planner) canWaitForWave(rem removal, add addition) bool {
+	if rem.old.Component != add.decl.Component || !p.treeFitsNewGraph(rem.parent, rem.old) {
 		return false
 	}
 
-	for path := range model.Walk([]*model.Instance{g.old}) {
-		if m.state[model.Parent(g.path)+path] != lifecycle.DeployedStarted {
+	for path := range model.Walk([]*model.Instance{rem.old}) {
+		if p.state[model.Parent(rem.path)+path] != lifecycle.DeployedStarted {
 			return false
 		}
 	}
@@ -113,17 +119,17 @@ func (m *planner) keeps(g gone, n added) bool {
 
 // replaceInWaves adds the steps that replace instances wave by wave. Each wave begins when the previous wave is started
 // again.
-func (m *planner) replace(waves [][]replacement) {
-	gates := m.before
+func (p *planner) replaceInWaves(waves [][]instanceReplacement) {
+	gates := p.prerequisites
 	for _, wave := range waves {
 		for _, r := range wave {
-			m.remove(r.old, gates...)
+			p.undeployAndRemove(r.removal, gates...)
 		}
 
 		var next []int
 		for _, r := range wave {
-			m.add(r.now)
-			next = append(next, len(m.steps))
+			p.addAndStart(r.addition)
+			next = append(next, len(p.steps))
 		}
 
 		gates = next
@@ -132,148 +138,148 @@ func (m *planner) replace(waves [][]replacement) {
 
 // restartGroup is either the restarts of one component for changed values, or a new instance that waits for such
 // restarts.
-type turn struct {
+type restartGroup struct {
 	restarts []restart
-	added    *added
+	addition *addition
 	// exported and imported are the prefixes that its instances export and import.
 	exported, imported map[string]bool
 }
 
 // dependsOn reports whether a group imports from another group, or is a new instance below one of the restarts of that
 // group.
-func (t *turn) follows(other *turn) bool {
-	if uses(t.imported, other.exported) {
+func (t *restartGroup) dependsOn(other *restartGroup) bool {
+	if importsAny(t.imported, other.exported) {
 		return true
 	}
 
-	hostsAddition := func(r restart) bool { return model.Within(t.added.parent, r.path) }
-	return t.added != nil && slices.ContainsFunc(other.restarts, hostsAddition)
+	hostsAddition := func(r restart) bool { return model.Within(t.addition.parent, r.path) }
+	return t.addition != nil && slices.ContainsFunc(other.restarts, hostsAddition)
 }
 
 // groupRestarts groups the restarts by component. It also moves the new instances that depend on these restarts from
 // p.additions to the result, because they may need a variable that only the new graph has.
-func (m *planner) turns() (turns []*turn) {
-	byComponent := map[string]*turn{}
-	instances := map[*turn][]*model.Instance{}
-	for _, r := range m.restarts {
+func (p *planner) groupRestarts() (groups []*restartGroup) {
+	byComponent := map[string]*restartGroup{}
+	instances := map[*restartGroup][]*model.Instance{}
+	for _, r := range p.restarts {
 		t := byComponent[r.old.Component]
 		if t == nil {
-			t = &turn{}
+			t = &restartGroup{}
 			byComponent[r.old.Component] = t
-			turns = append(turns, t)
+			groups = append(groups, t)
 		}
 
 		t.restarts = append(t.restarts, r)
 		instances[t] = append(instances[t], r.old)
 	}
 
-	for _, t := range turns {
-		t.exported, t.imported = m.prefixes(instances[t]...)
+	for _, t := range groups {
+		t.exported, t.imported = p.collectPrefixes(instances[t]...)
 	}
 
-	for known := 0; known < len(turns); {
-		known = len(turns)
-		var early []added
-		for _, n := range m.new {
-			t := &turn{added: &n}
-			t.exported, t.imported = m.prefixes(n.decl)
-			n.gate = !n.takes &&
-				slices.ContainsFunc(turns, func(o *turn) bool { return o.added == nil && o.follows(t) })
+	for known := 0; known < len(groups); {
+		known = len(groups)
+		var early []addition
+		for _, add := range p.additions {
+			t := &restartGroup{addition: &add}
+			t.exported, t.imported = p.collectPrefixes(add.decl)
+			add.gate = !add.isReplacement &&
+				slices.ContainsFunc(groups, func(o *restartGroup) bool { return o.addition == nil && o.dependsOn(t) })
 
-			if !n.takes && slices.ContainsFunc(turns, t.follows) {
-				turns = append(turns, t)
+			if !add.isReplacement && slices.ContainsFunc(groups, t.dependsOn) {
+				groups = append(groups, t)
 			} else {
-				early = append(early, n)
+				early = append(early, add)
 			}
 		}
 
-		m.new = early
+		p.additions = early
 	}
 
-	return turns
+	return groups
 }
 
 // restartInWaves adds the steps for groups, exporters first. Broken instances are restarted before all others, and
 // unreachable instances after them.
-func (m *planner) restartInWaves(turns []*turn) {
-	m.awaitGates(0)
-	silent := func(r restart) bool { return m.unreachable(r.path) }
+func (p *planner) restartInWaves(groups []*restartGroup) {
+	p.awaitGates(0)
+	isUnreachable := func(r restart) bool { return p.isUnreachable(r.path) }
 
 	serving := func(r restart) bool {
-		s := m.status[r.path]
-		return s == nil || (m.serves(r.path) && !s.UpdateFailed())
+		s := p.status[r.path]
+		return s == nil || (p.isServing(r.path) && !s.UpdateFailed())
 	}
 
-	m.restartSome(m.restarts, 1, func(r restart) bool { return !serving(r) && !silent(r) })
+	p.restartSelected(p.restarts, 1, func(r restart) bool { return !serving(r) && !isUnreachable(r) })
 
-	seen := map[*turn]bool{}
-	var visit func(t *turn)
-	visit = func(t *turn) {
+	seen := map[*restartGroup]bool{}
+	var visit func(t *restartGroup)
+	visit = func(t *restartGroup) {
 		if seen[t] {
 			return
 		}
 
 		seen[t] = true
 
-		for _, other := range turns {
-			inCycleWithAddition := other.added != nil && other.follows(t)
-			if t.follows(other) && !inCycleWithAddition {
+		for _, other := range groups {
+			inCycleWithAddition := other.addition != nil && other.dependsOn(t)
+			if t.dependsOn(other) && !inCycleWithAddition {
 				visit(other)
 			}
 		}
 
-		m.restartSome(t.restarts, share, serving)
+		p.restartSelected(t.restarts, batchDivisor, serving)
 
-		if t.added != nil {
-			m.add(*t.added)
-			m.awaitGates(len(m.steps) - 1)
+		if t.addition != nil {
+			p.addAndStart(*t.addition)
+			p.awaitGates(len(p.steps) - 1)
 		}
 	}
 
-	for _, t := range turns {
+	for _, t := range groups {
 		visit(t)
 	}
 
-	m.restartSome(m.restarts, share, silent)
+	p.restartSelected(p.restarts, batchDivisor, isUnreachable)
 }
 
 // awaitGates makes later steps wait for some of the Start steps from the index from on: for the gates, and for the
 // failed instances of components that are restarted.
-func (m *planner) awaitGates(from int) {
-	for k := from; k < len(m.steps); k++ {
-		s := &m.steps[k]
-		st := m.status[s.Path]
+func (p *planner) awaitGates(from int) {
+	for k := from; k < len(p.steps); k++ {
+		s := &p.steps[k]
+		st := p.status[s.Path]
 		hasFailed := st != nil && st.Failure != nil
-		if s.Kind == Start && hasFailed && !m.isRemoved(s.Path) {
+		if s.Kind == Start && hasFailed && !p.isRemoved(s.Path) {
 			s.Gate = s.Gate ||
-				slices.ContainsFunc(m.restarts, func(r restart) bool { return r.old.Component == st.Component })
+				slices.ContainsFunc(p.restarts, func(r restart) bool { return r.old.Component == st.Component })
 		}
 
 		if s.Kind == Start && s.Gate {
-			m.before = append(m.before, s.Number)
+			p.prerequisites = append(p.prerequisites, s.Number)
 		}
 	}
 }
 
 // restartSelected adds the steps for the selected restarts of a list, divided into about waveCount waves.
-func (m *planner) restartSome(list []restart, waves int, selected func(restart) bool) {
+func (p *planner) restartSelected(list []restart, waveCount int, selected func(restart) bool) {
 	list = slices.DeleteFunc(slices.Clone(list), func(r restart) bool { return !selected(r) })
-	for wave := range slices.Chunk(list, max(1, len(list)/waves)) {
+	for wave := range slices.Chunk(list, max(1, len(list)/waveCount)) {
 		var numbers []int
 		for _, r := range wave {
-			numbers = append(numbers, m.step(m.upgradeStep(r), m.before...))
+			numbers = append(numbers, p.addStep(p.upgradeStep(r), p.prerequisites...))
 		}
-		m.before = numbers
+		p.prerequisites = numbers
 	}
 }
 
 // collectPrefixes returns the prefixes that some instances, and the instances below them, export and import in the new
 // graph.
-func (m *planner) prefixes(list ...*model.Instance) (exported, imported map[string]bool) {
+func (p *planner) collectPrefixes(list ...*model.Instance) (exported, imported map[string]bool) {
 	exported = map[string]bool{}
 	imported = map[string]bool{}
 
-	g := m.want.App.Graph
+	g := p.want.App.Graph
 	seen := map[string]bool{}
 	for _, i := range model.Walk(list) {
 		c := g.Component(i.Component)
@@ -297,7 +303,7 @@ func (m *planner) prefixes(list ...*model.Instance) (exported, imported map[stri
 }
 
 // importsAny reports whether one of the imported prefixes is exported.
-func uses(imported, exported map[string]bool) bool {
+func importsAny(imported, exported map[string]bool) bool {
 	both := func(prefix string) bool { return imported[prefix] && exported[prefix] }
 	return slices.ContainsFunc(slices.Sorted(maps.Keys(imported)), both)
 }

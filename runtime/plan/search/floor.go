@@ -12,13 +12,13 @@ type Floor struct {
 
 // brokenFloors returns the indexes of the floors that the transition between two states falls below. It only considers
 // the floors that count a member of group g.
-func (x *space) below(from, to state, g int) (floors []int) {
-	for k, f := range x.Floors {
-		if !slices.ContainsFunc(f.Members, func(m int) bool { return x.group[m] == g }) {
+func (sp *stateSpace) brokenFloors(from, to state, g int) (floors []int) {
+	for k, f := range sp.Floors {
+		if !slices.ContainsFunc(f.Members, func(m int) bool { return sp.groupOf[m] == g }) {
 			continue
 		}
 
-		if x.count(to, f.Members).Serving < min(f.Serving, x.count(from, f.Members).Serving) {
+		if sp.countInstances(to, f.Members).Serving < min(f.Serving, sp.countInstances(from, f.Members).Serving) {
 			floors = append(floors, k)
 		}
 	}
@@ -27,7 +27,7 @@ func (x *space) below(from, to state, g int) (floors []int) {
 }
 
 // advanceAboveFloors is like advance, but only makes the moves that keep the floors.
-func (r *run) advanceAboveFloors(s state, g int) path {
+func (r *searchRun) advanceAboveFloors(s state, g int) path {
 	r.keepsFloors = true
 	defer func() { r.keepsFloors = false }()
 	return r.advance(s, g)

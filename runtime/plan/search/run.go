@@ -8,47 +8,47 @@ import (
 )
 
 // searchRun is one depth-first search. It tries the least disruptive moves first, so it rarely has to backtrack.
-type run struct {
-	*space
+type searchRun struct {
+	*stateSpace
 	goal state
 	// budget is the amount of work that the search may still do.
-	work int
+	budget int
 	// mustRoll is true for each group whose units must not stay down while other groups move.
-	rolling []bool
-	seen    map[string]bool
+	mustRoll []bool
+	seen     map[string]bool
 	// obstacles has the smallest move that each line has forbidden, by the index of the line.
 	obstacles map[int]Obstacle
 	moves     []Move
 	// lastState is the state after moves, once they reach the goal.
-	last state
+	lastState state
 
 	// keepsFloors is true while advanceAboveFloors runs.
 	keepsFloors bool
 }
 
 // cloneState returns a copy of a state that the caller may change, and charges the work to the budget.
-func (r *run) copy(s state) state {
-	r.work -= r.size
+func (r *searchRun) cloneState(s state) state {
+	r.budget -= r.costPerState
 	return s.clone()
 }
 
 // search stops the groups that are marked First, and then searches for moves that reach the goal.
-func (r *run) search() Outcome {
-	at := path{state: r.start()}
+func (r *searchRun) search() Outcome {
+	current := path{state: r.initialState()}
 	for g, group := range r.Groups {
 		if group.First && !r.ignored[g] {
-			next, ok := r.down(at.state, g, group.Size)
+			next, ok := r.stopUnits(current.state, g, group.Size)
 			if !ok {
 				return None
 			}
-			at = at.then(next)
+			current = current.followedBy(next)
 		}
 	}
 
 	switch {
-	case r.visit(at):
+	case r.visit(current):
 		return Found
-	case r.work <= 0:
+	case r.budget <= 0:
 		return GaveUp
 	}
 
@@ -57,7 +57,7 @@ func (r *run) search() Outcome {
 
 // visit appends the moves of p to r.moves, and reports whether the goal can be reached from there. If it cannot, the
 // moves are removed again.
-func (r *run) visit(p path) bool {
+func (r *searchRun) visit(p path) bool {
 	key := p.key()
 	if r.seen[key] {
 		return false
@@ -65,14 +65,14 @@ func (r *run) visit(p path) bool {
 
 	r.seen[key] = true
 	r.moves = append(r.moves, p.moves...)
-	r.last = p.state
+	r.lastState = p.state
 
-	if r.reached(p.state) {
+	if r.isGoalReached(p.state) {
 		return true
 	}
 
 	for next := range r.successors(p.state) {
-		if r.work <= 0 {
+		if r.budget <= 0 {
 			break
 		}
 		if r.visit(next) {
@@ -85,7 +85,7 @@ func (r *run) visit(p path) bool {
 }
 
 // isGroupDone reports whether group g has nothing left to change in a state.
-func (r *run) changed(s state, g int) bool {
+func (r *searchRun) isGroupDone(s state, g int) bool {
 	group := &r.Groups[g]
 	if r.ignored[g] || group.Change == Keep {
 		return true
@@ -96,10 +96,10 @@ func (r *run) changed(s state, g int) bool {
 }
 
 // isGoalReached reports whether all groups are done, and all members that can run at the end are started.
-func (r *run) reached(s state) bool {
-	for m, g := range r.group {
+func (r *searchRun) isGoalReached(s state) bool {
+	for m, g := range r.groupOf {
 		stillDown := r.goal.up[m] && !s.up[m] && !r.ignored[g]
-		if !r.changed(s, g) || stillDown {
+		if !r.isGroupDone(s, g) || stillDown {
 			return false
 		}
 	}
@@ -110,33 +110,34 @@ func (r *run) reached(s state) bool {
 type tactic func(s state, g int) path
 
 // successors yields the paths that can follow a state, the best first.
-func (r *run) successors(s state) iter.Seq[path] {
+func (r *searchRun) successors(s state) iter.Seq[path] {
 	tactics := []tactic{
-		r.harmless(r.advance), r.harmless(r.recreate), r.harmless(r.remove), r.advanceFully, r.stopAll,
-		r.advance, r.remove, r.rollOne, r.startOne, r.stopOne,
+		r.onlyIfHarmless(r.advance), r.onlyIfHarmless(r.recreate),
+		r.onlyIfHarmless(r.removeGroup), r.advanceFully, r.stopAll,
+		r.advance, r.removeGroup, r.rollOne, r.startOne, r.stopOne,
 	}
 
 	if r.Floors != nil {
-		tactics = slices.Insert(tactics, 0, r.harmless(r.advanceAboveFloors))
+		tactics = slices.Insert(tactics, 0, r.onlyIfHarmless(r.advanceAboveFloors))
 	}
 	if r.AtOnce {
-		tactics = slices.Insert(tactics, 0, r.harmless(r.add), r.stopAll)
+		tactics = slices.Insert(tactics, 0, r.onlyIfHarmless(r.addGroup), r.stopAll)
 	}
 
 	return func(yield func(path) bool) {
-		unchanged := func(g int) bool { return !r.changed(s, g) }
-		for _, try := range tactics {
+		unchanged := func(g int) bool { return !r.isGroupDone(s, g) }
+		for _, propose := range tactics {
 			for g := range r.Groups {
-				if r.changed(s, g) || slices.ContainsFunc(r.Groups[g].Follows, unchanged) {
+				if r.isGroupDone(s, g) || slices.ContainsFunc(r.Groups[g].Follows, unchanged) {
 					continue
 				}
 
-				next := try(s, g)
-				if r.work <= 0 {
+				next := propose(s, g)
+				if r.budget <= 0 {
 					return
 				}
 
-				staysDown := r.rolling[g] && r.leavesWaiting(next, g)
+				staysDown := r.mustRoll[g] && r.leavesWaiting(next, g)
 				if len(next.moves) == 0 || staysDown {
 					continue
 				}
@@ -151,16 +152,16 @@ func (r *run) successors(s state) iter.Seq[path] {
 
 // onlyIfHarmless limits a tactic to moves that leave no additional member stopped, and that stop no member because of a
 // line.
-func (r *run) harmless(try tactic) tactic {
+func (r *searchRun) onlyIfHarmless(original tactic) tactic {
 	return func(s state, g int) path {
-		p := try(s, g)
-		if len(p.moves) == 0 || p.byLine {
+		p := original(s, g)
+		if len(p.moves) == 0 || p.stopsForLine {
 			return path{}
 		}
 
 		for m, up := range p.up {
-			isDown := !up && r.span(p.state, m).len() > 0
-			causedByMoves := s.up[m] || r.group[m] == g
+			isDown := !up && r.unitsWith(p.state, m).len() > 0
+			causedByMoves := s.up[m] || r.groupOf[m] == g
 			if isDown && causedByMoves {
 				return path{}
 			}
@@ -171,7 +172,7 @@ func (r *run) harmless(try tactic) tactic {
 }
 
 // countStartable returns the number of units of a group that are down and can be started.
-func (r *run) stopped(s state, g int) int {
+func (r *searchRun) countStartable(s state, g int) int {
 	if r.Groups[g].Change == Remove {
 		return 0
 	}
@@ -179,18 +180,18 @@ func (r *run) stopped(s state, g int) int {
 }
 
 // advance is the tactic that brings as many units as possible to the new version.
-func (r *run) advance(s state, g int) path {
-	switch n := r.stopped(s, g); {
+func (r *searchRun) advance(s state, g int) path {
+	switch n := r.countStartable(s, g); {
 	case r.Groups[g].Early && slices.Max(s.new) == 0:
-		return r.remove(s, g)
+		return r.removeGroup(s, g)
 	case n > 0:
-		return r.repeat(r.up, s, g, n, n)
+		return r.changeInBatches(r.startUnits, s, g, n, n)
 	}
-	return r.roll(s, g, s.old[g])
+	return r.rollUnits(s, g, s.old[g])
 }
 
 // advanceFully is like advance, but returns no moves if advance would stop units that cannot start again yet.
-func (r *run) advanceFully(s state, g int) path {
+func (r *searchRun) advanceFully(s state, g int) path {
 	if p := r.advance(s, g); !r.leavesWaiting(p, g) {
 		return p
 	}
@@ -198,26 +199,26 @@ func (r *run) advanceFully(s state, g int) path {
 }
 
 // leavesWaiting reports whether a path stops units of group g and leaves one of their members unable to start.
-func (r *run) leavesWaiting(p path, g int) bool {
+func (r *searchRun) leavesWaiting(p path, g int) bool {
 	waits := func(m int) bool { return r.goal.up[m] && !p.up[m] }
 	return len(p.moves) > 0 && p.moves[0].Down && slices.ContainsFunc(r.Groups[g].After, waits)
 }
 
 // rollUnits replaces or reloads up to n units of a group, batch by batch. It returns no moves for a removal, or while
 // units of the group are down.
-func (r *run) roll(s state, g, n int) path {
+func (r *searchRun) rollUnits(s state, g, n int) path {
 	switch group := &r.Groups[g]; {
-	case group.Change == Remove || r.stopped(s, g) > 0:
+	case group.Change == Remove || r.countStartable(s, g) > 0:
 		return path{}
 	case group.Change == Replace:
-		return r.repeat(r.replace, s, g, n, group.Batch)
+		return r.changeInBatches(r.replaceUnits, s, g, n, group.Batch)
 	default:
-		return r.repeat(r.reload, s, g, n, group.Batch)
+		return r.changeInBatches(r.reloadUnits, s, g, n, group.Batch)
 	}
 }
 
 // addGroup is the tactic that starts the units of a group that is added.
-func (r *run) add(s state, g int) path {
+func (r *searchRun) addGroup(s state, g int) path {
 	if r.Groups[g].Change != Add {
 		return path{}
 	}
@@ -225,30 +226,30 @@ func (r *run) add(s state, g int) path {
 }
 
 // removeGroup is the tactic that stops the units of a group that is removed, batch by batch.
-func (r *run) remove(s state, g int) path {
+func (r *searchRun) removeGroup(s state, g int) path {
 	if r.Groups[g].Change != Remove {
 		return path{}
 	}
-	return r.repeat(r.down, s, g, s.old[g], r.Groups[g].Batch)
+	return r.changeInBatches(r.stopUnits, s, g, s.old[g], r.Groups[g].Batch)
 }
 
 // stopAll is the tactic that stops as many old units of a group as possible, without starting any.
-func (r *run) stopAll(s state, g int) path {
-	if c := r.Groups[g].Change; c == Remove || c == Rerun || r.rolling[g] {
+func (r *searchRun) stopAll(s state, g int) path {
+	if c := r.Groups[g].Change; c == Remove || c == Rerun || r.mustRoll[g] {
 		return path{}
 	}
-	return r.repeat(r.down, s, g, s.old[g], s.old[g])
+	return r.changeInBatches(r.stopUnits, s, g, s.old[g], s.old[g])
 }
 
 // recreate is the tactic that stops all old units of a group, and then starts all of them with the new version.
-func (r *run) recreate(s state, g int) path {
+func (r *searchRun) recreate(s state, g int) path {
 	p := r.stopAll(s, g)
 	if len(p.moves) == 0 || p.old[g] > 0 {
 		return path{}
 	}
 
-	p = p.then(r.advance(p.state, g))
-	if !r.changed(p.state, g) {
+	p = p.followedBy(r.advance(p.state, g))
+	if !r.isGroupDone(p.state, g) {
 		return path{}
 	}
 
@@ -261,34 +262,38 @@ func (r *run) recreate(s state, g int) path {
 
 // rollOne is the tactic that changes the next unit of a group or, where the numbers do not matter, all old units but
 // the last.
-func (r *run) rollOne(s state, g int) path {
-	if s.new[g] == 0 || r.shares(g) {
-		return r.roll(s, g, 1)
+func (r *searchRun) rollOne(s state, g int) path {
+	if s.new[g] == 0 || r.sharesLimit(g) {
+		return r.rollUnits(s, g, 1)
 	}
-	return r.roll(s, g, s.old[g]-1)
+	return r.rollUnits(s, g, s.old[g]-1)
 }
 
 // startOne is the tactic that starts one unit of a group that is down.
-func (r *run) startOne(s state, g int) path {
-	if s.new[g] > 0 && !r.shares(g) {
+func (r *searchRun) startOne(s state, g int) path {
+	if s.new[g] > 0 && !r.sharesLimit(g) {
 		return path{}
 	}
-	return r.repeat(r.up, s, g, min(1, r.stopped(s, g)), 1)
+	return r.changeInBatches(r.startUnits, s, g, min(1, r.countStartable(s, g)), 1)
 }
 
 // stopOne is the tactic that stops one old unit of a group.
-func (r *run) stopOne(s state, g int) path {
-	if r.Groups[g].Change == Rerun || r.rolling[g] || !r.shares(g) {
+func (r *searchRun) stopOne(s state, g int) path {
+	if r.Groups[g].Change == Rerun || r.mustRoll[g] || !r.sharesLimit(g) {
 		return path{}
 	}
-	return r.repeat(r.down, s, g, min(1, s.old[g]), 1)
+	return r.changeInBatches(r.stopUnits, s, g, min(1, s.old[g]), 1)
 }
 
 // sharesLimit reports whether an "at least" or "at most" line counts group g together with another group that changes.
-func (r *run) shares(g int) bool {
-	own := func(m int) bool { return r.group[m] == g }
-	other := func(m int) bool { return !own(m) && !r.ignored[r.group[m]] && r.Groups[r.group[m]].Change != Keep }
+func (r *searchRun) sharesLimit(g int) bool {
+	isOwn := func(m int) bool { return r.groupOf[m] == g }
+	isOtherChanging := func(m int) bool {
+		return !isOwn(m) &&
+			!r.ignored[r.groupOf[m]] && r.Groups[r.groupOf[m]].Change != Keep
+	}
 	return slices.ContainsFunc(r.invariants, func(l invariant) bool {
-		return l.Kind <= rollout.AtMost && slices.ContainsFunc(l.subject, own) && slices.ContainsFunc(l.subject, other)
+		return l.Kind <= rollout.AtMost && slices.ContainsFunc(l.subject, isOwn) &&
+			slices.ContainsFunc(l.subject, isOtherChanging)
 	})
 }

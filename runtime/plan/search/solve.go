@@ -20,60 +20,60 @@ type solver struct {
 	*Problem
 	goal state
 	// budget is the amount of work that is left for the current task, which may run several searches.
-	work int
+	budget int
 }
 
 // Solve returns moves that make no invariant worse than it already is. If there are no such moves, it returns the
 // smallest set of lines that prevents them.
 func Solve(p *Problem) Result {
-	v := &solver{Problem: p, goal: end(p)}
+	s := &solver{Problem: p, goal: finalState(p)}
 	lines := make([]int, len(p.Lines))
 	for k := range lines {
 		lines[k] = k
 	}
 
-	r := v.newRun(lines, nil)
-	if l := r.worse(r.start(), v.goal); l != nil {
-		o := Obstacle{Line: l.index, AtEnd: true, Count: r.count(v.goal, l.subject)}
+	r := s.newRun(lines, nil)
+	if l := r.findWorsened(r.initialState(), s.goal); l != nil {
+		o := Obstacle{Line: l.index, AtEnd: true, Count: r.countInstances(s.goal, l.subject)}
 		return Result{Outcome: None, Conflict: []Obstacle{o}}
 	}
 
 	for _, g := range p.Groups {
 		if g.Change != Keep {
-			r.work += statesPerUnit * g.Size * r.size
+			r.budget += statesPerUnit * g.Size * r.costPerState
 		}
 	}
 
-	budget := r.work
+	budget := r.budget
 	outcome := r.search()
 	if outcome == GaveUp {
-		if part := v.unsolvablePart(r.space); part != nil {
-			return v.conflict(part)
+		if part := s.findUnsolvablePart(r.stateSpace); part != nil {
+			return s.minimizeConflict(part)
 		}
-		r = v.newRun(lines, nil)
-		r.work = budget + largeBudget
+		r = s.newRun(lines, nil)
+		r.budget = budget + largeBudget
 		outcome = r.search()
 	}
 
 	switch outcome {
 	case None:
-		return v.conflict(r)
+		return s.minimizeConflict(r)
 	case GaveUp:
 		return Result{Outcome: GaveUp}
 	}
 
-	return v.withFewerStops(r).result()
+	return s.withFewerStops(r).buildResult()
 }
 
 // newRun returns a search that keeps the lines with the given indexes, and does not move the ignored groups.
-func (v *solver) newRun(lines []int, ignored []bool) *run {
-	r := &run{
-		space:     newSpace(v.Problem, lines),
-		goal:      v.goal,
-		work:      smallBudget,
-		rolling:   make([]bool, len(v.Groups)),
-		seen:      map[string]bool{},
-		obstacles: map[int]Obstacle{},
+func (s *solver) newRun(lines []int, ignored []bool) *searchRun {
+	r := &searchRun{
+		stateSpace: newStateSpace(s.Problem, lines),
+		goal:       s.goal,
+		budget:     smallBudget,
+		mustRoll:   make([]bool, len(s.Groups)),
+		seen:       map[string]bool{},
+		obstacles:  map[int]Obstacle{},
 	}
 
 	copy(r.ignored, ignored)
@@ -81,29 +81,29 @@ func (v *solver) newRun(lines []int, ignored []bool) *run {
 }
 
 // runSearch runs a search, and charges its work to the budget of the current task.
-func (v *solver) try(r *run) Outcome {
-	const setup = 10 // Setting up a search costs as much as this number of states.
+func (s *solver) runSearch(r *searchRun) Outcome {
+	const setupCost = 10 // Setting up a search costs as much as this number of states.
 	outcome := r.search()
-	v.work -= smallBudget - r.work + setup*r.size
+	s.budget -= smallBudget - r.budget + setupCost*r.costPerState
 	return outcome
 }
 
 // lineIndexes returns the indexes in Problem.Lines of the invariants of the space.
-func (x *space) lines() (lines []int) {
-	for _, l := range x.invariants {
+func (sp *stateSpace) lineIndexes() (lines []int) {
+	for _, l := range sp.invariants {
 		lines = append(lines, l.index)
 	}
 	return lines
 }
 
 // buildResult returns the Result of a successful search.
-func (r *run) result() (result Result) {
+func (r *searchRun) buildResult() (result Result) {
 	for _, move := range r.moves {
-		result.Moves = append(result.Moves, r.asWhole(move))
+		result.Moves = append(result.Moves, r.markWhole(move))
 	}
 
-	for m, up := range r.last.up {
-		if !up && r.span(r.last, m).len() > 0 {
+	for m, up := range r.lastState.up {
+		if !up && r.unitsWith(r.lastState, m).len() > 0 {
 			result.Unresolved = append(result.Unresolved, m)
 		}
 	}
@@ -113,10 +113,10 @@ func (r *run) result() (result Result) {
 
 // withFewerStops improves a successful search by searching again for each group that stays down for a while. The first
 // order that is found may stop a group that only had to wait.
-func (v *solver) withFewerStops(best *run) *run {
-	v.work = largeBudget
-	for g, group := range v.Groups {
-		if v.AtOnce || v.work <= 0 {
+func (s *solver) withFewerStops(best *searchRun) *searchRun {
+	s.budget = largeBudget
+	for g, group := range s.Groups {
+		if s.AtOnce || s.budget <= 0 {
 			continue
 		}
 
@@ -125,11 +125,11 @@ func (v *solver) withFewerStops(best *run) *run {
 			continue
 		}
 
-		r := v.newRun(best.lines(), nil)
-		copy(r.rolling, best.rolling)
-		r.rolling[g] = true
+		r := s.newRun(best.lineIndexes(), nil)
+		copy(r.mustRoll, best.mustRoll)
+		r.mustRoll[g] = true
 
-		if v.try(r) == Found {
+		if s.runSearch(r) == Found {
 			best = r
 		}
 	}
@@ -140,21 +140,21 @@ func (v *solver) withFewerStops(best *run) *run {
 // findUnsolvablePart returns a search that fails although it ignores most groups, which proves that the whole problem
 // has no order either. It returns nil if it finds no such search. It tries each group alone, and then with more and
 // more of the groups that share a line with it.
-func (v *solver) unsolvablePart(whole *space) *run {
-	const widest = 4
-	v.work = largeBudget
+func (s *solver) findUnsolvablePart(whole *stateSpace) *searchRun {
+	const maxDistance = 4
+	s.budget = largeBudget
 
-	start := whole.start()
-	holding := slices.DeleteFunc(whole.lines(), func(k int) bool {
+	start := whole.initialState()
+	holding := slices.DeleteFunc(whole.lineIndexes(), func(k int) bool {
 		return whole.excess(start, whole.invariants[k]) > 0
 	})
-	for distance := range widest {
-		for g, group := range v.Groups {
-			if group.Change == Keep || v.work <= 0 {
+	for distance := range maxDistance {
+		for g, group := range s.Groups {
+			if group.Change == Keep || s.budget <= 0 {
 				continue
 			}
 
-			if r := v.newRun(holding, whole.beyond(g, distance)); v.try(r) == None {
+			if r := s.newRun(holding, whole.groupsBeyond(g, distance)); s.runSearch(r) == None {
 				return r
 			}
 		}
@@ -164,16 +164,16 @@ func (v *solver) unsolvablePart(whole *space) *run {
 }
 
 // groupsBeyond returns, for each group, whether more than distance lines separate it from group g.
-func (x *space) beyond(g, distance int) []bool {
-	far := slices.Repeat([]bool{true}, len(x.Groups))
+func (sp *stateSpace) groupsBeyond(g, distance int) []bool {
+	far := slices.Repeat([]bool{true}, len(sp.Groups))
 	far[g] = false
 	for range distance {
 		before := slices.Clone(far)
-		for _, l := range x.invariants {
+		for _, l := range sp.invariants {
 			members := slices.Concat(l.subject, l.other)
-			if slices.ContainsFunc(members, func(m int) bool { return !before[x.group[m]] }) {
+			if slices.ContainsFunc(members, func(m int) bool { return !before[sp.groupOf[m]] }) {
 				for _, m := range members {
-					far[x.group[m]] = false
+					far[sp.groupOf[m]] = false
 				}
 			}
 		}
@@ -184,12 +184,12 @@ func (x *space) beyond(g, distance int) []bool {
 
 // minimizeConflict reduces the lines of a failed search to a smallest set that still fails. It first drops one line
 // after the other, and then looks for a smaller set among all subsets.
-func (v *solver) conflict(failed *run) Result {
-	v.work = largeBudget
-	all := failed.lines()
+func (s *solver) minimizeConflict(failed *searchRun) Result {
+	s.budget = largeBudget
+	all := failed.lineIndexes()
 	fails := func(lines []int) bool {
-		r := v.newRun(lines, failed.ignored)
-		if v.work <= 0 || v.try(r) != None {
+		r := s.newRun(lines, failed.ignored)
+		if s.budget <= 0 || s.runSearch(r) != None {
 			return false
 		}
 
@@ -198,19 +198,19 @@ func (v *solver) conflict(failed *run) Result {
 	}
 
 	for _, drop := range slices.Backward(all) {
-		fails(slices.DeleteFunc(failed.lines(), func(k int) bool { return k == drop }))
+		fails(slices.DeleteFunc(failed.lineIndexes(), func(k int) bool { return k == drop }))
 	}
 
 	for size := 1; size < len(failed.invariants); size++ {
-		for lines := range subsets(all, size) {
-			if v.work <= 0 || fails(lines) {
+		for lines := range subsetsOfSize(all, size) {
+			if s.budget <= 0 || fails(lines) {
 				break
 			}
 		}
 	}
 
 	result := Result{Outcome: None}
-	for _, k := range failed.lines() {
+	for _, k := range failed.lineIndexes() {
 		o := failed.obstacles[k]
 		o.Line = k
 		result.Conflict = append(result.Conflict, o)
@@ -220,7 +220,7 @@ func (v *solver) conflict(failed *run) Result {
 }
 
 // subsetsOfSize yields the subsets of list that have size elements.
-func subsets(list []int, size int) iter.Seq[[]int] {
+func subsetsOfSize(list []int, size int) iter.Seq[[]int] {
 	return func(yield func([]int) bool) {
 		if size == 0 {
 			yield(nil)
@@ -228,7 +228,7 @@ func subsets(list []int, size int) iter.Seq[[]int] {
 		}
 
 		for k := size - 1; k < len(list); k++ {
-			for rest := range subsets(list[:k], size-1) {
+			for rest := range subsetsOfSize(list[:k], size-1) {
 				if !yield(append(rest, list[k])) {
 					return
 				}

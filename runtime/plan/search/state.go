@@ -39,42 +39,42 @@ type invariant struct {
 }
 
 // stateSpace describes the states of a problem under a subset of its lines.
-type space struct {
+type stateSpace struct {
 	*Problem
 	invariants []invariant
 	// groupOf has the group of each member.
-	group []int
+	groupOf []int
 	// isAfter is true for each member that is in Group.After.
-	after []bool
+	isAfter []bool
 	// guards has, for each member and each line "never A without B" that counts it as A, the members of B.
 	guards [][][]int
 	// stageMembers has the members that each stage counts.
-	stages [][]int
+	stageMembers [][]int
 	// ignored is true for the groups that never move. They serve as both old and new, and do not count as running, so
 	// they block no order.
 	ignored []bool
 	// costPerState is the amount of work that one state takes.
-	size int
+	costPerState int
 }
 
 // newStateSpace returns the space of a problem under the lines with the given indexes.
-func newSpace(p *Problem, lines []int) *space {
+func newStateSpace(p *Problem, lines []int) *stateSpace {
 	n := len(p.Members)
-	x := &space{
-		Problem: p,
-		group:   make([]int, n),
-		after:   make([]bool, n),
-		guards:  make([][][]int, n),
-		ignored: make([]bool, len(p.Groups)),
-		size:    stateCost + n,
+	sp := &stateSpace{
+		Problem:      p,
+		groupOf:      make([]int, n),
+		isAfter:      make([]bool, n),
+		guards:       make([][][]int, n),
+		ignored:      make([]bool, len(p.Groups)),
+		costPerState: stateCost + n,
 	}
 
 	counted := map[rollout.Subject][]int{}
 	for g, group := range p.Groups {
 		for k, m := range slices.Concat(group.Before, group.After) {
-			x.after[m] = k >= len(group.Before)
-			x.group[m] = g
-			x.size += len(p.Members[m].Needs) + len(p.Members[m].Subjects)
+			sp.isAfter[m] = k >= len(group.Before)
+			sp.groupOf[m] = g
+			sp.costPerState += len(p.Members[m].Needs) + len(p.Members[m].Subjects)
 			for _, s := range p.Members[m].Subjects {
 				counted[s] = append(counted[s], m)
 			}
@@ -83,53 +83,53 @@ func newSpace(p *Problem, lines []int) *space {
 
 	for _, k := range lines {
 		l := invariant{&p.Lines[k], k, counted[p.Lines[k].Subject], counted[p.Lines[k].Other]}
-		x.invariants = append(x.invariants, l)
-		x.size += len(l.subject) + len(l.other)
+		sp.invariants = append(sp.invariants, l)
+		sp.costPerState += len(l.subject) + len(l.other)
 
 		for _, m := range l.subject {
 			if l.Kind == rollout.NeverWithout {
-				x.guards[m] = append(x.guards[m], l.other)
+				sp.guards[m] = append(sp.guards[m], l.other)
 			}
 		}
 	}
 
 	for _, s := range p.Stages {
-		x.stages = append(x.stages, counted[s.Subject])
+		sp.stageMembers = append(sp.stageMembers, counted[s.Subject])
 	}
 
-	return x
+	return sp
 }
 
 // emptyState returns a state in which all units and members are down.
-func (x *space) empty() state {
-	return state{make([]int, len(x.Groups)), make([]int, len(x.Groups)), make([]bool, len(x.Members))}
+func (sp *stateSpace) emptyState() state {
+	return state{make([]int, len(sp.Groups)), make([]int, len(sp.Groups)), make([]bool, len(sp.Members))}
 }
 
 // initialState returns the state before the change.
-func (x *space) start() state {
-	s := x.empty()
-	for g, group := range x.Groups {
+func (sp *stateSpace) initialState() state {
+	s := sp.emptyState()
+	for g, group := range sp.Groups {
 		if group.Change != Add {
 			s.old[g] = group.Size
 		}
-		if x.ignored[g] {
+		if sp.ignored[g] {
 			s.new[g] = group.Size
 		}
 	}
 
-	for m, member := range x.Members {
-		startedBefore := !x.after[m] && !member.Waiting
-		s.up[m] = x.ignored[x.group[m]] || startedBefore
+	for m, member := range sp.Members {
+		startedBefore := !sp.isAfter[m] && !member.Waiting
+		s.up[m] = sp.ignored[sp.groupOf[m]] || startedBefore
 	}
 
-	x.raise(s, nil)
+	sp.startRunnable(s, nil)
 	return s
 }
 
 // finalState returns the state after the change, regardless of the lines of the problem.
-func end(p *Problem) state {
-	x := newSpace(p, nil)
-	s := x.empty()
+func finalState(p *Problem) state {
+	sp := newStateSpace(p, nil)
+	s := sp.emptyState()
 	for g, group := range p.Groups {
 		switch {
 		case group.Change == Keep:
@@ -144,34 +144,34 @@ func end(p *Problem) state {
 		}
 	}
 
-	x.raise(s, nil)
+	sp.startRunnable(s, nil)
 	return s
 }
 
 // unitsWith returns the range of units that have member m in a state.
-func (x *space) span(s state, m int) Span {
-	g := x.group[m]
-	if x.after[m] {
+func (sp *stateSpace) unitsWith(s state, m int) Span {
+	g := sp.groupOf[m]
+	if sp.isAfter[m] {
 		return Span{0, s.new[g]}
 	}
-	return Span{x.Groups[g].Size - s.old[g], x.Groups[g].Size}
+	return Span{sp.Groups[g].Size - s.old[g], sp.Groups[g].Size}
 }
 
 func (s Span) len() int { return s.To - s.From }
 
 // countInstances returns how many instances of the members serve and run in a state.
-func (x *space) count(s state, members []int) (c rollout.Count) {
+func (sp *stateSpace) countInstances(s state, members []int) (c rollout.Count) {
 	for _, m := range members {
 		if !s.up[m] {
 			continue
 		}
 
-		n := x.span(s, m).len()
-		if !x.Members[m].Idle {
+		n := sp.unitsWith(s, m).len()
+		if !sp.Members[m].Idle {
 			c.Serving += n
 		}
 
-		if !x.ignored[x.group[m]] {
+		if !sp.ignored[sp.groupOf[m]] {
 			c.Running += n
 		}
 	}
@@ -180,25 +180,25 @@ func (x *space) count(s state, members []int) (c rollout.Count) {
 }
 
 // excess returns by how much a state breaks an invariant.
-func (x *space) excess(s state, l invariant) int {
-	return l.Excess(x.count(s, l.subject), x.count(s, l.other))
+func (sp *stateSpace) excess(s state, l invariant) int {
+	return l.Excess(sp.countInstances(s, l.subject), sp.countInstances(s, l.other))
 }
 
 // findWorsened returns the first invariant that the state to breaks by more than the state from does, or nil if there
 // is none.
-func (x *space) worse(from, to state) *invariant {
-	for k, l := range x.invariants {
-		if n := x.excess(to, l); n > 0 && n > x.excess(from, l) {
-			return &x.invariants[k]
+func (sp *stateSpace) findWorsened(from, to state) *invariant {
+	for k, l := range sp.invariants {
+		if n := sp.excess(to, l); n > 0 && n > sp.excess(from, l) {
+			return &sp.invariants[k]
 		}
 	}
 	return nil
 }
 
 // allServed reports whether each of the lists has a member that serves.
-func (x *space) served(s state, lists [][]int) bool {
+func (sp *stateSpace) allServed(s state, lists [][]int) bool {
 	for _, list := range lists {
-		if !slices.ContainsFunc(list, func(m int) bool { return s.up[m] && !x.Members[m].Idle }) {
+		if !slices.ContainsFunc(list, func(m int) bool { return s.up[m] && !sp.Members[m].Idle }) {
 			return false
 		}
 	}
@@ -206,22 +206,22 @@ func (x *space) served(s state, lists [][]int) bool {
 }
 
 // isResolved reports whether a member has its parent and its imports.
-func (x *space) resolved(s state, m int) bool {
-	return x.hosted(s, m) && x.served(s, x.Members[m].Needs)
+func (sp *stateSpace) isResolved(s state, m int) bool {
+	return sp.isHosted(s, m) && sp.allServed(s, sp.Members[m].Needs)
 }
 
 // isHosted reports whether the parent of a member runs. A parent in another group must run in all units of that group.
-func (x *space) hosted(s state, m int) bool {
-	if parent := x.Members[m].Parent; len(parent) > 0 {
+func (sp *stateSpace) isHosted(s state, m int) bool {
+	if parent := sp.Members[m].Parent; len(parent) > 0 {
 		n := 0
-		g := x.group[parent[0]]
+		g := sp.groupOf[parent[0]]
 		for _, p := range parent {
 			if s.up[p] {
-				n += x.span(s, p).len()
+				n += sp.unitsWith(s, p).len()
 			}
 		}
 
-		isPartlyDown := g != x.group[m] && n < x.Groups[g].Size
+		isPartlyDown := g != sp.groupOf[m] && n < sp.Groups[g].Size
 		if n == 0 || isPartlyDown {
 			return false
 		}
@@ -231,29 +231,31 @@ func (x *space) hosted(s state, m int) bool {
 }
 
 // mayRun reports whether a member is resolved, and no line "never A without B" keeps it from running.
-func (x *space) mayRun(s state, m int) bool { return x.resolved(s, m) && x.served(s, x.guards[m]) }
+func (sp *stateSpace) mayRun(s state, m int) bool {
+	return sp.isResolved(s, m) && sp.allServed(s, sp.guards[m])
+}
 
 // startRunnable starts all members that may run, beginning with the preferred members. It changes s, and returns the
 // starts in their order.
-func (x *space) raise(s state, preferred []int) (starts []Action) {
-	try := func(m int) bool {
-		if s.up[m] || x.span(s, m).len() == 0 || !x.mayRun(s, m) {
+func (sp *stateSpace) startRunnable(s state, preferred []int) (starts []Action) {
+	tryStart := func(m int) bool {
+		if s.up[m] || sp.unitsWith(s, m).len() == 0 || !sp.mayRun(s, m) {
 			return false
 		}
 
-		starts = append(starts, Action{m, x.span(s, m)})
+		starts = append(starts, Action{m, sp.unitsWith(s, m)})
 		s.up[m] = true
 		return true
 	}
 
 	for more := true; more; {
-		more = slices.ContainsFunc(preferred, try)
+		more = slices.ContainsFunc(preferred, tryStart)
 		if more {
 			continue
 		}
 
 		for m := range s.up {
-			more = try(m) || more
+			more = tryStart(m) || more
 		}
 	}
 
@@ -262,25 +264,25 @@ func (x *space) raise(s state, preferred []int) (starts []Action) {
 
 // stopUnrunnable stops the members that could run in the state from, but can no longer run in s. It changes s, and
 // returns the stops. byLine is true if a member is stopped only because of a line.
-func (x *space) lower(from, s state) (stops []Action, byLine bool) {
+func (sp *stateSpace) stopUnrunnable(from, s state) (stops []Action, byLine bool) {
 	for more := true; more; {
 		more = false
 		for m, up := range s.up {
-			if !up || x.Members[m].Job || x.Members[m].Idle {
+			if !up || sp.Members[m].Job || sp.Members[m].Idle {
 				continue
 			}
 
-			lost := !x.resolved(s, m) && x.resolved(from, m)
-			if x.Members[m].Outlives {
-				lost = !x.hosted(s, m) && x.hosted(from, m)
+			lost := !sp.isResolved(s, m) && sp.isResolved(from, m)
+			if sp.Members[m].Outlives {
+				lost = !sp.isHosted(s, m) && sp.isHosted(from, m)
 			}
 
-			lostGuard := !x.served(s, x.guards[m]) && x.served(from, x.guards[m])
+			lostGuard := !sp.allServed(s, sp.guards[m]) && sp.allServed(from, sp.guards[m])
 			if lost || lostGuard {
 				s.up[m] = false
 				more = true
 				byLine = byLine || !lost
-				stops = append(stops, Action{m, x.span(s, m)})
+				stops = append(stops, Action{m, sp.unitsWith(s, m)})
 			}
 		}
 	}
