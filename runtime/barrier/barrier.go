@@ -1,8 +1,8 @@
 // Package barrier decides whether an application has settled.
 //
-// An application has settled when every instance is started, and has applied the current exports that it imports.
-// Exports travel from agent to agent, so the manager has to ask. Barrier keeps what each agent has confirmed, as the
-// leader of Raft keeps the match index of each follower.
+// An application has settled when every instance is started and has applied the current exports that it imports.
+// Exports travel from agent to agent, so the manager has to ask. Barrier keeps what each agent has confirmed, as a Raft
+// leader keeps the match index of each follower.
 package barrier
 
 import (
@@ -22,33 +22,41 @@ type Topic struct {
 	External    bool
 }
 
-// member is what is known about an agent. Its slices are replaced, never changed.
+// agentState is what the barrier knows about an agent. Its slices are replaced, never changed in place.
 type member struct {
-	question string                  // id of the open question; "" for none
-	asked    uint64                  // the clock at the last question
-	match    uint64                  // asked of the last answer; 0 if the agent has changed since
-	topics   []Topic                 // what it imported at the last question
-	exports  []message.ExportVersion // of the last answer
-	misses   uint64                  // answers in a row that lacked a version
+	// question is the id of the open question, or "" if there is none.
+	question string
+	// askedAt is the clock at the time of the last question.
+	asked uint64
+	// match is askedAt of the last question that the agent answered. It is 0 if the agent has changed since.
+	match uint64
+	// topics are the topics that the agent imported at the time of the last question.
+	topics []Topic
+	// exports are the versions that the agent reported in its last answer.
+	exports []message.ExportVersion
+	// misses counts the consecutive answers in which the agent lacked a version.
+	misses uint64
 }
 
-// maxMisses is how often an agent is asked for a version that does not reach it.
+// maxMisses is how many times an agent is asked for a version that does not reach it.
 const maxMisses = 3
 
-// Barrier keeps the versions of exports, and which agents have applied them. The zero value knows nothing.
-//
-// Invariants: an agent has at most one open question. If its match is at least the clock of a topic, its instances
-// have applied every version of that topic that an exporter has reported.
+// Barrier records the versions of exports, and which agents have applied them. The zero value is an empty barrier.
 type Barrier struct {
 	clock   uint64
 	members map[Agent]member
-	changed map[Topic]uint64 // the clock at the last change
-	open    map[string]Agent // by question
-	last    string           // the latest question
+	// changedAt has the clock at the last change of each topic.
+	changed map[Topic]uint64
+	// openQuestions maps the id of each open question to the agent that was asked.
+	open map[string]Agent
+	// lastQuestion is the id of the latest question.
+	last string
 
-	versions map[Topic][]export // index of the exports of members; nil when out of date
+	// versions indexes the exports of all members by topic. It is nil when it is out of date.
+	versions map[Topic][]export
 }
 
+// exportedVersion is a version of an export, with the agent that reported it.
 type export struct {
 	agent   Agent
 	version message.ExportVersion
@@ -63,8 +71,8 @@ func (b *Barrier) Clone() Barrier {
 	return c
 }
 
-// Changed records that an agent has reported a change. The answer to an open question follows that report, so it
-// counts.
+// Changed records that an agent has reported a change, which invalidates its last answer. An open question stays open,
+// because its answer follows that report and therefore counts.
 func (b *Barrier) Changed(a Agent) {
 	if m := b.members[a]; m.match != 0 {
 		m.match = 0
@@ -73,8 +81,8 @@ func (b *Barrier) Changed(a Agent) {
 	}
 }
 
-// Reset forgets what an agent has confirmed, and its open question: that may be lost, or a later message changes the
-// agent.
+// Reset forgets what an agent has confirmed. It also drops the open question, because the question may be lost, or a
+// later message may change the agent.
 func (b *Barrier) Reset(a Agent) {
 	if m, known := b.members[a]; known {
 		delete(b.open, m.question)
@@ -82,7 +90,7 @@ func (b *Barrier) Reset(a Agent) {
 	}
 }
 
-// Remove forgets an agent whose exports were withdrawn in its place.
+// Remove forgets an agent whose exports were withdrawn on its behalf.
 func (b *Barrier) Remove(a Agent) {
 	if m, known := b.members[a]; known {
 		delete(b.open, m.question)
@@ -93,7 +101,7 @@ func (b *Barrier) Remove(a Agent) {
 
 // Advance records a change of a topic, so that its importers are asked again.
 func (b *Barrier) Advance(t Topic) {
-	if b.changed != nil { // otherwise no agent was asked
+	if b.changed != nil { // Otherwise no agent has been asked yet.
 		b.clock++
 		b.changed[t] = b.clock
 	}
@@ -108,22 +116,23 @@ func (b *Barrier) Current(a Agent) bool {
 	return m.match != 0 && !slices.ContainsFunc(m.topics, func(t Topic) bool { return b.changed[t] > m.match })
 }
 
-// Lacks reports whether an agent is no longer asked, because an export does not reach it.
+// Lacks reports whether the barrier has given up asking an agent, because an export does not reach that agent.
 func (b *Barrier) Lacks(a Agent) bool { return b.members[a].misses >= maxMisses }
 
-// Question returns the id of the open question to an agent; "" for none.
+// Question returns the id of the open question to an agent, or "" if there is none.
 func (b *Barrier) Question(a Agent) string { return b.members[a].question }
 
-// Open returns the agent that has yet to answer a question.
+// Open returns the agent that has yet to answer the question with an id, and reports whether that question is open.
 func (b *Barrier) Open(id string) (a Agent, open bool) {
 	a, open = b.open[id]
 	return a, open
 }
 
-// LastOpen is Open for the latest question.
+// LastOpen is like Open, for the latest question.
 func (b *Barrier) LastOpen() (Agent, bool) { return b.Open(b.last) }
 
-// Versions returns the known versions of some topics, of the exporters that can still repeat them.
+// Versions returns the known versions of some topics. It only includes the exporters that are reachable, and so can
+// still repeat them.
 func (b *Barrier) Versions(topics []Topic, reachable func(Agent) bool) (list []message.ExportVersion) {
 	if b.versions == nil && len(topics) > 0 {
 		b.versions = map[Topic][]export{}
@@ -153,7 +162,8 @@ func (b *Barrier) agents() []Agent {
 
 func topicOf(v message.ExportVersion) Topic { return Topic{v.App, v.Prefix, v.External} }
 
-// Ask records a question for the Versions of some topics. It replaces an open one.
+// Ask records that an agent was asked to confirm the Versions of some topics. The question replaces any open question
+// to that agent.
 func (b *Barrier) Ask(a Agent, id string, topics []Topic) {
 	b.allocate()
 	m := b.members[a]
@@ -175,7 +185,7 @@ func (b *Barrier) allocate() {
 	}
 }
 
-// Answer records the answer to an open question, and ignores others.
+// Answer records the answer to an open question. It ignores answers to other questions.
 func (b *Barrier) Answer(answer *message.ImportsSynced) {
 	a, open := b.open[answer.Request]
 	if !open {
@@ -200,13 +210,14 @@ func (b *Barrier) Answer(answer *message.ImportsSynced) {
 	b.members[a] = m
 }
 
-// advanceOthers advances the topics of the versions that another list lacks.
+// advanceMissing advances the topic of each version in list that is missing from other.
 func (b *Barrier) advanceOthers(list, other []message.ExportVersion) {
 	for k, v := range list {
 		same := func(o message.ExportVersion) bool {
 			return o.Path == v.Path && o.Gen == v.Gen && o.Seq == v.Seq && topicOf(o) == topicOf(v)
 		}
-		if (k >= len(other) || !same(other[k])) && !slices.ContainsFunc(other, same) {
+		sameIndex := k < len(other) && same(other[k])
+		if !sameIndex && !slices.ContainsFunc(other, same) {
 			b.Advance(topicOf(v))
 			b.versions = nil
 		}

@@ -11,21 +11,21 @@ import (
 // State says whether an application has settled.
 type State string
 
-// The states. Managers of earlier releases report none.
+// The states. Managers of earlier releases do not report a state.
 const (
 	Settled State = "settled"
 	Waiting State = "waiting"
-	Failed  State = "failed" // nothing that is under way will settle it
+	Failed  State = "failed" // nothing that is under way will make the application settle
 )
 
-// Cause is why an application has not settled.
+// Cause is the reason why an application has not settled.
 type Cause string
 
-// The causes of Waiting, then those of Failed.
+// The causes. The first five lead to the state Waiting, and the others to Failed.
 const (
-	Working     Cause = "working"     // a request, a recipe, another try or a rollout is under way
+	Working     Cause = "working"     // a request, a recipe, a retry or a rollout is under way
 	Updating    Cause = "updating"    // an agent has yet to apply or confirm its imports
-	Unheard     Cause = "unheard"     // the manager has not heard an agent since it started, or has no broker
+	Unheard     Cause = "unheard"     // the manager has not heard from an agent since it started, or has no broker
 	Unreachable Cause = "unreachable" // an agent is silent
 	Unready     Cause = "unready"     // a service fails its check, or a start is expected
 
@@ -33,27 +33,29 @@ const (
 	StartFailed   Cause = "startFailed"
 	NotStarted    Cause = "notStarted"
 	ImportMissing Cause = "importMissing" // a published export does not reach an agent
-	Outdated      Cause = "outdated"      // an instance runs with former values
+	Outdated      Cause = "outdated"      // an instance runs with previous values
 )
 
-// precedence lists the causes. The first one that an instance has is that of the application.
+// precedence orders the causes. The cause of an application is the first in this list that any of its instances has.
 var precedence = []Cause{
 	Working, Updating, Unheard, Unreachable, Unready, UpdateFailed,
 	StartFailed, NotStarted, ImportMissing, Outdated, "",
 }
 
+// precedes reports whether c takes precedence over other.
 func (c Cause) before(other Cause) bool {
 	return c != "" && slices.Index(precedence, c) < slices.Index(precedence, other)
 }
 
-// Result is the state of an application, with an instance that has its cause.
+// Result is the state of an application. Unless the application has settled, it has the cause and the path of an
+// instance with that cause.
 type Result struct {
 	State State  `json:"state"`
 	Cause Cause  `json:"cause,omitempty"`
 	Path  string `json:"path,omitempty"`
 }
 
-// Because returns the result for a cause; Settled for none.
+// Because returns the result for a cause at the instance at path. The empty cause means Settled.
 func Because(c Cause, path string) Result {
 	switch {
 	case c == "":
@@ -64,26 +66,30 @@ func Because(c Cause, path string) Result {
 	return Result{Failed, c, path}
 }
 
-// Progresses reports whether the wait ends by itself. Callers limit other waits.
+// Progresses reports whether the wait will end without intervention. Callers put a time limit on all other waits.
 func (r Result) Progresses() bool { return r.Cause == Working || r.Cause == Updating }
 
-// Serves reports whether the application has settled, apart from instances that run with former values.
+// Serves reports whether the application has settled, apart from instances that run with previous values.
 func (r Result) Serves() bool { return r.State == Settled || r.Cause == Outdated }
 
-// Instance is what decides whether an instance has settled.
+// Instance holds the facts that decide whether an instance has settled.
 type Instance struct {
 	Path    string
 	State   lifecycle.State
 	Failure *lifecycle.Failure
-	Link    Cause // Unheard or Unreachable if that is so for its agent
-	// Requested means that its agent has not answered a request, Updating that it has not applied its imports.
+	// Link is Unheard or Unreachable if that applies to the agent of the instance, and empty otherwise.
+	Link Cause
+	// Requested means that the agent has not answered a request. Updating means that it has not applied the imports.
 	Requested, Updating bool
-	// Expected means that it may start although nothing is known to be under way.
-	Expected               bool
+	// Expected means that the instance may start although nothing is known to be under way.
+	Expected bool
+	// Image means that the instance runs an image, Lacks that an export does not reach its agent, and Outdated that it
+	// runs with previous values.
 	Image, Lacks, Outdated bool
 }
 
-// Judge returns the result for some instances. lastStart returns when one of them last became started.
+// Judge returns the result for an application with these instances. lastStart returns the last time at which one of the
+// instances became started.
 func Judge(instances iter.Seq[Instance], lastStart func() time.Time) Result {
 	var cause Cause
 	var path string
@@ -101,6 +107,7 @@ func Judge(instances iter.Seq[Instance], lastStart func() time.Time) Result {
 	return Because(cause, path)
 }
 
+// unsettledCause returns why the instance has not settled, or "" if it has.
 func (i *Instance) cause(lastStart func() time.Time) Cause {
 	f := i.Failure
 	unready := f != nil && f.Operation == lifecycle.Unready && i.State == lifecycle.Starting
@@ -111,7 +118,7 @@ func (i *Instance) cause(lastStart func() time.Time) Cause {
 		return Working
 	case i.Updating:
 		return Updating
-	case unready && !i.Image, i.Expected: // an image is only unready after its whole time to start
+	case unready && !i.Image, i.Expected: // An image only becomes unready after its whole start time.
 		return Unready
 	case i.State != lifecycle.DeployedStarted && f != nil:
 		return StartFailed
@@ -128,9 +135,9 @@ func (i *Instance) cause(lastStart func() time.Time) Cause {
 	return ""
 }
 
-// starts reports whether a recipe runs, or a try follows that is waited for. Endless tries do not count, because one of
-// several failing programs is always in one. But programs often fail until their database serves, so each gets a try
-// after the last start of another instance.
+// isStarting reports whether a recipe of the instance is running, or a retry follows that is worth waiting for. Endless
+// retries do not count, because with several failing programs, one of them is always being retried. However, programs
+// often fail until their database serves, so each gets one retry after the last start of another instance.
 func (i *Instance) starts(lastStart func() time.Time) bool {
 	f := i.Failure
 	if f == nil || f.Next.IsZero() || i.State == lifecycle.DeployedStarted {
@@ -138,5 +145,6 @@ func (i *Instance) starts(lastStart func() time.Time) bool {
 	}
 
 	endless := i.State == lifecycle.Starting && i.Image
-	return (i.State.Transitive() && !endless) || f.Retried() || lastStart().After(f.Time.Add(-time.Second))
+	runsRecipe := i.State.Transitive() && !endless
+	return runsRecipe || f.Retried() || lastStart().After(f.Time.Add(-time.Second))
 }

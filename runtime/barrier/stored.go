@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// stored is the form of a Barrier in the journal of a manager.
+// storedBarrier is the form of a Barrier in the journal of a manager.
 type stored struct {
 	Clock   uint64         `json:",omitempty"`
 	Last    string         `json:",omitempty"`
@@ -30,7 +30,7 @@ type storedTopic struct {
 	Changed uint64
 }
 
-// MarshalJSON returns the same bytes for equal barriers.
+// MarshalJSON encodes the barrier. Equal barriers give the same bytes.
 func (b *Barrier) MarshalJSON() ([]byte, error) {
 	s := stored{Clock: b.clock, Last: b.last}
 	for _, a := range b.agents() {
@@ -38,7 +38,7 @@ func (b *Barrier) MarshalJSON() ([]byte, error) {
 		s.Members = append(s.Members, storedMember{a, m.question, m.asked, m.match, m.misses, m.topics, m.exports})
 	}
 
-	for t, at := range b.changed { // any order: no two have the same clock
+	for t, at := range b.changed { // The sort below is deterministic, because no two topics have the same clock.
 		s.Topics = append(s.Topics, storedTopic{t, at})
 	}
 

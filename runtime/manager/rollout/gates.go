@@ -19,11 +19,12 @@ import (
 func newOf(w operation.Watch) spec.Subject { return spec.Subject{Age: spec.New, Type: w.Type} }
 func oldOf(w operation.Watch) spec.Subject { return spec.Subject{Age: spec.Old, Type: w.Type} }
 
+// gateReason returns the reason for a rollout that is at the gate w.
 func atGate(w operation.Watch, kind status.CauseKind, detail i18n.Text) reason {
 	return reason{i18n.Textf("%s: %s", w.StageWords(), detail), status.RolloutCause{Kind: kind, Detail: detail}}
 }
 
-// gate returns the open Watch; nil for none. It is the only open step then.
+// openGate returns the open Watch step and its operation, or nil if there is none. An open Watch is the only open step.
 func (s *State) gate() (*openStep, operation.Watch) {
 	if len(s.open) > 0 {
 		o := &s.open[len(s.open)-1]
@@ -34,7 +35,7 @@ func (s *State) gate() (*openStep, operation.Watch) {
 	return nil, operation.Watch{}
 }
 
-// beginWatch begins a Watch, or begins it again.
+// beginWatch begins a Watch step, or begins it again.
 func (r *Run) beginWatch(o *openStep, op operation.Watch) {
 	r.status.Stage = op.Stage
 	r.status.StageText = op.StageWords()
@@ -46,13 +47,15 @@ func (r *Run) beginWatch(o *openStep, op operation.Watch) {
 	}
 }
 
+// leaveGate clears the stage and its end time in the status.
 func (s *State) leaveGate() {
 	s.status.Stage = ""
 	s.status.StageText = ""
 	s.status.Until = time.Time{}
 }
 
-// progressOfWatch returns how far a gate has come.
+// progressOfWatch returns the progress of a gate. Once the time of the gate is over, it asks the agents for their
+// checks.
 func (r *Run) progressOfWatch(o *openStep, op operation.Watch) progress {
 	if op.For == 0 {
 		return progress{state: waiting, cause: atGate(op, status.CausePromotion, "waits for promote")}
@@ -93,7 +96,8 @@ func (r *Run) progressOfWatch(o *openStep, op operation.Watch) progress {
 	return progress{}
 }
 
-// askForChecks asks for the checks of a gate. It returns why some cannot be asked for; "" if all can.
+// askForChecks asks the agents for the results of the checks of a gate. It returns why some results cannot be
+// requested, or "" if all can.
 func (r *Run) askForChecks(o *openStep, op operation.Watch, watched []int32) (missing i18n.Text) {
 	if !slices.ContainsFunc(watched, func(i int32) bool { return r.At(i).started() }) {
 		return i18n.Textf("no new %s is started", op.Type)
@@ -110,7 +114,7 @@ func (r *Run) askForChecks(o *openStep, op operation.Watch, watched []int32) (mi
 	return missing
 }
 
-// QueryAnswered takes the result of a check for the open gate.
+// QueryAnswered records the result of a check that the open gate has asked for.
 func (r *Run) QueryAnswered(query *message.ProbeQuery, b *message.RequestResult) {
 	o, _ := r.gate()
 	if o == nil || !o.hasCheck(b.Request) {
@@ -127,14 +131,14 @@ func (r *Run) QueryAnswered(query *message.ProbeQuery, b *message.RequestResult)
 	}
 }
 
-// Watches reports whether the open gate watches an event of an instance.
+// Watches reports whether the open gate watches an event of the instance at path.
 func (r *Run) Watches(event, path string) bool {
 	_, op := r.gate()
 	i, there := r.Find(path)
 	return there && slices.Contains(op.Events, event) && !r.selects(oldOf(op), i)
 }
 
-// Raised fails the open gate for an event that it Watches.
+// Raised fails the open gate because of an event for which Watches returns true.
 func (r *Run) Raised(path string, event i18n.Text) {
 	o, op := r.gate()
 	o.failed = true
@@ -143,7 +147,8 @@ func (r *Run) Raised(path string, event i18n.Text) {
 	r.rejectVersion(reason)
 }
 
-// failsGate reports whether the failure of a step is a problem of a new instance that a gate watches, or is going to.
+// failsGate reports whether the failure of a step is a problem of a new instance that a gate watches or is going to
+// watch.
 func (r *Run) failsGate(o *openStep) bool {
 	if _, ok := r.opOf(o).(operation.Watch); ok {
 		return true
@@ -165,18 +170,20 @@ func (r *Run) failsGate(o *openStep) bool {
 	return false
 }
 
-// rejectVersion aborts the rollout. Beyond its point of no return it pauses it.
+// rejectVersion aborts the rollout and asks for a rollback. Beyond the point of no return, it pauses the rollout
+// instead.
 func (r *Run) rejectVersion(reason reason) {
 	if r.status.NoReturn != "" {
 		r.status.Until = time.Time{}
 		r.fail(reason)
 		return
 	}
+
 	r.status.Back = true
 	r.drop(reason)
 }
 
-// Promote passes the open gate.
+// Promote lets the rollout pass the open gate.
 func (r *Run) Promote() error {
 	if !r.Open() {
 		return i18n.Errorf("promote the rollout of %s: no rollout is in progress", r.App)

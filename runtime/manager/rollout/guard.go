@@ -11,13 +11,13 @@ import (
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
-// guard checks the steps that a rollout begins at one moment.
+// guard checks whether the steps that a rollout is about to begin at one moment may begin.
 type guard struct {
 	*Run
 	census *Census
 }
 
-// holds returns what a step has to wait for; done if it may begin.
+// checkStep returns what a step has to wait for before it begins. The state is stepDone if the step may begin now.
 func (g *guard) holds(op operation.Op) progress {
 	if held := g.awaitInvariants(op); held.state == waiting {
 		g.others = wait{}
@@ -38,6 +38,8 @@ func (g *guard) holds(op operation.Op) progress {
 	return g.awaitJobs(top)
 }
 
+// awaitInvariants returns a wait if the operation would break an invariant now. Otherwise it counts the operation as
+// begun, for the checks of the following steps.
 func (g *guard) awaitInvariants(op operation.Op) progress {
 	var format i18n.Text
 	var subject string
@@ -90,7 +92,7 @@ func (g *guard) awaitInvariants(op operation.Op) progress {
 	return now
 }
 
-// leavesService returns an instance that a step takes out of service; "" for none.
+// pathLeavingService returns the path of an instance that a step takes out of service, or "" if there is none.
 func (r *Run) leavesService(op operation.Op) string {
 	switch op := op.(type) {
 	case operation.Restart:
@@ -107,13 +109,13 @@ func (r *Run) leavesService(op operation.Op) string {
 	return ""
 }
 
-// awaitOthers holds the first step of a batch that takes instances out of service, until their importers have the other
-// instances of these components. A replaced rollout or a repair may have just started those.
+// awaitPeers holds back the first step of a batch that takes instances out of service, until their importers know the
+// other instances of the same components. A replaced rollout or a repair may have just started those instances.
 func (r *Run) awaitOthers(top int32) progress {
 	if len(r.open) > 0 || !r.At(top).started() {
 		return progress{}
 	}
-	if r.Awaits(isWeight) { // at a machine that has come back
+	if r.Awaits(isWeight) { // A machine that has come back may not have its weights yet.
 		return importsAreApplied
 	}
 
@@ -131,14 +133,16 @@ func (r *Run) awaitOthers(top int32) progress {
 		r.others.until = r.Now.Add(model.DefaultDrain)
 	}
 
-	if awaited == "" || (r.Online && !r.Now.Before(r.others.until) && !r.Restarts(r.others.checks)) {
-		return progress{} // after the timeout, the drain names the importer
+	timedOut := r.Online && !r.Now.Before(r.others.until) && !r.Restarts(r.others.checks)
+	if awaited == "" || timedOut {
+		return progress{} // After the timeout, the drain names the importer.
 	}
 
 	return importsAreApplied
 }
 
-// peers returns the other started instances of the components of a subtree, or an instance whose restart comes first.
+// findPeers returns the started instances outside the subtree at path that have the same components as the subtree. If
+// the restart of some instance has to come first, it returns the path of that instance instead.
 func (r *Run) peers(path string) (others []int32, restarting string) {
 	below := r.Subtree(path, true)
 	if exporter := r.RestartingExporter(below); exporter != "" {
@@ -153,6 +157,7 @@ func (r *Run) peers(path string) (others []int32, restarting string) {
 	for i := range r.Slots() {
 		switch n := r.At(i); {
 		case !n.started() || !n.Reachable || !slices.Contains(components, n.Component):
+			// The instance is not a peer.
 		case n.HasTurn:
 			return nil, n.Path
 		case !model.Within(n.Path, path):
@@ -166,7 +171,7 @@ func (r *Run) peers(path string) (others []int32, restarting string) {
 // AwaitsJob reports whether the stop of an instance has to wait for a job.
 func (r *Run) AwaitsJob(top int32) bool { return r.awaitJobs(top).state == waiting }
 
-// awaitJobs holds a step that would interrupt a job, or take away what one imports, such as its database.
+// awaitJobs holds back a step that would interrupt a job, or take away what a job imports, such as its database.
 func (r *Run) awaitJobs(top int32) progress {
 	g := r.Graph()
 	path := r.At(top).Path
@@ -175,7 +180,8 @@ func (r *Run) awaitJobs(top int32) progress {
 		n := r.At(i)
 		if r.runsJob(i) {
 			return r.waitsFor(i, "%s starts")
-		} else if c := g.Component(n.Component); c != nil && n.started() {
+		}
+		if c := g.Component(n.Component); c != nil && n.started() {
 			exported = append(exported, bind.Prefixes(g, c)...)
 		}
 	}
@@ -201,6 +207,7 @@ func (r *Run) awaitJobs(top int32) progress {
 	return progress{}
 }
 
+// isRunningJob reports whether an instance is a reachable job that is running.
 func (r *Run) runsJob(i int32) bool {
 	n := r.At(i)
 	return n.State == lifecycle.Starting && r.Graph().Policy(n.Component).Job && n.Reachable

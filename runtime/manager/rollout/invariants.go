@@ -12,16 +12,16 @@ import (
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
-// A plan keeps its invariants if nothing fails. The manager also holds each step of a rollout and each operation of a
-// rule against the real states, so that none makes worse what a fault has broken.
+// A plan keeps its invariants as long as nothing fails. The manager therefore also checks each step of a rollout and
+// each operation of a rule against the real states, so that none of them makes worse what a fault has broken.
 
-// class stands for the instances of a component that have one age.
+// instanceClass identifies the instances of a component that have the same age.
 type class struct {
 	component string
 	age       spec.Age
 }
 
-// counted is what invariants know of an instance. Its counts are 0 or 1.
+// countedInstance is what the invariants know about an instance. Its counts are 0 or 1.
 type counted struct {
 	class
 	spec.Count
@@ -32,22 +32,29 @@ var (
 	starting = spec.Count{Running: 1}
 )
 
-// Census counts the instances of an application, and tries operations on these numbers.
+// Census counts the instances of an application, and tries operations on these counts to see whether they break an
+// invariant.
 type Census struct {
-	r       *Run
-	lines   []spec.Line
-	nodes   []counted       // by slot
-	counts  [][2]spec.Count // by line: of its subjects
+	r     *Run
+	lines []spec.Line
+	// instances is indexed by slot.
+	nodes []counted
+	// counts has, for each line, the counts of its Subject and of its Other.
+	counts  [][2]spec.Count
 	classes map[class]*classCount
-	known   []class // the keys of classes
-	excess  []int   // by line, at the last check
+	// knownClasses has the keys of classes, in the order of their insertion.
+	known []class
+	// excess says by how much each line was broken at the last check.
+	excess []int
 }
 
+// classCount has the number of serving instances of a class, and the counts of the subjects that the class belongs to.
 type classCount struct {
 	serving  int
 	subjects []*spec.Count
 }
 
+// newCensus counts the current instances for the given lines.
 func newCensus(r *Run, lines []spec.Line) *Census {
 	c := &Census{
 		r:       r,
@@ -72,7 +79,7 @@ func newCensus(r *Run, lines []spec.Line) *Census {
 	return c
 }
 
-// add counts an instance, or with the sign -1 no longer.
+// addToCounts adds an instance to the counts if sign is 1, or subtracts it if sign is -1.
 func (c *Census) add(s counted, sign int) {
 	if s.Count == (spec.Count{}) {
 		return
@@ -86,8 +93,8 @@ func (c *Census) add(s counted, sign int) {
 
 		for k, l := range c.lines {
 			for side, subject := range []spec.Subject{l.Subject, l.Other} {
-				if (subject.Age == spec.AnyAge || subject.Age == s.age) &&
-					spec.Is(c.r.Graph(), s.component, subject.Type) {
+				hasAge := subject.Age == spec.AnyAge || subject.Age == s.age
+				if hasAge && spec.Is(c.r.Graph(), s.component, subject.Type) {
 					of.subjects = append(of.subjects, &c.counts[k][side])
 				}
 			}
@@ -102,6 +109,7 @@ func (c *Census) add(s counted, sign int) {
 	}
 }
 
+// setInstance replaces the age and the count of the instance in slot i.
 func (c *Census) set(i int32, age spec.Age, count spec.Count) {
 	if missing := int(c.r.Slots()) - len(c.nodes); missing > 0 {
 		c.nodes = append(c.nodes, make([]counted, missing)...)
@@ -112,7 +120,8 @@ func (c *Census) set(i int32, age spec.Age, count spec.Count) {
 	c.add(c.nodes[i], 1)
 }
 
-// worse returns an error for the first invariant that is broken by more than at the last call.
+// checkWorsened returns an error for the first invariant that is broken by more than at the previous call. The current
+// counts become the base for the next call.
 func (c *Census) worse() (err error) {
 	for k := range c.lines {
 		l := &c.lines[k]
@@ -120,6 +129,7 @@ func (c *Census) worse() (err error) {
 		n := l.Excess(count, c.counts[k][1])
 		switch {
 		case n <= c.excess[k] || err != nil || l.Default():
+			// The line is no worse, an error is known already, or checkDefaultLines is in charge of the line.
 		case l.Kind == spec.AtLeast:
 			err = i18n.Errorf("it would break %s, with %d left", l.Cite(), count.Serving)
 		default:
@@ -132,7 +142,7 @@ func (c *Census) worse() (err error) {
 	return err
 }
 
-// stop counts instances as stopped, with those that lose their last exporter.
+// countStopped counts instances as stopped, together with the instances that thereby lose their last exporter.
 func (c *Census) stop(list []int32) {
 	var lost []string
 	for _, i := range list {
@@ -160,8 +170,9 @@ func (c *Census) stop(list []int32) {
 		}
 
 		g, component := c.definition(k)
-		if p := g.Policy(k.component); p.Job || p.OutlivesImports() || g.IsMachine(component) ||
-			!slices.ContainsFunc(bind.Needs(g, component), needsLost) {
+		policy := g.Policy(k.component)
+		keepsRunning := policy.Job || policy.OutlivesImports() || g.IsMachine(component)
+		if keepsRunning || !slices.ContainsFunc(bind.Needs(g, component), needsLost) {
 			continue
 		}
 
@@ -173,7 +184,7 @@ func (c *Census) stop(list []int32) {
 	}
 }
 
-// definition returns the component that the instances of a class run, with its graph.
+// componentOf returns the component that the instances of a class run, and the graph that defines it.
 func (c *Census) definition(k class) (*model.Graph, *model.Component) {
 	g := c.r.Graph()
 	if previous := c.r.previous.Graph; k.age == spec.Old && previous.Component(k.component) != nil {
@@ -182,7 +193,8 @@ func (c *Census) definition(k class) (*model.Graph, *model.Component) {
 	return g, g.Component(k.component)
 }
 
-// start checks the state in which some instances serve, then counts those that did not as starting.
+// countStarted checks the invariants for the state in which the instances in list serve. Afterwards it counts the
+// instances that did not serve before as starting.
 func (c *Census) start(list []int32, upgrade bool) error {
 	var fresh []int32
 	for _, i := range list {
@@ -205,11 +217,12 @@ func (c *Census) start(list []int32, upgrade bool) error {
 		c.set(i, c.nodes[i].age, starting)
 	}
 
-	_ = c.worse() // it is the base for the next operation
+	_ = c.worse() // This only sets the base for the next operation.
 	return err
 }
 
-// try counts an operation as begun. After an error the census is of no further use.
+// tryOperation counts an operation as begun, and returns an error if it makes an invariant worse. After an error the
+// census is of no further use.
 func (c *Census) try(op operation.Op) error {
 	r := c.r
 	switch op := op.(type) {
@@ -249,7 +262,8 @@ func (c *Census) try(op operation.Op) error {
 
 	case operation.Weigh:
 		for _, i := range r.selected(op.Subject) {
-			if op.Weight == 0 && !op.Reset && int(i) < len(c.nodes) && c.nodes[i].Serving > 0 {
+			removesWeight := op.Weight == 0 && !op.Reset
+			if removesWeight && int(i) < len(c.nodes) && c.nodes[i].Serving > 0 {
 				c.set(i, c.nodes[i].age, starting)
 			}
 		}
@@ -258,8 +272,8 @@ func (c *Census) try(op operation.Op) error {
 	return c.worse()
 }
 
-// needsSilent refuses to take an unreachable instance out of service while too few serve. That changes no count now,
-// but it may still serve, and would stop as soon as its agent is back.
+// checkUnreachableNeeded refuses to take an unreachable instance out of service while too few instances serve. Doing so
+// would change no count now, but the instance may still be serving, and would stop as soon as its agent is back.
 func (c *Census) needsSilent(op operation.Op) error {
 	r := c.r
 	list := r.turnOf(op)
@@ -270,9 +284,14 @@ func (c *Census) needsSilent(op operation.Op) error {
 	}
 
 	for _, i := range list {
+		n := r.At(i)
+		if !n.started() || n.Reachable {
+			continue
+		}
+
 		for k, l := range c.lines {
-			if n := r.At(i); l.Kind == spec.AtLeast && c.excess[k] > 0 && n.started() &&
-				!l.Default() && !n.Reachable && spec.Is(r.Graph(), n.Component, l.Subject.Type) {
+			tooFewServe := l.Kind == spec.AtLeast && !l.Default() && c.excess[k] > 0
+			if tooFewServe && spec.Is(r.Graph(), n.Component, l.Subject.Type) {
 				return i18n.Errorf("%s is unreachable, and %s needs it", n.Path, l.Cite())
 			}
 		}
@@ -281,8 +300,8 @@ func (c *Census) needsSilent(op operation.Op) error {
 	return nil
 }
 
-// keepsDefaults refuses to restart or undeploy instances while too few others of their component serve. A plain stop is
-// not checked, because it is an outage that the plan has shown.
+// checkDefaultLines refuses to restart or undeploy instances while too few other instances of their component serve. A
+// plain stop is not checked, because it is an outage that the plan has shown.
 func (c *Census) keepsDefaults(op operation.Op) error {
 	var list []int32
 	if _, restarts := op.(operation.Restart); restarts {
@@ -312,8 +331,8 @@ func (c *Census) keepsDefaults(op operation.Op) error {
 	return nil
 }
 
-// leavesEnough checks a default line for the time without some instances. The last serving instance waits for any other
-// one; the rest only for those that are on their way.
+// checkEnoughLeft checks a default line for the time during which the instances in without do not serve. The last
+// serving instance waits for any other instance of its component. The rest only wait for instances that are starting.
 func (c *Census) leavesEnough(l spec.Line, without []int32) error {
 	left := 0
 	missing := ""
@@ -321,6 +340,7 @@ func (c *Census) leavesEnough(l spec.Line, without []int32) error {
 	for k, s := range c.nodes {
 		switch n := c.r.At(int32(k)); {
 		case s.component != l.Subject.Type || slices.Contains(without, int32(k)):
+			// The instance does not count for the line.
 		case s.Serving > 0 && (l.Amount.N > 1 || c.r.HasAnswered(int32(k))):
 			left++
 		case s.Running > 0 && n.Reachable:

@@ -8,14 +8,15 @@ import (
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
-// This file serves the stores of older versions. A replay must use the same ids for the same messages.
+// This file supports the stores of older versions. A replay must use the same ids for the same messages.
 
-// olderFailure classifies the failure of a request in a store before format 15.
+// olderFailure classifies the failure of a request that was read from a store before format 15.
 func olderFailure(text i18n.Text) requestFailure {
 	return requestFailure{text, strings.HasPrefix(text.String(), "interrupted")}
 }
 
-// askByDryRuns asks the exporters of a step, then their importers, unless there is a barrier.
+// askByDryRuns uses dry runs to ask the exporters of a step, and then their importers, for confirmation. It does
+// nothing if there is a barrier.
 func (r *Run) askByDryRuns(o *openStep, top int32) progress {
 	if _, reloads := r.opOf(o).(operation.Reload); reloads || r.hasBarrier() {
 		return progress{}
@@ -34,7 +35,7 @@ func (r *Run) askByDryRuns(o *openStep, top int32) progress {
 	return progress{}
 }
 
-// progressOfAll is progressOfEnd without a barrier.
+// progressOfAll replaces progressOfEnd when there is no barrier.
 func (r *Run) progressOfAll() progress {
 	if !r.orBack {
 		return progress{}

@@ -10,33 +10,36 @@ import (
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
-// In a rollout with an order, an old instance is pinned until its turn: whatever starts or deploys it meanwhile gives
-// it the former version. So a repair or a rule cannot spread a version that has not passed its gates.
+// In a rollout with an order, an old instance is pinned until its turn: whatever starts or deploys it in the meantime
+// gives it the previous version. A repair or a rule therefore cannot spread a version that has not passed its gates.
 
 // Previous is the model that the application had when the rollout began.
 type Previous struct {
 	Graph   *model.Graph
 	Recipes map[string][]message.File
-	Decls   map[string]*model.Instance // by path, where values have changed since
+	// Decls has, by path, the declarations of the instances whose values have changed since.
+	Decls map[string]*model.Instance
 }
 
-// Previous returns the former model, which must not be changed; the zero value without an order.
+// Previous returns the previous model, which the caller must not change. It is the zero value if the rollout has no
+// order.
 func (s *State) Previous() Previous { return s.previous }
 
 // Ordered reports whether the rollout has an order.
 func (s *State) Ordered() bool { return s.order != nil }
 
-// Returning reports whether it has an order that leads to an earlier release.
+// Returning reports whether the rollout has an order that leads back to an earlier release.
 func (s *State) Returning() bool { return s.order != nil && s.order.Back }
 
-// ServesAlone reports whether one instance of a component will be left to serve during the upgrade of the others.
+// ServesAlone reports whether a single instance of a component will be left to serve while the others are upgraded.
 func (s *State) ServesAlone(component string) bool {
 	return s.order != nil && slices.ContainsFunc(s.order.Invariants, func(l spec.Line) bool {
 		return l.Default() && l.Amount.N == 1 && l.Subject.Type == component
 	})
 }
 
-// beginOrder pins the old instances of a new rollout. last is the one that it replaces.
+// beginOrder pins the old instances of a new rollout. current is the model before that rollout, and last is the rollout
+// that it replaces.
 func (r *Run) beginOrder(order *operation.Order, present Previous, last *State) {
 	if order == nil {
 		r.endOrder()
@@ -47,11 +50,13 @@ func (r *Run) beginOrder(order *operation.Order, present Previous, last *State) 
 	r.order = order
 
 	r.previous = present
-	if last.order != nil && !last.order.Back && !order.Back && last.status.NoReturn == "" {
-		r.previous = last.previous // the present model has not passed its gates
+	replacesRevertible := last.order != nil && !last.order.Back && last.status.NoReturn == ""
+	if replacesRevertible && !order.Back {
+		r.previous = last.previous // The current model has not passed its gates.
 	}
 
-	if last.order != nil && !order.Back { // the last good release is still the one before its job
+	// The point of no return carries over, because the last good release is still the release before the job.
+	if last.order != nil && !order.Back {
 		r.status.NoReturn = last.status.NoReturn
 		r.status.NoReturnText = last.status.NoReturnText
 	}
@@ -63,7 +68,7 @@ func (r *Run) beginOrder(order *operation.Order, present Previous, last *State) 
 	}
 }
 
-// endOrder lets all instances follow the present model, with their own weights.
+// endOrder lets all instances follow the current model, with their own weights.
 func (r *Run) endOrder() {
 	r.order = nil
 	r.previous = Previous{}
@@ -72,14 +77,14 @@ func (r *Run) endOrder() {
 	r.ResetWeights()
 }
 
-// unpin lets the next start of some instances upgrade them.
+// unpin unpins instances, so that their next start upgrades them.
 func (r *Run) unpin(list []int32) {
 	for _, i := range list {
 		r.SetPinned(i, false)
 	}
 }
 
-// turnOf returns the instances that an operation upgrades.
+// instancesUpgradedBy returns the instances that an operation upgrades.
 func (r *Run) turnOf(op operation.Op) []int32 {
 	n, i, ok := r.lookup(upgraded(op))
 	if !ok {
@@ -110,7 +115,8 @@ func (s *State) Age(component string, pinned bool) spec.Age {
 	return spec.New
 }
 
-// KeepPreviousValues is called before the values of an instance change.
+// KeepPreviousValues remembers the declaration of an instance for the previous model. The manager calls it before the
+// values of the instance change.
 func (s *State) KeepPreviousValues(path string, decl *model.Instance) {
 	if s.order == nil || s.previous.Decls[path] != nil {
 		return
@@ -141,8 +147,8 @@ func (r *Run) LastPinned() map[string]string {
 	return last
 }
 
-// Join pins the instances that a rule or a user adds, as long as others of their component are. They get the remaining
-// steps of the last of these.
+// Join makes the instances that a rule or a user adds below top part of the rollout. They are pinned as long as other
+// instances of their component are, and get copies of the remaining steps of the instance that is upgraded last.
 func (r *Run) Join(top int32) {
 	last := r.LastPinned()
 	follows := map[string][]string{}
@@ -159,7 +165,8 @@ func (r *Run) Join(top int32) {
 	}
 
 	steps := slices.Clone(r.steps[:r.next])
-	numbers := make([][]int, len(r.steps)) // the new ones of each step and its copies
+	// numbers has, for each step, its new number and the numbers of its copies.
+	numbers := make([][]int, len(r.steps))
 	for k, step := range r.steps {
 		if k < r.next {
 			numbers[k] = []int{k + 1}
@@ -186,15 +193,16 @@ func (r *Run) Join(top int32) {
 	r.status.Steps = len(steps)
 }
 
-// copiesOf returns an operation for the instances that follow the one that it concerns.
+// opsForFollowers returns copies of an operation for the instances that follow the instance it applies to. follows
+// lists the followers by the path of their leader.
 func copiesOf(op operation.Op, follows map[string][]string) (ops []operation.Op) {
 	switch op := op.(type) {
 	case operation.Restart:
 		var tops []string
-		for _, leader := range slices.Sorted(maps.Keys(follows)) { // parents come first
+		for _, leader := range slices.Sorted(maps.Keys(follows)) { // Parents come first.
 			for _, path := range follows[leader] {
-				if model.Within(leader, op.Path) &&
-					!slices.ContainsFunc(tops, func(top string) bool { return model.Within(path, top) }) {
+				containsPath := func(top string) bool { return model.Within(path, top) }
+				if model.Within(leader, op.Path) && !slices.ContainsFunc(tops, containsPath) {
 					ops = append(ops, operation.Restart{Path: path})
 					tops = append(tops, path)
 				}

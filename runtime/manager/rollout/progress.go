@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
-// reason is why a rollout has its state, for users and for programs.
+// reason says why a rollout has its state, both as a text for users and as a cause for programs.
 type reason struct {
 	text  i18n.Text
 	cause status.RolloutCause
@@ -21,34 +21,37 @@ func because(kind status.CauseKind, text i18n.Text) reason {
 	return reason{text, status.RolloutCause{Kind: kind}}
 }
 
-// stepState is the state of a progress.
+// stepState says whether a step is done, still waits or has failed.
 type stepState uint8
 
 const (
 	done        stepState = iota // the step has had its effect
-	waiting                      // it goes on by itself
-	failed                       // only a user repeats it
-	interrupted                  // it has failed because an agent ended, and may be repeated
+	waiting                      // the step continues automatically
+	failed                       // only a user can repeat the step
+	interrupted                  // the step has failed because an agent exited, and may be repeated
 	undecided                    // a gate has no data
 )
 
-// progress is how far a step has come. The zero value is done; all other states have a reason.
+// progress says how far a step has come. The zero value means done, and all other states have a reason.
 type progress struct {
 	state stepState
 	cause reason
-	// subject, if any, is the argument that the reason lacks. Of the many waits of a batch, only one is put in words.
+	// subject, if set, is the argument for the text of the reason. Formatting is put off because only one of the many
+	// waits of a batch is shown.
 	subject string
-	timeout time.Duration // how long a wait may last before the rollout stalls; 0 for as long as recipes may run
+	// timeout is how long a wait may last before the rollout stalls. With 0, it may last as long as recipes may run.
+	timeout time.Duration
 }
 
-// How long a rollout waits before it stalls.
+// These timeouts say how long a rollout waits before it stalls.
 const (
-	idleTimeout   = 5 * time.Second  // nothing runs; exports may be on their way
+	idleTimeout   = 5 * time.Second  // nothing runs, but exports may be on their way
 	silentTimeout = status.Returning // an agent or the broker does not answer
 )
 
 func (p progress) failed() bool { return p.state == failed || p.state == interrupted }
 
+// formatReason returns the reason, with the subject filled into its text.
 func (p progress) reason() reason {
 	if p.subject != "" {
 		p.cause.text = i18n.Textf(p.cause.text, p.subject)
@@ -56,11 +59,18 @@ func (p progress) reason() reason {
 	return p.cause
 }
 
-// outlasts reports whether a wait is shown in place of an earlier one, because only it can last for ever.
+// takesPrecedenceOver reports whether p is a wait that is shown instead of first. That is so if first is done, or if
+// only p can last forever.
 func (p progress) outlasts(first progress) bool {
-	return p.state == waiting && (first.state == done || (first.timeout > 0 && p.timeout == 0))
+	if p.state != waiting {
+		return false
+	}
+
+	lastsLonger := first.timeout > 0 && p.timeout == 0
+	return first.state == done || lastsLonger
 }
 
+// interruptedIf returns p with the state stepInterrupted if agentExited is true, and otherwise p.
 func (p progress) interruptedIf(agentEnded bool) progress {
 	if agentEnded {
 		p.state = interrupted
@@ -68,16 +78,17 @@ func (p progress) interruptedIf(agentEnded bool) progress {
 	return p
 }
 
+// newWait returns the progress of a step that waits.
 func waits(text i18n.Text, timeout time.Duration) progress {
 	return progress{state: waiting, cause: because(status.CauseWait, text), timeout: timeout}
 }
 
-// fails returns a failure. path is "" if the instance is not known.
+// newFailure returns the progress of a step that has failed. path is "" if the instance is not known.
 func fails(path string, text i18n.Text) progress {
 	return progress{state: failed, cause: reason{text, status.RolloutCause{Kind: status.CauseFailure, Path: path}}}
 }
 
-// failureOf returns the failure that an instance has.
+// instanceFailure returns the progress of a step that has failed because of the failure of an instance.
 func failureOf(n Instance) progress {
 	p := fails(n.Path, i18n.Textf("%s: %s", n.Path, n.Failure.Words()))
 	p.cause.cause.Operation = n.Failure.Operation
@@ -88,7 +99,8 @@ func failedAt(f *lifecycle.Failure, op lifecycle.Operation) bool {
 	return f != nil && f.Operation == op.String()
 }
 
-// waitsFor returns the progress of a step that waits for the agent of an instance. The format takes its path.
+// waitForAgent returns the progress of a step that waits for the agent of an instance. format takes the path of the
+// instance, and is used unless a more specific reason is known.
 func (r *Run) waitsFor(i int32, format i18n.Text) progress {
 	n := r.At(i)
 	host := r.HostOf(i)
@@ -156,7 +168,8 @@ func (r *Run) progressOf(o *openStep) progress {
 	return r.progressOfImporters(o, top)
 }
 
-// progressOfFetch waits for the files that are fetched ahead. A silent machine gets its files with its upgrade.
+// progressOfFetch returns the progress of the files that agents fetch ahead. Silent machines are not waited for,
+// because they get their files with their upgrade.
 func (r *Run) progressOfFetch(o *openStep) progress {
 	for _, path := range r.Unanswered(o.checks) {
 		if n, i, _ := r.lookup(path); n.Reachable {
@@ -171,7 +184,7 @@ func (r *Run) progressOfFetch(o *openStep) progress {
 	return progress{}
 }
 
-// progressOfImporters returns how far the importers have taken back what a step has started.
+// progressOfImporters returns how far the importers have picked up the instances that a step has started.
 func (r *Run) progressOfImporters(o *openStep, top int32) progress {
 	awaited := ""
 	if _, reloads := r.opOf(o).(operation.Reload); !reloads {
@@ -186,8 +199,14 @@ func (r *Run) progressOfImporters(o *openStep, top int32) progress {
 		return r.waitsForImporter(o, i18n.Textf("%s takes %s back", awaited, o.path))
 	}
 
-	for _, path := range o.importers { // those that stopped for lack of it start again
-		if n, i, _ := r.lookup(path); n.Reachable && (n.State.Transitive() || r.aboutToStart(i)) {
+	// The importers that stopped for lack of the exports start again.
+	for _, path := range o.importers {
+		n, i, _ := r.lookup(path)
+		if !n.Reachable {
+			continue
+		}
+
+		if n.State.Transitive() || r.aboutToStart(i) {
 			now := r.waitsFor(i, "%s starts again")
 			if !n.State.Transitive() {
 				now.timeout = max(now.timeout, idleTimeout)
@@ -199,7 +218,7 @@ func (r *Run) progressOfImporters(o *openStep, top int32) progress {
 	return r.resultOfUpdates(o)
 }
 
-// resultOfUpdates fails a step once if an importer could not apply it.
+// resultOfUpdates fails a step if an importer could not apply its update. It does so only once for each step.
 func (r *Run) resultOfUpdates(o *openStep) progress {
 	problem := r.FailedUpdate(o.checks)
 	if problem == "" || o.forced {
@@ -210,7 +229,8 @@ func (r *Run) resultOfUpdates(o *openStep) progress {
 	return fails("", problem)
 }
 
-// waitsForImporter returns the progress of a step that waits for an update. Restarts have their own limits.
+// waitForImporter returns the progress of a step that waits for the update of an importer. The wait has no timeout
+// while an importer restarts, because restarts have their own limits.
 func (r *Run) waitsForImporter(o *openStep, text i18n.Text) progress {
 	if r.Restarts(o.checks) {
 		return waits(text, 0)
@@ -218,13 +238,13 @@ func (r *Run) waitsForImporter(o *openStep, text i18n.Text) progress {
 	return waits(text, model.DefaultDrain)
 }
 
-// aboutToStart reports whether an instance waits only for exports that started instances have published.
+// isAboutToStart reports whether an instance waits only for exports that started instances have already published.
 func (r *Run) aboutToStart(i int32) bool {
 	n := r.At(i)
 	return n.State == lifecycle.Unresolved && n.Failure == nil && r.MissingExport(i) == ""
 }
 
-// progressOfStop waits for the answer to a stop. One whose recipe fails counts as done.
+// progressOfStop returns a wait until the agent has answered a stop. A stop whose recipe fails counts as done.
 func (r *Run) progressOfStop(i int32) progress {
 	if r.Requested(i) {
 		return r.waitsFor(i, "%s is being stopped")
@@ -232,6 +252,7 @@ func (r *Run) progressOfStop(i int32) progress {
 	return progress{}
 }
 
+// progressOfUndeployment returns the progress of a step that undeploys instance i.
 func (r *Run) progressOfUndeployment(o *openStep, i int32) progress {
 	switch n := r.At(i); {
 	case r.Requested(i) || n.State.Transitive():
@@ -249,7 +270,7 @@ func (r *Run) progressOfUndeployment(o *openStep, i int32) progress {
 	}
 }
 
-// progressOfStart returns how far the instances of a step are started.
+// progressOfStart returns how far the instances of a step have started. restarts is true for a Restart step.
 func (r *Run) progressOfStart(o *openStep, restarts bool) (first progress) {
 	for k, path := range o.instances() {
 		i, ok := r.Find(path)
@@ -280,7 +301,7 @@ func (r *Run) progressOfStart(o *openStep, restarts bool) (first progress) {
 	}
 
 	for _, path := range o.instances() {
-		if i, ok := r.Find(path); ok && !r.MeantToRun(i) { // such as files that did not arrive
+		if i, ok := r.Find(path); ok && !r.MeantToRun(i) { // This happens if its files did not arrive, for example.
 			return o.failure.at(path)
 		}
 	}
@@ -288,8 +309,8 @@ func (r *Run) progressOfStart(o *openStep, restarts bool) (first progress) {
 	return first
 }
 
-// resultOfStop fails for an instance that is started again after a failed stop, because the former program may be the
-// one that runs.
+// resultOfStop returns a failure for an instance that is started again after a failed stop, because the previous
+// program may still be running instead of the new one.
 func resultOfStop(n Instance) progress {
 	if !n.started() || !failedAt(n.Failure, lifecycle.Stop) || n.Failure.Kind == lifecycle.Interrupted {
 		return progress{}
@@ -297,24 +318,30 @@ func resultOfStop(n Instance) progress {
 	return failureOf(n)
 }
 
-// progressOfInstance returns how far an instance is started. Unless it has to serve, it may wait for others. One that a
-// user has stopped meanwhile is not waited for.
+// progressOfInstance returns how far an instance has started. Unless mustServe is true, an instance that waits for
+// others counts as done. An instance that a user has stopped in the meantime is not waited for.
 func (r *Run) progressOfInstance(i int32, serves bool) progress {
 	n := r.At(i)
-	switch f := n.Failure; {
+	f := n.Failure
+	isUnready := n.State == lifecycle.Starting && f != nil && (f.Operation == lifecycle.Unready || f.Persistent)
+	isSilentMachine := n.Machine && n.State == lifecycle.Problem && !r.HostOf(i).SetupFailed
+	hasFailed := f != nil && (!n.State.Waits() || f.Tries > 0 || f.Operation == lifecycle.Crashed)
+	isAwaited := func() bool { return serves || (r.hasBarrier() && r.aboutToStart(i)) }
+
+	switch {
 	case r.Pending(i):
 		return r.waitsFor(i, "%s is being upgraded")
-	case n.State == lifecycle.Starting && f != nil && (f.Operation == lifecycle.Unready || f.Persistent):
+	case isUnready:
 		return failureOf(n)
-	case n.Machine && n.State == lifecycle.Problem && !r.HostOf(i).SetupFailed, n.State.Transitive():
+	case isSilentMachine, n.State.Transitive():
 		return r.waitsFor(i, "%s starts")
 	case n.started():
 		return progress{}
 	case f.Retried():
 		return r.waitsFor(i, "%s failed, and is tried again")
-	case f != nil && (!n.State.Waits() || f.Tries > 0 || f.Operation == lifecycle.Crashed):
+	case hasFailed:
 		return failureOf(n).interruptedIf(f.Kind == lifecycle.Interrupted)
-	case !n.State.Waits() || (!serves && (!r.hasBarrier() || !r.aboutToStart(i))):
+	case !n.State.Waits() || !isAwaited():
 		return progress{}
 	}
 
@@ -326,7 +353,7 @@ func (r *Run) progressOfInstance(i int32, serves bool) progress {
 	return now
 }
 
-// waitsToStart returns the progress of an instance that waits for its parent or its imports.
+// progressBeforeStart returns the progress of an instance that waits for its parent or its imports.
 func (r *Run) waitsToStart(i int32) progress {
 	n := r.At(i)
 	host := r.HostOf(i)
@@ -334,7 +361,8 @@ func (r *Run) waitsToStart(i int32) progress {
 		return r.waitsFor(i, "%s waits for its parent")
 	}
 
-	if prefix := r.MissingExport(i); prefix != "" && r.Online && !host.Silent && !host.Draining {
+	isListening := r.Online && !host.Silent && !host.Draining
+	if prefix := r.MissingExport(i); prefix != "" && isListening {
 		return waits(i18n.Textf("%s waits for %s", n.Path, prefix), 0)
 	}
 
@@ -343,8 +371,8 @@ func (r *Run) waitsToStart(i int32) progress {
 
 var importsAreApplied = waits("the instances apply their imports", 0)
 
-// progressOfEnd returns what a rollout waits for after its last step. Unless it has to return after a failure, it also
-// ends when nothing more will happen. The result of the barrier then says what is wrong.
+// progressOfEnd returns what a rollout waits for after its last step. Unless the rollout has to roll back after a
+// failure, it also ends when nothing more will happen. The result of the barrier then says what is wrong.
 func (r *Run) progressOfEnd() progress {
 	if !r.hasBarrier() {
 		return r.progressOfAll()

@@ -1,7 +1,7 @@
-// Package rollout executes the steps of a plan inside of the manager.
+// Package rollout executes the steps of a plan inside the manager.
 //
-// What comes next follows from the State and from the states of the instances alone, so a manager that restarts needs
-// no code of its own to continue. The package reads no clock, and reaches instances only through a World.
+// The next action follows from the State and from the states of the instances alone, so a manager that restarts needs
+// no special code to continue. The package reads no clock, and reaches instances only through a World.
 package rollout
 
 import (
@@ -15,13 +15,14 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
-// Run is a rollout during one event. It is not kept.
+// Run is a rollout together with its World, for the duration of one event. It is not kept afterwards.
 type Run struct {
 	*State
 	World
 }
 
-// Replace puts a new rollout, whose steps have passed CheckSteps, in the place of the last one. Start follows.
+// Replace replaces the last rollout with a new rollout, whose steps have passed CheckSteps. current is the model before
+// the rollout. The caller must call Start next.
 func (r *Run) Replace(op operation.Rollout, corr string, present Previous) {
 	s := status.RolloutStatus{ID: r.status.ID + 1, Release: op.Release, Began: r.Now, Steps: len(op.Steps)}
 	for _, step := range op.Steps {
@@ -41,19 +42,20 @@ func (r *Run) Start() {
 	r.set(status.RolloutRunning, reason{})
 }
 
-// associateTargets gives the machine components of the present graph the targets of the rollout.
+// associateTargets gives the machine components of the current graph the targets of the rollout.
 func (r *Run) associateTargets() {
 	for _, component := range slices.Sorted(maps.Keys(r.targets)) {
 		r.Associate(component, r.targets[component])
 	}
 }
 
-// hasReason compares in English if it must, because an older store has nothing else.
+// hasReason reports whether the status already has a reason. It also compares the English texts, because an older store
+// has nothing else.
 func (s *State) hasReason(reason reason) bool {
 	return s.status.ReasonText == reason.text || s.status.Reason == reason.text.String()
 }
 
-// set changes the state of the rollout.
+// setState changes the state and the reason of the rollout. When the rollout ends, it drops its steps.
 func (r *Run) set(state status.RolloutState, reason reason) {
 	s := &r.status
 	changed := s.State != state
@@ -82,7 +84,9 @@ func (r *Run) set(state status.RolloutState, reason reason) {
 		s.Ended = r.Now
 		r.leaveGate()
 
-		if r.order != nil && (state == status.RolloutDone || !s.Back) {
+		// An aborted rollout keeps its order for the rollback.
+		awaitsRollback := state != status.RolloutDone && s.Back
+		if r.order != nil && !awaitsRollback {
 			r.endOrder()
 		}
 
@@ -96,13 +100,14 @@ func (r *Run) set(state status.RolloutState, reason reason) {
 	r.StateChanged(*s)
 }
 
-// holdRules holds the rules while a rollout without an order runs, because they would take it for load or a failure.
+// holdRules holds back the rules while a rollout without an order runs, because they would mistake it for load or for a
+// failure. It reports whether the rules are held.
 func (r *Run) holdRules() bool { return r.Running() && r.order == nil && r.HoldRules() }
 
-// fail pauses the rollout after a failure.
+// pauseAfterFailure pauses the rollout and marks it as failed.
 func (r *Run) fail(reason reason) {
 	if r.status.Failed {
-		return // the first failure tells most
+		return // The first failure is the most informative.
 	}
 
 	r.status.Failed = true
@@ -110,12 +115,12 @@ func (r *Run) fail(reason reason) {
 	r.set(status.RolloutPaused, reason)
 }
 
-// rollsBack reports whether a failure asks for the former release.
+// shouldRollBack reports whether a failure asks for a rollback to the previous release.
 func (s *State) rollsBack() bool { return s.orBack && s.status.NoReturn == "" }
 
 var onRequest = because(status.CauseRequest, "on request")
 
-// Pause lets the rollout begin no further step.
+// Pause keeps the rollout from beginning further steps.
 func (r *Run) Pause() error {
 	if !r.Open() {
 		return i18n.Errorf("pause the rollout of %s: no rollout is in progress", r.App)
@@ -155,7 +160,7 @@ func (r *Run) Continue() error {
 	return nil
 }
 
-// Abort drops the remaining steps, and asks for the former release.
+// Abort drops the remaining steps, and asks for a rollback to the previous release.
 func (r *Run) Abort() error {
 	switch {
 	case !r.Open():
@@ -176,7 +181,7 @@ func (r *Run) Abort() error {
 // Override ends an open rollout because of another operation.
 func (r *Run) Override(reason i18n.Text) { r.drop(because(status.CauseOverridden, reason)) }
 
-// drop ends an open rollout. What is being drained keeps running.
+// abortWithReason ends an open rollout as aborted. Instances that are being drained keep running.
 func (r *Run) drop(reason reason) {
 	if r.Open() {
 		r.RevokeStops()
@@ -184,7 +189,7 @@ func (r *Run) drop(reason reason) {
 	}
 }
 
-// Discard ends the rollout of a restored backup, without a rollback. It reports whether one was open.
+// Discard ends the rollout of a restored backup, without a rollback. It reports whether a rollout was open.
 func (r *Run) Discard() bool {
 	r.status.Back = false
 
@@ -196,8 +201,8 @@ func (r *Run) Discard() bool {
 	return true
 }
 
-// HoldStop revokes a stop and pauses the rollout, because importers may still use the instance. It reports whether it
-// did.
+// HoldStop revokes the stop of the instance at path and pauses the rollout, because importers may still use the
+// instance. It does so once for each step, and reports whether it did.
 func (r *Run) HoldStop(path string, problem i18n.Text, revoke func()) bool {
 	at := slices.IndexFunc(r.open, func(o openStep) bool { return o.path == path })
 	if at < 0 || r.open[at].forced {
@@ -213,7 +218,7 @@ func (r *Run) HoldStop(path string, problem i18n.Text, revoke func()) bool {
 	return true
 }
 
-// Advance closes the steps that have had their effect, and begins those that no longer wait.
+// Advance closes the steps that have had their effect, and begins the steps that no longer have to wait.
 func (r *Run) Advance() {
 	now := r.closeSteps()
 	for r.Active() && r.next < len(r.steps) {
@@ -230,7 +235,8 @@ func (r *Run) Advance() {
 	}
 
 	finished := len(r.open) == 0 && r.next == len(r.steps)
-	if finished && (r.refusals == nil || r.orBack) {
+	needsSettling := r.refusals == nil || r.orBack
+	if finished && needsSettling {
 		now = r.progressOfEnd()
 	}
 
@@ -247,7 +253,7 @@ func (r *Run) Advance() {
 	}
 }
 
-// await records what the rollout waits for. It stalls if that stays the same for longer than its timeout.
+// recordWait records what the rollout waits for. The rollout stalls if the same wait lasts longer than its timeout.
 func (r *Run) await(now progress) {
 	reason := now.reason()
 	same := r.hasReason(reason)
@@ -265,7 +271,7 @@ func (r *Run) await(now progress) {
 	r.set(status.RolloutRunning, reason)
 }
 
-// stallAt sets the time at which the rollout stalls; zero for never.
+// setStallTime sets the time at which the rollout stalls. The zero time means never.
 func (r *Run) stallAt(at time.Time) {
 	if r.until.Equal(at) {
 		return
@@ -280,7 +286,7 @@ func (r *Run) stallAt(at time.Time) {
 	r.SetStallTimer(after)
 }
 
-// Stall marks the rollout as stalled, when its timer fires.
+// Stall marks the rollout as stalled. The manager calls it when the stall timer fires.
 func (r *Run) Stall() {
 	if r.Running() && !r.until.IsZero() {
 		r.status.Back = r.rollsBack()
@@ -288,8 +294,8 @@ func (r *Run) Stall() {
 	}
 }
 
-// Restore begins the timeout again after a restart of the manager, so that no client takes an earlier stall for the
-// present one.
+// Restore sets the timers again after a restart of the manager. The stall timeout begins anew, so that no client
+// mistakes an earlier stall for a current stall.
 func (r *Run) Restore() {
 	if r.status.Until.After(r.Now) {
 		r.SetGateTimer(r.status.Until.Sub(r.Now))

@@ -14,11 +14,13 @@ import (
 // rollbackTimeout is how long rules wait for the rollback of an aborted rollout.
 const rollbackTimeout = time.Minute
 
-// HoldsRule returns why a rollout with an order holds a rule; "" if it does not. The rule shrinks the application, or
-// repairs the instance at a path, or neither. Other rollouts use Observer.HoldRules.
+// HoldsRule returns why a rollout with an order holds back a rule, or "" if it does not. shrinks is true if the rule
+// shrinks the application, and repairPath is the path of the instance that it repairs, if any. Rollouts without an
+// order use Observer.HoldRules instead.
 func (r *Run) HoldsRule(shrinks bool, repairs string) i18n.Text {
 	switch {
 	case r.order == nil:
+		// Without an order, no single rule is held back.
 	case !r.Open():
 		if r.Now.Sub(r.status.Ended) < rollbackTimeout {
 			return "the rollout was aborted, and its way back has not begun"
@@ -32,8 +34,9 @@ func (r *Run) HoldsRule(shrinks bool, repairs string) i18n.Text {
 	return ""
 }
 
-// inBatch reports whether a repair would touch an instance that the rollout is changing, or has stopped. A machine that
-// has ended or is silent is repaired all the same, because the step could not end otherwise.
+// isInBatch reports whether repairing the instance at path would touch an instance that the rollout is changing or has
+// stopped. A machine that has exited or is silent may be repaired regardless, because the step could not finish
+// otherwise.
 func (r *Run) inBatch(path string) bool {
 	if n, _, _ := r.lookup(path); !n.Reachable {
 		return false
@@ -42,16 +45,19 @@ func (r *Run) inBatch(path string) bool {
 	related := func(other string) bool {
 		return other != "" && (model.Within(path, other) || model.Within(other, path))
 	}
-	return slices.ContainsFunc(r.open, func(o openStep) bool { return related(o.path) }) ||
-		slices.ContainsFunc(r.steps[r.next:], func(s operation.RolloutStep) bool {
-			op, starts := s.Op.(operation.StartAlone)
-			n, _, there := r.lookup(op.Path)
-			return starts && there && related(op.Path) && n.State == lifecycle.DeployedStopped
-		})
+	isChanging := func(o openStep) bool { return related(o.path) }
+	startsLater := func(s operation.RolloutStep) bool {
+		op, starts := s.Op.(operation.StartAlone)
+		n, _, there := r.lookup(op.Path)
+		isStopped := there && n.State == lifecycle.DeployedStopped
+		return starts && isStopped && related(op.Path)
+	}
+
+	return slices.ContainsFunc(r.open, isChanging) || slices.ContainsFunc(r.steps[r.next:], startsLater)
 }
 
-// CensusForRule counts for the invariants that rules must keep now: the standing ones, and those of the rollout. The
-// instance that the rule repairs, if any, counts as broken already.
+// CensusForRule returns a census for the invariants that rules must keep now: the standing invariants and the
+// invariants of the rollout. The instance at repairPath, if any, counts as already broken.
 func (r *Run) CensusForRule(standing []spec.Line, repairs string) *Census {
 	if r.order != nil {
 		standing = slices.Concat(standing, r.order.Invariants)
@@ -64,14 +70,14 @@ func (r *Run) CensusForRule(standing []spec.Line, repairs string) *Census {
 	c := newCensus(r, standing)
 	if repairs != "" {
 		c.stop(r.Subtree(repairs, false))
-		_ = c.worse() // it is the base for the operation
+		_ = c.worse() // This only sets the base for the operation.
 	}
 
 	return c
 }
 
-// Try refuses an operation of a rule that would make an invariant worse, and else counts it as begun. What it adds
-// counts as started, so that nothing is left half made.
+// Try refuses an operation of a rule that would make an invariant worse, and otherwise counts it as begun. The
+// instances that it adds count as started, so that a rule leaves nothing half made.
 func (c *Census) Try(op operation.Op) error {
 	if len(c.lines) == 0 {
 		return nil

@@ -13,31 +13,41 @@ import (
 
 // State is the last rollout of an application. The zero value means that there was none.
 //
-// Its invariants, of which Validate checks the first three:
-//   - 0 <= accepted <= next <= len(steps), and a step waits only for earlier ones.
+// It has these invariants, of which Validate checks the first three:
+//   - 0 <= acceptedSteps <= nextStep <= len(steps), and a step waits only for earlier steps.
 //   - The open steps have begun, and are sorted by number.
-//   - An order comes with a former graph.
-//   - After its end it has no steps. Order, former model and weights outlast an abort, until the rollback begins.
-//   - Only open and the former declarations are changed in place, so a clone shares the rest.
+//   - An order comes with a previous graph.
+//   - A rollout that has ended has no steps. After an abort, the order, the previous model and the weights are kept
+//     until the rollback begins.
+//   - Only openSteps and the previous declarations are changed in place, so a clone shares the rest.
 type State struct {
-	status   status.RolloutStatus // without what Status derives
-	corr     string
-	steps    []operation.RolloutStep
-	targets  map[string]string
-	orBack   bool
-	next     int         // number of the steps that have begun
-	open     []openStep  // those of them that have not had their effect
-	accepted int         // number of the steps whose crashes do not pause it again
-	refusals []i18n.Text // of starts; the other steps are still done
-	until    time.Time   // when it stalls unless something happens; zero for never
-	others   wait        // see awaitOthers
+	// status lacks the fields that the method Status derives.
+	status  status.RolloutStatus
+	corr    string
+	steps   []operation.RolloutStep
+	targets map[string]string
+	// rollBackOnFailure is true if a failure asks for the previous release.
+	orBack bool
+	// nextStep is the index of the next step, which is also the number of steps that have begun.
+	next int
+	// openSteps are the steps that have begun but have not had their effect.
+	open []openStep
+	// acceptedSteps is the number of steps whose crashes do not pause the rollout again.
+	accepted int
+	// refusals are the errors of starts that were refused. The other steps are still executed.
+	refusals []i18n.Text
+	// stallTime is when the rollout stalls unless something happens. The zero time means never.
+	until time.Time
+	// peerWait is the state of awaitPeers.
+	others wait
 
 	order    *operation.Order
 	previous Previous
-	weights  []operation.Weigh // in the order of their steps
+	// weights are the Weigh operations that have begun, in the order of their steps.
+	weights []operation.Weigh
 }
 
-// wait is a limited wait for importers.
+// importerWait is a wait for importers with a time limit.
 type wait struct {
 	checks []barrier.Check
 	until  time.Time
@@ -57,19 +67,20 @@ func (s *State) Open() bool { return s.Active() || s.status.State == status.Roll
 // Active reports whether the rollout begins its next step as soon as it can.
 func (s *State) Active() bool { return s.Running() || s.status.State == status.RolloutStalled }
 
-// Running reports whether it is active and has not stalled.
+// Running reports whether the rollout is active and has not stalled.
 func (s *State) Running() bool { return s.status.State == status.RolloutRunning }
 
-// Correlation returns the id of the operation that began it. Its requests have that id.
+// Correlation returns the id of the operation that began the rollout. The requests of the rollout have that id.
 func (s *State) Correlation() string { return s.corr }
 
 // Begun returns the number of the steps that were requested.
 func (s *State) Begun() int { return s.status.Begun }
 
-// HasTimer reports whether it is going to stall, or to leave a gate, without another event.
+// HasTimer reports whether the rollout is going to stall or to leave a gate without any further event.
 func (s *State) HasTimer(now time.Time) bool { return !s.until.IsZero() || now.Before(s.status.Until) }
 
-// WaitsLimited reports whether it has a wait without a timer, whose end a later Advance notices.
+// WaitsLimited reports whether the rollout has a limited wait without a timer. A later call of Advance notices the end
+// of that wait.
 func (s *State) WaitsLimited() bool { return s.Active() && !s.others.until.IsZero() }
 
 // Status describes the rollout for clients.
@@ -112,7 +123,7 @@ func (s *State) Leaving() (paths []string) {
 	return paths
 }
 
-// Recipes returns the recipes of its steps and of the former model.
+// Recipes returns the recipes of the steps and of the previous model.
 func (s *State) Recipes() (recipes []operation.Recipe) {
 	for _, step := range s.steps {
 		if op, ok := step.Op.(operation.SetRecipes); ok {
@@ -127,7 +138,7 @@ func (s *State) Recipes() (recipes []operation.Recipe) {
 	return recipes
 }
 
-// upgraded returns the path of the instance that an operation upgrades; "" for none.
+// upgradedPath returns the path of the instance that an operation upgrades, or "" if it upgrades none.
 func upgraded(op operation.Op) string {
 	switch op := op.(type) {
 	case operation.Restart:
@@ -143,7 +154,7 @@ func upgraded(op operation.Op) string {
 	return ""
 }
 
-// CheckSteps refuses steps that no plan has.
+// CheckSteps returns an error for steps that cannot come from a plan.
 func CheckSteps(steps []operation.RolloutStep) error {
 	for k, step := range steps {
 		switch step.Op.(type) {
@@ -151,6 +162,7 @@ func CheckSteps(steps []operation.RolloutStep) error {
 			operation.SetGraph, operation.SetRecipes, operation.SetScripts, operation.Upgrade, operation.Add,
 			operation.DeployAndStart, operation.Restart, operation.Reload, operation.StartAlone, operation.Weigh,
 			operation.Watch:
+			// These are the operations that a plan can have.
 		default:
 			return i18n.Errorf("step %d: %s cannot be part of a rollout", k+1, operation.Name(step.Op))
 		}

@@ -20,43 +20,57 @@ import (
 type openStep struct {
 	number int
 	path   string
-	// serving are the instances that must be started again, repaired those that must at least not fail any more.
+	// serving are the instances that must be started again. repaired are the instances that must at least no longer
+	// fail.
 	serving, repaired []string
-	importers         []string        // started before the step; they must have come to rest
-	checks            []barrier.Check // ask whether the exports were sent, then whether the importers have them
-	confirming        bool            // the importers were asked
-	earlier           time.Time       // of the failure that the instance at path had before
-	failure           requestFailure  // the first one
-	tries             int             // how often it was repeated because an agent ended
-	passed            int             // of a Watch: number of the checks that found nothing
-	failed            bool            // the rollout was paused for it; continuing repeats it
-	forced            bool            // its drain has failed once, and does not pause the rollout again
+	// importers are the importers that were started before the step. They must have become stable again.
+	importers []string
+	// checks first ask whether the exports were sent, and then whether the importers have them.
+	checks []barrier.Check
+	// confirming is true once the importers have been asked.
+	confirming bool
+	// previousFailureAt is the time of the failure that the instance at path had before the step.
+	earlier time.Time
+	// failure is the first failure of a request of the step.
+	failure requestFailure
+	// retries counts how often the step was repeated because an agent exited.
+	tries int
+	// passedChecks is the number of checks of a Watch that found no problem.
+	passed int
+	// failed is true if the rollout was paused for this step. Continue repeats the step.
+	failed bool
+	// forced is true if the drain of the step has failed once. It does not pause the rollout again.
+	forced bool
 }
 
+// awaitedPaths returns the paths of the instances that the step has to bring back.
 func (o *openStep) instances() []string { return append(slices.Clip(o.serving), o.repaired...) }
 
 func (o *openStep) hasCheck(id string) bool {
 	return slices.ContainsFunc(o.checks, func(c barrier.Check) bool { return c.ID == id })
 }
 
-// requestFailure is why a request of a step has failed; the zero value for none.
+// requestFailure says why a request of a step has failed. The zero value means that none has.
 type requestFailure struct {
 	text        i18n.Text
 	interrupted bool
 }
 
+// toProgress returns the failure as the progress of the instance at path.
 func (f requestFailure) at(path string) progress {
 	return fails(path, i18n.Textf("%s: %s", path, f.text)).interruptedIf(f.interrupted)
 }
 
-// quotes reports whether it only repeats the failure of an instance, which is then shown in its place.
+// repeats reports whether f only repeats the failure of an instance, which is then shown instead.
 func (f requestFailure) quotes(own *lifecycle.Failure) bool {
 	return f.text != "" && own != nil && strings.Contains(f.text.String(), own.Message)
 }
 
-// NoteResult keeps the failure of a request of the rollout, because not every one shows in the state of the instance.
+// NoteResult records the failure of a request of the rollout, because not every failure shows in the state of the
+// instance.
 func (s *State) NoteResult(corr string, b *message.RequestResult) {
-	if corr != s.corr || (b.Outcome != message.Failed && b.Outcome != message.Rejected) {
+	hasFailed := b.Outcome == message.Failed || b.Outcome == message.Rejected
+	if corr != s.corr || !hasFailed {
 		return
 	}
 
@@ -67,7 +81,7 @@ func (s *State) NoteResult(corr string, b *message.RequestResult) {
 	}
 }
 
-// FetchAnswered records a transfer that has failed in the step that waits for it.
+// FetchAnswered records a failed transfer of files in the step that waits for it.
 func (s *State) FetchAnswered(b *message.RequestResult, path string) {
 	if b.Outcome != message.Failed && b.Outcome != message.Rejected {
 		return
@@ -80,10 +94,15 @@ func (s *State) FetchAnswered(b *message.RequestResult, path string) {
 	}
 }
 
-// beginSteps begins the steps that wait for no other. It returns what holds the next one, if that is no step.
+// beginSteps begins the steps that wait for no other step. If something other than a step holds back the next step, it
+// returns that wait.
 func (r *Run) beginSteps() progress {
 	g := guard{Run: r}
-	for r.Active() && r.next < len(r.steps) && !slices.ContainsFunc(r.steps[r.next].After, r.isOpen) {
+	for r.Active() && r.next < len(r.steps) {
+		if slices.ContainsFunc(r.steps[r.next].After, r.isOpen) {
+			break
+		}
+
 		if crash := r.crashSinceUpgrade(); crash.failed() {
 			r.fail(crash.reason())
 			break
@@ -116,14 +135,15 @@ func (r *Run) beginStep() {
 
 	_, weighs := step.Op.(operation.Weigh)
 	_, watches := step.Op.(operation.Watch)
-	if o.path != "" || o.failed || weighs || watches || o.checks != nil {
+	hasWait := o.path != "" || o.checks != nil || weighs || watches
+	if hasWait || o.failed {
 		r.open = append(r.open, o)
 	} else {
 		r.status.Done++
 	}
 }
 
-// executeStep requests the operation of a step, and records in it what to wait for.
+// executeStep requests the operation of a step, and records in o what to wait for.
 func (r *Run) executeStep(o *openStep) {
 	step := r.steps[o.number-1]
 	if step.Op == nil {
@@ -132,7 +152,7 @@ func (r *Run) executeStep(o *openStep) {
 
 	r.recordInstances(o, step)
 
-	if _, there := r.Find(o.path); o.path != "" && !there { // a rule or a user removed it
+	if _, there := r.Find(o.path); o.path != "" && !there { // A rule or a user has removed the instance.
 		return
 	}
 
@@ -155,7 +175,8 @@ func (r *Run) executeStep(o *openStep) {
 
 	text := i18n.Textf("step %d: %s", o.number, err)
 
-	if _, starts := step.Op.(operation.DeployAndStart); starts && !step.Gate { // others start although one cannot
+	// If one instance cannot start, the others are still started.
+	if _, starts := step.Op.(operation.DeployAndStart); starts && !step.Gate {
 		r.refusals = append(slices.Clip(r.refusals), text)
 		return
 	}
@@ -165,6 +186,7 @@ func (r *Run) executeStep(o *openStep) {
 	r.fail(because(status.CauseRefusal, text))
 }
 
+// requestOperation begins the operation of a step, and returns an error if it is refused.
 func (r *Run) operateStep(o *openStep, op operation.Op) error {
 	switch op := op.(type) {
 	case operation.Weigh:
@@ -173,7 +195,8 @@ func (r *Run) operateStep(o *openStep, op operation.Op) error {
 		r.beginWatch(o, op)
 		return nil
 	case operation.SetRecipes:
-		checks, errs := r.ChangeRecipes(op, r.isOpen(o.number)) // it is repeated after a failed transfer
+		isRepeated := r.isOpen(o.number) // The step is repeated after a failed transfer.
+		checks, errs := r.ChangeRecipes(op, isRepeated)
 		o.checks = checks
 		return errors.Join(errs...)
 	}
@@ -181,13 +204,14 @@ func (r *Run) operateStep(o *openStep, op operation.Op) error {
 	return errors.Join(r.Operate(op)...)
 }
 
-// lostItsMachine reports whether a user or a schedule has undeployed the machine of some software.
+// lostItsMachine reports whether a user or a schedule has undeployed the machine of the software at path.
 func (r *Run) lostItsMachine(path string) bool {
 	n, i, there := r.lookup(path)
 	return there && !n.Machine && r.HostOf(i).Undeployed
 }
 
-// recordInstances records the instances that a step has to bring back, before it changes them.
+// recordInstances records in o the instances that a step has to bring back. It must be called before the step changes
+// them.
 func (r *Run) recordInstances(o *openStep, step operation.RolloutStep) {
 	switch op := step.Op.(type) {
 	case operation.Request:
@@ -218,7 +242,7 @@ func (r *Run) recordInstances(o *openStep, step operation.RolloutStep) {
 		o.earlier = n.Failure.Time
 	}
 
-	if o.serving != nil || o.repaired != nil { // it is repeated
+	if o.serving != nil || o.repaired != nil { // The step is being repeated.
 		return
 	}
 
@@ -241,6 +265,7 @@ func (r *Run) recordInstances(o *openStep, step operation.RolloutStep) {
 	}
 }
 
+// subtreePaths returns the paths of the instance at top and of all instances below it.
 func (r *Run) pathsFrom(top string) (paths []string) {
 	for _, i := range r.Subtree(top, false) {
 		paths = append(paths, r.At(i).Path)
@@ -257,17 +282,18 @@ func (r *Run) startStopped(o *openStep) {
 	}
 }
 
-// largeBatch is the number of open steps above which the message of an agent only advances those on its machine, and
-// the first ones. The others are closed when they have become the first.
+// largeBatch is the number of open steps above which a message from an agent only advances the first open steps and the
+// steps on the machine of that agent. The other steps are closed when they have become the first.
 const largeBatch = 8
 
-// closeSteps removes the open steps that have had their effect. It returns the progress of another one: of the first
-// that can wait for ever, else of the first.
+// closeSteps removes the open steps that have had their effect. It returns the progress of a step that stays open: of
+// the first step that can wait forever, or else of the first step.
 func (r *Run) closeSteps() (first progress) {
 	quick := r.order != nil && len(r.open) > largeBatch && r.Sender != nil
 	for k := 0; k < len(r.open); k++ {
 		o := &r.open[k]
-		if o.failed || (quick && first.state == waiting && !model.Within(o.path, *r.Sender)) {
+		isDeferred := quick && first.state == waiting && !model.Within(o.path, *r.Sender)
+		if o.failed || isDeferred {
 			continue
 		}
 
@@ -281,7 +307,11 @@ func (r *Run) closeSteps() (first progress) {
 			o.failed = true
 			if !r.failsGate(o) {
 				r.fail(now.reason())
-			} else if r.rejectVersion(now.reason()); !r.Open() {
+				continue
+			}
+
+			r.rejectVersion(now.reason())
+			if !r.Open() {
 				return progress{}
 			}
 
@@ -312,14 +342,14 @@ func (r *Run) closeSteps() (first progress) {
 	return first
 }
 
-// maxTries is how often a step is repeated after its agent ended.
+// maxRetries is how many times a step is repeated after its agent has exited.
 const maxTries = 3
 
-// retry repeats an interrupted step. It returns the failure if it must not.
+// retryStep repeats an interrupted step. It returns failure if the step must not be repeated.
 func (r *Run) retry(o *openStep, failure progress) progress {
 	if r.order != nil && slices.ContainsFunc(r.Subtree(o.path, true), r.Pending) {
 		top, _ := r.Find(o.path)
-		return r.waitsFor(top, "%s was interrupted") // the open requests may fail because of that
+		return r.waitsFor(top, "%s was interrupted") // The open requests may fail for the same reason.
 	}
 
 	if o.tries >= maxTries || r.runsJobOnce(o) {
@@ -337,7 +367,8 @@ func (r *Run) retry(o *openStep, failure progress) progress {
 	return waits(i18n.Textf("%s is tried again", o.path), 0)
 }
 
-// runsJobOnce reports whether a step has an unfinished job that only a user may repeat, because it may be half done.
+// hasUnrepeatableJob reports whether a step has an unfinished job that only a user may repeat, because the job may be
+// half done.
 func (r *Run) runsJobOnce(o *openStep) bool {
 	return r.order != nil && slices.ContainsFunc(o.instances(), func(path string) bool {
 		n, _, ok := r.lookup(path)
@@ -345,14 +376,14 @@ func (r *Run) runsJobOnce(o *openStep) bool {
 	})
 }
 
-// outdatedWhileStarted reports whether the instance of a step runs, and still needs an upgrade.
+// isStartedButOutdated reports whether the instance of a step runs and still needs an upgrade.
 func (r *Run) outdatedWhileStarted(o *openStep) bool {
 	n, i, ok := r.lookup(o.path)
 	return ok && n.started() && r.Outdated(i)
 }
 
-// crashSinceUpgrade fails for a service that has crashed since an earlier step upgraded it, if the next step would
-// begin another batch of upgrades. A bad version then does not reach the other instances.
+// checkCrashSinceUpgrade returns a failure if the next step would begin another batch of upgrades, and a service has
+// crashed since an earlier step upgraded it. A bad version then does not reach the other instances.
 func (r *Run) crashSinceUpgrade() progress {
 	next := r.steps[r.next]
 	if r.next == 0 || upgraded(next.Op) == "" || slices.Equal(next.After, r.steps[r.next-1].After) {
@@ -361,8 +392,9 @@ func (r *Run) crashSinceUpgrade() progress {
 
 	for _, step := range r.steps[r.accepted:r.next] {
 		n, _, _ := r.lookup(upgraded(step.Op))
-		if f := n.Failure; f != nil && (f.Operation == lifecycle.Crashed || f.Operation == lifecycle.Unready) &&
-			f.Time.After(r.status.Began) && !n.started() {
+		f := n.Failure
+		hasCrashed := f != nil && (f.Operation == lifecycle.Crashed || f.Operation == lifecycle.Unready)
+		if hasCrashed && f.Time.After(r.status.Began) && !n.started() {
 			r.accepted = r.next
 			return failureOf(n)
 		}

@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
-// Coders code the values that the store also has outside of rollouts.
+// Coders encode or decode the values that the store also has outside of rollouts.
 type Coders struct {
 	Steps    func(*[]operation.RolloutStep)
 	Weigh    func(*operation.Weigh)
@@ -18,7 +18,7 @@ type Coders struct {
 	Previous func(*Previous)
 }
 
-// Code writes or reads the state, in any format of the store.
+// Code encodes or decodes the state, in any format of the store.
 func (s *State) Code(c *codec.Coder, with Coders) {
 	st := &s.status
 	codec.Number(c, &st.ID)
@@ -73,6 +73,7 @@ func (s *State) Code(c *codec.Coder, with Coders) {
 	}
 }
 
+// codeRefusals encodes or decodes the refusals. Before format 15, they are stored as a single text.
 func (s *State) codeRefusals(c *codec.Coder) {
 	if c.Format >= 15 {
 		codec.List(c, &s.refusals, c.Sentence)
@@ -86,6 +87,7 @@ func (s *State) codeRefusals(c *codec.Coder) {
 	}
 }
 
+// code encodes or decodes an open step.
 func (o *openStep) code(c *codec.Coder, with Coders) {
 	codec.Number(c, &o.number)
 	codec.Number(c, &o.tries)
@@ -109,12 +111,14 @@ func (o *openStep) code(c *codec.Coder, with Coders) {
 	}
 }
 
-// Validate checks the invariants of a state that was read. usesFormer says that an instance has the former model.
+// Validate checks the invariants of a state that was read from the store. usesPrevious is true if an instance still has
+// the previous model.
 func (s *State) Validate(usesPrevious bool) error {
 	if s.accepted < 0 || s.accepted > s.next || s.next > len(s.steps) {
 		return errors.New("its rollout is beyond its steps")
 	}
-	if s.previous.Graph == nil && (s.order != nil || usesPrevious) {
+	needsPrevious := s.order != nil || usesPrevious
+	if needsPrevious && s.previous.Graph == nil {
 		return errors.New("its rollout lacks the former graph")
 	}
 

@@ -10,16 +10,18 @@ import (
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
-// matches reports whether a subject with an age has an instance after its next start.
+// matchesSubject reports whether an instance of a component has the type and the age of a subject after its next start.
 func (s *State) matches(g *model.Graph, subject spec.Subject, component string, pinned bool) bool {
 	return s.Age(component, pinned) == subject.Age && spec.Is(g, component, subject.Type)
 }
 
+// isSelected reports whether the instance in slot i matches a subject.
 func (r *Run) selects(subject spec.Subject, i int32) bool {
 	n := r.At(i)
 	return n.Path != "" && r.matches(r.Graph(), subject, n.Component, n.Pinned)
 }
 
+// selectInstances returns the slots of the instances that match a subject.
 func (r *Run) selected(subject spec.Subject) (list []int32) {
 	for i := range r.Slots() {
 		if r.selects(subject, i) {
@@ -29,11 +31,13 @@ func (r *Run) selected(subject spec.Subject) (list []int32) {
 	return list
 }
 
-// Weight returns the weight that an instance should publish; nil for its own.
+// Weight returns the weight that an instance should publish, or nil if it should publish its own weight. current is the
+// weight that it has now.
 func (s *State) Weight(g *model.Graph, component string, pinned bool, present *int) *int {
 	for _, w := range slices.Backward(s.weights) {
 		switch {
 		case !s.matches(g, w.Subject, component, pinned):
+			// This operation applies to other instances.
 		case w.Reset:
 			return nil
 		default:
@@ -41,14 +45,14 @@ func (s *State) Weight(g *model.Graph, component string, pinned bool, present *i
 		}
 	}
 
-	if pinned { // it keeps that of an earlier rollout
+	if pinned { // A pinned instance keeps the weight of an earlier rollout.
 		return present
 	}
 
 	return nil
 }
 
-// weigh begins a Weigh.
+// beginWeigh records a Weigh operation, and sends the weight to the instances that it selects.
 func (r *Run) weigh(op operation.Weigh) error {
 	list := r.selected(op.Subject)
 	for _, i := range list {
@@ -77,7 +81,8 @@ var getsWeight = map[spec.Age]i18n.Text{
 	spec.New:    "new %s gets its weight",
 }
 
-// progressOfWeigh waits until the reachable instances have published their weights, and their importers applied them.
+// progressOfWeigh returns a wait until the reachable instances have published their weights, and their importers have
+// applied them.
 func (r *Run) progressOfWeigh(o *openStep, op operation.Weigh) progress {
 	if !o.confirming && r.Awaits(isWeight) {
 		return waits(i18n.Textf(getsWeight[op.Subject.Age], op.Subject.Type), model.DefaultDrain)
@@ -85,7 +90,7 @@ func (r *Run) progressOfWeigh(o *openStep, op operation.Weigh) progress {
 
 	exporters := r.selected(op.Subject)
 	var components []string
-	var tops []int32 // one for each component, because the others have the same importers
+	var tops []int32 // One instance of each component is enough, because the others have the same importers.
 	for _, i := range exporters {
 		if n := r.At(i); n.started() && !slices.Contains(components, n.Component) {
 			components = append(components, n.Component)
