@@ -23,11 +23,11 @@ type Topic struct {
 }
 
 // agentState is what the barrier knows about an agent. Its slices are replaced, never changed in place.
-type member struct {
+type agentState struct {
 	// question is the id of the open question, or "" if there is none.
 	question string
 	// askedAt is the clock at the time of the last question.
-	asked uint64
+	askedAt uint64
 	// match is askedAt of the last question that the agent answered. It is 0 if the agent has changed since.
 	match uint64
 	// topics are the topics that the agent imported at the time of the last question.
@@ -44,20 +44,20 @@ const maxMisses = 3
 // Barrier records the versions of exports, and which agents have applied them. The zero value is an empty barrier.
 type Barrier struct {
 	clock   uint64
-	members map[Agent]member
+	members map[Agent]agentState
 	// changedAt has the clock at the last change of each topic.
-	changed map[Topic]uint64
+	changedAt map[Topic]uint64
 	// openQuestions maps the id of each open question to the agent that was asked.
-	open map[string]Agent
+	openQuestions map[string]Agent
 	// lastQuestion is the id of the latest question.
-	last string
+	lastQuestion string
 
 	// versions indexes the exports of all members by topic. It is nil when it is out of date.
-	versions map[Topic][]export
+	versions map[Topic][]exportedVersion
 }
 
 // exportedVersion is a version of an export, with the agent that reported it.
-type export struct {
+type exportedVersion struct {
 	agent   Agent
 	version message.ExportVersion
 }
@@ -66,8 +66,8 @@ type export struct {
 func (b *Barrier) Clone() Barrier {
 	c := *b
 	c.members = maps.Clone(b.members)
-	c.changed = maps.Clone(b.changed)
-	c.open = maps.Clone(b.open)
+	c.changedAt = maps.Clone(b.changedAt)
+	c.openQuestions = maps.Clone(b.openQuestions)
 	return c
 }
 
@@ -85,15 +85,15 @@ func (b *Barrier) Changed(a Agent) {
 // later message may change the agent.
 func (b *Barrier) Reset(a Agent) {
 	if m, known := b.members[a]; known {
-		delete(b.open, m.question)
-		b.members[a] = member{exports: m.exports}
+		delete(b.openQuestions, m.question)
+		b.members[a] = agentState{exports: m.exports}
 	}
 }
 
 // Remove forgets an agent whose exports were withdrawn on its behalf.
 func (b *Barrier) Remove(a Agent) {
 	if m, known := b.members[a]; known {
-		delete(b.open, m.question)
+		delete(b.openQuestions, m.question)
 		delete(b.members, a)
 		b.versions = nil
 	}
@@ -101,9 +101,9 @@ func (b *Barrier) Remove(a Agent) {
 
 // Advance records a change of a topic, so that its importers are asked again.
 func (b *Barrier) Advance(t Topic) {
-	if b.changed != nil { // Otherwise no agent has been asked yet.
+	if b.changedAt != nil { // Otherwise no agent has been asked yet.
 		b.clock++
-		b.changed[t] = b.clock
+		b.changedAt[t] = b.clock
 	}
 }
 
@@ -113,7 +113,7 @@ func (b *Barrier) Heard(a Agent) bool { return b.members[a].match != 0 }
 // Current reports whether an agent has answered for all known exports that it imports.
 func (b *Barrier) Current(a Agent) bool {
 	m := b.members[a]
-	return m.match != 0 && !slices.ContainsFunc(m.topics, func(t Topic) bool { return b.changed[t] > m.match })
+	return m.match != 0 && !slices.ContainsFunc(m.topics, func(t Topic) bool { return b.changedAt[t] > m.match })
 }
 
 // Lacks reports whether the barrier has given up asking an agent, because an export does not reach that agent.
@@ -124,21 +124,21 @@ func (b *Barrier) Question(a Agent) string { return b.members[a].question }
 
 // Open returns the agent that has yet to answer the question with an id, and reports whether that question is open.
 func (b *Barrier) Open(id string) (a Agent, open bool) {
-	a, open = b.open[id]
+	a, open = b.openQuestions[id]
 	return a, open
 }
 
 // LastOpen is like Open, for the latest question.
-func (b *Barrier) LastOpen() (Agent, bool) { return b.Open(b.last) }
+func (b *Barrier) LastOpen() (Agent, bool) { return b.Open(b.lastQuestion) }
 
 // Versions returns the known versions of some topics. It only includes the exporters that are reachable, and so can
 // still repeat them.
 func (b *Barrier) Versions(topics []Topic, reachable func(Agent) bool) (list []message.ExportVersion) {
 	if b.versions == nil && len(topics) > 0 {
-		b.versions = map[Topic][]export{}
-		for _, a := range b.agents() {
+		b.versions = map[Topic][]exportedVersion{}
+		for _, a := range b.sortedAgents() {
 			for _, v := range b.members[a].exports {
-				b.versions[topicOf(v)] = append(b.versions[topicOf(v)], export{a, v})
+				b.versions[topicOf(v)] = append(b.versions[topicOf(v)], exportedVersion{a, v})
 			}
 		}
 	}
@@ -154,7 +154,7 @@ func (b *Barrier) Versions(topics []Topic, reachable func(Agent) bool) (list []m
 	return list
 }
 
-func (b *Barrier) agents() []Agent {
+func (b *Barrier) sortedAgents() []Agent {
 	return slices.SortedFunc(maps.Keys(b.members), func(x, y Agent) int {
 		return cmp.Or(cmp.Compare(x.App, y.App), cmp.Compare(x.Machine, y.Machine))
 	})
@@ -165,39 +165,39 @@ func topicOf(v message.ExportVersion) Topic { return Topic{v.App, v.Prefix, v.Ex
 // Ask records that an agent was asked to confirm the Versions of some topics. The question replaces any open question
 // to that agent.
 func (b *Barrier) Ask(a Agent, id string, topics []Topic) {
-	b.allocate()
+	b.initMaps()
 	m := b.members[a]
-	delete(b.open, m.question)
+	delete(b.openQuestions, m.question)
 	b.clock++
 	m.question = id
-	m.asked = b.clock
+	m.askedAt = b.clock
 	m.topics = topics
 	b.members[a] = m
-	b.open[id] = a
-	b.last = id
+	b.openQuestions[id] = a
+	b.lastQuestion = id
 }
 
-func (b *Barrier) allocate() {
+func (b *Barrier) initMaps() {
 	if b.members == nil {
-		b.members = map[Agent]member{}
-		b.changed = map[Topic]uint64{}
-		b.open = map[string]Agent{}
+		b.members = map[Agent]agentState{}
+		b.changedAt = map[Topic]uint64{}
+		b.openQuestions = map[string]Agent{}
 	}
 }
 
 // Answer records the answer to an open question. It ignores answers to other questions.
 func (b *Barrier) Answer(answer *message.ImportsSynced) {
-	a, open := b.open[answer.Request]
+	a, open := b.openQuestions[answer.Request]
 	if !open {
 		return
 	}
 
-	delete(b.open, answer.Request)
+	delete(b.openQuestions, answer.Request)
 	m := b.members[a]
-	b.advanceOthers(m.exports, answer.Exports)
-	b.advanceOthers(answer.Exports, m.exports)
+	b.advanceMissing(m.exports, answer.Exports)
+	b.advanceMissing(answer.Exports, m.exports)
 	m.question = ""
-	m.match = m.asked
+	m.match = m.askedAt
 	m.exports = answer.Exports
 
 	m.misses++
@@ -211,7 +211,7 @@ func (b *Barrier) Answer(answer *message.ImportsSynced) {
 }
 
 // advanceMissing advances the topic of each version in list that is missing from other.
-func (b *Barrier) advanceOthers(list, other []message.ExportVersion) {
+func (b *Barrier) advanceMissing(list, other []message.ExportVersion) {
 	for k, v := range list {
 		same := func(o message.ExportVersion) bool {
 			return o.Path == v.Path && o.Gen == v.Gen && o.Seq == v.Seq && topicOf(o) == topicOf(v)

@@ -43,7 +43,7 @@ var precedence = []Cause{
 }
 
 // precedes reports whether c takes precedence over other.
-func (c Cause) before(other Cause) bool {
+func (c Cause) precedes(other Cause) bool {
 	return c != "" && slices.Index(precedence, c) < slices.Index(precedence, other)
 }
 
@@ -60,7 +60,7 @@ func Because(c Cause, path string) Result {
 	switch {
 	case c == "":
 		return Result{State: Settled}
-	case c.before(UpdateFailed):
+	case c.precedes(UpdateFailed):
 		return Result{Waiting, c, path}
 	}
 	return Result{Failed, c, path}
@@ -94,7 +94,7 @@ func Judge(instances iter.Seq[Instance], lastStart func() time.Time) Result {
 	var cause Cause
 	var path string
 	for i := range instances {
-		if c := i.cause(lastStart); c.before(cause) {
+		if c := i.unsettledCause(lastStart); c.precedes(cause) {
 			cause = c
 			path = i.Path
 		}
@@ -108,13 +108,13 @@ func Judge(instances iter.Seq[Instance], lastStart func() time.Time) Result {
 }
 
 // unsettledCause returns why the instance has not settled, or "" if it has.
-func (i *Instance) cause(lastStart func() time.Time) Cause {
+func (i *Instance) unsettledCause(lastStart func() time.Time) Cause {
 	f := i.Failure
 	unready := f != nil && f.Operation == lifecycle.Unready && i.State == lifecycle.Starting
 	switch {
 	case i.Link != "":
 		return i.Link
-	case i.Requested, !unready && i.starts(lastStart):
+	case i.Requested, !unready && i.isStarting(lastStart):
 		return Working
 	case i.Updating:
 		return Updating
@@ -138,7 +138,7 @@ func (i *Instance) cause(lastStart func() time.Time) Cause {
 // isStarting reports whether a recipe of the instance is running, or a retry follows that is worth waiting for. Endless
 // retries do not count, because with several failing programs, one of them is always being retried. However, programs
 // often fail until their database serves, so each gets one retry after the last start of another instance.
-func (i *Instance) starts(lastStart func() time.Time) bool {
+func (i *Instance) isStarting(lastStart func() time.Time) bool {
 	f := i.Failure
 	if f == nil || f.Next.IsZero() || i.State == lifecycle.DeployedStarted {
 		return i.State.Transitive()

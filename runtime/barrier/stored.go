@@ -10,14 +10,14 @@ import (
 )
 
 // storedBarrier is the form of a Barrier in the journal of a manager.
-type stored struct {
-	Clock   uint64         `json:",omitempty"`
-	Last    string         `json:",omitempty"`
-	Members []storedMember `json:",omitempty"`
-	Topics  []storedTopic  `json:",omitempty"`
+type storedBarrier struct {
+	Clock   uint64        `json:",omitempty"`
+	Last    string        `json:",omitempty"`
+	Members []storedAgent `json:",omitempty"`
+	Topics  []storedTopic `json:",omitempty"`
 }
 
-type storedMember struct {
+type storedAgent struct {
 	Agent
 	Question             string `json:",omitempty"`
 	Asked, Match, Misses uint64
@@ -32,14 +32,15 @@ type storedTopic struct {
 
 // MarshalJSON encodes the barrier. Equal barriers give the same bytes.
 func (b *Barrier) MarshalJSON() ([]byte, error) {
-	s := stored{Clock: b.clock, Last: b.last}
-	for _, a := range b.agents() {
+	s := storedBarrier{Clock: b.clock, Last: b.lastQuestion}
+	for _, a := range b.sortedAgents() {
 		m := b.members[a]
-		s.Members = append(s.Members, storedMember{a, m.question, m.asked, m.match, m.misses, m.topics, m.exports})
+		s.Members = append(s.Members, storedAgent{a, m.question, m.askedAt, m.match, m.misses, m.topics, m.exports})
 	}
 
-	for t, at := range b.changed { // The sort below is deterministic, because no two topics have the same clock.
-		s.Topics = append(s.Topics, storedTopic{t, at})
+	// The sort below is deterministic, because no two topics have the same clock.
+	for t, changedAt := range b.changedAt {
+		s.Topics = append(s.Topics, storedTopic{t, changedAt})
 	}
 
 	slices.SortFunc(s.Topics, func(x, y storedTopic) int { return cmp.Compare(x.Changed, y.Changed) })
@@ -48,7 +49,7 @@ func (b *Barrier) MarshalJSON() ([]byte, error) {
 
 // UnmarshalJSON reads the result of MarshalJSON.
 func (b *Barrier) UnmarshalJSON(data []byte) error {
-	var s stored
+	var s storedBarrier
 	if err := json.Unmarshal(data, &s); err != nil {
 		return fmt.Errorf("read the barrier: %w", err)
 	}
@@ -59,19 +60,19 @@ func (b *Barrier) UnmarshalJSON(data []byte) error {
 		return nil
 	}
 
-	b.allocate()
+	b.initMaps()
 	b.clock = s.Clock
-	b.last = s.Last
+	b.lastQuestion = s.Last
 
 	for _, m := range s.Members {
-		b.members[m.Agent] = member{m.Question, m.Asked, m.Match, m.Topics, m.Exports, m.Misses}
+		b.members[m.Agent] = agentState{m.Question, m.Asked, m.Match, m.Topics, m.Exports, m.Misses}
 		if m.Question != "" {
-			b.open[m.Question] = m.Agent
+			b.openQuestions[m.Question] = m.Agent
 		}
 	}
 
 	for _, t := range s.Topics {
-		b.changed[t.Topic] = t.Changed
+		b.changedAt[t.Topic] = t.Changed
 	}
 
 	return nil

@@ -16,18 +16,18 @@ import (
 // A gate passes when its time is over and the agents confirm that their checks ran. Silence alone proves nothing, so a
 // gate without data pauses the rollout.
 
-func newOf(w operation.Watch) spec.Subject { return spec.Subject{Age: spec.New, Type: w.Type} }
-func oldOf(w operation.Watch) spec.Subject { return spec.Subject{Age: spec.Old, Type: w.Type} }
+func newSubject(w operation.Watch) spec.Subject { return spec.Subject{Age: spec.New, Type: w.Type} }
+func oldSubject(w operation.Watch) spec.Subject { return spec.Subject{Age: spec.Old, Type: w.Type} }
 
 // gateReason returns the reason for a rollout that is at the gate w.
-func atGate(w operation.Watch, kind status.CauseKind, detail i18n.Text) reason {
+func gateReason(w operation.Watch, kind status.CauseKind, detail i18n.Text) reason {
 	return reason{i18n.Textf("%s: %s", w.StageWords(), detail), status.RolloutCause{Kind: kind, Detail: detail}}
 }
 
 // openGate returns the open Watch step and its operation, or nil if there is none. An open Watch is the only open step.
-func (s *State) gate() (*openStep, operation.Watch) {
-	if len(s.open) > 0 {
-		o := &s.open[len(s.open)-1]
+func (s *State) openGate() (*openStep, operation.Watch) {
+	if len(s.openSteps) > 0 {
+		o := &s.openSteps[len(s.openSteps)-1]
 		if op, ok := s.opOf(o).(operation.Watch); ok {
 			return o, op
 		}
@@ -39,7 +39,7 @@ func (s *State) gate() (*openStep, operation.Watch) {
 func (r *Run) beginWatch(o *openStep, op operation.Watch) {
 	r.status.Stage = op.Stage
 	r.status.StageText = op.StageWords()
-	o.passed = 0
+	o.passedChecks = 0
 
 	if op.For > 0 {
 		r.status.Until = r.Now.Add(op.For)
@@ -58,25 +58,25 @@ func (s *State) leaveGate() {
 // checks.
 func (r *Run) progressOfWatch(o *openStep, op operation.Watch) progress {
 	if op.For == 0 {
-		return progress{state: waiting, cause: atGate(op, status.CausePromotion, "waits for promote")}
+		return progress{state: stepWaiting, cause: gateReason(op, status.CausePromotion, "waits for promote")}
 	}
 
-	list := r.selected(newOf(op))
+	list := r.selectInstances(newSubject(op))
 	for _, i := range list {
-		if n := r.At(i); n.Failure != nil && !n.started() && n.Reachable {
-			return failureOf(n)
+		if n := r.At(i); n.Failure != nil && !n.isStarted() && n.Reachable {
+			return instanceFailure(n)
 		}
 	}
 
 	if r.Now.Before(r.status.Until) {
 		text := i18n.Textf("is watched for %s", spec.Duration(op.For))
-		return progress{state: waiting, cause: atGate(op, status.CauseWait, text)}
+		return progress{state: stepWaiting, cause: gateReason(op, status.CauseWait, text)}
 	}
 
 	if !o.confirming {
 		for _, i := range list {
-			if r.At(i).started() && !r.HostOf(i).Ready {
-				return r.waitsFor(i, "%s is watched")
+			if r.At(i).isStarted() && !r.HostOf(i).Ready {
+				return r.waitForAgent(i, "%s is watched")
 			}
 		}
 		o.failure.text = r.askForChecks(o, op, list)
@@ -85,12 +85,12 @@ func (r *Run) progressOfWatch(o *openStep, op operation.Watch) progress {
 
 	if open := r.Unanswered(o.checks); open != nil {
 		text := i18n.Textf("waits for the checks of %s", open[0])
-		return progress{state: waiting, cause: atGate(op, status.CauseWait, text), timeout: silentTimeout}
+		return progress{state: stepWaiting, cause: gateReason(op, status.CauseWait, text), timeout: silentTimeout}
 	}
 
-	if o.failure.text != "" || o.passed < len(o.checks) {
+	if o.failure.text != "" || o.passedChecks < len(o.checks) {
 		text := i18n.Textf("the gate has no data: %s", cmp.Or(o.failure.text, "a machine has ended"))
-		return progress{state: undecided, cause: atGate(op, status.CauseNoData, text)}
+		return progress{state: stepUndecided, cause: gateReason(op, status.CauseNoData, text)}
 	}
 
 	return progress{}
@@ -99,12 +99,12 @@ func (r *Run) progressOfWatch(o *openStep, op operation.Watch) progress {
 // askForChecks asks the agents for the results of the checks of a gate. It returns why some results cannot be
 // requested, or "" if all can.
 func (r *Run) askForChecks(o *openStep, op operation.Watch, watched []int32) (missing i18n.Text) {
-	if !slices.ContainsFunc(watched, func(i int32) bool { return r.At(i).started() }) {
+	if !slices.ContainsFunc(watched, func(i int32) bool { return r.At(i).isStarted() }) {
 		return i18n.Textf("no new %s is started", op.Type)
 	}
 
 	for _, event := range op.Events {
-		checks := r.QueryProbes(event, op.For, func(i int32) bool { return !r.selects(oldOf(op), i) })
+		checks := r.QueryProbes(event, op.For, func(i int32) bool { return !r.isSelected(oldSubject(op), i) })
 		if len(checks) == 0 {
 			missing = i18n.Textf("no started instance has a probe for %s", event)
 		}
@@ -115,34 +115,34 @@ func (r *Run) askForChecks(o *openStep, op operation.Watch, watched []int32) (mi
 }
 
 // QueryAnswered records the result of a check that the open gate has asked for.
-func (r *Run) QueryAnswered(query *message.ProbeQuery, b *message.RequestResult) {
-	o, _ := r.gate()
-	if o == nil || !o.hasCheck(b.Request) {
+func (r *Run) QueryAnswered(query *message.ProbeQuery, result *message.RequestResult) {
+	o, _ := r.openGate()
+	if o == nil || !o.hasCheck(result.Request) {
 		return
 	}
 
-	switch b.Outcome {
+	switch result.Outcome {
 	case message.Done:
-		o.passed++
+		o.passedChecks++
 	case message.Failed:
-		r.Raised(query.Path, i18n.Textf("%s raised %s: %s", query.Path, query.Event, b.Words()))
+		r.Raised(query.Path, i18n.Textf("%s raised %s: %s", query.Path, query.Event, result.Words()))
 	default:
-		o.failure.text = cmp.Or(o.failure.text, i18n.Textf("%s: %s", query.Path, b.Words()))
+		o.failure.text = cmp.Or(o.failure.text, i18n.Textf("%s: %s", query.Path, result.Words()))
 	}
 }
 
 // Watches reports whether the open gate watches an event of the instance at path.
 func (r *Run) Watches(event, path string) bool {
-	_, op := r.gate()
-	i, there := r.Find(path)
-	return there && slices.Contains(op.Events, event) && !r.selects(oldOf(op), i)
+	_, op := r.openGate()
+	i, found := r.Find(path)
+	return found && slices.Contains(op.Events, event) && !r.isSelected(oldSubject(op), i)
 }
 
 // Raised fails the open gate because of an event for which Watches returns true.
 func (r *Run) Raised(path string, event i18n.Text) {
-	o, op := r.gate()
+	o, op := r.openGate()
 	o.failed = true
-	reason := atGate(op, status.CauseEvent, event)
+	reason := gateReason(op, status.CauseEvent, event)
 	reason.cause.Path = path
 	r.rejectVersion(reason)
 }
@@ -154,14 +154,14 @@ func (r *Run) failsGate(o *openStep) bool {
 		return true
 	}
 
-	for _, path := range o.instances() {
+	for _, path := range o.awaitedPaths() {
 		n, i, _ := r.lookup(path)
-		if n.Failure == nil || n.started() || n.Failure.Kind == lifecycle.Interrupted {
+		if n.Failure == nil || n.isStarted() || n.Failure.Kind == lifecycle.Interrupted {
 			continue
 		}
 
-		for _, step := range r.steps[r.next:] {
-			if op, ok := step.Op.(operation.Watch); ok && op.For > 0 && r.selects(newOf(op), i) {
+		for _, step := range r.steps[r.nextStep:] {
+			if op, ok := step.Op.(operation.Watch); ok && op.For > 0 && r.isSelected(newSubject(op), i) {
 				return true
 			}
 		}
@@ -175,12 +175,12 @@ func (r *Run) failsGate(o *openStep) bool {
 func (r *Run) rejectVersion(reason reason) {
 	if r.status.NoReturn != "" {
 		r.status.Until = time.Time{}
-		r.fail(reason)
+		r.pauseAfterFailure(reason)
 		return
 	}
 
 	r.status.Back = true
-	r.drop(reason)
+	r.abortWithReason(reason)
 }
 
 // Promote lets the rollout pass the open gate.
@@ -189,16 +189,16 @@ func (r *Run) Promote() error {
 		return i18n.Errorf("promote the rollout of %s: no rollout is in progress", r.App)
 	}
 
-	if o, _ := r.gate(); o == nil {
+	if o, _ := r.openGate(); o == nil {
 		return i18n.Errorf("promote the rollout of %s: it is at no gate; %s", r.App, r.status.Headline())
 	}
 
-	r.open = r.open[:len(r.open)-1]
+	r.openSteps = r.openSteps[:len(r.openSteps)-1]
 	r.status.Done++
 	r.status.Failed = false
 	r.status.Back = false
 	r.leaveGate()
-	r.set(status.RolloutRunning, reason{})
+	r.setState(status.RolloutRunning, reason{})
 
 	return nil
 }

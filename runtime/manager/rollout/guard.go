@@ -18,23 +18,23 @@ type guard struct {
 }
 
 // checkStep returns what a step has to wait for before it begins. The state is stepDone if the step may begin now.
-func (g *guard) holds(op operation.Op) progress {
-	if held := g.awaitInvariants(op); held.state == waiting {
-		g.others = wait{}
+func (g *guard) checkStep(op operation.Op) progress {
+	if held := g.awaitInvariants(op); held.state == stepWaiting {
+		g.peerWait = importerWait{}
 		return held
 	}
 
-	top, leaves := g.Find(g.leavesService(op))
+	top, leaves := g.Find(g.pathLeavingService(op))
 	if !leaves || !g.hasBarrier() {
-		g.others = wait{}
+		g.peerWait = importerWait{}
 		return progress{}
 	}
 
-	if held := g.awaitOthers(top); held.state == waiting {
+	if held := g.awaitPeers(top); held.state == stepWaiting {
 		return held
 	}
 
-	g.others = wait{}
+	g.peerWait = importerWait{}
 	return g.awaitJobs(top)
 }
 
@@ -46,7 +46,7 @@ func (g *guard) awaitInvariants(op operation.Op) progress {
 	switch op := op.(type) {
 	case operation.Restart, operation.Reload:
 		format = "the upgrade of %s waits: %s"
-		subject = upgraded(op)
+		subject = upgradedPath(op)
 	case operation.StartAlone:
 		format = "the start of %s waits: %s"
 		subject = op.Path
@@ -69,38 +69,38 @@ func (g *guard) awaitInvariants(op operation.Op) progress {
 
 	if g.census == nil {
 		if machine, found := g.Unheard(); found {
-			return g.waitsFor(machine, "%s starts")
+			return g.waitForAgent(machine, "%s starts")
 		}
 
 		if g.UndoesDrain() {
-			return waits("what the last rollout has drained is published again", model.DefaultDrain)
+			return newWait("what the last rollout has drained is published again", model.DefaultDrain)
 		}
 
 		g.census = newCensus(g.Run, g.order.Invariants)
 	}
 
-	err := cmp.Or(g.census.keepsDefaults(op), g.census.needsSilent(op), g.census.try(op))
+	err := cmp.Or(g.census.checkDefaultLines(op), g.census.checkUnreachableNeeded(op), g.census.tryOperation(op))
 	if err == nil {
 		return progress{}
 	}
 
-	now := waits(i18n.Textf(format, subject, err), 0)
+	current := newWait(i18n.Textf(format, subject, err), 0)
 	if !g.Busy() {
-		now.timeout = silentTimeout
+		current.timeout = silentTimeout
 	}
 
-	return now
+	return current
 }
 
 // pathLeavingService returns the path of an instance that a step takes out of service, or "" if there is none.
-func (r *Run) leavesService(op operation.Op) string {
+func (r *Run) pathLeavingService(op operation.Op) string {
 	switch op := op.(type) {
 	case operation.Restart:
 		return op.Path
 	case operation.Request:
 		return op.Path
 	case operation.Weigh:
-		list := r.selected(op.Subject)
+		list := r.selectInstances(op.Subject)
 		if at := slices.IndexFunc(list, r.InService); at >= 0 && op.Weight == 0 && !op.Reset {
 			return r.At(list[at]).Path
 		}
@@ -111,39 +111,39 @@ func (r *Run) leavesService(op operation.Op) string {
 
 // awaitPeers holds back the first step of a batch that takes instances out of service, until their importers know the
 // other instances of the same components. A replaced rollout or a repair may have just started those instances.
-func (r *Run) awaitOthers(top int32) progress {
-	if len(r.open) > 0 || !r.At(top).started() {
+func (r *Run) awaitPeers(top int32) progress {
+	if len(r.openSteps) > 0 || !r.At(top).isStarted() {
 		return progress{}
 	}
-	if r.Awaits(isWeight) { // A machine that has come back may not have its weights yet.
-		return importsAreApplied
+	if r.Awaits(isWeightMessage) { // A machine that has come back may not have its weights yet.
+		return waitingForImports
 	}
 
-	others, restarting := r.peers(r.At(top).Path)
+	others, restarting := r.findPeers(r.At(top).Path)
 	if restarting != "" {
-		return waits(i18n.Textf("%s restarts with changed imports", restarting), 0)
+		return newWait(i18n.Textf("%s restarts with changed imports", restarting), 0)
 	}
 
 	awaited := ""
 	if others != nil {
-		r.others.checks, awaited = r.AwaitImporters(others, []int32{top}, r.others.checks)
+		r.peerWait.checks, awaited = r.AwaitImporters(others, []int32{top}, r.peerWait.checks)
 	}
 
-	if r.others.until.IsZero() {
-		r.others.until = r.Now.Add(model.DefaultDrain)
+	if r.peerWait.until.IsZero() {
+		r.peerWait.until = r.Now.Add(model.DefaultDrain)
 	}
 
-	timedOut := r.Online && !r.Now.Before(r.others.until) && !r.Restarts(r.others.checks)
+	timedOut := r.Online && !r.Now.Before(r.peerWait.until) && !r.Restarts(r.peerWait.checks)
 	if awaited == "" || timedOut {
 		return progress{} // After the timeout, the drain names the importer.
 	}
 
-	return importsAreApplied
+	return waitingForImports
 }
 
 // findPeers returns the started instances outside the subtree at path that have the same components as the subtree. If
 // the restart of some instance has to come first, it returns the path of that instance instead.
-func (r *Run) peers(path string) (others []int32, restarting string) {
+func (r *Run) findPeers(path string) (others []int32, restarting string) {
 	below := r.Subtree(path, true)
 	if exporter := r.RestartingExporter(below); exporter != "" {
 		return nil, exporter
@@ -156,7 +156,7 @@ func (r *Run) peers(path string) (others []int32, restarting string) {
 
 	for i := range r.Slots() {
 		switch n := r.At(i); {
-		case !n.started() || !n.Reachable || !slices.Contains(components, n.Component):
+		case !n.isStarted() || !n.Reachable || !slices.Contains(components, n.Component):
 			// The instance is not a peer.
 		case n.HasTurn:
 			return nil, n.Path
@@ -169,7 +169,7 @@ func (r *Run) peers(path string) (others []int32, restarting string) {
 }
 
 // AwaitsJob reports whether the stop of an instance has to wait for a job.
-func (r *Run) AwaitsJob(top int32) bool { return r.awaitJobs(top).state == waiting }
+func (r *Run) AwaitsJob(top int32) bool { return r.awaitJobs(top).state == stepWaiting }
 
 // awaitJobs holds back a step that would interrupt a job, or take away what a job imports, such as its database.
 func (r *Run) awaitJobs(top int32) progress {
@@ -178,10 +178,10 @@ func (r *Run) awaitJobs(top int32) progress {
 	var exported []string
 	for _, i := range r.Subtree(path, false) {
 		n := r.At(i)
-		if r.runsJob(i) {
-			return r.waitsFor(i, "%s starts")
+		if r.isRunningJob(i) {
+			return r.waitForAgent(i, "%s starts")
 		}
-		if c := g.Component(n.Component); c != nil && n.started() {
+		if c := g.Component(n.Component); c != nil && n.isStarted() {
 			exported = append(exported, bind.Prefixes(g, c)...)
 		}
 	}
@@ -199,8 +199,8 @@ func (r *Run) awaitJobs(top int32) progress {
 	}
 
 	for _, i := range r.Subtree("", false) {
-		if slices.Contains(importers, r.At(i).Component) && r.runsJob(i) {
-			return r.waitsFor(i, "%s starts")
+		if slices.Contains(importers, r.At(i).Component) && r.isRunningJob(i) {
+			return r.waitForAgent(i, "%s starts")
 		}
 	}
 
@@ -208,7 +208,7 @@ func (r *Run) awaitJobs(top int32) progress {
 }
 
 // isRunningJob reports whether an instance is a reachable job that is running.
-func (r *Run) runsJob(i int32) bool {
+func (r *Run) isRunningJob(i int32) bool {
 	n := r.At(i)
 	return n.State == lifecycle.Starting && r.Graph().Policy(n.Component).Job && n.Reachable
 }

@@ -16,34 +16,34 @@ import (
 // each operation of a rule against the real states, so that none of them makes worse what a fault has broken.
 
 // instanceClass identifies the instances of a component that have the same age.
-type class struct {
+type instanceClass struct {
 	component string
 	age       spec.Age
 }
 
 // countedInstance is what the invariants know about an instance. Its counts are 0 or 1.
-type counted struct {
-	class
+type countedInstance struct {
+	instanceClass
 	spec.Count
 }
 
 var (
-	serving  = spec.Count{Serving: 1, Running: 1}
-	starting = spec.Count{Running: 1}
+	servingCount  = spec.Count{Serving: 1, Running: 1}
+	startingCount = spec.Count{Running: 1}
 )
 
 // Census counts the instances of an application, and tries operations on these counts to see whether they break an
 // invariant.
 type Census struct {
-	r     *Run
+	run   *Run
 	lines []spec.Line
 	// instances is indexed by slot.
-	nodes []counted
+	instances []countedInstance
 	// counts has, for each line, the counts of its Subject and of its Other.
 	counts  [][2]spec.Count
-	classes map[class]*classCount
+	classes map[instanceClass]*classCount
 	// knownClasses has the keys of classes, in the order of their insertion.
-	known []class
+	knownClasses []instanceClass
 	// excess says by how much each line was broken at the last check.
 	excess []int
 }
@@ -57,72 +57,72 @@ type classCount struct {
 // newCensus counts the current instances for the given lines.
 func newCensus(r *Run, lines []spec.Line) *Census {
 	c := &Census{
-		r:       r,
-		lines:   lines,
-		nodes:   make([]counted, r.Slots()),
-		counts:  make([][2]spec.Count, len(lines)),
-		classes: map[class]*classCount{},
-		excess:  make([]int, len(lines)),
+		run:       r,
+		lines:     lines,
+		instances: make([]countedInstance, r.Slots()),
+		counts:    make([][2]spec.Count, len(lines)),
+		classes:   map[instanceClass]*classCount{},
+		excess:    make([]int, len(lines)),
 	}
 
 	r.Count(func(i int32, age spec.Age, serves, runs bool) {
 		var count spec.Count
 		if serves {
-			count = serving
+			count = servingCount
 		} else if runs {
-			count = starting
+			count = startingCount
 		}
-		c.set(i, age, count)
+		c.setInstance(i, age, count)
 	})
 
-	c.worse()
+	c.checkWorsened()
 	return c
 }
 
 // addToCounts adds an instance to the counts if sign is 1, or subtracts it if sign is -1.
-func (c *Census) add(s counted, sign int) {
-	if s.Count == (spec.Count{}) {
+func (c *Census) addToCounts(instance countedInstance, sign int) {
+	if instance.Count == (spec.Count{}) {
 		return
 	}
 
-	of := c.classes[s.class]
-	if of == nil {
-		of = &classCount{}
-		c.classes[s.class] = of
-		c.known = append(c.known, s.class)
+	classCounts := c.classes[instance.instanceClass]
+	if classCounts == nil {
+		classCounts = &classCount{}
+		c.classes[instance.instanceClass] = classCounts
+		c.knownClasses = append(c.knownClasses, instance.instanceClass)
 
 		for k, l := range c.lines {
 			for side, subject := range []spec.Subject{l.Subject, l.Other} {
-				hasAge := subject.Age == spec.AnyAge || subject.Age == s.age
-				if hasAge && spec.Is(c.r.Graph(), s.component, subject.Type) {
-					of.subjects = append(of.subjects, &c.counts[k][side])
+				hasAge := subject.Age == spec.AnyAge || subject.Age == instance.age
+				if hasAge && spec.Is(c.run.Graph(), instance.component, subject.Type) {
+					classCounts.subjects = append(classCounts.subjects, &c.counts[k][side])
 				}
 			}
 		}
 	}
 
-	of.serving += sign * s.Serving
+	classCounts.serving += sign * instance.Serving
 
-	for _, count := range of.subjects {
-		count.Serving += sign * s.Serving
-		count.Running += sign * s.Running
+	for _, count := range classCounts.subjects {
+		count.Serving += sign * instance.Serving
+		count.Running += sign * instance.Running
 	}
 }
 
 // setInstance replaces the age and the count of the instance in slot i.
-func (c *Census) set(i int32, age spec.Age, count spec.Count) {
-	if missing := int(c.r.Slots()) - len(c.nodes); missing > 0 {
-		c.nodes = append(c.nodes, make([]counted, missing)...)
+func (c *Census) setInstance(i int32, age spec.Age, count spec.Count) {
+	if missing := int(c.run.Slots()) - len(c.instances); missing > 0 {
+		c.instances = append(c.instances, make([]countedInstance, missing)...)
 	}
 
-	c.add(c.nodes[i], -1)
-	c.nodes[i] = counted{class{c.r.At(i).Component, age}, count}
-	c.add(c.nodes[i], 1)
+	c.addToCounts(c.instances[i], -1)
+	c.instances[i] = countedInstance{instanceClass{c.run.At(i).Component, age}, count}
+	c.addToCounts(c.instances[i], 1)
 }
 
 // checkWorsened returns an error for the first invariant that is broken by more than at the previous call. The current
 // counts become the base for the next call.
-func (c *Census) worse() (err error) {
+func (c *Census) checkWorsened() (err error) {
 	for k := range c.lines {
 		l := &c.lines[k]
 		count := c.counts[k][0]
@@ -143,51 +143,51 @@ func (c *Census) worse() (err error) {
 }
 
 // countStopped counts instances as stopped, together with the instances that thereby lose their last exporter.
-func (c *Census) stop(list []int32) {
+func (c *Census) countStopped(list []int32) {
 	var lost []string
 	for _, i := range list {
-		if int(i) >= len(c.nodes) {
+		if int(i) >= len(c.instances) {
 			continue
 		}
 
-		was := c.nodes[i]
-		c.set(i, was.age, spec.Count{})
-		if was.Serving > 0 && c.classes[was.class].serving == 0 {
-			lost = append(lost, bind.Prefixes(c.definition(was.class))...)
+		before := c.instances[i]
+		c.setInstance(i, before.age, spec.Count{})
+		if before.Serving > 0 && c.classes[before.instanceClass].serving == 0 {
+			lost = append(lost, bind.Prefixes(c.componentOf(before.instanceClass))...)
 		}
 	}
 
 	lost = slices.DeleteFunc(lost, func(prefix string) bool {
-		return slices.ContainsFunc(c.known, func(k class) bool {
-			return c.classes[k].serving > 0 && slices.Contains(bind.Prefixes(c.definition(k)), prefix)
+		return slices.ContainsFunc(c.knownClasses, func(k instanceClass) bool {
+			return c.classes[k].serving > 0 && slices.Contains(bind.Prefixes(c.componentOf(k)), prefix)
 		})
 	})
 
 	needsLost := func(n bind.Need) bool { return !n.Optional && slices.Contains(lost, n.Prefix) }
-	for _, k := range c.known {
+	for _, k := range c.knownClasses {
 		if len(lost) == 0 || c.classes[k].serving == 0 {
 			continue
 		}
 
-		g, component := c.definition(k)
+		g, component := c.componentOf(k)
 		policy := g.Policy(k.component)
 		keepsRunning := policy.Job || policy.OutlivesImports() || g.IsMachine(component)
 		if keepsRunning || !slices.ContainsFunc(bind.Needs(g, component), needsLost) {
 			continue
 		}
 
-		for i := range c.nodes {
-			if c.nodes[i].class == k && c.nodes[i].Serving > 0 {
-				c.stop(c.r.Subtree(c.r.At(int32(i)).Path, false))
+		for i := range c.instances {
+			if c.instances[i].instanceClass == k && c.instances[i].Serving > 0 {
+				c.countStopped(c.run.Subtree(c.run.At(int32(i)).Path, false))
 			}
 		}
 	}
 }
 
 // componentOf returns the component that the instances of a class run, and the graph that defines it.
-func (c *Census) definition(k class) (*model.Graph, *model.Component) {
-	g := c.r.Graph()
-	if previous := c.r.previous.Graph; k.age == spec.Old && previous.Component(k.component) != nil {
+func (c *Census) componentOf(k instanceClass) (*model.Graph, *model.Component) {
+	g := c.run.Graph()
+	if previous := c.run.previous.Graph; k.age == spec.Old && previous.Component(k.component) != nil {
 		g = previous
 	}
 	return g, g.Component(k.component)
@@ -195,97 +195,97 @@ func (c *Census) definition(k class) (*model.Graph, *model.Component) {
 
 // countStarted checks the invariants for the state in which the instances in list serve. Afterwards it counts the
 // instances that did not serve before as starting.
-func (c *Census) start(list []int32, upgrade bool) error {
+func (c *Census) countStarted(list []int32, upgrade bool) error {
 	var fresh []int32
 	for _, i := range list {
-		n := c.r.At(i)
-		age := c.r.Age(n.Component, n.Pinned)
+		n := c.run.At(i)
+		age := c.run.Age(n.Component, n.Pinned)
 		if upgrade && age == spec.Old {
 			age = spec.New
 		}
 
-		if int(i) >= len(c.nodes) || c.nodes[i].Serving == 0 {
+		if int(i) >= len(c.instances) || c.instances[i].Serving == 0 {
 			fresh = append(fresh, i)
 		}
 
-		c.set(i, age, serving)
+		c.setInstance(i, age, servingCount)
 	}
 
-	err := c.worse()
+	err := c.checkWorsened()
 
 	for _, i := range fresh {
-		c.set(i, c.nodes[i].age, starting)
+		c.setInstance(i, c.instances[i].age, startingCount)
 	}
 
-	_ = c.worse() // This only sets the base for the next operation.
+	_ = c.checkWorsened() // This only sets the base for the next operation.
 	return err
 }
 
 // tryOperation counts an operation as begun, and returns an error if it makes an invariant worse. After an error the
 // census is of no further use.
-func (c *Census) try(op operation.Op) error {
-	r := c.r
+func (c *Census) tryOperation(op operation.Op) error {
+	r := c.run
 	switch op := op.(type) {
 	case operation.Restart:
 		if i, ok := r.Find(op.Path); ok && !r.KeepsExports(i) {
-			c.stop(r.turnOf(op))
+			c.countStopped(r.instancesUpgradedBy(op))
 		}
 
-		if err := c.worse(); err != nil {
+		if err := c.checkWorsened(); err != nil {
 			return err
 		}
 
-		return c.start(r.turnOf(op), true)
+		return c.countStarted(r.instancesUpgradedBy(op), true)
 
 	case operation.Reload:
-		return c.start(r.turnOf(op), true)
+		return c.countStarted(r.instancesUpgradedBy(op), true)
 
 	case operation.StartAlone:
 		if i, ok := r.Find(op.Path); ok {
-			return c.start([]int32{i}, op.Upgrade)
+			return c.countStarted([]int32{i}, op.Upgrade)
 		}
 
 	case operation.DeployAndStart:
-		return c.start(r.Subtree(op.Path, false), false)
+		return c.countStarted(r.Subtree(op.Path, false), false)
 
 	case operation.Request:
 		if op.State == lifecycle.DeployedStarted {
-			return c.try(operation.StartAlone{Path: op.Path})
+			return c.tryOperation(operation.StartAlone{Path: op.Path})
 		}
-		c.stop(r.Subtree(op.Path, op.State == lifecycle.DeployedStopped))
+		c.countStopped(r.Subtree(op.Path, op.State == lifecycle.DeployedStopped))
 
 	case operation.StopAll:
-		c.stop(r.Subtree(op.Path, true))
+		c.countStopped(r.Subtree(op.Path, true))
 
 	case operation.UndeployAll:
-		c.stop(r.Subtree(op.Path, op.Software))
+		c.countStopped(r.Subtree(op.Path, op.Software))
 
 	case operation.Weigh:
-		for _, i := range r.selected(op.Subject) {
+		for _, i := range r.selectInstances(op.Subject) {
 			removesWeight := op.Weight == 0 && !op.Reset
-			if removesWeight && int(i) < len(c.nodes) && c.nodes[i].Serving > 0 {
-				c.set(i, c.nodes[i].age, starting)
+			if removesWeight && int(i) < len(c.instances) && c.instances[i].Serving > 0 {
+				c.setInstance(i, c.instances[i].age, startingCount)
 			}
 		}
 	}
 
-	return c.worse()
+	return c.checkWorsened()
 }
 
 // checkUnreachableNeeded refuses to take an unreachable instance out of service while too few instances serve. Doing so
 // would change no count now, but the instance may still be serving, and would stop as soon as its agent is back.
-func (c *Census) needsSilent(op operation.Op) error {
-	r := c.r
-	list := r.turnOf(op)
+func (c *Census) checkUnreachableNeeded(op operation.Op) error {
+	r := c.run
+	list := r.instancesUpgradedBy(op)
 	if w, ok := op.(operation.Weigh); ok && w.Weight == 0 && !w.Reset {
-		list = r.selected(w.Subject)
+		list = r.selectInstances(w.Subject)
 	} else if request, ok := op.(operation.Request); ok && request.State == lifecycle.DeployedStopped {
 		list = r.Subtree(request.Path, true)
 	}
 
 	for _, i := range list {
 		n := r.At(i)
-		if !n.started() || n.Reachable {
+		if !n.isStarted() || n.Reachable {
 			continue
 		}
 
@@ -302,28 +302,28 @@ func (c *Census) needsSilent(op operation.Op) error {
 
 // checkDefaultLines refuses to restart or undeploy instances while too few other instances of their component serve. A
 // plain stop is not checked, because it is an outage that the plan has shown.
-func (c *Census) keepsDefaults(op operation.Op) error {
+func (c *Census) checkDefaultLines(op operation.Op) error {
 	var list []int32
 	if _, restarts := op.(operation.Restart); restarts {
-		list = c.r.turnOf(op)
+		list = c.run.instancesUpgradedBy(op)
 	} else if request, ok := op.(operation.Request); ok && request.State == lifecycle.NotDeployed {
-		list = c.r.Subtree(request.Path, true)
+		list = c.run.Subtree(request.Path, true)
 	}
 
-	taken := map[string]int{}
+	removedFromService := map[string]int{}
 	for _, i := range list {
-		if int(i) < len(c.nodes) {
-			taken[c.nodes[i].component] += c.nodes[i].Serving
+		if int(i) < len(c.instances) {
+			removedFromService[c.instances[i].component] += c.instances[i].Serving
 		}
 	}
 
 	for _, l := range c.lines {
 		component := l.Subject.Type
-		if !l.Default() || taken[component] == 0 {
+		if !l.Default() || removedFromService[component] == 0 {
 			continue
 		}
 
-		if err := c.leavesEnough(l, list); err != nil {
+		if err := c.checkEnoughLeft(l, list); err != nil {
 			return err
 		}
 	}
@@ -333,29 +333,29 @@ func (c *Census) keepsDefaults(op operation.Op) error {
 
 // checkEnoughLeft checks a default line for the time during which the instances in without do not serve. The last
 // serving instance waits for any other instance of its component. The rest only wait for instances that are starting.
-func (c *Census) leavesEnough(l spec.Line, without []int32) error {
+func (c *Census) checkEnoughLeft(l spec.Line, without []int32) error {
 	left := 0
-	missing := ""
-	coming := ""
-	for k, s := range c.nodes {
-		switch n := c.r.At(int32(k)); {
+	missingPath := ""
+	startingPath := ""
+	for k, s := range c.instances {
+		switch n := c.run.At(int32(k)); {
 		case s.component != l.Subject.Type || slices.Contains(without, int32(k)):
 			// The instance does not count for the line.
-		case s.Serving > 0 && (l.Amount.N > 1 || c.r.HasAnswered(int32(k))):
+		case s.Serving > 0 && (l.Amount.N > 1 || c.run.HasAnswered(int32(k))):
 			left++
 		case s.Running > 0 && n.Reachable:
-			coming = n.Path
+			startingPath = n.Path
 		default:
-			missing = n.Path
+			missingPath = n.Path
 		}
 	}
 
 	if left == 0 {
-		coming = cmp.Or(coming, missing)
+		startingPath = cmp.Or(startingPath, missingPath)
 	}
 
-	if left < l.Amount.N && coming != "" {
-		return i18n.Errorf("%s has to serve first", coming)
+	if left < l.Amount.N && startingPath != "" {
+		return i18n.Errorf("%s has to serve first", startingPath)
 	}
 
 	return nil

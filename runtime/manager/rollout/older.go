@@ -28,7 +28,7 @@ func (r *Run) askByDryRuns(o *openStep, top int32) progress {
 
 	if open := r.Unanswered(o.checks); open != nil {
 		i, _ := r.Find(open[0])
-		return r.waitsFor(cmp.Or(i, top), "%s publishes its exports")
+		return r.waitForAgent(cmp.Or(i, top), "%s publishes its exports")
 	}
 
 	o.checks = r.DryRuns.AskImporters([]int32{top})
@@ -37,8 +37,8 @@ func (r *Run) askByDryRuns(o *openStep, top int32) progress {
 
 // progressOfAll replaces progressOfEnd when there is no barrier.
 func (r *Run) progressOfAll() progress {
-	if !r.orBack {
+	if !r.rollBackOnFailure {
 		return progress{}
 	}
-	return r.progressOfStart(&openStep{serving: r.pathsFrom("")}, false)
+	return r.progressOfStart(&openStep{serving: r.subtreePaths("")}, false)
 }

@@ -40,7 +40,7 @@ func (s *State) ServesAlone(component string) bool {
 
 // beginOrder pins the old instances of a new rollout. current is the model before that rollout, and last is the rollout
 // that it replaces.
-func (r *Run) beginOrder(order *operation.Order, present Previous, last *State) {
+func (r *Run) beginOrder(order *operation.Order, current Previous, last *State) {
 	if order == nil {
 		r.endOrder()
 		return
@@ -49,7 +49,7 @@ func (r *Run) beginOrder(order *operation.Order, present Previous, last *State) 
 	r.unpin(r.Subtree("", false))
 	r.order = order
 
-	r.previous = present
+	r.previous = current
 	replacesRevertible := last.order != nil && !last.order.Back && last.status.NoReturn == ""
 	if replacesRevertible && !order.Back {
 		r.previous = last.previous // The current model has not passed its gates.
@@ -85,8 +85,8 @@ func (r *Run) unpin(list []int32) {
 }
 
 // instancesUpgradedBy returns the instances that an operation upgrades.
-func (r *Run) turnOf(op operation.Op) []int32 {
-	n, i, ok := r.lookup(upgraded(op))
+func (r *Run) instancesUpgradedBy(op operation.Op) []int32 {
+	n, i, ok := r.lookup(upgradedPath(op))
 	if !ok {
 		return nil
 	}
@@ -136,8 +136,8 @@ func (r *Run) LastPinned() map[string]string {
 	}
 
 	last := map[string]string{}
-	for _, step := range r.steps[r.next:] {
-		for _, i := range r.turnOf(step.Op) {
+	for _, step := range r.steps[r.nextStep:] {
+		for _, i := range r.instancesUpgradedBy(step.Op) {
 			if n := r.At(i); n.Pinned {
 				last[n.Component] = n.Path
 			}
@@ -164,11 +164,11 @@ func (r *Run) Join(top int32) {
 		return
 	}
 
-	steps := slices.Clone(r.steps[:r.next])
+	steps := slices.Clone(r.steps[:r.nextStep])
 	// numbers has, for each step, its new number and the numbers of its copies.
 	numbers := make([][]int, len(r.steps))
 	for k, step := range r.steps {
-		if k < r.next {
+		if k < r.nextStep {
 			numbers[k] = []int{k + 1}
 			continue
 		}
@@ -180,10 +180,10 @@ func (r *Run) Join(top int32) {
 
 		steps = append(steps, step)
 		numbers[k] = []int{len(steps)}
-		for _, op := range copiesOf(step.Op, follows) {
+		for _, op := range opsForFollowers(step.Op, follows) {
 			steps = append(steps, operation.RolloutStep{Op: op, Gate: step.Gate, After: []int{len(steps)}})
 			numbers[k] = append(numbers[k], len(steps))
-			if upgraded(op) != "" {
+			if upgradedPath(op) != "" {
 				r.status.Upgrades++
 			}
 		}
@@ -195,7 +195,7 @@ func (r *Run) Join(top int32) {
 
 // opsForFollowers returns copies of an operation for the instances that follow the instance it applies to. follows
 // lists the followers by the path of their leader.
-func copiesOf(op operation.Op, follows map[string][]string) (ops []operation.Op) {
+func opsForFollowers(op operation.Op, follows map[string][]string) (ops []operation.Op) {
 	switch op := op.(type) {
 	case operation.Restart:
 		var tops []string

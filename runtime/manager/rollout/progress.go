@@ -17,7 +17,7 @@ type reason struct {
 	cause status.RolloutCause
 }
 
-func because(kind status.CauseKind, text i18n.Text) reason {
+func newReason(kind status.CauseKind, text i18n.Text) reason {
 	return reason{text, status.RolloutCause{Kind: kind}}
 }
 
@@ -25,11 +25,11 @@ func because(kind status.CauseKind, text i18n.Text) reason {
 type stepState uint8
 
 const (
-	done        stepState = iota // the step has had its effect
-	waiting                      // the step continues automatically
-	failed                       // only a user can repeat the step
-	interrupted                  // the step has failed because an agent exited, and may be repeated
-	undecided                    // a gate has no data
+	stepDone        stepState = iota // the step has had its effect
+	stepWaiting                      // the step continues automatically
+	stepFailed                       // only a user can repeat the step
+	stepInterrupted                  // the step has failed because an agent exited, and may be repeated
+	stepUndecided                    // a gate has no data
 )
 
 // progress says how far a step has come. The zero value means done, and all other states have a reason.
@@ -49,10 +49,10 @@ const (
 	silentTimeout = status.Returning // an agent or the broker does not answer
 )
 
-func (p progress) failed() bool { return p.state == failed || p.state == interrupted }
+func (p progress) isFailure() bool { return p.state == stepFailed || p.state == stepInterrupted }
 
 // formatReason returns the reason, with the subject filled into its text.
-func (p progress) reason() reason {
+func (p progress) formatReason() reason {
 	if p.subject != "" {
 		p.cause.text = i18n.Textf(p.cause.text, p.subject)
 	}
@@ -61,54 +61,54 @@ func (p progress) reason() reason {
 
 // takesPrecedenceOver reports whether p is a wait that is shown instead of first. That is so if first is done, or if
 // only p can last forever.
-func (p progress) outlasts(first progress) bool {
-	if p.state != waiting {
+func (p progress) takesPrecedenceOver(first progress) bool {
+	if p.state != stepWaiting {
 		return false
 	}
 
 	lastsLonger := first.timeout > 0 && p.timeout == 0
-	return first.state == done || lastsLonger
+	return first.state == stepDone || lastsLonger
 }
 
 // interruptedIf returns p with the state stepInterrupted if agentExited is true, and otherwise p.
-func (p progress) interruptedIf(agentEnded bool) progress {
-	if agentEnded {
-		p.state = interrupted
+func (p progress) interruptedIf(agentExited bool) progress {
+	if agentExited {
+		p.state = stepInterrupted
 	}
 	return p
 }
 
 // newWait returns the progress of a step that waits.
-func waits(text i18n.Text, timeout time.Duration) progress {
-	return progress{state: waiting, cause: because(status.CauseWait, text), timeout: timeout}
+func newWait(text i18n.Text, timeout time.Duration) progress {
+	return progress{state: stepWaiting, cause: newReason(status.CauseWait, text), timeout: timeout}
 }
 
 // newFailure returns the progress of a step that has failed. path is "" if the instance is not known.
-func fails(path string, text i18n.Text) progress {
-	return progress{state: failed, cause: reason{text, status.RolloutCause{Kind: status.CauseFailure, Path: path}}}
+func newFailure(path string, text i18n.Text) progress {
+	return progress{state: stepFailed, cause: reason{text, status.RolloutCause{Kind: status.CauseFailure, Path: path}}}
 }
 
 // instanceFailure returns the progress of a step that has failed because of the failure of an instance.
-func failureOf(n Instance) progress {
-	p := fails(n.Path, i18n.Textf("%s: %s", n.Path, n.Failure.Words()))
+func instanceFailure(n Instance) progress {
+	p := newFailure(n.Path, i18n.Textf("%s: %s", n.Path, n.Failure.Words()))
 	p.cause.cause.Operation = n.Failure.Operation
 	return p
 }
 
-func failedAt(f *lifecycle.Failure, op lifecycle.Operation) bool {
+func failedDuring(f *lifecycle.Failure, op lifecycle.Operation) bool {
 	return f != nil && f.Operation == op.String()
 }
 
 // waitForAgent returns the progress of a step that waits for the agent of an instance. format takes the path of the
 // instance, and is used unless a more specific reason is known.
-func (r *Run) waitsFor(i int32, format i18n.Text) progress {
+func (r *Run) waitForAgent(i int32, format i18n.Text) progress {
 	n := r.At(i)
 	host := r.HostOf(i)
 	switch {
 	case !r.Online:
-		return waits("the broker is not reachable", silentTimeout)
+		return newWait("the broker is not reachable", silentTimeout)
 	case host.Silent:
-		return waits(i18n.Textf("the agent of %s does not answer", host.Path), silentTimeout)
+		return newWait(i18n.Textf("the agent of %s does not answer", host.Path), silentTimeout)
 	case host.Draining:
 		format = "%s is drained"
 	case n.State == lifecycle.Deploying:
@@ -121,7 +121,7 @@ func (r *Run) waitsFor(i int32, format i18n.Text) progress {
 		format = "%s is undeploying"
 	}
 
-	return progress{state: waiting, cause: because(status.CauseWait, format), subject: n.Path}
+	return progress{state: stepWaiting, cause: newReason(status.CauseWait, format), subject: n.Path}
 }
 
 // progressOf returns how far an open step has come.
@@ -135,14 +135,14 @@ func (r *Run) progressOf(o *openStep) progress {
 		return r.progressOfFetch(o)
 	}
 
-	top, there := r.Find(o.path)
-	if !there {
+	top, found := r.Find(o.path)
+	if !found {
 		return progress{}
 	}
 
 	switch op := r.opOf(o).(type) {
 	case operation.Remove:
-		return r.waitsFor(top, "%s is being removed")
+		return r.waitForAgent(top, "%s is being removed")
 	case operation.Request:
 		if op.State == lifecycle.DeployedStopped {
 			return r.progressOfStop(top)
@@ -152,13 +152,13 @@ func (r *Run) progressOf(o *openStep) progress {
 
 	if !o.confirming {
 		_, restarts := r.opOf(o).(operation.Restart)
-		if now := r.progressOfStart(o, restarts); now.state != done {
+		if current := r.progressOfStart(o, restarts); current.state != stepDone {
 			o.checks = nil
-			return now
+			return current
 		}
 
-		if now := r.askByDryRuns(o, top); now.state != done {
-			return now
+		if current := r.askByDryRuns(o, top); current.state != stepDone {
+			return current
 		}
 
 		o.confirming = true
@@ -173,12 +173,12 @@ func (r *Run) progressOf(o *openStep) progress {
 func (r *Run) progressOfFetch(o *openStep) progress {
 	for _, path := range r.Unanswered(o.checks) {
 		if n, i, _ := r.lookup(path); n.Reachable {
-			return r.waitsFor(i, "%s gets its new files")
+			return r.waitForAgent(i, "%s gets its new files")
 		}
 	}
 
 	if o.failure.text != "" {
-		return fails("", o.failure.text)
+		return newFailure("", o.failure.text)
 	}
 
 	return progress{}
@@ -191,12 +191,12 @@ func (r *Run) progressOfImporters(o *openStep, top int32) progress {
 		o.checks, awaited = r.AwaitImporters(r.Subtree(o.path, false), []int32{top}, o.checks)
 	}
 
-	if i, own := r.Find(awaited); own && model.Within(awaited, o.path) {
-		return r.waitsFor(i, "%s publishes its exports")
+	if i, found := r.Find(awaited); found && model.Within(awaited, o.path) {
+		return r.waitForAgent(i, "%s publishes its exports")
 	}
 
 	if awaited != "" {
-		return r.waitsForImporter(o, i18n.Textf("%s takes %s back", awaited, o.path))
+		return r.waitForImporter(o, i18n.Textf("%s takes %s back", awaited, o.path))
 	}
 
 	// The importers that stopped for lack of the exports start again.
@@ -206,12 +206,12 @@ func (r *Run) progressOfImporters(o *openStep, top int32) progress {
 			continue
 		}
 
-		if n.State.Transitive() || r.aboutToStart(i) {
-			now := r.waitsFor(i, "%s starts again")
+		if n.State.Transitive() || r.isAboutToStart(i) {
+			current := r.waitForAgent(i, "%s starts again")
 			if !n.State.Transitive() {
-				now.timeout = max(now.timeout, idleTimeout)
+				current.timeout = max(current.timeout, idleTimeout)
 			}
-			return now
+			return current
 		}
 	}
 
@@ -226,20 +226,20 @@ func (r *Run) resultOfUpdates(o *openStep) progress {
 	}
 
 	o.forced = true
-	return fails("", problem)
+	return newFailure("", problem)
 }
 
 // waitForImporter returns the progress of a step that waits for the update of an importer. The wait has no timeout
 // while an importer restarts, because restarts have their own limits.
-func (r *Run) waitsForImporter(o *openStep, text i18n.Text) progress {
+func (r *Run) waitForImporter(o *openStep, text i18n.Text) progress {
 	if r.Restarts(o.checks) {
-		return waits(text, 0)
+		return newWait(text, 0)
 	}
-	return waits(text, model.DefaultDrain)
+	return newWait(text, model.DefaultDrain)
 }
 
 // isAboutToStart reports whether an instance waits only for exports that started instances have already published.
-func (r *Run) aboutToStart(i int32) bool {
+func (r *Run) isAboutToStart(i int32) bool {
 	n := r.At(i)
 	return n.State == lifecycle.Unresolved && n.Failure == nil && r.MissingExport(i) == ""
 }
@@ -247,7 +247,7 @@ func (r *Run) aboutToStart(i int32) bool {
 // progressOfStop returns a wait until the agent has answered a stop. A stop whose recipe fails counts as done.
 func (r *Run) progressOfStop(i int32) progress {
 	if r.Requested(i) {
-		return r.waitsFor(i, "%s is being stopped")
+		return r.waitForAgent(i, "%s is being stopped")
 	}
 	return progress{}
 }
@@ -256,53 +256,53 @@ func (r *Run) progressOfStop(i int32) progress {
 func (r *Run) progressOfUndeployment(o *openStep, i int32) progress {
 	switch n := r.At(i); {
 	case r.Requested(i) || n.State.Transitive():
-		return r.waitsFor(i, "%s is being undeployed")
+		return r.waitForAgent(i, "%s is being undeployed")
 	case n.State == lifecycle.NotDeployed:
 		return progress{}
-	case o.failure.quotes(n.Failure):
-		return failureOf(n).interruptedIf(o.failure.interrupted)
+	case o.failure.repeats(n.Failure):
+		return instanceFailure(n).interruptedIf(o.failure.interrupted)
 	case o.failure.text != "":
-		return o.failure.at(n.Path)
-	case n.Failure != nil && !n.Failure.Time.Equal(o.earlier):
-		return failureOf(n)
+		return o.failure.toProgress(n.Path)
+	case n.Failure != nil && !n.Failure.Time.Equal(o.previousFailureAt):
+		return instanceFailure(n)
 	default:
-		return fails(n.Path, i18n.Textf("%s is %s: its undeployment was cancelled", n.Path, n.State.Words()))
+		return newFailure(n.Path, i18n.Textf("%s is %s: its undeployment was cancelled", n.Path, n.State.Words()))
 	}
 }
 
 // progressOfStart returns how far the instances of a step have started. restarts is true for a Restart step.
 func (r *Run) progressOfStart(o *openStep, restarts bool) (first progress) {
-	for k, path := range o.instances() {
+	for k, path := range o.awaitedPaths() {
 		i, ok := r.Find(path)
 		if !ok {
 			continue
 		}
 
-		serves := k < len(o.serving)
-		now := r.progressOfInstance(i, serves)
-		if now.state == done && serves && restarts {
-			now = resultOfStop(r.At(i))
+		mustServe := k < len(o.serving)
+		current := r.progressOfInstance(i, mustServe)
+		if current.state == stepDone && mustServe && restarts {
+			current = resultOfStop(r.At(i))
 		}
 
-		if now.failed() && first.state == done {
-			return now
+		if current.isFailure() && first.state == stepDone {
+			return current
 		}
 
-		if now.outlasts(first) {
-			first = now
+		if current.takesPrecedenceOver(first) {
+			first = current
 		}
 	}
 
-	if first.state == waiting || o.failure.text == "" {
+	if first.state == stepWaiting || o.failure.text == "" {
 		return first
 	}
-	if r.outdatedWhileStarted(o) {
-		return o.failure.at(o.path)
+	if r.isStartedButOutdated(o) {
+		return o.failure.toProgress(o.path)
 	}
 
-	for _, path := range o.instances() {
+	for _, path := range o.awaitedPaths() {
 		if i, ok := r.Find(path); ok && !r.MeantToRun(i) { // This happens if its files did not arrive, for example.
-			return o.failure.at(path)
+			return o.failure.toProgress(path)
 		}
 	}
 
@@ -312,64 +312,64 @@ func (r *Run) progressOfStart(o *openStep, restarts bool) (first progress) {
 // resultOfStop returns a failure for an instance that is started again after a failed stop, because the previous
 // program may still be running instead of the new one.
 func resultOfStop(n Instance) progress {
-	if !n.started() || !failedAt(n.Failure, lifecycle.Stop) || n.Failure.Kind == lifecycle.Interrupted {
+	if !n.isStarted() || !failedDuring(n.Failure, lifecycle.Stop) || n.Failure.Kind == lifecycle.Interrupted {
 		return progress{}
 	}
-	return failureOf(n)
+	return instanceFailure(n)
 }
 
 // progressOfInstance returns how far an instance has started. Unless mustServe is true, an instance that waits for
 // others counts as done. An instance that a user has stopped in the meantime is not waited for.
-func (r *Run) progressOfInstance(i int32, serves bool) progress {
+func (r *Run) progressOfInstance(i int32, mustServe bool) progress {
 	n := r.At(i)
 	f := n.Failure
 	isUnready := n.State == lifecycle.Starting && f != nil && (f.Operation == lifecycle.Unready || f.Persistent)
 	isSilentMachine := n.Machine && n.State == lifecycle.Problem && !r.HostOf(i).SetupFailed
 	hasFailed := f != nil && (!n.State.Waits() || f.Tries > 0 || f.Operation == lifecycle.Crashed)
-	isAwaited := func() bool { return serves || (r.hasBarrier() && r.aboutToStart(i)) }
+	isAwaited := func() bool { return mustServe || (r.hasBarrier() && r.isAboutToStart(i)) }
 
 	switch {
 	case r.Pending(i):
-		return r.waitsFor(i, "%s is being upgraded")
+		return r.waitForAgent(i, "%s is being upgraded")
 	case isUnready:
-		return failureOf(n)
+		return instanceFailure(n)
 	case isSilentMachine, n.State.Transitive():
-		return r.waitsFor(i, "%s starts")
-	case n.started():
+		return r.waitForAgent(i, "%s starts")
+	case n.isStarted():
 		return progress{}
 	case f.Retried():
-		return r.waitsFor(i, "%s failed, and is tried again")
+		return r.waitForAgent(i, "%s failed, and is tried again")
 	case hasFailed:
-		return failureOf(n).interruptedIf(f.Kind == lifecycle.Interrupted)
+		return instanceFailure(n).interruptedIf(f.Kind == lifecycle.Interrupted)
 	case !n.State.Waits() || !isAwaited():
 		return progress{}
 	}
 
-	now := r.waitsToStart(i)
-	if now.timeout == 0 && !r.Busy() {
-		now.timeout = idleTimeout
+	current := r.progressBeforeStart(i)
+	if current.timeout == 0 && !r.Busy() {
+		current.timeout = idleTimeout
 	}
 
-	return now
+	return current
 }
 
 // progressBeforeStart returns the progress of an instance that waits for its parent or its imports.
-func (r *Run) waitsToStart(i int32) progress {
+func (r *Run) progressBeforeStart(i int32) progress {
 	n := r.At(i)
 	host := r.HostOf(i)
 	if n.State != lifecycle.Unresolved {
-		return r.waitsFor(i, "%s waits for its parent")
+		return r.waitForAgent(i, "%s waits for its parent")
 	}
 
 	isListening := r.Online && !host.Silent && !host.Draining
 	if prefix := r.MissingExport(i); prefix != "" && isListening {
-		return waits(i18n.Textf("%s waits for %s", n.Path, prefix), 0)
+		return newWait(i18n.Textf("%s waits for %s", n.Path, prefix), 0)
 	}
 
-	return r.waitsFor(i, "%s waits for its imports")
+	return r.waitForAgent(i, "%s waits for its imports")
 }
 
-var importsAreApplied = waits("the instances apply their imports", 0)
+var waitingForImports = newWait("the instances apply their imports", 0)
 
 // progressOfEnd returns what a rollout waits for after its last step. Unless the rollout has to roll back after a
 // failure, it also ends when nothing more will happen. The result of the barrier then says what is wrong.
@@ -382,13 +382,13 @@ func (r *Run) progressOfEnd() progress {
 	i, _ := r.Find(result.Path)
 	switch {
 	case result.Cause == barrier.Working:
-		return waits("the last instances start", 0)
+		return newWait("the last instances start", 0)
 	case result.Cause == barrier.Updating:
-		return importsAreApplied
-	case result.Cause == barrier.Unheard, r.orBack && result.Cause == barrier.Unreachable:
-		return r.waitsFor(i, "%s starts")
-	case r.orBack && result.State != barrier.Settled && r.At(i).Failure != nil:
-		return failureOf(Instance{Path: result.Path, Failure: r.At(i).Failure})
+		return waitingForImports
+	case result.Cause == barrier.Unheard, r.rollBackOnFailure && result.Cause == barrier.Unreachable:
+		return r.waitForAgent(i, "%s starts")
+	case r.rollBackOnFailure && result.State != barrier.Settled && r.At(i).Failure != nil:
+		return instanceFailure(Instance{Path: result.Path, Failure: r.At(i).Failure})
 	}
 
 	return progress{}

@@ -23,23 +23,29 @@ type Run struct {
 
 // Replace replaces the last rollout with a new rollout, whose steps have passed CheckSteps. current is the model before
 // the rollout. The caller must call Start next.
-func (r *Run) Replace(op operation.Rollout, corr string, present Previous) {
+func (r *Run) Replace(op operation.Rollout, correlation string, current Previous) {
 	s := status.RolloutStatus{ID: r.status.ID + 1, Release: op.Release, Began: r.Now, Steps: len(op.Steps)}
 	for _, step := range op.Steps {
-		if upgraded(step.Op) != "" {
+		if upgradedPath(step.Op) != "" {
 			s.Upgrades++
 		}
 	}
 
 	last := *r.State
-	*r.State = State{status: s, corr: corr, steps: op.Steps, targets: op.Targets, orBack: op.OrBack}
-	r.beginOrder(op.Order, present, &last)
+	*r.State = State{
+		status:            s,
+		correlation:       correlation,
+		steps:             op.Steps,
+		targets:           op.Targets,
+		rollBackOnFailure: op.OrBack,
+	}
+	r.beginOrder(op.Order, current, &last)
 }
 
 // Start lets Advance begin the steps of a new rollout.
 func (r *Run) Start() {
 	r.associateTargets()
-	r.set(status.RolloutRunning, reason{})
+	r.setState(status.RolloutRunning, reason{})
 }
 
 // associateTargets gives the machine components of the current graph the targets of the rollout.
@@ -56,7 +62,7 @@ func (s *State) hasReason(reason reason) bool {
 }
 
 // setState changes the state and the reason of the rollout. When the rollout ends, it drops its steps.
-func (r *Run) set(state status.RolloutState, reason reason) {
+func (r *Run) setState(state status.RolloutState, reason reason) {
 	s := &r.status
 	changed := s.State != state
 	if !changed && r.hasReason(reason) {
@@ -77,7 +83,7 @@ func (r *Run) set(state status.RolloutState, reason reason) {
 		r.ReleaseRules()
 	}
 	if !r.Running() {
-		r.stallAt(time.Time{})
+		r.setStallTime(time.Time{})
 	}
 
 	if !r.Open() {
@@ -92,9 +98,9 @@ func (r *Run) set(state status.RolloutState, reason reason) {
 
 		r.steps = nil
 		r.targets = nil
-		r.open = nil
-		r.next = 0
-		r.accepted = 0
+		r.openSteps = nil
+		r.nextStep = 0
+		r.acceptedSteps = 0
 	}
 
 	r.StateChanged(*s)
@@ -105,20 +111,20 @@ func (r *Run) set(state status.RolloutState, reason reason) {
 func (r *Run) holdRules() bool { return r.Running() && r.order == nil && r.HoldRules() }
 
 // pauseAfterFailure pauses the rollout and marks it as failed.
-func (r *Run) fail(reason reason) {
+func (r *Run) pauseAfterFailure(reason reason) {
 	if r.status.Failed {
 		return // The first failure is the most informative.
 	}
 
 	r.status.Failed = true
-	r.status.Back = r.rollsBack()
-	r.set(status.RolloutPaused, reason)
+	r.status.Back = r.shouldRollBack()
+	r.setState(status.RolloutPaused, reason)
 }
 
 // shouldRollBack reports whether a failure asks for a rollback to the previous release.
-func (s *State) rollsBack() bool { return s.orBack && s.status.NoReturn == "" }
+func (s *State) shouldRollBack() bool { return s.rollBackOnFailure && s.status.NoReturn == "" }
 
-var onRequest = because(status.CauseRequest, "on request")
+var reasonOnRequest = newReason(status.CauseRequest, "on request")
 
 // Pause keeps the rollout from beginning further steps.
 func (r *Run) Pause() error {
@@ -127,7 +133,7 @@ func (r *Run) Pause() error {
 	}
 
 	if r.Active() {
-		r.set(status.RolloutPaused, onRequest)
+		r.setState(status.RolloutPaused, reasonOnRequest)
 	}
 
 	return nil
@@ -143,13 +149,13 @@ func (r *Run) Continue() error {
 	r.status.Refused = false
 	r.status.Back = false
 	r.refusals = nil
-	r.set(status.RolloutRunning, reason{})
+	r.setState(status.RolloutRunning, reason{})
 
-	for k := range r.open {
-		if o := &r.open[k]; o.failed {
+	for k := range r.openSteps {
+		if o := &r.openSteps[k]; o.failed {
 			o.failed = false
 			o.failure = requestFailure{}
-			o.tries = 0
+			o.retries = 0
 			o.confirming = false
 			o.checks = nil
 			r.executeStep(o)
@@ -174,18 +180,20 @@ func (r *Run) Abort() error {
 	}
 
 	r.status.Back = true
-	r.drop(onRequest)
+	r.abortWithReason(reasonOnRequest)
 	return nil
 }
 
 // Override ends an open rollout because of another operation.
-func (r *Run) Override(reason i18n.Text) { r.drop(because(status.CauseOverridden, reason)) }
+func (r *Run) Override(reason i18n.Text) {
+	r.abortWithReason(newReason(status.CauseOverridden, reason))
+}
 
 // abortWithReason ends an open rollout as aborted. Instances that are being drained keep running.
-func (r *Run) drop(reason reason) {
+func (r *Run) abortWithReason(reason reason) {
 	if r.Open() {
 		r.RevokeStops()
-		r.set(status.RolloutAborted, reason)
+		r.setState(status.RolloutAborted, reason)
 	}
 }
 
@@ -197,87 +205,87 @@ func (r *Run) Discard() bool {
 		return false
 	}
 
-	r.set(status.RolloutAborted, because(status.CauseOverridden, "the manager was restored from a backup"))
+	r.setState(status.RolloutAborted, newReason(status.CauseOverridden, "the manager was restored from a backup"))
 	return true
 }
 
 // HoldStop revokes the stop of the instance at path and pauses the rollout, because importers may still use the
 // instance. It does so once for each step, and reports whether it did.
 func (r *Run) HoldStop(path string, problem i18n.Text, revoke func()) bool {
-	at := slices.IndexFunc(r.open, func(o openStep) bool { return o.path == path })
-	if at < 0 || r.open[at].forced {
+	at := slices.IndexFunc(r.openSteps, func(o openStep) bool { return o.path == path })
+	if at < 0 || r.openSteps[at].forced {
 		return false
 	}
 
 	revoke()
-	r.open[at].failed = true
-	r.open[at].forced = true
+	r.openSteps[at].failed = true
+	r.openSteps[at].forced = true
 	text := i18n.Textf("%s; %s still runs, and is stopped anyway if the rollout is continued", problem, path)
-	r.fail(because(status.CauseFailure, text))
+	r.pauseAfterFailure(newReason(status.CauseFailure, text))
 
 	return true
 }
 
 // Advance closes the steps that have had their effect, and begins the steps that no longer have to wait.
 func (r *Run) Advance() {
-	now := r.closeSteps()
-	for r.Active() && r.next < len(r.steps) {
-		begun := r.next
-		if held := r.beginSteps(); r.next == begun {
-			now = cmp.Or(now, held)
+	current := r.closeSteps()
+	for r.Active() && r.nextStep < len(r.steps) {
+		begun := r.nextStep
+		if held := r.beginSteps(); r.nextStep == begun {
+			current = cmp.Or(current, held)
 			break
 		}
-		now = r.closeSteps()
+		current = r.closeSteps()
 	}
 
 	if !r.Active() {
 		return
 	}
 
-	finished := len(r.open) == 0 && r.next == len(r.steps)
-	needsSettling := r.refusals == nil || r.orBack
+	finished := len(r.openSteps) == 0 && r.nextStep == len(r.steps)
+	needsSettling := r.refusals == nil || r.rollBackOnFailure
 	if finished && needsSettling {
-		now = r.progressOfEnd()
+		current = r.progressOfEnd()
 	}
 
 	switch {
-	case now.failed():
-		r.fail(now.reason())
-	case !finished || now.state == waiting:
-		r.await(now)
+	case current.isFailure():
+		r.pauseAfterFailure(current.formatReason())
+	case !finished || current.state == stepWaiting:
+		r.recordWait(current)
 	case r.refusals != nil:
 		r.status.Refused = true
-		r.fail(because(status.CauseRefusal, i18n.Join("\n", r.refusals...)))
+		r.pauseAfterFailure(newReason(status.CauseRefusal, i18n.Join("\n", r.refusals...)))
 	default:
-		r.set(status.RolloutDone, reason{})
+		r.setState(status.RolloutDone, reason{})
 	}
 }
 
 // recordWait records what the rollout waits for. The rollout stalls if the same wait lasts longer than its timeout.
-func (r *Run) await(now progress) {
-	reason := now.reason()
-	same := r.hasReason(reason)
-	if r.status.State == status.RolloutStalled && same && now.timeout > 0 {
+func (r *Run) recordWait(current progress) {
+	reason := current.formatReason()
+	sameReason := r.hasReason(reason)
+	if r.status.State == status.RolloutStalled && sameReason && current.timeout > 0 {
 		return
 	}
 
 	switch {
-	case now.timeout == 0:
-		r.stallAt(time.Time{})
-	case !same || r.until.IsZero():
-		r.stallAt(r.Now.Add(now.timeout))
+	case current.timeout == 0:
+		r.setStallTime(time.Time{})
+	case !sameReason || r.stallTime.IsZero():
+		r.setStallTime(r.Now.Add(current.timeout))
 	}
 
-	r.set(status.RolloutRunning, reason)
+	r.setState(status.RolloutRunning, reason)
 }
 
 // setStallTime sets the time at which the rollout stalls. The zero time means never.
-func (r *Run) stallAt(at time.Time) {
-	if r.until.Equal(at) {
+func (r *Run) setStallTime(at time.Time) {
+	if r.stallTime.Equal(at) {
 		return
 	}
 
-	r.until = at
+	r.stallTime = at
 	after := time.Duration(-1)
 	if !at.IsZero() {
 		after = at.Sub(r.Now)
@@ -288,9 +296,9 @@ func (r *Run) stallAt(at time.Time) {
 
 // Stall marks the rollout as stalled. The manager calls it when the stall timer fires.
 func (r *Run) Stall() {
-	if r.Running() && !r.until.IsZero() {
-		r.status.Back = r.rollsBack()
-		r.set(status.RolloutStalled, reason{r.status.ReasonText, r.status.Cause})
+	if r.Running() && !r.stallTime.IsZero() {
+		r.status.Back = r.shouldRollBack()
+		r.setState(status.RolloutStalled, reason{r.status.ReasonText, r.status.Cause})
 	}
 }
 
@@ -302,7 +310,7 @@ func (r *Run) Restore() {
 	}
 
 	if r.Active() {
-		r.until = time.Time{}
-		r.set(status.RolloutRunning, reason{})
+		r.stallTime = time.Time{}
+		r.setState(status.RolloutRunning, reason{})
 	}
 }

@@ -59,7 +59,7 @@ func TestFailurePausesUntilContinued(t *testing.T) {
 func TestInterruptedStepIsRepeatedThreeTimes(t *testing.T) {
 	f := newFleet(t, "/a", "/b")
 	f.begin(operation.Rollout{}, restartA)
-	for range maxTries + 1 {
+	for range maxRetries + 1 {
 		f.end(0, &lifecycle.Failure{Operation: "start", Kind: lifecycle.Interrupted})
 		f.run.Advance()
 	}

@@ -17,7 +17,7 @@ const rollbackTimeout = time.Minute
 // HoldsRule returns why a rollout with an order holds back a rule, or "" if it does not. shrinks is true if the rule
 // shrinks the application, and repairPath is the path of the instance that it repairs, if any. Rollouts without an
 // order use Observer.HoldRules instead.
-func (r *Run) HoldsRule(shrinks bool, repairs string) i18n.Text {
+func (r *Run) HoldsRule(shrinks bool, repairPath string) i18n.Text {
 	switch {
 	case r.order == nil:
 		// Without an order, no single rule is held back.
@@ -27,7 +27,7 @@ func (r *Run) HoldsRule(shrinks bool, repairs string) i18n.Text {
 		}
 	case shrinks:
 		return "a rollout is in progress"
-	case r.inBatch(repairs):
+	case r.isInBatch(repairPath):
 		return "the rollout is changing this instance"
 	}
 
@@ -37,7 +37,7 @@ func (r *Run) HoldsRule(shrinks bool, repairs string) i18n.Text {
 // isInBatch reports whether repairing the instance at path would touch an instance that the rollout is changing or has
 // stopped. A machine that has exited or is silent may be repaired regardless, because the step could not finish
 // otherwise.
-func (r *Run) inBatch(path string) bool {
+func (r *Run) isInBatch(path string) bool {
 	if n, _, _ := r.lookup(path); !n.Reachable {
 		return false
 	}
@@ -48,17 +48,17 @@ func (r *Run) inBatch(path string) bool {
 	isChanging := func(o openStep) bool { return related(o.path) }
 	startsLater := func(s operation.RolloutStep) bool {
 		op, starts := s.Op.(operation.StartAlone)
-		n, _, there := r.lookup(op.Path)
-		isStopped := there && n.State == lifecycle.DeployedStopped
+		n, _, found := r.lookup(op.Path)
+		isStopped := found && n.State == lifecycle.DeployedStopped
 		return starts && isStopped && related(op.Path)
 	}
 
-	return slices.ContainsFunc(r.open, isChanging) || slices.ContainsFunc(r.steps[r.next:], startsLater)
+	return slices.ContainsFunc(r.openSteps, isChanging) || slices.ContainsFunc(r.steps[r.nextStep:], startsLater)
 }
 
 // CensusForRule returns a census for the invariants that rules must keep now: the standing invariants and the
 // invariants of the rollout. The instance at repairPath, if any, counts as already broken.
-func (r *Run) CensusForRule(standing []spec.Line, repairs string) *Census {
+func (r *Run) CensusForRule(standing []spec.Line, repairPath string) *Census {
 	if r.order != nil {
 		standing = slices.Concat(standing, r.order.Invariants)
 	}
@@ -68,9 +68,9 @@ func (r *Run) CensusForRule(standing []spec.Line, repairs string) *Census {
 	}
 
 	c := newCensus(r, standing)
-	if repairs != "" {
-		c.stop(r.Subtree(repairs, false))
-		_ = c.worse() // This only sets the base for the operation.
+	if repairPath != "" {
+		c.countStopped(r.Subtree(repairPath, false))
+		_ = c.checkWorsened() // This only sets the base for the operation.
 	}
 
 	return c
@@ -88,21 +88,21 @@ func (c *Census) Try(op operation.Op) error {
 	case operation.Add:
 		added = []string{op.Instance.Component}
 	case operation.Replicate:
-		for _, i := range c.r.Subtree(op.Path, false) {
-			added = append(added, c.r.At(i).Component)
+		for _, i := range c.run.Subtree(op.Path, false) {
+			added = append(added, c.run.At(i).Component)
 		}
 	case operation.Remove:
-		return c.try(operation.UndeployAll{Path: op.Path})
+		return c.tryOperation(operation.UndeployAll{Path: op.Path})
 	}
 
-	pinned := c.r.LastPinned()
+	pinned := c.run.LastPinned()
 	for _, component := range added {
-		age := c.r.Age(component, false)
+		age := c.run.Age(component, false)
 		if pinned[component] != "" {
 			age = spec.Old
 		}
-		c.add(counted{class{component, age}, serving}, 1)
+		c.addToCounts(countedInstance{instanceClass{component, age}, servingCount}, 1)
 	}
 
-	return c.try(op)
+	return c.tryOperation(op)
 }

@@ -22,24 +22,24 @@ import (
 //   - Only openSteps and the previous declarations are changed in place, so a clone shares the rest.
 type State struct {
 	// status lacks the fields that the method Status derives.
-	status  status.RolloutStatus
-	corr    string
-	steps   []operation.RolloutStep
-	targets map[string]string
+	status      status.RolloutStatus
+	correlation string
+	steps       []operation.RolloutStep
+	targets     map[string]string
 	// rollBackOnFailure is true if a failure asks for the previous release.
-	orBack bool
+	rollBackOnFailure bool
 	// nextStep is the index of the next step, which is also the number of steps that have begun.
-	next int
+	nextStep int
 	// openSteps are the steps that have begun but have not had their effect.
-	open []openStep
+	openSteps []openStep
 	// acceptedSteps is the number of steps whose crashes do not pause the rollout again.
-	accepted int
+	acceptedSteps int
 	// refusals are the errors of starts that were refused. The other steps are still executed.
 	refusals []i18n.Text
 	// stallTime is when the rollout stalls unless something happens. The zero time means never.
-	until time.Time
+	stallTime time.Time
 	// peerWait is the state of awaitPeers.
-	others wait
+	peerWait importerWait
 
 	order    *operation.Order
 	previous Previous
@@ -48,7 +48,7 @@ type State struct {
 }
 
 // importerWait is a wait for importers with a time limit.
-type wait struct {
+type importerWait struct {
 	checks []barrier.Check
 	until  time.Time
 }
@@ -56,7 +56,7 @@ type wait struct {
 // Clone returns a state that can be changed independently.
 func (s *State) Clone() State {
 	c := *s
-	c.open = slices.Clone(s.open)
+	c.openSteps = slices.Clone(s.openSteps)
 	c.previous.Decls = maps.Clone(s.previous.Decls)
 	return c
 }
@@ -71,24 +71,26 @@ func (s *State) Active() bool { return s.Running() || s.status.State == status.R
 func (s *State) Running() bool { return s.status.State == status.RolloutRunning }
 
 // Correlation returns the id of the operation that began the rollout. The requests of the rollout have that id.
-func (s *State) Correlation() string { return s.corr }
+func (s *State) Correlation() string { return s.correlation }
 
 // Begun returns the number of the steps that were requested.
 func (s *State) Begun() int { return s.status.Begun }
 
 // HasTimer reports whether the rollout is going to stall or to leave a gate without any further event.
-func (s *State) HasTimer(now time.Time) bool { return !s.until.IsZero() || now.Before(s.status.Until) }
+func (s *State) HasTimer(now time.Time) bool {
+	return !s.stallTime.IsZero() || now.Before(s.status.Until)
+}
 
 // WaitsLimited reports whether the rollout has a limited wait without a timer. A later call of Advance notices the end
 // of that wait.
-func (s *State) WaitsLimited() bool { return s.Active() && !s.others.until.IsZero() }
+func (s *State) WaitsLimited() bool { return s.Active() && !s.peerWait.until.IsZero() }
 
 // Status describes the rollout for clients.
 func (s *State) Status() status.RolloutStatus {
 	out := s.status
 	out.Returning = s.Returning()
-	for _, step := range s.steps[s.next:] {
-		if path := upgraded(step.Op); path != "" {
+	for _, step := range s.steps[s.nextStep:] {
+		if path := upgradedPath(step.Op); path != "" {
 			out.Waiting = append(out.Waiting, path)
 		}
 	}
@@ -97,7 +99,7 @@ func (s *State) Status() status.RolloutStatus {
 		if gate, ok := step.Op.(operation.Watch); ok {
 			out.Stages = append(out.Stages, gate.Stage)
 			out.StageTexts = append(out.StageTexts, gate.StageWords())
-			if k < s.next && !s.isOpen(k+1) {
+			if k < s.nextStep && !s.isStepOpen(k+1) {
 				out.Passed++
 			}
 		}
@@ -106,8 +108,8 @@ func (s *State) Status() status.RolloutStatus {
 	return out
 }
 
-func (s *State) isOpen(number int) bool {
-	_, open := slices.BinarySearchFunc(s.open, number, func(o openStep, n int) int { return o.number - n })
+func (s *State) isStepOpen(number int) bool {
+	_, open := slices.BinarySearchFunc(s.openSteps, number, func(o openStep, n int) int { return o.number - n })
 	return open
 }
 
@@ -115,7 +117,7 @@ func (s *State) opOf(o *openStep) operation.Op { return s.steps[o.number-1].Op }
 
 // Leaving returns the paths of the instances whose removal has not begun.
 func (s *State) Leaving() (paths []string) {
-	for _, step := range s.steps[s.next:] {
+	for _, step := range s.steps[s.nextStep:] {
 		if op, ok := step.Op.(operation.Remove); ok {
 			paths = append(paths, op.Path)
 		}
@@ -139,7 +141,7 @@ func (s *State) Recipes() (recipes []operation.Recipe) {
 }
 
 // upgradedPath returns the path of the instance that an operation upgrades, or "" if it upgrades none.
-func upgraded(op operation.Op) string {
+func upgradedPath(op operation.Op) string {
 	switch op := op.(type) {
 	case operation.Restart:
 		return op.Path

@@ -30,13 +30,13 @@ type openStep struct {
 	// confirming is true once the importers have been asked.
 	confirming bool
 	// previousFailureAt is the time of the failure that the instance at path had before the step.
-	earlier time.Time
+	previousFailureAt time.Time
 	// failure is the first failure of a request of the step.
 	failure requestFailure
 	// retries counts how often the step was repeated because an agent exited.
-	tries int
+	retries int
 	// passedChecks is the number of checks of a Watch that found no problem.
-	passed int
+	passedChecks int
 	// failed is true if the rollout was paused for this step. Continue repeats the step.
 	failed bool
 	// forced is true if the drain of the step has failed once. It does not pause the rollout again.
@@ -44,7 +44,7 @@ type openStep struct {
 }
 
 // awaitedPaths returns the paths of the instances that the step has to bring back.
-func (o *openStep) instances() []string { return append(slices.Clip(o.serving), o.repaired...) }
+func (o *openStep) awaitedPaths() []string { return append(slices.Clip(o.serving), o.repaired...) }
 
 func (o *openStep) hasCheck(id string) bool {
 	return slices.ContainsFunc(o.checks, func(c barrier.Check) bool { return c.ID == id })
@@ -57,39 +57,39 @@ type requestFailure struct {
 }
 
 // toProgress returns the failure as the progress of the instance at path.
-func (f requestFailure) at(path string) progress {
-	return fails(path, i18n.Textf("%s: %s", path, f.text)).interruptedIf(f.interrupted)
+func (f requestFailure) toProgress(path string) progress {
+	return newFailure(path, i18n.Textf("%s: %s", path, f.text)).interruptedIf(f.interrupted)
 }
 
 // repeats reports whether f only repeats the failure of an instance, which is then shown instead.
-func (f requestFailure) quotes(own *lifecycle.Failure) bool {
-	return f.text != "" && own != nil && strings.Contains(f.text.String(), own.Message)
+func (f requestFailure) repeats(instanceFailure *lifecycle.Failure) bool {
+	return f.text != "" && instanceFailure != nil && strings.Contains(f.text.String(), instanceFailure.Message)
 }
 
 // NoteResult records the failure of a request of the rollout, because not every failure shows in the state of the
 // instance.
-func (s *State) NoteResult(corr string, b *message.RequestResult) {
-	hasFailed := b.Outcome == message.Failed || b.Outcome == message.Rejected
-	if corr != s.corr || !hasFailed {
+func (s *State) NoteResult(correlation string, result *message.RequestResult) {
+	hasFailed := result.Outcome == message.Failed || result.Outcome == message.Rejected
+	if correlation != s.correlation || !hasFailed {
 		return
 	}
 
-	for k := range s.open {
-		if o := &s.open[k]; o.failure.text == "" && o.path != "" && model.Within(b.Path, o.path) {
-			o.failure = requestFailure{b.Words(), b.Interrupted}
+	for k := range s.openSteps {
+		if o := &s.openSteps[k]; o.failure.text == "" && o.path != "" && model.Within(result.Path, o.path) {
+			o.failure = requestFailure{result.Words(), result.Interrupted}
 		}
 	}
 }
 
 // FetchAnswered records a failed transfer of files in the step that waits for it.
-func (s *State) FetchAnswered(b *message.RequestResult, path string) {
-	if b.Outcome != message.Failed && b.Outcome != message.Rejected {
+func (s *State) FetchAnswered(result *message.RequestResult, path string) {
+	if result.Outcome != message.Failed && result.Outcome != message.Rejected {
 		return
 	}
 
-	for k := range s.open {
-		if o := &s.open[k]; o.hasCheck(b.Request) {
-			o.failure.text = i18n.Textf("%s did not get its new files: %s", path, b.Words())
+	for k := range s.openSteps {
+		if o := &s.openSteps[k]; o.hasCheck(result.Request) {
+			o.failure.text = i18n.Textf("%s did not get its new files: %s", path, result.Words())
 		}
 	}
 }
@@ -98,17 +98,17 @@ func (s *State) FetchAnswered(b *message.RequestResult, path string) {
 // returns that wait.
 func (r *Run) beginSteps() progress {
 	g := guard{Run: r}
-	for r.Active() && r.next < len(r.steps) {
-		if slices.ContainsFunc(r.steps[r.next].After, r.isOpen) {
+	for r.Active() && r.nextStep < len(r.steps) {
+		if slices.ContainsFunc(r.steps[r.nextStep].After, r.isStepOpen) {
 			break
 		}
 
-		if crash := r.crashSinceUpgrade(); crash.failed() {
-			r.fail(crash.reason())
+		if crash := r.checkCrashSinceUpgrade(); crash.isFailure() {
+			r.pauseAfterFailure(crash.formatReason())
 			break
 		}
 
-		if held := g.holds(r.steps[r.next].Op); held.state == waiting {
+		if held := g.checkStep(r.steps[r.nextStep].Op); held.state == stepWaiting {
 			return held
 		}
 
@@ -120,9 +120,9 @@ func (r *Run) beginSteps() progress {
 
 // beginStep executes the next step.
 func (r *Run) beginStep() {
-	step := r.steps[r.next]
-	r.next++
-	r.status.Begun = r.next
+	step := r.steps[r.nextStep]
+	r.nextStep++
+	r.status.Begun = r.nextStep
 	r.Touch()
 
 	if r.status.NoReturn == "" {
@@ -130,14 +130,14 @@ func (r *Run) beginStep() {
 		r.status.NoReturnText = cmp.Or(step.NoReturnText, i18n.Raw(step.NoReturn))
 	}
 
-	o := openStep{number: r.next}
+	o := openStep{number: r.nextStep}
 	r.executeStep(&o)
 
 	_, weighs := step.Op.(operation.Weigh)
 	_, watches := step.Op.(operation.Watch)
 	hasWait := o.path != "" || o.checks != nil || weighs || watches
 	if hasWait || o.failed {
-		r.open = append(r.open, o)
+		r.openSteps = append(r.openSteps, o)
 	} else {
 		r.status.Done++
 	}
@@ -152,18 +152,18 @@ func (r *Run) executeStep(o *openStep) {
 
 	r.recordInstances(o, step)
 
-	if _, there := r.Find(o.path); o.path != "" && !there { // A rule or a user has removed the instance.
+	if _, found := r.Find(o.path); o.path != "" && !found { // A rule or a user has removed the instance.
 		return
 	}
 
 	op, starts := step.Op.(operation.StartAlone)
 	skipped := starts && r.hasBarrier() && r.lostItsMachine(op.Path)
-	r.unpin(r.turnOf(step.Op))
+	r.unpin(r.instancesUpgradedBy(step.Op))
 	if skipped {
 		return
 	}
 
-	err := r.operateStep(o, step.Op)
+	err := r.requestOperation(o, step.Op)
 	if err == nil {
 		r.StepAccepted(step.Op)
 		if _, ok := step.Op.(operation.SetGraph); ok {
@@ -183,19 +183,19 @@ func (r *Run) executeStep(o *openStep) {
 
 	o.failed = true
 	r.status.Refused = !r.status.Failed || r.status.Refused
-	r.fail(because(status.CauseRefusal, text))
+	r.pauseAfterFailure(newReason(status.CauseRefusal, text))
 }
 
 // requestOperation begins the operation of a step, and returns an error if it is refused.
-func (r *Run) operateStep(o *openStep, op operation.Op) error {
+func (r *Run) requestOperation(o *openStep, op operation.Op) error {
 	switch op := op.(type) {
 	case operation.Weigh:
-		return r.weigh(op)
+		return r.beginWeigh(op)
 	case operation.Watch:
 		r.beginWatch(o, op)
 		return nil
 	case operation.SetRecipes:
-		isRepeated := r.isOpen(o.number) // The step is repeated after a failed transfer.
+		isRepeated := r.isStepOpen(o.number) // The step is repeated after a failed transfer.
 		checks, errs := r.ChangeRecipes(op, isRepeated)
 		o.checks = checks
 		return errors.Join(errs...)
@@ -206,8 +206,8 @@ func (r *Run) operateStep(o *openStep, op operation.Op) error {
 
 // lostItsMachine reports whether a user or a schedule has undeployed the machine of the software at path.
 func (r *Run) lostItsMachine(path string) bool {
-	n, i, there := r.lookup(path)
-	return there && !n.Machine && r.HostOf(i).Undeployed
+	n, i, found := r.lookup(path)
+	return found && !n.Machine && r.HostOf(i).Undeployed
 }
 
 // recordInstances records in o the instances that a step has to bring back. It must be called before the step changes
@@ -230,16 +230,16 @@ func (r *Run) recordInstances(o *openStep, step operation.RolloutStep) {
 			o.serving = []string{op.Path}
 		}
 	default:
-		o.path = upgraded(op)
+		o.path = upgradedPath(op)
 	}
 
-	n, top, there := r.lookup(o.path)
-	if !there {
+	n, top, found := r.lookup(o.path)
+	if !found {
 		return
 	}
 
 	if n.Failure != nil {
-		o.earlier = n.Failure.Time
+		o.previousFailureAt = n.Failure.Time
 	}
 
 	if o.serving != nil || o.repaired != nil { // The step is being repeated.
@@ -248,14 +248,14 @@ func (r *Run) recordInstances(o *openStep, step operation.RolloutStep) {
 
 	switch step.Op.(type) {
 	case operation.DeployAndStart:
-		o.serving = r.pathsFrom(o.path)
+		o.serving = r.subtreePaths(o.path)
 	case operation.Reload:
-		if n.started() {
+		if n.isStarted() {
 			o.serving = []string{o.path}
 		}
 	case operation.Restart:
 		for _, i := range r.Restarted(top) {
-			if n := r.At(i); n.started() {
+			if n := r.At(i); n.isStarted() {
 				o.serving = append(o.serving, n.Path)
 			} else {
 				o.repaired = append(o.repaired, n.Path)
@@ -266,7 +266,7 @@ func (r *Run) recordInstances(o *openStep, step operation.RolloutStep) {
 }
 
 // subtreePaths returns the paths of the instance at top and of all instances below it.
-func (r *Run) pathsFrom(top string) (paths []string) {
+func (r *Run) subtreePaths(top string) (paths []string) {
 	for _, i := range r.Subtree(top, false) {
 		paths = append(paths, r.At(i).Path)
 	}
@@ -275,7 +275,7 @@ func (r *Run) pathsFrom(top string) (paths []string) {
 
 // startStopped requests the start of the instances of a step that are stopped.
 func (r *Run) startStopped(o *openStep) {
-	for _, path := range o.instances() {
+	for _, path := range o.awaitedPaths() {
 		if n, i, ok := r.lookup(path); ok && !n.Machine && !r.MeantToRun(i) {
 			r.StartAgain(i)
 		}
@@ -289,52 +289,52 @@ const largeBatch = 8
 // closeSteps removes the open steps that have had their effect. It returns the progress of a step that stays open: of
 // the first step that can wait forever, or else of the first step.
 func (r *Run) closeSteps() (first progress) {
-	quick := r.order != nil && len(r.open) > largeBatch && r.Sender != nil
-	for k := 0; k < len(r.open); k++ {
-		o := &r.open[k]
-		isDeferred := quick && first.state == waiting && !model.Within(o.path, *r.Sender)
+	isLargeBatch := r.order != nil && len(r.openSteps) > largeBatch && r.Sender != nil
+	for k := 0; k < len(r.openSteps); k++ {
+		o := &r.openSteps[k]
+		isDeferred := isLargeBatch && first.state == stepWaiting && !model.Within(o.path, *r.Sender)
 		if o.failed || isDeferred {
 			continue
 		}
 
-		now := r.progressOf(o)
-		if now.state == interrupted {
-			now = r.retry(o, now)
+		current := r.progressOf(o)
+		if current.state == stepInterrupted {
+			current = r.retryStep(o, current)
 		}
 
-		switch now.state {
-		case failed, interrupted:
+		switch current.state {
+		case stepFailed, stepInterrupted:
 			o.failed = true
 			if !r.failsGate(o) {
-				r.fail(now.reason())
+				r.pauseAfterFailure(current.formatReason())
 				continue
 			}
 
-			r.rejectVersion(now.reason())
+			r.rejectVersion(current.formatReason())
 			if !r.Open() {
 				return progress{}
 			}
 
-		case undecided:
+		case stepUndecided:
 			o.failed = true
 			r.status.Until = time.Time{}
-			r.set(status.RolloutPaused, now.reason())
+			r.setState(status.RolloutPaused, current.formatReason())
 
-		case done:
+		case stepDone:
 			r.leaveGate()
 			r.status.Done++
 
-			if upgraded(r.opOf(o)) != "" {
+			if upgradedPath(r.opOf(o)) != "" {
 				r.status.Upgraded++
 			}
 
 			r.Touch()
-			r.open = slices.Delete(r.open, k, k+1)
+			r.openSteps = slices.Delete(r.openSteps, k, k+1)
 			k--
 
-		case waiting:
-			if now.outlasts(first) {
-				first = now
+		case stepWaiting:
+			if current.takesPrecedenceOver(first) {
+				first = current
 			}
 		}
 	}
@@ -343,60 +343,60 @@ func (r *Run) closeSteps() (first progress) {
 }
 
 // maxRetries is how many times a step is repeated after its agent has exited.
-const maxTries = 3
+const maxRetries = 3
 
 // retryStep repeats an interrupted step. It returns failure if the step must not be repeated.
-func (r *Run) retry(o *openStep, failure progress) progress {
+func (r *Run) retryStep(o *openStep, failure progress) progress {
 	if r.order != nil && slices.ContainsFunc(r.Subtree(o.path, true), r.Pending) {
 		top, _ := r.Find(o.path)
-		return r.waitsFor(top, "%s was interrupted") // The open requests may fail for the same reason.
+		return r.waitForAgent(top, "%s was interrupted") // The open requests may fail for the same reason.
 	}
 
-	if o.tries >= maxTries || r.runsJobOnce(o) {
+	if o.retries >= maxRetries || r.hasUnrepeatableJob(o) {
 		return failure
 	}
 
-	o.tries++
+	o.retries++
 	o.failure = requestFailure{}
 
-	if _, undeploys := r.opOf(o).(operation.Request); undeploys || r.outdatedWhileStarted(o) {
+	if _, undeploys := r.opOf(o).(operation.Request); undeploys || r.isStartedButOutdated(o) {
 		r.executeStep(o)
 	}
 
 	r.startStopped(o)
-	return waits(i18n.Textf("%s is tried again", o.path), 0)
+	return newWait(i18n.Textf("%s is tried again", o.path), 0)
 }
 
 // hasUnrepeatableJob reports whether a step has an unfinished job that only a user may repeat, because the job may be
 // half done.
-func (r *Run) runsJobOnce(o *openStep) bool {
-	return r.order != nil && slices.ContainsFunc(o.instances(), func(path string) bool {
+func (r *Run) hasUnrepeatableJob(o *openStep) bool {
+	return r.order != nil && slices.ContainsFunc(o.awaitedPaths(), func(path string) bool {
 		n, _, ok := r.lookup(path)
-		return ok && r.Graph().Policy(n.Component).Job && failedAt(n.Failure, lifecycle.Start)
+		return ok && r.Graph().Policy(n.Component).Job && failedDuring(n.Failure, lifecycle.Start)
 	})
 }
 
 // isStartedButOutdated reports whether the instance of a step runs and still needs an upgrade.
-func (r *Run) outdatedWhileStarted(o *openStep) bool {
+func (r *Run) isStartedButOutdated(o *openStep) bool {
 	n, i, ok := r.lookup(o.path)
-	return ok && n.started() && r.Outdated(i)
+	return ok && n.isStarted() && r.Outdated(i)
 }
 
 // checkCrashSinceUpgrade returns a failure if the next step would begin another batch of upgrades, and a service has
 // crashed since an earlier step upgraded it. A bad version then does not reach the other instances.
-func (r *Run) crashSinceUpgrade() progress {
-	next := r.steps[r.next]
-	if r.next == 0 || upgraded(next.Op) == "" || slices.Equal(next.After, r.steps[r.next-1].After) {
+func (r *Run) checkCrashSinceUpgrade() progress {
+	next := r.steps[r.nextStep]
+	if r.nextStep == 0 || upgradedPath(next.Op) == "" || slices.Equal(next.After, r.steps[r.nextStep-1].After) {
 		return progress{}
 	}
 
-	for _, step := range r.steps[r.accepted:r.next] {
-		n, _, _ := r.lookup(upgraded(step.Op))
+	for _, step := range r.steps[r.acceptedSteps:r.nextStep] {
+		n, _, _ := r.lookup(upgradedPath(step.Op))
 		f := n.Failure
 		hasCrashed := f != nil && (f.Operation == lifecycle.Crashed || f.Operation == lifecycle.Unready)
-		if hasCrashed && f.Time.After(r.status.Began) && !n.started() {
-			r.accepted = r.next
-			return failureOf(n)
+		if hasCrashed && f.Time.After(r.status.Began) && !n.isStarted() {
+			r.acceptedSteps = r.nextStep
+			return instanceFailure(n)
 		}
 	}
 

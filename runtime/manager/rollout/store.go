@@ -27,26 +27,26 @@ func (s *State) Code(c *codec.Coder, with Coders) {
 	}
 
 	for _, n := range []*int{
-		&st.Release, &st.Begun, &st.Done, &st.Steps, &st.Upgraded, &st.Upgrades, &s.next, &s.accepted,
+		&st.Release, &st.Begun, &st.Done, &st.Steps, &st.Upgraded, &st.Upgrades, &s.nextStep, &s.acceptedSteps,
 	} {
 		codec.Number(c, n)
 	}
 
 	c.Text((*string)(&st.State))
 	c.Sentence(&st.ReasonText)
-	c.Text(&s.corr)
+	c.Text(&s.correlation)
 	s.codeRefusals(c)
 	c.Time(&st.Began)
 	c.Time(&st.Ended)
-	c.Time(&s.until)
-	c.Flags(&st.Failed, &st.Refused, &st.Back, &s.orBack)
+	c.Time(&s.stallTime)
+	c.Flags(&st.Failed, &st.Refused, &st.Back, &s.rollBackOnFailure)
 	with.Steps(&s.steps)
 	codec.Table(c, &s.targets, c.Text)
-	codec.List(c, &s.open, func(o *openStep) { o.code(c, with) })
+	codec.List(c, &s.openSteps, func(o *openStep) { o.code(c, with) })
 
 	if c.Format >= 13 {
-		with.Checks(&s.others.checks)
-		c.Time(&s.others.until)
+		with.Checks(&s.peerWait.checks)
+		c.Time(&s.peerWait.until)
 	}
 
 	if c.Format >= 7 {
@@ -90,18 +90,18 @@ func (s *State) codeRefusals(c *codec.Coder) {
 // code encodes or decodes an open step.
 func (o *openStep) code(c *codec.Coder, with Coders) {
 	codec.Number(c, &o.number)
-	codec.Number(c, &o.tries)
+	codec.Number(c, &o.retries)
 	c.Text(&o.path)
 	c.Sentence(&o.failure.text)
 	c.Texts(&o.serving)
 	c.Texts(&o.repaired)
 	c.Texts(&o.importers)
 	with.Checks(&o.checks)
-	c.Time(&o.earlier)
+	c.Time(&o.previousFailureAt)
 	c.Flags(&o.confirming, &o.failed, &o.forced)
 
 	if c.Format >= 7 {
-		codec.Number(c, &o.passed)
+		codec.Number(c, &o.passedChecks)
 	}
 
 	if c.Format >= 15 {
@@ -114,7 +114,7 @@ func (o *openStep) code(c *codec.Coder, with Coders) {
 // Validate checks the invariants of a state that was read from the store. usesPrevious is true if an instance still has
 // the previous model.
 func (s *State) Validate(usesPrevious bool) error {
-	if s.accepted < 0 || s.accepted > s.next || s.next > len(s.steps) {
+	if s.acceptedSteps < 0 || s.acceptedSteps > s.nextStep || s.nextStep > len(s.steps) {
 		return errors.New("its rollout is beyond its steps")
 	}
 	needsPrevious := s.order != nil || usesPrevious
@@ -123,8 +123,8 @@ func (s *State) Validate(usesPrevious bool) error {
 	}
 
 	last := 0
-	for _, o := range s.open {
-		if o.number <= last || o.number > s.next {
+	for _, o := range s.openSteps {
+		if o.number <= last || o.number > s.nextStep {
 			return errors.New("its rollout waits for a step that has not begun")
 		}
 		last = o.number

@@ -11,20 +11,20 @@ import (
 )
 
 // matchesSubject reports whether an instance of a component has the type and the age of a subject after its next start.
-func (s *State) matches(g *model.Graph, subject spec.Subject, component string, pinned bool) bool {
+func (s *State) matchesSubject(g *model.Graph, subject spec.Subject, component string, pinned bool) bool {
 	return s.Age(component, pinned) == subject.Age && spec.Is(g, component, subject.Type)
 }
 
 // isSelected reports whether the instance in slot i matches a subject.
-func (r *Run) selects(subject spec.Subject, i int32) bool {
+func (r *Run) isSelected(subject spec.Subject, i int32) bool {
 	n := r.At(i)
-	return n.Path != "" && r.matches(r.Graph(), subject, n.Component, n.Pinned)
+	return n.Path != "" && r.matchesSubject(r.Graph(), subject, n.Component, n.Pinned)
 }
 
 // selectInstances returns the slots of the instances that match a subject.
-func (r *Run) selected(subject spec.Subject) (list []int32) {
+func (r *Run) selectInstances(subject spec.Subject) (list []int32) {
 	for i := range r.Slots() {
-		if r.selects(subject, i) {
+		if r.isSelected(subject, i) {
 			list = append(list, i)
 		}
 	}
@@ -33,10 +33,10 @@ func (r *Run) selected(subject spec.Subject) (list []int32) {
 
 // Weight returns the weight that an instance should publish, or nil if it should publish its own weight. current is the
 // weight that it has now.
-func (s *State) Weight(g *model.Graph, component string, pinned bool, present *int) *int {
+func (s *State) Weight(g *model.Graph, component string, pinned bool, current *int) *int {
 	for _, w := range slices.Backward(s.weights) {
 		switch {
-		case !s.matches(g, w.Subject, component, pinned):
+		case !s.matchesSubject(g, w.Subject, component, pinned):
 			// This operation applies to other instances.
 		case w.Reset:
 			return nil
@@ -46,15 +46,15 @@ func (s *State) Weight(g *model.Graph, component string, pinned bool, present *i
 	}
 
 	if pinned { // A pinned instance keeps the weight of an earlier rollout.
-		return present
+		return current
 	}
 
 	return nil
 }
 
 // beginWeigh records a Weigh operation, and sends the weight to the instances that it selects.
-func (r *Run) weigh(op operation.Weigh) error {
-	list := r.selected(op.Subject)
+func (r *Run) beginWeigh(op operation.Weigh) error {
+	list := r.selectInstances(op.Subject)
 	for _, i := range list {
 		if r.HostOf(i).Older {
 			return i18n.Errorf("set the weight of %s: its agent is of an earlier release", r.At(i).Path)
@@ -70,12 +70,12 @@ func (r *Run) weigh(op operation.Weigh) error {
 	return nil
 }
 
-func isWeight(b message.Body) bool {
+func isWeightMessage(b message.Body) bool {
 	_, ok := b.(*message.InstanceWeight)
 	return ok
 }
 
-var getsWeight = map[spec.Age]i18n.Text{
+var weightWaitFormats = map[spec.Age]i18n.Text{
 	spec.AnyAge: "%s gets its weight",
 	spec.Old:    "old %s gets its weight",
 	spec.New:    "new %s gets its weight",
@@ -84,15 +84,15 @@ var getsWeight = map[spec.Age]i18n.Text{
 // progressOfWeigh returns a wait until the reachable instances have published their weights, and their importers have
 // applied them.
 func (r *Run) progressOfWeigh(o *openStep, op operation.Weigh) progress {
-	if !o.confirming && r.Awaits(isWeight) {
-		return waits(i18n.Textf(getsWeight[op.Subject.Age], op.Subject.Type), model.DefaultDrain)
+	if !o.confirming && r.Awaits(isWeightMessage) {
+		return newWait(i18n.Textf(weightWaitFormats[op.Subject.Age], op.Subject.Type), model.DefaultDrain)
 	}
 
-	exporters := r.selected(op.Subject)
+	exporters := r.selectInstances(op.Subject)
 	var components []string
 	var tops []int32 // One instance of each component is enough, because the others have the same importers.
 	for _, i := range exporters {
-		if n := r.At(i); n.started() && !slices.Contains(components, n.Component) {
+		if n := r.At(i); n.isStarted() && !slices.Contains(components, n.Component) {
 			components = append(components, n.Component)
 			tops = append(tops, i)
 		}
@@ -107,7 +107,7 @@ func (r *Run) progressOfWeigh(o *openStep, op operation.Weigh) progress {
 	o.checks = checks
 
 	if awaited != "" {
-		return r.waitsForImporter(o, i18n.Textf("%s applies the weights of %s", awaited, op.Subject.Type))
+		return r.waitForImporter(o, i18n.Textf("%s applies the weights of %s", awaited, op.Subject.Type))
 	}
 
 	return r.resultOfUpdates(o)

@@ -46,7 +46,7 @@ type Instance struct {
 	HasTurn bool
 }
 
-func (n Instance) started() bool { return n.State == lifecycle.DeployedStarted }
+func (n Instance) isStarted() bool { return n.State == lifecycle.DeployedStarted }
 
 // Host is the current state of a machine and its agent.
 type Host struct {

@@ -84,7 +84,7 @@ func (f *fleet) end(i int32, failure *lifecycle.Failure) {
 	f.nodes[i].Failure = failure
 
 	f.nodes[i].State = lifecycle.DeployedStarted
-	if failure != nil && !failedAt(failure, lifecycle.Stop) {
+	if failure != nil && !failedDuring(failure, lifecycle.Stop) {
 		f.nodes[i].State = lifecycle.DeployedStopped
 	}
 }
@@ -132,7 +132,7 @@ func (f *fleet) Subtree(path string, _ bool) (list []int32) {
 
 func (f *fleet) Count(count func(int32, spec.Age, bool, bool)) {
 	for i, n := range f.nodes {
-		count(int32(i), f.run.Age(n.Component, n.Pinned), f.InService(int32(i)), n.started())
+		count(int32(i), f.run.Age(n.Component, n.Pinned), f.InService(int32(i)), n.isStarted())
 	}
 }
 
@@ -141,7 +141,7 @@ func (f *fleet) Operate(op operation.Op) []error {
 		return []error{f.refusal}
 	}
 
-	if i, found := f.Find(upgraded(op)); found {
+	if i, found := f.Find(upgradedPath(op)); found {
 		f.StartAgain(i)
 	}
 
@@ -167,11 +167,11 @@ func (f *fleet) At(i int32) Instance                    { return f.nodes[i] }
 func (f *fleet) HostOf(int32) Host                      { return Host{Ready: true} }
 func (f *fleet) MissingExport(int32) string             { return "" }
 func (f *fleet) Outdated(int32) bool                    { return false }
-func (f *fleet) InService(i int32) bool                 { return f.nodes[i].started() && !f.pending[i] }
+func (f *fleet) InService(i int32) bool                 { return f.nodes[i].isStarted() && !f.pending[i] }
 func (f *fleet) KeepsExports(int32) bool                { return false }
 func (f *fleet) Requested(i int32) bool                 { return f.pending[i] }
 func (f *fleet) Pending(i int32) bool                   { return f.pending[i] }
-func (f *fleet) MeantToRun(i int32) bool                { return f.nodes[i].started() || f.pending[i] }
+func (f *fleet) MeantToRun(i int32) bool                { return f.nodes[i].isStarted() || f.pending[i] }
 func (f *fleet) Restarted(top int32) []int32            { return []int32{top} }
 func (f *fleet) Busy() bool                             { return false }
 func (f *fleet) Unheard() (int32, bool)                 { return 0, false }
