@@ -16,8 +16,8 @@ import (
 // Channels are the ways in which alarms reach users.
 var Channels = [...]command.Kind{command.Email, command.Webhook}
 
-// Notify is an effect: send alarms by one of the Channels if the user has set it up, then report OutsideDone. A
-// repetition has the same ID. Simulations ignore it.
+// Notify is an effect: send alarms through one of the Channels if the user has set it up, then report OutsideDone. A
+// repeated Notify has the same ID. Simulations ignore it.
 type Notify struct {
 	ID, App string
 	Channel command.Kind
@@ -25,28 +25,35 @@ type Notify struct {
 }
 
 const (
-	// The pause between two messages of a channel doubles, until it was not used for twice the longest pause.
+	// The pause between two messages of a channel starts at firstPause and doubles up to longestPause. It starts over
+	// when the channel was not used for twice the longest pause.
 	firstPause   = time.Minute
 	longestPause = 15 * time.Minute
 
-	maxDeliveries = 6   // attempts for one message
-	maxAlarms     = 20  // in one message
-	maxReason     = 500 // bytes of a text of a probe, a recipe or a server in an alarm
+	maxDeliveries = 6   // attempts to deliver one message
+	maxAlarms     = 20  // alarms in one message
+	maxReason     = 500 // bytes that an alarm quotes from a probe, a recipe or a server
 )
 
-// outbox holds the alarms that one channel has not delivered. Its lists are replaced, never changed.
+// outbox holds the alarms that one channel has not delivered yet. Its lists are replaced, never changed in place.
 type outbox struct {
 	waiting []string
-	dropped int // because too many waited
+	// dropped counts the alarms that were dropped because too many were waiting.
+	dropped int
 
-	id       string   // of the message that is being delivered; "" for none
-	message  []string // its alarms
+	// id identifies the message that is being delivered. It is "" if there is none.
+	id string
+	// message has the alarms of that message.
+	message  []string
 	attempts int
 	sending  bool
 
-	last    time.Time     // the end of the last attempt
-	pause   time.Duration // after it
-	failure i18n.Text     // its error
+	// lastAttempt is when the last attempt ended.
+	last time.Time
+	// pause is the time to wait after the last attempt.
+	pause time.Duration
+	// failure is the error of the last attempt.
+	failure i18n.Text
 }
 
 // Alarmed passes an alarm on to the channels and to the rules.
@@ -69,7 +76,8 @@ func (x *Engine) Alarmed(e Alarm) {
 	}
 }
 
-// raiseWith is raise for events that have a text. path is "" for those of no instance.
+// raiseWithInfo is like raisePlatformEvent, for events that have a text. path is "" for an event that is not about an
+// instance.
 func (x *Engine) raiseWith(path, event string, info i18n.Text, value string) {
 	if slices.Contains(x.files().platform, event) {
 		x.occur(reaction.Occurrence{
@@ -83,12 +91,15 @@ func (x *Engine) raiseWith(path, event string, info i18n.Text, value string) {
 	}
 }
 
-// momentary reports whether an event tells of something that has happened, so that it never ends.
+// isMomentary reports whether an event stands for something that has happened rather than for a state, so that it never
+// ends.
 func momentary(event string) bool { return event == rule.Alarm || event == rule.CommandFailed }
 
+// add queues an alarm, unless the same text is already waiting or the outbox is full.
 func (o *outbox) add(text string) {
 	switch {
 	case slices.Contains(o.waiting, text):
+		// The alarm is a duplicate.
 	case len(o.waiting) < maxAlarms:
 		o.waiting = append(slices.Clip(o.waiting), text)
 	default:
@@ -96,12 +107,13 @@ func (o *outbox) add(text string) {
 	}
 }
 
-// due returns when the next attempt may begin; false if there is nothing to send.
+// nextAttempt returns when the next attempt may begin. It returns false if there is nothing to send.
 func (o *outbox) due() (time.Time, bool) {
 	return o.last.Add(o.pause), !o.sending && (o.id != "" || len(o.waiting) > 0)
 }
 
-// notify sends the messages that are due. After a restart, it also repeats those whose result is not known.
+// sendDueAlarms sends the messages that are due. After a restart, it also repeats the messages whose result is not
+// known.
 func (x *Engine) notify() {
 	for k := range x.outboxes {
 		o := &x.outboxes[k]
@@ -135,17 +147,22 @@ func (x *Engine) notify() {
 	}
 }
 
-// nextNotice returns when a message is due; zero for never.
+// nextDelivery returns when the next message is due, or the zero time if there is none.
 func (x *State) nextNotice() (next time.Time) {
 	for k := range x.outboxes {
-		if at, some := x.outboxes[k].due(); some && (next.IsZero() || at.Before(next)) {
+		at, some := x.outboxes[k].due()
+		if !some {
+			continue
+		}
+
+		if next.IsZero() || at.Before(next) {
 			next = at
 		}
 	}
 	return next
 }
 
-// notified takes the result of a Notify. It ignores other results.
+// recordDelivery records the result of a Notify. It ignores the results of other effects.
 func (x *Engine) notified(ev OutsideDone) {
 	for k := range x.outboxes {
 		o := &x.outboxes[k]
@@ -177,7 +194,7 @@ func (x *Engine) notified(ev OutsideDone) {
 	}
 }
 
-// channelsWork ends the failures and pauses of the channels, because a test has passed.
+// resetChannels clears the failures and pauses of the channels after a test alarm has been delivered.
 func (x *Engine) channelsWork() {
 	for k := range x.outboxes {
 		x.outboxes[k].failure = ""
@@ -186,9 +203,10 @@ func (x *Engine) channelsWork() {
 	x.notify()
 }
 
+// failureAlarm returns the text of the alarm about a failed delivery.
 func (o *outbox) alarm() i18n.Text { return i18n.Textf("an alarm was not delivered: %s", o.failure) }
 
-// lastingAlarms returns the alarms about probes, commands and deliveries whose cause lasts.
+// activeAlarms returns the alarms about probes, commands and deliveries whose cause still exists.
 func (x *State) lastingAlarms(probes []status.ProbeStatus) (list []i18n.Text) {
 	for _, p := range probes {
 		if p.Alarm {
@@ -211,7 +229,7 @@ func (x *State) lastingAlarms(probes []status.ProbeStatus) (list []i18n.Text) {
 	return list
 }
 
-// oneLine returns the beginning of a text, without line breaks.
+// truncateToLine returns the beginning of a text, without line breaks.
 func oneLine(text string) string {
 	if len(text) > maxReason {
 		text = strings.ToValidUTF8(text[:maxReason], "") + "..."
@@ -219,7 +237,7 @@ func oneLine(text string) string {
 	return strings.Join(strings.Fields(text), " ")
 }
 
-// shortened is oneLine for a value. A text that must be cut stays in English.
+// shortenText is like truncateToLine, for a translatable text. A text that has to be cut stays in English.
 func shortened(text i18n.Text) i18n.Text {
 	line := oneLine(text.String())
 	text = text.MapRaw(oneLine)

@@ -10,9 +10,10 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
+// coder encodes or decodes the parts of a State.
 type coder struct{ *codec.Coder }
 
-// CodeScripts encodes or decodes files.
+// CodeScripts encodes or decodes a list of scripts.
 func CodeScripts(c *codec.Coder, l *[]model.Script) {
 	codec.List(c, l, func(s *model.Script) {
 		c.Text(&s.Name)
@@ -162,7 +163,7 @@ func (c coder) run(r *run) {
 		c.Time(&r.fired)
 		codec.List(c.Coder, &r.causes, c.occurrence)
 		codec.Number(c.Coder, &r.size)
-	} else if r.key != "" { // the event of a probe counts when it is reported again
+	} else if r.key != "" { // The event of a probe counts when it is reported again.
 		r.causes = []reaction.Occurrence{{Event: r.given["EVENT_NAME"], Instance: r.given["EVENT_INSTANCE"]}}
 	}
 
@@ -182,7 +183,7 @@ func (c coder) run(r *run) {
 	})
 
 	if r.depth > maxDepth {
-		return // damaged data could be nested without end
+		return // Damaged data could be nested without end.
 	}
 
 	codec.List(c.Coder, &r.inner, c.run)
@@ -206,7 +207,8 @@ func (c coder) order(o *order) {
 	c.Texts(&o.exists)
 }
 
-// alarms codes the results of commands, the history of checks, and the alarms that are not delivered yet.
+// codeAlarms encodes or decodes the results of commands, the history of checks, and the alarms that are not delivered
+// yet.
 func (c coder) alarms(x *State) {
 	if c.Format < 8 {
 		return

@@ -21,42 +21,64 @@ const lineFailed i18n.Text = "line %d: %w"
 
 var errCancelled = i18n.Errorf("[[command]]cancelled")
 
-// run is a command that runs or waits for its turn.
+// commandRun is a command that is running or waiting for its turn.
 type run struct {
 	id, command string
 	origin      status.Origin
-	by          string // the rule, the job, the calling command or the user
-	job         string // the ID of the job
-	given       map[string]string
-	key         string // of the record of the rule that started it
-	replace     bool   // see reaction.Firing
+	// caller names the rule, the job, the calling command or the user that started the command.
+	by string
+	// jobID is the ID of the job that started the command, if any.
+	job string
+	// variables has the values that the caller passes to the command.
+	given map[string]string
+	// ruleKey is the key of the record of the rule that started the command.
+	key string
+	// replace is Replace of the reaction.Firing.
+	replace bool
 
-	// Of a command of a rule:
-	fired     time.Time             // when the rule decided to run it
-	causes    []reaction.Occurrence // the events that must last until it begins, as they were reported last
-	urgent    bool                  // see reaction.Rule
-	follows   bool                  // an earlier command of this run of the rule has ended
-	committed bool                  // an earlier one has changed instances
+	// The following fields are only set for a command of a rule.
 
-	begun   time.Time // zero while it waits for its turn
-	orders  []order
-	next    int
-	asked   string     // the id of the effect that executes its instruction outside of the manager
-	carried *i18n.Text // the error of that effect, "" for none; nil while it is not done
-	until   time.Time  // the end of a wait; zero while it does not wait
+	// firedAt is when the rule decided to run the command.
+	fired time.Time
+	// causes are the events that must last until the command begins, as they were last reported.
+	causes []reaction.Occurrence
+	// urgent is Urgent of the reaction.Rule.
+	urgent bool
+	// isFollowUp is true if an earlier command of the same run of the rule has ended.
+	follows bool
+	// committed is true if an earlier command of that run has changed instances.
+	committed bool
+
+	// startedAt is zero while the command waits for its turn.
+	begun  time.Time
+	orders []order
+	// next is the index of the next instruction.
+	next int
+	// outsideID is the id of the effect that executes the current instruction outside the manager.
+	asked string
+	// outsideError is the error of that effect, or "" if it succeeded. It is nil until the effect is done.
+	carried *i18n.Text
+	// waitUntil is the end of the current wait. It is zero while the command does not wait.
+	until time.Time
+	// touched has the paths of the instances that the command has changed.
 	touched []string
-	inner   []run // the command that it executes, if any
-	depth   int
-	size    int  // instructions so far, with those of the commands around it and of those that they executed
-	below   bool // its run of a rule began to create machines below their limit
-	lines   []status.Outcome
+	// inner holds the command that this command is executing, if any.
+	inner []run
+	depth int
+	// instructionCount counts the instructions so far, including the instructions of the enclosing commands and of all
+	// commands that these have executed.
+	size int
+	// belowMachineLimit is true if the run of the rule began to create machines while they were below their limit.
+	below bool
+	lines []status.Outcome
 }
 
+// newJobRun returns the run of the command of a job.
 func newRun(id string, j job.Job) run {
 	return run{id: id, command: j.Command, origin: status.FromSchedule, by: j.Name, job: j.ID}
 }
 
-// order is an instruction whose variables have their values.
+// instruction is an instruction of a command, with the values of its variables filled in.
 type order struct {
 	kind                                  command.Kind
 	line                                  int
@@ -66,22 +88,26 @@ type order struct {
 	target, status, component, name, file string
 	content, command                      string
 	to                                    []string
-	given                                 map[string]string // parameters of the command
-	lasts                                 time.Duration     // of a wait
-	exists                                []string          // paths without which it is skipped
+	// parameters are passed to the command that the instruction executes.
+	given map[string]string
+	// duration is the length of a wait.
+	lasts time.Duration
+	// requiredPaths must all exist, or the instruction is skipped.
+	exists []string
 }
 
-// cloneRuns returns runs that can be continued without changing the original ones.
+// cloneRuns returns copies of runs that can be continued without changing the originals.
 func cloneRuns(runs []run) []run {
 	runs = slices.Clone(runs)
 	for i := range runs {
 		r := &runs[i]
-		r.lines, r.inner = slices.Clip(r.lines), cloneRuns(r.inner)
+		r.lines = slices.Clip(r.lines)
+		r.inner = cloneRuns(r.inner)
 	}
 	return runs
 }
 
-// innermost returns the command that is executed now, below those that wait for it.
+// innermost returns the command that is being executed now, which is r unless r waits for an inner command.
 func (r *run) innermost() *run {
 	for len(r.inner) > 0 {
 		r = &r.inner[0]
@@ -91,7 +117,8 @@ func (r *run) innermost() *run {
 
 // RunCommand queues a command for a user.
 func (x *Engine) RunCommand(id string, op operation.RunCommand) error {
-	if op.Command == operation.TestAlarm && x.Has.Brakes { // with a key of its own, it waits for no other command
+	if op.Command == operation.TestAlarm && x.Has.Brakes {
+		// With a key of its own, the test waits for no other command.
 		test := run{
 			id:      id,
 			command: operation.TestAlarm,
@@ -116,7 +143,7 @@ func (x *Engine) RunCommand(id string, op operation.RunCommand) error {
 	return nil
 }
 
-// carry executes a command as far as possible. It reports whether the command has ended.
+// continueCommand executes a command as far as possible. It reports whether the command has ended.
 func (x *Engine) carry(r *run) (done bool, err error) {
 	if r.begun.IsZero() {
 		if err := x.begin(r); err != nil {
@@ -152,7 +179,7 @@ func (x *Engine) carry(r *run) (done bool, err error) {
 	return true, nil
 }
 
-// lacks reports whether one of these instances does not exist.
+// isAnyMissing reports whether one of the instances at paths does not exist.
 func (x *Engine) lacks(paths []string) bool {
 	return slices.ContainsFunc(paths, func(path string) bool {
 		_, there := x.Tree.Find(path)
@@ -160,7 +187,7 @@ func (x *Engine) lacks(paths []string) bool {
 	})
 }
 
-// begin checks a command and computes its variables in the application as it is now (AU-41).
+// beginCommand checks a command and computes its variables from the current state of the application (AU-41).
 func (x *Engine) begin(r *run) error {
 	r.begun = x.Now
 
@@ -197,8 +224,8 @@ func (x *Engine) begin(r *run) error {
 	return err
 }
 
-// orders returns the instructions of a command with the values of their variables, and the checks of files that must
-// precede them.
+// instructionsOf returns the instructions of a command with the values of their variables, and the checks of files that
+// must precede them.
 func (p *scripts) orders(name string, c command.Context) (list, checks []order, err error) {
 	if name == operation.TestAlarm {
 		return []order{{kind: operation.TestAlarm, line: 1, text: "send a test to the receivers of alarms"}}, nil, nil
@@ -225,6 +252,7 @@ func (p *scripts) orders(name string, c command.Context) (list, checks []order, 
 	return list, checks, nil
 }
 
+// newInstruction converts an evaluated instruction of the file f.
 func orderOf(f *command.File, in *command.Instruction) order {
 	o := order{
 		kind:      in.Kind,
@@ -260,9 +288,10 @@ func orderOf(f *command.File, in *command.Instruction) order {
 	return o
 }
 
-// ended reports a command that has ended.
+// emitCommandEnded reports that a command has ended.
 func (x *Engine) ended(r *run, err error) { x.Host.Emit(r.end(x.App, x.Now, err)) }
 
+// endedEffect returns the effect that reports the end of the command.
 func (r *run) end(app string, now time.Time, err error) CommandEnded {
 	origin := r.origin
 	if r.depth > 0 {

@@ -16,14 +16,15 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// condition is an event of a rule that is about all serving instances.
+// condition is an event of a rule that refers to all serving instances together.
 type condition struct {
 	rule.Condition
-	text  string
-	every time.Duration // the longest time between two of its checks; 0 if they have the default
+	text string
+	// every is the longest time between two checks of the condition. It is 0 if they use the default interval.
+	every time.Duration
 }
 
-// uses reports whether a condition depends on the checks of a component with this event or quantity.
+// dependsOn reports whether the condition depends on the checks of a component with this event or quantity.
 func (c *condition) uses(component, event, quantity string) bool {
 	if c.Aggregation == rule.All {
 		return c.Event == event || c.Event == event+measure.Cleared
@@ -43,7 +44,7 @@ func (p *scripts) addCondition(event string) time.Duration {
 	}
 
 	c := condition{Condition: parsed, text: event}
-	for component, checks := range p.checks { // the order does not matter
+	for component, checks := range p.checks { // The order does not matter.
 		for _, check := range checks {
 			if c.uses(component, check.Event, check.Quantity()) {
 				c.every = max(c.every, check.Every)
@@ -55,6 +56,7 @@ func (p *scripts) addCondition(event string) time.Duration {
 	return c.every
 }
 
+// findCondition returns the condition whose text is event, or nil if there is none.
 func (p *scripts) condition(event string) *condition {
 	if k := slices.IndexFunc(p.conditions, func(c condition) bool { return c.text == event }); k >= 0 {
 		return &p.conditions[k]
@@ -62,13 +64,14 @@ func (p *scripts) condition(event string) *condition {
 	return nil
 }
 
-// lastingCheck returns a check of a component that raises an event for as long as a state lasts; nil if it has none.
-// A check that deletes its file is not one, because it ends that state itself.
+// lastingCheck returns a check of a component that raises an event for as long as a state lasts, or nil if the
+// component has none. A check that deletes its file does not qualify, because it ends that state itself.
 func (p *scripts) lastingCheck(component, event string) *measure.Check {
 	checks := p.checks[component]
 	for k := range checks {
-		if c := &checks[k]; !c.Gauge && !c.Delete &&
-			(c.Event == event || (c.OnChange && c.Event+measure.Cleared == event)) {
+		c := &checks[k]
+		raisesEvent := c.Event == event || (c.OnChange && c.Event+measure.Cleared == event)
+		if raisesEvent && !c.Gauge && !c.Delete {
 			return c
 		}
 	}
@@ -76,14 +79,14 @@ func (p *scripts) lastingCheck(component, event string) *measure.Check {
 	return nil
 }
 
-// holding returns for how many checks of an instance an event holds. Agents of earlier releases send no reports, so
-// their events hold until they are not repeated.
+// countHolding returns for how many checks of an instance an event holds. Agents of earlier releases send no reports,
+// so their events hold until they are no longer repeated.
 func (x *Engine) holding(i int32, event string, now time.Time) (checks int) {
 	n := x.Tree.At(i).probed()
 	return n.holding(x.files().lastingCheck(n.Component, event), x.files(), event, now)
 }
 
-// holding is Engine.holding, given the lastingCheck of the event.
+// countHolding implements Engine.countHolding. check is the lastingCheck of the event.
 func (n *Started) holding(check *measure.Check, files *scripts, event string, now time.Time) (checks int) {
 	if check == nil {
 		return 0
@@ -100,34 +103,38 @@ func (n *Started) holding(check *measure.Check, files *scripts, event string, no
 	}
 
 	at, raised := n.Readings.raised[event]
+	isRecent := !at.Before(n.Since) && now.Sub(at) <= max(time.Minute, 3*check.Every)
+	stillHolds := check.OnChange || isRecent
+
 	switch {
 	case reported:
 		return checks
-	case event != check.Event: // the end of a condition
+	case event != check.Event: // The event is the end of a condition.
 		return 1 - n.holding(files.lastingCheck(n.Component, check.Event), files, check.Event, now)
-	case raised && (check.OnChange || (!at.Before(n.Since) && now.Sub(at) <= max(time.Minute, 3*check.Every))):
+	case raised && stillHolds:
 		return 1
 	}
 
 	return 0
 }
 
-// Probed takes the event of a probe.
+// Probed handles an event that a probe has raised.
 func (x *Engine) Probed(machine string, e *message.ProbeEvent) {
 	i, there := x.Tree.Find(e.Path)
 	files := x.files()
-	if there && x.Has.Brakes && len(files.rules) > 0 &&
-		files.lastingCheck(x.Tree.At(i).Component, e.Event) != nil {
+	tracksEvents := x.Has.Brakes && len(files.rules) > 0
+	if there && tracksEvents && files.lastingCheck(x.Tree.At(i).Component, e.Event) != nil {
 		n := x.Tree.At(i)
 		raised := map[string]time.Time{e.Event: x.Now}
-		for event, at := range n.Readings.raised { // the order does not matter
-			if event != e.Event && !(files.onChange[event] && opposite(event, e.Event)) {
+		for event, at := range n.Readings.raised { // The order does not matter.
+			isSuperseded := event == e.Event || (files.onChange[event] && opposite(event, e.Event))
+			if !isSuperseded {
 				raised[event] = at
 			}
 		}
 
 		if _, known := n.Readings.raised[e.Event]; !known {
-			x.Host.Mark(Shown) // what holds its rules may change
+			x.Host.Mark(Shown) // The reason why its rules are held back may change.
 		}
 
 		n.Readings.raised = raised
@@ -151,7 +158,8 @@ func (x *Engine) Probed(machine string, e *message.ProbeEvent) {
 	})
 }
 
-// followSample ends the event of a check that does not hold any more, and raises the conditions that depend on it.
+// updateEventsAfterSample ends the event of a check that no longer holds, and raises the conditions that depend on the
+// check.
 func (x *Engine) followSample(i int32, s sample) {
 	n := x.Tree.At(i)
 	if _, raised := n.Readings.raised[s.Event]; raised && x.holding(i, s.Event, x.Now) == 0 {
@@ -162,7 +170,8 @@ func (x *Engine) followSample(i int32, s sample) {
 	x.checkConditions(n.Component, s)
 }
 
-// endEvent tells rules and their queued commands that an event has ended at an instance, or with "" at all.
+// endEvent tells the rules and their queued commands that an event has ended at an instance or, if instance is "",
+// everywhere. lastSample is the result that ended it.
 func (x *Engine) endEvent(event, instance string, by sample) {
 	files := x.files()
 	if len(files.waiting[event]) == 0 {
@@ -179,8 +188,8 @@ func (x *Engine) endEvent(event, instance string, by sample) {
 	x.Host.Mark(Shown)
 }
 
-// checkConditions raises or ends the conditions that depend on a check. They are raised about once in its period,
-// however many instances report, so that rules count them as they count the events of one probe.
+// checkConditions raises or ends the conditions that depend on a check. A condition is raised about once in the period
+// of the check, however many instances report, so that rules count it as they count the events of a single probe.
 func (x *Engine) checkConditions(component string, s sample) {
 	for _, c := range x.files().conditions {
 		if !c.uses(component, s.Event, s.Quantity) {
@@ -190,9 +199,13 @@ func (x *Engine) checkConditions(component string, s sample) {
 		o, holds := x.evaluate(&c, x.Now)
 		last, held := x.held[c.text]
 		period := cmp.Or(s.Every, c.every, measure.DefaultEvery)
-		switch own, _ := s.number(); {
-		case holds && (s.Failure != "" || (c.OneSuffices() && !c.Holds(own))): // this check does not confirm it
-		case holds && x.Now.Sub(last) >= period-period/10: // messages are not equally fast
+		own, _ := s.number()
+		isUnconfirmed := holds && (s.Failure != "" || (c.OneSuffices() && !c.Holds(own)))
+
+		switch {
+		case isUnconfirmed:
+		// The condition holds, but this check does not confirm it.
+		case holds && x.Now.Sub(last) >= period-period/10: // Messages are not all equally fast.
 			if x.held == nil {
 				x.held = map[string]time.Time{}
 			}
@@ -205,8 +218,8 @@ func (x *Engine) checkConditions(component string, s sample) {
 	}
 }
 
-// evaluate returns the event of a condition, and whether it holds. Its instance is the one with the greatest or least
-// value, otherwise the one that has served longest.
+// evaluateCondition returns the event of a condition, and reports whether the condition holds. The instance of the
+// event is the instance with the greatest or least value, or otherwise the instance that has served longest.
 func (x *Engine) evaluate(c *condition, now time.Time) (o reaction.Occurrence, holds bool) {
 	o = reaction.Occurrence{Event: c.text, At: now}
 	counts := func(n Started) bool { return x.files().lastingCheck(n.Component, c.Event) != nil }
@@ -217,7 +230,8 @@ func (x *Engine) evaluate(c *condition, now time.Time) (o reaction.Occurrence, h
 	} else {
 		g := x.aggregate(c.Component, c.Quantity, now)
 		value := c.Select(g.mean, g.min, g.max)
-		if g.count == 0 || (g.missing > 0 && c.Below()) || !c.Holds(value) {
+		isIncomplete := g.missing > 0 && c.Below()
+		if g.count == 0 || isIncomplete || !c.Holds(value) {
 			return o, false
 		}
 
@@ -226,13 +240,15 @@ func (x *Engine) evaluate(c *condition, now time.Time) (o reaction.Occurrence, h
 
 		counts = func(n Started) bool {
 			v, at := n.value(c.Quantity, now)
-			return n.Component == c.Component && !at.IsZero() && (c.Aggregation == rule.Mean || v == value)
+			hasValue := n.Component == c.Component && !at.IsZero()
+			return hasValue && (c.Aggregation == rule.Mean || v == value)
 		}
 	}
 
 	var since time.Time
 	for i, n := range x.Tree.Started("") {
-		if (o.Instance == "" || n.Since.Before(since)) && x.Tree.Is(i, Serving) && counts(n) {
+		isOldest := o.Instance == "" || n.Since.Before(since)
+		if isOldest && x.Tree.Is(i, Serving) && counts(n) {
 			o.Instance = x.Tree.At(i).Path
 			since = n.Since
 		}
@@ -242,7 +258,8 @@ func (x *Engine) evaluate(c *condition, now time.Time) (o reaction.Occurrence, h
 	return o, o.Instance != ""
 }
 
-// without returns a serving instance that checks an event and at which it does not hold; "" if there is none.
+// findInstanceWithout returns the path of a serving instance that checks an event, but at which the event does not
+// hold. It returns "" if there is none.
 func (x *Engine) without(event string, now time.Time) string {
 	for i, n := range x.Tree.Started("") {
 		check := x.files().lastingCheck(n.Component, event)
@@ -253,6 +270,7 @@ func (x *Engine) without(event string, now time.Time) string {
 	return ""
 }
 
+// Component returns the component of the instance at path, or "" if there is no such instance.
 func (x world) Component(path string) string {
 	if i, there := x.Tree.Find(path); there {
 		return x.Tree.At(i).Component
@@ -260,6 +278,7 @@ func (x world) Component(path string) string {
 	return ""
 }
 
+// Checks returns for how many checks of an instance an event holds.
 func (x world) Checks(path, event string) int {
 	if i, there := x.Tree.Find(path); there {
 		return x.holding(i, event, x.Now)
@@ -267,6 +286,7 @@ func (x world) Checks(path, event string) int {
 	return 0
 }
 
+// Holding reports whether a condition holds, or an event of a probe holds at any instance.
 func (x world) Holding(event string) bool {
 	if c := x.files().condition(event); c != nil {
 		_, holds := x.evaluate(c, x.Now)

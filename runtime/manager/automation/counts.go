@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
-// countAt is count for the subtree at a path, which may not exist.
+// countAt counts the instances of a component in the subtree at path, which need not exist.
 func (x *Engine) countAt(component, path string) int {
 	if i, there := x.Tree.Find(path); there {
 		return x.Tree.Count(component, i)
@@ -19,12 +19,15 @@ func (x *Engine) countAt(component, path string) int {
 	return 0
 }
 
-// withinLimits refuses an operation of a command that would pass a limit of its rule (RUL-24). A rule at its limit does
-// not run at all; this is for a run that changes several instances, or that waited for its turn.
+// checkRuleLimits refuses an operation of a command that would exceed a limit of its rule (RUL-24). A rule at its limit
+// does not run at all, so this check is for a run that changes several instances, or that had to wait for its turn.
 func (x *Engine) withinLimits(key string, op operation.Op) error {
 	name, _ := reaction.Split(key)
 	r := x.files().rule(name)
-	if r == nil || r.Effect == reaction.Repaired || (!r.Most.Set() && !r.Least.Set()) {
+	if r == nil || r.Effect == reaction.Repaired {
+		return nil
+	}
+	if !r.Most.Set() && !r.Least.Set() {
 		return nil
 	}
 
@@ -57,7 +60,8 @@ func (x *Engine) withinLimits(key string, op operation.Op) error {
 	return nil
 }
 
-// endedBy returns the path from which an operation stops, undeploys or deletes instances; "" if it does not.
+// stoppedPath returns the path of the subtree that an operation stops, undeploys or deletes, or "" for other
+// operations.
 func endedBy(op operation.Op) string {
 	switch op := op.(type) {
 	case operation.StopAll:
@@ -75,17 +79,20 @@ func endedBy(op operation.Op) string {
 	return ""
 }
 
-// healthy reports whether an instance serves, will go on doing so, and needs no repair.
+// isHealthy reports whether an instance serves, will continue to serve, and needs no repair.
 func (x *Engine) healthy(i int32, now time.Time) bool {
 	return x.Tree.Is(i, Serving) && !x.Tree.Is(i, Leaving) && !x.sick(i, now)
 }
 
-// keepsServing refuses an operation of a rule that would leave too few healthy instances (RUL-25).
+// checkEnoughHealthy refuses an operation of a rule that would leave too few healthy instances (RUL-25).
 func (x *Engine) keepsServing(key string, op operation.Op) error {
 	name, _ := reaction.Split(key)
 	r := x.files().rule(name)
 	path := endedBy(op)
-	if !x.Has.Brakes || r == nil || path == "" || r.Effect == reaction.Repaired || r.Scale != nil {
+	if !x.Has.Brakes || r == nil || path == "" {
+		return nil
+	}
+	if r.Effect == reaction.Repaired || r.Scale != nil {
 		return nil
 	}
 
@@ -96,12 +103,13 @@ func (x *Engine) keepsServing(key string, op operation.Op) error {
 	return nil
 }
 
-// protects returns why a rule must not end the instances from a path down; "" if it may.
+// protectionReason returns why a rule must not stop the subtree at path, or "" if it may.
 func (x *Engine) protects(r *reaction.Rule, path string) (reason i18n.Text) {
 	for _, i := range x.subtree(path) {
 		component := x.Tree.At(i).Component
 		limited := component == r.Least.Component.Text
-		if (!limited && r.Effect != reaction.Shrinks) || !x.healthy(i, x.Now) {
+		isProtected := limited || r.Effect == reaction.Shrinks
+		if !isProtected || !x.healthy(i, x.Now) {
 			continue
 		}
 
@@ -117,11 +125,13 @@ func (x *Engine) protects(r *reaction.Rule, path string) (reason i18n.Text) {
 	return reason
 }
 
-// healthBeside counts the instances of a component outside of a subtree that are healthy, and those that should be.
+// countHealthOutside counts the instances of a component outside the subtree at path that are healthy, and the
+// instances that should be healthy but are not.
 func (x *Engine) healthBeside(path, component string, now time.Time) (healthy, broken int) {
 	for i := range x.Tree.All(component) {
 		switch n := x.Tree.At(i); {
 		case model.Within(n.Path, path):
+			// The instance is inside the subtree.
 		case x.healthy(i, now):
 			healthy++
 		case n.shouldRun() && !x.Tree.Is(i, Leaving):
@@ -132,7 +142,7 @@ func (x *Engine) healthBeside(path, component string, now time.Time) (healthy, b
 	return healthy, broken
 }
 
-// keepsInvariants refuses an operation of a rule that the rollout or its invariants forbid.
+// checkInvariants refuses an operation of a rule that the rollout or its invariants forbid.
 func (x *Engine) keepsInvariants(r *run, op operation.Op) error {
 	if r.origin != status.FromRule {
 		return nil

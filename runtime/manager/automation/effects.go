@@ -19,19 +19,23 @@ type (
 	RuleRan struct {
 		ID, App, Rule, Event, Instance string
 		Observed                       bool
-		Scaling                        i18n.Text // for a rule that scales: its reason, which Event has in English
+		// Scaling is the reason of a rule that scales. Event has the same reason in English.
+		Scaling i18n.Text
 	}
-	// Alarm is an effect: a rule, a job or a probe does not do its work, and a user should look at it. It comes once
-	// for each cause.
+	// Alarm is an effect: a rule, a job or a probe does not do its work, and a user should look at it. It is emitted
+	// once for each cause.
 	Alarm struct {
 		App  string
 		Text i18n.Text
 
-		instance  string // that it is about; "" for none
-		eventless bool   // it raises no rule.Alarm, because that could cause it again
-		unsent    bool   // no channel gets it, for the same reason
+		// instance is the path of the instance that the alarm is about, if any.
+		instance string
+		// raisesNoEvent means that the alarm raises no rule.Alarm event, because that event could cause it again.
+		eventless bool
+		// skipsChannels means that no channel gets the alarm, because the delivery could cause it again.
+		unsent bool
 	}
-	// CommandBegan is an effect: it is the turn of a command of a user, a rule or a job, and its first instruction
+	// CommandBegan is an effect: a command of a user, a rule or a job has got its turn, and its first instruction
 	// follows.
 	CommandBegan struct {
 		ID, App, Command string
@@ -46,8 +50,8 @@ type (
 		Started          time.Time
 		Took             time.Duration
 		Error            i18n.Text // "" if it succeeded
-		Cancelled        bool      // a user has ended it
-		Skipped          bool      // it did not begin, for the reason in Error
+		Cancelled        bool      // a user has cancelled the command
+		Skipped          bool      // the command did not begin, for the reason in Error
 		Lines            []status.Outcome
 	}
 	// Requested is an effect: a command requested an operation, which was accepted.
@@ -58,7 +62,8 @@ type (
 	// Outside is an effect: execute an instruction that sends a message or writes a file, then report OutsideDone.
 	// Again means that an earlier process may have done it already.
 	Outside struct {
-		ID, App, Kind string // of the instruction: email, webhook, write, append; or CheckFile, TestAlarm
+		// Kind is email, webhook, write or append, as in the instruction, or else CheckFile or TestAlarm.
+		ID, App, Kind string
 		To            []string
 		Text, File    string
 		Again         bool
@@ -101,7 +106,7 @@ func (e CommandEnded) Words() i18n.Text {
 	by := e.Origin.Caller(e.By)
 	skipped := 0
 	for _, l := range e.Lines {
-		if l.Error != "" && e.Error == i18n.Textf(lineFailed, l.Line, l.Error) { // it was not shortened
+		if l.Error != "" && e.Error == i18n.Textf(lineFailed, l.Line, l.Error) { // The error was not shortened.
 			return i18n.Textf("command %s, run by %s, failed: line %d: %s", e.Command, by, l.Line, l.Error)
 		}
 
@@ -125,7 +130,7 @@ func (e CommandEnded) Words() i18n.Text {
 	return i18n.Textf("command %s, run by %s, done", e.Command, by)
 }
 
-// Run returns its entry for the history.
+// Run returns the entry of the command for the history.
 func (e CommandEnded) Run() status.CommandRun {
 	return status.CommandRun{
 		Command: e.Command,

@@ -1,6 +1,6 @@
-// Package automation decides what an application does by itself: its rules, commands, jobs, probes.
+// Package automation decides what an application does automatically through its rules, commands, jobs, probes.
 //
-// It is deterministic. It reads instances through a Tree, and changes them only by operations of its Host.
+// It is deterministic. It reads instances through a Tree, and changes them only through the operations of its Host.
 package automation
 
 import (
@@ -16,34 +16,44 @@ import (
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
-// Engine applies events to the State of an application. The caller makes one for each call, with the present values.
+// Engine applies events to the State of an application. The caller makes a new Engine for each call, with the current
+// values.
 //
-// The caller passes each Alarm and CommandEnded that was emitted back to Alarmed and CommandEnded, in one order with
-// the changes of instances.
+// The caller passes each Alarm and CommandEnded that was emitted back to Alarmed and CommandEnded, in a single sequence
+// with the changes of instances.
 type Engine struct {
 	*State
 	Tree    Tree
 	Host    Host
 	Rollout Rollout
 
-	App         string
-	Graph       *model.Graph
-	Now         time.Time
-	Limits      operation.SetLimits
-	OnlineSince time.Time // since when Online has its value
-	Online      bool      // the manager hears the agents
-	Restarts    bool      // the target restarts silent machines by itself
-	Has         Features
+	App    string
+	Graph  *model.Graph
+	Now    time.Time
+	Limits operation.SetLimits
+	// OnlineSince is when Online last changed.
+	OnlineSince time.Time
+	// Online is true if the manager can hear the agents.
+	Online bool
+	// Restarts is true if the target restarts silent machines automatically.
+	Restarts bool
+	Has      Features
 
-	resuming bool // what an earlier process has sent is sent again
+	// resuming is true during Resume, when the effects of an earlier process are sent again.
+	resuming bool
 }
 
-// Features are all true, except while the steps of an earlier version are replayed.
+// Features lists the behaviour that was added in later versions. All fields are true, except while the steps of an
+// earlier version are replayed.
 type Features struct {
-	Guards   bool // several queues, checks when a command begins, a delay for silent machines
-	Brakes   bool // more limits on rules, and alarms
-	Barriers bool // a drained instance does not count as started
-	Calm     bool // the end of a plan does not wait for a silent machine
+	// Guards enables several queues, the checks when a command begins, and a delay for silent machines.
+	Guards bool
+	// Brakes enables alarms and more limits on rules.
+	Brakes bool
+	// Barriers means that a drained instance does not count as started.
+	Barriers bool
+	// Calm means that the end of a plan does not wait for a silent machine.
+	Calm bool
 }
 
 // Host executes what the engine decides.
@@ -55,13 +65,13 @@ type Host interface {
 	Mark(Mark)
 	// Operate executes an operation of the command with this id.
 	Operate(id string, op operation.Op) []error
-	// Label sets ByRule in the data of a new instance and of those below it, unless they have it.
+	// Label sets ByRule in the data of a new instance and of the instances below it, unless they already have it.
 	Label(path, by string)
 	// Context returns what the variables of a command are computed from.
 	Context(given map[string]string) command.Context
 	// MachinesOfRules counts the machines that rules have created, in all applications.
 	MachinesOfRules() int
-	// Settled is that of reaction.World.
+	// Settled has the meaning of reaction.World.Settled.
 	Settled(paths []string) bool
 }
 
@@ -70,20 +80,21 @@ type Mark uint8
 
 // The consequences of changes.
 const (
-	Stored   Mark = 1 << iota // the step must be saved
-	Shown                     // also, the result of Engine.View has changed
+	Stored   Mark = 1 << iota // the state must be saved after this step
+	Shown                     // like Stored, and the result of Engine.View has changed
 	Timed                     // the result of Engine.NextWake may have changed
 	Operated                  // a rule has changed instances, so importers must confirm their updates
 )
 
 // Rollout limits rules by the open rollout and by the invariants of the rollout file.
 type Rollout interface {
-	// Occurred takes each event, because a gate may watch it.
+	// Occurred is called for each event, because a gate may watch it.
 	Occurred(reaction.Occurrence)
-	// Permits returns why a rule must not request an operation for an instance. A rule that was removed is nil.
-	Permits(op operation.Op, of *reaction.Rule, instance string) error
+	// Permits returns an error if a rule must not request an operation for an instance. The rule is nil if it was
+	// removed.
+	Permits(op operation.Op, r *reaction.Rule, instance string) error
 
-	// These are those of reaction.World. Room knows only the invariants.
+	// The remaining methods have the same meaning as in reaction.World, except that Room only considers the invariants.
 	RolloutHolds(effect reaction.Effect, instance string) i18n.Text
 	Room(original string, copies int) (room int, invariant i18n.Text)
 	Keeps(path string) i18n.Text
@@ -100,7 +111,7 @@ func (x world) RolloutHolds(effect reaction.Effect, instance string) i18n.Text {
 	return x.Rollout.RolloutHolds(effect, instance)
 }
 
-// Resume continues the deliveries and commands that the end of the previous process interrupted.
+// Resume continues the deliveries and commands that were interrupted when the previous process exited.
 func (x *Engine) Resume() {
 	x.resuming = true
 	x.notify()
@@ -108,10 +119,11 @@ func (x *Engine) Resume() {
 	x.resuming = false
 }
 
-// ExpirePush forgets the last push if all instances are stable, so that a later failure is not taken for its work.
+// ExpirePush forgets the last push once all instances are stable, so that a later failure is not attributed to that
+// push.
 func (x *Engine) ExpirePush() { x.rules.Push.Expire(x.Now, world{x}) }
 
-// Wake continues what waited for a time.
+// Wake does the work that was waiting for a time: deliveries, repeated events, jobs and rules.
 func (x *Engine) Wake() {
 	x.notify()
 
@@ -125,7 +137,7 @@ func (x *Engine) Wake() {
 	x.launch(x.rules.Due(x.files().rules, x.Now, world{x}))
 }
 
-// NextWake returns when Wake must be called; zero for never.
+// NextWake returns when Wake must be called next, or the zero time if it need not be.
 func (x *Engine) NextWake() (next time.Time) {
 	if len(x.scripts) == 0 && len(x.runs) == 0 {
 		return x.nextNotice()
@@ -140,7 +152,11 @@ func (x *Engine) NextWake() (next time.Time) {
 	}
 
 	for _, at := range append(times, x.nextNotice()) {
-		if !at.IsZero() && (next.IsZero() || at.Before(next)) {
+		if at.IsZero() {
+			continue
+		}
+
+		if next.IsZero() || at.Before(next) {
 			next = at
 		}
 	}

@@ -11,8 +11,8 @@ import (
 	"github.com/roboconf/workbench/runtime/operation"
 )
 
-// variables returns what a rule gives to one of its commands: the event, and the parameters, in whose values the
-// variables of the event are replaced once (CMD-30).
+// commandVariables returns the variables that a rule passes to its k-th command: the variables of the event, and the
+// parameters. In the values of the parameters, the variables of the event are replaced once (CMD-30).
 func variables(r *reaction.Rule, k int, o reaction.Occurrence) map[string]string {
 	given := map[string]string{
 		"EVENT_NAME": o.Event, "EVENT_INSTANCE": o.Instance, "EVENT_SCOPE": o.Machine, "EVENT_INFO": o.Info,
@@ -30,7 +30,7 @@ func variables(r *reaction.Rule, k int, o reaction.Occurrence) map[string]string
 
 	all := map[string]string{}
 	replacer := strings.NewReplacer(pairs...)
-	for name, value := range r.ParametersOf(k) { // the order does not matter
+	for name, value := range r.ParametersOf(k) { // The order does not matter.
 		all[name] = replacer.Replace(value)
 	}
 
@@ -40,13 +40,16 @@ func variables(r *reaction.Rule, k int, o reaction.Occurrence) map[string]string
 
 // forecast is what the commands of a rule would request if each began now.
 type forecast struct {
-	ops     []operation.Op
-	skipped bool // a change would be skipped
-	unknown bool // a command cannot begin now, or a wait precedes a change that would be skipped
+	ops []operation.Op
+	// skipped is true if a change would be skipped.
+	skipped bool
+	// unknown is true if a command cannot begin now, or if a wait precedes a change that would be skipped.
+	unknown bool
 	waits   bool
 	size    int
 }
 
+// forecastRule evaluates the commands of a rule for an event, without executing them.
 func (x world) forecast(r *reaction.Rule, o reaction.Occurrence) (f forecast) {
 	c := x.Host.Context(nil)
 	c.UUID = "uuid"
@@ -58,6 +61,7 @@ func (x world) forecast(r *reaction.Rule, o reaction.Occurrence) (f forecast) {
 	return f
 }
 
+// addCommand adds the instructions of a command, and of the commands that it executes, to the forecast.
 func (f *forecast) add(x *Engine, name string, c command.Context, depth int) {
 	orders, _, err := x.files().orders(name, c)
 	f.size += len(orders)
@@ -76,7 +80,9 @@ func (f *forecast) add(x *Engine, name string, c command.Context, depth int) {
 		case o.kind == command.Wait:
 			f.waits = f.waits || !skipped
 		case o.kind == command.Email, o.kind == command.Webhook:
+			// Messages change no instance.
 		case slices.Contains([]command.Kind{command.Define, command.Write, command.Append}, o.kind):
+			// Neither do variables and files.
 		case skipped:
 			f.skipped = true
 			f.unknown = f.waits && !o.skipped
@@ -88,7 +94,7 @@ func (f *forecast) add(x *Engine, name string, c command.Context, depth int) {
 	}
 }
 
-// ended returns the paths that the commands would stop, undeploy or delete.
+// stoppedPaths returns the paths that the commands would stop, undeploy or delete.
 func (f forecast) ended() (paths []string) {
 	for _, op := range f.ops {
 		if path := endedBy(op); path != "" {
@@ -98,6 +104,7 @@ func (f forecast) ended() (paths []string) {
 	return paths
 }
 
+// Vain reports whether the commands of a rule have changes, and would skip all of them.
 func (x world) Vain(r *reaction.Rule, o reaction.Occurrence) bool {
 	if x.Brakes() {
 		f := x.forecast(r, o)
@@ -115,6 +122,8 @@ func (x world) Vain(r *reaction.Rule, o reaction.Occurrence) bool {
 	return r.Effect == reaction.Shrinks
 }
 
+// Loaded returns a serving instance that checks an event of low load and does not report it. It returns "" if there is
+// none, or if the event determines which instance the rule removes.
 func (x world) Loaded(r *reaction.Rule, o reaction.Occurrence) string {
 	path := x.without(o.Event, x.Now)
 	if path == "" {
@@ -125,13 +134,15 @@ func (x world) Loaded(r *reaction.Rule, o reaction.Occurrence) string {
 	nowhere.Instance = ""
 	nowhere.Machine = ""
 
-	if !slices.Equal(x.forecast(r, o).ended(), x.forecast(r, nowhere).ended()) { // the event names what goes
+	// The event names the instance to remove.
+	if !slices.Equal(x.forecast(r, o).ended(), x.forecast(r, nowhere).ended()) {
 		return ""
 	}
 
 	return path
 }
 
+// Protects returns why the first instance that a rule would remove must stay, or "" if it may be removed.
 func (x world) Protects(r *reaction.Rule, o reaction.Occurrence) i18n.Text {
 	if paths := x.forecast(r, o).ended(); len(paths) > 0 {
 		return x.protects(r, paths[0])

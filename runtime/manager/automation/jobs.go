@@ -17,7 +17,8 @@ func (x *Engine) SetJob(op operation.SetJob) error {
 	found := op.Name == ""
 	for _, j := range x.files().jobs {
 		meant := op.Name == "" || op.Name == j.Name || op.Name == j.ID
-		if (meant && op.Suspend) || (!meant && slices.Contains(x.suspended, j.ID)) {
+		staysSuspended := !meant && slices.Contains(x.suspended, j.ID)
+		if staysSuspended || (meant && op.Suspend) {
 			suspended = append(suspended, j.ID)
 		}
 		found = found || meant
@@ -37,7 +38,7 @@ func (x *Engine) SetJob(op operation.SetJob) error {
 	return nil
 }
 
-// scheduled returns the jobs, of which the suspended ones are disabled.
+// scheduledJobs returns all jobs, with the suspended jobs disabled.
 func (x *State) scheduled() []job.Job {
 	if len(x.suspended) == 0 {
 		return x.files().jobs
@@ -51,7 +52,7 @@ func (x *State) scheduled() []job.Job {
 	return jobs
 }
 
-// forgetRemoved drops what is known of jobs and conditions that the scripts do not have any more.
+// forgetRemoved drops the state of the jobs and conditions that are no longer in the scripts.
 func (x *State) forgetRemoved() {
 	x.suspended = slices.DeleteFunc(slices.Clone(x.suspended), func(id string) bool {
 		return !slices.ContainsFunc(x.files().jobs, func(j job.Job) bool { return j.ID == id })
@@ -68,11 +69,13 @@ func listOrNone(names []string) i18n.Text {
 	return cmp.Or(i18n.Raw(strings.Join(names, ", ")), "[[list of names]]none")
 }
 
-// runJobs queues the commands of the jobs that are due (AU-60).
+// queueDueJobs queues the commands of the jobs that are due (AU-60). A job whose previous run has not ended is skipped.
 func (x *Engine) runJobs() {
-	run, skipped := x.jobs.Due(x.scheduled(), x.Now, func(id string) bool {
+	isQueued := func(id string) bool {
 		return slices.ContainsFunc(x.runs, func(r run) bool { return r.job == id })
-	})
+	}
+
+	run, skipped := x.jobs.Due(x.scheduled(), x.Now, isQueued)
 	for _, j := range skipped {
 		x.Host.Emit(CommandEnded{
 			ID:      x.Host.NextID(),

@@ -15,13 +15,14 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
-// ByRule is the key of the data of instances that a rule, a job or a command created. New files do not remove them.
+// ByRule is the key in the data of an instance that marks it as created by a rule, a job or a command. New files do not
+// remove such an instance.
 const ByRule = "autonomic"
 
-// ByCommand is the value of ByRule unless a rule ran the command. Such machines do not count for the limit (AU-30).
+// ByCommand is the value of ByRule if no rule ran the command. Such machines do not count towards the limit (AU-30).
 const ByCommand = "command"
 
-// obey executes one instruction. It reports whether that has ended.
+// executeInstruction executes one instruction, and reports whether the instruction has finished.
 func (x *Engine) obey(r *run, o order) (done bool, err error) {
 	switch o.kind {
 	case command.Email, command.Webhook, command.Write, command.Append, CheckFile, operation.TestAlarm:
@@ -52,10 +53,12 @@ func (x *Engine) obey(r *run, o order) (done bool, err error) {
 
 		switch {
 		case created == "":
+			// The operation adds no instance.
 		case r.origin == status.FromRule:
 			x.Host.Label(created, "true")
 			x.noteAddition(r, created)
-		case x.Has.Brakes && !x.Graph.Policy(o.component).Job: // the next plan must not run a failed job again
+		case x.Has.Brakes && !x.Graph.Policy(o.component).Job:
+			// Jobs get no label, because the next plan must not run a failed job again.
 			x.Host.Label(created, ByCommand)
 			x.rules.Commanded = x.Now
 		}
@@ -67,29 +70,32 @@ func (x *Engine) obey(r *run, o order) (done bool, err error) {
 	return true, nil
 }
 
-// waitFor waits for a time, or until an instance has a state.
+// executeWait executes a wait instruction, which waits for some time or until an instance has a state.
 func (x *Engine) waitFor(r *run, o order) (done bool, err error) {
 	if r.until.IsZero() {
 		r.until = x.Now.Add(o.lasts)
 	}
 
 	over := !x.Now.Before(r.until)
-
 	if o.path == "" {
 		return over, nil
 	}
 
 	i, there := x.Tree.Find(o.path)
-	state, _ := lifecycle.ParseState(o.status) // command.Run has checked it
-	switch {
-	case !there:
+	if !there {
 		return true, i18n.Errorf("%s does not exist any more", o.path)
-	case x.Tree.At(i).State == state && (!x.Has.Brakes || !x.lastKnown(i)) &&
-		!(x.Has.Barriers && state == lifecycle.DeployedStarted && x.Tree.Is(i, Drained)):
+	}
+
+	state, _ := lifecycle.ParseState(o.status) // command.Run has checked the name.
+	isStale := x.Has.Brakes && x.lastKnown(i)
+	isDrained := x.Has.Barriers && state == lifecycle.DeployedStarted && x.Tree.Is(i, Drained)
+
+	switch {
+	case x.Tree.At(i).State == state && !isStale && !isDrained:
 		return true, nil
 	case state != lifecycle.NotDeployed && x.Tree.At(i).gaveUpSince(r.until.Add(-o.lasts)):
 		return true, x.Tree.At(i).failureError()
-	case over && x.Has.Brakes && x.lastKnown(i):
+	case over && isStale:
 		return true, i18n.Errorf("the machine of %s does not answer after %s", o.path, o.lasts)
 	case over:
 		return true, i18n.Errorf("%s is still %s after %s", o.path, x.Tree.At(i).State, o.lasts)
@@ -100,22 +106,27 @@ func (x *Engine) waitFor(r *run, o order) (done bool, err error) {
 	return err != nil, err
 }
 
-// gaveUpSince reports whether the deployment or the start of software has failed since a time, and is not tried again.
+// gaveUpSince reports whether the deployment or the start of software has failed since t, and will not be retried.
 func (n Instance) gaveUpSince(t time.Time) bool {
 	f := n.Failure
-	return !n.Machine && f != nil && f.Next.IsZero() && !f.Time.Before(t) &&
-		(f.Operation == lifecycle.Deploy.String() || f.Operation == lifecycle.Start.String()) &&
-		(n.State == lifecycle.NotDeployed || n.State == lifecycle.DeployedStopped)
+	if n.Machine || f == nil {
+		return false
+	}
+
+	isFinal := f.Next.IsZero() && !f.Time.Before(t)
+	failedToComeUp := f.Operation == lifecycle.Deploy.String() || f.Operation == lifecycle.Start.String()
+	isDown := n.State == lifecycle.NotDeployed || n.State == lifecycle.DeployedStopped
+	return isFinal && failedToComeUp && isDown
 }
 
-// touch records an instance that the command changed.
+// recordTouched records that the command has changed the instance at path.
 func (r *run) touch(path string) {
 	if path != "" && !slices.Contains(r.touched, path) {
 		r.touched = append(slices.Clip(r.touched), path)
 	}
 }
 
-// newPath returns the path of the instance that an operation adds; "" for none.
+// addedPath returns the path of the instance that an operation adds, or "" if it adds none.
 func newPath(op operation.Op) string {
 	switch op := op.(type) {
 	case operation.Replicate:
@@ -126,7 +137,7 @@ func newPath(op operation.Op) string {
 	return ""
 }
 
-// roomForMachine refuses another machine for a rule when the limit is reached (AU-30).
+// checkMachineLimit refuses another machine for a rule when the limit is reached (AU-30).
 func (x *Engine) roomForMachine(r *run) error {
 	if !x.Limits.Limited {
 		return nil
@@ -143,14 +154,14 @@ func (x *Engine) roomForMachine(r *run) error {
 	return nil
 }
 
-// operationsOf returns what an instruction requests from the manager.
+// operationsOf returns the operations that an instruction requests from the manager.
 func (x *Engine) operationsOf(o order) (ops []operation.Op) {
 	switch o.kind {
 	case command.Associate:
 		return []operation.Op{operation.Associate{Element: o.path, Target: o.target}}
 
 	case command.Change:
-		state, _ := lifecycle.ParseState(o.status) // command.Run has checked it
+		state, _ := lifecycle.ParseState(o.status) // command.Run has checked the name.
 		return []operation.Op{operation.Request{Path: o.path, State: state}}
 
 	case command.Create:
@@ -178,6 +189,7 @@ func (x *Engine) operationsOf(o order) (ops []operation.Op) {
 	return ops
 }
 
+// bulkOperation returns the operation for the verb of a bulk instruction.
 func bulk(verb, path string) operation.Op {
 	switch verb {
 	case "deploy and start all":
@@ -190,10 +202,12 @@ func bulk(verb, path string) operation.Op {
 		return operation.UndeployAll{Path: path}
 	}
 
-	return operation.Remove{Path: path, Deferred: true} // it never fails because something is deployed (AU-46)
+	// A deferred removal never fails because something is deployed (AU-46).
+	return operation.Remove{Path: path, Deferred: true}
 }
 
-// outside asks for an instruction that the manager cannot execute itself, and waits for its result.
+// executeOutside emits an Outside effect for an instruction that the manager cannot execute itself. The instruction has
+// finished once the result has arrived.
 func (x *Engine) outside(r *run, o order) (done bool, err error) {
 	if r.carried != nil {
 		if *r.carried != "" {
@@ -224,7 +238,7 @@ func (x *Engine) outside(r *run, o order) (done bool, err error) {
 	return false, nil
 }
 
-// OutsideDone takes the result of an Outside.
+// OutsideDone handles the result of an Outside or a Notify effect.
 func (x *Engine) OutsideDone(ev OutsideDone) {
 	x.notified(ev)
 
@@ -237,7 +251,8 @@ func (x *Engine) OutsideDone(ev OutsideDone) {
 	}
 }
 
-// executeInner runs another command, to its end.
+// executeInner executes an instruction that runs another command. The instruction has finished when that command has
+// ended.
 func (x *Engine) executeInner(r *run, o order) (done bool, err error) {
 	if len(r.inner) == 0 {
 		if r.depth >= maxDepth {

@@ -9,8 +9,8 @@ import (
 	"github.com/roboconf/workbench/runtime/manager/reaction"
 )
 
-// platformCheckInterval is how often the events of the platform are repeated while their cause lasts, as probes repeat
-// theirs.
+// platformCheckInterval is how often the events of the platform are repeated while their cause lasts, just as probes
+// repeat their events.
 const platformCheckInterval = 20 * time.Second
 
 // Changed raises the events of the platform that follow from a change of an instance.
@@ -19,6 +19,8 @@ func (x *Engine) Changed(e Change) {
 	x.Reconsider("")
 }
 
+// handleChange updates the dead machines and the memory of the rules after a change of an instance, raises its events,
+// and continues the commands.
 func (x *Engine) observe(e Change) {
 	if e.From == e.To && !e.Failed && !e.Created {
 		return
@@ -31,7 +33,7 @@ func (x *Engine) observe(e Change) {
 		}
 	}
 
-	if e.Created && x.Has.Brakes { // the time of low load begins anew
+	if e.Created && x.Has.Brakes { // The period of low load begins anew.
 		x.rules.Needed = x.Now
 	}
 
@@ -53,14 +55,14 @@ func (x *Engine) observe(e Change) {
 	x.proceed()
 }
 
-// raise reports an event of the platform to the rules that wait for it.
+// raisePlatformEvent reports an event of the platform to the rules that wait for it.
 func (x *Engine) raise(path, event string) {
 	if slices.Contains(x.files().platform, event) {
 		x.occur(reaction.Occurrence{Event: event, Instance: path, Machine: x.machineOf(path), At: x.Now})
 	}
 }
 
-// raiseAll reports what is wrong with an instance now.
+// raiseProblems raises an event for each problem that an instance has now.
 func (x *Engine) raiseAll(i int32) {
 	path := x.Tree.At(i).Path
 	for _, event := range x.troubles(i) {
@@ -71,13 +73,14 @@ func (x *Engine) raiseAll(i int32) {
 	}
 }
 
-// troubles returns the events of the platform whose cause exists at an instance now.
+// problemEvents returns the events of the platform whose cause exists at an instance now.
 func (x *Engine) troubles(i int32) (events []string) {
 	n := x.Tree.At(i)
 	switch {
 	case n.Machine && n.State == lifecycle.Problem:
 		events = append(events, rule.Problem)
-		if x.Tree.Is(i, Withdrawn) && (x.deadFor(i, rule.DeadAfter) || !x.Has.Guards) {
+		isOverdue := x.deadFor(i, rule.DeadAfter) || !x.Has.Guards
+		if x.Tree.Is(i, Withdrawn) && isOverdue {
 			events = append(events, rule.MachineDead)
 		}
 	case n.Machine && n.State == lifecycle.NotDeployed && x.Dead(n.Path):
@@ -102,14 +105,16 @@ func (x *Engine) troubles(i int32) (events []string) {
 	return events
 }
 
-// deadSince returns since when a machine is silent or has ended by itself; zero for other instances. Silence counts
-// only while the manager is connected, because the machine may have returned unheard.
+// deadSince returns the time since which a machine is silent or has exited by itself. It returns the zero time for
+// other instances. Silence counts only while the manager is connected, because the machine may have returned unnoticed.
 func (x *Engine) deadSince(i int32) (since time.Time) {
 	switch n := x.Tree.At(i); {
 	case !n.Machine:
+		// Only machines can be dead.
 	case n.State == lifecycle.NotDeployed && x.Dead(n.Path):
 		return n.Since
 	case n.State != lifecycle.Problem || !x.Online:
+		// The machine is not silent, or the manager cannot tell.
 	case x.OnlineSince.After(n.Since):
 		return x.OnlineSince
 	default:
@@ -119,13 +124,15 @@ func (x *Engine) deadSince(i int32) (since time.Time) {
 	return since
 }
 
+// isDeadFor reports whether a machine has been dead for at least d.
 func (x *Engine) deadFor(i int32, d time.Duration) bool {
 	since := x.deadSince(i)
 	return !since.IsZero() && x.Now.Sub(since) >= d
 }
 
-// forProblem returns the rules that react to rule.Problem at an instance now, and whether it is a dead machine. Rules
-// that repair wait as for rule.MachineDead, because a silent machine can only be replaced.
+// rulesForProblem returns the rules that react to rule.Problem at an instance now, and reports whether the instance is
+// a dead machine. Rules that repair wait as long as they do for rule.MachineDead, because a silent machine can only be
+// replaced.
 func (x *Engine) forProblem(rules []reaction.Rule, path string) (reacting []reaction.Rule, dead bool) {
 	i, there := x.Tree.Find(path)
 	if !there || !x.Tree.At(i).Machine || x.Tree.At(i).State != lifecycle.Problem {
@@ -135,12 +142,12 @@ func (x *Engine) forProblem(rules []reaction.Rule, path string) (reacting []reac
 		return rules, true
 	}
 
-	return slices.DeleteFunc(slices.Clone(rules), func(r reaction.Rule) bool {
-		return r.Effect == reaction.Repaired
-	}), false
+	repairs := func(r reaction.Rule) bool { return r.Effect == reaction.Repaired }
+	return slices.DeleteFunc(slices.Clone(rules), repairs), false
 }
 
-// NextDeath returns when a machine has been dead for as long as a rule waits; zero if no such time is to come.
+// NextDeath returns the next time at which a machine will have been dead for as long as a rule waits, or the zero time
+// if there is no such time.
 func (x *Engine) NextDeath() (next time.Time) {
 	if !x.Has.Guards {
 		return next
@@ -148,12 +155,16 @@ func (x *Engine) NextDeath() (next time.Time) {
 
 	for _, d := range x.files().delays {
 		for i, state := range x.Tree.Machines() {
-			if state != lifecycle.Problem && (state != lifecycle.NotDeployed || len(x.dead) == 0) {
+			mayHaveExited := state == lifecycle.NotDeployed && len(x.dead) > 0
+			if state != lifecycle.Problem && !mayHaveExited {
 				continue
 			}
 
 			since := x.deadSince(i)
-			if at := since.Add(d); !since.IsZero() && at.After(x.looked) && (next.IsZero() || at.Before(next)) {
+			at := since.Add(d)
+			isUpcoming := !since.IsZero() && at.After(x.looked)
+			isEarliest := next.IsZero() || at.Before(next)
+			if isUpcoming && isEarliest {
 				next = at
 			}
 		}
@@ -162,7 +173,7 @@ func (x *Engine) NextDeath() (next time.Time) {
 	return next
 }
 
-// repeatEvents reports again what is still wrong.
+// repeatEvents raises the events of the platform again for the problems that still exist, if that is due.
 func (x *Engine) repeatEvents() {
 	if at := x.nextPlatformCheck(); at.IsZero() || x.Now.Before(at) {
 		return
@@ -177,9 +188,13 @@ func (x *Engine) repeatEvents() {
 	}
 }
 
-// nextPlatformCheck returns when to look for events of the platform again; zero if there is nothing to see.
+// nextPlatformCheck returns when to look for events of the platform again, or the zero time if there is nothing to look
+// for.
 func (x *Engine) nextPlatformCheck() (next time.Time) {
-	if len(x.files().platform) == 0 || (len(x.dead) == 0 && !x.Tree.Troubled()) {
+	if len(x.files().platform) == 0 {
+		return next
+	}
+	if len(x.dead) == 0 && !x.Tree.Troubled() {
 		return next
 	}
 
@@ -193,16 +208,20 @@ func (x *Engine) nextPlatformCheck() (next time.Time) {
 
 func (x world) Brakes() bool { return x.Has.Brakes }
 
+// Calm reports whether no instance is between two states.
 func (x world) Calm() bool {
 	var roots []string
 	for _, i := range x.Tree.Roots() {
-		if n := x.Tree.At(i); n.State != lifecycle.Problem || !x.Has.Calm { // only a repair may make that one stable
+		// A silent machine is left out, because it may take a repair to make it stable.
+		if n := x.Tree.At(i); n.State != lifecycle.Problem || !x.Has.Calm {
 			roots = append(roots, n.Path)
 		}
 	}
 	return x.Settled(roots)
 }
 
+// Silent returns how many machines do not answer or are dead, and how many there are. Machines that are simply not
+// deployed do not count.
 func (x world) Silent() (silent, all int) {
 	for i, state := range x.Tree.Machines() {
 		switch {
@@ -217,6 +236,7 @@ func (x world) Silent() (silent, all int) {
 	return silent, all
 }
 
+// Alike returns how many instances have the same component as the instance at path.
 func (x world) Alike(path string) (count int) {
 	i, ok := x.Tree.Find(path)
 	if !ok {
@@ -227,6 +247,7 @@ func (x world) Alike(path string) (count int) {
 
 func (x world) Count(component string) int { return x.Tree.Count(component, x.Tree.Roots()...) }
 
+// Started returns since when an instance and its machine are started, or zero times if the instance is not started.
 func (x world) Started(path string) (instance, machine time.Time) {
 	i, ok := x.Tree.Find(path)
 	if !ok || x.Tree.At(i).State != lifecycle.DeployedStarted {
@@ -235,9 +256,10 @@ func (x world) Started(path string) (instance, machine time.Time) {
 	return x.Tree.At(i).Since, x.Tree.At(x.Tree.At(i).Host).Since
 }
 
+// Running reports whether commands that the rule record with this key has started are still running or waiting.
 func (x world) Running(key string) bool {
-	if name, _ := reaction.Split(key); !x.Has.Guards &&
-		x.files().rule(name).Effect == reaction.Repaired {
+	name, _ := reaction.Split(key)
+	if !x.Has.Guards && x.files().rule(name).Effect == reaction.Repaired {
 		return false
 	}
 	return slices.ContainsFunc(x.runs, func(r run) bool { return r.key == key })

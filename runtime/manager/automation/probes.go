@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/model/rule"
 )
 
-// Probes returns the probe file of a component (PRB-1); nil if it has none.
+// Probes returns the probe file of a component (PRB-1), or nil if it has none.
 func Probes(scripts []model.Script, component string) *probe.File {
 	text := ""
 	there := false
@@ -38,8 +38,8 @@ func Probes(scripts []model.Script, component string) *probe.File {
 	return probe.Parse(component, text, parameters)
 }
 
-// probeEvents returns the longest time between two checks for each event of a probe, 0 for checks that set none, and
-// the events that are raised only on a change.
+// probeEvents returns, for each event of a probe, the longest time between two checks, which is 0 for checks that set
+// no interval. It also returns the events that are raised only on a change.
 func probeEvents(scripts []model.Script) (longest map[string]time.Duration, onChange map[string]bool) {
 	longest = map[string]time.Duration{}
 	onChange = map[string]bool{}
@@ -89,7 +89,7 @@ func allChecks(scripts []model.Script) iter.Seq2[string, measure.Check] {
 	}
 }
 
-// Events returns the events that the rules wait for, and those that the probes raise. Both are sorted.
+// Events returns the events that the rules wait for, and the events that the probes raise. Both lists are sorted.
 func Events(scripts []model.Script) (awaited, measured []string) {
 	every, onChange := probeEvents(scripts)
 	measured = slices.Concat(sortedKeys(every), sortedKeys(onChange))
@@ -97,8 +97,8 @@ func Events(scripts []model.Script) (awaited, measured []string) {
 	return sortedKeys(parseScripts(scripts).waiting), slices.Compact(measured)
 }
 
-// valueSource returns the component whose probes give a rule its quantity: the only one that measures it, otherwise the
-// one that the rule names.
+// valueSource returns the component whose probes give a rule its quantity. That is the only component that measures the
+// quantity, or otherwise the component that the rule names.
 func valueSource(measuring map[string][]string, component, quantity string) string {
 	if all := measuring[quantity]; len(all) == 1 {
 		return all[0]

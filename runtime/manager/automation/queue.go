@@ -12,9 +12,10 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
-// proceed executes the commands of an application until all of them wait.
+// advanceQueue executes the commands of an application until all of them have ended or wait.
 func (x *Engine) proceed() {
-	if x.proceeding || len(x.runs) == 0 { // if an instruction led here, the outer call continues
+	// If an instruction has led to this call, the outer call continues the work.
+	if x.proceeding || len(x.runs) == 0 {
 		return
 	}
 
@@ -23,7 +24,7 @@ func (x *Engine) proceed() {
 
 	for i := 0; i < len(x.runs); i++ {
 		if x.advanceRun(i) {
-			i = -1 // the others may have waited for its end
+			i = -1 // The other commands may have waited for this command to end.
 		}
 	}
 
@@ -64,7 +65,7 @@ func (x *Engine) advanceRun(i int) (left bool) {
 	}
 
 	x.runs = slices.Delete(slices.Clone(x.runs), i, i+1)
-	if i < len(x.runs) && x.runs[i].id == r.id { // the next command of this run of a rule
+	if i < len(x.runs) && x.runs[i].id == r.id { // It is the next command of the same run of a rule.
 		next := &x.runs[i]
 		next.below = r.below
 		next.follows = true
@@ -80,26 +81,30 @@ func (x *Engine) advanceRun(i int) (left bool) {
 
 	x.ended(&r, err)
 
-	if err != nil && r.origin == status.FromRule { // the other commands of this run of the rule are skipped (AU-26)
+	// After a failure, the other commands of this run of the rule are skipped (AU-26).
+	if err != nil && r.origin == status.FromRule {
 		x.discardRest(r.id)
 	}
 
 	return true
 }
 
-// mayBegin reports whether it is the turn of a command. Commands run in order (AU-26), but those that repair or scale
-// wait only for earlier ones of their rule. No file runs twice at a time, because both runs would choose the same
-// names.
+// mayBegin reports whether the command at index i has its turn. Commands run in order (AU-26), but commands that repair
+// or scale wait only for earlier commands of their rule. No file runs twice at the same time, because both runs would
+// choose the same names.
 func (x *Engine) mayBegin(i int) bool {
 	runs := x.runs
 	r := &runs[i]
-	if i > 0 && (!r.urgent || !x.Has.Guards) {
+	mayOvertake := r.urgent && x.Has.Guards
+	if i > 0 && !mayOvertake {
 		return false
 	}
 
 	for j := range runs {
 		other := &runs[j]
-		if (j < i && other.key == r.key) || (!other.begun.IsZero() && other.command == r.command) {
+		isEarlierOfRule := j < i && other.key == r.key
+		runsSameFile := !other.begun.IsZero() && other.command == r.command
+		if isEarlierOfRule || runsSameFile {
 			return false
 		}
 	}
@@ -107,18 +112,20 @@ func (x *Engine) mayBegin(i int) bool {
 	return true
 }
 
-// obsolete returns why a command must not begin although it is its turn; "" if it must.
+// skipReason returns why a command must be skipped although it has its turn, or "" if it must begin.
 func (x *Engine) obsolete(r *run) i18n.Text {
 	switch {
 	case !x.Has.Guards:
+		// Earlier versions skipped no command.
 	case r.origin == status.FromSchedule:
 		wanted := func(j job.Job) bool { return j.ID == r.job && j.Enabled && j.Command == r.command }
 		if !slices.ContainsFunc(x.scheduled(), wanted) {
 			return "its job was suspended, changed or removed"
 		}
 	case r.origin != status.FromRule:
-	case r.committed && (r.command != rule.Repair || !x.started(r.given["EVENT_INSTANCE"])):
-		// Half a run could leave instances stopped.
+	// The command of a user always begins.
+	case r.committed && !x.isNeedlessRepair(r):
+		// The run continues, because half a run could leave instances stopped.
 	default:
 		return x.obsoleteForRule(r)
 	}
@@ -126,6 +133,12 @@ func (x *Engine) obsolete(r *run) i18n.Text {
 	return ""
 }
 
+// isNeedlessRepair reports whether r is the repair of an instance that is started.
+func (x *Engine) isNeedlessRepair(r *run) bool {
+	return r.command == rule.Repair && x.started(r.given["EVENT_INSTANCE"])
+}
+
+// skipReasonOfRule implements skipReason for a command of a rule.
 func (x *Engine) obsoleteForRule(r *run) i18n.Text {
 	name, instance := reaction.Split(r.key)
 	of := x.files().rule(name)
@@ -138,9 +151,11 @@ func (x *Engine) obsoleteForRule(r *run) i18n.Text {
 	}
 
 	for _, cause := range r.causes {
-		// A rule with on-sleep: defer asks for events that have ended, but what is well again needs no repair.
+		// A rule with on-sleep: defer also runs for events that have ended, but an instance that has recovered needs no
+		// repair.
 		repairs := of.Effect == reaction.Repaired || (of.Urgent && rule.IsPlatform(cause.Event))
-		if (of.OnSleep != rule.Defer || repairs) && !x.lasts(of, cause) {
+		needsActiveCause := of.OnSleep != rule.Defer || repairs
+		if needsActiveCause && !x.lasts(of, cause) {
 			return i18n.Textf("its event %s has ended", cause.Event)
 		}
 
@@ -152,7 +167,7 @@ func (x *Engine) obsoleteForRule(r *run) i18n.Text {
 	return ""
 }
 
-// lasts reports whether the cause of an event still exists.
+// isCauseActive reports whether the cause of an event still exists.
 func (x *Engine) lasts(of *reaction.Rule, o reaction.Occurrence) bool {
 	i, there := x.Tree.Find(o.Instance)
 	switch {
@@ -168,30 +183,32 @@ func (x *Engine) lasts(of *reaction.Rule, o reaction.Occurrence) bool {
 		return x.probeFails(i, x.Now)
 	case o.Event == rule.Recovered:
 		return x.started(o.Instance)
-	case o.Event == rule.Problem: // a machine may have come back, and be silent again for too short a time
+	case o.Event == rule.Problem:
+		// A machine may have come back, and may have been silent again for too short a time.
 		reacting, _ := x.forProblem([]reaction.Rule{*of}, o.Instance)
 		return len(reacting) > 0 && slices.Contains(x.troubles(i), o.Event)
 	case rule.IsPlatform(o.Event):
 		return slices.Contains(x.troubles(i), o.Event)
 	case o.At.Equal(x.Now):
 		return true
-	case !x.started(o.Instance) || x.Tree.At(i).Since.After(o.At): // the probe measured an earlier start
+	case !x.started(o.Instance) || x.Tree.At(i).Since.After(o.At): // The probe measured an earlier start.
 		return false
 	}
 
 	return x.files().onChange[o.Event] || of.Recent(o, x.Now)
 }
 
-// causesOf returns the events that must last until a run of a rule begins: the last one, and for a rule that needs
-// several, the latest of each other kind that lasts now.
+// causesOf returns the events that must last until a run of a rule begins. These are the last event and, for a rule
+// that needs several events, the latest event of each other kind that still lasts.
 func (x *Engine) causesOf(f reaction.Firing) (causes []reaction.Occurrence) {
-	if f.Rule.Scale != nil { // its runs never wait
+	if f.Rule.Scale != nil { // The runs of a rule that scales never wait.
 		return nil
 	}
 
 	for _, o := range slices.Backward(f.Cause) {
 		known := slices.ContainsFunc(causes, func(c reaction.Occurrence) bool { return c.Event == o.Event })
-		if len(causes) == 0 || (!f.Rule.Any && !known && x.lasts(f.Rule, o)) {
+		isAlsoNeeded := func() bool { return !f.Rule.Any && !known && x.lasts(f.Rule, o) }
+		if len(causes) == 0 || isAlsoNeeded() {
 			causes = append(causes, o)
 		}
 	}
@@ -208,12 +225,13 @@ func (x *Engine) renewCauses(o reaction.Occurrence) {
 			case !r.begun.IsZero() || cause.Instance != o.Instance:
 				continue
 			case x.Has.Brakes && r.command == rule.Repair && cause.At.IsZero():
-				continue // a repair needs a new series
+				continue // A repair needs a new series of events.
 			case cause.Event == o.Event:
 				cause.At = o.At
 				cause.ByHand = o.ByHand
 			case x.files().onChange[cause.Event] && opposite(cause.Event, o.Event):
-				cause = reaction.Occurrence{Event: cause.Event, Instance: cause.Instance} // older than any start
+				// The zero time is older than any start.
+				cause = reaction.Occurrence{Event: cause.Event, Instance: cause.Instance}
 			default:
 				continue
 			}
@@ -230,28 +248,30 @@ func (x *State) endCauses(event, instance string) {
 	for i := range x.runs {
 		r := &x.runs[i]
 		for k, cause := range r.causes {
-			if r.begun.IsZero() && !cause.ByHand && cause.Event == event && cause.Instance == instance {
+			isSameEvent := cause.Event == event && cause.Instance == instance
+			if r.begun.IsZero() && !cause.ByHand && isSameEvent {
 				r.causes = slices.Clone(r.causes)
-				r.causes[k] = reaction.Occurrence{Event: event, Instance: instance} // older than any start
+				// The zero time is older than any start.
+				r.causes[k] = reaction.Occurrence{Event: event, Instance: instance}
 			}
 		}
 	}
 }
 
-// opposite reports whether two events are the beginning and the end of one condition of a probe.
+// areOpposite reports whether two events are the beginning and the end of the same condition of a probe.
 func opposite(x, y string) bool {
 	return x != y && strings.TrimSuffix(x, measure.Cleared) == strings.TrimSuffix(y, measure.Cleared)
 }
 
-// repairQueued reports whether a repair of an instance waits for its turn.
+// isRepairQueued reports whether a repair of an instance is in the queue.
 func (x *State) repairQueued(instance string) bool {
 	return slices.ContainsFunc(x.runs, func(r run) bool {
 		return r.command == rule.Repair && r.given["EVENT_INSTANCE"] == instance
 	})
 }
 
-// discard removes the commands with an id from the queue. The rule does not count a run of which nothing began, nor a
-// repair that did not begin.
+// discardRuns removes the commands with an id from the queue. The rule does not count a run of which nothing has begun,
+// nor a repair that has not begun.
 func (x *State) discard(id string) {
 	var uncounted *run
 	kept := make([]run, 0, len(x.runs))
@@ -262,7 +282,9 @@ func (x *State) discard(id string) {
 			continue
 		}
 
-		if r.origin == status.FromRule && r.begun.IsZero() && ((first && !r.follows) || r.command == rule.Repair) {
+		isWaiting := r.origin == status.FromRule && r.begun.IsZero()
+		opensRun := first && !r.follows
+		if isWaiting && (opensRun || r.command == rule.Repair) {
 			uncounted = &r
 		}
 
@@ -276,16 +298,17 @@ func (x *State) discard(id string) {
 	}
 }
 
-// discardRest removes the other commands of a run that failed or was cancelled.
+// discardRest removes the remaining commands of a run that failed or was cancelled.
 func (x *Engine) discardRest(id string) {
 	if x.Has.Guards {
 		x.discard(id)
 		return
 	}
+
 	x.runs = slices.DeleteFunc(slices.Clone(x.runs), func(r run) bool { return r.id == id })
 }
 
-// Cancel ends the commands of an operation before their next instruction.
+// Cancel cancels the commands of an operation before their next instruction. It reports whether there were any.
 func (x *Engine) Cancel(id string) (found bool) {
 	for _, r := range x.runs {
 		if r.id == id {

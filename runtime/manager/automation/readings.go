@@ -12,9 +12,9 @@ import (
 )
 
 const (
-	// shortestFailure is how long a check fails at least before its alarm.
+	// shortestFailure is the minimum time for which a check must fail before it raises an alarm.
 	shortestFailure = 30 * time.Second
-	// probeRecovery is how long a check must have no lasting failure before it can raise another alarm.
+	// probeRecovery is how long a check must be free of lasting failures before it can raise another alarm.
 	probeRecovery = 10 * time.Minute
 )
 
@@ -22,15 +22,19 @@ const (
 type probeCheck struct {
 	component, event, quantity string
 	index                      int
-	key                        string // of its trend
+	// key is the key of the check in State.trends.
+	key string
 }
 
-// trend is what is kept of the past results of a check, of all instances together.
+// trend holds the past results of a check, for all instances together.
 type trend struct {
-	past    []status.Point // replaced, never changed
-	open    status.Point
-	count   int       // of the results in open
-	alarmed time.Time // until when failures belong to the last alarm
+	// past has the finished points. It is replaced, never changed in place.
+	past []status.Point
+	open status.Point
+	// count is the number of results in current.
+	count int
+	// alarmUntil is the time until which failures belong to the last alarm.
+	alarmed time.Time
 }
 
 // probeChecks returns the checks of all probe files, sorted by component.
@@ -49,14 +53,15 @@ func probeChecks(checks map[string][]measure.Check) (list []probeCheck) {
 	return list
 }
 
-// checkOf returns the position of the check of a sample in probes; -1 if there is none. The names count before the
-// index, because an agent can have an older probe file.
+// indexOfCheck returns the index in p.probes of the check that a sample belongs to, or -1 if there is none. The names
+// take precedence over the index of the sample, because an agent can have an older probe file.
 func (p *scripts) checkOf(component string, s *sample) int {
 	found := -1
 	for k := range p.probes {
 		c := &p.probes[k]
-		if c.component == component && c.event == s.Event && c.quantity == s.Quantity &&
-			(found < 0 || c.index == s.Check) {
+		sameNames := c.component == component && c.event == s.Event && c.quantity == s.Quantity
+		isBestMatch := found < 0 || c.index == s.Check
+		if sameNames && isBestMatch {
 			found = k
 		}
 	}
@@ -64,25 +69,26 @@ func (p *scripts) checkOf(component string, s *sample) int {
 	return found
 }
 
+// emptyStatus returns a status that names the check, but has no results yet.
 func (c *probeCheck) status() status.ProbeStatus {
 	return status.ProbeStatus{Component: c.component, Event: c.event, Quantity: c.quantity}
 }
 
-// keepsFailing reports whether the check has failed three times in a row, for shortestFailure at least.
+// keepsFailing reports whether the check has failed three times in a row, and for at least shortestFailure.
 func (s *sample) keepsFailing() bool {
 	return s.Failure != "" && s.at.Sub(s.failing) >= max(shortestFailure, s.Every*3/2)
 }
 
-// probeFails reports whether a check of an instance keeps failing.
+// hasFailingProbe reports whether a check of an instance keeps failing.
 func (x *Engine) probeFails(i int32, now time.Time) bool {
 	return slices.ContainsFunc(x.samplesOf(i, now), func(s sample) bool { return s.keepsFailing() })
 }
 
-// track adds a result to the history of its check, and tells of a lasting failure. It runs for each report, so it
-// neither looks at other instances nor changes the version of the application.
+// trackSample adds a result to the history of its check, and raises an alarm for a lasting failure. It runs for each
+// report, so it neither looks at other instances nor changes the version of the application.
 func (x *Engine) track(s *sample) {
 	i, there := x.Tree.Find(s.Path)
-	if !there { // a rule has removed it in this step
+	if !there { // A rule has removed the instance in this step.
 		return
 	}
 
@@ -117,6 +123,7 @@ func (x *Engine) track(s *sample) {
 	x.trends[c.key] = t
 }
 
+// add adds a value to the current point, and first begins a new point if the time for one has come.
 func (t *trend) add(v float64, now time.Time) {
 	if at := now.Truncate(status.HistoryStep); at.After(t.open.At) {
 		t.past = t.points(now)
@@ -127,7 +134,7 @@ func (t *trend) add(v float64, now time.Time) {
 	t.open.Mean = status.MeanWith(t.open.Mean, v, t.count)
 }
 
-// points returns a copy of the points within HistorySpan.
+// recentPoints returns a copy of the points within status.HistorySpan.
 func (t *trend) points(now time.Time) []status.Point {
 	past := t.past
 
@@ -174,7 +181,8 @@ func (x *Engine) probeStatuses(now time.Time) (list []status.ProbeStatus) {
 	return list
 }
 
-// countSample counts a sample. failing is since when the check fails at FailedAt.
+// countSample adds a sample to the status of its check. failingSince tracks since when the check has failed at
+// p.FailedAt.
 func countSample(p *status.ProbeStatus, s *sample, failing *time.Time) {
 	p.Instances++
 
@@ -213,6 +221,7 @@ func countSample(p *status.ProbeStatus, s *sample, failing *time.Time) {
 	}
 }
 
+// probeAlarm returns the text of the alarm about a check that keeps failing.
 func probeAlarm(p status.ProbeStatus) i18n.Text {
 	where := i18n.Raw(p.FailedAt)
 	if p.Failing > 1 {

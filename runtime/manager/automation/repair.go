@@ -13,17 +13,18 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
-// bringUp is the verb of an instruction of a repair that starts an instance without those below it.
+// verbBringUp is the verb of the instruction with which a repair starts an instance, but not the instances below it.
 const bringUp = "bring up"
 
-// repair is the last repair of an application that has begun.
+// repairRecord identifies the last repair that has begun in an application.
 type repair struct {
 	path  string
 	begun time.Time
 }
 
-// beginRepair returns the instructions of rule.Repair. It stops or undeploys the instance, starts it, and gives those
-// below it the state that they had. If the rule itself has changed instances before, all are started.
+// beginRepair returns the instructions of rule.Repair. They stop or undeploy the instance, start it, and give the
+// instances below it the state that they had. If the rule itself has changed instances before, all instances are
+// started.
 func (x *Engine) beginRepair(r *run) (orders []order) {
 	path := r.given["EVENT_INSTANCE"]
 	add := func(verb, path string) {
@@ -57,7 +58,7 @@ func (x *Engine) beginRepair(r *run) (orders []order) {
 	switch {
 	case r.replace:
 		add("undeploy all", path)
-	case there && x.Tree.At(top).Machine: // a machine is never stopped
+	case there && x.Tree.At(top).Machine: // A machine is never stopped.
 		for _, i := range x.Tree.Software(top) {
 			stop(x.Tree.At(i).Path)
 		}
@@ -83,14 +84,17 @@ func (x *Engine) beginRepair(r *run) (orders []order) {
 	return orders
 }
 
-// repaired reports whether all that the last repair has requested is started, or something has failed for good.
+// isRepairOver reports whether all instances that the last repair has requested are started, or one has failed for
+// good.
 func (x *Engine) repaired() bool {
 	done := true
 	for _, i := range x.subtree(x.repair.path) {
 		switch n := x.Tree.At(i); {
 		case n.gaveUpSince(x.repair.begun) && !x.Tree.Is(i, Pending):
 			return true
-		case n.shouldRun() && (n.State != lifecycle.DeployedStarted || x.Tree.Is(i, Pending)):
+		case !n.shouldRun():
+		// The repair does not start this instance.
+		case n.State != lifecycle.DeployedStarted || x.Tree.Is(i, Pending):
 			done = false
 		}
 	}
@@ -98,9 +102,9 @@ func (x *Engine) repaired() bool {
 	return done
 }
 
-// withRepairState corrects the result of the last repair, whose command ends when it has made its requests. It is
-// pending until its instances are started. It has failed while its target fails to replace the machine, or if software
-// has failed for good during it.
+// withRepairState corrects the result of the last repair, because its command ends as soon as it has made its requests.
+// The repair is pending until its instances are started. It counts as failed while its target fails to replace the
+// machine, or if software has failed for good during the repair.
 func (x *Engine) withRepairState(r status.Result) status.Result {
 	if r.Command != rule.Repair || r.Ending != status.CommandDone || !r.At.Equal(x.repair.begun) {
 		return r
@@ -118,7 +122,8 @@ func (x *Engine) withRepairState(r status.Result) status.Result {
 		}
 
 		ofTarget := f.Operation == lifecycle.TerminateMachine || f.Operation == lifecycle.CreateMachine
-		if ofTarget || (n.gaveUpSince(r.At) && f.Time.Sub(r.At) < reaction.RepairTime) {
+		gaveUpDuringRepair := n.gaveUpSince(r.At) && f.Time.Sub(r.At) < reaction.RepairTime
+		if ofTarget || gaveUpDuringRepair {
 			r.ReasonText = i18n.FromError(n.failureError())
 			r.Ending = status.CommandFailed
 			r.Reason = r.ReasonText.String()
@@ -129,7 +134,9 @@ func (x *Engine) withRepairState(r status.Result) status.Result {
 	return r
 }
 
-// OtherRepair ignores repairs below the instance, because they cannot end while it is broken.
+// OtherRepair returns another instance whose repair is not finished, and when that repair began. If queued is true, a
+// repair that waits for other commands counts too. Repairs below the instance at path are ignored, because they cannot
+// finish while that instance is broken.
 func (x world) OtherRepair(path string, queued bool) (other string, begun time.Time) {
 	if last := x.repair; last.path != "" && !model.Within(last.path, path) && !x.repaired() {
 		other = last.path
@@ -138,8 +145,9 @@ func (x world) OtherRepair(path string, queued bool) (other string, begun time.T
 
 	for k := range x.runs {
 		r := &x.runs[k]
-		if of := r.given["EVENT_INSTANCE"]; queued && r.command == rule.Repair &&
-			!model.Within(of, path) && r.fired.After(begun) {
+		of := r.given["EVENT_INSTANCE"]
+		isOtherRepair := r.command == rule.Repair && !model.Within(of, path)
+		if queued && isOtherRepair && r.fired.After(begun) {
 			other = of
 			begun = r.fired
 		}
@@ -148,12 +156,13 @@ func (x world) OtherRepair(path string, queued bool) (other string, begun time.T
 	return other, begun
 }
 
-// sick reports whether an event of a probe holds at an instance for which a rule repairs.
+// needsRepair reports whether the events of probes for which some rule repairs hold at an instance.
 func (x *Engine) sick(i int32, now time.Time) bool {
 	holds := func(e rule.Word) bool {
 		c := x.files().condition(e.Text)
 		switch {
-		case e.Text == rule.ProbeFailed: // also a short failure, because one instance is the first with a long one
+		case e.Text == rule.ProbeFailed:
+			// A short failure counts too, because some instance is always the first whose failure has lasted long.
 			return slices.ContainsFunc(x.samplesOf(i, now), func(s sample) bool { return s.Failure != "" })
 		case c == nil:
 			return x.holding(i, e.Text, now) > 0
@@ -169,8 +178,11 @@ func (x *Engine) sick(i int32, now time.Time) bool {
 	rules := x.files().rules
 	for k := range rules {
 		r := &rules[k]
-		if r.Effect == reaction.Repaired && slices.ContainsFunc(r.Events, holds) &&
-			(r.Any || !slices.ContainsFunc(r.Events, func(e rule.Word) bool { return !holds(e) })) {
+		if r.Effect != reaction.Repaired || !slices.ContainsFunc(r.Events, holds) {
+			continue
+		}
+
+		if r.Any || !slices.ContainsFunc(r.Events, func(e rule.Word) bool { return !holds(e) }) {
 			return true
 		}
 	}
@@ -178,7 +190,8 @@ func (x *Engine) sick(i int32, now time.Time) bool {
 	return false
 }
 
-// Sick leaves out instances on silent machines, of which nothing is known.
+// Sick returns how many instances of a component need a repair, and how many should run. It leaves out the instances on
+// silent machines, about which nothing is known.
 func (x world) Sick(component string) (sick, all int) {
 	for i := range x.Tree.All(component) {
 		n := x.Tree.At(i)
@@ -196,6 +209,7 @@ func (x world) Sick(component string) (sick, all int) {
 	return sick, all
 }
 
+// EngineRestarts reports whether an instance is on a silent machine that the target restarts automatically.
 func (x world) EngineRestarts(path string) bool {
 	i, there := x.Tree.Find(path)
 	return there && x.Restarts && x.Tree.At(x.Tree.At(i).Host).State == lifecycle.Problem

@@ -17,14 +17,17 @@ import (
 // remindAfter is the shortest time between two alarms about a command that keeps failing.
 const remindAfter = time.Hour
 
-// results is what is kept of the commands of a rule or a job.
+// callerResults holds the results of the commands of a rule or a job.
 type results struct {
-	last    status.Result
-	failed  string    // the command that has not succeeded since it failed; "" for none
-	alarm   i18n.Text // about that
+	last status.Result
+	// failedCommand is the command that has failed and has not succeeded since. It is "" if there is none.
+	failed string
+	// alarm is the text of the alarm about failedCommand.
+	alarm   i18n.Text
 	alarmed time.Time
 }
 
+// resultKey returns the key of a rule or a job in State.results.
 func resultKey(origin status.Origin, name string) string { return origin.String() + " " + name }
 
 func (e CommandEnded) result(now time.Time) status.Result {
@@ -43,7 +46,7 @@ func (e CommandEnded) result(now time.Time) status.Result {
 	return r
 }
 
-// CommandEnded keeps the result of a command, and tells of a failure. A command of a user raises no alarm.
+// CommandEnded records the result of a command, and reports a failure. The command of a user raises no alarm.
 func (x *Engine) CommandEnded(e CommandEnded) {
 	if !x.Has.Brakes || e.Origin == status.FromCommand {
 		return
@@ -59,7 +62,7 @@ func (x *Engine) CommandEnded(e CommandEnded) {
 
 	e.Error = result.ReasonText
 
-	// A rule that reports failures would otherwise run again for its own.
+	// A rule that reports failures would otherwise run again for its own failures.
 	eventless := e.Origin == status.FromRule && x.files().reportsFailures(e.By)
 	if x.files().hasCaller(key) {
 		kept := x.results[key]
@@ -86,10 +89,15 @@ func (x *Engine) CommandEnded(e CommandEnded) {
 	}
 }
 
-// succeeded ends the alarms about a command. For a file, the success of any caller counts.
+// clearAlarms ends the alarms about a command that has succeeded. For a command file, the success of any caller counts.
 func (x *Engine) succeeded(caller, name string) {
-	for key, kept := range x.results { // the order does not matter
-		if kept.failed == name && (key == caller || x.files().commands[name] != nil) {
+	isFile := x.files().commands[name] != nil
+	for key, kept := range x.results { // The order does not matter.
+		if kept.failed != name {
+			continue
+		}
+
+		if key == caller || isFile {
 			x.results[key] = results{last: kept.last}
 		}
 	}
@@ -99,6 +107,7 @@ func (x *Engine) succeeded(caller, name string) {
 	}
 }
 
+// reportsFailures reports whether the rule with a name reacts to alarms or failed commands.
 func (p *scripts) reportsFailures(name string) bool {
 	r := p.rule(name)
 	return r != nil && slices.ContainsFunc(r.Events, func(e rule.Word) bool { return momentary(e.Text) })
@@ -107,20 +116,26 @@ func (p *scripts) reportsFailures(name string) bool {
 // hasCaller reports whether the rule or the job with a resultKey exists.
 func (p *scripts) hasCaller(key string) bool { return p.calls(key, "") }
 
-// calls reports whether the rule or the job with a resultKey runs a command; "" for any.
+// callerRuns reports whether the rule or the job with a resultKey runs the command with a name, or any command if name
+// is "".
 func (p *scripts) calls(key, name string) bool {
 	if of, ok := strings.CutPrefix(key, resultKey(status.FromRule, "")); ok {
 		r := p.rule(of)
-		return r != nil && (name == "" || r.Scale != nil ||
-			slices.ContainsFunc(r.Commands, func(c rule.Word) bool { return c.Text == name }))
+		if r == nil {
+			return false
+		}
+
+		hasName := func(c rule.Word) bool { return c.Text == name }
+		return name == "" || r.Scale != nil || slices.ContainsFunc(r.Commands, hasName)
 	}
 
 	return slices.ContainsFunc(p.jobs, func(j job.Job) bool {
-		return resultKey(status.FromSchedule, j.Name) == key && (name == "" || j.Command == name)
+		runsCommand := name == "" || j.Command == name
+		return resultKey(status.FromSchedule, j.Name) == key && runsCommand
 	})
 }
 
-// forgetResults drops what is kept about rules, jobs and checks that are not in the scripts any more.
+// forgetResults drops the results of the rules, jobs and checks that are no longer in the scripts.
 func (x *State) forgetResults() {
 	p := x.files()
 	maps.DeleteFunc(x.results, func(key string, kept results) bool { return !p.calls(key, kept.failed) })
@@ -129,20 +144,24 @@ func (x *State) forgetResults() {
 	})
 }
 
-// obstacle returns the failure that keeps an instance from reaching a state: its own, or that of an instance that it
-// runs on. Failures from before a time do not count, nor those that a request is about to end.
+// findBlockingFailure returns the failure that keeps an instance from reaching a state: its own failure, or the failure
+// of an instance that it runs on. It ignores failures from before since, and failures that a request is about to end.
 func (x *Engine) obstacle(i int32, state lifecycle.State, since time.Time) (err error) {
 	var chain []string
 	for ; i >= 0 && state != lifecycle.NotDeployed; i = x.Tree.At(i).Parent {
 		n := x.Tree.At(i)
 		chain = append(chain, n.Path)
+		isInTheWay := n.State == lifecycle.NotDeployed || state == lifecycle.DeployedStarted
+
 		switch {
-		case n.gaveUpSince(since) && (n.State == lifecycle.NotDeployed || state == lifecycle.DeployedStarted):
+		case n.gaveUpSince(since) && isInTheWay:
 			err = n.failureError()
 		case !n.Machine || n.Since.Before(since):
+			// The remaining cases are for machines whose state has changed recently.
 		case n.State == lifecycle.NotDeployed && x.Dead(n.Path):
 			return i18n.Errorf("%s: its machine is dead", n.Path)
 		case n.Failure == nil:
+			// The machine has no failure.
 		case n.State == lifecycle.NotDeployed, n.State == lifecycle.Problem && x.Tree.Is(i, SetupFailed):
 			return n.failureError()
 		}
@@ -157,6 +176,7 @@ func (x *Engine) obstacle(i int32, state lifecycle.State, since time.Time) (err 
 	return err
 }
 
+// failureError returns the failure of the instance as an error, with its output if there is any.
 func (n Instance) failureError() error {
 	if n.Failure.Output() == "" {
 		return i18n.Errorf("%s: %s", n.Path, n.Failure)
@@ -164,7 +184,8 @@ func (n Instance) failureError() error {
 	return i18n.Errorf("%s: %s; %s", n.Path, n.Failure, n.Failure.Cause.Output)
 }
 
-// lastKnown reports whether the state of deployed software is only the last one that its silent machine has reported.
+// isStateStale reports whether the state of deployed software is only the last state that its silent machine has
+// reported.
 func (x *Engine) lastKnown(i int32) bool {
 	n := x.Tree.At(i)
 	return !n.Machine && n.State != lifecycle.NotDeployed && x.Tree.At(x.Tree.At(i).Host).State == lifecycle.Problem

@@ -63,7 +63,7 @@ func (x *Engine) SetRule(op operation.SetRule) error {
 	return nil
 }
 
-// occur takes an event and starts the commands of the rules that react to it.
+// dispatchEvent passes an event to the rollout and the rules, and starts the commands of the rules that react to it.
 func (x *Engine) occur(o reaction.Occurrence) {
 	x.Rollout.Occurred(o)
 	x.renewCauses(o)
@@ -81,14 +81,14 @@ func (x *Engine) occur(o reaction.Occurrence) {
 	x.launch(x.rules.Occur(rules, o, world{x}))
 
 	for i := range rules {
-		// An event that begins moves the time at which the rule can run, which users see.
+		// The first occurrence of an event changes the time at which the rule can run, which users see.
 		if r := &rules[i]; r.Effect != reaction.Other && x.rules.Records[reaction.Key(r, o.Instance)].InRow == 1 {
 			x.Host.Mark(Shown)
 		}
 	}
 }
 
-// Raise takes an event from a user. Its instance exists.
+// Raise handles an event that a user raises by hand. Its instance must exist.
 func (x *Engine) Raise(op operation.Raise) {
 	x.occur(reaction.Occurrence{
 		Event:    op.Event,
@@ -100,7 +100,7 @@ func (x *Engine) Raise(op operation.Raise) {
 	})
 }
 
-// launch queues the commands of rules.
+// queueRuleCommands queues the commands of the rules that have fired, and emits their alarms.
 func (x *Engine) launch(fired []reaction.Firing) {
 	if len(fired) > 0 {
 		x.Host.Mark(Shown)
@@ -114,9 +114,9 @@ func (x *Engine) launch(fired []reaction.Firing) {
 
 		last := f.Cause[len(f.Cause)-1]
 		key := reaction.Key(f.Rule, last.Instance)
-		if f.Rule.Effect == reaction.Repaired && !f.Observed && x.Has.Guards &&
-			x.repairQueued(last.Instance) {
-			x.rules.Revoke(key, x.Now) // another rule was first
+		repairs := f.Rule.Effect == reaction.Repaired && !f.Observed
+		if repairs && x.Has.Guards && x.repairQueued(last.Instance) {
+			x.rules.Revoke(key, x.Now) // Another rule has queued the repair first.
 			continue
 		}
 

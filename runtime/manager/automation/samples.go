@@ -10,38 +10,45 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// Readings is what the probes have reported of one instance. It is kept with the instance, and a copy is independent.
+// Readings holds what the probes have reported about one instance. It is stored with the instance, and a copy is
+// independent of the original.
 type Readings struct {
-	samples []sample // by check; replaced, never changed
-	// raised has the last time of each event that has not ended. It is replaced, never changed.
+	// samples has the last result of each check, sorted by check. It is replaced, never changed in place.
+	samples []sample
+	// raised has the last time of each event that has not ended. It is replaced, never changed in place.
 	raised map[string]time.Time
 }
 
 // sample is the last result of a check of an instance.
 type sample struct {
 	message.ProbeReport
-	at      time.Time // when it arrived
-	said    time.Time // when it was sent, by the clock of its agent
-	failing time.Time // since when the check fails; zero if it does not
+	// receivedAt is when the report arrived.
+	at time.Time
+	// sentAt is when the report was sent, by the clock of its agent.
+	said time.Time
+	// failingSince is when the check began to fail. It is zero if the check does not fail.
+	failing time.Time
 
-	parsed  float64 // see parse
+	// parsed and numeric are set by parse.
+	parsed  float64
 	numeric bool
 }
 
-// expires returns when the sample says nothing any more: after three missed checks, and a minute at least.
+// expiresAt returns when the sample becomes meaningless: after three missed checks, and after a minute at the earliest.
 func (s *sample) expires() time.Time { return s.at.Add(max(time.Minute, 3*s.Every)) }
 
-// number returns the measured value; false if there is none, or if it is a text.
+// number returns the measured value. It returns false if there is no value, or if the value is a text.
 func (s *sample) number() (float64, bool) { return s.parsed, s.numeric }
 
-// parse reads the value once, because scans need it often.
+// parse converts the value to a number once, because scans need it often.
 func (s *sample) parse() {
 	n, err := strconv.ParseFloat(s.Value, 64)
 	s.parsed = n
-	s.numeric = s.Failure == "" && err == nil && !math.IsNaN(n) && !math.IsInf(n, 0)
+	isFinite := !math.IsNaN(n) && !math.IsInf(n, 0)
+	s.numeric = s.Failure == "" && err == nil && isFinite
 }
 
-// Reported stores the result of a check. A message that comes twice or late is dropped.
+// Reported stores the result of a check. A message that arrives twice or late is dropped.
 func (x *Engine) Reported(root int32, b *message.ProbeReport, said time.Time) {
 	i, ok := x.Tree.Find(b.Path)
 	if !ok {
@@ -81,10 +88,11 @@ func (x *Engine) Reported(root int32, b *message.ProbeReport, said time.Time) {
 	x.track(&s)
 }
 
-// sampled reacts to a new result of a check. before is the previous one; zero if there is no recent one.
+// reactToSample lets rules and events follow a new result of a check. before is the previous result, or the zero value
+// if there is no recent result.
 func (x *Engine) sampled(i int32, before, s sample) {
 	x.Reconsider(s.Quantity)
-	x.followSample(i, s) // last, because a rule may remove the instance
+	x.followSample(i, s) // This comes last, because a rule may remove the instance.
 }
 
 // samplesOf returns a copy of the recent results of the checks of an instance, since its last start.
@@ -98,11 +106,13 @@ func (x *Engine) samplesOf(i int32, now time.Time) (recent []sample) {
 	return recent
 }
 
+// isCurrent reports whether a sample was received since the last start of the instance, and has not expired.
 func (n *Started) current(s *sample, now time.Time) bool {
 	return !s.at.Before(n.Since) && !now.After(s.expires())
 }
 
-// value returns the newest number that the checks of an instance have measured for a quantity, and when.
+// latestValue returns the newest number that the checks of an instance have measured for a quantity, and when it was
+// received. The time is zero if there is no such number.
 func (n Started) value(quantity string, now time.Time) (value float64, at time.Time) {
 	for k := range n.Readings.samples {
 		if s := &n.Readings.samples[k]; s.Quantity == quantity && n.current(s, now) && s.at.After(at) {
@@ -116,13 +126,16 @@ func (n Started) value(quantity string, now time.Time) (value float64, at time.T
 	return value, at
 }
 
-// aggregate is a quantity over the serving instances of a component.
+// aggregate summarizes a quantity over the serving instances of a component.
 type aggregate struct {
-	count, missing int // of instances with and without a value
+	// count and missing are the numbers of instances with and without a value.
+	count, missing int
 	mean, min, max float64
-	oldest         time.Time // of the values
+	// oldest is the time of the oldest value.
+	oldest time.Time
 }
 
+// aggregateQuantity summarizes the latest values of a quantity over the serving instances of a component.
 func (x *Engine) aggregate(component, quantity string, now time.Time) (g aggregate) {
 	for i, n := range x.Tree.Started(component) {
 		if x.Tree.Is(i, Serving) {
@@ -132,7 +145,7 @@ func (x *Engine) aggregate(component, quantity string, now time.Time) (g aggrega
 	return g
 }
 
-// add counts an instance with its value, or with a zero time one that has none.
+// add counts an instance with its value. A zero time means that the instance has no value.
 func (g *aggregate) add(v float64, at time.Time) {
 	if at.IsZero() {
 		g.missing++

@@ -13,17 +13,18 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
-// crashLoop is the number of failures in a row after which an instance is broken, although it is tried without end. A
-// service with the default pauses reaches it after half a minute.
+// crashLoopTries is the number of consecutive failures after which an instance counts as broken, although it is retried
+// endlessly. A service with the default pauses reaches it after half a minute.
 const crashLoop = 8
 
-// compileScale returns a rule that scales as one whose only command is rule.Scaling.
+// compileScale compiles a rule that scales into a rule whose only command is rule.Scaling.
 func compileScale(r rule.Rule) reaction.Rule {
 	r.Commands = []rule.Word{{Text: rule.Scaling}}
 	return reaction.Rule{Rule: r, Effect: reaction.Scales, Machines: true, Urgent: true}
 }
 
-// Reconsider lets the rules that scale decide again: after a value of a quantity, or with "" after another change.
+// Reconsider lets the rules that scale decide again after a new value of a quantity or, if quantity is "", after
+// another change.
 func (x *Engine) Reconsider(quantity string) {
 	if len(x.scripts) == 0 {
 		return
@@ -32,14 +33,19 @@ func (x *Engine) Reconsider(quantity string) {
 	rules := x.files().rules
 	for i := range rules {
 		r := &rules[i]
-		if r.Scale != nil && (quantity == r.Scale.Quantity.Text || (quantity == "" && x.rules.Accepted[r.Name.Text])) {
+		if r.Scale == nil {
+			continue
+		}
+
+		afterOtherChange := quantity == "" && x.rules.Accepted[r.Name.Text]
+		if quantity == r.Scale.Quantity.Text || afterOtherChange {
 			x.rules.Reconsider(r, x.Now)
 			x.Host.Mark(Stored | Timed)
 		}
 	}
 }
 
-// scaleOrders returns the instructions of rule.Scaling, as a command file would have them.
+// scaleInstructions returns the instructions of rule.Scaling, as a command file would have them.
 func (x *Engine) scaleOrders(z reaction.Resize) (list []order) {
 	bulk := func(verb, path string) {
 		list = append(list, order{
@@ -79,7 +85,8 @@ func (x *Engine) scaleOrders(z reaction.Resize) (list []order) {
 	return list
 }
 
-// noteAddition tells the brakes of a rule what its run has created. The innermost instance says of which kind that is.
+// noteAddition tells the limits of a rule that its run has created the instance at path. The component of the innermost
+// instance determines what is counted.
 func (x *Engine) noteAddition(r *run, path string) {
 	name, _ := reaction.Split(r.key)
 	if of := x.files().rule(name); of != nil && x.Has.Brakes {
@@ -90,6 +97,7 @@ func (x *Engine) noteAddition(r *run, path string) {
 	}
 }
 
+// Progress returns how far the instance at path and the instances below it have come.
 func (x world) Progress(path string) reaction.Progress {
 	i, there := x.Tree.Find(path)
 	if !there {
@@ -98,16 +106,20 @@ func (x world) Progress(path string) reaction.Progress {
 	return x.progress(x.Tree.Below(i))
 }
 
-// progress returns the worst health among some instances, since the last of them has it.
+// worstProgress returns the worst health among some instances, with the latest time at which one of them got that
+// health.
 func (x world) progress(nodes []int32) (worst reaction.Progress) {
 	for _, i := range nodes {
-		if p := x.health(i); p.Health > worst.Health || (p.Health == worst.Health && p.Since.After(worst.Since)) {
+		p := x.health(i)
+		isLaterTie := p.Health == worst.Health && p.Since.After(worst.Since)
+		if p.Health > worst.Health || isLaterTie {
 			worst = p
 		}
 	}
 	return worst
 }
 
+// healthOf returns the health of an instance, since when it has that health, and the reason.
 func (x world) health(i int32) reaction.Progress {
 	n := x.Tree.At(i)
 
@@ -135,7 +147,7 @@ func (x world) health(i int32) reaction.Progress {
 		p.Reason = i18n.Textf("%s does not answer", n.Path)
 		p.Health = reaction.Silent
 		p.Since = x.deadSince(i)
-		if p.Since.IsZero() || x.Restarts { // it never counts as dead
+		if p.Since.IsZero() || x.Restarts { // The machine never counts as dead.
 			p.Since = x.Now
 		}
 	case x.Dead(n.Path):
@@ -149,7 +161,7 @@ func (x world) health(i int32) reaction.Progress {
 		p.Health = reaction.Unresolved
 	case !n.State.Stable():
 		p.Health = reaction.Starting
-	case x.Tree.Is(i, Pending): // its state may be much older than the request
+	case x.Tree.Is(i, Pending): // Its state may be much older than the request.
 		p.Health = reaction.Starting
 		p.Since = x.Now
 	case n.Failure != nil && n.State != lifecycle.DeployedStarted:
@@ -159,7 +171,8 @@ func (x world) health(i int32) reaction.Progress {
 	return p
 }
 
-// stack returns the instances of a component below a node, with those that they run on and those that run on them.
+// stackOf returns the instances of a component in the subtree of i, together with the instances that they run on and
+// the instances that run on them.
 func (x *Engine) stack(i int32, component string) (nodes []int32) {
 	n := x.Tree.At(i)
 	if n.Component == component {
@@ -177,13 +190,14 @@ func (x *Engine) stack(i int32, component string) (nodes []int32) {
 	return nodes
 }
 
+// Pool returns the machines of a rule that scales, and the values that they have measured.
 func (x world) Pool(r *reaction.Rule) (p reaction.Pool) {
 	component := r.Scale.Component.Text
-
 	quantity := r.Scale.Quantity.Text
 	source := valueSource(x.files().measuring, component, quantity)
+
 	var values aggregate
-	own := false // the members measure the quantity themselves
+	own := false // It is true if the members measure the quantity themselves.
 	for _, root := range x.Tree.Roots() {
 		n := x.Tree.At(root)
 
@@ -232,16 +246,19 @@ func (x world) Pool(r *reaction.Rule) (p reaction.Pool) {
 	return p
 }
 
+// Room returns how many of the requested replicas of a machine are allowed, and the limit or invariant that allows no
+// more.
 func (x world) Room(original string, copies int) (room int, limit i18n.Text) {
 	if limits := x.Limits; limits.Limited && limits.Machines-x.Host.MachinesOfRules() < copies {
 		copies = max(limits.Machines-x.Host.MachinesOfRules(), 0)
 		limit = i18n.Textf("the limit for machines of rules is %d", limits.Machines)
 	}
+
 	room, invariant := x.Rollout.Room(original, copies)
 	return room, cmp.Or(invariant, limit)
 }
 
-// scaleStatus completes the status of a rule that scales.
+// addScaleStatus completes the status of a rule that scales.
 func (x world) scaleStatus(r *reaction.Rule, s *status.RuleStatus) {
 	pool, z := x.rules.Resize(r, x.Now, x)
 	s.Events = []string{}

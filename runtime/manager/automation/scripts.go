@@ -16,33 +16,40 @@ import (
 	"github.com/roboconf/workbench/runtime/manager/reaction"
 )
 
-// scripts are the parsed files of an application. They are immutable.
+// parsedScripts holds the parsed script files of an application. It is immutable.
 type scripts struct {
-	rules    []reaction.Rule            // sorted by name
-	waiting  map[string][]reaction.Rule // those that wait for an event
+	// rules are sorted by name.
+	rules []reaction.Rule
+	// rulesByEvent has the rules that wait for each event.
+	waiting  map[string][]reaction.Rule
 	commands map[string]*command.File
-	names    []string // of the commands, sorted
-	jobs     []job.Job
-	probes   []probeCheck
-	// platform are the events of the platform for which rules wait.
+	// commandNames has the sorted keys of commands.
+	names  []string
+	jobs   []job.Job
+	probes []probeCheck
+	// platformEvents are the events of the platform for which rules wait.
 	platform []string
-	// delays are the times for which rules wait until a machine counts as dead.
+	// deadDelays are the times for which rules wait until a machine counts as dead.
 	delays []time.Duration
 	// onChange are the events that probes raise only when their condition begins or ends.
 	onChange map[string]bool
-	// measuring are the components whose probes measure each quantity.
+	// measuring has, for each quantity, the components whose probes measure it.
 	measuring map[string][]string
-	// scarce are the events that probes raise below a threshold.
+	// belowThreshold has the events that probes raise when a value is below a threshold.
 	scarce map[string]bool
 
-	checks     map[string][]measure.Check // by component
-	conditions []condition                // for which rules wait
+	// checks has the checks of each component.
+	checks map[string][]measure.Check
+	// conditions are the conditions for which rules wait.
+	conditions []condition
 
-	lines      []rollout.Line // of the rollout file
-	invariants []rollout.Line // see standingInvariants
+	// lines are the lines of the rollout file.
+	lines []rollout.Line
+	// invariants is the result of standingInvariants.
+	invariants []rollout.Line
 }
 
-// files returns the parsed scripts.
+// parsedFiles returns the parsed scripts, and parses them on first use.
 func (x *State) files() *scripts {
 	if x.parsed == nil {
 		x.parsed = parseScripts(x.scripts)
@@ -50,6 +57,7 @@ func (x *State) files() *scripts {
 	return x.parsed
 }
 
+// parseScripts parses the commands, probes, rules, jobs and the rollout file among the scripts.
 func parseScripts(list []model.Script) *scripts {
 	p := &scripts{commands: map[string]*command.File{}, waiting: map[string][]reaction.Rule{}}
 	for _, s := range list {
@@ -103,15 +111,17 @@ func parseScripts(list []model.Script) *scripts {
 	return p
 }
 
-// deadDelay returns how long a machine must be silent before a rule reacts to an event; false for other events.
+// deadDelay returns how long a machine must be silent before a rule reacts to an event. It returns false for events
+// that are not about dead machines.
 func deadDelay(r *reaction.Rule, event string) (time.Duration, bool) {
-	if event == rule.MachineDead || (event == rule.Problem && r.Effect == reaction.Repaired) {
+	repairsProblem := event == rule.Problem && r.Effect == reaction.Repaired
+	if event == rule.MachineDead || repairsProblem {
 		return rule.DeadAfter, true
 	}
 	return rule.DeadFor(event)
 }
 
-// compile adds to a rule what its commands do, and how often its events are checked.
+// compileRule completes a rule with what its commands do, and with how often its events are checked.
 func (p *scripts) compile(r rule.Rule, every map[string]time.Duration) reaction.Rule {
 	if r.Scale != nil {
 		return compileScale(r)
@@ -156,6 +166,7 @@ func (p *scripts) compile(r rule.Rule, every map[string]time.Duration) reaction.
 	return out
 }
 
+// findRule returns the rule with a name, or nil if there is none.
 func (p *scripts) rule(name string) *reaction.Rule {
 	i := slices.IndexFunc(p.rules, func(r reaction.Rule) bool { return r.Name.Text == name })
 	if i < 0 {
@@ -171,7 +182,8 @@ func RulesAddMachines(files []model.Script) bool {
 	})
 }
 
-// ChangeScripts replaces the scripts of an application, unless that would end a job by a mistake in its file (SCH-3).
+// ChangeScripts replaces the scripts of an application, unless a mistake in the file of a job would end that job
+// (SCH-3).
 func (x *Engine) ChangeScripts(list []model.Script) error {
 	valid := job.Of(list)
 	for _, s := range list {
@@ -187,8 +199,8 @@ func (x *Engine) ChangeScripts(list []model.Script) error {
 	return nil
 }
 
-// setScripts replaces the scripts of an application. Commands that run continue as they were. A rule that does
-// something else now must be accepted again.
+// setScripts replaces the scripts of an application. Commands that are running continue unchanged. A rule that now does
+// something else must be accepted again.
 func (x *Engine) setScripts(list []model.Script) {
 	before := x.files()
 	x.scripts = slices.Clone(list)
@@ -211,13 +223,15 @@ func (x *Engine) setScripts(list []model.Script) {
 
 	x.rules.Forget(func(name, instance string) bool {
 		_, there := x.Tree.Find(instance)
-		return (instance == "" || there) && x.files().rule(name) != nil
+		hasInstance := instance == "" || there
+		return hasInstance && x.files().rule(name) != nil
 	})
 
 	x.Host.Mark(Shown)
 }
 
-// standingInvariants returns the invariants that also hold between rollouts: those without ages and percentages.
+// standingInvariants returns the invariants that also hold between rollouts, which are the invariants without ages and
+// percentages.
 func standingInvariants(list []model.Script) []rollout.Line {
 	return slices.DeleteFunc(rollout.Of(list), func(l rollout.Line) bool {
 		return !l.Kind.Invariant() || l.Aged() || l.Amount.Percent

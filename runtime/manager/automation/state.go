@@ -13,32 +13,45 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
-// State is the scripts of an application, the memory of its rules, its commands and its alarms. Its invariants:
-//   - Only a rule that a user has accepted in its present form begins a run.
-//   - A command waits for all earlier ones, or if it is urgent for those of its rule. No two that have begun have the
-//     same name.
+// State holds the scripts of an application, the memory of its rules, its commands and its alarms.
+//
+// It has these invariants:
+//   - Only a rule that a user has accepted in its current form begins a run.
+//   - A command waits for all earlier commands or, if it is urgent, for the earlier commands of its rule. No two
+//     commands that have begun have the same name.
 //   - A job has at most one command in the queue.
-//   - Each channel has at most one message under way, and maxAlarms that wait.
+//   - Each channel has at most one message under way, and at most maxAlarms alarms that wait.
 //   - An Outside or a Notify is repeated only with the same id.
-//   - Code keeps all on which a decision depends.
+//   - Code stores everything on which a decision depends.
 type State struct {
-	scripts []model.Script // replaced, never changed
+	// scripts is replaced, never changed in place.
+	scripts []model.Script
 	rules   reaction.State
-	runs    []run     // in the order of their arrival, see mayBegin
-	dead    []string  // machines that ended by themselves and were not deployed again
-	looked  time.Time // when the events of the platform were repeated last
-	jobs    schedule.State
-	ran     map[string]time.Time // the last run of each job, by ID
+	// runs is the queue of commands, in the order of their arrival. See mayBegin.
+	runs []run
+	// deadMachines has the machines that exited by themselves and were not deployed again.
+	dead []string
+	// lastPlatformCheck is when the events of the platform were last repeated.
+	looked time.Time
+	jobs   schedule.State
+	// lastJobRun has the time of the last run of each job, by ID.
+	ran map[string]time.Time
 
-	suspended []string             // IDs of jobs; replaced, never changed
-	held      map[string]time.Time // when each condition that holds was raised last
-	repair    repair
-	results   map[string]results // by resultKey
-	trends    map[string]trend   // by the key of a probeCheck
-	outboxes  [len(Channels)]outbox
+	// suspendedJobs has the IDs of the suspended jobs. It is replaced, never changed in place.
+	suspended []string
+	// conditionRaisedAt has, for each condition that holds, when it was last raised.
+	held   map[string]time.Time
+	repair repair
+	// results is indexed by resultKey.
+	results map[string]results
+	// trends is indexed by the key of a probeCheck.
+	trends   map[string]trend
+	outboxes [len(Channels)]outbox
 
-	parsed     *scripts // derived from scripts; nil until it is needed
-	proceeding bool     // commands are being executed
+	// parsed is derived from scripts. It is nil until it is needed.
+	parsed *scripts
+	// advancing is true while advanceQueue executes commands.
+	proceeding bool
 }
 
 // New returns the state of a new application.
@@ -47,7 +60,10 @@ func New(scripts []model.Script) State { return State{scripts: scripts} }
 // Clone returns an independent copy.
 func (x *State) Clone() State {
 	c := *x
-	c.rules, c.runs, c.jobs, c.ran = x.rules.Clone(), cloneRuns(x.runs), x.jobs.Clone(), maps.Clone(x.ran)
+	c.rules = x.rules.Clone()
+	c.runs = cloneRuns(x.runs)
+	c.jobs = x.jobs.Clone()
+	c.ran = maps.Clone(x.ran)
 	c.held = maps.Clone(x.held)
 	c.results = maps.Clone(x.results)
 	c.trends = maps.Clone(x.trends)
@@ -55,19 +71,20 @@ func (x *State) Clone() State {
 	return c
 }
 
-// Scripts returns the files. The caller must not change them.
+// Scripts returns the script files. The caller must not change them.
 func (x *State) Scripts() []model.Script { return x.scripts }
 
 // RolloutLines returns the lines of the rollout file.
 func (x *State) RolloutLines() []rollout.Line { return x.files().lines }
 
-// Invariants returns those of the RolloutLines that also hold between rollouts.
+// Invariants returns the lines of the rollout file that also hold between rollouts.
 func (x *State) Invariants() []rollout.Line { return x.files().invariants }
 
-// Dead reports whether a machine has ended by itself and was not deployed again.
+// Dead reports whether a machine has exited by itself and was not deployed again.
 func (x *State) Dead(path string) bool { return slices.Contains(x.dead, path) }
 
-// Busy reports whether a command runs or waits that is a user's, or can change instances. Others may recur for ever.
+// Busy reports whether the queue has a command that a user has started, or that can change instances. Other commands do
+// not count, because they may recur forever.
 func (x *State) Busy() bool {
 	return slices.ContainsFunc(x.runs, func(r run) bool {
 		all := x.files().commands
@@ -75,10 +92,11 @@ func (x *State) Busy() bool {
 	})
 }
 
-// BeginPush holds the rules that add, remove or repair instances.
+// BeginPush holds back the rules that add, remove or repair instances.
 func (x *State) BeginPush(now time.Time) { x.rules.Push.Begin(now) }
 
-// EndPush lets them run again as soon as all instances are stable. It reports whether a push held them.
+// EndPush lets the rules that BeginPush holds back run again as soon as all instances are stable. It reports whether a
+// push was holding them back.
 func (x *State) EndPush(now time.Time) bool {
 	held := x.rules.Push.Running
 	x.rules.Push.End(now)
@@ -88,7 +106,7 @@ func (x *State) EndPush(now time.Time) bool {
 // PushEnded reports whether Engine.ExpirePush may have something to do.
 func (x *State) PushEnded() bool { return x.rules.Push.Ended() }
 
-// Freeze stops all rules. It reports whether there are some that were not frozen.
+// Freeze stops all rules. It reports whether there were rules that were not frozen yet.
 func (x *State) Freeze() bool {
 	if len(x.files().rules) == 0 || x.rules.Frozen {
 		return false
@@ -97,7 +115,7 @@ func (x *State) Freeze() bool {
 	return true
 }
 
-// HasActiveJobs reports whether a job is not suspended.
+// HasActiveJobs reports whether there is a job that is not suspended.
 func (x *State) HasActiveJobs() bool { return len(x.files().jobs) > len(x.suspended) }
 
 // DropCommands empties the queue, and returns its commands as cancelled.

@@ -8,10 +8,11 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
 
-// Tree gives the instances of an application by number. The scans are its own, because fleets are large.
+// Tree gives access to the instances of an application by number. It implements the scans itself, because fleets are
+// large.
 type Tree interface {
-	Find(path string) (i int32, there bool)
-	// At returns an instance as it is now. One that was removed has no Path.
+	Find(path string) (i int32, found bool)
+	// At returns an instance as it is now. An instance that was removed has no Path.
 	At(i int32) Instance
 	Is(i int32, fact Fact) bool
 	// Roots returns the root instances, the oldest first.
@@ -20,9 +21,10 @@ type Tree interface {
 	Below(i int32) []int32
 	// Software returns the outermost software on a machine that is deployed or requested.
 	Software(i int32) []int32
-	// All yields the instances of a component, by number.
+	// All yields the numbers of the instances of a component.
 	All(component string) iter.Seq[int32]
-	// Started yields the started instances of a component, or with "" of all, by number.
+	// Started yields the started instances of a component or, if component is "", of all components, with their
+	// numbers.
 	Started(component string) iter.Seq2[int32, Started]
 	Machines() iter.Seq2[int32, lifecycle.State]
 	// Count counts the instances of a component in some subtrees, without those that are being removed.
@@ -36,26 +38,31 @@ type Tree interface {
 // Instance is an instance at one moment. It is valid until the next operation.
 type Instance struct {
 	Path, Component string
-	Parent          int32 // -1 for a root
-	Host            int32 // its machine; for a machine, itself
-	Children        []int32
-	Machine         bool
-	Dying           bool // it is deleted when nothing of it is deployed
-	State           lifecycle.State
-	Goal            lifecycle.State // the state that was requested last
-	Since           time.Time
-	Failure         *lifecycle.Failure
-	Readings        *Readings
+	// Parent is -1 for a root instance.
+	Parent int32
+	// Host is the machine of the instance. A machine is its own host.
+	Host     int32
+	Children []int32
+	Machine  bool
+	// Dying means that the instance is deleted as soon as no part of it is deployed.
+	Dying bool
+	State lifecycle.State
+	// Goal is the state that was requested last.
+	Goal     lifecycle.State
+	Since    time.Time
+	Failure  *lifecycle.Failure
+	Readings *Readings
 }
 
-// Started is what probes need of a started instance. It is small, because each report can cause a scan.
+// Started holds what probes need to know about a started instance. It is small, because each report can cause a scan.
 type Started struct {
 	Component string
 	Since     time.Time
 	Readings  *Readings
 }
 
-// probed returns no readings and no component for an instance that is not started.
+// asStarted returns what probes need to know about the instance. The result has no readings and no component if the
+// instance is not started.
 func (n Instance) probed() Started {
 	if n.State != lifecycle.DeployedStarted {
 		return Started{Readings: &Readings{}}
@@ -71,20 +78,20 @@ const (
 	Serving     Fact = iota // it is started, can be reached, gets requests, and is not about to stop
 	Reachable               // its agent has the model and answers
 	Pending                 // a request for it is not answered yet
-	Leaving                 // its stop or removal, or that of an instance above it, is under way
+	Leaving                 // its stop or removal, or the stop or removal of an instance above it, is under way
 	Drained                 // its exports are withdrawn for a stop
-	Withdrawn               // the exports of its machine are withdrawn, because it is silent
-	SetupFailed             // of its machine
+	Withdrawn               // the exports of its machine are withdrawn, because the machine is silent
+	SetupFailed             // the set-up of its machine has failed
 	Added                   // a command has created it
 )
 
-// Change is what has happened to an instance.
+// Change describes what has happened to an instance.
 type Change struct {
 	Path     string
 	From, To lifecycle.State
 	Created  bool
-	Failed   bool // it has a failure
-	Died     bool // its machine has ended by itself
+	Failed   bool // the instance has a failure
+	Died     bool // its machine has exited by itself
 }
 
 func (n Instance) shouldRun() bool { return n.Goal == lifecycle.DeployedStarted }
@@ -94,7 +101,7 @@ func (x *Engine) started(path string) bool {
 	return there && x.Tree.At(i).State == lifecycle.DeployedStarted
 }
 
-// subtree returns the instances from a path down, or with "" all, breadth first.
+// subtree returns the instance at path and its descendants, breadth first, or all instances if path is "".
 func (x *Engine) subtree(path string) []int32 {
 	if i, there := x.Tree.Find(path); there {
 		return x.Tree.Below(i)
@@ -112,7 +119,7 @@ func (x *Engine) subtree(path string) []int32 {
 	return all
 }
 
-// allOf returns the paths of the instances of exactly this component, sorted.
+// pathsOf returns the sorted paths of the instances of exactly this component.
 func (x *Engine) allOf(component string) (paths []string) {
 	for i := range x.Tree.All(component) {
 		paths = append(paths, x.Tree.At(i).Path)
@@ -121,6 +128,7 @@ func (x *Engine) allOf(component string) (paths []string) {
 	return paths
 }
 
+// machineOf returns the path of the machine of the instance at path, or "" if there is no such instance.
 func (x *Engine) machineOf(path string) string {
 	if i, ok := x.Tree.Find(path); ok {
 		return x.Tree.At(x.Tree.At(i).Host).Path

@@ -10,12 +10,13 @@ import (
 	"github.com/roboconf/workbench/runtime/status"
 )
 
-// View returns the rules and commands of an application.
+// View returns the status of the rules, jobs, probes and commands of an application.
 func (x *Engine) View() status.Automation {
 	view := status.Automation{Scripts: x.scripts, Frozen: x.rules.Frozen, Limits: x.Limits}
 	view.Probes = x.probeStatuses(x.Now)
 	view.AlarmTexts = append(x.rules.Alarms(world{x}), x.lastingAlarms(view.Probes)...)
-	view.Alarms, view.Unrepaired = i18n.Strings(view.AlarmTexts), x.rules.SickAlarms(world{x})
+	view.Alarms = i18n.Strings(view.AlarmTexts)
+	view.Unrepaired = x.rules.SickAlarms(world{x})
 
 	rules := x.files().rules
 	for i := range rules {
@@ -41,6 +42,7 @@ func (x *Engine) View() status.Automation {
 	return view
 }
 
+// ruleStatus returns the status of one rule.
 func (x *Engine) ruleStatus(r *reaction.Rule, now time.Time, w world) status.RuleStatus {
 	s := status.RuleStatus{Name: r.Name.Text, Any: r.Any, Accepted: x.rules.Accepted[r.Name.Text]}
 	s.Result = x.withRepairState(x.results[resultKey(status.FromRule, s.Name)].last)
@@ -53,7 +55,7 @@ func (x *Engine) ruleStatus(r *reaction.Rule, now time.Time, w world) status.Rul
 	}
 
 	instance := ""
-	for key, rec := range x.rules.Records { // the latest counts, so the order does not matter
+	for key, rec := range x.rules.Records { // The latest record counts, so the order does not matter.
 		name, of := reaction.Split(key)
 		if name != s.Name {
 			continue
@@ -71,14 +73,15 @@ func (x *Engine) ruleStatus(r *reaction.Rule, now time.Time, w world) status.Rul
 			s.Observed = !s.Accepted && !slices.ContainsFunc(rec.Recent, rec.Last.Equal)
 		}
 
-		if rec.Latest.After(s.Event) || (rec.Latest.Equal(s.Event) && of < instance) {
+		winsTie := rec.Latest.Equal(s.Event) && of < instance
+		if rec.Latest.After(s.Event) || winsTie {
 			s.Event = rec.Latest
 			instance = of
 		}
 	}
 
-	if hold := x.rules.Holds(r, instance, now, w); !s.Event.IsZero() ||
-		hold.Until.IsZero() || hold.Until.Equal(x.rules.Push.Until) {
+	hold := x.rules.Holds(r, instance, now, w)
+	if !s.Event.IsZero() || hold.Until.IsZero() || hold.Until.Equal(x.rules.Push.Until) {
 		s.HoldText = hold.Reason
 		s.Until = hold.Until
 	}
