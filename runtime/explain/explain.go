@@ -35,44 +35,53 @@ const (
 	External        Code = "external"         // Prefix belongs to another application
 	Deadlock        Code = "deadlock"         // Cycle: each instance waits for the next
 	Failed          Code = "failed"           // the last try failed
-	Retried         Code = "retried"          // a failed start is tried again automatically, for the Count-th time
+	Retried         Code = "retried"          // a failed start is retried automatically; Count is the number of the next try
 	Done            Code = "done"             // a job that has succeeded
 	Unreachable     Code = "unreachable"      // the machine Other of Path is unreachable; State is the last known state
 	Withdrawn       Code = "withdrawn"        // the exports of Path are withdrawn while it is unreachable
 	UsesUnreachable Code = "uses-unreachable" // Path uses Other, which is unreachable
 	More            Code = "more"             // Count more instances can export Prefix
 	Printed         Code = "printed"          // the last line of output of the failure Fail
-	Crashes         Code = "crashes"          // the service at Path has ended by itself Count times
+	Crashes         Code = "crashes"          // the service at Path has exited by itself Count times
 	Awaited         Code = "awaited"          // the process of a service runs, but has not been ready yet
 	ReadyWhen       Code = "ready-when"       // Other describes the check that such a service has to pass
-	MustReturn      Code = "must-return"      // the start recipe of Path runs for long
+	MustReturn      Code = "must-return"      // the start recipe of Path has run for a long time
 	Requested       Code = "requested"        // the agent has not begun the request for the state Wanted
 	Queued          Code = "queued"           // the request for Path waits for the Recipe of Other
-	ReplayWaits     Code = "replay-waits"     // the machine of Path has lost its disk again and again
+	ReplayWaits     Code = "replay-waits"     // the machine of Path has lost its disk repeatedly
 	Draining        Code = "draining"         // the stop of Path waits for the importers in Other
 	Outdated        Code = "outdated"         // Path needs Upgrade to run what the model says
 )
 
-// Reason is a reason, with the reasons that cause it.
+// Reason is one part of an explanation. Behind has the reasons that cause it.
 type Reason struct {
-	Code   Code
-	Path   string // of the instance that the reason is about
-	State  lifecycle.State
-	Other  string   // the parent or the machine
-	Prefix string   // the prefix of the import
-	Types  []string // components that export Prefix; see also ForOthers
-	Cycle  []string // paths; the first one is repeated at the end
+	Code Code
+	// Path is the path of the instance that the reason is about.
+	Path  string
+	State lifecycle.State
+	// Other is the path of a related instance, such as the parent or the machine.
+	Other string
+	// Prefix is the prefix of the import.
+	Prefix string
+	// Types are the components that export Prefix. See also ForOthers.
+	Types []string
+	// Cycle has the paths of a deadlock, with the first path repeated at the end.
+	Cycle  []string
 	Count  int
 	Fail   *lifecycle.Failure
 	Behind []Reason
 
-	Word    string        // for the state of Path, if it says more than State; see Word
-	Recipe  string        // the operation that runs
-	Lasted  time.Duration // how long that has run; 0 if it is not known
+	// Word names the state of Path if that says more than State. See the function Word.
+	Word string
+	// Recipe is the operation that is running.
+	Recipe string
+	// Lasted is how long that operation has run, or 0 if that is not known.
+	Lasted  time.Duration
 	Wanted  lifecycle.State
 	Upgrade message.Upgrade
 
-	Text i18n.Text `json:",omitempty"` // Word as a value, or Other for ReadyWhen
+	// Text is the translatable form of Word or, for ReadyWhen, of Other.
+	Text i18n.Text `json:",omitempty"`
 }
 
 // Verb is a kind of action for the user.
@@ -104,21 +113,22 @@ type Answer struct {
 	Path    string
 	State   lifecycle.State
 	Reasons []Reason
-	Advice  []Advice // the most useful action first
+	// Advice lists the most useful action first.
+	Advice []Advice
 }
 
-// shown is the maximum number of exporting instances that are listed for a prefix.
+// maxListedExporters is the maximum number of exporting instances that are listed for a prefix.
 const shown = 5
 
-// patience is how long a start recipe runs before it is suspected to stay in the foreground.
+// foregroundSuspicionDelay is how long a start recipe may run before it is suspected of staying in the foreground.
 const patience = 10 * time.Second
 
-// Why is Present.Why without durations.
+// Why is like Present.Why, but its answer has no durations.
 func Why(g *model.Graph, statuses []manager.Status, path string) Answer {
 	return At(time.Time{}, g, statuses).Why(path)
 }
 
-// Why explains why an instance is not started, or that it is.
+// Why explains why an instance is not started, or confirms that it is.
 func (p *Present) Why(path string) Answer {
 	s := p.status(path)
 	if s == nil {
@@ -130,20 +140,24 @@ func (p *Present) Why(path string) Answer {
 	return Answer{Path: path, State: s.State, Reasons: reasons, Advice: w.advice}
 }
 
+// explainer collects the reasons and the advice for one Answer.
 type why struct {
 	*Present
-	above     []string        // the instances being explained, the outermost first
-	explained map[string]bool // instances already explained
+	// stack has the paths of the instances that are being explained, the outermost first.
+	above []string
+	// explained has the paths of the instances that were already explained.
+	explained map[string]bool
 	advice    []Advice
 }
 
+// addAdvice adds an advice to the answer, unless the answer already has it.
 func (w *why) advise(a Advice) {
 	if !slices.Contains(w.advice, a) {
 		w.advice = append(w.advice, a)
 	}
 }
 
-// adviseSilent gives the advice for a machine whose agent does not answer.
+// adviseOnSilentMachine adds the advice for a machine whose agent does not answer.
 func (w *why) adviseSilent(machine *manager.Status) {
 	if u := machine.Unreachable; u != nil && u.Restarts {
 		w.advise(Advice{Verb: Await, Path: machine.Path})
@@ -151,7 +165,7 @@ func (w *why) adviseSilent(machine *manager.Status) {
 	w.advise(Advice{Verb: Revive, Path: machine.Path})
 }
 
-// reasons explains one instance.
+// explainInstance returns the reasons for the state of an instance, or nil if they were already given.
 func (w *why) reasons(s *manager.Status) []Reason {
 	if at := slices.Index(w.above, s.Path); at >= 0 {
 		return []Reason{w.deadlock(slices.Concat(w.above[at:], []string{s.Path}))}
@@ -188,7 +202,8 @@ func (w *why) reasons(s *manager.Status) []Reason {
 	return w.software(s)
 }
 
-// deadlock describes a cycle. The advice is to make the import of its last instance optional.
+// explainDeadlock describes a cycle of instances that wait for each other. It advises making the import of the last
+// instance optional.
 func (w *why) deadlock(cycle []string) Reason {
 	last := w.status(cycle[len(cycle)-2])
 	for _, p := range w.missing(last) {
@@ -199,12 +214,12 @@ func (w *why) deadlock(cycle []string) Reason {
 	return Reason{Code: Deadlock, Path: cycle[0], Cycle: cycle}
 }
 
-// machine explains a machine that is not started.
+// explainMachine explains a machine that is not started.
 func (w *why) machine(s *manager.Status) []Reason {
 	switch s.State {
 	case lifecycle.NotDeployed:
 		r := w.failure(s)
-		if len(r) == 0 { // otherwise a deployment was requested
+		if len(r) == 0 { // Otherwise a deployment was requested.
 			r = []Reason{{Code: NotAsked, Path: s.Path, State: s.State}}
 		}
 
@@ -228,7 +243,8 @@ func (w *why) machine(s *manager.Status) []Reason {
 	return w.working(s)
 }
 
-// machineOf explains how the machine of an instance prevents its start; nil when the machine is started.
+// explainBlockingMachine explains how the machine of an instance prevents its start. It returns nil if the machine is
+// started.
 func (w *why) machineOf(s *manager.Status) []Reason {
 	machine := w.machineAbove(s)
 	if machine == nil || machine.State == lifecycle.DeployedStarted {
@@ -252,11 +268,12 @@ func (w *why) machineOf(s *manager.Status) []Reason {
 	return []Reason{r}
 }
 
-// software explains an instance on a started machine.
+// explainSoftware explains an instance that is not started although its machine is.
 func (w *why) software(s *manager.Status) []Reason {
 	parent := w.status(model.Parent(s.Path))
 	blocked := parent != nil && parent.State != lifecycle.DeployedStarted
-	if Pending(*s) && (!blocked || *s.Requested != lifecycle.DeployedStarted) {
+	waitsForParent := func() bool { return blocked && *s.Requested == lifecycle.DeployedStarted }
+	if Pending(*s) && !waitsForParent() {
 		return w.requested(s)
 	}
 
@@ -277,7 +294,7 @@ func (w *why) software(s *manager.Status) []Reason {
 	return w.working(s)
 }
 
-// working explains an instance in a transitive state.
+// explainBusy explains an instance in a transitive state.
 func (w *why) working(s *manager.Status) []Reason {
 	r := Reason{Code: Busy, Path: s.Path, State: s.State, Lasted: w.lasted(s)}
 	switch {
@@ -296,12 +313,12 @@ func (w *why) working(s *manager.Status) []Reason {
 	return slices.Concat([]Reason{r}, w.failure(s), w.changes(s))
 }
 
-// stuck reports whether a start recipe runs for so long that it may be a server in the foreground.
+// isStuck reports whether a start recipe has run for so long that it may be a server in the foreground.
 func (p *Present) stuck(s *manager.Status) bool {
 	return recipeOf(s) == lifecycle.Start.String() && !s.Job && p.lasted(s) >= patience
 }
 
-// requested explains a request that the agent has not begun.
+// explainRequest explains a request that the agent has not begun.
 func (w *why) requested(s *manager.Status) []Reason {
 	r := Reason{Code: Requested, Path: s.Path, State: s.State, Wanted: *s.Requested}
 	if !s.Replay.IsZero() {
@@ -320,7 +337,7 @@ func (w *why) requested(s *manager.Status) []Reason {
 	return []Reason{r}
 }
 
-// changes describes the crashes of an instance that runs, and what is about to happen to it.
+// explainChanges describes the crashes of an instance that runs, and what is about to happen to it.
 func (w *why) changes(s *manager.Status) (list []Reason) {
 	if s.Crashes > 0 && !Failing(*s) {
 		list = append(list, Reason{Code: Crashes, Path: s.Path, State: s.State, Count: s.Crashes})
@@ -340,19 +357,19 @@ func (w *why) changes(s *manager.Status) (list []Reason) {
 	return list
 }
 
-// idle explains an instance that waits for a request. It also returns the imports that would be missing.
+// explainIdle explains an instance that waits for a request. It also returns the imports that would be missing.
 func (w *why) idle(s *manager.Status) []Reason {
 	r := Reason{Code: NotAsked, Path: s.Path, State: s.State}
 	if s.State != lifecycle.NotDeployed {
 		r.Code = Stopped
 	}
 
-	if s.Failure != nil && !s.Failure.Next.IsZero() { // it does not need a request
+	if s.Failure != nil && !s.Failure.Next.IsZero() { // The instance needs no request.
 		return append(w.failure(s), w.gaps(s)...)
 	}
 
 	list := w.failure(s)
-	if len(list) == 0 || s.State != lifecycle.NotDeployed { // otherwise a deployment was requested
+	if len(list) == 0 || s.State != lifecycle.NotDeployed { // Otherwise a deployment was requested.
 		list = append([]Reason{r}, list...)
 	}
 
@@ -361,6 +378,7 @@ func (w *why) idle(s *manager.Status) []Reason {
 	return list
 }
 
+// explainUnresolved explains an instance that waits for its imports.
 func (w *why) unresolved(s *manager.Status) []Reason {
 	list := w.gaps(s)
 	failed := w.failure(s)
@@ -371,7 +389,7 @@ func (w *why) unresolved(s *manager.Status) []Reason {
 	return append(list, failed...)
 }
 
-// unreachable explains an instance on a machine whose agent does not answer.
+// explainUnreachable explains an instance on a machine whose agent does not answer.
 func (w *why) unreachable(s *manager.Status) []Reason {
 	list := []Reason{{Code: Unreachable, Path: s.Path, State: s.State, Other: s.Unreachable.Machine}}
 	if s.Unreachable.Withdrawn {
@@ -386,7 +404,7 @@ func (w *why) unreachable(s *manager.Status) []Reason {
 	return list
 }
 
-// uses returns the unreachable instances that an instance imports from.
+// explainUnreachableImports returns a reason for each unreachable instance that an instance imports from.
 func (w *why) uses(s *manager.Status) []Reason {
 	var list []Reason
 	for _, path := range s.UsesUnreachable {
@@ -400,13 +418,13 @@ func (w *why) uses(s *manager.Status) []Reason {
 	return list
 }
 
-// failure describes the present failure.
+// explainFailure describes the current failure of an instance, or returns nil if it has none.
 func (w *why) failure(s *manager.Status) []Reason {
 	if s.Failure == nil || !Failing(*s) {
 		return nil
 	}
 
-	if s.State != lifecycle.Problem { // in PROBLEM, the agent must answer first
+	if s.State != lifecycle.Problem { // In the state PROBLEM, the agent must answer first.
 		w.advise(Advice{Verb: LookInto, Path: s.Path})
 	}
 

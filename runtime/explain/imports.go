@@ -10,12 +10,13 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// gap is a mandatory prefix without an import (LC-50).
+// missingImport is a mandatory prefix for which an instance has no import (LC-50).
 type gap struct {
 	name     string
 	external bool
 }
 
+// missingImports returns the mandatory prefixes that an instance lacks, sorted by name.
 func (p *Present) missing(s *manager.Status) []gap {
 	if p.graph == nil {
 		return nil
@@ -39,7 +40,7 @@ func (p *Present) missing(s *manager.Status) []gap {
 	return list
 }
 
-// gaps explains each missing prefix: which instances could export it, and why they do not.
+// explainMissingImports explains each missing prefix: which instances could export it, and why they do not.
 func (w *why) gaps(s *manager.Status) []Reason {
 	var list []Reason
 	for _, g := range w.missing(s) {
@@ -57,12 +58,13 @@ func (w *why) gaps(s *manager.Status) []Reason {
 	return list
 }
 
-// exporters returns the components that export a prefix, sorted by name.
+// exportingComponents returns the components that export a prefix, sorted by name.
 func (w *why) exporters(prefix string) []string {
+	hasPrefix := func(v model.Variable) bool { return strings.HasPrefix(v.Name, prefix+".") }
+
 	var list []string
 	for _, c := range w.graph.Components() {
-		if slices.ContainsFunc(w.graph.Exports(c),
-			func(v model.Variable) bool { return strings.HasPrefix(v.Name, prefix+".") }) {
+		if slices.ContainsFunc(w.graph.Exports(c), hasPrefix) {
 			list = append(list, c.Name)
 		}
 	}
@@ -71,13 +73,14 @@ func (w *why) exporters(prefix string) []string {
 	return list
 }
 
-// exporting explains the instances that could export a prefix. Only the first few are listed, those nearest to being
-// started first.
+// explainExporters explains the instances that could export a prefix. It lists only a few, beginning with the instances
+// that are nearest to being started.
 func (w *why) exporting(s *manager.Status, types []string, prefix string) []Reason {
 	var found, others []*manager.Status
 	for i := range w.statuses {
 		switch o := &w.statuses[i]; {
 		case o.Path == s.Path || !slices.Contains(types, o.Component) || !model.Reaches(o.For, o.Path, s.Path):
+			// The instance cannot export the prefix to s.
 		case w.graph.Admits(o.For, s.Component):
 			found = append(found, o)
 		default:
@@ -125,7 +128,7 @@ func (w *why) exporting(s *manager.Status, types []string, prefix string) []Reas
 	return list
 }
 
-// forOthers explains that the instances that export a prefix are only for other types (MOD-117).
+// explainExportsForOthers explains that the instances that export a prefix do so only for other types (MOD-117).
 func (w *why) forOthers(s *manager.Status, others []*manager.Status, prefix string) (list []Reason) {
 	for _, o := range others[:min(len(others), shown)] {
 		types := slices.DeleteFunc(slices.Clone(o.For), func(name string) bool { return name == model.StandInMark })
@@ -140,6 +143,8 @@ func (w *why) forOthers(s *manager.Status, others []*manager.Status, prefix stri
 	return list
 }
 
+// adviseExporter advises adding an instance of one of the types that export a prefix, or declaring the export if no
+// type has it.
 func (w *why) adviseExporter(types []string, prefix string) {
 	if len(types) == 0 {
 		w.advise(Advice{Verb: Declare, Prefix: prefix})
@@ -150,7 +155,7 @@ func (w *why) adviseExporter(types []string, prefix string) {
 	}
 }
 
-// distance returns how far an instance is from being started and reachable.
+// distanceFromStarted returns how far an instance is from being started and reachable.
 func distance(s *manager.Status) int {
 	if s.Unreachable != nil {
 		return 3

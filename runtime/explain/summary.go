@@ -16,16 +16,19 @@ type Present struct {
 	now      time.Time
 	graph    *model.Graph
 	statuses []manager.Status
-	at       map[string]int             // built on first use
-	busy     map[string]*manager.Status // by machine: the instance whose recipe runs; built on first use
+	// indexByPath has the index of each status. It is built on first use.
+	at map[string]int
+	// busyByMachine has the instance whose recipe runs on each machine. It is built on first use.
+	busy map[string]*manager.Status
 }
 
-// At returns the explanations for a moment on the clock of the manager. With a zero time they have no durations.
-// statuses must contain all instances of the application.
+// At returns the explanations for a moment on the clock of the manager. If now is the zero time, they have no
+// durations. statuses must contain all instances of the application.
 func At(now time.Time, g *model.Graph, statuses []manager.Status) *Present {
 	return &Present{now: now, graph: g, statuses: statuses}
 }
 
+// findStatus returns the status of the instance at path, or nil if there is none.
 func (p *Present) status(path string) *manager.Status {
 	if p.at == nil {
 		p.at = make(map[string]int, len(p.statuses))
@@ -41,7 +44,7 @@ func (p *Present) status(path string) *manager.Status {
 	return nil
 }
 
-// machineAbove returns the machine that an instance runs on; nil for none.
+// machineAbove returns the machine that an instance runs on, or nil if there is none.
 func (p *Present) machineAbove(s *manager.Status) *manager.Status {
 	for path := model.Parent(s.Path); path != ""; path = model.Parent(path) {
 		if above := p.status(path); above != nil && above.Machine {
@@ -51,7 +54,8 @@ func (p *Present) machineAbove(s *manager.Status) *manager.Status {
 	return nil
 }
 
-// ahead returns the instance whose recipe keeps the agent from handling the open request of s; nil for none.
+// blockingInstance returns the instance whose recipe keeps the agent from handling the open request of s, or nil if
+// there is none.
 func (p *Present) ahead(s *manager.Status) *manager.Status {
 	if p.busy == nil {
 		p.busy = map[string]*manager.Status{}
@@ -71,11 +75,12 @@ func (p *Present) ahead(s *manager.Status) *manager.Status {
 	return nil
 }
 
-// recipeOf returns the name of the recipe that runs for an instance; "" for none. A service that starts does not
-// occupy its agent.
+// runningRecipe returns the name of the recipe that runs for an instance, or "" if none runs. A service that is
+// starting does not occupy its agent.
 func recipeOf(s *manager.Status) string {
 	switch {
 	case s.Machine:
+		// Machines have no recipes.
 	case s.State == lifecycle.Deploying:
 		return lifecycle.Deploy.String()
 	case s.State == lifecycle.Starting && !s.Service:
@@ -89,7 +94,7 @@ func recipeOf(s *manager.Status) string {
 	return ""
 }
 
-// lasted returns how long an instance has been in its state, in whole seconds; 0 if that is not known.
+// timeInState returns how long an instance has been in its state, in whole seconds, or 0 if that is not known.
 func (p *Present) lasted(s *manager.Status) time.Duration {
 	if p.now.IsZero() || s.Since.IsZero() {
 		return 0
@@ -97,9 +102,9 @@ func (p *Present) lasted(s *manager.Status) time.Duration {
 	return max(0, p.now.Sub(s.Since).Truncate(time.Second))
 }
 
-// Failing reports whether the failure of an instance describes its present state. A status also keeps that of an
-// earlier try while the next one runs, and that of a stop after the next start. A service whose process ended fails
-// until it is ready again, because its tries may follow each other within a second.
+// Failing reports whether the failure of an instance describes its current state. A status also keeps the failure of an
+// earlier try while the next try runs, and the failure of a stop after the next start. A service whose process has
+// exited counts as failing until it is ready again, because its retries may follow each other within a second.
 func Failing(s manager.Status) bool {
 	f := s.Failure
 	switch {
@@ -120,14 +125,20 @@ func Failing(s manager.Status) bool {
 	return true
 }
 
-// restarts reports whether a service is starting by itself after its process ended. A requested start resets Crashes.
+// isRestartingAfterExit reports whether a service is starting automatically after its process has exited. A requested
+// start resets Crashes.
 func restarts(s manager.Status) bool {
+	if !s.Service || s.State != lifecycle.Starting || s.Crashes <= 0 {
+		return false
+	}
+
 	f := s.Failure
-	return s.Service && s.State == lifecycle.Starting && s.Crashes > 0 && !f.Next.IsZero() &&
-		(f.Operation == lifecycle.Crashed || f.Operation == lifecycle.Start.String())
+	hasExited := f.Operation == lifecycle.Crashed || f.Operation == lifecycle.Start.String()
+	return hasExited && !f.Next.IsZero()
 }
 
-// Needs returns what an outdated instance needs to run what the model says; UpToDate if it is not outdated.
+// Needs returns the upgrade that an outdated instance needs to run what the model says, or UpToDate if it is not
+// outdated.
 func Needs(s manager.Status) message.Upgrade {
 	if s.Outdated != "" {
 		return max(s.Upgrade, message.Restart)
@@ -138,19 +149,26 @@ func Needs(s manager.Status) message.Upgrade {
 // Pending reports whether an instance has not begun to follow its last request.
 func Pending(s manager.Status) bool {
 	r := s.Requested
-	return r != nil && *r != s.State && s.State.Stable() && !(*r == lifecycle.DeployedStarted && s.State.Waits())
+	if r == nil || *r == s.State {
+		return false
+	}
+
+	waitsToStart := *r == lifecycle.DeployedStarted && s.State.Waits()
+	return s.State.Stable() && !waitsToStart
 }
 
 // Summary is the state of an instance in one line.
 type Summary struct {
-	Word i18n.Text // see Word
+	// Word is the result of the function Word.
+	Word i18n.Text
 	// Reasons are short sentences, the most important first.
 	Reasons []i18n.Text
 	// Output is the last line that a failed recipe or service printed.
 	Output string
 }
 
-// Reason returns the reasons and the output, which says more than the counts that follow the first reason.
+// Reason joins the reasons and the output. The output follows the first reason, because it says more than the counts
+// that come next.
 func (s Summary) Reason() i18n.Text {
 	return i18n.Join(", ", slices.Insert(slices.Clone(s.Reasons), min(1, len(s.Reasons)), i18n.Raw(s.Output))...)
 }
@@ -161,11 +179,13 @@ func (s Summary) Words() i18n.Text { return i18n.Join(": ", s.Word, s.Reason()) 
 // String returns Words in English.
 func (s Summary) String() string { return s.Words().String() }
 
-// Summary returns the word for the state of an instance, and why it is so now.
+// Summary returns the word for the state of an instance, and the reasons for that state.
 func (p *Present) Summary(s manager.Status) Summary {
 	sum := Summary{Word: Word(s)}
+	isUnreachable := s.Unreachable != nil && !s.Machine
+
 	switch {
-	case s.Unknown || (s.Unreachable != nil && !s.Machine):
+	case s.Unknown || isUnreachable:
 		sum.Reasons = []i18n.Text{Doubt(s)}
 	case Failing(s) && s.Failure != nil:
 		sum.Reasons = p.failureWords(s)

@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/runtime/message"
 )
 
-// Word returns the short name of the present state of an instance, such as "started", "start failed" or "outdated".
+// Word returns the short name of the current state of an instance, such as "started", "start failed" or "outdated".
 func Word(s manager.Status) i18n.Text {
 	switch {
 	case s.Unknown:
@@ -25,6 +25,7 @@ func Word(s manager.Status) i18n.Text {
 	case len(s.Draining) > 0:
 		return "[[state]]draining"
 	case s.State != lifecycle.DeployedStarted:
+		// The name of the state says it all.
 	case Needs(s) != message.UpToDate:
 		return "[[state]]outdated"
 	case s.Job:
@@ -34,6 +35,7 @@ func Word(s manager.Status) i18n.Text {
 	return s.State.Words()
 }
 
+// failedWord returns the short name for the failure of an operation.
 func failedWord(operation string) i18n.Text {
 	switch operation {
 	case lifecycle.Crashed:
@@ -51,7 +53,7 @@ func failedWord(operation string) i18n.Text {
 	return "[[state]]failed"
 }
 
-// Doubt explains why a started instance may not work; "" if nothing indicates this.
+// Doubt explains why a started instance may not work. It returns "" if nothing indicates that.
 func Doubt(s manager.Status) i18n.Text {
 	switch {
 	case s.Unknown:
@@ -65,7 +67,7 @@ func Doubt(s manager.Status) i18n.Text {
 	return ""
 }
 
-// failureWords describes a present failure: what happened, how often, and what follows.
+// failureWords describes a current failure: what happened, how often, and what happens next.
 func (p *Present) failureWords(s manager.Status) []i18n.Text {
 	f := s.Failure
 	list := []i18n.Text{f.Reason()}
@@ -96,7 +98,7 @@ func crashWords(n int) i18n.Text {
 	return i18n.Textf("%d crashes", n)
 }
 
-// progressWords describes an instance that has no present failure.
+// progressWords describes an instance that has no current failure.
 func (p *Present) progressWords(s *manager.Status) []i18n.Text {
 	list := []i18n.Text{Doubt(*s)}
 	switch {
@@ -135,6 +137,7 @@ func (p *Present) queueWords(s *manager.Status) []i18n.Text {
 	return []i18n.Text{requestWords(*s.Requested)}
 }
 
+// requestWords describes a request for the state wanted.
 func requestWords(wanted lifecycle.State) i18n.Text {
 	switch wanted {
 	case lifecycle.DeployedStarted:
@@ -159,10 +162,12 @@ func (p *Present) busyWords(s *manager.Status) []i18n.Text {
 	return append(list, p.readyWords(s))
 }
 
-// readyWords names the check of a service that has been starting for a while; "" for other instances.
+// readyWords names the readiness check of a service that has been starting for a while. It returns "" for other
+// instances.
 func (p *Present) readyWords(s *manager.Status) i18n.Text {
 	const slow = 3 * time.Second
-	if !s.Service || s.State != lifecycle.Starting || p.graph == nil || p.lasted(s) < slow {
+	isStartingService := s.Service && s.State == lifecycle.Starting
+	if !isStartingService || p.graph == nil || p.lasted(s) < slow {
 		return ""
 	}
 
@@ -178,7 +183,7 @@ func (p *Present) readyWords(s *manager.Status) i18n.Text {
 	return "ready when it listens on its port"
 }
 
-// importWords names the mandatory imports that are missing now; "" for none.
+// importWords names the mandatory imports that are missing now, or returns "" if none is.
 func (p *Present) importWords(s *manager.Status) i18n.Text {
 	var names []string
 	for _, g := range p.missing(s) {
@@ -192,6 +197,7 @@ func (p *Present) importWords(s *manager.Status) i18n.Text {
 	return i18n.Textf("waits for %s", strings.Join(names, ", "))
 }
 
+// upgradeWords says what an outdated instance needs, or returns "" for UpToDate.
 func upgradeWords(u message.Upgrade) i18n.Text {
 	return [...]i18n.Text{
 		message.Copy:     "needs its new files",
@@ -201,7 +207,7 @@ func upgradeWords(u message.Upgrade) i18n.Text {
 	}[u]
 }
 
-// pathWords lists the first paths.
+// pathWords lists the first few paths, and counts the rest.
 func pathWords(paths []string) string {
 	const limit = 3
 	if len(paths) <= limit {
@@ -210,7 +216,7 @@ func pathWords(paths []string) string {
 	return fmt.Sprintf("%s (+%d)", strings.Join(paths[:limit], ", "), len(paths)-limit)
 }
 
-// durationWords returns a duration that reads alike in English and French; "" below a second.
+// durationWords formats a duration so that it reads alike in English and French. It returns "" below one second.
 func durationWords(d time.Duration) i18n.Text {
 	switch {
 	case d < time.Second:

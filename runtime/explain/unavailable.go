@@ -6,7 +6,7 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 )
 
-// NotStartable explains why an instance cannot be started; "" if it can.
+// NotStartable explains why an instance cannot be started, or returns "" if it can.
 func NotStartable(s lifecycle.State) i18n.Text {
 	if s == lifecycle.DeployedStarted {
 		return "it is started"
@@ -14,7 +14,7 @@ func NotStartable(s lifecycle.State) i18n.Text {
 	return ""
 }
 
-// NotStoppable explains why an instance cannot be stopped; "" if it can.
+// NotStoppable explains why an instance cannot be stopped, or returns "" if it can.
 func NotStoppable(s lifecycle.State, machine bool) i18n.Text {
 	switch {
 	case machine:
@@ -25,7 +25,7 @@ func NotStoppable(s lifecycle.State, machine bool) i18n.Text {
 	return ""
 }
 
-// NotDeployed explains why an instance cannot be undeployed; "" if it can.
+// NotDeployed explains why an instance cannot be undeployed, or returns "" if it can.
 func NotDeployed(s lifecycle.State) i18n.Text {
 	if s == lifecycle.NotDeployed {
 		return "it is not deployed"
@@ -33,7 +33,7 @@ func NotDeployed(s lifecycle.State) i18n.Text {
 	return ""
 }
 
-// NotForRollout explains why a rollout cannot be paused, continued, promoted or aborted; "" if it can.
+// NotForRollout explains why op cannot pause, continue, promote or abort a rollout, or returns "" if it can.
 func NotForRollout(r manager.RolloutStatus, op manager.Op) i18n.Text {
 	switch paused := r.State == manager.RolloutPaused; {
 	case !r.Open():

@@ -23,8 +23,10 @@ func (r Reason) Words() i18n.Text {
 	return text
 }
 
+// stateWords returns the name of the state of the instance, preferring Word to State.
 func (r Reason) state() i18n.Text { return cmp.Or(i18n.Merge(r.Word, r.Text), r.State.Words()) }
 
+// describeState returns the sentence for the codes that are about states, and "" for other codes.
 func (r Reason) aboutState() i18n.Text {
 	switch r.Code {
 	case Unknown:
@@ -76,6 +78,7 @@ func (r Reason) aboutState() i18n.Text {
 	return ""
 }
 
+// describeImports returns the sentence for the codes that are about imports, and "" for other codes.
 func (r Reason) aboutImports() i18n.Text {
 	switch r.Code {
 	case Missing:
@@ -103,13 +106,14 @@ func (r Reason) aboutImports() i18n.Text {
 	return ""
 }
 
+// describeFailure returns the sentence for the codes Failed and Printed, and "" for other codes.
 func (r Reason) aboutFailure() i18n.Text {
 	switch f := cmp.Or(r.Fail, &lifecycle.Failure{}); {
 	case r.Code == Printed:
 		return i18n.Textf("its last output: %s", f.Cause.Output)
 	case r.Code != Failed:
 		return ""
-	case f.Operation == lifecycle.Crashed || f.Operation == lifecycle.Unready: // it was no try
+	case f.Operation == lifecycle.Crashed || f.Operation == lifecycle.Unready: // The failure was not a try.
 		return f.Words()
 	default:
 		return i18n.Textf("the last try failed: %s", f)
@@ -153,10 +157,12 @@ func (a Advice) Words() i18n.Text {
 type Line struct {
 	Text  string // Words in English
 	Words i18n.Text
-	// Failed is the path of the instance whose failure the line describes; "" for other lines.
+	// Failed is the path of the instance whose failure the line describes. It is "" for other lines.
 	Failed string
-	Path   string // of the instance that a reason is about; "" for advice
-	Depth  int    // of a reason, from 0
+	// Path is the path of the instance that a reason is about. It is "" for advice.
+	Path string
+	// Depth is the nesting level of a reason, starting at 0.
+	Depth int
 	// Explains is Path if the line is about the state of that instance, and deeper lines give the reasons.
 	Explains string
 }
@@ -169,7 +175,7 @@ func (a Answer) Lines() (texts []string) {
 	return texts
 }
 
-// Outline returns the lines of Lines with what they are about.
+// Outline returns the same lines as Lines, each with what it is about.
 func (a Answer) Outline() (lines []Line) {
 	for _, r := range a.Reasons {
 		lines = r.lines(lines, 0)
@@ -182,12 +188,14 @@ func (a Answer) Outline() (lines []Line) {
 	return lines
 }
 
+// appendLines appends the line of the reason, and below it the lines of the reasons that cause it.
 func (r Reason) lines(lines []Line, depth int) []Line {
 	line := newLine(strings.Repeat("  ", depth), r)
 	line.Path = r.Path
 	line.Depth = depth
 
-	if len(r.Behind) > 0 && r.Code != Failed && r.Code != MachineSilent && r.Code != SetupFailed {
+	isAboutState := r.Code != Failed && r.Code != MachineSilent && r.Code != SetupFailed
+	if len(r.Behind) > 0 && isAboutState {
 		line.Explains = r.Path
 	}
 	if r.Fail != nil {

@@ -10,15 +10,18 @@ import (
 	"github.com/roboconf/workbench/simulator/property"
 )
 
-// ages tells old instances from new ones by what became of them in a run without faults. It asks neither the planner
-// nor the guard of the manager, because it checks them.
+// instanceAges tells old instances from new instances by what became of them in a run without faults. It asks neither
+// the planner nor the guard of the manager, because its purpose is to check them.
 type ages struct {
-	changing map[string]bool  // components
-	old      map[string]int32 // by path: the version that an instance has to leave
-	images   map[string]bool  // components whose instances are new once they were undeployed
+	// changing has the components whose instances are either old or new.
+	changing map[string]bool
+	// oldVersions has, by path, the version that an old instance has to leave.
+	old map[string]int32
+	// images has the components whose instances are new once they were undeployed.
+	images map[string]bool
 }
 
-// agesOf returns the ages of an execution that has ended with some statuses.
+// observedAges returns the ages for a finished execution. after has the statuses at its end.
 func agesOf(x *execution, after []manager.Status) ages {
 	a := ages{changing: map[string]bool{}, old: map[string]int32{}}
 	first := map[string]property.Presence{}
@@ -32,7 +35,9 @@ func agesOf(x *execution, after []manager.Status) ages {
 
 	for _, m := range x.moments {
 		for _, p := range m.changes {
-			if was := first[p.Path]; was.Version > 0 && (p.Gone || p.Version > was.Version) {
+			was := first[p.Path]
+			isLeft := p.Gone || p.Version > was.Version
+			if was.Version > 0 && isLeft {
 				a.old[p.Path] = was.Version
 				a.changing[was.Component] = a.changing[was.Component] || !p.Gone
 			}
@@ -51,7 +56,8 @@ func agesOf(x *execution, after []manager.Status) ages {
 		a.changing[p.Component] = a.changing[p.Component] || !has[p.Component]
 	}
 
-	for _, l := range x.plan.Invariants { // its old instances may all be replaced by others
+	// A type with an age in an invariant changes, even if all its old instances are replaced by other instances.
+	for _, l := range x.plan.Invariants {
 		for _, s := range []rollout.Subject{l.Subject, l.Other} {
 			a.changing[s.Type] = a.changing[s.Type] || s.Age != rollout.AnyAge
 		}
@@ -60,8 +66,8 @@ func agesOf(x *execution, after []manager.Status) ages {
 	return a
 }
 
-// plannedAges returns the ages that the plan gives. They serve for a deployment that runs several releases, because all
-// instances of a world begin with one.
+// plannedAges returns the ages that the plan gives. They are used for a deployment that runs several releases, because
+// all instances of a simulated world begin with the same release.
 func plannedAges(x *execution) ages {
 	a := ages{changing: map[string]bool{}, old: map[string]int32{}}
 	order := x.plan.Rollout().Order
@@ -82,8 +88,8 @@ func plannedAges(x *execution) ages {
 	return a
 }
 
-// withImages adds the planned ages of images, for display. A new image comes with a new machine, so the version of its
-// instance does not show it.
+// withImages returns the ages with the planned ages of images added, for display. A new image comes with a new machine,
+// so the version of its instance does not reveal it.
 func (a ages) withImages(g *model.Graph, x *execution) ages {
 	if x.plan.Rollout().Order == nil {
 		return a
@@ -104,14 +110,19 @@ func (a ages) withImages(g *model.Graph, x *execution) ages {
 
 func isOutdated(st manager.Status) bool { return st.Upgrade != 0 || st.Outdated != "" }
 
-// census counts the instances of subjects. A change costs as much as its component has types.
+// census counts the instances of each subject. The cost of a change is proportional to the number of types of its
+// component.
 type census struct {
 	ages
-	graphs  []*model.Graph
-	named   []string            // the types of the invariants
-	types   map[string][]string // by component: itself, and the named types that it is
-	now     map[string]property.Presence
-	removed map[string]bool // another instance at such a path is new
+	graphs []*model.Graph
+	// namedTypes are the types that the invariants name.
+	named []string
+	// types has, for each component, its own name and the named types that it belongs to.
+	types map[string][]string
+	// current has the last known presence of each instance, by path.
+	now map[string]property.Presence
+	// removed has the paths whose instance was removed, so that another instance at such a path is new.
+	removed map[string]bool
 	counts  map[rollout.Subject]rollout.Count
 }
 
@@ -141,6 +152,7 @@ func newCensus(s Scene, x *execution, a ages) *census {
 	return c
 }
 
+// typesOf returns the name of a component and the named types that it belongs to.
 func (c *census) typesOf(component string) []string {
 	types := c.types[component]
 	if types != nil {
@@ -159,20 +171,22 @@ func (c *census) typesOf(component string) []string {
 	return types
 }
 
-// update counts a change, and returns what the instance did before.
+// update counts the new presence of an instance, and returns its previous presence.
 func (c *census) update(p property.Presence) (was property.Presence) {
 	was = c.now[p.Path]
 	c.now[p.Path] = p
 	c.add(was, -1)
 	c.add(p, 1)
 
-	if p.Gone || (p.Machine == "" && c.images[p.Component]) {
+	imageUndeployed := p.Machine == "" && c.images[p.Component]
+	if p.Gone || imageUndeployed {
 		c.removed[p.Path] = true
 	}
 
 	return was
 }
 
+// addToCounts adds n to the counts of all subjects that a running instance belongs to.
 func (c *census) add(p property.Presence, n int) {
 	if !p.Running {
 		return
@@ -188,7 +202,8 @@ func (c *census) add(p property.Presence, n int) {
 				count.Running += n
 			}
 
-			if p.Serving && (age == rollout.AnyAge || age == serves) {
+			servesWithAge := age == rollout.AnyAge || age == serves
+			if p.Serving && servesWithAge {
 				count.Serving += n
 			}
 
@@ -197,6 +212,7 @@ func (c *census) add(p property.Presence, n int) {
 	}
 }
 
+// ageOf returns the age of an instance that has a version.
 func (c *census) age(p property.Presence, version int32) rollout.Age {
 	switch old, leaves := c.old[p.Path]; {
 	case !c.changing[p.Component]:
@@ -207,9 +223,10 @@ func (c *census) age(p property.Presence, version int32) rollout.Age {
 	return rollout.New
 }
 
+// excess returns by how much the current counts break an invariant.
 func (c *census) excess(l *rollout.Line) int { return l.Excess(c.counts[l.Subject], c.counts[l.Other]) }
 
-// concerns reports whether an invariant counts the instances of a component.
+// isCountedBy reports whether an invariant counts the instances of a component.
 func (c *census) concerns(l *rollout.Line, component string) bool {
 	types := c.typesOf(component)
 	return slices.Contains(types, l.Subject.Type) || slices.Contains(types, l.Other.Type)

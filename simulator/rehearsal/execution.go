@@ -11,40 +11,50 @@ import (
 	"github.com/roboconf/workbench/simulator/whatif"
 )
 
-// execution is a plan that the manager of a world executes.
+// execution is a plan that the manager of a simulated world executes.
 type execution struct {
 	World
-	plan    plan.Plan
-	enough  func() bool      // see Scene
-	visitor *visitor.Visitor // nil for none
+	plan plan.Plan
+	// enough is Scene.Enough, or nil.
+	enough func() bool
+	// visitor is nil if the execution has no visitor.
+	visitor *visitor.Visitor
 
-	start  time.Duration
-	begins []time.Duration // of the steps so far, in the time of the world
-	// shown are the same times since the start, with the watches that were skipped.
-	shown      []time.Duration
-	skipped    time.Duration
-	promotions int  // gates that wait for a user
-	passed     int  // number of the last gate that needs no further look
-	abandoned  bool // enough has ended it
+	start time.Duration
+	// beginTimes has the time at which each step has begun so far, on the clock of the world.
+	begins []time.Duration
+	// shownTimes has the same times relative to the start, including the watches that were skipped.
+	shown []time.Duration
+	// skippedTime is the total time of the watches that were cut short.
+	skipped time.Duration
+	// promotions counts the gates that wait for a user.
+	promotions int
+	// passedGate is the number of the last gate that needs no further attention.
+	passed int
+	// abandoned is true if the execution was ended early.
+	abandoned bool
 
 	// Only plans with phases record what the instances do.
 	initial []property.Presence
 	moments []moment
 }
 
-// moment is an event that has changed instances.
+// moment is an event of the world that has changed instances.
 type moment struct {
-	at      time.Duration // since the start
-	begun   int           // number of steps
+	// at is the time since the start.
+	at time.Duration
+	// begun is the number of steps that had begun.
+	begun   int
 	changes []property.Presence
 }
 
-// longestWatch is the longest watch that is waited for. Others are promoted, and their time is added.
+// longestWatch is the longest watch that a rehearsal waits for. Longer watches are promoted, and their time is added.
 const longestWatch = 15 * time.Second
 
-// begin gives the rollout of a plan to the manager of a world.
+// startExecution gives the rollout of a plan to the manager of a world.
 func begin(w World, p plan.Plan) *execution {
-	x, r := &execution{World: w, plan: p, start: w.Now()}, p.Rollout()
+	x := &execution{World: w, plan: p, start: w.Now()}
+	r := p.Rollout()
 	for k, s := range p.Steps {
 		if !simulated(s) {
 			r.Steps[k].Op = nil
@@ -60,9 +70,10 @@ func begin(w World, p plan.Plan) *execution {
 	return x
 }
 
+// elapsed returns the time since the start, including the watches that were skipped.
 func (x *execution) elapsed() time.Duration { return x.Now() - x.start + x.skipped }
 
-// record notes the steps that have begun, and the instances that have changed.
+// recordProgress records the steps that have begun, and the instances that have changed.
 func (x *execution) record() {
 	x.noteBegun(min(x.RolloutBegun(), len(x.plan.Steps)))
 
@@ -75,28 +86,33 @@ func (x *execution) record() {
 	}
 }
 
+// recordBegun records the current time for the steps up to a number that have no time yet.
 func (x *execution) noteBegun(steps int) {
 	for len(x.begins) < steps {
-		x.begins, x.shown = append(x.begins, x.Now()), append(x.shown, x.elapsed())
+		x.begins = append(x.begins, x.Now())
+		x.shown = append(x.shown, x.elapsed())
 	}
 }
 
-// runFor lets the world run for a time, or until something is so.
+// runFor lets the world run for the time d, or until done returns true.
 func (x *execution) runFor(d time.Duration, so func() bool) {
 	for end := x.Now() + d; x.Now() < end && !so() && x.Step(); {
 		x.record()
 	}
 }
 
-// reach lets the world run until a step has begun, and passes the gates before it. It returns false if the world comes
-// to rest first, or begins no step for a long time.
+// runUntilStep lets the world run until a step has begun, and passes the gates before that step. It returns false if
+// the world comes to rest first, or begins no step for a long time.
 func (x *execution) reach(step int) bool {
 	for since := x.Now(); len(x.begins) < step; {
-		begun, before := len(x.begins), x.Now()
+		begun := len(x.begins)
+		before := x.Now()
 		x.passGate()
 		x.runFor(time.Second, func() bool { return len(x.begins) > begun })
 
-		x.abandoned = x.Abandoned() || (x.enough != nil && x.enough())
+		hadEnough := func() bool { return x.enough != nil && x.enough() }
+		x.abandoned = x.Abandoned() || hadEnough()
+
 		switch {
 		case x.abandoned:
 			return false
@@ -110,7 +126,7 @@ func (x *execution) reach(step int) bool {
 	return true
 }
 
-// finish lets the world come to rest. Steps that never begin get that time.
+// runToEnd lets the world come to rest. Steps that never begin get that time as their beginning.
 func (x *execution) finish() {
 	x.reach(len(x.plan.Steps) + 1)
 	x.noteBegun(len(x.plan.Steps))
@@ -146,7 +162,7 @@ func (x *execution) passGate() {
 	x.record()
 }
 
-// lasts returns the time until the end of the rollout, or until the last change of a state if that is later.
+// totalDuration returns the time until the end of the rollout, or until the last change of a state if that is later.
 func (x *execution) lasts(h history) time.Duration {
 	end := x.start
 	if len(h.states) > 0 {

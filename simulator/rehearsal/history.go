@@ -15,16 +15,20 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// history is what happened to the instances.
+// history records what happened to the instances during an execution. An instance is called kept if it is started both
+// before and after the plan.
 type history struct {
 	before, after []manager.Status
 	states        []trace.Entry
-	healthy       []int            // how many kept instances are started before each of the states, and at the end
-	waits         []trace.Entry    // the states in which a kept instance loses an import
-	below         map[string][]int // by path: the indexes of the states of that instance and of those below it
+	// healthy has the number of started kept instances before each entry of states, and at the end.
+	healthy []int
+	// importLosses has the entries of states in which a kept instance loses an import.
+	waits []trace.Entry
+	// statesBelow has, by path, the indexes in states of the entries of that instance and of the instances below it.
+	below map[string][]int
 }
 
-// newHistory returns the history of a world since an entry of its trace.
+// newHistory returns the history of a world since the entry from of its trace.
 func newHistory(w World, before []manager.Status, from int) history {
 	h := history{before: before, after: w.Statuses(), below: map[string][]int{}}
 	started := h.kept()
@@ -43,7 +47,8 @@ func newHistory(w World, before []manager.Status, from int) history {
 
 		count := h.healthy[len(h.states)]
 		was, kept := started[e.Path]
-		if is := e.To == lifecycle.DeployedStarted.String(); was && !is {
+		is := e.To == lifecycle.DeployedStarted.String()
+		if was && !is {
 			started[e.Path] = false
 			count--
 		} else if kept && !was && is {
@@ -62,7 +67,7 @@ func newHistory(w World, before []manager.Status, from int) history {
 	return h
 }
 
-// kept returns the instances that are started before and after the plan, each with true.
+// keptInstances returns the set of instances that are started both before and after the plan.
 func (h history) kept() map[string]bool {
 	kept := map[string]bool{}
 	for _, st := range h.before {
@@ -81,8 +86,8 @@ func (h history) kept() map[string]bool {
 	return kept
 }
 
-// outages returns how long the kept instances are not started, the longest first. An instance on another one that
-// stops counts for that one.
+// outages returns how long each kept instance was not started, the longest first. The outage of an instance whose
+// parent also stops is merged into the outage of the parent.
 func (h history) outages() (list []api.Outage) {
 	kept := h.kept()
 	since := map[string]time.Duration{}
@@ -91,6 +96,7 @@ func (h history) outages() (list []api.Outage) {
 		began, stopped := since[e.Path]
 		switch started := e.To == lifecycle.DeployedStarted.String(); {
 		case !kept[e.Path]:
+			// Only kept instances have outages.
 		case started && stopped:
 			sum[e.Path] += e.At - began
 			delete(since, e.Path)
@@ -99,10 +105,11 @@ func (h history) outages() (list []api.Outage) {
 		}
 	}
 
-	for _, st := range h.after { // parents come first
+	for _, st := range h.after { // Parents come first.
 		lasts, stops := sum[st.Path]
 		switch last := len(list) - 1; {
 		case !stops:
+			// The instance had no outage.
 		case last >= 0 && model.Within(st.Path, list[last].Path):
 			list[last].Lasts = max(list[last].Lasts, api.Span(lasts))
 		default:
@@ -114,20 +121,21 @@ func (h history) outages() (list []api.Outage) {
 	return list
 }
 
-// losesImport reports whether an instance that ran has to wait for an import. One that is starting also passes that
-// state.
+// losesImport reports whether an entry shows that a running instance has to wait for an import. The previous state
+// matters, because an instance that is starting also passes through the state Unresolved.
 func losesImport(e trace.Entry) bool {
 	return e.To == lifecycle.Unresolved.String() &&
 		(e.From == lifecycle.DeployedStarted.String() || e.From == lifecycle.Stopping.String())
 }
 
-// between returns the range of the entries from a time to another one.
+// entriesBetween returns the range of the indexes of the entries between two times, inclusive.
 func between(list []trace.Entry, begins, ends time.Duration) (from, to int) {
-	return sort.Search(len(list), func(k int) bool { return list[k].At >= begins }),
-		sort.Search(len(list), func(k int) bool { return list[k].At > ends })
+	from = sort.Search(len(list), func(k int) bool { return list[k].At >= begins })
+	to = sort.Search(len(list), func(k int) bool { return list[k].At > ends })
+	return from, to
 }
 
-// during describes the kept instances from a time to another one.
+// summarizePeriod describes the kept instances between two times.
 func (h history) during(begins, ends time.Duration) api.RehearsedStep {
 	out := api.RehearsedStep{Kept: h.healthy[0], Healthy: h.healthy[0]}
 	if from, to := between(h.states, begins, ends); from < to {
@@ -146,7 +154,7 @@ func (h history) during(begins, ends time.Duration) api.RehearsedStep {
 	return out
 }
 
-// end returns when a step had its effect.
+// stepEnd returns when a step that began at a given time had its effect.
 func (h history) end(s plan.Step, begins time.Duration) time.Duration {
 	want := lifecycle.NotDeployed
 	switch s.Kind {
@@ -155,6 +163,7 @@ func (h history) end(s plan.Step, begins time.Duration) time.Duration {
 	case plan.Stop:
 		want = lifecycle.DeployedStopped
 	case plan.Undeploy:
+		// The instance ends up not deployed.
 	default:
 		return begins
 	}

@@ -14,12 +14,14 @@ import (
 	"github.com/roboconf/workbench/simulator/property"
 )
 
-// blame reports whether the rollout is responsible for a change of an instance, when some steps have begun.
+// blameFunc reports whether the rollout is responsible for a change of an instance. begun is the number of steps that
+// have begun.
 type blame func(was, is property.Presence, begun int) bool
 
+// blameAlways is the blameFunc for a run without faults.
 func always(_, _ property.Presence, _ int) bool { return true }
 
-// violations returns for each invariant the first event by which the rollout made it worse, and worse than at the
+// findViolations returns, for each invariant, the first event by which the rollout made it worse, and worse than at the
 // start.
 func violations(c *census, x *execution, blamed blame) (list []api.Violation) {
 	lines := x.plan.Invariants
@@ -62,7 +64,7 @@ func violations(c *census, x *execution, blamed blame) (list []api.Violation) {
 	return list
 }
 
-// shownNumber returns the number under which users see a step: that of its phase, if there are phases.
+// shownNumber returns the number under which users see a step, which is the number of its phase if the plan has phases.
 func shownNumber(p plan.Plan, step int) int {
 	if len(p.Phases) == 0 {
 		return step
@@ -71,15 +73,17 @@ func shownNumber(p plan.Plan, step int) int {
 	return min(at+1, len(p.Phases))
 }
 
+// isViolated reports whether the rehearsal has a violation of the cited invariant.
 func isViolated(r *api.Rehearsal, cited string) bool {
 	return slices.ContainsFunc(r.Violations, func(v api.Violation) bool { return v.Invariant.String() == cited })
 }
 
-// holding describes the invariants that held at the start, and that no step has broken.
+// describeHeldInvariants describes the invariants that held at the start, and that no step has broken.
 func holding(r *api.Rehearsal, lines []rollout.Line) (texts []i18n.Text) {
 	for _, l := range lines {
 		switch {
 		case isViolated(r, l.Cite()) || slices.Contains(r.BrokenBefore, i18n.Raw(l.Cite())):
+			// The invariant did not hold.
 		case l.Kind == rollout.AtLeast:
 			texts = append(texts, i18n.Textf("never fewer than %s %s", l.Amount, l.Subject))
 		case l.Kind == rollout.AtMost:
@@ -94,7 +98,8 @@ func holding(r *api.Rehearsal, lines []rollout.Line) (texts []i18n.Text) {
 	return texts
 }
 
-// serving returns the series of the types that change, have a minimum, or stop to serve altogether.
+// servingSeries returns the number of serving instances over time, for the types that change, have a minimum, or stop
+// serving altogether.
 func serving(c *census, x *execution) (list []api.Series) {
 	all := map[string][]api.Sample{}
 	shown := maps.Clone(c.changing)
@@ -135,7 +140,11 @@ func serving(c *census, x *execution) (list []api.Series) {
 	}
 
 	for _, typ := range slices.Sorted(maps.Keys(all)) {
-		if shown[typ] && (slices.Contains(c.named, typ) || !servesNobody(c.graphs[0], typ)) {
+		if !shown[typ] {
+			continue
+		}
+
+		if slices.Contains(c.named, typ) || !servesNobody(c.graphs[0], typ) {
 			list = append(list, api.Series{Type: typ, Samples: all[typ]})
 		}
 	}
@@ -143,17 +152,22 @@ func serving(c *census, x *execution) (list []api.Series) {
 	return list
 }
 
-// servesNobody reports whether a type is the machine or the job of an image. Each new image replaces those, which is no
-// outage.
+// isImageMachineOrJob reports whether a type is the machine or the job of an image. Each new image replaces these,
+// which is not an outage.
 func servesNobody(g *model.Graph, typ string) bool {
 	isImage := func(c *model.Component) bool { return g.Policy(c.Name).Image }
 	c := g.Component(typ)
-	return c != nil &&
-		((isImage(c) && g.Policy(typ).Job) || (g.IsMachine(c) && slices.ContainsFunc(g.Children(c), isImage)))
+	if c == nil {
+		return false
+	}
+
+	isImageJob := isImage(c) && g.Policy(typ).Job
+	isImageMachine := g.IsMachine(c) && slices.ContainsFunc(g.Children(c), isImage)
+	return isImageJob || isImageMachine
 }
 
-// Refusal returns why a plan must not be applied; nil if it may. That is its conflict, with the cures whose simulation
-// succeeds, or an invariant that it breaks without any fault.
+// Refusal returns why a plan must not be applied, or nil if it may be. The reason is either the conflict of the plan,
+// with the fixes whose simulation succeeds, or an invariant that the plan breaks without any fault.
 func Refusal(s Scene) *api.Conflict {
 	if c := s.Plan.Conflict; c != nil {
 		refusal := &api.Conflict{Headline: c.Headline(), Reasons: c.Reasons}
@@ -179,6 +193,7 @@ func Refusal(s Scene) *api.Conflict {
 	return refusal
 }
 
+// cureKindOf returns the kind of a fix in the API.
 func kindOf(c plan.Fix) api.CureKind {
 	switch {
 	case c.Back:

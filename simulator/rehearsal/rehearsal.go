@@ -1,7 +1,7 @@
 // Package rehearsal simulates a plan before it is executed.
 //
-// It says how long each step takes, what stays started meanwhile, what happens after a fault, and whether there is
-// a way back. It checks the invariants of a plan after every event.
+// It says how long each step takes, what stays started in the meantime, what happens after a fault, and whether a
+// rollback is possible. It checks the invariants of a plan after every event.
 package rehearsal
 
 import (
@@ -39,29 +39,38 @@ type World interface {
 
 // Scene is the situation in which a plan is executed.
 type Scene struct {
-	Fresh func() World // the application as it is now, a new world with each call
+	// Fresh returns the application as it is now, in a new world with each call.
+	Fresh func() World
 	Plan  plan.Plan
-	Old   *model.Application // what runs now; nil if nothing is deployed
-	New   *model.Application
-	// OldRecipes and NewRecipes are their files; see simulator.Options.
+	// Old is the application that runs now, or nil if nothing is deployed.
+	Old *model.Application
+	New *model.Application
+	// OldRecipes and NewRecipes are the recipe files of Old and New. See simulator.Options.
 	OldRecipes, NewRecipes []manager.Recipe
 	// Proxied are the paths of the instances that get their visitors from the proxy of one server.
 	Proxied []string
 	// Abandoned means that simulator.Options.Abandon has ended Between before there was a plan.
 	Abandoned bool
-	// Enough ends the trials with faults early; nil for never.
+	// Enough ends the trials with faults early when it returns true. It may be nil.
 	Enough func() bool
-	Quick  bool // see api.Rehearsal
+	// Quick becomes Quick of the api.Rehearsal.
+	Quick bool
 
-	statuses   []manager.Status // of the real instances
-	mixed      bool             // they run several releases
-	recovering bool             // see api.App
-	profiled   bool             // see api.Rehearsal
+	// statuses are the statuses of the real instances.
+	statuses []manager.Status
+	// mixedReleases is true if the real instances run several releases.
+	mixed bool
+	// recovering is Recovering of the api.App.
+	recovering bool
+	// profiled becomes Profiled of the api.Rehearsal.
+	profiled bool
 }
 
+// hasHadEnough reports whether the remaining trials should be skipped.
 func (s Scene) enough() bool { return s.Enough != nil && s.Enough() }
 
-// begin executes the plan in a fresh world; on request with a visitor, unless nothing is deployed.
+// startPlan begins to execute the plan in a fresh world. If withVisitor is true, the execution gets a visitor, unless
+// nothing is deployed.
 func (s Scene) begin(w World, visited bool) *execution {
 	var v *visitor.Visitor
 	if visited && s.Old != nil {
@@ -77,8 +86,9 @@ func (s Scene) begin(w World, visited bool) *execution {
 	return x
 }
 
-// instruct tells a visitor of the hosts that the new release names, because a plan may remove those that it no longer
-// names. The commands of images are not known here, so only its name shows that one takes no requests.
+// instructVisitor tells a visitor about the hosts that the new release names, because a plan may remove the hosts that
+// it no longer names. The commands of images are not known here, so only the name of an image can show that it takes no
+// requests.
 func (s Scene) instruct(v *visitor.Visitor) {
 	app := *s.Old
 	app.Traits = maps.Clone(app.Traits)
@@ -93,7 +103,7 @@ func (s Scene) instruct(v *visitor.Visitor) {
 	v.Follow(m, visitor.Unconnected(app.Graph, m, s.Proxied, func(string) bool { return false }))
 }
 
-// result is a rehearsal, with its run without faults.
+// result is a rehearsal in the making, together with its run without faults.
 type result struct {
 	api.Rehearsal
 	scene   Scene
@@ -102,7 +112,7 @@ type result struct {
 	ages    ages
 }
 
-// Rehearse simulates a plan, its way back, and faults during it.
+// Rehearse simulates a plan, its rollback, and faults during the plan.
 func Rehearse(s Scene) api.Rehearsal {
 	r := simulate(s)
 	if r.Abandoned {
@@ -114,7 +124,8 @@ func Rehearse(s Scene) api.Rehearsal {
 	if !s.Quick {
 		r.try()
 	}
-	if s.Old != nil && !s.Quick && !s.mixed { // otherwise Old is not the release that the way back brings
+	// With mixed releases, Old is not the release that a rollback brings.
+	if s.Old != nil && !s.Quick && !s.mixed {
 		r.Back = api.Span(back(r.plain.World, s, r.history.before))
 	}
 
@@ -145,9 +156,12 @@ func simulate(s Scene) *result {
 	}
 
 	if x.visitor != nil {
-		// The steps that have not run may interrupt, and so may the updates that real instances have yet to apply.
+		// The steps that have not run may interrupt the visitor, and so may the updates that real instances have yet to
+		// apply.
 		complete := x.Rollout().State == manager.RolloutDone && !s.recovering
-		if seen := x.visitor.Result(); seen != nil && (seen.Interrupted || complete) {
+		seen := x.visitor.Result()
+		isConclusive := seen != nil && (seen.Interrupted || complete)
+		if isConclusive {
 			r.Visitor = seen
 		}
 	}
@@ -173,8 +187,8 @@ func simulate(s Scene) *result {
 	return r
 }
 
-// addLosses lists the steps that undeploy something with data. Surge copies have none of their own, and an image has
-// its data in volumes, which outlive its machine.
+// addLosses lists the steps that undeploy something with data. The temporary replicas of a surge have no data of their
+// own, and an image has its data in volumes, which outlive its machine.
 func (r *result) addLosses() {
 	s := r.scene
 	harmless := map[string]bool{}
@@ -184,14 +198,15 @@ func (r *result) addLosses() {
 
 	for _, step := range s.Plan.Steps {
 		spared := harmless[step.Path] || s.Plan.Surge[step.Path] != "" || runsImage(s.Old, step.Path)
-		if step.Kind == plan.Undeploy && step.Destroy && !spared && !isStandIn(s.Old, step.Path) {
+		destroys := step.Kind == plan.Undeploy && step.Destroy
+		if destroys && !spared && !isStandIn(s.Old, step.Path) {
 			r.Losses = append(r.Losses, api.Loss{Number: shownNumber(s.Plan, step.Number), Path: step.Path})
 			r.Lost = r.Losses[0].Number
 		}
 	}
 }
 
-// addPhases describes each phase. It lasts until the next one begins.
+// addPhases adds the timing of each phase. A phase lasts until the next phase begins.
 func (r *result) addPhases() {
 	x := r.plain
 	for k, p := range x.plan.Phases {
@@ -224,7 +239,8 @@ func (r *result) addPhases() {
 	r.Promotions = x.promotions
 }
 
-// addInvariants counts the instances after each event.
+// addInvariants counts the instances after each event, and adds the broken invariants and the series of serving
+// instances.
 func (r *result) addInvariants() {
 	x := r.plain
 	r.ages = agesOf(x, r.history.after)
@@ -261,12 +277,13 @@ func isStandIn(app *model.Application, path string) bool {
 	return i != nil && model.IsStandIn(i)
 }
 
-// simulated reports whether a step is an operation of the simulation, where the application exists without a template.
+// isSimulated reports whether a step has an operation in the simulation, where the application already exists and has
+// no template.
 func simulated(s plan.Step) bool {
 	return s.Op != nil && s.Kind != plan.Create && s.Kind != plan.Upgrade
 }
 
-// differences returns the instances whose state differs.
+// differingPaths returns the paths of the instances whose state differs between two lists, or that only one list has.
 func differences(want, got []manager.Status) (paths []string) {
 	states := map[string]lifecycle.State{}
 	for _, s := range got {
@@ -289,7 +306,7 @@ func differences(want, got []manager.Status) (paths []string) {
 	return paths
 }
 
-// back returns how long it takes to return to the old application; 0 if not everything is started again.
+// simulateRollback returns how long it takes to return to the old application, or 0 if not everything is started again.
 func back(w World, s Scene, before []manager.Status) time.Duration {
 	want := plan.Want{App: s.Old, Recipes: s.OldRecipes, Start: true, Resume: true, Restart: true, Back: true}
 	want.Replace = map[string]plan.Replacement{}

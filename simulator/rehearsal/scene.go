@@ -19,8 +19,8 @@ import (
 	"github.com/roboconf/workbench/simulator/whatif"
 )
 
-// Between returns the scene in which an application gets other files after it was deployed and started. The options
-// have its recipes.
+// Between returns the scene in which the application old gets other files after it was deployed and started. The
+// options have the recipes of old.
 func Between(old *model.Application, o simulator.Options, want plan.Want) Scene {
 	deploy := func() World {
 		w := simulator.New(old, o)
@@ -51,7 +51,7 @@ func Between(old *model.Application, o simulator.Options, want plan.Want) Scene 
 	return s
 }
 
-// have describes a world that runs some files for the planner.
+// haveOf describes a world that runs app, as input for the planner.
 func have(w World, app *model.Application, recipes []manager.Recipe) plan.Have {
 	return plan.Have{
 		Descriptor: app.Descriptor,
@@ -64,8 +64,8 @@ func have(w World, app *model.Application, recipes []manager.Recipe) plan.Have {
 	}
 }
 
-// From returns the scene with the state of a real deployment as its start; the zero value means that there is none.
-// Plan and New must be set.
+// From returns the scene with the state of a real deployment as its start. The zero api.App means that there is no
+// deployment. Plan and New must be set.
 func (s Scene) From(now api.App, o simulator.Options) Scene {
 	s.profiled = profiled(o.Profile, s.New)
 
@@ -91,7 +91,8 @@ func (s Scene) From(now api.App, o simulator.Options) Scene {
 	})
 
 	between := func(st manager.Status) bool { return isOutdated(st) || st.Age != rollout.AnyAge }
-	s.mixed = (s.Plan.Ordered() || s.Plan.Conflict != nil) && slices.ContainsFunc(now.Statuses, between)
+	isOrdered := s.Plan.Ordered() || s.Plan.Conflict != nil
+	s.mixed = isOrdered && slices.ContainsFunc(now.Statuses, between)
 	if s.mixed {
 		o.Recipes = earlierRecipes(now)
 	}
@@ -117,8 +118,8 @@ func (s Scene) From(now api.App, o simulator.Options) Scene {
 	return s
 }
 
-// previousTraits returns the traits of a deployment. The manager knows the names of its scripts; the rest is taken from
-// the next release.
+// previousTraits returns the traits of a deployment. The manager only knows the names of its scripts, so the rest is
+// taken from the next release.
 func previousTraits(now api.App, next *model.Application) map[string]model.Traits {
 	traits := map[string]model.Traits{}
 	maps.Copy(traits, next.Traits)
@@ -135,7 +136,8 @@ func previousTraits(now api.App, next *model.Application) map[string]model.Trait
 	return traits
 }
 
-// withKeptJobs takes a job for done if its importers still have it, as they do after its upgrade has failed.
+// withKeptJobs returns the statuses with a failed job counted as done if its importers still have it, as they do after
+// its upgrade has failed.
 func withKeptJobs(statuses []manager.Status) []manager.Status {
 	list := slices.Clone(statuses)
 	for k, job := range statuses {
@@ -150,8 +152,8 @@ func withKeptJobs(statuses []manager.Status) []manager.Status {
 	return list
 }
 
-// withoutRetiring completes the requested stops, and the undeployments of machines. Their software runs only until it
-// is drained.
+// withStopsCompleted returns the statuses as they will be when the requested stops and the undeployments of machines
+// are complete. The software on these machines runs only until it is drained.
 func withoutRetiring(statuses []manager.Status) []manager.Status {
 	list := slices.Clone(statuses)
 	retiring := map[string]bool{}
@@ -169,8 +171,8 @@ func withoutRetiring(statuses []manager.Status) []manager.Status {
 	return list
 }
 
-// withoutEarlyStarts drops the open requests of the instances that a plan deploys or removes. No earlier step waits for
-// them, and their machines may take any time.
+// withoutEarlyStarts returns the statuses without the open requests of the instances that a plan deploys or removes. No
+// earlier step waits for these instances, and their machines may take any amount of time.
 func withoutEarlyStarts(statuses []manager.Status, p plan.Plan) []manager.Status {
 	list := slices.Clone(statuses)
 
@@ -187,7 +189,8 @@ func withoutEarlyStarts(statuses []manager.Status, p plan.Plan) []manager.Status
 
 	for k, st := range list {
 		removes[st.Path] = removes[st.Path] || removes[model.Parent(st.Path)]
-		if (starts[st.Path] || removes[st.Path]) && st.State == lifecycle.NotDeployed {
+		isInPlan := starts[st.Path] || removes[st.Path]
+		if isInPlan && st.State == lifecycle.NotDeployed {
 			list[k].Requested = nil
 		}
 	}
@@ -195,33 +198,47 @@ func withoutEarlyStarts(statuses []manager.Status, p plan.Plan) []manager.Status
 	return list
 }
 
-// failStarts lets those instances fail that do not come up in a deployment. The plan upgrades them at no cost, which an
-// invariant might forbid if they served.
+// failStarts makes the instances fail in the world that do not come up in the real deployment. The plan upgrades them
+// at no cost, which an invariant might forbid if they served.
 func failStarts(w World, statuses []manager.Status) {
 	broken := map[string]bool{}
 	for _, st := range statuses {
-		if !st.Machine && !st.Job &&
-			(manager.Broken(st.State, st.Failure) || (st.State == lifecycle.Starting && st.Failure != nil)) {
+		isSoftwareService := !st.Machine && !st.Job
+		keepsStarting := st.State == lifecycle.Starting && st.Failure != nil
+		hasFailed := manager.Broken(st.State, st.Failure) || keepsStarting
+		if isSoftwareService && hasFailed {
 			broken[st.Path] = true
-			_ = w.Break(fault.Fail{Path: st.Path, Op: lifecycle.Start, Times: 1}) // it exists
+			_ = w.Break(fault.Fail{Path: st.Path, Op: lifecycle.Start, Times: 1}) // The instance exists.
 			w.Do(manager.Request{Path: st.Path, State: lifecycle.DeployedStopped})
 			w.Do(manager.Request{Path: st.Path, State: lifecycle.DeployedStarted})
 		}
 	}
 
+	if len(broken) == 0 {
+		return
+	}
+
 	pending := func(st manager.Status) bool { return broken[st.Path] && st.Requested != nil }
-	for end := w.Now() + outage; len(broken) > 0 && w.Now() < end &&
-		slices.ContainsFunc(w.Statuses(), pending) && w.Step(); {
-		continue
+	stepWhile(w, func() bool { return slices.ContainsFunc(w.Statuses(), pending) })
+}
+
+// stepWhile lets a world run while condition returns true, for at most faultDuration.
+func stepWhile(w World, condition func() bool) {
+	end := w.Now() + outage
+	for w.Now() < end && condition() {
+		if !w.Step() {
+			return
+		}
 	}
 }
 
-// repeatStarts stops and starts the instances that do not serve yet, so that they are on their way when the plan
-// begins.
+// repeatStarts stops and starts the instances that do not serve yet in the real deployment, so that they are still
+// starting when the plan begins.
 func repeatStarts(w World, statuses []manager.Status) {
 	var paths []string
 	for _, st := range statuses {
-		steady := st.Machine || st.Job || (st.State == lifecycle.DeployedStarted && !st.Restarting)
+		serves := st.State == lifecycle.DeployedStarted && !st.Restarting
+		steady := st.Machine || st.Job || serves
 		if !steady && w.Status(st.Path).State == lifecycle.DeployedStarted {
 			paths = append(paths, st.Path)
 			w.Do(manager.Request{Path: st.Path, State: lifecycle.DeployedStopped})
@@ -229,17 +246,16 @@ func repeatStarts(w World, statuses []manager.Status) {
 	}
 
 	runs := func(path string) bool { return w.Status(path).State != lifecycle.DeployedStopped }
-	for end := w.Now() + outage; w.Now() < end && slices.ContainsFunc(paths, runs) && w.Step(); {
-		continue
-	}
+	stepWhile(w, func() bool { return slices.ContainsFunc(paths, runs) })
 
 	for _, path := range paths {
 		w.Do(manager.Request{Path: path, State: lifecycle.DeployedStarted})
 	}
 }
 
-// earlierRecipes stands for the files that outdated instances run, which the manager no longer has. Their upgrade
-// must show in their version, so each of their components gets another file of settings.
+// earlierRecipes returns recipes that stand in for the files that outdated instances run, which the manager no longer
+// has. The upgrade of these instances must show in their version, so each of their components gets a different settings
+// file.
 func earlierRecipes(now api.App) []manager.Recipe {
 	earlier := message.File{Name: "recipe.properties", Mode: "0644", SHA256: strings.Repeat("0", 64)}
 	recipes := slices.Clone(now.Recipes)
@@ -263,7 +279,7 @@ func earlierRecipes(now api.App) []manager.Recipe {
 	return recipes
 }
 
-// unfinishedRollout returns a rollout that brings the recipes and the weights of a deployment, then stays at a gate.
+// unfinishedRollout returns a rollout that sets the recipes and the weights of a deployment, and then stays at a gate.
 func unfinishedRollout(now api.App) manager.Rollout {
 	order := &manager.Order{}
 	weighed := map[rollout.Subject]bool{}
@@ -287,7 +303,8 @@ func unfinishedRollout(now api.App) manager.Rollout {
 	return manager.Rollout{InPlace: true, Order: order, Steps: append(steps, manager.RolloutStep{Op: manager.Watch{}})}
 }
 
-// profiled reports whether a profile says for each instance of software how long its deploy or start recipe takes.
+// isFullyProfiled reports whether a profile says, for each instance of software, how long its deploy or start recipe
+// takes.
 func profiled(p *profile.Profile, app *model.Application) bool {
 	if p == nil {
 		return false

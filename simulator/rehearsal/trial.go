@@ -14,20 +14,22 @@ import (
 	"github.com/roboconf/workbench/simulator/property"
 )
 
-// outage is how long a fault lasts.
+// faultDuration is how long a fault lasts.
 const outage = time.Minute
 
-// slowLink is the longest delay of a message on a slow link. Heartbeats still arrive in time.
+// slowLinkDelay is the longest delay of a message on a slow link. Heartbeats still arrive in time.
 const slowLink = 2 * time.Second
 
 // trial is a fault during a step.
 type trial struct {
-	step   plan.Step
-	fault  api.TrialFault
-	victim string // the machine that dies, or the instance whose start fails; "" for a fault that ends
+	step  plan.Step
+	fault api.TrialFault
+	// victim is the machine that dies, or the instance whose start fails. It is "" for a fault that heals.
+	victim string
 }
 
-// try executes the plan again for each fault at each step. With phases, it tries the first step of each kind.
+// runAllTrials executes the plan again for each fault at each step. For a plan with phases, it only tries the first
+// step of each kind.
 func (r *result) try() {
 	seen := map[plan.Kind]bool{plan.Recipes: true}
 	for _, step := range r.scene.Plan.Steps {
@@ -51,13 +53,17 @@ func (r *result) try() {
 
 		if len(r.Skipped) > skipped {
 			r.Untried++
-		} else if r.Cuts++; len(r.Unsafe) == unsafe {
+			continue
+		}
+
+		r.Cuts++
+		if len(r.Unsafe) == unsafe {
 			r.Safe++
 		}
 	}
 }
 
-// trials returns the faults that can happen at a step.
+// trialsFor returns the faults that can happen at a step.
 func (r *result) trials(s plan.Step) []trial {
 	list := []trial{{s, api.NetworkFault, ""}, {s, api.AgentFault, ""}, {s, api.ManagerFault, ""}}
 	if s.Path != "" && !r.New {
@@ -87,18 +93,20 @@ func (r *result) trials(s plan.Step) []trial {
 	return list
 }
 
-// neededMachine returns the machine whose death tests a step best: another one that serves for a minimum of a component
-// that changes. The death of its own machine would only halt the rollout.
+// pickVictimMachine returns the machine whose death tests a step best. That is another machine than the machine of the
+// step, with an instance that counts towards the minimum of a changing component. The death of the machine of the step
+// would only halt the rollout.
 func (r *result) neededMachine(c *census, s plan.Step) (machine string) {
 	best := 0
 	for _, st := range r.history.after {
 		p := c.now[st.Path]
-		rank := 1
 		needs := func(l rollout.Line) bool { return l.Kind == rollout.AtLeast && c.concerns(&l, p.Component) }
-		for _, good := range []bool{
-			slices.ContainsFunc(r.scene.Plan.Invariants, needs),
-			c.changing[p.Component], !model.Within(s.Path, p.Machine),
-		} {
+		hasMinimum := slices.ContainsFunc(r.scene.Plan.Invariants, needs)
+		isOtherMachine := !model.Within(s.Path, p.Machine)
+
+		// Each criterion outweighs all that follow it.
+		rank := 1
+		for _, good := range []bool{hasMinimum, c.changing[p.Component], isOtherMachine} {
 			rank *= 2
 			if good {
 				rank++
@@ -114,13 +122,16 @@ func (r *result) neededMachine(c *census, s plan.Step) (machine string) {
 	return machine
 }
 
-// nextStart returns the first software that exists already and is started later; "" for none.
+// nextStartedPath returns the path of the first software that already exists and is started in one of the later
+// moments, or "" if there is none.
 func nextStart(c *census, later []moment) string {
 	stopped := map[string]bool{}
 	for _, m := range later {
 		for _, p := range m.changes {
 			was, exists := c.now[p.Path]
-			if exists && p.Running && p.Path != p.Machine && (stopped[p.Path] || !was.Running || p.Version > p.Served) {
+			isRunningSoftware := p.Running && p.Path != p.Machine
+			startsNow := stopped[p.Path] || !was.Running || p.Version > p.Served
+			if exists && isRunningSoftware && startsNow {
 				return p.Path
 			}
 			stopped[p.Path] = !p.Running
@@ -130,7 +141,7 @@ func nextStart(c *census, later []moment) string {
 	return ""
 }
 
-// run executes the plan with a fault, and adds the outcome.
+// runTrial executes the plan with a fault, and adds the outcome to the rehearsal.
 func (r *result) run(t trial) {
 	s := r.scene
 	phased := r.Phases != nil
@@ -140,7 +151,8 @@ func (r *result) run(t trial) {
 		return
 	}
 
-	x := s.begin(s.Fresh(), t.fault == api.LinkFault && r.Visitor != nil && !r.Visitor.Interrupted)
+	withVisitor := t.fault == api.LinkFault && r.Visitor != nil && !r.Visitor.Interrupted
+	x := s.begin(s.Fresh(), withVisitor)
 	if phased {
 		x.enough = s.Enough
 	}
@@ -183,9 +195,10 @@ func (r *result) run(t trial) {
 	}
 }
 
-// stepsAfter blames the rollout for the changes that the steps after a number cause.
+// blameStepsAfter returns a blameFunc that blames the rollout for the changes caused by the steps after the number
+// earlier.
 func stepsAfter(p plan.Plan, earlier int) blame {
-	// by path: the first of these steps
+	// first has, by path, the number of the first of these steps.
 	first := map[string]int{}
 	weighs := 0
 	for _, s := range slices.Backward(p.Steps[earlier:]) {
@@ -207,7 +220,7 @@ func stepsAfter(p plan.Plan, earlier int) blame {
 	}
 }
 
-// inject lets the fault happen during a step that has just begun and lasts some time. It returns the number of the
+// injectFault lets the fault happen during a step that has just begun and takes stepDuration. It returns the number of
 // steps that began before the fault.
 func (t trial) inject(x *execution, lasts time.Duration) (earlier int) {
 	path := t.step.Path
@@ -218,22 +231,23 @@ func (t trial) inject(x *execution, lasts time.Duration) (earlier int) {
 	earlier = len(x.begins)
 	switch t.fault {
 	case api.StartFault:
-		_ = x.Break(fault.Fail{Path: t.victim, Op: lifecycle.Start, Times: 1}) // it exists
+		_ = x.Break(fault.Fail{Path: t.victim, Op: lifecycle.Start, Times: 1}) // The instance exists.
 		return earlier
-	case api.MachineFault: // no step can respect a death before heartbeats are missed, so the next one waits for that
-		_ = x.Break(fault.Crash{Machine: t.victim}) // it runs
+	case api.MachineFault:
+		// No step can take a death into account before heartbeats are missed, so the next step waits for that.
+		_ = x.Break(fault.Crash{Machine: t.victim}) // The machine is running.
 		x.Do(manager.PauseRollout{})
 	case api.NetworkFault:
-		_ = x.Break(fault.Partition{}) // it can always be cut
+		_ = x.Break(fault.Partition{}) // The network can always be cut.
 	case api.ManagerFault:
-		_ = x.Break(fault.StopBroker{}) // it runs
+		_ = x.Break(fault.StopBroker{}) // The broker is running.
 	case api.LinkFault:
 		for _, machine := range x.machinesOf(path) {
-			_ = x.Break(fault.Delay{Machine: machine, By: slowLink / 4, Most: slowLink}) // it may not exist yet
+			_ = x.Break(fault.Delay{Machine: machine, By: slowLink / 4, Most: slowLink}) // It may not exist yet.
 		}
 	case api.AgentFault:
 		for _, machine := range x.machinesOf(path) {
-			_ = x.Break(fault.Kill{Machine: machine}) // it may have no agent yet
+			_ = x.Break(fault.Kill{Machine: machine}) // The machine may have no agent yet.
 		}
 	}
 
@@ -254,17 +268,18 @@ func (t trial) inject(x *execution, lasts time.Duration) (earlier int) {
 	return earlier
 }
 
-// machinesOf returns the machines at a path, above it and below it.
+// machinesOf returns the paths of the machines at path, above it and below it.
 func (x *execution) machinesOf(path string) (machines []string) {
 	for _, st := range x.Statuses() {
-		if st.Machine && (model.Within(st.Path, path) || model.Within(path, st.Path)) {
+		isRelated := model.Within(st.Path, path) || model.Within(path, st.Path)
+		if st.Machine && isRelated {
 			machines = append(machines, st.Path)
 		}
 	}
 	return machines
 }
 
-// awaitRecipe lets the world run until the manager knows of a recipe at a path or below it, for some time at most.
+// awaitRecipe lets the world run until the manager knows of a running recipe at path or below it, for at most limit.
 func (x *execution) awaitRecipe(path string, limit time.Duration) {
 	var software []string
 	for _, st := range x.Statuses() {
