@@ -30,9 +30,9 @@ const (
 	firstPause   = time.Minute
 	longestPause = 15 * time.Minute
 
-	maxDeliveries = 6   // attempts to deliver one message
-	maxAlarms     = 20  // alarms in one message
-	maxReason     = 500 // bytes that an alarm quotes from a probe, a recipe or a server
+	maxDeliveries  = 6   // attempts to deliver one message
+	maxAlarms      = 20  // alarms in one message
+	maxReasonBytes = 500 // bytes that an alarm quotes from a probe, a recipe or a server
 )
 
 // outbox holds the alarms that one channel has not delivered yet. Its lists are replaced, never changed in place.
@@ -49,7 +49,7 @@ type outbox struct {
 	sending  bool
 
 	// lastAttempt is when the last attempt ended.
-	last time.Time
+	lastAttempt time.Time
 	// pause is the time to wait after the last attempt.
 	pause time.Duration
 	// failure is the error of the last attempt.
@@ -64,23 +64,23 @@ func (x *Engine) Alarmed(e Alarm) {
 
 	x.Host.Mark(Shown)
 
-	if !e.unsent {
+	if !e.skipsChannels {
 		for k := range x.outboxes {
 			x.outboxes[k].add(e.Text.String())
 		}
-		x.notify()
+		x.sendDueAlarms()
 	}
 
-	if !e.eventless {
-		x.raiseWith(e.instance, rule.Alarm, e.Text, "")
+	if !e.raisesNoEvent {
+		x.raiseWithInfo(e.instance, rule.Alarm, e.Text, "")
 	}
 }
 
 // raiseWithInfo is like raisePlatformEvent, for events that have a text. path is "" for an event that is not about an
 // instance.
-func (x *Engine) raiseWith(path, event string, info i18n.Text, value string) {
-	if slices.Contains(x.files().platform, event) {
-		x.occur(reaction.Occurrence{
+func (x *Engine) raiseWithInfo(path, event string, info i18n.Text, value string) {
+	if slices.Contains(x.parsedFiles().platformEvents, event) {
+		x.dispatchEvent(reaction.Occurrence{
 			Event:    event,
 			Instance: path,
 			Machine:  x.machineOf(path),
@@ -93,7 +93,7 @@ func (x *Engine) raiseWith(path, event string, info i18n.Text, value string) {
 
 // isMomentary reports whether an event stands for something that has happened rather than for a state, so that it never
 // ends.
-func momentary(event string) bool { return event == rule.Alarm || event == rule.CommandFailed }
+func isMomentary(event string) bool { return event == rule.Alarm || event == rule.CommandFailed }
 
 // add queues an alarm, unless the same text is already waiting or the outbox is full.
 func (o *outbox) add(text string) {
@@ -108,23 +108,23 @@ func (o *outbox) add(text string) {
 }
 
 // nextAttempt returns when the next attempt may begin. It returns false if there is nothing to send.
-func (o *outbox) due() (time.Time, bool) {
-	return o.last.Add(o.pause), !o.sending && (o.id != "" || len(o.waiting) > 0)
+func (o *outbox) nextAttempt() (time.Time, bool) {
+	return o.lastAttempt.Add(o.pause), !o.sending && (o.id != "" || len(o.waiting) > 0)
 }
 
 // sendDueAlarms sends the messages that are due. After a restart, it also repeats the messages whose result is not
 // known.
-func (x *Engine) notify() {
+func (x *Engine) sendDueAlarms() {
 	for k := range x.outboxes {
 		o := &x.outboxes[k]
 		o.sending = o.sending && !x.resuming
 
-		at, some := o.due()
-		if some {
+		at, isPending := o.nextAttempt()
+		if isPending {
 			x.Host.Mark(Timed)
 		}
 
-		if !some || at.After(x.Now) {
+		if !isPending || at.After(x.Now) {
 			continue
 		}
 
@@ -148,10 +148,10 @@ func (x *Engine) notify() {
 }
 
 // nextDelivery returns when the next message is due, or the zero time if there is none.
-func (x *State) nextNotice() (next time.Time) {
+func (x *State) nextDelivery() (next time.Time) {
 	for k := range x.outboxes {
-		at, some := x.outboxes[k].due()
-		if !some {
+		at, isPending := x.outboxes[k].nextAttempt()
+		if !isPending {
 			continue
 		}
 
@@ -163,21 +163,21 @@ func (x *State) nextNotice() (next time.Time) {
 }
 
 // recordDelivery records the result of a Notify. It ignores the results of other effects.
-func (x *Engine) notified(ev OutsideDone) {
+func (x *Engine) recordDelivery(ev OutsideDone) {
 	for k := range x.outboxes {
 		o := &x.outboxes[k]
 		if !o.sending || o.id != ev.ID {
 			continue
 		}
 
-		if x.Now.Sub(o.last) > 2*longestPause {
+		if x.Now.Sub(o.lastAttempt) > 2*longestPause {
 			o.pause = 0
 		}
 
-		known := o.failure != ""
-		o.failure = shortened(ev.Error)
+		wasFailing := o.failure != ""
+		o.failure = shortenText(ev.Error)
 		o.sending = false
-		o.last = x.Now
+		o.lastAttempt = x.Now
 		o.pause = min(max(2*o.pause, firstPause), longestPause)
 
 		o.attempts++
@@ -186,8 +186,8 @@ func (x *Engine) notified(ev OutsideDone) {
 			o.message = nil
 		}
 
-		if o.failure != "" && !known {
-			x.Host.Emit(Alarm{App: x.App, Text: o.alarm(), unsent: true, eventless: true})
+		if o.failure != "" && !wasFailing {
+			x.Host.Emit(Alarm{App: x.App, Text: o.failureAlarm(), skipsChannels: true, raisesNoEvent: true})
 		}
 
 		x.Host.Mark(Shown | Timed)
@@ -195,19 +195,21 @@ func (x *Engine) notified(ev OutsideDone) {
 }
 
 // resetChannels clears the failures and pauses of the channels after a test alarm has been delivered.
-func (x *Engine) channelsWork() {
+func (x *Engine) resetChannels() {
 	for k := range x.outboxes {
 		x.outboxes[k].failure = ""
 		x.outboxes[k].pause = 0
 	}
-	x.notify()
+	x.sendDueAlarms()
 }
 
 // failureAlarm returns the text of the alarm about a failed delivery.
-func (o *outbox) alarm() i18n.Text { return i18n.Textf("an alarm was not delivered: %s", o.failure) }
+func (o *outbox) failureAlarm() i18n.Text {
+	return i18n.Textf("an alarm was not delivered: %s", o.failure)
+}
 
 // activeAlarms returns the alarms about probes, commands and deliveries whose cause still exists.
-func (x *State) lastingAlarms(probes []status.ProbeStatus) (list []i18n.Text) {
+func (x *State) activeAlarms(probes []status.ProbeStatus) (list []i18n.Text) {
 	for _, p := range probes {
 		if p.Alarm {
 			list = append(list, probeAlarm(p))
@@ -221,8 +223,8 @@ func (x *State) lastingAlarms(probes []status.ProbeStatus) (list []i18n.Text) {
 	}
 
 	for k := range x.outboxes {
-		if o := &x.outboxes[k]; o.failure != "" && !slices.Contains(i18n.Strings(list), o.alarm().String()) {
-			list = append(list, o.alarm())
+		if o := &x.outboxes[k]; o.failure != "" && !slices.Contains(i18n.Strings(list), o.failureAlarm().String()) {
+			list = append(list, o.failureAlarm())
 		}
 	}
 
@@ -230,17 +232,17 @@ func (x *State) lastingAlarms(probes []status.ProbeStatus) (list []i18n.Text) {
 }
 
 // truncateToLine returns the beginning of a text, without line breaks.
-func oneLine(text string) string {
-	if len(text) > maxReason {
-		text = strings.ToValidUTF8(text[:maxReason], "") + "..."
+func truncateToLine(text string) string {
+	if len(text) > maxReasonBytes {
+		text = strings.ToValidUTF8(text[:maxReasonBytes], "") + "..."
 	}
 	return strings.Join(strings.Fields(text), " ")
 }
 
 // shortenText is like truncateToLine, for a translatable text. A text that has to be cut stays in English.
-func shortened(text i18n.Text) i18n.Text {
-	line := oneLine(text.String())
-	text = text.MapRaw(oneLine)
+func shortenText(text i18n.Text) i18n.Text {
+	line := truncateToLine(text.String())
+	text = text.MapRaw(truncateToLine)
 	if text.String() != line {
 		return i18n.Raw(line)
 	}

@@ -23,29 +23,29 @@ func CodeScripts(c *codec.Coder, l *[]model.Script) {
 
 // Code encodes or decodes the readings.
 func (r *Readings) Code(c *codec.Coder) {
-	codec.List(c, &r.samples, coder{c}.sample)
+	codec.List(c, &r.samples, coder{c}.codeSample)
 	codec.Table(c, &r.raised, c.Time)
 }
 
 // Code encodes or decodes the state.
-func (x *State) Code(with *codec.Coder) {
-	c := coder{with}
+func (x *State) Code(base *codec.Coder) {
+	c := coder{base}
 	CodeScripts(c.Coder, &x.scripts)
 	c.Flags(&x.rules.Frozen, &x.rules.Outage)
 	codec.Table(c.Coder, &x.rules.Accepted, func(on *bool) { c.Flags(on) })
 	c.Time(&x.rules.Needed)
-	codec.Table(c.Coder, &x.rules.Records, c.record)
-	codec.List(c.Coder, &x.runs, c.run)
-	c.Texts(&x.dead)
-	c.Time(&x.looked)
+	codec.Table(c.Coder, &x.rules.Records, c.codeRecord)
+	codec.List(c.Coder, &x.runs, c.codeRun)
+	c.Texts(&x.deadMachines)
+	c.Time(&x.lastPlatformCheck)
 
 	codec.Table(c.Coder, &x.jobs.Records, func(r *schedule.Record) {
 		c.Text(&r.Times)
 		c.Time(&r.Until)
 	})
 
-	codec.Table(c.Coder, &x.ran, c.Time)
-	c.alarms(x)
+	codec.Table(c.Coder, &x.lastJobRun, c.Time)
+	c.codeAlarms(x)
 
 	if c.Format >= 4 {
 		c.Flags(&x.rules.Push.Running)
@@ -53,25 +53,25 @@ func (x *State) Code(with *codec.Coder) {
 	}
 
 	if c.Format >= 8 {
-		codec.Table(c.Coder, &x.rules.Growth, c.growth)
-		codec.Table(c.Coder, &x.rules.Scaling, c.scaling)
+		codec.Table(c.Coder, &x.rules.Growth, c.codeGrowth)
+		codec.Table(c.Coder, &x.rules.Scaling, c.codeScaling)
 		c.Time(&x.rules.Commanded)
 		c.Texts(&x.rules.Sick)
-		c.Texts(&x.suspended)
-		codec.Table(c.Coder, &x.held, c.Time)
-		c.Text(&x.repair.path)
-		c.Time(&x.repair.begun)
+		c.Texts(&x.suspendedJobs)
+		codec.Table(c.Coder, &x.conditionRaisedAt, c.Time)
+		c.Text(&x.lastRepair.path)
+		c.Time(&x.lastRepair.startedAt)
 	}
 }
 
-func (c coder) record(r *reaction.Record) {
+func (c coder) codeRecord(r *reaction.Record) {
 	for _, t := range []*time.Time{&r.Last, &r.Latest, &r.Since} {
 		c.Time(t)
 	}
 
 	c.Word(&r.Event)
 	codec.Number(c.Coder, &r.InRow)
-	codec.List(c.Coder, &r.Unused, c.occurrence)
+	codec.List(c.Coder, &r.Unused, c.codeOccurrence)
 	codec.List(c.Coder, &r.Recent, c.Time)
 	c.Texts(&r.Touched)
 	codec.Number(c.Coder, &r.Repairs)
@@ -81,11 +81,11 @@ func (c coder) record(r *reaction.Record) {
 		codec.List(c.Coder, &r.Replaced, c.Time)
 	}
 	if c.Format >= 8 {
-		c.occurrence(&r.Trigger)
+		c.codeOccurrence(&r.Trigger)
 	}
 }
 
-func (c coder) growth(g *reaction.Growth) {
+func (c coder) codeGrowth(g *reaction.Growth) {
 	for _, additions := range []*[]reaction.Addition{&g.Pending, &g.Young} {
 		codec.List(c.Coder, additions, func(a *reaction.Addition) {
 			c.Text(&a.Path)
@@ -107,7 +107,7 @@ func (c coder) growth(g *reaction.Growth) {
 	}
 }
 
-func (c coder) scaling(s *reaction.Scaling) {
+func (c coder) codeScaling(s *reaction.Scaling) {
 	c.Time(&s.Next)
 
 	codec.List(c.Coder, &s.Needs, func(n *reaction.Need) {
@@ -120,7 +120,7 @@ func (c coder) scaling(s *reaction.Scaling) {
 	c.Sentence(&s.Alarm)
 }
 
-func (c coder) sample(s *sample) {
+func (c coder) codeSample(s *sample) {
 	for _, text := range []*string{&s.Path, &s.Event, &s.Quantity, &s.Value, &s.Failure} {
 		c.Text(text)
 	}
@@ -129,7 +129,7 @@ func (c coder) sample(s *sample) {
 	codec.Number(c.Coder, &s.Every)
 	c.Flags(&s.Holds)
 
-	for _, t := range []*time.Time{&s.at, &s.said, &s.failing} {
+	for _, t := range []*time.Time{&s.receivedAt, &s.sentAt, &s.failingSince} {
 		c.Time(t)
 	}
 
@@ -138,7 +138,7 @@ func (c coder) sample(s *sample) {
 	}
 }
 
-func (c coder) occurrence(o *reaction.Occurrence) {
+func (c coder) codeOccurrence(o *reaction.Occurrence) {
 	for _, s := range []*string{&o.Event, &o.Instance, &o.Machine, &o.Info, &o.Value} {
 		c.Text(s)
 	}
@@ -150,32 +150,32 @@ func (c coder) occurrence(o *reaction.Occurrence) {
 	}
 }
 
-func (c coder) run(r *run) {
-	for _, s := range []*string{&r.id, &r.command, &r.by, &r.key, &r.asked, &r.job} {
+func (c coder) codeRun(r *commandRun) {
+	for _, s := range []*string{&r.id, &r.command, &r.caller, &r.ruleKey, &r.outsideID, &r.jobID} {
 		c.Text(s)
 	}
 
 	codec.Small(c.Coder, &r.origin, int(status.FromCommand)+1)
-	codec.Table(c.Coder, &r.given, c.Text)
-	c.Flags(&r.replace, &r.below, &r.urgent, &r.follows, &r.committed)
+	codec.Table(c.Coder, &r.variables, c.Text)
+	c.Flags(&r.replace, &r.belowMachineLimit, &r.urgent, &r.isFollowUp, &r.committed)
 
 	if c.Format >= 5 {
-		c.Time(&r.fired)
-		codec.List(c.Coder, &r.causes, c.occurrence)
-		codec.Number(c.Coder, &r.size)
-	} else if r.key != "" { // The event of a probe counts when it is reported again.
-		r.causes = []reaction.Occurrence{{Event: r.given["EVENT_NAME"], Instance: r.given["EVENT_INSTANCE"]}}
+		c.Time(&r.firedAt)
+		codec.List(c.Coder, &r.causes, c.codeOccurrence)
+		codec.Number(c.Coder, &r.instructionCount)
+	} else if r.ruleKey != "" { // The event of a probe counts when it is reported again.
+		r.causes = []reaction.Occurrence{{Event: r.variables["EVENT_NAME"], Instance: r.variables["EVENT_INSTANCE"]}}
 	}
 
-	c.Time(&r.begun)
-	codec.List(c.Coder, &r.orders, c.order)
+	c.Time(&r.startedAt)
+	codec.List(c.Coder, &r.instructions, c.codeInstruction)
 	codec.Number(c.Coder, &r.next)
-	codec.Optional(c.Coder, &r.carried, c.Sentence)
-	c.Time(&r.until)
+	codec.Optional(c.Coder, &r.outsideError, c.Sentence)
+	c.Time(&r.waitUntil)
 	c.Texts(&r.touched)
 	codec.Number(c.Coder, &r.depth)
 
-	codec.List(c.Coder, &r.lines, func(o *status.Outcome) {
+	codec.List(c.Coder, &r.outcomes, func(o *status.Outcome) {
 		codec.Number(c.Coder, &o.Line)
 		c.Text(&o.Text)
 		c.Flags(&o.Skipped)
@@ -186,35 +186,35 @@ func (c coder) run(r *run) {
 		return // Damaged data could be nested without end.
 	}
 
-	codec.List(c.Coder, &r.inner, c.run)
+	codec.List(c.Coder, &r.inner, c.codeRun)
 }
 
-func (c coder) order(o *order) {
-	c.Word((*string)(&o.kind))
-	codec.Number(c.Coder, &o.line)
-	c.Flags(&o.skipped)
+func (c coder) codeInstruction(ins *instruction) {
+	c.Word((*string)(&ins.kind))
+	codec.Number(c.Coder, &ins.line)
+	c.Flags(&ins.skipped)
 
 	for _, s := range []*string{
-		&o.text, &o.verb, &o.path, &o.under, &o.target, &o.status,
-		&o.component, &o.name, &o.file, &o.content, &o.command,
+		&ins.text, &ins.verb, &ins.path, &ins.under, &ins.target, &ins.status,
+		&ins.component, &ins.name, &ins.file, &ins.content, &ins.command,
 	} {
 		c.Text(s)
 	}
 
-	c.Texts(&o.to)
-	codec.Table(c.Coder, &o.given, c.Text)
-	codec.Number(c.Coder, &o.lasts)
-	c.Texts(&o.exists)
+	c.Texts(&ins.to)
+	codec.Table(c.Coder, &ins.parameters, c.Text)
+	codec.Number(c.Coder, &ins.duration)
+	c.Texts(&ins.requiredPaths)
 }
 
 // codeAlarms encodes or decodes the results of commands, the history of checks, and the alarms that are not delivered
 // yet.
-func (c coder) alarms(x *State) {
+func (c coder) codeAlarms(x *State) {
 	if c.Format < 8 {
 		return
 	}
 
-	codec.Table(c.Coder, &x.results, func(r *results) {
+	codec.Table(c.Coder, &x.results, func(r *callerResults) {
 		c.Text(&r.last.Command)
 		c.Text((*string)(&r.last.Ending))
 		c.Sentence(&r.last.ReasonText)
@@ -223,17 +223,17 @@ func (c coder) alarms(x *State) {
 			r.last.Reason = r.last.ReasonText.String()
 		}
 
-		c.Text(&r.failed)
+		c.Text(&r.failedCommand)
 		c.Sentence(&r.alarm)
 		c.Time(&r.last.At)
-		c.Time(&r.alarmed)
+		c.Time(&r.alarmedAt)
 	})
 
 	codec.Table(c.Coder, &x.trends, func(t *trend) {
-		codec.List(c.Coder, &t.past, c.point)
-		c.point(&t.open)
+		codec.List(c.Coder, &t.past, c.codePoint)
+		c.codePoint(&t.current)
 		codec.Number(c.Coder, &t.count)
-		c.Time(&t.alarmed)
+		c.Time(&t.alarmUntil)
 	})
 
 	for k := range x.outboxes {
@@ -244,13 +244,13 @@ func (c coder) alarms(x *State) {
 		c.Texts(&o.message)
 		codec.Number(c.Coder, &o.attempts)
 		c.Flags(&o.sending)
-		c.Time(&o.last)
+		c.Time(&o.lastAttempt)
 		codec.Number(c.Coder, &o.pause)
 		c.Sentence(&o.failure)
 	}
 }
 
-func (c coder) point(p *status.Point) {
+func (c coder) codePoint(p *status.Point) {
 	c.Time(&p.At)
 	c.Float(&p.Mean)
 }

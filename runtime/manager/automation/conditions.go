@@ -25,7 +25,7 @@ type condition struct {
 }
 
 // dependsOn reports whether the condition depends on the checks of a component with this event or quantity.
-func (c *condition) uses(component, event, quantity string) bool {
+func (c *condition) dependsOn(component, event, quantity string) bool {
 	if c.Aggregation == rule.All {
 		return c.Event == event || c.Event == event+measure.Cleared
 	}
@@ -33,8 +33,8 @@ func (c *condition) uses(component, event, quantity string) bool {
 }
 
 // addCondition records an event of a rule if it is a condition, and returns the time between its checks.
-func (p *scripts) addCondition(event string) time.Duration {
-	if known := p.condition(event); known != nil {
+func (p *parsedScripts) addCondition(event string) time.Duration {
+	if known := p.findCondition(event); known != nil {
 		return known.every
 	}
 
@@ -46,7 +46,7 @@ func (p *scripts) addCondition(event string) time.Duration {
 	c := condition{Condition: parsed, text: event}
 	for component, checks := range p.checks { // The order does not matter.
 		for _, check := range checks {
-			if c.uses(component, check.Event, check.Quantity()) {
+			if c.dependsOn(component, check.Event, check.Quantity()) {
 				c.every = max(c.every, check.Every)
 			}
 		}
@@ -57,7 +57,7 @@ func (p *scripts) addCondition(event string) time.Duration {
 }
 
 // findCondition returns the condition whose text is event, or nil if there is none.
-func (p *scripts) condition(event string) *condition {
+func (p *parsedScripts) findCondition(event string) *condition {
 	if k := slices.IndexFunc(p.conditions, func(c condition) bool { return c.text == event }); k >= 0 {
 		return &p.conditions[k]
 	}
@@ -66,7 +66,7 @@ func (p *scripts) condition(event string) *condition {
 
 // lastingCheck returns a check of a component that raises an event for as long as a state lasts, or nil if the
 // component has none. A check that deletes its file does not qualify, because it ends that state itself.
-func (p *scripts) lastingCheck(component, event string) *measure.Check {
+func (p *parsedScripts) lastingCheck(component, event string) *measure.Check {
 	checks := p.checks[component]
 	for k := range checks {
 		c := &checks[k]
@@ -81,20 +81,20 @@ func (p *scripts) lastingCheck(component, event string) *measure.Check {
 
 // countHolding returns for how many checks of an instance an event holds. Agents of earlier releases send no reports,
 // so their events hold until they are no longer repeated.
-func (x *Engine) holding(i int32, event string, now time.Time) (checks int) {
-	n := x.Tree.At(i).probed()
-	return n.holding(x.files().lastingCheck(n.Component, event), x.files(), event, now)
+func (x *Engine) countHolding(i int32, event string, now time.Time) (checks int) {
+	n := x.Tree.At(i).asStarted()
+	return n.countHolding(x.parsedFiles().lastingCheck(n.Component, event), x.parsedFiles(), event, now)
 }
 
 // countHolding implements Engine.countHolding. check is the lastingCheck of the event.
-func (n *Started) holding(check *measure.Check, files *scripts, event string, now time.Time) (checks int) {
+func (n *Started) countHolding(check *measure.Check, files *parsedScripts, event string, now time.Time) (checks int) {
 	if check == nil {
 		return 0
 	}
 
 	reported := false
 	for k := range n.Readings.samples {
-		if s := &n.Readings.samples[k]; s.Event == check.Event && n.current(s, now) {
+		if s := &n.Readings.samples[k]; s.Event == check.Event && n.isCurrent(s, now) {
 			reported = true
 			if s.Failure == "" && s.Holds == (event == check.Event) {
 				checks++
@@ -110,7 +110,7 @@ func (n *Started) holding(check *measure.Check, files *scripts, event string, no
 	case reported:
 		return checks
 	case event != check.Event: // The event is the end of a condition.
-		return 1 - n.holding(files.lastingCheck(n.Component, check.Event), files, check.Event, now)
+		return 1 - n.countHolding(files.lastingCheck(n.Component, check.Event), files, check.Event, now)
 	case raised && stillHolds:
 		return 1
 	}
@@ -120,14 +120,14 @@ func (n *Started) holding(check *measure.Check, files *scripts, event string, no
 
 // Probed handles an event that a probe has raised.
 func (x *Engine) Probed(machine string, e *message.ProbeEvent) {
-	i, there := x.Tree.Find(e.Path)
-	files := x.files()
+	i, found := x.Tree.Find(e.Path)
+	files := x.parsedFiles()
 	tracksEvents := x.Has.Brakes && len(files.rules) > 0
-	if there && tracksEvents && files.lastingCheck(x.Tree.At(i).Component, e.Event) != nil {
+	if found && tracksEvents && files.lastingCheck(x.Tree.At(i).Component, e.Event) != nil {
 		n := x.Tree.At(i)
 		raised := map[string]time.Time{e.Event: x.Now}
 		for event, at := range n.Readings.raised { // The order does not matter.
-			isSuperseded := event == e.Event || (files.onChange[event] && opposite(event, e.Event))
+			isSuperseded := event == e.Event || (files.onChange[event] && areOpposite(event, e.Event))
 			if !isSuperseded {
 				raised[event] = at
 			}
@@ -148,7 +148,7 @@ func (x *Engine) Probed(machine string, e *message.ProbeEvent) {
 		}
 	}
 
-	x.occur(reaction.Occurrence{
+	x.dispatchEvent(reaction.Occurrence{
 		Event:    e.Event,
 		Instance: e.Path,
 		Machine:  machine,
@@ -160,9 +160,9 @@ func (x *Engine) Probed(machine string, e *message.ProbeEvent) {
 
 // updateEventsAfterSample ends the event of a check that no longer holds, and raises the conditions that depend on the
 // check.
-func (x *Engine) followSample(i int32, s sample) {
+func (x *Engine) updateEventsAfterSample(i int32, s sample) {
 	n := x.Tree.At(i)
-	if _, raised := n.Readings.raised[s.Event]; raised && x.holding(i, s.Event, x.Now) == 0 {
+	if _, raised := n.Readings.raised[s.Event]; raised && x.countHolding(i, s.Event, x.Now) == 0 {
 		n.Readings.raised = maps.Clone(n.Readings.raised)
 		delete(n.Readings.raised, s.Event)
 		x.endEvent(s.Event, n.Path, s)
@@ -172,17 +172,17 @@ func (x *Engine) followSample(i int32, s sample) {
 
 // endEvent tells the rules and their queued commands that an event has ended at an instance or, if instance is "",
 // everywhere. lastSample is the result that ended it.
-func (x *Engine) endEvent(event, instance string, by sample) {
-	files := x.files()
-	if len(files.waiting[event]) == 0 {
+func (x *Engine) endEvent(event, instance string, lastSample sample) {
+	files := x.parsedFiles()
+	if len(files.rulesByEvent[event]) == 0 {
 		return
 	}
 
-	if by.Failure == "" && !(world{x}).Holding(event) {
-		x.rules.Relieved(files.waiting[event])
+	if lastSample.Failure == "" && !(world{x}).Holding(event) {
+		x.rules.Relieved(files.rulesByEvent[event])
 	}
 
-	x.rules.Ended(files.waiting[event], instance, world{x})
+	x.rules.Ended(files.rulesByEvent[event], instance, world{x})
 	x.rules.Recover(files.rules, world{x})
 	x.endCauses(event, instance)
 	x.Host.Mark(Shown)
@@ -191,28 +191,28 @@ func (x *Engine) endEvent(event, instance string, by sample) {
 // checkConditions raises or ends the conditions that depend on a check. A condition is raised about once in the period
 // of the check, however many instances report, so that rules count it as they count the events of a single probe.
 func (x *Engine) checkConditions(component string, s sample) {
-	for _, c := range x.files().conditions {
-		if !c.uses(component, s.Event, s.Quantity) {
+	for _, c := range x.parsedFiles().conditions {
+		if !c.dependsOn(component, s.Event, s.Quantity) {
 			continue
 		}
 
-		o, holds := x.evaluate(&c, x.Now)
-		last, held := x.held[c.text]
+		o, holds := x.evaluateCondition(&c, x.Now)
+		last, wasRaised := x.conditionRaisedAt[c.text]
 		period := cmp.Or(s.Every, c.every, measure.DefaultEvery)
-		own, _ := s.number()
-		isUnconfirmed := holds && (s.Failure != "" || (c.OneSuffices() && !c.Holds(own)))
+		value, _ := s.number()
+		isUnconfirmed := holds && (s.Failure != "" || (c.OneSuffices() && !c.Holds(value)))
 
 		switch {
 		case isUnconfirmed:
 		// The condition holds, but this check does not confirm it.
 		case holds && x.Now.Sub(last) >= period-period/10: // Messages are not all equally fast.
-			if x.held == nil {
-				x.held = map[string]time.Time{}
+			if x.conditionRaisedAt == nil {
+				x.conditionRaisedAt = map[string]time.Time{}
 			}
-			x.held[c.text] = x.Now
-			x.occur(o)
-		case held && !holds:
-			delete(x.held, c.text)
+			x.conditionRaisedAt[c.text] = x.Now
+			x.dispatchEvent(o)
+		case wasRaised && !holds:
+			delete(x.conditionRaisedAt, c.text)
 			x.endEvent(c.text, "", s)
 		}
 	}
@@ -220,26 +220,26 @@ func (x *Engine) checkConditions(component string, s sample) {
 
 // evaluateCondition returns the event of a condition, and reports whether the condition holds. The instance of the
 // event is the instance with the greatest or least value, or otherwise the instance that has served longest.
-func (x *Engine) evaluate(c *condition, now time.Time) (o reaction.Occurrence, holds bool) {
+func (x *Engine) evaluateCondition(c *condition, now time.Time) (o reaction.Occurrence, holds bool) {
 	o = reaction.Occurrence{Event: c.text, At: now}
-	counts := func(n Started) bool { return x.files().lastingCheck(n.Component, c.Event) != nil }
+	isCandidate := func(n Started) bool { return x.parsedFiles().lastingCheck(n.Component, c.Event) != nil }
 	if c.Aggregation == rule.All {
-		if x.without(c.Event, now) != "" {
+		if x.findInstanceWithout(c.Event, now) != "" {
 			return o, false
 		}
 	} else {
-		g := x.aggregate(c.Component, c.Quantity, now)
-		value := c.Select(g.mean, g.min, g.max)
-		isIncomplete := g.missing > 0 && c.Below()
-		if g.count == 0 || isIncomplete || !c.Holds(value) {
+		summary := x.aggregateQuantity(c.Component, c.Quantity, now)
+		value := c.Select(summary.mean, summary.min, summary.max)
+		isIncomplete := summary.missing > 0 && c.Below()
+		if summary.count == 0 || isIncomplete || !c.Holds(value) {
 			return o, false
 		}
 
 		o.Value = strconv.FormatFloat(math.Round(value*1e6)/1e6, 'f', -1, 64)
 		o.Info = fmt.Sprintf("%s %s of %s is %s", c.Aggregation, c.Quantity, c.Component, o.Value)
 
-		counts = func(n Started) bool {
-			v, at := n.value(c.Quantity, now)
+		isCandidate = func(n Started) bool {
+			v, at := n.latestValue(c.Quantity, now)
 			hasValue := n.Component == c.Component && !at.IsZero()
 			return hasValue && (c.Aggregation == rule.Mean || v == value)
 		}
@@ -248,7 +248,7 @@ func (x *Engine) evaluate(c *condition, now time.Time) (o reaction.Occurrence, h
 	var since time.Time
 	for i, n := range x.Tree.Started("") {
 		isOldest := o.Instance == "" || n.Since.Before(since)
-		if isOldest && x.Tree.Is(i, Serving) && counts(n) {
+		if isOldest && x.Tree.Is(i, Serving) && isCandidate(n) {
 			o.Instance = x.Tree.At(i).Path
 			since = n.Since
 		}
@@ -260,10 +260,10 @@ func (x *Engine) evaluate(c *condition, now time.Time) (o reaction.Occurrence, h
 
 // findInstanceWithout returns the path of a serving instance that checks an event, but at which the event does not
 // hold. It returns "" if there is none.
-func (x *Engine) without(event string, now time.Time) string {
+func (x *Engine) findInstanceWithout(event string, now time.Time) string {
 	for i, n := range x.Tree.Started("") {
-		check := x.files().lastingCheck(n.Component, event)
-		if check != nil && n.holding(check, x.files(), event, now) == 0 && x.Tree.Is(i, Serving) {
+		check := x.parsedFiles().lastingCheck(n.Component, event)
+		if check != nil && n.countHolding(check, x.parsedFiles(), event, now) == 0 && x.Tree.Is(i, Serving) {
 			return x.Tree.At(i).Path
 		}
 	}
@@ -272,7 +272,7 @@ func (x *Engine) without(event string, now time.Time) string {
 
 // Component returns the component of the instance at path, or "" if there is no such instance.
 func (x world) Component(path string) string {
-	if i, there := x.Tree.Find(path); there {
+	if i, found := x.Tree.Find(path); found {
 		return x.Tree.At(i).Component
 	}
 	return ""
@@ -280,21 +280,21 @@ func (x world) Component(path string) string {
 
 // Checks returns for how many checks of an instance an event holds.
 func (x world) Checks(path, event string) int {
-	if i, there := x.Tree.Find(path); there {
-		return x.holding(i, event, x.Now)
+	if i, found := x.Tree.Find(path); found {
+		return x.countHolding(i, event, x.Now)
 	}
 	return 0
 }
 
 // Holding reports whether a condition holds, or an event of a probe holds at any instance.
 func (x world) Holding(event string) bool {
-	if c := x.files().condition(event); c != nil {
-		_, holds := x.evaluate(c, x.Now)
+	if c := x.parsedFiles().findCondition(event); c != nil {
+		_, holds := x.evaluateCondition(c, x.Now)
 		return holds
 	}
 
 	for _, n := range x.Tree.Started("") {
-		if n.holding(x.files().lastingCheck(n.Component, event), x.files(), event, x.Now) > 0 {
+		if n.countHolding(x.parsedFiles().lastingCheck(n.Component, event), x.parsedFiles(), event, x.Now) > 0 {
 			return true
 		}
 	}

@@ -13,7 +13,7 @@ import (
 
 // countAt counts the instances of a component in the subtree at path, which need not exist.
 func (x *Engine) countAt(component, path string) int {
-	if i, there := x.Tree.Find(path); there {
+	if i, found := x.Tree.Find(path); found {
 		return x.Tree.Count(component, i)
 	}
 	return 0
@@ -21,9 +21,9 @@ func (x *Engine) countAt(component, path string) int {
 
 // checkRuleLimits refuses an operation of a command that would exceed a limit of its rule (RUL-24). A rule at its limit
 // does not run at all, so this check is for a run that changes several instances, or that had to wait for its turn.
-func (x *Engine) withinLimits(key string, op operation.Op) error {
+func (x *Engine) checkRuleLimits(key string, op operation.Op) error {
 	name, _ := reaction.Split(key)
-	r := x.files().rule(name)
+	r := x.parsedFiles().findRule(name)
 	if r == nil || r.Effect == reaction.Repaired {
 		return nil
 	}
@@ -31,30 +31,30 @@ func (x *Engine) withinLimits(key string, op operation.Op) error {
 		return nil
 	}
 
-	maximum := r.Most.Component.Text
-	minimum := r.Least.Component.Text
+	cappedComponent := r.Most.Component.Text
+	keptComponent := r.Least.Component.Text
 	added := 0
-	ended := 0
+	stopped := 0
 	switch op := op.(type) {
 	case operation.Add:
-		if op.Instance.Component == maximum {
+		if op.Instance.Component == cappedComponent {
 			added = 1
 		}
 	case operation.Replicate:
-		added = x.countAt(maximum, op.Path)
+		added = x.countAt(cappedComponent, op.Path)
 	case operation.StopAll:
-		ended = x.countAt(minimum, op.Path)
+		stopped = x.countAt(keptComponent, op.Path)
 	case operation.UndeployAll:
-		ended = x.countAt(minimum, op.Path)
+		stopped = x.countAt(keptComponent, op.Path)
 	case operation.Remove:
-		ended = x.countAt(minimum, op.Path)
+		stopped = x.countAt(keptComponent, op.Path)
 	}
 
 	switch {
-	case added > 0 && x.Tree.Count(maximum, x.Tree.Roots()...)+added > r.Most.Count:
-		return i18n.Errorf("the rule %s allows at most %d %s", name, r.Most.Count, maximum)
-	case ended > 0 && x.Tree.Count(minimum, x.Tree.Roots()...)-ended < r.Least.Count:
-		return i18n.Errorf("the rule %s keeps at least %d %s", name, r.Least.Count, minimum)
+	case added > 0 && x.Tree.Count(cappedComponent, x.Tree.Roots()...)+added > r.Most.Count:
+		return i18n.Errorf("the rule %s allows at most %d %s", name, r.Most.Count, cappedComponent)
+	case stopped > 0 && x.Tree.Count(keptComponent, x.Tree.Roots()...)-stopped < r.Least.Count:
+		return i18n.Errorf("the rule %s keeps at least %d %s", name, r.Least.Count, keptComponent)
 	}
 
 	return nil
@@ -62,7 +62,7 @@ func (x *Engine) withinLimits(key string, op operation.Op) error {
 
 // stoppedPath returns the path of the subtree that an operation stops, undeploys or deletes, or "" for other
 // operations.
-func endedBy(op operation.Op) string {
+func stoppedPath(op operation.Op) string {
 	switch op := op.(type) {
 	case operation.StopAll:
 		return op.Path
@@ -80,15 +80,15 @@ func endedBy(op operation.Op) string {
 }
 
 // isHealthy reports whether an instance serves, will continue to serve, and needs no repair.
-func (x *Engine) healthy(i int32, now time.Time) bool {
-	return x.Tree.Is(i, Serving) && !x.Tree.Is(i, Leaving) && !x.sick(i, now)
+func (x *Engine) isHealthy(i int32, now time.Time) bool {
+	return x.Tree.Is(i, Serving) && !x.Tree.Is(i, Leaving) && !x.needsRepair(i, now)
 }
 
 // checkEnoughHealthy refuses an operation of a rule that would leave too few healthy instances (RUL-25).
-func (x *Engine) keepsServing(key string, op operation.Op) error {
+func (x *Engine) checkEnoughHealthy(key string, op operation.Op) error {
 	name, _ := reaction.Split(key)
-	r := x.files().rule(name)
-	path := endedBy(op)
+	r := x.parsedFiles().findRule(name)
+	path := stoppedPath(op)
 	if !x.Has.Brakes || r == nil || path == "" {
 		return nil
 	}
@@ -96,7 +96,7 @@ func (x *Engine) keepsServing(key string, op operation.Op) error {
 		return nil
 	}
 
-	if reason := x.protects(r, path); reason != "" {
+	if reason := x.protectionReason(r, path); reason != "" {
 		return i18n.Errorf(reason)
 	}
 
@@ -104,16 +104,16 @@ func (x *Engine) keepsServing(key string, op operation.Op) error {
 }
 
 // protectionReason returns why a rule must not stop the subtree at path, or "" if it may.
-func (x *Engine) protects(r *reaction.Rule, path string) (reason i18n.Text) {
+func (x *Engine) protectionReason(r *reaction.Rule, path string) (reason i18n.Text) {
 	for _, i := range x.subtree(path) {
 		component := x.Tree.At(i).Component
 		limited := component == r.Least.Component.Text
 		isProtected := limited || r.Effect == reaction.Shrinks
-		if !isProtected || !x.healthy(i, x.Now) {
+		if !isProtected || !x.isHealthy(i, x.Now) {
 			continue
 		}
 
-		switch healthy, broken := x.healthBeside(path, component, x.Now); {
+		switch healthy, broken := x.countHealthOutside(path, component, x.Now); {
 		case limited && healthy < r.Least.Count:
 			const text = "the rule %s keeps at least %d %s: without %s, %d would serve"
 			return i18n.Textf(text, r.Name.Text, r.Least.Count, component, path, healthy)
@@ -127,12 +127,12 @@ func (x *Engine) protects(r *reaction.Rule, path string) (reason i18n.Text) {
 
 // countHealthOutside counts the instances of a component outside the subtree at path that are healthy, and the
 // instances that should be healthy but are not.
-func (x *Engine) healthBeside(path, component string, now time.Time) (healthy, broken int) {
+func (x *Engine) countHealthOutside(path, component string, now time.Time) (healthy, broken int) {
 	for i := range x.Tree.All(component) {
 		switch n := x.Tree.At(i); {
 		case model.Within(n.Path, path):
 			// The instance is inside the subtree.
-		case x.healthy(i, now):
+		case x.isHealthy(i, now):
 			healthy++
 		case n.shouldRun() && !x.Tree.Is(i, Leaving):
 			broken++
@@ -143,10 +143,10 @@ func (x *Engine) healthBeside(path, component string, now time.Time) (healthy, b
 }
 
 // checkInvariants refuses an operation of a rule that the rollout or its invariants forbid.
-func (x *Engine) keepsInvariants(r *run, op operation.Op) error {
+func (x *Engine) checkInvariants(r *commandRun, op operation.Op) error {
 	if r.origin != status.FromRule {
 		return nil
 	}
-	name, instance := reaction.Split(r.key)
-	return x.Rollout.Permits(op, x.files().rule(name), instance)
+	name, instance := reaction.Split(r.ruleKey)
+	return x.Rollout.Permits(op, x.parsedFiles().findRule(name), instance)
 }

@@ -31,9 +31,9 @@ type (
 		// instance is the path of the instance that the alarm is about, if any.
 		instance string
 		// raisesNoEvent means that the alarm raises no rule.Alarm event, because that event could cause it again.
-		eventless bool
+		raisesNoEvent bool
 		// skipsChannels means that no channel gets the alarm, because the delivery could cause it again.
-		unsent bool
+		skipsChannels bool
 	}
 	// CommandBegan is an effect: a command of a user, a rule or a job has got its turn, and its first instruction
 	// follows.
@@ -106,7 +106,7 @@ func (e CommandEnded) Words() i18n.Text {
 	by := e.Origin.Caller(e.By)
 	skipped := 0
 	for _, l := range e.Lines {
-		if l.Error != "" && e.Error == i18n.Textf(lineFailed, l.Line, l.Error) { // The error was not shortened.
+		if l.Error != "" && e.Error == i18n.Textf(lineFailedFormat, l.Line, l.Error) { // The error was not shortened.
 			return i18n.Textf("command %s, run by %s, failed: line %d: %s", e.Command, by, l.Line, l.Error)
 		}
 

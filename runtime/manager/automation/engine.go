@@ -114,8 +114,8 @@ func (x world) RolloutHolds(effect reaction.Effect, instance string) i18n.Text {
 // Resume continues the deliveries and commands that were interrupted when the previous process exited.
 func (x *Engine) Resume() {
 	x.resuming = true
-	x.notify()
-	x.proceed()
+	x.sendDueAlarms()
+	x.advanceQueue()
 	x.resuming = false
 }
 
@@ -125,7 +125,7 @@ func (x *Engine) ExpirePush() { x.rules.Push.Expire(x.Now, world{x}) }
 
 // Wake does the work that was waiting for a time: deliveries, repeated events, jobs and rules.
 func (x *Engine) Wake() {
-	x.notify()
+	x.sendDueAlarms()
 
 	if len(x.scripts) == 0 && len(x.runs) == 0 {
 		return
@@ -133,25 +133,25 @@ func (x *Engine) Wake() {
 
 	x.Host.Mark(Stored | Timed)
 	x.repeatEvents()
-	x.runJobs()
-	x.launch(x.rules.Due(x.files().rules, x.Now, world{x}))
+	x.queueDueJobs()
+	x.queueRuleCommands(x.rules.Due(x.parsedFiles().rules, x.Now, world{x}))
 }
 
 // NextWake returns when Wake must be called next, or the zero time if it need not be.
 func (x *Engine) NextWake() (next time.Time) {
 	if len(x.scripts) == 0 && len(x.runs) == 0 {
-		return x.nextNotice()
+		return x.nextDelivery()
 	}
 
-	files := x.files()
+	files := x.parsedFiles()
 	times := []time.Time{
-		x.rules.Wake(files.rules, x.Now, world{x}), x.jobs.Wake(x.scheduled(), x.Now), x.nextPlatformCheck(),
+		x.rules.Wake(files.rules, x.Now, world{x}), x.jobs.Wake(x.scheduledJobs(), x.Now), x.nextPlatformCheck(),
 	}
 	for i := range x.runs {
-		times = append(times, x.runs[i].innermost().until)
+		times = append(times, x.runs[i].innermost().waitUntil)
 	}
 
-	for _, at := range append(times, x.nextNotice()) {
+	for _, at := range append(times, x.nextDelivery()) {
 		if at.IsZero() {
 			continue
 		}

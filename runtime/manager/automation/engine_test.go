@@ -120,9 +120,9 @@ func TestOldSamplesDoNotCount(t *testing.T) {
 }
 
 func TestShortenedIsOneLine(t *testing.T) {
-	for _, output := range []string{"", "a", " a\n\tb\n", strings.Repeat("é ", maxReason)} {
+	for _, output := range []string{"", "a", " a\n\tb\n", strings.Repeat("é ", maxReasonBytes)} {
 		text := i18n.Textf("line %d: %s", 1, output)
-		if got := shortened(text).String(); got != oneLine(text.String()) {
+		if got := shortenText(text).String(); got != truncateToLine(text.String()) {
 			t.Errorf("%q becomes %q", output, got)
 		}
 	}

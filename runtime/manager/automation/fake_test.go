@@ -40,7 +40,7 @@ func (f fleet) Roots() (all []int32) {
 func (f fleet) Started(string) iter.Seq2[int32, Started] {
 	return func(yield func(int32, Started) bool) {
 		for i, n := range f {
-			if n.State == lifecycle.DeployedStarted && !yield(int32(i), n.probed()) {
+			if n.State == lifecycle.DeployedStarted && !yield(int32(i), n.asStarted()) {
 				return
 			}
 		}

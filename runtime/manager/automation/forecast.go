@@ -13,7 +13,7 @@ import (
 
 // commandVariables returns the variables that a rule passes to its k-th command: the variables of the event, and the
 // parameters. In the values of the parameters, the variables of the event are replaced once (CMD-30).
-func variables(r *reaction.Rule, k int, o reaction.Occurrence) map[string]string {
+func commandVariables(r *reaction.Rule, k int, o reaction.Occurrence) map[string]string {
 	given := map[string]string{
 		"EVENT_NAME": o.Event, "EVENT_INSTANCE": o.Instance, "EVENT_SCOPE": o.Machine, "EVENT_INFO": o.Info,
 		"EVENT_VALUE": o.Value,
@@ -44,50 +44,50 @@ type forecast struct {
 	// skipped is true if a change would be skipped.
 	skipped bool
 	// unknown is true if a command cannot begin now, or if a wait precedes a change that would be skipped.
-	unknown bool
-	waits   bool
-	size    int
+	unknown          bool
+	hasWait          bool
+	instructionCount int
 }
 
 // forecastRule evaluates the commands of a rule for an event, without executing them.
-func (x world) forecast(r *reaction.Rule, o reaction.Occurrence) (f forecast) {
+func (x world) forecastRule(r *reaction.Rule, o reaction.Occurrence) (f forecast) {
 	c := x.Host.Context(nil)
 	c.UUID = "uuid"
 	for k, name := range r.Commands {
-		c.Given = variables(r, k, o)
-		f.add(x.Engine, name.Text, c, 0)
+		c.Given = commandVariables(r, k, o)
+		f.addCommand(x.Engine, name.Text, c, 0)
 	}
 
 	return f
 }
 
 // addCommand adds the instructions of a command, and of the commands that it executes, to the forecast.
-func (f *forecast) add(x *Engine, name string, c command.Context, depth int) {
-	orders, _, err := x.files().orders(name, c)
-	f.size += len(orders)
-	if err != nil || depth > maxDepth || f.size > command.MaxInstructions {
+func (f *forecast) addCommand(x *Engine, name string, c command.Context, depth int) {
+	orders, _, err := x.parsedFiles().instructionsOf(name, c)
+	f.instructionCount += len(orders)
+	if err != nil || depth > maxDepth || f.instructionCount > command.MaxInstructions {
 		f.unknown = true
 	}
 
-	for _, o := range orders {
-		skipped := o.skipped || x.lacks(o.exists)
+	for _, ins := range orders {
+		skipped := ins.skipped || x.isAnyMissing(ins.requiredPaths)
 		switch {
 		case f.unknown:
 			return
-		case o.kind == command.Execute && !skipped:
-			c.Given = o.given
-			f.add(x, o.command, c, depth+1)
-		case o.kind == command.Wait:
-			f.waits = f.waits || !skipped
-		case o.kind == command.Email, o.kind == command.Webhook:
+		case ins.kind == command.Execute && !skipped:
+			c.Given = ins.parameters
+			f.addCommand(x, ins.command, c, depth+1)
+		case ins.kind == command.Wait:
+			f.hasWait = f.hasWait || !skipped
+		case ins.kind == command.Email, ins.kind == command.Webhook:
 			// Messages change no instance.
-		case slices.Contains([]command.Kind{command.Define, command.Write, command.Append}, o.kind):
+		case slices.Contains([]command.Kind{command.Define, command.Write, command.Append}, ins.kind):
 			// Neither do variables and files.
 		case skipped:
 			f.skipped = true
-			f.unknown = f.waits && !o.skipped
+			f.unknown = f.hasWait && !ins.skipped
 		default:
-			ops := x.operationsOf(o)
+			ops := x.operationsOf(ins)
 			f.ops = append(f.ops, ops...)
 			f.skipped = f.skipped || len(ops) == 0
 		}
@@ -95,9 +95,9 @@ func (f *forecast) add(x *Engine, name string, c command.Context, depth int) {
 }
 
 // stoppedPaths returns the paths that the commands would stop, undeploy or delete.
-func (f forecast) ended() (paths []string) {
+func (f forecast) stoppedPaths() (paths []string) {
 	for _, op := range f.ops {
-		if path := endedBy(op); path != "" {
+		if path := stoppedPath(op); path != "" {
 			paths = append(paths, path)
 		}
 	}
@@ -107,14 +107,17 @@ func (f forecast) ended() (paths []string) {
 // Vain reports whether the commands of a rule have changes, and would skip all of them.
 func (x world) Vain(r *reaction.Rule, o reaction.Occurrence) bool {
 	if x.Brakes() {
-		f := x.forecast(r, o)
+		f := x.forecastRule(r, o)
 		return !f.unknown && f.skipped && len(f.ops) == 0
 	}
 
 	c := x.Host.Context(nil)
 	for _, name := range r.Commands {
-		orders, _, err := x.files().orders(name.Text, c)
-		if err != nil || slices.ContainsFunc(orders, func(o order) bool { return !o.skipped && !x.lacks(o.exists) }) {
+		orders, _, err := x.parsedFiles().instructionsOf(name.Text, c)
+		if err != nil || slices.ContainsFunc(orders, func(ins instruction) bool {
+			return !ins.skipped &&
+				!x.isAnyMissing(ins.requiredPaths)
+		}) {
 			return false
 		}
 	}
@@ -125,17 +128,17 @@ func (x world) Vain(r *reaction.Rule, o reaction.Occurrence) bool {
 // Loaded returns a serving instance that checks an event of low load and does not report it. It returns "" if there is
 // none, or if the event determines which instance the rule removes.
 func (x world) Loaded(r *reaction.Rule, o reaction.Occurrence) string {
-	path := x.without(o.Event, x.Now)
+	path := x.findInstanceWithout(o.Event, x.Now)
 	if path == "" {
 		return ""
 	}
 
-	nowhere := o
-	nowhere.Instance = ""
-	nowhere.Machine = ""
+	withoutInstance := o
+	withoutInstance.Instance = ""
+	withoutInstance.Machine = ""
 
 	// The event names the instance to remove.
-	if !slices.Equal(x.forecast(r, o).ended(), x.forecast(r, nowhere).ended()) {
+	if !slices.Equal(x.forecastRule(r, o).stoppedPaths(), x.forecastRule(r, withoutInstance).stoppedPaths()) {
 		return ""
 	}
 
@@ -144,8 +147,8 @@ func (x world) Loaded(r *reaction.Rule, o reaction.Occurrence) string {
 
 // Protects returns why the first instance that a rule would remove must stay, or "" if it may be removed.
 func (x world) Protects(r *reaction.Rule, o reaction.Occurrence) i18n.Text {
-	if paths := x.forecast(r, o).ended(); len(paths) > 0 {
-		return x.protects(r, paths[0])
+	if paths := x.forecastRule(r, o).stoppedPaths(); len(paths) > 0 {
+		return x.protectionReason(r, paths[0])
 	}
 	return ""
 }

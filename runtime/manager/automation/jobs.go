@@ -15,38 +15,38 @@ import (
 func (x *Engine) SetJob(op operation.SetJob) error {
 	var suspended, names []string
 	found := op.Name == ""
-	for _, j := range x.files().jobs {
-		meant := op.Name == "" || op.Name == j.Name || op.Name == j.ID
-		staysSuspended := !meant && slices.Contains(x.suspended, j.ID)
-		if staysSuspended || (meant && op.Suspend) {
+	for _, j := range x.parsedFiles().jobs {
+		isSelected := op.Name == "" || op.Name == j.Name || op.Name == j.ID
+		staysSuspended := !isSelected && slices.Contains(x.suspendedJobs, j.ID)
+		if staysSuspended || (isSelected && op.Suspend) {
 			suspended = append(suspended, j.ID)
 		}
-		found = found || meant
+		found = found || isSelected
 		names = append(names, j.Name)
 	}
 
 	if !found {
-		has := listOrNone(names)
-		return i18n.Errorf("%s job %s: %s has no such job; it has %s", op.Verb(), op.Name, x.App, has)
+		available := listOrNone(names)
+		return i18n.Errorf("%s job %s: %s has no such job; it has %s", op.Verb(), op.Name, x.App, available)
 	}
 
-	x.suspended = suspended
+	x.suspendedJobs = suspended
 	x.Host.Mark(Timed)
-	x.jobs.Forget(x.scheduled())
+	x.jobs.Forget(x.scheduledJobs())
 	x.Host.Mark(Shown)
 
 	return nil
 }
 
 // scheduledJobs returns all jobs, with the suspended jobs disabled.
-func (x *State) scheduled() []job.Job {
-	if len(x.suspended) == 0 {
-		return x.files().jobs
+func (x *State) scheduledJobs() []job.Job {
+	if len(x.suspendedJobs) == 0 {
+		return x.parsedFiles().jobs
 	}
 
-	jobs := slices.Clone(x.files().jobs)
+	jobs := slices.Clone(x.parsedFiles().jobs)
 	for k, j := range jobs {
-		jobs[k].Enabled = j.Enabled && !slices.Contains(x.suspended, j.ID)
+		jobs[k].Enabled = j.Enabled && !slices.Contains(x.suspendedJobs, j.ID)
 	}
 
 	return jobs
@@ -54,13 +54,13 @@ func (x *State) scheduled() []job.Job {
 
 // forgetRemoved drops the state of the jobs and conditions that are no longer in the scripts.
 func (x *State) forgetRemoved() {
-	x.suspended = slices.DeleteFunc(slices.Clone(x.suspended), func(id string) bool {
-		return !slices.ContainsFunc(x.files().jobs, func(j job.Job) bool { return j.ID == id })
+	x.suspendedJobs = slices.DeleteFunc(slices.Clone(x.suspendedJobs), func(id string) bool {
+		return !slices.ContainsFunc(x.parsedFiles().jobs, func(j job.Job) bool { return j.ID == id })
 	})
 
-	for _, event := range sortedKeys(x.held) {
-		if x.files().condition(event) == nil {
-			delete(x.held, event)
+	for _, event := range sortedKeys(x.conditionRaisedAt) {
+		if x.parsedFiles().findCondition(event) == nil {
+			delete(x.conditionRaisedAt, event)
 		}
 	}
 }
@@ -70,12 +70,12 @@ func listOrNone(names []string) i18n.Text {
 }
 
 // queueDueJobs queues the commands of the jobs that are due (AU-60). A job whose previous run has not ended is skipped.
-func (x *Engine) runJobs() {
+func (x *Engine) queueDueJobs() {
 	isQueued := func(id string) bool {
-		return slices.ContainsFunc(x.runs, func(r run) bool { return r.job == id })
+		return slices.ContainsFunc(x.runs, func(r commandRun) bool { return r.jobID == id })
 	}
 
-	run, skipped := x.jobs.Due(x.scheduled(), x.Now, isQueued)
+	due, skipped := x.jobs.Due(x.scheduledJobs(), x.Now, isQueued)
 	for _, j := range skipped {
 		x.Host.Emit(CommandEnded{
 			ID:      x.Host.NextID(),
@@ -88,11 +88,11 @@ func (x *Engine) runJobs() {
 		})
 	}
 
-	for _, j := range run {
-		x.runs = append(x.runs, newRun(x.Host.NextID(), j))
+	for _, j := range due {
+		x.runs = append(x.runs, newJobRun(x.Host.NextID(), j))
 	}
 
-	if len(run)+len(skipped) > 0 {
+	if len(due)+len(skipped) > 0 {
 		x.Host.Mark(Shown)
 	}
 }

@@ -23,27 +23,28 @@ const ByRule = "autonomic"
 const ByCommand = "command"
 
 // executeInstruction executes one instruction, and reports whether the instruction has finished.
-func (x *Engine) obey(r *run, o order) (done bool, err error) {
-	switch o.kind {
+func (x *Engine) executeInstruction(r *commandRun, ins instruction) (done bool, err error) {
+	switch ins.kind {
 	case command.Email, command.Webhook, command.Write, command.Append, CheckFile, operation.TestAlarm:
-		return x.outside(r, o)
+		return x.executeOutside(r, ins)
 	case command.Execute:
-		return x.executeInner(r, o)
+		return x.executeInner(r, ins)
 	case command.Wait:
-		return x.waitFor(r, o)
+		return x.executeWait(r, ins)
 	case command.Define:
 		return true, nil
 	}
 
-	for _, op := range x.operationsOf(o) {
-		created := newPath(op)
+	for _, op := range x.operationsOf(ins) {
+		created := addedPath(op)
 		if strings.Count(created, "/") == 1 && r.origin == status.FromRule {
-			if err := x.roomForMachine(r); err != nil {
+			if err := x.checkMachineLimit(r); err != nil {
 				return true, err
 			}
 		}
 
-		if err := cmp.Or(x.withinLimits(r.key, op), x.keepsServing(r.key, op), x.keepsInvariants(r, op)); err != nil {
+		if err := cmp.Or(x.checkRuleLimits(r.ruleKey, op),
+			x.checkEnoughHealthy(r.ruleKey, op), x.checkInvariants(r, op)); err != nil {
 			return true, err
 		}
 
@@ -57,50 +58,50 @@ func (x *Engine) obey(r *run, o order) (done bool, err error) {
 		case r.origin == status.FromRule:
 			x.Host.Label(created, "true")
 			x.noteAddition(r, created)
-		case x.Has.Brakes && !x.Graph.Policy(o.component).Job:
+		case x.Has.Brakes && !x.Graph.Policy(ins.component).Job:
 			// Jobs get no label, because the next plan must not run a failed job again.
 			x.Host.Label(created, ByCommand)
 			x.rules.Commanded = x.Now
 		}
 
 		x.Host.Emit(Requested{ID: r.id, App: x.App, Op: op})
-		r.touch(cmp.Or(created, o.path))
+		r.recordTouched(cmp.Or(created, ins.path))
 	}
 
 	return true, nil
 }
 
 // executeWait executes a wait instruction, which waits for some time or until an instance has a state.
-func (x *Engine) waitFor(r *run, o order) (done bool, err error) {
-	if r.until.IsZero() {
-		r.until = x.Now.Add(o.lasts)
+func (x *Engine) executeWait(r *commandRun, ins instruction) (done bool, err error) {
+	if r.waitUntil.IsZero() {
+		r.waitUntil = x.Now.Add(ins.duration)
 	}
 
-	over := !x.Now.Before(r.until)
-	if o.path == "" {
-		return over, nil
+	timedOut := !x.Now.Before(r.waitUntil)
+	if ins.path == "" {
+		return timedOut, nil
 	}
 
-	i, there := x.Tree.Find(o.path)
-	if !there {
-		return true, i18n.Errorf("%s does not exist any more", o.path)
+	i, found := x.Tree.Find(ins.path)
+	if !found {
+		return true, i18n.Errorf("%s does not exist any more", ins.path)
 	}
 
-	state, _ := lifecycle.ParseState(o.status) // command.Run has checked the name.
-	isStale := x.Has.Brakes && x.lastKnown(i)
+	state, _ := lifecycle.ParseState(ins.status) // command.Run has checked the name.
+	isStale := x.Has.Brakes && x.isStateStale(i)
 	isDrained := x.Has.Barriers && state == lifecycle.DeployedStarted && x.Tree.Is(i, Drained)
 
 	switch {
 	case x.Tree.At(i).State == state && !isStale && !isDrained:
 		return true, nil
-	case state != lifecycle.NotDeployed && x.Tree.At(i).gaveUpSince(r.until.Add(-o.lasts)):
+	case state != lifecycle.NotDeployed && x.Tree.At(i).gaveUpSince(r.waitUntil.Add(-ins.duration)):
 		return true, x.Tree.At(i).failureError()
-	case over && isStale:
-		return true, i18n.Errorf("the machine of %s does not answer after %s", o.path, o.lasts)
-	case over:
-		return true, i18n.Errorf("%s is still %s after %s", o.path, x.Tree.At(i).State, o.lasts)
+	case timedOut && isStale:
+		return true, i18n.Errorf("the machine of %s does not answer after %s", ins.path, ins.duration)
+	case timedOut:
+		return true, i18n.Errorf("%s is still %s after %s", ins.path, x.Tree.At(i).State, ins.duration)
 	case x.Has.Brakes:
-		err = x.obstacle(i, state, r.begun)
+		err = x.findBlockingFailure(i, state, r.startedAt)
 	}
 
 	return err != nil, err
@@ -120,14 +121,14 @@ func (n Instance) gaveUpSince(t time.Time) bool {
 }
 
 // recordTouched records that the command has changed the instance at path.
-func (r *run) touch(path string) {
+func (r *commandRun) recordTouched(path string) {
 	if path != "" && !slices.Contains(r.touched, path) {
 		r.touched = append(slices.Clip(r.touched), path)
 	}
 }
 
 // addedPath returns the path of the instance that an operation adds, or "" if it adds none.
-func newPath(op operation.Op) string {
+func addedPath(op operation.Op) string {
 	switch op := op.(type) {
 	case operation.Replicate:
 		return "/" + op.Name
@@ -138,11 +139,11 @@ func newPath(op operation.Op) string {
 }
 
 // checkMachineLimit refuses another machine for a rule when the limit is reached (AU-30).
-func (x *Engine) roomForMachine(r *run) error {
+func (x *Engine) checkMachineLimit(r *commandRun) error {
 	if !x.Limits.Limited {
 		return nil
 	}
-	if r.below && x.Limits.Lenient {
+	if r.belowMachineLimit && x.Limits.Lenient {
 		return nil
 	}
 
@@ -150,39 +151,39 @@ func (x *Engine) roomForMachine(r *run) error {
 		return i18n.Errorf("rules have created %d machines, and may have %d", count, x.Limits.Machines)
 	}
 
-	r.below = true
+	r.belowMachineLimit = true
 	return nil
 }
 
 // operationsOf returns the operations that an instruction requests from the manager.
-func (x *Engine) operationsOf(o order) (ops []operation.Op) {
-	switch o.kind {
+func (x *Engine) operationsOf(ins instruction) (ops []operation.Op) {
+	switch ins.kind {
 	case command.Associate:
-		return []operation.Op{operation.Associate{Element: o.path, Target: o.target}}
+		return []operation.Op{operation.Associate{Element: ins.path, Target: ins.target}}
 
 	case command.Change:
-		state, _ := lifecycle.ParseState(o.status) // command.Run has checked the name.
-		return []operation.Op{operation.Request{Path: o.path, State: state}}
+		state, _ := lifecycle.ParseState(ins.status) // command.Run has checked the name.
+		return []operation.Op{operation.Request{Path: ins.path, State: state}}
 
 	case command.Create:
 		return []operation.Op{
-			operation.Add{Parent: o.under, Instance: &model.Instance{Name: o.name, Component: o.component}},
+			operation.Add{Parent: ins.under, Instance: &model.Instance{Name: ins.name, Component: ins.component}},
 		}
 
 	case command.Replicate:
-		return []operation.Op{operation.Replicate{Path: o.path, Name: o.name}}
+		return []operation.Op{operation.Replicate{Path: ins.path, Name: ins.name}}
 
 	case command.Rename:
-		return []operation.Op{operation.Rename{Path: o.path, Name: o.name}}
+		return []operation.Op{operation.Rename{Path: ins.path, Name: ins.name}}
 
 	case command.Bulk:
-		paths := []string{o.path}
-		if o.path == "" {
-			paths = x.allOf(o.component)
+		paths := []string{ins.path}
+		if ins.path == "" {
+			paths = x.pathsOf(ins.component)
 		}
 
 		for _, path := range paths {
-			ops = append(ops, bulk(o.verb, path))
+			ops = append(ops, bulkOperation(ins.verb, path))
 		}
 	}
 
@@ -190,11 +191,11 @@ func (x *Engine) operationsOf(o order) (ops []operation.Op) {
 }
 
 // bulkOperation returns the operation for the verb of a bulk instruction.
-func bulk(verb, path string) operation.Op {
+func bulkOperation(verb, path string) operation.Op {
 	switch verb {
 	case "deploy and start all":
 		return operation.DeployAndStart{Path: path}
-	case bringUp:
+	case verbBringUp:
 		return operation.StartAlone{Path: path}
 	case "stop all":
 		return operation.StopAll{Path: path}
@@ -208,31 +209,31 @@ func bulk(verb, path string) operation.Op {
 
 // executeOutside emits an Outside effect for an instruction that the manager cannot execute itself. The instruction has
 // finished once the result has arrived.
-func (x *Engine) outside(r *run, o order) (done bool, err error) {
-	if r.carried != nil {
-		if *r.carried != "" {
-			err = i18n.Errorf(*r.carried)
+func (x *Engine) executeOutside(r *commandRun, ins instruction) (done bool, err error) {
+	if r.outsideError != nil {
+		if *r.outsideError != "" {
+			err = i18n.Errorf(*r.outsideError)
 		}
 		return true, err
 	}
 
-	again := r.asked != ""
-	if again && !x.resuming {
+	isRepeated := r.outsideID != ""
+	if isRepeated && !x.resuming {
 		return false, nil
 	}
 
-	if !again {
-		r.asked = x.Host.NextID()
+	if !isRepeated {
+		r.outsideID = x.Host.NextID()
 	}
 
 	x.Host.Emit(Outside{
-		ID:    r.asked,
+		ID:    r.outsideID,
 		App:   x.App,
-		Kind:  string(o.kind),
-		To:    o.to,
-		Text:  o.content,
-		File:  o.file,
-		Again: again,
+		Kind:  string(ins.kind),
+		To:    ins.to,
+		Text:  ins.content,
+		File:  ins.file,
+		Again: isRepeated,
 	})
 
 	return false, nil
@@ -240,12 +241,12 @@ func (x *Engine) outside(r *run, o order) (done bool, err error) {
 
 // OutsideDone handles the result of an Outside or a Notify effect.
 func (x *Engine) OutsideDone(ev OutsideDone) {
-	x.notified(ev)
+	x.recordDelivery(ev)
 
 	for i := range x.runs {
-		if r := x.runs[i].innermost(); r.asked == ev.ID && r.carried == nil {
-			r.carried = &ev.Error
-			x.proceed()
+		if r := x.runs[i].innermost(); r.outsideID == ev.ID && r.outsideError == nil {
+			r.outsideError = &ev.Error
+			x.advanceQueue()
 			return
 		}
 	}
@@ -253,45 +254,45 @@ func (x *Engine) OutsideDone(ev OutsideDone) {
 
 // executeInner executes an instruction that runs another command. The instruction has finished when that command has
 // ended.
-func (x *Engine) executeInner(r *run, o order) (done bool, err error) {
+func (x *Engine) executeInner(r *commandRun, ins instruction) (done bool, err error) {
 	if len(r.inner) == 0 {
 		if r.depth >= maxDepth {
 			return true, i18n.Errorf("commands execute each other more than %d deep", maxDepth)
 		}
 
-		r.inner = []run{{
-			id:      r.id,
-			command: o.command,
-			origin:  r.origin,
-			by:      r.command,
-			depth:   r.depth + 1,
-			given:   o.given,
-			below:   r.below,
-			size:    r.size,
+		r.inner = []commandRun{{
+			id:                r.id,
+			command:           ins.command,
+			origin:            r.origin,
+			caller:            r.command,
+			depth:             r.depth + 1,
+			variables:         ins.parameters,
+			belowMachineLimit: r.belowMachineLimit,
+			instructionCount:  r.instructionCount,
 		}}
 	}
 
 	inner := r.inner[0]
-	inner.key = r.key
+	inner.ruleKey = r.ruleKey
 
-	done, err = x.carry(&inner)
+	done, err = x.continueCommand(&inner)
 	if !done {
-		r.inner = []run{inner}
+		r.inner = []commandRun{inner}
 		return false, nil
 	}
 
 	r.inner = nil
-	r.below = inner.below
-	r.size = inner.size
+	r.belowMachineLimit = inner.belowMachineLimit
+	r.instructionCount = inner.instructionCount
 
 	for _, path := range inner.touched {
-		r.touch(path)
+		r.recordTouched(path)
 	}
 
-	x.ended(&inner, err)
+	x.emitCommandEnded(&inner, err)
 
 	if err != nil {
-		err = i18n.Errorf("%s: %w", o.command, err)
+		err = i18n.Errorf("%s: %w", ins.command, err)
 	}
 
 	return true, err

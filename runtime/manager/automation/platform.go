@@ -15,21 +15,21 @@ const platformCheckInterval = 20 * time.Second
 
 // Changed raises the events of the platform that follow from a change of an instance.
 func (x *Engine) Changed(e Change) {
-	x.observe(e)
+	x.handleChange(e)
 	x.Reconsider("")
 }
 
 // handleChange updates the dead machines and the memory of the rules after a change of an instance, raises its events,
 // and continues the commands.
-func (x *Engine) observe(e Change) {
+func (x *Engine) handleChange(e Change) {
 	if e.From == e.To && !e.Failed && !e.Created {
 		return
 	}
 
 	if x.Dead(e.Path) != e.Died {
-		x.dead = slices.DeleteFunc(slices.Clone(x.dead), func(p string) bool { return p == e.Path })
+		x.deadMachines = slices.DeleteFunc(slices.Clone(x.deadMachines), func(p string) bool { return p == e.Path })
 		if i, ok := x.Tree.Find(e.Path); e.Died && ok && x.Tree.At(i).Machine {
-			x.dead = append(x.dead, e.Path)
+			x.deadMachines = append(x.deadMachines, e.Path)
 		}
 	}
 
@@ -38,48 +38,48 @@ func (x *Engine) observe(e Change) {
 	}
 
 	x.rules.Recount(world{x})
-	x.rules.Recover(x.files().rules, world{x})
+	x.rules.Recover(x.parsedFiles().rules, world{x})
 
 	if e.To == lifecycle.DeployedStarted && e.From != e.To {
-		x.rules.Well(x.files().rules, e.Path, x.Now)
+		x.rules.Well(x.parsedFiles().rules, e.Path, x.Now)
 		if e.From == lifecycle.Problem {
-			x.raise(e.Path, rule.Recovered)
+			x.raisePlatformEvent(e.Path, rule.Recovered)
 		}
 	}
 
-	if i, ok := x.Tree.Find(e.Path); ok && len(x.files().platform) > 0 {
-		x.raiseAll(i)
+	if i, ok := x.Tree.Find(e.Path); ok && len(x.parsedFiles().platformEvents) > 0 {
+		x.raiseProblems(i)
 	}
 
 	x.Host.Mark(Timed)
-	x.proceed()
+	x.advanceQueue()
 }
 
 // raisePlatformEvent reports an event of the platform to the rules that wait for it.
-func (x *Engine) raise(path, event string) {
-	if slices.Contains(x.files().platform, event) {
-		x.occur(reaction.Occurrence{Event: event, Instance: path, Machine: x.machineOf(path), At: x.Now})
+func (x *Engine) raisePlatformEvent(path, event string) {
+	if slices.Contains(x.parsedFiles().platformEvents, event) {
+		x.dispatchEvent(reaction.Occurrence{Event: event, Instance: path, Machine: x.machineOf(path), At: x.Now})
 	}
 }
 
 // raiseProblems raises an event for each problem that an instance has now.
-func (x *Engine) raiseAll(i int32) {
+func (x *Engine) raiseProblems(i int32) {
 	path := x.Tree.At(i).Path
-	for _, event := range x.troubles(i) {
+	for _, event := range x.problemEvents(i) {
 		// The rule of an earlier event may have ended this one.
-		if !x.Has.Guards || slices.Contains(x.troubles(i), event) {
-			x.raise(path, event)
+		if !x.Has.Guards || slices.Contains(x.problemEvents(i), event) {
+			x.raisePlatformEvent(path, event)
 		}
 	}
 }
 
 // problemEvents returns the events of the platform whose cause exists at an instance now.
-func (x *Engine) troubles(i int32) (events []string) {
+func (x *Engine) problemEvents(i int32) (events []string) {
 	n := x.Tree.At(i)
 	switch {
 	case n.Machine && n.State == lifecycle.Problem:
 		events = append(events, rule.Problem)
-		isOverdue := x.deadFor(i, rule.DeadAfter) || !x.Has.Guards
+		isOverdue := x.isDeadFor(i, rule.DeadAfter) || !x.Has.Guards
 		if x.Tree.Is(i, Withdrawn) && isOverdue {
 			events = append(events, rule.MachineDead)
 		}
@@ -92,12 +92,12 @@ func (x *Engine) troubles(i int32) (events []string) {
 		}
 	}
 
-	for _, event := range x.files().platform {
+	for _, event := range x.parsedFiles().platformEvents {
 		if d, ok := rule.Waited(event); ok && n.State == lifecycle.Unresolved && x.Now.Sub(n.Since) >= d {
 			events = append(events, event)
 		}
 
-		if d, ok := rule.DeadFor(event); ok && x.deadFor(i, d) {
+		if d, ok := rule.DeadFor(event); ok && x.isDeadFor(i, d) {
 			events = append(events, event)
 		}
 	}
@@ -125,7 +125,7 @@ func (x *Engine) deadSince(i int32) (since time.Time) {
 }
 
 // isDeadFor reports whether a machine has been dead for at least d.
-func (x *Engine) deadFor(i int32, d time.Duration) bool {
+func (x *Engine) isDeadFor(i int32, d time.Duration) bool {
 	since := x.deadSince(i)
 	return !since.IsZero() && x.Now.Sub(since) >= d
 }
@@ -133,12 +133,12 @@ func (x *Engine) deadFor(i int32, d time.Duration) bool {
 // rulesForProblem returns the rules that react to rule.Problem at an instance now, and reports whether the instance is
 // a dead machine. Rules that repair wait as long as they do for rule.MachineDead, because a silent machine can only be
 // replaced.
-func (x *Engine) forProblem(rules []reaction.Rule, path string) (reacting []reaction.Rule, dead bool) {
-	i, there := x.Tree.Find(path)
-	if !there || !x.Tree.At(i).Machine || x.Tree.At(i).State != lifecycle.Problem {
+func (x *Engine) rulesForProblem(rules []reaction.Rule, path string) (reacting []reaction.Rule, dead bool) {
+	i, found := x.Tree.Find(path)
+	if !found || !x.Tree.At(i).Machine || x.Tree.At(i).State != lifecycle.Problem {
 		return rules, false
 	}
-	if x.deadFor(i, rule.DeadAfter) {
+	if x.isDeadFor(i, rule.DeadAfter) {
 		return rules, true
 	}
 
@@ -153,16 +153,16 @@ func (x *Engine) NextDeath() (next time.Time) {
 		return next
 	}
 
-	for _, d := range x.files().delays {
+	for _, d := range x.parsedFiles().deadDelays {
 		for i, state := range x.Tree.Machines() {
-			mayHaveExited := state == lifecycle.NotDeployed && len(x.dead) > 0
+			mayHaveExited := state == lifecycle.NotDeployed && len(x.deadMachines) > 0
 			if state != lifecycle.Problem && !mayHaveExited {
 				continue
 			}
 
 			since := x.deadSince(i)
 			at := since.Add(d)
-			isUpcoming := !since.IsZero() && at.After(x.looked)
+			isUpcoming := !since.IsZero() && at.After(x.lastPlatformCheck)
 			isEarliest := next.IsZero() || at.Before(next)
 			if isUpcoming && isEarliest {
 				next = at
@@ -179,11 +179,11 @@ func (x *Engine) repeatEvents() {
 		return
 	}
 
-	x.looked = x.Now
+	x.lastPlatformCheck = x.Now
 
 	for _, i := range x.subtree("") {
 		if x.Tree.At(i).Path != "" {
-			x.raiseAll(i)
+			x.raiseProblems(i)
 		}
 	}
 }
@@ -191,16 +191,16 @@ func (x *Engine) repeatEvents() {
 // nextPlatformCheck returns when to look for events of the platform again, or the zero time if there is nothing to look
 // for.
 func (x *Engine) nextPlatformCheck() (next time.Time) {
-	if len(x.files().platform) == 0 {
+	if len(x.parsedFiles().platformEvents) == 0 {
 		return next
 	}
-	if len(x.dead) == 0 && !x.Tree.Troubled() {
+	if len(x.deadMachines) == 0 && !x.Tree.Troubled() {
 		return next
 	}
 
-	next = x.looked.Add(platformCheckInterval)
-	if death := x.NextDeath(); !death.IsZero() && death.Before(next) {
-		return death
+	next = x.lastPlatformCheck.Add(platformCheckInterval)
+	if nextDeath := x.NextDeath(); !nextDeath.IsZero() && nextDeath.Before(next) {
+		return nextDeath
 	}
 
 	return next
@@ -225,7 +225,7 @@ func (x world) Calm() bool {
 func (x world) Silent() (silent, all int) {
 	for i, state := range x.Tree.Machines() {
 		switch {
-		case state == lifecycle.Problem, len(x.dead) > 0 && x.Dead(x.Tree.At(i).Path):
+		case state == lifecycle.Problem, len(x.deadMachines) > 0 && x.Dead(x.Tree.At(i).Path):
 			silent++
 			all++
 		case state != lifecycle.NotDeployed:
@@ -242,7 +242,7 @@ func (x world) Alike(path string) (count int) {
 	if !ok {
 		return 0
 	}
-	return len(x.allOf(x.Tree.At(i).Component))
+	return len(x.pathsOf(x.Tree.At(i).Component))
 }
 
 func (x world) Count(component string) int { return x.Tree.Count(component, x.Tree.Roots()...) }
@@ -259,8 +259,8 @@ func (x world) Started(path string) (instance, machine time.Time) {
 // Running reports whether commands that the rule record with this key has started are still running or waiting.
 func (x world) Running(key string) bool {
 	name, _ := reaction.Split(key)
-	if !x.Has.Guards && x.files().rule(name).Effect == reaction.Repaired {
+	if !x.Has.Guards && x.parsedFiles().findRule(name).Effect == reaction.Repaired {
 		return false
 	}
-	return slices.ContainsFunc(x.runs, func(r run) bool { return r.key == key })
+	return slices.ContainsFunc(x.runs, func(r commandRun) bool { return r.ruleKey == key })
 }

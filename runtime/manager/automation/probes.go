@@ -17,13 +17,13 @@ import (
 // Probes returns the probe file of a component (PRB-1), or nil if it has none.
 func Probes(scripts []model.Script, component string) *probe.File {
 	text := ""
-	there := false
+	found := false
 	parameters := map[string]string{}
 	for _, s := range scripts {
 		switch s.Name {
 		case path.Join("probes", component+".measures"):
 			text = s.Text
-			there = true
+			found = true
 		case path.Join("probes", component+".measures.properties"):
 			for _, e := range properties.Parse(s.Text).Entries {
 				parameters[e.Key] = e.Value
@@ -31,7 +31,7 @@ func Probes(scripts []model.Script, component string) *probe.File {
 		}
 	}
 
-	if !there {
+	if !found {
 		return nil
 	}
 
@@ -58,17 +58,17 @@ func probeEvents(scripts []model.Script) (longest map[string]time.Duration, onCh
 }
 
 // probeQuantities returns the components that measure each quantity, and the events that are raised below a threshold.
-func probeQuantities(scripts []model.Script) (measuring map[string][]string, scarce map[string]bool) {
+func probeQuantities(scripts []model.Script) (measuring map[string][]string, belowThreshold map[string]bool) {
 	measuring = map[string][]string{}
-	scarce = map[string]bool{}
+	belowThreshold = map[string]bool{}
 	for component, c := range allChecks(scripts) {
 		if q := c.Quantity(); !slices.Contains(measuring[q], component) {
 			measuring[q] = append(measuring[q], component)
 		}
-		scarce[c.Event] = strings.HasPrefix(c.Operator, "<")
+		belowThreshold[c.Event] = strings.HasPrefix(c.Operator, "<")
 	}
 
-	return measuring, scarce
+	return measuring, belowThreshold
 }
 
 // allChecks yields the valid checks of all probe files, each with its component.
@@ -94,7 +94,7 @@ func Events(scripts []model.Script) (awaited, measured []string) {
 	every, onChange := probeEvents(scripts)
 	measured = slices.Concat(sortedKeys(every), sortedKeys(onChange))
 	slices.Sort(measured)
-	return sortedKeys(parseScripts(scripts).waiting), slices.Compact(measured)
+	return sortedKeys(parseScripts(scripts).rulesByEvent), slices.Compact(measured)
 }
 
 // valueSource returns the component whose probes give a rule its quantity. That is the only component that measures the

@@ -13,14 +13,14 @@ import (
 )
 
 // advanceQueue executes the commands of an application until all of them have ended or wait.
-func (x *Engine) proceed() {
+func (x *Engine) advanceQueue() {
 	// If an instruction has led to this call, the outer call continues the work.
-	if x.proceeding || len(x.runs) == 0 {
+	if x.advancing || len(x.runs) == 0 {
 		return
 	}
 
 	x.Host.Mark(Shown | Timed)
-	x.proceeding = true
+	x.advancing = true
 
 	for i := 0; i < len(x.runs); i++ {
 		if x.advanceRun(i) {
@@ -28,37 +28,37 @@ func (x *Engine) proceed() {
 		}
 	}
 
-	x.proceeding = false
+	x.advancing = false
 }
 
 // advanceRun executes a command of the queue as far as possible. It reports whether the command has left the queue.
 func (x *Engine) advanceRun(i int) (left bool) {
 	r := x.runs[i]
-	if r.begun.IsZero() {
+	if r.startedAt.IsZero() {
 		if !x.mayBegin(i) {
 			return false
 		}
 
-		if reason := x.obsolete(&r); reason != "" {
+		if reason := x.skipReason(&r); reason != "" {
 			x.Host.Emit(CommandEnded{
 				ID:      r.id,
 				App:     x.App,
 				Command: r.command,
 				Origin:  r.origin,
-				By:      r.by,
+				By:      r.caller,
 				Started: x.Now,
 				Error:   reason,
 				Skipped: true,
 			})
 
-			x.discard(r.id)
+			x.discardRuns(r.id)
 			return true
 		}
 
-		x.Host.Emit(CommandBegan{ID: r.id, App: x.App, Command: r.command, Origin: r.origin, By: r.by})
+		x.Host.Emit(CommandBegan{ID: r.id, App: x.App, Command: r.command, Origin: r.origin, By: r.caller})
 	}
 
-	done, err := x.carry(&r)
+	done, err := x.continueCommand(&r)
 	if !done {
 		x.runs[i] = r
 		return false
@@ -67,19 +67,19 @@ func (x *Engine) advanceRun(i int) (left bool) {
 	x.runs = slices.Delete(slices.Clone(x.runs), i, i+1)
 	if i < len(x.runs) && x.runs[i].id == r.id { // It is the next command of the same run of a rule.
 		next := &x.runs[i]
-		next.below = r.below
-		next.follows = true
+		next.belowMachineLimit = r.belowMachineLimit
+		next.isFollowUp = true
 		next.committed = r.committed || len(r.touched) > 0
 	}
 
-	if r.key != "" {
-		x.rules.Touched(r.key, r.touched)
+	if r.ruleKey != "" {
+		x.rules.Touched(r.ruleKey, r.touched)
 		if len(r.touched) > 0 {
 			x.Host.Mark(Operated)
 		}
 	}
 
-	x.ended(&r, err)
+	x.emitCommandEnded(&r, err)
 
 	// After a failure, the other commands of this run of the rule are skipped (AU-26).
 	if err != nil && r.origin == status.FromRule {
@@ -102,8 +102,8 @@ func (x *Engine) mayBegin(i int) bool {
 
 	for j := range runs {
 		other := &runs[j]
-		isEarlierOfRule := j < i && other.key == r.key
-		runsSameFile := !other.begun.IsZero() && other.command == r.command
+		isEarlierOfRule := j < i && other.ruleKey == r.ruleKey
+		runsSameFile := !other.startedAt.IsZero() && other.command == r.command
 		if isEarlierOfRule || runsSameFile {
 			return false
 		}
@@ -113,13 +113,13 @@ func (x *Engine) mayBegin(i int) bool {
 }
 
 // skipReason returns why a command must be skipped although it has its turn, or "" if it must begin.
-func (x *Engine) obsolete(r *run) i18n.Text {
+func (x *Engine) skipReason(r *commandRun) i18n.Text {
 	switch {
 	case !x.Has.Guards:
 		// Earlier versions skipped no command.
 	case r.origin == status.FromSchedule:
-		wanted := func(j job.Job) bool { return j.ID == r.job && j.Enabled && j.Command == r.command }
-		if !slices.ContainsFunc(x.scheduled(), wanted) {
+		wanted := func(j job.Job) bool { return j.ID == r.jobID && j.Enabled && j.Command == r.command }
+		if !slices.ContainsFunc(x.scheduledJobs(), wanted) {
 			return "its job was suspended, changed or removed"
 		}
 	case r.origin != status.FromRule:
@@ -127,39 +127,39 @@ func (x *Engine) obsolete(r *run) i18n.Text {
 	case r.committed && !x.isNeedlessRepair(r):
 		// The run continues, because half a run could leave instances stopped.
 	default:
-		return x.obsoleteForRule(r)
+		return x.skipReasonOfRule(r)
 	}
 
 	return ""
 }
 
 // isNeedlessRepair reports whether r is the repair of an instance that is started.
-func (x *Engine) isNeedlessRepair(r *run) bool {
-	return r.command == rule.Repair && x.started(r.given["EVENT_INSTANCE"])
+func (x *Engine) isNeedlessRepair(r *commandRun) bool {
+	return r.command == rule.Repair && x.isStarted(r.variables["EVENT_INSTANCE"])
 }
 
 // skipReasonOfRule implements skipReason for a command of a rule.
-func (x *Engine) obsoleteForRule(r *run) i18n.Text {
-	name, instance := reaction.Split(r.key)
-	of := x.files().rule(name)
-	if of == nil || !slices.ContainsFunc(of.Commands, func(c rule.Word) bool { return c.Text == r.command }) {
+func (x *Engine) skipReasonOfRule(r *commandRun) i18n.Text {
+	name, instance := reaction.Split(r.ruleKey)
+	owner := x.parsedFiles().findRule(name)
+	if owner == nil || !slices.ContainsFunc(owner.Commands, func(c rule.Word) bool { return c.Text == r.command }) {
 		return "its rule was rewritten or removed"
 	}
 
-	if reason := x.rules.Forbids(of, instance, x.Now, world{x}); reason != "" {
+	if reason := x.rules.Forbids(owner, instance, x.Now, world{x}); reason != "" {
 		return reason
 	}
 
 	for _, cause := range r.causes {
 		// A rule with on-sleep: defer also runs for events that have ended, but an instance that has recovered needs no
 		// repair.
-		repairs := of.Effect == reaction.Repaired || (of.Urgent && rule.IsPlatform(cause.Event))
-		needsActiveCause := of.OnSleep != rule.Defer || repairs
-		if needsActiveCause && !x.lasts(of, cause) {
+		repairs := owner.Effect == reaction.Repaired || (owner.Urgent && rule.IsPlatform(cause.Event))
+		needsActiveCause := owner.OnSleep != rule.Defer || repairs
+		if needsActiveCause && !x.isCauseActive(owner, cause) {
 			return i18n.Textf("its event %s has ended", cause.Event)
 		}
 
-		if reason := x.rules.Brake(of, cause, r.replace, x.Now, world{x}); reason != "" {
+		if reason := x.rules.Brake(owner, cause, r.replace, x.Now, world{x}); reason != "" {
 			return reason
 		}
 	}
@@ -168,34 +168,34 @@ func (x *Engine) obsoleteForRule(r *run) i18n.Text {
 }
 
 // isCauseActive reports whether the cause of an event still exists.
-func (x *Engine) lasts(of *reaction.Rule, o reaction.Occurrence) bool {
-	i, there := x.Tree.Find(o.Instance)
+func (x *Engine) isCauseActive(r *reaction.Rule, o reaction.Occurrence) bool {
+	i, found := x.Tree.Find(o.Instance)
 	switch {
-	case momentary(o.Event):
+	case isMomentary(o.Event):
 		return true
-	case !there:
+	case !found:
 		return false
 	case o.ByHand:
-		return of.Recent(o, x.Now)
-	case x.Has.Brakes && x.files().condition(o.Event) != nil:
+		return r.Recent(o, x.Now)
+	case x.Has.Brakes && x.parsedFiles().findCondition(o.Event) != nil:
 		return world{x}.Holding(o.Event)
 	case o.Event == rule.ProbeFailed:
-		return x.probeFails(i, x.Now)
+		return x.hasFailingProbe(i, x.Now)
 	case o.Event == rule.Recovered:
-		return x.started(o.Instance)
+		return x.isStarted(o.Instance)
 	case o.Event == rule.Problem:
 		// A machine may have come back, and may have been silent again for too short a time.
-		reacting, _ := x.forProblem([]reaction.Rule{*of}, o.Instance)
-		return len(reacting) > 0 && slices.Contains(x.troubles(i), o.Event)
+		reacting, _ := x.rulesForProblem([]reaction.Rule{*r}, o.Instance)
+		return len(reacting) > 0 && slices.Contains(x.problemEvents(i), o.Event)
 	case rule.IsPlatform(o.Event):
-		return slices.Contains(x.troubles(i), o.Event)
+		return slices.Contains(x.problemEvents(i), o.Event)
 	case o.At.Equal(x.Now):
 		return true
-	case !x.started(o.Instance) || x.Tree.At(i).Since.After(o.At): // The probe measured an earlier start.
+	case !x.isStarted(o.Instance) || x.Tree.At(i).Since.After(o.At): // The probe measured an earlier start.
 		return false
 	}
 
-	return x.files().onChange[o.Event] || of.Recent(o, x.Now)
+	return x.parsedFiles().onChange[o.Event] || r.Recent(o, x.Now)
 }
 
 // causesOf returns the events that must last until a run of a rule begins. These are the last event and, for a rule
@@ -207,7 +207,7 @@ func (x *Engine) causesOf(f reaction.Firing) (causes []reaction.Occurrence) {
 
 	for _, o := range slices.Backward(f.Cause) {
 		known := slices.ContainsFunc(causes, func(c reaction.Occurrence) bool { return c.Event == o.Event })
-		isAlsoNeeded := func() bool { return !f.Rule.Any && !known && x.lasts(f.Rule, o) }
+		isAlsoNeeded := func() bool { return !f.Rule.Any && !known && x.isCauseActive(f.Rule, o) }
 		if len(causes) == 0 || isAlsoNeeded() {
 			causes = append(causes, o)
 		}
@@ -222,14 +222,14 @@ func (x *Engine) renewCauses(o reaction.Occurrence) {
 		r := &x.runs[i]
 		for k, cause := range r.causes {
 			switch {
-			case !r.begun.IsZero() || cause.Instance != o.Instance:
+			case !r.startedAt.IsZero() || cause.Instance != o.Instance:
 				continue
 			case x.Has.Brakes && r.command == rule.Repair && cause.At.IsZero():
 				continue // A repair needs a new series of events.
 			case cause.Event == o.Event:
 				cause.At = o.At
 				cause.ByHand = o.ByHand
-			case x.files().onChange[cause.Event] && opposite(cause.Event, o.Event):
+			case x.parsedFiles().onChange[cause.Event] && areOpposite(cause.Event, o.Event):
 				// The zero time is older than any start.
 				cause = reaction.Occurrence{Event: cause.Event, Instance: cause.Instance}
 			default:
@@ -249,7 +249,7 @@ func (x *State) endCauses(event, instance string) {
 		r := &x.runs[i]
 		for k, cause := range r.causes {
 			isSameEvent := cause.Event == event && cause.Instance == instance
-			if r.begun.IsZero() && !cause.ByHand && isSameEvent {
+			if r.startedAt.IsZero() && !cause.ByHand && isSameEvent {
 				r.causes = slices.Clone(r.causes)
 				// The zero time is older than any start.
 				r.causes[k] = reaction.Occurrence{Event: event, Instance: instance}
@@ -259,22 +259,22 @@ func (x *State) endCauses(event, instance string) {
 }
 
 // areOpposite reports whether two events are the beginning and the end of the same condition of a probe.
-func opposite(x, y string) bool {
+func areOpposite(x, y string) bool {
 	return x != y && strings.TrimSuffix(x, measure.Cleared) == strings.TrimSuffix(y, measure.Cleared)
 }
 
 // isRepairQueued reports whether a repair of an instance is in the queue.
-func (x *State) repairQueued(instance string) bool {
-	return slices.ContainsFunc(x.runs, func(r run) bool {
-		return r.command == rule.Repair && r.given["EVENT_INSTANCE"] == instance
+func (x *State) isRepairQueued(instance string) bool {
+	return slices.ContainsFunc(x.runs, func(r commandRun) bool {
+		return r.command == rule.Repair && r.variables["EVENT_INSTANCE"] == instance
 	})
 }
 
 // discardRuns removes the commands with an id from the queue. The rule does not count a run of which nothing has begun,
 // nor a repair that has not begun.
-func (x *State) discard(id string) {
-	var uncounted *run
-	kept := make([]run, 0, len(x.runs))
+func (x *State) discardRuns(id string) {
+	var uncounted *commandRun
+	kept := make([]commandRun, 0, len(x.runs))
 	first := true
 	for _, r := range x.runs {
 		if r.id != id {
@@ -282,8 +282,8 @@ func (x *State) discard(id string) {
 			continue
 		}
 
-		isWaiting := r.origin == status.FromRule && r.begun.IsZero()
-		opensRun := first && !r.follows
+		isWaiting := r.origin == status.FromRule && r.startedAt.IsZero()
+		opensRun := first && !r.isFollowUp
 		if isWaiting && (opensRun || r.command == rule.Repair) {
 			uncounted = &r
 		}
@@ -294,18 +294,18 @@ func (x *State) discard(id string) {
 	x.runs = kept
 
 	if uncounted != nil {
-		x.rules.Revoke(uncounted.key, uncounted.fired)
+		x.rules.Revoke(uncounted.ruleKey, uncounted.firedAt)
 	}
 }
 
 // discardRest removes the remaining commands of a run that failed or was cancelled.
 func (x *Engine) discardRest(id string) {
 	if x.Has.Guards {
-		x.discard(id)
+		x.discardRuns(id)
 		return
 	}
 
-	x.runs = slices.DeleteFunc(slices.Clone(x.runs), func(r run) bool { return r.id == id })
+	x.runs = slices.DeleteFunc(slices.Clone(x.runs), func(r commandRun) bool { return r.id == id })
 }
 
 // Cancel cancels the commands of an operation before their next instruction. It reports whether there were any.
@@ -313,14 +313,14 @@ func (x *Engine) Cancel(id string) (found bool) {
 	for _, r := range x.runs {
 		if r.id == id {
 			found = true
-			x.ended(&r, errCancelled)
+			x.emitCommandEnded(&r, errCancelled)
 		}
 	}
 
 	if found {
 		x.discardRest(id)
 		x.Host.Mark(Shown)
-		x.proceed()
+		x.advanceQueue()
 	}
 
 	return found

@@ -29,12 +29,12 @@ type probeCheck struct {
 // trend holds the past results of a check, for all instances together.
 type trend struct {
 	// past has the finished points. It is replaced, never changed in place.
-	past []status.Point
-	open status.Point
+	past    []status.Point
+	current status.Point
 	// count is the number of results in current.
 	count int
 	// alarmUntil is the time until which failures belong to the last alarm.
-	alarmed time.Time
+	alarmUntil time.Time
 }
 
 // probeChecks returns the checks of all probe files, sorted by component.
@@ -55,7 +55,7 @@ func probeChecks(checks map[string][]measure.Check) (list []probeCheck) {
 
 // indexOfCheck returns the index in p.probes of the check that a sample belongs to, or -1 if there is none. The names
 // take precedence over the index of the sample, because an agent can have an older probe file.
-func (p *scripts) checkOf(component string, s *sample) int {
+func (p *parsedScripts) indexOfCheck(component string, s *sample) int {
 	found := -1
 	for k := range p.probes {
 		c := &p.probes[k]
@@ -70,50 +70,50 @@ func (p *scripts) checkOf(component string, s *sample) int {
 }
 
 // emptyStatus returns a status that names the check, but has no results yet.
-func (c *probeCheck) status() status.ProbeStatus {
+func (c *probeCheck) emptyStatus() status.ProbeStatus {
 	return status.ProbeStatus{Component: c.component, Event: c.event, Quantity: c.quantity}
 }
 
 // keepsFailing reports whether the check has failed three times in a row, and for at least shortestFailure.
 func (s *sample) keepsFailing() bool {
-	return s.Failure != "" && s.at.Sub(s.failing) >= max(shortestFailure, s.Every*3/2)
+	return s.Failure != "" && s.receivedAt.Sub(s.failingSince) >= max(shortestFailure, s.Every*3/2)
 }
 
 // hasFailingProbe reports whether a check of an instance keeps failing.
-func (x *Engine) probeFails(i int32, now time.Time) bool {
+func (x *Engine) hasFailingProbe(i int32, now time.Time) bool {
 	return slices.ContainsFunc(x.samplesOf(i, now), func(s sample) bool { return s.keepsFailing() })
 }
 
 // trackSample adds a result to the history of its check, and raises an alarm for a lasting failure. It runs for each
 // report, so it neither looks at other instances nor changes the version of the application.
-func (x *Engine) track(s *sample) {
-	i, there := x.Tree.Find(s.Path)
-	if !there { // A rule has removed the instance in this step.
+func (x *Engine) trackSample(s *sample) {
+	i, found := x.Tree.Find(s.Path)
+	if !found { // A rule has removed the instance in this step.
 		return
 	}
 
-	k := x.files().checkOf(x.Tree.At(i).Component, s)
+	k := x.parsedFiles().indexOfCheck(x.Tree.At(i).Component, s)
 	if k < 0 {
 		return
 	}
 
-	c := &x.files().probes[k]
+	c := &x.parsedFiles().probes[k]
 	t := x.trends[c.key]
 	if v, ok := s.number(); ok {
 		t.add(v, x.Now)
 	}
 
 	if s.keepsFailing() {
-		p := c.status()
+		p := c.emptyStatus()
 		p.FailedAt = s.Path
-		p.Failure = oneLine(s.Failure)
+		p.Failure = truncateToLine(s.Failure)
 
-		if x.Now.After(t.alarmed) {
+		if x.Now.After(t.alarmUntil) {
 			x.Host.Emit(Alarm{App: x.App, Text: probeAlarm(p), instance: s.Path})
 		}
 
-		t.alarmed = s.expires().Add(probeRecovery)
-		x.raiseWith(s.Path, rule.ProbeFailed, probeAlarm(p), p.Name())
+		t.alarmUntil = s.expiresAt().Add(probeRecovery)
+		x.raiseWithInfo(s.Path, rule.ProbeFailed, probeAlarm(p), p.Name())
 	}
 
 	if x.trends == nil {
@@ -125,21 +125,21 @@ func (x *Engine) track(s *sample) {
 
 // add adds a value to the current point, and first begins a new point if the time for one has come.
 func (t *trend) add(v float64, now time.Time) {
-	if at := now.Truncate(status.HistoryStep); at.After(t.open.At) {
-		t.past = t.points(now)
-		t.open = status.Point{At: at}
+	if at := now.Truncate(status.HistoryStep); at.After(t.current.At) {
+		t.past = t.recentPoints(now)
+		t.current = status.Point{At: at}
 		t.count = 0
 	}
 	t.count++
-	t.open.Mean = status.MeanWith(t.open.Mean, v, t.count)
+	t.current.Mean = status.MeanWith(t.current.Mean, v, t.count)
 }
 
 // recentPoints returns a copy of the points within status.HistorySpan.
-func (t *trend) points(now time.Time) []status.Point {
+func (t *trend) recentPoints(now time.Time) []status.Point {
 	past := t.past
 
 	from := now.Add(-status.HistorySpan)
-	if !t.open.At.After(from) {
+	if !t.current.At.After(from) {
 		return nil
 	}
 
@@ -147,16 +147,16 @@ func (t *trend) points(now time.Time) []status.Point {
 		past = past[1:]
 	}
 
-	return slices.Concat(past, []status.Point{t.open})
+	return slices.Concat(past, []status.Point{t.current})
 }
 
 // probeStatuses returns the current results of all checks.
 func (x *Engine) probeStatuses(now time.Time) (list []status.ProbeStatus) {
-	files := x.files()
+	files := x.parsedFiles()
 	for _, c := range files.probes {
-		p := c.status()
+		p := c.emptyStatus()
 		t := x.trends[c.key]
-		p.History = t.points(now)
+		p.History = t.recentPoints(now)
 		list = append(list, p)
 	}
 
@@ -164,16 +164,16 @@ func (x *Engine) probeStatuses(now time.Time) (list []status.ProbeStatus) {
 		return list
 	}
 
-	failing := make([]time.Time, len(list))
+	failingSince := make([]time.Time, len(list))
 	for _, n := range x.Tree.Started("") {
 		for j := range n.Readings.samples {
 			s := &n.Readings.samples[j]
-			if !n.current(s, now) {
+			if !n.isCurrent(s, now) {
 				continue
 			}
 
-			if k := files.checkOf(n.Component, s); k >= 0 {
-				countSample(&list[k], s, &failing[k])
+			if k := files.indexOfCheck(n.Component, s); k >= 0 {
+				countSample(&list[k], s, &failingSince[k])
 			}
 		}
 	}
@@ -183,20 +183,20 @@ func (x *Engine) probeStatuses(now time.Time) (list []status.ProbeStatus) {
 
 // countSample adds a sample to the status of its check. failingSince tracks since when the check has failed at
 // p.FailedAt.
-func countSample(p *status.ProbeStatus, s *sample, failing *time.Time) {
+func countSample(p *status.ProbeStatus, s *sample, failingSince *time.Time) {
 	p.Instances++
 
-	if s.at.After(p.At) {
-		p.At = s.at
+	if s.receivedAt.After(p.At) {
+		p.At = s.receivedAt
 	}
 
 	if s.Failure != "" {
 		p.Alarm = p.Alarm || s.keepsFailing()
 		p.Failing++
-		if p.Failing == 1 || s.failing.Before(*failing) {
+		if p.Failing == 1 || s.failingSince.Before(*failingSince) {
 			p.FailedAt = s.Path
-			p.Failure = oneLine(s.Failure)
-			*failing = s.failing
+			p.Failure = truncateToLine(s.Failure)
+			*failingSince = s.failingSince
 		}
 		return
 	}
@@ -217,7 +217,7 @@ func countSample(p *status.ProbeStatus, s *sample, failing *time.Time) {
 			Max:   max(n.Max, v),
 		}
 	case p.Text == "" || (s.Holds && p.Holding == 1):
-		p.Text = oneLine(s.Value)
+		p.Text = truncateToLine(s.Value)
 	}
 }
 

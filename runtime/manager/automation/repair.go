@@ -14,21 +14,21 @@ import (
 )
 
 // verbBringUp is the verb of the instruction with which a repair starts an instance, but not the instances below it.
-const bringUp = "bring up"
+const verbBringUp = "bring up"
 
 // repairRecord identifies the last repair that has begun in an application.
-type repair struct {
-	path  string
-	begun time.Time
+type repairRecord struct {
+	path      string
+	startedAt time.Time
 }
 
 // beginRepair returns the instructions of rule.Repair. They stop or undeploy the instance, start it, and give the
 // instances below it the state that they had. If the rule itself has changed instances before, all instances are
 // started.
-func (x *Engine) beginRepair(r *run) (orders []order) {
-	path := r.given["EVENT_INSTANCE"]
+func (x *Engine) beginRepair(r *commandRun) (orders []instruction) {
+	path := r.variables["EVENT_INSTANCE"]
 	add := func(verb, path string) {
-		orders = append(orders, order{
+		orders = append(orders, instruction{
 			kind: command.Bulk,
 			line: len(orders) + 1,
 			text: verb + " " + path,
@@ -38,7 +38,7 @@ func (x *Engine) beginRepair(r *run) (orders []order) {
 	}
 
 	stop := func(path string) {
-		orders = append(orders, order{
+		orders = append(orders, instruction{
 			kind:   command.Change,
 			line:   len(orders) + 1,
 			text:   "change status of " + path + " to deployed stopped",
@@ -48,17 +48,17 @@ func (x *Engine) beginRepair(r *run) (orders []order) {
 	}
 
 	var below []int32
-	top, there := x.Tree.Find(path)
-	there = there && x.Has.Brakes
-	if there {
-		x.repair = repair{path, x.Now}
+	top, found := x.Tree.Find(path)
+	found = found && x.Has.Brakes
+	if found {
+		x.lastRepair = repairRecord{path, x.Now}
 		below = x.Tree.Below(top)[1:]
 	}
 
 	switch {
 	case r.replace:
 		add("undeploy all", path)
-	case there && x.Tree.At(top).Machine: // A machine is never stopped.
+	case found && x.Tree.At(top).Machine: // A machine is never stopped.
 		for _, i := range x.Tree.Software(top) {
 			stop(x.Tree.At(i).Path)
 		}
@@ -71,11 +71,11 @@ func (x *Engine) beginRepair(r *run) (orders []order) {
 		return orders
 	}
 
-	add(bringUp, path)
+	add(verbBringUp, path)
 
 	for _, i := range below {
 		if n := x.Tree.At(i); n.shouldRun() {
-			add(bringUp, n.Path)
+			add(verbBringUp, n.Path)
 		} else if n.Goal == lifecycle.DeployedStopped && r.replace {
 			stop(n.Path)
 		}
@@ -86,11 +86,11 @@ func (x *Engine) beginRepair(r *run) (orders []order) {
 
 // isRepairOver reports whether all instances that the last repair has requested are started, or one has failed for
 // good.
-func (x *Engine) repaired() bool {
+func (x *Engine) isRepairOver() bool {
 	done := true
-	for _, i := range x.subtree(x.repair.path) {
+	for _, i := range x.subtree(x.lastRepair.path) {
 		switch n := x.Tree.At(i); {
-		case n.gaveUpSince(x.repair.begun) && !x.Tree.Is(i, Pending):
+		case n.gaveUpSince(x.lastRepair.startedAt) && !x.Tree.Is(i, Pending):
 			return true
 		case !n.shouldRun():
 		// The repair does not start this instance.
@@ -106,15 +106,15 @@ func (x *Engine) repaired() bool {
 // The repair is pending until its instances are started. It counts as failed while its target fails to replace the
 // machine, or if software has failed for good during the repair.
 func (x *Engine) withRepairState(r status.Result) status.Result {
-	if r.Command != rule.Repair || r.Ending != status.CommandDone || !r.At.Equal(x.repair.begun) {
+	if r.Command != rule.Repair || r.Ending != status.CommandDone || !r.At.Equal(x.lastRepair.startedAt) {
 		return r
 	}
 
-	if !x.repaired() {
+	if !x.isRepairOver() {
 		r.Ending = status.RepairPending
 	}
 
-	for _, i := range x.subtree(x.repair.path) {
+	for _, i := range x.subtree(x.lastRepair.path) {
 		n := x.Tree.At(i)
 		f := n.Failure
 		if f == nil || f.Time.Before(r.At) {
@@ -138,18 +138,18 @@ func (x *Engine) withRepairState(r status.Result) status.Result {
 // repair that waits for other commands counts too. Repairs below the instance at path are ignored, because they cannot
 // finish while that instance is broken.
 func (x world) OtherRepair(path string, queued bool) (other string, begun time.Time) {
-	if last := x.repair; last.path != "" && !model.Within(last.path, path) && !x.repaired() {
+	if last := x.lastRepair; last.path != "" && !model.Within(last.path, path) && !x.isRepairOver() {
 		other = last.path
-		begun = last.begun
+		begun = last.startedAt
 	}
 
 	for k := range x.runs {
 		r := &x.runs[k]
-		of := r.given["EVENT_INSTANCE"]
-		isOtherRepair := r.command == rule.Repair && !model.Within(of, path)
-		if queued && isOtherRepair && r.fired.After(begun) {
-			other = of
-			begun = r.fired
+		instance := r.variables["EVENT_INSTANCE"]
+		isOtherRepair := r.command == rule.Repair && !model.Within(instance, path)
+		if queued && isOtherRepair && r.firedAt.After(begun) {
+			other = instance
+			begun = r.firedAt
 		}
 	}
 
@@ -157,25 +157,25 @@ func (x world) OtherRepair(path string, queued bool) (other string, begun time.T
 }
 
 // needsRepair reports whether the events of probes for which some rule repairs hold at an instance.
-func (x *Engine) sick(i int32, now time.Time) bool {
+func (x *Engine) needsRepair(i int32, now time.Time) bool {
 	holds := func(e rule.Word) bool {
-		c := x.files().condition(e.Text)
+		c := x.parsedFiles().findCondition(e.Text)
 		switch {
 		case e.Text == rule.ProbeFailed:
 			// A short failure counts too, because some instance is always the first whose failure has lasted long.
 			return slices.ContainsFunc(x.samplesOf(i, now), func(s sample) bool { return s.Failure != "" })
 		case c == nil:
-			return x.holding(i, e.Text, now) > 0
+			return x.countHolding(i, e.Text, now) > 0
 		case c.Aggregation == rule.All:
-			return x.holding(i, c.Event, now) > 0
+			return x.countHolding(i, c.Event, now) > 0
 		}
 
-		n := x.Tree.At(i).probed()
-		value, at := n.value(c.Quantity, now)
+		n := x.Tree.At(i).asStarted()
+		value, at := n.latestValue(c.Quantity, now)
 		return n.Component == c.Component && !at.IsZero() && c.Holds(value)
 	}
 
-	rules := x.files().rules
+	rules := x.parsedFiles().rules
 	for k := range rules {
 		r := &rules[k]
 		if r.Effect != reaction.Repaired || !slices.ContainsFunc(r.Events, holds) {
@@ -201,7 +201,7 @@ func (x world) Sick(component string) (sick, all int) {
 
 		all++
 
-		if n.Failure != nil || n.State == lifecycle.Unresolved || x.sick(i, x.Now) {
+		if n.Failure != nil || n.State == lifecycle.Unresolved || x.needsRepair(i, x.Now) {
 			sick++
 		}
 	}
@@ -211,6 +211,6 @@ func (x world) Sick(component string) (sick, all int) {
 
 // EngineRestarts reports whether an instance is on a silent machine that the target restarts automatically.
 func (x world) EngineRestarts(path string) bool {
-	i, there := x.Tree.Find(path)
-	return there && x.Restarts && x.Tree.At(x.Tree.At(i).Host).State == lifecycle.Problem
+	i, found := x.Tree.Find(path)
+	return found && x.Restarts && x.Tree.At(x.Tree.At(i).Host).State == lifecycle.Problem
 }

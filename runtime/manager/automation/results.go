@@ -18,20 +18,20 @@ import (
 const remindAfter = time.Hour
 
 // callerResults holds the results of the commands of a rule or a job.
-type results struct {
+type callerResults struct {
 	last status.Result
 	// failedCommand is the command that has failed and has not succeeded since. It is "" if there is none.
-	failed string
+	failedCommand string
 	// alarm is the text of the alarm about failedCommand.
-	alarm   i18n.Text
-	alarmed time.Time
+	alarm     i18n.Text
+	alarmedAt time.Time
 }
 
 // resultKey returns the key of a rule or a job in State.results.
 func resultKey(origin status.Origin, name string) string { return origin.String() + " " + name }
 
-func (e CommandEnded) result(now time.Time) status.Result {
-	r := status.Result{Command: e.Command, At: now, Ending: status.CommandFailed, ReasonText: shortened(e.Error)}
+func (e CommandEnded) toResult(now time.Time) status.Result {
+	r := status.Result{Command: e.Command, At: now, Ending: status.CommandFailed, ReasonText: shortenText(e.Error)}
 	switch {
 	case e.Skipped:
 		r.Ending = status.CommandSkipped
@@ -54,73 +54,73 @@ func (x *Engine) CommandEnded(e CommandEnded) {
 
 	x.Host.Mark(Shown)
 
-	result := e.result(x.Now)
+	result := e.toResult(x.Now)
 	key := resultKey(e.Origin, e.By)
 	if result.Ending == status.CommandDone {
-		x.succeeded(key, e.Command)
+		x.clearAlarms(key, e.Command)
 	}
 
 	e.Error = result.ReasonText
 
 	// A rule that reports failures would otherwise run again for its own failures.
-	eventless := e.Origin == status.FromRule && x.files().reportsFailures(e.By)
-	if x.files().hasCaller(key) {
+	raisesNoEvent := e.Origin == status.FromRule && x.parsedFiles().reportsFailures(e.By)
+	if x.parsedFiles().hasCaller(key) {
 		kept := x.results[key]
 		kept.last = result
 
 		if result.Ending == status.CommandFailed {
-			if kept.failed != e.Command || x.Now.Sub(kept.alarmed) >= remindAfter {
-				kept.alarmed = x.Now
-				x.Host.Emit(Alarm{App: x.App, Text: e.Words(), eventless: eventless})
+			if kept.failedCommand != e.Command || x.Now.Sub(kept.alarmedAt) >= remindAfter {
+				kept.alarmedAt = x.Now
+				x.Host.Emit(Alarm{App: x.App, Text: e.Words(), raisesNoEvent: raisesNoEvent})
 			}
 			kept.alarm = e.Words()
-			kept.failed = e.Command
+			kept.failedCommand = e.Command
 		}
 
 		if x.results == nil {
-			x.results = map[string]results{}
+			x.results = map[string]callerResults{}
 		}
 
 		x.results[key] = kept
 	}
 
-	if result.Ending == status.CommandFailed && !eventless {
-		x.raiseWith("", rule.CommandFailed, e.Words(), e.Command)
+	if result.Ending == status.CommandFailed && !raisesNoEvent {
+		x.raiseWithInfo("", rule.CommandFailed, e.Words(), e.Command)
 	}
 }
 
 // clearAlarms ends the alarms about a command that has succeeded. For a command file, the success of any caller counts.
-func (x *Engine) succeeded(caller, name string) {
-	isFile := x.files().commands[name] != nil
+func (x *Engine) clearAlarms(caller, name string) {
+	isFile := x.parsedFiles().commands[name] != nil
 	for key, kept := range x.results { // The order does not matter.
-		if kept.failed != name {
+		if kept.failedCommand != name {
 			continue
 		}
 
 		if key == caller || isFile {
-			x.results[key] = results{last: kept.last}
+			x.results[key] = callerResults{last: kept.last}
 		}
 	}
 
 	if name == operation.TestAlarm {
-		x.channelsWork()
+		x.resetChannels()
 	}
 }
 
 // reportsFailures reports whether the rule with a name reacts to alarms or failed commands.
-func (p *scripts) reportsFailures(name string) bool {
-	r := p.rule(name)
-	return r != nil && slices.ContainsFunc(r.Events, func(e rule.Word) bool { return momentary(e.Text) })
+func (p *parsedScripts) reportsFailures(name string) bool {
+	r := p.findRule(name)
+	return r != nil && slices.ContainsFunc(r.Events, func(e rule.Word) bool { return isMomentary(e.Text) })
 }
 
 // hasCaller reports whether the rule or the job with a resultKey exists.
-func (p *scripts) hasCaller(key string) bool { return p.calls(key, "") }
+func (p *parsedScripts) hasCaller(key string) bool { return p.callerRuns(key, "") }
 
 // callerRuns reports whether the rule or the job with a resultKey runs the command with a name, or any command if name
 // is "".
-func (p *scripts) calls(key, name string) bool {
-	if of, ok := strings.CutPrefix(key, resultKey(status.FromRule, "")); ok {
-		r := p.rule(of)
+func (p *parsedScripts) callerRuns(key, name string) bool {
+	if ruleName, ok := strings.CutPrefix(key, resultKey(status.FromRule, "")); ok {
+		r := p.findRule(ruleName)
 		if r == nil {
 			return false
 		}
@@ -137,8 +137,10 @@ func (p *scripts) calls(key, name string) bool {
 
 // forgetResults drops the results of the rules, jobs and checks that are no longer in the scripts.
 func (x *State) forgetResults() {
-	p := x.files()
-	maps.DeleteFunc(x.results, func(key string, kept results) bool { return !p.calls(key, kept.failed) })
+	p := x.parsedFiles()
+	maps.DeleteFunc(x.results, func(key string, kept callerResults) bool {
+		return !p.callerRuns(key, kept.failedCommand)
+	})
 	maps.DeleteFunc(x.trends, func(key string, _ trend) bool {
 		return !slices.ContainsFunc(p.probes, func(c probeCheck) bool { return c.key == key })
 	})
@@ -146,7 +148,7 @@ func (x *State) forgetResults() {
 
 // findBlockingFailure returns the failure that keeps an instance from reaching a state: its own failure, or the failure
 // of an instance that it runs on. It ignores failures from before since, and failures that a request is about to end.
-func (x *Engine) obstacle(i int32, state lifecycle.State, since time.Time) (err error) {
+func (x *Engine) findBlockingFailure(i int32, state lifecycle.State, since time.Time) (err error) {
 	var chain []string
 	for ; i >= 0 && state != lifecycle.NotDeployed; i = x.Tree.At(i).Parent {
 		n := x.Tree.At(i)
@@ -186,7 +188,7 @@ func (n Instance) failureError() error {
 
 // isStateStale reports whether the state of deployed software is only the last state that its silent machine has
 // reported.
-func (x *Engine) lastKnown(i int32) bool {
+func (x *Engine) isStateStale(i int32) bool {
 	n := x.Tree.At(i)
 	return !n.Machine && n.State != lifecycle.NotDeployed && x.Tree.At(x.Tree.At(i).Host).State == lifecycle.Problem
 }

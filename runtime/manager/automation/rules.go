@@ -11,7 +11,7 @@ import (
 // SetRule executes the operations with which users control rules.
 func (x *Engine) SetRule(op operation.SetRule) error {
 	var all []string
-	for _, r := range x.files().rules {
+	for _, r := range x.parsedFiles().rules {
 		all = append(all, r.Name.Text)
 	}
 
@@ -21,9 +21,9 @@ func (x *Engine) SetRule(op operation.SetRule) error {
 	}
 
 	for _, name := range names {
-		if x.files().rule(name) == nil {
-			has := listOrNone(all)
-			return i18n.Errorf("%s rule %s: %s has no such rule; it has %s", op.Do, name, x.App, has)
+		if x.parsedFiles().findRule(name) == nil {
+			available := listOrNone(all)
+			return i18n.Errorf("%s rule %s: %s has no such rule; it has %s", op.Do, name, x.App, available)
 		}
 	}
 
@@ -64,13 +64,13 @@ func (x *Engine) SetRule(op operation.SetRule) error {
 }
 
 // dispatchEvent passes an event to the rollout and the rules, and starts the commands of the rules that react to it.
-func (x *Engine) occur(o reaction.Occurrence) {
+func (x *Engine) dispatchEvent(o reaction.Occurrence) {
 	x.Rollout.Occurred(o)
 	x.renewCauses(o)
 
-	rules := x.files().waiting[o.Event]
+	rules := x.parsedFiles().rulesByEvent[o.Event]
 	if o.Event == rule.Problem && !o.ByHand && x.Has.Guards {
-		rules, o.Dead = x.forProblem(rules, o.Instance)
+		rules, o.Dead = x.rulesForProblem(rules, o.Instance)
 	}
 
 	if len(rules) == 0 {
@@ -78,7 +78,7 @@ func (x *Engine) occur(o reaction.Occurrence) {
 	}
 
 	x.Host.Mark(Stored | Timed)
-	x.launch(x.rules.Occur(rules, o, world{x}))
+	x.queueRuleCommands(x.rules.Occur(rules, o, world{x}))
 
 	for i := range rules {
 		// The first occurrence of an event changes the time at which the rule can run, which users see.
@@ -90,7 +90,7 @@ func (x *Engine) occur(o reaction.Occurrence) {
 
 // Raise handles an event that a user raises by hand. Its instance must exist.
 func (x *Engine) Raise(op operation.Raise) {
-	x.occur(reaction.Occurrence{
+	x.dispatchEvent(reaction.Occurrence{
 		Event:    op.Event,
 		Instance: op.Path,
 		Machine:  x.machineOf(op.Path),
@@ -101,7 +101,7 @@ func (x *Engine) Raise(op operation.Raise) {
 }
 
 // queueRuleCommands queues the commands of the rules that have fired, and emits their alarms.
-func (x *Engine) launch(fired []reaction.Firing) {
+func (x *Engine) queueRuleCommands(fired []reaction.Firing) {
 	if len(fired) > 0 {
 		x.Host.Mark(Shown)
 	}
@@ -115,7 +115,7 @@ func (x *Engine) launch(fired []reaction.Firing) {
 		last := f.Cause[len(f.Cause)-1]
 		key := reaction.Key(f.Rule, last.Instance)
 		repairs := f.Rule.Effect == reaction.Repaired && !f.Observed
-		if repairs && x.Has.Guards && x.repairQueued(last.Instance) {
+		if repairs && x.Has.Guards && x.isRepairQueued(last.Instance) {
 			x.rules.Revoke(key, x.Now) // Another rule has queued the repair first.
 			continue
 		}
@@ -137,21 +137,21 @@ func (x *Engine) launch(fired []reaction.Firing) {
 
 		causes := x.causesOf(f)
 		for k, c := range f.Rule.Commands {
-			x.runs = append(x.runs, run{
-				id:      id,
-				command: c.Text,
-				origin:  status.FromRule,
-				by:      f.Rule.Name.Text,
-				key:     key,
-				given:   variables(f.Rule, k, last),
-				replace: f.Replace,
-				fired:   x.Now,
-				causes:  causes,
-				urgent:  f.Rule.Urgent,
-				orders:  x.scaleOrders(f.Resize),
+			x.runs = append(x.runs, commandRun{
+				id:           id,
+				command:      c.Text,
+				origin:       status.FromRule,
+				caller:       f.Rule.Name.Text,
+				ruleKey:      key,
+				variables:    commandVariables(f.Rule, k, last),
+				replace:      f.Replace,
+				firedAt:      x.Now,
+				causes:       causes,
+				urgent:       f.Rule.Urgent,
+				instructions: x.scaleInstructions(f.Resize),
 			})
 		}
 	}
 
-	x.proceed()
+	x.advanceQueue()
 }

@@ -23,11 +23,11 @@ type Readings struct {
 type sample struct {
 	message.ProbeReport
 	// receivedAt is when the report arrived.
-	at time.Time
+	receivedAt time.Time
 	// sentAt is when the report was sent, by the clock of its agent.
-	said time.Time
+	sentAt time.Time
 	// failingSince is when the check began to fail. It is zero if the check does not fail.
-	failing time.Time
+	failingSince time.Time
 
 	// parsed and numeric are set by parse.
 	parsed  float64
@@ -35,7 +35,7 @@ type sample struct {
 }
 
 // expiresAt returns when the sample becomes meaningless: after three missed checks, and after a minute at the earliest.
-func (s *sample) expires() time.Time { return s.at.Add(max(time.Minute, 3*s.Every)) }
+func (s *sample) expiresAt() time.Time { return s.receivedAt.Add(max(time.Minute, 3*s.Every)) }
 
 // number returns the measured value. It returns false if there is no value, or if the value is a text.
 func (s *sample) number() (float64, bool) { return s.parsed, s.numeric }
@@ -49,7 +49,7 @@ func (s *sample) parse() {
 }
 
 // Reported stores the result of a check. A message that arrives twice or late is dropped.
-func (x *Engine) Reported(root int32, b *message.ProbeReport, said time.Time) {
+func (x *Engine) Reported(root int32, b *message.ProbeReport, sentAt time.Time) {
 	i, ok := x.Tree.Find(b.Path)
 	if !ok {
 		return
@@ -60,23 +60,23 @@ func (x *Engine) Reported(root int32, b *message.ProbeReport, said time.Time) {
 		return
 	}
 
-	s := sample{ProbeReport: *b, at: x.Now, said: said}
+	s := sample{ProbeReport: *b, receivedAt: x.Now, sentAt: sentAt}
 	s.parse()
 
 	all := x.samplesOf(i, x.Now)
 	var before sample
 	if k := slices.IndexFunc(all, func(old sample) bool { return old.Check == b.Check }); k >= 0 {
 		before = all[k]
-		if !said.After(before.said) {
+		if !sentAt.After(before.sentAt) {
 			return
 		}
 		all = slices.Delete(all, k, k+1)
 	}
 
 	if s.Failure != "" {
-		s.failing = before.failing
-		if s.failing.IsZero() {
-			s.failing = x.Now
+		s.failingSince = before.failingSince
+		if s.failingSince.IsZero() {
+			s.failingSince = x.Now
 		}
 	}
 
@@ -84,22 +84,22 @@ func (x *Engine) Reported(root int32, b *message.ProbeReport, said time.Time) {
 	slices.SortFunc(all, func(x, y sample) int { return x.Check - y.Check })
 	n.Readings.samples = all
 	x.Host.Mark(Stored)
-	x.sampled(i, before, s)
-	x.track(&s)
+	x.reactToSample(i, before, s)
+	x.trackSample(&s)
 }
 
 // reactToSample lets rules and events follow a new result of a check. before is the previous result, or the zero value
 // if there is no recent result.
-func (x *Engine) sampled(i int32, before, s sample) {
+func (x *Engine) reactToSample(i int32, before, s sample) {
 	x.Reconsider(s.Quantity)
-	x.followSample(i, s) // This comes last, because a rule may remove the instance.
+	x.updateEventsAfterSample(i, s) // This comes last, because a rule may remove the instance.
 }
 
 // samplesOf returns a copy of the recent results of the checks of an instance, since its last start.
 func (x *Engine) samplesOf(i int32, now time.Time) (recent []sample) {
-	n := x.Tree.At(i).probed()
+	n := x.Tree.At(i).asStarted()
 	for k := range n.Readings.samples {
-		if n.current(&n.Readings.samples[k], now) {
+		if n.isCurrent(&n.Readings.samples[k], now) {
 			recent = append(recent, n.Readings.samples[k])
 		}
 	}
@@ -107,18 +107,18 @@ func (x *Engine) samplesOf(i int32, now time.Time) (recent []sample) {
 }
 
 // isCurrent reports whether a sample was received since the last start of the instance, and has not expired.
-func (n *Started) current(s *sample, now time.Time) bool {
-	return !s.at.Before(n.Since) && !now.After(s.expires())
+func (n *Started) isCurrent(s *sample, now time.Time) bool {
+	return !s.receivedAt.Before(n.Since) && !now.After(s.expiresAt())
 }
 
 // latestValue returns the newest number that the checks of an instance have measured for a quantity, and when it was
 // received. The time is zero if there is no such number.
-func (n Started) value(quantity string, now time.Time) (value float64, at time.Time) {
+func (n Started) latestValue(quantity string, now time.Time) (value float64, at time.Time) {
 	for k := range n.Readings.samples {
-		if s := &n.Readings.samples[k]; s.Quantity == quantity && n.current(s, now) && s.at.After(at) {
+		if s := &n.Readings.samples[k]; s.Quantity == quantity && n.isCurrent(s, now) && s.receivedAt.After(at) {
 			if v, ok := s.number(); ok {
 				value = v
-				at = s.at
+				at = s.receivedAt
 			}
 		}
 	}
@@ -136,10 +136,10 @@ type aggregate struct {
 }
 
 // aggregateQuantity summarizes the latest values of a quantity over the serving instances of a component.
-func (x *Engine) aggregate(component, quantity string, now time.Time) (g aggregate) {
+func (x *Engine) aggregateQuantity(component, quantity string, now time.Time) (g aggregate) {
 	for i, n := range x.Tree.Started(component) {
 		if x.Tree.Is(i, Serving) {
-			g.add(n.value(quantity, now))
+			g.add(n.latestValue(quantity, now))
 		}
 	}
 	return g

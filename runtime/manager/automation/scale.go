@@ -15,7 +15,7 @@ import (
 
 // crashLoopTries is the number of consecutive failures after which an instance counts as broken, although it is retried
 // endlessly. A service with the default pauses reaches it after half a minute.
-const crashLoop = 8
+const crashLoopTries = 8
 
 // compileScale compiles a rule that scales into a rule whose only command is rule.Scaling.
 func compileScale(r rule.Rule) reaction.Rule {
@@ -30,7 +30,7 @@ func (x *Engine) Reconsider(quantity string) {
 		return
 	}
 
-	rules := x.files().rules
+	rules := x.parsedFiles().rules
 	for i := range rules {
 		r := &rules[i]
 		if r.Scale == nil {
@@ -46,9 +46,9 @@ func (x *Engine) Reconsider(quantity string) {
 }
 
 // scaleInstructions returns the instructions of rule.Scaling, as a command file would have them.
-func (x *Engine) scaleOrders(z reaction.Resize) (list []order) {
-	bulk := func(verb, path string) {
-		list = append(list, order{
+func (x *Engine) scaleInstructions(resize reaction.Resize) (list []instruction) {
+	addBulk := func(verb, path string) {
+		list = append(list, instruction{
 			kind: command.Bulk,
 			line: len(list) + 1,
 			text: verb + " " + path,
@@ -57,8 +57,8 @@ func (x *Engine) scaleOrders(z reaction.Resize) (list []order) {
 		})
 	}
 
-	stem := strings.TrimRight(z.Original, "0123456789")
-	for index, copies := 2, 0; copies < z.Copies; index++ {
+	stem := strings.TrimRight(resize.Original, "0123456789")
+	for index, copies := 2, 0; copies < resize.Copies; index++ {
 		path := stem + strconv.Itoa(index)
 		if _, taken := x.Tree.Find(path); taken {
 			continue
@@ -66,20 +66,20 @@ func (x *Engine) scaleOrders(z reaction.Resize) (list []order) {
 
 		copies++
 
-		list = append(list, order{
+		list = append(list, instruction{
 			kind: command.Replicate,
 			line: len(list) + 1,
-			text: "replicate " + z.Original + " as " + path[1:],
-			path: z.Original,
+			text: "replicate " + resize.Original + " as " + path[1:],
+			path: resize.Original,
 			name: path[1:],
 		})
 
-		bulk("deploy and start all", path)
+		addBulk("deploy and start all", path)
 	}
 
-	if z.Remove != "" {
-		bulk("undeploy all", z.Remove)
-		bulk("delete", z.Remove)
+	if resize.Remove != "" {
+		addBulk("undeploy all", resize.Remove)
+		addBulk("delete", resize.Remove)
 	}
 
 	return list
@@ -87,30 +87,30 @@ func (x *Engine) scaleOrders(z reaction.Resize) (list []order) {
 
 // noteAddition tells the limits of a rule that its run has created the instance at path. The component of the innermost
 // instance determines what is counted.
-func (x *Engine) noteAddition(r *run, path string) {
-	name, _ := reaction.Split(r.key)
-	if of := x.files().rule(name); of != nil && x.Has.Brakes {
+func (x *Engine) noteAddition(r *commandRun, path string) {
+	name, _ := reaction.Split(r.ruleKey)
+	if owner := x.parsedFiles().findRule(name); owner != nil && x.Has.Brakes {
 		top, _ := x.Tree.Find(path)
 		all := x.Tree.Below(top)
 		count := x.Tree.Count(x.Tree.At(all[len(all)-1]).Component, x.Tree.Roots()...)
-		x.rules.Added(of, path, count, x.rules.Records[r.key].Last)
+		x.rules.Added(owner, path, count, x.rules.Records[r.ruleKey].Last)
 	}
 }
 
 // Progress returns how far the instance at path and the instances below it have come.
 func (x world) Progress(path string) reaction.Progress {
-	i, there := x.Tree.Find(path)
-	if !there {
+	i, found := x.Tree.Find(path)
+	if !found {
 		return reaction.Progress{Health: reaction.Leaving}
 	}
-	return x.progress(x.Tree.Below(i))
+	return x.worstProgress(x.Tree.Below(i))
 }
 
 // worstProgress returns the worst health among some instances, with the latest time at which one of them got that
 // health.
-func (x world) progress(nodes []int32) (worst reaction.Progress) {
+func (x world) worstProgress(nodes []int32) (worst reaction.Progress) {
 	for _, i := range nodes {
-		p := x.health(i)
+		p := x.healthOf(i)
 		isLaterTie := p.Health == worst.Health && p.Since.After(worst.Since)
 		if p.Health > worst.Health || isLaterTie {
 			worst = p
@@ -120,7 +120,7 @@ func (x world) progress(nodes []int32) (worst reaction.Progress) {
 }
 
 // healthOf returns the health of an instance, since when it has that health, and the reason.
-func (x world) health(i int32) reaction.Progress {
+func (x world) healthOf(i int32) reaction.Progress {
 	n := x.Tree.At(i)
 
 	if x.Tree.Is(i, Serving) {
@@ -136,7 +136,7 @@ func (x world) health(i int32) reaction.Progress {
 	if n.Failure != nil {
 		p.Reason = i18n.Textf("%s: %s", n.Path, n.Failure)
 		if output := n.Failure.Output(); output != "" {
-			p.Reason = shortened(i18n.Textf("%s; %s", p.Reason, output))
+			p.Reason = shortenText(i18n.Textf("%s; %s", p.Reason, output))
 		}
 	}
 
@@ -153,7 +153,7 @@ func (x world) health(i int32) reaction.Progress {
 	case x.Dead(n.Path):
 		p.Reason = i18n.Textf("%s has ended", n.Path)
 		p.Health = reaction.Lost
-	case n.Failure != nil && n.Failure.Tries >= crashLoop && !n.Failure.Next.IsZero():
+	case n.Failure != nil && n.Failure.Tries >= crashLoopTries && !n.Failure.Next.IsZero():
 		p.Health = reaction.Crashing
 	case n.Failure != nil && !n.Failure.Next.IsZero():
 		p.Health = reaction.Retrying
@@ -173,14 +173,14 @@ func (x world) health(i int32) reaction.Progress {
 
 // stackOf returns the instances of a component in the subtree of i, together with the instances that they run on and
 // the instances that run on them.
-func (x *Engine) stack(i int32, component string) (nodes []int32) {
+func (x *Engine) stackOf(i int32, component string) (nodes []int32) {
 	n := x.Tree.At(i)
 	if n.Component == component {
 		return x.Tree.Below(i)
 	}
 
 	for _, child := range n.Children {
-		nodes = append(nodes, x.stack(child, component)...)
+		nodes = append(nodes, x.stackOf(child, component)...)
 	}
 
 	if nodes != nil {
@@ -194,33 +194,33 @@ func (x *Engine) stack(i int32, component string) (nodes []int32) {
 func (x world) Pool(r *reaction.Rule) (p reaction.Pool) {
 	component := r.Scale.Component.Text
 	quantity := r.Scale.Quantity.Text
-	source := valueSource(x.files().measuring, component, quantity)
+	source := valueSource(x.parsedFiles().measuring, component, quantity)
 
 	var values aggregate
-	own := false // It is true if the members measure the quantity themselves.
+	membersMeasure := false // It is true if the members measure the quantity themselves.
 	for _, root := range x.Tree.Roots() {
 		n := x.Tree.At(root)
 
-		stack := x.stack(root, component)
+		stack := x.stackOf(root, component)
 		if stack == nil {
 			continue
 		}
 
-		m := reaction.Member{Progress: x.progress(stack), Path: n.Path, Added: x.Tree.Is(root, Added)}
+		m := reaction.Member{Progress: x.worstProgress(stack), Path: n.Path, Added: x.Tree.Is(root, Added)}
 		for _, i := range x.Tree.Below(root) {
 			d := x.Tree.At(i)
 			if d.Component == component {
 				m.Size++
 			}
 
-			if x.sick(i, x.Now) && x.Tree.Is(i, Serving) {
+			if x.needsRepair(i, x.Now) && x.Tree.Is(i, Serving) {
 				m.Sick++
 			}
 
-			own = own || d.Component == source
+			membersMeasure = membersMeasure || d.Component == source
 
 			if d.Component == source && m.Health == reaction.Serving {
-				v, at := d.probed().value(quantity, x.Now)
+				v, at := d.asStarted().latestValue(quantity, x.Now)
 				values.add(v, at)
 				m.Value += v
 			}
@@ -234,8 +234,8 @@ func (x world) Pool(r *reaction.Rule) (p reaction.Pool) {
 		}
 	}
 
-	if !own {
-		values = x.aggregate(source, quantity, x.Now)
+	if !membersMeasure {
+		values = x.aggregateQuantity(source, quantity, x.Now)
 	}
 
 	p.Mean = values.mean
@@ -259,11 +259,11 @@ func (x world) Room(original string, copies int) (room int, limit i18n.Text) {
 }
 
 // addScaleStatus completes the status of a rule that scales.
-func (x world) scaleStatus(r *reaction.Rule, s *status.RuleStatus) {
-	pool, z := x.rules.Resize(r, x.Now, x)
+func (x world) addScaleStatus(r *reaction.Rule, s *status.RuleStatus) {
+	pool, resize := x.rules.Resize(r, x.Now, x)
 	s.Events = []string{}
-	s.HoldText = z.Hold.Reason
-	s.Until = z.Hold.Until
+	s.HoldText = resize.Hold.Reason
+	s.Until = resize.Hold.Until
 
 	s.Scale = &status.ScaleStatus{
 		Component: r.Scale.Component.Text,
@@ -272,7 +272,7 @@ func (x world) scaleStatus(r *reaction.Rule, s *status.RuleStatus) {
 		Min:       r.Scale.Least(x.Now),
 		Max:       r.Scale.Max,
 		Serving:   pool.Serving(),
-		Wanted:    z.Wanted,
+		Wanted:    resize.Wanted,
 	}
 
 	if pool.Measured > 0 {

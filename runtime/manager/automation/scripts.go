@@ -17,26 +17,26 @@ import (
 )
 
 // parsedScripts holds the parsed script files of an application. It is immutable.
-type scripts struct {
+type parsedScripts struct {
 	// rules are sorted by name.
 	rules []reaction.Rule
 	// rulesByEvent has the rules that wait for each event.
-	waiting  map[string][]reaction.Rule
-	commands map[string]*command.File
+	rulesByEvent map[string][]reaction.Rule
+	commands     map[string]*command.File
 	// commandNames has the sorted keys of commands.
-	names  []string
-	jobs   []job.Job
-	probes []probeCheck
+	commandNames []string
+	jobs         []job.Job
+	probes       []probeCheck
 	// platformEvents are the events of the platform for which rules wait.
-	platform []string
+	platformEvents []string
 	// deadDelays are the times for which rules wait until a machine counts as dead.
-	delays []time.Duration
+	deadDelays []time.Duration
 	// onChange are the events that probes raise only when their condition begins or ends.
 	onChange map[string]bool
 	// measuring has, for each quantity, the components whose probes measure it.
 	measuring map[string][]string
 	// belowThreshold has the events that probes raise when a value is below a threshold.
-	scarce map[string]bool
+	belowThreshold map[string]bool
 
 	// checks has the checks of each component.
 	checks map[string][]measure.Check
@@ -50,7 +50,7 @@ type scripts struct {
 }
 
 // parsedFiles returns the parsed scripts, and parses them on first use.
-func (x *State) files() *scripts {
+func (x *State) parsedFiles() *parsedScripts {
 	if x.parsed == nil {
 		x.parsed = parseScripts(x.scripts)
 	}
@@ -58,12 +58,12 @@ func (x *State) files() *scripts {
 }
 
 // parseScripts parses the commands, probes, rules, jobs and the rollout file among the scripts.
-func parseScripts(list []model.Script) *scripts {
-	p := &scripts{commands: map[string]*command.File{}, waiting: map[string][]reaction.Rule{}}
+func parseScripts(list []model.Script) *parsedScripts {
+	p := &parsedScripts{commands: map[string]*command.File{}, rulesByEvent: map[string][]reaction.Rule{}}
 	for _, s := range list {
 		if name, ok := strings.CutSuffix(path.Base(s.Name), ".commands"); ok {
 			p.commands[name] = command.Parse(s.Name, name, s.Text)
-			p.names = append(p.names, name)
+			p.commandNames = append(p.commandNames, name)
 		}
 	}
 
@@ -74,36 +74,36 @@ func parseScripts(list []model.Script) *scripts {
 
 	every, onChange := probeEvents(list)
 	p.onChange = onChange
-	p.measuring, p.scarce = probeQuantities(list)
+	p.measuring, p.belowThreshold = probeQuantities(list)
 
 	for _, s := range list {
 		if !strings.HasSuffix(s.Name, ".drl") {
 			continue
 		}
 
-		if f := rule.ParseAmong(s.Name, s.Text, p.names); f.Loadable() { // RUL-11
-			p.rules = append(p.rules, p.compile(f.Rule, every))
+		if f := rule.ParseAmong(s.Name, s.Text, p.commandNames); f.Loadable() { // RUL-11
+			p.rules = append(p.rules, p.compileRule(f.Rule, every))
 		}
 	}
 
 	p.jobs = job.Of(list)
 	p.lines = rollout.Of(list)
 	p.invariants = standingInvariants(list)
-	slices.Sort(p.names)
+	slices.Sort(p.commandNames)
 	p.probes = probeChecks(p.checks)
 
 	slices.SortFunc(p.rules, func(a, b reaction.Rule) int { return strings.Compare(a.Name.Text, b.Name.Text) })
 	for _, r := range p.rules {
 		for i, e := range r.Events {
 			if slices.IndexFunc(r.Events, func(w rule.Word) bool { return w.Text == e.Text }) == i {
-				p.waiting[e.Text] = append(p.waiting[e.Text], r)
+				p.rulesByEvent[e.Text] = append(p.rulesByEvent[e.Text], r)
 			}
-			if strings.HasPrefix(e.Text, "@") && !slices.Contains(p.platform, e.Text) {
-				p.platform = append(p.platform, e.Text)
+			if strings.HasPrefix(e.Text, "@") && !slices.Contains(p.platformEvents, e.Text) {
+				p.platformEvents = append(p.platformEvents, e.Text)
 			}
 
-			if d, ok := deadDelay(&r, e.Text); ok && !slices.Contains(p.delays, d) {
-				p.delays = append(p.delays, d)
+			if d, ok := deadDelay(&r, e.Text); ok && !slices.Contains(p.deadDelays, d) {
+				p.deadDelays = append(p.deadDelays, d)
 			}
 		}
 	}
@@ -122,14 +122,14 @@ func deadDelay(r *reaction.Rule, event string) (time.Duration, bool) {
 }
 
 // compileRule completes a rule with what its commands do, and with how often its events are checked.
-func (p *scripts) compile(r rule.Rule, every map[string]time.Duration) reaction.Rule {
+func (p *parsedScripts) compileRule(r rule.Rule, every map[string]time.Duration) reaction.Rule {
 	if r.Scale != nil {
 		return compileScale(r)
 	}
 
-	out := reaction.Rule{Rule: r, Scarce: p.scarce[r.Events[0].Text]}
+	out := reaction.Rule{Rule: r, Scarce: p.belowThreshold[r.Events[0].Text]}
 	if c, ok := rule.ConditionOf(r.Events[0].Text); ok {
-		out.Scarce = p.scarce[c.Event] || c.Below()
+		out.Scarce = p.belowThreshold[c.Event] || c.Below()
 	}
 
 	for _, e := range r.Events {
@@ -167,7 +167,7 @@ func (p *scripts) compile(r rule.Rule, every map[string]time.Duration) reaction.
 }
 
 // findRule returns the rule with a name, or nil if there is none.
-func (p *scripts) rule(name string) *reaction.Rule {
+func (p *parsedScripts) findRule(name string) *reaction.Rule {
 	i := slices.IndexFunc(p.rules, func(r reaction.Rule) bool { return r.Name.Text == name })
 	if i < 0 {
 		return nil
@@ -189,7 +189,7 @@ func (x *Engine) ChangeScripts(list []model.Script) error {
 	for _, s := range list {
 		id, ok := job.IDOf(s.Name)
 		same := func(j job.Job) bool { return j.ID == id }
-		if ok && slices.ContainsFunc(x.files().jobs, same) && !slices.ContainsFunc(valid, same) {
+		if ok && slices.ContainsFunc(x.parsedFiles().jobs, same) && !slices.ContainsFunc(valid, same) {
 			return i18n.Errorf("change the job %s: %s lacks a name, a command or a valid time; the job stays as it is",
 				id, s.Name)
 		}
@@ -202,14 +202,14 @@ func (x *Engine) ChangeScripts(list []model.Script) error {
 // setScripts replaces the scripts of an application. Commands that are running continue unchanged. A rule that now does
 // something else must be accepted again.
 func (x *Engine) setScripts(list []model.Script) {
-	before := x.files()
+	before := x.parsedFiles()
 	x.scripts = slices.Clone(list)
 	x.parsed = nil
 	x.Host.Mark(Timed)
 
 	for _, old := range before.rules {
 		name := old.Name.Text
-		if now := x.files().rule(name); now != nil && x.rules.Accepted[name] && !now.Same(&old) {
+		if current := x.parsedFiles().findRule(name); current != nil && x.rules.Accepted[name] && !current.Same(&old) {
 			delete(x.rules.Accepted, name)
 			delete(x.rules.Growth, name)
 			delete(x.rules.Scaling, name)
@@ -222,9 +222,9 @@ func (x *Engine) setScripts(list []model.Script) {
 	x.forgetResults()
 
 	x.rules.Forget(func(name, instance string) bool {
-		_, there := x.Tree.Find(instance)
-		hasInstance := instance == "" || there
-		return hasInstance && x.files().rule(name) != nil
+		_, found := x.Tree.Find(instance)
+		hasInstance := instance == "" || found
+		return hasInstance && x.parsedFiles().findRule(name) != nil
 	})
 
 	x.Host.Mark(Shown)

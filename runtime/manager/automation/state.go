@@ -28,30 +28,30 @@ type State struct {
 	scripts []model.Script
 	rules   reaction.State
 	// runs is the queue of commands, in the order of their arrival. See mayBegin.
-	runs []run
+	runs []commandRun
 	// deadMachines has the machines that exited by themselves and were not deployed again.
-	dead []string
+	deadMachines []string
 	// lastPlatformCheck is when the events of the platform were last repeated.
-	looked time.Time
-	jobs   schedule.State
+	lastPlatformCheck time.Time
+	jobs              schedule.State
 	// lastJobRun has the time of the last run of each job, by ID.
-	ran map[string]time.Time
+	lastJobRun map[string]time.Time
 
 	// suspendedJobs has the IDs of the suspended jobs. It is replaced, never changed in place.
-	suspended []string
+	suspendedJobs []string
 	// conditionRaisedAt has, for each condition that holds, when it was last raised.
-	held   map[string]time.Time
-	repair repair
+	conditionRaisedAt map[string]time.Time
+	lastRepair        repairRecord
 	// results is indexed by resultKey.
-	results map[string]results
+	results map[string]callerResults
 	// trends is indexed by the key of a probeCheck.
 	trends   map[string]trend
 	outboxes [len(Channels)]outbox
 
 	// parsed is derived from scripts. It is nil until it is needed.
-	parsed *scripts
+	parsed *parsedScripts
 	// advancing is true while advanceQueue executes commands.
-	proceeding bool
+	advancing bool
 }
 
 // New returns the state of a new application.
@@ -63,8 +63,8 @@ func (x *State) Clone() State {
 	c.rules = x.rules.Clone()
 	c.runs = cloneRuns(x.runs)
 	c.jobs = x.jobs.Clone()
-	c.ran = maps.Clone(x.ran)
-	c.held = maps.Clone(x.held)
+	c.lastJobRun = maps.Clone(x.lastJobRun)
+	c.conditionRaisedAt = maps.Clone(x.conditionRaisedAt)
 	c.results = maps.Clone(x.results)
 	c.trends = maps.Clone(x.trends)
 
@@ -75,19 +75,19 @@ func (x *State) Clone() State {
 func (x *State) Scripts() []model.Script { return x.scripts }
 
 // RolloutLines returns the lines of the rollout file.
-func (x *State) RolloutLines() []rollout.Line { return x.files().lines }
+func (x *State) RolloutLines() []rollout.Line { return x.parsedFiles().lines }
 
 // Invariants returns the lines of the rollout file that also hold between rollouts.
-func (x *State) Invariants() []rollout.Line { return x.files().invariants }
+func (x *State) Invariants() []rollout.Line { return x.parsedFiles().invariants }
 
 // Dead reports whether a machine has exited by itself and was not deployed again.
-func (x *State) Dead(path string) bool { return slices.Contains(x.dead, path) }
+func (x *State) Dead(path string) bool { return slices.Contains(x.deadMachines, path) }
 
 // Busy reports whether the queue has a command that a user has started, or that can change instances. Other commands do
 // not count, because they may recur forever.
 func (x *State) Busy() bool {
-	return slices.ContainsFunc(x.runs, func(r run) bool {
-		all := x.files().commands
+	return slices.ContainsFunc(x.runs, func(r commandRun) bool {
+		all := x.parsedFiles().commands
 		return r.origin == status.FromUser || all[r.command] == nil || command.Changes(all[r.command], all)
 	})
 }
@@ -108,7 +108,7 @@ func (x *State) PushEnded() bool { return x.rules.Push.Ended() }
 
 // Freeze stops all rules. It reports whether there were rules that were not frozen yet.
 func (x *State) Freeze() bool {
-	if len(x.files().rules) == 0 || x.rules.Frozen {
+	if len(x.parsedFiles().rules) == 0 || x.rules.Frozen {
 		return false
 	}
 	x.rules.Frozen = true
@@ -116,12 +116,12 @@ func (x *State) Freeze() bool {
 }
 
 // HasActiveJobs reports whether there is a job that is not suspended.
-func (x *State) HasActiveJobs() bool { return len(x.files().jobs) > len(x.suspended) }
+func (x *State) HasActiveJobs() bool { return len(x.parsedFiles().jobs) > len(x.suspendedJobs) }
 
 // DropCommands empties the queue, and returns its commands as cancelled.
 func (x *State) DropCommands(app string, now time.Time) (ended []CommandEnded) {
 	for _, r := range x.runs {
-		ended = append(ended, r.end(app, now, errCancelled))
+		ended = append(ended, r.endedEffect(app, now, errCancelled))
 	}
 	x.runs = nil
 	return ended

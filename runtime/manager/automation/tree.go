@@ -63,7 +63,7 @@ type Started struct {
 
 // asStarted returns what probes need to know about the instance. The result has no readings and no component if the
 // instance is not started.
-func (n Instance) probed() Started {
+func (n Instance) asStarted() Started {
 	if n.State != lifecycle.DeployedStarted {
 		return Started{Readings: &Readings{}}
 	}
@@ -96,14 +96,14 @@ type Change struct {
 
 func (n Instance) shouldRun() bool { return n.Goal == lifecycle.DeployedStarted }
 
-func (x *Engine) started(path string) bool {
-	i, there := x.Tree.Find(path)
-	return there && x.Tree.At(i).State == lifecycle.DeployedStarted
+func (x *Engine) isStarted(path string) bool {
+	i, found := x.Tree.Find(path)
+	return found && x.Tree.At(i).State == lifecycle.DeployedStarted
 }
 
 // subtree returns the instance at path and its descendants, breadth first, or all instances if path is "".
 func (x *Engine) subtree(path string) []int32 {
-	if i, there := x.Tree.Find(path); there {
+	if i, found := x.Tree.Find(path); found {
 		return x.Tree.Below(i)
 	}
 
@@ -120,7 +120,7 @@ func (x *Engine) subtree(path string) []int32 {
 }
 
 // pathsOf returns the sorted paths of the instances of exactly this component.
-func (x *Engine) allOf(component string) (paths []string) {
+func (x *Engine) pathsOf(component string) (paths []string) {
 	for i := range x.Tree.All(component) {
 		paths = append(paths, x.Tree.At(i).Path)
 	}

@@ -14,27 +14,33 @@ import (
 func (x *Engine) View() status.Automation {
 	view := status.Automation{Scripts: x.scripts, Frozen: x.rules.Frozen, Limits: x.Limits}
 	view.Probes = x.probeStatuses(x.Now)
-	view.AlarmTexts = append(x.rules.Alarms(world{x}), x.lastingAlarms(view.Probes)...)
+	view.AlarmTexts = append(x.rules.Alarms(world{x}), x.activeAlarms(view.Probes)...)
 	view.Alarms = i18n.Strings(view.AlarmTexts)
 	view.Unrepaired = x.rules.SickAlarms(world{x})
 
-	rules := x.files().rules
+	rules := x.parsedFiles().rules
 	for i := range rules {
 		view.Rules = append(view.Rules, x.ruleStatus(&rules[i], x.Now, world{x}))
 	}
 
-	for _, j := range x.scheduled() {
-		s := status.JobStatus{Name: j.Name, Command: j.Command, Times: j.Schedule.String(), Last: x.ran[j.ID]}
-		s.Suspended = slices.Contains(x.suspended, j.ID)
+	for _, j := range x.scheduledJobs() {
+		s := status.JobStatus{Name: j.Name, Command: j.Command, Times: j.Schedule.String(), Last: x.lastJobRun[j.ID]}
+		s.Suspended = slices.Contains(x.suspendedJobs, j.ID)
 		s.Next, _ = schedule.Next(j, x.Now)
 		s.Result = x.results[resultKey(status.FromSchedule, j.Name)].last
 		view.Jobs = append(view.Jobs, s)
 	}
 
 	for _, r := range x.runs {
-		c := status.CommandStatus{ID: r.id, Command: r.command, Origin: r.origin.String(), By: r.by, Started: r.begun}
-		if r.next < len(r.orders) {
-			c.Line = r.orders[r.next].text
+		c := status.CommandStatus{
+			ID:      r.id,
+			Command: r.command,
+			Origin:  r.origin.String(),
+			By:      r.caller,
+			Started: r.startedAt,
+		}
+		if r.next < len(r.instructions) {
+			c.Line = r.instructions[r.next].text
 		}
 		view.Runs = append(view.Runs, c)
 	}
@@ -56,7 +62,7 @@ func (x *Engine) ruleStatus(r *reaction.Rule, now time.Time, w world) status.Rul
 
 	instance := ""
 	for key, rec := range x.rules.Records { // The latest record counts, so the order does not matter.
-		name, of := reaction.Split(key)
+		name, recordInstance := reaction.Split(key)
 		if name != s.Name {
 			continue
 		}
@@ -65,7 +71,7 @@ func (x *Engine) ruleStatus(r *reaction.Rule, now time.Time, w world) status.Rul
 			if s.AskTexts == nil {
 				s.AskTexts = map[string]i18n.Text{}
 			}
-			s.AskTexts[of] = rec.Asks
+			s.AskTexts[recordInstance] = rec.Asks
 		}
 
 		if rec.Last.After(s.Last) {
@@ -73,10 +79,10 @@ func (x *Engine) ruleStatus(r *reaction.Rule, now time.Time, w world) status.Rul
 			s.Observed = !s.Accepted && !slices.ContainsFunc(rec.Recent, rec.Last.Equal)
 		}
 
-		winsTie := rec.Latest.Equal(s.Event) && of < instance
+		winsTie := rec.Latest.Equal(s.Event) && recordInstance < instance
 		if rec.Latest.After(s.Event) || winsTie {
 			s.Event = rec.Latest
-			instance = of
+			instance = recordInstance
 		}
 	}
 
@@ -87,7 +93,7 @@ func (x *Engine) ruleStatus(r *reaction.Rule, now time.Time, w world) status.Rul
 	}
 
 	if r.Scale != nil {
-		w.scaleStatus(r, &s)
+		w.addScaleStatus(r, &s)
 	}
 
 	if stopped := x.rules.Growth[s.Name].Stopped; stopped != "" {
