@@ -35,7 +35,7 @@ const (
 	External        Code = "external"         // Prefix belongs to another application
 	Deadlock        Code = "deadlock"         // Cycle: each instance waits for the next
 	Failed          Code = "failed"           // the last try failed
-	Retried         Code = "retried"          // a failed start is retried automatically; Count is the number of the next try
+	Retried         Code = "retried"          // a failed start is retried automatically, as try number Count
 	Done            Code = "done"             // a job that has succeeded
 	Unreachable     Code = "unreachable"      // the machine Other of Path is unreachable; State is the last known state
 	Withdrawn       Code = "withdrawn"        // the exports of Path are withdrawn while it is unreachable
@@ -118,10 +118,10 @@ type Answer struct {
 }
 
 // maxListedExporters is the maximum number of exporting instances that are listed for a prefix.
-const shown = 5
+const maxListedExporters = 5
 
 // foregroundSuspicionDelay is how long a start recipe may run before it is suspected of staying in the foreground.
-const patience = 10 * time.Second
+const foregroundSuspicionDelay = 10 * time.Second
 
 // Why is like Present.Why, but its answer has no durations.
 func Why(g *model.Graph, statuses []manager.Status, path string) Answer {
@@ -130,132 +130,135 @@ func Why(g *model.Graph, statuses []manager.Status, path string) Answer {
 
 // Why explains why an instance is not started, or confirms that it is.
 func (p *Present) Why(path string) Answer {
-	s := p.status(path)
+	s := p.findStatus(path)
 	if s == nil {
 		return Answer{Path: path, Reasons: []Reason{{Code: Unknown, Path: path}}}
 	}
 
-	w := &why{Present: p, explained: map[string]bool{}}
-	reasons := w.reasons(s)
-	return Answer{Path: path, State: s.State, Reasons: reasons, Advice: w.advice}
+	e := &explainer{Present: p, explained: map[string]bool{}}
+	reasons := e.explainInstance(s)
+	return Answer{Path: path, State: s.State, Reasons: reasons, Advice: e.advice}
 }
 
 // explainer collects the reasons and the advice for one Answer.
-type why struct {
+type explainer struct {
 	*Present
 	// stack has the paths of the instances that are being explained, the outermost first.
-	above []string
+	stack []string
 	// explained has the paths of the instances that were already explained.
 	explained map[string]bool
 	advice    []Advice
 }
 
 // addAdvice adds an advice to the answer, unless the answer already has it.
-func (w *why) advise(a Advice) {
-	if !slices.Contains(w.advice, a) {
-		w.advice = append(w.advice, a)
+func (e *explainer) addAdvice(a Advice) {
+	if !slices.Contains(e.advice, a) {
+		e.advice = append(e.advice, a)
 	}
 }
 
 // adviseOnSilentMachine adds the advice for a machine whose agent does not answer.
-func (w *why) adviseSilent(machine *manager.Status) {
+func (e *explainer) adviseOnSilentMachine(machine *manager.Status) {
 	if u := machine.Unreachable; u != nil && u.Restarts {
-		w.advise(Advice{Verb: Await, Path: machine.Path})
+		e.addAdvice(Advice{Verb: Await, Path: machine.Path})
 	}
-	w.advise(Advice{Verb: Revive, Path: machine.Path})
+	e.addAdvice(Advice{Verb: Revive, Path: machine.Path})
 }
 
 // explainInstance returns the reasons for the state of an instance, or nil if they were already given.
-func (w *why) reasons(s *manager.Status) []Reason {
-	if at := slices.Index(w.above, s.Path); at >= 0 {
-		return []Reason{w.deadlock(slices.Concat(w.above[at:], []string{s.Path}))}
+func (e *explainer) explainInstance(s *manager.Status) []Reason {
+	if at := slices.Index(e.stack, s.Path); at >= 0 {
+		return []Reason{e.explainDeadlock(slices.Concat(e.stack[at:], []string{s.Path}))}
 	}
 
-	if w.explained[s.Path] {
+	if e.explained[s.Path] {
 		return nil
 	}
 
-	w.explained[s.Path] = true
-	w.above = append(w.above, s.Path)
-	defer func() { w.above = w.above[:len(w.above)-1] }()
+	e.explained[s.Path] = true
+	e.stack = append(e.stack, s.Path)
+	defer func() { e.stack = e.stack[:len(e.stack)-1] }()
 
-	below := []Reason(nil)
+	machineReasons := []Reason(nil)
 	if !s.Machine {
-		below = w.machineOf(s)
+		machineReasons = e.explainBlockingMachine(s)
 	}
 
 	switch {
 	case s.Unreachable != nil && !s.Machine:
-		return append(w.unreachable(s), w.failure(s)...)
+		return append(e.explainUnreachable(s), e.explainFailure(s)...)
 	case s.State == lifecycle.DeployedStarted:
 		r := Reason{Code: Started, Path: s.Path, State: s.State}
 		if s.Job {
 			r.Code = Done
 		}
-		return slices.Concat([]Reason{r}, below, w.uses(s), w.failure(s), w.changes(s))
+		return slices.Concat([]Reason{r}, machineReasons,
+			e.explainUnreachableImports(s), e.explainFailure(s), e.explainChanges(s))
 	case s.Machine:
-		return w.machine(s)
-	case below != nil:
-		return below
+		return e.explainMachine(s)
+	case machineReasons != nil:
+		return machineReasons
 	}
 
-	return w.software(s)
+	return e.explainSoftware(s)
 }
 
 // explainDeadlock describes a cycle of instances that wait for each other. It advises making the import of the last
 // instance optional.
-func (w *why) deadlock(cycle []string) Reason {
-	last := w.status(cycle[len(cycle)-2])
-	for _, p := range w.missing(last) {
-		if slices.Contains(w.exporters(p.name), w.status(cycle[0]).Component) {
-			w.advise(Advice{Verb: Loosen, Component: last.Component, Prefix: p.name})
+func (e *explainer) explainDeadlock(cycle []string) Reason {
+	last := e.findStatus(cycle[len(cycle)-2])
+	for _, p := range e.missingImports(last) {
+		if slices.Contains(e.exportingComponents(p.prefix), e.findStatus(cycle[0]).Component) {
+			e.addAdvice(Advice{Verb: Loosen, Component: last.Component, Prefix: p.prefix})
 		}
 	}
 	return Reason{Code: Deadlock, Path: cycle[0], Cycle: cycle}
 }
 
 // explainMachine explains a machine that is not started.
-func (w *why) machine(s *manager.Status) []Reason {
+func (e *explainer) explainMachine(s *manager.Status) []Reason {
 	switch s.State {
 	case lifecycle.NotDeployed:
-		r := w.failure(s)
+		r := e.explainFailure(s)
 		if len(r) == 0 { // Otherwise a deployment was requested.
 			r = []Reason{{Code: NotAsked, Path: s.Path, State: s.State}}
 		}
 
-		if p := w.status(model.Parent(s.Path)); p != nil && p.State != lifecycle.DeployedStarted {
-			r = []Reason{{Code: ParentFirst, Path: s.Path, State: s.State, Other: p.Path, Behind: w.reasons(p)}}
+		if p := e.findStatus(model.Parent(s.Path)); p != nil && p.State != lifecycle.DeployedStarted {
+			r = []Reason{{Code: ParentFirst, Path: s.Path, State: s.State, Other: p.Path, Behind: e.explainInstance(p)}}
 		}
 
-		w.advise(Advice{Verb: Deploy, Path: s.Path})
+		e.addAdvice(Advice{Verb: Deploy, Path: s.Path})
 		return r
 
 	case lifecycle.Problem:
 		if s.SetupFailed {
-			w.advise(Advice{Verb: LookInto, Path: s.Path})
-			w.advise(Advice{Verb: Start, Path: s.Path})
-			return w.failure(s)
+			e.addAdvice(Advice{Verb: LookInto, Path: s.Path})
+			e.addAdvice(Advice{Verb: Start, Path: s.Path})
+			return e.explainFailure(s)
 		}
-		w.adviseSilent(s)
-		return append([]Reason{{Code: MachineSilent, Path: s.Path, State: s.State, Other: s.Path}}, w.failure(s)...)
+		e.adviseOnSilentMachine(s)
+		return append([]Reason{
+			{Code: MachineSilent, Path: s.Path, State: s.State, Other: s.Path},
+		}, e.explainFailure(s)...)
 	}
 
-	return w.working(s)
+	return e.explainBusy(s)
 }
 
 // explainBlockingMachine explains how the machine of an instance prevents its start. It returns nil if the machine is
 // started.
-func (w *why) machineOf(s *manager.Status) []Reason {
-	machine := w.machineAbove(s)
+func (e *explainer) explainBlockingMachine(s *manager.Status) []Reason {
+	machine := e.machineAbove(s)
 	if machine == nil || machine.State == lifecycle.DeployedStarted {
 		return nil
 	}
 
-	r := Reason{Path: s.Path, State: s.State, Other: machine.Path, Behind: w.reasons(machine)}
+	r := Reason{Path: s.Path, State: s.State, Other: machine.Path, Behind: e.explainInstance(machine)}
 	switch machine.State {
 	case lifecycle.NotDeployed:
 		r.Code = MachineDown
-		w.advise(Advice{Verb: Start, Path: s.Path})
+		e.addAdvice(Advice{Verb: Start, Path: s.Path})
 	case lifecycle.Problem:
 		r.Code = MachineSilent
 		if machine.SetupFailed {
@@ -269,68 +272,74 @@ func (w *why) machineOf(s *manager.Status) []Reason {
 }
 
 // explainSoftware explains an instance that is not started although its machine is.
-func (w *why) software(s *manager.Status) []Reason {
-	parent := w.status(model.Parent(s.Path))
+func (e *explainer) explainSoftware(s *manager.Status) []Reason {
+	parent := e.findStatus(model.Parent(s.Path))
 	blocked := parent != nil && parent.State != lifecycle.DeployedStarted
 	waitsForParent := func() bool { return blocked && *s.Requested == lifecycle.DeployedStarted }
 	if Pending(*s) && !waitsForParent() {
-		return w.requested(s)
+		return e.explainRequest(s)
 	}
 
 	switch s.State {
 	case lifecycle.Unresolved:
-		return w.unresolved(s)
+		return e.explainUnresolved(s)
 	case lifecycle.NotDeployed, lifecycle.DeployedStopped, lifecycle.WaitingForAncestor:
 		if blocked {
-			r := Reason{Code: ParentFirst, Path: s.Path, State: s.State, Other: parent.Path, Behind: w.reasons(parent)}
-			if s.State != lifecycle.WaitingForAncestor {
-				w.advise(Advice{Verb: Start, Path: s.Path})
+			r := Reason{
+				Code:   ParentFirst,
+				Path:   s.Path,
+				State:  s.State,
+				Other:  parent.Path,
+				Behind: e.explainInstance(parent),
 			}
-			return append([]Reason{r}, w.failure(s)...)
+			if s.State != lifecycle.WaitingForAncestor {
+				e.addAdvice(Advice{Verb: Start, Path: s.Path})
+			}
+			return append([]Reason{r}, e.explainFailure(s)...)
 		}
-		return w.idle(s)
+		return e.explainIdle(s)
 	}
 
-	return w.working(s)
+	return e.explainBusy(s)
 }
 
 // explainBusy explains an instance in a transitive state.
-func (w *why) working(s *manager.Status) []Reason {
-	r := Reason{Code: Busy, Path: s.Path, State: s.State, Lasted: w.lasted(s)}
+func (e *explainer) explainBusy(s *manager.Status) []Reason {
+	r := Reason{Code: Busy, Path: s.Path, State: s.State, Lasted: e.timeInState(s)}
 	switch {
 	case !s.Machine && Failing(*s):
-		return w.failure(s)
+		return e.explainFailure(s)
 	case s.Service && s.State == lifecycle.Starting:
 		r.Code = Awaited
-		if check := w.readyWords(s); check != "" {
+		if check := e.readyWords(s); check != "" {
 			r.Behind = []Reason{{Code: ReadyWhen, Path: s.Path, State: s.State, Other: check.String(), Text: check}}
 		}
-	case w.stuck(s):
+	case e.isStuck(s):
 		r.Behind = []Reason{{Code: MustReturn, Path: s.Path, State: s.State}}
-		w.advise(Advice{Verb: UseRun, Path: s.Path, Component: s.Component})
+		e.addAdvice(Advice{Verb: UseRun, Path: s.Path, Component: s.Component})
 	}
 
-	return slices.Concat([]Reason{r}, w.failure(s), w.changes(s))
+	return slices.Concat([]Reason{r}, e.explainFailure(s), e.explainChanges(s))
 }
 
 // isStuck reports whether a start recipe has run for so long that it may be a server in the foreground.
-func (p *Present) stuck(s *manager.Status) bool {
-	return recipeOf(s) == lifecycle.Start.String() && !s.Job && p.lasted(s) >= patience
+func (p *Present) isStuck(s *manager.Status) bool {
+	return runningRecipe(s) == lifecycle.Start.String() && !s.Job && p.timeInState(s) >= foregroundSuspicionDelay
 }
 
 // explainRequest explains a request that the agent has not begun.
-func (w *why) requested(s *manager.Status) []Reason {
+func (e *explainer) explainRequest(s *manager.Status) []Reason {
 	r := Reason{Code: Requested, Path: s.Path, State: s.State, Wanted: *s.Requested}
 	if !s.Replay.IsZero() {
 		r.Code = ReplayWaits
-		w.advise(Advice{Verb: Start, Path: s.Path})
-	} else if o := w.ahead(s); o != nil {
+		e.addAdvice(Advice{Verb: Start, Path: s.Path})
+	} else if o := e.blockingInstance(s); o != nil {
 		r.Code = Queued
 		r.Other = o.Path
-		r.Recipe = recipeOf(o)
-		r.Lasted = w.lasted(o)
-		if w.stuck(o) && !w.explained[o.Path] {
-			r.Behind = w.reasons(o)
+		r.Recipe = runningRecipe(o)
+		r.Lasted = e.timeInState(o)
+		if e.isStuck(o) && !e.explained[o.Path] {
+			r.Behind = e.explainInstance(o)
 		}
 	}
 
@@ -338,7 +347,7 @@ func (w *why) requested(s *manager.Status) []Reason {
 }
 
 // explainChanges describes the crashes of an instance that runs, and what is about to happen to it.
-func (w *why) changes(s *manager.Status) (list []Reason) {
+func (e *explainer) explainChanges(s *manager.Status) (list []Reason) {
 	if s.Crashes > 0 && !Failing(*s) {
 		list = append(list, Reason{Code: Crashes, Path: s.Path, State: s.State, Count: s.Crashes})
 	}
@@ -351,66 +360,66 @@ func (w *why) changes(s *manager.Status) (list []Reason) {
 	case len(s.Draining) > 0:
 		list = append(list, Reason{Code: Draining, Path: s.Path, State: s.State, Other: pathWords(s.Draining)})
 	case Pending(*s):
-		list = append(list, w.requested(s)...)
+		list = append(list, e.explainRequest(s)...)
 	}
 
 	return list
 }
 
 // explainIdle explains an instance that waits for a request. It also returns the imports that would be missing.
-func (w *why) idle(s *manager.Status) []Reason {
+func (e *explainer) explainIdle(s *manager.Status) []Reason {
 	r := Reason{Code: NotAsked, Path: s.Path, State: s.State}
 	if s.State != lifecycle.NotDeployed {
 		r.Code = Stopped
 	}
 
 	if s.Failure != nil && !s.Failure.Next.IsZero() { // The instance needs no request.
-		return append(w.failure(s), w.gaps(s)...)
+		return append(e.explainFailure(s), e.explainMissingImports(s)...)
 	}
 
-	list := w.failure(s)
+	list := e.explainFailure(s)
 	if len(list) == 0 || s.State != lifecycle.NotDeployed { // Otherwise a deployment was requested.
 		list = append([]Reason{r}, list...)
 	}
 
-	list = append(list, w.gaps(s)...)
-	w.advise(Advice{Verb: Start, Path: s.Path})
+	list = append(list, e.explainMissingImports(s)...)
+	e.addAdvice(Advice{Verb: Start, Path: s.Path})
 	return list
 }
 
 // explainUnresolved explains an instance that waits for its imports.
-func (w *why) unresolved(s *manager.Status) []Reason {
-	list := w.gaps(s)
-	failed := w.failure(s)
+func (e *explainer) explainUnresolved(s *manager.Status) []Reason {
+	list := e.explainMissingImports(s)
+	failed := e.explainFailure(s)
 	if len(list) == 0 && len(failed) > 0 && s.Failure.Next.IsZero() {
-		w.advise(Advice{Verb: Start, Path: s.Path})
+		e.addAdvice(Advice{Verb: Start, Path: s.Path})
 	}
 
 	return append(list, failed...)
 }
 
 // explainUnreachable explains an instance on a machine whose agent does not answer.
-func (w *why) unreachable(s *manager.Status) []Reason {
+func (e *explainer) explainUnreachable(s *manager.Status) []Reason {
 	list := []Reason{{Code: Unreachable, Path: s.Path, State: s.State, Other: s.Unreachable.Machine}}
 	if s.Unreachable.Withdrawn {
 		list = append(list, Reason{Code: Withdrawn, Path: s.Path, State: s.State})
 	}
 
-	if machine := w.status(s.Unreachable.Machine); machine != nil {
-		list[0].Behind = w.failure(machine)
-		w.adviseSilent(machine)
+	if machine := e.findStatus(s.Unreachable.Machine); machine != nil {
+		list[0].Behind = e.explainFailure(machine)
+		e.adviseOnSilentMachine(machine)
 	}
 
 	return list
 }
 
 // explainUnreachableImports returns a reason for each unreachable instance that an instance imports from.
-func (w *why) uses(s *manager.Status) []Reason {
+func (e *explainer) explainUnreachableImports(s *manager.Status) []Reason {
 	var list []Reason
 	for _, path := range s.UsesUnreachable {
 		r := Reason{Code: UsesUnreachable, Path: s.Path, State: s.State, Other: path}
-		if o := w.status(path); o != nil && !w.explained[path] {
-			r.Behind = w.reasons(o)
+		if o := e.findStatus(path); o != nil && !e.explained[path] {
+			r.Behind = e.explainInstance(o)
 		}
 		list = append(list, r)
 	}
@@ -419,13 +428,13 @@ func (w *why) uses(s *manager.Status) []Reason {
 }
 
 // explainFailure describes the current failure of an instance, or returns nil if it has none.
-func (w *why) failure(s *manager.Status) []Reason {
+func (e *explainer) explainFailure(s *manager.Status) []Reason {
 	if s.Failure == nil || !Failing(*s) {
 		return nil
 	}
 
 	if s.State != lifecycle.Problem { // In the state PROBLEM, the agent must answer first.
-		w.advise(Advice{Verb: LookInto, Path: s.Path})
+		e.addAdvice(Advice{Verb: LookInto, Path: s.Path})
 	}
 
 	list := []Reason{{Code: Failed, Path: s.Path, State: s.State, Fail: s.Failure}}

@@ -11,13 +11,13 @@ import (
 )
 
 // missingImport is a mandatory prefix for which an instance has no import (LC-50).
-type gap struct {
-	name     string
+type missingImport struct {
+	prefix   string
 	external bool
 }
 
 // missingImports returns the mandatory prefixes that an instance lacks, sorted by name.
-func (p *Present) missing(s *manager.Status) []gap {
+func (p *Present) missingImports(s *manager.Status) []missingImport {
 	if p.graph == nil {
 		return nil
 	}
@@ -27,30 +27,30 @@ func (p *Present) missing(s *manager.Status) []gap {
 		return nil
 	}
 
-	var list []gap
+	var list []missingImport
 	for _, i := range p.graph.Imports(c) {
 		held := slices.ContainsFunc(s.Imports, func(h manager.Import) bool { return h.Prefix == i.Prefix })
-		known := slices.ContainsFunc(list, func(g gap) bool { return g.name == i.Prefix })
+		known := slices.ContainsFunc(list, func(g missingImport) bool { return g.prefix == i.Prefix })
 		if !i.Optional && !held && !known {
-			list = append(list, gap{name: i.Prefix, external: i.External})
+			list = append(list, missingImport{prefix: i.Prefix, external: i.External})
 		}
 	}
 
-	slices.SortFunc(list, func(x, y gap) int { return strings.Compare(x.name, y.name) })
+	slices.SortFunc(list, func(x, y missingImport) int { return strings.Compare(x.prefix, y.prefix) })
 	return list
 }
 
 // explainMissingImports explains each missing prefix: which instances could export it, and why they do not.
-func (w *why) gaps(s *manager.Status) []Reason {
+func (e *explainer) explainMissingImports(s *manager.Status) []Reason {
 	var list []Reason
-	for _, g := range w.missing(s) {
-		r := Reason{Code: Missing, Path: s.Path, State: s.State, Prefix: g.name}
+	for _, g := range e.missingImports(s) {
+		r := Reason{Code: Missing, Path: s.Path, State: s.State, Prefix: g.prefix}
 		if g.external {
-			r.Behind = []Reason{{Code: External, Path: s.Path, Prefix: g.name}}
-			w.advise(Advice{Verb: Bind, Prefix: g.name})
+			r.Behind = []Reason{{Code: External, Path: s.Path, Prefix: g.prefix}}
+			e.addAdvice(Advice{Verb: Bind, Prefix: g.prefix})
 		} else {
-			r.Types = w.exporters(g.name)
-			r.Behind = w.exporting(s, r.Types, g.name)
+			r.Types = e.exportingComponents(g.prefix)
+			r.Behind = e.explainExporters(s, r.Types, g.prefix)
 		}
 		list = append(list, r)
 	}
@@ -59,12 +59,12 @@ func (w *why) gaps(s *manager.Status) []Reason {
 }
 
 // exportingComponents returns the components that export a prefix, sorted by name.
-func (w *why) exporters(prefix string) []string {
+func (e *explainer) exportingComponents(prefix string) []string {
 	hasPrefix := func(v model.Variable) bool { return strings.HasPrefix(v.Name, prefix+".") }
 
 	var list []string
-	for _, c := range w.graph.Components() {
-		if slices.ContainsFunc(w.graph.Exports(c), hasPrefix) {
+	for _, c := range e.graph.Components() {
+		if slices.ContainsFunc(e.graph.Exports(c), hasPrefix) {
 			list = append(list, c.Name)
 		}
 	}
@@ -75,33 +75,35 @@ func (w *why) exporters(prefix string) []string {
 
 // explainExporters explains the instances that could export a prefix. It lists only a few, beginning with the instances
 // that are nearest to being started.
-func (w *why) exporting(s *manager.Status, types []string, prefix string) []Reason {
-	var found, others []*manager.Status
-	for i := range w.statuses {
-		switch o := &w.statuses[i]; {
+func (e *explainer) explainExporters(s *manager.Status, types []string, prefix string) []Reason {
+	var candidates, others []*manager.Status
+	for i := range e.statuses {
+		switch o := &e.statuses[i]; {
 		case o.Path == s.Path || !slices.Contains(types, o.Component) || !model.Reaches(o.For, o.Path, s.Path):
 			// The instance cannot export the prefix to s.
-		case w.graph.Admits(o.For, s.Component):
-			found = append(found, o)
+		case e.graph.Admits(o.For, s.Component):
+			candidates = append(candidates, o)
 		default:
 			others = append(others, o)
 		}
 	}
 
-	if len(found) == 0 && len(others) > 0 {
-		return w.forOthers(s, others, prefix)
+	if len(candidates) == 0 && len(others) > 0 {
+		return e.explainExportsForOthers(s, others, prefix)
 	}
 
-	if len(found) == 0 {
-		w.adviseExporter(types, prefix)
+	if len(candidates) == 0 {
+		e.adviseExporter(types, prefix)
 		return []Reason{{Code: NobodyGives, Path: s.Path, Prefix: prefix, Types: types}}
 	}
 
-	slices.SortStableFunc(found, func(x, y *manager.Status) int { return distance(x) - distance(y) })
+	slices.SortStableFunc(candidates, func(x, y *manager.Status) int {
+		return distanceFromStarted(x) - distanceFromStarted(y)
+	})
 	var list []Reason
-	for _, o := range found[:min(len(found), shown)] {
-		if o.Unreachable != nil && !w.explained[o.Path] {
-			list = append(list, w.reasons(o)...)
+	for _, o := range candidates[:min(len(candidates), maxListedExporters)] {
+		if o.Unreachable != nil && !e.explained[o.Path] {
+			list = append(list, e.explainInstance(o)...)
 			continue
 		}
 
@@ -112,7 +114,7 @@ func (w *why) exporting(s *manager.Status, types []string, prefix string) []Reas
 		case o.State == lifecycle.DeployedStarted && o.Unreachable == nil:
 			r.Code = OnItsWay
 		default:
-			r.Behind = w.reasons(o)
+			r.Behind = e.explainInstance(o)
 			if !o.Machine && Failing(*o) {
 				r.Word, r.Text = i18n.Split(failingWord)
 			}
@@ -121,7 +123,7 @@ func (w *why) exporting(s *manager.Status, types []string, prefix string) []Reas
 		list = append(list, r)
 	}
 
-	if more := len(found) - shown; more > 0 {
+	if more := len(candidates) - maxListedExporters; more > 0 {
 		list = append(list, Reason{Code: More, Path: s.Path, Prefix: prefix, Count: more})
 	}
 
@@ -129,34 +131,36 @@ func (w *why) exporting(s *manager.Status, types []string, prefix string) []Reas
 }
 
 // explainExportsForOthers explains that the instances that export a prefix do so only for other types (MOD-117).
-func (w *why) forOthers(s *manager.Status, others []*manager.Status, prefix string) (list []Reason) {
-	for _, o := range others[:min(len(others), shown)] {
+func (e *explainer) explainExportsForOthers(
+	s *manager.Status, others []*manager.Status, prefix string,
+) (list []Reason) {
+	for _, o := range others[:min(len(others), maxListedExporters)] {
 		types := slices.DeleteFunc(slices.Clone(o.For), func(name string) bool { return name == model.StandInMark })
 		list = append(list, Reason{Code: ForOthers, Path: o.Path, State: o.State, Prefix: prefix, Types: types})
 	}
 
-	if more := len(others) - shown; more > 0 {
+	if more := len(others) - maxListedExporters; more > 0 {
 		list = append(list, Reason{Code: More, Path: s.Path, Prefix: prefix, Count: more})
 	}
 
-	w.advise(Advice{Verb: Admit, Path: others[0].Path, Component: s.Component, Prefix: prefix})
+	e.addAdvice(Advice{Verb: Admit, Path: others[0].Path, Component: s.Component, Prefix: prefix})
 	return list
 }
 
 // adviseExporter advises adding an instance of one of the types that export a prefix, or declaring the export if no
 // type has it.
-func (w *why) adviseExporter(types []string, prefix string) {
+func (e *explainer) adviseExporter(types []string, prefix string) {
 	if len(types) == 0 {
-		w.advise(Advice{Verb: Declare, Prefix: prefix})
+		e.addAdvice(Advice{Verb: Declare, Prefix: prefix})
 	}
 
 	for _, t := range types {
-		w.advise(Advice{Verb: Add, Component: t, Prefix: prefix})
+		e.addAdvice(Advice{Verb: Add, Component: t, Prefix: prefix})
 	}
 }
 
 // distanceFromStarted returns how far an instance is from being started and reachable.
-func distance(s *manager.Status) int {
+func distanceFromStarted(s *manager.Status) int {
 	if s.Unreachable != nil {
 		return 3
 	}

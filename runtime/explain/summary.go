@@ -17,9 +17,9 @@ type Present struct {
 	graph    *model.Graph
 	statuses []manager.Status
 	// indexByPath has the index of each status. It is built on first use.
-	at map[string]int
+	indexByPath map[string]int
 	// busyByMachine has the instance whose recipe runs on each machine. It is built on first use.
-	busy map[string]*manager.Status
+	busyByMachine map[string]*manager.Status
 }
 
 // At returns the explanations for a moment on the clock of the manager. If now is the zero time, they have no
@@ -29,15 +29,15 @@ func At(now time.Time, g *model.Graph, statuses []manager.Status) *Present {
 }
 
 // findStatus returns the status of the instance at path, or nil if there is none.
-func (p *Present) status(path string) *manager.Status {
-	if p.at == nil {
-		p.at = make(map[string]int, len(p.statuses))
+func (p *Present) findStatus(path string) *manager.Status {
+	if p.indexByPath == nil {
+		p.indexByPath = make(map[string]int, len(p.statuses))
 		for i := range p.statuses {
-			p.at[p.statuses[i].Path] = i
+			p.indexByPath[p.statuses[i].Path] = i
 		}
 	}
 
-	if i, ok := p.at[path]; ok {
+	if i, ok := p.indexByPath[path]; ok {
 		return &p.statuses[i]
 	}
 
@@ -47,7 +47,7 @@ func (p *Present) status(path string) *manager.Status {
 // machineAbove returns the machine that an instance runs on, or nil if there is none.
 func (p *Present) machineAbove(s *manager.Status) *manager.Status {
 	for path := model.Parent(s.Path); path != ""; path = model.Parent(path) {
-		if above := p.status(path); above != nil && above.Machine {
+		if above := p.findStatus(path); above != nil && above.Machine {
 			return above
 		}
 	}
@@ -56,20 +56,20 @@ func (p *Present) machineAbove(s *manager.Status) *manager.Status {
 
 // blockingInstance returns the instance whose recipe keeps the agent from handling the open request of s, or nil if
 // there is none.
-func (p *Present) ahead(s *manager.Status) *manager.Status {
-	if p.busy == nil {
-		p.busy = map[string]*manager.Status{}
+func (p *Present) blockingInstance(s *manager.Status) *manager.Status {
+	if p.busyByMachine == nil {
+		p.busyByMachine = map[string]*manager.Status{}
 		for i := range p.statuses {
-			if o := &p.statuses[i]; recipeOf(o) != "" {
+			if o := &p.statuses[i]; runningRecipe(o) != "" {
 				if machine := p.machineAbove(o); machine != nil {
-					p.busy[machine.Path] = o
+					p.busyByMachine[machine.Path] = o
 				}
 			}
 		}
 	}
 
-	if machine := p.machineAbove(s); machine != nil && p.busy[machine.Path] != s {
-		return p.busy[machine.Path]
+	if machine := p.machineAbove(s); machine != nil && p.busyByMachine[machine.Path] != s {
+		return p.busyByMachine[machine.Path]
 	}
 
 	return nil
@@ -77,7 +77,7 @@ func (p *Present) ahead(s *manager.Status) *manager.Status {
 
 // runningRecipe returns the name of the recipe that runs for an instance, or "" if none runs. A service that is
 // starting does not occupy its agent.
-func recipeOf(s *manager.Status) string {
+func runningRecipe(s *manager.Status) string {
 	switch {
 	case s.Machine:
 		// Machines have no recipes.
@@ -95,7 +95,7 @@ func recipeOf(s *manager.Status) string {
 }
 
 // timeInState returns how long an instance has been in its state, in whole seconds, or 0 if that is not known.
-func (p *Present) lasted(s *manager.Status) time.Duration {
+func (p *Present) timeInState(s *manager.Status) time.Duration {
 	if p.now.IsZero() || s.Since.IsZero() {
 		return 0
 	}
@@ -114,7 +114,7 @@ func Failing(s manager.Status) bool {
 		return true
 	case f.Operation == lifecycle.Unready:
 		return s.State == lifecycle.Starting
-	case restarts(s):
+	case isRestartingAfterExit(s):
 		return true
 	case s.State.Transitive(), f.Kind == lifecycle.Cancelled:
 		return false
@@ -127,7 +127,7 @@ func Failing(s manager.Status) bool {
 
 // isRestartingAfterExit reports whether a service is starting automatically after its process has exited. A requested
 // start resets Crashes.
-func restarts(s manager.Status) bool {
+func isRestartingAfterExit(s manager.Status) bool {
 	if !s.Service || s.State != lifecycle.Starting || s.Crashes <= 0 {
 		return false
 	}

@@ -75,13 +75,13 @@ func (p *Present) failureWords(s manager.Status) []i18n.Text {
 		list = append(list, crashWords(s.Crashes))
 	}
 
-	switch again := f.Retry(p.now); {
-	case restarts(s):
+	switch retry := f.Retry(p.now); {
+	case isRestartingAfterExit(s):
 		list = append(list, "starting again")
 	case !f.Next.IsZero() && p.now.IsZero():
 		list = append(list, "it is tried again")
-	case again != "":
-		list = append(list, again)
+	case retry != "":
+		list = append(list, retry)
 	}
 
 	if waits := p.importWords(&s); waits != "" && s.State == lifecycle.Unresolved {
@@ -126,8 +126,11 @@ func (p *Present) progressWords(s *manager.Status) []i18n.Text {
 
 // queueWords describes what a request waits for.
 func (p *Present) queueWords(s *manager.Status) []i18n.Text {
-	if o := p.ahead(s); o != nil {
-		return []i18n.Text{i18n.Textf("waits for the %s recipe of %s", recipeOf(o), o.Path), durationWords(p.lasted(o))}
+	if o := p.blockingInstance(s); o != nil {
+		return []i18n.Text{
+			i18n.Textf("waits for the %s recipe of %s", runningRecipe(o), o.Path),
+			durationWords(p.timeInState(o)),
+		}
 	}
 
 	if machine := p.machineAbove(s); machine != nil && machine.State != lifecycle.DeployedStarted {
@@ -150,12 +153,12 @@ func requestWords(wanted lifecycle.State) i18n.Text {
 
 // busyWords describes an operation in progress.
 func (p *Present) busyWords(s *manager.Status) []i18n.Text {
-	list := []i18n.Text{durationWords(p.lasted(s))}
+	list := []i18n.Text{durationWords(p.timeInState(s))}
 	if f := s.Failure; f != nil && f.Tries > 0 && s.State == lifecycle.Starting {
 		list = append(list, i18n.Textf("try %d", f.Tries+1))
 	}
 
-	if p.stuck(s) {
+	if p.isStuck(s) {
 		list = append(list, "a start recipe must return")
 	}
 
@@ -167,7 +170,7 @@ func (p *Present) busyWords(s *manager.Status) []i18n.Text {
 func (p *Present) readyWords(s *manager.Status) i18n.Text {
 	const slow = 3 * time.Second
 	isStartingService := s.Service && s.State == lifecycle.Starting
-	if !isStartingService || p.graph == nil || p.lasted(s) < slow {
+	if !isStartingService || p.graph == nil || p.timeInState(s) < slow {
 		return ""
 	}
 
@@ -186,8 +189,8 @@ func (p *Present) readyWords(s *manager.Status) i18n.Text {
 // importWords names the mandatory imports that are missing now, or returns "" if none is.
 func (p *Present) importWords(s *manager.Status) i18n.Text {
 	var names []string
-	for _, g := range p.missing(s) {
-		names = append(names, g.name)
+	for _, g := range p.missingImports(s) {
+		names = append(names, g.prefix)
 	}
 
 	if len(names) == 0 {

@@ -16,7 +16,7 @@ func (r Reason) String() string { return r.Words().String() }
 
 // Words returns the reason as one sentence.
 func (r Reason) Words() i18n.Text {
-	text := cmp.Or(r.aboutState(), r.aboutImports(), r.aboutFailure())
+	text := cmp.Or(r.describeState(), r.describeImports(), r.describeFailure())
 	if lasted := durationWords(r.Lasted); lasted != "" {
 		return i18n.Textf("%s  (%s)", text, lasted)
 	}
@@ -24,23 +24,23 @@ func (r Reason) Words() i18n.Text {
 }
 
 // stateWords returns the name of the state of the instance, preferring Word to State.
-func (r Reason) state() i18n.Text { return cmp.Or(i18n.Merge(r.Word, r.Text), r.State.Words()) }
+func (r Reason) stateWords() i18n.Text { return cmp.Or(i18n.Merge(r.Word, r.Text), r.State.Words()) }
 
 // describeState returns the sentence for the codes that are about states, and "" for other codes.
-func (r Reason) aboutState() i18n.Text {
+func (r Reason) describeState() i18n.Text {
 	switch r.Code {
 	case Unknown:
 		return i18n.Textf("there is no instance %s", r.Path)
 	case Started:
 		return i18n.Textf("%s is started", r.Path)
 	case Busy:
-		return i18n.Textf("%s is %s: wait until that is over", r.Path, r.state())
+		return i18n.Textf("%s is %s: wait until that is over", r.Path, r.stateWords())
 	case NotAsked:
 		return i18n.Textf("%s is not deployed: no deployment was requested, or the request is on its way", r.Path)
 	case Stopped:
-		return i18n.Textf("%s is %s: it starts on request", r.Path, r.state())
+		return i18n.Textf("%s is %s: it starts on request", r.Path, r.stateWords())
 	case ParentFirst:
-		return i18n.Textf("%s is %s: %s, above it, must be started first", r.Path, r.state(), r.Other)
+		return i18n.Textf("%s is %s: %s, above it, must be started first", r.Path, r.stateWords(), r.Other)
 	case MachineDown:
 		return i18n.Textf("%s cannot run: its machine %s is not deployed", r.Path, r.Other)
 	case MachineBusy:
@@ -79,12 +79,12 @@ func (r Reason) aboutState() i18n.Text {
 }
 
 // describeImports returns the sentence for the codes that are about imports, and "" for other codes.
-func (r Reason) aboutImports() i18n.Text {
+func (r Reason) describeImports() i18n.Text {
 	switch r.Code {
 	case Missing:
 		return i18n.Textf("%s waits for %s", r.Path, r.Prefix)
 	case Gives:
-		return i18n.Textf("%s could give %s, but it is %s", r.Path, r.Prefix, r.state())
+		return i18n.Textf("%s could give %s, but it is %s", r.Path, r.Prefix, r.stateWords())
 	case OnItsWay:
 		return i18n.Textf("%s is started: %s is on its way", r.Path, r.Prefix)
 	case NobodyGives:
@@ -107,7 +107,7 @@ func (r Reason) aboutImports() i18n.Text {
 }
 
 // describeFailure returns the sentence for the codes Failed and Printed, and "" for other codes.
-func (r Reason) aboutFailure() i18n.Text {
+func (r Reason) describeFailure() i18n.Text {
 	switch f := cmp.Or(r.Fail, &lifecycle.Failure{}); {
 	case r.Code == Printed:
 		return i18n.Textf("its last output: %s", f.Cause.Output)
@@ -178,7 +178,7 @@ func (a Answer) Lines() (texts []string) {
 // Outline returns the same lines as Lines, each with what it is about.
 func (a Answer) Outline() (lines []Line) {
 	for _, r := range a.Reasons {
-		lines = r.lines(lines, 0)
+		lines = r.appendLines(lines, 0)
 	}
 
 	for _, advice := range a.Advice {
@@ -189,7 +189,7 @@ func (a Answer) Outline() (lines []Line) {
 }
 
 // appendLines appends the line of the reason, and below it the lines of the reasons that cause it.
-func (r Reason) lines(lines []Line, depth int) []Line {
+func (r Reason) appendLines(lines []Line, depth int) []Line {
 	line := newLine(strings.Repeat("  ", depth), r)
 	line.Path = r.Path
 	line.Depth = depth
@@ -204,7 +204,7 @@ func (r Reason) lines(lines []Line, depth int) []Line {
 
 	lines = append(lines, line)
 	for _, b := range r.Behind {
-		lines = b.lines(lines, depth+1)
+		lines = b.appendLines(lines, depth+1)
 	}
 
 	return lines

@@ -12,48 +12,48 @@ import (
 
 // instanceAges tells old instances from new instances by what became of them in a run without faults. It asks neither
 // the planner nor the guard of the manager, because its purpose is to check them.
-type ages struct {
+type instanceAges struct {
 	// changing has the components whose instances are either old or new.
 	changing map[string]bool
 	// oldVersions has, by path, the version that an old instance has to leave.
-	old map[string]int32
+	oldVersions map[string]int32
 	// images has the components whose instances are new once they were undeployed.
 	images map[string]bool
 }
 
 // observedAges returns the ages for a finished execution. after has the statuses at its end.
-func agesOf(x *execution, after []manager.Status) ages {
-	a := ages{changing: map[string]bool{}, old: map[string]int32{}}
+func observedAges(x *execution, after []manager.Status) instanceAges {
+	a := instanceAges{changing: map[string]bool{}, oldVersions: map[string]int32{}}
 	first := map[string]property.Presence{}
 
-	had := map[string]bool{}
-	has := map[string]bool{}
+	hadInstance := map[string]bool{}
+	hasInstance := map[string]bool{}
 	for _, p := range x.initial {
-		had[p.Component] = true
+		hadInstance[p.Component] = true
 		first[p.Path] = p
 	}
 
 	for _, m := range x.moments {
 		for _, p := range m.changes {
-			was := first[p.Path]
-			isLeft := p.Gone || p.Version > was.Version
-			if was.Version > 0 && isLeft {
-				a.old[p.Path] = was.Version
-				a.changing[was.Component] = a.changing[was.Component] || !p.Gone
+			initial := first[p.Path]
+			leftVersion := p.Gone || p.Version > initial.Version
+			if initial.Version > 0 && leftVersion {
+				a.oldVersions[p.Path] = initial.Version
+				a.changing[initial.Component] = a.changing[initial.Component] || !p.Gone
 			}
 		}
 	}
 
 	for _, st := range after {
-		has[st.Component] = true
+		hasInstance[st.Component] = true
 		if isOutdated(st) {
-			a.old[st.Path] = first[st.Path].Version
+			a.oldVersions[st.Path] = first[st.Path].Version
 		}
-		a.changing[st.Component] = a.changing[st.Component] || isOutdated(st) || !had[st.Component]
+		a.changing[st.Component] = a.changing[st.Component] || isOutdated(st) || !hadInstance[st.Component]
 	}
 
 	for _, p := range x.initial {
-		a.changing[p.Component] = a.changing[p.Component] || !has[p.Component]
+		a.changing[p.Component] = a.changing[p.Component] || !hasInstance[p.Component]
 	}
 
 	// A type with an age in an invariant changes, even if all its old instances are replaced by other instances.
@@ -68,8 +68,8 @@ func agesOf(x *execution, after []manager.Status) ages {
 
 // plannedAges returns the ages that the plan gives. They are used for a deployment that runs several releases, because
 // all instances of a simulated world begin with the same release.
-func plannedAges(x *execution) ages {
-	a := ages{changing: map[string]bool{}, old: map[string]int32{}}
+func plannedAges(x *execution) instanceAges {
+	a := instanceAges{changing: map[string]bool{}, oldVersions: map[string]int32{}}
 	order := x.plan.Rollout().Order
 
 	versions := map[string]int32{}
@@ -78,7 +78,7 @@ func plannedAges(x *execution) ages {
 	}
 
 	for _, path := range order.Old {
-		a.old[path] = versions[path]
+		a.oldVersions[path] = versions[path]
 	}
 
 	for _, component := range order.Changing {
@@ -90,18 +90,18 @@ func plannedAges(x *execution) ages {
 
 // withImages returns the ages with the planned ages of images added, for display. A new image comes with a new machine,
 // so the version of its instance does not reveal it.
-func (a ages) withImages(g *model.Graph, x *execution) ages {
+func (a instanceAges) withImages(g *model.Graph, x *execution) instanceAges {
 	if x.plan.Rollout().Order == nil {
 		return a
 	}
 
-	a = ages{maps.Clone(a.changing), maps.Clone(a.old), map[string]bool{}}
+	a = instanceAges{maps.Clone(a.changing), maps.Clone(a.oldVersions), map[string]bool{}}
 	planned := plannedAges(x)
 	for _, p := range x.initial {
-		if version, leaves := planned.old[p.Path]; leaves && g.Policy(p.Component).Image {
+		if version, isOld := planned.oldVersions[p.Path]; isOld && g.Policy(p.Component).Image {
 			a.changing[p.Component] = true
 			a.images[p.Component] = true
-			a.old[p.Path] = version
+			a.oldVersions[p.Path] = version
 		}
 	}
 
@@ -113,28 +113,28 @@ func isOutdated(st manager.Status) bool { return st.Upgrade != 0 || st.Outdated 
 // census counts the instances of each subject. The cost of a change is proportional to the number of types of its
 // component.
 type census struct {
-	ages
+	instanceAges
 	graphs []*model.Graph
 	// namedTypes are the types that the invariants name.
-	named []string
+	namedTypes []string
 	// types has, for each component, its own name and the named types that it belongs to.
 	types map[string][]string
 	// current has the last known presence of each instance, by path.
-	now map[string]property.Presence
+	current map[string]property.Presence
 	// removed has the paths whose instance was removed, so that another instance at such a path is new.
 	removed map[string]bool
 	counts  map[rollout.Subject]rollout.Count
 }
 
 // newCensus returns the census at the start of an execution.
-func newCensus(s Scene, x *execution, a ages) *census {
+func newCensus(s Scene, x *execution, a instanceAges) *census {
 	c := &census{
-		ages:    a,
-		graphs:  []*model.Graph{s.New.Graph},
-		types:   map[string][]string{},
-		removed: map[string]bool{},
-		now:     map[string]property.Presence{},
-		counts:  map[rollout.Subject]rollout.Count{},
+		instanceAges: a,
+		graphs:       []*model.Graph{s.New.Graph},
+		types:        map[string][]string{},
+		removed:      map[string]bool{},
+		current:      map[string]property.Presence{},
+		counts:       map[rollout.Subject]rollout.Count{},
 	}
 
 	if s.Old != nil {
@@ -142,7 +142,7 @@ func newCensus(s Scene, x *execution, a ages) *census {
 	}
 
 	for _, l := range x.plan.Invariants {
-		c.named = append(c.named, l.Subject.Type, l.Other.Type)
+		c.namedTypes = append(c.namedTypes, l.Subject.Type, l.Other.Type)
 	}
 
 	for _, p := range x.initial {
@@ -160,9 +160,9 @@ func (c *census) typesOf(component string) []string {
 	}
 
 	types = []string{component}
-	for _, typ := range c.named {
-		is := func(g *model.Graph) bool { return rollout.Is(g, component, typ) }
-		if typ != "" && !slices.Contains(types, typ) && slices.ContainsFunc(c.graphs, is) {
+	for _, typ := range c.namedTypes {
+		hasType := func(g *model.Graph) bool { return rollout.Is(g, component, typ) }
+		if typ != "" && !slices.Contains(types, typ) && slices.ContainsFunc(c.graphs, hasType) {
 			types = append(types, typ)
 		}
 	}
@@ -172,37 +172,37 @@ func (c *census) typesOf(component string) []string {
 }
 
 // update counts the new presence of an instance, and returns its previous presence.
-func (c *census) update(p property.Presence) (was property.Presence) {
-	was = c.now[p.Path]
-	c.now[p.Path] = p
-	c.add(was, -1)
-	c.add(p, 1)
+func (c *census) update(p property.Presence) (previous property.Presence) {
+	previous = c.current[p.Path]
+	c.current[p.Path] = p
+	c.addToCounts(previous, -1)
+	c.addToCounts(p, 1)
 
 	imageUndeployed := p.Machine == "" && c.images[p.Component]
 	if p.Gone || imageUndeployed {
 		c.removed[p.Path] = true
 	}
 
-	return was
+	return previous
 }
 
 // addToCounts adds n to the counts of all subjects that a running instance belongs to.
-func (c *census) add(p property.Presence, n int) {
+func (c *census) addToCounts(p property.Presence, n int) {
 	if !p.Running {
 		return
 	}
 
-	runs := c.age(p, p.Version)
-	serves := c.age(p, p.Served)
+	runningAge := c.ageOf(p, p.Version)
+	servingAge := c.ageOf(p, p.Served)
 	for _, typ := range c.typesOf(p.Component) {
 		for _, age := range [...]rollout.Age{rollout.AnyAge, rollout.Old, rollout.New} {
 			subject := rollout.Subject{Age: age, Type: typ}
 			count := c.counts[subject]
-			if age == rollout.AnyAge || age == runs {
+			if age == rollout.AnyAge || age == runningAge {
 				count.Running += n
 			}
 
-			servesWithAge := age == rollout.AnyAge || age == serves
+			servesWithAge := age == rollout.AnyAge || age == servingAge
 			if p.Serving && servesWithAge {
 				count.Serving += n
 			}
@@ -213,11 +213,11 @@ func (c *census) add(p property.Presence, n int) {
 }
 
 // ageOf returns the age of an instance that has a version.
-func (c *census) age(p property.Presence, version int32) rollout.Age {
-	switch old, leaves := c.old[p.Path]; {
+func (c *census) ageOf(p property.Presence, version int32) rollout.Age {
+	switch old, isOld := c.oldVersions[p.Path]; {
 	case !c.changing[p.Component]:
 		return rollout.AnyAge
-	case leaves && version <= old && !c.removed[p.Path]:
+	case isOld && version <= old && !c.removed[p.Path]:
 		return rollout.Old
 	}
 	return rollout.New
@@ -227,7 +227,7 @@ func (c *census) age(p property.Presence, version int32) rollout.Age {
 func (c *census) excess(l *rollout.Line) int { return l.Excess(c.counts[l.Subject], c.counts[l.Other]) }
 
 // isCountedBy reports whether an invariant counts the instances of a component.
-func (c *census) concerns(l *rollout.Line, component string) bool {
+func (c *census) isCountedBy(l *rollout.Line, component string) bool {
 	types := c.typesOf(component)
 	return slices.Contains(types, l.Subject.Type) || slices.Contains(types, l.Other.Type)
 }

@@ -22,15 +22,15 @@ type execution struct {
 
 	start time.Duration
 	// beginTimes has the time at which each step has begun so far, on the clock of the world.
-	begins []time.Duration
+	beginTimes []time.Duration
 	// shownTimes has the same times relative to the start, including the watches that were skipped.
-	shown []time.Duration
+	shownTimes []time.Duration
 	// skippedTime is the total time of the watches that were cut short.
-	skipped time.Duration
+	skippedTime time.Duration
 	// promotions counts the gates that wait for a user.
 	promotions int
 	// passedGate is the number of the last gate that needs no further attention.
-	passed int
+	passedGate int
 	// abandoned is true if the execution was ended early.
 	abandoned bool
 
@@ -52,11 +52,11 @@ type moment struct {
 const longestWatch = 15 * time.Second
 
 // startExecution gives the rollout of a plan to the manager of a world.
-func begin(w World, p plan.Plan) *execution {
+func startExecution(w World, p plan.Plan) *execution {
 	x := &execution{World: w, plan: p, start: w.Now()}
 	r := p.Rollout()
 	for k, s := range p.Steps {
-		if !simulated(s) {
+		if !isSimulated(s) {
 			r.Steps[k].Op = nil
 		}
 	}
@@ -66,49 +66,49 @@ func begin(w World, p plan.Plan) *execution {
 	}
 
 	w.Do(r)
-	x.record()
+	x.recordProgress()
 	return x
 }
 
 // elapsed returns the time since the start, including the watches that were skipped.
-func (x *execution) elapsed() time.Duration { return x.Now() - x.start + x.skipped }
+func (x *execution) elapsed() time.Duration { return x.Now() - x.start + x.skippedTime }
 
 // recordProgress records the steps that have begun, and the instances that have changed.
-func (x *execution) record() {
-	x.noteBegun(min(x.RolloutBegun(), len(x.plan.Steps)))
+func (x *execution) recordProgress() {
+	x.recordBegun(min(x.RolloutBegun(), len(x.plan.Steps)))
 
 	if len(x.plan.Phases) == 0 {
 		return
 	}
 
 	if changes := x.Changes(nil); changes != nil {
-		x.moments = append(x.moments, moment{x.elapsed(), len(x.begins), changes})
+		x.moments = append(x.moments, moment{x.elapsed(), len(x.beginTimes), changes})
 	}
 }
 
 // recordBegun records the current time for the steps up to a number that have no time yet.
-func (x *execution) noteBegun(steps int) {
-	for len(x.begins) < steps {
-		x.begins = append(x.begins, x.Now())
-		x.shown = append(x.shown, x.elapsed())
+func (x *execution) recordBegun(steps int) {
+	for len(x.beginTimes) < steps {
+		x.beginTimes = append(x.beginTimes, x.Now())
+		x.shownTimes = append(x.shownTimes, x.elapsed())
 	}
 }
 
 // runFor lets the world run for the time d, or until done returns true.
-func (x *execution) runFor(d time.Duration, so func() bool) {
-	for end := x.Now() + d; x.Now() < end && !so() && x.Step(); {
-		x.record()
+func (x *execution) runFor(d time.Duration, done func() bool) {
+	for end := x.Now() + d; x.Now() < end && !done() && x.Step(); {
+		x.recordProgress()
 	}
 }
 
 // runUntilStep lets the world run until a step has begun, and passes the gates before that step. It returns false if
 // the world comes to rest first, or begins no step for a long time.
-func (x *execution) reach(step int) bool {
-	for since := x.Now(); len(x.begins) < step; {
-		begun := len(x.begins)
+func (x *execution) runUntilStep(step int) bool {
+	for since := x.Now(); len(x.beginTimes) < step; {
+		begun := len(x.beginTimes)
 		before := x.Now()
 		x.passGate()
-		x.runFor(time.Second, func() bool { return len(x.begins) > begun })
+		x.runFor(time.Second, func() bool { return len(x.beginTimes) > begun })
 
 		hadEnough := func() bool { return x.enough != nil && x.enough() }
 		x.abandoned = x.Abandoned() || hadEnough()
@@ -116,7 +116,7 @@ func (x *execution) reach(step int) bool {
 		switch {
 		case x.abandoned:
 			return false
-		case len(x.begins) > begun:
+		case len(x.beginTimes) > begun:
 			since = x.Now()
 		case x.Now() == before || x.Now()-since > whatif.Longest || x.AtRest():
 			return false
@@ -127,15 +127,15 @@ func (x *execution) reach(step int) bool {
 }
 
 // runToEnd lets the world come to rest. Steps that never begin get that time as their beginning.
-func (x *execution) finish() {
-	x.reach(len(x.plan.Steps) + 1)
-	x.noteBegun(len(x.plan.Steps))
+func (x *execution) runToEnd() {
+	x.runUntilStep(len(x.plan.Steps) + 1)
+	x.recordBegun(len(x.plan.Steps))
 }
 
 // passGate promotes the rollout if it is at a gate that does not open soon.
 func (x *execution) passGate() {
-	n := len(x.begins)
-	if n == x.passed || x.plan.Steps[n-1].Kind != plan.Watch {
+	n := len(x.beginTimes)
+	if n == x.passedGate || x.plan.Steps[n-1].Kind != plan.Watch {
 		return
 	}
 
@@ -144,7 +144,7 @@ func (x *execution) passGate() {
 		return
 	}
 
-	x.passed = n
+	x.passedGate = n
 
 	switch left := r.Until.Sub(simulator.Epoch.Add(x.Now())); {
 	case r.Until.IsZero():
@@ -152,18 +152,18 @@ func (x *execution) passGate() {
 	case left <= longestWatch:
 		return
 	default:
-		x.skipped += left
+		x.skippedTime += left
 		if x.visitor != nil {
 			x.visitor.Pass(left)
 		}
 	}
 
 	x.Do(manager.PromoteRollout{})
-	x.record()
+	x.recordProgress()
 }
 
 // totalDuration returns the time until the end of the rollout, or until the last change of a state if that is later.
-func (x *execution) lasts(h history) time.Duration {
+func (x *execution) totalDuration(h history) time.Duration {
 	end := x.start
 	if len(h.states) > 0 {
 		end = h.states[len(h.states)-1].At
@@ -173,5 +173,5 @@ func (x *execution) lasts(h history) time.Duration {
 		end = max(end, r.Ended.Sub(simulator.Epoch))
 	}
 
-	return end - x.start + x.skipped
+	return end - x.start + x.skippedTime
 }

@@ -23,15 +23,15 @@ type history struct {
 	// healthy has the number of started kept instances before each entry of states, and at the end.
 	healthy []int
 	// importLosses has the entries of states in which a kept instance loses an import.
-	waits []trace.Entry
+	importLosses []trace.Entry
 	// statesBelow has, by path, the indexes in states of the entries of that instance and of the instances below it.
-	below map[string][]int
+	statesBelow map[string][]int
 }
 
 // newHistory returns the history of a world since the entry from of its trace.
 func newHistory(w World, before []manager.Status, from int) history {
-	h := history{before: before, after: w.Statuses(), below: map[string][]int{}}
-	started := h.kept()
+	h := history{before: before, after: w.Statuses(), statesBelow: map[string][]int{}}
+	started := h.keptInstances()
 	h.healthy = []int{len(started)}
 	for e := range w.Trace().Since(from) {
 		if e.Kind != trace.State {
@@ -39,25 +39,25 @@ func newHistory(w World, before []manager.Status, from int) history {
 		}
 
 		for path := e.Path; ; path = model.Parent(path) {
-			h.below[path] = append(h.below[path], len(h.states))
+			h.statesBelow[path] = append(h.statesBelow[path], len(h.states))
 			if path == "" {
 				break
 			}
 		}
 
 		count := h.healthy[len(h.states)]
-		was, kept := started[e.Path]
-		is := e.To == lifecycle.DeployedStarted.String()
-		if was && !is {
+		wasStarted, kept := started[e.Path]
+		isStarted := e.To == lifecycle.DeployedStarted.String()
+		if wasStarted && !isStarted {
 			started[e.Path] = false
 			count--
-		} else if kept && !was && is {
+		} else if kept && !wasStarted && isStarted {
 			started[e.Path] = true
 			count++
 		}
 
 		if kept && losesImport(e) {
-			h.waits = append(h.waits, e)
+			h.importLosses = append(h.importLosses, e)
 		}
 
 		h.states = append(h.states, e)
@@ -68,7 +68,7 @@ func newHistory(w World, before []manager.Status, from int) history {
 }
 
 // keptInstances returns the set of instances that are started both before and after the plan.
-func (h history) kept() map[string]bool {
+func (h history) keptInstances() map[string]bool {
 	kept := map[string]bool{}
 	for _, st := range h.before {
 		if st.State == lifecycle.DeployedStarted {
@@ -77,19 +77,19 @@ func (h history) kept() map[string]bool {
 	}
 
 	for _, st := range h.after {
-		if _, was := kept[st.Path]; was && st.State == lifecycle.DeployedStarted {
+		if _, wasStarted := kept[st.Path]; wasStarted && st.State == lifecycle.DeployedStarted {
 			kept[st.Path] = true
 		}
 	}
 
-	maps.DeleteFunc(kept, func(_ string, is bool) bool { return !is })
+	maps.DeleteFunc(kept, func(_ string, isKept bool) bool { return !isKept })
 	return kept
 }
 
 // outages returns how long each kept instance was not started, the longest first. The outage of an instance whose
 // parent also stops is merged into the outage of the parent.
 func (h history) outages() (list []api.Outage) {
-	kept := h.kept()
+	kept := h.keptInstances()
 	since := map[string]time.Duration{}
 	sum := map[string]time.Duration{}
 	for _, e := range h.states {
@@ -129,22 +129,22 @@ func losesImport(e trace.Entry) bool {
 }
 
 // entriesBetween returns the range of the indexes of the entries between two times, inclusive.
-func between(list []trace.Entry, begins, ends time.Duration) (from, to int) {
+func entriesBetween(list []trace.Entry, begins, ends time.Duration) (from, to int) {
 	from = sort.Search(len(list), func(k int) bool { return list[k].At >= begins })
 	to = sort.Search(len(list), func(k int) bool { return list[k].At > ends })
 	return from, to
 }
 
 // summarizePeriod describes the kept instances between two times.
-func (h history) during(begins, ends time.Duration) api.RehearsedStep {
+func (h history) summarizePeriod(begins, ends time.Duration) api.RehearsedStep {
 	out := api.RehearsedStep{Kept: h.healthy[0], Healthy: h.healthy[0]}
-	if from, to := between(h.states, begins, ends); from < to {
+	if from, to := entriesBetween(h.states, begins, ends); from < to {
 		out.Healthy = slices.Min(h.healthy[from+1 : to+1])
 	}
 
-	from, to := between(h.waits, begins, ends)
+	from, to := entriesBetween(h.importLosses, begins, ends)
 	seen := map[string]bool{}
-	for _, e := range h.waits[from:to] {
+	for _, e := range h.importLosses[from:to] {
 		if !seen[e.Path] {
 			seen[e.Path] = true
 			out.Waiting = append(out.Waiting, e.Path)
@@ -155,7 +155,7 @@ func (h history) during(begins, ends time.Duration) api.RehearsedStep {
 }
 
 // stepEnd returns when a step that began at a given time had its effect.
-func (h history) end(s plan.Step, begins time.Duration) time.Duration {
+func (h history) stepEnd(s plan.Step, begins time.Duration) time.Duration {
 	want := lifecycle.NotDeployed
 	switch s.Kind {
 	case plan.Start, plan.Restart:
@@ -168,7 +168,7 @@ func (h history) end(s plan.Step, begins time.Duration) time.Duration {
 		return begins
 	}
 
-	for _, k := range slices.Backward(h.below[s.Path]) {
+	for _, k := range slices.Backward(h.statesBelow[s.Path]) {
 		if e := h.states[k]; e.To == want.String() {
 			return max(begins, e.At)
 		}

@@ -16,14 +16,14 @@ import (
 
 // blameFunc reports whether the rollout is responsible for a change of an instance. begun is the number of steps that
 // have begun.
-type blame func(was, is property.Presence, begun int) bool
+type blameFunc func(was, is property.Presence, begun int) bool
 
 // blameAlways is the blameFunc for a run without faults.
-func always(_, _ property.Presence, _ int) bool { return true }
+func blameAlways(_, _ property.Presence, _ int) bool { return true }
 
 // findViolations returns, for each invariant, the first event by which the rollout made it worse, and worse than at the
 // start.
-func violations(c *census, x *execution, blamed blame) (list []api.Violation) {
+func findViolations(c *census, x *execution, blamed blameFunc) (list []api.Violation) {
 	lines := x.plan.Invariants
 	allowed := make([]int, len(lines))
 	found := make([]bool, len(lines))
@@ -35,7 +35,7 @@ func violations(c *census, x *execution, blamed blame) (list []api.Violation) {
 	for _, m := range x.moments {
 		var causes []property.Presence
 		for _, p := range m.changes {
-			if was := c.update(p); was != p && blamed(was, p, m.begun) {
+			if previous := c.update(p); previous != p && blamed(previous, p, m.begun) {
 				causes = append(causes, p)
 			}
 		}
@@ -48,7 +48,7 @@ func violations(c *census, x *execution, blamed blame) (list []api.Violation) {
 				continue
 			}
 
-			at := slices.IndexFunc(causes, func(p property.Presence) bool { return c.concerns(l, p.Component) })
+			at := slices.IndexFunc(causes, func(p property.Presence) bool { return c.isCountedBy(l, p.Component) })
 			found[k] = at >= 0
 			if found[k] {
 				v := api.Violation{
@@ -79,7 +79,7 @@ func isViolated(r *api.Rehearsal, cited string) bool {
 }
 
 // describeHeldInvariants describes the invariants that held at the start, and that no step has broken.
-func holding(r *api.Rehearsal, lines []rollout.Line) (texts []i18n.Text) {
+func describeHeldInvariants(r *api.Rehearsal, lines []rollout.Line) (texts []i18n.Text) {
 	for _, l := range lines {
 		switch {
 		case isViolated(r, l.Cite()) || slices.Contains(r.BrokenBefore, i18n.Raw(l.Cite())):
@@ -100,16 +100,16 @@ func holding(r *api.Rehearsal, lines []rollout.Line) (texts []i18n.Text) {
 
 // servingSeries returns the number of serving instances over time, for the types that change, have a minimum, or stop
 // serving altogether.
-func serving(c *census, x *execution) (list []api.Series) {
+func servingSeries(c *census, x *execution) (list []api.Series) {
 	all := map[string][]api.Sample{}
 	shown := maps.Clone(c.changing)
 	for _, l := range x.plan.Invariants {
 		shown[l.Subject.Type] = shown[l.Subject.Type] || l.Kind == rollout.AtLeast
 	}
 
-	sample := func(typ string, at api.Span) {
+	addSample := func(typ string, at api.Span) {
 		count := func(age rollout.Age) int { return c.counts[rollout.Subject{Age: age, Type: typ}].Serving }
-		now := api.Sample{At: at, Serving: count(rollout.AnyAge), Old: count(rollout.Old), New: count(rollout.New)}
+		current := api.Sample{At: at, Serving: count(rollout.AnyAge), Old: count(rollout.Old), New: count(rollout.New)}
 
 		if all[typ] == nil && at > 0 {
 			all[typ] = []api.Sample{{}}
@@ -118,13 +118,13 @@ func serving(c *census, x *execution) (list []api.Series) {
 		if n := len(all[typ]); n > 0 {
 			last := all[typ][n-1]
 			last.At = at
-			if last == now {
+			if last == current {
 				return
 			}
-			shown[typ] = shown[typ] || now.Serving == 0
+			shown[typ] = shown[typ] || current.Serving == 0
 		}
 
-		all[typ] = append(all[typ], now)
+		all[typ] = append(all[typ], current)
 	}
 
 	for _, m := range slices.Concat([]moment{{changes: x.initial}}, x.moments) {
@@ -134,7 +134,7 @@ func serving(c *census, x *execution) (list []api.Series) {
 
 		for _, p := range m.changes {
 			for _, typ := range c.typesOf(p.Component) {
-				sample(typ, api.Span(m.at))
+				addSample(typ, api.Span(m.at))
 			}
 		}
 	}
@@ -144,7 +144,7 @@ func serving(c *census, x *execution) (list []api.Series) {
 			continue
 		}
 
-		if slices.Contains(c.named, typ) || !servesNobody(c.graphs[0], typ) {
+		if slices.Contains(c.namedTypes, typ) || !isImageMachineOrJob(c.graphs[0], typ) {
 			list = append(list, api.Series{Type: typ, Samples: all[typ]})
 		}
 	}
@@ -154,7 +154,7 @@ func serving(c *census, x *execution) (list []api.Series) {
 
 // isImageMachineOrJob reports whether a type is the machine or the job of an image. Each new image replaces these,
 // which is not an outage.
-func servesNobody(g *model.Graph, typ string) bool {
+func isImageMachineOrJob(g *model.Graph, typ string) bool {
 	isImage := func(c *model.Component) bool { return g.Policy(c.Name).Image }
 	c := g.Component(typ)
 	if c == nil {
@@ -174,7 +174,7 @@ func Refusal(s Scene) *api.Conflict {
 		for _, fix := range c.Fixes {
 			s.Plan = fix.Plan
 			if r := simulate(s); r.Violations == nil && !r.Abandoned && r.Unfinished == "" {
-				refusal.Cures = append(refusal.Cures, api.Cure{Kind: kindOf(fix), Text: fix.Text, Gaps: r.Gaps()})
+				refusal.Cures = append(refusal.Cures, api.Cure{Kind: cureKindOf(fix), Text: fix.Text, Gaps: r.Gaps()})
 			}
 		}
 		return refusal
@@ -194,11 +194,11 @@ func Refusal(s Scene) *api.Conflict {
 }
 
 // cureKindOf returns the kind of a fix in the API.
-func kindOf(c plan.Fix) api.CureKind {
+func cureKindOf(fix plan.Fix) api.CureKind {
 	switch {
-	case c.Back:
+	case fix.Back:
 		return api.CureBackAtOnce
-	case c.AtOnce:
+	case fix.AtOnce:
 		return api.CurePushAtOnce
 	}
 	return api.CureEdit

@@ -182,8 +182,8 @@ func TestPlansThatReplaceARolloutAreAccepted(t *testing.T) {
 	} {
 		first := release(t, lines, "Web", "Schema")
 		for step := range first.Plan.Steps {
-			x := begin(first.Fresh(), first.Plan)
-			x.reach(step + 1)
+			x := startExecution(first.Fresh(), first.Plan)
+			x.runUntilStep(step + 1)
 			x.Do(manager.AbortRollout{})
 			x.Settle(x.Now() + time.Hour)
 
@@ -242,7 +242,7 @@ func TestFixOfFailedJobIsAccepted(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	begin(w, first.Plan).finish()
+	startExecution(w, first.Plan).runToEnd()
 	now := api.App{Graph: w.Graph(), Instances: w.Instances(), Statuses: w.Statuses()}
 	now.Name = first.New.Descriptor.Name
 

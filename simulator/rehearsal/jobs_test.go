@@ -74,11 +74,11 @@ type interruption struct {
 
 // perform executes a plan to its end.
 func perform(w World, p plan.Plan, i interruption) {
-	x := begin(w, p)
-	if n := i.step.Number; n > 0 && n <= len(p.Steps) && x.reach(n) {
-		trial{step: p.Steps[n-1], fault: i.fault}.inject(x, time.Duration(i.step.Lasts))
+	x := startExecution(w, p)
+	if n := i.step.Number; n > 0 && n <= len(p.Steps) && x.runUntilStep(n) {
+		trial{step: p.Steps[n-1], fault: i.fault}.injectFault(x, time.Duration(i.step.Lasts))
 	}
-	x.finish()
+	x.runToEnd()
 }
 
 // push applies a model, which must break no property. It returns the changes of state, such as "STARTING /web/web".

@@ -172,7 +172,7 @@ func (s *story) edit() {
 // push plans and rehearses as a manager does, then executes the plan. If it is cut, the next one comes before its end.
 func (s *story) push(cut bool) (promised bool) {
 	w, want := s.w, s.files()
-	p := plan.Make(want, have(w, s.runs.App, s.runs.Recipes))
+	p := plan.Make(want, haveOf(w, s.runs.App, s.runs.Recipes))
 	if p.Conflict != nil || p.Empty() {
 		return false
 	}
@@ -196,7 +196,7 @@ func (s *story) push(cut bool) (promised bool) {
 
 	s.runs = want
 	s.slowLinks()
-	s.execute(scene.begin(w, true), promised, cut)
+	s.execute(scene.startPlan(w, true), promised, cut)
 
 	return promised
 }
@@ -204,7 +204,7 @@ func (s *story) push(cut bool) (promised bool) {
 func (s *story) slowLinks() {
 	for _, machine := range s.w.Instances() {
 		if s.IntN(6) == 0 {
-			delay := fault.Delay{Machine: "/" + machine.Name, By: 100 * time.Millisecond, Most: s.upTo(slowLink)}
+			delay := fault.Delay{Machine: "/" + machine.Name, By: 100 * time.Millisecond, Most: s.upTo(slowLinkDelay)}
 			_ = s.w.Break(delay) // it may not exist yet
 		}
 	}

@@ -59,7 +59,7 @@ type Scene struct {
 	// statuses are the statuses of the real instances.
 	statuses []manager.Status
 	// mixedReleases is true if the real instances run several releases.
-	mixed bool
+	mixedReleases bool
 	// recovering is Recovering of the api.App.
 	recovering bool
 	// profiled becomes Profiled of the api.Rehearsal.
@@ -67,20 +67,20 @@ type Scene struct {
 }
 
 // hasHadEnough reports whether the remaining trials should be skipped.
-func (s Scene) enough() bool { return s.Enough != nil && s.Enough() }
+func (s Scene) hasHadEnough() bool { return s.Enough != nil && s.Enough() }
 
 // startPlan begins to execute the plan in a fresh world. If withVisitor is true, the execution gets a visitor, unless
 // nothing is deployed.
-func (s Scene) begin(w World, visited bool) *execution {
+func (s Scene) startPlan(w World, withVisitor bool) *execution {
 	var v *visitor.Visitor
-	if visited && s.Old != nil {
+	if withVisitor && s.Old != nil {
 		v = w.Visit()
 		v.EnterByProxy(s.Proxied)
-		s.instruct(v)
+		s.instructVisitor(v)
 	}
 
 	w.Release(s.New)
-	x := begin(w, s.Plan)
+	x := startExecution(w, s.Plan)
 	x.visitor = v
 
 	return x
@@ -89,7 +89,7 @@ func (s Scene) begin(w World, visited bool) *execution {
 // instructVisitor tells a visitor about the hosts that the new release names, because a plan may remove the hosts that
 // it no longer names. The commands of images are not known here, so only the name of an image can show that it takes no
 // requests.
-func (s Scene) instruct(v *visitor.Visitor) {
+func (s Scene) instructVisitor(v *visitor.Visitor) {
 	app := *s.Old
 	app.Traits = maps.Clone(app.Traits)
 	for _, c := range app.Graph.Components() {
@@ -106,10 +106,10 @@ func (s Scene) instruct(v *visitor.Visitor) {
 // result is a rehearsal in the making, together with its run without faults.
 type result struct {
 	api.Rehearsal
-	scene   Scene
-	plain   *execution
-	history history
-	ages    ages
+	scene    Scene
+	plainRun *execution
+	history  history
+	ages     instanceAges
 }
 
 // Rehearse simulates a plan, its rollback, and faults during the plan.
@@ -122,14 +122,14 @@ func Rehearse(s Scene) api.Rehearsal {
 	r.Quick = s.Quick
 
 	if !s.Quick {
-		r.try()
+		r.runAllTrials()
 	}
 	// With mixed releases, Old is not the release that a rollback brings.
-	if s.Old != nil && !s.Quick && !s.mixed {
-		r.Back = api.Span(back(r.plain.World, s, r.history.before))
+	if s.Old != nil && !s.Quick && !s.mixedReleases {
+		r.Back = api.Span(simulateRollback(r.plainRun.World, s, r.history.before))
 	}
 
-	r.Held = holding(&r.Rehearsal, s.Plan.Invariants)
+	r.Held = describeHeldInvariants(&r.Rehearsal, s.Plan.Invariants)
 	r.Profiled = s.profiled
 	return r.Rehearsal
 }
@@ -140,15 +140,20 @@ func simulate(s Scene) *result {
 	before := w.Statuses()
 	from := w.Trace().Len()
 
-	x := s.begin(w, true)
-	x.finish()
+	x := s.startPlan(w, true)
+	x.runToEnd()
 	if x.abandoned {
 		return &result{Rehearsal: api.Rehearsal{Abandoned: true, Quick: s.Quick}}
 	}
 
 	h := newHistory(w, before, from)
-	r := &result{scene: s, plain: x, history: h}
-	r.Rehearsal = api.Rehearsal{Of: len(h.after), New: s.Old == nil, Outages: h.outages(), Lasts: api.Span(x.lasts(h))}
+	r := &result{scene: s, plainRun: x, history: h}
+	r.Rehearsal = api.Rehearsal{
+		Of:      len(h.after),
+		New:     s.Old == nil,
+		Outages: h.outages(),
+		Lasts:   api.Span(x.totalDuration(h)),
+	}
 	for _, st := range h.after {
 		if st.State == lifecycle.DeployedStarted {
 			r.Started++
@@ -175,13 +180,13 @@ func simulate(s Scene) *result {
 	}
 
 	for k, step := range s.Plan.Steps {
-		end := h.end(step, x.begins[k])
-		one := h.during(x.begins[k], end)
-		one.Number = step.Number
-		one.Begins = api.Span(x.shown[k])
-		one.Lasts = api.Span(end - x.begins[k])
-		r.Steps = append(r.Steps, one)
-		r.Lasts = max(r.Lasts, one.Begins+one.Lasts)
+		end := h.stepEnd(step, x.beginTimes[k])
+		rehearsed := h.summarizePeriod(x.beginTimes[k], end)
+		rehearsed.Number = step.Number
+		rehearsed.Begins = api.Span(x.shownTimes[k])
+		rehearsed.Lasts = api.Span(end - x.beginTimes[k])
+		r.Steps = append(r.Steps, rehearsed)
+		r.Lasts = max(r.Lasts, rehearsed.Begins+rehearsed.Lasts)
 	}
 
 	return r
@@ -208,26 +213,26 @@ func (r *result) addLosses() {
 
 // addPhases adds the timing of each phase. A phase lasts until the next phase begins.
 func (r *result) addPhases() {
-	x := r.plain
+	x := r.plainRun
 	for k, p := range x.plan.Phases {
 		end := x.Now()
 		shownEnd := r.Lasts
-		if p.Last < len(x.begins) {
-			end = x.begins[p.Last]
-			shownEnd = api.Span(x.shown[p.Last])
+		if p.Last < len(x.beginTimes) {
+			end = x.beginTimes[p.Last]
+			shownEnd = api.Span(x.shownTimes[p.Last])
 		}
 
-		one := r.history.during(x.begins[p.First-1], end)
-		one.Number = k + 1
-		one.Begins = api.Span(x.shown[p.First-1])
+		rehearsed := r.history.summarizePeriod(x.beginTimes[p.First-1], end)
+		rehearsed.Number = k + 1
+		rehearsed.Begins = api.Span(x.shownTimes[p.First-1])
 
-		one.Lasts = max(0, shownEnd-one.Begins)
-		r.Steps = append(r.Steps, one)
+		rehearsed.Lasts = max(0, shownEnd-rehearsed.Begins)
+		r.Steps = append(r.Steps, rehearsed)
 		r.Phases = append(r.Phases, api.RehearsedPhase{
-			Number:   one.Number,
+			Number:   rehearsed.Number,
 			Text:     p.Text,
-			Begins:   one.Begins,
-			Lasts:    one.Lasts,
+			Begins:   rehearsed.Begins,
+			Lasts:    rehearsed.Lasts,
 			NoReturn: p.NoReturn,
 		})
 	}
@@ -242,9 +247,9 @@ func (r *result) addPhases() {
 // addInvariants counts the instances after each event, and adds the broken invariants and the series of serving
 // instances.
 func (r *result) addInvariants() {
-	x := r.plain
-	r.ages = agesOf(x, r.history.after)
-	if r.scene.mixed {
+	x := r.plainRun
+	r.ages = observedAges(x, r.history.after)
+	if r.scene.mixedReleases {
 		r.ages = plannedAges(x)
 	}
 
@@ -255,8 +260,8 @@ func (r *result) addInvariants() {
 		}
 	}
 
-	r.Violations = violations(c, x, always)
-	r.Serving = serving(newCensus(r.scene, x, r.ages.withImages(r.scene.New.Graph, x)), x)
+	r.Violations = findViolations(c, x, blameAlways)
+	r.Serving = servingSeries(newCensus(r.scene, x, r.ages.withImages(r.scene.New.Graph, x)), x)
 }
 
 // runsImage reports whether a machine has an image and no other software.
@@ -279,19 +284,19 @@ func isStandIn(app *model.Application, path string) bool {
 
 // isSimulated reports whether a step has an operation in the simulation, where the application already exists and has
 // no template.
-func simulated(s plan.Step) bool {
+func isSimulated(s plan.Step) bool {
 	return s.Op != nil && s.Kind != plan.Create && s.Kind != plan.Upgrade
 }
 
 // differingPaths returns the paths of the instances whose state differs between two lists, or that only one list has.
-func differences(want, got []manager.Status) (paths []string) {
+func differingPaths(want, got []manager.Status) (paths []string) {
 	states := map[string]lifecycle.State{}
 	for _, s := range got {
 		states[s.Path] = s.State
 	}
 
 	for _, s := range want {
-		if state, there := states[s.Path]; !there || state != s.State {
+		if state, found := states[s.Path]; !found || state != s.State {
 			paths = append(paths, s.Path)
 		}
 		delete(states, s.Path)
@@ -307,14 +312,14 @@ func differences(want, got []manager.Status) (paths []string) {
 }
 
 // simulateRollback returns how long it takes to return to the old application, or 0 if not everything is started again.
-func back(w World, s Scene, before []manager.Status) time.Duration {
+func simulateRollback(w World, s Scene, before []manager.Status) time.Duration {
 	want := plan.Want{App: s.Old, Recipes: s.OldRecipes, Start: true, Resume: true, Restart: true, Back: true}
 	want.Replace = map[string]plan.Replacement{}
 	for _, path := range s.Plan.Machines {
 		want.Replace[path] = plan.Replacement{}
 	}
 
-	p := plan.Make(want, have(w, s.New, s.NewRecipes))
+	p := plan.Make(want, haveOf(w, s.New, s.NewRecipes))
 	if len(p.Refused) > 0 || len(p.Steps) == 0 {
 		return 0
 	}
@@ -322,22 +327,22 @@ func back(w World, s Scene, before []manager.Status) time.Duration {
 	from := w.Trace().Len()
 	w.Release(s.Old)
 
-	x := begin(w, p)
-	x.finish()
+	x := startExecution(w, p)
+	x.runToEnd()
 	if x.abandoned {
 		return 0
 	}
 
-	now := map[string]lifecycle.State{}
+	states := map[string]lifecycle.State{}
 	for _, st := range w.Statuses() {
-		now[st.Path] = st.State
+		states[st.Path] = st.State
 	}
 
 	for _, st := range before {
-		if st.State == lifecycle.DeployedStarted && now[st.Path] != lifecycle.DeployedStarted {
+		if st.State == lifecycle.DeployedStarted && states[st.Path] != lifecycle.DeployedStarted {
 			return 0
 		}
 	}
 
-	return max(x.lasts(newHistory(w, nil, from)), time.Millisecond)
+	return max(x.totalDuration(newHistory(w, nil, from)), time.Millisecond)
 }

@@ -31,11 +31,11 @@ func Between(old *model.Application, o simulator.Options, want plan.Want) Scene 
 
 	unused := deploy()
 	s := Scene{Old: old, New: want.App, OldRecipes: o.Recipes, NewRecipes: want.Recipes}
-	s.profiled = profiled(o.Profile, s.New)
+	s.profiled = isFullyProfiled(o.Profile, s.New)
 
 	s.Abandoned = unused.Abandoned()
 	if !s.Abandoned {
-		s.Plan = plan.Make(want, have(unused, old, o.Recipes))
+		s.Plan = plan.Make(want, haveOf(unused, old, o.Recipes))
 	}
 
 	s.Fresh = func() (w World) {
@@ -52,7 +52,7 @@ func Between(old *model.Application, o simulator.Options, want plan.Want) Scene 
 }
 
 // haveOf describes a world that runs app, as input for the planner.
-func have(w World, app *model.Application, recipes []manager.Recipe) plan.Have {
+func haveOf(w World, app *model.Application, recipes []manager.Recipe) plan.Have {
 	return plan.Have{
 		Descriptor: app.Descriptor,
 		Files:      app.Instances,
@@ -66,52 +66,52 @@ func have(w World, app *model.Application, recipes []manager.Recipe) plan.Have {
 
 // From returns the scene with the state of a real deployment as its start. The zero api.App means that there is no
 // deployment. Plan and New must be set.
-func (s Scene) From(now api.App, o simulator.Options) Scene {
-	s.profiled = profiled(o.Profile, s.New)
+func (s Scene) From(deployment api.App, o simulator.Options) Scene {
+	s.profiled = isFullyProfiled(o.Profile, s.New)
 
-	if now.Graph == nil {
+	if deployment.Graph == nil {
 		s.Fresh = func() World { return simulator.New(s.New, o) }
 		return s
 	}
 
 	s.Old = &model.Application{
-		Descriptor: model.Descriptor{Name: now.Name, Description: now.Description},
-		Graph:      now.Graph,
-		Instances:  now.Instances,
-		Scripts:    now.Automation.Scripts,
-		Traits:     previousTraits(now, s.New),
+		Descriptor: model.Descriptor{Name: deployment.Name, Description: deployment.Description},
+		Graph:      deployment.Graph,
+		Instances:  deployment.Instances,
+		Scripts:    deployment.Automation.Scripts,
+		Traits:     previousTraits(deployment, s.New),
 	}
 
-	s.OldRecipes = now.Recipes
-	s.statuses = now.Statuses
-	o.Recipes = now.Recipes
-	s.recovering = now.Recovering
-	o.EarlierAgents = slices.ContainsFunc(now.Statuses, func(st manager.Status) bool {
+	s.OldRecipes = deployment.Recipes
+	s.statuses = deployment.Statuses
+	o.Recipes = deployment.Recipes
+	s.recovering = deployment.Recovering
+	o.EarlierAgents = slices.ContainsFunc(deployment.Statuses, func(st manager.Status) bool {
 		return st.Machine && st.State == lifecycle.DeployedStarted && st.Protocol < message.SyncProtocol
 	})
 
-	between := func(st manager.Status) bool { return isOutdated(st) || st.Age != rollout.AnyAge }
+	isBetweenReleases := func(st manager.Status) bool { return isOutdated(st) || st.Age != rollout.AnyAge }
 	isOrdered := s.Plan.Ordered() || s.Plan.Conflict != nil
-	s.mixed = isOrdered && slices.ContainsFunc(now.Statuses, between)
-	if s.mixed {
-		o.Recipes = earlierRecipes(now)
+	s.mixedReleases = isOrdered && slices.ContainsFunc(deployment.Statuses, isBetweenReleases)
+	if s.mixedReleases {
+		o.Recipes = earlierRecipes(deployment)
 	}
 
-	initial := withoutEarlyStarts(withoutRetiring(withKeptJobs(now.Statuses)), s.Plan)
+	initial := withoutEarlyStarts(withStopsCompleted(withKeptJobs(deployment.Statuses)), s.Plan)
 	s.Fresh = func() World {
 		w := simulator.New(s.Old, o)
 		whatif.Bring(w, initial, nil)
 
-		if s.mixed {
-			w.Do(unfinishedRollout(now))
+		if s.mixedReleases {
+			w.Do(unfinishedRollout(deployment))
 			w.Settle(w.Now() + whatif.Longest)
 		}
 
 		if s.Plan.Ordered() || s.Plan.Conflict != nil {
-			failStarts(w, now.Statuses)
+			failStarts(w, deployment.Statuses)
 		}
 
-		repeatStarts(w, now.Statuses)
+		repeatStarts(w, deployment.Statuses)
 		return w
 	}
 
@@ -120,10 +120,10 @@ func (s Scene) From(now api.App, o simulator.Options) Scene {
 
 // previousTraits returns the traits of a deployment. The manager only knows the names of its scripts, so the rest is
 // taken from the next release.
-func previousTraits(now api.App, next *model.Application) map[string]model.Traits {
+func previousTraits(deployment api.App, next *model.Application) map[string]model.Traits {
 	traits := map[string]model.Traits{}
 	maps.Copy(traits, next.Traits)
-	for _, r := range now.Recipes {
+	for _, r := range deployment.Recipes {
 		var names []string
 		for _, f := range r.Files {
 			names = append(names, f.Name)
@@ -154,7 +154,7 @@ func withKeptJobs(statuses []manager.Status) []manager.Status {
 
 // withStopsCompleted returns the statuses as they will be when the requested stops and the undeployments of machines
 // are complete. The software on these machines runs only until it is drained.
-func withoutRetiring(statuses []manager.Status) []manager.Status {
+func withStopsCompleted(statuses []manager.Status) []manager.Status {
 	list := slices.Clone(statuses)
 	retiring := map[string]bool{}
 	for k, st := range list {
@@ -224,7 +224,7 @@ func failStarts(w World, statuses []manager.Status) {
 
 // stepWhile lets a world run while condition returns true, for at most faultDuration.
 func stepWhile(w World, condition func() bool) {
-	end := w.Now() + outage
+	end := w.Now() + faultDuration
 	for w.Now() < end && condition() {
 		if !w.Step() {
 			return
@@ -256,11 +256,11 @@ func repeatStarts(w World, statuses []manager.Status) {
 // earlierRecipes returns recipes that stand in for the files that outdated instances run, which the manager no longer
 // has. The upgrade of these instances must show in their version, so each of their components gets a different settings
 // file.
-func earlierRecipes(now api.App) []manager.Recipe {
+func earlierRecipes(deployment api.App) []manager.Recipe {
 	earlier := message.File{Name: "recipe.properties", Mode: "0644", SHA256: strings.Repeat("0", 64)}
-	recipes := slices.Clone(now.Recipes)
+	recipes := slices.Clone(deployment.Recipes)
 	seen := map[string]bool{}
-	for _, st := range now.Statuses {
+	for _, st := range deployment.Statuses {
 		if !isOutdated(st) || seen[st.Component] {
 			continue
 		}
@@ -280,11 +280,11 @@ func earlierRecipes(now api.App) []manager.Recipe {
 }
 
 // unfinishedRollout returns a rollout that sets the recipes and the weights of a deployment, and then stays at a gate.
-func unfinishedRollout(now api.App) manager.Rollout {
+func unfinishedRollout(deployment api.App) manager.Rollout {
 	order := &manager.Order{}
 	weighed := map[rollout.Subject]bool{}
-	steps := []manager.RolloutStep{{Op: manager.SetRecipes{Recipes: now.Recipes}}}
-	for _, st := range now.Statuses {
+	steps := []manager.RolloutStep{{Op: manager.SetRecipes{Recipes: deployment.Recipes}}}
+	for _, st := range deployment.Statuses {
 		if st.Age != rollout.AnyAge {
 			order.Changing = append(order.Changing, st.Component)
 		}
@@ -305,18 +305,18 @@ func unfinishedRollout(now api.App) manager.Rollout {
 
 // isFullyProfiled reports whether a profile says, for each instance of software, how long its deploy or start recipe
 // takes.
-func profiled(p *profile.Profile, app *model.Application) bool {
+func isFullyProfiled(p *profile.Profile, app *model.Application) bool {
 	if p == nil {
 		return false
 	}
 
-	says := func(subject string) bool {
+	hasDuration := func(subject string) bool {
 		_, deploy := p.Line(subject, lifecycle.Deploy.String())
 		_, start := p.Line(subject, lifecycle.Start.String())
 		return deploy || start
 	}
 
-	software := false
+	hasSoftware := false
 	for path, i := range model.Walk(app.Instances) {
 		c := app.Graph.Component(i.Component)
 		if app.Graph.IsMachine(c) {
@@ -328,12 +328,12 @@ func profiled(p *profile.Profile, app *model.Application) bool {
 			subjects = append(subjects, super.Name)
 		}
 
-		software = true
+		hasSoftware = true
 
-		if !slices.ContainsFunc(subjects, says) {
+		if !slices.ContainsFunc(subjects, hasDuration) {
 			return false
 		}
 	}
 
-	return software
+	return hasSoftware
 }

@@ -47,7 +47,7 @@ func (f form) plan(w *simulator.World, version string, want plan.Want) plan.Plan
 		want.Replace = map[string]plan.Replacement{"/work": {Reason: "its image changed"}}
 	}
 
-	return plan.Make(want, have(w, want.App, nil))
+	return plan.Make(want, haveOf(w, want.App, nil))
 }
 
 func expectRuns(t *testing.T, w *simulator.World, runs int, version string) {
@@ -168,7 +168,7 @@ func TestNewDatabaseRunsTheJob(t *testing.T) {
 			done := func(s manager.Status) bool { return s.Path == job && s.State == lifecycle.DeployedStarted }
 
 			before := uses()
-			end := w.Now() + 10*outage
+			end := w.Now() + 10*faultDuration
 			for change(w); uses() == before && w.Now() < end && w.Step(); {
 				continue
 			}
@@ -231,7 +231,7 @@ func TestReturnToAFormerDatabaseRunsNoJob(t *testing.T) {
 		expectRuns(t, w, 2, "1")
 
 		back := plan.Want{App: own, Start: true, Resume: true, Restart: true, Back: true}
-		perform(w, plan.Make(back, have(w, other, nil)), interruption{})
+		perform(w, plan.Make(back, haveOf(w, other, nil)), interruption{})
 		expectRuns(t, w, 2, "1")
 		if !strings.Contains(held(w, web), "/own") {
 			t.Errorf("the web process holds %s", held(w, web))
@@ -275,7 +275,7 @@ func (f form) move(t *testing.T, w *simulator.World, runs *model.Application, wa
 	}
 
 	from := w.Trace().Len()
-	p := plan.Make(want, have(w, runs, nil))
+	p := plan.Make(want, haveOf(w, runs, nil))
 	perform(w, p, interruption{})
 
 	moved := false

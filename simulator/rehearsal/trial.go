@@ -15,10 +15,10 @@ import (
 )
 
 // faultDuration is how long a fault lasts.
-const outage = time.Minute
+const faultDuration = time.Minute
 
 // slowLinkDelay is the longest delay of a message on a slow link. Heartbeats still arrive in time.
-const slowLink = 2 * time.Second
+const slowLinkDelay = 2 * time.Second
 
 // trial is a fault during a step.
 type trial struct {
@@ -30,41 +30,41 @@ type trial struct {
 
 // runAllTrials executes the plan again for each fault at each step. For a plan with phases, it only tries the first
 // step of each kind.
-func (r *result) try() {
+func (r *result) runAllTrials() {
 	seen := map[plan.Kind]bool{plan.Recipes: true}
 	for _, step := range r.scene.Plan.Steps {
-		if !simulated(step) || seen[step.Kind] {
+		if !isSimulated(step) || seen[step.Kind] {
 			continue
 		}
 
 		seen[step.Kind] = r.Phases != nil
 
-		if r.Phases == nil && r.scene.enough() {
+		if r.Phases == nil && r.scene.hasHadEnough() {
 			r.Untried++
 			continue
 		}
 
-		unsafe := len(r.Unsafe)
-		skipped := len(r.Skipped)
+		unsafeBefore := len(r.Unsafe)
+		skippedBefore := len(r.Skipped)
 
-		for _, t := range r.trials(step) {
-			r.run(t)
+		for _, t := range r.trialsFor(step) {
+			r.runTrial(t)
 		}
 
-		if len(r.Skipped) > skipped {
+		if len(r.Skipped) > skippedBefore {
 			r.Untried++
 			continue
 		}
 
 		r.Cuts++
-		if len(r.Unsafe) == unsafe {
+		if len(r.Unsafe) == unsafeBefore {
 			r.Safe++
 		}
 	}
 }
 
 // trialsFor returns the faults that can happen at a step.
-func (r *result) trials(s plan.Step) []trial {
+func (r *result) trialsFor(s plan.Step) []trial {
 	list := []trial{{s, api.NetworkFault, ""}, {s, api.AgentFault, ""}, {s, api.ManagerFault, ""}}
 	if s.Path != "" && !r.New {
 		list = slices.Insert(list, 0, trial{s, api.LinkFault, ""})
@@ -74,19 +74,19 @@ func (r *result) trials(s plan.Step) []trial {
 		return list
 	}
 
-	c := newCensus(r.scene, r.plain, r.ages)
-	later := r.plain.moments
-	for ; len(later) > 0 && later[0].at <= r.plain.shown[s.Number-1]; later = later[1:] {
+	c := newCensus(r.scene, r.plainRun, r.ages)
+	later := r.plainRun.moments
+	for ; len(later) > 0 && later[0].at <= r.plainRun.shownTimes[s.Number-1]; later = later[1:] {
 		for _, p := range later[0].changes {
 			c.update(p)
 		}
 	}
 
-	if machine := r.neededMachine(c, s); machine != "" {
+	if machine := r.pickVictimMachine(c, s); machine != "" {
 		list = append(list, trial{s, api.MachineFault, machine})
 	}
 
-	if path := nextStart(c, later); path != "" {
+	if path := nextStartedPath(c, later); path != "" {
 		list = append(list, trial{s, api.StartFault, path})
 	}
 
@@ -96,11 +96,11 @@ func (r *result) trials(s plan.Step) []trial {
 // pickVictimMachine returns the machine whose death tests a step best. That is another machine than the machine of the
 // step, with an instance that counts towards the minimum of a changing component. The death of the machine of the step
 // would only halt the rollout.
-func (r *result) neededMachine(c *census, s plan.Step) (machine string) {
+func (r *result) pickVictimMachine(c *census, s plan.Step) (machine string) {
 	best := 0
 	for _, st := range r.history.after {
-		p := c.now[st.Path]
-		needs := func(l rollout.Line) bool { return l.Kind == rollout.AtLeast && c.concerns(&l, p.Component) }
+		p := c.current[st.Path]
+		needs := func(l rollout.Line) bool { return l.Kind == rollout.AtLeast && c.isCountedBy(&l, p.Component) }
 		hasMinimum := slices.ContainsFunc(r.scene.Plan.Invariants, needs)
 		isOtherMachine := !model.Within(s.Path, p.Machine)
 
@@ -124,13 +124,13 @@ func (r *result) neededMachine(c *census, s plan.Step) (machine string) {
 
 // nextStartedPath returns the path of the first software that already exists and is started in one of the later
 // moments, or "" if there is none.
-func nextStart(c *census, later []moment) string {
+func nextStartedPath(c *census, later []moment) string {
 	stopped := map[string]bool{}
 	for _, m := range later {
 		for _, p := range m.changes {
-			was, exists := c.now[p.Path]
+			previous, exists := c.current[p.Path]
 			isRunningSoftware := p.Running && p.Path != p.Machine
-			startsNow := stopped[p.Path] || !was.Running || p.Version > p.Served
+			startsNow := stopped[p.Path] || !previous.Running || p.Version > p.Served
 			if exists && isRunningSoftware && startsNow {
 				return p.Path
 			}
@@ -142,28 +142,28 @@ func nextStart(c *census, later []moment) string {
 }
 
 // runTrial executes the plan with a fault, and adds the outcome to the rehearsal.
-func (r *result) run(t trial) {
+func (r *result) runTrial(t trial) {
 	s := r.scene
 	phased := r.Phases != nil
 	name := api.Trial{Kind: t.step.Kind.String(), Number: shownNumber(s.Plan, t.step.Number), Fault: t.fault}
-	if phased && s.enough() {
+	if phased && s.hasHadEnough() {
 		r.Skipped = append(r.Skipped, name)
 		return
 	}
 
 	withVisitor := t.fault == api.LinkFault && r.Visitor != nil && !r.Visitor.Interrupted
-	x := s.begin(s.Fresh(), withVisitor)
+	x := s.startPlan(s.Fresh(), withVisitor)
 	if phased {
 		x.enough = s.Enough
 	}
 
-	reached := x.reach(t.step.Number)
+	reached := x.runUntilStep(t.step.Number)
 	earlier := 0
 	if reached {
-		earlier = t.inject(x, r.history.end(t.step, x.Now())-x.Now())
+		earlier = t.injectFault(x, r.history.stepEnd(t.step, x.Now())-x.Now())
 	}
 
-	x.finish()
+	x.runToEnd()
 
 	if x.abandoned {
 		r.Skipped = append(r.Skipped, name)
@@ -175,9 +175,9 @@ func (r *result) run(t trial) {
 		r.Visitor.SlowLink = true
 	}
 
-	paths := differences(r.history.after, x.Statuses())
-	said := func(u api.UnsafeStep) bool { return u.Number == name.Number && u.Fault == t.fault }
-	if len(paths) > 0 && t.victim == "" && !slices.ContainsFunc(r.Unsafe, said) {
+	paths := differingPaths(r.history.after, x.Statuses())
+	isSameStep := func(u api.UnsafeStep) bool { return u.Number == name.Number && u.Fault == t.fault }
+	if len(paths) > 0 && t.victim == "" && !slices.ContainsFunc(r.Unsafe, isSameStep) {
 		r.Unsafe = append(r.Unsafe, api.UnsafeStep{Number: name.Number, Fault: t.fault, Other: paths})
 	}
 
@@ -187,7 +187,7 @@ func (r *result) run(t trial) {
 
 	r.Faults++
 
-	for _, v := range violations(newCensus(s, x, r.ages), x, stepsAfter(s.Plan, earlier)) {
+	for _, v := range findViolations(newCensus(s, x, r.ages), x, blameStepsAfter(s.Plan, earlier)) {
 		v.Trial = name
 		if !isViolated(&r.Rehearsal, v.Invariant.String()) {
 			r.Violations = append(r.Violations, v)
@@ -197,38 +197,38 @@ func (r *result) run(t trial) {
 
 // blameStepsAfter returns a blameFunc that blames the rollout for the changes caused by the steps after the number
 // earlier.
-func stepsAfter(p plan.Plan, earlier int) blame {
+func blameStepsAfter(p plan.Plan, earlier int) blameFunc {
 	// first has, by path, the number of the first of these steps.
 	first := map[string]int{}
-	weighs := 0
+	firstWeigh := 0
 	for _, s := range slices.Backward(p.Steps[earlier:]) {
 		switch s.Kind {
 		case plan.Weigh:
-			weighs = s.Number
+			firstWeigh = s.Number
 		case plan.Stop, plan.Start, plan.Restart, plan.Reload, plan.Undeploy, plan.Remove:
 			first[s.Path] = s.Number
 		}
 	}
 
-	return func(was, is property.Presence, begun int) bool {
-		for path := is.Path; path != ""; path = model.Parent(path) {
+	return func(before, after property.Presence, begun int) bool {
+		for path := after.Path; path != ""; path = model.Parent(path) {
 			if n := first[path]; n > 0 && n <= begun {
 				return true
 			}
 		}
-		return was.Weightless != is.Weightless && weighs > 0 && weighs <= begun
+		return before.Weightless != after.Weightless && firstWeigh > 0 && firstWeigh <= begun
 	}
 }
 
 // injectFault lets the fault happen during a step that has just begun and takes stepDuration. It returns the number of
 // steps that began before the fault.
-func (t trial) inject(x *execution, lasts time.Duration) (earlier int) {
+func (t trial) injectFault(x *execution, stepDuration time.Duration) (earlier int) {
 	path := t.step.Path
 	if t.fault == api.AgentFault || t.fault == api.ManagerFault {
-		x.awaitRecipe(path, lasts)
+		x.awaitRecipe(path, stepDuration)
 	}
 
-	earlier = len(x.begins)
+	earlier = len(x.beginTimes)
 	switch t.fault {
 	case api.StartFault:
 		_ = x.Break(fault.Fail{Path: t.victim, Op: lifecycle.Start, Times: 1}) // The instance exists.
@@ -243,7 +243,8 @@ func (t trial) inject(x *execution, lasts time.Duration) (earlier int) {
 		_ = x.Break(fault.StopBroker{}) // The broker is running.
 	case api.LinkFault:
 		for _, machine := range x.machinesOf(path) {
-			_ = x.Break(fault.Delay{Machine: machine, By: slowLink / 4, Most: slowLink}) // It may not exist yet.
+			// It may not exist yet.
+			_ = x.Break(fault.Delay{Machine: machine, By: slowLinkDelay / 4, Most: slowLinkDelay})
 		}
 	case api.AgentFault:
 		for _, machine := range x.machinesOf(path) {
@@ -251,8 +252,8 @@ func (t trial) inject(x *execution, lasts time.Duration) (earlier int) {
 		}
 	}
 
-	x.record()
-	x.runFor(outage, func() bool { return false })
+	x.recordProgress()
+	x.runFor(faultDuration, func() bool { return false })
 
 	if t.fault == api.ManagerFault {
 		x.RestartManager()
@@ -264,7 +265,7 @@ func (t trial) inject(x *execution, lasts time.Duration) (earlier int) {
 		x.Do(manager.ContinueRollout{})
 	}
 
-	x.record()
+	x.recordProgress()
 	return earlier
 }
 
