@@ -20,7 +20,14 @@ func listInstances(names []string) i18n.Text {
 	return shortList(names, "%d more instance", "%d more instances")
 }
 
-func listJobs(names []string) i18n.Text { return shortList(names, "%d more job", "%d more jobs") }
-func listFiles(names []string) i18n.Text { return shortList(names, "%d more file", "%d more files") }
+func listJobs(names []string) i18n.Text {
+	return shortList(names, "%d more job", "%d more jobs")
+}
 
-func listPlaces(names []string) i18n.Text { return shortList(names, "%d more place", "%d more places") }
+func listFiles(names []string) i18n.Text {
+	return shortList(names, "%d more file", "%d more files")
+}
+
+func listPlaces(names []string) i18n.Text {
+	return shortList(names, "%d more place", "%d more places")
+}
