@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/runtime/target"
 )
 
 var errLogRemoved = i18n.Errorf("the deployment was removed before the rest of its log was read")
@@ -76,7 +76,7 @@ func followLogs(ctx context.Context, f deployment.Record, q api.LogQuery, send f
 			noted = true
 		}
 
-		if err := target.Pause(ctx, reconnectEvery); err != nil {
+		if err := retry.Sleep(ctx, reconnectEvery); err != nil {
 			return err
 		}
 	}

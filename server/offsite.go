@@ -8,13 +8,13 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/removal"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/target"
 )
 
 // backupFinder returns the deployment whose backups a request is about. It need not exist.
@@ -155,7 +155,7 @@ func (g *Gateway) undeployForRestore(ctx context.Context, f deployment.Record, p
 			err = f.Manager().Operate(ctx, manager.UndeployAll{})
 		}
 
-		if err = cmp.Or(err, target.Pause(ctx, 200*time.Millisecond)); err != nil {
+		if err = cmp.Or(err, retry.Sleep(ctx, 200*time.Millisecond)); err != nil {
 			return i18n.Errorf("remove the machines: %w", err)
 		}
 	}

@@ -5,8 +5,8 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/target"
 )
 
 // waitingEvery is how often a client hears what the machines of an environment wait for.
@@ -28,7 +28,7 @@ func (d managed) sendWaiting(ctx context.Context, send func(api.ApplyPart)) (sha
 	ctx, cancel := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	work.Go(func() {
-		for waited := false; target.Pause(ctx, waitingEvery) == nil; {
+		for waited := false; retry.Sleep(ctx, waitingEvery) == nil; {
 			w := d.Waiting()
 			if len(w.Machines) > 0 || waited {
 				shared(api.ApplyPart{Waiting: &w})

@@ -16,6 +16,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -263,7 +264,7 @@ func (s session) removeVolume(ctx context.Context, record swarm.Config) error {
 func (c *connection) removeReleased(ctx context.Context, name string) error {
 	for {
 		_, err := c.api.VolumeRemove(ctx, name, client.VolumeRemoveOptions{})
-		if !errdefs.IsConflict(err) || target.Pause(ctx, pollPause) != nil {
+		if !errdefs.IsConflict(err) || retry.Sleep(ctx, pollPause) != nil {
 			return ignoreMissing(err)
 		}
 	}

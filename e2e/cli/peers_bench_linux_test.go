@@ -19,13 +19,13 @@ import (
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/e2e/hosttest"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/internal/testing/clitest"
 	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/deployment/deploymenttest"
-	daemon "github.com/roboconf/workbench/runtime/plugin/process"
 )
 
 // BenchmarkLiveReload is the time from saving the file of a Python server until its new page is served. It is compared
@@ -252,7 +252,7 @@ func awaitPage(b *testing.B, address, word string) {
 
 	var page []byte
 	var err error
-	served := daemon.Until(ctx, func() bool {
+	served := retry.Until(ctx, func() bool {
 		var answer *http.Response
 		if answer, err = web.Get("http://" + address); err == nil {
 			page, err = io.ReadAll(answer.Body)

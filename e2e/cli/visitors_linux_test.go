@@ -14,11 +14,11 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/internal/testing/clitest"
 	"github.com/roboconf/workbench/internal/testing/seed"
 	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/runtime/deployment"
-	"github.com/roboconf/workbench/runtime/target"
 )
 
 // onLines gives each construct a line of its own.
@@ -128,7 +128,7 @@ func (s *tiers) apply(t *testing.T, args ...string) string {
 	var tr traffic
 	for range 2 {
 		all.Go(func() {
-			for target.Pause(ctx, 10*time.Millisecond) == nil {
+			for retry.Sleep(ctx, 10*time.Millisecond) == nil {
 				tr.Add(request(t.Context(), s.url))
 			}
 		})

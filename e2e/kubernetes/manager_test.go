@@ -18,8 +18,8 @@ import (
 	"github.com/roboconf/workbench/e2e/clustertest"
 	"github.com/roboconf/workbench/e2e/clustertest/story"
 	"github.com/roboconf/workbench/e2e/hosttest"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
 )
@@ -204,7 +204,7 @@ func (s site) away(t *testing.T) {
 	must(t, os.Rename(s.Kubeconfig(t, s.namespace, s.AdminToken()), kubeconfig))
 	s.StopAPIServer(t)
 	u.Fails(t, "does not answer", "status")
-	must(t, target.Pause(t.Context(), time.Minute))
+	must(t, retry.Sleep(t.Context(), time.Minute))
 	s.StartAPIServer(t)
 	u.Await(t, "the status", story.Started)
 	u.Run(t, "", "push", "--yes")

@@ -12,6 +12,8 @@ import (
 	"sync"
 	"sync/atomic"
 	"time"
+
+	"github.com/roboconf/workbench/internal/retry"
 )
 
 // Trouble contains the faults of a link; the zero value has none. The order of the data never changes.
@@ -150,9 +152,7 @@ func (k *Link) accept() {
 		case k.ctx.Err() != nil || errors.Is(err, net.ErrClosed):
 			return
 		default: // a temporary error, such as too many open files
-			select {
-			case <-time.After(50 * time.Millisecond):
-			case <-k.ctx.Done():
+			if retry.Sleep(k.ctx, 50*time.Millisecond) != nil {
 				return
 			}
 		}

@@ -9,6 +9,7 @@ import (
 	"runtime"
 	"time"
 
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/broker/wire"
 )
 
@@ -255,13 +256,7 @@ func (c *conn) credentials(m *wire.ConnectionStartOk) (name string, user *accoun
 // refuseLogin rejects wrong credentials after a delay.
 func (c *conn) refuseLogin(name string, m *wire.ConnectionStartOk) error {
 	c.log.Warn("a login is refused", "user", short(name), "mechanism", m.Mechanism)
-	timer := time.NewTimer(loginDelay)
-	defer timer.Stop()
-
-	select {
-	case <-timer.C:
-	case <-c.ctx.Done():
-	}
+	_ = retry.Sleep(c.ctx, loginDelay)
 
 	if !c.able.refusals {
 		return errors.New("wrong credentials")

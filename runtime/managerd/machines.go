@@ -13,6 +13,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/bus"
@@ -384,21 +385,19 @@ func (w *machineWorkers) admit(ctx context.Context, to brokerAccess, key target.
 	ctx, cancel := context.WithTimeout(ctx, accountLimit)
 	defer cancel()
 
-	for pause := accountPause; ; pause = min(2*pause, bootPause) {
+	backoff := retry.NewBackoff(accountPause, bootPause)
+	for {
 		err := to.accounts.Ensure(ctx, account(w.seed, key))
 		if err == nil {
 			return nil
 		}
 
-		again := time.NewTimer(pause)
-		select {
-		case <-again.C:
-			w.log.Info("retry to create the broker account of an agent",
-				"app", key.App, "instance", key.Scope, "error", err)
-		case <-ctx.Done():
-			again.Stop()
+		if backoff.Sleep(ctx) != nil {
 			return i18n.Errorf("create the broker account of %s: %w", key.Scope, err)
 		}
+
+		w.log.Info("retry to create the broker account of an agent",
+			"app", key.App, "instance", key.Scope, "error", err)
 	}
 }
 
@@ -552,7 +551,7 @@ func engineWords(m target.Machine) i18n.Text {
 // queryMachineLater queries a machine after a pause, if its agent is silent then.
 func (w *machineWorkers) queryMachineLater(life context.Context, m manager.Machine, pause time.Duration, started bool) {
 	w.work.Go(func() {
-		if target.Pause(life, pause) == nil && w.silent(m) {
+		if retry.Sleep(life, pause) == nil && w.silent(m) {
 			w.queryMachine(life, m, min(2*pause, longestPause), started)
 		}
 	})

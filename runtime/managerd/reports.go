@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/managerd/report"
 )
 
@@ -44,10 +45,8 @@ func (m *Manager) report(ctx context.Context) {
 
 	for {
 		m.WriteReports()
-		select {
-		case <-ctx.Done():
+		if retry.Sleep(ctx, every) != nil { // merges frequent changes into one write
 			return
-		case <-time.After(every): // merges frequent changes into one write
 		}
 	}
 }

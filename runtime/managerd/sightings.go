@@ -10,6 +10,7 @@ import (
 	"unicode"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -133,7 +134,7 @@ func (w *machineWorkers) watchConsole(life context.Context, m manager.Machine) {
 	w.work.Go(func() {
 		defer w.seen.watched.Delete(key)
 
-		for pause, next := SilentAfter, consolePause; target.Pause(life, pause) == nil && w.silent(m); {
+		for pause, next := SilentAfter, consolePause; retry.Sleep(life, pause) == nil && w.silent(m); {
 			pause = next
 			next = min(2*next, longestConsolePause)
 			if lines := w.readConsole(life, m); lines != nil {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	settling "github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/bus"
@@ -295,13 +296,7 @@ func (m *Manager) offer() {
 
 // export writes readable copies until ctx ends.
 func (m *Manager) export(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(exportEvery):
-		}
-
+	for retry.Sleep(ctx, exportEvery) == nil {
 		select {
 		case <-ctx.Done():
 			return

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 )
 
 // Progress reports a step of a convergence to logs and users (TG-113).
@@ -122,7 +123,7 @@ func (o Options) filled(s Spec) (Options, error) {
 		o.Now = time.Now
 	}
 	if o.Pause == nil {
-		o.Pause = Pause
+		o.Pause = retry.Sleep
 	}
 	if o.Chance == nil {
 		o.Chance = rand.Float64
@@ -143,13 +144,5 @@ func (o Options) filled(s Spec) (Options, error) {
 
 // Pause waits on the real clock. If ctx ends first, it returns the error of ctx.
 func Pause(ctx context.Context, d time.Duration) error {
-	timer := time.NewTimer(d)
-	defer timer.Stop()
-
-	select {
-	case <-timer.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
+	return retry.Sleep(ctx, d)
 }

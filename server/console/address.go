@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 )
 
@@ -39,10 +40,7 @@ func followAddress(
 				known()
 			}
 
-			select {
-			case <-ctx.Done():
-			case <-time.After(addressEvery):
-			}
+			_ = retry.Sleep(ctx, addressEvery)
 		}
 	})
 

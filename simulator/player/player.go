@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api/feed"
 	"github.com/roboconf/workbench/runtime/barrier"
 	"github.com/roboconf/workbench/runtime/fault"
@@ -186,12 +187,7 @@ func (p *play) act(ctx context.Context, s scenario.Step) error {
 		return i18n.Errorf("only a simulation can make up a release: use roboconf up or push")
 
 	case scenario.Run:
-		wait := time.NewTimer(s.For)
-		defer wait.Stop()
-		select {
-		case <-wait.C:
-		case <-ctx.Done():
-		}
+		_ = retry.Sleep(ctx, s.For)
 		return nil
 
 	case scenario.Settle:

@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/tui/tuitest/terminal"
 )
 
@@ -112,10 +113,8 @@ func (r rival) rest(ctx context.Context, t *terminal.Terminal, seen *figures) er
 		return err
 	}
 
-	select {
-	case <-time.After(idle):
-	case <-ctx.Done():
-		return ctx.Err()
+	if err := retry.Sleep(ctx, idle); err != nil {
+		return err
 	}
 
 	more, err := processor(pid)

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/feed"
@@ -296,10 +297,8 @@ func (r *Run) followManager(ctx context.Context) {
 
 		r.setSilent(false)
 
-		select {
-		case <-ctx.Done():
+		if retry.Sleep(ctx, pingEvery) != nil {
 			return
-		case <-time.After(pingEvery):
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
@@ -97,13 +98,7 @@ func (r *Run) followClock(ctx context.Context) {
 	timed := func(s manager.Status) bool {
 		return s.State.Transitive() || (s.Failure != nil && !s.Failure.Next.IsZero())
 	}
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(time.Second):
-		}
-
+	for retry.Sleep(ctx, time.Second) == nil {
 		r.mu.Lock()
 		if slices.ContainsFunc(r.state.App.Statuses, timed) || !r.state.App.Rollout.Until.IsZero() {
 			r.notify()

@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/course/class"
 	"github.com/roboconf/workbench/internal/codec/jsonfile"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/internal/sys/filelock"
 )
 
@@ -197,13 +198,8 @@ func (s *Server) flush() error {
 }
 
 func (s *Server) keepSaved(ctx context.Context) {
-	for {
-		select {
-		case <-ctx.Done():
-			return
-		case <-time.After(saveInterval):
-			_ = s.flush() // Room reports it
-		}
+	for retry.Sleep(ctx, saveInterval) == nil {
+		_ = s.flush() // Room reports it
 	}
 }
 

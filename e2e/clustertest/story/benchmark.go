@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/target"
 )
 
 // Benchmark measures the time until the agents of 20 new machines are connected, and that of bare. That starts as many
@@ -43,7 +43,7 @@ func Benchmark(b *testing.B, c Cluster, bare func(b *testing.B, count int) (remo
 		u.Run(b, "", "do", "deploy", "all")
 
 		// Each status starts programs on the processors that the nodes need, and the result has the times anyway.
-		if err := target.Pause(b.Context(), 2*took); err != nil {
+		if err := retry.Sleep(b.Context(), 2*took); err != nil {
 			b.Fatal(err)
 		}
 

@@ -16,12 +16,12 @@ import (
 
 	"github.com/roboconf/workbench/e2e"
 	"github.com/roboconf/workbench/e2e/clustertest"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/internal/testing/clitest"
 	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
-	"github.com/roboconf/workbench/runtime/target"
 )
 
 // Environment is the name of the environment of a User.
@@ -139,7 +139,7 @@ func (u *User) Await(t testing.TB, what string, holds func(api.Status) bool) api
 			return all[0]
 		}
 
-		if target.Pause(t.Context(), pollPause) != nil || time.Now().After(deadline) {
+		if retry.Sleep(t.Context(), pollPause) != nil || time.Now().After(deadline) {
 			t.Fatalf("waiting for %s:\n%s", what, said)
 		}
 	}

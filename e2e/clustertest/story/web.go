@@ -19,12 +19,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/internal/testing/clitest"
 	"github.com/roboconf/workbench/internal/testing/testenv"
 	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/feed/feedtest"
-	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/simulator/simulatortest"
 )
 
@@ -108,7 +108,7 @@ func (s *story) load(t *testing.T) (stop func()) {
 	var served atomic.Int64
 	for range clients {
 		all.Go(func() {
-			for more := true; more; more = target.Pause(ctx, pause) == nil {
+			for more := true; more; more = retry.Sleep(ctx, pause) == nil {
 				if err := s.read(t.Context(), entry); err != nil {
 					t.Errorf("a request failed: %v", err)
 					return

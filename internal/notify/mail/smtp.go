@@ -14,6 +14,8 @@ import (
 
 	"github.com/emersion/go-sasl"
 	"github.com/emersion/go-smtp"
+
+	"github.com/roboconf/workbench/internal/retry"
 )
 
 // Encryption says how the connection to a server is encrypted.
@@ -97,9 +99,7 @@ func (s SMTP) deliver(ctx context.Context, address string, d *delivery) error {
 			return fmt.Errorf("%w (%d attempts)", err, attempt)
 		}
 
-		select {
-		case <-time.After(cmp.Or(s.pause, 2*time.Second) << (attempt - 1)):
-		case <-ctx.Done():
+		if retry.Sleep(ctx, cmp.Or(s.pause, 2*time.Second)<<(attempt-1)) != nil {
 			return err
 		}
 	}

@@ -15,6 +15,8 @@ import (
 	"strings"
 	"syscall"
 	"time"
+
+	"github.com/roboconf/workbench/internal/retry"
 )
 
 const (
@@ -54,12 +56,9 @@ func (h Hook) Send(ctx context.Context, m Message) error {
 			return nil
 		}
 
-		if pause > 0 && attempt < maxAttempts && pause < time.Until(end) {
-			select {
-			case <-time.After(pause):
-				continue
-			case <-ctx.Done():
-			}
+		mayRetry := pause > 0 && attempt < maxAttempts && pause < time.Until(end)
+		if mayRetry && retry.Sleep(ctx, pause) == nil {
+			continue
 		}
 
 		if attempt > 1 {

@@ -217,6 +217,10 @@ func unsteady(n ast.Node, info *types.Info, excused bool) string {
 			return from + "." + name + ": " + advice
 		}
 
+		if from == module+"/internal/retry" {
+			return "retry." + name + ": ask for a Wait"
+		}
+
 		if from == "crypto/rand" || (strings.HasPrefix(from, "math/rand") && !slices.Contains(seeded, name)) {
 			return from + "." + name + " draws from a global source: use the one that is handed down"
 		}

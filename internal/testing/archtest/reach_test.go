@@ -21,7 +21,7 @@ const (
 		internal/parallel runtime/bus/memory runtime/fault simulator/profile simulator/scenario simulator/trace
 		simulator/property simulator/visitor simulator/whatif simulator runtime/probe runtime/api/planline
 		runtime/api/visit runtime/plan/... `
-	weakPoints = " simulator/weak model/external runtime/target internal/codec/javaprops "
+	weakPoints = " simulator/weak model/external runtime/target internal/retry internal/codec/javaprops "
 	values     = `
 		internal/codec/javaprops internal/codec/jsoncodec model model/source model/textfile runtime/lifecycle runtime/message `
 	settings = `
@@ -47,7 +47,7 @@ const (
 	system = `
 		present/locale internal/sys/atomicfile internal/sys/boot internal/sys/daemon internal/sys/filelock
 		internal/sys/disk internal/sys/freeport internal/sys/linuxbin internal/secretenv internal/execwire
-		internal/sys/online
+		internal/sys/online internal/retry
 		internal/sys/noprompt internal/sys/procmark internal/shellword internal/codec/wal internal/codec/jsonfile `
 	sourceParts = `
 		runtime/sources internal/gitfiles internal/parallel internal/trust internal/codec/jsoncodec runtime/lifecycle
@@ -67,7 +67,7 @@ const (
 		model/bind internal/codec/jsoncodec runtime/lifecycle runtime/message runtime/fsm runtime/manager runtime/target
 		runtime/platform/price present runtime/api/planline runtime/api/visit runtime/api runtime/api/feed
 		internal/codec/phrase runtime/operation runtime/plan/...
-		internal/trust internal/sys/atomicfile `
+		internal/trust internal/sys/atomicfile internal/retry `
 	platformTypes = language + machines + apiTypes + sourceParts + `
 		internal/codec/javaprops internal/secret internal/trust runtime/bus runtime/managerd/template runtime/plan/...
 		runtime/platform/ingress runtime/agentd/upstream
@@ -254,6 +254,7 @@ var mayReach = []importRule{
 	{"internal/config/profiletext", "checks and the simulator share it", "model/source model/diag model/textfile"},
 	{"internal/proxy", "it forwards bytes of any protocol", ""},
 	{"cmd/roboconf/internal/resolved", "it reads a model", "model model/source"},
+	{"internal/retry", leaf, ""},
 	{"internal/secret", leaf, ""},
 	{"internal/secretenv", leaf, ""},
 	{"internal/testing/manualtest", "it types commands into a shell", "internal/testing/testenv internal/testing/wait"},
@@ -515,7 +516,7 @@ var mayReach = []importRule{
 	{"runtime/platform/price", "it reads a file and multiplies", settings + "runtime/target"},
 	{"runtime/platform/process", "it adapts the processes of this host", platformTypes + `
 		runtime/target/local github.com/creack/pty`},
-	{"runtime/platform/reach", "it compares the networks of targets", "runtime/target"},
+	{"runtime/platform/reach", "it compares the networks of targets", "runtime/target internal/retry"},
 	{"runtime/platform/ssh", "it adapts the handler of hosts", platformTypes + `
 		internal/proxy runtime/target/ssh golang.org/x/crypto golang.org/x/sys`},
 	{

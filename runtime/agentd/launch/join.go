@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
@@ -48,10 +49,7 @@ func (s *source) join(ctx context.Context, j userdata.Join, dir string) (string,
 			return "", fmt.Errorf("join the manager: %w", err)
 		}
 
-		select {
-		case <-ctx.Done():
-		case <-time.After(s.pause):
-		}
+		_ = retry.Sleep(ctx, s.pause)
 	}
 }
 

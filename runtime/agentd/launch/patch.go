@@ -8,8 +8,8 @@ import (
 	"os"
 	"time"
 
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/patch"
-	"github.com/roboconf/workbench/runtime/plugin/process"
 )
 
 // agentStart is how long the agent of a container that has just started may need to listen.
@@ -22,7 +22,7 @@ func (p *Program) relayPatches(ctx context.Context) int {
 
 	limited, cancel := context.WithTimeout(ctx, agentStart)
 	defer cancel()
-	if !process.Until(limited, func() bool {
+	if !retry.Until(limited, func() bool {
 		agent, err = net.Dial("unix", patch.Socket)
 		return err == nil
 	}) {

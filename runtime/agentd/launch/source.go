@@ -11,6 +11,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/target/userdata"
 )
 
@@ -93,10 +94,7 @@ func (s *source) read(ctx context.Context) (t machineData, err error) {
 			return t, fmt.Errorf("read user data from %s: %w", s.from, err)
 		}
 
-		select {
-		case <-ctx.Done():
-		case <-time.After(s.pause):
-		}
+		_ = retry.Sleep(ctx, s.pause)
 	}
 }
 

@@ -5,7 +5,6 @@
 package sidecar
 
 import (
-	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -19,6 +18,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/broker"
 )
 
@@ -183,24 +183,21 @@ func (u Users) Remove(ctx context.Context, name string) error {
 }
 
 func (u Users) ask(ctx context.Context, q request) error {
-	tick := time.NewTicker(retryDelay)
-	defer tick.Stop()
-
-	for {
-		r, err := u.once(ctx, q)
-		if err == nil && r.Error != "" {
-			return errors.New(r.Error)
-		}
-		if err == nil {
-			return nil
-		}
-
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return fmt.Errorf("the broker does not answer: %w", cmp.Or(err, ctx.Err()))
-		}
+	var answer reply
+	var err error
+	answered := retry.Poll(ctx, retryDelay, func() bool {
+		answer, err = u.once(ctx, q)
+		return err == nil
+	})
+	if !answered {
+		return fmt.Errorf("the broker does not answer: %w", err)
 	}
+
+	if answer.Error != "" {
+		return errors.New(answer.Error)
+	}
+
+	return nil
 }
 
 func (u Users) once(ctx context.Context, q request) (reply, error) {

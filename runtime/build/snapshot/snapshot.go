@@ -16,6 +16,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/internal/sys/filelock"
 )
@@ -61,10 +62,8 @@ func Open(ctx context.Context, root, source string, waiting func()) (*Snapshot, 
 			waiting()
 		}
 
-		select {
-		case <-time.After(lockPause):
-		case <-ctx.Done():
-			return nil, ctx.Err()
+		if err := retry.Sleep(ctx, lockPause); err != nil {
+			return nil, err
 		}
 	}
 

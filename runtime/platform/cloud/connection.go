@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -129,7 +130,7 @@ func (c *provider) Tunnel(ctx context.Context, s target.Spec, dial func(context.
 			return err
 		}
 
-		if err := target.Pause(ctx, target.DefaultLimits().First); err != nil {
+		if err := retry.Sleep(ctx, target.DefaultLimits().First); err != nil {
 			return err
 		}
 	}

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -118,7 +119,7 @@ func (p *provider) placedFacts(ctx context.Context, app string, st manager.Statu
 	for {
 		facts := p.factsOf(ctx, app, st)
 		if !hasPorts || facts.Kind == "" || facts.Node != "" || time.Since(st.Since).Abs() > reportLag ||
-			target.Pause(ctx, reportLag/10) != nil {
+			retry.Sleep(ctx, reportLag/10) != nil {
 			return facts
 		}
 	}
@@ -141,7 +142,7 @@ func (p *provider) Console(ctx context.Context, s target.Spec) (string, error) {
 // FollowLog implements platform.LogReader. The log ends with its container, so the next one is asked for.
 func (p *provider) FollowLog(ctx context.Context, app string, st manager.Status, take func(...api.AgentLine)) {
 	s, err := p.spec(app, st)
-	for last := (time.Time{}); err == nil; err = target.Pause(ctx, time.Second) {
+	for last := (time.Time{}); err == nil; err = retry.Sleep(ctx, time.Second) {
 		_ = p.engine.FollowLog(ctx, s, last, func(at time.Time, line string) { // without a container there is no log
 			last = at
 			take(api.AgentLine{Time: at, Path: st.Path, Text: line})

@@ -25,6 +25,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/proxy"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/userdata"
@@ -165,7 +166,7 @@ func (s *Server) accept() {
 		if err != nil {
 			<-s.unknown
 			s.Log.Warn("take the connection of a machine", "error", err)
-			if target.Pause(s.ctx, time.Second) != nil { // too many open files, for example
+			if retry.Sleep(s.ctx, time.Second) != nil { // too many open files, for example
 				return
 			}
 			continue

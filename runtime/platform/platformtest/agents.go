@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/agentd"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -200,7 +201,7 @@ func (s scripts) Run(ctx context.Context, c *plugin.Call) plugin.Result {
 		}
 	}
 
-	if target.Pause(ctx, recipeTime) != nil {
+	if retry.Sleep(ctx, recipeTime) != nil {
 		return plugin.Result{Error: plugin.Over(ctx, began)}
 	}
 

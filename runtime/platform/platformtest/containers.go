@@ -6,6 +6,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/target"
@@ -29,7 +30,7 @@ func (h handler) Create(ctx context.Context, s target.Spec) (target.Machine, err
 	s.Properties = withoutContainerKeys(s.Properties)
 
 	if h.machines.options.Program != nil {
-		if err := target.Pause(ctx, createTime); err != nil {
+		if err := retry.Sleep(ctx, createTime); err != nil {
 			return target.Machine{}, err
 		}
 	}

@@ -12,9 +12,9 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
-	"github.com/roboconf/workbench/runtime/target"
 )
 
 const (
@@ -39,7 +39,7 @@ func (p provider) FollowLog(ctx context.Context, app string, st manager.Status, 
 			take(lines...)
 		}
 
-		if target.Pause(ctx, readEvery) != nil {
+		if retry.Sleep(ctx, readEvery) != nil {
 			return
 		}
 	}

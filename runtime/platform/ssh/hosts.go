@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
@@ -115,7 +116,7 @@ const reclaimEvery = 15 * time.Second
 // reclaim ends the machines on hosts that were given up when these are back, until ctx ends.
 func (p *Provider) reclaim(ctx context.Context) {
 	resolved := map[string]string{}
-	for target.Pause(ctx, reclaimEvery) == nil {
+	for retry.Sleep(ctx, reclaimEvery) == nil {
 		for _, m := range p.machines.LostMachines() {
 			properties := p.Properties(manager.Machine{
 				Path:      m.Key.Scope,

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
@@ -95,7 +96,7 @@ func (c *tunnels) follow(ctx context.Context) {
 			}
 		}
 
-		if target.Pause(ctx, compareEvery) != nil {
+		if retry.Sleep(ctx, compareEvery) != nil {
 			return
 		}
 	}
@@ -130,7 +131,7 @@ func (c *tunnels) keep(ctx context.Context, key target.Key) {
 			c.manager.Report(key, reasonOf(err))
 		}
 
-		if target.Pause(ctx, pause) != nil {
+		if retry.Sleep(ctx, pause) != nil {
 			return
 		}
 	}

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
 )
@@ -225,14 +226,8 @@ func (p *Plugin) next(path string, op lifecycle.Operation) (run int, chance *ran
 func wait(ctx context.Context, d time.Duration) i18n.Text {
 	began := time.Now()
 
-	if d > 0 {
-		t := time.NewTimer(d)
-		defer t.Stop()
-		select {
-		case <-t.C:
-			return ""
-		case <-ctx.Done():
-		}
+	if d > 0 && retry.Sleep(ctx, d) == nil {
+		return ""
 	}
 
 	return plugin.WhyOver(ctx, began)

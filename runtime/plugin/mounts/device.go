@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 )
 
 const (
@@ -39,10 +40,8 @@ func await(ctx context.Context, names []string, patience time.Duration) (string,
 				"then push again", strings.Join(names, " or "))
 		}
 
-		select {
-		case <-ctx.Done():
+		if retry.Sleep(ctx, pause) != nil {
 			return "", context.Cause(ctx)
-		case <-time.After(pause):
 		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/internal/sys/procmark"
 	"github.com/roboconf/workbench/runtime/plugin"
 )
@@ -90,14 +91,14 @@ func (d *Daemon) StopWith(ctx context.Context, signal string, grace time.Duratio
 	case <-ctx.Done():
 	}
 
-	if Until(ctx, func() bool { return len(d.Members()) == 0 }) {
+	if retry.Until(ctx, func() bool { return len(d.Members()) == 0 }) {
 		return false, nil
 	}
 
 	ctx, cancel = context.WithTimeout(context.WithoutCancel(ctx), 5*time.Second)
 	defer cancel()
 
-	if !Until(ctx, func() bool { return !d.Kill() }) { // repeated, because a process may have forked just before
+	if !retry.Until(ctx, func() bool { return !d.Kill() }) { // repeated, because a process may have forked just before
 		return true, errStays
 	}
 
@@ -109,19 +110,8 @@ func (d *Daemon) StopWith(ctx context.Context, signal string, grace time.Duratio
 	return true, nil
 }
 
-// Until waits until a condition holds, and reports whether it does. The pauses are a twentieth of the time so far, so
-// that they add little to it.
-func Until(ctx context.Context, holds func() bool) bool {
-	for began := time.Now(); !holds(); {
-		select {
-		case <-time.After(min(max(time.Since(began)/20, time.Millisecond), 250*time.Millisecond)):
-		case <-ctx.Done():
-			return false
-		}
-	}
-
-	return true
-}
+// Until calls retry.Until.
+func Until(ctx context.Context, condition func() bool) bool { return retry.Until(ctx, condition) }
 
 // Shell returns the program and the arguments that run a command line. It prefers bash, which replaces itself with a
 // single command (Debian's dash does not), and keeps variables with names such as "max-size".

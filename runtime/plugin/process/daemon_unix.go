@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/internal/sys/boot"
 	"github.com/roboconf/workbench/internal/sys/procmark"
 	"github.com/roboconf/workbench/runtime/plugin"
@@ -105,9 +106,7 @@ func (id ID) replaced() bool {
 // poll waits for the end of the first process without the help of the system.
 func (id ID) poll(ctx context.Context) plugin.Result {
 	for id.Alive() {
-		select {
-		case <-time.After(200 * time.Millisecond):
-		case <-ctx.Done():
+		if retry.Sleep(ctx, 200*time.Millisecond) != nil {
 			return unknownStatus
 		}
 	}

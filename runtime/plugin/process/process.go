@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
@@ -179,9 +180,7 @@ func launch(ctx context.Context, cmd *exec.Cmd) (*exec.Cmd, error) {
 			return &again, err
 		}
 
-		select {
-		case <-time.After(pause):
-		case <-ctx.Done():
+		if retry.Sleep(ctx, pause) != nil {
 			return &again, err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 	"net/netip"
 	"time"
 
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
@@ -69,9 +70,7 @@ func (s *Supervisor) Drain(ctx context.Context, c *plugin.Call) {
 			return
 		}
 
-		select {
-		case <-time.After(drainPause):
-		case <-ctx.Done():
+		if retry.Sleep(ctx, drainPause) != nil {
 			return
 		}
 	}

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/plugin/process"
 )
 
@@ -81,7 +82,7 @@ func (s *Supervisor) Hold(ctx context.Context) (release func(), err error) {
 		awaitAnswers(ctx, held, ports)
 	}
 
-	process.Until(ctx, func() bool { return s.visitors.Answered(requestTime) })
+	retry.Until(ctx, func() bool { return s.visitors.Answered(requestTime) })
 	return release, nil
 }
 
@@ -127,7 +128,7 @@ func awaitAnswers(ctx context.Context, balancers []*service, ports []string) {
 		threads = append(threads, threadsOf(v.daemon.Members())...)
 	}
 
-	process.Until(ctx, func() bool {
+	retry.Until(ctx, func() bool {
 		threads = slices.DeleteFunc(threads, func(id int) bool { return !process.Busy(id) })
 		return len(threads) == 0 && !slices.ContainsFunc(connections(), func(c connection) bool {
 			return c.sinceSent < requestTime && slices.Contains(ports, strconv.Itoa(int(c.remotePort)))

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/environ"
@@ -200,7 +201,7 @@ func (s *Supervisor) awaitPeers(ctx context.Context, c *plugin.Call) {
 	defer cancel()
 
 	missing := slices.Clone(s.o.Peers)
-	process.Until(limited, func() bool {
+	retry.Until(limited, func() bool {
 		for len(missing) > 0 && resolves(limited, missing[0]) {
 			missing = missing[1:]
 		}

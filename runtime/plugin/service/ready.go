@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/measure"
 	"github.com/roboconf/workbench/runtime/agent"
@@ -52,10 +53,7 @@ func (k *checker) check(ctx context.Context) error {
 	case ready.Kind == model.ReadyExec:
 		return want.exec(ctx, ready.Arg)
 	case port == 0:
-		select {
-		case <-time.After(time.Until(rec.Began.Add(moment))):
-		case <-ctx.Done():
-		}
+		_ = retry.Sleep(ctx, time.Until(rec.Began.Add(moment)))
 		return ctx.Err()
 	}
 

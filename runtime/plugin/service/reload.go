@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/process"
@@ -73,7 +74,7 @@ func (v *service) reload(ctx context.Context, c *plugin.Call, want command) plug
 func (v *service) awaitHandler(ctx context.Context, signal string) {
 	ctx, cancel := context.WithTimeout(ctx, setUpTime)
 	defer cancel()
-	process.Until(ctx, func() bool {
+	retry.Until(ctx, func() bool {
 		main, _ := v.daemon.Main(signal)
 		return process.Expects(main, signal) || v.exited()
 	})
@@ -101,7 +102,7 @@ func (v *service) awaitWorkers(ctx context.Context, want command, main int, old 
 	}
 
 	var left []int
-	process.Until(ctx, func() bool {
+	retry.Until(ctx, func() bool {
 		_, now := v.daemon.Main(how)
 		left = slices.DeleteFunc(slices.Clone(now), func(pid int) bool { return !slices.Contains(old, pid) })
 		replacing = len(old) > 0 && len(now) > len(left)
@@ -133,7 +134,7 @@ func (v *service) awaitCheck(ctx context.Context, c *plugin.Call) (err error) {
 	k := &checker{v: v}
 	began := time.Now()
 	silent := began // when it last did not listen
-	process.Until(ctx, func() bool {
+	retry.Until(ctx, func() bool {
 		if err = k.check(ctx); !k.own.IsValid() {
 			silent = time.Now()
 		}

@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/plugin/process"
+	"github.com/roboconf/workbench/internal/retry"
 )
 
 const (
@@ -61,7 +61,7 @@ func awaitRequests(ctx context.Context, at []netip.AddrPort, balanced bool, limi
 	defer cancel()
 
 	var waitedAt time.Time
-	ended := len(open) == 0 || process.Until(ctx, func() bool {
+	ended := len(open) == 0 || retry.Until(ctx, func() bool {
 		waits := false
 		all, _ := diagnoseConnections() // it has just worked
 		for _, c := range all {

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -98,7 +99,7 @@ func (v *service) stopQuickly(ctx context.Context) (stopped Stopped, err error) 
 		busy, cancel := context.WithTimeout(ctx, busyStop)
 		defer cancel()
 		defer time.AfterFunc(quickStop, func() {
-			process.Until(busy, func() bool { return !slices.ContainsFunc(v.daemon.Members(), process.Busy) })
+			retry.Until(busy, func() bool { return !slices.ContainsFunc(v.daemon.Members(), process.Busy) })
 			awaitRequests(ctx, at, balanced, slowRequestTime) // those that no balancer has held
 			kill()
 		}).Stop()
@@ -195,10 +196,7 @@ func (v *service) deferChecks(ctx context.Context) {
 	defer cancel()
 
 	if v.awaitPort(ctx, at, nil) && slices.ContainsFunc(v.entrances(), accepts) { // otherwise they need the relay
-		select {
-		case <-time.After(visitorsFirst):
-		case <-ctx.Done():
-		}
+		_ = retry.Sleep(ctx, visitorsFirst)
 	}
 }
 
@@ -229,7 +227,7 @@ func (s *Supervisor) Await(ctx context.Context, path string, checked bool) patch
 		state = v.state
 		return state.State >= agent.ServiceExited || (state.State != 0 && !v.exited())
 	}
-	if !process.Until(ctx, func() bool { return known() || s.find(path) != v }) || !known() {
+	if !retry.Until(ctx, func() bool { return known() || s.find(path) != v }) || !known() {
 		return o // it was stopped or replaced
 	}
 

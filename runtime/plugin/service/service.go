@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
@@ -210,9 +211,7 @@ func (v *service) check(ctx context.Context) {
 
 	for failed, pause := 0, !rec.Ready; ; pause = true {
 		if pause {
-			select {
-			case <-time.After(v.o.Every):
-			case <-ctx.Done():
+			if retry.Sleep(ctx, v.o.Every) != nil {
 				return
 			}
 		}
@@ -246,7 +245,7 @@ func (v *service) starting(ctx context.Context, k *checker) bool {
 
 	var err error
 	hinted := false
-	process.Until(limited, func() bool {
+	retry.Until(limited, func() bool {
 		if err = k.check(ctx); err != nil && ctx.Err() == nil && !hinted && time.Since(rec.Began) > hintAfter {
 			hinted = true
 			v.tail.note("not ready yet: " + err.Error())

@@ -13,6 +13,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/ec2/types"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -103,7 +104,7 @@ func (c *session) awaitInstance(ctx context.Context) (found *types.Instance, end
 			return found, ended, err
 		}
 
-		if err := target.Pause(ctx, c.h.settle/repeats); err != nil {
+		if err := retry.Sleep(ctx, c.h.settle/repeats); err != nil {
 			return nil, nil, err
 		}
 	}

@@ -7,9 +7,10 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/aws/ratelimit"
-	"github.com/aws/aws-sdk-go-v2/aws/retry"
+	awsretry "github.com/aws/aws-sdk-go-v2/aws/retry"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -25,13 +26,13 @@ func (h *Handler) backOff(attempt int) time.Duration { return h.settle / 20 << a
 
 // whenThrottled returns the retryer for calls outside a convergence, which nobody else repeats.
 func (h *Handler) whenThrottled() aws.Retryer {
-	return retry.NewStandard(func(o *retry.StandardOptions) {
+	return awsretry.NewStandard(func(o *awsretry.StandardOptions) {
 		o.MaxAttempts = attempts
 		o.RateLimiter = ratelimit.None
-		o.Retryables = []retry.IsErrorRetryable{retry.IsErrorRetryableFunc(func(err error) aws.Ternary {
+		o.Retryables = []awsretry.IsErrorRetryable{awsretry.IsErrorRetryableFunc(func(err error) aws.Ternary {
 			return aws.BoolTernary(isThrottled(err))
 		})}
-		o.Backoff = retry.BackoffDelayerFunc(func(attempt int, _ error) (time.Duration, error) {
+		o.Backoff = awsretry.BackoffDelayerFunc(func(attempt int, _ error) (time.Duration, error) {
 			return h.backOff(attempt), nil
 		})
 	})
@@ -45,7 +46,7 @@ func (h *Handler) repeat(ctx context.Context, temporary func(error) bool, do fun
 			return err
 		}
 
-		if err := target.Pause(ctx, h.backOff(attempt)); err != nil {
+		if err := retry.Sleep(ctx, h.backOff(attempt)); err != nil {
 			return err
 		}
 	}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -228,8 +229,9 @@ func (h *Handler) drain(ctx context.Context, agent process, grace time.Duration)
 	ctx, cancel := context.WithTimeoutCause(ctx, grace, errGrace)
 	defer cancel()
 
-	for wait := time.Millisecond; alive(agent); wait = min(2*wait, 25*time.Millisecond) {
-		if err := target.Pause(ctx, wait); err != nil {
+	backoff := retry.NewBackoff(time.Millisecond, 25*time.Millisecond)
+	for alive(agent) {
+		if err := backoff.Sleep(ctx); err != nil {
 			if errors.Is(context.Cause(ctx), errGrace) {
 				return nil
 			}
@@ -274,7 +276,7 @@ func (h *Handler) kill(ctx context.Context, f folder, rec record, last run, agen
 
 		for _, p := range left {
 			for alive(p) {
-				if err := target.Pause(ctx, killPoll); err != nil {
+				if err := retry.Sleep(ctx, killPoll); err != nil {
 					return i18n.Errorf("wait for the end of process %d: %w", p.pid, err)
 				}
 			}

@@ -8,6 +8,7 @@ import (
 	"slices"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -132,7 +133,7 @@ func (h *Handler) fault(ctx context.Context, op i18n.Text, s target.Spec, sig os
 
 	for _, p := range members {
 		for !tookEffect(p, sig) {
-			if err := target.Pause(ctx, killPoll); err != nil {
+			if err := retry.Sleep(ctx, killPoll); err != nil {
 				return failure(op, s, err)
 			}
 		}

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/internal/sys/boot"
 	"github.com/roboconf/workbench/internal/sys/filelock"
@@ -164,12 +165,13 @@ func lock(ctx context.Context, path string) (unlock func(), err error) {
 		return nil, err
 	}
 
-	for wait := time.Millisecond; ; wait = min(2*wait, 20*time.Millisecond) {
+	backoff := retry.NewBackoff(time.Millisecond, 20*time.Millisecond)
+	for {
 		if err = tryLock(f); !errors.Is(err, filelock.ErrLocked) {
 			break
 		}
 
-		if err = target.Pause(ctx, wait); err != nil {
+		if err = backoff.Sleep(ctx); err != nil {
 			break
 		}
 	}

@@ -16,6 +16,7 @@ import (
 	"github.com/gophercloud/gophercloud/v2/pagination"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -196,7 +197,7 @@ func repeatThrottled(ctx context.Context, _, _ string, _ *gophercloud.RequestOpt
 		return err
 	}
 
-	return target.Pause(ctx, max(e.Wait, 100*time.Millisecond<<failures))
+	return retry.Sleep(ctx, max(e.Wait, 100*time.Millisecond<<failures))
 }
 
 // novaVersion is the first one whose volumes can be deleted with their server (microversion history of Nova, 2.79,

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/crypto/ssh"
 
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/internal/retry"
 )
 
 const (
@@ -155,7 +155,7 @@ func (c *connection) session(ctx context.Context) (*ssh.Session, error) {
 		c.scarce.Store(true)
 		c.endReporter(ctx)
 
-		if err := target.Pause(ctx, sessionPause); err != nil {
+		if err := retry.Sleep(ctx, sessionPause); err != nil {
 			return nil, err
 		}
 	}

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/target/cloud"
 )
 
@@ -214,7 +214,8 @@ func (c *client) run(ctx context.Context, on ref, method string, arguments ...no
 // wait waits for the end of a task and returns its result. It asks again and again, because a filter of the property
 // collector, the alternative, stays in the shared session when this process dies.
 func (c *client) wait(ctx context.Context, task ref) (node, error) {
-	for pause := 10 * time.Millisecond; ; pause = min(2*pause, 2*time.Second) {
+	backoff := retry.NewBackoff(10*time.Millisecond, 2*time.Second)
+	for {
 		o, err := c.get(ctx, task, "info")
 		if err != nil {
 			return node{}, err
@@ -227,7 +228,7 @@ func (c *client) wait(ctx context.Context, task ref) (node, error) {
 			return node{}, localized(info.get("error"))
 		}
 
-		if err := target.Pause(ctx, pause); err != nil {
+		if err := backoff.Sleep(ctx); err != nil {
 			return node{}, err
 		}
 	}

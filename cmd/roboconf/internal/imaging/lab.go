@@ -13,6 +13,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/saves"
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
@@ -129,10 +130,7 @@ func (l *lab) Follow(ctx context.Context, changed func()) {
 			})
 		}
 
-		select {
-		case <-ctx.Done():
-		case <-time.After(time.Second):
-		}
+		_ = retry.Sleep(ctx, time.Second)
 	}
 }
 
@@ -144,11 +142,10 @@ func (l *lab) Settle(ctx context.Context, ready []string) {
 	behind := func(i api.Instance) bool {
 		return slices.Contains(ready, i.Path) && i.State != lifecycle.DeployedStarted
 	}
-	for tick := time.Tick(20 * time.Millisecond); ; <-tick {
-		if st, err := l.c.Status(ctx); err != nil || !slices.ContainsFunc(st.Instances, behind) {
-			break
-		}
-	}
+	retry.Poll(ctx, 20*time.Millisecond, func() bool {
+		st, err := l.c.Status(ctx)
+		return err != nil || !slices.ContainsFunc(st.Instances, behind)
+	})
 
 	_ = l.c.AwaitStarted(ctx) // its events say what has failed
 }

@@ -11,6 +11,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 )
@@ -118,16 +119,15 @@ func (f *forwarder) serve(ctx context.Context, l net.Listener, port uint16) erro
 // connect opens a session to a port. It waits for a restart or a replacement.
 func (f *forwarder) connect(ctx context.Context, port uint16) (*execwire.Session, error) {
 	deadline := time.Now().Add(restartTime)
-	for pause := 50 * time.Millisecond; ; pause = min(2*pause, time.Second) {
+	backoff := retry.NewBackoff(50*time.Millisecond, time.Second)
+	for {
 		session, err := f.try(ctx, port)
 		if err == nil || time.Now().After(deadline) {
 			return session, err
 		}
 
-		select {
-		case <-ctx.Done():
-			return nil, ctx.Err()
-		case <-time.After(pause):
+		if err := backoff.Sleep(ctx); err != nil {
+			return nil, err
 		}
 
 		_ = f.choose(ctx) // during a replacement, the name may stand for nothing

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 )
@@ -21,13 +22,8 @@ func (u *runner) reportGate(ctx context.Context) (stop func()) {
 	ctx, cancel := context.WithCancel(ctx)
 	var work sync.WaitGroup
 	work.Go(func() {
-		for pause := firstGatePause; ; pause = min(2*pause, lastGatePause) {
-			select {
-			case <-ctx.Done():
-				return
-			case <-time.After(pause):
-			}
-
+		backoff := retry.NewBackoff(firstGatePause, lastGatePause)
+		for backoff.Sleep(ctx) == nil {
 			switch g, err := client.Get(ctx, u.c, api.GetGate, api.None{}); {
 			case err != nil || g.Since.IsZero(): // older managers have no figures
 				return

@@ -18,6 +18,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/saves"
 	"github.com/roboconf/workbench/editor/watch"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
@@ -184,20 +185,10 @@ func (u *runner) replaced(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Second)
 	defer cancel()
 
-	tick := time.NewTicker(100 * time.Millisecond)
-	defer tick.Stop()
-
-	for {
-		if st, err := u.c.Status(ctx); err == nil && st.Running {
-			return true
-		}
-
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return false
-		}
-	}
+	return retry.Poll(ctx, 100*time.Millisecond, func() bool {
+		st, err := u.c.Status(ctx)
+		return err == nil && st.Running
+	})
 }
 
 // connected applies the files to the deployment, then watches it until the command or the manager ends.

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/internal/sanitize"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
@@ -101,7 +102,7 @@ func (c *session) start(ctx context.Context, progress func(i18n.Text)) error {
 
 	running, err := target.Converge(ctx, c.cloud, spec, target.Up, target.Options{})
 	if err == nil && !complete { // the labels are those of the request that has won
-		err = retry(ctx, target.MayRetry, func() error {
+		err = retryTransient(ctx, target.MayRetry, func() error {
 			if err := c.findServer(ctx); err != nil || c.exists() {
 				return err
 			}
@@ -124,14 +125,14 @@ func (c *session) start(ctx context.Context, progress func(i18n.Text)) error {
 }
 
 func (c *session) relabel(ctx context.Context) error {
-	return retry(ctx, target.MayRetry, func() error { return c.cloud.Relabel(ctx, c.spec) })
+	return retryTransient(ctx, target.MayRetry, func() error { return c.cloud.Relabel(ctx, c.spec) })
 }
 
 // awaitLogin waits for the end of the boot. Until cloud-init is done, a new server has other keys.
 func (c *session) awaitLogin(ctx context.Context, label keyLabel) error {
 	isRefusal := func(err error) bool { return target.ClassOf(err) == target.Credentials }
 	young := time.Since(c.spec.Origin.Began) < 2*bootTimeout || c.access.Admitted(c.spec.Key, label.first)
-	err := retry(ctx, func(err error) bool {
+	err := retryTransient(ctx, func(err error) bool {
 		return target.MayRetry(err) || (isRefusal(err) && young && label.own == "")
 	}, func() error {
 		_, err := c.shell(ctx, cmp.Or(label.own, label.first))(":")
@@ -178,13 +179,14 @@ func (c *session) settle(ctx context.Context, label keyLabel) (_ keyLabel, err e
 
 	run := c.shell(ctx, label.own)
 	if label.first != "" {
-		if err := retry(ctx, target.MayRetry, func() error { return run.ReplaceHostKey(label.first) }); err != nil {
+		if err := retryTransient(ctx, target.MayRetry,
+			func() error { return run.ReplaceHostKey(label.first) }); err != nil {
 			return label, err
 		}
 	}
 
 	restarts := func(err error) bool { return label.first != "" && target.MayRetry(err) } // sshd, for its new key
-	if err := retry(ctx, restarts, func() error { return run.SetEnd(c.end()) }); err != nil {
+	if err := retryTransient(ctx, restarts, func() error { return run.SetEnd(c.end()) }); err != nil {
 		return label, err
 	}
 
@@ -220,7 +222,7 @@ func (c *session) mount(ctx context.Context, run cloud.Shell) error {
 	}
 
 	var devices []string
-	err := retry(ctx, target.MayRetry, func() (err error) {
+	err := retryTransient(ctx, target.MayRetry, func() (err error) {
 		if devices, err = attacher.Devices(ctx, c.spec, target.ServerVolume); err == nil && devices == nil {
 			err = notYet(i18n.Errorf("it is not attached yet"))
 		}
@@ -244,14 +246,14 @@ func notYet(reason error) error {
 	return &target.Error{Op: i18n.Key("wait for the server"), Class: target.Unavailable, Retry: true, Err: reason}
 }
 
-// retry calls do until it succeeds, at most for bootTimeout and while its errors are passing ones.
-func retry(ctx context.Context, passing func(error) bool, do func() error) error {
+// retryTransient calls do until it succeeds, at most for bootTimeout and while its errors are passing ones.
+func retryTransient(ctx context.Context, passing func(error) bool, do func() error) error {
 	for deadline := time.Now().Add(bootTimeout); ; {
 		if err := do(); err == nil || !passing(err) || time.Now().After(deadline) {
 			return err
 		}
 
-		if err := target.Pause(ctx, retryPause); err != nil {
+		if err := retry.Sleep(ctx, retryPause); err != nil {
 			return err
 		}
 	}

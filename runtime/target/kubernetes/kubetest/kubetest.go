@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 	"github.com/roboconf/workbench/runtime/target/kubernetes"
@@ -220,7 +221,7 @@ func (s *site) spec(scope string, properties ...string) target.Spec {
 func (s *site) pause(ctx context.Context, d time.Duration) error {
 	s.now = s.now.Add(d)
 	if s.bed != nil {
-		return target.Pause(ctx, d)
+		return retry.Sleep(ctx, d)
 	}
 	return ctx.Err()
 }

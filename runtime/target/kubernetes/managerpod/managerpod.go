@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/target"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 	"github.com/roboconf/workbench/runtime/target/kubernetes/kubeapi"
@@ -132,7 +133,7 @@ func (p *Pod) poll(
 			progress(i18n.Textf("the manager: %s", reason.Text))
 		}
 
-		if err := target.Pause(ctx, min(max(pause, time.Since(began)/20), moment)); err != nil {
+		if err := retry.Sleep(ctx, min(max(pause, time.Since(began)/20), moment)); err != nil {
 			return i18n.Errorf("the manager in %s: %s: %w", p, reason.Text, err)
 		}
 	}
