@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/retry"
+	"github.com/roboconf/workbench/internal/sys/procstat"
 	"github.com/roboconf/workbench/tui/tuitest/terminal"
 )
 
@@ -150,22 +151,10 @@ func resident(pid int, field string) (float64, error) {
 
 // processor returns the CPU time of a process and of the children that it waited for.
 func processor(pid int) (time.Duration, error) {
-	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
+	stat, err := procstat.Read(pid)
 	if err != nil {
 		return 0, fmt.Errorf("read the time of a process: %w", err)
 	}
 
-	fields := strings.Fields(string(text[strings.LastIndexByte(string(text), ')')+1:])) // the name may contain blanks
-	const user, children = 11, 14
-	const tick = 10 * time.Millisecond // the unit of these fields on Linux
-	var sum time.Duration
-	for _, f := range fields[user : children+1] {
-		n, err := strconv.Atoi(f)
-		if err != nil {
-			return 0, fmt.Errorf("read the time of a process: %w", err)
-		}
-		sum += time.Duration(n) * tick
-	}
-
-	return sum, nil
+	return stat.CPUTime + stat.ChildCPUTime, nil
 }

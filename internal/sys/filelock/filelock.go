@@ -4,12 +4,14 @@
 package filelock
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"os"
+	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/roboconf/workbench/internal/sys/procstat"
 )
 
 var (
@@ -48,8 +50,13 @@ func Holder(path string) string {
 }
 
 // HolderSuspended reports whether the process that locked a file is stopped by a signal. It is false on systems without
-// /proc. The state follows the name of the program, which is in parentheses, see proc_pid_stat(5).
+// /proc.
 func HolderSuspended(path string) bool {
-	stat, err := os.ReadFile("/proc/" + Holder(path) + "/stat")
-	return err == nil && bytes.HasPrefix(stat[bytes.LastIndexByte(stat, ')')+1:], []byte(" T "))
+	pid, err := strconv.Atoi(Holder(path))
+	if err != nil {
+		return false
+	}
+
+	stat, err := procstat.Read(pid)
+	return err == nil && stat.State == 'T'
 }

@@ -47,7 +47,7 @@ const (
 	system = `
 		present/locale internal/sys/atomicfile internal/sys/boot internal/sys/daemon internal/sys/filelock
 		internal/sys/disk internal/sys/freeport internal/sys/linuxbin internal/secretenv internal/execwire
-		internal/sys/online internal/retry
+		internal/sys/online internal/retry internal/sys/procstat
 		internal/sys/noprompt internal/sys/procmark internal/shellword internal/codec/wal internal/codec/jsonfile `
 	sourceParts = `
 		runtime/sources internal/gitfiles internal/parallel internal/trust internal/codec/jsoncodec runtime/lifecycle
@@ -251,6 +251,7 @@ var mayReach = []importRule{
 	{"internal/sys/linuxbin", leaf, ""},
 	{"internal/sys/noprompt", leaf, ""},
 	{"internal/sys/procmark", leaf, ""},
+	{"internal/sys/procstat", leaf, ""},
 	{"internal/config/profiletext", "checks and the simulator share it", "model/source model/diag model/textfile"},
 	{"internal/proxy", "it forwards bytes of any protocol", ""},
 	{"cmd/roboconf/internal/resolved", "it reads a model", "model model/source"},

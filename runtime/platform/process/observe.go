@@ -3,7 +3,6 @@ package process
 import (
 	"context"
 	"encoding/json"
-	"errors"
 	"io"
 	"os"
 	"path/filepath"
@@ -13,6 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/retry"
+	"github.com/roboconf/workbench/internal/sys/procstat"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/manager"
 )
@@ -104,24 +104,17 @@ func memory() map[int]int64 {
 	used := map[int]int64{}
 	processes, _ := os.ReadDir("/proc")
 	for _, p := range processes {
-		if _, err := strconv.Atoi(p.Name()); err != nil {
+		pid, err := strconv.Atoi(p.Name())
+		if err != nil {
 			continue
 		}
 
-		text, err := os.ReadFile("/proc/" + p.Name() + "/stat")
+		stat, err := procstat.Read(pid)
 		if err != nil {
-			continue // it ended meanwhile
+			continue // the process has exited meanwhile
 		}
 
-		_, after, _ := strings.Cut(string(text), ") ")
-		const session, resident = 3, 21 // fields after the name of the program
-		if fields := strings.Fields(after); len(fields) > resident {
-			leader, err := strconv.Atoi(fields[session])
-			pages, pagesErr := strconv.ParseInt(fields[resident], 10, 64)
-			if errors.Join(err, pagesErr) == nil {
-				used[leader] += pages * int64(os.Getpagesize())
-			}
-		}
+		used[stat.Session] += stat.ResidentPages * int64(os.Getpagesize())
 	}
 
 	return used

@@ -6,6 +6,8 @@ import (
 	"strconv"
 	"syscall"
 	"time"
+
+	"github.com/roboconf/workbench/internal/sys/procstat"
 )
 
 // AsOwner runs a function that may read the descriptors of a process of another account. Root in a container lacks
@@ -39,7 +41,6 @@ func AsOwner(pid int, read func()) {
 
 // Work returns the processor time that a process and the children that it has reaped have used.
 func Work(pid int) time.Duration {
-	const tick = 10 * time.Millisecond // USER_HZ is 100 on all supported processors
-	m, _ := lookup(pid)
-	return time.Duration(m.ticks) * tick
+	stat, _ := procstat.Read(pid)
+	return stat.CPUTime + stat.ChildCPUTime
 }

@@ -10,20 +10,21 @@ import (
 	"unsafe"
 
 	"github.com/roboconf/workbench/internal/sys/procmark"
+	"github.com/roboconf/workbench/internal/sys/procstat"
 	"github.com/roboconf/workbench/runtime/plugin"
 )
 
 // startTime returns when a process began; "" if there is none. A zombie does not run.
 func startTime(pid int) (started string, runs bool) {
-	m, ok := lookup(pid)
-	return m.started, ok && m.runs()
+	stat, err := procstat.Read(pid)
+	return stat.StartTime, err == nil && isRunning(stat)
 }
 
 // zombieResult returns the result of a process that its parent has not reaped. The kernel shows 0 to readers that may
 // not trace the process (proc_pid_stat(5)), so 0 tells nothing.
 func zombieResult(pid int) plugin.Result {
-	if m, ok := lookup(pid); ok && m.status != 0 {
-		return statusResult(syscall.WaitStatus(m.status))
+	if stat, err := procstat.Read(pid); err == nil && stat.ExitStatus != 0 {
+		return statusResult(syscall.WaitStatus(stat.ExitStatus))
 	}
 	return unknownStatus
 }
@@ -83,10 +84,11 @@ func (id ID) Members() (pids []int) {
 		return nil
 	}
 
-	for m := range table() {
-		older := len(m.started) < len(id.Started) || (len(m.started) == len(id.Started) && m.started < id.Started)
-		if m.session == id.PID || (!older && id.Mark != 0 && procmark.Of(m.pid) == id.Mark) {
-			pids = append(pids, m.pid)
+	for stat := range table() {
+		older := len(stat.StartTime) < len(id.Started) ||
+			(len(stat.StartTime) == len(id.Started) && stat.StartTime < id.Started)
+		if stat.Session == id.PID || (!older && id.Mark != 0 && procmark.Of(stat.PID) == id.Mark) {
+			pids = append(pids, stat.PID)
 		}
 	}
 
@@ -99,9 +101,9 @@ func (id ID) Main(signal string) (pid int, workers []int) {
 	all := members(id.PID)
 	for pid = id.PID; ; pid = workers[0] {
 		workers = nil
-		for _, m := range all {
-			if m.parent == pid {
-				workers = append(workers, m.pid)
+		for _, stat := range all {
+			if stat.Parent == pid {
+				workers = append(workers, stat.PID)
 			}
 		}
 
@@ -113,28 +115,28 @@ func (id ID) Main(signal string) (pid int, workers []int) {
 
 // Busy reports whether a process computes or waits for a disk.
 func Busy(pid int) bool {
-	m, ok := lookup(pid)
-	return ok && (m.state == 'R' || m.state == 'D')
+	stat, err := procstat.Read(pid)
+	return err == nil && (stat.State == 'R' || stat.State == 'D')
 }
 
 func isShell(pid int) bool {
 	program, _ := os.Readlink("/proc/" + strconv.Itoa(pid) + "/exe") // that of another account may be hidden
-	m, _ := lookup(pid)
+	stat, _ := procstat.Read(pid)
 	return slices.ContainsFunc([]string{"sh", "bash", "dash", "busybox"}, func(shell string) bool {
-		return m.name == shell || filepath.Base(program) == shell
-	}) || (program == "" && m.name == "run.sh")
+		return stat.Name == shell || filepath.Base(program) == shell
+	}) || (program == "" && stat.Name == "run.sh")
 }
 
 // traps reports whether a process has a handler for a signal.
 func traps(pid int, signal string) bool {
-	m, _ := lookup(pid)
+	stat, _ := procstat.Read(pid)
 	s, known := signalNamed(signal)
-	return known && m.caught&(1<<(s-1)) != 0
+	return known && stat.CaughtSignals&(1<<(s-1)) != 0
 }
 
 // Expects reports whether a process has a handler for a signal, or blocks it as for signalfd(2).
 func Expects(pid int, signal string) bool {
-	m, _ := lookup(pid)
+	stat, _ := procstat.Read(pid)
 	s, known := signalNamed(signal)
-	return known && (m.caught|m.blocked)&(1<<(s-1)) != 0
+	return known && (stat.CaughtSignals|stat.BlockedSignals)&(1<<(s-1)) != 0
 }

@@ -47,9 +47,9 @@ func (d Direct) Spawn(mark procmark.Mark, record func(ID) error) (*Daemon, error
 	}
 
 	marking.Lock()
-	for m := range table() {
-		if m.pid != os.Getpid() && procmark.Of(m.pid) == mark {
-			_ = syscall.Kill(m.pid, syscall.SIGKILL) // it may have ended
+	for stat := range table() {
+		if stat.PID != os.Getpid() && procmark.Of(stat.PID) == mark {
+			_ = syscall.Kill(stat.PID, syscall.SIGKILL) // it may have ended
 		}
 	}
 

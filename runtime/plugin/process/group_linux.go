@@ -8,34 +8,22 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/boot"
+	"github.com/roboconf/workbench/internal/sys/procstat"
 )
 
-// member is an entry of the process table (proc_pid_stat(5)).
-type member struct {
-	pid, parent, group, session int
-	name                        string
-	state                       byte
-	threads                     int
-	started                     string // clock ticks since the boot
-	blocked, caught             int    // a bit for each signal that is blocked, or has a handler
-	status                      int    // of a zombie, as wait(2) has it
-	ticks                       int    // of processor time, with that of reaped children
-}
-
-// runs reports whether a process has not ended. Its first thread is a zombie already while the others end, and they
-// still have its sockets.
-func (m member) runs() bool { return (m.state != 'Z' && m.state != 'X') || m.threads > 1 }
+// isRunning reports whether a process has not exited. Its first thread is already a zombie while the other threads
+// exit, and these still have its sockets.
+func isRunning(stat procstat.Stat) bool { return !stat.HasExited() || stat.Threads > 1 }
 
 // table yields all running processes. One that has ended since the listing may have started another one, so the list
 // is read again then.
-func table() iter.Seq[member] {
+func table() iter.Seq[procstat.Stat] {
 	const maxListings = 10
-	return func(yield func(member) bool) {
+	return func(yield func(procstat.Stat) bool) {
 		seen := map[int]bool{}
 		for n, again := 0, true; again && n < maxListings; n++ {
 			again = false
@@ -46,9 +34,9 @@ func table() iter.Seq[member] {
 
 				seen[pid] = true
 
-				if m, ok := lookup(pid); !ok || !m.runs() {
+				if stat, err := procstat.Read(pid); err != nil || !isRunning(stat) {
 					again = true
-				} else if !yield(m) {
+				} else if !yield(stat) {
 					return
 				}
 			}
@@ -76,63 +64,20 @@ func listed() (pids []int) {
 
 // members returns the running processes of a session in all groups, because a shell with job control starts its jobs
 // in their own groups.
-func members(session int) (list []member) {
-	for m := range table() {
-		if m.session == session || m.group == session {
-			list = append(list, m)
+func members(session int) (list []procstat.Stat) {
+	for stat := range table() {
+		if stat.Session == session || stat.Group == session {
+			list = append(list, stat)
 		}
 	}
 	return list
 }
 
-// lookup reads /proc/PID/stat. The fields are counted from the last parenthesis, because the program name before it
-// may contain anything. It avoids os.File, which needs twice the time for each process of the table.
-func lookup(pid int) (member, bool) {
-	fd, err := syscall.Open("/proc/"+strconv.Itoa(pid)+"/stat", syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
-	if err != nil {
-		return member{}, false
-	}
-	defer syscall.Close(fd)
-
-	var buffer [1024]byte
-	n, _ := syscall.Read(fd, buffer[:]) // it fails if the process has just ended
-	text := string(buffer[:max(n, 0)])
-	begin := strings.IndexByte(text, '(')
-
-	end := strings.LastIndexByte(text, ')')
-	fields := strings.Fields(text[end+1:])
-	if len(fields) < 20 {
-		return member{}, false
-	}
-
-	number := func(field int) (n int) {
-		if field-3 < len(fields) {
-			n, _ = strconv.Atoi(fields[field-3]) // the kernel writes valid numbers
-		}
-		return n
-	}
-
-	return member{
-		pid:     pid,
-		name:    text[begin+1 : end],
-		state:   fields[0][0],
-		parent:  number(4),
-		group:   number(5),
-		session: number(6),
-		threads: number(20),
-		started: fields[19],
-		blocked: number(32),
-		caught:  number(34),
-		status:  number(52),
-		ticks:   number(14) + number(15) + number(16) + number(17),
-	}, true
-}
-
 // strays returns the processes of a session that are not in its first group.
 func strays(session int) (pids []int) {
-	for _, m := range members(session) {
-		if m.group != session {
-			pids = append(pids, m.pid)
+	for _, stat := range members(session) {
+		if stat.Group != session {
+			pids = append(pids, stat.PID)
 		}
 	}
 	return pids
@@ -146,8 +91,8 @@ func remember(c *Command, pid int) func() {
 		return func() {}
 	}
 
-	m, _ := lookup(pid) // if it has already ended, Reap finds nothing either
-	text := fmt.Sprintf("%d %s %s\n", pid, m.started, boot.ID())
+	stat, _ := procstat.Read(pid) // if it has already ended, Reap finds nothing either
+	text := fmt.Sprintf("%d %s %s\n", pid, stat.StartTime, boot.ID())
 	if err := os.WriteFile(c.Group, []byte(text), 0o600); err != nil {
 		c.warn("cannot save the process group, so its processes may remain after a crash of the agent: " + err.Error())
 	}
@@ -183,7 +128,7 @@ func Reap(file string, grace time.Duration) (found bool, err error) {
 }
 
 func reap(pid int, started string, grace time.Duration) bool {
-	if m, ok := lookup(pid); ok && m.started != started {
+	if stat, err := procstat.Read(pid); err == nil && stat.StartTime != started {
 		return false // another process has this number now
 	}
 

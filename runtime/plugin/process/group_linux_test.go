@@ -19,14 +19,14 @@ func TestTableHasTheSuccessorOfAnEndedProcess(t *testing.T) {
 
 	first := sleeper()
 	var second *exec.Cmd
-	for m := range table() {
+	for stat := range table() {
 		if second == nil { // the first entry is process 1
 			second = sleeper()
 			_ = first.Process.Kill()
 			_ = first.Wait()
 		}
 
-		if m.pid == second.Process.Pid {
+		if stat.PID == second.Process.Pid {
 			return
 		}
 	}

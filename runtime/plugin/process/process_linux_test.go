@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/roboconf/workbench/internal/sys/procstat"
 	"github.com/roboconf/workbench/internal/testing/wait"
 	"github.com/roboconf/workbench/runtime/plugin"
 )
@@ -242,13 +243,13 @@ func TestDaemonKeepsThePipes(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	m, ok := lookup(pid)
-	if !ok || m.state == 'Z' {
+	stat, err := procstat.Read(pid)
+	if err != nil || stat.State == 'Z' {
 		t.Fatal("the daemon was killed")
 	}
 
-	kill(m.session)
-	wait.True(t, "the daemon ends", func() bool { return !alive(m.session) })
+	kill(stat.Session)
+	wait.True(t, "the daemon ends", func() bool { return !alive(stat.Session) })
 }
 
 // LC-104: the next agent process ends the recipe of a crashed one. It does not touch another process with the same

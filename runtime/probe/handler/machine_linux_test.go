@@ -7,7 +7,9 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+	"time"
 
+	"github.com/roboconf/workbench/internal/sys/procstat"
 	"github.com/roboconf/workbench/internal/testing/wait"
 )
 
@@ -176,10 +178,16 @@ func TestSystem(t *testing.T) {
 	}
 }
 
-// What the kernel writes about a program with an odd name.
-func TestParseProcess(t *testing.T) {
-	stat := "7 (a)b (c) S 1 7 7 0 -1 4194560 1 0 0 0 150 50 0 0 20 0 1 0 4242 1000 256 18446744073709551615"
-	p, ok := parseProcess("7", stat, []byte("/opt/x\x00-v\x00"), "x")
+func TestMatchProcess(t *testing.T) {
+	stat := procstat.Stat{
+		PID:           7,
+		Name:          "a)b (c",
+		State:         'S',
+		StartTime:     "4242",
+		CPUTime:       2 * time.Second,
+		ResidentPages: 256,
+	}
+	p, ok := matchProcess(stat, []byte("/opt/x\x00-v\x00"), "x")
 	if !ok {
 		t.Fatal("not found by its name")
 	}
@@ -188,7 +196,7 @@ func TestParseProcess(t *testing.T) {
 		t.Errorf("%+v", p)
 	}
 
-	if _, ok := parseProcess("7", "7 (x) Z 1", nil, "x"); ok {
+	if _, ok := matchProcess(procstat.Stat{PID: 7, Name: "x", State: 'Z'}, nil, "x"); ok {
 		t.Error("a process that has ended is found")
 	}
 }

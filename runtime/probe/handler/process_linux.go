@@ -10,6 +10,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/sys/procstat"
 	"github.com/roboconf/workbench/runtime/probe"
 )
 
@@ -70,10 +71,6 @@ type processInfo struct {
 	memory float64 // in MiB
 }
 
-// ticks is the unit of times in /proc/PID/stat, for a second. sysconf(_SC_CLK_TCK) returns 100 on all processors for
-// which Go programs exist.
-const ticks = 100
-
 // running finds the processes of a program, except this one.
 func running(program string) (list []processInfo, err error) {
 	entries, err := os.ReadDir("/proc")
@@ -82,18 +79,18 @@ func running(program string) (list []processInfo, err error) {
 	}
 
 	for _, e := range entries {
-		if pid, err := strconv.Atoi(e.Name()); err != nil || pid == os.Getpid() {
+		pid, err := strconv.Atoi(e.Name())
+		if err != nil || pid == os.Getpid() {
 			continue
 		}
 
-		dir := "/proc/" + e.Name()
-		stat, errStat := os.ReadFile(dir + "/stat")
-		line, errLine := os.ReadFile(dir + "/cmdline")
+		stat, errStat := procstat.Read(pid)
+		line, errLine := os.ReadFile("/proc/" + e.Name() + "/cmdline")
 		if errStat != nil || errLine != nil {
 			continue // it has ended
 		}
 
-		if p, ok := parseProcess(e.Name(), string(stat), line, program); ok {
+		if p, ok := matchProcess(stat, line, program); ok {
 			list = append(list, p)
 		}
 	}
@@ -101,18 +98,10 @@ func running(program string) (list []processInfo, err error) {
 	return list, nil
 }
 
-// parseProcess reads the fields of /proc/PID/stat: 2 name in parentheses, 3 state, 14 and 15 processor time, 22 start,
-// 24 pages of memory; and /proc/PID/cmdline, whose arguments end with a NUL (proc(5)). Fields are counted from the last
-// parenthesis, because a name may contain anything.
-func parseProcess(pid, stat string, line []byte, program string) (p processInfo, ok bool) {
-	open := strings.IndexByte(stat, '(')
-	end := strings.LastIndexByte(stat, ')')
-	if open < 0 || end < open {
-		return p, false
-	}
-
-	fields := strings.Fields(stat[end+1:])
-	if len(fields) < 22 || fields[0] == "Z" || fields[0] == "X" {
+// matchProcess describes a process, and reports whether it runs a program. line is the content of /proc/PID/cmdline,
+// whose arguments end with a NUL (proc(5)).
+func matchProcess(stat procstat.Stat, line []byte, program string) (p processInfo, ok bool) {
+	if stat.HasExited() {
 		return p, false
 	}
 
@@ -124,17 +113,12 @@ func parseProcess(pid, stat string, line []byte, program string) (p processInfo,
 	case strings.Contains(program, "/"):
 		ok = string(first) == program
 	default:
-		ok = stat[open+1:end] == program || filepath.Base(string(first)) == program
-	}
-
-	number := func(field int) float64 {
-		n, _ := strconv.ParseFloat(fields[field-3], 64) // the kernel writes valid numbers
-		return n
+		ok = stat.Name == program || filepath.Base(string(first)) == program
 	}
 
 	return processInfo{
-		id:     pid + " " + fields[22-3],
-		time:   (number(14) + number(15)) / ticks,
-		memory: number(24) * float64(os.Getpagesize()) / (1 << 20),
+		id:     strconv.Itoa(stat.PID) + " " + stat.StartTime,
+		time:   stat.CPUTime.Seconds(),
+		memory: float64(stat.ResidentPages) * float64(os.Getpagesize()) / (1 << 20),
 	}, ok
 }

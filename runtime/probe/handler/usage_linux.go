@@ -5,6 +5,10 @@ import (
 	"time"
 )
 
+// ticksPerSecond is the unit of times in /proc/stat. sysconf(_SC_CLK_TCK) returns 100 on all architectures that Go
+// supports.
+const ticksPerSecond = 100
+
 // MachineUsage returns the processor time that this container or host has used, and its used memory in bytes.
 func MachineUsage() (used time.Duration, memory int64, known bool) {
 	k := &kernel{root: os.DirFS("/")}
@@ -15,7 +19,7 @@ func MachineUsage() (used time.Duration, memory int64, known bool) {
 	} else {
 		times := k.words("proc/stat")
 		for _, field := range []int{1, 2, 3, 6, 7} { // user, nice, system, irq, softirq (proc_stat(5))
-			seconds += numberAt(times, field) / ticks
+			seconds += numberAt(times, field) / ticksPerSecond
 		}
 		bytes = 1024 * (k.number("proc/meminfo", "MemTotal:") - k.number("proc/meminfo", "MemAvailable:"))
 	}

@@ -5,25 +5,9 @@ import (
 	"os"
 	"strconv"
 	"testing"
+
+	"github.com/roboconf/workbench/internal/sys/procstat"
 )
-
-func FuzzStat(f *testing.F) {
-	own, err := os.ReadFile("/proc/self/stat")
-	if err != nil {
-		f.Fatal(err)
-	}
-
-	f.Add(own)
-	f.Add([]byte("7 (a ) b) (c) S 1 7 7 0 -1 4194560 0 0 0 0 0 0 0 0 20 0 1 0 4711 0 0"))
-	f.Add([]byte("7 (x"))
-
-	f.Fuzz(func(t *testing.T, text []byte) {
-		p, err := fromStat(7, text)
-		if err == nil && (p.start == "" || p.pid != 7 || p.session < 0) {
-			t.Errorf("read as %+v", p)
-		}
-	})
-}
 
 func TestBefore(t *testing.T) {
 	for _, c := range []struct {
@@ -37,9 +21,9 @@ func TestBefore(t *testing.T) {
 }
 
 func TestStat(t *testing.T) {
-	p, err := fromStat(7, []byte("7 (a ) b) (c) S 1 8 9 0 -1 4194560 0 0 0 0 0 0 0 0 20 0 1 0 4711 0 0\n"))
-	if err != nil || p.state != 'S' || p.parent != 1 || p.group != 8 || p.session != 9 || p.start != "4711" {
-		t.Errorf("read as %+v, %v", p, err)
+	p := processFromStat(procstat.Stat{PID: 7, State: 'S', Parent: 1, Group: 8, Session: 9, StartTime: "4711"})
+	if p.state != 'S' || p.parent != 1 || p.group != 8 || p.session != 9 || p.start != "4711" {
+		t.Errorf("read as %+v", p)
 	}
 
 	if me, there := inspect(os.Getpid()); !there || me.dead() || me.parent != os.Getppid() {

@@ -9,27 +9,29 @@ import (
 	"strings"
 	"syscall"
 
-	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/procmark"
+	"github.com/roboconf/workbench/internal/sys/procstat"
 )
 
 // inspect returns one process without its environment.
 func inspect(pid int) (process, bool) {
-	p, err := stat(pid)
-	return p, err == nil
+	stat, err := procstat.Read(pid)
+	return processFromStat(stat), err == nil
 }
 
-// stat reads /proc/PID/stat.
-func stat(pid int) (process, error) {
-	text, err := readFile("/proc/"+strconv.Itoa(pid)+"/stat", make([]byte, 512))
-	if err != nil {
-		return process{}, err
+func processFromStat(stat procstat.Stat) process {
+	return process{
+		pid:     stat.PID,
+		state:   stat.State,
+		parent:  stat.Parent,
+		group:   stat.Group,
+		session: stat.Session,
+		start:   stat.StartTime,
 	}
-	return fromStat(pid, text)
 }
 
 // readFile reads a file of /proc into a buffer and grows it if necessary. It avoids the overhead of os.File, because
-// a table of a thousand processes needs two thousand files.
+// a table may have thousands of processes.
 func readFile(path string, into []byte) ([]byte, error) {
 	f, err := syscall.Open(path, syscall.O_RDONLY|syscall.O_CLOEXEC, 0)
 	if err != nil {
@@ -56,26 +58,6 @@ func readFile(path string, into []byte) ([]byte, error) {
 	}
 }
 
-// fromStat parses the content of stat. The name is in parentheses and may itself contain spaces and parentheses, so
-// the last closing one counts.
-func fromStat(pid int, text []byte) (process, error) {
-	end := bytes.LastIndexByte(text, ')')
-	w := strings.Fields(string(text[end+1:]))
-	const start = 19
-	if end < 0 || len(w) <= start {
-		return process{}, i18n.Errorf("read /proc: unexpected format")
-	}
-
-	return process{
-		pid:     pid,
-		state:   w[0][0],
-		parent:  number(w[1]),
-		group:   number(w[2]),
-		session: number(w[3]),
-		start:   w[start],
-	}, nil
-}
-
 // table returns all processes of the host. Those with the marker in their environment are marked and include their
 // command line. It does not read the environment of processes that started before oldest, which saves half of the
 // time. Environments of other accounts are not readable.
@@ -100,15 +82,15 @@ func table(id, oldest string) ([]process, error) {
 			continue
 		}
 
-		text, err := readFile("/proc/"+name+"/stat", buffer)
+		stat, err := procstat.Read(pid)
 		if gone(err) {
 			continue
 		}
-
-		p, badly := fromStat(pid, text)
-		if err = errors.Join(err, badly); err != nil {
+		if err != nil {
 			return nil, err
 		}
+
+		p := processFromStat(stat)
 
 		const threads = 2 // the parent of kernel threads
 		if p.parent != threads && !p.dead() && !before(p.start, oldest) {
