@@ -47,7 +47,7 @@ const (
 	system = `
 		present/locale internal/sys/atomicfile internal/sys/boot internal/sys/daemon internal/sys/filelock
 		internal/sys/disk internal/sys/freeport internal/sys/linuxbin internal/secretenv internal/execwire
-		internal/sys/online internal/retry internal/sys/procstat
+		internal/sys/online internal/retry internal/sys/procstat internal/sshargs
 		internal/sys/noprompt internal/sys/procmark internal/shellword internal/codec/wal internal/codec/jsonfile `
 	sourceParts = `
 		runtime/sources internal/gitfiles internal/parallel internal/trust internal/codec/jsoncodec runtime/lifecycle
@@ -261,6 +261,7 @@ var mayReach = []importRule{
 	{"internal/testing/manualtest", "it types commands into a shell", "internal/testing/testenv internal/testing/wait"},
 	{"internal/testing/seed", leaf, ""},
 	{"internal/shellword", leaf, ""},
+	{"internal/sshargs", leaf, ""},
 	{"internal/execwire", leaf, ""},
 	{"runtime/sources", "checks, watchers and the manager share it", language + sourceParts},
 	{"internal/config/sshurl", leaf, ""},

@@ -9,11 +9,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"runtime"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/shellword"
+	"github.com/roboconf/workbench/internal/sshargs"
 	"github.com/roboconf/workbench/internal/sys/noprompt"
 	"github.com/roboconf/workbench/runtime/environment"
 )
@@ -51,7 +53,7 @@ func (c *sshRunner) String() string { return c.host.String() }
 func (c *sshRunner) Run(ctx context.Context, command []string, in io.Reader, out, complaints io.Writer) error {
 	options := []string{"-T"}
 	if _, tunnel := in.(net.Conn); tunnel { // all its complaints are shown, so a banner must not be among them
-		options = append(options, "-o", "LogLevel=ERROR")
+		options = append(options, sshargs.Options("LogLevel=ERROR")...)
 	}
 
 	cmd := c.ssh(ctx, options...)
@@ -89,26 +91,29 @@ func (c *sshRunner) Close() {
 // ssh returns a call of ssh with more options. What follows the host comes from the caller.
 func (c *sshRunner) ssh(ctx context.Context, options ...string) *exec.Cmd {
 	// ConnectTimeout includes the first exchange with the server, see ssh_config(5).
-	args := []string{"-o", "ServerAliveInterval=10", "-o", "ConnectTimeout=20"}
+	network := []string{"ServerAliveInterval=10", "ConnectTimeout=20"}
 	if !c.uncompressed {
-		args = append(args, "-o", "Compression=yes")
+		network = append(network, "Compression=yes")
 	}
 
-	args = append(args, loginOptions(c.host.Login)...)
+	var session []string
 	if c.quiet {
-		args = append(args, "-o", "BatchMode=yes")
+		session = append(session, "BatchMode=yes")
 	}
-
 	if c.dir != "" { // a killed client leaves a connection that ends by itself
-		args = append(args, "-o", "ControlMaster=auto", "-o",
-			"ControlPersist=30", "-o", "ControlPath="+filepath.Join(c.dir, "s"))
+		session = append(session, "ControlMaster=auto", "ControlPersist=30", "ControlPath="+filepath.Join(c.dir, "s"))
 	}
 
-	if c.host.Port() != "" {
-		args = append(args, "-p", c.host.Port())
-	}
+	args := slices.Concat(
+		sshargs.Options(network...),
+		loginOptions(c.host.Login),
+		sshargs.Options(session...),
+		sshargs.Flag("-p", c.host.Port()),
+		options,
+		[]string{"--", c.host.String()},
+	)
 
-	cmd := exec.CommandContext(ctx, "ssh", append(append(args, options...), "--", c.host.String())...)
+	cmd := exec.CommandContext(ctx, "ssh", args...)
 	cmd.WaitDelay = time.Second // before version 8.5, the process that keeps the connection keeps the output open too
 
 	if c.quiet {

@@ -6,11 +6,12 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/sshargs"
 	"github.com/roboconf/workbench/runtime/environment"
 )
 
 // loginOptions returns the arguments of ssh for a login, see ssh_config(5).
-func loginOptions(l environment.Login) (args []string) {
+func loginOptions(l environment.Login) []string {
 	var options []string
 	unlisted := []string{"UserKnownHostsFile=/dev/null", "GlobalKnownHostsFile=/dev/null"}
 	switch {
@@ -27,10 +28,7 @@ func loginOptions(l environment.Login) (args []string) {
 		options = []string{files}
 	}
 
-	for _, option := range options {
-		args = append(args, "-o", option)
-	}
-
+	args := sshargs.Options(options...)
 	if l.KeyFile != "" {
 		args = append(args, "-i", inHome(l.KeyFile))
 	}

@@ -19,6 +19,7 @@ import (
 	"golang.org/x/crypto/ssh/knownhosts"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sshargs"
 )
 
 // master is the program ssh with a connection that this process uses through a socket (PROTOCOL.mux of OpenSSH).
@@ -108,12 +109,14 @@ func (l login) masterArguments(m *master) ([]string, error) {
 	}
 
 	trust, err := l.trustOptions(m.folder)
-	args := []string{"ssh", "-N", "-T", "-a", "-x", "-S", m.socket(), "-E", "/dev/stdout"}
-	for _, option := range append(options, trust...) {
-		args = append(args, "-o", option)
-	}
+	args := slices.Concat(
+		[]string{"ssh", "-N", "-T", "-a", "-x", "-S", m.socket(), "-E", "/dev/stdout"},
+		sshargs.Options(options...),
+		sshargs.Options(trust...),
+		l.destination(l.account),
+	)
 
-	return append(args, l.destination(l.account)...), err
+	return args, err
 }
 
 // trustOptions returns the options for what the target says about the identity of the host.

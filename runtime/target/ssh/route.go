@@ -15,6 +15,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sshargs"
 )
 
 // defaultAccount is tried where a target names no account.
@@ -98,11 +99,7 @@ func (s settings) route(ctx context.Context, to host) route {
 
 // destination returns the last arguments of ssh. The account may be "".
 func (r route) destination(account string) []string {
-	args := configArguments()
-	if account != "" {
-		args = append(args, "-l", account)
-	}
-
+	args := append(configArguments(), sshargs.Flag("-l", account)...)
 	if r.asked.HasPort {
 		args = append(args, "-p", r.asked.Port)
 	}
@@ -141,7 +138,13 @@ func (r route) proxyCommand(account string) []string {
 		return []string{"/bin/sh", "-c", "exec " + tokens.Replace(command)}
 	}
 
-	args := slices.Concat([]string{"ssh", "-o", "BatchMode=yes", "-W", r.server.Address()}, configArguments())
+	args := slices.Concat(
+		[]string{"ssh"},
+		sshargs.Options("BatchMode=yes"),
+		[]string{"-W", r.server.Address()},
+		configArguments(),
+	)
+
 	last := r.option("proxyjump")
 	if at := strings.LastIndexByte(last, ','); at >= 0 {
 		args = append(args, "-J", last[:at])

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sshargs"
 	"github.com/roboconf/workbench/runtime/deployment/offsite"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/environment/remote"
@@ -64,10 +65,13 @@ func (p sftpHost) authorize(ctx context.Context, line string) (added bool, err e
 
 // batch runs a command of sftp in a folder.
 func (p sftpHost) batch(ctx context.Context, dir, command string) error {
-	args := []string{
-		"-b", "-", "-S", "ssh", "-P", p.port(), "-o", "ConnectTimeout=15", "-o", "StrictHostKeyChecking=yes",
-		"-o", "HostKeyAlias=backup", "-o", "UserKnownHostsFile=" + strconv.Quote(filepath.Join(dir, "known")),
-	}
+	options := sshargs.Options(
+		"ConnectTimeout=15",
+		"StrictHostKeyChecking=yes",
+		"HostKeyAlias=backup",
+		"UserKnownHostsFile="+strconv.Quote(filepath.Join(dir, "known")),
+	)
+	args := append([]string{"-b", "-", "-S", "ssh", "-P", p.port()}, options...)
 
 	run := func(more ...string) error {
 		var complaints strings.Builder
