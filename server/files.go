@@ -16,6 +16,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/codec/tarfile"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/runtime/api"
@@ -241,13 +242,9 @@ func (u uploads) receive(body io.Reader) error {
 		return err
 	}
 
+	left := int64(template.MaxPushed)
 	archive := tar.NewReader(body)
-	for left := int64(template.MaxPushed); ; {
-		header, err := archive.Next()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-
+	for header, err := range tarfile.Entries(archive) {
 		if err == nil && header.Size > left {
 			err = i18n.Errorf("they have more than %d MiB", template.MaxPushed>>20)
 		}
@@ -263,6 +260,8 @@ func (u uploads) receive(body io.Reader) error {
 
 		left -= header.Size
 	}
+
+	return nil
 }
 
 // keep stores one content under its digest.

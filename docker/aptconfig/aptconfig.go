@@ -20,6 +20,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/codec/tarfile"
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
@@ -227,16 +228,8 @@ func (w *Config) Archive() ([]byte, error) {
 			return nil, err
 		}
 
-		if err := archive.WriteHeader(&tar.Header{
-			Typeflag: tar.TypeReg,
-			Name:     name,
-			Mode:     0o644,
-			Size:     int64(len(w.files[name])),
-		}); err != nil {
-			return nil, err
-		}
-
-		if _, err := archive.Write([]byte(w.files[name])); err != nil {
+		header := tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: 0o644}
+		if err := tarfile.AddBytes(archive, header, []byte(w.files[name])); err != nil {
 			return nil, err
 		}
 	}

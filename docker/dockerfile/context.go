@@ -13,6 +13,7 @@ import (
 	"github.com/moby/patternmatcher"
 	"github.com/moby/patternmatcher/ignorefile"
 
+	"github.com/roboconf/workbench/internal/codec/tarfile"
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
@@ -119,17 +120,16 @@ func (c *Context) Archive(to io.Writer) error {
 		}
 		return c.add(archive, name, d)
 	})
-
-	for _, f := range [][2]string{{ArchivedName, c.Text}, {IgnoreSuffix, IgnoreSuffix + "\n" + ArchivedName + "\n"}} {
-		if err == nil {
-			err = archive.WriteHeader(&tar.Header{Name: f[0], Mode: 0o644, Size: int64(len(f[1]))})
-		}
-		if err == nil {
-			_, err = io.WriteString(archive, f[1])
-		}
+	if err != nil {
+		return err
 	}
 
-	if err != nil {
+	if err := tarfile.AddBytes(archive, tar.Header{Name: ArchivedName, Mode: 0o644}, []byte(c.Text)); err != nil {
+		return err
+	}
+
+	ignored := IgnoreSuffix + "\n" + ArchivedName + "\n"
+	if err := tarfile.AddBytes(archive, tar.Header{Name: IgnoreSuffix, Mode: 0o644}, []byte(ignored)); err != nil {
 		return err
 	}
 

@@ -15,6 +15,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/codec/tarfile"
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
@@ -182,18 +183,8 @@ func (a *archive) text(name, text string, mode int64) error {
 
 	a.done[name] = true
 
-	if err := a.tar.WriteHeader(&tar.Header{
-		Typeflag: tar.TypeReg,
-		Name:     name,
-		Size:     int64(len(text)),
-		Mode:     mode,
-		ModTime:  made,
-	}); err != nil {
-		return err
-	}
-
-	_, err := io.WriteString(a.tar, text)
-	return err
+	header := tar.Header{Typeflag: tar.TypeReg, Name: name, Mode: mode, ModTime: made}
+	return tarfile.AddBytes(a.tar, header, []byte(text))
 }
 
 // needless lists folders that recipes do not need.

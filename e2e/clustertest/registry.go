@@ -8,7 +8,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"net/http"
@@ -21,6 +20,7 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/e2e/hosttest"
+	"github.com/roboconf/workbench/internal/codec/tarfile"
 	"github.com/roboconf/workbench/runtime/target/cluster"
 )
 
@@ -90,11 +90,7 @@ func (b *Bed) pushPause(ctx context.Context) error {
 
 	var files bytes.Buffer
 	w := tar.NewWriter(&files)
-	if err := w.WriteHeader(&tar.Header{Name: "busybox", Mode: 0o755, Size: int64(len(program))}); err != nil {
-		return err
-	}
-
-	if _, err := w.Write(program); err != nil {
+	if err := tarfile.AddBytes(w, tar.Header{Name: "busybox", Mode: 0o755}, program); err != nil {
 		return err
 	}
 
@@ -145,12 +141,7 @@ func (u upload) archive(ctx context.Context, files *tar.Reader) error {
 
 	blobs := map[string]descriptor{}
 	links := map[string]string{}
-	for {
-		file, err := files.Next()
-		if errors.Is(err, io.EOF) {
-			break
-		}
-
+	for file, err := range tarfile.Entries(files) {
 		switch {
 		case err != nil:
 		case file.Name == "manifest.json":

@@ -23,6 +23,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/e2e"
+	"github.com/roboconf/workbench/internal/codec/tarfile"
 	"github.com/roboconf/workbench/runtime/target/cloud/cloudtest"
 )
 
@@ -296,15 +297,8 @@ func seedOf(userData []byte, id string) (io.Reader, error) {
 	var files bytes.Buffer
 	w := tar.NewWriter(&files)
 	for name, text := range map[string][]byte{"user-data": userData, "meta-data": []byte("instance-id: " + id + "\n")} {
-		if err := w.WriteHeader(&tar.Header{
-			Name: "var/lib/cloud/seed/nocloud/" + name,
-			Mode: 0o600,
-			Size: int64(len(text)),
-		}); err != nil {
-			return nil, err
-		}
-
-		if _, err := w.Write(text); err != nil {
+		header := tar.Header{Name: "var/lib/cloud/seed/nocloud/" + name, Mode: 0o600}
+		if err := tarfile.AddBytes(w, header, text); err != nil {
 			return nil, err
 		}
 	}

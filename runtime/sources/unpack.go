@@ -3,11 +3,11 @@ package sources
 import (
 	"archive/tar"
 	"bytes"
-	"errors"
 	"io"
 	"strconv"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/codec/tarfile"
 	"github.com/roboconf/workbench/model/load"
 )
 
@@ -18,11 +18,9 @@ func (p Part) Unpack(take func(name string, executable bool, content []byte)) er
 		return err
 	}
 
-	for pack := tar.NewReader(&whole); ; {
-		h, err := pack.Next()
-		if errors.Is(err, io.EOF) {
-			return nil
-		} else if err != nil {
+	pack := tar.NewReader(&whole)
+	for h, err := range tarfile.Entries(pack) {
+		if err != nil {
 			return err
 		}
 
@@ -34,6 +32,8 @@ func (p Part) Unpack(take func(name string, executable bool, content []byte)) er
 
 		take(strings.TrimPrefix(h.Name, load.SourceFiles+"/"), h.Mode&0o100 != 0, append(data, h.Linkname...))
 	}
+
+	return nil
 }
 
 // Executable reports whether a part is a single file that may be executed.

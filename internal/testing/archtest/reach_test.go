@@ -47,7 +47,7 @@ const (
 	system = `
 		present/locale internal/sys/atomicfile internal/sys/boot internal/sys/daemon internal/sys/filelock
 		internal/sys/disk internal/sys/freeport internal/sys/linuxbin internal/secretenv internal/execwire
-		internal/sys/online internal/retry internal/sys/procstat internal/sshargs
+		internal/sys/online internal/retry internal/sys/procstat internal/sshargs internal/codec/tarfile
 		internal/sys/noprompt internal/sys/procmark internal/shellword internal/codec/wal internal/codec/jsonfile `
 	sourceParts = `
 		runtime/sources internal/gitfiles internal/parallel internal/trust internal/codec/jsoncodec runtime/lifecycle
@@ -278,6 +278,7 @@ var mayReach = []importRule{
 		github.com/fsnotify/fsnotify github.com/sahilm/fuzzy golang.org/x/image`,
 	},
 	{"internal/testing/wait", leaf, ""},
+	{"internal/codec/tarfile", leaf, ""},
 	{"internal/codec/wal", leaf, ""},
 	{"model", stdOnly, "model/source"},
 	{"model/bind", "it resolves values; check reports problems", "model model/source"},

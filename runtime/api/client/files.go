@@ -6,6 +6,7 @@ import (
 	"io"
 	"io/fs"
 
+	"github.com/roboconf/workbench/internal/codec/tarfile"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
 )
@@ -64,12 +65,9 @@ func writeContent(archive *tar.Writer, fsys fs.FS, name, digest string) error {
 	defer f.Close()
 
 	info, err := f.Stat()
-	if err == nil {
-		err = archive.WriteHeader(&tar.Header{Name: digest, Size: info.Size()})
-	}
-	if err == nil {
-		_, err = io.CopyN(archive, f, info.Size())
+	if err != nil {
+		return err
 	}
 
-	return err
+	return tarfile.Add(archive, &tar.Header{Name: digest, Size: info.Size()}, f)
 }

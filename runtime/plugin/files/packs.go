@@ -15,6 +15,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/codec/tarfile"
 	"github.com/roboconf/workbench/runtime/message"
 )
 
@@ -74,11 +75,9 @@ func readPack(pack message.File, open Opener, contents bool, visit func(message.
 		in = bufio.NewReaderSize(io.TeeReader(from, sum), 64<<10)
 	}
 
-	for archive := tar.NewReader(in); ; {
-		header, err := archive.Next()
-		if errors.Is(err, io.EOF) {
-			break
-		} else if err != nil {
+	archive := tar.NewReader(in)
+	for header, err := range tarfile.Entries(archive) {
+		if err != nil {
 			return err
 		}
 

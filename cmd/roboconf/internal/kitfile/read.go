@@ -7,7 +7,6 @@ import (
 	"context"
 	"crypto/sha256"
 	"encoding/json"
-	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -20,6 +19,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/roboconf/workbench/docker/transfer"
+	"github.com/roboconf/workbench/internal/codec/tarfile"
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
@@ -83,11 +83,8 @@ func Open(file io.ReaderAt, size int64) (*Kit, error) {
 }
 
 func (k *Kit) readTable() error {
-	for in := tar.NewReader(k.body); ; {
-		head, err := in.Next()
-		if errors.Is(err, io.EOF) && k.members[indexName] != nil {
-			return json.NewDecoder(io.LimitReader(k.members[indexName], longestIndex)).Decode(&k.Index)
-		} else if err != nil {
+	for head, err := range tarfile.Entries(tar.NewReader(k.body)) {
+		if err != nil {
 			return err
 		}
 
@@ -103,6 +100,12 @@ func (k *Kit) readTable() error {
 			k.files = append(k.files, head)
 		}
 	}
+
+	if k.members[indexName] == nil {
+		return ErrAltered
+	}
+
+	return json.NewDecoder(io.LimitReader(k.members[indexName], longestIndex)).Decode(&k.Index)
 }
 
 // IsEntry reports whether a name can be that of a project. A hidden one could become a setting of the user.

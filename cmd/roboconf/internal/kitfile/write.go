@@ -20,6 +20,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"github.com/roboconf/workbench/docker/transfer"
+	"github.com/roboconf/workbench/internal/codec/tarfile"
 )
 
 // Format is the version of the format.
@@ -84,11 +85,7 @@ func NewWriter(to io.Writer) (*Writer, error) {
 var stamp = time.Date(2020, 1, 1, 0, 0, 0, 0, time.UTC)
 
 func write(out *tar.Writer, name string, mode fs.FileMode, size int64, content io.Reader) error {
-	if err := out.WriteHeader(&tar.Header{Name: name, Size: size, Mode: int64(mode), ModTime: stamp}); err != nil {
-		return err
-	}
-	_, err := io.CopyN(out, content, size)
-	return err
+	return tarfile.Add(out, &tar.Header{Name: name, Size: size, Mode: int64(mode), ModTime: stamp}, content)
 }
 
 func writeText(out *tar.Writer, name string, text []byte) error {

@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/docker/dockerfile"
+	"github.com/roboconf/workbench/internal/codec/tarfile"
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/runtime/patch"
 )
@@ -115,7 +116,7 @@ func pack(changes []change) (archive []byte, paths []string, err error) {
 	for _, c := range changes {
 		for _, p := range c.Compiled {
 			f := c.as(p)
-			h := &tar.Header{Name: f.Path[1:], Typeflag: tar.TypeSymlink, Mode: int64(f.Mode), Linkname: f.Target}
+			h := tar.Header{Name: f.Path[1:], Typeflag: tar.TypeSymlink, Mode: int64(f.Mode), Linkname: f.Target}
 			paths = append(paths, f.Path)
 
 			if f.Kind == patch.Removed || err != nil {
@@ -125,11 +126,10 @@ func pack(changes []change) (archive []byte, paths []string, err error) {
 			if f.Kind == patch.Regular {
 				f.Content, err = os.ReadFile(f.Source)
 				h.Typeflag = tar.TypeReg
-				h.Size = int64(len(f.Content))
 			}
 
-			if err = cmp.Or(err, w.WriteHeader(h)); err == nil {
-				_, err = w.Write(f.Content)
+			if err == nil {
+				err = tarfile.AddBytes(w, h, f.Content)
 			}
 		}
 	}
