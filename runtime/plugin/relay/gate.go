@@ -21,7 +21,7 @@ const (
 // requestLine matches the beginning of a request of HTTP/1 (RFC 9112, 3).
 var requestLine = regexp.MustCompile(`^[A-Z]{3,10} /\S* HTTP/1\.[01]\r\n`)
 
-// Gate holds the new connections and the new HTTP requests of some relays.
+// Gate holds the new connections and the new HTTP requests of some relays, or of a balancer that waits at a socket.
 type Gate struct {
 	// Expected reports whether a program whose port is closed may open it soon.
 	Expected func() bool
@@ -29,6 +29,7 @@ type Gate struct {
 	mu      sync.Mutex
 	holders int
 	opened  chan struct{}          // is closed when the last holder leaves
+	socket  net.Listener           // from HoldAtSocket; is closed when the last holder leaves
 	asked   map[*visitor]time.Time // since when they wait for an answer of the program
 }
 
@@ -37,20 +38,49 @@ func (g *Gate) Hold() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
+	g.addHolder()
+}
+
+// HoldAtSocket is like Hold, for requests that wait in another program for as long as a socket listens. The first
+// holder opens the socket with listen. After an error, nothing is held.
+func (g *Gate) HoldAtSocket(listen func() (net.Listener, error)) error {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+
+	if g.socket == nil {
+		socket, err := listen()
+		if err != nil {
+			return err
+		}
+		g.socket = socket
+	}
+
+	g.addHolder()
+	return nil
+}
+
+// addHolder counts one more holder. The caller must hold g.mu.
+func (g *Gate) addHolder() {
 	g.holders++
 	if g.holders == 1 {
 		g.opened = make(chan struct{})
 	}
 }
 
-// Release ends one Hold.
+// Release ends one Hold or HoldAtSocket.
 func (g *Gate) Release() {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 
 	g.holders--
-	if g.holders == 0 {
-		close(g.opened)
+	if g.holders > 0 {
+		return
+	}
+
+	close(g.opened)
+	if g.socket != nil {
+		_ = g.socket.Close() // it is closed also after an error
+		g.socket = nil
 	}
 }
 

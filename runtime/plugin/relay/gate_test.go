@@ -1,6 +1,7 @@
 package relay
 
 import (
+	"errors"
 	"io"
 	"net"
 	"net/netip"
@@ -117,5 +118,40 @@ func TestClientWaitsOnlyForAnExpectedProgram(t *testing.T) {
 	g.serve(t.Context(), func() {})
 	if _, err := io.ReadAll(g.outside); err == nil || refusals.Load() != 3 {
 		t.Errorf("%v after %d refusals", err, refusals.Load())
+	}
+}
+
+func TestSocketListensUntilTheLastRelease(t *testing.T) {
+	var sockets []net.Listener
+	listen := func() (net.Listener, error) {
+		socket, err := net.Listen("tcp", "127.0.0.1:0")
+		sockets = append(sockets, socket)
+		return socket, err
+	}
+
+	var gate Gate
+	if err := gate.HoldAtSocket(func() (net.Listener, error) { return nil, io.EOF }); !errors.Is(err, io.EOF) {
+		t.Fatalf("got %v, want the error of listen", err)
+	}
+
+	for range 2 {
+		if err := gate.HoldAtSocket(listen); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if len(sockets) != 1 {
+		t.Fatalf("two holders opened %d sockets, want one", len(sockets))
+	}
+
+	gate.Release()
+	client, err := net.Dial("tcp", sockets[0].Addr().String())
+	if err != nil {
+		t.Fatalf("the socket is closed before the last release: %v", err)
+	}
+	defer client.Close()
+
+	gate.Release()
+	if err := sockets[0].Close(); !errors.Is(err, net.ErrClosed) {
+		t.Errorf("after the last release, Close returns %v, want %v", err, net.ErrClosed)
 	}
 }

@@ -33,13 +33,6 @@ const (
 // stream of events delays nothing. The restart of the backend waits for a slower request, in awaitRequests.
 const requestTime = time.Second
 
-// gate is the socket of one balancer. It is open while any caller holds.
-type gate struct {
-	mu      sync.Mutex
-	holders int
-	socket  net.Listener
-}
-
 // Hold makes new requests wait at the published ports and in the balancers of the machine, and returns when the quick
 // ones are answered. release lets them go, and may be called several times. After an error, nothing is held.
 func (s *Supervisor) Hold(ctx context.Context) (release func(), err error) {
@@ -48,7 +41,7 @@ func (s *Supervisor) Hold(ctx context.Context) (release func(), err error) {
 	release = sync.OnceFunc(func() {
 		s.visitors.Release()
 		for _, v := range held {
-			v.gate.release()
+			v.gate.Release()
 		}
 	})
 
@@ -66,7 +59,9 @@ func (s *Supervisor) Hold(ctx context.Context) (release func(), err error) {
 		}
 
 		if err == nil {
-			err = v.gate.hold(filepath.Join(want.call.ConfigDir, holdSocket), want.RunAs)
+			err = v.gate.HoldAtSocket(func() (net.Listener, error) {
+				return listenForBalancer(filepath.Join(want.call.ConfigDir, holdSocket), want.RunAs)
+			})
 		}
 
 		if err != nil {
@@ -86,35 +81,20 @@ func (s *Supervisor) Hold(ctx context.Context) (release func(), err error) {
 	return release, nil
 }
 
-func (g *gate) hold(path, account string) (err error) {
-	g.mu.Lock()
-	defer g.mu.Unlock()
+// listenForBalancer opens the holdSocket at path, and gives it to the account of the balancer.
+func listenForBalancer(path, account string) (net.Listener, error) {
+	_ = os.Remove(path) // an agent that was killed leaves it
 
-	if g.holders == 0 {
-		_ = os.Remove(path) // an agent that was killed leaves it
-
-		g.socket, err = net.Listen("unix", path)
-		if err != nil {
-			return err
-		}
-
-		if err := process.Own(path, account); err != nil {
-			return errors.Join(err, g.socket.Close())
-		}
+	socket, err := net.Listen("unix", path)
+	if err != nil {
+		return nil, err
 	}
 
-	g.holders++
-	return nil
-}
-
-func (g *gate) release() {
-	g.mu.Lock()
-	defer g.mu.Unlock()
-
-	g.holders--
-	if g.holders == 0 {
-		_ = g.socket.Close() // it is closed also after an error
+	if err := process.Own(path, account); err != nil {
+		return nil, errors.Join(err, socket.Close())
 	}
+
+	return socket, nil
 }
 
 // awaitAnswers waits until no recent request is at a backend. A request that has just passed the socket may have no

@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/plugin"
 	"github.com/roboconf/workbench/runtime/plugin/process"
+	"github.com/roboconf/workbench/runtime/plugin/relay"
 	"github.com/roboconf/workbench/runtime/plugin/traffic"
 )
 
@@ -28,7 +29,7 @@ type service struct {
 	tail         *tail
 	pumps        []*pump // for the program of an image
 	web          webPort
-	gate         gate
+	gate         relay.Gate // holds the requests of a balancer
 	meter        traffic.Meter
 	endChecks    func()
 	settled      chan struct{} // closed with the first state
