@@ -1,7 +1,6 @@
 package server
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -69,8 +68,12 @@ func followLogs(ctx context.Context, f deployment.Record, q api.LogQuery, send f
 		case !absent && !errors.Is(err, api.ErrUnresponsive):
 			return err
 		case !noted && !(absent && f.IsBusy()):
+			if err := f.StoredLogs(&q, send); err != nil {
+				return err
+			}
+
 			note := api.LogLine{Note: i18n.Textf("waiting for more output: %s", err)}
-			if err := cmp.Or(f.StoredLogs(&q, send), send(note)); err != nil {
+			if err := send(note); err != nil {
 				return err
 			}
 			noted = true

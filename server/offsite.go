@@ -155,7 +155,11 @@ func (g *Gateway) undeployForRestore(ctx context.Context, f deployment.Record, p
 			err = f.Manager().Operate(ctx, manager.UndeployAll{})
 		}
 
-		if err = cmp.Or(err, retry.Sleep(ctx, 200*time.Millisecond)); err != nil {
+		if err == nil {
+			err = retry.Sleep(ctx, 200*time.Millisecond)
+		}
+
+		if err != nil {
 			return i18n.Errorf("remove the machines: %w", err)
 		}
 	}

@@ -1,7 +1,6 @@
 package remote
 
 import (
-	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -138,7 +137,11 @@ func copyRollout(dir, name, to string) error {
 
 func writeFile(dir, name string, content []byte) error {
 	file := filepath.Join(dir, filepath.FromSlash(name))
-	return cmp.Or(os.MkdirAll(filepath.Dir(file), 0o700), os.WriteFile(file, content, 0o600))
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		return err
+	}
+
+	return os.WriteFile(file, content, 0o600)
 }
 
 // settingsFiles returns what a manager reads besides the model. Other environments and their targets stay at home.

@@ -239,7 +239,11 @@ func (m *Manager) copyTo(ctx context.Context, to string) error {
 
 	for _, name := range e.Files() {
 		text, err := os.ReadFile(filepath.Join(m.named.Dir, name))
-		if err = cmp.Or(err, writeFile(to, name, text)); err != nil {
+		if err != nil {
+			return err
+		}
+
+		if err := writeFile(to, name, text); err != nil {
 			return err
 		}
 	}

@@ -270,9 +270,14 @@ func changingPlan(take client.Take, change func(*api.Plan) error) client.Take {
 func changing[V any](take client.Take, change func(*V) error) client.Take {
 	return func(text json.RawMessage) error {
 		var v V
-		if err := cmp.Or(i18n.Unmarshal(text, &v), change(&v)); err != nil {
+		if err := i18n.Unmarshal(text, &v); err != nil {
 			return err
 		}
+
+		if err := change(&v); err != nil {
+			return err
+		}
+
 		return pass(v, take)
 	}
 }

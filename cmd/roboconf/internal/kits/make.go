@@ -1,7 +1,6 @@
 package kits
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -61,13 +60,7 @@ func (o choices) make(ctx context.Context, s cli.Streams, version, file string) 
 	defer os.RemoveAll(work)
 
 	m := &maker{Streams: s, file: file, work: work, index: kitfile.Index{Version: version}}
-	err = cmp.Or(os.Mkdir(m.files(""), 0o700), m.chooseCourse(o), m.chooseSamples(o.samples),
-		m.choosePackages(o.packages), m.choosePrograms(o.programs))
-	for _, dir := range o.projects {
-		err = cmp.Or(err, m.chooseProject(ctx, dir))
-	}
-
-	if err != nil {
+	if err := m.chooseContents(ctx, o); err != nil {
 		return err
 	}
 
@@ -112,6 +105,37 @@ func checkOutput(file string) error {
 	}
 
 	return errors.Join(probe.Close(), os.Remove(probe.Name()))
+}
+
+// chooseContents selects what the user has asked for, and copies its files to the work folder.
+func (m *maker) chooseContents(ctx context.Context, o choices) error {
+	if err := os.Mkdir(m.files(""), 0o700); err != nil {
+		return err
+	}
+
+	if err := m.chooseCourse(o); err != nil {
+		return err
+	}
+
+	if err := m.chooseSamples(o.samples); err != nil {
+		return err
+	}
+
+	if err := m.choosePackages(o.packages); err != nil {
+		return err
+	}
+
+	if err := m.choosePrograms(o.programs); err != nil {
+		return err
+	}
+
+	for _, dir := range o.projects {
+		if err := m.chooseProject(ctx, dir); err != nil {
+			return err
+		}
+	}
+
+	return nil
 }
 
 func (m *maker) chooseCourse(o choices) (err error) {

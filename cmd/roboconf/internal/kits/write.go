@@ -65,18 +65,24 @@ func (m *maker) addPrograms(ctx context.Context, w *kitfile.Writer) error {
 		file, err := reach.Programs(m.Report).Find(ctx, m.index.Processor, p)
 		if err != nil && p == linuxbin.Agent {
 			continue // roboconf is an agent too
-		} else if err = cmp.Or(err, linuxbin.Check(file, m.index.Processor)); err != nil {
-			return err
 		}
-
-		err = w.AddFile(path.Join(kitfile.Programs, string(p)), file, 0o755)
-		for _, system := range systems {
-			name := path.Join(kitfile.Programs, system, string(p)+"-linux-"+m.index.Processor)
-			err = cmp.Or(err, w.AddLink(name, "../"+string(p)))
-		}
-
 		if err != nil {
 			return err
+		}
+
+		if err := linuxbin.Check(file, m.index.Processor); err != nil {
+			return err
+		}
+
+		if err := w.AddFile(path.Join(kitfile.Programs, string(p)), file, 0o755); err != nil {
+			return err
+		}
+
+		for _, system := range systems {
+			name := path.Join(kitfile.Programs, system, string(p)+"-linux-"+m.index.Processor)
+			if err := w.AddLink(name, "../"+string(p)); err != nil {
+				return err
+			}
 		}
 	}
 
@@ -141,15 +147,28 @@ func (m *maker) write(ctx context.Context, e *docker.Engine, images map[string]s
 	var fingerprint string
 	err := cli.WriteWhole(m.file, func(to io.Writer) error {
 		w, err := kitfile.NewWriter(to)
-		if err = cmp.Or(err, m.addPrograms(ctx, w), m.addFiles(w)); err == nil {
-			err = m.addImages(ctx, e, w, images)
+		if err != nil {
+			return err
 		}
 
-		if err == nil {
-			fingerprint, err = w.Close(m.index)
+		if err := m.addPrograms(ctx, w); err != nil {
+			return err
 		}
 
-		return cmp.Or(err, ctx.Err())
+		if err := m.addFiles(w); err != nil {
+			return err
+		}
+
+		if err := m.addImages(ctx, e, w, images); err != nil {
+			return err
+		}
+
+		fingerprint, err = w.Close(m.index)
+		if err != nil {
+			return err
+		}
+
+		return ctx.Err()
 	})
 
 	info, missing := os.Stat(m.file)
