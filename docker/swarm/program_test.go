@@ -81,23 +81,31 @@ func TestTwoApplicationsCannotShareAName(t *testing.T) {
 
 	other.spec.Key.App = "blog"
 
-	if err := s.checkNames([]swarm.Service{{Spec: other.serviceSpec("", "", "")}}); err == nil {
-		t.Error("two applications get one name")
+	err := s.checkNames([]swarm.Service{{Spec: other.serviceSpec("", "", "")}})
+	if want := "/web2 of the application blog has the name web too"; err == nil ||
+		!strings.Contains(err.Error(), want) {
+		t.Errorf("in two applications: got %v, want an error with %q", err, want)
 	}
 }
 
 func TestSuccessorGetsThePortAndTheVolume(t *testing.T) {
-	s := imageMachine(t, "/web", "machine.volumes = data:/data", "swarm.publish = host", "machine.ports = 8080:80",
-		"engine.constraint = node.role == manager")
-	inv := newInventory(threeNodes(), nil, nil, nil)
-	inv.services = []swarm.Service{{ID: "former", Spec: s.serviceSpec("", "", inv.nodes[0].ID)}}
-	s.spec.Key.Gen++
+	for _, c := range []struct{ name, setting, conflict string }{
+		{"port", "machine.ports = 8080:80", "has given the port 8080/tcp to the service shop-web-"},
+		{"volume", "machine.volumes = data:/data", "uses its volume shop-web-data-"},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			s := imageMachine(t, "/web", c.setting, "swarm.publish = host", "engine.constraint = node.role == manager")
+			inv := newInventory(threeNodes(), nil, nil, nil)
+			inv.services = []swarm.Service{{ID: "former", Spec: s.serviceSpec("", "", inv.nodes[0].ID)}}
+			s.spec.Key.Gen++
 
-	if _, err := inv.without(nil).place(s); err == nil {
-		t.Error("two machines get one port")
-	}
+			if _, err := inv.without(nil).place(s); err == nil || !strings.Contains(err.Error(), c.conflict) {
+				t.Errorf("beside its predecessor: got %v, want an error with %q", err, c.conflict)
+			}
 
-	if _, err := inv.without([]target.Spec{{ID: "former"}}).place(s); err != nil {
-		t.Error(err)
+			if _, err := inv.without([]target.Spec{{ID: "former"}}).place(s); err != nil {
+				t.Errorf("in place of its predecessor: %v", err)
+			}
+		})
 	}
 }

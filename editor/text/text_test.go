@@ -446,6 +446,10 @@ func TestDifferenceTouchesOnlyWhatDiffers(t *testing.T) {
 	a := strings.Repeat("same\nother\n", 1000)
 	b := a[:5000] + "new\n" + a[5000:]
 	edits := Difference(a, b)
+	if got := change(edits).apply(New(a)).String(); got != b {
+		t.Fatalf("the edits %+v do not turn the first text into the second", edits)
+	}
+
 	size := 0
 	for _, e := range edits {
 		size += len(e.Old) + len(e.New)
