@@ -18,6 +18,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 )
 
 // Network is the network that the machines of a deployment share.
@@ -87,10 +88,8 @@ func (e *Engine) createNetwork(ctx context.Context, name, deployment string) err
 			return err
 		}
 
-		select {
-		case <-ctx.Done():
+		if retry.Sleep(ctx, rand.N(time.Duration(try)*pause)) != nil {
 			return err
-		case <-time.After(rand.N(time.Duration(try) * pause)):
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/roboconf/workbench/internal/codec/tarfile"
 	"github.com/roboconf/workbench/runtime/patch/tree"
 
 	"github.com/moby/moby/api/types/container"
@@ -159,10 +160,5 @@ func (c machineContainer) listCopiedFiles(ctx context.Context) ([]string, error)
 // container.
 func writeInheritedList(to *tar.Writer, names []string) error {
 	text := strings.Join(names, "\x00")
-	err := to.WriteHeader(&tar.Header{Name: tree.InheritedPrefix + rand.Text(), Mode: 0o600, Size: int64(len(text))})
-	if err == nil {
-		_, err = io.WriteString(to, text)
-	}
-
-	return err
+	return tarfile.AddBytes(to, tar.Header{Name: tree.InheritedPrefix + rand.Text(), Mode: 0o600}, []byte(text))
 }

@@ -12,7 +12,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/runtime/target"
+	"github.com/roboconf/workbench/internal/retry"
 )
 
 // ProxyName is the name of the proxy container that all deployments of one server share, and of its volume.
@@ -64,7 +64,7 @@ func (p *Proxy) Start(ctx context.Context, script string, progress Progress) err
 	for p.id == "" {
 		err := p.create(ctx, script, progress)
 		if err != nil && isConflict(err) { // another manager is creating it
-			err = target.Pause(ctx, time.Second)
+			err = retry.Sleep(ctx, time.Second)
 		}
 
 		if err = cmp.Or(err, p.refreshState(ctx)); err != nil {

@@ -15,6 +15,7 @@ import (
 	"github.com/moby/moby/client"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 )
 
 // RabbitImage returns the image for a RabbitMQ container.
@@ -170,24 +171,20 @@ func (r *Rabbit) awaitReady(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, 2*time.Minute)
 	defer cancel()
 
-	tick := time.NewTicker(200 * time.Millisecond)
-	defer tick.Stop()
-
-	for {
-		err := r.checkReady(ctx)
-		if err == nil {
-			return nil
-		}
-		if errors.Is(err, errStopped) {
-			return i18n.Errorf("%w; its last output:\n%s", err, r.lastOutput(ctx))
-		}
-
-		select {
-		case <-tick.C:
-		case <-ctx.Done():
-			return i18n.Errorf("%w; its last output:\n%s", err, r.lastOutput(context.WithoutCancel(ctx)))
-		}
+	var err error
+	finished := retry.Poll(ctx, 200*time.Millisecond, func() bool {
+		err = r.checkReady(ctx)
+		return err == nil || errors.Is(err, errStopped)
+	})
+	if err == nil {
+		return nil
 	}
+
+	if !finished {
+		ctx = context.WithoutCancel(ctx)
+	}
+
+	return i18n.Errorf("%w; its last output:\n%s", err, r.lastOutput(ctx))
 }
 
 var errStopped = i18n.Errorf("the container stopped")

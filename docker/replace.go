@@ -19,6 +19,7 @@ import (
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/internal/codec/tarfile"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/runtime/target"
@@ -156,11 +157,8 @@ func relocateArchive(to io.Writer, from io.Reader, folder string) (files int, er
 func renameEntries(to io.Writer, from io.Reader, rename func(string) string) (files int, err error) {
 	in := tar.NewReader(from)
 	out := tar.NewWriter(to)
-	for {
-		head, err := in.Next()
-		if errors.Is(err, io.EOF) {
-			return files, out.Close()
-		} else if err != nil {
+	for head, err := range tarfile.Entries(in) {
+		if err != nil {
 			return files, err
 		}
 
@@ -182,6 +180,8 @@ func renameEntries(to io.Writer, from io.Reader, rename func(string) string) (fi
 			return files, err
 		}
 	}
+
+	return files, out.Close()
 }
 
 // inheritedVolumes returns the mounts for the volumes that a new machine takes over from its predecessor. It skips the

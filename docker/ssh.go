@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/sshargs"
 	"github.com/roboconf/workbench/internal/sys/noprompt"
 )
 
@@ -33,15 +34,12 @@ func sshCommand(address string) ([]string, error) {
 		return nil, i18n.Errorf("the address of an engine over SSH must be ssh://[USER@]HOST[:PORT], without a password")
 	}
 
-	command := []string{"ssh", "-T", "-o", "BatchMode=yes", "-o", "ConnectTimeout=10"}
+	command := append([]string{"ssh", "-T"}, sshargs.Options("BatchMode=yes", "ConnectTimeout=10")...)
 	if u.User != nil {
 		command = append(command, "-l", u.User.Username())
 	}
 
-	if u.Port() != "" {
-		command = append(command, "-p", u.Port())
-	}
-
+	command = append(command, sshargs.Flag("-p", u.Port())...)
 	command = append(command, "--", u.Hostname(), "docker")
 	if socket := strings.TrimSuffix(u.Path, "/"); socket != "" {
 		// The path is quoted, because the remote shell parses it.

@@ -5,7 +5,6 @@ import (
 	"cmp"
 	"context"
 	_ "embed"
-	"errors"
 	"io"
 	"path"
 	"slices"
@@ -17,6 +16,7 @@ import (
 	"github.com/moby/moby/api/types/mount"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/internal/codec/tarfile"
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -183,17 +183,18 @@ func (plan *backupPlan) addLayers(ctx context.Context, m machineContainer) error
 	}
 
 	return m.withDataFolder(ctx, func(archive io.Reader) error {
-		for in := tar.NewReader(archive); ; {
-			switch head, err := in.Next(); {
-			case errors.Is(err, io.EOF):
-				return nil
-			case err != nil:
+		for head, err := range tarfile.Entries(tar.NewReader(archive)) {
+			if err != nil {
 				return err
-			case head.Typeflag != tar.TypeDir:
+			}
+
+			if head.Typeflag != tar.TypeDir {
 				add(target.BackupDataDir, keptFolder{folder: dataFolder})
-				return nil
+				break
 			}
 		}
+
+		return nil
 	})
 }
 

@@ -16,6 +16,7 @@ import (
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/client"
 
+	"github.com/roboconf/workbench/internal/codec/tarfile"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/target"
@@ -215,28 +216,31 @@ func (c machineContainer) withWrittenArchive(ctx context.Context, do func(*io.Se
 
 // filterArchive copies the entries of an archive that keep accepts, with the changes that it makes.
 func filterArchive(to *tar.Writer, from io.Reader, keep func(*tar.Header) (bool, error)) error {
-	for in := tar.NewReader(from); ; {
-		head, err := in.Next()
-		if errors.Is(err, io.EOF) {
-			return nil
-		}
-
-		kept := false
-		if err == nil {
-			kept, err = keep(head)
-		}
-
-		if kept && err == nil {
-			head.Format = tar.FormatPAX
-			if err = to.WriteHeader(head); err == nil {
-				_, err = io.Copy(to, in)
-			}
-		}
-
+	in := tar.NewReader(from)
+	for head, err := range tarfile.Entries(in) {
 		if err != nil {
 			return err
 		}
+
+		kept, err := keep(head)
+		if err != nil {
+			return err
+		}
+		if !kept {
+			continue
+		}
+
+		head.Format = tar.FormatPAX
+		if err := to.WriteHeader(head); err != nil {
+			return err
+		}
+
+		if _, err := io.Copy(to, in); err != nil {
+			return err
+		}
 	}
+
+	return nil
 }
 
 // restoreWritten copies the written files of the previous machine at the same path into a new container. It reports
@@ -268,18 +272,17 @@ func (h *Handler) restoreWritten(ctx context.Context, c machineContainer) (resto
 		}
 		defer got.Content.Close()
 
-		for saved := tar.NewReader(got.Content); ; {
-			head, err := saved.Next()
-			if errors.Is(err, io.EOF) {
-				return nil
-			} else if err == nil && head.Typeflag == tar.TypeReg {
+		saved := tar.NewReader(got.Content)
+		for head, err := range tarfile.Entries(saved) {
+			if err == nil && head.Typeflag == tar.TypeReg {
 				err = c.mergeArchive(ctx, saved)
 			}
-
 			if err != nil {
 				return err
 			}
 		}
+
+		return nil
 	})
 }
 

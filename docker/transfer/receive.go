@@ -12,6 +12,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/roboconf/workbench/internal/codec/tarfile"
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
@@ -110,9 +111,5 @@ func writeJSON[T any](out *tar.Writer, name string, value T) error {
 }
 
 func writeFile(out *tar.Writer, name string, size int64, content io.Reader) error {
-	if err := out.WriteHeader(&tar.Header{Name: name, Size: size, Mode: 0o644}); err != nil {
-		return err
-	}
-	_, err := io.CopyN(out, content, size)
-	return err
+	return tarfile.Add(out, &tar.Header{Name: name, Size: size, Mode: 0o644}, content)
 }

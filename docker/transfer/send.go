@@ -9,7 +9,6 @@ import (
 	"bytes"
 	"cmp"
 	"encoding/json"
-	"errors"
 	"io"
 	"path"
 
@@ -17,6 +16,7 @@ import (
 	"github.com/opencontainers/go-digest"
 	ocispec "github.com/opencontainers/image-spec/specs-go/v1"
 
+	"github.com/roboconf/workbench/internal/codec/tarfile"
 	"github.com/roboconf/workbench/internal/i18n"
 
 	_ "crypto/sha256" // for digest
@@ -109,11 +109,8 @@ func (saved savedImage) toImage(files map[string]*io.SectionReader) (Image, erro
 func indexArchive(archive *io.SectionReader) (map[string]*io.SectionReader, error) {
 	files := map[string]*io.SectionReader{}
 	links := map[string]string{}
-	for in := tar.NewReader(archive); ; {
-		head, err := in.Next()
-		if errors.Is(err, io.EOF) {
-			break
-		} else if err != nil {
+	for head, err := range tarfile.Entries(tar.NewReader(archive)) {
+		if err != nil {
 			return nil, err
 		}
 

@@ -12,6 +12,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/internal/sys/boot"
+	"github.com/roboconf/workbench/internal/sys/procstat"
 	"github.com/roboconf/workbench/runtime/message"
 )
 
@@ -46,11 +47,8 @@ func systemBootID() string {
 		return "" // The ID is unknown, so every start of the agent counts as a reboot.
 	}
 
-	if stat, err := os.ReadFile("/proc/1/stat"); err == nil {
-		// The program name in parentheses may contain anything. The start time is the 20th field after it.
-		if words := strings.Fields(string(stat[strings.LastIndexByte(string(stat), ')')+1:])); len(words) > 19 {
-			id += "." + words[19]
-		}
+	if stat, err := procstat.Read(1); err == nil {
+		id += "." + stat.StartTime
 	}
 
 	return id

@@ -10,11 +10,11 @@ import (
 	"sync/atomic"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/agent"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/patch"
 	"github.com/roboconf/workbench/runtime/plugin"
-	"github.com/roboconf/workbench/runtime/plugin/process"
 	"github.com/roboconf/workbench/runtime/plugin/service"
 )
 
@@ -161,7 +161,7 @@ func (p *programRunner) awaitWorstOutcome(
 
 // awaitOutcome waits until a program is no longer starting, then waits for its process.
 func (p *programRunner) awaitOutcome(ctx context.Context, prog agent.Program, checked bool) (o patch.Outcome) {
-	process.Until(ctx, func() bool {
+	retry.Until(ctx, func() bool {
 		if prog.Phase != agent.ProgramIdle {
 			prog = p.refresh(ctx, prog)
 		}

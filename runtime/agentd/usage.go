@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/plugin/process"
 	"github.com/roboconf/workbench/runtime/plugin/service"
@@ -78,10 +79,7 @@ func (h *effectHandler) measureUsage(ctx context.Context, last *usageSample) *me
 		before = h.sampleUsage(supervisor)
 	}
 
-	select {
-	case <-ctx.Done():
-	case <-time.After(shortestPeriod - time.Since(before.at)):
-	}
+	_ = retry.Sleep(ctx, shortestPeriod-time.Since(before.at))
 
 	*last = h.sampleUsage(supervisor)
 	return &message.UsageReport{Loads: last.loadsSince(before), Backends: supervisor.Backends()}

@@ -14,6 +14,7 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
@@ -282,7 +283,7 @@ func (p *Provider) FollowLog(ctx context.Context, app string, st manager.Status,
 			onLines(api.AgentLine{Time: l.Time, Path: st.Path, Text: l.Text})
 		})
 
-		if target.Pause(ctx, time.Second) != nil {
+		if retry.Sleep(ctx, time.Second) != nil {
 			return
 		}
 	}

@@ -110,9 +110,6 @@ func (d *Daemon) StopWith(ctx context.Context, signal string, grace time.Duratio
 	return true, nil
 }
 
-// Until calls retry.Until.
-func Until(ctx context.Context, condition func() bool) bool { return retry.Until(ctx, condition) }
-
 // Shell returns the program and the arguments that run a command line. It prefers bash, which replaces itself with a
 // single command (Debian's dash does not), and keeps variables with names such as "max-size".
 func Shell(line string) (path string, args []string) {

@@ -14,9 +14,9 @@ import (
 
 	"github.com/roboconf/workbench/docker"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/retry"
 	"github.com/roboconf/workbench/runtime/platform/container/front"
 	"github.com/roboconf/workbench/runtime/platform/ingress"
-	"github.com/roboconf/workbench/runtime/target"
 )
 
 const (
@@ -119,7 +119,7 @@ func (s Site) awaitCertificates(ctx context.Context, p *docker.Proxy, f siteFile
 				name, docker.ProxyName)
 		}
 
-		if err = cmp.Or(err, target.Pause(ctx, pollInterval)); err != nil {
+		if err = cmp.Or(err, retry.Sleep(ctx, pollInterval)); err != nil {
 			return err
 		}
 	}
