@@ -213,21 +213,30 @@ func (c machineContainer) withDataFolder(ctx context.Context, do func(io.Reader)
 // meantime.
 func (s *stage) Collect(ctx context.Context, o target.CollectOptions) (target.Collected, error) {
 	volumes, err := s.engine.Volumes(ctx, s.app.Domain)
-	machines, listErr := s.listMachines(ctx)
-	volumes = slices.DeleteFunc(volumes, func(v Volume) bool { return v.App != s.app.App })
+	if err != nil {
+		return target.Collected{}, err
+	}
 
+	machines, err := s.listMachines(ctx)
+	if err != nil {
+		return target.Collected{}, err
+	}
+
+	volumes = slices.DeleteFunc(volumes, func(v Volume) bool { return v.App != s.app.App })
 	plan := collectVolumes(volumes, machines)
-	err = cmp.Or(err, plan.addWaiting(s.handler, s.app, machines))
+	if err := plan.addWaiting(s.handler, s.app, machines); err != nil {
+		return target.Collected{}, err
+	}
+
 	for _, m := range machines {
 		plan.flushMachine(ctx, m, o.Instances)
 		plan.omitHostPaths(m)
-		err = cmp.Or(err, plan.addLayers(ctx, m))
+		if err := plan.addLayers(ctx, m); err != nil {
+			return target.Collected{}, err
+		}
 	}
 
-	if err = cmp.Or(err, listErr); err == nil {
-		err = s.copyAll(ctx, plan, o)
-	}
-
+	err = s.copyAll(ctx, plan, o)
 	return target.Collected{Parts: plan.parts, Unsaved: plan.unsaved, Omitted: plan.omitted}, err
 }
 

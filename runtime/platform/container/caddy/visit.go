@@ -119,7 +119,11 @@ func (s Site) awaitCertificates(ctx context.Context, p *docker.Proxy, f siteFile
 				name, docker.ProxyName)
 		}
 
-		if err = cmp.Or(err, retry.Sleep(ctx, pollInterval)); err != nil {
+		if err != nil {
+			return err
+		}
+
+		if err := retry.Sleep(ctx, pollInterval); err != nil {
 			return err
 		}
 	}
