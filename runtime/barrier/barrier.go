@@ -42,6 +42,9 @@ type agentState struct {
 const maxMisses = 3
 
 // Barrier records the versions of exports, and which agents have applied them. The zero value is an empty barrier.
+//
+// Invariants: an agent has at most one open question. If its match is at least the clock of a topic, its instances have
+// applied every version of that topic that an exporter has reported.
 type Barrier struct {
 	clock   uint64
 	members map[Agent]agentState
