@@ -4,12 +4,10 @@ import (
 	"cmp"
 	"fmt"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/api/planline"
 )
 
 // ShortCommit returns the start of the name of a commit, with + if the files differed from it; "" for none.
@@ -29,39 +27,6 @@ func Commit(o api.Origin) i18n.Text {
 		return i18n.Textf("%s %s, with uncommitted changes", fmt.Sprintf("%.7s", o.Commit), o.Subject)
 	}
 	return i18n.Raw(ShortCommit(o) + " " + o.Subject)
-}
-
-// ChangedValue returns a text such as "Worker.flour: 1 -> 2 (/w1/worker)".
-func ChangedValue(v api.ValueChange) i18n.Text {
-	shown := func(value string, absent api.Change) i18n.Text {
-		switch quoted := strconv.Quote(value); {
-		case v.Change == absent:
-			return "(not set)"
-		case v.Secret:
-			return "(hidden)"
-		case value == "" || len(quoted) > len(value)+2 || strings.Contains(value, " "):
-			return i18n.Raw(quoted)
-		}
-
-		return i18n.Raw(value)
-	}
-
-	old := shown(v.Old, api.ChangeAdded)
-	next := shown(v.New, api.ChangeRemoved)
-	return i18n.Textf("%s: %s -> %s (%s)", v.Name, old, next, api.Few(v.Of))
-}
-
-// ChangedValues returns the lines of a plan for the first of its values.
-func ChangedValues(list []api.ValueChange) (lines []planline.Line) {
-	const limit = 8
-	for n, v := range list {
-		if n == limit && len(list) > limit+1 {
-			return append(lines, planline.Notef("other values that change: %d", len(list)-limit))
-		}
-		lines = append(lines, planline.Notef(ChangedValue(v)))
-	}
-
-	return lines
 }
 
 // DiffLine is a line of a diff. Its text may have the control characters of a file.
@@ -112,7 +77,7 @@ func Diff(d api.Diff) (lines []DiffLine) {
 	add(DiffMissing, diffGap(d))
 
 	for _, v := range d.Values {
-		add(DiffPlain, ChangedValue(v))
+		add(DiffPlain, v.Words())
 	}
 
 	kinds := map[byte]DiffKind{'@': DiffHunk, '\\': DiffHunk, '+': DiffAdded, '-': DiffRemoved}

@@ -97,12 +97,3 @@ func ReleaseSummary(r api.Release) i18n.Text {
 
 	return i18n.Join(" ", i18n.Raw(ShortCommit(r.Origin)), what)
 }
-
-// Return says which release a plan returns to.
-func Return(v api.AppVersion) i18n.Text {
-	if v.Plan == "" {
-		return i18n.Textf("this returns to release %d, the version of %s", v.Release, v.Time())
-	}
-	return i18n.Textf("this returns to release %d, the version of %s, applied by %s with the plan %s",
-		v.Release, v.Time(), v.By, v.Plan)
-}

@@ -4,8 +4,11 @@ import (
 	"net/url"
 	"path"
 	"regexp"
+	"strconv"
 	"strings"
 	"unicode"
+
+	"github.com/roboconf/workbench/internal/i18n"
 )
 
 // Origin is the state of the project from which a client has sent a release. It is not verified.
@@ -82,6 +85,26 @@ type ValueChange struct {
 	Old    string   `json:"old,omitempty"`    // its former value
 	New    string   `json:"new,omitempty"`    // its new value
 	Secret bool     `json:"secret,omitempty"` // both values are left out, because one is a secret or looks like one
+}
+
+// Words describes the change for users, as in "Worker.flour: 1 -> 2 (/w1/worker)".
+func (v ValueChange) Words() i18n.Text {
+	shown := func(value string, absent Change) i18n.Text {
+		switch quoted := strconv.Quote(value); {
+		case v.Change == absent:
+			return "(not set)"
+		case v.Secret:
+			return "(hidden)"
+		case value == "" || len(quoted) > len(value)+2 || strings.Contains(value, " "):
+			return i18n.Raw(quoted)
+		}
+
+		return i18n.Raw(value)
+	}
+
+	old := shown(v.Old, ChangeAdded)
+	next := shown(v.New, ChangeRemoved)
+	return i18n.Textf("%s: %s -> %s (%s)", v.Name, old, next, Few(v.Of))
 }
 
 // FileDiff is a file with another content or mode.

@@ -97,6 +97,19 @@ func (f *Record) compareWithCurrent(c *Plan, files release.Choice) {
 	}
 }
 
+// changedValueLines returns the lines of a plan that name the first changed values and count the others.
+func changedValueLines(list []api.ValueChange) (lines []planline.Line) {
+	const limit = 8
+	for n, v := range list {
+		if n == limit && len(list) > limit+1 {
+			return append(lines, planline.Notef("other values that change: %d", len(list)-limit))
+		}
+		lines = append(lines, planline.Notef(v.Words()))
+	}
+
+	return lines
+}
+
 // useLines returns the lines about the host of the manager: the new ones, and those that were allowed before.
 func (c Plan) useLines() (fresh, allowed []planline.Line) {
 	add := func(text i18n.Text, isNew bool) {

@@ -17,7 +17,6 @@ import (
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/load"
-	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/deployment/release"
@@ -122,7 +121,7 @@ func (c Plan) Lines() (lines []planline.Line) {
 		}
 	}
 
-	lines = append(lines, present.ChangedValues(c.values)...)
+	lines = append(lines, changedValueLines(c.values)...)
 	for _, i := range c.Images {
 		lines = append(lines, planline.Additionf(i))
 	}

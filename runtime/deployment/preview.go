@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/internal/trust"
-	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/api/planline"
@@ -198,7 +198,7 @@ func (f *Record) complete(
 
 	if r := files.Target; r != nil {
 		c.version = &api.AppVersion{Release: r.Number, Applied: r.Applied, By: r.By, Plan: r.Plan}
-		c.Notes = append(slices.Clip(c.Notes), planline.Notef(present.Return(*c.version)))
+		c.Notes = append(slices.Clip(c.Notes), planline.Notef(returnNote(*c.version)))
 		if r.Result == api.ReleaseFailed || r.Result == api.ReleaseAborted {
 			c.Notes = append(c.Notes, planline.Warningf(r.Outcome()))
 		}
@@ -210,4 +210,13 @@ func (f *Record) complete(
 	c.untrusted, err = trusted.Missing(source, c.Uses)
 
 	return err
+}
+
+// returnNote says which release a plan returns to.
+func returnNote(v api.AppVersion) i18n.Text {
+	if v.Plan == "" {
+		return i18n.Textf("this returns to release %d, the version of %s", v.Release, v.Time())
+	}
+	return i18n.Textf("this returns to release %d, the version of %s, applied by %s with the plan %s",
+		v.Release, v.Time(), v.By, v.Plan)
 }
