@@ -6,9 +6,9 @@ import (
 	"testing"
 	"testing/fstest"
 
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/internal/testing/english"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // The same code in both pages shows that a new variable or default is not forgotten.

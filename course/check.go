@@ -7,11 +7,11 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/near"
 	"github.com/roboconf/workbench/model/rollout"
-	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/simulator/scenario"

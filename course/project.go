@@ -6,8 +6,8 @@ import (
 	"regexp"
 
 	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // Practice is the name of the environment that an exercise can have on the engine of the student.

@@ -13,7 +13,7 @@ import (
 )
 
 func catalogueFiles() []string {
-	files, _ := filepath.Glob("../present/locale/french/*.txt")
+	files, _ := filepath.Glob("../internal/locale/french/*.txt")
 	return files
 }
 

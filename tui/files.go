@@ -16,8 +16,8 @@ import (
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/source"
-	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/tui/pane"
 )
 

@@ -10,9 +10,9 @@ import (
 	uv "github.com/charmbracelet/ultraviolet"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/internal/testing/golden"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/tui/overlay"
 	"github.com/roboconf/workbench/tui/pane"
 )
@@ -115,7 +115,7 @@ func TestActionsSpeakFrenchOnPlainKeys(t *testing.T) {
 		for _, a := range p.actions {
 			for _, title := range p.titles[a.ID] {
 				if !HasFrench(title) {
-					t.Errorf("%s: %s has no French title: write that of %q into present/locale/french",
+					t.Errorf("%s: %s has no French title: write that of %q into internal/locale/french",
 						p.title, a.ID, title)
 				}
 			}

@@ -18,13 +18,13 @@ import (
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/internal/gitfiles"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/properties"
 	"github.com/roboconf/workbench/model/source"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // dockerfileOf returns the name of the generated Dockerfile of an application.

@@ -12,10 +12,10 @@ import (
 
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/textfile"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // Change is the result of a draft.

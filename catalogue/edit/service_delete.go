@@ -9,6 +9,7 @@ import (
 
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/internal/gitfiles"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/bind"
 	"github.com/roboconf/workbench/model/diag"
@@ -16,7 +17,6 @@ import (
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/packages"
 	"github.com/roboconf/workbench/model/services"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // Delete removes a service with all that is only there for it. The code of the user stays.

@@ -12,8 +12,8 @@ import (
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // Summary returns the lines that describe a conversion: its services, their mounts, and the findings.

@@ -6,8 +6,8 @@ import (
 
 	"github.com/roboconf/workbench/editor/compose"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 func TestSummaryInFrench(t *testing.T) {

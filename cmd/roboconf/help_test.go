@@ -11,8 +11,8 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/help"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // Every text of the help has its French, which names the same flags and variables, and no French is left over.
@@ -38,7 +38,7 @@ func TestHelpHasItsFrench(t *testing.T) {
 	}
 
 	if missing.Len() > 0 {
-		t.Errorf("write the French of these texts into a file of present/locale/french/help, after the tab; "+
+		t.Errorf("write the French of these texts into a file of internal/locale/french/help, after the tab; "+
 			"long lines are wrapped when they are shown:\n%s", &missing)
 	}
 

@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/course"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // Kind is the kind of an instruction.

@@ -8,9 +8,9 @@ import (
 	"github.com/roboconf/workbench/editor/lsp/rpc"
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // actionKinds are the kinds of actions in the protocol.

@@ -12,8 +12,8 @@ import (
 
 	"github.com/roboconf/workbench/editor/lsp/protocol"
 	"github.com/roboconf/workbench/editor/lsp/rpc"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // maxDiagnostics is the maximum number of diagnostics that are sent for one file, the most severe first. Clients become

@@ -15,8 +15,8 @@ import (
 	"github.com/roboconf/workbench/editor/lsp/rpc"
 	"github.com/roboconf/workbench/editor/names"
 	"github.com/roboconf/workbench/editor/refactor"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/source"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 func prepareRename(q *query, p protocol.TextDocumentPositionParams) (*protocol.PrepareRenameResult, error) {

@@ -10,8 +10,8 @@ import (
 
 	"github.com/roboconf/workbench/editor/text"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/properties"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // Changed returns the names of the files that differ between two sets, sorted.

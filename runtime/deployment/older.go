@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/runtime/api/planline"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )

@@ -6,8 +6,8 @@ import (
 	"sync"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // wordsFile is the module that gives the page its own words.

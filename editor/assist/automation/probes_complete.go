@@ -7,10 +7,10 @@ import (
 	"github.com/roboconf/workbench/editor/assist/render"
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/probe"
 	"github.com/roboconf/workbench/model/source"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // probeWriter collects the completions in a probe file.

@@ -6,9 +6,9 @@ import (
 
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/probe"
 	"github.com/roboconf/workbench/model/rule"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 var (

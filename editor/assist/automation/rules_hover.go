@@ -7,8 +7,8 @@ import (
 	"github.com/roboconf/workbench/editor/assist/render"
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/rule"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // keywords describes the keywords of rules.

@@ -3,7 +3,7 @@ package graph
 import (
 	"github.com/roboconf/workbench/editor/assist/render"
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/internal/locale"
 )
 
 func (p *page) translate(text i18n.Text, args ...any) string {

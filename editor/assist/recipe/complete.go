@@ -6,9 +6,9 @@ import (
 
 	"github.com/roboconf/workbench/editor/assist/render"
 	"github.com/roboconf/workbench/editor/langquery"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/source"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // Complete returns environment variables of the recipe, parameters of a class, or tags of a template.

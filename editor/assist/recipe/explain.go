@@ -6,8 +6,8 @@ import (
 	"github.com/roboconf/workbench/editor/assist/render"
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/recipe"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // constants describes the variables that every recipe gets (PL-35, PL-37, PL-41).

@@ -10,10 +10,10 @@ import (
 	"github.com/roboconf/workbench/editor/assist/render"
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/recipe"
 	"github.com/roboconf/workbench/model/source"
 	"github.com/roboconf/workbench/model/syntax"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // Script is the language of the files of recipes: scripts, templates, manifests.

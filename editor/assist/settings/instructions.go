@@ -9,8 +9,8 @@ import (
 	"github.com/roboconf/workbench/editor/assist/render"
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/recipe"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // Instructions is the language of instructions.properties, the recipe of the installer "file" (PL-60).

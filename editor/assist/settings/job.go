@@ -7,8 +7,8 @@ import (
 
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/job"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // Job is the language of scheduler/NAME.properties, which runs a command at certain times.

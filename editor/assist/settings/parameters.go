@@ -7,9 +7,9 @@ import (
 	"github.com/roboconf/workbench/editor/assist/render"
 	"github.com/roboconf/workbench/editor/langquery"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model"
 	"github.com/roboconf/workbench/model/probe"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // Parameters is the language of Component.measures.properties, the parameters of a probe (PRB-15).

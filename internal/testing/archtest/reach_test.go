@@ -45,7 +45,7 @@ const (
 		github.com/go-logr/... github.com/opencontainers/... go.opentelemetry.io/... `
 	clouds = "runtime/target runtime/target/cloud internal/config/targetkeys model model/diag model/source "
 	system = `
-		present/locale internal/sys/atomicfile internal/sys/boot internal/sys/daemon internal/sys/filelock
+		internal/locale internal/sys/atomicfile internal/sys/boot internal/sys/daemon internal/sys/filelock
 		internal/sys/disk internal/sys/freeport internal/sys/linuxbin internal/secretenv internal/execwire
 		internal/sys/online internal/retry internal/sys/procstat internal/sshargs internal/codec/tarfile
 		internal/sys/noprompt internal/sys/procmark internal/shellword internal/codec/wal internal/codec/jsonfile `
@@ -60,7 +60,7 @@ const (
 		go.etcd.io/bbolt golang.org/x/sys `
 	fixtures = sourceParts + `
 		internal/codec/javaprops internal/codec/jsonfile internal/testing/wait internal/notify/...
-		internal/secret internal/trust internal/proxy present runtime/... samples
+		internal/secret internal/trust internal/proxy runtime/... samples
 		github.com/emersion/... go.etcd.io/bbolt golang.org/x/sys go.yaml.in/yaml/v4
 		golang.org/x/crypto `
 	apiTypes = scripts + settings + `
@@ -218,10 +218,11 @@ var mayReach = []importRule{
 	{
 		"cmd/roboconf/internal/help",
 		"it knows no command",
-		"model/source model/diag present/locale github.com/spf13/...",
+		"model/source model/diag internal/locale github.com/spf13/...",
 	},
 	{"docs/start", leaf, ""},
 	{"internal/config", "checks and commands share it, so it only reads files", settings},
+	{"internal/locale", "it has the catalogue, and knows no value", "model/source model/diag"},
 	{"internal/sys/daemon", leaf, ""},
 	{
 		"cmd/roboconf/internal/doctor",
@@ -352,7 +353,6 @@ var mayReach = []importRule{
 		runtime/target/userdata runtime/plugin/... runtime/agentd/... runtime/bus/reconnect
 		github.com/rabbitmq/amqp091-go`},
 	{"present", "it words the values of the API, for all clients", apiTypes},
-	{"present/locale", "it has the catalogue, and knows no value", "model/source model/diag"},
 	{"runtime/api/planline", leaf, ""},
 	{"runtime/plan/deployed", "it converts values of the API for the planner", apiTypes},
 	{"runtime/status", "clients import it, so it has values only", values + scripts},
@@ -392,7 +392,7 @@ var mayReach = []importRule{
 	{
 		"runtime/deployment", "it selects the broker and the machines of one host, and connects them for cmd",
 		sourceParts + language + machines + engine + `
-		github.com/emersion/... internal/codec/javaprops present runtime/... docker docker/aptconfig docker/hostimage samples
+		github.com/emersion/... internal/codec/javaprops runtime/... docker docker/aptconfig docker/hostimage samples
 		docker/hostport
 		golang.org/x/crypto go.etcd.io/bbolt github.com/fsnotify/fsnotify
 		editor/watch golang.org/x/sys internal/notify/...

@@ -36,7 +36,7 @@ func loadVocabulary(t testing.TB) vocabulary {
 	t.Helper()
 
 	loading.Do(func() {
-		files, _ := filepath.Glob(filepath.Join(testenv.Path(t, "present/locale/french"), "*.txt")) // a valid pattern
+		files, _ := filepath.Glob(filepath.Join(testenv.Path(t, "internal/locale/french"), "*.txt")) // a valid pattern
 		var catalogue strings.Builder
 		for _, file := range files {
 			text, err := os.ReadFile(file)
@@ -50,7 +50,7 @@ func loadVocabulary(t testing.TB) vocabulary {
 	})
 
 	if len(loaded.english) == 0 {
-		t.Fatal("present/locale/french could not be read")
+		t.Fatal("internal/locale/french could not be read")
 	}
 
 	return loaded

@@ -12,8 +12,8 @@ import (
 
 	"github.com/roboconf/workbench/internal/config"
 	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/properties"
-	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/platform/price"
 	"github.com/roboconf/workbench/runtime/target"

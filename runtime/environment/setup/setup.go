@@ -17,8 +17,8 @@ import (
 
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/target"
 )

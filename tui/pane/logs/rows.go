@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/tui/live"
 	"github.com/roboconf/workbench/tui/pane"
 	"github.com/roboconf/workbench/tui/theme"

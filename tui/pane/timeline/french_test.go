@@ -8,10 +8,10 @@ import (
 	"time"
 
 	"github.com/roboconf/workbench/internal/cell"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
-	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/runtime/fault"
 	"github.com/roboconf/workbench/runtime/operation"
 	"github.com/roboconf/workbench/simulator"
@@ -25,7 +25,7 @@ import (
 func TestOperationsAndFaultsInFrench(t *testing.T) {
 	for _, format := range append(operation.Table().Formats(), fault.Table().Formats()...) {
 		if locale.In(diag.French, format) == format.String() {
-			t.Errorf("%q has no French: write it into present/locale/french", format)
+			t.Errorf("%q has no French: write it into internal/locale/french", format)
 		}
 	}
 }

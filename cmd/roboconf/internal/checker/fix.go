@@ -16,11 +16,11 @@ import (
 	"github.com/roboconf/workbench/editor/refactor"
 	"github.com/roboconf/workbench/editor/workspace"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/check"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/model/source"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // rounds limits how often fixes are applied, because one fix can reveal another problem, and overlapping fixes need

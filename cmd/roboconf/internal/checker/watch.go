@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"github.com/roboconf/workbench/editor/watch"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // Watch returns a channel that receives a value when files may have changed.

@@ -11,8 +11,8 @@ import (
 	"github.com/charmbracelet/x/term"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/internal/sanitize"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // Results go to out. Progress and summaries go to err, so that the output of every command can be piped. An error is

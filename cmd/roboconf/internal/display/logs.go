@@ -4,7 +4,7 @@ import (
 	"fmt"
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/cli"
-	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/runtime/api"
 )
 

@@ -11,9 +11,9 @@ import (
 	"github.com/rivo/uniseg"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/diag"
 	"github.com/roboconf/workbench/model/source"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // Part is a part of an excerpt that can have a look of its own.

@@ -1,6 +1,6 @@
 // Package help writes the help of commands in the language of the user.
 //
-// Commands describe themselves in plain English strings. Each whole string is a key of present/locale/french/help.
+// Commands describe themselves in plain English strings. Each whole string is a key of internal/locale/french/help.
 // Of an example only the comments are translated, and of a usage line the words in capitals.
 package help
 
@@ -15,8 +15,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // Translator returns a text of the help in another language.

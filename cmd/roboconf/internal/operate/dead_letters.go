@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/display"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/reach"
 	"github.com/roboconf/workbench/internal/i18n"
-	"github.com/roboconf/workbench/present/locale"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 )

@@ -18,8 +18,8 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/userconfig"
 	"github.com/roboconf/workbench/course"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/present/locale"
 	"github.com/roboconf/workbench/tui"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"github.com/roboconf/workbench/cmd/roboconf/internal/checker"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // annotations is how many annotations of one level GitHub shows per step. It silently drops the others.

@@ -9,8 +9,8 @@ import (
 	"github.com/roboconf/workbench/cmd/roboconf/internal/checker"
 	"github.com/roboconf/workbench/cmd/roboconf/internal/excerpt"
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/locale"
 	"github.com/roboconf/workbench/model/diag"
-	"github.com/roboconf/workbench/present/locale"
 )
 
 // levelTexts are the numbers of findings of each level.

@@ -51,7 +51,7 @@ func TestEveryTextHasItsFrench(t *testing.T) {
 	}
 
 	if missing.Len() > 0 {
-		t.Errorf("write the French of these texts into a file of present/locale/french, after the tab:\n%s", &missing)
+		t.Errorf("write the French of these texts into a file of internal/locale/french, after the tab:\n%s", &missing)
 	}
 
 	for text := range frenchTexts() {

@@ -50,7 +50,7 @@ func TestSamplesAndExercisesHaveFrenchComments(t *testing.T) {
 			text, err := fs.ReadFile(root, name)
 			comments := comment.FindAllString(File(diag.French, string(text)), -1)
 			for _, phrase := range english.Find(t, strings.Join(comments, "\n")) {
-				t.Errorf("%s: translate in present/locale/french/files: %s", name, phrase)
+				t.Errorf("%s: translate in internal/locale/french/files: %s", name, phrase)
 			}
 
 			return err
