@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/deployment/removal"
+	"github.com/roboconf/workbench/runtime/deployment/website"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 )
@@ -66,7 +67,7 @@ type perApp struct {
 	releases  *release.Tracker[Plan]
 	removal   *removal.State
 	bill      atomic.Pointer[datedBill]
-	proxy     siteState
+	site      *website.Keeper
 	attending atomic.Int32 // clients, see Attach
 
 	writerAlarm atomic.Pointer[i18n.Text] // see watchWriters
@@ -164,7 +165,9 @@ func (s *Running) choose(a Application) (*Running, error) {
 		}
 
 		r = &perApp{output: output, actions: actions, removal: removal.NewState()}
-		r.releases = (&Running{Application: a, perApp: r, shared: s.shared}).newTracker()
+		opened := &Running{Application: a, perApp: r, shared: s.shared}
+		r.releases = opened.newTracker()
+		r.site = website.NewKeeper(tracked{opened}, opened.Current().siteStore(), opened.progress, s.log)
 		s.apps[a.Number] = r
 	}
 
@@ -256,7 +259,7 @@ func (s *Running) remove(ctx context.Context, progress removal.Progress) error {
 		s.forgetTargets(ctx, app.Graph)
 	}
 
-	if err := s.removeSite(ctx); err != nil {
+	if err := s.site.Remove(ctx); err != nil {
 		return err
 	}
 

@@ -516,7 +516,7 @@ func (f Record) RecordedStatus() api.Status {
 		Environment: f.Environment,
 		Machines:    string(f.Machines),
 		Recipes:     f.Recipes,
-		Endpoint:    f.siteURL(),
+		Endpoint:    f.siteStore().URL(),
 		Broker:      api.BrokerInfo{Kind: string(f.Broker), Address: f.Address, State: state, Next: next},
 		Instances:   []api.Instance{},
 	}

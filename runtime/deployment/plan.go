@@ -82,7 +82,7 @@ type Plan struct {
 	fillsVolumes      bool                   // see movesFilesIntoVolumes
 	rollsBack         bool                   // see planRollback
 	rollbackWarnings  []i18n.Text            // what it cannot undo, if it is a rollback
-	setsSite          bool                   // see applySite
+	setsSite          bool                   // see website.Review.NeedsApply
 	retargeted        bool                   // it has other targets than the deployment
 	settings          bool                   // it has other settings than those that the manager reads while it runs
 }

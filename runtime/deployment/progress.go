@@ -76,7 +76,7 @@ func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
 		}
 
 		if ingress.WebPort(app.Requested[st.Path]) != 0 {
-			o.Endpoints = strings.Fields(f.siteURL())
+			o.Endpoints = strings.Fields(f.siteStore().URL())
 		}
 
 		if priced, ok := target.As[target.Priced](s.provider.Handler(), properties); ok && st.MachineID != "" {

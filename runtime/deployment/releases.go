@@ -4,10 +4,10 @@ import (
 	"context"
 	"time"
 
-	"github.com/roboconf/workbench/runtime/managerd/template"
-
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/release"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform/ingress"
 )
 
 // Releases returns the releases of the application.
@@ -36,9 +36,15 @@ func (s *Running) newTracker() *release.Tracker[Plan] {
 	})
 }
 
-// watchReleases starts to follow the current release, until the application or the manager ends.
+// watchReleases starts to follow the current release and to keep the site in the proxy, until the application is
+// removed or the manager stops.
 func (s *Running) watchReleases() {
-	s.watchSite()
+	s.watchers.Go(func() {
+		ctx, cancel := s.untilEnd(context.Background())
+		defer cancel()
+
+		s.site.Run(ctx)
+	})
 
 	s.watchers.Go(func() {
 		ctx, cancel := s.untilEnd(context.Background())
@@ -51,7 +57,7 @@ func (s *Running) watchReleases() {
 	})
 }
 
-// tracked implements release.Application.
+// tracked implements release.Application and website.Application.
 type tracked struct{ opened *Running }
 
 // now returns the application with its present name, because Join may change that.
@@ -64,6 +70,20 @@ func (t tracked) now() *Running {
 func (t tracked) Present() api.App          { return t.now().Present() }
 func (t tracked) Known(app api.App) api.App { return t.opened.known(app) }
 func (t tracked) Status() api.Status        { return t.now().Status() }
+
+func (t tracked) State() api.App {
+	s := t.now()
+	app, _ := s.manager.App(s.Name)
+	return app
+}
+
+func (t tracked) Site() ingress.Site {
+	s := t.now()
+	if proxy := s.proxy(); proxy != nil {
+		return proxy.Site(s.Name)
+	}
+	return nil
+}
 
 func (t tracked) Wait(ctx context.Context, holds func(api.App) bool) error {
 	s := t.now()

@@ -27,7 +27,7 @@ func (s *Running) undeployment(wait time.Duration, progress removal.Progress) re
 		Grace:       s.opt.Grace,
 		Output:      s.output.Follow,
 		Progress:    progress,
-		HasProxy:    s.site() != nil,
+		HasProxy:    s.proxy() != nil,
 	}
 
 	if f.Recipes != Run {

@@ -34,7 +34,7 @@ func (s *Running) Started(ctx context.Context) error {
 	}
 
 	s.releases.Review()
-	return errors.Join(s.resumeAutomation(ctx), s.relabel(ctx), s.checkSite(ctx))
+	return errors.Join(s.resumeAutomation(ctx), s.relabel(ctx), s.site.Check(ctx))
 }
 
 // await waits for a condition, as long as the barrier waits. After that it returns api.ErrStuck.

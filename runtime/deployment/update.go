@@ -169,8 +169,8 @@ func (s *Running) planAndBegin(ctx context.Context, w release.Wanted, agree func
 	if err == nil {
 		err = s.applyAddresses(ctx)
 	}
-	if err == nil {
-		err = s.applySite(ctx, c)
+	if err == nil && c.setsSite {
+		err = s.site.Apply(ctx)
 	}
 	if err == nil {
 		err = s.acceptServerData(ctx, c)

@@ -1,0 +1,153 @@
+package deployment
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/roboconf/workbench/internal/config"
+	"github.com/roboconf/workbench/runtime/agentd/upstream"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/api/visit"
+	"github.com/roboconf/workbench/runtime/deployment/release"
+	"github.com/roboconf/workbench/runtime/deployment/website"
+	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/platform/ingress"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+// This file connects package website to a deployment.
+
+// siteStore returns the store of what the proxy of one server serves for the application.
+func (f Record) siteStore() website.Store {
+	return website.Store{File: f.path(f.own("proxy", ".json")), Target: f.Target}
+}
+
+// ingressSettings returns the settings of the proxy for the files in a folder.
+func (f Record) ingressSettings(dir string) (ingress.Settings, error) {
+	isStoredRelease := strings.HasPrefix(dir, f.path(f.own("versions", "")))
+	return f.siteStore().Settings(isStoredRelease)
+}
+
+// proxyOf returns the proxy in front of the machines of a provider, or nil if they are not on one server.
+//
+// The proxy is not among platform.Capabilities, because package ingress imports package platform.
+func (f Record) proxyOf(provider platform.Provider) ingress.Provider {
+	proxy, hasProxy := provider.(ingress.Provider)
+	if !hasProxy || !target.OnOneServer(f.Target) || f.Recipes != Run {
+		return nil
+	}
+	return proxy
+}
+
+// completedOnServer returns the result of withImages, with the names and the ports that one server requires.
+func (f *Record) completedOnServer(t *template.Template, dir string) (*template.Template, error) {
+	refusal := func(err error) error {
+		return api.ErrRefused.Errorf("%s: %w", config.Path(config.Environments, f.Environment), err)
+	}
+
+	settings, err := f.ingressSettings(dir)
+	if err != nil {
+		return nil, refusal(err)
+	}
+
+	t, err = f.withImages(settings.AllowNames(t, f.siteStore().ServerName()), dir)
+	if err != nil {
+		return nil, err
+	}
+
+	t, err = settings.Apply(t)
+	if err != nil {
+		return nil, refusal(err)
+	}
+
+	return t, nil
+}
+
+// planSite adds to a plan which ports are open on one server, and why visitors would not reach the application.
+func (f *Record) planSite(ctx context.Context, where platform.Provider, c *Plan, files release.Choice) error {
+	proxy := f.proxyOf(where)
+	if proxy == nil {
+		return nil
+	}
+
+	settings, _ := f.ingressSettings(files.Dir) // completedOnServer has checked the settings.
+	review, err := f.siteStore().Review(ctx, proxy.Site(f.Name), website.Change{
+		Environment: f.Environment,
+		Settings:    settings,
+		Template:    c.from,
+		AsDeployed:  asDeployed(c.from, c.Before),
+		Before:      c.Before,
+		Diff:        c.Diff,
+		IsFirst:     c.New,
+		IsRollback:  files.Back,
+		AtOnce:      files.AtOnce,
+	})
+
+	c.Notes = append(c.Notes, review.Notes...)
+	c.Blockers = append(c.Blockers, review.Blockers...)
+	c.settingsPlan.changed = appendNew(c.settingsPlan.changed, review.ChangedKeys)
+	c.setsSite = review.NeedsApply
+
+	return err
+}
+
+// Proxied returns the paths of the instances that get visitors from the proxy of one server before the plan.
+func (c Plan) Proxied() (paths []string) {
+	for _, b := range ingress.Backends(c.Before) {
+		paths = append(paths, b.Instances...)
+	}
+	return paths
+}
+
+// Holds reports whether the proxy of one server lets requests wait for the end of an interruption.
+func (c Plan) Holds(seen visit.Result) bool {
+	isShortRestart := seen.Reason == visit.Restarts && !seen.Lasting && seen.Seconds < upstream.HoldTime.Seconds()
+	return isShortRestart && slices.Contains(c.Proxied(), seen.Path)
+}
+
+// proxy returns the proxy in front of the machines, or nil if they are not on one server.
+func (s *Running) proxy() ingress.Provider { return s.Current().proxyOf(s.provider) }
+
+// beforeStop returns the hook that lets the requests of the proxy finish before an instance stops, or nil without a
+// proxy. The hook waits until managed is closed, because the requests of an earlier process continue while the manager
+// opens.
+func (s *Running) beforeStop(managed <-chan struct{}) func(ctx context.Context, app, path string) {
+	if s.proxy() == nil {
+		return nil
+	}
+
+	return func(ctx context.Context, app, path string) {
+		select {
+		case <-managed:
+		case <-ctx.Done():
+			return
+		}
+
+		if site := s.about(app).site; site != nil { // A removed application has no site.
+			site.Withdraw(ctx, path)
+		}
+	}
+}
+
+// confined returns the properties of a new machine with the rules of one server.
+func (s *Running) confined(properties map[string]string) map[string]string {
+	if proxy := s.proxy(); proxy != nil {
+		settings, _ := ingress.Read(target.ServerSettings(s.Target)) // After an error, fewer ports are public.
+		settings.Confine(properties, proxy.Gateway())
+	}
+	return properties
+}
+
+// removeCertificates removes the certificates of one server, unless it still serves an application.
+func (f Record) removeCertificates(ctx context.Context) error {
+	provider := f.openProvider(nil)
+	defer provider.Close()
+
+	if proxy := f.proxyOf(provider); proxy != nil {
+		return proxy.RemoveCertificates(ctx)
+	}
+
+	return nil
+}

@@ -1,0 +1,137 @@
+package website
+
+import (
+	"context"
+	"net/http"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/roboconf/workbench/internal/config/targetkeys"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/lifecycle"
+	"github.com/roboconf/workbench/runtime/manager"
+	"github.com/roboconf/workbench/runtime/platform/ingress"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+const visitTimeout = 30 * time.Second
+
+// Check returns an error unless the address of a settled application serves a page. It removes the site if all
+// machines run and none of them takes visitors.
+func (k *Keeper) Check(ctx context.Context) error {
+	site := k.app.Site()
+	if site == nil {
+		return nil
+	}
+
+	app := k.app.State()
+	backends := ingress.Backends(app)
+
+	isAbsent := func(st manager.Status) bool { return st.Machine && st.State != lifecycle.DeployedStarted }
+	allMachinesRun := len(app.Statuses) > 0 && !slices.ContainsFunc(app.Statuses, isAbsent)
+	if backends == nil && allMachinesRun {
+		return k.Remove(ctx)
+	}
+
+	if !slices.ContainsFunc(backends, isReady) { // A user has stopped them.
+		return nil
+	}
+
+	if err := k.repair(ctx); err != nil {
+		return err
+	}
+
+	current, _ := k.store.read() // The repair has just written the file.
+	return k.awaitPage(ctx, site, current.URL, backends)
+}
+
+func isReady(b ingress.Backend) bool { return b.Ready }
+
+// awaitPage requests a URL through the proxy until a backend answers, or until visitTimeout has passed.
+func (k *Keeper) awaitPage(ctx context.Context, site ingress.Site, url string, backends []ingress.Backend) error {
+	ctx, cancel := context.WithTimeout(ctx, visitTimeout)
+	defer cancel()
+
+	for {
+		status, err := site.Visit(ctx, url)
+		if status == http.StatusBadRequest {
+			if servesLocalhost(ctx, backends) {
+				return i18n.Errorf("%s does not serve: the program runs, but refuses that name with 400; allow it, as "+
+					"Django does in ALLOWED_HOSTS, and push again", url)
+			}
+
+			k.progress(i18n.Textf("warning: %s answers with 400; the program may have to allow that name, as Django does "+
+				"in ALLOWED_HOSTS", url))
+		}
+
+		isGatewayError := status >= http.StatusBadGateway && status <= http.StatusGatewayTimeout
+		if err == nil && !isGatewayError {
+			k.warnOfMissingPage(ctx, site, url)
+			return nil
+		}
+
+		if target.Pause(ctx, time.Second/2) != nil {
+			return i18n.Errorf("%s does not serve: the proxy gets no page by HTTP from port %d of %s; if that is the wrong "+
+				"one, write web = MACHINE:PORT into the environment",
+				url, backends[0].Address.Port(), backends[0].Machine)
+		}
+	}
+}
+
+// warnOfMissingPage reports the result of missingPageWarning, once for each rollout.
+func (k *Keeper) warnOfMissingPage(ctx context.Context, site ingress.Site, siteURL string) {
+	rollout := int64(k.app.State().Rollout.ID)
+	if k.checkedRollout.Swap(rollout) == rollout {
+		return
+	}
+
+	checkPath := target.ServerSettings(k.store.Target)[targetkeys.WebCheck]
+	if warning := missingPageWarning(ctx, site, siteURL, checkPath); warning != "" {
+		k.progress(warning)
+	}
+}
+
+// missingPageWarning returns a warning if the page of web.check does not exist, and "" otherwise. A broken release
+// would pass that check.
+func missingPageWarning(ctx context.Context, site ingress.Site, siteURL, checkPath string) i18n.Text {
+	if checkPath == "" {
+		return ""
+	}
+
+	status, err := site.Visit(ctx, strings.TrimSuffix(siteURL, "/")+checkPath)
+	if err != nil || status != http.StatusNotFound {
+		return ""
+	}
+
+	return i18n.Textf("warning: the page %s answers with 404, so checking it cannot show whether a release works; "+
+		"set web.check in the file of the environment to a page that visitors use", checkPath)
+}
+
+// servesLocalhost reports whether a ready program accepts a request for one of the host names that it has in a lab.
+func servesLocalhost(ctx context.Context, backends []ingress.Backend) bool {
+	ready := slices.IndexFunc(backends, isReady)
+	if ready < 0 {
+		return false
+	}
+
+	acceptsHost := func(name string) bool {
+		request, err := http.NewRequestWithContext(ctx, http.MethodGet, "http://"+backends[ready].Address.String(), nil)
+		if err != nil {
+			return false
+		}
+		request.Host = name
+
+		response, err := (&http.Transport{DisableKeepAlives: true}).RoundTrip(request)
+		if err != nil {
+			return false
+		}
+		if err := response.Body.Close(); err != nil {
+			return false
+		}
+
+		return response.StatusCode != http.StatusBadRequest
+	}
+
+	return slices.ContainsFunc([]string{"localhost", "127.0.0.1", "0.0.0.0"}, acceptsHost)
+}

@@ -1,0 +1,182 @@
+package website
+
+import (
+	"context"
+	"log/slog"
+	"os"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/roboconf/workbench/internal/codec/jsonfile"
+	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/platform/ingress"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+const (
+	siteCheckInterval = time.Minute
+	siteRetryDelay    = 15 * time.Minute // Let's Encrypt allows five failures an hour.
+	routeRetryDelay   = 3 * time.Second
+)
+
+// Application is what a Keeper needs from a deployed application.
+type Application interface {
+	// Site returns the part of the proxy that belongs to the application, or nil if it is not on one server.
+	Site() ingress.Site
+	// State returns the last known state of the application.
+	State() api.App
+	// Wait waits until the state meets a condition.
+	Wait(ctx context.Context, condition func(api.App) bool) error
+}
+
+// Keeper keeps the site and the routes of one application in the proxy. It runs in the process of the manager.
+//
+// Invariants:
+//   - The site and the file of the Store change together, under one lock. The proxy changes first, so the file has no
+//     settings that the proxy has refused.
+//   - A repair uses the stored settings. Only Apply uses the settings of the environment, unless none are stored.
+type Keeper struct {
+	app      Application
+	store    Store
+	progress func(i18n.Text)
+	log      *slog.Logger
+
+	mu     sync.Mutex // mu is held while the site and its file change.
+	router ingress.Router
+
+	// checkedRollout is the ID of the last rollout that warnOfMissingPage has checked.
+	checkedRollout atomic.Int64
+}
+
+// NewKeeper returns the keeper of an application. progress receives warnings for users.
+func NewKeeper(app Application, store Store, progress func(i18n.Text), log *slog.Logger) *Keeper {
+	return &Keeper{app: app, store: store, progress: progress, log: log}
+}
+
+func (k *Keeper) backends() []ingress.Backend { return ingress.Backends(k.app.State()) }
+
+// Apply gives the proxy the settings of the environment. A plan calls it before its first step, so that a refused
+// certificate changes nothing.
+func (k *Keeper) Apply(ctx context.Context) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+
+	return k.serve(ctx, k.store.wantedKeys())
+}
+
+// serve sets up the site with the given values of ingress.SiteKeys, and stores them. The caller holds the lock.
+func (k *Keeper) serve(ctx context.Context, keys map[string]string) error {
+	settings, err := ingress.Read(keys)
+	if err != nil {
+		return err
+	}
+
+	if err := k.app.Site().Serve(ctx, settings); err != nil {
+		return err
+	}
+
+	server := k.store.ServerName()
+	next := served{Version: servedFormat, Keys: keys, URL: settings.URL(server), Server: server}
+	if err := jsonfile.Write(k.store.File, next); err != nil {
+		return err
+	}
+
+	k.router.Forget() // The proxy may be a new one.
+	return k.router.Update(ctx, k.app.Site(), k.backends)
+}
+
+// repair sets up the site again as it was served, with the current files of the user's certificate.
+func (k *Keeper) repair(ctx context.Context) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+
+	current, err := k.store.read()
+	if err != nil || k.backends() == nil {
+		return err
+	}
+
+	if current.Version == 0 { // The manager was restored on another server.
+		current.Keys = k.store.wantedKeys()
+	}
+
+	return k.serve(ctx, current.Keys)
+}
+
+// Remove takes the application out of the proxy, if it is there.
+func (k *Keeper) Remove(ctx context.Context) error {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+
+	site := k.app.Site()
+	if site == nil || k.store.URL() == "" {
+		return nil
+	}
+
+	if err := site.Remove(ctx); err != nil {
+		return err
+	}
+
+	return os.Remove(k.store.File)
+}
+
+// Withdraw lets the requests that depend on an instance finish before that instance stops.
+func (k *Keeper) Withdraw(ctx context.Context, path string) {
+	if err := k.router.Withdraw(ctx, k.app.Site(), k.backends, path); err != nil {
+		k.log.Warn("take an instance out of the proxy", "instance", path, "error", err)
+	}
+}
+
+// Run repairs the site and updates its routes until ctx is canceled. Without a proxy, it returns immediately.
+func (k *Keeper) Run(ctx context.Context) {
+	if k.app.Site() == nil {
+		return
+	}
+
+	var loops sync.WaitGroup
+	loops.Go(func() { repeat(ctx, k.repairOnce) })
+	loops.Go(func() { repeat(ctx, k.updateRoutesOnce) })
+	loops.Wait()
+}
+
+// repeat calls step until ctx is canceled. Each call returns the delay before the next one.
+func repeat(ctx context.Context, step func(context.Context) time.Duration) {
+	var delay time.Duration
+	for ctx.Err() == nil && target.Pause(ctx, delay) == nil {
+		delay = step(ctx)
+	}
+}
+
+// repairOnce repairs the site, and returns the delay before the next repair.
+func (k *Keeper) repairOnce(ctx context.Context) time.Duration {
+	if err := k.repair(ctx); err != nil && ctx.Err() == nil {
+		k.log.Warn("keep the site in the proxy", "error", err)
+		k.progress(i18n.FromError(err))
+
+		return siteRetryDelay
+	}
+
+	return siteCheckInterval
+}
+
+// updateRoutesOnce updates the routes, then waits up to a second for the application to change. It returns the delay
+// before the next update.
+func (k *Keeper) updateRoutesOnce(ctx context.Context) time.Duration {
+	version := k.app.State().Version
+
+	if k.store.URL() != "" {
+		if err := k.router.Update(ctx, k.app.Site(), k.backends); err != nil {
+			k.log.Warn("update the routes of the proxy", "error", err)
+			return routeRetryDelay
+		}
+	}
+
+	ctx, cancel := context.WithTimeout(ctx, time.Second)
+	defer cancel()
+
+	// A timeout is no failure, because routes also change with time.
+	_ = k.app.Wait(ctx, func(app api.App) bool { return app.Version != version })
+
+	return time.Second / 50
+}

@@ -1,0 +1,82 @@
+// Package website keeps an application reachable through the proxy of one server.
+//
+// Package ingress decides which requests go where. This package applies those decisions while a deployment runs, and
+// stores what the proxy serves.
+package website
+
+import (
+	"cmp"
+	"maps"
+	"slices"
+
+	"github.com/roboconf/workbench/internal/codec/jsonfile"
+	"github.com/roboconf/workbench/runtime/platform/ingress"
+	"github.com/roboconf/workbench/runtime/target"
+)
+
+const servedFormat = 1
+
+// served is what the proxy serves for an application. It differs from the settings of the environment after a
+// certificate was refused.
+type served struct {
+	Version int               `json:"version"` // Version is 0 if the proxy serves nothing.
+	Keys    map[string]string `json:"keys"`    // Keys has the values of ingress.SiteKeys.
+	URL     string            `json:"url"`
+	Server  string            `json:"server"` // Server is the result of Store.ServerName.
+}
+
+// Store reads what the proxy serves for an application. Any process may read it, but only a Keeper writes it.
+type Store struct {
+	File string
+	// Target has the properties of the environment.
+	Target map[string]string
+}
+
+func (s Store) read() (served, error) {
+	if !target.OnOneServer(s.Target) {
+		return served{}, nil
+	}
+	return jsonfile.Read[served](s.File, servedFormat)
+}
+
+// URL returns the address of the application in the proxy, or "" if it has none.
+func (s Store) URL() string {
+	current, _ := s.read() // A plan reports the error.
+	server := ingress.ReachedAt()
+
+	serverHasMoved := server != "" && server != current.Server
+	if current.URL != "" && serverHasMoved {
+		settings, _ := ingress.Read(current.Keys) // Only valid keys are stored.
+		return settings.URL(server)
+	}
+
+	return current.URL
+}
+
+// ServerName returns the name by which users reach the server. A manager that starts with its host may not be told
+// that name, and then uses the stored one.
+func (s Store) ServerName() string {
+	current, _ := s.read() // A plan reports the error.
+	return cmp.Or(ingress.ReachedAt(), current.Server, ingress.ServerName())
+}
+
+// Settings returns the settings of the environment that concern visitors. The files of a stored release get the names
+// that the proxy serves now.
+func (s Store) Settings(isStoredRelease bool) (ingress.Settings, error) {
+	keys := target.ServerSettings(s.Target)
+
+	if current, _ := s.read(); current.Version != 0 && isStoredRelease {
+		for _, key := range ingress.SiteKeys {
+			keys[key] = current.Keys[key]
+		}
+	}
+
+	return ingress.Read(keys)
+}
+
+// wantedKeys returns the values that the environment has for ingress.SiteKeys.
+func (s Store) wantedKeys() map[string]string {
+	keys := target.ServerSettings(s.Target)
+	maps.DeleteFunc(keys, func(key, _ string) bool { return !slices.Contains(ingress.SiteKeys, key) })
+	return keys
+}
