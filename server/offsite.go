@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/client"
 	"github.com/roboconf/workbench/runtime/deployment"
+	"github.com/roboconf/workbench/runtime/deployment/offsite"
 	"github.com/roboconf/workbench/runtime/deployment/removal"
 	"github.com/roboconf/workbench/runtime/lifecycle"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -26,7 +27,7 @@ func (find backupFinder) routes(r router) {
 		if err != nil {
 			return nil, err
 		}
-		return f.ListBackups(ctx, q.Key)
+		return f.Data().ListBackups(ctx, q.Key)
 	})
 
 	reply(r, api.PostBackupAccess, func(ctx context.Context, q api.BackupAccessRequest) (api.BackupAccess, error) {
@@ -34,7 +35,7 @@ func (find backupFinder) routes(r router) {
 		if err != nil {
 			return api.BackupAccess{}, err
 		}
-		return f.BackupAccess(ctx, q)
+		return f.Data().UpdateAccess(ctx, q)
 	})
 
 	stream(r, api.PostBackupFetch, func(
@@ -47,7 +48,7 @@ func (find backupFinder) routes(r router) {
 
 		found := func(b api.DataBackup) { _ = send(api.BackupChunk{Backup: &b}) } // the next one fails too
 		write := func(data api.Bytes) error { return send(api.BackupChunk{Data: data}) }
-		return f.FetchBackup(ctx, q, found, documentWriter(write))
+		return f.Data().FetchBackup(ctx, q, found, documentWriter(write))
 	})
 }
 
@@ -62,7 +63,7 @@ func (d managed) backupRoutes(r router) {
 
 	stream(r, api.PostBackupRun, func(ctx context.Context, _ api.None, send func(api.Report) error) error {
 		return d.Audit(ctx, "back up the data", func() error {
-			return d.BackUpData(ctx, true, func(text i18n.Text) { _ = send(api.Report{Text: text}) }) // ctx ends too
+			return d.BackUpData(ctx, func(text i18n.Text) { _ = send(api.Report{Text: text}) }) // ctx ends too
 		})
 	})
 }
@@ -93,11 +94,9 @@ func (g *Gateway) restoreData(ctx context.Context, q api.DataRestoreRequest, sen
 		return err
 	}
 
-	o := deployment.DataRestore{Host: g.Options.Host()}
-
-	// the client may have ended
+	var o offsite.RestoreOptions
 	o.ID = q.ID
-	o.Progress = func(text i18n.Text) { _ = send(api.Report{Text: text}) }
+	o.Progress = func(text i18n.Text) { _ = send(api.Report{Text: text}) } // The client may have disconnected.
 	if deployed, absent := g.find(); absent == nil {
 		o.Undeploy = func(ctx context.Context) error { return g.undeployForRestore(ctx, deployed, o.Progress) }
 	}

@@ -37,7 +37,7 @@ func (s *Running) Manage(ctx context.Context) error {
 	if s.Current().Environment != "" {
 		work.Go(func() { s.keepLabels(within) })
 		work.Go(func() { s.releaseAddresses(within) })
-		work.Go(func() { s.keepBackups(within) })
+		work.Go(func() { s.runScheduledBackups(within) })
 	}
 
 	work.Go(func() { s.watchWriters(within) })

@@ -5,207 +5,270 @@ import (
 	"context"
 	"errors"
 	"io"
-	"maps"
+	"os"
 	"path/filepath"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/roboconf/workbench/internal/i18n"
+	"github.com/roboconf/workbench/internal/secret"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/backup"
 	"github.com/roboconf/workbench/runtime/deployment/offsite"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
+	"github.com/roboconf/workbench/runtime/status"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// dataState is outside of the folder of the deployment, for the same reason as Generated.
-func (f Record) dataState() offsite.Store {
-	name := readableName(f.Name, f.Domain, f.Name) + ".json"
-	return offsite.Store(filepath.Join(filepath.Dir(f.OnHost().Root), "data", name))
+// This file connects package offsite to a deployment.
+
+// Data returns the data of the application and their backups. The deployment need not exist, see Planned.
+func (f Record) Data() offsite.Data {
+	// The store is outside of the folder of the deployment, because volumes outlive the deployment.
+	storeName := readableName(f.Name, f.Domain, f.Name) + ".json"
+
+	return offsite.Data{
+		Application: f.Name,
+		Environment: f.Environment,
+		Domain:      f.Domain,
+		Host:        f.Host,
+		Target:      f.Target,
+		Store:       offsite.Store(filepath.Join(filepath.Dir(f.OnHost().Root), "data", storeName)),
+		KeptDir:     filepath.Join(f.MachinesDir(), "kept"), // Package docker uses the same folder, see keptFile.
+		Secret:      f.machineSecrets(platform.OwnSecret),
+		OpenHandler: func() (target.BackupHandler, func()) {
+			provider := f.openProvider(nil)
+			handler, _ := provider.Handler().(target.BackupHandler)
+			return handler, provider.Close
+		},
+	}
 }
 
-func (f Record) dataKey() target.Key { return target.Key{Domain: f.Domain, App: f.Name} }
-
-// backupSettings returns an error unless backups are made.
-func (f Record) backupSettings() (offsite.Settings, error) {
-	s, err := offsite.Read(f.Target)
-	if err == nil && s.Kind == offsite.Nowhere {
-		err = api.ErrRefused.Errorf("%s has no backups: they need an environment with one-server = true and a line "+
-			"such as backup = sftp://USER@HOST/FOLDER, and a push", In(f.Name, f.Environment))
-	}
-	return s, err
+// addBackups adds the age of the backups and their alerts to a status.
+func (f Record) addBackups(st *api.Status, now time.Time) {
+	backups, alerts := f.Data().Status(now)
+	st.Backup = backups
+	st.Alarms = append(slices.Clip(st.Alarms), alerts...)
 }
 
-// withStage calls a function with an empty stage.
-func (f Record) withStage(
-	ctx context.Context, o target.StageOptions, do func(target.BackupHandler, target.Stage) error,
-) error {
-	provider := f.openProvider(nil)
-	defer provider.Close()
+// forgetData removes what belongs to the volumes of an application, after a user has removed all of them.
+func (f Record) forgetData(app string) error {
+	dataErr := f.Data().Forget()
+	secretsErr := f.Generated().Remove(app)
 
-	h, ok := provider.Handler().(target.BackupHandler)
-	if !ok {
-		return api.ErrRefused.Errorf("backups of data need machines that are containers of one engine")
-	}
-
-	stage, err := h.OpenStage(ctx, f.dataKey(), o)
-	if err != nil {
-		return err
-	}
-
-	return cmp.Or(do(h, stage), stage.Close(ctx))
+	return cmp.Or(dataErr, secretsErr)
 }
 
-// repository describes that of the environment. An empty key stands for the stored one, which may be missing.
-func (f Record) repository(key string) (r offsite.Repository, o target.StageOptions, err error) {
-	st, err := f.dataState().Read()
-	if err == nil {
-		r.Settings, err = f.backupSettings()
-	}
-
-	r.Application = f.Name
-	r.Environment = f.Environment
-	r.Key = cmp.Or(strings.TrimSpace(key), st.Key)
-	r.HostKeys = st.HostKeys[r.Address]
-
-	if missing := f.missingSecrets(r.Secrets()); len(missing) > 0 {
-		return r, o, api.ErrSecrets.With("names", strings.Join(missing, ",")).Errorf(
-			"S3 needs the secrets %s; store each with roboconf secret set --at %s NAME",
-			api.Few(missing), f.Environment)
-	}
-
-	for _, name := range r.Secrets() {
-		value, failed := f.machineSecrets(platform.OwnSecret)(name)
-		r.Credentials = append(r.Credentials, value)
-		err = cmp.Or(err, failed)
-	}
-
-	if r.Kind == offsite.Folder {
-		o.Folder = r.Path
-	}
-
-	return r, o, err
-}
-
-// readBackups calls a function with the repository, which must exist.
-func (f Record) readBackups(ctx context.Context, key string, exclusive bool, do func(offsite.Repository) error) error {
-	r, o, err := f.repository(key)
-	if err != nil {
-		return err
-	}
-	if r.Kind == offsite.Folder && isMissing(filepath.Join(r.Path, r.Dir())) { // a stage would create the folder
-		return i18n.Errorf("%s: %w", r.Address, offsite.ErrNone)
-	}
-
-	if st, _ := f.dataState().Read(); key == "" && st.Series == "" && !st.HasBackups() { // it was just read
-		return api.ErrBackupKey.Errorf("this server does not have the key of the backups")
-	}
-
-	o.Exclusive = exclusive
-	return f.withStage(ctx, o, func(_ target.BackupHandler, stage target.Stage) error {
-		r.Stage = stage
-		if err := r.Connect(ctx); err != nil {
-			return err
-		}
-		return do(r)
-	})
-}
-
-// ListBackups returns the backups of the data, the oldest first.
-func (f Record) ListBackups(ctx context.Context, key string) (list []api.DataBackup, err error) {
-	err = f.readBackups(ctx, key, false, func(r offsite.Repository) (err error) {
-		list, err = r.List(ctx)
-		return err
-	})
-	if errors.Is(err, offsite.ErrNone) {
-		return []api.DataBackup{}, nil
-	}
-
-	return list, err
-}
-
-// FetchBackup writes a backup of the data, after it has passed its description to found.
-func (f Record) FetchBackup(ctx context.Context, q api.BackupRequest, found func(api.DataBackup), w io.Writer) error {
-	return f.readBackups(ctx, q.Key, false, func(r offsite.Repository) error {
-		b, err := r.Find(ctx, q.ID)
-		if err != nil {
-			return err
-		}
-
-		found(b)
-		return r.Export(ctx, b, w)
-	})
-}
-
-// BackupAccess stores what a user tells, and returns the keys.
-func (f Record) BackupAccess(ctx context.Context, q api.BackupAccessRequest) (none api.BackupAccess, _ error) {
-	s, err := f.backupSettings()
-	if err != nil {
-		return none, err
-	}
-
-	for n, line := range q.HostKeys {
-		q.HostKeys[n], err = offsite.ParseHostKey(line)
-		if err != nil {
-			return none, api.ErrBadRequest.Errorf("%w", err)
-		}
-	}
-
-	st, err := f.dataState().Change(ctx, func(st *offsite.State) {
-		st.KeyGiven = st.KeyGiven || q.KeyGiven
-		if len(q.HostKeys) > 0 {
-			known := map[string][]string{}
-			maps.Copy(known, st.HostKeys)
-			st.HostKeys = known
-			known[s.Address] = q.HostKeys
-		}
-	})
-
-	return api.BackupAccess{
-		Key:           st.Key,
-		KeyGiven:      st.KeyGiven,
-		AuthorizedKey: offsite.AuthorizedKey(st.Key),
-		Works:         st.Place == s.Address && st.HasBackups() && st.Failed.IsZero(),
-	}, err
-}
-
-// Backups returns the state of the backups, which may be nil, and all alarms about them.
-func (f Record) Backups(now time.Time) (*api.BackupStatus, []i18n.Text) {
-	var st api.Status
-	f.addBackups(&st, now)
-	return st.Backup, st.Alarms
-}
-
-// addBackups adds the age of the backups to a status, and their alarms.
-func (f Record) addBackups(to *api.Status, now time.Time) {
+// planServerData adds to the plan of one server what endangers its data.
+func (f *Record) planServerData(ctx context.Context, where platform.Provider, c *Plan) {
 	if !target.OnOneServer(f.Target) {
 		return
 	}
 
-	s, invalid := offsite.Read(f.Target)
-	st, err := f.dataState().Read()
-	to.Alarms = slices.Clip(to.Alarms)
-	switch {
-	case err != nil || invalid != nil:
-		to.Alarms = append(to.Alarms, i18n.FromError(cmp.Or(err, invalid)))
-
-	case s.Kind != offsite.Nowhere && st.Series != "":
-		st = st.For(s.Storage, now)
-		to.Backup = &api.BackupStatus{
-			Place:      s.Address,
-			Last:       st.Last,
-			Next:       st.Due(s, now),
-			Omitted:    st.Omitted,
-			Alarms:     st.Alarms(s, now),
-			KeyPending: !st.KeyGiven,
-		}
-
-		to.Alarms = append(to.Alarms, to.Backup.Alarms...)
-		if !st.KeyGiven {
-			to.Alarms = append(to.Alarms, offsite.KeyReminder(f.Environment))
-		}
-
-	case len(st.Volumes) > 0:
-		to.Backup = &api.BackupStatus{}
+	change := offsite.Change{IsFirst: c.New, IsEmpty: c.Empty(), HasNewTargets: f.retargeted}
+	for m := range platform.Machines(c.named.App) {
+		properties, _ := platform.Described(c.named.App.Graph, m, c.named.Targets)
+		change.Volumes = appendNew(change.Volumes, offsite.NamedVolumes(m.Path, properties))
+		change.HostPaths = appendNew(change.HostPaths, platform.LeftHostPaths(properties, nil))
 	}
+
+	handler, _ := where.Handler().(target.BackupHandler)
+	review := f.Data().Review(ctx, handler, change)
+
+	c.Notes = append(c.Notes, review.Notes...)
+	c.Blockers = append(c.Blockers, review.Blockers...)
+	c.secrets = appendNew(c.secrets, review.Secrets)
+	c.dataLoss = review.Loss
+}
+
+// prepareServerData gets what the first plan of a server needs to look for earlier backups.
+func (s *Running) prepareServerData(ctx context.Context) error {
+	handler, _ := s.provider.Handler().(target.BackupHandler)
+	if handler == nil || s.Present().Name != "" {
+		return nil
+	}
+	return s.Current().Data().PrepareFirstPlan(ctx, handler)
+}
+
+// acceptServerData records what a user has confirmed about the data of one server with a plan.
+func (s *Running) acceptServerData(ctx context.Context, c Plan) error {
+	if !target.OnOneServer(s.Target) || c.Empty() || c.release.Automatic() {
+		return nil
+	}
+	return s.Current().Data().AcceptPlan(ctx, c.dataLoss)
+}
+
+// guardData returns a handler that creates no machine of one server whose data are gone.
+func (s *Running) guardData(handler target.Handler) target.Handler {
+	volumes, _ := s.provider.Handler().(target.BackupHandler)
+	if volumes == nil || !target.OnOneServer(s.Target) {
+		return handler
+	}
+
+	return offsite.Guard{
+		Handler: handler,
+		Volumes: volumes,
+		DataOf:  func(app string) offsite.Data { return s.about(app).Current().Data() },
+	}
+}
+
+// withRestored moves restored files into the deployment, then calls begin, which returns the number of a release. If
+// the deployment stays empty, the files are set aside again.
+func (s *Running) withRestored(begin func() (int, error)) (number int, err error) {
+	data := s.Current().Data()
+	if !data.HasRestoredAside() {
+		return begin()
+	}
+
+	err = data.TakeRestored()
+	if err == nil {
+		number, err = begin()
+	}
+
+	hasBegun := err == nil && number != 0
+	if hasApplication, _ := s.deployed(); !hasApplication && !hasBegun {
+		err = errors.Join(err, data.SetRestoredAside())
+	}
+
+	return number, err
+}
+
+// backupScheduler returns what makes the backups of the application.
+func (s *Running) backupScheduler() offsite.Scheduler {
+	data := s.Current().Data()
+
+	// The secrets of the targets are those of the first application, which may be removed while the scheduler runs.
+	data.Secret = func(name string) (string, error) { return s.Current().Data().Secret(name) }
+
+	return offsite.Scheduler{
+		Data:          data,
+		Manager:       s.manager,
+		Plans:         s.releases,
+		Present:       s.Present,
+		RunCommand:    s.runBackupCommand,
+		BackUpManager: s.Backup,
+		Log:           s.log,
+	}
+}
+
+// runScheduledBackups makes the scheduled backups until ctx is canceled, the application is removed, or the manager
+// stops.
+func (s *Running) runScheduledBackups(ctx context.Context) {
+	ctx, cancel := s.untilEnd(ctx)
+	defer cancel()
+
+	s.backupScheduler().Run(ctx)
+}
+
+// BackUpData makes a backup of the data and of the manager at the request of a user.
+func (s *Running) BackUpData(ctx context.Context, progress func(i18n.Text)) error {
+	ctx, cancel := s.untilEnd(ctx)
+	defer cancel()
+
+	return s.backupScheduler().BackUpNow(ctx, progress)
+}
+
+// runBackupCommand runs a command of the application for a backup, and waits for its result.
+func (s *Running) runBackupCommand(ctx context.Context, command string) error {
+	events := s.Feed().Subscribe(0, 0)
+	defer events.Close()
+
+	if err := s.Do(ctx, manager.RunCommand{Command: command, By: "backup"}); err != nil {
+		return err
+	}
+
+	for {
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+
+		case event, isOpen := <-events.Events:
+			if !isOpen {
+				return cmp.Or(events.Err(), context.Canceled)
+			}
+
+			if name, origin := event.Run(); name != command || origin != status.FromUser.String() {
+				continue
+			}
+			if event.Cause != "" {
+				return i18n.Errorf("%s", event.Text)
+			}
+
+			return nil
+		}
+	}
+}
+
+// RestoreData replaces the data and the generated secrets of the application, see offsite.Data.Restore. The deployment
+// need not exist, see Planned.
+func (f Record) RestoreData(ctx context.Context, o offsite.RestoreOptions) error {
+	return f.Data().Restore(ctx, dataRestore{deployment: f, exists: o.Undeploy != nil, progress: o.Progress}, o)
+}
+
+// dataRestore implements offsite.Deployment for one restore.
+type dataRestore struct {
+	deployment Record
+	// exists is true if the deployment existed before the restore.
+	exists   bool
+	progress func(i18n.Text)
+}
+
+// ReplaceGeneratedSecrets overwrites the generated secrets that the backup has. Other secrets stay.
+func (d dataRestore) ReplaceGeneratedSecrets(manifest backup.Manifest) error {
+	f := d.deployment
+
+	var generated []api.GeneratedSecret
+	for _, s := range manifest.Applications[f.Name].Generated {
+		generated = append(generated, api.GeneratedSecret(s))
+	}
+
+	return f.Generated().Overwrite(f.Name, generated)
+}
+
+// RestoreManager gives a new server the state of the previous manager. A server that has a deployment only gets the
+// secrets that it lacks.
+func (d dataRestore) RestoreManager(ctx context.Context, stage target.Stage, manifest backup.Manifest) error {
+	f := d.deployment
+
+	sharedSecrets, err := secret.Own(os.Getenv)
+	if err != nil {
+		return err
+	}
+
+	r := restoration{manifest: manifest, o: RestoreOptions{
+		Source:          f.Source,
+		Environment:     f.Environment,
+		WithoutMachines: true,
+		Secrets:         sharedSecrets,
+		Target:          func() (platform.Kind, map[string]string, error) { return f.Machines, f.Target, nil },
+		Confirm:         func(Record) error { return nil },
+	}}
+
+	if d.exists {
+		sharedErr := r.addSecrets()
+		ownErr := r.addMissing(f.Secrets().Own, manifest.Applications[f.Name].Secrets)
+		err = cmp.Or(sharedErr, ownErr)
+	} else {
+		err = offsite.ReadFile(ctx, stage, offsite.ManagerFile, func(archive io.Reader) (err error) {
+			_, r.notes, err = f.OnHost().Restore(ctx, archive, r.o)
+			r.note("the tokens in the backup work again, also those that were removed after it")
+			return err
+		})
+	}
+	if err != nil {
+		return err
+	}
+
+	for _, note := range r.notes {
+		d.progress(note)
+	}
+
+	return nil
+}
+
+// IsEmpty reports whether the deployment is known to have no application.
+func (d dataRestore) IsEmpty(ctx context.Context) bool {
+	app, err := d.deployment.App(ctx)
+	return err == nil && app.Name == "" && len(d.deployment.More) == 0
 }

@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/model/load"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/api/planline"
+	"github.com/roboconf/workbench/runtime/deployment/offsite"
 	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/deployment/secrets"
 	"github.com/roboconf/workbench/runtime/manager"
@@ -75,7 +76,7 @@ type Plan struct {
 	version           *api.AppVersion // that it returns to; nil for the files of the user
 	release           release.Choice
 	settingsPlan      settingsPlan
-	server            serverData
+	dataLoss          offsite.Loss
 	ports             platform.PortPlan
 	copies            []volumeCopy           // see Running.CopyVolumes
 	topics            map[int]planline.Topic // of Blockers, by position

@@ -122,7 +122,7 @@ func (s *Running) planFor(ctx context.Context, w release.Wanted) (Plan, error) {
 // holds reports whether the plan would be the same now. One that is refused, or assumes states, is made again.
 func (p *proposal) holds(inputs [sha256.Size]byte) bool {
 	return p != nil && p.inputs == inputs && time.Since(p.made) < proposalLife &&
-		p.plan.refuse() == nil && p.plan.Unknown == nil && !p.plan.server.unknown
+		p.plan.refuse() == nil && p.plan.Unknown == nil && !p.plan.dataLoss.IsUncertain()
 }
 
 // inputsOf returns a digest of everything on this host that a plan depends on.

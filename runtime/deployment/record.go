@@ -536,4 +536,4 @@ func (f *Record) path(names ...string) string {
 }
 
 // MachinesDir returns the folder of the local machines.
-func (f Record) MachinesDir() string { return f.ForPlatform().MachinesDir() }
+func (f Record) MachinesDir() string { return platform.Deployment{Dir: f.Dir}.MachinesDir() }

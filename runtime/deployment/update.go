@@ -100,16 +100,16 @@ func (c Plan) Summary() api.Plan {
 		p.Refused = append(p.Refused, i18n.Textf("%s: %s", r.Change(), r.Reason))
 	}
 
-	c.server.confirm(&p, c.environment)
+	c.dataLoss.RequireConsent(&p, c.environment)
 	return p
 }
 
 // Digest identifies the steps and the files. For an open rollout it is that of the plan that began it.
 func (c Plan) Digest() string {
 	if c.release.Resumes {
-		return c.server.digest(c.release.Kept.Current().Plan)
+		return c.dataLoss.Digest(c.release.Kept.Current().Plan)
 	}
-	return c.server.digest(c.withMoves(c.Diff.Digest()))
+	return c.dataLoss.Digest(c.withMoves(c.Diff.Digest()))
 }
 
 // Update is StartRelease, then release.Tracker.Await.

@@ -25,7 +25,7 @@ type machineVolumes struct {
 	spec target.Spec
 	target.VolumePlan
 	exists   bool                 // the machine exists and is set up, so the user knows its volumes
-	restored map[string]time.Time // see restoredVolumes
+	restored map[string]time.Time // see offsite.Data.RestoredVolumes
 }
 
 // planVolumes adds to a plan where the data of each volume come from: whether it is new, which volumes a user might
@@ -88,7 +88,7 @@ func (f *Record) findVolumes(
 		}
 
 		m.Wanted = slices.DeleteFunc(m.Wanted, func(w target.WantedVolume) bool { return w.Transient && m.exists })
-		m.restored = f.restoredVolumes(m)
+		m.restored = f.Data().RestoredVolumes(m.spec.Key.Scope, m.Wanted)
 		machines = append(machines, m)
 	}
 

@@ -123,7 +123,7 @@ func (p presenter) health(app api.App) api.Card {
 		card.Badges = append(card.Badges, p.rolloutBadge(app.Rollout))
 	}
 
-	backup, alarms := p.Current().Backups(time.Now())
+	backup, alarms := p.Current().Data().Status(time.Now())
 	card.Lines = append(card.Lines, p.translateAll(append(present.Backup(backup, time.Now()), alarms...)...)...)
 	if n := len(app.Automation.Alarms) + len(alarms); n > 0 {
 		card.Badges = append(card.Badges, p.badge(api.ToneFailed, i18n.Textf("alarms: %d", n)))

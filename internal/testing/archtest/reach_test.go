@@ -424,7 +424,11 @@ var mayReach = []importRule{
 	{"runtime/deployment/backup", "it is a file format", ""},
 	{"runtime/deployment/database", "it compares versions; the deployment finds them", ""},
 	{"cmd/roboconf/internal/agefile", "it encrypts any file", "filippo.io/age"},
-	{"runtime/deployment/offsite", part, platformTypes + "golang.org/x/crypto golang.org/x/sys"},
+	{
+		"runtime/deployment/offsite",
+		part,
+		platformTypes + "runtime/deployment/backup golang.org/x/crypto golang.org/x/sys",
+	},
 	{"runtime/deployment/outputlog", "it stores lines; the deployment passes them in", apiTypes},
 	{"runtime/deployment/updates", "it merges streams; their sources are passed in", apiTypes + "runtime/plan/... "},
 	{"runtime/environment", "it reads a few small files", settings + `
@@ -434,7 +438,7 @@ var mayReach = []importRule{
 		language + machines + apiTypes +
 			sourceParts + `
 		runtime/api/client runtime/environment runtime/managerd/template runtime/managerd/preferences runtime/platform
-		runtime/plugin/program runtime/deployment/offsite golang.org/x/crypto
+		runtime/plugin/program runtime/deployment/offsite runtime/deployment/backup golang.org/x/crypto
 		runtime/platform/reach runtime/bus runtime/target/userdata samples internal/codec/javaprops internal/notify/...
 		internal/secret internal/codec/jsonfile
 		github.com/emersion/... go.yaml.in/yaml/v4`,
@@ -497,6 +501,7 @@ var mayReach = []importRule{
 		internal/sanitize github.com/charmbracelet/x/ansi
 		docker/... internal/proxy internal/notify/... runtime/api/client runtime/environment runtime/environment/remote
 		runtime/managerd/preferences runtime/platform/... runtime/target/cloud runtime/plugin/mounts runtime/deployment/offsite
+		runtime/deployment/backup
 		runtime/target/ssh runtime/target/userdata github.com/emersion/... golang.org/x/crypto golang.org/x/sys`},
 	{"runtime/platform/cluster", "cmd passes the engines in; images have the names of a lab", platformTypes + engine + `
 		docker docker/aptconfig docker/dockerfile docker/hostimage docker/hostport

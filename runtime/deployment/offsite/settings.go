@@ -1,4 +1,7 @@
 // Package offsite keeps the backups of one server in a repository of restic.
+//
+// Data is the entry point for plans, statuses and restores. A Scheduler makes the backups, and a Guard keeps machines
+// from starting without their data.
 package offsite
 
 import (
