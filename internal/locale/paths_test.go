@@ -14,7 +14,7 @@ var (
 	studentPaths = regexp.MustCompile(`^(cmd/roboconf/internal/(appdir|appfiles|authoring|display|envs|operate|` +
 		`projects|reach|up|userconfig|variables|workbench)|catalogue(/edit|/scaffold)?|editor/(compose|detect.*|merge)|` +
 		`internal/gitfiles|model/(external|image|textfile)|present|runtime/(build|sources|status)|` +
-		`runtime/deployment(/offsite|/website)?|` +
+		`runtime/deployment(/offsite|/suspended|/website)?|` +
 		`tui(/lab|/session|/overlay|/pane/.*)?)/\w+\.go$`)
 	// englishForGood matches the ways to make a message that cannot be translated.
 	englishForGood = regexp.MustCompile(`fmt\.Errorf\(|errors\.New\(|\.(Message|Text|In)\(diag\.English\)|` +

@@ -17,6 +17,7 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/outputlog"
 	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/deployment/removal"
+	"github.com/roboconf/workbench/runtime/deployment/suspended"
 	"github.com/roboconf/workbench/runtime/deployment/website"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd/template"
@@ -68,6 +69,7 @@ type perApp struct {
 	removal   *removal.State
 	bill      atomic.Pointer[datedBill]
 	site      *website.Keeper
+	suspended *suspended.Store
 	attending atomic.Int32 // clients, see Attach
 
 	writerAlarm atomic.Pointer[i18n.Text] // see watchWriters
@@ -167,6 +169,7 @@ func (s *Running) choose(a Application) (*Running, error) {
 		r = &perApp{output: output, actions: actions, removal: removal.NewState()}
 		opened := &Running{Application: a, perApp: r, shared: s.shared}
 		r.releases = opened.newTracker()
+		r.suspended = opened.Current().suspendedStore()
 		r.site = website.NewKeeper(tracked{opened}, opened.Current().siteStore(), opened.progress, s.log)
 		s.apps[a.Number] = r
 	}

@@ -128,8 +128,6 @@ type shared struct {
 	brokers    *brokers.Set
 	generated  *secrets.Generated
 	mu         sync.Mutex // guards the record
-
-	automationMu sync.Mutex // guards the files of heldAutomation
 }
 
 // Open starts the broker and the manager of a deployment. It continues what a killed process left. It does not

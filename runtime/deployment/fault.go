@@ -89,7 +89,7 @@ func (s *Running) Submit(ctx context.Context, op manager.Op) (id string, err err
 	if err := s.checkWriters(ctx, op); err != nil {
 		return "", err
 	}
-	if err := s.overrideHeldAutomation(op); err != nil {
+	if err := s.suspended.Override(op); err != nil {
 		return "", err
 	}
 

@@ -52,7 +52,7 @@ func (s *Running) watchReleases() {
 
 		s.awaitAgents(ctx)
 		s.watchers.Go(func() { s.watchGates(ctx) })
-		s.watchers.Go(func() { s.watchHeldAutomation(ctx) })
+		s.watchers.Go(func() { s.resumeWhenSettled(ctx) })
 		s.releases.Watch(ctx)
 	})
 }

@@ -265,7 +265,7 @@ func (r *restoration) addApplications() error {
 		err = cmp.Or(err, r.addTrust(f.Source, a.Trust), r.addTrust(f.Reference(), a.TargetTrust),
 			r.addTrust(f.Owner().Trust().There(f.Source), a.EnvironmentTrust))
 		if err == nil {
-			err = f.recordActiveAutomation(app.Automation, r.o.WithoutMachines)
+			err = f.suspendedStore().RecordRestore(app.Automation, r.o.WithoutMachines)
 		}
 
 		f.Dir = r.dir

@@ -362,6 +362,7 @@ var mayReach = []importRule{
 	{"runtime/deployment/release", part, managing + platformTypes + "runtime/deployment/outputlog"},
 	{"runtime/deployment/removal", part, managing + platformTypes},
 	{"runtime/deployment/secrets", part, managing + platformTypes},
+	{"runtime/deployment/suspended", part, apiTypes},
 	{"runtime/deployment/website", part, platformTypes},
 	{"runtime/api", "clients import it, so it has values only, nothing of a server", apiTypes},
 	{"runtime/api/client", "a client imports nothing of the server", apiTypes},
@@ -584,7 +585,7 @@ var mayReach = []importRule{
 		runtime/platform/ingress runtime/agentd/upstream
 		runtime/environment/... runtime/eventloop runtime/managerd/... runtime/platform runtime/platform/reach
 		runtime/deployment/release runtime/deployment/removal runtime/deployment/secrets
-		runtime/deployment/website
+		runtime/deployment/suspended runtime/deployment/website
 		runtime/plugin runtime/plugin/mock runtime/plugin/mustache runtime/target/userdata samples server/...
 		runtime/plugin/listen runtime/changes editor/text
 		internal/shellword simulator/trace/recorded internal/sanitize
