@@ -118,8 +118,7 @@ type shared struct {
 	leaving    sync.Once     // closes leaves
 	opened     atomic.Bool   // Open has returned
 
-	relabels   atomic.Bool // see needsRelabel
-	relabeling sync.Mutex
+	relabeling pendingTask // relabeling is requested when machines may differ from their targets, see needsRelabel.
 	backingUp  sync.Mutex
 	watchers   sync.WaitGroup // see watchReleases
 	members    sync.Mutex     // held while an application joins or is removed
@@ -399,7 +398,9 @@ func (s *Running) chooseOptions(ctx context.Context) error {
 		return err
 	}
 
-	s.relabels.Store(!isNew && s.needsRelabel(s.opt.Target))
+	if !isNew && s.needsRelabel(s.opt.Target) {
+		s.relabeling.request()
+	}
 
 	if s.opt.Target != nil { // it may have other hosts now
 		if err := s.checkMoved(ctx); err != nil {

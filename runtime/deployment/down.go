@@ -27,9 +27,7 @@ func (s *Running) Down(ctx context.Context, timeout time.Duration, progress remo
 
 	s.watchers.Wait()
 
-	s.relabeling.Lock() // it could create rules again
-	s.relabels.Store(false)
-	s.relabeling.Unlock()
+	s.relabeling.cancel() // It could create firewall rules again.
 
 	wait := shortAbsence
 	if s.faults.BrokerStopped() {

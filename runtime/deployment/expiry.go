@@ -246,7 +246,7 @@ func (w *expiryWatch) check(ctx context.Context, s *Running, now time.Time) (ove
 	removes := f.removesExpired()
 	if removes != w.removes { // a file has protected the environment
 		w.removes = removes
-		s.relabels.Store(true)
+		s.relabeling.request()
 	}
 
 	if _, deployed := s.deployed(); !deployed { // a user may be reading the first plan

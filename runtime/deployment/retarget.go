@@ -72,15 +72,16 @@ func (s *Running) keepLabels(ctx context.Context) {
 }
 
 // relabel brings the labels, the timers and the firewall of the machines in line with the environment, unless they are.
-func (s *Running) relabel(ctx context.Context) (failed error) {
-	s.relabeling.Lock()
-	defer s.relabeling.Unlock()
-
-	relabeler, ok := s.provider.Handler().(target.Relabeler)
-	if !ok || !s.relabels.Swap(false) {
+func (s *Running) relabel(ctx context.Context) error {
+	relabeler, _ := s.provider.Handler().(target.Relabeler)
+	if relabeler == nil {
 		return nil
 	}
+	return s.relabeling.runIfRequested(func() error { return s.relabelMachines(ctx, relabeler) })
+}
 
+// relabelMachines relabels the machines of all applications. It continues after an error, and returns the first one.
+func (s *Running) relabelMachines(ctx context.Context, relabeler target.Relabeler) (failed error) {
 	f := s.Current()
 	for _, a := range f.Applications() {
 		f.Application = a
@@ -97,7 +98,6 @@ func (s *Running) relabel(ctx context.Context) (failed error) {
 
 			if err != nil && failed == nil && target.ClassOf(err) != target.NotFound {
 				failed = i18n.Errorf("%s may still have its former end and firewall: %w", st.Path, err)
-				s.relabels.Store(true)
 			}
 		}
 	}
