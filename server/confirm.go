@@ -98,15 +98,15 @@ func checkDrift(ctx context.Context, f deployment.Record, q api.DriftRequest) er
 }
 
 // checkRemoval is checkOperation for the removal of the application. Its question lists what goes.
-func checkRemoval(ctx context.Context, f deployment.Record, volumes bool) error {
+func checkRemoval(ctx context.Context, view deployment.View, volumes bool) error {
 	action := i18n.Text("destroy the application")
 	if volumes {
 		action = "destroy the application and its volumes"
 	}
 
-	err := confirm(ctx, f, action)
+	err := confirm(ctx, view.Current().Record, action)
 	if question, ok := err.(*api.Error); ok && question.Is(api.ErrConfirm) {
-		steps, count := removalSteps(ctx, f)
+		steps, count := removalSteps(ctx, view)
 		return question.WithText("steps", steps).With("stepCount", strconv.Itoa(count))
 	}
 
@@ -114,12 +114,13 @@ func checkRemoval(ctx context.Context, f deployment.Record, volumes bool) error 
 }
 
 // removalSteps returns the lines of the steps that remove an application, children first, and their number.
-func removalSteps(ctx context.Context, f deployment.Record) (text i18n.Text, count int) {
-	app, err := f.App(ctx)
+func removalSteps(ctx context.Context, view deployment.View) (text i18n.Text, count int) {
+	app, err := view.App(ctx)
 	if err != nil {
 		return i18n.Textf("its instances cannot be listed: %s", err), 0
 	}
 
+	f := view.Current()
 	lines := []i18n.Text{i18n.Textf("%s in %s: these steps will be done:", f.Name, f.Environment)}
 	_, _, err = f.OnHost().FindManager(ctx, "", f.Reference())
 

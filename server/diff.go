@@ -10,14 +10,14 @@ import (
 )
 
 // diff compares two sets of files. Only those who may send files may read their lines.
-func diff(ctx context.Context, f deployment.Record, q api.DiffQuery, last deployment.Plan) (api.Diff, error) {
-	c, err := f.Compare(ctx, q, last)
+func diff(ctx context.Context, view deployment.View, q api.DiffQuery, last deployment.Plan) (api.Diff, error) {
+	c, err := deployment.Compare(ctx, view, q, last)
 	if err != nil || c.From == 0 {
 		return c.Diff, err
 	}
 
 	folder := cmp.Or(c.New.Folder, c.Old.Folder)
-	c.Files, err = changes.Application(ctx, c.OldDir, c.NewDir, f.Environment, folder)
+	c.Files, err = changes.Application(ctx, c.OldDir, c.NewDir, view.Current().Environment, folder)
 	if api.Require(ctx, api.Author) != nil {
 		changes.WithoutLines(c.Files)
 	}
@@ -26,7 +26,7 @@ func diff(ctx context.Context, f deployment.Record, q api.DiffQuery, last deploy
 }
 
 func (d managed) diff(ctx context.Context, q api.DiffQuery) (api.Diff, error) {
-	return diff(ctx, d.Current(), q, d.Proposed())
+	return diff(ctx, d.Running, q, d.Proposed())
 }
 
 func (g *Gateway) diff(ctx context.Context, q api.DiffQuery) (api.Diff, error) {

@@ -156,7 +156,7 @@ func (d managed) views(ctx context.Context, take func(api.View) error) error {
 }
 
 // storedState answers a request for events without a manager: the state comes once.
-func storedState(f deployment.Record, q api.EventQuery, send func(api.Update) error) error {
+func storedState(f deployment.Handle, q api.EventQuery, send func(api.Update) error) error {
 	if err := q.Check(); err != nil || !q.State {
 		return cmp.Or(err, f.NotRunning())
 	}

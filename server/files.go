@@ -37,7 +37,7 @@ type uploads struct {
 
 // uploadsOf returns the uploads for the application in a folder. Those of a copy go with it, others with the
 // deployment.
-func (p Program) uploadsOf(source string, find func() (deployment.Record, error)) (uploads, error) {
+func (p Program) uploadsOf(source string, find func() (deployment.Handle, error)) (uploads, error) {
 	resolved, _ := filepath.EvalSymlinks(p.Copies) // records have folders without links
 	below := func(dir string) bool { return dir != "" && strings.HasPrefix(source, dir+string(filepath.Separator)) }
 	if below(p.Copies) || below(resolved) {

@@ -59,7 +59,7 @@ func (g *Gateway) Serve(conn net.Conn) (err error) {
 	return err
 }
 
-func (g *Gateway) find() (deployment.Record, error) {
+func (g *Gateway) find() (deployment.Handle, error) {
 	if g.Folder {
 		return g.Options.Host().FindFolder(deployment.SplitReference(g.Reference))
 	}
@@ -104,18 +104,18 @@ func (g *Gateway) added(u uploads, digest string) error {
 
 func (g *Gateway) routes() router {
 	r := router{}
-	recordRoutes(r, g.find)
+	recordRoutes(r, func() (deployment.View, error) { return g.find() })
 	g.hostRoutes(r)
 	g.siteRoutes(r)
 	g.backupRoutes(r)
 	reply(r, api.GetStatus, g.status)
-	forward(r, g, api.GetHistory, func(f deployment.Record, q api.HistoryQuery, send func(api.Record) error) error {
+	forward(r, g, api.GetHistory, func(f deployment.Handle, q api.HistoryQuery, send func(api.Record) error) error {
 		return sendHistory(q, f.StoredHistory, send)
 	})
 	reply(r, api.GetWhy, with(g.find, explainInstance))
 	stream(r, api.GetLogs, g.logs)
 	reply(r, api.GetOutput, with(g.find, func(
-		_ context.Context, f deployment.Record, q api.OutputQuery,
+		_ context.Context, f deployment.Handle, q api.OutputQuery,
 	) ([]string, error) {
 		return append([]string{}, f.LastOutput(q.Path, q.Op)...), nil
 	}))
@@ -166,7 +166,7 @@ func (g *Gateway) routes() router {
 // forward adds a route that the manager answers. Without one, stored does, with the lock of the deployment; if that is
 // nil, the error says how to start a manager.
 func forward[Q, V any](
-	r router, g *Gateway, route api.Route[Q, V], stored func(deployment.Record, Q, func(V) error) error,
+	r router, g *Gateway, route api.Route[Q, V], stored func(deployment.Handle, Q, func(V) error) error,
 ) {
 	stream(r, route, func(ctx context.Context, q Q, send func(V) error) error {
 		f, err := g.find()
@@ -185,7 +185,7 @@ func forward[Q, V any](
 
 // ask returns the only value of a response of the manager, otherwise that of stored; see forward.
 func ask[Q, V any](
-	ctx context.Context, f deployment.Record, route api.Route[Q, V], q Q, stored func() (V, error),
+	ctx context.Context, f deployment.Handle, route api.Route[Q, V], q Q, stored func() (V, error),
 ) (V, error) {
 	var value V
 	var read func() error
@@ -205,7 +205,7 @@ func ask[Q, V any](
 }
 
 // status adds the published ports, which the manager does not know.
-func status(ctx context.Context, f deployment.Record, q api.None) (api.Status, error) {
+func status(ctx context.Context, f deployment.Handle, q api.None) (api.Status, error) {
 	st, err := ask(ctx, f, api.GetStatus, q, f.StoredStatus)
 	if err != nil {
 		return st, err
@@ -229,7 +229,7 @@ func withPorts(st api.Status, ports map[string]string) api.Status {
 	return st
 }
 
-func explainInstance(ctx context.Context, f deployment.Record, q api.PathQuery) (api.Explanation, error) {
+func explainInstance(ctx context.Context, f deployment.Handle, q api.PathQuery) (api.Explanation, error) {
 	e, err := ask(ctx, f, api.GetWhy, q, func() (api.Explanation, error) { return f.ExplainStored(q.Path) })
 	if err == nil && e.Component == "" { // the answer of version 1 of the API
 		err = f.NoInstance(q.Path)
@@ -237,7 +237,7 @@ func explainInstance(ctx context.Context, f deployment.Record, q api.PathQuery) 
 	return e, err
 }
 
-func result(ctx context.Context, f deployment.Record, q api.ResultQuery) ([]string, error) {
+func result(ctx context.Context, f deployment.Handle, q api.ResultQuery) ([]string, error) {
 	open, err := ask(ctx, f, api.GetResult, q, nil)
 	if !q.Now || !errors.Is(err, api.ErrOldManager) {
 		return open, err
@@ -253,7 +253,7 @@ func result(ctx context.Context, f deployment.Record, q api.ResultQuery) ([]stri
 }
 
 // letters asks a broker that roboconf did not start directly if no manager runs.
-func letters(ctx context.Context, f deployment.Record, q api.LetterRequest) (api.Letters, error) {
+func letters(ctx context.Context, f deployment.Handle, q api.LetterRequest) (api.Letters, error) {
 	return ask(ctx, f, api.PostLetters, q, func() (api.Letters, error) { return f.DeadLetters(ctx, q) })
 }
 
@@ -263,7 +263,7 @@ func (g *Gateway) operate(ctx context.Context, q api.OperationRequest) error {
 		return err
 	}
 
-	op, err := checkOperation(ctx, f, q)
+	op, err := checkOperation(ctx, f.Record, q)
 	if err != nil {
 		return err
 	}
@@ -278,7 +278,7 @@ func (g *Gateway) operate(ctx context.Context, q api.OperationRequest) error {
 func (g *Gateway) inject(ctx context.Context, q api.FaultRequest) error {
 	f, err := g.find()
 	if err == nil {
-		_, err = checkFault(ctx, f, q)
+		_, err = checkFault(ctx, f.Record, q)
 	}
 
 	if err != nil {
@@ -295,7 +295,7 @@ func (g *Gateway) inject(ctx context.Context, q api.FaultRequest) error {
 func (g *Gateway) resolveDrift(ctx context.Context, q api.DriftRequest) error {
 	f, err := g.find()
 	if err == nil {
-		err = checkDrift(ctx, f, q)
+		err = checkDrift(ctx, f.Record, q)
 	}
 	if err == nil {
 		_, err = ask(ctx, f, api.PostDrift, q, nil)

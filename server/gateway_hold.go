@@ -11,7 +11,7 @@ import (
 
 // hold stays connected to the manager of a deployment until the gateway ends. A manager that has neither instances nor
 // clients soon removes its deployment, but a client may need minutes before its first plan, to build or send images.
-func (g *Gateway) hold(f deployment.Record) {
+func (g *Gateway) hold(f deployment.Handle) {
 	ctx, cancel := context.WithCancel(context.Background())
 
 	var connection sync.WaitGroup

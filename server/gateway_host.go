@@ -116,7 +116,7 @@ func (g *Gateway) preflight(ctx context.Context, q api.PreflightQuery) (out api.
 }
 
 // findOrPlan returns the deployment, or the one that a push to the environment would make.
-func (g *Gateway) findOrPlan(ctx context.Context) (deployment.Record, error) {
+func (g *Gateway) findOrPlan(ctx context.Context) (deployment.Handle, error) {
 	f, err := g.find()
 	if _, name := g.files(); errors.Is(err, api.ErrNoDeployment) && name != "" {
 		return g.planned(ctx)
@@ -125,10 +125,10 @@ func (g *Gateway) findOrPlan(ctx context.Context) (deployment.Record, error) {
 }
 
 // planned returns the deployment that the files would make.
-func (g *Gateway) planned(ctx context.Context) (deployment.Record, error) {
+func (g *Gateway) planned(ctx context.Context) (deployment.Handle, error) {
 	l, err := g.launchOf(api.ManagerRequest{})
 	if err != nil {
-		return deployment.Record{}, err
+		return deployment.Handle{}, err
 	}
 
 	dir, _ := g.files()

@@ -44,7 +44,7 @@ func (g *Gateway) logs(ctx context.Context, q api.LogQuery, send func(api.LogLin
 }
 
 // followLogs outlasts managers. It ends with ctx or with the deployment.
-func followLogs(ctx context.Context, f deployment.Record, q api.LogQuery, send func(api.LogLine) error) error {
+func followLogs(ctx context.Context, f deployment.Handle, q api.LogQuery, send func(api.LogLine) error) error {
 	for noted := false; ; {
 		err := askLogs(ctx, f, &q, func(l api.LogLine) error {
 			noted = false
@@ -86,7 +86,7 @@ func followLogs(ctx context.Context, f deployment.Record, q api.LogQuery, send f
 }
 
 // askLogs gets lines from the manager, and moves the query behind them.
-func askLogs(ctx context.Context, f deployment.Record, q *api.LogQuery, send func(api.LogLine) error) error {
+func askLogs(ctx context.Context, f deployment.Handle, q *api.LogQuery, send func(api.LogLine) error) error {
 	return client.Stream(ctx, f.Manager(), api.GetLogs, *q, func(l api.LogLine) error {
 		q.After = l.Seq
 		q.New = false

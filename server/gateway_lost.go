@@ -43,13 +43,14 @@ func (g *Gateway) status(ctx context.Context, q api.None) (api.Status, error) {
 // removeLost removes the application if its state is lost. Otherwise it returns notFound.
 func (g *Gateway) removeLost(
 	ctx context.Context, q api.RemovalRequest, notFound error, progress func(i18n.Text),
-) (deployment.Record, error) {
+) (deployment.Handle, error) {
 	lost := g.lost(ctx)
-	f, found := lost.Find(g.Reference)
+	record, found := lost.Find(g.Reference)
 	if !found {
-		return f, notFound
+		return deployment.Handle{}, notFound
 	}
 
+	f := g.Options.Host().Handle(record)
 	if err := checkRemoval(ctx, f, q.Volumes); err != nil {
 		return f, err
 	}

@@ -66,7 +66,7 @@ func (g *Gateway) plan(ctx context.Context, q api.PlanQuery) (api.Plan, error) {
 		switch {
 		case errors.Is(err, api.ErrUnresponsive):
 			return api.Plan{}, err
-		case err == nil && !outdated && !o.Retargets(f):
+		case err == nil && !outdated && !o.Retargets(f.Record):
 			q.Choices = l.Choices
 			g.keep(deployment.Plan{})
 			if p, err := client.Get(ctx, f.Manager(), api.GetPlan, q); !f.Vanished(ctx, err) {
@@ -188,7 +188,7 @@ func (g *Gateway) start(ctx context.Context, l launch, progress func(i18n.Text))
 
 	managed := err == nil // otherwise deployment.Open says what is wrong
 	outdated := managed && !l.Keep && isOutdated(st)
-	retargeted := f.Domain != "" && o.Retargets(f)
+	retargeted := f.Domain != "" && o.Retargets(f.Record)
 	switch {
 	case managed && !st.Background && (outdated || st.Version == ""):
 		return false,
@@ -230,7 +230,7 @@ func (g *Gateway) start(ctx context.Context, l launch, progress func(i18n.Text))
 
 // stop prepares a deployment for a manager of this program, with the targets of a launch.
 func (g *Gateway) stop(
-	ctx context.Context, l launch, f deployment.Record, managed bool, progress func(i18n.Text),
+	ctx context.Context, l launch, f deployment.Handle, managed bool, progress func(i18n.Text),
 ) error {
 	if l.Environment != "" && (!l.Known || l.Back) {
 		if err := g.approveRestart(ctx, l); err != nil {
@@ -244,7 +244,7 @@ func (g *Gateway) stop(
 		return nil
 	}
 
-	if l.options(g.Program, nil).Retargets(f) {
+	if l.options(g.Program, nil).Retargets(f.Record) {
 		progress("the target was changed: starting the manager again")
 	} else {
 		progress("the manager is an older version: starting this one")
@@ -260,7 +260,7 @@ func (g *Gateway) stop(
 }
 
 // join adds the application of a launch to a deployment whose manager runs, and switches to its broker.
-func join(ctx context.Context, l launch, f deployment.Record, progress func(i18n.Text)) error {
+func join(ctx context.Context, l launch, f deployment.Handle, progress func(i18n.Text)) error {
 	if err := f.CheckOptions(l.Machines, l.Recipes); err != nil {
 		return err
 	}

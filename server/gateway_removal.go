@@ -92,14 +92,14 @@ func removalProgress(result *api.Removal, send func(api.RemovalPart) error) remo
 }
 
 // launchFor describes the manager of a deployment as it is.
-func (g *Gateway) launchFor(f deployment.Record) launch {
+func (g *Gateway) launchFor(f deployment.Handle) launch {
 	known := api.ManagerRequest{Known: true}
 	return launch{ManagerRequest: known, Root: g.Options.Root, Source: f.Source, Environment: f.Environment}
 }
 
 // manageForRecipes starts the manager of an environment that needs one. If that fails, deployment.Host.Down says that
 // recipes are skipped.
-func (g *Gateway) manageForRecipes(ctx context.Context, f deployment.Record, progress func(i18n.Text)) {
+func (g *Gateway) manageForRecipes(ctx context.Context, f deployment.Handle, progress func(i18n.Text)) {
 	if !f.NeedsManagerToEnd(time.Now()) {
 		return
 	}

@@ -23,7 +23,7 @@ func (g *Gateway) siteRoutes(r router) {
 
 // applyListen makes the manager listen as the environment of its first application says. Only a gateway does that, so
 // files that come with a token open no port.
-func (g *Gateway) applyListen(ctx context.Context, f deployment.Record, progress func(i18n.Text)) error {
+func (g *Gateway) applyListen(ctx context.Context, f deployment.Handle, progress func(i18n.Text)) error {
 	if f.Environment == "" || f.Name != f.Stored.Name {
 		return nil
 	}

@@ -87,7 +87,7 @@ func (g *Gateway) describeVolumes(ctx context.Context, v volumes) (list []api.Vo
 		list = append(list, one.Volume)
 	}
 
-	var f deployment.Record
+	var f deployment.Handle
 	if dir, _ := g.files(); dir != "" && len(list) > 0 {
 		var missing error
 		if f, missing = g.find(); errors.Is(missing, api.ErrNoDeployment) {
@@ -98,7 +98,7 @@ func (g *Gateway) describeVolumes(ctx context.Context, v volumes) (list []api.Vo
 	known, _ := g.Options.Host().List() // some may be damaged
 	me := g.Options.Host().User()
 	for i := range list {
-		list[i] = withOwner(list[i], me, f, known)
+		list[i] = withOwner(list[i], me, f.Record, known)
 	}
 
 	return list, err

@@ -12,7 +12,7 @@ import (
 func giveUp(ctx context.Context, d *deployment.Running, q api.LostHostRequest) (api.LostHost, error) {
 	machine, err := d.MachineOn(q.Host)
 	if err == nil {
-		err = confirm(ctx, d.Current(),
+		err = confirm(ctx, d.Current().Record,
 			i18n.Textf("give up the host %s with the machine %s", machine.ID, machine.Key.Scope))
 	}
 

@@ -8,7 +8,7 @@ import (
 )
 
 // imageRoutes adds the routes by which one server gets its images.
-func imageRoutes(r router, find func(context.Context) (deployment.Record, error)) {
+func imageRoutes(r router, find func(context.Context) (deployment.Handle, error)) {
 	reply(r, api.PostImageOffer, func(ctx context.Context, q api.ImageOffer) (api.ImageNeed, error) {
 		f, err := find(ctx)
 		if err != nil {

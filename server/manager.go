@@ -100,7 +100,7 @@ func (m managerServer) ServeHTTP(w http.ResponseWriter, req *http.Request) {
 		return
 	}
 
-	u, _ := m.program.uploadsOf(d.Source, func() (deployment.Record, error) { return d.Current(), nil })
+	u, _ := m.program.uploadsOf(d.Source, func() (deployment.Handle, error) { return d.Current(), nil })
 	m.routes(managed{d, u, &m.shared.tracker}).ServeHTTP(w, req)
 }
 
@@ -128,7 +128,7 @@ func (d managed) planRoutes(r router) {
 
 func (m managerServer) routes(d managed) router {
 	r := router{}
-	recordRoutes(r, func() (deployment.Record, error) { return d.Current(), nil })
+	recordRoutes(r, func() (deployment.View, error) { return d.Running, nil })
 	m.siteRoutes(r, d)
 	reply(r, api.GetStatus, func(context.Context, api.None) (api.Status, error) { return m.status(d), nil })
 	reply(r, api.GetOpenAPI, func(context.Context, api.None) (api.Bytes, error) {
@@ -159,7 +159,7 @@ func (m managerServer) routes(d managed) router {
 	accept(r, api.PostOperation, d.operate)
 	accept(r, api.PostFault, d.inject)
 	accept(r, api.PostDrift, func(ctx context.Context, q api.DriftRequest) error {
-		if err := checkDrift(ctx, d.Current(), q); err != nil {
+		if err := checkDrift(ctx, d.Current().Record, q); err != nil {
 			return err
 		}
 		return d.ResolveDrift(ctx, q)
@@ -194,11 +194,11 @@ func (m managerServer) status(d managed) api.Status {
 }
 
 // recordRoutes adds the routes that managers and gateways answer in the same way, from the record of a deployment.
-func recordRoutes(r router, find func() (deployment.Record, error)) {
-	reply(r, api.GetApplications, with(find, func(ctx context.Context, f deployment.Record, _ api.None) (
+func recordRoutes(r router, find func() (deployment.View, error)) {
+	reply(r, api.GetApplications, with(find, func(ctx context.Context, view deployment.View, _ api.None) (
 		list []api.Application, _ error,
 	) {
-		for _, a := range f.Applications() {
+		for _, a := range view.Current().Applications() {
 			if g, _ := api.GrantOf(ctx); g.Application == "" || g.Application == a.Name {
 				list = append(list, api.Application{Name: a.Name, Source: a.Source})
 			}
@@ -206,33 +206,35 @@ func recordRoutes(r router, find func() (deployment.Record, error)) {
 		return list, nil
 	}))
 
-	reply(r, api.GetReleases, with(find, func(ctx context.Context, f deployment.Record, _ api.None) (
+	reply(r, api.GetReleases, with(find, func(ctx context.Context, view deployment.View, _ api.None) (
 		[]api.Release, error,
 	) {
-		app, err := f.App(ctx)
+		app, err := view.App(ctx)
 		if err != nil {
 			return nil, err
 		}
-		return f.Releases().Describe(app)
+		return view.ReleaseStore().Describe(app)
 	}))
 
-	reply(r, api.GetDrifts, with(find, func(ctx context.Context, f deployment.Record, _ api.None) ([]api.Drift, error) {
-		list, err := deployment.Drifts(ctx, f)
+	reply(r, api.GetDrifts, with(find, func(
+		ctx context.Context, view deployment.View, _ api.None,
+	) ([]api.Drift, error) {
+		list, err := view.Drifts(ctx)
 		return append([]api.Drift{}, list...), err
 	}))
 
 	stream(r, api.PostShell, func(ctx context.Context, q api.ShellRequest, send func(api.ShellOutput) error) error {
-		f, err := find()
+		view, err := find()
 		if err != nil {
 			return err
 		}
-		return shell(ctx, f, q, send)
+		return shell(ctx, view.Current(), q, send)
 	})
 }
 
-// with returns a handler that finds the record of the deployment first.
-func with[Q, V any](
-	find func() (deployment.Record, error), answer func(context.Context, deployment.Record, Q) (V, error),
+// with returns a handler that finds the deployment first.
+func with[D, Q, V any](
+	find func() (D, error), answer func(context.Context, D, Q) (V, error),
 ) func(context.Context, Q) (V, error) {
 	return func(ctx context.Context, q Q) (none V, err error) {
 		f, err := find()
@@ -314,7 +316,7 @@ func (d managed) attach(ctx context.Context, _ api.None, send func(bool) error) 
 }
 
 func (d managed) operate(ctx context.Context, q api.OperationRequest) error {
-	op, err := checkOperation(ctx, d.Current(), q)
+	op, err := checkOperation(ctx, d.Current().Record, q)
 	if err != nil {
 		return err
 	}
@@ -322,7 +324,7 @@ func (d managed) operate(ctx context.Context, q api.OperationRequest) error {
 }
 
 func (d managed) inject(ctx context.Context, q api.FaultRequest) error {
-	f, err := checkFault(ctx, d.Current(), q)
+	f, err := checkFault(ctx, d.Current().Record, q)
 	if err != nil {
 		return err
 	}
@@ -362,7 +364,7 @@ func (d managed) switchBroker(ctx context.Context, q api.BrokerRequest, send fun
 }
 
 func (d managed) down(ctx context.Context, _ api.None, send func(api.Report) error) error {
-	if err := checkRemoval(ctx, d.Current(), false); err != nil {
+	if err := checkRemoval(ctx, d.Running, false); err != nil {
 		return err
 	}
 	return d.RequestDown(ctx, func(r api.Report) { _ = send(r) }) // it continues without the client

@@ -37,7 +37,7 @@ func (m managerServer) networkRoutes(r router, d managed) {
 
 	accept(r, api.GetPing, func(context.Context, api.None) error { return nil })
 	stream(r, api.PostRemoval, d.remove)
-	imageRoutes(r, func(context.Context) (deployment.Record, error) { return d.Current(), nil })
+	imageRoutes(r, func(context.Context) (deployment.Handle, error) { return d.Current(), nil })
 	ownerFinder(d.owner).routes(r)
 	reply(r, api.GetGenerated, func(context.Context, api.None) ([]api.GeneratedSecret, error) {
 		return d.Current().Generated().List(d.Name)
@@ -85,7 +85,7 @@ func isSilent(st manager.Status) bool {
 }
 
 // uploaded returns the folder of the files with a digest; "" for "". For a client with a token, it has the settings of
-// the deployment, see deployment.Record.Confine.
+// the deployment, see deployment.Handle.Confine.
 func (d managed) uploaded(ctx context.Context, digest string, joins bool) (string, error) {
 	dir, err := d.uploads.folder(digest)
 	grant, hasToken := api.GrantOf(ctx)

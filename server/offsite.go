@@ -19,7 +19,7 @@ import (
 )
 
 // backupFinder returns the deployment whose backups a request is about. It need not exist.
-type backupFinder func(context.Context) (deployment.Record, error)
+type backupFinder func(context.Context) (deployment.Handle, error)
 
 func (find backupFinder) routes(r router) {
 	reply(r, api.PostBackupList, func(ctx context.Context, q api.BackupRequest) ([]api.DataBackup, error) {
@@ -53,7 +53,7 @@ func (find backupFinder) routes(r router) {
 }
 
 func (d managed) backupRoutes(r router) {
-	backupFinder(func(ctx context.Context) (f deployment.Record, _ error) {
+	backupFinder(func(ctx context.Context) (f deployment.Handle, _ error) {
 		if grant, _ := api.GrantOf(ctx); grant.Application != "" {
 			return f, api.ErrForbidden.Errorf(
 				"a backup has all applications and tokens, and this token is for one application")
@@ -75,7 +75,7 @@ func (g *Gateway) backupRoutes(r router) {
 }
 
 // withSettings returns the deployment, or the planned one, with the settings of the files.
-func (g *Gateway) withSettings(ctx context.Context) (deployment.Record, error) {
+func (g *Gateway) withSettings(ctx context.Context) (deployment.Handle, error) {
 	f, err := g.find()
 	if errors.Is(err, api.ErrNoDeployment) {
 		return g.planned(ctx)
@@ -132,7 +132,7 @@ func confirmRestore(ctx context.Context, name string) error {
 }
 
 // undeployForRestore removes the machines, then ends the manager, so that the next one reads the secrets again.
-func (g *Gateway) undeployForRestore(ctx context.Context, f deployment.Record, progress func(i18n.Text)) error {
+func (g *Gateway) undeployForRestore(ctx context.Context, f deployment.Handle, progress func(i18n.Text)) error {
 	ctx, cancel := context.WithTimeout(ctx, max(removal.Timeout(f.Environment), 5*time.Minute))
 	defer cancel()
 	if _, err := g.start(ctx, g.launchFor(f), progress); err != nil {

@@ -62,7 +62,7 @@ func (p Program) listener(log *slog.Logger, background bool) func(*deployment.Ru
 
 // Serve opens a deployment and manages it in this process, until leave is called or a client requests its end. leave
 // returns how it ended.
-func (p Program) Serve(ctx context.Context, o deployment.Options) (f deployment.Record, leave func() error, err error) {
+func (p Program) Serve(ctx context.Context, o deployment.Options) (f deployment.Handle, leave func() error, err error) {
 	d, err := p.Open(ctx, o)
 	if err != nil {
 		return f, nil, err

@@ -13,7 +13,7 @@ import (
 )
 
 // shell runs a program on a machine, with the body of the request as its input.
-func shell(ctx context.Context, f deployment.Record, q api.ShellRequest, send func(api.ShellOutput) error) error {
+func shell(ctx context.Context, f deployment.Handle, q api.ShellRequest, send func(api.ShellOutput) error) error {
 	var mu sync.Mutex // for send, which two streams share and which ends with this function
 	defer func() {
 		mu.Lock()

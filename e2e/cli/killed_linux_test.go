@@ -38,7 +38,7 @@ func TestDownAfterAKilledUp(t *testing.T) {
 }
 
 // killUp starts an application, and kills that when it prints something: "" as soon as its folder is there.
-func (u *user) killUp(t *testing.T, dir, when string) deployment.Record {
+func (u *user) killUp(t *testing.T, dir, when string) deployment.Handle {
 	t.Helper()
 
 	up := u.start(t, "up", "--machines", "containers", dir)
@@ -57,5 +57,5 @@ func (u *user) killUp(t *testing.T, dir, when string) deployment.Record {
 
 	up.kill()
 	_, _ = up.result(t) // it says that it was killed
-	return list[0]
+	return clitest.Host(u.root).Handle(list[0])
 }

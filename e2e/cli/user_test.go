@@ -185,7 +185,7 @@ func (p *process) result(t testing.TB) (string, error) {
 }
 
 // managed returns a deployment that must have a manager.
-func (u *user) managed(t testing.TB, reference string) (deployment.Record, api.Status) {
+func (u *user) managed(t testing.TB, reference string) (deployment.Handle, api.Status) {
 	t.Helper()
 
 	f, st, err := clitest.Host(u.root).FindManager(clitest.Context(t), "", reference)
@@ -207,7 +207,7 @@ func (u *user) killManagerOf(t testing.TB, reference string) {
 }
 
 // follow records the events of a deployment after a revision, until its manager ends.
-func follow(t testing.TB, f deployment.Record, revision uint64) *feedtest.Log {
+func follow(t testing.TB, f deployment.Handle, revision uint64) *feedtest.Log {
 	return feedtest.Record(t, func(ctx context.Context, take func(feed.Event) error) error {
 		return f.Manager().Events(ctx, api.EventQuery{Since: revision, Each: true}, take)
 	})

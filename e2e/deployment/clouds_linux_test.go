@@ -93,11 +93,11 @@ func lampIn(t *testing.T, here string, properties map[string]string) {
 
 	s.asForetold(t, "lamp")
 	s.checked(t, "/front")
-	if list, err := deployment.Drifts(t.Context(), s.Record); err != nil || len(list) > 0 {
+	if list, err := s.Handle.Drifts(t.Context()); err != nil || len(list) > 0 {
 		t.Errorf("others changed %+v, %v", list, err)
 	}
 
-	folder := s.Record
+	folder := s.Handle
 	s.gone(t)
 	if left, err := deployment.Orphans(t.Context(), folder); err != nil || len(left) > 0 {
 		t.Errorf("left in the cloud: %+v, %v", left, err)
@@ -137,7 +137,7 @@ func TestContainerBesideCloud(t *testing.T) {
 	})
 
 	var said strings.Builder
-	if exit, err := deployment.Shell(t.Context(), s.Record, "/vm",
+	if exit, err := deployment.Shell(t.Context(), s.Handle, "/vm",
 		platform.Terminal{In: strings.NewReader(""), Out: &said, Err: io.Discard}, "hostname"); exit != 0 ||
 		err != nil || !strings.HasPrefix(said.String(), "hello-vm-") {
 		t.Errorf("the shell says %q: %d, %v", said.String(), exit, err)

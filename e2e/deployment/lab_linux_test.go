@@ -83,7 +83,7 @@ func (s *story) url(t *testing.T, machine string) string {
 		return "http://" + st.Address
 	}
 
-	ports, err := deployment.Published(testCtx(t), s.Record)
+	ports, err := deployment.Published(testCtx(t), s.Handle)
 	at, _, published := strings.Cut(ports[machine], "->")
 	if err != nil || !published {
 		t.Fatalf("%s publishes nothing: %v, %v", machine, ports, err)

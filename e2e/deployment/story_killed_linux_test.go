@@ -50,7 +50,7 @@ func killedAgent(t *testing.T, broker brokers.Choice) {
 	s.do(t, manager.Request{Path: "/vm/other", State: lifecycle.DeployedStopped})
 	s.journalled(t, regexp.MustCompile(`instance\.request.{0,300}/vm/other.{0,100}DEPLOYED_STOPPED`))
 	s.expect("/vm")
-	kill(t, s.Record)
+	kill(t, s.Handle)
 
 	s.reach(t, lifecycle.DeployedStopped, "/vm/other")
 	s.reach(t, lifecycle.NotDeployed, "/vm/server")
@@ -88,7 +88,7 @@ func (s *story) journalled(t *testing.T, what *regexp.Regexp) {
 }
 
 // kill ends the agents of all machines without a word.
-func kill(t *testing.T, f deployment.Record) {
+func kill(t *testing.T, f deployment.Handle) {
 	t.Helper()
 	for name := range agentsOf(t, f) {
 		if err := syscall.Kill(pidOf(t, f, name), syscall.SIGKILL); err != nil && !errors.Is(err, syscall.ESRCH) {

@@ -38,7 +38,7 @@ func begins(t *testing.T) *story {
 }
 
 // agentsOf gives the processes of the machines, by the names of their folders.
-func agentsOf(t *testing.T, f deployment.Record) map[string]string {
+func agentsOf(t *testing.T, f deployment.Handle) map[string]string {
 	t.Helper()
 
 	all := map[string]string{}
@@ -59,7 +59,7 @@ func agentsOf(t *testing.T, f deployment.Record) map[string]string {
 }
 
 // pidOf is the process of the agent in the folder of a machine.
-func pidOf(t *testing.T, f deployment.Record, name string) int {
+func pidOf(t *testing.T, f deployment.Handle, name string) int {
 	t.Helper()
 
 	var run struct{ Pid int }
@@ -76,7 +76,7 @@ func pidOf(t *testing.T, f deployment.Record, name string) int {
 func (s *story) same(t *testing.T, agents map[string]string, ran int) {
 	t.Helper()
 
-	for path, now := range agentsOf(t, s.Record) {
+	for path, now := range agentsOf(t, s.Handle) {
 		if agents[path] != now {
 			t.Errorf("the agent of %s was started again: %s, before %s", path, now, agents[path])
 		}
@@ -164,7 +164,7 @@ func TestStoryOfASwitchThatIsKilled(t *testing.T) {
 	t.Parallel()
 	e2e.RabbitMQ.Require(t)
 	s := begins(t)
-	agents := agentsOf(t, s.Record)
+	agents := agentsOf(t, s.Handle)
 	ran := len(s.recipes.Runs())
 	s.leave(t)
 	killed(t, s.options, "starting RabbitMQ")
@@ -176,7 +176,7 @@ func TestStoryOfASwitchThatIsKilled(t *testing.T) {
 	}
 	s.leave(t)
 
-	thaw := freeze(t, s.Record, "app1") // it cannot follow: the others have gone when the up dies
+	thaw := freeze(t, s.Handle, "app1") // it cannot follow: the others have gone when the up dies
 	killed(t, s.options, "agents are connected to the new broker")
 	thaw()
 	s.open(t)
@@ -202,7 +202,7 @@ func TestStoryOfASwitchThatIsKilled(t *testing.T) {
 }
 
 // freeze stops the agent of a machine without ending it.
-func freeze(t *testing.T, f deployment.Record, machine string) (thaw func()) {
+func freeze(t *testing.T, f deployment.Handle, machine string) (thaw func()) {
 	t.Helper()
 
 	for name := range agentsOf(t, f) {

@@ -28,12 +28,12 @@ func TestAnotherAddressNeedsConsent(t *testing.T) {
 	}
 
 	for address, want := range map[string]string{"": "", "10.0.0.1": "", "10.0.0.2": "prod"} {
-		f := Record{retargeted: true}
-		f.Recipes = Run
+		p := planner{provider: addressedHosts{address: address}, retargeted: true}
+		p.Recipes = Run
 
 		c := Plan{from: lamp, named: lamp, environment: "prod", hosts: map[string]string{"/back": "one"}}
 		c.Before.Statuses = []manager.Status{{Path: "/back", Machine: true, MachineID: "one", Address: "10.0.0.1"}}
-		f.openHostNotes(t.Context(), addressedHosts{address: address}, &c)
+		p.openHostNotes(t.Context(), &c)
 		if p := c.Summary(); p.Confirm != want || p.LosesData || c.Readdresses() != (want != "") {
 			t.Errorf("%q: %+v", address, p)
 		}

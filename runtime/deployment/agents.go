@@ -287,6 +287,6 @@ func (s *Running) replaceAgent(
 		return err
 	}
 
-	key := s.ForPlatform().Key(s.Name, st)
+	key := s.machineKey(s.Name, st)
 	return by(ctx, target.Spec{Key: key, ID: st.MachineID, Properties: properties})
 }

@@ -33,10 +33,10 @@ func (s *Running) openBrokers(ctx context.Context, network brokers.Network) (err
 func (s *Running) Brokers() *brokers.Set { return s.brokers }
 
 // DeadLetters acts on the dead letters of a deployment without a manager. Only an existing broker runs then.
-func (f Record) DeadLetters(ctx context.Context, q api.LetterRequest) (api.Letters, error) {
-	out, err := f.drivers.Letters(ctx, f.forBrokers(), f.Broker, q)
+func (h Handle) DeadLetters(ctx context.Context, q api.LetterRequest) (api.Letters, error) {
+	out, err := h.drivers.Letters(ctx, h.forBrokers(), h.Broker, q)
 	if errors.Is(err, brokers.ErrNotRunning) {
-		err = api.ErrNoManager.Errorf("look at the dead letters of %s: %w", f.Name, err)
+		err = api.ErrNoManager.Errorf("look at the dead letters of %s: %w", h.Name, err)
 	}
 	return out, err
 }

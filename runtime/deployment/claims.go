@@ -24,8 +24,8 @@ func heldClaims(app managerd.App) map[string][]platform.Claim {
 
 // handovers returns the machines that give up a port or a writable volume which another one gets, as when a service is
 // renamed. Two databases on one volume would destroy its data.
-func (f *Record) handovers(t *template.Template, app managerd.App) (paths []string) {
-	if !f.Platform().Containers {
+func (p *planner) handovers(t *template.Template, app managerd.App) (paths []string) {
+	if !p.Platform().Containers {
 		return nil
 	}
 

@@ -247,7 +247,7 @@ func TestTargetOfOneMachine(t *testing.T) {
 	}
 
 	s.hasMachine(t)
-	list, err := Drifts(soon(t), s.Current())
+	list, err := s.Drifts(soon(t))
 	if err != nil || len(list) > 0 || len(c.looks) != 1 || !maps.Equal(c.looks[0].Properties, spec.Properties) {
 		t.Errorf("%+v, %v; compared with %+v", list, err, c.looks)
 	}
@@ -285,7 +285,7 @@ func TestOrphansWhileCreating(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if list, err := Orphans(soon(t), s.Record); err != nil || len(list) != 1 {
+	if list, err := Orphans(soon(t), s.Handle); err != nil || len(list) != 1 {
 		t.Errorf("without a manager: %+v, %v", list, err)
 	}
 }

@@ -18,7 +18,7 @@ type Comparison struct {
 }
 
 // Compare compares two releases, or one with the plan that was made last.
-func (f Record) Compare(ctx context.Context, q api.DiffQuery, last Plan) (c Comparison, err error) {
+func Compare(ctx context.Context, view View, q api.DiffQuery, last Plan) (c Comparison, err error) {
 	switch {
 	case q.Digest != "" && q.Release != 0:
 		return c, api.ErrBadRequest.Errorf("compare files: give a release or the digest of a plan, not both")
@@ -26,12 +26,13 @@ func (f Record) Compare(ctx context.Context, q api.DiffQuery, last Plan) (c Comp
 		return c, i18n.Errorf("compare the files of the plan %s: %w", q.Digest, api.ErrOtherPlan)
 	}
 
-	app, err := f.App(ctx)
+	app, err := view.App(ctx)
 	if err != nil {
 		return c, err
 	}
 
-	list, err := f.Releases().List(app)
+	releases := view.ReleaseStore()
+	list, err := releases.List(app)
 	if err != nil {
 		return c, err
 	}
@@ -47,14 +48,14 @@ func (f Record) Compare(ctx context.Context, q api.DiffQuery, last Plan) (c Comp
 		return c, err
 	}
 
-	c.OldDir = f.Releases().Dir(from)
-
+	h := view.Current()
+	c.OldDir = releases.Dir(from)
 	c.NewDir = last.Dir
-	old, err := f.readRelease(from)
+	old, err := h.readRelease(from)
 	next := last.from
 	if err == nil && to.Number != 0 {
-		c.NewDir = f.Releases().Dir(to)
-		next, err = f.readRelease(to)
+		c.NewDir = releases.Dir(to)
+		next, err = h.readRelease(to)
 	}
 
 	if err == nil {
@@ -66,8 +67,8 @@ func (f Record) Compare(ctx context.Context, q api.DiffQuery, last Plan) (c Comp
 }
 
 // readRelease reads the files of a release as a return to it does.
-func (f *Record) readRelease(r release.Release) (*template.Template, error) {
-	dir := f.Releases().Dir(r)
+func (h Handle) readRelease(r release.Release) (*template.Template, error) {
+	dir := h.ReleaseStore().Dir(r)
 	if dir == "" {
 		return nil, api.ErrNoRelease
 	}
@@ -77,19 +78,19 @@ func (f *Record) readRelease(r release.Release) (*template.Template, error) {
 		return nil, err
 	}
 
-	return f.completed(t, dir)
+	return h.completed(t, dir)
 }
 
 // compareWithCurrent adds the values that a plan changes, and the warnings that the current release had already.
 // Nobody reads the plan of a save.
-func (f *Record) compareWithCurrent(c *Plan, files release.Choice) {
+func (p *planner) compareWithCurrent(c *Plan, files release.Choice) {
 	if c.New || files.Live || c.Empty() {
 		return
 	}
 
-	c.unbilled = f.Environment != "" && c.Expenses == nil && !f.Platform().SharesHost && !f.retargeted
+	c.unbilled = p.Environment != "" && c.Expenses == nil && !p.Platform().SharesHost && !p.retargeted
 
-	if old, err := f.readRelease(files.Kept.Current()); err == nil { // a plan must be able to replace damaged files
+	if old, err := p.readRelease(files.Kept.Current()); err == nil { // a plan must be able to replace damaged files
 		c.values = release.ChangedValues(old, c.from)
 		c.known = slices.DeleteFunc(templateNotes(old), func(l planline.Line) bool {
 			return l.Kind != planline.Warning

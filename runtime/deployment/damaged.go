@@ -41,10 +41,11 @@ func (d *Damaged) Words() i18n.Text {
 }
 
 // Identify is Find, but describes a damaged deployment by the copy of its record, so that its removal can be confirmed.
-func (h Host) Identify(what string) (Record, error) {
+func (h Host) Identify(what string) (Handle, error) {
 	f, err := h.Find(what)
 	if d, ok := errors.AsType[*Damaged](err); ok && d.spare != nil {
-		return findIn(d.spare.each(), what)
+		record, err := findIn(d.spare.each(), what)
+		return Handle{Record: record}, err // It only describes the deployment, so it has no adapters.
 	}
 	return f, err
 }
@@ -77,26 +78,23 @@ func (d *Damaged) application(what string) string {
 }
 
 // repair writes the record again from its copy, for Down. Without one, it returns what the manager or the folder tells.
-func (d *Damaged) repair(ctx context.Context, h Host, what string, progress func(i18n.Text)) (Record, error) {
+func (d *Damaged) repair(ctx context.Context, h Host, what string, progress func(i18n.Text)) (Handle, error) {
 	if errors.Is(d.reason, errNewer) {
-		return Record{}, d
+		return Handle{}, d
 	}
 
 	progress(i18n.Textf("%s; continuing with what is known without it", d.reason))
 
 	if d.spare != nil {
 		if err := d.spare.elsewhere(); err != nil {
-			return Record{}, err
+			return Handle{}, err
 		}
-		return *d.spare, d.spare.save()
+
+		repaired := h.Handle(*d.spare)
+		return repaired, repaired.save()
 	}
 
-	f := Record{
-		Dir:         d.Dir,
-		platforms:   h.Platforms,
-		drivers:     h.Brokers,
-		Application: Application{Name: d.application(what)},
-	}
+	f := h.Handle(Record{Dir: d.Dir, Application: Application{Name: d.application(what)}})
 	if !isMissing(f.path(protectedFile)) { // the name of its environment is lost, so it cannot be confirmed
 		return f, i18n.Errorf("remove the deployment in %s: it is protected; delete %s to remove it anyway",
 			d.Dir, f.path(protectedFile))
@@ -120,7 +118,7 @@ func (d *Damaged) repair(ctx context.Context, h Host, what string, progress func
 
 // guess describes a deployment from its folder alone. That is only possible if a platform recognizes it.
 func (d *Damaged) guess(platforms platform.Registry) (api.Status, error) {
-	f := Record{Dir: d.Dir}
+	f := Handle{Record: Record{Dir: d.Dir}}
 	st := api.Status{Name: filepath.Base(d.Dir)} // without a domain, all machines of the folder count
 	if _, err := os.Stat(f.path("rabbitmq")); err == nil {
 		st.Broker.Kind = string(brokers.RabbitMQ)

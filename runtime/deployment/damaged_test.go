@@ -25,7 +25,7 @@ func recorded(t *testing.T, root, name, source string) Record {
 	f.Stored = Stored{Application: f.Application, Domain: domainOf(root, source), Machines: process.Kind}
 	f.Broker = brokers.Embedded
 
-	if err := errors.Join(os.MkdirAll(f.Dir, 0o700), f.save()); err != nil {
+	if err := errors.Join(os.MkdirAll(f.Dir, 0o700), Handle{Record: f}.save()); err != nil {
 		t.Fatal(err)
 	}
 
@@ -186,7 +186,7 @@ func TestDownWithAWrongEnvironment(t *testing.T) {
 		Machines: process.Kind, State: brokers.State{Broker: brokers.Embedded},
 	}
 
-	if err := errors.Join(os.MkdirAll(f.Dir, 0o700), f.save()); err != nil {
+	if err := errors.Join(os.MkdirAll(f.Dir, 0o700), Handle{Record: f}.save()); err != nil {
 		t.Fatal(err)
 	}
 

@@ -101,7 +101,7 @@ type Running struct {
 
 // shared is what all applications of a deployment share.
 type shared struct {
-	Record
+	Handle
 	opt        Options
 	log        *slog.Logger
 	onProgress func(i18n.Text) // Options.Tell
@@ -162,7 +162,7 @@ func Open(ctx context.Context, o Options) (*Running, error) {
 	first := f.Created.IsZero()
 
 	s := &Running{Application: f.Application, perApp: &perApp{}, shared: &shared{
-		Record:    f,
+		Handle:    f,
 		opt:       o,
 		log:       o.Log,
 		unlock:    unlock,
@@ -210,7 +210,7 @@ func (o Options) name(source string) (string, error) {
 
 // lockFolder opens the folder of a deployment. Choices of an earlier process that never worked are removed, so that a
 // broker that cannot start does not stay chosen.
-func lockFolder(ctx context.Context, o Options, name, source string) (f Record, unlock func(), err error) {
+func lockFolder(ctx context.Context, o Options, name, source string) (f Handle, unlock func(), err error) {
 	var running error
 	err = whileHeld(ctx, func() error {
 		f, unlock, err = openFolder(o, name, source)
@@ -238,15 +238,15 @@ func lockFolder(ctx context.Context, o Options, name, source string) (f Record, 
 }
 
 // clear removes a deployment whose broker never ran. The caller holds its lock.
-func (f Record) clear(ctx context.Context) error {
-	if f.Platform().FindEngine != nil && f.Engine == "" { // no engine was found, so there is nothing to remove
-		return removal.Folder(f.Dir)
+func (h Handle) clear(ctx context.Context) error {
+	if h.Platform().FindEngine != nil && h.Engine == "" { // no engine was found, so there is nothing to remove
+		return removal.Folder(h.Dir)
 	}
-	if f.hasMachines(ctx) { // it has made none, so they are those of a deployment whose folder was deleted
-		return removal.Folder(f.Dir)
+	if h.hasMachines(ctx) { // it has made none, so they are those of a deployment whose folder was deleted
+		return removal.Folder(h.Dir)
 	}
 
-	return f.remains().Remove(ctx, func(i18n.Text) {})
+	return h.remains().Remove(ctx, func(i18n.Text) {})
 }
 
 // start starts all parts, each after those that it needs.
@@ -485,7 +485,7 @@ func (s *Running) Status() api.Status {
 
 	st.SetEndpoint()
 	s.Current().markChangedSecrets(st.Instances, app)
-	s.Current().Releases().AddTo(&st, app)
+	s.releases.AddTo(&st, app)
 
 	return st
 }
@@ -521,20 +521,15 @@ func (f Record) RecordedStatus() api.Status {
 	}
 }
 
-// Current returns the record as it is now, because it changes while the deployment runs.
-func (s *Running) Current() Record {
+// Current returns a copy of the record with its adapters, because the record changes while the deployment runs.
+func (s *Running) Current() Handle {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	f := s.Record
-	f.Application = s.Application
+	h := s.Handle
+	h.Application = s.Application
 
-	if s.opened.Load() {
-		f.live = s.manager
-		f.tracker = s.releases
-	}
-
-	return f
+	return h
 }
 
 // changeRecord changes the record, first on disk.
@@ -542,7 +537,7 @@ func (s *Running) changeRecord(change func(*Stored)) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	next := s.Record
+	next := s.Handle
 	change(&next.Stored)
 	if err := next.save(); err != nil {
 		return err

@@ -69,7 +69,7 @@ func clean(t *testing.T, o Options) {
 	testenv.KeepLogs(t, o.Root)
 	list, _ := o.Host().List()
 	for _, f := range list {
-		_ = f.remains().Remove(context.Background(), func(i18n.Text) {})
+		_ = o.Host().Handle(f).remains().Remove(context.Background(), func(i18n.Text) {})
 	}
 }
 
@@ -78,7 +78,7 @@ func (s *Running) observe(t *testing.T) *deploymenttest.Observer {
 }
 
 // storedStatus reads the status of a deployment without a manager.
-func storedStatus(t *testing.T, f Record) (st api.Status, err error) {
+func storedStatus(t *testing.T, f Handle) (st api.Status, err error) {
 	noManager := func(*client.Client) error { return api.ErrNoManager }
 	err = f.AskOrRead(soon(t), noManager, func() (err error) {
 		st, err = f.StoredStatus()
@@ -87,7 +87,7 @@ func storedStatus(t *testing.T, f Record) (st api.Status, err error) {
 	return st, err
 }
 
-func machines(t *testing.T, f Record) int {
+func machines(t *testing.T, f Handle) int {
 	t.Helper()
 	list, err := local.New(local.Options{Root: f.MachinesDir()}).List(t.Context(),
 		map[string]string{"dir": f.MachinesDir()}, f.Domain)
@@ -105,7 +105,7 @@ func TestUpAgainDown(t *testing.T) {
 	if !first.New || len(first.Lines()) != len(s.Status().Instances) {
 		t.Errorf("the first plan: %v", first.Lines())
 	}
-	made := machines(t, s.Record)
+	made := machines(t, s.Handle)
 	if c, err := s.Plan(soon(t)); err != nil || !c.Empty() {
 		t.Errorf("nothing changed: %v, %v", c.Lines(), err)
 	}
@@ -119,7 +119,7 @@ func TestUpAgainDown(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.observe(t).Call(t, "the new instances to start", s.Started)
-	if n := machines(t, s.Record); n != made+1 {
+	if n := machines(t, s.Handle); n != made+1 {
 		t.Errorf("%d machines, want %d", n, made+1)
 	}
 	if st := s.Status(); !st.Running || st.Pid != os.Getpid() {
@@ -128,14 +128,14 @@ func TestUpAgainDown(t *testing.T) {
 	if err := s.Leave(soon(t)); err != nil {
 		t.Fatal(err)
 	}
-	st, err := storedStatus(t, s.Record)
+	st, err := storedStatus(t, s.Handle)
 	if started, all := st.Started(); err != nil || st.Running || started != 0 || st.Unknown() != all || all == 0 {
 		t.Errorf("after leaving: %d of %d started, running: %t, %v", started, all, st.Running, err)
 	}
 
 	s, c = up(t, o) // the same machines, the same address
-	if !c.Empty() || machines(t, s.Record) != made+1 || s.Address != st.Broker.Address {
-		t.Errorf("up again: %v, %d machines, broker at %s", c.Lines(), machines(t, s.Record), s.Address)
+	if !c.Empty() || machines(t, s.Handle) != made+1 || s.Address != st.Broker.Address {
+		t.Errorf("up again: %v, %d machines, broker at %s", c.Lines(), machines(t, s.Handle), s.Address)
 	}
 	if err := s.Down(soon(t), 10*time.Second, func(r api.Report) { t.Log(r.Text) }); err != nil {
 		t.Fatal(err)
@@ -188,7 +188,7 @@ func TestDownFromElsewhere(t *testing.T) { // after a crash, from another folder
 		t.Fatal(err)
 	}
 
-	if n := machines(t, s.Record); n != 1 {
+	if n := machines(t, s.Handle); n != 1 {
 		t.Fatalf("%d machines", n)
 	}
 
@@ -218,7 +218,7 @@ func TestDamagedMemory(t *testing.T) {
 	}
 
 	_, again := Open(soon(t), o)
-	_, status := s.Record.StoredStatus()
+	_, status := s.Handle.StoredStatus()
 	_, history := s.StoredHistory(store.Query{})
 	for _, err := range []error{again, status, history} {
 		if !errors.Is(err, store.ErrDamaged) || !strings.Contains(err.Error(), "roboconf down "+s.Source) {
@@ -226,7 +226,7 @@ func TestDamagedMemory(t *testing.T) {
 		}
 	}
 
-	if n := machines(t, s.Record); n != 1 {
+	if n := machines(t, s.Handle); n != 1 {
 		t.Errorf("%d machines go on", n)
 	}
 
@@ -286,7 +286,7 @@ func TestUpWaitsForReaders(t *testing.T) {
 	}
 
 	held()
-	if st, err := storedStatus(t, s.Record); err != nil || len(st.Instances) == 0 {
+	if st, err := storedStatus(t, s.Handle); err != nil || len(st.Instances) == 0 {
 		t.Errorf("a second reader gets %v, %v", st, err)
 	}
 

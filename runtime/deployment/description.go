@@ -16,13 +16,13 @@ import (
 
 // portBlockers refuses the plan of an environment that cannot change the published ports of a machine. Its other steps
 // would move the application to ports that are closed.
-func (f *Record) portBlockers(p plan.Plan, t *template.Template, app managerd.App) (blockers []i18n.Text) {
-	if f.Environment == "" {
+func (p *planner) portBlockers(diff plan.Plan, t *template.Template, app managerd.App) (blockers []i18n.Text) {
+	if p.Environment == "" {
 		return nil
 	}
 
 	var paths []string
-	for _, r := range p.Refused {
+	for _, r := range diff.Refused {
 		if r.Ports {
 			paths = append(paths, r.Path)
 		}
@@ -31,7 +31,7 @@ func (f *Record) portBlockers(p plan.Plan, t *template.Template, app managerd.Ap
 	for m := range platform.ModelMachines(t) { // the target of its component may publish them
 		st, _ := app.Status(m.Path)
 		requested, known := app.Requested[m.Path] // only a manager knows that, and it makes the plan that is applied
-		walled := known && st.MachineID != "" && target.OverSSH(target.For(f.Target, m.Path, m.Component))
+		walled := known && st.MachineID != "" && target.OverSSH(target.For(p.Target, m.Path, m.Component))
 		if walled && st.Component == m.Component && !slices.Equal(openPorts(requested), openPorts(m.Properties)) {
 			paths = appendNew(paths, []string{m.Path})
 		}
@@ -40,15 +40,15 @@ func (f *Record) portBlockers(p plan.Plan, t *template.Template, app managerd.Ap
 	for _, path := range paths {
 		blockers = append(blockers, i18n.Textf("the published ports of %s cannot change while it is deployed; "+
 			"to replace the machine, with its disk and address, run this in the folder of the application, "+
-			"then push again: %s", path, f.undeployCommand(path)))
+			"then push again: %s", path, p.undeployCommand(path)))
 	}
 
 	return blockers
 }
 
 // keptNotes names the machines of clouds and hosts whose packages or volumes differ from the files.
-func (f *Record) keptNotes(t *template.Template, app managerd.App) (notes []planline.Line) {
-	if !f.Platform().Remote {
+func (p *planner) keptNotes(t *template.Template, app managerd.App) (notes []planline.Line) {
+	if !p.Platform().Remote {
 		return nil
 	}
 
@@ -62,7 +62,7 @@ func (f *Record) keptNotes(t *template.Template, app managerd.App) (notes []plan
 		if known && st.MachineID != "" && st.Component == m.Component && !same {
 			notes = append(notes, planline.Warningf("%s keeps the packages and volumes that it was created with; "+
 				"to replace the machine, run %s, then push again",
-				m.Path, f.undeployCommand(m.Path)).About(planline.MachineDiffers))
+				m.Path, p.undeployCommand(m.Path)).About(planline.MachineDiffers))
 		}
 	}
 
@@ -70,21 +70,21 @@ func (f *Record) keptNotes(t *template.Template, app managerd.App) (notes []plan
 }
 
 // undeployNotes names the command for each machine whose settings cannot change, unless portBlockers does.
-func (f *Record) undeployNotes(p plan.Plan) (notes []planline.Line) {
-	for _, r := range p.Refused {
-		if r.Settings && (f.Environment == "" || !r.Ports) {
+func (p *planner) undeployNotes(diff plan.Plan) (notes []planline.Line) {
+	for _, r := range diff.Refused {
+		if r.Settings && (p.Environment == "" || !r.Ports) {
 			notes = append(notes, planline.Notef("to replace %s, with its disk, run %s, then apply the files again",
-				r.Path, f.undeployCommand(r.Path)))
+				r.Path, p.undeployCommand(r.Path)))
 		}
 	}
 	return notes
 }
 
-func (f *Record) undeployCommand(path string) string {
-	if f.Environment == "" {
+func (p *planner) undeployCommand(path string) string {
+	if p.Environment == "" {
 		return shellword.Join("roboconf", "do", "undeploy", path)
 	}
-	return shellword.Join("roboconf", "do", "--at", f.Environment, "undeploy", path)
+	return shellword.Join("roboconf", "do", "--at", p.Environment, "undeploy", path)
 }
 
 // described returns what a machine with these properties of the model gets in a cloud or on a host.

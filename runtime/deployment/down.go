@@ -82,9 +82,9 @@ func (s *Running) leaveLocked(ctx context.Context) error {
 // meanwhile. lost are hosts that are gone for good.
 func (h Host) Down(
 	ctx context.Context, what string, log *slog.Logger, progress removal.Progress, lost ...string,
-) (Record, error) {
+) (Handle, error) {
 	if err := removal.Leftovers(h.Root); err != nil {
-		return Record{}, err
+		return Handle{}, err
 	}
 
 	f, err := h.findToRemove(ctx, what, progress.Report)
@@ -98,7 +98,7 @@ func (h Host) Down(
 
 	defer func() {
 		if f.isGone() {
-			noteRemoval(h.Root, f)
+			noteRemoval(h.Root, f.Record)
 		}
 	}()
 
@@ -121,7 +121,7 @@ func (h Host) Down(
 
 	asked := err
 
-	unlock, err := waitLock(ctx, f, remainsTimeout)
+	unlock, err := waitLock(ctx, f.Record, remainsTimeout)
 	if err != nil || unlock == nil {
 		return f, err
 	}
@@ -157,8 +157,8 @@ func (h Host) Down(
 
 // NeedsManagerToEnd reports whether a manager should be started for the removal of an environment, because only then do
 // stop and undeploy recipes run: on hosts that stay, and on machines that it connects to, unless their time is over.
-func (f Record) NeedsManagerToEnd(now time.Time) bool {
-	return f.Environment != "" && (f.Platform().HostsStay || (f.connectsOut() && !f.isOver(now)))
+func (h Handle) NeedsManagerToEnd(now time.Time) bool {
+	return h.Environment != "" && (h.Platform().HostsStay || (h.connectsOut() && !h.isOver(now)))
 }
 
 // exitTimeout is how long another process may take to end.

@@ -18,31 +18,45 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// Drifts returns what others changed at the machines of a deployment. It only reads.
-func Drifts(ctx context.Context, f Record) ([]api.Drift, error) {
-	if err := f.elsewhere(); err != nil {
+// Drifts returns what others have changed on the machines of the application. It only reads.
+func (h Handle) Drifts(ctx context.Context) ([]api.Drift, error) {
+	if err := h.elsewhere(); err != nil {
 		return nil, err
 	}
 
-	// A running manager alone knows the ports and volumes of its machines.
-	if f.live == nil && (f.connectsOut() || f.Platform().Restarts) {
-		if list, err := client.Get(ctx, f.Manager(), api.GetDrifts, api.None{}); !errors.Is(err, api.ErrNoManager) {
+	// Only a running manager knows the ports and volumes of its machines.
+	if h.connectsOut() || h.Platform().Restarts {
+		if list, err := client.Get(ctx, h.Manager(), api.GetDrifts, api.None{}); !errors.Is(err, api.ErrNoManager) {
 			return list, err
 		}
 	}
 
-	app, err := f.App(ctx)
+	return scanForDrifts(ctx, h)
+}
+
+// Drifts returns what others have changed on the machines of the application. It only reads.
+func (s *Running) Drifts(ctx context.Context) ([]api.Drift, error) {
+	if err := s.Current().elsewhere(); err != nil {
+		return nil, err
+	}
+	return scanForDrifts(ctx, s)
+}
+
+// scanForDrifts compares the machines of an application with its state, through a provider of its own.
+func scanForDrifts(ctx context.Context, view View) ([]api.Drift, error) {
+	app, err := view.App(ctx)
 	if err != nil {
 		return nil, err
 	}
 
-	here := f.openProvider(nil)
-	defer here.Close()
+	h := view.Current()
+	provider := h.openProvider(nil)
+	defer provider.Close()
 
-	return f.drifts(ctx, here, app)
+	return h.drifts(ctx, provider, app)
 }
 
-func (f Record) drifts(ctx context.Context, here platform.Provider, app managerd.App) ([]api.Drift, error) {
+func (h Handle) drifts(ctx context.Context, here platform.Provider, app managerd.App) ([]api.Drift, error) {
 	var list []api.Drift
 	for _, st := range app.Statuses {
 		if died(st) {
@@ -53,7 +67,7 @@ func (f Record) drifts(ctx context.Context, here platform.Provider, app managerd
 			continue
 		}
 
-		own, err := f.driftsOf(ctx, here, app, st)
+		own, err := h.driftsOf(ctx, here, app, st)
 		if err != nil {
 			return nil, err
 		}
@@ -61,7 +75,7 @@ func (f Record) drifts(ctx context.Context, here platform.Provider, app managerd
 		list = append(list, own...)
 	}
 
-	return slices.DeleteFunc(list, f.hasAccepted), nil
+	return slices.DeleteFunc(list, h.hasAccepted), nil
 }
 
 // hasAccepted reports whether a user has accepted a drift. Earlier versions stored a reason without parentheses.
@@ -83,9 +97,9 @@ func died(st manager.Status) bool {
 }
 
 // specOf returns a machine that exists, for calls to its handler that no manager makes.
-func (f Record) specOf(here platform.Provider, app managerd.App, st manager.Status) (target.Spec, error) {
-	own := f.describedMachine(app, st)
-	if requested, known := app.Requested[st.Path]; known && f.Platform().Restarts { // also with its image and memory
+func (h Handle) specOf(here platform.Provider, app managerd.App, st manager.Status) (target.Spec, error) {
+	own := h.describedMachine(app, st)
+	if requested, known := app.Requested[st.Path]; known && h.Platform().Restarts { // also with its image and memory
 		own.Properties = requested
 	} else if i := model.Find(app.Instances, st.Path); i != nil {
 		described := own.Properties
@@ -94,21 +108,21 @@ func (f Record) specOf(here platform.Provider, app managerd.App, st manager.Stat
 		maps.Copy(own.Properties, described)
 	}
 
-	properties, err := f.resolve(here.Properties(own, nil))
-	key := target.Key{Domain: f.Domain, App: f.Name, Scope: st.Path, Gen: st.Gen}
+	properties, err := h.resolve(here.Properties(own, nil))
+	key := target.Key{Domain: h.Domain, App: h.Name, Scope: st.Path, Gen: st.Gen}
 	return target.Spec{
 		Key:        key,
-		Origin:     f.origin(target.For(f.Target, st.Path, st.Component)),
+		Origin:     h.origin(target.For(h.Target, st.Path, st.Component)),
 		ID:         st.MachineID,
 		Component:  st.Component,
 		Properties: properties,
 	}, err
 }
 
-func (f Record) driftsOf(
+func (h Handle) driftsOf(
 	ctx context.Context, here platform.Provider, app managerd.App, st manager.Status,
 ) (list []api.Drift, err error) {
-	spec, err := f.specOf(here, app, st)
+	spec, err := h.specOf(here, app, st)
 	if err != nil {
 		return nil, err
 	}
@@ -137,7 +151,7 @@ func (f Record) driftsOf(
 		return list, nil
 	}
 
-	if _, known := app.Requested[st.Path]; !known && f.Platform().Restarts {
+	if _, known := app.Requested[st.Path]; !known && h.Platform().Restarts {
 		return nil, i18n.Errorf("compare %s with the cluster: %w", st.Path, api.ErrNoManager)
 	}
 

@@ -24,7 +24,7 @@ func TestResolveDrift(t *testing.T) {
 	s.hasMachine(t)
 	scan := func() []api.Drift {
 		t.Helper()
-		list, err := Drifts(soon(t), s.Current())
+		list, err := s.Drifts(soon(t))
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -94,7 +94,7 @@ func TestResolveDrift(t *testing.T) {
 func TestDriftOfADeadMachine(t *testing.T) {
 	t.Parallel()
 
-	list, err := Record{}.drifts(t.Context(), nil, managerd.App{Statuses: []manager.Status{
+	list, err := Handle{}.drifts(t.Context(), nil, managerd.App{Statuses: []manager.Status{
 		{
 			Path:    "/dead",
 			Machine: true,

@@ -51,7 +51,7 @@ func (f Record) labelled(ctx context.Context, here platform.Provider, domain str
 
 // Published returns the ports of machines that are also open on this host, by path, such as
 // 127.0.0.1:8080->80, separated by blanks.
-func Published(ctx context.Context, f Record) (map[string]string, error) {
+func Published(ctx context.Context, f Handle) (map[string]string, error) {
 	if !f.Platform().Publishes {
 		return nil, nil
 	}

@@ -122,15 +122,15 @@ func (f *Record) priceAdvice(where platform.Provider) (lines []i18n.Text) {
 
 // timeLeft returns how long the last machine is still needed; 0 if one has no end. It is rounded up to hours once the
 // deployment exists, so that a plan reads the same when it is shown and when it is applied.
-func (f *Record) timeLeft(first bool, now time.Time) (left time.Duration) {
-	for _, p := range target.Each(f.Target) {
-		life, err := target.Lifetime(p[target.Expires])
+func (p *planner) timeLeft(first bool, now time.Time) (left time.Duration) {
+	for _, properties := range target.Each(p.Target) {
+		life, err := target.Lifetime(properties[target.Expires])
 		if err != nil {
 			return 0
 		}
 
 		if !first {
-			life = min(life, (f.expiry(p).Sub(now) + time.Hour - 1).Truncate(time.Hour))
+			life = min(life, (p.expiry(properties).Sub(now) + time.Hour - 1).Truncate(time.Hour))
 		}
 
 		left = max(left, life)

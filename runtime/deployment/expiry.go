@@ -64,9 +64,10 @@ func (f Record) expiries() []time.Time {
 
 // removesExpired reports whether the manager removes machines that have expired. In a protected environment it never
 // does, because that needs the name of the environment.
-func (f Record) removesExpired() bool {
-	return f.Target[target.Expired] == target.ExpiredRemove && !f.Protected()
-}
+func (f Record) removesExpired() bool { return f.asksToRemoveExpired() && !f.Protected() }
+
+// asksToRemoveExpired reports whether the environment has expired = remove.
+func (f Record) asksToRemoveExpired() bool { return f.Target[target.Expired] == target.ExpiredRemove }
 
 // removal returns when the manager removes the machines of a target; zero for never.
 func (f Record) removal(properties map[string]string) time.Time {
@@ -79,10 +80,10 @@ func (f Record) removal(properties map[string]string) time.Time {
 // shortestNotice is the least time between a change of the targets and a removal that it causes.
 const shortestNotice = 10 * time.Minute
 
-// earlyRemoval returns why the targets of next are refused; "" if they are not. They must not make the manager remove
-// machines within shortestNotice, because a manager acts on its targets without a plan.
-func (f Record) earlyRemoval(next Record, app managerd.App, now time.Time) i18n.Text {
-	if !next.removesExpired() {
+// earlyRemoval returns why the planned targets cannot replace those of previous, or "" if they can. They must not make
+// the manager remove machines within shortestNotice, because a manager acts on its targets without a plan.
+func (p *planner) earlyRemoval(previous Record, app managerd.App, now time.Time) i18n.Text {
+	if !p.asksToRemoveExpired() || p.plansProtection() {
 		return ""
 	}
 
@@ -92,9 +93,9 @@ func (f Record) earlyRemoval(next Record, app managerd.App, now time.Time) i18n.
 			continue
 		}
 
-		was := f.expiry(target.For(f.Target, st.Path, st.Component))
-		is := next.expiry(target.For(next.Target, st.Path, st.Component))
-		due := f.Target[target.Expired] == target.ExpiredRemove && !was.IsZero() && !is.Before(was)
+		was := previous.expiry(target.For(previous.Target, st.Path, st.Component))
+		is := p.expiry(target.For(p.Target, st.Path, st.Component))
+		due := previous.asksToRemoveExpired() && !was.IsZero() && !is.Before(was)
 		if !due && !is.IsZero() && is.Before(now.Add(shortestNotice)) {
 			paths = append(paths, st.Path)
 		}
@@ -106,7 +107,7 @@ func (f Record) earlyRemoval(next Record, app managerd.App, now time.Time) i18n.
 
 	return i18n.Textf("expired = remove would remove %s now or within ten minutes, because expires counts from the "+
 		"first push, at %s: write a longer time, or use roboconf destroy",
-		strings.Join(paths, ", "), f.Created.Local().Format("2006-01-02 15:04"))
+		strings.Join(paths, ", "), previous.Created.Local().Format("2006-01-02 15:04"))
 }
 
 // endedNotes says that machines may be gone, if their time ended while no manager saw it.
@@ -138,13 +139,13 @@ func expiryHint(source, name string) i18n.Text {
 }
 
 // previewExpiry says in a plan how long new machines are needed, or that this time is over.
-func (f Record) previewExpiry(now time.Time) (notes []planline.Line, blockers []i18n.Text) {
+func (f Record) previewExpiry(now time.Time, isProtected bool) (notes []planline.Line, blockers []i18n.Text) {
 	by := planline.ByClean
 	what := i18n.Text("then roboconf clean removes them")
-	if f.removesExpired() {
+	if f.asksToRemoveExpired() && !isProtected {
 		by = planline.ByManager
 		what = "then their manager removes them"
-	} else if f.Protected() {
+	} else if isProtected {
 		by = planline.ByDestroy
 		what = "they stay until roboconf destroy, because the environment is protected"
 	}

@@ -10,10 +10,11 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd"
 )
 
-func expiring(t *testing.T, expires, expired string) Record {
+func expiring(t *testing.T, expires, expired string) Handle {
 	t.Helper()
 	targets := map[string]string{"handler": "fake", "expires": expires, "expired": expired}
-	return Record{Dir: t.TempDir(), Stored: Stored{Environment: "staging", Created: morning, Target: targets}}
+	stored := Stored{Environment: "staging", Created: morning, Target: targets}
+	return Handle{Record: Record{Dir: t.TempDir(), Stored: stored}}
 }
 
 func TestNewTargetsRemoveNothingAtOnce(t *testing.T) {
@@ -37,7 +38,7 @@ func TestNewTargetsRemoveNothingAtOnce(t *testing.T) {
 	} {
 		f := expiring(t, tt.before[0], tt.before[1])
 		next := expiring(t, tt.after[0], tt.after[1])
-		reason := f.earlyRemoval(next, app, morning.Add(10*time.Hour))
+		reason := (&planner{Handle: next}).earlyRemoval(f.Record, app, morning.Add(10*time.Hour))
 		if strings.Contains(reason.String(), "would remove /vm now") != tt.refused {
 			t.Errorf("from %q to %q: %q", tt.before, tt.after, reason)
 		}
@@ -56,7 +57,8 @@ func TestProtectedMachinesOutliveTheirEnd(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if notes, _ := f.previewExpiry(morning); f.removesExpired() || !strings.Contains(notes[0].String(), "they stay") {
+	notes, _ := f.previewExpiry(morning, f.Protected())
+	if f.removesExpired() || !strings.Contains(notes[0].String(), "they stay") {
 		t.Errorf("they are removed: %q", notes)
 	}
 }

@@ -24,7 +24,7 @@ import (
 )
 
 // judgeMoves warns of each machine that would not get its data. Only a plan that a user begins can allow that.
-func (f *Record) judgeMoves(c *Plan, files release.Choice) {
+func (p *planner) judgeMoves(c *Plan, files release.Choice) {
 	for k, m := range c.moves {
 		c.Notes = append(c.Notes, planline.Warningf("%s: %s", m.Path, m.Loss))
 
@@ -32,7 +32,7 @@ func (f *Record) judgeMoves(c *Plan, files release.Choice) {
 		case files.Resumes:
 			c.Blockers = append(c.Blockers, i18n.Textf(
 				"the open rollout cannot move %s; end it with roboconf do abort rollout, then push again", m.Path))
-		case !m.Foreign && isDisposable(app.Graph, model.Find(app.Instances, m.Path), f.changesOf(files).Disposable):
+		case !m.Foreign && isDisposable(app.Graph, model.Find(app.Instances, m.Path), p.changesOf(files).Disposable):
 			c.moves[k].Loss = ""
 		}
 	}
@@ -168,21 +168,21 @@ func (s *Running) endMachine(ctx context.Context, key target.Key) error {
 
 // HostVolumes returns the folders that the machines of the application left on the hosts of its environment. The
 // deployment need not exist any more, see Planned.
-func (f Record) HostVolumes(ctx context.Context) ([]removal.CloudVolume, error) {
-	return f.hostVolumes(ctx, true)
+func (h Handle) HostVolumes(ctx context.Context) ([]removal.CloudVolume, error) {
+	return h.hostVolumes(ctx, true)
 }
 
 // hostVolumes asks the hosts always, or only if the deployment has had volumes there.
-func (f Record) hostVolumes(ctx context.Context, always bool) (list []removal.CloudVolume, err error) {
-	here := f.openProvider(nil)
+func (h Handle) hostVolumes(ctx context.Context, always bool) (list []removal.CloudVolume, err error) {
+	here := h.openProvider(nil)
 	defer here.Close()
 
 	keeper, ok := here.(platform.HostKeeper)
-	if !ok || (!always && !keeper.Hosts().HasVolumes(f.Name)) {
+	if !ok || (!always && !keeper.Hosts().HasVolumes(h.Name)) {
 		return nil, nil
 	}
 
-	free, err := keeper.Hosts().FreeVolumes(ctx, f.Name)
+	free, err := keeper.Hosts().FreeVolumes(ctx, h.Name)
 	for _, v := range free {
 		list = append(list, removal.NewCloudVolume(v.Volume, v.Remove))
 	}

@@ -80,32 +80,32 @@ func ReadBuilt(root, dir, environment string) (*template.Template, error) {
 }
 
 // runsImages reports whether the machines of the deployment get the images of their components.
-func (f *Record) runsImages() bool { return f.Platform().Containers && f.Recipes == Run }
+func (h Handle) runsImages() bool { return h.Platform().Containers && h.Recipes == Run }
 
 // completed returns the template of the files in a folder with the changes of the environment, and with the images that
 // were built for it.
-func (f *Record) completed(t *template.Template, dir string) (*template.Template, error) {
-	t, err := inEnvironment(t, dir, f.Environment)
+func (h Handle) completed(t *template.Template, dir string) (*template.Template, error) {
+	t, err := inEnvironment(t, dir, h.Environment)
 	if err != nil {
 		return t, err
-	} else if target.OnOneServer(f.Target) && f.runsImages() {
-		return f.completedOnServer(t, dir)
+	} else if target.OnOneServer(h.Target) && h.runsImages() {
+		return h.completedOnServer(t, dir)
 	}
-	return f.withImages(t, dir)
+	return h.withImages(t, dir)
 }
 
 // withImages returns a template with the last build of the files in a folder.
-func (f *Record) withImages(t *template.Template, dir string) (*template.Template, error) {
-	if (len(t.Images) == 0 || !f.runsImages()) && (!t.HasEnvFiles() || f.Recipes != Run) {
+func (h Handle) withImages(t *template.Template, dir string) (*template.Template, error) {
+	if (len(t.Images) == 0 || !h.runsImages()) && (!t.HasEnvFiles() || h.Recipes != Run) {
 		return t, nil
 	}
 
-	l, err := readLock(filepath.Dir(f.Dir), dir, f.Environment)
+	l, err := readLock(filepath.Dir(h.Dir), dir, h.Environment)
 	if err != nil {
 		return nil, err
 	}
 
-	if unbuilt := t.Unbuilt(l); len(unbuilt) > 0 && f.runsImages() {
+	if unbuilt := t.Unbuilt(l); len(unbuilt) > 0 && h.runsImages() {
 		return nil, api.ErrRefused.Errorf("the image of %s is not built from these files; roboconf up, roboconf push and "+
 			"the workbench build it before they make a plan", api.Few(unbuilt)).With(api.ArgUnbuilt, api.Few(unbuilt))
 	}
@@ -114,20 +114,20 @@ func (f *Record) withImages(t *template.Template, dir string) (*template.Templat
 }
 
 // reviewImages adds to a plan what its platform cannot do with the images and the keys of containers.
-func (f *Record) reviewImages(where platform.Provider, c *Plan) {
+func (p *planner) reviewImages(c *Plan) {
 	t := c.from
 	for _, name := range t.UnusedVariables {
 		c.Notes = append(c.Notes, planline.Warningf("%s: no process gets env.%s, because no component is built or has "+
-			"a source folder; write env.@COMPONENT.%s", config.VariablesFile(f.Environment), name, name))
+			"a source folder; write env.@COMPONENT.%s", config.VariablesFile(p.Environment), name, name))
 	}
 
-	if f.Recipes != Run {
+	if p.Recipes != Run {
 		return
 	}
 
-	c.Notes = append(c.Notes, envFileNotes(t.Lock, f.Environment)...)
+	c.Notes = append(c.Notes, envFileNotes(t.Lock, p.Environment)...)
 
-	if !f.Platform().Containers {
+	if !p.Platform().Containers {
 		for _, component := range t.UsedImages() {
 			s := t.Images[component]
 			key := image.KeyImage
@@ -145,20 +145,20 @@ func (f *Record) reviewImages(where platform.Provider, c *Plan) {
 	ignored := map[string]bool{}
 	unseen := map[string]bool{}
 	live := map[string]bool{}
-	replacer, _ := where.(platform.Replacer)
+	replacer, _ := p.provider.(platform.Replacer)
 	for m := range platform.Machines(t.App) {
 		properties, _ := platform.Described(t.App.Graph, m, t.Targets)
 		for key, value := range properties {
-			if f.Platform().Remote && !f.Platform().Containers && value != "" && platform.OnlyForContainers(key) {
+			if p.Platform().Remote && !p.Platform().Containers && value != "" && platform.OnlyForContainers(key) {
 				ignored[key] = true
 			}
 		}
 
 		for key, path := range platform.HostPaths(properties) {
 			if replacer != nil &&
-				(!replacer.SeesFiles() || !platform.IsFile(LockPath(filepath.Dir(f.Dir), f.Source, f.Environment))) {
+				(!replacer.SeesFiles() || !platform.IsFile(LockPath(filepath.Dir(p.Dir), p.source, p.Environment))) {
 				unseen[path] = true
-			} else if replacer != nil && f.Environment != "" && outsideProject(properties, f.Source)[key] == "" {
+			} else if replacer != nil && p.Environment != "" && outsideProject(properties, p.source)[key] == "" {
 				live[path] = true
 			}
 		}
@@ -167,7 +167,7 @@ func (f *Record) reviewImages(where platform.Provider, c *Plan) {
 	if len(live) > 0 && len(t.Images) > 0 {
 		c.Notes = append(c.Notes, planline.Warningf("%s mounts %s live: a save changes it without a push, back does "+
 			"not restore it, and the lab shares it; for a copy in each release, write mounts = copy in %s",
-			f.Environment, api.Few(slices.Sorted(maps.Keys(live))), config.Path(config.Environments, f.Environment)))
+			p.Environment, api.Few(slices.Sorted(maps.Keys(live))), config.Path(config.Environments, p.Environment)))
 	}
 
 	if len(ignored) > 0 {

@@ -104,7 +104,7 @@ func (s *Running) joinCopy(ctx context.Context, t *template.Template, name, disp
 	f.Joined++
 	a := Application{Name: name, Source: dir, Number: f.Joined, DisplayName: displayName}
 	f.More = append(slices.Clone(f.More), a)
-	if err := s.keepMembers(f); err != nil {
+	if err := s.keepMembers(f.Record); err != nil {
 		return nil, err
 	}
 	return s.choose(a)
@@ -217,7 +217,7 @@ func (s *Running) CheckStart(ctx context.Context, path string) error {
 	stored := f.storedSecrets(t.App)
 	granted := s.Current().grantedSecrets()
 	c := Plan{Uses: slices.Concat(hostUses(s.provider, t, s.Source, granted), secrets.Uses(stored, granted...))}
-	_, c.Blockers = f.previewExpiry(time.Now())
+	_, c.Blockers = f.previewExpiry(time.Now(), f.Protected())
 	if estimator, ok := s.provider.(platform.Estimator); ok {
 		e, err := estimator.Estimate(ctx, f.settingsDir(), t, func(path string) bool { return exists[path] })
 		if err != nil {

@@ -172,7 +172,7 @@ func TestExpiry(t *testing.T) {
 		t.Errorf("the status says that they expire at %s", st.Expires)
 	}
 
-	if notes, blockers := f.previewExpiry(end); len(notes) > 0 || len(blockers) != 1 {
+	if notes, blockers := f.previewExpiry(end, f.Protected()); len(notes) > 0 || len(blockers) != 1 {
 		t.Errorf("after the end: %q, %q", notes, blockers)
 	}
 

@@ -25,11 +25,11 @@ type written struct {
 }
 
 // findLosses marks the steps that can lose data. It returns notes about the files of replaced images.
-func (f *Record) findLosses(
-	ctx context.Context, where platform.Provider, c *Plan, files release.Choice, found writtenFiles,
+func (p *planner) findLosses(
+	ctx context.Context, c *Plan, files release.Choice, found writtenFiles,
 ) []planline.Line {
 	images := map[string]written{}
-	disposable := f.changesOf(files).Disposable
+	disposable := p.changesOf(files).Disposable
 	c.clearFailedJobs()
 
 	c.losses = map[int]i18n.Text{}
@@ -41,13 +41,13 @@ func (f *Record) findLosses(
 
 		st, _ := c.Before.Status(step.Path)
 		if requested := c.Before.Requested[step.Path]; requested[model.DockerImageID] != "" {
-			spec := target.Spec{Key: f.ForPlatform().Key(f.Name, st), Properties: platform.ModelKeys(requested)}
-			images[step.Path] = found.of(ctx, where, spec)
+			spec := target.Spec{Key: p.machineKey(p.Name, st), Properties: platform.ModelKeys(requested)}
+			images[step.Path] = found.of(ctx, p.provider, spec)
 		}
 
 		i := model.Find(c.Before.Instances, step.Path)
 		var left []string
-		if f.Environment != "" && slices.Contains(c.Diff.Machines, step.Path) {
+		if p.Environment != "" && slices.Contains(c.Diff.Machines, step.Path) {
 			left = c.leftBy(step.Path, platform.LeftHostPaths)
 		}
 
@@ -118,15 +118,15 @@ func movedValue(before, after []model.Variable) string {
 }
 
 // changesOf returns the settings of the environment that apply to a plan. A rollback follows the last push.
-func (f *Record) changesOf(files release.Choice) environment.Changes {
+func (p *planner) changesOf(files release.Choice) environment.Changes {
 	dir := files.Dir
 	if now := files.Kept.Current(); files.Back && now.Foreign {
-		dir = f.Releases().Dir(now)
+		dir = p.releases.Dir(now)
 	} else if files.Back {
-		dir = f.settingsDir()
+		dir = p.plannedSettingsDir()
 	}
 
-	changes, _ := environment.ReadChanges(dir, f.Environment) // without a file, all data count
+	changes, _ := environment.ReadChanges(dir, p.Environment) // without a file, all data count
 	return changes
 }
 

@@ -73,7 +73,8 @@ func TestLossesOfAnImage(t *testing.T) {
 			c.Diff.Machines = []string{"/vm"}
 		}
 
-		new(Record).findLosses(t.Context(), tt.where, &c, release.Choice{}, writtenFiles{})
+		p := planner{provider: tt.where}
+		p.findLosses(t.Context(), &c, release.Choice{}, writtenFiles{})
 		if (c.losses[1] != "") != tt.loses {
 			t.Errorf("%s: the loss is %q", name, c.losses[1])
 		}

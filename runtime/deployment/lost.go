@@ -68,8 +68,6 @@ func (h Host) labelledOn(ctx context.Context, p platform.Platform, target map[st
 				Engine:      a.Engine,
 				Recipes:     p.Recipes,
 			},
-			platforms: h.Platforms,
-			drivers:   h.Brokers,
 		})
 	}
 
@@ -109,7 +107,7 @@ func (l Lost) Err() error {
 }
 
 // Remove removes the machines of one of the applications and, with the last one of its deployment, what they shared.
-func (l Lost) Remove(ctx context.Context, f Record, progress func(i18n.Text)) error {
+func (l Lost) Remove(ctx context.Context, f Handle, progress func(i18n.Text)) error {
 	progress("its state was deleted, so the machines are ended without their stop and undeploy recipes")
 
 	isShared := slices.ContainsFunc(l, func(other Record) bool {
@@ -126,12 +124,12 @@ func (l Lost) Remove(ctx context.Context, f Record, progress func(i18n.Text)) er
 }
 
 // removeBrokerContainers removes each broker that may run in a container, because only the state knew the choice.
-func (f Record) removeBrokerContainers(ctx context.Context) error {
+func (h Handle) removeBrokerContainers(ctx context.Context) error {
 	for _, choice := range []brokers.Choice{brokers.Sidecar, brokers.Container} {
-		if f.drivers.Own[choice] == nil {
+		if h.drivers.Own[choice] == nil {
 			continue
 		}
-		if err := f.drivers.Remove(ctx, f.forBrokers(), brokers.State{Broker: choice}); err != nil {
+		if err := h.drivers.Remove(ctx, h.forBrokers(), brokers.State{Broker: choice}); err != nil {
 			return err
 		}
 	}
@@ -157,11 +155,11 @@ func (o Options) refuseLost(ctx context.Context, name, source string) error {
 }
 
 // hasMachines reports whether machines with the label of the deployment were found.
-func (f Record) hasMachines(ctx context.Context) bool {
-	provider := f.openProvider(nil)
+func (h Handle) hasMachines(ctx context.Context) bool {
+	provider := h.openProvider(nil)
 	defer provider.Close()
 
-	found, _ := f.existing(ctx, provider) // the removal reports a platform that cannot be asked
+	found, _ := h.existing(ctx, provider) // the removal reports a platform that cannot be asked
 	return len(found) > 0
 }
 

@@ -17,32 +17,32 @@ import (
 
 // FindManager returns the deployment of an application folder with the status from its manager. The application may
 // still have to join a deployment with the name domain. The error says why no manager answers.
-func (h Host) FindManager(ctx context.Context, domain, dir string) (Record, api.Status, error) {
+func (h Host) FindManager(ctx context.Context, domain, dir string) (Handle, api.Status, error) {
 	dir, environment := SplitReference(dir)
 	source, err := absolute(dir)
 	if err != nil {
-		return Record{}, api.Status{}, err
+		return Handle{}, api.Status{}, err
 	}
 
 	folder, err := folderFor(h.Root, domain, source, environment)
 	if err != nil {
-		return Record{}, api.Status{}, err
+		return Handle{}, api.Status{}, err
 	}
 
 	f, err := h.read(folder)
 	if err != nil {
-		return Record{}, api.Status{}, err
+		return Handle{}, api.Status{}, err
 	}
 
-	f = f.chosen(source)
+	f.Record = f.chosen(source)
 	st, err := f.Manager().Status(ctx)
 	return f, st, err
 }
 
 // Manager returns a client of the manager of the deployment. Without one, its requests return api.ErrNoManager at once.
-func (f Record) Manager() *client.Client {
+func (h Handle) Manager() *client.Client {
 	// Requests always have the name, because the first application may be another one when they arrive.
-	return &client.Client{Transport: f.sendOrTranslate, Application: f.Name}
+	return &client.Client{Transport: h.sendOrTranslate, Application: h.Name}
 }
 
 func (f Record) send(ctx context.Context, r client.Request, take client.Take) error {
@@ -97,25 +97,25 @@ func (f Record) WaitExit(ctx context.Context) (removed bool, err error) {
 // nil read it then says how to start one.
 //
 // Other readers, and a manager that starts or ends, hold the lock without answering. Then it tries both again.
-func (f Record) AskOrRead(ctx context.Context, ask func(*client.Client) error, read func() error) error {
+func (h Handle) AskOrRead(ctx context.Context, ask func(*client.Client) error, read func() error) error {
 	return whileHeld(ctx, func() error {
-		err := ask(f.Manager())
+		err := ask(h.Manager())
 		if !errors.Is(err, api.ErrNoManager) {
 			return err
 		}
 
-		unlock, err := lock(f.path(lockFile))
+		unlock, err := lock(h.path(lockFile))
 		switch {
 		case errors.Is(err, fs.ErrNotExist):
-			return i18n.Errorf("read the deployment of %s: %w (%w)", f.Source, api.ErrNoDeployment, fs.ErrNotExist)
+			return i18n.Errorf("read the deployment of %s: %w (%w)", h.Source, api.ErrNoDeployment, fs.ErrNotExist)
 		case err != nil:
-			return i18n.Errorf("read the deployment of %s: %w", f.Source, err)
+			return i18n.Errorf("read the deployment of %s: %w", h.Source, err)
 		}
 
 		defer unlock()
 
 		if read == nil {
-			return f.NotRunning()
+			return h.NotRunning()
 		}
 
 		return read()
@@ -136,26 +136,29 @@ func (f Record) NotRunning() error {
 	return api.ErrNoManager.Errorf("the manager of %s is not running; start it with %s", f.Name, f.startCommand())
 }
 
-// App returns the application from its manager, otherwise as the last one stored it.
-func (f Record) App(ctx context.Context) (app api.App, err error) {
-	if f.live != nil {
-		app, _ = f.live.App(f.Name)
-	} else {
-		err = f.AskOrRead(ctx, func(c *client.Client) error {
-			v, err := c.View(ctx)
-			app = v.App
-			return err
-		}, func() (err error) {
-			app, err = f.StoredApp(f.Name)
-			return err
-		})
+// App returns the application from its manager. Without a manager, it returns what the last one has stored.
+func (h Handle) App(ctx context.Context) (app api.App, err error) {
+	err = h.AskOrRead(ctx, func(c *client.Client) error {
+		v, err := c.View(ctx)
+		app = v.App
+		return err
+	}, func() (err error) {
+		app, err = h.StoredApp(h.Name)
+		return err
+	})
+	if err != nil {
+		return app, err
 	}
 
-	if err == nil && app.Damaged != "" {
-		err = i18n.Errorf("the state of %s is damaged: %s", f.Name, app.Damaged)
-	}
+	return app, checkNotDamaged(h.Name, app)
+}
 
-	return app, err
+// checkNotDamaged returns an error if the manager could not read the state of an application.
+func checkNotDamaged(name string, app api.App) error {
+	if app.Damaged != "" {
+		return i18n.Errorf("the state of %s is damaged: %s", name, app.Damaged)
+	}
+	return nil
 }
 
 // unresponsive returns the error for a process that has the lock of the deployment but does not answer.
@@ -194,7 +197,7 @@ func (f Record) answers(ctx context.Context) bool {
 		return false
 	}
 
-	_, err = known.Manager().Status(ctx)
+	_, err = Handle{Record: known}.Manager().Status(ctx)
 	return !errors.Is(err, api.ErrNoManager)
 }
 

@@ -23,7 +23,7 @@ const removalsFile = "removals"
 
 // findToRemove is Find for Down. It repairs a damaged record, and returns api.ErrMistaken instead of
 // api.ErrNoDeployment where that fits.
-func (h Host) findToRemove(ctx context.Context, what string, progress func(i18n.Text)) (Record, error) {
+func (h Host) findToRemove(ctx context.Context, what string, progress func(i18n.Text)) (Handle, error) {
 	f, err := h.Find(what)
 	if d, ok := errors.AsType[*Damaged](err); ok {
 		if f, err = d.repair(ctx, h, what, progress); err == nil && d.spare != nil {
@@ -87,15 +87,15 @@ func mayMean(name string, f Record) bool {
 
 // duplicateNotes returns the warnings for a first plan if the application is deployed in the same place from another
 // folder. others are the deployments of this host.
-func (f *Record) duplicateNotes(others []Record) (notes []i18n.Text) {
+func (p *planner) duplicateNotes(others []Record) (notes []i18n.Text) {
 	for _, other := range others {
-		itself := other.Source == f.Source || (f.Environment != "" && other.Dir == f.Dir) // the source may be a draft
-		if other.Name != f.Name || other.Environment != f.Environment || itself {
+		itself := other.Source == p.source || (p.Environment != "" && other.Dir == p.Dir) // the source may be a draft
+		if other.Name != p.Name || other.Environment != p.Environment || itself {
 			continue
 		}
 
 		notes = append(notes, i18n.Textf(
-			"warning: %s is already deployed from %s; this plan would deploy it a second time", f.Name, other.Source))
+			"warning: %s is already deployed from %s; this plan would deploy it a second time", p.Name, other.Source))
 		if isMissing(other.Source) {
 			notes = append(notes,
 				"that folder does not exist any more; to keep the first deployment, move the folder back")

@@ -10,17 +10,17 @@ import (
 
 // nameNeighbours adds to a first plan what runs in the environment already, because another name in the descriptor
 // deploys everything a second time. others are the deployments of this host.
-func (f *Record) nameNeighbours(c *Plan, others []Record) {
+func (p *planner) nameNeighbours(c *Plan, others []Record) {
 	var apart []string // with managers of their own, as is usual on one server
-	copies := filepath.Dir(f.Owner().Source)
+	copies := filepath.Dir(p.Source)
 	for _, other := range others {
 		// The host of a remote manager has the files in ENVIRONMENT/NAME.
-		sameHost := filepath.Dir(other.Source) == copies && filepath.Base(copies) == f.Environment
+		sameHost := filepath.Dir(other.Source) == copies && filepath.Base(copies) == p.Environment
 		switch {
-		case f.Environment == "" || other.Environment != f.Environment || other.Name == f.Name:
-		case other.Dir == f.Dir:
+		case p.Environment == "" || other.Environment != p.Environment || other.Name == p.Name:
+		case other.Dir == p.Dir:
 			c.joins = append(c.joins, other.Name)
-		case sameHost || maps.Equal(other.Target, f.Target):
+		case sameHost || maps.Equal(other.Target, p.Target):
 			apart = append(apart, other.Name)
 		}
 	}
@@ -32,6 +32,6 @@ func (f *Record) nameNeighbours(c *Plan, others []Record) {
 
 	if all := append(apart, c.joins...); all != nil {
 		c.Notes = append(c.Notes, line("this adds the application %s beside %s, with machines and data of its own",
-			f.Name, api.Few(all)))
+			p.Name, api.Few(all)))
 	}
 }

@@ -52,18 +52,18 @@ func (s *Running) FollowAgentLog(ctx context.Context, machine manager.Status, ta
 }
 
 // readFacts is Running.MachineFacts for another process than the manager.
-func (f Record) readFacts(ctx context.Context, statuses []manager.Status) map[string]api.MachineFacts {
-	provider := f.openProvider(nil)
+func (h Handle) readFacts(ctx context.Context, statuses []manager.Status) map[string]api.MachineFacts {
+	provider := h.openProvider(nil)
 	defer provider.Close()
-	return factsOf(ctx, provider, f.Name, statuses)
+	return factsOf(ctx, provider, h.Name, statuses)
 }
 
 // readAgentLog is Running.FollowAgentLog for another process than the manager.
-func (f Record) readAgentLog(ctx context.Context, machine manager.Status, take func(...api.AgentLine)) {
-	provider := f.openProvider(nil)
+func (h Handle) readAgentLog(ctx context.Context, machine manager.Status, take func(...api.AgentLine)) {
+	provider := h.openProvider(nil)
 	defer provider.Close()
 	if reader, ok := provider.(platform.LogReader); ok {
-		reader.FollowLog(ctx, f.Name, machine, take)
+		reader.FollowLog(ctx, h.Name, machine, take)
 	}
 }
 

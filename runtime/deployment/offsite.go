@@ -24,21 +24,21 @@ import (
 // This file connects package offsite to a deployment.
 
 // Data returns the data of the application and their backups. The deployment need not exist, see Planned.
-func (f Record) Data() offsite.Data {
+func (h Handle) Data() offsite.Data {
 	// The store is outside of the folder of the deployment, because volumes outlive the deployment.
-	storeName := readableName(f.Name, f.Domain, f.Name) + ".json"
+	storeName := readableName(h.Name, h.Domain, h.Name) + ".json"
 
 	return offsite.Data{
-		Application: f.Name,
-		Environment: f.Environment,
-		Domain:      f.Domain,
-		Host:        f.Host,
-		Target:      f.Target,
-		Store:       offsite.Store(filepath.Join(filepath.Dir(f.OnHost().Root), "data", storeName)),
-		KeptDir:     filepath.Join(f.MachinesDir(), "kept"), // Package docker uses the same folder, see keptFile.
-		Secret:      f.machineSecrets(platform.OwnSecret),
+		Application: h.Name,
+		Environment: h.Environment,
+		Domain:      h.Domain,
+		Host:        h.Host,
+		Target:      h.Target,
+		Store:       offsite.Store(filepath.Join(filepath.Dir(h.parentDir()), "data", storeName)),
+		KeptDir:     filepath.Join(h.MachinesDir(), "kept"), // Package docker uses the same folder, see keptFile.
+		Secret:      h.machineSecrets(platform.OwnSecret),
 		OpenHandler: func() (target.BackupHandler, func()) {
-			provider := f.openProvider(nil)
+			provider := h.openProvider(nil)
 			handler, _ := provider.Handler().(target.BackupHandler)
 			return handler, provider.Close
 		},
@@ -46,35 +46,35 @@ func (f Record) Data() offsite.Data {
 }
 
 // addBackups adds the age of the backups and their alerts to a status.
-func (f Record) addBackups(st *api.Status, now time.Time) {
-	backups, alerts := f.Data().Status(now)
+func (h Handle) addBackups(st *api.Status, now time.Time) {
+	backups, alerts := h.Data().Status(now)
 	st.Backup = backups
 	st.Alarms = append(slices.Clip(st.Alarms), alerts...)
 }
 
 // forgetData removes what belongs to the volumes of an application, after a user has removed all of them.
-func (f Record) forgetData(app string) error {
-	dataErr := f.Data().Forget()
-	secretsErr := f.Generated().Remove(app)
+func (h Handle) forgetData(app string) error {
+	dataErr := h.Data().Forget()
+	secretsErr := h.Generated().Remove(app)
 
 	return cmp.Or(dataErr, secretsErr)
 }
 
 // planServerData adds to the plan of one server what endangers its data.
-func (f *Record) planServerData(ctx context.Context, where platform.Provider, c *Plan) {
-	if !target.OnOneServer(f.Target) {
+func (p *planner) planServerData(ctx context.Context, c *Plan) {
+	if !target.OnOneServer(p.Target) {
 		return
 	}
 
-	change := offsite.Change{IsFirst: c.New, IsEmpty: c.Empty(), HasNewTargets: f.retargeted}
+	change := offsite.Change{IsFirst: c.New, IsEmpty: c.Empty(), HasNewTargets: p.retargeted}
 	for m := range platform.Machines(c.named.App) {
 		properties, _ := platform.Described(c.named.App.Graph, m, c.named.Targets)
 		change.Volumes = appendNew(change.Volumes, offsite.NamedVolumes(m.Path, properties))
 		change.HostPaths = appendNew(change.HostPaths, platform.LeftHostPaths(properties, nil))
 	}
 
-	handler, _ := where.Handler().(target.BackupHandler)
-	review := f.Data().Review(ctx, handler, change)
+	handler, _ := p.provider.Handler().(target.BackupHandler)
+	review := p.Data().Review(ctx, handler, change)
 
 	c.Notes = append(c.Notes, review.Notes...)
 	c.Blockers = append(c.Blockers, review.Blockers...)
@@ -202,13 +202,13 @@ func (s *Running) runBackupCommand(ctx context.Context, command string) error {
 
 // RestoreData replaces the data and the generated secrets of the application, see offsite.Data.Restore. The deployment
 // need not exist, see Planned.
-func (f Record) RestoreData(ctx context.Context, o offsite.RestoreOptions) error {
-	return f.Data().Restore(ctx, dataRestore{deployment: f, exists: o.Undeploy != nil, progress: o.Progress}, o)
+func (h Handle) RestoreData(ctx context.Context, o offsite.RestoreOptions) error {
+	return h.Data().Restore(ctx, dataRestore{deployment: h, exists: o.Undeploy != nil, progress: o.Progress}, o)
 }
 
 // dataRestore implements offsite.Deployment for one restore.
 type dataRestore struct {
-	deployment Record
+	deployment Handle
 	// exists is true if the deployment existed before the restore.
 	exists   bool
 	progress func(i18n.Text)

@@ -24,7 +24,7 @@ func TestNoApplicationJoinsOnOneServer(t *testing.T) {
 func TestDataStoreIsOutsideOfTheDeployment(t *testing.T) {
 	t.Parallel()
 
-	var f Record
+	var f Handle
 	f.Name = "shop"
 	f.Dir = filepath.Join(t.TempDir(), "sites", "shop")
 

@@ -32,9 +32,9 @@ type openHost struct {
 
 // openHostNotes says what will be open on the hosts of a plan that changes something. It notes in the plan
 // which of them get another address.
-func (f *Record) openHostNotes(ctx context.Context, where platform.Provider, c *Plan) (notes []planline.Line) {
-	addresser, ok := where.(platform.HostAddresser)
-	if !ok || len(c.hosts) == 0 || f.Recipes != Run || (c.Empty() && !f.retargeted) {
+func (p *planner) openHostNotes(ctx context.Context, c *Plan) (notes []planline.Line) {
+	addresser, ok := p.provider.(platform.HostAddresser)
+	if !ok || len(c.hosts) == 0 || p.Recipes != Run || (c.Empty() && !p.retargeted) {
 		return nil
 	}
 
@@ -50,7 +50,7 @@ func (f *Record) openHostNotes(ctx context.Context, where platform.Provider, c *
 
 		h := openHost{id: m.MachineID, alone: len(machines) == 1, listeners: listenersOn(c.named, m.Path)}
 		h.published, h.wanted = openPorts(m.Properties), openPorts(m.Properties)
-		if h.id == "" || (h.listeners == nil && (st.MachineID != h.id || !f.retargeted)) {
+		if h.id == "" || (h.listeners == nil && (st.MachineID != h.id || !p.retargeted)) {
 			continue
 		}
 

@@ -63,7 +63,7 @@ func incomplete(silent target.Unanswered) error {
 // Orphans returns what a deployment left, what its manager lost, and what has expired. The deployment need not exist
 // any more, see Planned: then this also finds what another manager made for the environment. With api.ErrIncomplete, it
 // returns what it found elsewhere.
-func Orphans(ctx context.Context, f Record) ([]Orphan, error) {
+func Orphans(ctx context.Context, f Handle) ([]Orphan, error) {
 	if err := f.elsewhere(); err != nil {
 		return nil, err
 	}
@@ -114,7 +114,7 @@ func Orphans(ctx context.Context, f Record) ([]Orphan, error) {
 }
 
 // leftovers returns what belongs to no machine.
-func (f Record) leftovers(
+func (h Handle) leftovers(
 	ctx context.Context, here platform.Provider, domain string, others []Record,
 ) ([]Orphan, error) {
 	cleaner, ok := here.Handler().(target.Cleaner)
@@ -124,7 +124,7 @@ func (f Record) leftovers(
 
 	var list []Orphan
 	for _, p := range here.Targets() {
-		p, err := f.resolve(p)
+		p, err := h.resolve(p)
 		if err != nil {
 			return nil, err
 		}
@@ -137,16 +137,16 @@ func (f Record) leftovers(
 		for _, l := range left {
 			// two targets may share an account
 			twice := slices.ContainsFunc(list, func(o Orphan) bool { return o.Kind == l.Kind && o.ID == l.ID })
-			if twice || !f.concerns(others, l.Key, l.Origin) {
+			if twice || !h.concerns(others, l.Key, l.Origin) {
 				continue
 			}
 
-			o := f.orphan(l.Kind, l.ID, l.Key, l.Origin)
+			o := h.orphan(l.Kind, l.ID, l.Key, l.Origin)
 			o.Created = l.Created
 			o.Kept = l.Kept
 
 			o.remove = func(ctx context.Context) error {
-				here := f.openProvider(nil)
+				here := h.openProvider(nil)
 				defer here.Close()
 				return platform.RemoveLeftover(ctx, here.Handler().(target.Cleaner), p, l)
 			}
@@ -159,16 +159,16 @@ func (f Record) leftovers(
 }
 
 // removeMachine removes a machine. If a manager knows it, that one undeploys it, with the recipes that belong to that.
-func (f Record) removeMachine(ctx context.Context, m platform.Machine) error {
-	app, err := f.App(ctx)
-	if err == nil && m.Key.Domain == f.Domain && f.orphan("machine", m.ID, m.Key, m.Origin).isKnown(app.Statuses) {
-		err := f.Manager().Operate(ctx, manager.UndeployAll{Path: m.Key.Scope})
+func (h Handle) removeMachine(ctx context.Context, m platform.Machine) error {
+	app, err := h.App(ctx)
+	if err == nil && m.Key.Domain == h.Domain && h.orphan("machine", m.ID, m.Key, m.Origin).isKnown(app.Statuses) {
+		err := h.Manager().Operate(ctx, manager.UndeployAll{Path: m.Key.Scope})
 		if !errors.Is(err, api.ErrNoManager) {
 			return err
 		}
 	}
 
-	here := f.openProvider(nil)
+	here := h.openProvider(nil)
 	defer here.Close()
 
 	_, err = target.Converge(ctx, here.Handler(), m.Spec(), target.Gone, target.Options{})

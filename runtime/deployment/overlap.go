@@ -135,8 +135,8 @@ type overlaps struct {
 }
 
 // planOverlaps decides for each running image how it is replaced.
-func (f *Record) planOverlaps(
-	ctx context.Context, where platform.Provider, c Plan, files release.Choice,
+func (p *planner) planOverlaps(
+	ctx context.Context, c Plan, files release.Choice,
 	replaced map[string]plan.Replacement, found writtenFiles,
 ) overlaps {
 	result := overlaps{
@@ -144,15 +144,15 @@ func (f *Record) planOverlaps(
 		snapshots: map[string][]string{},
 		warnings:  map[string]planline.Line{},
 	}
-	if !f.Platform().Containers {
+	if !p.Platform().Containers {
 		return result
 	}
 
 	graph := c.named.App.Graph
 	wanted := wantedProperties(c)
 	instances := plan.PermanentInstances(c.Before.Statuses)
-	_, onEngine := where.(platform.VolumeSearcher)
-	rollsBack := f.changesOf(files).Rollback == environment.RollbackOn
+	_, onEngine := p.provider.(platform.VolumeSearcher)
+	rollsBack := p.changesOf(files).Rollback == environment.RollbackOn
 
 	for _, st := range instances {
 		path := model.Parent(st.Path)
@@ -174,12 +174,12 @@ func (f *Record) planOverlaps(
 		}
 
 		spec := target.Spec{
-			Key:        f.ForPlatform().Key(f.Name, machine),
+			Key:        p.machineKey(p.Name, machine),
 			Properties: platform.ModelKeys(c.Before.Requested[path]),
 		}
-		written := found.of(ctx, where, spec)
+		written := found.of(ctx, p.provider, spec)
 		facts.ownFiles = written.moved && len(written.files) > 0
-		facts.storage = inspectStorage(ctx, where, spec, wanted[path], facts.requested)
+		facts.storage = inspectStorage(ctx, p.provider, spec, wanted[path], facts.requested)
 
 		result.kinds[path] = overlapFor(facts)
 		result.snapshots[path] = facts.snapshots()

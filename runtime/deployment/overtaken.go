@@ -34,8 +34,8 @@ func (s *Running) planAgainIfOvertaken(ctx context.Context, c Plan) (*Plan, erro
 		return nil, nil
 	}
 
-	f := s.planning(c.release.Wanted)
-	next, err := f.makePlan(ctx, s.provider, c.from, app, c.release)
+	p := s.newPlanner(c.release.Wanted)
+	next, err := p.makePlan(ctx, c.from, app, c.release)
 	if err != nil {
 		return nil, err
 	}

@@ -55,15 +55,15 @@ func (c *Plan) addSurge() {
 }
 
 // surgeNotes returns what users would not expect of the temporary machines.
-func (f *Record) surgeNotes(c Plan) (notes []planline.Line) {
+func (p *planner) surgeNotes(c Plan) (notes []planline.Line) {
 	var billed []string
 	for _, path := range slices.Sorted(maps.Keys(c.Diff.Surge)) {
 		if c.priceOf(plan.Start, path) != nil {
 			billed = append(billed, path)
 		}
 
-		if original := c.Diff.Surge[path]; target.ElementOf(f.Target, original, "") == original &&
-			target.ElementOf(f.Target, path, "") != path {
+		if original := c.Diff.Surge[path]; target.ElementOf(p.Target, original, "") == original &&
+			target.ElementOf(p.Target, path, "") != path {
 			notes = append(notes,
 				planline.Warningf("%s gets the target of its component, not that of %s", path, original))
 		}

@@ -14,13 +14,13 @@ import (
 )
 
 // place adds to a plan the host of each new machine, or why there is none. creates is set if it has new machines.
-func (f *Record) place(ctx context.Context, provider platform.Provider, c *Plan, now managerd.App, creates bool) {
-	placer, ok := provider.(platform.Placer)
-	if !ok || f.Environment == "" {
+func (p *planner) place(ctx context.Context, c *Plan, now managerd.App, creates bool) {
+	placer, ok := p.provider.(platform.Placer)
+	if !ok || p.Environment == "" {
 		return
 	}
 
-	q := platform.Placement{App: f.Name, Packages: map[string][]string{}}
+	q := platform.Placement{App: p.Name, Packages: map[string][]string{}}
 	described := map[string]map[string]string{} // with the volumes
 	for m := range platform.ModelMachines(c.named) {
 		described[m.Path], _ = platform.Description(m.Properties)
@@ -37,7 +37,7 @@ func (f *Record) place(ctx context.Context, provider platform.Provider, c *Plan,
 		if creates || m.MachineID != "" {
 			q.Machines = append(q.Machines, m)
 		}
-		if creates && m.MachineID == "" && f.Recipes == Run {
+		if creates && m.MachineID == "" && p.Recipes == Run {
 			q.Packages[m.Path] = packagesOn(c.named.App, m.Path)
 		}
 	}
@@ -65,15 +65,15 @@ func packagesOn(app *model.Application, machine string) (list []string) {
 }
 
 // review adds to a plan what a cluster would do with its new and its replaced machines.
-func (f *Record) review(ctx context.Context, provider platform.Provider, c *Plan, now managerd.App) {
-	if reviewer, ok := provider.(platform.Reviewer); ok {
+func (p *planner) review(ctx context.Context, c *Plan, now managerd.App) {
+	if reviewer, ok := p.provider.(platform.Reviewer); ok {
 		status := func(path string) manager.Status {
 			st, _ := now.Status(path)
 			return st
 		}
 
 		notes, blockers := reviewer.Review(ctx, platform.Review{
-			App:      f.Name,
+			App:      p.Name,
 			Template: c.named,
 			Status:   status,
 			Replaced: c.Diff.Machines,

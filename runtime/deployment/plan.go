@@ -241,128 +241,129 @@ func nameOf(source string) (string, error) {
 }
 
 // makePlan compares a deployment with a template of its files. app is the zero value if nothing is deployed.
-func (f *Record) makePlan(
-	ctx context.Context, where platform.Provider, t *template.Template, app managerd.App, files release.Choice,
+func (p *planner) makePlan(
+	ctx context.Context, t *template.Template, app managerd.App, files release.Choice,
 ) (Plan, error) {
-	c := Plan{New: app.Name == "", Before: app, from: t, name: f.Name, environment: f.Environment}
+	c := Plan{New: app.Name == "", Before: app, from: t, name: p.Name, environment: p.Environment}
 	c.named = asDeployed(t, app)
-	stored := f.storedSecrets(t.App)
-	granted := f.grantedSecrets()
-	c.Uses = slices.Concat(hostUses(where, t, f.Source, granted), secrets.Uses(stored, granted...), f.mailUses(),
-		sources.Uses(f.Source, t.GitSources))
+	stored := p.storedSecrets(t.App)
+	granted := p.grantedSecretsWith(p.plannedSettingsDir())
+	c.Uses = slices.Concat(hostUses(p.provider, t, p.source, granted),
+		secrets.Uses(stored, granted...), p.mailUses(p.source),
+		sources.Uses(p.source, t.GitSources))
 
 	if app.Damaged != "" {
-		return c, i18n.Errorf("up %s: the deployment is damaged (%s); roboconf down removes it", f.Source, app.Damaged)
+		return c, i18n.Errorf("up %s: the deployment is damaged (%s); roboconf down removes it", p.source, app.Damaged)
 	}
 
 	c.Unknown = app.SilentMachines()
 
-	if err := f.checkElements(t.App); err != nil {
+	if err := p.checkElements(t.App); err != nil {
 		return c, err
 	}
 
 	found := writtenFiles{}
 
-	replaced, err := f.replacements(ctx, where, c.named, app, f.wantedRevisions(app, files.Revisions))
+	replaced, err := p.replacements(ctx, c.named, app, p.wantedRevisions(app, files.Revisions))
 	if err != nil {
 		return c, err
 	}
 
-	overlaps := f.planOverlaps(ctx, where, c, files, replaced, found)
-	c.Diff, c.Warnings = f.difference(t, app, files, replaced, overlaps), f.warnings()
+	overlaps := p.planOverlaps(ctx, c, files, replaced, found)
+	c.Diff, c.Warnings = p.difference(t, app, files, replaced, overlaps), p.warnings()
 	if c.Diff.Conflict != nil {
 		c.Blockers = []i18n.Text{c.Diff.Conflict.Headline()}
 		return c, nil
 	}
 
 	c.addSurge()
-	settingNotes := planline.Notes(f.planSettings(where, &c, files))
+	settingNotes := planline.Notes(p.planSettings(&c, files))
 
 	has := func(kinds ...plan.Kind) bool {
 		return slices.ContainsFunc(c.Diff.Steps, func(s plan.Step) bool { return slices.Contains(kinds, s.Kind) })
 	}
-	if maker, ok := where.(platform.ImageMaker); ok && (has(plan.Create, plan.Add) || c.Diff.Machines != nil) {
+	if maker, ok := p.provider.(platform.ImageMaker); ok && (has(plan.Create, plan.Add) || c.Diff.Machines != nil) {
 		c.Images, err = maker.MissingImages(ctx, c.named)
 	}
 
 	if err == nil && has(plan.Create, plan.Add, plan.Start) { // a machine that was undeployed is created again
-		err = f.estimate(ctx, where, &c)
-		f.planVolumes(ctx, where, &c)
-		f.inspect(ctx, where, &c, app)
+		err = p.estimate(ctx, &c)
+		p.planVolumes(ctx, &c)
+		p.inspect(ctx, &c, app)
 	}
 
 	if len(c.Diff.Steps) == 0 {
-		f.planSecondCopy(ctx, where, &c)
+		p.planSecondCopy(ctx, &c)
 	}
 
 	if err == nil && c.createsMachines() {
-		f.review(ctx, where, &c, app)
-		err = f.preflight(ctx, where, &c, files, f.imagesFollow(files))
+		p.review(ctx, &c, app)
+		err = p.preflight(ctx, &c, files, p.imagesFollow(files))
 	}
 
-	f.place(ctx, where, &c, app, err == nil && has(plan.Create, plan.Add, plan.Start))
-	f.judgeMoves(&c, files)
-	err = cmp.Or(err, f.planSite(ctx, where, &c, files))
-	c.secrets = secrets.Needed(where, t, stored)
-	f.planServerData(ctx, where, &c)
-	f.annotate(where, &c)
-	c.Notes = append(c.Notes, f.openHostNotes(ctx, where, &c)...)
-	c.Notes = slices.Concat(c.Notes, f.findLosses(ctx, where, &c, files, found), overlaps.notesFor(c),
+	p.place(ctx, &c, app, err == nil && has(plan.Create, plan.Add, plan.Start))
+	p.judgeMoves(&c, files)
+	err = cmp.Or(err, p.planSite(ctx, &c, files))
+	c.secrets = secrets.Needed(p.provider, t, stored)
+	p.planServerData(ctx, &c)
+	p.annotate(&c)
+	c.Notes = append(c.Notes, p.openHostNotes(ctx, &c)...)
+	c.Notes = slices.Concat(c.Notes, p.findLosses(ctx, &c, files, found), overlaps.notesFor(c),
 		closedPortNotes(c), settingNotes)
-	c.fillsVolumes = f.movesFilesIntoVolumes(c, found)
+	c.fillsVolumes = p.movesFilesIntoVolumes(c, found)
 
 	return c, err
 }
 
 // estimate adds to a plan what its new machines cost, when they expire, and how they reach each other.
-func (f *Record) estimate(ctx context.Context, where platform.Provider, c *Plan) (err error) {
+func (p *planner) estimate(ctx context.Context, c *Plan) (err error) {
 	var e platform.Estimate
-	if estimator, ok := where.(platform.Estimator); ok {
+	if estimator, ok := p.provider.(platform.Estimator); ok {
 		exists := func(path string) bool {
 			st, _ := c.Before.Status(path)
 			return st.MachineID != ""
 		}
-		e, err = estimator.Estimate(ctx, f.settingsDir(), c.named, exists)
+		e, err = estimator.Estimate(ctx, p.plannedSettingsDir(), c.named, exists)
 	}
 
 	c.Expenses = e.Expenses
 	c.bills = e.Created
-	c.Notes, c.Blockers = f.previewExpiry(time.Now())
+	c.Notes, c.Blockers = p.previewExpiry(time.Now(), p.plansProtection())
 	c.Notes = append(c.Notes, planline.Notes(e.Reach.Ways)...) // after the price
 	c.Blockers = append(e.Reach.Blockers, c.Blockers...)
 	return err
 }
 
 // annotate adds the notes and the blockers that do not depend on new machines.
-func (f *Record) annotate(where platform.Provider, c *Plan) {
+func (p *planner) annotate(c *Plan) {
 	t := c.from
 	app := c.Before
-	c.priceAdvice, c.left, c.unused = f.priceAdvice(where), f.timeLeft(c.New, time.Now()), f.unusedImages(t)
-	f.reviewImages(where, c)
+	c.priceAdvice, c.left, c.unused = p.priceAdvice(p.provider), p.timeLeft(c.New, time.Now()), p.unusedImages(t)
+	p.reviewImages(c)
 	c.Notes = slices.Concat(c.Notes, templateNotes(t), deployNotes(t, c.Diff), c.Diff.Notes(),
 		plan.CopyNotes(t.App, app.Statuses))
-	c.Notes = slices.Concat(c.Notes, f.keptNotes(c.named, app),
-		f.surgeNotes(*c), f.replacementNotes(where, *c), leftVolumeNotes(*c))
+	c.Notes = slices.Concat(c.Notes, p.keptNotes(c.named, app),
+		p.surgeNotes(*c), p.replacementNotes(*c), leftVolumeNotes(*c))
 	c.Notes = append(c.Notes, sourceNotes(t.Findings)...)
 
-	_, upgrades := where.(platform.AgentUpgrader)
+	_, upgrades := p.provider.(platform.AgentUpgrader)
 	checkAgents(c, app, upgrades)
 
 	if len(t.App.Instances) == 0 && c.Diff.Destroys() > 0 {
 		c.block(planline.NoInstances, api.NoInstances)
 	}
 
-	c.Blockers = slices.Concat(c.Blockers, f.portBlockers(c.Diff, c.named, app))
-	c.Notes = append(c.Notes, f.undeployNotes(c.Diff)...)
+	c.Blockers = slices.Concat(c.Blockers, p.portBlockers(c.Diff, c.named, app))
+	c.Notes = append(c.Notes, p.undeployNotes(c.Diff)...)
 	if c.New {
-		others, _ := f.OnHost().List() // some may be damaged
-		c.Notes = append(c.Notes, planline.Notes(f.duplicateNotes(others))...)
-		f.nameNeighbours(c, others)
+		others, _ := p.OnHost().List() // some may be damaged
+		c.Notes = append(c.Notes, planline.Notes(p.duplicateNotes(others))...)
+		p.nameNeighbours(c, others)
 	}
 }
 
 // difference returns the steps from a deployment to its files.
-func (f *Record) difference(
+func (p *planner) difference(
 	t *template.Template, app managerd.App, files release.Choice, replaced map[string]plan.Replacement,
 	overlaps overlaps,
 ) plan.Plan {
@@ -370,17 +371,17 @@ func (f *Record) difference(
 	w.Overlap = overlaps.kinds
 	w.Snapshots = overlaps.snapshots
 	w.Replace = replaced
-	w.First = f.handovers(asDeployed(t, app), app)
-	w.Context = f.context(t.Targets) + f.limitsText()
-	w.FixedHosts = f.Platform().HostsStay
-	w.Revisions = f.wantedRevisions(app, files.Revisions)
+	w.First = p.handovers(asDeployed(t, app), app)
+	w.Context = p.context(t.Targets) + p.limitsText()
+	w.FixedHosts = p.Platform().HostsStay
+	w.Revisions = p.wantedRevisions(app, files.Revisions)
 
-	p := plan.Make(w, deployed.Have(app))
-	if files.Resumes && (p.Conflict != nil || p.Phases != nil) {
+	diff := plan.Make(w, deployed.Have(app))
+	if files.Resumes && (diff.Conflict != nil || diff.Phases != nil) {
 		return plan.Plan{} // the open rollout keeps its own order, stages and machines
 	}
 
-	return p
+	return diff
 }
 
 // asDeployed returns a template whose copies have the names that they keep when their count changes.
@@ -394,23 +395,23 @@ func asDeployed(t *template.Template, now managerd.App) *template.Template {
 
 // context is what the steps of a plan depend on in addition to the application: the deployment, its machines, their
 // targets and prices.
-func (f *Record) context(targets []template.Target) string {
-	domain := f.Domain
-	if target.OnOneServer(f.Target) { // its first plan is made on the host of the user
-		domain = f.Environment
+func (p *planner) context(targets []template.Target) string {
+	domain := p.Domain
+	if target.OnOneServer(p.Target) { // its first plan is made on the host of the user
+		domain = p.Environment
 	}
 
-	text := fmt.Sprintf("%q %q %q", domain, f.Machines, f.Recipes)
+	text := fmt.Sprintf("%q %q %q", domain, p.Machines, p.Recipes)
 	for _, t := range targets {
 		text += fmt.Sprintf(" %q %q %t", t.Component, t.Text, t.Default)
 	}
 
-	if f.Environment != "" {
-		dir := f.settingsDir()
+	if p.Environment != "" {
+		dir := p.plannedSettingsDir()
 		prices, _ := release.FilesDigest(filepath.Join(dir, price.Folder)) // there may be none; expenses reports errors
-		text += fmt.Sprintf(" %q %x", f.Target, prices)
-		for _, p := range target.Each(f.Target) {
-			extra, _ := platform.ReadExtra(dir, p[target.UserDataExtra]) // inspect reports errors
+		text += fmt.Sprintf(" %q %x", p.Target, prices)
+		for _, properties := range target.Each(p.Target) {
+			extra, _ := platform.ReadExtra(dir, properties[target.UserDataExtra]) // inspect reports errors
 			text += fmt.Sprintf(" %q", extra)
 		}
 	}
@@ -440,8 +441,8 @@ func want(t *template.Template, w release.Wanted) plan.Want {
 }
 
 // warnings returns the lines that mark an environment whose machines are processes of this host.
-func (f *Record) warnings() []i18n.Text {
-	if f.Environment == "" || !f.Platform().SharesHost {
+func (p *planner) warnings() []i18n.Text {
+	if p.Environment == "" || !p.Platform().SharesHost {
 		return nil
 	}
 

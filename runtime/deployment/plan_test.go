@@ -39,7 +39,7 @@ func TestPlanOfARenamedFolder(t *testing.T) {
 
 	first.Environment = o.Environment
 
-	if err := first.save(); err != nil {
+	if err := (Handle{Record: first}).save(); err != nil {
 		t.Fatal(err)
 	}
 
@@ -70,8 +70,7 @@ func TestDraftIsNoDuplicate(t *testing.T) {
 	deployed := Record{Dir: "/sites/shop", Application: Application{Name: "shop", Source: "/shop"}}
 	deployed.Environment = "staging"
 
-	draft := deployed
-	draft.Source = "/draft"
+	draft := planner{Handle: Handle{Record: deployed}, source: "/draft"}
 	if notes := draft.duplicateNotes([]Record{deployed}); notes != nil {
 		t.Errorf("%q", notes)
 	}

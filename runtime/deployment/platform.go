@@ -27,24 +27,24 @@ import (
 )
 
 // Platform returns the platform of the machines.
-func (f Record) Platform() platform.Platform { return f.platforms.Find(f.Machines) }
+func (h Handle) Platform() platform.Platform { return h.platforms.Find(h.Machines) }
 
 // ForPlatform returns what a platform knows of the deployment.
-func (f Record) ForPlatform() platform.Deployment {
+func (h Handle) ForPlatform() platform.Deployment {
 	return platform.Deployment{
-		Domain:   f.Domain,
-		Dir:      f.Dir,
-		Target:   f.Target,
-		Origin:   f.origin(nil),
-		Engine:   f.Engine,
-		Recipes:  f.Recipes,
-		End:      f.removal,
-		Term:     f.Takeover.Term,
-		Secrets:  f.machineSecrets(platform.OwnSecret),
-		Programs: f.programs,
-		Reached:  f.Address != "" && f.Broker != brokers.Sidecar,
-		User:     f.OnHost().User(),
-		SourceOf: f.sourceOf,
+		Domain:   h.Domain,
+		Dir:      h.Dir,
+		Target:   h.Target,
+		Origin:   h.origin(nil),
+		Engine:   h.Engine,
+		Recipes:  h.Recipes,
+		End:      h.removal,
+		Term:     h.Takeover.Term,
+		Secrets:  h.machineSecrets(platform.OwnSecret),
+		Programs: h.programs,
+		Reached:  h.Address != "" && h.Broker != brokers.Sidecar,
+		User:     h.OnHost().User(),
+		SourceOf: h.sourceOf,
 	}
 }
 
@@ -60,10 +60,10 @@ func CheckSystem(system string) error {
 }
 
 // openProvider returns what makes the machines of the deployment. The caller closes it. progress may be nil.
-func (f Record) openProvider(progress func(i18n.Text)) platform.Provider {
-	d := f.ForPlatform()
+func (h Handle) openProvider(progress func(i18n.Text)) platform.Provider {
+	d := h.ForPlatform()
 	d.Progress = progress
-	return f.Platform().Open(d)
+	return h.Platform().Open(d)
 }
 
 // firstChoice returns the machines and recipes of a new deployment.
@@ -188,9 +188,9 @@ func machineOf(st manager.Status) manager.Machine {
 }
 
 // describedMachine is machineOf with the packages, ports and volumes that the machine was requested with.
-func (f Record) describedMachine(app managerd.App, st manager.Status) manager.Machine {
+func (h Handle) describedMachine(app managerd.App, st manager.Status) manager.Machine {
 	m := machineOf(st)
-	if f.Platform().Remote {
+	if h.Platform().Remote {
 		m.Properties, _ = platform.Description(app.Requested[st.Path])
 	}
 	return m
@@ -218,16 +218,16 @@ func (s *Running) machineKeys() map[target.Key]manager.Machine {
 }
 
 // checkElements refuses an environment with a target for something that is no machine.
-func (f *Record) checkElements(app *model.Application) error {
-	for _, element := range target.Elements(f.Target)[1:] {
+func (p *planner) checkElements(app *model.Application) error {
+	for _, element := range target.Elements(p.Target)[1:] {
 		component, ok := strings.CutPrefix(element, "@")
 		if i := model.Find(app.Instances, element); !ok && i != nil {
 			component = i.Component
 		}
 
-		if !app.Graph.IsMachine(app.Graph.Component(component)) && f.Number == 0 { // the first one brought the targets
+		if !app.Graph.IsMachine(app.Graph.Component(component)) && p.Number == 0 { // the first one brought the targets
 			return i18n.Errorf("the environment %s has target.%s, which is no machine of the application",
-				f.Environment, element)
+				p.Environment, element)
 		}
 	}
 
@@ -286,7 +286,7 @@ func textOf(properties map[string]string) string {
 }
 
 // sharedProperties returns the properties that the manager stores for the machines of a component.
-func (f *Record) sharedProperties(
+func (h Handle) sharedProperties(
 	where platform.Provider, t *template.Template, component string, agent []string,
 ) map[string]string {
 	own := platform.ModelProperties(t.App.Graph, t.Targets, component)
@@ -296,7 +296,7 @@ func (f *Record) sharedProperties(
 	}
 
 	p := where.Properties(manager.Machine{Component: component, Properties: own}, agent)
-	if f.Platform().Remote {
+	if h.Platform().Remote {
 		platform.ShareDescription(p, own)
 	}
 
@@ -327,7 +327,7 @@ func (s *Running) checkMoved(ctx context.Context) error {
 		return nil
 	}
 
-	next := s.Record
+	next := s.Handle
 	next.Target = s.opt.Target
 	old := s.openProvider(nil)
 	now := next.openProvider(nil)
@@ -346,7 +346,7 @@ func (s *Running) checkMoved(ctx context.Context) error {
 			}
 
 			is := func(p platform.Provider, absent bool) bool {
-				spec := target.Spec{Key: s.ForPlatform().Key(a.Name, st), ID: st.MachineID, Component: st.Component}
+				spec := target.Spec{Key: s.machineKey(a.Name, st), ID: st.MachineID, Component: st.Component}
 				spec.Properties, err = s.Current().resolve(p.Properties(machineOf(st), nil))
 				if err != nil {
 					return false // a manager reports it, and takes no machine for lost then
@@ -367,15 +367,15 @@ func (s *Running) checkMoved(ctx context.Context) error {
 }
 
 // inspect adds to a plan what is wrong with the targets that have to provide a new machine.
-func (f *Record) inspect(ctx context.Context, provider platform.Provider, c *Plan, now managerd.App) {
-	inspector, ok := provider.(platform.Inspector)
-	if !ok || f.Environment == "" {
+func (p *planner) inspect(ctx context.Context, c *Plan, now managerd.App) {
+	inspector, ok := p.provider.(platform.Inspector)
+	if !ok || p.Environment == "" {
 		return
 	}
 
 	seen := map[string]bool{}
 	for m := range platform.Machines(c.named.App) {
-		element := target.ElementOf(f.Target, m.Path, m.Component)
+		element := target.ElementOf(p.Target, m.Path, m.Component)
 		if st, _ := now.Status(m.Path); st.MachineID != "" || seen[element] {
 			continue
 		}
@@ -384,9 +384,9 @@ func (f *Record) inspect(ctx context.Context, provider platform.Provider, c *Pla
 		m.Properties = nil
 
 		q := platform.Inspection{
-			Source:     f.settingsDir(),
-			Properties: provider.Properties(m, nil),
-			Unadmitted: f.unadmitted,
+			Source:     p.plannedSettingsDir(),
+			Properties: p.provider.Properties(m, nil),
+			Unadmitted: p.unadmitted,
 		}
 
 		q.Template = c.named
@@ -407,8 +407,8 @@ func appendNew[T comparable](list, texts []T) []T {
 }
 
 // unusedImages returns the images that a model names in vain, because its recipes run on this host.
-func (f *Record) unusedImages(t *template.Template) (images []string) {
-	if !f.Platform().SharesHost || f.Recipes != Run {
+func (p *planner) unusedImages(t *template.Template) (images []string) {
+	if !p.Platform().SharesHost || p.Recipes != Run {
 		return nil
 	}
 

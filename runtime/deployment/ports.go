@@ -16,14 +16,14 @@ import (
 
 // planPorts adds to a plan which ports of the host its new machines get, so that nothing is created or stopped in vain.
 // free lets a free port replace a fixed one that is busy.
-func (f *Record) planPorts(ctx context.Context, where platform.Provider, c *Plan, free bool) (err error) {
-	planner, ok := where.(platform.PortPlanner)
+func (p *planner) planPorts(ctx context.Context, c *Plan, free bool) (err error) {
+	planner, ok := p.provider.(platform.PortPlanner)
 	if !ok {
 		return nil
 	}
 
 	t := c.named
-	q := platform.PortQuery{App: f.Name, Stays: c.keepsMachine, Free: free, Pinned: f.Environment != ""}
+	q := platform.PortQuery{App: p.Name, Stays: c.keepsMachine, Free: free, Pinned: p.Environment != ""}
 	q.Promoted = c.New && q.Pinned
 	for m := range platform.Machines(t.App) {
 		if !c.keepsMachine(m.Path) {
@@ -104,12 +104,12 @@ func closedPortNotes(c Plan) (notes []planline.Line) {
 }
 
 // ForgetPorts lets an application that is not deployed begin with its usual ports again.
-func (f Record) ForgetPorts() error {
-	provider := f.openProvider(nil)
+func (h Handle) ForgetPorts() error {
+	provider := h.openProvider(nil)
 	defer provider.Close()
 
 	if planner, ok := provider.(platform.PortPlanner); ok {
-		return planner.ForgetPorts(f.Name)
+		return planner.ForgetPorts(h.Name)
 	}
 
 	return nil

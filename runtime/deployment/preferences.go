@@ -55,13 +55,13 @@ func webhookUse(value string) i18n.Text {
 	return "post messages to a webhook"
 }
 
-// mailUses returns preferenceUses as far as the user must allow them. An environment is the user's own: who pushes an
-// application there means it. A template may come from anybody with a token.
-func (f *Record) mailUses() []trust.Use {
+// mailUses returns the preferenceUses of a folder as far as the user must allow them. An environment is the user's own:
+// who pushes an application there means it. A template may come from anybody with a token.
+func (f *Record) mailUses(dir string) []trust.Use {
 	if f.Environment != "" && !f.Instantiated() {
 		return nil
 	}
-	return preferenceUses(f.Source)
+	return preferenceUses(dir)
 }
 
 // trustedPreferences returns the preferences if the user has allowed their uses of this host. It is the last check
@@ -72,7 +72,7 @@ func (s *Running) trustedPreferences() (p preferences.Preferences, err error) {
 	}
 
 	f := s.Current()
-	missing, err := s.opt.Trust.Missing(s.Source, f.mailUses())
+	missing, err := s.opt.Trust.Missing(s.Source, f.mailUses(f.Source))
 	if err == nil && len(missing) > 0 {
 		err = &trust.Needed{Folder: s.Source, Uses: missing}
 	}
@@ -108,9 +108,9 @@ func (s *Running) webhook(key string) (webhook.Hook, error) {
 }
 
 // limitsText returns the limits of the preferences for the digest of a plan; "" if they set none.
-func (f *Record) limitsText() string {
-	p, _ := preferences.Read(f.settingsDir())
-	if limits, set, _ := p.Limits(); set {
+func (p *planner) limitsText() string {
+	prefs, _ := preferences.Read(p.plannedSettingsDir())
+	if limits, set, _ := prefs.Limits(); set {
 		return fmt.Sprintf(" %v", limits)
 	}
 	return ""

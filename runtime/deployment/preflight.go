@@ -24,29 +24,29 @@ import (
 // It runs when a plan is made, and again when the plan is applied (repeatPreflight). Every release passes through
 // both, whichever client asks for it, and so does an automatic rollback. A new check of this kind belongs here.
 // imagesFollow means that the client sends its images only after it has accepted the plan.
-func (f *Record) preflight(
-	ctx context.Context, where platform.Provider, c *Plan, files release.Choice, imagesFollow bool,
+func (p *planner) preflight(
+	ctx context.Context, c *Plan, files release.Choice, imagesFollow bool,
 ) error {
 	if !c.createsMachines() {
 		return nil
 	}
 
-	if err := f.planPorts(ctx, where, c, files.FreePorts); err != nil {
+	if err := p.planPorts(ctx, c, files.FreePorts); err != nil {
 		return err
 	}
 
-	machines := f.newMachines(*c)
+	machines := p.newMachines(*c)
 	if len(machines) == 0 {
 		return nil
 	}
 
-	engine, hasEngine := where.(platform.Preflighter)
-	f.checkDatabases(ctx, engine, c, machines, files)
+	engine, hasEngine := p.provider.(platform.Preflighter)
+	p.checkDatabases(ctx, engine, c, machines, files)
 	if !hasEngine {
 		return nil
 	}
 
-	f.checkSpace(ctx, engine, c, len(machines), files)
+	p.checkSpace(ctx, engine, c, len(machines), files)
 	if imagesFollow {
 		return nil
 	}
@@ -55,8 +55,8 @@ func (f *Record) preflight(
 }
 
 // imagesFollow reports whether the images of some files reach the engine only after their plan is accepted.
-func (f *Record) imagesFollow(files release.Choice) bool {
-	return target.OnOneServer(f.Target) && !files.Back && !files.Deployed
+func (p *planner) imagesFollow(files release.Choice) bool {
+	return target.OnOneServer(p.Target) && !files.Back && !files.Deployed
 }
 
 // repeatPreflight adds the blockers that have appeared since a plan was made, because the user may have read it for
@@ -67,8 +67,8 @@ func (s *Running) repeatPreflight(ctx context.Context, c *Plan, w release.Wanted
 	again.Blockers = nil
 	again.topics = nil
 
-	f := s.planning(w)
-	if err := f.preflight(ctx, s.provider, &again, c.release, false); err != nil {
+	p := s.newPlanner(w)
+	if err := p.preflight(ctx, &again, c.release, false); err != nil {
 		return err
 	}
 
@@ -133,7 +133,7 @@ func (f *Record) newMachines(c Plan) (list []target.Spec) {
 		}
 
 		properties, _ := platform.Described(files.App.Graph, m, files.Targets)
-		key := f.ForPlatform().Key(f.Name, manager.Status{Path: m.Path})
+		key := f.machineKey(f.Name, manager.Status{Path: m.Path})
 		list = append(list, target.Spec{Key: key, Properties: properties})
 	}
 
@@ -185,7 +185,7 @@ const (
 
 // checkSpace refuses a plan whose new machines would fill the disk of the engine. A rollback may use the reserve,
 // because it repairs the application.
-func (f *Record) checkSpace(
+func (p *planner) checkSpace(
 	ctx context.Context, engine platform.Preflighter, c *Plan, machines int, files release.Choice,
 ) {
 	free, known := engine.FreeSpace(ctx)
@@ -196,7 +196,7 @@ func (f *Record) checkSpace(
 	}
 
 	subject := i18n.Text("the disk of the container engine is too full")
-	if target.OnOneServer(f.Target) {
+	if target.OnOneServer(p.Target) {
 		subject = "the disk of the server is too full"
 	}
 

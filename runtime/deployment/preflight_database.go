@@ -50,16 +50,16 @@ type existingData struct {
 
 // checkDatabases refuses a database server that cannot open the data which it would find, and warns if it converts
 // them. engine is nil on a platform that cannot read volumes.
-func (f *Record) checkDatabases(
+func (p *planner) checkDatabases(
 	ctx context.Context, engine platform.Preflighter, c *Plan, machines []target.Spec, files release.Choice,
 ) {
 	for _, machine := range machines {
-		next, isDatabase := f.databaseOf(machine.Key.Scope, machine.Properties)
+		next, isDatabase := p.databaseOf(machine.Key.Scope, machine.Properties)
 		if !isDatabase {
 			continue
 		}
 
-		data, found := f.findData(ctx, engine, *c, machine, next, files)
+		data, found := p.findData(ctx, engine, *c, machine, next, files)
 		if !found {
 			continue
 		}
@@ -78,7 +78,7 @@ func (f *Record) checkDatabases(
 
 // findData returns the data that a new server finds. It reads their version if they record it. Otherwise it takes that
 // of the deployed server which has them.
-func (f *Record) findData(
+func (p *planner) findData(
 	ctx context.Context,
 	engine platform.Preflighter,
 	c Plan,
@@ -99,7 +99,7 @@ func (f *Record) findData(
 	nextLocation, _ := next.location()
 
 	for _, path := range slices.Sorted(maps.Keys(c.Before.Requested)) {
-		deployed, isDatabase := f.databaseOf(path, c.Before.Requested[path])
+		deployed, isDatabase := p.databaseOf(path, c.Before.Requested[path])
 		location, persists := deployed.location()
 		if !isDatabase || !persists {
 			continue
@@ -135,7 +135,7 @@ func hasStarted(app api.App, machine string, files release.Choice) bool {
 
 // databaseOf returns the database server that the machine at a path runs, if it runs one. The description of its
 // program has the variables of the image, so the tag does not matter, and the image need not be on the engine yet.
-func (f *Record) databaseOf(path string, properties map[string]string) (databaseMachine, bool) {
+func (p *planner) databaseOf(path string, properties map[string]string) (databaseMachine, bool) {
 	for key, value := range platform.ModelKeys(properties) {
 		isProgram := strings.HasPrefix(key, platform.VariablePrefix+program.VariablePrefix)
 		if !isProgram || len(secret.HostReferences(value)) > 0 { // a plan runs no command before the user allows it
@@ -143,17 +143,17 @@ func (f *Record) databaseOf(path string, properties map[string]string) (database
 		}
 
 		// The key of a sealed description may arrive after the plan; repeatPreflight has it.
-		encoded, _, err := secret.Resolve(value, f.machineSecrets(platform.OwnSecret))
+		encoded, _, err := secret.Resolve(value, p.machineSecrets(platform.OwnSecret))
 		if err != nil {
 			continue
 		}
 
-		p, err := program.Decode(encoded)
+		description, err := program.Decode(encoded)
 		if err != nil {
 			continue
 		}
 
-		if server, found := database.Detect(p.Args, p.Env); found {
+		if server, found := database.Detect(description.Args, description.Env); found {
 			return databaseMachine{Server: server, path: path, mounts: platform.Mounts(path, properties)}, true
 		}
 	}

@@ -77,7 +77,8 @@ func replacing(previous, next map[string]string, state lifecycle.State) Plan {
 func preflightResult(t *testing.T, where platform.Provider, c *Plan, files release.Choice, imagesFollow bool) string {
 	t.Helper()
 
-	if err := new(Record).preflight(t.Context(), where, c, files, imagesFollow); err != nil {
+	p := planner{provider: where}
+	if err := p.preflight(t.Context(), c, files, imagesFollow); err != nil {
 		t.Fatal(err)
 	}
 

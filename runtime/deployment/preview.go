@@ -19,25 +19,26 @@ import (
 	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/environment"
 	"github.com/roboconf/workbench/runtime/managerd/template"
+	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
 // Planned returns the deployment of an application, or the one that its first deployment would make.
 // Of the options it uses Root, Source, Domain, Environment, Target, Machines, Recipes and Progress.
-func Planned(ctx context.Context, o Options, name string) (Record, error) {
+func Planned(ctx context.Context, o Options, name string) (Handle, error) {
 	source, err := absolute(o.Source)
 	if err != nil {
-		return Record{}, err
+		return Handle{}, err
 	}
 
 	dir, err := folderFor(o.Root, o.Domain, source, o.Environment)
 	if err != nil {
-		return Record{}, err
+		return Handle{}, err
 	}
 
 	f, err := o.Host().read(dir)
 	if errors.Is(err, fs.ErrNotExist) {
-		f = Record{Dir: dir, platforms: o.Platforms}
+		f = o.Host().Handle(Record{Dir: dir})
 		f.Domain = o.newDomain(name, source)
 		f.Machines, f.Recipes = o.firstChoice(ctx)
 		f.Environment = o.Environment
@@ -47,7 +48,6 @@ func Planned(ctx context.Context, o Options, name string) (Record, error) {
 	}
 
 	f.Application = Application{Name: name, Source: source}
-	f.unadmitted = o.Unadmitted
 	return f, nil
 }
 
@@ -55,9 +55,15 @@ func Planned(ctx context.Context, o Options, name string) (Record, error) {
 func (o Options) Retargets(f Record) bool { return o.Target != nil && !maps.Equal(o.Target, f.Target) }
 
 // settings returns a text that changes with the files that a manager reads while it runs.
-func (f *Record) settings() string {
-	own, _ := release.FilesDigest(filepath.Join(f.Source, ".roboconf")) // the plan reports files that cannot be read
-	return own + f.context(nil)
+func (p *planner) settings() string {
+	own, _ := release.FilesDigest(filepath.Join(p.source, ".roboconf")) // the plan reports files that cannot be read
+	return own + p.context(nil)
+}
+
+// changesSettingsOf reports whether the planned files have other settings than a deployment.
+func (p *planner) changesSettingsOf(deployed Handle) bool {
+	unchanged := planner{Handle: deployed, source: deployed.Source}
+	return unchanged.settings() != p.settings()
 }
 
 // Preview returns the plan that a manager with these options makes, without one. It changes nothing. The options are
@@ -84,104 +90,123 @@ func Preview(ctx context.Context, o Options, w release.Wanted) (Plan, error) {
 		return Plan{}, err
 	}
 
-	return f.previewFor(ctx, o, api.App{}, w)
+	return newPreviewPlanner(f, o, w).preview(ctx, o.Trust, api.App{}, w)
 }
 
 // preview is Preview for a deployment that exists.
-func (f Record) preview(ctx context.Context, o Options, w release.Wanted) (Plan, error) {
-	if err := f.CheckOptions(o.Machines, o.Recipes); err != nil {
-		if target.OnOneServer(o.Target) && !target.OnOneServer(f.Target) {
-			err = api.ErrRefused.Errorf("%s", environment.LineAdded(f.Environment))
+func (h Handle) preview(ctx context.Context, o Options, w release.Wanted) (Plan, error) {
+	if err := h.CheckOptions(o.Machines, o.Recipes); err != nil {
+		if target.OnOneServer(o.Target) && !target.OnOneServer(h.Target) {
+			err = api.ErrRefused.Errorf("%s", environment.LineAdded(h.Environment))
 		}
 		return Plan{}, err
 	}
 
-	app, err := f.App(ctx)
+	app, err := h.App(ctx)
 	if err != nil {
 		return Plan{}, err
 	}
 
-	if app.Requested == nil && f.Platform().Containers { // after an older manager, the next one shows the whole plan
-		app.Requested, _ = client.Get(ctx, f.Manager(), api.GetRequested, api.None{})
+	if app.Requested == nil && h.Platform().Containers { // after an older manager, the next one shows the whole plan
+		app.Requested, _ = client.Get(ctx, h.Manager(), api.GetRequested, api.None{})
 	}
 
-	next := f
-	next.retargeted = o.Retargets(f)
-	next.unadmitted = o.Unadmitted
-	next.pushing = w.BringsSettings()
-
+	p := newPreviewPlanner(h, o, w)
+	p.retargeted = o.Retargets(h.Record)
 	if o.Target != nil {
-		next.Target = o.Target
+		p.Target = o.Target
 	}
 
-	c, err := next.previewFor(ctx, o, app, w)
-	next.Source = cmp.Or(o.Draft, f.Source)
-	c.retargeted, c.settings = o.Retargets(f), o.Draft != "" && f.settings() != next.settings()
+	c, err := p.preview(ctx, o.Trust, app, w)
+	c.retargeted = p.retargeted
+	c.settings = o.Draft != "" && p.changesSettingsOf(h)
 
-	if reason := f.lostAgents(next, app); reason != "" {
+	if reason := h.lostAgents(p.Record, app); reason != "" {
 		c.Blockers = append(c.Blockers, reason)
 	}
 
 	now := time.Now()
-	if reason := f.earlyRemoval(next, app, now); reason != "" {
+	if reason := p.earlyRemoval(h.Record, app, now); reason != "" {
 		c.Blockers = append(c.Blockers, reason)
 	} else if c.Empty() && c.retargeted {
-		notes, _ := next.previewExpiry(now)
-		c.Notes = slices.Concat(c.Notes, planline.Notes(f.endedNotes(app, now)), notes)
+		notes, _ := p.previewExpiry(now, p.plansProtection())
+		c.Notes = slices.Concat(c.Notes, planline.Notes(h.endedNotes(app, now)), notes)
 	}
 
 	return c, err
 }
 
-// previewFor compares an application with the files of the options.
-func (f Record) previewFor(ctx context.Context, o Options, app api.App, w release.Wanted) (Plan, error) {
-	f.programs = o.Programs()
-	f.pushing = w.BringsSettings()
+// newPreviewPlanner returns a planner for a process that does not manage the deployment. It has no provider yet.
+func newPreviewPlanner(h Handle, o Options, w release.Wanted) *planner {
+	h.programs = o.Programs()
 
-	source := f.Source
-	inspected := f
-	if o.Draft != "" { // files that targets name, such as agents, may only be in the draft so far
-		f.Source = o.Draft
-		f.draftOf = source
-
-		inspected.Target = maps.Clone(f.Target)
-		for key, value := range f.Target {
-			if file, below := strings.CutPrefix(value, source+"/"); below {
-				inspected.Target[key] = filepath.Join(o.Draft, file)
-			}
-		}
+	return &planner{
+		Handle:     h,
+		releases:   h.ReleaseStore(),
+		source:     cmp.Or(o.Draft, h.Source),
+		pushing:    w.BringsSettings(),
+		unadmitted: o.Unadmitted,
 	}
+}
 
-	files, t, err := f.readWanted(w, app)
+// preview compares an application with the planned files, through a provider of its own.
+func (p *planner) preview(ctx context.Context, trusted trust.Store, app api.App, w release.Wanted) (Plan, error) {
+	files, t, err := p.readWanted(w, app)
 	if err != nil {
 		return Plan{}, err
 	}
 
-	where := inspected.openProvider(nil)
-	defer where.Close()
+	p.provider = p.openPreviewProvider()
+	defer p.provider.Close()
 
-	c, err := f.makePlan(ctx, where, t, app, files)
-	if err == nil && f.retargeted { // the manager reaches the machines that exist by the new targets too
-		f.inspect(ctx, where, &c, api.App{})
-	}
-	if err == nil {
-		err = f.complete(ctx, &c, o.Trust, source, files)
+	c, err := p.makePlan(ctx, t, app, files)
+	if err != nil {
+		return c, err
 	}
 
+	if p.retargeted { // The manager also uses the new targets to reach the machines that exist.
+		p.inspect(ctx, &c, api.App{})
+	}
+
+	err = p.complete(ctx, &c, trusted, files)
 	return c, err
 }
 
+// openPreviewProvider returns a provider that sees the deployment as it is after the plan. The caller closes it.
+func (p *planner) openPreviewProvider() platform.Provider {
+	h := p.Handle
+
+	if p.hasDraft() { // Files that targets name, such as agents, may only be in the draft so far.
+		h.Target = maps.Clone(p.Target)
+		for key, value := range p.Target {
+			if file, isBelow := strings.CutPrefix(value, p.Source+"/"); isBelow {
+				h.Target[key] = filepath.Join(p.source, file)
+			}
+		}
+	}
+
+	d := h.ForPlatform()
+	d.End = func(properties map[string]string) time.Time {
+		if !h.asksToRemoveExpired() || h.isProtectedAfterPlan(p.pushing) {
+			return time.Time{}
+		}
+		return h.expiry(properties)
+	}
+
+	return h.Platform().Open(d)
+}
+
 // readWanted reads the files that the deployment should have.
-func (f *Record) readWanted(w release.Wanted, app api.App) (files release.Choice, t *template.Template, err error) {
-	if files, err = f.Releases().Choose(w, app, f.Source); err == nil {
+func (p *planner) readWanted(w release.Wanted, app api.App) (files release.Choice, t *template.Template, err error) {
+	if files, err = p.releases.Choose(w, app, p.source); err == nil {
 		t, err = template.Read(files.Dir)
 	}
 
 	if err == nil {
-		t, err = f.completed(t, files.Dir)
+		t, err = p.completed(t, files.Dir)
 	}
 	if err == nil {
-		t, err = f.withRevisions(t, &files)
+		t, err = p.withRevisions(t, &files)
 	}
 	if err == nil {
 		files.Compare(t, app)
@@ -191,10 +216,10 @@ func (f *Record) readWanted(w release.Wanted, app api.App) (files release.Choice
 }
 
 // complete adds what a plan needs from the user, and how its files relate to the releases.
-func (f *Record) complete(
-	ctx context.Context, c *Plan, trusted trust.Store, source string, files release.Choice,
+func (p *planner) complete(
+	ctx context.Context, c *Plan, trusted trust.Store, files release.Choice,
 ) (err error) {
-	c.Dir, c.release, c.missing = files.Dir, files, f.missingSecrets(c.secrets)
+	c.Dir, c.release, c.missing = files.Dir, files, p.missingSecrets(c.secrets)
 
 	if r := files.Target; r != nil {
 		c.version = &api.AppVersion{Release: r.Number, Applied: r.Applied, By: r.By, Plan: r.Plan}
@@ -204,10 +229,10 @@ func (f *Record) complete(
 		}
 	}
 
-	c.Notes = slices.Concat(c.Notes, c.rolloutNotes(), f.pushNotes(ctx, *c))
-	f.planRollback(c, files)
-	f.compareWithCurrent(c, files)
-	c.untrusted, err = trusted.Missing(source, c.Uses)
+	c.Notes = slices.Concat(c.Notes, c.rolloutNotes(), p.pushNotes(ctx, *c))
+	p.planRollback(c, files)
+	p.compareWithCurrent(c, files)
+	c.untrusted, err = trusted.Missing(p.Source, c.Uses)
 
 	return err
 }

@@ -31,37 +31,38 @@ func (s *Running) WithFiles(draft string, unadmitted bool) *Running {
 	return &with
 }
 
-// planning returns the record for plans, see WithFiles.
-func (s *Running) planning(w release.Wanted) Record {
-	f := s.Current()
-	f.draftOf = f.Source
-	f.Source = cmp.Or(s.draft, f.Source)
-	f.unadmitted = s.unadmitted
-	f.pushing = w.BringsSettings() || s.draft != ""
-
-	return f
+// newPlanner returns the planner for a request, with the files that WithFiles has chosen.
+func (s *Running) newPlanner(w release.Wanted) *planner {
+	return &planner{
+		Handle:     s.Current(),
+		provider:   s.provider,
+		releases:   s.ReleaseStore(),
+		source:     cmp.Or(s.draft, s.Source),
+		pushing:    w.BringsSettings() || s.draft != "",
+		unadmitted: s.unadmitted,
+	}
 }
 
 // Propose returns the plan that Update applies with these parameters. It keeps the plan, and changes nothing.
 func (s *Running) Propose(ctx context.Context, w release.Wanted) (Plan, error) {
-	f := s.planning(w)
+	p := s.newPlanner(w)
 	app := s.Present()
-	files, t, err := f.readWanted(w, app)
+	files, t, err := p.readWanted(w, app)
 	if err != nil {
 		return Plan{}, err
 	}
 
-	inputs := f.inputsOf(t, app, files)
+	inputs := p.inputsOf(t, app, files)
 
-	c, err := f.makePlan(ctx, s.provider, t, app, files)
+	c, err := p.makePlan(ctx, t, app, files)
 	if err != nil {
 		return c, err
 	}
 
 	own := s.Current()
-	c.settings = (s.draft != "" && !w.Foreign && own.settings() != f.settings()) ||
-		(w.BringsSettings() && !c.New && own.lacksSettings(f.Source))
-	err = f.complete(ctx, &c, s.opt.Trust, s.Source, files)
+	c.settings = (s.draft != "" && !w.Foreign && p.changesSettingsOf(own)) ||
+		(w.BringsSettings() && !c.New && own.lacksSettings(p.source))
+	err = p.complete(ctx, &c, s.opt.Trust, files)
 	s.proposed.Store(&proposal{c, inputs, time.Now()})
 
 	return c, err
@@ -81,18 +82,18 @@ func (s *Running) Plan(ctx context.Context) (Plan, error) { return s.planFor(ctx
 
 // planFor is Plan with the parameters of Update. It returns the proposed plan if nothing has changed since.
 func (s *Running) planFor(ctx context.Context, w release.Wanted) (Plan, error) {
-	f := s.planning(w)
-	files, err := f.Releases().Choose(w, s.Present(), f.Source)
+	p := s.newPlanner(w)
+	files, err := p.releases.Choose(w, s.Present(), p.source)
 	if err != nil {
 		return Plan{}, err
 	}
 
 	t, err := s.manager.LoadApart(ctx, files.Dir, true, s.own("", ""))
 	if err == nil {
-		t, err = f.completed(t, files.Dir)
+		t, err = p.completed(t, files.Dir)
 	}
 	if err == nil {
-		t, err = f.withRevisions(t, &files)
+		t, err = p.withRevisions(t, &files)
 	}
 	if err == nil {
 		err = s.writeDurations(t.App)
@@ -104,16 +105,16 @@ func (s *Running) planFor(ctx context.Context, w release.Wanted) (Plan, error) {
 
 	app, _ := s.manager.App(s.Name)
 	files.Compare(t, app)
-	if p := s.proposed.Swap(nil); p.holds(f.inputsOf(t, app, files)) {
-		c := p.plan
+	if proposed := s.proposed.Swap(nil); proposed.holds(p.inputsOf(t, app, files)) {
+		c := proposed.plan
 		c.from = t
 		c.release = files
 		return c, nil
 	}
 
-	c, err := f.makePlan(ctx, s.provider, t, app, files)
+	c, err := p.makePlan(ctx, t, app, files)
 	if err == nil {
-		err = f.complete(ctx, &c, s.opt.Trust, s.Source, files)
+		err = p.complete(ctx, &c, s.opt.Trust, files)
 	}
 
 	return c, err
@@ -126,10 +127,11 @@ func (p *proposal) holds(inputs [sha256.Size]byte) bool {
 }
 
 // inputsOf returns a digest of everything on this host that a plan depends on.
-func (f *Record) inputsOf(t *template.Template, app api.App, files release.Choice) [sha256.Size]byte {
+func (p *planner) inputsOf(t *template.Template, app api.App, files release.Choice) [sha256.Size]byte {
 	flags := []bool{
-		files.Restart, files.AtOnce, files.Back, files.Live, files.FreePorts, files.NoRollback, f.unadmitted, f.pushing,
+		files.Restart, files.AtOnce, files.Back, files.Live, files.FreePorts, files.NoRollback, p.unadmitted, p.pushing,
 	}
 	return sha256.Sum256(fmt.Appendf(nil, "%q %q %d %q %d %t %q %q %q %q", files.Content, files.Dir, files.Release,
-		app.Name, app.Version, flags, f.context(t.Targets), f.settings(), files.Revisions, f.grantedSecrets()))
+		app.Name, app.Version, flags, p.context(t.Targets), p.settings(),
+		files.Revisions, p.grantedSecretsWith(p.plannedSettingsDir())))
 }

@@ -14,12 +14,16 @@ import (
 const protectedFile = "protected"
 
 // Protected reports whether the environment has protected = true. A saved file begins the protection, but only a push
-// ends it. For a plan, it is the protection that follows the plan.
-func (f Record) Protected() bool {
+// ends it.
+func (f Record) Protected() bool { return f.isProtectedAfterPlan(false) }
+
+// isProtectedAfterPlan reports whether the environment is protected once a plan is applied. pushing is true if that
+// plan brings the settings in the folder of the application.
+func (f Record) isProtectedAfterPlan(pushing bool) bool {
 	if !f.hasEnvironmentFile() {
 		return f.wasProtected()
 	}
-	return environment.IsProtected(f.Source, f.Environment) || (!f.pushing && f.wasProtected())
+	return environment.IsProtected(f.Source, f.Environment) || (!pushing && f.wasProtected())
 }
 
 // hasEnvironmentFile reports whether the folder of the application defines the environment. That of an uploaded one
@@ -31,7 +35,6 @@ func (f Record) hasEnvironmentFile() bool {
 // wasProtected reports whether the environment was protected at the last push.
 func (f Record) wasProtected() bool {
 	_, err := os.Stat(f.path(protectedFile))
-	f.pushing = false
 	return err == nil || (!f.Uploaded() && environment.IsProtected(f.settingsDir(), f.Environment))
 }
 

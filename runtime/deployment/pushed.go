@@ -25,7 +25,7 @@ func (f *Record) pushedDir() string { return f.path(f.own("pushed", "")) }
 // settingsDir returns the folder with the settings that count, see settingsFiles. A lab has no copy, nor has an
 // uploaded application, or one that an earlier version has pushed last.
 func (f Record) settingsDir() string {
-	if f.pushing || f.Source == "" || f.Environment == "" || isMissing(f.pushedDir()) {
+	if f.Source == "" || f.Environment == "" || isMissing(f.pushedDir()) {
 		return f.Source
 	}
 	return f.pushedDir()
@@ -107,9 +107,9 @@ func (f Record) replaceSettings() error {
 }
 
 // pushNotes returns the warnings about what a plan undoes of earlier pushes.
-func (f *Record) pushNotes(ctx context.Context, c Plan) (notes []planline.Line) {
+func (p *planner) pushNotes(ctx context.Context, c Plan) (notes []planline.Line) {
 	var uploader api.Caller
-	if f.draftOf != "" && f.draftOf != f.Source {
+	if p.hasDraft() {
 		uploader = api.CallerOf(ctx)
 	}
 
@@ -117,10 +117,9 @@ func (f *Record) pushNotes(ctx context.Context, c Plan) (notes []planline.Line) 
 		notes = append(notes, note)
 	}
 
-	own := *f
-	own.Source = f.Owner().Source
-	if c.release.BringsSettings() && !own.Uploaded() && f.wasProtected() && !f.Protected() {
-		notes = append(notes, planline.Warningf("this ends the protection of %s", f.Environment))
+	bringsProtection := c.release.BringsSettings() && !p.Uploaded()
+	if bringsProtection && p.plannedRecord().wasProtected() && !p.plansProtection() {
+		notes = append(notes, planline.Warningf("this ends the protection of %s", p.Environment))
 	}
 
 	return notes

@@ -18,14 +18,12 @@ import (
 	"github.com/roboconf/workbench/internal/shellword"
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 	"github.com/roboconf/workbench/internal/sys/filelock"
-	"github.com/roboconf/workbench/internal/sys/linuxbin"
 	"github.com/roboconf/workbench/model/image"
 	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/deployment/brokers"
-	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/deployment/removal"
 	"github.com/roboconf/workbench/runtime/environment"
-	"github.com/roboconf/workbench/runtime/managerd"
+	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
 )
@@ -73,21 +71,17 @@ const (
 	lockFile   = "lock"
 )
 
-// Record is the state of one deployment on this host, with one of its applications.
+// Record is what is stored about a deployment on this host and where, with one of its applications chosen.
+//
+// It is plain data. Its methods need only the record and the files that it leads to. A Handle adds the platforms and
+// the brokers, and Running is the deployment inside its manager.
 type Record struct {
 	Dir string
 	Stored
 	Application
-	platforms  platform.Registry // see Host
-	drivers    brokers.Drivers
-	programs   linuxbin.Finder        // zero unless this process plans or manages it
-	live       *managerd.Manager      // nil unless this process manages it
-	tracker    *release.Tracker[Plan] // the same
-	unadmitted bool                   // see Options
-	draftOf    string                 // for a plan whose Source is a draft: the folder of the application
-	root       string                 // for a restore, while Dir is not in the root yet
-	retargeted bool                   // for a plan: Target is not the stored one
-	pushing    bool                   // for a plan: the settings in Source count, not those of the last push
+
+	// root is the folder of all deployments while a restore keeps Dir elsewhere. Otherwise it is empty.
+	root string
 }
 
 // Root returns the folder for the deployments of a user: $XDG_STATE_HOME/roboconf/sites.
@@ -241,7 +235,7 @@ func (h Host) scan() (list []Record, damaged []*Damaged, err error) {
 			continue
 		}
 
-		f, err := h.read(filepath.Join(root, e.Name()))
+		f, err := readFolder(filepath.Join(root, e.Name()))
 		if d, ok := errors.AsType[*Damaged](err); ok {
 			damaged = append(damaged, d)
 		} else if err == nil { // otherwise it is being created or removed
@@ -322,32 +316,35 @@ func readRecord(dir, name string) (Record, error) {
 // Find returns a deployment by the folder of the application, the name of the application, or the name of the
 // deployment. Deployments in environments are found by In. If that deployment cannot be read, the error is a *Damaged;
 // others do not matter.
-func (h Host) Find(what string) (Record, error) {
+func (h Host) Find(what string) (Handle, error) {
 	list, damaged, err := h.scan()
 	if err != nil {
-		return Record{}, err
+		return Handle{}, err
 	}
 
-	f, err := findIn(list, what)
+	record, err := findIn(list, what)
+	if err == nil {
+		return h.Handle(record), nil
+	}
 	if !errors.Is(err, api.ErrNoDeployment) {
-		return f, err
+		return Handle{}, err
 	}
 
 	for _, d := range damaged {
 		if d.is(what) {
-			return Record{}, d
+			return Handle{}, d
 		}
 		err = i18n.Errorf("%w\nskipped: %v", err, d)
 	}
 
-	return f, err
+	return Handle{}, err
 }
 
 // FindFolder is Find for the folder of an application only.
-func (h Host) FindFolder(dir, environment string) (Record, error) {
+func (h Host) FindFolder(dir, environment string) (Handle, error) {
 	source, err := absolute(dir)
 	if err != nil {
-		return Record{}, err
+		return Handle{}, err
 	}
 	return h.Find(In(source, environment))
 }
@@ -441,7 +438,7 @@ func absolute(dir string) (string, error) {
 }
 
 // openFolder creates the folder of a deployment, or finds it, and locks it until unlock is called.
-func openFolder(o Options, name, source string) (f Record, unlock func(), err error) {
+func openFolder(o Options, name, source string) (f Handle, unlock func(), err error) {
 	f.Dir, err = folderFor(o.Root, o.Domain, source, o.Environment)
 	if err != nil {
 		return f, nil, err
@@ -455,8 +452,7 @@ func openFolder(o Options, name, source string) (f Record, unlock func(), err er
 		return f, nil, i18n.Errorf("take the deployment of %s: %w", source, err)
 	}
 
-	f.platforms = o.Platforms
-	f.drivers = o.Brokers
+	f = o.Host().Handle(f.Record)
 
 	known, err := o.Host().read(f.Dir)
 	switch {
@@ -464,7 +460,7 @@ func openFolder(o Options, name, source string) (f Record, unlock func(), err er
 		unlock()
 		return f, nil, known.elsewhere()
 	case err == nil:
-		if known, err = known.with(name, source); err != nil {
+		if known.Record, err = known.with(name, source); err != nil {
 			unlock()
 		}
 		return known, unlock, err
@@ -499,27 +495,27 @@ func lock(file string) (unlock func(), err error) {
 }
 
 // save stores the record atomically.
-func (f Record) save() error {
-	f.Format = max(f.Format, f.Platform().Format, 1) // a version without this field can read format 1
-	if f.Joined > 0 || f.Environment != "" {
-		f.Format = max(f.Format, 2)
+func (h Handle) save() error {
+	h.Format = max(h.Format, h.Platform().Format, 1) // a version without this field can read format 1
+	if h.Joined > 0 || h.Environment != "" {
+		h.Format = max(h.Format, 2)
 	}
 
-	if f.Takeover.Term != 0 || f.Superseded {
-		f.Format = max(f.Format, 4)
+	if h.Takeover.Term != 0 || h.Superseded {
+		h.Format = max(h.Format, 4)
 	}
 
-	text, err := json.MarshalIndent(f.Stored, "", "  ")
+	text, err := json.MarshalIndent(h.Stored, "", "  ")
 	if err != nil {
-		return i18n.Errorf("write the record of %s: %w", f.Name, err)
+		return i18n.Errorf("write the record of %s: %w", h.Name, err)
 	}
 
 	text = append(text, '\n')
-	if err := writePrivate(f.path(recordFile), text); err != nil {
+	if err := writePrivate(h.path(recordFile), text); err != nil {
 		return err
 	}
 
-	return writePrivate(f.path(recordCopy), text)
+	return writePrivate(h.path(recordCopy), text)
 }
 
 // writePrivate writes a file that only this user can read.
@@ -537,3 +533,11 @@ func (f *Record) path(names ...string) string {
 
 // MachinesDir returns the folder of the local machines.
 func (f Record) MachinesDir() string { return platform.Deployment{Dir: f.Dir}.MachinesDir() }
+
+// parentDir returns the folder that contains Dir, see Root.
+func (f Record) parentDir() string { return filepath.Dir(f.Dir) }
+
+// machineKey returns the key of the machine of an instance.
+func (f *Record) machineKey(app string, st manager.Status) target.Key {
+	return platform.Deployment{Domain: f.Domain}.Key(app, st)
+}

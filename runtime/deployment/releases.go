@@ -10,12 +10,8 @@ import (
 	"github.com/roboconf/workbench/runtime/platform/ingress"
 )
 
-// Releases returns the releases of the application.
-func (f Record) Releases() *release.Store {
-	if f.tracker != nil {
-		return f.tracker.Store
-	}
-
+// ReleaseStore returns a new store for the releases of the application. It reads their index at its first use.
+func (f Record) ReleaseStore() *release.Store {
 	return release.NewStore(release.Config{
 		App:     f.Name,
 		Dir:     f.path(f.own("versions", "")),
@@ -24,11 +20,14 @@ func (f Record) Releases() *release.Store {
 	})
 }
 
+// ReleaseStore returns the store of releases that this manager writes.
+func (s *Running) ReleaseStore() *release.Store { return s.releases.Store }
+
 // Releases returns what follows the releases of the application.
 func (s *Running) Releases() *release.Tracker[Plan] { return s.releases }
 
 func (s *Running) newTracker() *release.Tracker[Plan] {
-	return release.NewTracker(s.Current().Releases(), tracked{s}, release.Hooks{
+	return release.NewTracker(s.Current().ReleaseStore(), tracked{s}, release.Hooks{
 		UntilEnd: s.untilEnd,
 		Announce: s.announce,
 		Log:      s.log,

@@ -52,34 +52,34 @@ func (s *Running) undeployment(wait time.Duration, progress removal.Progress) re
 }
 
 // remains returns what exists of the deployment, for its removal.
-func (f Record) remains() removal.Remains {
+func (h Handle) remains() removal.Remains {
 	return removal.Remains{
-		Dir:           f.Dir,
-		Superseded:    f.superseded(),
-		Open:          f.openProvider,
-		Labelled:      f.existing,
-		OnHosts:       f.storedOnHosts,
-		RemoveBrokers: func(ctx context.Context) error { return f.drivers.Remove(ctx, f.forBrokers(), f.State) },
-		RemoveSocket:  f.RemoveSocket,
+		Dir:           h.Dir,
+		Superseded:    h.superseded(),
+		Open:          h.openProvider,
+		Labelled:      h.existing,
+		OnHosts:       h.storedOnHosts,
+		RemoveBrokers: func(ctx context.Context) error { return h.drivers.Remove(ctx, h.forBrokers(), h.State) },
+		RemoveSocket:  h.RemoveSocket,
 	}
 }
 
 // storedOnHosts returns the machines that the last manager had on hosts. The caller holds the lock.
-func (f Record) storedOnHosts(here platform.Provider) (list []platform.Machine, err error) {
-	if !f.Platform().Remote {
+func (h Handle) storedOnHosts(here platform.Provider) (list []platform.Machine, err error) {
+	if !h.Platform().Remote {
 		return nil, nil
 	}
 
-	app, err := f.StoredApp(f.Name)
+	app, err := h.StoredApp(h.Name)
 	for _, st := range app.Statuses {
 		if st.MachineID == "" {
 			continue
 		}
-		if !f.platforms.ForTarget(here.Properties(machineOf(st), nil)).HostsStay {
+		if !h.platforms.ForTarget(here.Properties(machineOf(st), nil)).HostsStay {
 			continue
 		}
 
-		spec, err := f.specOf(here, app, st)
+		spec, err := h.specOf(here, app, st)
 		if err != nil {
 			return list, err
 		}
@@ -92,49 +92,49 @@ func (f Record) storedOnHosts(here platform.Provider) (list []platform.Machine, 
 }
 
 // Volumes returns the data that outlive the machines of the application.
-func (f Record) Volumes() removal.Volumes {
+func (h Handle) Volumes() removal.Volumes {
 	return removal.Volumes{
-		App:                f.Name,
-		Domain:             f.Domain,
-		HostsStay:          f.Platform().HostsStay,
-		Engine:             f.engineVolumes,
-		RemoveSecrets:      f.forgetData,
-		RemoveCertificates: f.removeCertificates,
+		App:                h.Name,
+		Domain:             h.Domain,
+		HostsStay:          h.Platform().HostsStay,
+		Engine:             h.engineVolumes,
+		RemoveSecrets:      h.forgetData,
+		RemoveCertificates: h.removeCertificates,
 		Clouds: func(ctx context.Context) ([]removal.CloudVolume, error) {
-			inClouds, err := f.CloudVolumes(ctx)
-			onHosts, failed := f.hostVolumes(ctx, false)
+			inClouds, err := h.CloudVolumes(ctx)
+			onHosts, failed := h.hostVolumes(ctx, false)
 			return append(inClouds, onHosts...), errors.Join(err, failed)
 		},
 	}
 }
 
-func (f Record) engineVolumes() (store platform.VolumeStore, release func()) {
-	provider := f.openProvider(nil)
+func (h Handle) engineVolumes() (store platform.VolumeStore, release func()) {
+	provider := h.openProvider(nil)
 	if store, ok := provider.(platform.VolumeStore); ok {
 		return store, provider.Close
 	}
 
 	provider.Close()
 
-	if len(f.Target) == 0 {
+	if len(h.Target) == 0 {
 		return nil, nil
 	}
 
-	return f.platforms.VolumeStore(f.Target) // containers may stand beside other machines
+	return h.platforms.VolumeStore(h.Target) // containers may stand beside other machines
 }
 
 // CloudVolumes returns the kept volumes that the machines of the application left in the clouds of its environment. The
 // deployment need not exist any more, see Planned.
-func (f Record) CloudVolumes(ctx context.Context) ([]removal.CloudVolume, error) {
-	if !f.Platform().Regional {
+func (h Handle) CloudVolumes(ctx context.Context) ([]removal.CloudVolume, error) {
+	if !h.Platform().Regional {
 		return nil, nil
 	}
 
-	here := f.openProvider(nil)
+	here := h.openProvider(nil)
 	defer here.Close()
 
-	others, _ := f.OnHost().List() // some may be damaged
-	left, err := f.leftovers(ctx, here, "", others)
+	others, _ := h.OnHost().List() // some may be damaged
+	left, err := h.leftovers(ctx, here, "", others)
 	var list []removal.CloudVolume
 	for _, o := range left {
 		if o.Kept {

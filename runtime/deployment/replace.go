@@ -22,12 +22,12 @@ import (
 
 // replacements returns the machines that were created with another image, other ports or other options than the files
 // have, and those that have lost a port, by path. A machine that is being created is compared by its request.
-func (f *Record) replacements(
-	ctx context.Context, where platform.Provider, t *template.Template, app managerd.App, revisions plan.Revisions,
+func (p *planner) replacements(
+	ctx context.Context, t *template.Template, app managerd.App, revisions plan.Revisions,
 ) (map[string]plan.Replacement, error) {
 	all := map[string]plan.Replacement{}
 
-	if !f.Platform().Containers {
+	if !p.Platform().Containers {
 		return all, nil
 	}
 
@@ -51,7 +51,7 @@ func (f *Record) replacements(
 		}
 
 		if shared[st.Component] == nil {
-			shared[st.Component] = f.sharedProperties(where, t, st.Component, nil)
+			shared[st.Component] = p.sharedProperties(p.provider, t, st.Component, nil)
 		}
 
 		wanted := maps.Clone(shared[st.Component])
@@ -60,8 +60,8 @@ func (f *Record) replacements(
 		declared, _ := platform.Description(platform.ModelProperties(g, t.Targets, st.Component))
 		reason := platform.Difference(requested, wanted, platform.DeclaredPackages(declared, now.Data))
 		reason = cmp.Or(reason, plan.ChangedSecrets(manager.RevisionsIn(requested), secrets))
-		if replacer, ok := where.(platform.Replacer); ok && reason == "" {
-			spec := target.Spec{Key: f.ForPlatform().Key(f.Name, st), Properties: platform.ModelKeys(wanted)}
+		if replacer, ok := p.provider.(platform.Replacer); ok && reason == "" {
+			spec := target.Spec{Key: p.machineKey(p.Name, st), Properties: platform.ModelKeys(wanted)}
 			var err error
 			if reason, err = engineReason(ctx, replacer, spec, st); err != nil {
 				return nil, err
@@ -96,7 +96,7 @@ func engineReason(ctx context.Context, r platform.Replacer, spec target.Spec, st
 }
 
 // replacementNotes says what the replaced machines lose. A machine with an image keeps what Compose would keep.
-func (f *Record) replacementNotes(where platform.Provider, c Plan) []planline.Line {
+func (p *planner) replacementNotes(c Plan) []planline.Line {
 	losing := slices.DeleteFunc(slices.Clone(c.Diff.Machines), func(path string) bool {
 		return c.Before.Requested[path][model.DockerImageID] != ""
 	})
@@ -105,7 +105,7 @@ func (f *Record) replacementNotes(where platform.Provider, c Plan) []planline.Li
 	}
 
 	text := i18n.Text("a replaced machine keeps only its volumes, and its recipes run again: %s")
-	if _, keeps := where.(platform.Replacer); keeps {
+	if _, keeps := p.provider.(platform.Replacer); keeps {
 		text = "a replaced machine keeps only its volumes and $ROBOCONF_DATA_DIR, and its recipes run again: %s"
 	}
 
@@ -132,7 +132,7 @@ func (s *Running) keepData(c Plan) error {
 
 	for _, path := range c.Diff.Machines {
 		st, _ := c.Before.Status(path)
-		if err := replacer.KeepData(s.Current().ForPlatform().Key(s.Name, st)); err != nil {
+		if err := replacer.KeepData(s.machineKey(s.Name, st)); err != nil {
 			return i18n.Errorf("keep the data of %s: %w", path, err)
 		}
 	}

@@ -33,7 +33,7 @@ type RestoreOptions struct {
 
 // restoration is a restore in progress. Its record is in a temporary folder.
 type restoration struct {
-	Record
+	Handle
 	o        RestoreOptions
 	host     Host
 	manifest backup.Manifest
@@ -46,19 +46,19 @@ type restoration struct {
 // them over. After an error, nothing has changed.
 func (h Host) Restore(
 	ctx context.Context, archive io.Reader, o RestoreOptions,
-) (_ Record, notes []i18n.Text, err error) {
+) (_ Handle, notes []i18n.Text, err error) {
 	o.Source, err = absolute(o.Source)
 	if err != nil {
-		return Record{}, nil, err
+		return Handle{}, nil, err
 	}
 
 	if err := os.MkdirAll(h.Root, 0o700); err != nil {
-		return Record{}, nil, err
+		return Handle{}, nil, err
 	}
 
 	unpacked, err := os.MkdirTemp(h.Root, "restore-*"+removal.Suffix) // after a crash, the next down removes it
 	if err != nil {
-		return Record{}, nil, err
+		return Handle{}, nil, err
 	}
 	defer os.RemoveAll(unpacked)
 
@@ -69,18 +69,17 @@ func (h Host) Restore(
 	}
 
 	if err != nil {
-		return Record{}, nil, api.ErrBadRequest.Errorf("read the backup: %w", err)
+		return Handle{}, nil, api.ErrBadRequest.Errorf("read the backup: %w", err)
 	}
 
-	r.platforms = h.Platforms
-	r.drivers = h.Brokers
+	r.Handle = h.Handle(r.Record)
 	r.root = h.Root
 
 	if err := r.install(ctx); err != nil {
 		for _, undo := range slices.Backward(r.undo) {
 			err = errors.Join(err, undo())
 		}
-		return Record{}, nil, i18n.Errorf("restore %s: %w", r.manifest.Application, err)
+		return Handle{}, nil, i18n.Errorf("restore %s: %w", r.manifest.Application, err)
 	}
 
 	r.Dir = r.dir
@@ -89,7 +88,7 @@ func (h Host) Restore(
 		_, _, _ = r.claimMachines(ctx) // the manager claims those that do not answer now
 	}
 
-	return r.Record, r.notes, nil
+	return r.Handle, r.notes, nil
 }
 
 func (r *restoration) install(ctx context.Context) error {
@@ -261,7 +260,7 @@ func (r *restoration) addApplications() error {
 		known = known || app.Name != ""
 
 		a := r.manifest.Applications[f.Name]
-		err = f.Releases().DisableRollback() // later releases may run by now
+		err = f.ReleaseStore().DisableRollback() // later releases may run by now
 		err = cmp.Or(err, r.addTrust(f.Source, a.Trust), r.addTrust(f.Reference(), a.TargetTrust),
 			r.addTrust(f.Owner().Trust().There(f.Source), a.EnvironmentTrust))
 		if err == nil {

@@ -107,8 +107,8 @@ func (s *Running) relabelMachines(ctx context.Context, relabeler target.Relabele
 
 // lostAgents returns why the targets of next are refused; "" if they are not. Agents keep the way to their manager that
 // their machine was created with.
-func (f Record) lostAgents(next Record, app managerd.App) i18n.Text {
-	if !f.Platform().Regional {
+func (h Handle) lostAgents(next Record, app managerd.App) i18n.Text {
+	if !h.Platform().Regional {
 		return ""
 	}
 
@@ -119,11 +119,11 @@ func (f Record) lostAgents(next Record, app managerd.App) i18n.Text {
 			continue
 		}
 
-		was := target.OverSSH(target.For(f.Target, st.Path, st.Component))
+		was := target.OverSSH(target.For(h.Target, st.Path, st.Component))
 		switch is := target.OverSSH(target.For(next.Target, st.Path, st.Component)); {
 		case was != is:
 			changed = target.ConnectKey
-		case !is && f.Target[target.ManagerAddress] != next.Target[target.ManagerAddress]:
+		case !is && h.Target[target.ManagerAddress] != next.Target[target.ManagerAddress]:
 			changed = target.ManagerAddress
 		default:
 			continue
@@ -137,5 +137,5 @@ func (f Record) lostAgents(next Record, app managerd.App) i18n.Text {
 	}
 
 	return i18n.Textf("%s has changed, and would cut off the agents of %s: change it back, or first run "+
-		"roboconf destroy --at %s", changed, strings.Join(paths, ", "), shellword.Join(f.Environment))
+		"roboconf destroy --at %s", changed, strings.Join(paths, ", "), shellword.Join(h.Environment))
 }

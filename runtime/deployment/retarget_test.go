@@ -22,9 +22,9 @@ func TestTargetsThatCutOffAgentsAreRefused(t *testing.T) {
 		{"ssh", "manager.address", "b:1", ""},
 		{"", "/new connect", "ssh", ""},
 	} {
-		f := Record{platforms: platform.Registry{{Regional: true}}}
+		f := Handle{platforms: platform.Registry{{Regional: true}}}
 		f.Target = map[string]string{"connect": tt.connect, "manager.address": "a:1"}
-		next := f
+		next := f.Record
 		next.Target = maps.Clone(f.Target)
 		next.Target[tt.key] = tt.value
 

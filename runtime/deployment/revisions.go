@@ -30,29 +30,29 @@ func (f *Record) revisions() (manager.Revisions, error) {
 // withRevisions returns a template whose instances have the revisions of their secrets, and notes these in files. An
 // automatic return takes those of its release, because a new secret may be what failed: the instances that still run
 // with the former one must not be restarted.
-func (f *Record) withRevisions(t *template.Template, files *release.Choice) (_ *template.Template, err error) {
+func (h Handle) withRevisions(t *template.Template, files *release.Choice) (_ *template.Template, err error) {
 	if files.Automatic() && files.Target != nil {
 		files.Revisions = files.Target.Revisions
-	} else if files.Revisions, err = f.revisions(); err != nil {
+	} else if files.Revisions, err = h.revisions(); err != nil {
 		return nil, err
 	}
 
 	with := *t
 	with.App = plan.Revisions(secrets.RevisionsByPath(t.App, files.Revisions, func(m manager.Machine) []string {
 		properties, _ := platform.Described(t.App.Graph, m, t.Targets)
-		return f.containerSecrets(properties)
+		return h.containerSecrets(properties)
 	})).Apply(t.App)
 
 	return &with, nil
 }
 
 // containerSecrets returns the secrets that the model gives to a container. Other machines cannot be replaced for them.
-func (f *Record) containerSecrets(properties map[string]string) []string {
-	if !f.Platform().Containers {
+func (h Handle) containerSecrets(properties map[string]string) []string {
+	if !h.Platform().Containers {
 		return nil
 	}
 	return slices.DeleteFunc(secrets.InVariables(properties), func(name string) bool {
-		return slices.Contains(f.targetSecrets(), name)
+		return slices.Contains(h.targetSecrets(), name)
 	})
 }
 
@@ -63,14 +63,14 @@ func (f *Record) targetSecrets() []string {
 
 // wantedRevisions returns the revisions that the deployed instances should have. Jobs keep theirs, because only those
 // of the files run again. So do machines whose variables are not known.
-func (f *Record) wantedRevisions(app api.App, all manager.Revisions) plan.Revisions {
+func (h Handle) wantedRevisions(app api.App, all manager.Revisions) plan.Revisions {
 	if app.Graph == nil {
 		return nil
 	}
 
 	deployed := &model.Application{Graph: app.Graph, Instances: app.Instances}
 	wanted := secrets.RevisionsByPath(deployed, all, func(m manager.Machine) []string {
-		return f.containerSecrets(app.Requested[m.Path])
+		return h.containerSecrets(app.Requested[m.Path])
 	})
 	has := plan.RevisionsOf(app.Instances)
 	for _, st := range app.Statuses {
@@ -84,14 +84,14 @@ func (f *Record) wantedRevisions(app api.App, all manager.Revisions) plan.Revisi
 
 // markChangedSecrets marks the started instances as outdated whose secrets have changed since the last plan. From that
 // plan on, their versions say it.
-func (f Record) markChangedSecrets(list []api.Instance, app api.App) {
-	all, err := f.revisions()
+func (h Handle) markChangedSecrets(list []api.Instance, app api.App) {
+	all, err := h.revisions()
 	if err != nil { // plans report it
 		return
 	}
 
 	has := plan.RevisionsOf(app.Instances)
-	wanted := f.wantedRevisions(app, all)
+	wanted := h.wantedRevisions(app, all)
 	for n := range list {
 		i := &list[n]
 		reason := plan.ChangedSecrets(has[i.Path], wanted[i.Path])
@@ -111,12 +111,12 @@ func (f Record) markChangedSecrets(list []api.Instance, app api.App) {
 }
 
 // MarkForOldManager is markChangedSecrets for the status of a manager that knows no revisions.
-func (f Record) MarkForOldManager(ctx context.Context, list []api.Instance) {
-	if all, _ := f.revisions(); len(all) == 0 { // plans report errors
+func (h Handle) MarkForOldManager(ctx context.Context, list []api.Instance) {
+	if all, _ := h.revisions(); len(all) == 0 { // plans report errors
 		return
 	}
 
-	if app, err := f.App(ctx); err == nil { // the states matter more
-		f.markChangedSecrets(list, app)
+	if app, err := h.App(ctx); err == nil { // the states matter more
+		h.markChangedSecrets(list, app)
 	}
 }

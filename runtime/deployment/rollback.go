@@ -19,7 +19,7 @@ import (
 // undo.
 
 // planRollback adds that decision to a plan.
-func (f *Record) planRollback(c *Plan, files release.Choice) {
+func (p *planner) planRollback(c *Plan, files release.Choice) {
 	if files.Back {
 		c.rollbackWarnings = jobWarnings(*c, files.Kept.Current())
 		c.Notes = slices.Clip(c.Notes)
@@ -30,19 +30,19 @@ func (f *Record) planRollback(c *Plan, files release.Choice) {
 	}
 
 	// After a save, the developer wants to see the error.
-	if c.New || c.Doable() == 0 || files.Live || files.NoRollback || !f.wantsRollback(*c, files) {
+	if c.New || c.Doable() == 0 || files.Live || files.NoRollback || !p.wantsRollback(*c, files) {
 		return
 	}
 
-	if f.Environment == "" {
-		c.rollsBack = !f.movesData(*c)
+	if p.Environment == "" {
+		c.rollsBack = !p.movesData(*c)
 		return
 	}
 
 	target, exists := files.RollbackTarget()
 	switch {
 	case !exists:
-	case f.movesData(*c):
+	case p.movesData(*c):
 		c.Notes = append(slices.Clip(c.Notes), planline.Warningf(
 			"if this release fails, it is not rolled back, because that would hide the data in its new volumes"))
 	default:
@@ -54,8 +54,8 @@ func (f *Record) planRollback(c *Plan, files release.Choice) {
 
 // wantsRollback reports whether the settings ask for an automatic rollback of a plan. A lab has one whenever containers
 // are replaced, because what ran before is gone then.
-func (f *Record) wantsRollback(c Plan, files release.Choice) bool {
-	setting := f.changesOf(files).Rollback
+func (p *planner) wantsRollback(c Plan, files release.Choice) bool {
+	setting := p.changesOf(files).Rollback
 	switch {
 	case setting == environment.RollbackOff, c.replacesImageWith(image.FailurePause):
 		return false
@@ -63,7 +63,7 @@ func (f *Record) wantsRollback(c Plan, files release.Choice) bool {
 		return true
 	}
 
-	return f.Environment == "" && len(c.Diff.Machines)+len(f.handovers(c.named, c.Before)) > 0
+	return p.Environment == "" && len(c.Diff.Machines)+len(p.handovers(c.named, c.Before)) > 0
 }
 
 // replacesImageWith reports whether a plan replaces an image whose recipe has a value of image.KeyFailureAction.
@@ -76,22 +76,22 @@ func (c Plan) replacesImageWith(action string) bool {
 }
 
 // movesData reports whether a plan moves programs to other volumes. A rollback would hide what they write there.
-func (f *Record) movesData(c Plan) bool {
+func (p *planner) movesData(c Plan) bool {
 	leavesOwnVolume := func(path string) bool {
 		hasOwnVolume := platform.ModelKeys(c.Before.Requested[path])[model.DockerVolumes] != ""
 		return hasOwnVolume && !slices.Contains(c.Diff.Machines, path)
 	}
 
 	return c.fillsVolumes || leftVolumeNotes(c) != nil ||
-		slices.ContainsFunc(f.handovers(c.named, c.Before), leavesOwnVolume)
+		slices.ContainsFunc(p.handovers(c.named, c.Before), leavesOwnVolume)
 }
 
 // movesFilesIntoVolumes reports whether files that a program has written go into a volume that its next container gets.
-func (f *Record) movesFilesIntoVolumes(c Plan, found writtenFiles) bool {
+func (p *planner) movesFilesIntoVolumes(c Plan, found writtenFiles) bool {
 	wanted := wantedProperties(c)
 	for _, path := range c.Diff.Machines {
 		machine, _ := c.Before.Status(path)
-		written := found[f.ForPlatform().Key(f.Name, machine)]
+		written := found[p.machineKey(p.Name, machine)]
 
 		getsVolume := func(file string) bool { return isInVolume(wanted[path], file) }
 		if written.moved && slices.ContainsFunc(written.files, getsVolume) {

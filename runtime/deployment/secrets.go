@@ -57,7 +57,7 @@ func secretUsesIn(t *template.Template, dir string, environments []string) (uses
 // Generated returns the generated secrets of the deployment. They are outside of its folder, under a name with what
 // identifies volumes, because kept data need their passwords.
 func (f Record) Generated() *secrets.Generated {
-	dir := filepath.Join(filepath.Dir(f.OnHost().Root), "generated")
+	dir := filepath.Join(filepath.Dir(f.parentDir()), "generated")
 	return secrets.NewGenerated(dir, func(app string) string { return readableName(app, f.Domain, app) })
 }
 
@@ -81,7 +81,7 @@ func OwnerOf(root, dir, environment string) (Owner, error) {
 
 // Owner returns the owner of the secrets of the application.
 func (f Record) Owner() Owner {
-	return Owner{cmp.Or(f.root, f.OnHost().Root), f.Name, cmp.Or(f.draftOf, f.Source), f.Environment}
+	return Owner{cmp.Or(f.root, f.parentDir()), f.Name, f.Source, f.Environment}
 }
 
 // Secrets returns the secrets of the owner, in front of those of the account.
@@ -120,7 +120,6 @@ func (f Record) machineSecrets(shared platform.Secrets) platform.Secrets {
 		of := f
 		if f.Stored.Source != "" && slices.Contains(f.targetSecrets(), name) {
 			of.Application = f.Stored.Application
-			of.draftOf = ""
 		}
 		return of.ownSecrets(shared)(name)
 	}
@@ -141,13 +140,16 @@ func (f Record) missingSecrets(names []string) []string {
 
 // grantedSecrets returns the own secrets that the model may use without a permission. Those of the manager are left
 // out, so that an author cannot send the key of a cloud to a machine.
-func (f Record) grantedSecrets() []string {
+func (f Record) grantedSecrets() []string { return f.grantedSecretsWith(f.settingsDir()) }
+
+// grantedSecretsWith returns the result of grantedSecrets for the settings in a folder.
+func (f Record) grantedSecretsWith(settingsDir string) []string {
 	names, _ := f.Secrets().Own.Names() // then none is granted
 	if len(names) == 0 {
 		return nil
 	}
 
-	p, err := preferences.Read(f.settingsDir())
+	p, err := preferences.Read(settingsDir)
 	if err != nil {
 		return nil
 	}

@@ -19,7 +19,6 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/preferences"
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/plan"
-	"github.com/roboconf/workbench/runtime/platform"
 )
 
 // Many settings change no instance. A deployment stores those that were applied last, so that a plan can name the
@@ -73,7 +72,7 @@ var settingLines = map[string]i18n.Text{
 func (f *Record) settingsFile() string { return f.path(f.own("settings", ".json")) }
 
 // readSettings reads the settings in a folder, with the targets in that of a model. Others report invalid files.
-func (f *Record) readSettings(dir, modelDir string, g *model.Graph) settings {
+func (p *planner) readSettings(dir, modelDir string, g *model.Graph) settings {
 	s := settings{Version: settingsFormat}
 	add := func(of setting, values map[string]string) {
 		for _, key := range slices.Sorted(maps.Keys(values)) {
@@ -83,13 +82,13 @@ func (f *Record) readSettings(dir, modelDir string, g *model.Graph) settings {
 		}
 	}
 
-	p, _ := preferences.Read(dir)
-	add(setting{File: preferences.File}, p.All())
-	if limits, set, _ := p.Limits(); set {
+	prefs, _ := preferences.Read(dir)
+	add(setting{File: preferences.File}, prefs.All())
+	if limits, set, _ := prefs.Limits(); set {
 		s.Limits = &limits
 	}
 
-	if e, err := config.ReadEnvironment(os.DirFS(dir), f.Environment); err == nil {
+	if e, err := config.ReadEnvironment(os.DirFS(dir), p.Environment); err == nil {
 		add(setting{File: e.Name}, e.Map)
 	}
 
@@ -103,9 +102,9 @@ func (f *Record) readSettings(dir, modelDir string, g *model.Graph) settings {
 }
 
 // planSettings compares the settings with those that were applied last. It returns a line for the changed ones.
-func (f *Record) planSettings(where platform.Provider, c *Plan, files release.Choice) []i18n.Text {
-	now := f.readSettings(f.settingsDir(), files.Dir, c.from.App.Graph)
-	was, _ := jsonfile.Read[settings](f.settingsFile(), settingsFormat) // a damaged file is written again
+func (p *planner) planSettings(c *Plan, files release.Choice) []i18n.Text {
+	now := p.readSettings(p.plannedSettingsDir(), files.Dir, c.from.App.Graph)
+	was, _ := jsonfile.Read[settings](p.settingsFile(), settingsFormat) // a damaged file is written again
 	if !files.Deployed && (was.Version == 0 || !slices.Equal(was.Keys, now.Keys)) {
 		c.settingsPlan.next = &now
 	}
@@ -114,21 +113,21 @@ func (f *Record) planSettings(where platform.Provider, c *Plan, files release.Ch
 		return nil
 	}
 
-	if dir := f.Releases().Dir(files.Kept.Current()); was.Version == 0 && dir != "" { // earlier managers stored none
-		was = f.readSettings(dir, dir, c.Before.Graph)
+	if dir := p.releases.Dir(files.Kept.Current()); was.Version == 0 && dir != "" { // earlier managers stored none
+		was = p.readSettings(dir, dir, c.Before.Graph)
 	}
 
-	f.planLimits(c, was.Limits, now.Limits)
+	p.planLimits(c, was.Limits, now.Limits)
 
 	if files.Deployed || was.Version == 0 {
 		return nil
 	}
 
-	return f.describeChanges(where, c, was.Keys, now.Keys)
+	return p.describeChanges(c, was.Keys, now.Keys)
 }
 
 // describeChanges returns a line for each group of changed keys, and adds them to the plan.
-func (f *Record) describeChanges(where platform.Provider, c *Plan, was, now []setting) (lines []i18n.Text) {
+func (p *planner) describeChanges(c *Plan, was, now []setting) (lines []i18n.Text) {
 	type group struct {
 		file string
 		line i18n.Text
@@ -140,7 +139,7 @@ func (f *Record) describeChanges(where platform.Provider, c *Plan, was, now []se
 			continue
 		}
 
-		if g := (group{s.File, f.lineFor(where, *c, s)}); g.line != "" {
+		if g := (group{s.File, p.lineFor(*c, s)}); g.line != "" {
 			groups[g] = appendNew(groups[g], []string{s.Key})
 			c.settingsPlan.changed = appendNew(c.settingsPlan.changed, []string{s.Key})
 		}
@@ -155,7 +154,7 @@ func (f *Record) describeChanges(where platform.Provider, c *Plan, was, now []se
 }
 
 // lineFor returns the line that says when a setting applies; "" if the rest of the plan says that.
-func (f *Record) lineFor(where platform.Provider, c Plan, s setting) i18n.Text {
+func (p *planner) lineFor(c Plan, s setting) i18n.Text {
 	if s.Component == "" {
 		word, _, _ := strings.Cut(s.Key, ".")
 		return settingLines[word]
@@ -167,7 +166,7 @@ func (f *Record) lineFor(where platform.Provider, c Plan, s setting) i18n.Text {
 
 	machineWith := func(text string) map[string]string {
 		targets := []template.Target{{Component: s.Component, Default: true, Text: "handler = docker\n" + text}}
-		return f.sharedProperties(where, &template.Template{App: c.from.App, Targets: targets}, s.Component, nil)
+		return p.sharedProperties(p.provider, &template.Template{App: c.from.App, Targets: targets}, s.Component, nil)
 	}
 	if s.Unused || maps.Equal(machineWith(""), machineWith(javaprops.Encode(s.Key, "1", ""))) {
 		return appliesElsewhere
@@ -178,10 +177,10 @@ func (f *Record) lineFor(where platform.Provider, c Plan, s setting) i18n.Text {
 
 // planLimits adds a step if the preferences have other limits than the manager. A limit ends with its line, unless a
 // user has set another one since. The step has no operation, because limits concern all applications.
-func (f *Record) planLimits(c *Plan, was, now *manager.SetLimits) {
+func (p *planner) planLimits(c *Plan, was, now *manager.SetLimits) {
 	active := c.Before.Automation.Limits
 	if now == nil && was != nil && *was == active {
-		now = f.limitsOfOthers()
+		now = p.limitsOfOthers()
 		c.settingsPlan.limits = now
 	}
 
@@ -202,7 +201,6 @@ func (f *Record) limitsOfOthers() *manager.SetLimits {
 	for _, a := range f.Applications() {
 		other := *f
 		other.Application = a
-		other.pushing = false
 		p, _ := preferences.Read(other.settingsDir())
 		if limits, set, _ := p.Limits(); set && a.Name != f.Name {
 			return &limits

@@ -12,7 +12,7 @@ import (
 
 // Shell runs a program on the machine of an instance: by default the shell of the machine. It needs no manager. It
 // returns the exit code of the program.
-func Shell(ctx context.Context, f Record, path string, t platform.Terminal, command ...string) (int, error) {
+func Shell(ctx context.Context, f Handle, path string, t platform.Terminal, command ...string) (int, error) {
 	here := f.openProvider(nil)
 	defer here.Close()
 
@@ -29,7 +29,7 @@ func Shell(ctx context.Context, f Record, path string, t platform.Terminal, comm
 }
 
 // nearestMachine returns the nearest machine on which an instance runs.
-func nearestMachine(ctx context.Context, f Record, here platform.Provider, path string) (platform.Machine, error) {
+func nearestMachine(ctx context.Context, f Handle, here platform.Provider, path string) (platform.Machine, error) {
 	all, err := f.existing(ctx, here) // a host that does not answer matters only if no other one has the machine
 	var scopes []string
 	all = slices.DeleteFunc(all, func(m platform.Machine) bool {

@@ -10,17 +10,17 @@ import (
 
 // simulation returns the file with the durations of simulated recipes; "" if agents cannot read it, or if recipes
 // really run.
-func (f Record) simulation() string {
-	if !f.Platform().SharesHost || f.Recipes != Simulated {
+func (h Handle) simulation() string {
+	if !h.Platform().SharesHost || h.Recipes != Simulated {
 		return ""
 	}
-	return f.path(f.own("simulation", ".json"))
+	return h.path(h.own("simulation", ".json"))
 }
 
 // agentSettings returns the settings for every agent.
-func (f Record) agentSettings(beat time.Duration) map[string]string {
+func (h Handle) agentSettings(beat time.Duration) map[string]string {
 	all := map[string]string{"heartbeat": beat.String()}
-	if file := f.simulation(); file != "" {
+	if file := h.simulation(); file != "" {
 		all["simulation"] = file
 	}
 	return all

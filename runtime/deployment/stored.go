@@ -13,20 +13,20 @@ import (
 )
 
 // StoredStatus returns the status that the last manager stored. The caller holds the lock.
-func (f Record) StoredStatus() (api.Status, error) {
-	st := f.RecordedStatus()
+func (h Handle) StoredStatus() (api.Status, error) {
+	st := h.RecordedStatus()
 
-	if err := f.superseded(); err != nil {
+	if err := h.superseded(); err != nil {
 		return st, err
 	}
 
-	app, err := f.StoredApp(f.Name)
+	app, err := h.StoredApp(h.Name)
 	if app.Graph != nil {
-		st.Instances = f.instances(app.Graph, app.Statuses)
-		f.addAutomation(&st, app.Automation)
-		f.addBackups(&st, time.Now())
-		f.markChangedSecrets(st.Instances, app)
-		f.Releases().AddTo(&st, app)
+		st.Instances = h.instances(app.Graph, app.Statuses)
+		h.addAutomation(&st, app.Automation)
+		h.addBackups(&st, time.Now())
+		h.markChangedSecrets(st.Instances, app)
+		h.ReleaseStore().AddTo(&st, app)
 	}
 
 	return st, err

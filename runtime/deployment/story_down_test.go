@@ -287,7 +287,7 @@ func TestRemovedMachineIsReplaced(t *testing.T) {
 		s.Infra.Unplug("/vm")
 		s.Infra.Kill(first.Key, target.Absent, "")
 
-		list, err := deployment.Drifts(t.Context(), s.Current())
+		list, err := s.Drifts(t.Context())
 		if err != nil || len(list) != 1 || list[0].Path != "/vm" || list[0].Has != api.Gone {
 			t.Fatalf("the drifts are %+v, %v", list, err)
 		}

@@ -25,14 +25,14 @@ func (t Takeover) forManager() manager.Takeover {
 }
 
 // immovable returns why no restored manager can take the machines over; nil if one can.
-func (f Record) immovable() error {
-	provider := f.openProvider(nil)
+func (h Handle) immovable() error {
+	provider := h.openProvider(nil)
 	defer provider.Close()
 
 	switch claimer, ok := provider.(platform.Claimer); {
 	case !ok:
-		return i18n.Errorf("its machines are %s, whose agents only reach the manager that made them", f.Machines)
-	case f.Broker != brokers.Embedded || f.Next != nil:
+		return i18n.Errorf("its machines are %s, whose agents only reach the manager that made them", h.Machines)
+	case h.Broker != brokers.Embedded || h.Next != nil:
 		return i18n.Errorf("its agents use another broker than the embedded one")
 	default:
 		return claimer.Immovable()
@@ -76,13 +76,13 @@ func (r *restoration) findMachines(ctx context.Context) error {
 }
 
 // claimMachines gives the term of the record to all machines. It returns those that answer, with their highest term.
-func (f Record) claimMachines(
+func (h Handle) claimMachines(
 	ctx context.Context,
 ) (found []manager.FoundMachine, highest target.Term, problems []error) {
-	provider := f.openProvider(nil)
+	provider := h.openProvider(nil)
 	defer provider.Close()
 
-	all, err := f.labelled(ctx, provider, f.Domain)
+	all, err := h.labelled(ctx, provider, h.Domain)
 	if err != nil {
 		problems = append(problems, err)
 	}

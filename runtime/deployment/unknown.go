@@ -1,6 +1,9 @@
 package deployment
 
 import (
+	"context"
+
+	"github.com/roboconf/workbench/runtime/api"
 	"github.com/roboconf/workbench/runtime/bus"
 	"github.com/roboconf/workbench/runtime/managerd"
 )
@@ -22,4 +25,10 @@ func (s *Running) known(app managerd.App) managerd.App {
 func (s *Running) Present() managerd.App {
 	app, _ := s.manager.App(s.Name)
 	return s.known(app)
+}
+
+// App returns the last known state of the application. It fails if that state is damaged.
+func (s *Running) App(context.Context) (api.App, error) {
+	app, _ := s.manager.App(s.Name)
+	return app, checkNotDamaged(s.Name, app)
 }

@@ -13,7 +13,7 @@ import (
 )
 
 // unmanaged returns a deployment whose machines run without a manager.
-func unmanaged(t *testing.T, o Options) Record {
+func unmanaged(t *testing.T, o Options) Handle {
 	t.Helper()
 
 	t.Cleanup(func() { clean(t, o) })
@@ -27,7 +27,7 @@ func unmanaged(t *testing.T, o Options) Record {
 }
 
 // onlyMachine returns the folder of the machine of a deployment, and how its handler finds it.
-func onlyMachine(t *testing.T, f Record) (dir string, spec target.Spec) {
+func onlyMachine(t *testing.T, f Handle) (dir string, spec target.Spec) {
 	t.Helper()
 
 	here := f.openProvider(nil)

@@ -81,24 +81,24 @@ type Upload struct {
 
 // Confine writes uploaded files to a folder, with the settings of the deployment in place of theirs. Those say what the
 // manager runs and reads on its host. Files with other settings are refused, so that no change is dropped silently.
-func (f Record) Confine(u Upload, to string) error {
+func (h Handle) Confine(u Upload, to string) error {
 	if err := sources.Confined(u.Dir); err != nil {
 		return api.ErrFiles.Errorf("%w", err)
 	}
 
 	if name, err := nameOf(u.Dir); err != nil {
 		return err
-	} else if name != f.Name && !u.Joins {
-		return api.ErrBadRequest.Errorf("the files are those of the application %s, not of %s", name, f.Name)
+	} else if name != h.Name && !u.Joins {
+		return api.ErrBadRequest.Errorf("the files are those of the application %s, not of %s", name, h.Name)
 	}
 
-	kept := f.targetFiles()
-	if err := cmp.Or(f.checkEnvironment(u), f.checkSame(u, kept...)); err != nil {
+	kept := h.targetFiles()
+	if err := cmp.Or(h.checkEnvironment(u), h.checkSame(u, kept...)); err != nil {
 		return err
 	}
 
 	if !u.Admin || (!u.Copy && !u.Joins) {
-		if err := f.checkSame(u, config.PreferencesFile); err != nil {
+		if err := h.checkSame(u, config.PreferencesFile); err != nil {
 			return err
 		}
 
@@ -107,26 +107,26 @@ func (f Record) Confine(u Upload, to string) error {
 		}
 	}
 
-	if f.Environment != "" {
-		own, _ := environment.Open(f.settingsDir(), f.Environment) // the record has the targets if their files are gone
+	if h.Environment != "" {
+		own, _ := environment.Open(h.settingsDir(), h.Environment) // the record has the targets if their files are gone
 		kept = append(kept, own.Files()...)
 	}
 
 	err := release.LinkAll(u.Dir, to)
 	for _, name := range kept {
-		err = cmp.Or(err, replaceWithCopy(filepath.Join(to, name), f.deployedFile(name)))
+		err = cmp.Or(err, replaceWithCopy(filepath.Join(to, name), h.deployedFile(name)))
 	}
 
-	if err != nil || f.Environment == "" {
+	if err != nil || h.Environment == "" {
 		return err
 	}
 
-	changes, err := environment.ReadChanges(u.Dir, f.Environment)
+	changes, err := environment.ReadChanges(u.Dir, h.Environment)
 	if err != nil {
 		return err
 	}
 
-	return environment.TakeChanges(to, f.Environment, changes)
+	return environment.TakeChanges(to, h.Environment, changes)
 }
 
 // targetFiles returns the files and folders of the application that its targets depend on.
@@ -148,29 +148,29 @@ func (f Record) targetFiles() (names []string) {
 }
 
 // checkEnvironment refuses an upload whose environment differs from the deployed one. It need not have the file.
-func (f Record) checkEnvironment(u Upload) error {
-	if !slices.Contains(environment.List(u.Dir), f.Environment) {
+func (h Handle) checkEnvironment(u Upload) error {
+	if !slices.Contains(environment.List(u.Dir), h.Environment) {
 		return nil
 	}
 
-	e, err := environment.Read(u.Dir, f.Environment)
+	e, err := environment.Read(u.Dir, h.Environment)
 	if err != nil {
 		return api.ErrFiles.Errorf("%w", err)
 	}
 
-	changed := i18n.RawAll(f.changedKeys(e.Target, e.Manager != environment.Host{}))
-	if e.Protected != f.wasProtected() {
+	changed := i18n.RawAll(h.changedKeys(e.Target, e.Manager != environment.Host{}))
+	if e.Protected != h.wasProtected() {
 		changed = append(changed, i18n.Raw(config.KeyProtected))
 	}
 
 	// Only the first application says where the manager listens.
-	own, err := environment.Open(f.settingsDir(), f.Environment)
-	if err == nil && !u.Joins && !f.Uploaded() && own.Web != e.Web {
+	own, err := environment.Open(h.settingsDir(), h.Environment)
+	if err == nil && !u.Joins && !h.Uploaded() && own.Web != e.Web {
 		changed = append(changed, "where the manager listens")
 	}
 
 	if len(changed) > 0 {
-		return f.refuseChange(i18n.Textf("%s in the environment %s", i18n.Join(", ", changed...), f.Environment))
+		return h.refuseChange(i18n.Textf("%s in the environment %s", i18n.Join(", ", changed...), h.Environment))
 	}
 
 	return nil
@@ -178,12 +178,12 @@ func (f Record) checkEnvironment(u Upload) error {
 
 // changedKeys returns the keys in which targets differ from the deployed ones. relocated leaves out those that a push
 // rewrites for a manager on another host.
-func (f Record) changedKeys(targets map[string]string, relocated bool) []string {
+func (h Handle) changedKeys(targets map[string]string, relocated bool) []string {
 	all := map[string]string{}
 	maps.Copy(all, targets)
-	maps.Copy(all, f.Target)
+	maps.Copy(all, h.Target)
 	for element, properties := range target.Each(all) {
-		access := f.platforms.ForTarget(properties).Access
+		access := h.platforms.ForTarget(properties).Access
 		for key := range properties {
 			if relocated && access != nil && access.Relocates(key) {
 				delete(all, target.Join(element, key))
@@ -191,7 +191,7 @@ func (f Record) changedKeys(targets map[string]string, relocated bool) []string 
 		}
 	}
 
-	maps.DeleteFunc(all, func(key, _ string) bool { return targets[key] == f.Target[key] })
+	maps.DeleteFunc(all, func(key, _ string) bool { return targets[key] == h.Target[key] })
 	return slices.Sorted(maps.Keys(all))
 }
 

@@ -80,7 +80,8 @@ func TestUnusedImages(t *testing.T) {
 		want     []string
 	}{{process.Kind, Run, []string{"redis:7"}}, {process.Kind, Simulated, nil}, {container.Kind, Run, nil}} {
 		s := madeUp("", Stored{Machines: tt.machines, Recipes: tt.recipes})
-		if got := s.unusedImages(read); !slices.Equal(got, tt.want) {
+		p := planner{Handle: s.Handle}
+		if got := p.unusedImages(read); !slices.Equal(got, tt.want) {
 			t.Errorf("%+v: %q", tt, got)
 		}
 	}
@@ -88,8 +89,8 @@ func TestUnusedImages(t *testing.T) {
 
 // madeUp returns a deployment of which nothing runs.
 func madeUp(source string, r Stored) *Running {
-	f := Record{Stored: r, platforms: testPlatforms()}
-	return &Running{Application: Application{Source: source}, shared: &shared{Record: f, provider: f.openProvider(nil)}}
+	f := Handle{Record: Record{Stored: r}, platforms: testPlatforms()}
+	return &Running{Application: Application{Source: source}, shared: &shared{Handle: f, provider: f.openProvider(nil)}}
 }
 
 // Messages are sent only if the user allowed that, and the password is resolved then.

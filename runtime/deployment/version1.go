@@ -18,8 +18,8 @@ import (
 // operations without words in the form of its store. It refuses the parameters that replace those.
 
 // sendOrTranslate sends a request. If such a manager refuses it, it sends what that manager understands.
-func (f Record) sendOrTranslate(ctx context.Context, r client.Request, take client.Take) error {
-	err := f.send(ctx, r, take)
+func (h Handle) sendOrTranslate(ctx context.Context, r client.Request, take client.Take) error {
+	err := h.send(ctx, r, take)
 	if !errors.Is(err, api.ErrRefused) {
 		return err
 	}
@@ -30,8 +30,8 @@ func (f Record) sendOrTranslate(ctx context.Context, r client.Request, take clie
 			break
 		}
 
-		if st, old := f.hasVersion1(ctx); old {
-			return f.eventsOfVersion1(ctx, *q, st.Revision, func(u api.Update) error {
+		if st, old := h.hasVersion1(ctx); old {
+			return h.eventsOfVersion1(ctx, *q, st.Revision, func(u api.Update) error {
 				text, err := json.Marshal(u)
 				if err != nil {
 					return err
@@ -41,10 +41,10 @@ func (f Record) sendOrTranslate(ctx context.Context, r client.Request, take clie
 		}
 
 	case *api.OperationRequest:
-		if _, old := f.hasVersion1(ctx); old && q.Operation == "" {
+		if _, old := h.hasVersion1(ctx); old && q.Operation == "" {
 			r.Parameters, err = encodeOperation(*q)
 			if err == nil {
-				return f.send(ctx, r, take)
+				return h.send(ctx, r, take)
 			}
 		}
 	}
@@ -52,8 +52,8 @@ func (f Record) sendOrTranslate(ctx context.Context, r client.Request, take clie
 	return err
 }
 
-func (f Record) hasVersion1(ctx context.Context) (api.Status, bool) {
-	st, err := f.Manager().Status(ctx)
+func (h Handle) hasVersion1(ctx context.Context) (api.Status, bool) {
+	st, err := h.Manager().Status(ctx)
 	return st, err == nil && st.API <= 1
 }
 
@@ -70,13 +70,13 @@ func encodeOperation(q api.OperationRequest) (map[string][]byte, error) {
 }
 
 // eventsOfVersion1 makes the stream with the state from several responses. The manager is at a revision.
-func (f Record) eventsOfVersion1(ctx context.Context, q api.EventQuery, at uint64, send func(api.Update) error) error {
+func (h Handle) eventsOfVersion1(ctx context.Context, q api.EventQuery, at uint64, send func(api.Update) error) error {
 	if err := q.Check(); err != nil {
 		return err
 	}
 
-	c := f.Manager()
-	s := updates.Source{Views: f.viewsOfVersion1, Events: c.Events, Facts: f.readFacts, AgentLog: f.readAgentLog}
+	c := h.Manager()
+	s := updates.Source{Views: h.viewsOfVersion1, Events: c.Events, Facts: h.readFacts, AgentLog: h.readAgentLog}
 	s.Output = func(ctx context.Context, q api.LogQuery, take func(api.LogLine) error) error {
 		return client.Stream(ctx, c, api.GetLogs, q, take)
 	}
@@ -113,10 +113,10 @@ type viewPart struct {
 }
 
 // viewsOfVersion1 passes on the view of the application, then each new one.
-func (f Record) viewsOfVersion1(ctx context.Context, take func(api.View) error) error {
+func (h Handle) viewsOfVersion1(ctx context.Context, take func(api.View) error) error {
 	var v api.View
 	route := api.Route[api.None, viewPart]{Endpoint: api.Endpoint{Method: http.MethodGet, Path: "/v1/view"}}
-	return client.Stream(ctx, f.Manager(), route, api.None{}, func(part viewPart) error {
+	return client.Stream(ctx, h.Manager(), route, api.None{}, func(part viewPart) error {
 		if part.Application != nil {
 			event, err := manager.DecodeEvent(part.Application)
 			if err != nil {

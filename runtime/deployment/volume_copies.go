@@ -34,7 +34,7 @@ func findCopies(machines []machineVolumes) []volumeCopy {
 }
 
 // copyWarnings names the earlier data that new volumes lack, and says how to take them over.
-func (f *Record) copyWarnings(copies []volumeCopy) []planline.Line {
+func (p *planner) copyWarnings(copies []volumeCopy) []planline.Line {
 	var lines []planline.Line
 	var names []string
 	for _, c := range copies {
@@ -51,7 +51,7 @@ func (f *Record) copyWarnings(copies []volumeCopy) []planline.Line {
 	advice := i18n.Text("to start with a copy of these data, use --copy-volumes")
 	if names != nil {
 		advice = i18n.Textf("%s; after a start without it, first run %s, then %s",
-			advice, f.commandHere("down"), f.commandHere(append([]string{"volume", "remove"}, names...)...))
+			advice, p.commandHere("down"), p.commandHere(append([]string{"volume", "remove"}, names...)...))
 	}
 
 	return append(lines, planline.Warningf(advice))

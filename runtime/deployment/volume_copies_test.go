@@ -35,7 +35,7 @@ func TestOnlyNewVolumesAreOfferedACopy(t *testing.T) {
 	}
 
 	lines := slices.Concat(i18n.Strings(describeVolumes(machines, nil)),
-		planline.Strings(new(Record).copyWarnings(findCopies(machines))))
+		planline.Strings(new(planner).copyWarnings(findCopies(machines))))
 	if diff := cmp.Diff([]string{
 		"volume our-rows of /db: new",
 		"volume our-rows of /web: new",

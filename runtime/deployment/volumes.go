@@ -30,9 +30,9 @@ type machineVolumes struct {
 
 // planVolumes adds to a plan where the data of each volume come from: whether it is new, which volumes a user might
 // expect in its place, and who else writes it. It refuses a plan that would start a second writer.
-func (f *Record) planVolumes(ctx context.Context, where platform.Provider, c *Plan) {
-	machines, notes := f.findVolumes(ctx, where, c.named, c.Before)
-	if f.Platform().Containers { // there, a temporary copy has no volumes of its own
+func (p *planner) planVolumes(ctx context.Context, c *Plan) {
+	machines, notes := p.findVolumes(ctx, c.named, c.Before)
+	if p.Platform().Containers { // there, a temporary copy has no volumes of its own
 		machines = slices.DeleteFunc(machines, func(m machineVolumes) bool {
 			return c.Diff.Surge[m.spec.Key.Scope] != ""
 		})
@@ -40,7 +40,7 @@ func (f *Record) planVolumes(ctx context.Context, where platform.Provider, c *Pl
 	c.copies = findCopies(machines)
 
 	inModel := func(path string) bool { return model.Find(c.named.App.Instances, path) != nil }
-	lines := append(planline.Notes(describeVolumes(machines, inModel)), f.copyWarnings(c.copies)...)
+	lines := append(planline.Notes(describeVolumes(machines, inModel)), p.copyWarnings(c.copies)...)
 	refusals, warnings := judgeVolumes(machines, c.Before)
 	for _, text := range warnings {
 		lines = append(lines, planline.Warningf(text))
@@ -56,24 +56,24 @@ func (f *Record) planVolumes(ctx context.Context, where platform.Provider, c *Pl
 }
 
 // findVolumes asks for the volumes of the new machines, and of all containers, because a replaced one may get others.
-func (f *Record) findVolumes(
-	ctx context.Context, where platform.Provider, t *template.Template, now managerd.App,
+func (p *planner) findVolumes(
+	ctx context.Context, t *template.Template, now managerd.App,
 ) (machines []machineVolumes, notes []i18n.Text) {
-	keeper, keeps := where.Handler().(target.VolumeKeeper)
+	keeper, keeps := p.provider.Handler().(target.VolumeKeeper)
 	for own := range platform.ModelMachines(t) {
 		st, _ := now.Status(own.Path)
 		m := machineVolumes{exists: st.MachineID != "" && !st.SetupFailed}
 		if !m.exists {
-			notes = appendNew(notes, f.descriptionNotes(where, own))
+			notes = appendNew(notes, p.descriptionNotes(own))
 		}
-		if !keeps || (m.exists && !f.platforms.ForTarget(where.Properties(own, nil)).ModelTarget) {
+		if !keeps || (m.exists && !p.platforms.ForTarget(p.provider.Properties(own, nil)).ModelTarget) {
 			continue
 		}
 
-		properties, err := f.volumeProperties(where, t, own)
+		properties, err := p.volumeProperties(t, own)
 		m.spec = target.Spec{
-			Key:        target.Key{Domain: f.Domain, App: f.Name, Scope: own.Path},
-			Origin:     f.origin(nil),
+			Key:        target.Key{Domain: p.Domain, App: p.Name, Scope: own.Path},
+			Origin:     p.origin(nil),
 			Properties: properties,
 		}
 		if st.SetupFailed {
@@ -88,7 +88,7 @@ func (f *Record) findVolumes(
 		}
 
 		m.Wanted = slices.DeleteFunc(m.Wanted, func(w target.WantedVolume) bool { return w.Transient && m.exists })
-		m.restored = f.Data().RestoredVolumes(m.spec.Key.Scope, m.Wanted)
+		m.restored = p.Data().RestoredVolumes(m.spec.Key.Scope, m.Wanted)
 		machines = append(machines, m)
 	}
 
@@ -143,13 +143,13 @@ func writtenStorage(app managerd.App) map[string]bool {
 
 // descriptionNotes says what becomes of the volumes of the model on a new machine of a cloud or a host, and what such a
 // machine does not get.
-func (f *Record) descriptionNotes(where platform.Provider, m manager.Machine) (notes []i18n.Text) {
-	if !f.Platform().Remote {
+func (p *planner) descriptionNotes(m manager.Machine) (notes []i18n.Text) {
+	if !p.Platform().Remote {
 		return nil
 	}
 
-	properties := where.Properties(m, nil)
-	place := f.platforms.ForTarget(properties)
+	properties := p.provider.Properties(m, nil)
+	place := p.platforms.ForTarget(properties)
 	if place.ModelTarget {
 		return nil
 	}
@@ -159,7 +159,7 @@ func (f *Record) descriptionNotes(where platform.Provider, m manager.Machine) (n
 		notes = append(notes, i18n.Textf("warning: for %s, %s", m.Path, text))
 	}
 
-	_, attaches := target.As[target.VolumeAttacher](where.Handler(), properties)
+	_, attaches := target.As[target.VolumeAttacher](p.provider.Handler(), properties)
 	for _, v := range targetkeys.VolumesOf(properties) {
 		text := i18n.Text("warning: %s of %s is on the disk of the machine, and is lost with it")
 		switch {
@@ -179,20 +179,20 @@ func (f *Record) descriptionNotes(where platform.Provider, m manager.Machine) (n
 
 // volumeProperties returns the properties with which a handler finds the volumes of a machine. References in those of
 // a container stay as they are, because they come from the model, which the user may not have trusted yet.
-func (f *Record) volumeProperties(
-	where platform.Provider, t *template.Template, m manager.Machine,
+func (p *planner) volumeProperties(
+	t *template.Template, m manager.Machine,
 ) (map[string]string, error) {
 	// A cluster keeps the named volumes of an image too. A sealed variable cannot be opened before the first push.
-	if len(t.Images) > 0 && f.Platform().Restarts {
+	if len(t.Images) > 0 && p.Platform().Restarts {
 		described := platform.ModelKeys(platform.ModelProperties(t.App.Graph, t.Targets, m.Component))
 		maps.Copy(described, m.Properties)
 		maps.DeleteFunc(described, func(key, _ string) bool { return strings.HasPrefix(key, platform.VariablePrefix) })
 		m.Properties = described
 	}
 
-	properties := where.Properties(m, nil)
-	if !f.platforms.ForTarget(properties).ModelTarget {
-		return f.resolve(properties)
+	properties := p.provider.Properties(m, nil)
+	if !p.platforms.ForTarget(properties).ModelTarget {
+		return p.resolve(properties)
 	}
 
 	all := platform.ModelKeys(template.InheritedTarget(t.App.Graph, t.Targets, m.Component).Properties())

@@ -157,11 +157,12 @@ func TestVolumePropertiesOfContainers(t *testing.T) {
 	}}
 	for _, machines := range []platform.Kind{container.Kind, cloud.Kind} {
 		f := Record{Stored: Stored{Machines: machines, Recipes: Run, Target: map[string]string{"handler": "docker"}}}
-		f.platforms = testPlatforms()
-		where := f.openProvider(nil)
+		h := Host{Platforms: testPlatforms()}.Handle(f)
+		where := h.openProvider(nil)
+		planning := planner{Handle: h, provider: where}
 		m := manager.Machine{Path: "/vm", Component: "VM", Properties: map[string]string{variable: reference}}
 
-		p, err := f.volumeProperties(where, files, m)
+		p, err := planning.volumeProperties(files, m)
 		where.Close()
 		if err != nil || p["docker.volumes"] != "data:/srv" ||
 			p[variable] != reference || p[platform.EndpointKey] != "" {
@@ -202,10 +203,11 @@ func TestThePlanSaysWhetherAFolderOutlivesItsMachine(t *testing.T) {
 		"docker": "",
 	} {
 		f := Record{Stored: Stored{Machines: cloud.Kind, Target: map[string]string{"handler": handler}}}
-		f.platforms = testPlatforms()
-		where := f.openProvider(nil)
+		h := Host{Platforms: testPlatforms()}.Handle(f)
+		where := h.openProvider(nil)
+		planning := planner{Handle: h, provider: where}
 
-		notes := f.descriptionNotes(where, m)
+		notes := planning.descriptionNotes(m)
 		where.Close()
 		if len(notes) != min(len(want), 2) ||
 			(notes != nil &&

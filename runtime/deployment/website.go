@@ -42,17 +42,17 @@ func (f Record) proxyOf(provider platform.Provider) ingress.Provider {
 }
 
 // completedOnServer returns the result of withImages, with the names and the ports that one server requires.
-func (f *Record) completedOnServer(t *template.Template, dir string) (*template.Template, error) {
+func (h Handle) completedOnServer(t *template.Template, dir string) (*template.Template, error) {
 	refusal := func(err error) error {
-		return api.ErrRefused.Errorf("%s: %w", config.Path(config.Environments, f.Environment), err)
+		return api.ErrRefused.Errorf("%s: %w", config.Path(config.Environments, h.Environment), err)
 	}
 
-	settings, err := f.ingressSettings(dir)
+	settings, err := h.ingressSettings(dir)
 	if err != nil {
 		return nil, refusal(err)
 	}
 
-	t, err = f.withImages(settings.AllowNames(t, f.siteStore().ServerName()), dir)
+	t, err = h.withImages(settings.AllowNames(t, h.siteStore().ServerName()), dir)
 	if err != nil {
 		return nil, err
 	}
@@ -66,15 +66,15 @@ func (f *Record) completedOnServer(t *template.Template, dir string) (*template.
 }
 
 // planSite adds to a plan which ports are open on one server, and why visitors would not reach the application.
-func (f *Record) planSite(ctx context.Context, where platform.Provider, c *Plan, files release.Choice) error {
-	proxy := f.proxyOf(where)
+func (p *planner) planSite(ctx context.Context, c *Plan, files release.Choice) error {
+	proxy := p.proxyOf(p.provider)
 	if proxy == nil {
 		return nil
 	}
 
-	settings, _ := f.ingressSettings(files.Dir) // completedOnServer has checked the settings.
-	review, err := f.siteStore().Review(ctx, proxy.Site(f.Name), website.Change{
-		Environment: f.Environment,
+	settings, _ := p.ingressSettings(files.Dir) // completedOnServer has checked the settings.
+	review, err := p.siteStore().Review(ctx, proxy.Site(p.Name), website.Change{
+		Environment: p.Environment,
 		Settings:    settings,
 		Template:    c.from,
 		AsDeployed:  asDeployed(c.from, c.Before),
@@ -141,11 +141,11 @@ func (s *Running) confined(properties map[string]string) map[string]string {
 }
 
 // removeCertificates removes the certificates of one server, unless it still serves an application.
-func (f Record) removeCertificates(ctx context.Context) error {
-	provider := f.openProvider(nil)
+func (h Handle) removeCertificates(ctx context.Context) error {
+	provider := h.openProvider(nil)
 	defer provider.Close()
 
-	if proxy := f.proxyOf(provider); proxy != nil {
+	if proxy := h.proxyOf(provider); proxy != nil {
 		return proxy.RemoveCertificates(ctx)
 	}
 

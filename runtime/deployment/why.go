@@ -6,6 +6,7 @@ import (
 
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/runtime/api"
+	"github.com/roboconf/workbench/runtime/deployment/release"
 	"github.com/roboconf/workbench/runtime/explain"
 	"github.com/roboconf/workbench/runtime/managerd"
 )
@@ -13,7 +14,7 @@ import (
 // Explain says why an instance is in its state.
 func (s *Running) Explain(path string) (api.Explanation, error) {
 	app := s.Present()
-	e, err := s.Current().explain(app, path)
+	e, err := s.Current().explain(app, s.ReleaseStore(), path)
 	if e.State.Waits() {
 		e.Advice = append(e.Advice, s.bindings(app.Graph, e.Component)...)
 	}
@@ -28,7 +29,7 @@ func (f Record) ExplainStored(path string) (api.Explanation, error) {
 		return api.Explanation{}, err
 	}
 
-	e, err := f.explain(app, path)
+	e, err := f.explain(app, f.ReleaseStore(), path)
 	if e.Unknown {
 		e.Advice = append(e.Advice, i18n.Textf("its manager is not running: %s starts it", f.startCommand()))
 	}
@@ -36,7 +37,7 @@ func (f Record) ExplainStored(path string) (api.Explanation, error) {
 	return e, err
 }
 
-func (f Record) explain(app managerd.App, path string) (api.Explanation, error) {
+func (f Record) explain(app managerd.App, releases *release.Store, path string) (api.Explanation, error) {
 	now, there := app.Status(path)
 	if !there {
 		return api.Explanation{}, f.NoInstance(path)
@@ -44,7 +45,7 @@ func (f Record) explain(app managerd.App, path string) (api.Explanation, error) 
 
 	present := explain.At(time.Now(), app.Graph, app.Statuses)
 	e := api.Explanation{Instance: f.instance(present, now), Reasons: []i18n.Text{}, Advice: []i18n.Text{}}
-	kept, _ := f.Releases().List(app) // plans report a damaged index
+	kept, _ := releases.List(app) // plans report a damaged index
 	e.Release = kept.RunBy(now).Name()
 
 	if now.Unknown {

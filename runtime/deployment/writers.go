@@ -122,8 +122,9 @@ func startedPath(op manager.Op) (path string, starts bool) {
 
 // planSecondCopy refuses a plan without steps while two copies of a program write the same data, because that is no
 // success.
-func (f *Record) planSecondCopy(ctx context.Context, where platform.Provider, c *Plan) {
-	machines, _ := f.containerVolumes(ctx, where, c.Before, "") // nothing starts, so an unknown writer is no obstacle
+func (p *planner) planSecondCopy(ctx context.Context, c *Plan) {
+	// nothing starts, so an unknown writer is no obstacle
+	machines, _ := p.containerVolumes(ctx, p.provider, c.Before, "")
 	if refusal := secondCopy(machines); refusal != "" {
 		c.block(planline.Volume, refusal)
 	}
@@ -143,10 +144,10 @@ func secondCopy(machines []machineVolumes) i18n.Text {
 }
 
 // containerVolumes asks for the volumes of the existing containers above and below a path that can write data.
-func (f *Record) containerVolumes(
+func (h Handle) containerVolumes(
 	ctx context.Context, where platform.Provider, app managerd.App, path string,
 ) ([]machineVolumes, error) {
-	if !f.Platform().ModelTarget {
+	if !h.Platform().ModelTarget {
 		return nil, nil
 	}
 
@@ -168,7 +169,7 @@ func (f *Record) containerVolumes(
 		}
 
 		maps.Copy(properties, where.Properties(machineOf(st), nil))
-		spec := target.Spec{Key: f.ForPlatform().Key(f.Name, st), Properties: properties}
+		spec := target.Spec{Key: h.machineKey(h.Name, st), Properties: properties}
 		volumes, err := keeper.Volumes(ctx, spec)
 		if err != nil {
 			return nil, err

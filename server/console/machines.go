@@ -7,7 +7,6 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 	"github.com/roboconf/workbench/present"
 	"github.com/roboconf/workbench/runtime/api"
-	"github.com/roboconf/workbench/runtime/deployment"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -45,7 +44,7 @@ func (p presenter) costs(ctx context.Context) ([]api.Section, error) {
 
 // drifts shows what others changed at the machines.
 func (p presenter) drifts(ctx context.Context) ([]api.Section, error) {
-	list, err := deployment.Drifts(ctx, p.Current())
+	list, err := p.Drifts(ctx)
 	section := sectionOf("", list, p.drift)
 	if len(list) == 0 {
 		section.Note = p.Translate("No drift: the machines are as they were made.")

@@ -17,7 +17,7 @@ import (
 // releases shows the open rollout, then the releases, the newest first.
 func (p presenter) releases() ([]api.Section, error) {
 	app := p.Present()
-	list, err := p.Current().Releases().Describe(app)
+	list, err := p.ReleaseStore().Describe(app)
 	open := api.Section{Note: p.Translate("No rollout is open.")}
 	kept := api.Section{Title: p.Translate("Releases")}
 

@@ -98,7 +98,7 @@ func deleteApplication(c *call, a application) error {
 		return denied.wrap(err)
 	}
 
-	if err := c.confirm(c.ctx(), a.running.Current(), manager.Delete{}); err != nil {
+	if err := c.confirm(c.ctx(), a.running.Current().Record, manager.Delete{}); err != nil {
 		return err
 	}
 

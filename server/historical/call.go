@@ -159,7 +159,7 @@ func (c *call) operate(a application, op manager.Op) error {
 
 // operateAs is operate with other words for the log of actions.
 func (c *call) operateAs(action string, a application, op manager.Op) error {
-	if err := c.confirm(c.ctx(), a.running.Current(), op); err != nil {
+	if err := c.confirm(c.ctx(), a.running.Current().Record, op); err != nil {
 		return err
 	}
 	return a.running.Audit(c.ctx(), action, func() error { return a.running.Do(c.ctx(), op) })

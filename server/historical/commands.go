@@ -55,7 +55,7 @@ func execute(c *call, a application) error {
 	op.By = api.CallerOf(c.ctx()).Name
 
 	_, err := a.command(op.Command)
-	if err = cmp.Or(err, c.confirm(c.ctx(), a.running.Current(), op)); err != nil {
+	if err = cmp.Or(err, c.confirm(c.ctx(), a.running.Current().Record, op)); err != nil {
 		return err
 	}
 

@@ -102,7 +102,7 @@ func saveJob(c *call) error {
 	})
 
 	_, unknown := a.command(command)
-	unconfirmed := c.confirm(c.ctx(), a.running.Current(), manager.RunCommand{Command: command})
+	unconfirmed := c.confirm(c.ctx(), a.running.Current().Record, manager.RunCommand{Command: command})
 	if err := cmp.Or(unknown, checkJob(id, c.query.Get("cron"), s), unconfirmed); err != nil {
 		return err
 	}

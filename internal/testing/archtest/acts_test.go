@@ -70,7 +70,7 @@ var wiring = []string{
 	"OwnerOf", "Owner.Secrets", // the command itself fetches the prices of a cloud
 	"CheckSystem",               // it only compares the name of a system
 	"ReadBuilt", "ReadTemplate", // they only read the files of a folder
-	"LockPath", "Planned", "ProjectOf", "Record.ForPlatform", // a build finds its project, its engine and its result
+	"LockPath", "Planned", "ProjectOf", "Handle.ForPlatform", // a build finds its project, its engine and its result
 }
 
 // inProcess are the files of commands that may call more, with the reason.

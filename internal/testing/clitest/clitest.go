@@ -129,7 +129,7 @@ func (l *Lines) Containing(t testing.TB, from wait.Revision, text string) wait.R
 }
 
 // Client returns a client of a deployment through a gateway, as commands have it, until the test ends.
-func Client(t testing.TB, f deployment.Record) *client.Client {
+func Client(t testing.TB, f deployment.Handle) *client.Client {
 	h := f.OnHost()
 	p := server.Program{Options: deployment.Options{Root: h.Root, Platforms: h.Platforms, Brokers: h.Brokers}}
 	c, disconnect := (&server.Gateway{Program: p, Reference: f.Reference()}).Connect()

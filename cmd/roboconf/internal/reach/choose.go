@@ -58,7 +58,7 @@ func (h *Host) CurrentScope() (Scope, error) {
 	lab, err := host.Find(h.DeployedAs(root, appdir.Current()))
 	switch {
 	case err == nil:
-		scope.lab = &lab
+		scope.lab = &lab.Record
 	case !errors.Is(err, api.ErrNoDeployment):
 		return scope, err
 	case scope.inApplication():

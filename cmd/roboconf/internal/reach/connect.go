@@ -259,7 +259,7 @@ func (h *Host) FindDeployed(ctx context.Context, what string) (Deployed, error) 
 	what = h.DeployedAs(root, what)
 	f, notHere := h.At(root).Find(what)
 	if notHere == nil {
-		return h.ConnectTo(ctx, f)
+		return h.ConnectTo(ctx, f.Record)
 	}
 	if _, name := deployment.SplitReference(what); name == "" || !errors.Is(notHere, api.ErrNoDeployment) {
 		return Deployed{}, notHere
