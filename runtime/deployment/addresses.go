@@ -39,8 +39,8 @@ func (c Plan) confirmAddresses(p *api.Plan) {
 
 // applyAddresses restarts the agents of the hosts that have got another address in their target.
 func (s *Running) applyAddresses(ctx context.Context) error {
-	hosts, ok := s.provider.(platform.HostAddresser)
-	if !ok {
+	hosts := s.capabilities.HostAddresser
+	if hosts == nil {
 		return nil
 	}
 

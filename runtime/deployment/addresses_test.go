@@ -10,7 +10,6 @@ import (
 )
 
 type addressedHosts struct {
-	platform.Provider
 	platform.HostAddresser
 	address string
 }
@@ -28,7 +27,8 @@ func TestAnotherAddressNeedsConsent(t *testing.T) {
 	}
 
 	for address, want := range map[string]string{"": "", "10.0.0.1": "", "10.0.0.2": "prod"} {
-		p := planner{provider: addressedHosts{address: address}, retargeted: true}
+		p := planner{retargeted: true}
+		p.capabilities.HostAddresser = addressedHosts{address: address}
 		p.Recipes = Run
 
 		c := Plan{from: lamp, named: lamp, environment: "prod", hosts: map[string]string{"/back": "one"}}

@@ -25,7 +25,6 @@ import (
 	"github.com/roboconf/workbench/runtime/managerd/template"
 	"github.com/roboconf/workbench/runtime/message"
 	"github.com/roboconf/workbench/runtime/plan"
-	"github.com/roboconf/workbench/runtime/platform"
 	"github.com/roboconf/workbench/runtime/target"
 )
 
@@ -253,8 +252,8 @@ func (s *Running) upgradeAgents(ctx context.Context, c Plan) error {
 
 func (s *Running) upgradeAgent(ctx context.Context, path string) error {
 	st, _ := s.Present().Status(path)
-	upgrader, ok := s.provider.(platform.AgentUpgrader)
-	if !ok || !hasOldAgent(st) {
+	upgrader := s.capabilities.AgentUpgrader
+	if upgrader == nil || !hasOldAgent(st) {
 		return nil
 	}
 

@@ -102,21 +102,23 @@ type Running struct {
 // shared is what all applications of a deployment share.
 type shared struct {
 	Handle
-	opt        Options
-	log        *slog.Logger
-	onProgress func(i18n.Text) // Options.Tell
-	provider   platform.Provider
-	manager    *managerd.Manager
-	listener   Listener
-	faults     *faults.Injector
-	connection platform.Connection // nil if agents reach the broker directly
-	links      linkReports
-	unlock     func()
-	ends       chan struct{} // closed when another program requests the end of the deployment
-	closing    sync.Once     // closes ends
-	leaves     chan struct{} // closed when another program requests the end of this manager
-	leaving    sync.Once     // closes leaves
-	opened     atomic.Bool   // Open has returned
+	opt          Options
+	log          *slog.Logger
+	onProgress   func(i18n.Text) // Options.Tell
+	provider     platform.Provider
+	capabilities platform.Capabilities
+	manager      *managerd.Manager
+	listener     Listener
+	faults       *faults.Injector
+	connection   platform.Connection // nil if agents reach the broker directly
+	invitations  platform.Inviter    // invitations is nil unless machines fetch their own settings.
+	links        linkReports
+	unlock       func()
+	ends         chan struct{} // closed when another program requests the end of the deployment
+	closing      sync.Once     // closes ends
+	leaves       chan struct{} // closed when another program requests the end of this manager
+	leaving      sync.Once     // closes leaves
+	opened       atomic.Bool   // Open has returned
 
 	relabeling pendingTask // relabeling is requested when machines may differ from their targets, see needsRelabel.
 	backingUp  sync.Mutex
@@ -264,6 +266,8 @@ func (s *Running) start(ctx context.Context) (err error) {
 	s.programs = s.opt.Programs()
 
 	s.provider = s.openProvider(s.opt.Progress)
+	s.capabilities = platform.CapabilitiesOf(s.provider)
+
 	reached, err := s.provider.Prepare(ctx)
 	if err != nil {
 		return err

@@ -146,8 +146,8 @@ func (h Handle) driftsOf(
 		list = append(list, api.Drift{Path: st.Path, What: string(api.DriftOfAddress), Want: st.Address, Has: now})
 	}
 
-	comparer, compares := here.Handler().(target.Comparer)
-	if !compares {
+	comparer := platform.CapabilitiesOf(here).Comparer
+	if comparer == nil {
 		return list, nil
 	}
 
@@ -183,7 +183,7 @@ func (s *Running) ResolveDrift(ctx context.Context, q api.DriftRequest) error {
 
 		case api.DriftRepair:
 			spec, err := s.Current().specOf(s.provider, app, st)
-			if relabeler, ok := s.provider.Handler().(target.Relabeler); err == nil && ok && q.IsLabel() {
+			if relabeler := s.capabilities.Relabeler; err == nil && relabeler != nil && q.IsLabel() {
 				return relabeler.Relabel(ctx, spec)
 			}
 

@@ -53,8 +53,8 @@ func (c Plan) expenseLines() (lines []i18n.Text) {
 
 // Costs returns what the machines that exist now cost, and how to get the prices that are missing.
 func (s *Running) Costs(ctx context.Context) (b price.Bill, advice []i18n.Text, err error) {
-	estimator, billed := s.provider.(platform.Estimator)
-	if !billed {
+	estimator := s.capabilities.Estimator
+	if estimator == nil {
 		return b, nil, nil
 	}
 

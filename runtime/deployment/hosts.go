@@ -69,8 +69,8 @@ func (c Plan) withMoves(digest string) string {
 // allowMoves lets the machines of a confirmed plan start without their data. The manager learns it first, so that no
 // job counts as done on an empty database.
 func (s *Running) allowMoves(ctx context.Context, c Plan) error {
-	keeper, ok := s.provider.(platform.HostKeeper)
-	if !ok || c.release.Automatic() {
+	keeper := s.capabilities.HostKeeper
+	if keeper == nil || c.release.Automatic() {
 		return nil
 	}
 
@@ -123,8 +123,8 @@ func (s *Running) GiveUp(ctx context.Context, machine target.Spec) (api.LostHost
 		lost.Folders = append(lost.Folders, v.Folder)
 	}
 
-	keeper, ok := s.provider.(platform.HostKeeper)
-	if !ok {
+	keeper := s.capabilities.HostKeeper
+	if keeper == nil {
 		return lost, errNoHosts
 	}
 
@@ -177,8 +177,8 @@ func (h Handle) hostVolumes(ctx context.Context, always bool) (list []removal.Cl
 	here := h.openProvider(nil)
 	defer here.Close()
 
-	keeper, ok := here.(platform.HostKeeper)
-	if !ok || (!always && !keeper.Hosts().HasVolumes(h.Name)) {
+	keeper := platform.CapabilitiesOf(here).HostKeeper
+	if keeper == nil || (!always && !keeper.Hosts().HasVolumes(h.Name)) {
 		return nil, nil
 	}
 

@@ -145,7 +145,7 @@ func (p *planner) reviewImages(c *Plan) {
 	ignored := map[string]bool{}
 	unseen := map[string]bool{}
 	live := map[string]bool{}
-	replacer, _ := p.provider.(platform.Replacer)
+	replacer := p.capabilities.Replacer
 	for m := range platform.Machines(t.App) {
 		properties, _ := platform.Described(t.App.Graph, m, t.Targets)
 		for key, value := range properties {

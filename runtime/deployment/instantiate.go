@@ -19,7 +19,6 @@ import (
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/managerd"
 	"github.com/roboconf/workbench/runtime/managerd/template"
-	"github.com/roboconf/workbench/runtime/platform"
 )
 
 // maxAppName limits the name of Instantiate, in bytes, because it is a part of the names of queues and folders.
@@ -216,9 +215,11 @@ func (s *Running) CheckStart(ctx context.Context, path string) error {
 
 	stored := f.storedSecrets(t.App)
 	granted := s.Current().grantedSecrets()
-	c := Plan{Uses: slices.Concat(hostUses(s.provider, t, s.Source, granted), secrets.Uses(stored, granted...))}
+	machineUses := hostUses(s.capabilities.HostUser, t, s.Source, granted)
+
+	c := Plan{Uses: slices.Concat(machineUses, secrets.Uses(stored, granted...))}
 	_, c.Blockers = f.previewExpiry(time.Now(), f.Protected())
-	if estimator, ok := s.provider.(platform.Estimator); ok {
+	if estimator := s.capabilities.Estimator; estimator != nil {
 		e, err := estimator.Estimate(ctx, f.settingsDir(), t, func(path string) bool { return exists[path] })
 		if err != nil {
 			return err

@@ -10,13 +10,6 @@ import (
 	"github.com/roboconf/workbench/runtime/target"
 )
 
-// addressKeeper is a handler that keeps the public address of a machine for the next one of its path.
-type addressKeeper interface {
-	ReleaseAddresses(
-		ctx context.Context, properties map[string]string, domain string, wanted func(target.Key) bool,
-	) error
-}
-
 // wantedPaths has the applications and the paths that keep their addresses. The path "" stands for all.
 type wantedPaths map[[2]string]bool
 
@@ -49,10 +42,14 @@ func (s *Running) wantedPaths() wantedPaths {
 
 // releaseAddresses removes the public addresses of the machines that have left the model, until ctx ends.
 func (s *Running) releaseAddresses(ctx context.Context) {
-	keeper, ok := s.provider.Handler().(addressKeeper)
+	keeper := s.capabilities.AddressKeeper
+	if keeper == nil {
+		return
+	}
+
 	wanted := func(k target.Key) bool { return s.wantedPaths().has(k) } // the model may change during a request
 	var done wantedPaths
-	for pause := checkEvery; ok && target.Pause(ctx, pause) == nil; {
+	for pause := checkEvery; target.Pause(ctx, pause) == nil; {
 		f := s.Current()
 
 		now := s.wantedPaths()

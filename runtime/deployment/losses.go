@@ -42,7 +42,7 @@ func (p *planner) findLosses(
 		st, _ := c.Before.Status(step.Path)
 		if requested := c.Before.Requested[step.Path]; requested[model.DockerImageID] != "" {
 			spec := target.Spec{Key: p.machineKey(p.Name, st), Properties: platform.ModelKeys(requested)}
-			images[step.Path] = found.of(ctx, p.provider, spec)
+			images[step.Path] = found.of(ctx, p.capabilities.Replacer, spec)
 		}
 
 		i := model.Find(c.Before.Instances, step.Path)
@@ -141,9 +141,8 @@ func isDisposable(g *model.Graph, i *model.Instance, components []string) bool {
 // writtenFiles has what one plan has found, by machine. The engine compares a whole image for each answer.
 type writtenFiles map[target.Key]written
 
-func (found writtenFiles) of(ctx context.Context, where platform.Provider, machine target.Spec) written {
-	replacer, ok := where.(platform.Replacer)
-	if !ok {
+func (found writtenFiles) of(ctx context.Context, replacer platform.Replacer, machine target.Spec) written {
+	if replacer == nil {
 		return written{unknown: true}
 	}
 

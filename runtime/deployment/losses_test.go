@@ -19,7 +19,6 @@ import (
 
 // listingEngine is a provider that lists written files.
 type listingEngine struct {
-	platform.Provider
 	platform.Replacer
 	files string
 	moved bool
@@ -34,7 +33,7 @@ func TestLossesOfAnImage(t *testing.T) {
 	t.Parallel()
 
 	for name, tt := range map[string]struct {
-		where                 platform.Provider
+		where                 platform.Replacer
 		had, has              string // volumes
 		removed, surge, loses bool
 	}{
@@ -73,7 +72,7 @@ func TestLossesOfAnImage(t *testing.T) {
 			c.Diff.Machines = []string{"/vm"}
 		}
 
-		p := planner{provider: tt.where}
+		p := planner{capabilities: platform.Capabilities{Replacer: tt.where}}
 		p.findLosses(t.Context(), &c, release.Choice{}, writtenFiles{})
 		if (c.losses[1] != "") != tt.loses {
 			t.Errorf("%s: the loss is %q", name, c.losses[1])

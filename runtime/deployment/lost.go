@@ -46,8 +46,8 @@ func (h Host) labelledOn(ctx context.Context, p platform.Platform, target map[st
 	provider := p.Open(platform.Deployment{Target: target, User: h.User()})
 	defer provider.Close()
 
-	finder, canFind := provider.(platform.ApplicationFinder)
-	if !canFind {
+	finder := platform.CapabilitiesOf(provider).ApplicationFinder
+	if finder == nil {
 		return nil
 	}
 
@@ -194,7 +194,7 @@ func (s *Running) leaveLostFolder(ctx context.Context) error {
 
 	err := s.Leave(ctx)
 
-	if sweeper, canSweep := s.provider.(platform.Sweeper); canSweep {
+	if sweeper := s.capabilities.Sweeper; sweeper != nil {
 		for _, id := range machineIDs {
 			err = errors.Join(err, sweeper.EndLost(ctx, id))
 		}

@@ -13,7 +13,7 @@ import (
 
 // MachineFacts returns what the platform knows about the machines of the application, by path.
 func (s *Running) MachineFacts(ctx context.Context, statuses []manager.Status) map[string]api.MachineFacts {
-	facts := factsOf(ctx, s.provider, s.Name, statuses)
+	facts := factsOf(ctx, s.capabilities.Observer, s.Name, statuses)
 	for path, outlook := range s.outlooks(s.Present()) {
 		if facts == nil {
 			facts = map[string]api.MachineFacts{}
@@ -46,7 +46,7 @@ func (s *Running) MachineFacts(ctx context.Context, statuses []manager.Status) m
 // FollowAgentLog passes on the last lines of the agent of a machine, then new ones until ctx ends. It returns at once
 // if the platform cannot read that log.
 func (s *Running) FollowAgentLog(ctx context.Context, machine manager.Status, take func(...api.AgentLine)) {
-	if reader, ok := s.provider.(platform.LogReader); ok {
+	if reader := s.capabilities.LogReader; reader != nil {
 		reader.FollowLog(ctx, s.Name, machine, take)
 	}
 }
@@ -55,21 +55,22 @@ func (s *Running) FollowAgentLog(ctx context.Context, machine manager.Status, ta
 func (h Handle) readFacts(ctx context.Context, statuses []manager.Status) map[string]api.MachineFacts {
 	provider := h.openProvider(nil)
 	defer provider.Close()
-	return factsOf(ctx, provider, h.Name, statuses)
+	return factsOf(ctx, platform.CapabilitiesOf(provider).Observer, h.Name, statuses)
 }
 
 // readAgentLog is Running.FollowAgentLog for another process than the manager.
 func (h Handle) readAgentLog(ctx context.Context, machine manager.Status, take func(...api.AgentLine)) {
 	provider := h.openProvider(nil)
 	defer provider.Close()
-	if reader, ok := provider.(platform.LogReader); ok {
+	if reader := platform.CapabilitiesOf(provider).LogReader; reader != nil {
 		reader.FollowLog(ctx, h.Name, machine, take)
 	}
 }
 
-func factsOf(ctx context.Context, p platform.Provider, app string, all []manager.Status) map[string]api.MachineFacts {
-	observer, ok := p.(platform.Observer)
-	if !ok {
+func factsOf(
+	ctx context.Context, observer platform.Observer, app string, all []manager.Status,
+) map[string]api.MachineFacts {
+	if observer == nil {
 		return nil
 	}
 

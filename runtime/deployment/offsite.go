@@ -39,8 +39,7 @@ func (h Handle) Data() offsite.Data {
 		Secret:      h.machineSecrets(platform.OwnSecret),
 		OpenHandler: func() (target.BackupHandler, func()) {
 			provider := h.openProvider(nil)
-			handler, _ := provider.Handler().(target.BackupHandler)
-			return handler, provider.Close
+			return platform.CapabilitiesOf(provider).BackupHandler, provider.Close
 		},
 	}
 }
@@ -73,8 +72,7 @@ func (p *planner) planServerData(ctx context.Context, c *Plan) {
 		change.HostPaths = appendNew(change.HostPaths, platform.LeftHostPaths(properties, nil))
 	}
 
-	handler, _ := p.provider.Handler().(target.BackupHandler)
-	review := p.Data().Review(ctx, handler, change)
+	review := p.Data().Review(ctx, p.capabilities.BackupHandler, change)
 
 	c.Notes = append(c.Notes, review.Notes...)
 	c.Blockers = append(c.Blockers, review.Blockers...)
@@ -84,7 +82,7 @@ func (p *planner) planServerData(ctx context.Context, c *Plan) {
 
 // prepareServerData gets what the first plan of a server needs to look for earlier backups.
 func (s *Running) prepareServerData(ctx context.Context) error {
-	handler, _ := s.provider.Handler().(target.BackupHandler)
+	handler := s.capabilities.BackupHandler
 	if handler == nil || s.Present().Name != "" {
 		return nil
 	}
@@ -101,7 +99,7 @@ func (s *Running) acceptServerData(ctx context.Context, c Plan) error {
 
 // guardData returns a handler that creates no machine of one server whose data are gone.
 func (s *Running) guardData(handler target.Handler) target.Handler {
-	volumes, _ := s.provider.Handler().(target.BackupHandler)
+	volumes := s.capabilities.BackupHandler
 	if volumes == nil || !target.OnOneServer(s.Target) {
 		return handler
 	}

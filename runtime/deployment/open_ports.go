@@ -33,8 +33,8 @@ type openHost struct {
 // openHostNotes says what will be open on the hosts of a plan that changes something. It notes in the plan
 // which of them get another address.
 func (p *planner) openHostNotes(ctx context.Context, c *Plan) (notes []planline.Line) {
-	addresser, ok := p.provider.(platform.HostAddresser)
-	if !ok || len(c.hosts) == 0 || p.Recipes != Run || (c.Empty() && !p.retargeted) {
+	addresser := p.capabilities.HostAddresser
+	if addresser == nil || len(c.hosts) == 0 || p.Recipes != Run || (c.Empty() && !p.retargeted) {
 		return nil
 	}
 

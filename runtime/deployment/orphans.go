@@ -117,8 +117,8 @@ func Orphans(ctx context.Context, f Handle) ([]Orphan, error) {
 func (h Handle) leftovers(
 	ctx context.Context, here platform.Provider, domain string, others []Record,
 ) ([]Orphan, error) {
-	cleaner, ok := here.Handler().(target.Cleaner)
-	if !ok {
+	cleaner := platform.CapabilitiesOf(here).Cleaner
+	if cleaner == nil {
 		return nil, nil
 	}
 
@@ -148,7 +148,7 @@ func (h Handle) leftovers(
 			o.remove = func(ctx context.Context) error {
 				here := h.openProvider(nil)
 				defer here.Close()
-				return platform.RemoveLeftover(ctx, here.Handler().(target.Cleaner), p, l)
+				return platform.RemoveLeftover(ctx, platform.CapabilitiesOf(here).Cleaner, p, l)
 			}
 
 			list = append(list, o)

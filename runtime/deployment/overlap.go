@@ -151,7 +151,7 @@ func (p *planner) planOverlaps(
 	graph := c.named.App.Graph
 	wanted := wantedProperties(c)
 	instances := plan.PermanentInstances(c.Before.Statuses)
-	_, onEngine := p.provider.(platform.VolumeSearcher)
+	onEngine := p.capabilities.VolumeSearcher != nil
 	rollsBack := p.changesOf(files).Rollback == environment.RollbackOn
 
 	for _, st := range instances {
@@ -177,9 +177,9 @@ func (p *planner) planOverlaps(
 			Key:        p.machineKey(p.Name, machine),
 			Properties: platform.ModelKeys(c.Before.Requested[path]),
 		}
-		written := found.of(ctx, p.provider, spec)
+		written := found.of(ctx, p.capabilities.Replacer, spec)
 		facts.ownFiles = written.moved && len(written.files) > 0
-		facts.storage = inspectStorage(ctx, p.provider, spec, wanted[path], facts.requested)
+		facts.storage = inspectStorage(ctx, p.capabilities.VolumeSearcher, spec, wanted[path], facts.requested)
 
 		result.kinds[path] = overlapFor(facts)
 		result.snapshots[path] = facts.snapshots()
@@ -203,9 +203,11 @@ func wantedProperties(c Plan) map[string]map[string]string {
 }
 
 // inspectStorage looks at the volumes that a running machine or its successor can write. requested means that the user
-// has declared them safe for two writers, unless they have a database.
+// has declared them safe for two writers, unless they have a database. searcher is nil on a platform where a temporary
+// replica gets volumes of its own.
 func inspectStorage(
-	ctx context.Context, where platform.Provider, machine target.Spec, wanted map[string]string, requested bool,
+	ctx context.Context, searcher platform.VolumeSearcher, machine target.Spec, wanted map[string]string,
+	requested bool,
 ) storageFacts {
 	volumes := platform.WritableVolumes(machine.Properties)
 
@@ -220,8 +222,7 @@ func inspectStorage(
 		return facts
 	}
 
-	searcher, sharesVolumes := where.(platform.VolumeSearcher)
-	if !sharesVolumes {
+	if searcher == nil {
 		return storageFacts{unshared: true}
 	}
 

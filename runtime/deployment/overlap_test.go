@@ -14,7 +14,6 @@ import (
 
 // searchingEngine is a provider whose folders all have the same content.
 type searchingEngine struct {
-	platform.Provider
 	content platform.FolderContent
 	err     error
 }
@@ -51,7 +50,7 @@ func TestSuccessorStartsFirstUnlessADatabaseCouldGetTwoWriters(t *testing.T) {
 	for name, tt := range map[string]struct {
 		facts     serviceFacts
 		volumes   map[string]string
-		where     platform.Provider
+		where     platform.VolumeSearcher
 		want      plan.Overlap
 		warning   string
 		snapshots string

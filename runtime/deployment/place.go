@@ -15,8 +15,8 @@ import (
 
 // place adds to a plan the host of each new machine, or why there is none. creates is set if it has new machines.
 func (p *planner) place(ctx context.Context, c *Plan, now managerd.App, creates bool) {
-	placer, ok := p.provider.(platform.Placer)
-	if !ok || p.Environment == "" {
+	placer := p.capabilities.Placer
+	if placer == nil || p.Environment == "" {
 		return
 	}
 
@@ -66,7 +66,7 @@ func packagesOn(app *model.Application, machine string) (list []string) {
 
 // review adds to a plan what a cluster would do with its new and its replaced machines.
 func (p *planner) review(ctx context.Context, c *Plan, now managerd.App) {
-	if reviewer, ok := p.provider.(platform.Reviewer); ok {
+	if reviewer := p.capabilities.Reviewer; reviewer != nil {
 		status := func(path string) manager.Status {
 			st, _ := now.Status(path)
 			return st

@@ -248,9 +248,12 @@ func (p *planner) makePlan(
 	c.named = asDeployed(t, app)
 	stored := p.storedSecrets(t.App)
 	granted := p.grantedSecretsWith(p.plannedSettingsDir())
-	c.Uses = slices.Concat(hostUses(p.provider, t, p.source, granted),
-		secrets.Uses(stored, granted...), p.mailUses(p.source),
-		sources.Uses(p.source, t.GitSources))
+	c.Uses = slices.Concat(
+		hostUses(p.capabilities.HostUser, t, p.source, granted),
+		secrets.Uses(stored, granted...),
+		p.mailUses(p.source),
+		sources.Uses(p.source, t.GitSources),
+	)
 
 	if app.Damaged != "" {
 		return c, i18n.Errorf("up %s: the deployment is damaged (%s); roboconf down removes it", p.source, app.Damaged)
@@ -282,7 +285,8 @@ func (p *planner) makePlan(
 	has := func(kinds ...plan.Kind) bool {
 		return slices.ContainsFunc(c.Diff.Steps, func(s plan.Step) bool { return slices.Contains(kinds, s.Kind) })
 	}
-	if maker, ok := p.provider.(platform.ImageMaker); ok && (has(plan.Create, plan.Add) || c.Diff.Machines != nil) {
+	needsImages := has(plan.Create, plan.Add) || c.Diff.Machines != nil
+	if maker := p.capabilities.ImageMaker; maker != nil && needsImages {
 		c.Images, err = maker.MissingImages(ctx, c.named)
 	}
 
@@ -318,7 +322,7 @@ func (p *planner) makePlan(
 // estimate adds to a plan what its new machines cost, when they expire, and how they reach each other.
 func (p *planner) estimate(ctx context.Context, c *Plan) (err error) {
 	var e platform.Estimate
-	if estimator, ok := p.provider.(platform.Estimator); ok {
+	if estimator := p.capabilities.Estimator; estimator != nil {
 		exists := func(path string) bool {
 			st, _ := c.Before.Status(path)
 			return st.MachineID != ""
@@ -346,8 +350,7 @@ func (p *planner) annotate(c *Plan) {
 		p.surgeNotes(*c), p.replacementNotes(*c), leftVolumeNotes(*c))
 	c.Notes = append(c.Notes, sourceNotes(t.Findings)...)
 
-	_, upgrades := p.provider.(platform.AgentUpgrader)
-	checkAgents(c, app, upgrades)
+	checkAgents(c, app, p.capabilities.AgentUpgrader != nil)
 
 	if len(t.App.Instances) == 0 && c.Diff.Destroys() > 0 {
 		c.block(planline.NoInstances, api.NoInstances)

@@ -9,8 +9,9 @@ import (
 // planning. Running.newPlanner creates it in a manager, and Preview in any other process.
 type planner struct {
 	Handle
-	provider platform.Provider
-	releases *release.Store
+	provider     platform.Provider
+	capabilities platform.Capabilities
+	releases     *release.Store
 
 	// source is the folder with the files to plan for: a draft, or else Record.Source.
 	source string

@@ -118,6 +118,7 @@ func (s *Running) connect(ctx context.Context, ready <-chan struct{}) (err error
 			return s.manager.UserData(ctx, key)
 		},
 	})
+	s.invitations, _ = s.connection.(platform.Inviter)
 
 	return err
 }
@@ -154,8 +155,7 @@ func (o Options) checkBroker() error {
 // inviter returns what gives new machines their user data; nil if the manager does. It waits until managed is closed,
 // because the creations of an earlier process continue while the manager opens.
 func (s *Running) inviter(ctx context.Context, managed <-chan struct{}) func(target.Key) (string, error) {
-	inviter, ok := s.connection.(platform.Inviter)
-	if !ok {
+	if s.invitations == nil {
 		return nil
 	}
 
@@ -167,7 +167,7 @@ func (s *Running) inviter(ctx context.Context, managed <-chan struct{}) func(tar
 
 		select {
 		case <-managed:
-			return inviter.Invite(key)
+			return s.invitations.Invite(key)
 		default:
 			return "", ctx.Err()
 		}
@@ -176,7 +176,7 @@ func (s *Running) inviter(ctx context.Context, managed <-chan struct{}) func(tar
 
 // leased returns the handler with which the manager creates machines.
 func (s *Running) leased() target.Handler {
-	if leaser, ok := s.provider.(platform.Leaser); ok {
+	if leaser := s.capabilities.Leaser; leaser != nil {
 		return leaser.Leased()
 	}
 	return s.provider.Handler()
@@ -291,7 +291,7 @@ func (h Handle) sharedProperties(
 ) map[string]string {
 	own := platform.ModelProperties(t.App.Graph, t.Targets, component)
 
-	if definer, ok := where.(platform.Definer); ok {
+	if definer := platform.CapabilitiesOf(where).Definer; definer != nil {
 		return definer.SharedProperties(own) // permit adds those of the environment
 	}
 
@@ -368,8 +368,8 @@ func (s *Running) checkMoved(ctx context.Context) error {
 
 // inspect adds to a plan what is wrong with the targets that have to provide a new machine.
 func (p *planner) inspect(ctx context.Context, c *Plan, now managerd.App) {
-	inspector, ok := p.provider.(platform.Inspector)
-	if !ok || p.Environment == "" {
+	inspector := p.capabilities.Inspector
+	if inspector == nil || p.Environment == "" {
 		return
 	}
 

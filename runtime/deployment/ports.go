@@ -17,8 +17,8 @@ import (
 // planPorts adds to a plan which ports of the host its new machines get, so that nothing is created or stopped in vain.
 // free lets a free port replace a fixed one that is busy.
 func (p *planner) planPorts(ctx context.Context, c *Plan, free bool) (err error) {
-	planner, ok := p.provider.(platform.PortPlanner)
-	if !ok {
+	portPlanner := p.capabilities.PortPlanner
+	if portPlanner == nil {
 		return nil
 	}
 
@@ -35,7 +35,7 @@ func (p *planner) planPorts(ctx context.Context, c *Plan, free bool) (err error)
 		}
 	}
 
-	c.ports, err = planner.PlanPorts(ctx, q)
+	c.ports, err = portPlanner.PlanPorts(ctx, q)
 	if err != nil {
 		return i18n.Errorf("look for free ports: %w", err)
 	}
@@ -108,8 +108,8 @@ func (h Handle) ForgetPorts() error {
 	provider := h.openProvider(nil)
 	defer provider.Close()
 
-	if planner, ok := provider.(platform.PortPlanner); ok {
-		return planner.ForgetPorts(h.Name)
+	if portPlanner := platform.CapabilitiesOf(provider).PortPlanner; portPlanner != nil {
+		return portPlanner.ForgetPorts(h.Name)
 	}
 
 	return nil

@@ -40,9 +40,9 @@ func (p *planner) preflight(
 		return nil
 	}
 
-	engine, hasEngine := p.provider.(platform.Preflighter)
+	engine := p.capabilities.Preflighter
 	p.checkDatabases(ctx, engine, c, machines, files)
-	if !hasEngine {
+	if engine == nil {
 		return nil
 	}
 
@@ -87,8 +87,8 @@ func (s *Running) repeatPreflight(ctx context.Context, c *Plan, w release.Wanted
 // prepareImages pulls or builds the images that a plan lists, if it also stops something. Otherwise a wrong name or
 // an unreachable registry would only show after the former machine is gone.
 func (s *Running) prepareImages(ctx context.Context, c Plan) error {
-	engine, hasEngine := s.provider.(platform.Preflighter)
-	if !hasEngine || len(c.Images) == 0 || c.Diff.Destroys() == 0 {
+	engine := s.capabilities.Preflighter
+	if engine == nil || len(c.Images) == 0 || c.Diff.Destroys() == 0 {
 		return nil
 	}
 

@@ -23,7 +23,6 @@ import (
 
 // checkedEngine answers the questions of the preflight.
 type checkedEngine struct {
-	platform.Provider
 	lost  string            // the id of an image that it lacks
 	free  uint64            // 0 if that is not known
 	files map[string]string // by the name of the volume and the path below it; nil if it cannot read them
@@ -74,10 +73,12 @@ func replacing(previous, next map[string]string, state lifecycle.State) Plan {
 }
 
 // preflightResult returns the refusals and the warnings that the preflight adds to a plan.
-func preflightResult(t *testing.T, where platform.Provider, c *Plan, files release.Choice, imagesFollow bool) string {
+func preflightResult(
+	t *testing.T, where platform.Preflighter, c *Plan, files release.Choice, imagesFollow bool,
+) string {
 	t.Helper()
 
-	p := planner{provider: where}
+	p := planner{capabilities: platform.Capabilities{Preflighter: where}}
 	if err := p.preflight(t.Context(), c, files, imagesFollow); err != nil {
 		t.Fatal(err)
 	}
@@ -118,7 +119,7 @@ func TestPreflightOfDatabases(t *testing.T) {
 	of15 := checkedEngine{files: map[string]string{"data/PG_VERSION": "15\n"}}
 
 	for name, tt := range map[string]struct {
-		where          platform.Provider
+		where          platform.Preflighter
 		previous, next map[string]string
 		failed         bool   // the former server has not started
 		want           string // the start of the result

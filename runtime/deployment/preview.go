@@ -157,6 +157,7 @@ func (p *planner) preview(ctx context.Context, trusted trust.Store, app api.App,
 	}
 
 	p.provider = p.openPreviewProvider()
+	p.capabilities = platform.CapabilitiesOf(p.provider)
 	defer p.provider.Close()
 
 	c, err := p.makePlan(ctx, t, app, files)

@@ -59,7 +59,7 @@ func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
 
 		var arrived bool
 		w.problem, arrived = s.links.of(key)
-		if _, invited := s.connection.(platform.Inviter); invited && !arrived && !target.OverSSH(properties) {
+		if s.invitations != nil && !arrived && !target.OverSSH(properties) {
 			w.mustReach = f.Target[target.ManagerAddress]
 		}
 
@@ -71,7 +71,7 @@ func (s *Running) outlooks(app managerd.App) map[string]api.Outlook {
 			o.Endpoints = endpoints(o.PublicAddress, inModel()[st.Path])
 		}
 
-		if locator, ok := s.provider.(platform.Locator); ok {
+		if locator := s.capabilities.Locator; locator != nil {
 			o.Node, o.Endpoints, o.Access = locator.Locate(app.Name, st, properties[target.PortsKey] != "")
 		}
 
@@ -236,7 +236,7 @@ func (s *Running) consoleReader() func(context.Context, target.Spec) (string, er
 	}
 
 	return func(ctx context.Context, spec target.Spec) (string, error) {
-		if reader, ok := s.provider.(target.ConsoleReader); ok {
+		if reader := s.capabilities.ConsoleReader; reader != nil {
 			return reader.Console(ctx, spec)
 		}
 

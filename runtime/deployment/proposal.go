@@ -34,12 +34,13 @@ func (s *Running) WithFiles(draft string, unadmitted bool) *Running {
 // newPlanner returns the planner for a request, with the files that WithFiles has chosen.
 func (s *Running) newPlanner(w release.Wanted) *planner {
 	return &planner{
-		Handle:     s.Current(),
-		provider:   s.provider,
-		releases:   s.ReleaseStore(),
-		source:     cmp.Or(s.draft, s.Source),
-		pushing:    w.BringsSettings() || s.draft != "",
-		unadmitted: s.unadmitted,
+		Handle:       s.Current(),
+		provider:     s.provider,
+		capabilities: s.capabilities,
+		releases:     s.ReleaseStore(),
+		source:       cmp.Or(s.draft, s.Source),
+		pushing:      w.BringsSettings() || s.draft != "",
+		unadmitted:   s.unadmitted,
 	}
 }
 

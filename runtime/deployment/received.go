@@ -16,7 +16,7 @@ func (h Handle) withReceiver(do func(platform.ImageReceiver) error) error {
 	provider := h.openProvider(nil)
 	defer provider.Close()
 
-	if receiver, ok := provider.(platform.ImageReceiver); ok && target.OnOneServer(h.Target) {
+	if receiver := platform.CapabilitiesOf(provider).ImageReceiver; receiver != nil && target.OnOneServer(h.Target) {
 		return do(receiver)
 	}
 

@@ -110,7 +110,7 @@ func (h Handle) Volumes() removal.Volumes {
 
 func (h Handle) engineVolumes() (store platform.VolumeStore, release func()) {
 	provider := h.openProvider(nil)
-	if store, ok := provider.(platform.VolumeStore); ok {
+	if store := platform.CapabilitiesOf(provider).VolumeStore; store != nil {
 		return store, provider.Close
 	}
 

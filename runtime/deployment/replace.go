@@ -60,7 +60,7 @@ func (p *planner) replacements(
 		declared, _ := platform.Description(platform.ModelProperties(g, t.Targets, st.Component))
 		reason := platform.Difference(requested, wanted, platform.DeclaredPackages(declared, now.Data))
 		reason = cmp.Or(reason, plan.ChangedSecrets(manager.RevisionsIn(requested), secrets))
-		if replacer, ok := p.provider.(platform.Replacer); ok && reason == "" {
+		if replacer := p.capabilities.Replacer; replacer != nil && reason == "" {
 			spec := target.Spec{Key: p.machineKey(p.Name, st), Properties: platform.ModelKeys(wanted)}
 			var err error
 			if reason, err = engineReason(ctx, replacer, spec, st); err != nil {
@@ -105,7 +105,7 @@ func (p *planner) replacementNotes(c Plan) []planline.Line {
 	}
 
 	text := i18n.Text("a replaced machine keeps only its volumes, and its recipes run again: %s")
-	if _, keeps := p.provider.(platform.Replacer); keeps {
+	if p.capabilities.Replacer != nil {
 		text = "a replaced machine keeps only its volumes and $ROBOCONF_DATA_DIR, and its recipes run again: %s"
 	}
 
@@ -125,8 +125,8 @@ func leftVolumeNotes(c Plan) (notes []planline.Line) {
 
 // keepData tells the platform which machines a plan replaces.
 func (s *Running) keepData(c Plan) error {
-	replacer, ok := s.provider.(platform.Replacer)
-	if !ok {
+	replacer := s.capabilities.Replacer
+	if replacer == nil {
 		return nil
 	}
 

@@ -73,7 +73,7 @@ func (s *Running) keepLabels(ctx context.Context) {
 
 // relabel brings the labels, the timers and the firewall of the machines in line with the environment, unless they are.
 func (s *Running) relabel(ctx context.Context) error {
-	relabeler, _ := s.provider.Handler().(target.Relabeler)
+	relabeler := s.capabilities.Relabeler
 	if relabeler == nil {
 		return nil
 	}

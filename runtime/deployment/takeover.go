@@ -29,8 +29,9 @@ func (h Handle) immovable() error {
 	provider := h.openProvider(nil)
 	defer provider.Close()
 
-	switch claimer, ok := provider.(platform.Claimer); {
-	case !ok:
+	claimer := platform.CapabilitiesOf(provider).Claimer
+	switch {
+	case claimer == nil:
 		return i18n.Errorf("its machines are %s, whose agents only reach the manager that made them", h.Machines)
 	case h.Broker != brokers.Embedded || h.Next != nil:
 		return i18n.Errorf("its agents use another broker than the embedded one")
@@ -87,8 +88,8 @@ func (h Handle) claimMachines(
 		problems = append(problems, err)
 	}
 
+	claimer := platform.CapabilitiesOf(provider).Claimer
 	terms := make([]target.Term, len(all))
-
 	errs := make([]error, len(all))
 	var work sync.WaitGroup
 	const workers = 8
@@ -96,7 +97,7 @@ func (h Handle) claimMachines(
 	for n, m := range all {
 		slots <- struct{}{}
 		work.Go(func() {
-			terms[n], errs[n] = provider.(platform.Claimer).Claim(ctx, m.Spec())
+			terms[n], errs[n] = claimer.Claim(ctx, m.Spec())
 			<-slots
 		})
 	}

@@ -97,9 +97,8 @@ func withoutAddress(properties map[string]string, address string) map[string]str
 
 // hostUses returns the ways in which the machines of an application use this host. Processes of this host only use it
 // if the user wants recipes to run here, where they can do anything.
-func hostUses(p platform.Provider, t *template.Template, source string, granted []string) []trust.Use {
-	user, ok := p.(platform.HostUser)
-	if !ok {
+func hostUses(user platform.HostUser, t *template.Template, source string, granted []string) []trust.Use {
+	if user == nil {
 		return nil
 	}
 	return platform.Uses(t.App, t.Targets, func(properties map[string]string, where func(string) string) []trust.Use {
@@ -122,7 +121,7 @@ func (h Host) Uses(dir string, environments ...string) (folder string, uses []tr
 
 	for _, p := range h.Platforms {
 		provider := p.Open(platform.Deployment{Recipes: Run})
-		uses = append(uses, hostUses(provider, t, folder, nil)...)
+		uses = append(uses, hostUses(platform.CapabilitiesOf(provider).HostUser, t, folder, nil)...)
 		provider.Close()
 	}
 
@@ -182,7 +181,7 @@ func (s *Running) permit(m manager.Machine) (map[string]string, error) {
 	}
 
 	var uses []trust.Use
-	if user, ok := s.provider.(platform.HostUser); ok {
+	if user := s.capabilities.HostUser; user != nil {
 		asked := outsideProject(withoutAddress(platform.ModelKeys(own), m.Below), s.about(m.App).Source)
 		asked = secrets.WithoutGranted(asked, s.Current().grantedSecrets())
 		uses = user.Uses(asked, func(string) string { return m.Path })

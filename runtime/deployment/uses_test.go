@@ -90,7 +90,12 @@ func TestUnusedImages(t *testing.T) {
 // madeUp returns a deployment of which nothing runs.
 func madeUp(source string, r Stored) *Running {
 	f := Handle{Record: Record{Stored: r}, platforms: testPlatforms()}
-	return &Running{Application: Application{Source: source}, shared: &shared{Handle: f, provider: f.openProvider(nil)}}
+	provider := f.openProvider(nil)
+
+	return &Running{
+		Application: Application{Source: source},
+		shared:      &shared{Handle: f, provider: provider, capabilities: platform.CapabilitiesOf(provider)},
+	}
 }
 
 // Messages are sent only if the user allowed that, and the password is resolved then.
@@ -191,7 +196,7 @@ func TestPermit(t *testing.T) {
 		}
 	}
 
-	uses := s.provider.(platform.HostUser).Uses(
+	uses := s.capabilities.HostUser.Uses(
 		map[string]string{"docker.option.env.A": "${exec:date}", "docker.option.run.privileged": "true"},
 		func(string) string { return "" })
 	if err := s.opt.Trust.Allow("/app", uses, time.Now()); err != nil {

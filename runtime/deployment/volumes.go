@@ -59,14 +59,14 @@ func (p *planner) planVolumes(ctx context.Context, c *Plan) {
 func (p *planner) findVolumes(
 	ctx context.Context, t *template.Template, now managerd.App,
 ) (machines []machineVolumes, notes []i18n.Text) {
-	keeper, keeps := p.provider.Handler().(target.VolumeKeeper)
+	keeper := p.capabilities.VolumeKeeper
 	for own := range platform.ModelMachines(t) {
 		st, _ := now.Status(own.Path)
 		m := machineVolumes{exists: st.MachineID != "" && !st.SetupFailed}
 		if !m.exists {
 			notes = appendNew(notes, p.descriptionNotes(own))
 		}
-		if !keeps || (m.exists && !p.platforms.ForTarget(p.provider.Properties(own, nil)).ModelTarget) {
+		if keeper == nil || (m.exists && !p.platforms.ForTarget(p.provider.Properties(own, nil)).ModelTarget) {
 			continue
 		}
 

@@ -151,8 +151,8 @@ func (h Handle) containerVolumes(
 		return nil, nil
 	}
 
-	keeper, keeps := where.Handler().(target.VolumeKeeper)
-	if !keeps {
+	keeper := platform.CapabilitiesOf(where).VolumeKeeper
+	if keeper == nil {
 		return nil, nil
 	}
 

@@ -158,7 +158,7 @@ func (r Registry) VolumeStore(environment map[string]string) (store VolumeStore,
 			}
 
 			provider := p.Open(Deployment{Target: properties})
-			if store, ok := provider.(VolumeStore); ok {
+			if store := CapabilitiesOf(provider).VolumeStore; store != nil {
 				return store, provider.Close
 			}
 

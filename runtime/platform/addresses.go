@@ -15,3 +15,11 @@ type HostAddresser interface {
 	// ApplyAddress restarts the agent of a host with the address that it has to export. It may be repeated.
 	ApplyAddress(ctx context.Context, s target.Spec) error
 }
+
+// AddressKeeper is a handler that keeps the public address of a machine for the next machine at the same path.
+type AddressKeeper interface {
+	// ReleaseAddresses removes the kept addresses of a domain that are not wanted any more.
+	ReleaseAddresses(
+		ctx context.Context, properties map[string]string, domain string, wanted func(target.Key) bool,
+	) error
+}

@@ -123,7 +123,7 @@ func (d Deployment) Key(app string, st manager.Status) target.Key {
 	return target.Key{Domain: d.Domain, App: app, Scope: st.Path, Gen: st.Gen}
 }
 
-// Provider makes the machines of one deployment. Further abilities are optional interfaces of this package.
+// Provider makes the machines of one deployment. Capabilities lists its optional interfaces.
 type Provider interface {
 	// Prepare creates what machines share, such as their network. It may be repeated.
 	Prepare(ctx context.Context) (Network, error)

@@ -47,7 +47,7 @@ func (r *Rates) Add(b *price.Bill, path, component string) {
 	properties := target.For(r.environment, path, component)
 	var parts []target.Part
 	if p := r.providers[HandlerOf(properties)]; p != nil {
-		if priced, ok := p.Handler().(target.Priced); ok {
+		if priced := CapabilitiesOf(p).Priced; priced != nil {
 			parts = priced.Parts(properties)
 		}
 	}

@@ -35,6 +35,7 @@ func (r Remains) removable(
 		return nil, err
 	}
 
+	keeper := platform.CapabilitiesOf(here).HostKeeper
 	stored, unread := r.OnHosts(here)
 	served := map[string]string{} // by host that cannot be asked: the path of its machine
 	for _, m := range stored {
@@ -48,7 +49,8 @@ func (r Remains) removable(
 			}
 		}
 
-		if keeper, ok := here.(platform.HostKeeper); ok && silent[m.ID] != nil && slices.Contains(lost, m.ID) {
+		isGivenUp := silent[m.ID] != nil && slices.Contains(lost, m.ID)
+		if keeper != nil && isGivenUp {
 			if err := keeper.Hosts().GiveUp(ctx, m.Spec()); err != nil { // the next deployment ends it
 				return all, err
 			}

@@ -70,7 +70,7 @@ func (r Remains) EndMachines(ctx context.Context, application string, progress f
 	here := r.Open(progress)
 	defer here.Close()
 
-	if sweeper, ok := here.(platform.Sweeper); ok && application == "" {
+	if sweeper := platform.CapabilitiesOf(here).Sweeper; sweeper != nil && application == "" {
 		if err := sweeper.RemoveDamaged(ctx, progress); err != nil {
 			return err
 		}

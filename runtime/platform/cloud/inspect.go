@@ -28,7 +28,7 @@ type inspection struct {
 
 // Inspect implements platform.Inspector.
 func (c *provider) Inspect(ctx context.Context, q platform.Inspection) (notes, blockers []i18n.Text) {
-	if other, ok := c.other(q.Properties).(platform.Inspector); ok {
+	if other := platform.CapabilitiesOf(c.other(q.Properties)).Inspector; other != nil {
 		return other.Inspect(ctx, q)
 	}
 

@@ -14,7 +14,7 @@ import (
 func (c *provider) Facts(ctx context.Context, app string, machines []manager.Status) map[string]api.MachineFacts {
 	facts := map[string]api.MachineFacts{}
 	for _, st := range machines {
-		if other, ok := c.otherOf(st.Path, st.Component).(platform.Observer); ok {
+		if other := platform.CapabilitiesOf(c.otherOf(st.Path, st.Component)).Observer; other != nil {
 			maps.Copy(facts, other.Facts(ctx, app, []manager.Status{st}))
 		} else if st.MachineID != "" {
 			facts[st.Path] = api.MachineFacts{Kind: i18n.Textf("machine %s", st.MachineID)}
@@ -26,7 +26,7 @@ func (c *provider) Facts(ctx context.Context, app string, machines []manager.Sta
 
 // FollowLog implements platform.LogReader.
 func (c *provider) FollowLog(ctx context.Context, app string, st manager.Status, take func(...api.AgentLine)) {
-	if other, ok := c.otherOf(st.Path, st.Component).(platform.LogReader); ok {
+	if other := platform.CapabilitiesOf(c.otherOf(st.Path, st.Component)).LogReader; other != nil {
 		other.FollowLog(ctx, app, st, take)
 	}
 }

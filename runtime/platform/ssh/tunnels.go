@@ -55,7 +55,7 @@ func Connect(ctx context.Context, p platform.Provider, m platform.Manager) (plat
 		}
 	})
 
-	if keeper, ok := p.(platform.HostKeeper); ok {
+	if keeper := platform.CapabilitiesOf(p).HostKeeper; keeper != nil {
 		if hosts, ok := keeper.Hosts().(*Provider); ok {
 			c.work.Go(func() { hosts.reclaim(ctx) })
 		}
