@@ -274,7 +274,7 @@ func TestOrphansWhileCreating(t *testing.T) {
 		{Key: old, Kind: "volume", ID: "old"},
 	}
 
-	list, err := Orphans(soon(t), s.Current())
+	list, err := Orphans(soon(t), s)
 	if err != nil || len(list) != 1 || list[0].ID != "old" {
 		t.Errorf("%+v, %v", list, err)
 	}

@@ -63,7 +63,8 @@ func incomplete(silent target.Unanswered) error {
 // Orphans returns what a deployment left, what its manager lost, and what has expired. The deployment need not exist
 // any more, see Planned: then this also finds what another manager made for the environment. With api.ErrIncomplete, it
 // returns what it found elsewhere.
-func Orphans(ctx context.Context, f Handle) ([]Orphan, error) {
+func Orphans(ctx context.Context, view View) ([]Orphan, error) {
+	f := view.Current()
 	if err := f.elsewhere(); err != nil {
 		return nil, err
 	}
@@ -89,7 +90,7 @@ func Orphans(ctx context.Context, f Handle) ([]Orphan, error) {
 			continue
 		}
 		o := f.orphan("machine", m.ID, m.Key, m.Origin)
-		o.remove = func(ctx context.Context) error { return f.removeMachine(ctx, m) }
+		o.remove = func(ctx context.Context) error { return removeMachine(ctx, view, m) }
 		list = append(list, o)
 	}
 
@@ -100,7 +101,7 @@ func Orphans(ctx context.Context, f Handle) ([]Orphan, error) {
 
 	list = append(list, left...)
 
-	app, err := f.App(ctx) // last, so that it knows everything that was found
+	app, err := view.App(ctx) // last, so that it knows everything that was found
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
@@ -159,8 +160,10 @@ func (h Handle) leftovers(
 }
 
 // removeMachine removes a machine. If a manager knows it, that one undeploys it, with the recipes that belong to that.
-func (h Handle) removeMachine(ctx context.Context, m platform.Machine) error {
-	app, err := h.App(ctx)
+func removeMachine(ctx context.Context, view View, m platform.Machine) error {
+	h := view.Current()
+
+	app, err := view.App(ctx)
 	if err == nil && m.Key.Domain == h.Domain && h.orphan("machine", m.ID, m.Key, m.Origin).isKnown(app.Statuses) {
 		err := h.Manager().Operate(ctx, manager.UndeployAll{Path: m.Key.Scope})
 		if !errors.Is(err, api.ErrNoManager) {

@@ -265,7 +265,7 @@ func TestOrphanIsFoundAndRemoved(t *testing.T) {
 		_, err := s.Infra.Handler().Create(t.Context(), spec)
 		s.Must(err)
 
-		list, err := deployment.Orphans(t.Context(), s.Current())
+		list, err := deployment.Orphans(t.Context(), s)
 		if err != nil || len(list) != 1 || list[0].Path != "/lost" || !list[0].Certain {
 			t.Fatalf("the orphans are %+v, %v", list, err)
 		}
