@@ -2,6 +2,9 @@
 //
 // Its state is in a folder of the user, one for each application folder, so that other terminals, and the next process
 // after a crash, find it.
+//
+// A Record is what is stored about a deployment. A Handle adds the adapters that reach its machines, and Running is the
+// deployment inside its manager. The packages below this one are parts that own their state.
 package deployment
 
 import (
