@@ -558,7 +558,11 @@ func (a *app) validateReferences(lastOrder uint64) error {
 
 		for at, entry := range h.queue {
 			isOutOfOrder := at > 0 && entry.order <= h.queue[at-1].order
-			if entry.order == 0 || entry.order > lastOrder || isOutOfOrder {
+
+			// catchUpAfterTakeover gives its request the order 0, which puts it before all other entries.
+			_, asksForStates := entry.body.(*message.InstancesSend)
+			lacksOrder := entry.order == 0 && !asksForStates
+			if lacksOrder || entry.order > lastOrder || isOutOfOrder {
 				return errors.New("the waiting messages are not in order")
 			}
 		}
