@@ -331,7 +331,7 @@ func (m *Manager) handleReturned(ev fsm.Returned) {
 	h := &a.hosts[a.nodes[i].host]
 	switch b := ev.Msg.Body.(type) {
 	case *message.InstanceRequest, *message.InstanceRemove, *message.InstanceDrain, *message.InstanceWeight,
-		*message.ProbeQuery, *message.InstanceRestart:
+		*message.ProbeQuery, *message.FilesFetch, *message.InstanceRestart:
 		r, open := a.unanswered[ev.Msg.ID]
 		if !open {
 			return

@@ -5,6 +5,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/roboconf/workbench/runtime/fsm"
 	"github.com/roboconf/workbench/runtime/fsmtest"
 	"github.com/roboconf/workbench/runtime/manager"
 	"github.com/roboconf/workbench/runtime/message"
@@ -101,5 +102,32 @@ func TestFailedTransferStopsNothing(t *testing.T) {
 	}
 
 	s.push(largeRelease("b", 1<<20))
+	s.expect(manager.RolloutDone, "bb")
+}
+
+// MS-67, MS-72: a request to fetch files that finds no queue is repeated, so the rollout does not wait for it in vain.
+func TestReturnedFetchIsRepeated(t *testing.T) {
+	s := newSite(t, release("a", 80, 2))
+
+	var returned fsm.Returned
+	s.Took = func(_ fsm.Event, effects []fsm.Effect) []fsm.Effect {
+		return slices.DeleteFunc(slices.Clone(effects), func(e fsm.Effect) bool {
+			p, ok := e.(fsm.Publish)
+			if !ok || p.Msg.Type != "files.fetch" || returned.Msg != nil {
+				return false
+			}
+
+			returned = fsm.Returned(p)
+			return true
+		})
+	}
+
+	s.push(largeRelease("b", 1<<20))
+	s.Settle()
+	if returned.Msg == nil {
+		t.Fatal("no agent was asked to fetch files")
+	}
+
+	s.InjectManager(returned)
 	s.expect(manager.RolloutDone, "bb")
 }
