@@ -126,7 +126,7 @@ func (p *probeRunner) describeInstance(path string) handler.Instance {
 		Component: e.Component,
 		Dir:       files.Dir(c.Dir, e.Place.Installer, path),
 		Environ:   c.Environ,
-		RunAs:     c.RunAs[e.Place.Installer],
+		RunAs:     c.RunAs[strings.ToLower(e.Place.Installer)],
 		Deletable: []string{os.TempDir(), "/tmp", "/var/tmp"},
 	}
 
