@@ -36,14 +36,16 @@ func (s *stage) Install(ctx context.Context, parts []target.BackupPart) error {
 	}
 
 	volumes, err := s.engine.Volumes(ctx, s.app.Domain)
-	for _, v := range volumes {
-		if v.App == s.app.App && v.toNamedVolume().Name == writtenVolume.name { // these files are newer than the backup
-			err = cmp.Or(err, s.engine.RemoveVolume(ctx, v.Name))
-		}
-	}
-
 	if err != nil {
 		return err
+	}
+
+	for _, v := range volumes {
+		if v.App == s.app.App && v.toNamedVolume().Name == writtenVolume.name { // these files are newer than the backup
+			if err := s.engine.RemoveVolume(ctx, v.Name); err != nil {
+				return err
+			}
+		}
 	}
 
 	var mounts []mount.Mount

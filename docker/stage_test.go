@@ -3,12 +3,18 @@ package docker
 import (
 	"archive/tar"
 	"bytes"
+	"encoding/json"
 	"errors"
+	"io"
+	"net/http"
 	"os"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/moby/moby/api/types/container"
 	"github.com/moby/moby/api/types/mount"
+	"github.com/moby/moby/api/types/volume"
 
 	"github.com/roboconf/workbench/internal/execwire"
 	"github.com/roboconf/workbench/runtime/target"
@@ -88,5 +94,37 @@ func TestDataOfRedisAreCopiedOrNamed(t *testing.T) {
 		if want != (counts{len(plan.layers), len(plan.unsaved), len(plan.omitted)}) {
 			t.Errorf("%+v: %+v", s, plan)
 		}
+	}
+}
+
+// A restore that cannot remove the written files of one machine has failed, so it leaves those of the others alone.
+func TestAFailedRestoreRemovesNoMoreVolumes(t *testing.T) {
+	var volumes []volume.Volume
+	for _, path := range []string{"/a", "/b"} {
+		volumes = append(volumes, volume.Volume{
+			Name:   writtenVolume.volumeName(target.Key{Domain: "d", App: "shop", Scope: path}),
+			Labels: map[string]string{labelData: "d", LabelApp: "shop", LabelScope: path},
+		})
+	}
+
+	var removals atomic.Int32
+	e := engineThat(t, func(w http.ResponseWriter, r *http.Request) {
+		switch {
+		case r.Method == http.MethodDelete:
+			removals.Add(1)
+			w.WriteHeader(http.StatusConflict)
+			_, _ = io.WriteString(w, `{"message":"volume is in use"}`)
+		case strings.HasSuffix(r.URL.Path, "/containers/json"):
+			_, _ = io.WriteString(w, "[]")
+		case strings.HasSuffix(r.URL.Path, "/volumes"):
+			_ = json.NewEncoder(w).Encode(map[string]any{"Volumes": volumes})
+		default:
+			_ = json.NewEncoder(w).Encode(volumes[0])
+		}
+	})
+
+	s := &stage{buildContainer: &buildContainer{engine: e}, app: target.Key{Domain: "d", App: "shop"}}
+	if err := s.Install(t.Context(), nil); err == nil || removals.Load() != 1 {
+		t.Errorf("%d removals, %v", removals.Load(), err)
 	}
 }
