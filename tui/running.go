@@ -305,8 +305,9 @@ func (rc *runController) chooseSimulation() {
 // startSimulation reads the profile of the project in the background, then starts a simulation.
 func (rc *runController) startSimulation() {
 	ws := rc.ws
+	cfg := rc.cfg // the event loop may change it while the command runs
 	rc.queueCmd(func() tea.Msg {
-		o, err := simulationOptions(rc.cfg, ws)
+		o, err := simulationOptions(cfg, ws)
 		return callbackMsg(func() {
 			switch {
 			case rc.ws != ws:
