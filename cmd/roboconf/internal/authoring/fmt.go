@@ -222,6 +222,10 @@ func expandFolders(paths []string) ([]string, error) {
 }
 
 func findFormattableFiles(dir string) ([]string, error) {
+	if info, err := os.Lstat(dir); err == nil && !info.IsDir() {
+		dir += string(filepath.Separator) // otherwise WalkDir does not follow a link to a folder
+	}
+
 	var files []string
 	err := filepath.WalkDir(dir, func(path string, d fs.DirEntry, err error) error {
 		hidden := textfile.IsHidden(d.Name()) && path != dir
