@@ -127,8 +127,11 @@ func (o fmtOptions) formatFile(ctx context.Context, s cli.Streams, file string) 
 			return true, nil
 		}
 		data, _ := form.Encode(after)
+		if err := workspace.ReplaceFile(file, string(data)); err != nil {
+			return false, err
+		}
 		s.Notify("formatted %s", file)
-		return true, workspace.ReplaceFile(file, string(data))
+		return true, nil
 	}
 
 	_, err = io.WriteString(s.Out, after)
