@@ -110,9 +110,15 @@ func showPackageCommand(s cli.Streams) *cobra.Command {
 				return err
 			}
 
+			// An application that cannot be opened is only an error if the user has named it.
+			d, err := o.openDraftIfAny()
+			if err != nil && o.site != "" {
+				return err
+			}
+
 			// Prefer the application's copy of the package to the one in the catalogue.
 			var p *catalogue.Package
-			if d, _ := o.openDraftIfAny(); d != nil && ref.Tag == "" && d.Model().Package(args[0]) != nil {
+			if d != nil && ref.Tag == "" && d.Model().Package(args[0]) != nil {
 				p, err = d.Package(args[0])
 			} else {
 				p, err = catalogue.Fetch(cmd.Context(), ref, ".")
