@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"io"
 	"os"
-	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -199,11 +198,18 @@ func removePackageCommand(s cli.Streams) *cobra.Command {
 	return cmd
 }
 
-// forEachPackage returns a change that calls do for each name.
+// forEachPackage returns a change that calls do once for each name, in the given order.
 func forEachPackage(names []string, do func(*edit.Draft, string) error) func(*edit.Draft) error {
 	return func(d *edit.Draft) error {
-		for _, name := range slices.Compact(names) {
-			if err := do(d, strings.ToLower(name)); err != nil {
+		seen := map[string]bool{}
+		for _, name := range names {
+			name = strings.ToLower(name)
+			if seen[name] {
+				continue
+			}
+
+			seen[name] = true
+			if err := do(d, name); err != nil {
 				return err
 			}
 		}
