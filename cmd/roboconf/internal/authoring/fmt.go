@@ -1,6 +1,7 @@
 package authoring
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"io"
@@ -61,7 +62,8 @@ func FmtCommand(s cli.Streams) *cobra.Command {
 
 func (o fmtOptions) run(ctx context.Context, s cli.Streams, paths []string) error {
 	for _, path := range paths {
-		if _, name, packaged := workspace.PackageAround(path); packaged && o.write && path != "-" {
+		target, _ := filepath.EvalSymlinks(path) // expandFolders reports a path that does not exist
+		if _, name, packaged := workspace.PackageAround(cmp.Or(target, path)); packaged && o.write && path != "-" {
 			return i18n.Errorf("format %s: only roboconf packages changes the files of the package %s", path, name)
 		}
 	}
