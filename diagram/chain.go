@@ -2,28 +2,28 @@ package diagram
 
 import "slices"
 
-// Link is the reason why a node depends on the next one of a chain.
+// Link is the reason why a node depends on the next node of a dependency chain.
 type Link uint8
 
-// The links.
+// The kinds of links.
 const (
-	Imports Link = iota // it imports what the next one exports
-	Stands              // the next one is the container of it
-	Holds               // the next one is inside it and has the dependencies; only the first link of a chain
+	Imports Link = iota // the node imports what the next node exports
+	Stands              // the next node is the container of the node
+	Holds               // the next node is inside the node and has the dependencies; only in the first step of a chain
 )
 
-// Step is one link of a chain.
+// Step is one link of a dependency chain.
 type Step struct {
 	From, To string
 	Link     Link
-	Label    string // what is imported
-	Optional bool   // it works without
-	Others   int    // number of other nodes that export the same to it
+	Label    string // the label of the import
+	Optional bool   // the importer works without the import
+	Others   int    // the number of other nodes that provide the same import to From
 }
 
-// Chains returns how a node depends on others, by ID: the shortest path over imports and containment. A path without
-// optional imports is preferred to a shorter one with them. A box that does not need a node itself depends on it if
-// its content does. Independent nodes have no chain.
+// Chains returns the dependency chain from the node with the ID from to each node that it depends on, keyed by ID. A
+// chain is the shortest path over imports and containment. A path without optional imports is preferred to a shorter
+// path with them. A box also depends on the nodes that its contents depend on. Independent nodes have no chain.
 func (g Graph) Chains(from string) map[string][]Step {
 	byID, parent := index(g.Nodes)
 	first, known := byID[from]
@@ -60,16 +60,17 @@ func (g Graph) Chains(from string) map[string][]Step {
 	return s.chains
 }
 
-// search finds shortest paths through a graph.
+// chainSearch finds the shortest dependency chains that start at one node.
 type search struct {
 	g      Graph
 	byID   map[string]int
 	parent []int
-	out    [][]int // indexes of edges by importer
-	inner  []int   // the first node and all nodes inside it
+	out    [][]int // the indexes of the outgoing edges of each node
+	inner  []int   // the start node, followed by all nodes inside it
 	chains map[string][]Step
 }
 
+// isWithin reports whether node i is the node outer or one of its descendants.
 func (s *search) within(i, outer int) bool {
 	for ; i >= 0; i = s.parent[i] {
 		if i == outer {
@@ -79,7 +80,8 @@ func (s *search) within(i, outer int) bool {
 	return false
 }
 
-// walk runs a breadth-first search from some nodes and stores the path to each node that has none yet.
+// findChains runs a breadth-first search from the start nodes, and stores a chain for each reached node that has none
+// yet. Optional imports are followed only if followOptional is true.
 func (s *search) walk(starts []int, optional bool) {
 	came := make([]Step, len(s.g.Nodes))
 	seen := make([]bool, len(s.g.Nodes))
@@ -128,7 +130,7 @@ func (s *search) walk(starts []int, optional bool) {
 	}
 }
 
-// others returns the number of other edges with the same label from a node.
+// countAlternatives returns the number of edges of the node importer that have the label of e but another target.
 func (s *search) others(at int, e Edge) int {
 	n := 0
 	for _, k := range s.out[at] {
@@ -139,7 +141,7 @@ func (s *search) others(at int, e Edge) int {
 	return n
 }
 
-// back returns the steps that lead to a node, in order.
+// pathTo returns the steps that lead to a node, in order. reachedBy holds the step by which each node was reached.
 func (s *search) back(came []Step, to int) (steps []Step) {
 	for i := to; came[i] != (Step{}); i = s.byID[came[i].From] {
 		steps = append(steps, came[i])

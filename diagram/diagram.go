@@ -6,25 +6,25 @@ package diagram
 
 import "github.com/roboconf/workbench/internal/cell"
 
-// Graph is the input. Unknown parents, cycles and duplicate names are repaired silently.
+// Graph is the input of the layout. Unknown parents, cycles and duplicate names are repaired silently.
 type Graph struct {
 	Nodes []Node
 	Edges []Edge
 }
 
-// Node is a box.
+// Node is an element of a graph. It is drawn as a box.
 type Node struct {
-	ID      string // unique; duplicates are ignored
-	Parent  string // ID of the box around it; "" for none
+	ID      string // must be unique; later nodes with the same ID are ignored
+	Parent  string // the ID of the enclosing box, or "" if there is none
 	Name    string
-	Tag     string   // a short remark; shown at every zoom
-	Kind    string   // its types; shown at Details
-	Lines   []string // what it imports and exports; shown at Details
-	Summary string   // summary of its contents; shown at Machines
-	Machine bool     // also shown at Machines inside another box
-	Mark    bool     // reserve space for the glyph of a state
+	Tag     string   // a short remark, shown at every zoom level
+	Kind    string   // the types of the node, shown at the zoom level Details
+	Lines   []string // the imports and exports of the node, shown at the zoom level Details
+	Summary string   // a summary of the contents, shown at the zoom level Machines
+	Machine bool     // the node is shown at the zoom level Machines even if it is inside another box
+	Mark    bool     // the box reserves space for a state glyph
 
-	// Only package overview uses these.
+	// Badges and Shape are only used by package overview.
 	Badges []Badge
 	Shape  Shape
 }
@@ -42,21 +42,21 @@ type Shape uint8
 const (
 	Boxed   Shape = iota
 	Unboxed       // a box without a border
-	Origin        // a note above all boxes, from which wires come
+	Origin        // a note above all boxes, at which wires start
 )
 
-// Edge leads from an importer to an exporter. Edges with the same label are drawn as one net if this does not change
-// their meaning.
+// Edge leads from an importer to an exporter. Edges with the same label are drawn as one branching wire (a net) if that
+// does not change their meaning.
 type Edge struct {
-	From, To string // IDs
+	From, To string // node IDs
 	Label    string // the prefix that is imported
-	Optional bool   // drawn dashed
+	Optional bool   // an optional edge is drawn dashed
 }
 
 // Zoom is the level of detail.
 type Zoom uint8
 
-// The levels, from low to high.
+// The zoom levels, from the least to the most detail.
 const (
 	Machines Zoom = iota // roots and machines, with a summary of their contents
 	Names                // every box with its name
@@ -68,12 +68,12 @@ type Flow uint8
 
 // The flows.
 const (
-	Auto  Flow = iota // the one that fits better
+	Auto  Flow = iota // the direction that fits the window better
 	Down              // importers are above
 	Right             // importers are on the left
 )
 
-// Options are the size of the window and the preferences.
+// Options hold the size of the window and the layout preferences.
 type Options struct {
 	Width, Height int // size of the window in cells; 80 and 24 if not positive
 	Zoom          Zoom
@@ -98,7 +98,7 @@ type Picture struct {
 type Note struct {
 	Point
 	Text string
-	End  Point // the end of the wire of which it is the label; its own position if it is none
+	End  Point // the end of the wire that the note labels, or the note's own position if it is not a label
 }
 
 // Add appends a box to a picture that is being computed.
@@ -116,19 +116,20 @@ type Box struct {
 	ID      string
 	Parent  int // index of the box around it, -1 for none
 	Depth   int
-	Leaf    bool     // contains no box
-	Bare    bool     // one row, without a border
-	Self    bool     // imports its own exports
-	Texts   []Text   // the first is the name
+	Leaf    bool     // the box contains no other box
+	Bare    bool     // the box is a single row without a border
+	Self    bool     // the node imports its own exports
+	Texts   []Text   // the first text is the name
 	Mark    Point    // position of the state's glyph; only valid if HasMark
-	HasMark bool     // has room for the glyph
-	Hidden  []string // nodes inside that are not shown at this zoom
-	// position of the first glyph for hidden nodes, the others are right of it; only valid if DotCount > 0
+	HasMark bool     // the box has room for a state glyph
+	Hidden  []string // the IDs of the contained nodes that are not shown at this zoom level
+	// Dots is the position of the first state glyph of the hidden nodes. The other glyphs follow on its right. It is
+	// only valid if DotCount > 0.
 	Dots     Point
 	DotCount int // number of hidden nodes whose glyph fits
 }
 
-// Point is a cell.
+// Point is the position of a cell.
 type Point struct{ X, Y int }
 
 // TextKind is the purpose of a text.
@@ -140,10 +141,10 @@ const (
 	Kind
 	Detail
 	Tag
-	States  // blanks, one for each glyph of a state
-	Alert   // something is missing
-	Sign    // a remark of one cell
-	Bracket // in place of a border
+	States  // placeholder blanks, one for each state glyph
+	Alert   // a warning that something is missing
+	Sign    // a remark that is one cell wide
+	Bracket // a bracket that replaces the border of a box
 )
 
 // Text is a run of text in a box.
@@ -158,7 +159,7 @@ type Wire struct {
 	Labels []string // sorted
 	Lines  []Line
 	Ends   []End   // sorted by box
-	Joints []Point // where it branches; only in an overview
+	Joints []Point // the points at which the wire branches; only set in an overview
 }
 
 // Line is a straight segment of a wire, including both ends. It goes right or down.
@@ -182,11 +183,11 @@ const (
 type End struct {
 	Point
 	Box      int
-	Side     Side // of the box
+	Side     Side // the side of the box
 	Inside   bool // the wire comes from inside the box
 	Imports  bool
-	Exports  bool // has an arrow head
-	Optional bool // imports, and works without it
+	Exports  bool // the end has an arrow head
+	Optional bool // the box imports, but works without the import
 }
 
 // Layout computes a picture. prev is an earlier picture of a similar graph, or nil; existing boxes keep their order.
@@ -227,14 +228,15 @@ func Layout(g Graph, o Options, prev *Picture) *Picture {
 	return best.place()
 }
 
-// fresh and turned are the factors by which the score of the second flow must be better than that of the first, for a
-// new picture and for one that the user already sees. They prevent that the flow changes for a small improvement.
+// newPictureFactor and shownPictureFactor say how much better the second flow must score than the first to be chosen.
+// The first factor applies to a new picture, the second to a picture that the user already sees. They prevent the flow
+// from changing for a small improvement.
 const (
 	fresh  = 0.85
 	turned = 0.5
 )
 
-// follows reports whether the picture replaces an earlier one.
+// replacesPrevious reports whether the new picture replaces prev, which must have boxes and the same zoom level.
 func follows(prev *Picture, o Options) bool {
 	return prev != nil && prev.Zoom == o.Zoom && len(prev.Boxes) > 0
 }
@@ -250,7 +252,7 @@ func (o Options) normal() Options {
 	return o
 }
 
-// candidates returns the flows to try, the preferred one first.
+// candidateFlows returns the flows to try, starting with the preferred flow.
 func candidates(o Options, prev *Picture) []Flow {
 	if o.Flow == Down || o.Flow == Right {
 		return []Flow{o.Flow}
@@ -272,8 +274,8 @@ func candidates(o Options, prev *Picture) []Flow {
 	return []Flow{Right, Down}
 }
 
-// score rates how badly a picture fits the window: 1 if it is completely visible. Horizontal scrolling counts more
-// than vertical.
+// fitPenalty rates how badly the picture fits the window. It is 1 if the picture is completely visible. Horizontal
+// scrolling counts more than vertical scrolling.
 func (d *drawer) score() float64 {
 	size := d.point(d.size[0].along, d.size[0].across)
 	s := max(1, float64(size.Y)/float64(d.o.Height))
@@ -284,7 +286,7 @@ func (d *drawer) score() float64 {
 	return s
 }
 
-// Find returns the index of a box by ID; ok is false if there is none.
+// Find returns the index of the box with an ID, and whether there is such a box.
 func (p *Picture) Find(id string) (int, bool) {
 	if p == nil {
 		return 0, false

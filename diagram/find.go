@@ -1,6 +1,6 @@
 package diagram
 
-// At returns the innermost box at a cell; -1 if there is none.
+// At returns the index of the innermost box at a cell, or -1 if there is none.
 func (p *Picture) At(x, y int) int {
 	found := -1
 	for i := range p.Boxes {
@@ -11,8 +11,7 @@ func (p *Picture) At(x, y int) int {
 	return found
 }
 
-// Path returns the cells of the wires from one box to another; ok is false if the first one does not import from the
-// other.
+// Path returns the cells of the wires between two boxes. ok is false if the box from does not import from the box to.
 func (p *Picture) Path(from, to string) (cells []Point, ok bool) {
 	i, known := p.Find(from)
 	j, known2 := p.Find(to)
@@ -35,8 +34,8 @@ func (p *Picture) Path(from, to string) (cells []Point, ok bool) {
 	return cells, ok
 }
 
-// Next returns the nearest box in a direction; -1 if there is none. Up and down move between the names, also into
-// boxes; left and right move to adjacent boxes.
+// Next returns the index of the nearest box in a direction, or -1 if there is none. Up and down move between the names,
+// also into boxes. Left and right move to adjacent boxes.
 func (p *Picture) Next(from int, side Side) int {
 	if from < 0 || from >= len(p.Boxes) {
 		return -1
@@ -58,7 +57,8 @@ func (p *Picture) Next(from int, side Side) int {
 	return best
 }
 
-// step returns the cost of moving from one box to another, and whether the other one is in that direction.
+// moveCost returns the cost of moving the selection from one box to another, and whether the target lies in the
+// direction side.
 func (p *Picture) step(from, to int, side Side) (cost int, ok bool) {
 	a := &p.Boxes[from]
 	b := &p.Boxes[to]
@@ -86,10 +86,10 @@ func (p *Picture) step(from, to int, side Side) (cost int, ok bool) {
 	}
 }
 
-// apart returns the distance between two intervals, given by start and length; 0 if they overlap.
+// intervalGap returns the distance between two intervals, each given by its start and length. It is 0 if they overlap.
 func apart(a, n, b, m int) int { return max(b-a-n, a-b-m, 0) }
 
-// Holds reports whether a box is another one, or contains it.
+// Holds reports whether the box outer is the box inner or contains it.
 func (p *Picture) Holds(outer, inner int) bool {
 	for i := inner; i >= 0; i = p.Boxes[i].Parent {
 		if i == outer {

@@ -1,6 +1,6 @@
 package diagram
 
-// Keep returns the part of a graph with the wanted nodes, and the boxes around them.
+// Keep returns the subgraph of the nodes for which want is true, together with the boxes around them.
 func (g Graph) Keep(want func(Node) bool) Graph {
 	byID, parent := index(g.Nodes)
 	kept := make([]bool, len(g.Nodes))
@@ -32,7 +32,7 @@ func (g Graph) Keep(want func(Node) bool) Graph {
 	return out
 }
 
-// Around returns a node with its content, its importers and its exporters.
+// Around returns the subgraph of a node, its contents, its importers and its exporters.
 func (g Graph) Around(id string) Graph {
 	byID, parent := index(g.Nodes)
 	center, ok := byID[id]

@@ -16,13 +16,13 @@ type label struct {
 	width int
 }
 
-// line is one line of a label.
+// labelLine is one line of a label.
 type line struct {
 	text string
-	mark bool   // followed by a blank and the glyph of the state
-	dots int    // cells for glyphs before the text, and a blank
-	tag  string // after the glyph
-	tail string // after the tag
+	mark bool   // the text is followed by a space and the state glyph
+	dots int    // the number of state glyphs before the text; a space follows them
+	tag  string // shown after the state glyph
+	tail string // shown after the tag
 	kind TextKind
 }
 
@@ -84,7 +84,7 @@ func (b *label) add(l line) {
 	b.width = max(b.width, l.width(), 1)
 }
 
-// fold wraps a long detail to at most width cells and maxFolds lines.
+// wrapDetail wraps a long detail into at most maxDetailLines lines of width cells.
 func fold(text string, width int) []string {
 	lines := cell.Wrap(text, width-2)
 	if len(lines) > maxFolds {
@@ -102,10 +102,10 @@ func fold(text string, width int) []string {
 	return lines
 }
 
-// cut shortens a text and appends dots, which every terminal can show.
+// truncate shortens a text to w cells. It marks the cut with two dots, which every terminal can show.
 func cut(text string, w int) string { return cell.Cut(text, w, "..") }
 
-// write adds the texts of a label to a box, with the title and the second line at the given positions.
+// addToBox adds the texts of the label to a box. The first line starts at title, and the second line at rest.
 func (b label) write(box *Box, title, rest Point) {
 	for i, l := range b.lines {
 		at := Point{rest.X, rest.Y + i - 1}

@@ -1,13 +1,14 @@
 package diagram
 
-// lane is a straight line beside the rows, on which a net passes them all at once. A passage through each row looks
-// better, but their number grows with the product of nets and rows.
+// lane is a straight line beside the rows, on which a net bypasses all rows at once. A passage through each row looks
+// better, but the number of passages grows with the product of nets and rows.
 type lane struct {
 	span
-	number int // from 1, counted from the rows; 0 if the net has no lane
+	number int // counted outwards from the rows, starting at 1; 0 if the net has no lane
 }
 
-// In a level with crowded more passages than boxes, nets that pass more than short rows get lanes.
+// A level is crowded if its passages outnumber its boxes by more than maxExtraPassages. In a crowded level, a net gets
+// a lane if it passes more than maxRowsWithoutLane rows.
 const (
 	crowded = 1000
 	short   = 1
@@ -22,7 +23,7 @@ func (l *level) divert() {
 
 	l.lanes = make([]lane, len(l.nets))
 
-	// nets and lanes, by channel
+	// starting holds the nets that start in each channel, and ending the lanes that end in it.
 	starting := make([][]int, len(l.rows)+1)
 	ending := make([][]int, len(l.rows)+1)
 	for i, s := range l.spans {
@@ -58,10 +59,10 @@ func (l *level) laneOf(net int) (at int, ok bool) {
 	return l.width + l.lanes[net].number, true
 }
 
-// onLane reports whether a position across the flow is that of a lane.
+// isOnLane reports whether a lane runs at a position across the flow.
 func (l *level) onLane(at int) bool { return at > l.width && at <= l.width+l.laneCount }
 
-// touchLanes connects the runs of channel k with their lanes.
+// visitLaneContacts calls touch for each position at which a net of channel k connects to its lane.
 func (l *level) touchLanes(k int, touch func(net, x int, low bool)) {
 	for i := range l.channels[k].runs {
 		net := l.channels[k].runs[i].net

@@ -2,47 +2,51 @@ package diagram
 
 import "slices"
 
-// level is the inside of one box: its direct children and the nets between them.
+// level is the inside of one box: its direct children and the nets between them. Within a level, a child is identified
+// by its index in children.
 type level struct {
-	box    int   // the node whose inside this is
-	kids   []int // nodes
+	box    int   // the node that contains this level
+	kids   []int // the indexes of the children in the tree
 	nets   []lnet
-	layers [][]int // ranks of the kids that have wires, in order, the top layer first
-	loose  []int   // ranks of the kids without wires
-	layer  []int   // index in layers, by rank
-	at     []float64
-	of     [][]int // indexes in nets, by rank
+	layers [][]int // the children that have wires, in order, starting with the top layer
+	loose  []int   // the children without wires
+	layer  []int   // the index in layers of each child
+	// positions holds the position of each child in its layer, scaled to lie between 0 and 1.
+	at []float64
+	of [][]int // the indexes in nets of the nets of each child
 
 	grid // set by measure
 }
 
-// lnet is the part of a net that is drawn in one level.
+// levelNet is the part of a net that is drawn in one level.
 type lnet struct {
 	net     int
-	members []member // sorted by rank
-	outer   bool     // continues outside of the box
-	own     role     // role of the box itself in the net
-	side    Side     // start or end: where it leaves the box; only valid if outer or own is set
-	pull    float64  // whether the other members outside are towards the start (-1) or the end (1) of the rows
-	sum     float64  // of the positions of the members
+	members []member // sorted by child
+	outer   bool     // the net continues outside of the box
+	own     role     // the role that the box itself has in the net
+	side    Side     // the side (startSide or endSide) at which the net leaves the box; only valid if reachesBorder
+	pull    float64  // -1 if the members outside of the box lie towards the start of the rows, 1 if towards their end
+	sum     float64  // the sum of the positions of the members
 }
 
+// reachesBorder reports whether the net continues outside of the box or is connected to the box itself.
 func (n *lnet) leaves() bool { return n.outer || n.own != 0 }
 
-// member is a kid that belongs to a net, or contains a node that does.
+// member is a child that belongs to a net, or that contains a node that belongs to it.
 type member struct {
-	kid  int // rank
+	kid  int // the index in level.children
 	role role
 	side Side
 }
 
-// Sides along the flow, in both directions of flow.
+// startSide and endSide are the sides of a box at which the flow enters and leaves it, whatever the direction of the
+// flow is.
 const (
 	start = North
 	end   = South
 )
 
-// levels returns the level of each node, by index; nil for leaves.
+// buildLevels returns the level of each node, by index. Leaves have a nil level.
 func (t *tree) levels() []*level {
 	out := make([]*level, len(t.nodes))
 	for i := range t.nodes {
@@ -82,17 +86,18 @@ func (t *tree) levels() []*level {
 	return out
 }
 
-// registrar adds each net to the levels in which it is drawn.
+// netDistributor adds each net to the levels in which it is drawn.
 type registrar struct {
 	t      *tree
 	levels []*level
-	count  []int // number of members of the net at or below each node
-	stamp  []int // net+1 for which count is valid
+	count  []int // the number of members of the current net at or below each node
+	stamp  []int // the net (index+1) for which memberCount is valid
 	own    []role
-	at     []int // index of each node among the members of its level
-	seen   []int // net+1 for which at is valid
+	at     []int // the index of each node among the members of its level
+	seen   []int // the net (index+1) for which memberIndex is valid
 }
 
+// distribute adds a net to each level that it passes through.
 func (r *registrar) register(net int) {
 	terms := r.t.nets[net].terms
 	for _, m := range terms {
@@ -121,7 +126,8 @@ func (r *registrar) register(net int) {
 	}
 }
 
-// part returns the part of a net in the level of node p. It adds one if there is none.
+// ensureLevelNet returns the part of a net in the level of node p, and adds it if it is missing. total is the number of
+// nodes in the whole net.
 func (r *registrar) part(p, net, total int) *lnet {
 	l := r.levels[p]
 	if n := len(l.nets); n == 0 || l.nets[n-1].net != net {
@@ -141,7 +147,7 @@ func (r *registrar) join(net, v int, ro role, total int) {
 	ln.members[r.at[v]].role |= ro
 }
 
-// find returns the index in nets of a net, or -1.
+// netIndex returns the index in l.nets of a net of the tree, or -1 if the net is not drawn in this level.
 func (l *level) find(net int) int {
 	i, ok := slices.BinarySearchFunc(l.nets, net, func(n lnet, want int) int { return n.net - want })
 	if !ok {
@@ -150,8 +156,8 @@ func (l *level) find(net int) int {
 	return i
 }
 
-// arrange assigns kids to layers, orders the layers, and chooses the sides on which nets leave boxes, from the
-// outermost level to the innermost.
+// arrange assigns children to layers, orders the layers, and chooses the sides on which nets leave boxes. It works from
+// the outermost level to the innermost.
 func (t *tree) arrange(levels []*level, known func(node int) (float64, bool)) {
 	todo := []int{0}
 	for len(todo) > 0 {
@@ -170,7 +176,7 @@ func (t *tree) arrange(levels []*level, known func(node int) (float64, bool)) {
 	}
 }
 
-// handDown sets the sides on which the nets of a kid's level leave it.
+// propagateSides sets the sides on which the nets of inner, the level of a child, leave that child.
 func (l *level) handDown(kid int, inner *level) {
 	for i := range inner.nets {
 		in := &inner.nets[i]
@@ -189,7 +195,7 @@ func (l *level) handDown(kid int, inner *level) {
 	}
 }
 
-// ownSide returns the side at which a net ends that only connects a box with its contents.
+// sideForBoxRole returns the side at which a net ends if it only connects a box with its contents.
 func ownSide(r role) Side {
 	if r&exports != 0 {
 		return end
@@ -197,7 +203,8 @@ func ownSide(r role) Side {
 	return start
 }
 
-// pullOf returns whether the other members of a net are before (-1) or after (1) a kid.
+// pullOf returns -1 if the other members of a net lie before a child on average, 1 if they lie after it, and 0
+// otherwise.
 func (l *level) pullOf(at, kid int) float64 {
 	n := &l.nets[at]
 	if len(n.members) < 2 {
@@ -214,7 +221,7 @@ func (l *level) pullOf(at, kid int) float64 {
 	return 0
 }
 
-// choose sets the side on which each net reaches each member.
+// chooseSides sets the side on which each net reaches each of its members.
 func (l *level) choose() {
 	var byLayer []member
 	for i := range l.nets {
@@ -236,8 +243,8 @@ func (l *level) choose() {
 	}
 }
 
-// home returns the layer after which a net costs least: its length, and the ends on the wrong side of their boxes.
-// The cost only changes at the layers of members.
+// cheapestLayer returns the layer after which it is cheapest to route a net. The cost is made of the length of the net
+// and of the ends that are on the wrong side of their boxes. It only changes at the layers of members.
 func (l *level) home(n *lnet, byLayer []member) int {
 	length := func(h int) int {
 		first := l.layer[byLayer[0].kid]
@@ -259,7 +266,7 @@ func (l *level) home(n *lnet, byLayer []member) int {
 		return last - first
 	}
 
-	// mistakes are compared with those before the first layer
+	// Ends on the wrong side are counted relative to a net that runs before the first layer.
 	home := -1
 	minimum := 2 * length(-1)
 	mistakes := 0

@@ -26,28 +26,28 @@ type grid struct {
 	rows      []row
 	items     []item
 	channels  []channel
-	exits     []int  // across: position at which each net leaves the box
-	spans     []span // by net; empty for a net with a lane
-	lanes     []lane // by net; nil unless the level is crowded
+	exits     []int  // across: the position at which each net leaves the box
+	spans     []span // the span of each net; empty for a net with a lane
+	lanes     []lane // the lane of each net; nil unless the level is crowded
 	laneCount int
 	width     int // across: the position after the last item
-	head      int // along: cells before the first channel
-	shift     int // across: cells before the items
+	head      int // along: the number of cells before the first channel
+	shift     int // across: the number of cells before the items
 }
 
 // row is a layer, or a part of a layer that is too long for one row.
 type row struct {
-	first, last int // items[first:last]
+	first, last int // the row consists of items[first:last]
 	layer       int
-	size        int // along
+	size        int // the size along the flow
 }
 
-// item is a kid in a row, or the passage of a net through the row.
+// item is a child in a row, or the passage of a net through the row.
 type item struct {
-	kid   int // rank; -1 for a passage
-	at    int // across
+	kid   int // the index in level.children; -1 for a passage
+	at    int // the position across the flow
 	size  int
-	flex  bool // ports can be moved
+	flex  bool // the ports can be moved along the border
 	ports [2][]port
 }
 
@@ -73,14 +73,14 @@ type drawer struct {
 	size   []extent
 	labels []label
 	pic    *Picture
-	index  []int // index of the box of each node
+	index  []int // the index in the picture of the box of each node
 
-	// Buffers for one row or border at a time.
+	// These buffers are reused for each row or border.
 	fitter fitter
 	beside [2][]touching
 }
 
-// copyLevels returns the same arrangement without sizes, for another flow.
+// copyLevels returns a copy of the arrangement without its sizes, so that it can be measured for another flow.
 func copyLevels(levels []*level) []*level {
 	out := make([]*level, len(levels))
 	for i, l := range levels {
@@ -93,7 +93,8 @@ func copyLevels(levels []*level) []*level {
 	return out
 }
 
-// remember returns a function that returns the position of a node in the order of the previous picture.
+// previousOrder returns a function that returns the sort key of a node in the previous picture, and whether the node
+// was in that picture.
 func (t *tree) remember(prev *Picture, z Zoom) func(int) (float64, bool) {
 	return func(node int) (float64, bool) {
 		src := t.nodes[node].src
@@ -133,7 +134,7 @@ func (d *drawer) measure(v int) {
 	d.enclose(v, l)
 }
 
-// turn returns the extent for a width and a height.
+// extentOf converts a width and a height to an extent along and across the flow.
 func (d *drawer) turn(w, h int) extent {
 	if d.flow == Down {
 		return extent{along: h, across: w}
@@ -141,10 +142,10 @@ func (d *drawer) turn(w, h int) extent {
 	return extent{along: w, across: h}
 }
 
-// widest is the largest difference in width at which boxes side by side get the same width.
+// maxEqualizedDifference is the largest difference in width at which neighbouring boxes get the same width.
 const widest = 10
 
-// even gives leaves that differ little in width the same width, and makes room for their wires.
+// equalizeLeaves gives leaves that differ little in width the same width, and makes room for their wires.
 func (d *drawer) even(l *level) {
 	wide := 0
 	narrow := math.MaxInt
@@ -178,12 +179,13 @@ func (d *drawer) even(l *level) {
 	}
 }
 
+// memberSide returns the side on which a net reaches a child, which must be one of its members.
 func sideOf(n *lnet, kid int) Side {
 	i, _ := slices.BinarySearchFunc(n.members, kid, func(m member, k int) int { return m.kid - k })
 	return n.members[i].side
 }
 
-// margins returns the cells that a box keeps free before its contents.
+// margins returns the number of cells that a box keeps free before its contents, along and across the flow.
 func (d *drawer) margins(v int, l *level) (head, shift int) {
 	if v == 0 {
 		return 0, 0
@@ -211,8 +213,8 @@ func (d *drawer) margins(v int, l *level) (head, shift int) {
 	return head, shift
 }
 
-// limits returns the maximum lengths of rows with and without wires. Rows with wires may be longer, because splitting
-// them costs more.
+// maxRowLengths returns the maximum lengths of rows with and without wires. Rows with wires may be longer, because
+// splitting them costs more.
 func (d *drawer) limits(v int, l *level) (wired, loose int) {
 	aspect := min(max(float64(d.o.Width)/float64(d.o.Height), 1.2), 5)
 
@@ -247,7 +249,7 @@ func (d *drawer) limits(v int, l *level) (wired, loose int) {
 	return bound(int(want*2) + 1), bound(int(want*1.25) + 1)
 }
 
-// fill distributes the layers over rows and adds passages of nets through rows.
+// buildRows distributes the layers over rows and adds the passages of nets through the rows.
 func (d *drawer) fill(v int, l *level) {
 	limit, loose := d.limits(v, l)
 	l.items = make([]item, 0, len(l.kids))
@@ -274,8 +276,8 @@ func (d *drawer) fill(v int, l *level) {
 	d.pass(l)
 }
 
-// leans reports whether most nets leave the box at its end. Kids without wires are then placed at the beginning,
-// where they are not in the way.
+// mostNetsLeaveAtEnd reports whether most nets leave the box at its end. Children without wires are then placed at the
+// beginning, where they are not in the way.
 func (l *level) leans() bool {
 	n := 0
 	for i := range l.nets {
@@ -291,8 +293,8 @@ func (l *level) leans() bool {
 	return n > 0
 }
 
-// partBySide returns the order of a layer that will be split: kids reached from the start come first, kids reached
-// from the end come last.
+// partitionBySide returns the order for a layer that will be split. Children that are reached from the start come
+// first, and children that are reached from the end come last.
 func (l *level) partBySide(layer []int) []int {
 	party := func(k int) int {
 		p := 0
@@ -316,7 +318,7 @@ func (l *level) partBySide(layer []int) []int {
 	return slices.Concat(parts[:]...)
 }
 
-// total returns the length of a row that contains these kids.
+// rowLength returns the length of a row that contains the given children.
 func (d *drawer) total(l *level, kids []int) int {
 	n := -d.gap.boxGap
 	for _, k := range kids {
@@ -325,7 +327,7 @@ func (d *drawer) total(l *level, kids []int) int {
 	return n
 }
 
-// split divides a layer into rows of similar length.
+// splitLayer divides a layer into rows of similar length, none longer than limit, and appends them to the level.
 func (d *drawer) split(l *level, layer []int, at, limit int) {
 	total := d.total(l, layer)
 	parts := max(1, (total+limit-1)/max(limit, 1))
@@ -345,8 +347,8 @@ func (d *drawer) split(l *level, layer []int, at, limit int) {
 	}
 }
 
-// item returns the item of a kid. The ports of a leaf are spread evenly for now; those of a container are where its
-// nets leave it.
+// newItem returns the item for a child. The ports of a leaf are spread evenly for now. The ports of a container are
+// where its nets leave it.
 func (d *drawer) item(l *level, kid int) item {
 	v := l.kids[kid]
 	it := item{kid: kid, size: d.size[v].across, flex: d.levels[v] == nil}
@@ -398,7 +400,7 @@ func (l *level) reach() {
 	}
 }
 
-// center centres the rows below each other.
+// centerRows centres the rows on each other.
 func (d *drawer) center(l *level) {
 	wide := 0
 	for _, r := range l.rows {
@@ -456,7 +458,7 @@ func (d *drawer) pass(l *level) {
 	l.items = items
 }
 
-// passages returns how often nets pass through rows.
+// countPassages returns how many times nets pass through rows.
 func (l *level) passages() (count int) {
 	for _, s := range l.spans {
 		count += max(s.last-s.first, 0)

@@ -9,7 +9,7 @@ import (
 // Arms are the directions of the lines in a cell.
 type Arms uint8
 
-// The arms.
+// The arms to the north, east, south and west.
 const (
 	ArmN Arms = 1 << iota
 	ArmE
@@ -17,15 +17,15 @@ const (
 	ArmW
 )
 
-// Cell is a cell with a line.
+// Cell is a cell of a picture that contains part of a border or of a wire.
 type Cell struct {
 	X, Y   int
 	Arms   Arms
-	Box    int // index of the box whose border it is, -1 for none
-	Wire   int // index of the wire in it, -1 for none
+	Box    int // the index of the box whose border is in the cell, or -1
+	Wire   int // the index of the wire in the cell, or -1
 	Dashed bool
-	Head   bool // an arrow head that points to Side
-	Both   bool // arrow head of an end that also imports
+	Head   bool // the cell is an arrow head that points to Side
+	Both   bool // the arrow head belongs to an end that also imports
 	Side   Side
 }
 
@@ -101,12 +101,13 @@ func (p *Picture) Cells(view cell.Rect, yield func(Cell)) {
 	}
 }
 
+// painter rasterizes the lines of a picture within a rectangle.
 type painter struct {
 	view cell.Rect
 	dots []dot
 }
 
-// dot is a Cell during painting. The indexes of box and wire start at 1, so that the zero value is blank.
+// paintedCell is a Cell during painting. The indexes of box and wire start at 1, so that the zero value is blank.
 type dot struct {
 	box, wire          int32
 	arms               Arms
@@ -114,6 +115,7 @@ type dot struct {
 	dashed, head, both bool
 }
 
+// cellAt returns the cell at a position of the picture, or nil if the position is outside of the view.
 func (c *painter) at(x, y int) *dot {
 	if !c.view.Contains(x, y) {
 		return nil
@@ -144,7 +146,8 @@ func (c *painter) line(l Line, visit func(*dot, Arms)) {
 	}
 }
 
-// ends returns the arms of a cell in a line: both, or one at the ends of the line.
+// armsAt returns the arms of the cell at a position of the line from first to last. The cells at the ends have one arm,
+// and all others have both.
 func ends(at, first, last int, back, forth Arms) Arms {
 	var a Arms
 	if at > first {
@@ -176,7 +179,7 @@ const (
 	flat    = ArmE | ArmW
 )
 
-// cross adds a wire to a cell. Where two wires cross, the vertical one is visible.
+// addWire adds a wire to a cell. Where two wires cross, the vertical wire is visible.
 func (x *dot) cross(wire int32, a Arms, dashed bool) {
 	if x.wire > 0 && x.wire != wire {
 		if x.arms == upright && a == flat {
@@ -217,7 +220,7 @@ func (e End) Pointing() Side {
 	return (e.Side + 2) % 4
 }
 
-// clearBelow removes the border behind a title.
+// clearBehindTitle removes the border behind the title of a box.
 func (c *painter) clearBelow(b *Box) {
 	for _, t := range b.Texts {
 		if t.Y != b.Y {
@@ -235,11 +238,12 @@ func (c *painter) clearBelow(b *Box) {
 	}
 }
 
-// erase removes the ends of the wires that begin behind a text.
+// erase clears w cells, to remove the ends of wires that begin behind a text.
 func (c *painter) erase(at Point, w int) {
 	c.line(Line{X1: at.X, Y1: at.Y, X2: at.X + w - 1, Y2: at.Y}, func(x *dot, _ Arms) { *x = dot{} })
 }
 
+// clearBorder clears a cell unless it contains a wire.
 func (c *painter) blank(x, y int) {
 	if p := c.at(x, y); p != nil && p.wire == 0 {
 		*p = dot{}
@@ -249,7 +253,7 @@ func (c *painter) blank(x, y int) {
 // Trace returns the cells of a wire between two of its ends, in order.
 func (w *Wire) Trace(from, to End) []Point { return walkBack(w.spread(from.Point), to.Point) }
 
-// spread walks along a wire and returns the predecessor of each cell that is reachable from a cell.
+// predecessors walks along the wire from a cell, and returns the predecessor of each cell that it reaches.
 func (w *Wire) spread(from Point) map[Point]Point {
 	next := map[Point][]Point{}
 	join := func(a, b Point) {
@@ -280,7 +284,7 @@ func (w *Wire) spread(from Point) map[Point]Point {
 	return before
 }
 
-// walkBack returns the path to a cell, or nil if it was not reached.
+// walkBack follows the predecessors from p and returns the path that leads to p, or nil if p was not reached.
 func walkBack(before map[Point]Point, p Point) []Point {
 	if _, reached := before[p]; !reached {
 		return nil
@@ -296,7 +300,8 @@ func walkBack(before map[Point]Point, p Point) []Point {
 	return path
 }
 
-// From returns the cells of the wires between the given boxes and their neighbours.
+// From returns the cells of the wire that connect the boxes for which inside is true with their importers and exporters
+// outside.
 func (w *Wire) From(inside func(box int) bool) []Point {
 	var out []Point
 	for _, a := range w.Ends {

@@ -63,8 +63,8 @@ func (d *drawer) widen(v int, l *level, e *extent) {
 	_, e.across = d.title(v, l, e.across, l.shift)
 }
 
-// title returns the position of the title on the border, between incoming wires, and the width that the box needs for
-// it.
+// titlePosition returns the position of the title on the border, between the incoming wires, and the width that the box
+// needs for the title.
 func (d *drawer) title(v int, l *level, across, shift int) (at, wide int) {
 	need := d.labels[v].lines[0].width() + 2
 	at = 1
@@ -91,7 +91,7 @@ func (d *drawer) title(v int, l *level, across, shift int) (at, wide int) {
 	return at, max(across, at+need+1)
 }
 
-// place converts the layout to a picture.
+// toPicture converts the measured layout to a picture.
 func (d *drawer) place() *Picture {
 	boxes := len(d.t.nodes) - 1
 	d.pic = &Picture{Flow: d.flow, Zoom: d.o.Zoom, byID: make(map[string]int, boxes), Boxes: make([]Box, 0, boxes)}
@@ -121,8 +121,8 @@ func (d *drawer) place() *Picture {
 	return d.pic
 }
 
-// put adds the box of a node. Until the picture is complete, the X and Y of points are positions along and across the
-// flow.
+// addBox adds the box of node v and its contents to the picture. Until the picture is complete, the X and Y of points
+// are positions along and across the flow.
 func (d *drawer) put(v int, at Point, e extent) {
 	n := &d.t.nodes[v]
 	rect := cell.Rect{X: at.Y, Y: at.X, W: e.across, H: e.along}
@@ -157,10 +157,10 @@ func (d *drawer) put(v int, at Point, e extent) {
 	}
 }
 
-// inside draws the contents of a box. Surplus space is after the last row.
+// addContents adds the children and wires inside node v to the picture. Surplus space is left after the last row.
 func (d *drawer) inside(v int, at Point, e extent) {
 	l := d.levels[v]
-	alongs := make([]int, len(l.channels)) // start of each channel
+	alongs := make([]int, len(l.channels)) // the start of each channel
 	x := at.X + l.head
 	for r := range l.rows {
 		alongs[r] = x
@@ -179,7 +179,8 @@ func (d *drawer) inside(v int, at Point, e extent) {
 	w.wire()
 }
 
-// stretch returns the length of a box along the flow: that of its row, so that edges align. Leaves keep their height.
+// stretchedLength returns the length of a box along the flow. A box gets the length of its row, so that the edges
+// align, but leaves keep their height.
 func (d *drawer) stretch(v, row int) int {
 	if d.flow == Down && d.levels[v] == nil {
 		return d.size[v].along
@@ -187,7 +188,7 @@ func (d *drawer) stretch(v, row int) int {
 	return row
 }
 
-// wirer draws the lines of one level.
+// wireDrawer draws the wires of one level.
 type wirer struct {
 	d      *drawer
 	l      *level
@@ -216,8 +217,8 @@ func (w *wirer) wire() {
 	}
 }
 
-// track returns the position along the flow of the run that connects a net with a position in the row before or after
-// channel k.
+// trackPosition returns the position, along the flow, of the run in channel k that connects a net with the position
+// place. That position is in the row after the channel if low is true, and in the row before it otherwise.
 func (w *wirer) track(k, net, place int, low bool) int {
 	c := &w.l.channels[k]
 	for i := len(c.byNet); low && i < len(c.runs); i++ { // the detours
@@ -230,10 +231,12 @@ func (w *wirer) track(k, net, place int, low bool) int {
 	return w.trackOf(k, &c.runs[c.byNet[i]])
 }
 
+// runPosition returns the position of a run of channel k, along the flow.
 func (w *wirer) trackOf(k int, r *run) int {
 	return w.alongs[k] + w.d.gap.lead*min(w.l.channels[k].tracks, 1) + w.d.gap.pitch*max(r.track, 0)
 }
 
+// drawRun draws a run of channel k as a line across the flow. A detour is also connected to the run that it continues.
 func (w *wirer) across(k int, r *run) {
 	if r.track < 0 {
 		return
@@ -278,13 +281,14 @@ func (w *wirer) row(r int) {
 	}
 }
 
+// findMember returns the member of a net for a child, which must belong to the net.
 func (w *wirer) member(net, kid int) member {
 	ms := w.l.nets[net].members
 	i, _ := slices.BinarySearchFunc(ms, kid, func(m member, k int) int { return m.kid - k })
 	return ms[i]
 }
 
-// exit draws the line from a net to the border of the box.
+// drawExit draws the line from net i to the border of the box.
 func (w *wirer) exit(i int) {
 	n := &w.l.nets[i]
 	y := w.at.Y + w.l.exits[i]
@@ -315,7 +319,7 @@ func (w *wirer) exit(i int) {
 	}
 }
 
-// end adds the end of a wire at a kid, if the kid itself is a member of the net.
+// addChildEnd adds the end of a wire at a child, if the child itself is a member of the net.
 func (w *wirer) end(net, kid, x, y int, side Side) {
 	v := w.l.kids[kid]
 	terms := w.d.t.nets[w.l.nets[net].net].terms
@@ -340,7 +344,7 @@ func (w *wirer) add(net int, e End) {
 	wire.Ends = append(wire.Ends, e)
 }
 
-// line adds a segment between two points, unless they are the same.
+// addLine adds a segment between two points to the wire of a net, unless the points are equal.
 func (w *wirer) line(net, x1, y1, x2, y2 int, dashed bool) {
 	if x1 == x2 && y1 == y2 {
 		return

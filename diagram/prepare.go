@@ -12,9 +12,10 @@ type role uint8
 const (
 	imports role = 1 << iota
 	exports
-	needs // imports, and does not work without it
+	needs // the node imports, and does not work without the import
 )
 
+// isPeer reports whether the node both imports and exports.
 func (r role) peer() bool     { return r&imports != 0 && r&exports != 0 }
 func (r role) optional() bool { return r&imports != 0 && r&needs == 0 }
 
@@ -24,28 +25,33 @@ type tree struct {
 	nets  []net
 }
 
+// node is a visible node of the tree.
 type node struct {
 	src    *Node // nil for the root
 	parent int
 	kids   []int
-	at     int // index in the kids of the parent
+	at     int // the index in the children of the parent
 	depth  int
-	self   bool
+	// importsItself is true if the node imports its own exports.
+	self bool
+	// hidden holds the IDs of the contained nodes that are not visible at this zoom level.
 	hidden []string
 }
 
-// net is a set of nodes; some import what the others export.
+// net is a set of nodes that one wire connects. Some of the nodes import what the others export.
 type net struct {
 	labels   []string
 	terms    []term // sorted by node
-	optional bool   // no node depends on it
+	optional bool   // all imports of the net are optional
 }
 
+// terminal is a node of a net, with its roles in that net.
 type term struct {
 	node int
 	role role
 }
 
+// buildTree converts a graph to the tree of the nodes that are visible at a zoom level, with the nets between them.
 func prepare(g Graph, z Zoom) *tree {
 	t := &tree{nodes: append(make([]node, 0, 1+len(g.Nodes)), node{parent: -1, depth: -1})}
 	byID, parent := index(g.Nodes)
@@ -92,12 +98,13 @@ func prepare(g Graph, z Zoom) *tree {
 	return t
 }
 
+// isVisible reports whether node i of the graph is drawn at a zoom level. Duplicates are never drawn.
 func visible(g Graph, i int, parent []int, byID map[string]int, z Zoom) bool {
 	return byID[g.Nodes[i].ID] == i && (z > Machines || parent[i] < 0 || g.Nodes[i].Machine)
 }
 
-// standIn returns, for each node of the graph, the visible node that represents it: itself, or its nearest visible
-// ancestor.
+// visibleRepresentatives returns, for each node of the graph, the visible node that represents it. That is the node
+// itself or its nearest visible ancestor.
 func standIn(parent, at []int) []int {
 	out := make([]int, len(at))
 	for i := range at {
@@ -112,6 +119,7 @@ func standIn(parent, at []int) []int {
 	return out
 }
 
+// setDepths sets the depth of all descendants of node i.
 func (t *tree) deepen(i int) {
 	for _, k := range t.nodes[i].kids {
 		t.nodes[k].depth = t.nodes[i].depth + 1
@@ -119,8 +127,8 @@ func (t *tree) deepen(i int) {
 	}
 }
 
-// index returns the index of each ID and of each node's parent. A parent that is unknown or would form a cycle
-// becomes -1.
+// indexNodes returns the index of each ID and the index of each node's parent. A parent that is unknown or would form a
+// cycle becomes -1.
 func index(nodes []Node) (byID map[string]int, parent []int) {
 	byID = make(map[string]int, len(nodes))
 	for i := range nodes {
@@ -150,14 +158,15 @@ func index(nodes []Node) (byID map[string]int, parent []int) {
 	return byID, parent
 }
 
-// bundle contains the edges with one label.
+// bundle contains the edges that have the same label.
 type bundle struct {
 	label string
 	pairs map[[2]int]role
 	order [][2]int
 }
 
-// connect converts edges to nets.
+// buildNets converts the edges of the graph to nets. treeIndex maps each node of the graph to the visible node that
+// represents it.
 func (t *tree) connect(g Graph, byID map[string]int, at []int) {
 	var bundles []*bundle
 	byKey := map[string]*bundle{}
@@ -214,7 +223,8 @@ func (b *bundle) add(from, to int, optional bool) {
 	b.pairs[pair] = r
 }
 
-// nets returns one net if each importer imports from each exporter, otherwise one net for each exporter.
+// toNets returns a single net if each importer imports from each exporter. Otherwise it returns one net for each
+// exporter.
 func (b *bundle) nets() []net {
 	whole := b.net(b.order)
 	from := 0
@@ -253,6 +263,7 @@ func (b *bundle) nets() []net {
 	return out
 }
 
+// netOf returns the net that connects the given pairs of importer and exporter.
 func (b *bundle) net(pairs [][2]int) net {
 	roles := make(map[int]role, len(pairs))
 	for _, p := range pairs {

@@ -1,7 +1,7 @@
 package diagram
 
-// rank assigns kids to layers, importers before exporters. Cycles are broken at the edges that lead back in the order
-// of a depth-first search.
+// assignLayers assigns children to layers, with importers before exporters. Cycles are broken at the edges that lead
+// back in the order of a depth-first search.
 func (l *level) rank() {
 	r := newRanker(l)
 	r.walk()
@@ -55,7 +55,7 @@ func (l *level) closeGaps() {
 	l.layers = kept
 }
 
-// onlyEnds reports whether all nets of a kid leave the box at its end.
+// allNetsLeaveAtEnd reports whether all nets of a child leave the box at its end.
 func (l *level) onlyEnds(kid int) bool {
 	for _, i := range l.of[kid] {
 		if n := &l.nets[i]; !n.leaves() || n.side != end {
@@ -65,17 +65,18 @@ func (l *level) onlyEnds(kid int) bool {
 	return true
 }
 
-// ranker walks a graph of kids and nets. Vertex k is kid k, vertex len(kids)+i is net i.
+// ranker computes the layers of a level. It works on a graph of children and nets, in which vertex k is child k and
+// vertex len(children)+i is net i.
 type ranker struct {
 	l       *level
-	out     [][]int // edges from kids to nets and from nets to kids
-	reached []bool  // kids that a net leads to
-	bound   []bool  // kids whose layer depends on others
+	out     [][]int // the edges from children to nets and from nets to children
+	reached []bool  // the children that a net leads to
+	bound   []bool  // the children whose layer depends on other children
 	post    []int
 	state   []uint8
-	place   []int // position in the order of the walk
+	place   []int // the position of each vertex in the topological order
 	layer   []int
-	under   []int // first possible layer of the exporters of a net
+	under   []int // the first possible layer for the exporters of each net
 }
 
 func newRanker(l *level) *ranker {
@@ -112,8 +113,8 @@ func newRanker(l *level) *ranker {
 	return r
 }
 
-// sides divides members into importers and exporters. Members with both roles count as importers, unless there are no
-// other exporters.
+// splitByRole divides members into importers and exporters. Members with both roles count as importers, unless there
+// are no other exporters.
 func sides(members []member) (upper, lower []int) {
 	var both []int
 	for _, m := range members {
@@ -137,7 +138,7 @@ func sides(members []member) (upper, lower []int) {
 	return upper, lower
 }
 
-// walk sorts the vertices topologically, except for edges that close a cycle.
+// sortTopologically sorts the vertices topologically, ignoring the edges that close a cycle.
 func (r *ranker) walk() {
 	n := len(r.l.kids)
 	for k := range n {
@@ -155,6 +156,7 @@ func (r *ranker) walk() {
 	}
 }
 
+// visit runs a depth-first search from vertex p and records the vertices in postorder.
 func (r *ranker) visit(p int) {
 	if r.state[p] != 0 {
 		return
@@ -169,9 +171,10 @@ func (r *ranker) visit(p int) {
 	r.post = append(r.post, p)
 }
 
+// isForwardEdge reports whether p comes before q in the topological order.
 func (r *ranker) forward(p, q int) bool { return r.place[p] < r.place[q] }
 
-// relax puts each kid in the layer after the last one that imports from it.
+// placeAfterImporters puts each child in the layer after the last child that imports from it.
 func (r *ranker) relax() {
 	n := len(r.l.kids)
 	for i := len(r.post) - 1; i >= 0; i-- {
@@ -188,7 +191,7 @@ func (r *ranker) relax() {
 	}
 }
 
-// tighten moves kids from which no other imports next to the first layer from which they import.
+// pullTowardsExporters moves each child that nothing imports from next to the first layer from which it imports.
 func (r *ranker) tighten() {
 	n := len(r.l.kids)
 	for k := range n {

@@ -8,22 +8,23 @@ import (
 
 // channel is the space between two rows, in which wires turn.
 type channel struct {
-	size   int // along
+	size   int // the size along the flow
 	tracks int
-	runs   []run // one for each net, then the detours
+	runs   []run // one run for each net, followed by the detours
 	byNet  []int // indexes of the runs without the detours, sorted by net
 }
 
 // run is the part of a net in one channel: a line across the flow, with connections to the rows before and after.
 type run struct {
 	net       int
-	ups, lows []int // positions across the flow at which it connects to the row before, and to the row after
+	ups, lows []int // the positions across the flow at which it connects to the rows before and after
 	lo, hi    int
-	track     int // -1 if it is straight, without a line across
-	detour    int // index+1 of the run that it continues; 0 for none
+	track     int // -1 if the run is straight and needs no line across the flow
+	detour    int // for a detour, the index+1 of the run that it continues; otherwise 0
 }
 
-// leave sets the positions at which nets leave the box. They are relative to the items until enclose adds the margin.
+// placeExits sets the positions at which nets leave the box. They are relative to the items until sizeContainer adds
+// the margin.
 func (d *drawer) leave(v int, l *level) {
 	l.exits = make([]int, len(l.nets))
 	for i := range l.exits {
@@ -58,8 +59,8 @@ func (d *drawer) leave(v int, l *level) {
 	}
 }
 
-// rim returns the mean position at which each net meets the first or the last row. A net that only the box itself
-// belongs to gets a position after the title.
+// preferredExits returns the mean position at which each net meets the first or the last row, depending on side. A net
+// whose only member is the box itself gets a position after the title.
 func (d *drawer) rim(v int, l *level, side Side) []float64 {
 	middle := float64(l.width-1) / 2
 	r := l.rows[0]
@@ -129,7 +130,8 @@ func (d *drawer) route(l *level) {
 	}
 }
 
-// touches calls touch for each position at which a net touches channel k.
+// visitContacts calls touch for each position at which a net touches channel k. low is true for positions in the row
+// after the channel.
 func (l *level) touches(k int, touch func(net, x int, low bool)) {
 	for t := range 2 {
 		r := k - 1 + t
@@ -156,7 +158,7 @@ func (l *level) touches(k int, touch func(net, x int, low bool)) {
 	}
 }
 
-// room returns the size of a channel.
+// channelSize returns the size of a channel along the flow. atBorder is true for the first and the last channel.
 func (d *drawer) room(c *channel, rim bool) int {
 	switch {
 	case c.tracks > 0:
@@ -193,7 +195,8 @@ func (c *channel) assign(reserved func(int) bool) {
 	}
 }
 
-// pack puts each run in the first track after those of the earlier runs that overlap it.
+// packTracks puts each run in the first track after the tracks of the earlier runs that it overlaps. bent holds the
+// indexes of the runs that need a track.
 func (c *channel) pack(bent []int) {
 	type step struct{ from, tracks int } // how many tracks are used from a position to the next step
 	skyline := []step{{from: math.MinInt}}
@@ -213,8 +216,8 @@ func (c *channel) pack(bent []int) {
 	}
 }
 
-// detours resolves overlaps that no order of tracks avoids. A run that would continue on top of another one at the
-// same position continues beside it, and returns in a later track.
+// addDetours resolves the overlaps that no order of tracks avoids, and returns the indexes of the added runs. A run
+// that would continue on top of another run at the same position continues beside it, and returns in a later track.
 func (c *channel) detours(bent []int, reserved func(int) bool) (more []int) {
 	if len(bent) < 2 {
 		return nil
@@ -272,7 +275,7 @@ func (p *positions) add(x int) {
 	(*p)[x/64] |= 1 << (x % 64)
 }
 
-// free returns the nearest free position.
+// nearestFree returns the position closest to x, other than x itself, that is not taken.
 func free(taken func(int) bool, x int) int {
 	for n := 1; ; n++ {
 		if !taken(x + n) {
@@ -284,10 +287,10 @@ func free(taken func(int) bool, x int) int {
 	}
 }
 
-// many is the number of runs above which they are ordered by their direction only, not by comparing pairs.
+// maxComparedRuns is the number of runs above which runs are ordered by their direction only, not by comparing pairs.
 const many = 96
 
-// order sorts the runs greedily: it repeatedly takes the run with the lowest cost of being before the remaining ones.
+// orderRuns sorts the runs greedily. It repeatedly takes the run that is cheapest to put before the remaining runs.
 func (c *channel) order(bent []int) {
 	if len(bent) > many {
 		keys := make([]keyed, len(bent))
@@ -337,10 +340,10 @@ func (c *channel) order(bent []int) {
 	copy(bent, out)
 }
 
-// covered is the cost of two overlapping lines. It is higher than that of any number of crossings.
+// overlapCost is the cost of two overlapping lines. It is higher than the cost of any number of crossings.
 const covered = 1000
 
-// before returns the cost of putting a before b: the crossings and overlaps.
+// costOfOrder returns the cost of the crossings and overlaps that result from putting a before b.
 func before(a, b *run) int {
 	if a.lo > b.hi || b.lo > a.hi {
 		return 0

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// settle moves items across the flow to straighten wires, and keeps their order.
+// straighten moves items across the flow to straighten the wires. The items keep their order.
 func (d *drawer) settle(l *level) {
 	if len(d.beside[0]) < len(l.nets) {
 		d.beside = [2][]touching{make([]touching, len(l.nets)), make([]touching, len(l.nets))}
@@ -46,7 +46,7 @@ func (d *drawer) repack(l *level) {
 	}
 }
 
-// distance returns the distance between the starts of an item and the next one in its row.
+// minDistance returns the minimum distance between the starts of item i and the next item in its row.
 func (d *drawer) distance(l *level, i int) int {
 	gap := d.gap.boxGap
 	if l.items[i].kid < 0 || l.items[i+1].kid < 0 {
@@ -55,7 +55,7 @@ func (d *drawer) distance(l *level, i int) int {
 	return l.items[i].size + gap
 }
 
-// origin moves all items so that the first one is at 0, and sets the width. Rows without wires start at 0.
+// shiftToOrigin moves all items so that the first item is at 0, and sets the width. Rows without wires start at 0.
 func (l *level) origin() {
 	minimum := math.MaxInt
 	for _, r := range l.rows {
@@ -78,7 +78,7 @@ func (l *level) origin() {
 	}
 }
 
-// free reports whether a row has no wires and none pass through it.
+// isWireFree reports whether a row has no wires and no wire passes through it.
 func (l *level) free(r row) bool { return r.layer == len(l.layers) && !l.passed(r) }
 
 // passed reports whether wires pass through a row.
@@ -86,16 +86,17 @@ func (l *level) passed(r row) bool {
 	return slices.ContainsFunc(l.items[r.first:r.last], func(it item) bool { return it.kid < 0 })
 }
 
+// straightener moves the items and ports of one level to straighten its wires.
 type settler struct {
 	d      *drawer
 	l      *level
-	beside [2][]touching // by side of the row and index of the net
+	beside [2][]touching // indexed by the side of the row, then by the net
 }
 
-// touching describes where a net touches the channel on one side of a row.
+// contact describes where a net touches the channel on one side of a row.
 type touching struct {
-	sum    int // of the positions in the adjacent row
-	n, own int // number of positions in the adjacent row; in the row itself
+	sum    int // the sum of the positions in the adjacent row
+	n, own int // the number of positions in the adjacent row and in the row itself
 }
 
 // straight reports whether the net can cross the channel without a bend.
@@ -103,7 +104,7 @@ func (t touching) straight() bool { return t.n == 1 && t.own == 1 }
 
 func (t touching) mean() float64 { return float64(t.sum) / float64(t.n) }
 
-// computeNeighbours computes beside for the nets of a row.
+// computeContacts fills s.contacts for the nets of row r.
 func (s *settler) computeNeighbours(r int) {
 	for t := range 2 {
 		for i := s.l.rows[r].first; i < s.l.rows[r].last; i++ {
@@ -131,8 +132,8 @@ func (s *settler) computeNeighbours(r int) {
 	}
 }
 
-// follow moves the items of a row towards the items they are connected with: before the row (side 0), after it (1) or
-// on both sides (2).
+// alignRow moves the items of row r towards the items that they are connected with. It considers the items before the
+// row (side 0), after it (side 1) or on both sides (side 2).
 func (s *settler) follow(r, side int) {
 	s.computeNeighbours(r)
 	row := s.l.rows[r]
@@ -192,7 +193,8 @@ type fitter struct {
 	length  int // the sum of the distances
 }
 
-// block is a number of positions at their minimum distances, with the sums of their weights and weighted wishes.
+// block is a group of positions that are at their minimum distances. It holds the sum of their weights, the weighted
+// sum of their wanted positions, and their number.
 type block struct {
 	w, wy float64
 	n     int
@@ -211,7 +213,7 @@ func (f *fitter) add(want, weight float64, distance int) {
 	f.length += distance
 }
 
-// positions returns the result and empties the fitter. The next add overwrites the result.
+// takePositions returns the fitted positions and resets the fitter. The next call of add overwrites the returned slice.
 func (f *fitter) positions() []int {
 	out := f.offsets
 	i := 0
@@ -230,7 +232,7 @@ func (f *fitter) positions() []int {
 	return out
 }
 
-// bend moves the ports of leaves along their borders to straighten wires.
+// alignPorts moves the ports of the leaves in row r along their borders to straighten the wires.
 func (s *settler) bend(r, side int) {
 	s.computeNeighbours(r)
 	row := s.l.rows[r]
@@ -242,6 +244,7 @@ func (s *settler) bend(r, side int) {
 	}
 }
 
+// alignItemPorts moves the ports on one side of an item as close as possible to their preferred offsets.
 func (s *settler) bendItem(it *item, ps []port, side int) {
 	wanted := func(p port) float64 { return s.towards(it, p, side) }
 	slices.SortStableFunc(ps, func(a, b port) int { return compare(wanted(a), wanted(b)) })
@@ -272,7 +275,8 @@ func (s *settler) bendItem(it *item, ps []port, side int) {
 	}
 }
 
-// towards returns the preferred position of a port on its item: opposite its only partner, or near the middle.
+// preferredOffset returns the preferred position of a port on its item. It is opposite the only partner of the port, or
+// else near the middle.
 func (s *settler) towards(it *item, p port, side int) float64 {
 	middle := float64(it.size-1) / 2
 

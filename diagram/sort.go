@@ -2,8 +2,8 @@ package diagram
 
 import "slices"
 
-// The limits for ordering layers: passes over all layers, passes of comparisons of neighbours within one layer, and
-// the number of pairs of wires above which two boxes are not compared.
+// The limits for ordering layers. maxSweeps limits the passes over all layers, and maxSwapRounds the passes that
+// compare neighbours within one layer. Two boxes are not compared if they have more than maxWirePairs pairs of wires.
 const (
 	sweeps  = 6
 	rounds  = 24
@@ -48,7 +48,8 @@ func (l *level) sort(known func(node int) (float64, bool)) {
 	}
 }
 
-// recall sorts known kids in their previous order. New ones stay behind the kid that preceded them.
+// restoreOrder sorts the children that were in the previous picture into their previous order, and reports whether
+// there were any. A new child stays behind the child that preceded it.
 func (l *level) recall(layer []int, known func(int) (float64, bool)) bool {
 	keys := make([]keyed, 0, len(layer))
 	last := -1.0
@@ -74,7 +75,7 @@ type keyed struct {
 	index, value int
 }
 
-// sortInto writes values to a list in the order of their keys. Those with equal keys keep their order.
+// sortInto writes values to list in the order of their keys. Values with equal keys keep their order.
 func sortInto(list []int, keys []keyed) {
 	slices.SortFunc(keys, func(a, b keyed) int {
 		if a.key == b.key {
@@ -98,7 +99,8 @@ func compare(a, b float64) int {
 	return 0
 }
 
-// number sets positions between 0 and 1, so that layers of different lengths can be compared.
+// updatePositions gives the children of a layer positions between 0 and 1, so that layers of different lengths can be
+// compared.
 func (l *level) number(layer []int) {
 	for i, k := range layer {
 		at := (float64(i) + 0.5) / float64(len(layer))
@@ -109,7 +111,7 @@ func (l *level) number(layer []int) {
 	}
 }
 
-// gather sorts a layer by the mean position of the kids that each kid is connected with.
+// sortByBarycenter sorts a layer by the mean position of the children that each child is connected with.
 func (l *level) gather(layer []int) {
 	keys := make([]keyed, 0, len(layer))
 	for _, k := range layer {
@@ -134,8 +136,9 @@ func (l *level) gather(layer []int) {
 	l.number(layer)
 }
 
-// sumWithout returns the sum of the positions of the members of a net, except for one. A small net is added up anew,
-// because its means are often equal to others, and the rounding errors of a running sum would decide their order.
+// sumWithout returns the sum of the positions of the members of a net, except for one child. The sum of a small net is
+// recomputed, because its means often equal other means, and the rounding errors of a running sum would decide their
+// order.
 func (l *level) sumWithout(n *lnet, kid int) (sum float64) {
 	const small = 32
 	if len(n.members) > small {
@@ -151,7 +154,8 @@ func (l *level) sumWithout(n *lnet, kid int) (sum float64) {
 	return sum
 }
 
-// mean returns the mean position of the members of a net, except for one.
+// meanWithout returns the mean position of the members of a net, except for one child. It returns false if nothing else
+// pulls on that child.
 func (l *level) mean(net, without int) (float64, bool) {
 	n := &l.nets[net]
 	sum := l.sumWithout(n, without)
@@ -168,8 +172,8 @@ func (l *level) mean(net, without int) (float64, bool) {
 	return sum / float64(count), true
 }
 
-// exchange swaps neighbours as long as this reduces the number of crossings. It reports whether it changed anything.
-// means is a buffer, by kid, for the mean position of each of its nets.
+// swapNeighbours swaps adjacent children as long as this reduces the number of crossings, and reports whether it
+// changed anything. means is a buffer for the mean position of each net of each child.
 func (l *level) exchange(layer []int, means [][]float64) bool {
 	for _, k := range layer {
 		means[k] = means[k][:0]

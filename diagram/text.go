@@ -8,10 +8,10 @@ import (
 
 // Charset contains the characters for lines.
 type Charset struct {
-	Light, Heavy, Dashed [16]string // by arms
-	Head                 [4]string  // by side
-	Both                 [4]string  // heads of ends that also import
-	Self                 string     // of boxes that import their own exports
+	Light, Heavy, Dashed [16]string // indexed by Arms
+	Head                 [4]string  // arrow heads, indexed by Side
+	Both                 [4]string  // arrow heads of ends that also import
+	Self                 string     // the symbol for boxes that import their own exports
 }
 
 // Unicode uses box drawing characters.
@@ -69,7 +69,7 @@ func (c *Charset) Glyph(x Cell, heavy bool) string {
 	return c.Light[x.Arms]
 }
 
-// Text returns a picture as text, without states.
+// Text returns the picture as text, without state glyphs.
 func (p *Picture) Text(c *Charset) string {
 	g := cell.New(p.W, p.H)
 	p.Cells(cell.Rect{W: p.W, H: p.H}, func(x Cell) { g.Put(x.X, x.Y, c.Glyph(x, false), cell.Style{}) })
@@ -90,8 +90,8 @@ func (p *Picture) Text(c *Charset) string {
 	return strings.TrimRight(g.Plain(), "\n") + "\n"
 }
 
-// SelfAt returns the position of the symbol for a box that imports its own exports: on the border, if there is no
-// wire.
+// SelfAt returns the position on the top border of the symbol that marks a box as importing its own exports. It returns
+// false if the box does not import them, or is too narrow for the symbol.
 func (b *Box) SelfAt() (Point, bool) {
 	return Point{b.X + b.W - 2, b.Y}, b.Self && b.W > 4
 }

@@ -28,6 +28,7 @@ func DOT(w io.Writer, g diagram.Graph, o Options) error {
 	return err
 }
 
+// dotWriter builds a DOT document.
 type dot struct {
 	b     strings.Builder
 	g     diagram.Graph
@@ -35,6 +36,7 @@ type dot struct {
 	holds map[string]bool
 }
 
+// writeNodes writes the children of parent and, recursively, their contents.
 func (d *dot) nodes(parent string, depth int) {
 	indent := strings.Repeat("\t", depth)
 	for _, n := range d.g.Nodes {
@@ -86,10 +88,11 @@ func (d *dot) edge(e diagram.Edge) {
 	d.b.WriteString(";\n")
 }
 
-// inside reports whether a box is inside another one. Graphviz cannot clip an edge at a cluster that contains both
-// ends.
+// isInside reports whether the box id is inside the box outer. Graphviz cannot clip an edge at a cluster that contains
+// both of its ends.
 func (d *dot) inside(id, outer string) bool { return within(d.g, id, outer) }
 
+// isWithin reports whether the node id is the node outer or one of its descendants.
 func within(g diagram.Graph, id, outer string) bool {
 	parent := map[string]string{}
 	for _, n := range g.Nodes {
@@ -108,6 +111,7 @@ func within(g diagram.Graph, id, outer string) bool {
 // quote returns a DOT string. Only quotation marks and backslashes have to be escaped.
 func quote(s string) string { return `"` + escape(s) + `"` }
 
+// escapeDOT escapes s for a DOT string. Control characters become spaces, and invalid UTF-8 becomes "?".
 func escape(s string) string {
 	s = strings.ToValidUTF8(s, "?")
 	s = strings.Map(func(r rune) rune {
@@ -120,7 +124,7 @@ func escape(s string) string {
 	return strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(s)
 }
 
-// lines returns a label: a single line is centred, several are left-aligned.
+// dotLabel returns the DOT label for lines of text. A single line is centred, and several lines are left-aligned.
 func lines(list []string) string {
 	if len(list) == 1 {
 		return quote(list[0])

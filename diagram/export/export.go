@@ -22,7 +22,7 @@ type Options struct {
 	Overview bool
 }
 
-// Writer writes a document.
+// Writer writes a graph as a document in one format.
 type Writer func(w io.Writer, g diagram.Graph, o Options) error
 
 // Formats returns the names of the formats.
@@ -59,7 +59,7 @@ func Find(format string) (Writer, error) {
 	return nil, i18n.Errorf("unknown format %q: use one of %s", format, strings.Join(Formats(), ", "))
 }
 
-// layout returns the picture of a document, with the requested width and any height.
+// layout lays out a graph for a document, with the requested width and an unlimited height.
 func layout(g diagram.Graph, o Options) *diagram.Picture {
 	width := o.Width
 	if width <= 0 {
@@ -104,7 +104,7 @@ func Text(w io.Writer, g diagram.Graph, o Options) error {
 	return err
 }
 
-// direction returns where the arrows lead, as DOT and Mermaid write it.
+// direction returns the direction of the arrows in the notation of DOT and Mermaid.
 func (o Options) direction() string {
 	if o.Overview {
 		return "TB"
@@ -120,8 +120,9 @@ func (o Options) title() string {
 	return o.Title
 }
 
-// shown returns the graph as it is visible at a zoom, for formats with their own layout: hidden boxes are removed,
-// and their edges lead to the container.
+// visibleGraph returns the graph as it is visible at the zoom level of o, for formats that have their own layout.
+// Hidden boxes are removed, and their edges lead to their container. The second result is the set of the IDs of the
+// boxes that contain other boxes.
 func shown(g diagram.Graph, o Options) (diagram.Graph, map[string]bool) {
 	if o.Overview {
 		return g, nil
@@ -174,7 +175,7 @@ func shown(g diagram.Graph, o Options) (diagram.Graph, map[string]bool) {
 	return out, holds
 }
 
-// caption returns the lines of text in a box.
+// captionLines returns the lines of text in the box of a node.
 func caption(n diagram.Node, z diagram.Zoom) []string {
 	lines := []string{n.Name}
 	for _, b := range n.Badges {

@@ -27,6 +27,7 @@ func Mermaid(w io.Writer, g diagram.Graph, o Options) error {
 	return err
 }
 
+// mermaidWriter builds a Mermaid document.
 type mermaid struct {
 	b     strings.Builder
 	g     diagram.Graph
@@ -35,6 +36,7 @@ type mermaid struct {
 	id    map[string]string
 }
 
+// writeNodes writes the children of parent and, recursively, their contents.
 func (m *mermaid) nodes(parent string, depth int) {
 	indent := strings.Repeat("    ", depth)
 	for _, n := range m.g.Nodes {
@@ -80,7 +82,7 @@ func (m *mermaid) edge(e diagram.Edge) {
 	fmt.Fprintf(&m.b, "    %s %s %s\n", m.id[e.From], arrow, m.id[e.To])
 }
 
-// entities returns a text for Mermaid in which all characters that may have a special meaning are numeric entities.
+// escapeMermaid replaces all characters that may have a special meaning in Mermaid with numeric entities.
 func entities(s string) string {
 	var b strings.Builder
 	for _, r := range strings.ToValidUTF8(s, "?") {
@@ -98,7 +100,7 @@ func entities(s string) string {
 	return b.String()
 }
 
-// yaml returns a quoted string for the front matter.
+// quoteYAML quotes a string for the YAML front matter.
 func yaml(s string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f || r == 0x85 || r == 0x2028 || r == 0x2029 || r == 0xfeff {

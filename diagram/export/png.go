@@ -37,7 +37,7 @@ var (
 	}
 )
 
-// fonts are the regular and the bold font.
+// loadFonts returns the regular and the bold font. It parses them only once.
 var fonts = sync.OnceValues(func() ([2]*opentype.Font, error) {
 	plain, err := opentype.Parse(gomono.TTF)
 	if err != nil {
@@ -90,7 +90,7 @@ func PNG(w io.Writer, g diagram.Graph, o Options) error {
 	return nil
 }
 
-// raster paints in the coordinates of the SVG.
+// canvas is an image that is painted in the coordinates of the SVG.
 type raster struct {
 	img         *image.RGBA
 	plain, bold font.Face

@@ -15,11 +15,11 @@ const (
 	cellW, cellH = 8, 18
 	margin       = 12
 	headline     = 28
-	noteLine     = 13 // the baseline in a cell
+	noteLine     = 13 // the offset of the text baseline in a cell
 	jointRadius  = 3
 )
 
-// style is the style sheet: dark on light, with enough contrast for reading and printing.
+// styleSheet is the CSS of the image. It is dark on light, with enough contrast for reading and printing.
 const style = `
 text { font: 13px ui-monospace, "DejaVu Sans Mono", Menlo, Consolas, monospace; fill: #1f2933; white-space: pre; }
 .headline { font: bold 15px system-ui, "DejaVu Sans", sans-serif; }
@@ -38,8 +38,8 @@ text { font: 13px ui-monospace, "DejaVu Sans Mono", Menlo, Consolas, monospace; 
 .self { fill: #2b6cb0; }
 `
 
-// SVG writes the picture as an image with a light background. IDs are made from those of the graph, so that a change of
-// the graph is a small change of the document.
+// SVG writes the picture as an image with a light background. Element IDs are derived from the IDs in the graph, so
+// that a small change of the graph is a small change of the document.
 func SVG(w io.Writer, g diagram.Graph, o Options) error {
 	g.Nodes = slices.Clone(g.Nodes)
 	p := layout(g, o)
@@ -94,13 +94,14 @@ func describe(g diagram.Graph, p *diagram.Picture) string {
 	return strings.TrimSpace(text)
 }
 
+// svgWriter builds the elements of an SVG document.
 type drawing struct {
 	out   *bytes.Buffer
 	p     *diagram.Picture
 	names map[string]string
 }
 
-// put writes markup. Texts of users must be escaped with xmlText.
+// printf writes markup. The caller must escape user text with escapeXML.
 func (d *drawing) put(format string, args ...any) { fmt.Fprintf(d.out, format, args...) }
 
 // tag writes an element that has an ID and contains only text.
@@ -112,7 +113,7 @@ func (d *drawing) text(x, y int, class, s string) {
 	d.put("<text x=\"%d\" y=\"%d\" class=%q>%s</text>\n", x, y, class, xmlText(s))
 }
 
-// boxes writes containers before their contents, so that inner boxes are on top.
+// writeBoxes writes all boxes. Containers come before their contents, so that inner boxes are drawn on top.
 func (d *drawing) boxes() {
 	for i := range d.p.Boxes {
 		b := &d.p.Boxes[i]
@@ -146,7 +147,7 @@ func (d *drawing) boxes() {
 	}
 }
 
-// wire writes a net with its arrow heads.
+// writeWire writes a wire with its arrow heads.
 func (d *drawing) wire(w *diagram.Wire) {
 	d.put("<g class=\"wire\">\n")
 	d.put("<title>%s</title>\n", xmlText(strings.Join(w.Labels, ", ")))
@@ -196,7 +197,7 @@ func (d *drawing) head(e diagram.End) {
 // The length of an arrow head and half of its width, in pixels.
 const headLong, headHalf = 8, 4
 
-// comesFrom returns the direction from the tip of an arrow head to its base, as one step.
+// arrowBaseDirection returns the direction from the tip of an arrow head to its base, as a unit vector.
 func comesFrom(e diagram.End) (dx, dy int) {
 	side := e.Side
 	if e.Inside {
@@ -215,7 +216,7 @@ func comesFrom(e diagram.End) (dx, dy int) {
 	return 1, 0
 }
 
-// px and py return the middle of a cell in pixels.
+// centerX and centerY return the centre of a cell in pixels.
 func px(x int) int { return x*cellW + cellW/2 }
 func py(y int) int { return y*cellH + cellH/2 }
 

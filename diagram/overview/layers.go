@@ -10,17 +10,17 @@ import (
 	"github.com/roboconf/workbench/internal/cell"
 )
 
-// layers is a layered drawing after Sugiyama, in which wires take the place of edges.
+// layeredLayout is a layered drawing in the style of Sugiyama, in which wires take the place of edges.
 type layers struct {
 	style
 	d     *dag
 	nets  []net
-	items []*item // by node; nil for a loose one
+	items []*item // the item of each node; nil for a node without edges
 	rows  [][]*item
 	width int
 }
 
-// net is a wire: there is an edge between each of its tops and each of its bottoms.
+// net is one wire. The graph has an edge between each of its top items and each of its bottom items.
 type net struct {
 	tops, bottoms     []*item
 	optional, upwards bool
@@ -34,11 +34,11 @@ type item struct {
 	x, y    int
 	w, h    int
 	room    int    // the width including labels
-	in, out []*pin // at its top, at its bottom
+	in, out []*pin // the pins at the top and at the bottom of the item
 	near    [2][]*item
 }
 
-// The indexes of item.near.
+// The indexes of item.neighbours.
 const above, beneath = 0, 1
 
 // pin is where a net meets an item.
@@ -49,7 +49,7 @@ type pin struct {
 	x     int
 }
 
-// width returns the columns that a pin needs, of which one is spare.
+// width returns the number of columns that a pin needs, including one spare column.
 func (p *pin) width() int {
 	if p.label == "" {
 		return 2
@@ -107,7 +107,7 @@ func (l *layers) minHeight() int {
 	return 2*len(l.rows) - 1
 }
 
-// bundle makes one net of the edges whose bottoms have the same tops.
+// bundleEdges merges edges into nets. Edges share a net if their bottom nodes have the same top nodes.
 func (l *layers) bundle() {
 	known := map[string]int{}
 	for _, n := range l.d.order {
@@ -143,7 +143,7 @@ func (l *layers) bundle() {
 	}
 }
 
-// measure widens a box for its pins. A single label may reach beyond it.
+// widenForPins widens a box so that its pins fit. A single label may extend beyond the box.
 func (l *layers) measure(it *item) {
 	pins := 0
 	for _, p := range it.in {
@@ -162,7 +162,8 @@ func (l *layers) measure(it *item) {
 	}
 }
 
-// rank puts each box into the highest layer that it can have, then lowers those that nothing needs.
+// assignLayers puts each box into the highest possible layer. It then moves the boxes without incoming wires down
+// towards the boxes that they lead to.
 func (l *layers) rank(width int) {
 	used := make([]int, len(l.d.order)+1)
 	first := 0
@@ -212,10 +213,10 @@ func (l *layers) rank(width int) {
 	}
 }
 
-// passWidth is the room for a wire that passes a layer: a blank, its column and a spare one.
+// passageWidth is the width of a wire that passes through a layer: a blank column, the wire and a spare column.
 const passWidth = 3
 
-// pass adds an item for each layer that a net passes, and finds the neighbours of all items.
+// addPassages adds an item for each layer that a net passes through, and finds the neighbours of all items.
 func (l *layers) pass() {
 	byLayer := func(a, b *item) int { return a.layer - b.layer }
 	for k, n := range l.nets {
@@ -240,7 +241,7 @@ func (l *layers) pass() {
 	}
 }
 
-// centre returns the mean column of some items; usual if there are none.
+// meanColumn returns the mean of the middle columns of items, or fallback if there are no items.
 func centre(items []*item, usual int) int {
 	if len(items) == 0 {
 		return usual
@@ -281,7 +282,8 @@ func (l *layers) arrange(width int) {
 	}
 }
 
-// sweep places one layer after the other by the neighbours on one side.
+// sweep positions the layers one after the other, moving each item towards its neighbours on one side. If reorder is
+// true, the order within a layer may change.
 func (l *layers) sweep(side, width int, reorder bool) {
 	request := func(it *item) int { return centre(it.near[side], it.middle()) }
 	for k := range l.rows {
@@ -295,6 +297,8 @@ func (l *layers) sweep(side, width int, reorder bool) {
 	}
 }
 
+// placeRow positions the items of a row without overlap, each as close as possible to the column that middle returns
+// for it.
 func (l *layers) place(row []*item, width int, middle func(*item) int) {
 	spans := make([]span, len(row))
 	for i, it := range row {
@@ -303,9 +307,10 @@ func (l *layers) place(row []*item, width int, middle func(*item) int) {
 	spread(spans, 0, width+l.gap)
 }
 
+// countCrossings returns the number of pairs of edges that cross between adjacent layers.
 func (l *layers) crossings() (n int) {
 	for _, row := range l.rows {
-		var ends []int // of the edges so far, sorted
+		var ends []int // the sorted lower ends of the edges seen so far
 		for _, a := range row {
 			for _, b := range a.near[beneath] {
 				at, _ := slices.BinarySearch(ends, b.x+1)
@@ -322,14 +327,14 @@ func (l *layers) crossings() (n int) {
 	return n
 }
 
-// span is an interval that is to be placed.
+// span is an interval that spread positions. The result is written to *at.
 type span struct {
 	at           *int
 	preferred, w int
 }
 
-// spread places intervals in their order between two bounds, as near to their wishes as they can be without overlap.
-// It pools adjacent violators.
+// spread positions intervals in their order between two bounds, as close to their preferred positions as is possible
+// without overlap. It uses the pool adjacent violators algorithm.
 func spread(spans []span, low, high int) {
 	type pool struct{ sum, n int }
 	var pools []pool

@@ -1,7 +1,7 @@
 // Package overview lays out a graph without nesting so that it fits a window.
 //
-// It tries layers of framed boxes, then layers of boxes of one row, and at last stairs, which need one row for each
-// node whatever the edges are. Edges share a wire only if each of its importers needs each of its exporters.
+// It tries layers of framed boxes, then layers of one-row boxes, and finally a staircase, which needs one row for each
+// node whatever the edges are. Edges share a wire only if each importer on the wire needs each exporter on it.
 package overview
 
 import (
@@ -15,10 +15,10 @@ import (
 // style is one way to draw layers.
 type style struct {
 	framed bool
-	gap    int  // columns between boxes
-	label  int  // greatest width of a label
-	text   int  // greatest width of the text of a box
-	wrap   bool // boxes for which a layer has no room go to the next
+	gap    int  // the number of columns between boxes
+	label  int  // the maximum width of a label
+	text   int  // the maximum width of the text of a box
+	wrap   bool // boxes that do not fit into their layer move to the next layer
 }
 
 // styles are tried in this order.
@@ -31,10 +31,12 @@ var styles = []style{
 	{false, 1, 12, 30, true},
 }
 
-// maxLayered is the number of connected nodes above which layers are neither readable in a window nor quick.
+// maxLayeredNodes is the number of connected nodes above which a layered drawing is too large for a window and too slow
+// to compute.
 const maxLayered = 48
 
-// Layout returns the most generous picture that fits a window, or the smallest one. Edges of unboxed nodes are omitted.
+// Layout returns the most spacious picture that fits a window, or the most compact picture if none fits. Edges of
+// unboxed nodes are omitted.
 func Layout(g diagram.Graph, w, h int) *diagram.Picture {
 	d := prepare(g)
 	for _, s := range styles {
@@ -52,8 +54,8 @@ func Layout(g diagram.Graph, w, h int) *diagram.Picture {
 	return stairs(d, w)
 }
 
-// Framed returns a picture of framed boxes with any height, as needed where wires are no characters. It exceeds the
-// width only if it must.
+// Framed returns a picture of framed boxes with unlimited height, for formats that do not draw wires as characters. The
+// picture exceeds the width only if it must.
 func Framed(g diagram.Graph, w int) *diagram.Picture {
 	d := prepare(g)
 	for _, s := range styles {
@@ -70,9 +72,9 @@ func Framed(g diagram.Graph, w int) *diagram.Picture {
 // dag is a graph whose edges all lead down.
 type dag struct {
 	nodes    []diagram.Node
-	up, down [][]edge // by node
-	order    []int    // the nodes with edges, each after those above it
-	loose    []int    // the others
+	up, down [][]edge // the edges above and below each node
+	order    []int    // the nodes with edges, in topological order
+	loose    []int    // the nodes without edges
 }
 
 type edge struct {
@@ -80,13 +82,15 @@ type edge struct {
 	meaning
 }
 
-// meaning is what the edges of one arrow head have in common.
+// edgeAttrs are the attributes that the edges of one arrow head have in common.
 type meaning struct {
 	label    string
 	optional bool
-	upwards  bool // the bottom needs the top
+	upwards  bool // the bottom node needs the top node
 }
 
+// newDAG converts a graph to a DAG. It drops duplicate nodes, duplicate edges, self-references and edges that are not
+// drawn.
 func prepare(g diagram.Graph) *dag {
 	d := &dag{}
 	index := map[string]int{}
@@ -116,7 +120,8 @@ func prepare(g diagram.Graph) *dag {
 	return d
 }
 
-// breakCycles takes the edges, and turns those that lead back to an ancestor in a depth-first search.
+// breakCycles stores the edges in the DAG. It reverses each edge that leads back to an ancestor in a depth-first
+// search.
 func (d *dag) breakCycles(needs [][]edge) {
 	d.up = make([][]edge, len(needs))
 
@@ -147,7 +152,7 @@ func (d *dag) breakCycles(needs [][]edge) {
 	}
 }
 
-// sort orders the nodes so that each follows the last one above it as soon as it can.
+// sortTopologically orders the nodes so that each node comes as soon as possible after the last node above it.
 func (d *dag) sort() {
 	reached := make([]int, len(d.nodes))
 	var visit func(n int)
@@ -175,7 +180,8 @@ func (d *dag) sort() {
 // caption is the name of a node, followed by its badges.
 type caption []diagram.Badge
 
-// captionOf shortens the longest texts of a node until they fit a width, or would mean nothing.
+// captionOf returns the caption of a node. It shortens the longest texts until the caption fits the width w, or until
+// they would become unrecognizable.
 func captionOf(n diagram.Node, w int) caption {
 	const minimum = 5
 	whole := append(caption{{Kind: diagram.Name, Text: n.Name}}, n.Badges...)
@@ -191,7 +197,7 @@ func captionOf(n diagram.Node, w int) caption {
 	return c
 }
 
-// shorten removes the middle of a text, since names often differ only at their ends.
+// elideMiddle shortens a text to w cells by removing its middle, because names often differ only at their ends.
 func shorten(text string, w int) string {
 	if cell.Width(text) <= w {
 		return text

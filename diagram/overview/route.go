@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/internal/cell"
 )
 
-// draw returns the picture for a window, which it may exceed.
+// draw returns the picture for a window of w by h cells. The picture may be larger than the window.
 func (l *layers) draw(w, h int) *diagram.Picture {
 	const slack = 16 // columns that may be spent on straight wires
 	l.arrange(max(l.width, min(w, l.width+slack)))
@@ -47,7 +47,7 @@ func (l *layers) draw(w, h int) *diagram.Picture {
 	return &s.Picture
 }
 
-// centreAbove moves the layers to the middle of a width, or to the left edge if they are wider.
+// centerInWidth centres the layers in a width, or moves them to the left edge if they are wider.
 func (l *layers) centreAbove(width int) {
 	all := slices.Concat(l.rows...)
 	if len(all) == 0 {
@@ -66,7 +66,7 @@ func (l *layers) centreAbove(width int) {
 	}
 }
 
-// fillGaps draws loose nodes at the right end of layers, and returns those for which there was no room.
+// fillGaps draws nodes without edges at the right end of layers, and returns the nodes for which there was no room.
 func (l *layers) fillGaps(s *sheet, width int) (rest []int) {
 	for _, node := range l.d.loose {
 		it := newItem(l.d, node, l.style, width)
@@ -93,7 +93,7 @@ func (l *layers) fillGaps(s *sheet, width int) (rest []int) {
 	return rest
 }
 
-// channel is the rows between two layers.
+// channel is the space between two layers, in which the wires run.
 type channel struct {
 	*layers
 	buses  []*bus
@@ -101,13 +101,14 @@ type channel struct {
 	bottom int // the first row of the lower layer
 }
 
-// bus is the part of a net in a channel: one horizontal line, with a vertical one to each pin.
+// bus is the part of a net in a channel: one horizontal line, with a vertical line to each pin.
 type bus struct {
 	net            int
 	tops, bottoms  []*pin
 	left, right, y int
 }
 
+// route positions the pins and buses between the layers upper and lower. The channel starts at row y.
 func (c *channel) plan(upper, lower []*item, y int) {
 	c.byNet = map[int]*bus{}
 	for _, it := range upper {
@@ -146,7 +147,8 @@ func inLayer(items []*item, layer int) []*item {
 	return slices.DeleteFunc(slices.Clone(items), func(it *item) bool { return it.layer != layer })
 }
 
-// leave places the pins at the bottom of a box: in its middle, unless that makes a wire bend or cross.
+// placeOutPins positions the pins at the bottom of a box. They are in its middle, unless that would make a wire bend or
+// cross another wire.
 func (c *channel) leave(it *item) {
 	if it.node < 0 {
 		return
@@ -168,7 +170,8 @@ func (c *channel) leave(it *item) {
 	spreadPins(spans, it.x+margin, it.x+it.w-margin+1)
 }
 
-// enter places the pins at the top of an item, straight below those of their nets if these are near.
+// placeInPins positions the pins at the top of an item. Each pin goes straight below a top pin of its net if one is
+// near.
 func (c *channel) enter(it *item) {
 	spans := make([]span, len(it.in))
 	for i, p := range it.in {
@@ -188,6 +191,7 @@ func (c *channel) enter(it *item) {
 	}
 }
 
+// spreadPins sorts pins by their preferred positions, and positions them between low and high without overlap.
 func spreadPins(spans []span, low, high int) {
 	slices.SortStableFunc(spans, func(a, b span) int { return a.preferred - b.preferred })
 	for i := range spans {
@@ -196,10 +200,11 @@ func spreadPins(spans []span, low, high int) {
 	spread(spans, low, high)
 }
 
-// stack gives each bus a row from y on, and returns the first free one. A bus must be below those that come down in
-// the column of one of its bottom pins. Where that is circular, such a pin takes its spare column.
+// assignRows gives each bus a row, starting at y, and returns the first free row. A bus must be below any bus that
+// comes down in the column of one of its bottom pins. If these constraints form a cycle, the pin moves to its spare
+// column.
 func (c *channel) stack(y int) (free int) {
-	descends := map[int]*bus{} // by column; only those without a row
+	descends := map[int]*bus{} // the bus that comes down in each column, as long as it has no row
 	for _, b := range c.buses {
 		b.measure()
 		for _, p := range b.tops {
@@ -244,6 +249,7 @@ func (c *channel) stack(y int) (free int) {
 	return free
 }
 
+// updateExtent sets the left and right ends of the bus from its pins.
 func (b *bus) measure() {
 	b.left = b.tops[0].x
 	b.right = b.tops[0].x
@@ -253,7 +259,7 @@ func (b *bus) measure() {
 	}
 }
 
-// byCrossings returns the buses, first those that cross the fewest wires if they are above the others.
+// busesByCrossings returns the buses, starting with those that cross the fewest wires when they are above the others.
 func (c *channel) byCrossings() []*bus {
 	cost := map[*bus]int{}
 	for _, a := range c.buses {
@@ -268,7 +274,7 @@ func (c *channel) byCrossings() []*bus {
 	return slices.SortedStableFunc(slices.Values(c.buses), func(a, b *bus) int { return cmp.Compare(cost[a], cost[b]) })
 }
 
-// spans counts the pins in the columns of a bus.
+// countPinsInRange returns how many of the pins lie in the columns that the bus covers.
 func (b *bus) spans(pins []*pin) (n int) {
 	for _, p := range pins {
 		if b.left <= p.x && p.x <= b.right {
@@ -278,12 +284,13 @@ func (b *bus) spans(pins []*pin) (n int) {
 	return n
 }
 
+// drawOn draws the buses of the channel, with their labels, ends and joints.
 func (c *channel) drawOn(s *sheet) {
 	for _, b := range c.buses {
 		n := c.nets[b.net]
 		arms := map[int]int{}
 
-		if b.left == b.right { // one segment, since a crossing at the end of one would look like a joint
+		if b.left == b.right { // draw one segment, because a crossing at the end of a segment would look like a joint
 			b.y = c.bottom
 		}
 
@@ -313,7 +320,7 @@ func (c *channel) drawOn(s *sheet) {
 	}
 }
 
-// attach ends a wire at a pin. Without a border, an arrow head is one row outside of the box.
+// attach ends a wire at a pin. If boxes have no border, the arrow head is one row outside of the box.
 func (c *channel) attach(s *sheet, p *pin, end diagram.End, outwards int) {
 	if end.Exports && !c.framed {
 		end.Y += outwards

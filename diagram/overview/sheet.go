@@ -7,13 +7,13 @@ import (
 	"github.com/roboconf/workbench/internal/cell"
 )
 
-// sheet is a picture that is being drawn.
+// canvas is a picture that is being drawn.
 type sheet struct {
 	diagram.Picture
 	d *dag
 }
 
-// size returns the least size of a node.
+// minSize returns the minimum size of a node.
 func (s style) size(n diagram.Node, c caption) (w, h int) {
 	switch {
 	case n.Shape != diagram.Boxed:
@@ -24,10 +24,10 @@ func (s style) size(n diagram.Node, c caption) (w, h int) {
 	return c.width() + 2, 1
 }
 
-// isSign reports whether a badge is drawn on the frame, so that nothing moves when it comes or goes.
+// isSign reports whether a badge is drawn on the frame, where it can appear or disappear without moving anything.
 func isSign(b diagram.Badge) bool { return b.Kind == diagram.Sign }
 
-// put draws a node with its caption in the middle. A single row has brackets if there is room for them.
+// addNode draws a node with its caption in the middle. A one-row box gets brackets if there is room for them.
 func (s *sheet) put(node int, c caption, r cell.Rect) {
 	n := s.d.nodes[node]
 	at := diagram.Point{X: r.X + (r.W-c.width())/2, Y: r.Y + r.H/2}
@@ -57,11 +57,13 @@ func (s *sheet) put(node int, c caption, r cell.Rect) {
 	s.cover(r.X+r.W, r.Y+r.H)
 }
 
+// growTo enlarges the picture to at least w by h cells.
 func (s *sheet) cover(w, h int) {
 	s.W = max(s.W, w)
 	s.H = max(s.H, h)
 }
 
+// addNote adds a text outside of the boxes, unless the text is empty. end is the end of the wire that the text labels.
 func (s *sheet) note(at diagram.Point, text string, end diagram.Point) {
 	if text != "" {
 		s.Notes = append(s.Notes, diagram.Note{Point: at, Text: text, End: end})
@@ -69,7 +71,7 @@ func (s *sheet) note(at diagram.Point, text string, end diagram.Point) {
 	}
 }
 
-// line adds a segment, which goes right or down.
+// addLine adds a segment to a wire. The segment must go right or down, and is ignored if it is empty.
 func (s *sheet) line(wire int, l diagram.Line) {
 	if l.X1 < l.X2 || l.Y1 < l.Y2 {
 		s.Wires[wire].Lines = append(s.Wires[wire].Lines, l)
@@ -77,7 +79,7 @@ func (s *sheet) line(wire int, l diagram.Line) {
 	}
 }
 
-// end attaches a wire to a node that was drawn.
+// addEnd attaches a wire to a node that has been drawn, and adds label to the labels of the wire.
 func (s *sheet) end(wire, node int, e diagram.End, label string) {
 	w := &s.Wires[wire]
 	if box, ok := s.Find(s.d.nodes[node].ID); ok {
@@ -90,13 +92,13 @@ func (s *sheet) end(wire, node int, e diagram.End, label string) {
 	}
 }
 
-// row is nodes without edges, side by side.
+// row is a line of nodes that have no edges.
 type row struct {
 	items []*item
 	w, h  int
 }
 
-// rowsOf distributes nodes to rows of a width. Each shape begins a new row.
+// wrapIntoRows distributes nodes over rows of the given width. Each change of shape starts a new row.
 func rowsOf(d *dag, nodes []int, st style, width int) (rows []row) {
 	for k, node := range nodes {
 		n := d.nodes[node]
@@ -127,7 +129,7 @@ func sizeOf(rows []row) (w, h int) {
 	return w, h
 }
 
-// below draws rows under the picture, in the middle of a width.
+// appendRows draws rows below the picture, centred in the given width.
 func (s *sheet) below(rows []row, width int) {
 	for _, r := range rows {
 		y := s.H

@@ -8,8 +8,8 @@ import (
 	"github.com/roboconf/workbench/internal/cell"
 )
 
-// stairs draws one row for each node, like a tree. One wire descends from its name, and branches in the rows of the
-// nodes that it needs. The branch points back if such a node needs it.
+// layoutStairs draws one row for each node, like a tree. A wire descends from the name of a node, and branches off in
+// the rows of the nodes that it needs. A branch points backwards if the lower node needs the upper node.
 //
 //	web
 //	│  worker
@@ -30,7 +30,7 @@ func stairs(d *dag, width int) *diagram.Picture {
 	for y, n := range d.order {
 		c := captionOf(d.nodes[n], width-at[n].X)
 		x := at[n].X
-		if c.width() > width-x { // it is scrolled anyway
+		if c.width() > width-x { // the picture has to be scrolled anyway
 			c = captionOf(d.nodes[n], textRoom)
 		}
 
@@ -61,7 +61,8 @@ func stairs(d *dag, width int) *diagram.Picture {
 
 func leadsUp(e edge) bool { return e.upwards }
 
-// steps returns the position of each node, right of all wires in its row, and the row in which its own wire ends.
+// stairPositions returns the position of each node, which is to the right of all wires in its row, and the row in which
+// the wire of each node ends.
 func steps(d *dag, step int) (at []diagram.Point, last []int) {
 	at = make([]diagram.Point, len(d.nodes))
 	last = make([]int, len(d.nodes))
@@ -83,8 +84,8 @@ func steps(d *dag, step int) (at []diagram.Point, last []int) {
 	return at, last
 }
 
-// branches connects a node with the wires above it, and returns their labels. They share one arrow head at the tip,
-// unless one of them points back.
+// addBranches connects node n with the wires of the nodes above it, and returns the labels of these edges. The branches
+// share one arrow head at tip, unless one of them points backwards.
 func (s *sheet) branches(n int, at []diagram.Point, tip diagram.Point) (labels []string) {
 	edges := s.d.up[n]
 	mixed := slices.ContainsFunc(edges, leadsUp)

@@ -18,6 +18,7 @@ func Instances(app *model.Application) diagram.Graph {
 	return instancesOf(app, false, i18n.Text.String)
 }
 
+// instancesOf builds the graph for Instances. If bare is true, the nodes do not list their imports and exports.
 func instancesOf(app *model.Application, bare bool, translate translator) diagram.Graph {
 	var g diagram.Graph
 	for path, i := range model.Walk(app.Instances) {
@@ -46,7 +47,7 @@ func instancesOf(app *model.Application, bare bool, translate translator) diagra
 	return g
 }
 
-// count returns the summary of a container: the number of instances in it.
+// summaryOf returns the summary of a container, which tells the number of instances in it at any depth.
 func count(list []*model.Instance) i18n.Text {
 	n := 0
 	for range model.Walk(list) {
@@ -94,7 +95,7 @@ func typesOf(types *model.Graph, translate translator) diagram.Graph {
 	return g
 }
 
-// homes returns the container in which each component is drawn.
+// containersOf returns the name of the container in which each component is drawn.
 func homes(types *model.Graph) map[string]string {
 	home := map[string]string{}
 	for _, c := range types.Components() {
@@ -105,7 +106,8 @@ func homes(types *model.Graph) map[string]string {
 	return home
 }
 
-// homeOf returns the first possible container that does not extend another possible one.
+// chooseContainer returns the first possible container of c that does not extend another possible container, or "" if c
+// has none.
 func homeOf(types *model.Graph, c *model.Component, home map[string]string) string {
 	possible := slices.DeleteFunc(types.Ancestors(c), func(a *model.Component) bool {
 		return within(home, a.Name, c.Name)
@@ -123,7 +125,7 @@ func homeOf(types *model.Graph, c *model.Component, home map[string]string) stri
 	return ""
 }
 
-// within reports whether a component is another one, or is drawn inside it.
+// isWithin reports whether the component name is the component other or is drawn inside it.
 func within(home map[string]string, name, other string) bool {
 	for ; name != ""; name = home[name] {
 		if name == other {
@@ -133,7 +135,7 @@ func within(home map[string]string, name, other string) bool {
 	return false
 }
 
-// kinds returns what a component extends, and where else it can be deployed.
+// hierarchyLines returns the lines that say what a component extends and where else it can be deployed.
 func kinds(types *model.Graph, c *model.Component, home string, translate translator) []string {
 	var out, also []string
 	if c.Extends.Name != "" {
@@ -153,7 +155,7 @@ func kinds(types *model.Graph, c *model.Component, home string, translate transl
 	return out
 }
 
-// needs returns the imports, one line for each prefix.
+// importLines describes the imports of a component, with one line for each prefix.
 func needs(g *model.Graph, c *model.Component, translate translator) []string {
 	type need struct {
 		names     []string
@@ -191,7 +193,8 @@ func needs(g *model.Graph, c *model.Component, translate translator) []string {
 	return out
 }
 
-// gives returns the exports, one line for each prefix. The prefix of the component itself is omitted.
+// exportLines describes the exports of a component, with one line for each prefix. The prefix of the component itself
+// is omitted.
 func gives(own string, exports []model.Variable, translate translator) []string {
 	byPrefix := map[string][]string{}
 	var order []string
@@ -219,14 +222,15 @@ func gives(own string, exports []model.Variable, translate translator) []string 
 	return out
 }
 
-// Present is an instance of a run.
+// Present is an instance that exists in a running application.
 type Present struct {
 	Path, Component string
-	For             string // its property "for", which counts if the text lacks the instance
+	For             string // the property "for" of the instance; it is used if the files do not declare the instance
 	Tag             string // see diagram.Node
 }
 
-// Merge returns the instances of a run, parents first, followed by new instances of the text.
+// Merge returns the tree of the running instances, followed by the instances that only the files declare. In present,
+// parents must come before their children.
 func Merge(present []Present, text []*model.Instance) []*model.Instance {
 	root := &model.Instance{}
 	at := map[string]*model.Instance{"": root}
@@ -266,10 +270,11 @@ func Merge(present []Present, text []*model.Instance) []*model.Instance {
 
 // Key contains everything that determines a graph: equal keys produce equal graphs.
 type Key struct {
-	App     *model.Application
+	App *model.Application
+	// Types selects the graph of the components instead of the graph of the instances.
 	Types   bool
-	Bare    bool      // instances without their imports and exports, for a picture without details
-	Present []Present // the instances of a run; nil for those of the files
+	Bare    bool      // omits the imports and exports of instances, for a picture without details
+	Present []Present // the running instances; nil to show the instances that the files declare
 }
 
 // Equal reports whether two keys produce the same graph.
@@ -278,7 +283,7 @@ func (k Key) Equal(o Key) bool {
 	return same && k.Types == o.Types && k.Bare == o.Bare && slices.Equal(k.Present, o.Present)
 }
 
-// translator finishes a text in the language of the user.
+// translator renders a text in the language of the user.
 type translator = func(i18n.Text) string
 
 // Graph returns the graph in English.

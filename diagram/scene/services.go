@@ -25,19 +25,20 @@ const MaxStates = 5
 // guessMark ends the label of a line that no import confirms.
 const guessMark = " (?)"
 
-// Folded is an application with one node for each service, whose name is its ID. Empty machines have one for each
-// component, with the path of the first.
+// Folded is an application with one node for each service. The ID of such a node is the name of the service. Empty
+// machines share one node for each component, whose ID is the path of the first machine.
 type Folded struct {
-	Graph    diagram.Graph // for package overview
+	Graph    diagram.Graph // the input for package overview
 	Services *services.Map
-	Copies   map[string][]services.Copy // by ID
-	// NodeOf has the ID for each path. A machine counts for its first service.
+	Copies   map[string][]services.Copy // the replicas of each node, by ID
+	// NodeOf maps each instance path to the ID of its node. A machine belongs to the node of its first service.
 	NodeOf map[string]string
 
 	app *model.Application
 }
 
-// Shows reports whether the services look the same in an application that is alike, whose values may differ.
+// Shows reports whether f is still valid for app, which has the same structure as the folded application but may have
+// different values.
 func (f *Folded) Shows(app *model.Application) bool {
 	if app == f.app {
 		return true
@@ -58,7 +59,7 @@ func (f *Folded) Shows(app *model.Application) bool {
 	return maps.Equal(f.app.Traits, app.Traits)
 }
 
-// Fold returns the services of the files and of the run.
+// Fold groups the declared and the running instances into services, and returns their graph.
 func (k Key) Fold(translate translator) *Folded {
 	app := *k.App
 	if len(k.Present) > 0 {
@@ -106,6 +107,7 @@ func importsItself(g *model.Graph, component string) bool {
 		slices.ContainsFunc(bind.Needs(g, c), func(n bind.Need) bool { return bind.Publishes(g, c, n.Prefix) })
 }
 
+// addEmptyMachines adds one node for each component that has machines without services.
 func (f *Folded) addIdle(find model.Finder, translate translator) {
 	var order []string
 	machines := map[string][]services.Copy{}
@@ -135,6 +137,7 @@ func (f *Folded) addIdle(find model.Finder, translate translator) {
 	}
 }
 
+// addNode adds a node and maps the paths of its replicas to it. A count above 1 is shown as a badge.
 func (f *Folded) add(n diagram.Node, count int, copies []services.Copy) {
 	if count > 1 {
 		n.Badges = slices.Insert(n.Badges, 0, diagram.Badge{Kind: diagram.Kind, Text: fmt.Sprintf("×%d", count)})
@@ -155,7 +158,8 @@ func (f *Folded) add(n diagram.Node, count int, copies []services.Copy) {
 	}
 }
 
-// connect adds the edges. Those of jobs are not drawn, so a service also gets one to what it needs only through a job.
+// addEdges adds the edges between the services. The edges of jobs are not drawn, so a service also gets a direct edge
+// to each service that it needs only through a job.
 func (f *Folded) connect(g *model.Graph, find model.Finder, translate translator) {
 	byName := map[string]services.Service{}
 	needs := map[string][]services.Dependency{}
@@ -199,8 +203,9 @@ func (f *Folded) connect(g *model.Graph, find model.Finder, translate translator
 	}
 }
 
-// label returns what is imported. In place of a prefix that would repeat the name of the box, it has the port of the
-// exporter, its kind, or its first variable. That it has an address says nothing.
+// edgeLabel returns the label for a dependency, which normally lists the imported prefixes. A prefix that would repeat
+// the name of the box is replaced by the port of the exporter, its kind, or its first variable. The variable "ip" is
+// never shown, because it tells the user nothing.
 func label(g *model.Graph, find model.Finder, d services.Dependency, to services.Service, translate translator) string {
 	others := slices.DeleteFunc(slices.Clone(d.Prefixes), func(p string) bool { return p == to.Component })
 	i := find(to.Copies[0].Path)
@@ -227,8 +232,8 @@ func label(g *model.Graph, find model.Finder, d services.Dependency, to services
 	return cmp.Or(first, to.Component)
 }
 
-// addVisitors leads the visitors to the entries, except those behind another one, such as a backend with a published
-// port. A guess hides no entry.
+// addVisitors adds the visitors node with an edge to each entry service. It skips entries that are behind another
+// entry, such as a backend with a published port. A guessed dependency does not hide an entry.
 func (f *Folded) addVisitors(translate translator) {
 	needs := map[string][]string{}
 	behind := map[string]bool{}
@@ -272,7 +277,8 @@ func (f *Folded) addVisitors(translate translator) {
 	}
 }
 
-// WithStates returns the graph with room for the states of the copies, after their number.
+// WithStates returns a copy of the graph in which each node has room for the state glyphs of its replicas, after the
+// replica count.
 func (f *Folded) WithStates() diagram.Graph {
 	g := diagram.Graph{Nodes: slices.Clone(f.Graph.Nodes), Edges: f.Graph.Edges}
 	for i := range g.Nodes {
