@@ -25,53 +25,53 @@ type Step struct {
 // chain is the shortest path over imports and containment. A path without optional imports is preferred to a shorter
 // path with them. A box also depends on the nodes that its contents depend on. Independent nodes have no chain.
 func (g Graph) Chains(from string) map[string][]Step {
-	byID, parent := index(g.Nodes)
+	byID, parent := indexNodes(g.Nodes)
 	first, known := byID[from]
 	if !known {
 		return nil
 	}
 
-	s := search{
-		g:      g,
-		parent: parent,
-		out:    make([][]int, len(g.Nodes)),
-		byID:   byID,
-		inner:  []int{first},
-		chains: map[string][]Step{},
+	s := chainSearch{
+		graph:    g,
+		parent:   parent,
+		outEdges: make([][]int, len(g.Nodes)),
+		byID:     byID,
+		subtree:  []int{first},
+		chains:   map[string][]Step{},
 	}
 
 	for k, e := range g.Edges {
 		if i, ok := byID[e.From]; ok && e.From != e.To {
-			s.out[i] = append(s.out[i], k)
+			s.outEdges[i] = append(s.outEdges[i], k)
 		}
 	}
 
 	for i := range g.Nodes {
-		if i != first && byID[g.Nodes[i].ID] == i && s.within(i, first) {
-			s.inner = append(s.inner, i)
+		if i != first && byID[g.Nodes[i].ID] == i && s.isWithin(i, first) {
+			s.subtree = append(s.subtree, i)
 		}
 	}
 
 	for _, optional := range []bool{false, true} {
-		s.walk(s.inner[:1], optional)
-		s.walk(s.inner, optional)
+		s.findChains(s.subtree[:1], optional)
+		s.findChains(s.subtree, optional)
 	}
 
 	return s.chains
 }
 
 // chainSearch finds the shortest dependency chains that start at one node.
-type search struct {
-	g      Graph
-	byID   map[string]int
-	parent []int
-	out    [][]int // the indexes of the outgoing edges of each node
-	inner  []int   // the start node, followed by all nodes inside it
-	chains map[string][]Step
+type chainSearch struct {
+	graph    Graph
+	byID     map[string]int
+	parent   []int
+	outEdges [][]int // the indexes of the outgoing edges of each node
+	subtree  []int   // the start node, followed by all nodes inside it
+	chains   map[string][]Step
 }
 
 // isWithin reports whether node i is the node outer or one of its descendants.
-func (s *search) within(i, outer int) bool {
+func (s *chainSearch) isWithin(i, outer int) bool {
 	for ; i >= 0; i = s.parent[i] {
 		if i == outer {
 			return true
@@ -82,14 +82,14 @@ func (s *search) within(i, outer int) bool {
 
 // findChains runs a breadth-first search from the start nodes, and stores a chain for each reached node that has none
 // yet. Optional imports are followed only if followOptional is true.
-func (s *search) walk(starts []int, optional bool) {
-	came := make([]Step, len(s.g.Nodes))
-	seen := make([]bool, len(s.g.Nodes))
-	first := s.g.Nodes[starts[0]].ID
+func (s *chainSearch) findChains(starts []int, followOptional bool) {
+	reachedBy := make([]Step, len(s.graph.Nodes))
+	seen := make([]bool, len(s.graph.Nodes))
+	first := s.graph.Nodes[starts[0]].ID
 	for k, i := range starts {
 		seen[i] = true
 		if k > 0 {
-			came[i] = Step{From: first, To: s.g.Nodes[i].ID, Link: Holds}
+			reachedBy[i] = Step{From: first, To: s.graph.Nodes[i].ID, Link: Holds}
 		}
 	}
 
@@ -100,41 +100,41 @@ func (s *search) walk(starts []int, optional bool) {
 		}
 
 		seen[i] = true
-		came[i] = step
+		reachedBy[i] = step
 		todo = append(todo, i)
 
 		if s.chains[step.To] == nil {
-			s.chains[step.To] = s.back(came, i)
+			s.chains[step.To] = s.pathTo(reachedBy, i)
 		}
 	}
 
 	for ; len(todo) > 0; todo = todo[1:] {
 		at := todo[0]
-		for _, k := range s.out[at] {
-			e := s.g.Edges[k]
-			if i, ok := s.byID[e.To]; ok && (optional || !e.Optional) {
+		for _, k := range s.outEdges[at] {
+			e := s.graph.Edges[k]
+			if i, ok := s.byID[e.To]; ok && (followOptional || !e.Optional) {
 				reach(i, Step{
 					From:     e.From,
 					To:       e.To,
 					Link:     Imports,
 					Label:    e.Label,
 					Optional: e.Optional,
-					Others:   s.others(at, e),
+					Others:   s.countAlternatives(at, e),
 				})
 			}
 		}
 
 		if up := s.parent[at]; up >= 0 {
-			reach(up, Step{From: s.g.Nodes[at].ID, To: s.g.Nodes[up].ID, Link: Stands})
+			reach(up, Step{From: s.graph.Nodes[at].ID, To: s.graph.Nodes[up].ID, Link: Stands})
 		}
 	}
 }
 
 // countAlternatives returns the number of edges of the node importer that have the label of e but another target.
-func (s *search) others(at int, e Edge) int {
+func (s *chainSearch) countAlternatives(importer int, e Edge) int {
 	n := 0
-	for _, k := range s.out[at] {
-		if o := s.g.Edges[k]; o.Label == e.Label && o.To != e.To {
+	for _, k := range s.outEdges[importer] {
+		if o := s.graph.Edges[k]; o.Label == e.Label && o.To != e.To {
 			n++
 		}
 	}
@@ -142,9 +142,9 @@ func (s *search) others(at int, e Edge) int {
 }
 
 // pathTo returns the steps that lead to a node, in order. reachedBy holds the step by which each node was reached.
-func (s *search) back(came []Step, to int) (steps []Step) {
-	for i := to; came[i] != (Step{}); i = s.byID[came[i].From] {
-		steps = append(steps, came[i])
+func (s *chainSearch) pathTo(reachedBy []Step, to int) (steps []Step) {
+	for i := to; reachedBy[i] != (Step{}); i = s.byID[reachedBy[i].From] {
+		steps = append(steps, reachedBy[i])
 	}
 	slices.Reverse(steps)
 	return steps

@@ -192,56 +192,56 @@ type End struct {
 
 // Layout computes a picture. prev is an earlier picture of a similar graph, or nil; existing boxes keep their order.
 func Layout(g Graph, o Options, prev *Picture) *Picture {
-	o = o.normal()
-	t := prepare(g, o.Zoom)
+	o = o.withDefaults()
+	t := buildTree(g, o.Zoom)
 
-	better := fresh
-	if follows(prev, o) {
-		better = turned
+	better := newPictureFactor
+	if replacesPrevious(prev, o) {
+		better = shownPictureFactor
 	}
 
-	levels := t.levels()
+	levels := t.buildLevels()
 	labels := make([]label, len(t.nodes))
-	t.arrange(levels, t.remember(prev, o.Zoom))
+	t.arrange(levels, t.previousOrder(prev, o.Zoom))
 	for i := range t.nodes {
 		labels[i] = labelOf(&t.nodes[i], o.Zoom, o.Width)
 	}
 
-	var best *drawer
-	for _, f := range candidates(o, prev) {
+	var best *layouter
+	for _, f := range candidateFlows(o, prev) {
 		if best != nil {
-			if best.score()*better <= 1 {
+			if best.fitPenalty()*better <= 1 {
 				break // no score is below 1
 			}
 			levels = copyLevels(levels)
 		}
 
-		d := &drawer{t: t, levels: levels, labels: labels, flow: f, gap: spacings[f], o: o}
-		d.size = make([]extent, len(t.nodes))
-		d.measure(0)
+		lo := &layouter{tree: t, levels: levels, labels: labels, flow: f, gap: spacings[f], opts: o}
+		lo.sizes = make([]extent, len(t.nodes))
+		lo.measure(0)
 
-		if best == nil || d.score() < best.score()*better {
-			best = d
+		if best == nil || lo.fitPenalty() < best.fitPenalty()*better {
+			best = lo
 		}
 	}
 
-	return best.place()
+	return best.toPicture()
 }
 
 // newPictureFactor and shownPictureFactor say how much better the second flow must score than the first to be chosen.
 // The first factor applies to a new picture, the second to a picture that the user already sees. They prevent the flow
 // from changing for a small improvement.
 const (
-	fresh  = 0.85
-	turned = 0.5
+	newPictureFactor   = 0.85
+	shownPictureFactor = 0.5
 )
 
 // replacesPrevious reports whether the new picture replaces prev, which must have boxes and the same zoom level.
-func follows(prev *Picture, o Options) bool {
+func replacesPrevious(prev *Picture, o Options) bool {
 	return prev != nil && prev.Zoom == o.Zoom && len(prev.Boxes) > 0
 }
 
-func (o Options) normal() Options {
+func (o Options) withDefaults() Options {
 	if o.Width <= 0 {
 		o.Width = 80
 	}
@@ -253,7 +253,7 @@ func (o Options) normal() Options {
 }
 
 // candidateFlows returns the flows to try, starting with the preferred flow.
-func candidates(o Options, prev *Picture) []Flow {
+func candidateFlows(o Options, prev *Picture) []Flow {
 	if o.Flow == Down || o.Flow == Right {
 		return []Flow{o.Flow}
 	}
@@ -263,7 +263,7 @@ func candidates(o Options, prev *Picture) []Flow {
 		first = Right
 	}
 
-	if follows(prev, o) {
+	if replacesPrevious(prev, o) {
 		first = prev.Flow
 	}
 
@@ -276,10 +276,10 @@ func candidates(o Options, prev *Picture) []Flow {
 
 // fitPenalty rates how badly the picture fits the window. It is 1 if the picture is completely visible. Horizontal
 // scrolling counts more than vertical scrolling.
-func (d *drawer) score() float64 {
-	size := d.point(d.size[0].along, d.size[0].across)
-	s := max(1, float64(size.Y)/float64(d.o.Height))
-	if over := float64(size.X) / float64(d.o.Width); over > 1 {
+func (lo *layouter) fitPenalty() float64 {
+	size := lo.screenPoint(lo.sizes[0].along, lo.sizes[0].across)
+	s := max(1, float64(size.Y)/float64(lo.opts.Height))
+	if over := float64(size.X) / float64(lo.opts.Width); over > 1 {
 		s *= over * over
 	}
 

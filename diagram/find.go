@@ -48,7 +48,7 @@ func (p *Picture) Next(from int, side Side) int {
 			continue
 		}
 
-		if c, ok := p.step(from, i, side); ok && (best < 0 || c < cost) {
+		if c, ok := p.moveCost(from, i, side); ok && (best < 0 || c < cost) {
 			best = i
 			cost = c
 		}
@@ -59,7 +59,7 @@ func (p *Picture) Next(from int, side Side) int {
 
 // moveCost returns the cost of moving the selection from one box to another, and whether the target lies in the
 // direction side.
-func (p *Picture) step(from, to int, side Side) (cost int, ok bool) {
+func (p *Picture) moveCost(from, to int, side Side) (cost int, ok bool) {
 	a := &p.Boxes[from]
 	b := &p.Boxes[to]
 	depth := max(a.Depth-b.Depth, b.Depth-a.Depth)
@@ -69,7 +69,7 @@ func (p *Picture) step(from, to int, side Side) (cost int, ok bool) {
 		if side == North {
 			way = -way
 		}
-		return 2*way + 4*apart(a.X, a.W, b.X, b.W) + depth, way > 0
+		return 2*way + 4*intervalGap(a.X, a.W, b.X, b.W) + depth, way > 0
 
 	default:
 		if p.Holds(from, to) || p.Holds(to, from) {
@@ -82,12 +82,12 @@ func (p *Picture) step(from, to int, side Side) (cost int, ok bool) {
 		}
 
 		rows := max(a.Texts[0].Y-b.Texts[0].Y, b.Texts[0].Y-a.Texts[0].Y)
-		return way + 6*apart(a.Y, a.H, b.Y, b.H) + 3*depth + rows, way >= 0
+		return way + 6*intervalGap(a.Y, a.H, b.Y, b.H) + 3*depth + rows, way >= 0
 	}
 }
 
 // intervalGap returns the distance between two intervals, each given by its start and length. It is 0 if they overlap.
-func apart(a, n, b, m int) int { return max(b-a-n, a-b-m, 0) }
+func intervalGap(a, n, b, m int) int { return max(b-a-n, a-b-m, 0) }
 
 // Holds reports whether the box outer is the box inner or contains it.
 func (p *Picture) Holds(outer, inner int) bool {

@@ -2,7 +2,7 @@ package diagram
 
 // Keep returns the subgraph of the nodes for which want is true, together with the boxes around them.
 func (g Graph) Keep(want func(Node) bool) Graph {
-	byID, parent := index(g.Nodes)
+	byID, parent := indexNodes(g.Nodes)
 	kept := make([]bool, len(g.Nodes))
 	for i := range g.Nodes {
 		if byID[g.Nodes[i].ID] != i || !want(g.Nodes[i]) {
@@ -34,7 +34,7 @@ func (g Graph) Keep(want func(Node) bool) Graph {
 
 // Around returns the subgraph of a node, its contents, its importers and its exporters.
 func (g Graph) Around(id string) Graph {
-	byID, parent := index(g.Nodes)
+	byID, parent := indexNodes(g.Nodes)
 	center, ok := byID[id]
 	if !ok {
 		return g

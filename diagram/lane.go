@@ -10,14 +10,14 @@ type lane struct {
 // A level is crowded if its passages outnumber its boxes by more than maxExtraPassages. In a crowded level, a net gets
 // a lane if it passes more than maxRowsWithoutLane rows.
 const (
-	crowded = 1000
-	short   = 1
+	maxExtraPassages   = 1000
+	maxRowsWithoutLane = 1
 )
 
-// divert replaces the passages of long nets by lanes, if the level is crowded. Nets share a lane if they have no
+// assignLanes replaces the passages of long nets by lanes, if the level is crowded. Nets share a lane if they have no
 // channel in common.
-func (l *level) divert() {
-	if l.passages() <= crowded+len(l.items) {
+func (l *level) assignLanes() {
+	if l.countPassages() <= maxExtraPassages+len(l.items) {
 		return
 	}
 
@@ -27,7 +27,7 @@ func (l *level) divert() {
 	starting := make([][]int, len(l.rows)+1)
 	ending := make([][]int, len(l.rows)+1)
 	for i, s := range l.spans {
-		if s.last-s.first > short {
+		if s.last-s.first > maxRowsWithoutLane {
 			starting[s.first] = append(starting[s.first], i)
 		}
 	}
@@ -60,10 +60,10 @@ func (l *level) laneOf(net int) (at int, ok bool) {
 }
 
 // isOnLane reports whether a lane runs at a position across the flow.
-func (l *level) onLane(at int) bool { return at > l.width && at <= l.width+l.laneCount }
+func (l *level) isOnLane(at int) bool { return at > l.width && at <= l.width+l.laneCount }
 
 // visitLaneContacts calls touch for each position at which a net of channel k connects to its lane.
-func (l *level) touchLanes(k int, touch func(net, x int, low bool)) {
+func (l *level) visitLaneContacts(k int, touch func(net, x int, low bool)) {
 	for i := range l.channels[k].runs {
 		net := l.channels[k].runs[i].net
 		at, ok := l.laneOf(net)
@@ -76,12 +76,13 @@ func (l *level) touchLanes(k int, touch func(net, x int, low bool)) {
 	}
 }
 
-// lanes draws each lane as one line.
-func (w *wirer) lanes() {
-	for net, n := range w.l.lanes {
-		if at, ok := w.l.laneOf(net); ok {
-			y := w.at.Y + w.l.shift + at
-			w.line(net, w.track(n.first, net, at, true), y, w.track(n.last, net, at, false), y, false)
+// drawLanes draws each lane as one line.
+func (w *wireDrawer) drawLanes() {
+	for net, n := range w.level.lanes {
+		if at, ok := w.level.laneOf(net); ok {
+			y := w.origin.Y + w.level.marginAcross + at
+			w.addLine(net, w.trackPosition(n.first, net, at, true),
+				y, w.trackPosition(n.last, net, at, false), y, false)
 		}
 	}
 }

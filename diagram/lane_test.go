@@ -51,7 +51,7 @@ func TestLawsWithLanes(t *testing.T) {
 	for seed := range uint64(2) {
 		g := longWires(rand.New(rand.NewPCG(seed, 1)))
 		p := Layout(g, Options{Flow: []Flow{Down, Right}[seed%2], Zoom: Names}, nil)
-		if n := segments(p); n > crowded {
+		if n := segments(p); n > maxExtraPassages {
 			t.Errorf("seed %d: %d segments, so there are no lanes", seed, n)
 		}
 

@@ -42,20 +42,20 @@ func (p *Picture) Cells(view cell.Rect, yield func(Cell)) {
 		return
 	}
 
-	c := painter{view: view, dots: make([]dot, view.W*view.H)}
+	c := painter{view: view, cells: make([]paintedCell, view.W*view.H)}
 	for i := range p.Boxes {
 		if b := &p.Boxes[i]; !b.Bare && !b.Intersect(view).Empty() {
-			c.border(i, b.Rect)
+			c.paintBorder(i, b.Rect)
 		}
 	}
 
 	for i := range p.Wires {
 		for _, l := range p.Wires[i].Lines {
-			c.line(l, func(x *dot, a Arms) {
+			c.visitLine(l, func(x *paintedCell, a Arms) {
 				if p.Stacked && x.wire != int32(i+1) {
-					*x = dot{}
+					*x = paintedCell{}
 				}
-				x.cross(int32(i+1), a, l.Dashed)
+				x.addWire(int32(i+1), a, l.Dashed)
 			})
 		}
 	}
@@ -63,16 +63,16 @@ func (p *Picture) Cells(view cell.Rect, yield func(Cell)) {
 	for i := range p.Wires {
 		for _, e := range p.Wires[i].Ends {
 			if e.Exports {
-				c.head(i, e)
+				c.paintArrowHead(i, e)
 			} else if p.Stacked && e.Side == West { // the branch points back to its wire
-				c.head(i, End{Point: e.Point, Side: East})
+				c.paintArrowHead(i, End{Point: e.Point, Side: East})
 			}
 		}
 	}
 
 	for i := range p.Boxes {
 		if b := &p.Boxes[i]; !b.Leaf && !b.Intersect(view).Empty() {
-			c.clearBelow(b)
+			c.clearBehindTitle(b)
 		} else if b.Bare {
 			c.erase(Point{b.X, b.Y}, b.W)
 		} else if n := len(b.Texts); n > 0 && b.Texts[n-1].Kind == Sign {
@@ -84,8 +84,8 @@ func (p *Picture) Cells(view cell.Rect, yield func(Cell)) {
 		c.erase(n.Point, cell.Width(n.Text))
 	}
 
-	for i := range c.dots {
-		if x := &c.dots[i]; x.arms != 0 || x.head {
+	for i := range c.cells {
+		if x := &c.cells[i]; x.arms != 0 || x.head {
 			yield(Cell{
 				X:      i % view.W,
 				Y:      i / view.W,
@@ -103,12 +103,12 @@ func (p *Picture) Cells(view cell.Rect, yield func(Cell)) {
 
 // painter rasterizes the lines of a picture within a rectangle.
 type painter struct {
-	view cell.Rect
-	dots []dot
+	view  cell.Rect
+	cells []paintedCell
 }
 
 // paintedCell is a Cell during painting. The indexes of box and wire start at 1, so that the zero value is blank.
-type dot struct {
+type paintedCell struct {
 	box, wire          int32
 	arms               Arms
 	side               Side
@@ -116,22 +116,22 @@ type dot struct {
 }
 
 // cellAt returns the cell at a position of the picture, or nil if the position is outside of the view.
-func (c *painter) at(x, y int) *dot {
+func (c *painter) cellAt(x, y int) *paintedCell {
 	if !c.view.Contains(x, y) {
 		return nil
 	}
-	return &c.dots[(y-c.view.Y)*c.view.W+x-c.view.X]
+	return &c.cells[(y-c.view.Y)*c.view.W+x-c.view.X]
 }
 
-// line calls visit for each visible cell of a line.
-func (c *painter) line(l Line, visit func(*dot, Arms)) {
+// visitLine calls visit for each visible cell of a line.
+func (c *painter) visitLine(l Line, visit func(*paintedCell, Arms)) {
 	if l.Y1 == l.Y2 {
 		if l.Y1 < c.view.Y || l.Y1 >= c.view.Y+c.view.H {
 			return
 		}
 
 		for x := max(l.X1, c.view.X); x <= min(l.X2, c.view.X+c.view.W-1); x++ {
-			visit(c.at(x, l.Y1), ends(x, l.X1, l.X2, ArmW, ArmE))
+			visit(c.cellAt(x, l.Y1), armsAt(x, l.X1, l.X2, ArmW, ArmE))
 		}
 
 		return
@@ -142,13 +142,13 @@ func (c *painter) line(l Line, visit func(*dot, Arms)) {
 	}
 
 	for y := max(l.Y1, c.view.Y); y <= min(l.Y2, c.view.Y+c.view.H-1); y++ {
-		visit(c.at(l.X1, y), ends(y, l.Y1, l.Y2, ArmN, ArmS))
+		visit(c.cellAt(l.X1, y), armsAt(y, l.Y1, l.Y2, ArmN, ArmS))
 	}
 }
 
 // armsAt returns the arms of the cell at a position of the line from first to last. The cells at the ends have one arm,
 // and all others have both.
-func ends(at, first, last int, back, forth Arms) Arms {
+func armsAt(at, first, last int, back, forth Arms) Arms {
 	var a Arms
 	if at > first {
 		a |= back
@@ -161,13 +161,13 @@ func ends(at, first, last int, back, forth Arms) Arms {
 	return a
 }
 
-func (c *painter) border(i int, r cell.Rect) {
+func (c *painter) paintBorder(i int, r cell.Rect) {
 	x := r.X + r.W - 1
 	y := r.Y + r.H - 1
 	for _, l := range [...]Line{{
 		r.X, r.Y, x, r.Y, false,
 	}, {r.X, y, x, y, false}, {r.X, r.Y, r.X, y, false}, {x, r.Y, x, y, false}} {
-		c.line(l, func(x *dot, a Arms) {
+		c.visitLine(l, func(x *paintedCell, a Arms) {
 			x.box = int32(i + 1)
 			x.arms = x.arms | a
 		})
@@ -175,20 +175,20 @@ func (c *painter) border(i int, r cell.Rect) {
 }
 
 const (
-	upright = ArmN | ArmS
-	flat    = ArmE | ArmW
+	verticalArms   = ArmN | ArmS
+	horizontalArms = ArmE | ArmW
 )
 
 // addWire adds a wire to a cell. Where two wires cross, the vertical wire is visible.
-func (x *dot) cross(wire int32, a Arms, dashed bool) {
+func (x *paintedCell) addWire(wire int32, a Arms, dashed bool) {
 	if x.wire > 0 && x.wire != wire {
-		if x.arms == upright && a == flat {
+		if x.arms == verticalArms && a == horizontalArms {
 			return
 		}
 
-		if x.arms == flat && a == upright {
+		if x.arms == horizontalArms && a == verticalArms {
 			x.wire = wire
-			x.arms = upright
+			x.arms = verticalArms
 			x.dashed = dashed
 			return
 		}
@@ -203,8 +203,8 @@ func (x *dot) cross(wire int32, a Arms, dashed bool) {
 	x.dashed = dashed
 }
 
-func (c *painter) head(wire int, e End) {
-	if x := c.at(e.X, e.Y); x != nil {
+func (c *painter) paintArrowHead(wire int, e End) {
+	if x := c.cellAt(e.X, e.Y); x != nil {
 		x.head = true
 		x.both = e.Imports
 		x.wire = int32(wire + 1)
@@ -221,40 +221,45 @@ func (e End) Pointing() Side {
 }
 
 // clearBehindTitle removes the border behind the title of a box.
-func (c *painter) clearBelow(b *Box) {
+func (c *painter) clearBehindTitle(b *Box) {
 	for _, t := range b.Texts {
 		if t.Y != b.Y {
 			continue
 		}
 
 		for x := t.X - 1; x <= t.X+cell.Width(t.Text); x++ {
-			c.blank(x, t.Y)
+			c.clearBorder(x, t.Y)
 		}
 	}
 
 	if b.HasMark && b.Mark.Y == b.Y {
-		c.blank(b.Mark.X, b.Y)
-		c.blank(b.Mark.X+1, b.Y)
+		c.clearBorder(b.Mark.X, b.Y)
+		c.clearBorder(b.Mark.X+1, b.Y)
 	}
 }
 
 // erase clears w cells, to remove the ends of wires that begin behind a text.
 func (c *painter) erase(at Point, w int) {
-	c.line(Line{X1: at.X, Y1: at.Y, X2: at.X + w - 1, Y2: at.Y}, func(x *dot, _ Arms) { *x = dot{} })
+	c.visitLine(Line{
+		X1: at.X,
+		Y1: at.Y,
+		X2: at.X + w - 1,
+		Y2: at.Y,
+	}, func(x *paintedCell, _ Arms) { *x = paintedCell{} })
 }
 
 // clearBorder clears a cell unless it contains a wire.
-func (c *painter) blank(x, y int) {
-	if p := c.at(x, y); p != nil && p.wire == 0 {
-		*p = dot{}
+func (c *painter) clearBorder(x, y int) {
+	if p := c.cellAt(x, y); p != nil && p.wire == 0 {
+		*p = paintedCell{}
 	}
 }
 
 // Trace returns the cells of a wire between two of its ends, in order.
-func (w *Wire) Trace(from, to End) []Point { return walkBack(w.spread(from.Point), to.Point) }
+func (w *Wire) Trace(from, to End) []Point { return walkBack(w.predecessors(from.Point), to.Point) }
 
 // predecessors walks along the wire from a cell, and returns the predecessor of each cell that it reaches.
-func (w *Wire) spread(from Point) map[Point]Point {
+func (w *Wire) predecessors(from Point) map[Point]Point {
 	next := map[Point][]Point{}
 	join := func(a, b Point) {
 		next[a] = append(next[a], b)
@@ -313,7 +318,7 @@ func (w *Wire) From(inside func(box int) bool) []Point {
 		for _, b := range w.Ends {
 			if !inside(b.Box) && ((a.Imports && b.Exports) || (a.Exports && b.Imports)) {
 				if before == nil {
-					before = w.spread(a.Point)
+					before = w.predecessors(a.Point)
 				}
 				out = append(out, walkBack(before, b.Point)...)
 			}

@@ -10,14 +10,14 @@ import (
 type role uint8
 
 const (
-	imports role = 1 << iota
-	exports
-	needs // the node imports, and does not work without the import
+	roleImports role = 1 << iota
+	roleExports
+	roleRequires // the node imports, and does not work without the import
 )
 
 // isPeer reports whether the node both imports and exports.
-func (r role) peer() bool     { return r&imports != 0 && r&exports != 0 }
-func (r role) optional() bool { return r&imports != 0 && r&needs == 0 }
+func (r role) isPeer() bool     { return r&roleImports != 0 && r&roleExports != 0 }
+func (r role) isOptional() bool { return r&roleImports != 0 && r&roleRequires == 0 }
 
 // tree is a repaired graph: each node has one parent. nodes[0] is the root, which stands for the whole picture.
 type tree struct {
@@ -27,38 +27,38 @@ type tree struct {
 
 // node is a visible node of the tree.
 type node struct {
-	src    *Node // nil for the root
-	parent int
-	kids   []int
-	at     int // the index in the children of the parent
-	depth  int
+	src        *Node // nil for the root
+	parent     int
+	children   []int
+	childIndex int // the index in the children of the parent
+	depth      int
 	// importsItself is true if the node imports its own exports.
-	self bool
+	importsItself bool
 	// hidden holds the IDs of the contained nodes that are not visible at this zoom level.
 	hidden []string
 }
 
 // net is a set of nodes that one wire connects. Some of the nodes import what the others export.
 type net struct {
-	labels   []string
-	terms    []term // sorted by node
-	optional bool   // all imports of the net are optional
+	labels    []string
+	terminals []terminal // sorted by node
+	optional  bool       // all imports of the net are optional
 }
 
 // terminal is a node of a net, with its roles in that net.
-type term struct {
+type terminal struct {
 	node int
 	role role
 }
 
 // buildTree converts a graph to the tree of the nodes that are visible at a zoom level, with the nets between them.
-func prepare(g Graph, z Zoom) *tree {
+func buildTree(g Graph, z Zoom) *tree {
 	t := &tree{nodes: append(make([]node, 0, 1+len(g.Nodes)), node{parent: -1, depth: -1})}
-	byID, parent := index(g.Nodes)
-	at := make([]int, len(g.Nodes)) // by index in g.Nodes: the node in the tree, 0 if it is not visible
+	byID, parent := indexNodes(g.Nodes)
+	treeIndex := make([]int, len(g.Nodes)) // by index in g.Nodes: the node in the tree, 0 if it is not visible
 	for i := range g.Nodes {
-		if visible(g, i, parent, byID, z) {
-			at[i] = len(t.nodes)
+		if isVisible(g, i, parent, byID, z) {
+			treeIndex[i] = len(t.nodes)
 			t.nodes = append(t.nodes, node{src: &g.Nodes[i]})
 		}
 	}
@@ -68,49 +68,49 @@ func prepare(g Graph, z Zoom) *tree {
 			continue
 		}
 
-		if at[i] == 0 {
+		if treeIndex[i] == 0 {
 			up := parent[i]
-			for at[up] == 0 {
+			for treeIndex[up] == 0 {
 				up = parent[up]
 			}
-			n := &t.nodes[at[up]]
+			n := &t.nodes[treeIndex[up]]
 			n.hidden = append(n.hidden, g.Nodes[i].ID)
 			continue
 		}
 
 		up := parent[i]
-		for up >= 0 && at[up] == 0 {
+		for up >= 0 && treeIndex[up] == 0 {
 			up = parent[up]
 		}
 
 		p := 0
 		if up >= 0 {
-			p = at[up]
+			p = treeIndex[up]
 		}
 
-		t.nodes[at[i]].parent = p
-		t.nodes[at[i]].at = len(t.nodes[p].kids)
-		t.nodes[p].kids = append(t.nodes[p].kids, at[i])
+		t.nodes[treeIndex[i]].parent = p
+		t.nodes[treeIndex[i]].childIndex = len(t.nodes[p].children)
+		t.nodes[p].children = append(t.nodes[p].children, treeIndex[i])
 	}
 
-	t.deepen(0)
-	t.connect(g, byID, standIn(parent, at))
+	t.setDepths(0)
+	t.buildNets(g, byID, visibleRepresentatives(parent, treeIndex))
 	return t
 }
 
 // isVisible reports whether node i of the graph is drawn at a zoom level. Duplicates are never drawn.
-func visible(g Graph, i int, parent []int, byID map[string]int, z Zoom) bool {
+func isVisible(g Graph, i int, parent []int, byID map[string]int, z Zoom) bool {
 	return byID[g.Nodes[i].ID] == i && (z > Machines || parent[i] < 0 || g.Nodes[i].Machine)
 }
 
 // visibleRepresentatives returns, for each node of the graph, the visible node that represents it. That is the node
 // itself or its nearest visible ancestor.
-func standIn(parent, at []int) []int {
-	out := make([]int, len(at))
-	for i := range at {
+func visibleRepresentatives(parent, treeIndex []int) []int {
+	out := make([]int, len(treeIndex))
+	for i := range treeIndex {
 		for j := i; j >= 0; j = parent[j] {
-			if at[j] > 0 {
-				out[i] = at[j]
+			if treeIndex[j] > 0 {
+				out[i] = treeIndex[j]
 				break
 			}
 		}
@@ -120,16 +120,16 @@ func standIn(parent, at []int) []int {
 }
 
 // setDepths sets the depth of all descendants of node i.
-func (t *tree) deepen(i int) {
-	for _, k := range t.nodes[i].kids {
+func (t *tree) setDepths(i int) {
+	for _, k := range t.nodes[i].children {
 		t.nodes[k].depth = t.nodes[i].depth + 1
-		t.deepen(k)
+		t.setDepths(k)
 	}
 }
 
 // indexNodes returns the index of each ID and the index of each node's parent. A parent that is unknown or would form a
 // cycle becomes -1.
-func index(nodes []Node) (byID map[string]int, parent []int) {
+func indexNodes(nodes []Node) (byID map[string]int, parent []int) {
 	byID = make(map[string]int, len(nodes))
 	for i := range nodes {
 		if _, again := byID[nodes[i].ID]; !again {
@@ -167,7 +167,7 @@ type bundle struct {
 
 // buildNets converts the edges of the graph to nets. treeIndex maps each node of the graph to the visible node that
 // represents it.
-func (t *tree) connect(g Graph, byID map[string]int, at []int) {
+func (t *tree) buildNets(g Graph, byID map[string]int, treeIndex []int) {
 	var bundles []*bundle
 	byKey := map[string]*bundle{}
 	for _, e := range g.Edges {
@@ -178,17 +178,18 @@ func (t *tree) connect(g Graph, byID map[string]int, at []int) {
 		}
 
 		if from == to {
-			t.nodes[at[from]].self = t.nodes[at[from]].self || t.nodes[at[from]].src.ID == e.From
+			t.nodes[treeIndex[from]].importsItself = t.nodes[treeIndex[from]].importsItself ||
+				t.nodes[treeIndex[from]].src.ID == e.From
 			continue
 		}
 
-		if at[from] == at[to] {
+		if treeIndex[from] == treeIndex[to] {
 			continue
 		}
 
 		key := "=" + e.Label
 		if e.Label == "" {
-			key = "#" + strconv.Itoa(at[to])
+			key = "#" + strconv.Itoa(treeIndex[to])
 		}
 
 		b := byKey[key]
@@ -198,26 +199,26 @@ func (t *tree) connect(g Graph, byID map[string]int, at []int) {
 			bundles = append(bundles, b)
 		}
 
-		b.add(at[from], at[to], e.Optional)
+		b.addEdge(treeIndex[from], treeIndex[to], e.Optional)
 	}
 
 	seen := map[string]int{}
 	for _, b := range bundles {
-		for _, n := range b.nets() {
+		for _, n := range b.toNets() {
 			t.addNet(n, seen)
 		}
 	}
 }
 
-func (b *bundle) add(from, to int, optional bool) {
+func (b *bundle) addEdge(from, to int, optional bool) {
 	pair := [2]int{from, to}
 	if _, again := b.pairs[pair]; !again {
 		b.order = append(b.order, pair)
 	}
 
-	r := b.pairs[pair] | imports
+	r := b.pairs[pair] | roleImports
 	if !optional {
-		r |= needs
+		r |= roleRequires
 	}
 
 	b.pairs[pair] = r
@@ -225,19 +226,19 @@ func (b *bundle) add(from, to int, optional bool) {
 
 // toNets returns a single net if each importer imports from each exporter. Otherwise it returns one net for each
 // exporter.
-func (b *bundle) nets() []net {
-	whole := b.net(b.order)
+func (b *bundle) toNets() []net {
+	whole := b.netOf(b.order)
 	from := 0
 	to := 0
 	both := 0
-	for _, m := range whole.terms {
-		if m.role&imports != 0 {
+	for _, m := range whole.terminals {
+		if m.role&roleImports != 0 {
 			from++
 		}
-		if m.role&exports != 0 {
+		if m.role&roleExports != 0 {
 			to++
 		}
-		if m.role.peer() {
+		if m.role.isPeer() {
 			both++
 		}
 	}
@@ -257,18 +258,18 @@ func (b *bundle) nets() []net {
 
 	out := make([]net, 0, len(targets))
 	for _, to := range targets {
-		out = append(out, b.net(byTarget[to]))
+		out = append(out, b.netOf(byTarget[to]))
 	}
 
 	return out
 }
 
 // netOf returns the net that connects the given pairs of importer and exporter.
-func (b *bundle) net(pairs [][2]int) net {
+func (b *bundle) netOf(pairs [][2]int) net {
 	roles := make(map[int]role, len(pairs))
 	for _, p := range pairs {
 		roles[p[0]] |= b.pairs[p]
-		roles[p[1]] |= exports
+		roles[p[1]] |= roleExports
 	}
 
 	n := net{optional: true}
@@ -277,18 +278,18 @@ func (b *bundle) net(pairs [][2]int) net {
 	}
 
 	for v, r := range roles {
-		n.terms = append(n.terms, term{v, r})
-		n.optional = n.optional && r&needs == 0
+		n.terminals = append(n.terminals, terminal{v, r})
+		n.optional = n.optional && r&roleRequires == 0
 	}
 
-	slices.SortFunc(n.terms, func(a, b term) int { return a.node - b.node })
+	slices.SortFunc(n.terminals, func(a, b terminal) int { return a.node - b.node })
 	return n
 }
 
 // addNet adds a net. Nets with the same nodes in the same roles are merged into one.
 func (t *tree) addNet(n net, seen map[string]int) {
 	var key strings.Builder
-	for _, m := range n.terms {
+	for _, m := range n.terminals {
 		key.WriteString(strconv.Itoa(m.node))
 		key.WriteByte(byte('a' + m.role))
 	}

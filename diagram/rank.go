@@ -2,28 +2,28 @@ package diagram
 
 // assignLayers assigns children to layers, with importers before exporters. Cycles are broken at the edges that lead
 // back in the order of a depth-first search.
-func (l *level) rank() {
+func (l *level) assignLayers() {
 	r := newRanker(l)
-	r.walk()
-	r.relax()
-	r.tighten()
-	l.layer = r.layer
+	r.sortTopologically()
+	r.placeAfterImporters()
+	r.pullTowardsExporters()
+	l.layerOf = r.layer
 
 	last := 0
-	for k, n := range l.of {
+	for k, n := range l.netsOf {
 		if len(n) > 0 {
 			last = max(last, r.layer[k])
 		}
 	}
 
 	l.layers = nil
-	for k, nets := range l.of {
+	for k, nets := range l.netsOf {
 		if len(nets) == 0 {
-			l.loose = append(l.loose, k)
+			l.unconnected = append(l.unconnected, k)
 			continue
 		}
 
-		if !r.bound[k] && l.onlyEnds(k) {
+		if !r.constrained[k] && l.allNetsLeaveAtEnd(k) {
 			r.layer[k] = last
 		}
 
@@ -34,11 +34,11 @@ func (l *level) rank() {
 		l.layers[r.layer[k]] = append(l.layers[r.layer[k]], k)
 	}
 
-	l.closeGaps()
+	l.removeEmptyLayers()
 }
 
-// closeGaps removes empty layers.
-func (l *level) closeGaps() {
+// removeEmptyLayers removes empty layers.
+func (l *level) removeEmptyLayers() {
 	kept := l.layers[:0]
 	for _, layer := range l.layers {
 		if len(layer) == 0 {
@@ -46,7 +46,7 @@ func (l *level) closeGaps() {
 		}
 
 		for _, k := range layer {
-			l.layer[k] = len(kept)
+			l.layerOf[k] = len(kept)
 		}
 
 		kept = append(kept, layer)
@@ -56,9 +56,9 @@ func (l *level) closeGaps() {
 }
 
 // allNetsLeaveAtEnd reports whether all nets of a child leave the box at its end.
-func (l *level) onlyEnds(kid int) bool {
-	for _, i := range l.of[kid] {
-		if n := &l.nets[i]; !n.leaves() || n.side != end {
+func (l *level) allNetsLeaveAtEnd(child int) bool {
+	for _, i := range l.netsOf[child] {
+		if n := &l.nets[i]; !n.reachesBorder() || n.side != endSide {
 			return false
 		}
 	}
@@ -68,45 +68,45 @@ func (l *level) onlyEnds(kid int) bool {
 // ranker computes the layers of a level. It works on a graph of children and nets, in which vertex k is child k and
 // vertex len(children)+i is net i.
 type ranker struct {
-	l       *level
-	out     [][]int // the edges from children to nets and from nets to children
-	reached []bool  // the children that a net leads to
-	bound   []bool  // the children whose layer depends on other children
-	post    []int
-	state   []uint8
-	place   []int // the position of each vertex in the topological order
-	layer   []int
-	under   []int // the first possible layer for the exporters of each net
+	l                  *level
+	out                [][]int // the edges from children to nets and from nets to children
+	reached            []bool  // the children that a net leads to
+	constrained        []bool  // the children whose layer depends on other children
+	postorder          []int
+	state              []uint8
+	orderIndex         []int // the position of each vertex in the topological order
+	layer              []int
+	firstExporterLayer []int // the first possible layer for the exporters of each net
 }
 
 func newRanker(l *level) *ranker {
-	n := len(l.kids)
+	n := len(l.children)
 	r := &ranker{
-		l:       l,
-		out:     make([][]int, n+len(l.nets)),
-		reached: make([]bool, n),
-		bound:   make([]bool, n),
-		state:   make([]uint8, n+len(l.nets)),
-		place:   make([]int, n+len(l.nets)),
-		layer:   make([]int, n),
-		under:   make([]int, len(l.nets)),
+		l:                  l,
+		out:                make([][]int, n+len(l.nets)),
+		reached:            make([]bool, n),
+		constrained:        make([]bool, n),
+		state:              make([]uint8, n+len(l.nets)),
+		orderIndex:         make([]int, n+len(l.nets)),
+		layer:              make([]int, n),
+		firstExporterLayer: make([]int, len(l.nets)),
 	}
 
 	for i := range l.nets {
-		upper, lower := sides(l.nets[i].members)
+		upper, lower := splitByRole(l.nets[i].members)
 		if len(upper) == 0 || len(lower) == 0 {
 			continue
 		}
 
 		for _, k := range upper {
 			r.out[k] = append(r.out[k], n+i)
-			r.bound[k] = true
+			r.constrained[k] = true
 		}
 
 		for _, k := range lower {
 			r.out[n+i] = append(r.out[n+i], k)
 			r.reached[k] = true
-			r.bound[k] = true
+			r.constrained[k] = true
 		}
 	}
 
@@ -115,16 +115,16 @@ func newRanker(l *level) *ranker {
 
 // splitByRole divides members into importers and exporters. Members with both roles count as importers, unless there
 // are no other exporters.
-func sides(members []member) (upper, lower []int) {
+func splitByRole(members []member) (upper, lower []int) {
 	var both []int
 	for _, m := range members {
 		switch {
-		case m.role.peer():
-			both = append(both, m.kid)
-		case m.role&imports != 0:
-			upper = append(upper, m.kid)
+		case m.role.isPeer():
+			both = append(both, m.child)
+		case m.role&roleImports != 0:
+			upper = append(upper, m.child)
 		default:
-			lower = append(lower, m.kid)
+			lower = append(lower, m.child)
 		}
 	}
 
@@ -139,8 +139,8 @@ func sides(members []member) (upper, lower []int) {
 }
 
 // sortTopologically sorts the vertices topologically, ignoring the edges that close a cycle.
-func (r *ranker) walk() {
-	n := len(r.l.kids)
+func (r *ranker) sortTopologically() {
+	n := len(r.l.children)
 	for k := range n {
 		if !r.reached[k] {
 			r.visit(k)
@@ -151,8 +151,8 @@ func (r *ranker) walk() {
 		r.visit(k)
 	}
 
-	for i, p := range r.post {
-		r.place[p] = len(r.post) - i
+	for i, p := range r.postorder {
+		r.orderIndex[p] = len(r.postorder) - i
 	}
 }
 
@@ -168,32 +168,32 @@ func (r *ranker) visit(p int) {
 		r.visit(q)
 	}
 
-	r.post = append(r.post, p)
+	r.postorder = append(r.postorder, p)
 }
 
 // isForwardEdge reports whether p comes before q in the topological order.
-func (r *ranker) forward(p, q int) bool { return r.place[p] < r.place[q] }
+func (r *ranker) isForwardEdge(p, q int) bool { return r.orderIndex[p] < r.orderIndex[q] }
 
 // placeAfterImporters puts each child in the layer after the last child that imports from it.
-func (r *ranker) relax() {
-	n := len(r.l.kids)
-	for i := len(r.post) - 1; i >= 0; i-- {
-		p := r.post[i]
+func (r *ranker) placeAfterImporters() {
+	n := len(r.l.children)
+	for i := len(r.postorder) - 1; i >= 0; i-- {
+		p := r.postorder[i]
 		for _, q := range r.out[p] {
 			switch {
-			case !r.forward(p, q):
+			case !r.isForwardEdge(p, q):
 			case p < n:
-				r.under[q-n] = max(r.under[q-n], r.layer[p]+1)
+				r.firstExporterLayer[q-n] = max(r.firstExporterLayer[q-n], r.layer[p]+1)
 			default:
-				r.layer[q] = max(r.layer[q], r.under[p-n])
+				r.layer[q] = max(r.layer[q], r.firstExporterLayer[p-n])
 			}
 		}
 	}
 }
 
 // pullTowardsExporters moves each child that nothing imports from next to the first layer from which it imports.
-func (r *ranker) tighten() {
-	n := len(r.l.kids)
+func (r *ranker) pullTowardsExporters() {
+	n := len(r.l.children)
 	for k := range n {
 		if r.reached[k] || len(r.out[k]) == 0 {
 			continue
@@ -202,7 +202,7 @@ func (r *ranker) tighten() {
 		near := -1
 		for _, net := range r.out[k] {
 			for _, q := range r.out[net] {
-				if r.forward(net, q) && (near < 0 || r.layer[q] < near) {
+				if r.isForwardEdge(net, q) && (near < 0 || r.layer[q] < near) {
 					near = r.layer[q]
 				}
 			}

@@ -16,25 +16,26 @@ type channel struct {
 
 // run is the part of a net in one channel: a line across the flow, with connections to the rows before and after.
 type run struct {
-	net       int
-	ups, lows []int // the positions across the flow at which it connects to the rows before and after
-	lo, hi    int
-	track     int // -1 if the run is straight and needs no line across the flow
-	detour    int // for a detour, the index+1 of the run that it continues; otherwise 0
+	net int
+	// the positions across the flow at which it connects to the rows before and after
+	upperContacts, lowerContacts []int
+	lo, hi                       int
+	track                        int // -1 if the run is straight and needs no line across the flow
+	detourOf                     int // for a detour, the index+1 of the run that it continues; otherwise 0
 }
 
 // placeExits sets the positions at which nets leave the box. They are relative to the items until sizeContainer adds
 // the margin.
-func (d *drawer) leave(v int, l *level) {
+func (lo *layouter) placeExits(v int, l *level) {
 	l.exits = make([]int, len(l.nets))
 	for i := range l.exits {
 		l.exits[i] = -1
 	}
 
-	for _, side := range []Side{start, end} {
+	for _, side := range []Side{startSide, endSide} {
 		var out []int
 		for i := range l.nets {
-			if n := &l.nets[i]; n.leaves() && n.side == side {
+			if n := &l.nets[i]; n.reachesBorder() && n.side == side {
 				out = append(out, i)
 			}
 		}
@@ -43,17 +44,17 @@ func (d *drawer) leave(v int, l *level) {
 			continue
 		}
 
-		at := d.rim(v, l, side)
-		slices.SortStableFunc(out, func(a, b int) int { return compare(at[a], at[b]) })
+		at := lo.preferredExits(v, l, side)
+		slices.SortStableFunc(out, func(a, b int) int { return compareFloats(at[a], at[b]) })
 		for _, i := range out {
 			if len(l.nets[i].members) == 0 {
-				d.fitter.add(at[i], 0.01, d.gap.portGap)
+				lo.fitter.add(at[i], 0.01, lo.gap.portGap)
 			} else {
-				d.fitter.add(at[i], 1, 1)
+				lo.fitter.add(at[i], 1, 1)
 			}
 		}
 
-		for k, x := range d.fitter.positions() {
+		for k, x := range lo.fitter.takePositions() {
 			l.exits[out[k]] = max(x, k)
 		}
 	}
@@ -61,21 +62,21 @@ func (d *drawer) leave(v int, l *level) {
 
 // preferredExits returns the mean position at which each net meets the first or the last row, depending on side. A net
 // whose only member is the box itself gets a position after the title.
-func (d *drawer) rim(v int, l *level, side Side) []float64 {
+func (lo *layouter) preferredExits(v int, l *level, side Side) []float64 {
 	middle := float64(l.width-1) / 2
 	r := l.rows[0]
-	if side == end {
+	if side == endSide {
 		r = l.rows[len(l.rows)-1]
-	} else if d.flow == Down {
-		title := d.labels[v].lines[0].width() + 3
-		middle = max(middle, float64(title-l.shift))
+	} else if lo.flow == Down {
+		title := lo.labels[v].lines[0].width() + 3
+		middle = max(middle, float64(title-l.marginAcross))
 	}
 
 	at := make([]float64, len(l.nets))
 	count := make([]int, len(l.nets))
 	for _, it := range l.items[r.first:r.last] {
 		for _, p := range it.ports[side/2] {
-			at[p.net] += float64(it.at + p.off)
+			at[p.net] += float64(it.pos + p.offset)
 			count[p.net]++
 		}
 	}
@@ -92,8 +93,8 @@ func (d *drawer) rim(v int, l *level, side Side) []float64 {
 	return at
 }
 
-// route assigns each net a track in each channel.
-func (d *drawer) route(l *level) {
+// routeChannels assigns each net a track in each channel.
+func (lo *layouter) routeChannels(l *level) {
 	l.channels = make([]channel, len(l.rows)+1)
 	at := make([]int, len(l.nets)) // index+1 of the run of each net in the channel
 	for k := range l.channels {
@@ -109,14 +110,14 @@ func (d *drawer) route(l *level) {
 			r.hi = max(r.hi, x)
 
 			if low {
-				r.lows = append(r.lows, x)
+				r.lowerContacts = append(r.lowerContacts, x)
 			} else {
-				r.ups = append(r.ups, x)
+				r.upperContacts = append(r.upperContacts, x)
 			}
 		}
 
-		l.touches(k, touch)
-		l.touchLanes(k, touch)
+		l.visitContacts(k, touch)
+		l.visitLaneContacts(k, touch)
 
 		c.byNet = make([]int, len(c.runs))
 		for i := range c.runs {
@@ -125,14 +126,14 @@ func (d *drawer) route(l *level) {
 		}
 
 		slices.SortFunc(c.byNet, func(a, b int) int { return c.runs[a].net - c.runs[b].net })
-		c.assign(l.onLane)
-		c.size = d.room(c, k == 0 || k == len(l.rows))
+		c.assignTracks(l.isOnLane)
+		c.size = lo.channelSize(c, k == 0 || k == len(l.rows))
 	}
 }
 
 // visitContacts calls touch for each position at which a net touches channel k. low is true for positions in the row
 // after the channel.
-func (l *level) touches(k int, touch func(net, x int, low bool)) {
+func (l *level) visitContacts(k int, touch func(net, x int, low bool)) {
 	for t := range 2 {
 		r := k - 1 + t
 		if r < 0 || r >= len(l.rows) {
@@ -141,7 +142,7 @@ func (l *level) touches(k int, touch func(net, x int, low bool)) {
 
 		for _, it := range l.items[l.rows[r].first:l.rows[r].last] {
 			for _, p := range it.ports[1-t] {
-				touch(p.net, it.at+p.off, t == 1)
+				touch(p.net, it.pos+p.offset, t == 1)
 			}
 		}
 	}
@@ -152,29 +153,30 @@ func (l *level) touches(k int, touch func(net, x int, low bool)) {
 
 	for i := range l.nets {
 		n := &l.nets[i]
-		if n.leaves() && len(n.members) > 0 && ((n.side == start && k == 0) || (n.side == end && k == len(l.rows))) {
-			touch(i, l.exits[i], n.side == end)
+		if n.reachesBorder() && len(n.members) > 0 &&
+			((n.side == startSide && k == 0) || (n.side == endSide && k == len(l.rows))) {
+			touch(i, l.exits[i], n.side == endSide)
 		}
 	}
 }
 
 // channelSize returns the size of a channel along the flow. atBorder is true for the first and the last channel.
-func (d *drawer) room(c *channel, rim bool) int {
+func (lo *layouter) channelSize(c *channel, atBorder bool) int {
 	switch {
 	case c.tracks > 0:
-		return d.gap.pitch*(c.tracks-1) + 1 + 2*d.gap.lead
-	case rim:
-		return d.gap.rim
+		return lo.gap.trackPitch*(c.tracks-1) + 1 + 2*lo.gap.trackMargin
+	case atBorder:
+		return lo.gap.borderGap
 	case len(c.runs) > 0:
-		return d.gap.wired
+		return lo.gap.wiredRowGap
 	}
 
-	return d.gap.loose
+	return lo.gap.unwiredRowGap
 }
 
-// assign orders the runs so that few lines cross and none overlap, and assigns them to tracks.
+// assignTracks orders the runs so that few lines cross and none overlap, and assigns them to tracks.
 // Detours avoid the reserved positions.
-func (c *channel) assign(reserved func(int) bool) {
+func (c *channel) assignTracks(reserved func(int) bool) {
 	var bent []int
 	for i := range c.runs {
 		c.runs[i].track = -1
@@ -187,17 +189,17 @@ func (c *channel) assign(reserved func(int) bool) {
 		return
 	}
 
-	c.order(bent)
-	c.pack(bent)
+	c.orderRuns(bent)
+	c.packTracks(bent)
 
-	if more := c.detours(bent, reserved); len(more) > 0 {
-		c.pack(append(bent, more...))
+	if more := c.addDetours(bent, reserved); len(more) > 0 {
+		c.packTracks(append(bent, more...))
 	}
 }
 
 // packTracks puts each run in the first track after the tracks of the earlier runs that it overlaps. bent holds the
 // indexes of the runs that need a track.
-func (c *channel) pack(bent []int) {
+func (c *channel) packTracks(bent []int) {
 	type step struct{ from, tracks int } // how many tracks are used from a position to the next step
 	skyline := []step{{from: math.MinInt}}
 	after := func(x int) int { return sort.Search(len(skyline), func(i int) bool { return skyline[i].from > x }) }
@@ -218,46 +220,46 @@ func (c *channel) pack(bent []int) {
 
 // addDetours resolves the overlaps that no order of tracks avoids, and returns the indexes of the added runs. A run
 // that would continue on top of another run at the same position continues beside it, and returns in a later track.
-func (c *channel) detours(bent []int, reserved func(int) bool) (more []int) {
+func (c *channel) addDetours(bent []int, reserved func(int) bool) (more []int) {
 	if len(bent) < 2 {
 		return nil
 	}
 
 	from := map[int][]int{} // indexes of the runs that come from the row before, by position
-	var taken positions
+	var taken positionSet
 	for i := range c.runs {
-		for _, x := range c.runs[i].ups {
+		for _, x := range c.runs[i].upperContacts {
 			from[x] = append(from[x], i)
 			taken.add(x)
 		}
 
-		for _, x := range c.runs[i].lows {
+		for _, x := range c.runs[i].lowerContacts {
 			taken.add(x)
 		}
 	}
 
 	for _, i := range bent {
-		for k, x := range c.runs[i].lows {
+		for k, x := range c.runs[i].lowerContacts {
 			if !slices.ContainsFunc(from[x], func(j int) bool { return j != i && c.runs[j].track >= c.runs[i].track }) {
 				continue
 			}
 
-			beside := free(func(x int) bool { return taken.has(x) || reserved(x) }, x)
+			beside := nearestFree(func(x int) bool { return taken.has(x) || reserved(x) }, x)
 			taken.add(beside)
 
 			r := &c.runs[i]
-			r.lows[k] = beside
+			r.lowerContacts[k] = beside
 			r.lo = min(r.lo, beside)
 			r.hi = max(r.hi, beside)
 			more = append(more, len(c.runs))
 
 			c.runs = append(c.runs, run{
-				net:    r.net,
-				ups:    []int{beside},
-				lows:   []int{x},
-				lo:     min(x, beside),
-				hi:     max(x, beside),
-				detour: i + 1,
+				net:           r.net,
+				upperContacts: []int{beside},
+				lowerContacts: []int{x},
+				lo:            min(x, beside),
+				hi:            max(x, beside),
+				detourOf:      i + 1,
 			})
 		}
 	}
@@ -265,18 +267,18 @@ func (c *channel) detours(bent []int, reserved func(int) bool) (more []int) {
 	return more
 }
 
-// positions is a set of positions across the flow, with one bit for each.
-type positions []uint64
+// positionSet is a set of positions across the flow, with one bit for each.
+type positionSet []uint64
 
-func (p positions) has(x int) bool { return x/64 < len(p) && p[x/64]&(1<<(x%64)) != 0 }
+func (p positionSet) has(x int) bool { return x/64 < len(p) && p[x/64]&(1<<(x%64)) != 0 }
 
-func (p *positions) add(x int) {
-	*p = append(*p, make(positions, max(x/64+1-len(*p), 0))...)
+func (p *positionSet) add(x int) {
+	*p = append(*p, make(positionSet, max(x/64+1-len(*p), 0))...)
 	(*p)[x/64] |= 1 << (x % 64)
 }
 
 // nearestFree returns the position closest to x, other than x itself, that is not taken.
-func free(taken func(int) bool, x int) int {
+func nearestFree(taken func(int) bool, x int) int {
 	for n := 1; ; n++ {
 		if !taken(x + n) {
 			return x + n
@@ -288,14 +290,14 @@ func free(taken func(int) bool, x int) int {
 }
 
 // maxComparedRuns is the number of runs above which runs are ordered by their direction only, not by comparing pairs.
-const many = 96
+const maxComparedRuns = 96
 
 // orderRuns sorts the runs greedily. It repeatedly takes the run that is cheapest to put before the remaining runs.
-func (c *channel) order(bent []int) {
-	if len(bent) > many {
-		keys := make([]keyed, len(bent))
+func (c *channel) orderRuns(bent []int) {
+	if len(bent) > maxComparedRuns {
+		keys := make([]keyedValue, len(bent))
 		for k, i := range bent {
-			keys[k] = keyed{mean(c.runs[i].lows) - mean(c.runs[i].ups), k, i}
+			keys[k] = keyedValue{mean(c.runs[i].lowerContacts) - mean(c.runs[i].upperContacts), k, i}
 		}
 		sortInto(bent, keys)
 		return
@@ -308,7 +310,7 @@ func (c *channel) order(bent []int) {
 	for i := range n {
 		for j := range n {
 			if i != j {
-				cost[i*n+j] = before(&c.runs[bent[i]], &c.runs[bent[j]])
+				cost[i*n+j] = costOfOrder(&c.runs[bent[i]], &c.runs[bent[j]])
 			}
 		}
 	}
@@ -341,27 +343,27 @@ func (c *channel) order(bent []int) {
 }
 
 // overlapCost is the cost of two overlapping lines. It is higher than the cost of any number of crossings.
-const covered = 1000
+const overlapCost = 1000
 
 // costOfOrder returns the cost of the crossings and overlaps that result from putting a before b.
-func before(a, b *run) int {
+func costOfOrder(a, b *run) int {
 	if a.lo > b.hi || b.lo > a.hi {
 		return 0
 	}
 
 	n := 0
-	for _, x := range b.ups {
+	for _, x := range b.upperContacts {
 		if x >= a.lo && x <= a.hi {
 			n++
 		}
 	}
 
-	for _, x := range a.lows {
+	for _, x := range a.lowerContacts {
 		if x >= b.lo && x <= b.hi {
 			n++
 		}
-		if slices.Contains(b.ups, x) {
-			n += covered
+		if slices.Contains(b.upperContacts, x) {
+			n += overlapCost
 		}
 	}
 

@@ -6,127 +6,127 @@ import (
 )
 
 // straighten moves items across the flow to straighten the wires. The items keep their order.
-func (d *drawer) settle(l *level) {
-	if len(d.beside[0]) < len(l.nets) {
-		d.beside = [2][]touching{make([]touching, len(l.nets)), make([]touching, len(l.nets))}
+func (lo *layouter) straighten(l *level) {
+	if len(lo.contacts[0]) < len(l.nets) {
+		lo.contacts = [2][]contact{make([]contact, len(l.nets)), make([]contact, len(l.nets))}
 	}
 
-	s := settler{d: d, l: l, beside: d.beside}
-	d.repack(l)
+	s := straightener{layouter: lo, level: l, contacts: lo.contacts}
+	lo.restoreMinDistances(l)
 	for range 3 {
 		for r := 1; r < len(l.rows); r++ {
-			s.follow(r, 0)
+			s.alignRow(r, 0)
 		}
 
 		for r := len(l.rows) - 2; r >= 0; r-- {
-			s.follow(r, 1)
+			s.alignRow(r, 1)
 		}
 
 		for r := range l.rows {
-			s.follow(r, 2)
+			s.alignRow(r, 2)
 		}
 	}
 
 	for range 2 {
 		for r := range l.rows {
-			s.bend(r, 0)
-			s.bend(r, 1)
+			s.alignPorts(r, 0)
+			s.alignPorts(r, 1)
 		}
 	}
 
-	l.origin()
+	l.shiftToOrigin()
 }
 
-// repack restores the minimum distances after passages were added.
-func (d *drawer) repack(l *level) {
+// restoreMinDistances restores the minimum distances after passages were added.
+func (lo *layouter) restoreMinDistances(l *level) {
 	for _, r := range l.rows {
 		for i := r.first + 1; i < r.last; i++ {
-			l.items[i].at = max(l.items[i].at, l.items[i-1].at+d.distance(l, i-1))
+			l.items[i].pos = max(l.items[i].pos, l.items[i-1].pos+lo.minDistance(l, i-1))
 		}
 	}
 }
 
 // minDistance returns the minimum distance between the starts of item i and the next item in its row.
-func (d *drawer) distance(l *level, i int) int {
-	gap := d.gap.boxGap
-	if l.items[i].kid < 0 || l.items[i+1].kid < 0 {
-		gap = d.gap.passGap
+func (lo *layouter) minDistance(l *level, i int) int {
+	gap := lo.gap.boxGap
+	if l.items[i].child < 0 || l.items[i+1].child < 0 {
+		gap = lo.gap.passGap
 	}
 	return l.items[i].size + gap
 }
 
 // shiftToOrigin moves all items so that the first item is at 0, and sets the width. Rows without wires start at 0.
-func (l *level) origin() {
+func (l *level) shiftToOrigin() {
 	minimum := math.MaxInt
 	for _, r := range l.rows {
-		if !l.free(r) {
+		if !l.isWireFree(r) {
 			minimum = min(minimum,
-				slices.MinFunc(l.items[r.first:r.last], func(a, b item) int { return a.at - b.at }).at)
+				slices.MinFunc(l.items[r.first:r.last], func(a, b item) int { return a.pos - b.pos }).pos)
 		}
 	}
 
 	for _, r := range l.rows {
 		by := minimum
-		if l.free(r) {
-			by = l.items[r.first].at
+		if l.isWireFree(r) {
+			by = l.items[r.first].pos
 		}
 
 		for i := r.first; i < r.last; i++ {
-			l.items[i].at -= by
-			l.width = max(l.width, l.items[i].at+l.items[i].size)
+			l.items[i].pos -= by
+			l.width = max(l.width, l.items[i].pos+l.items[i].size)
 		}
 	}
 }
 
 // isWireFree reports whether a row has no wires and no wire passes through it.
-func (l *level) free(r row) bool { return r.layer == len(l.layers) && !l.passed(r) }
+func (l *level) isWireFree(r row) bool { return r.layer == len(l.layers) && !l.hasPassages(r) }
 
-// passed reports whether wires pass through a row.
-func (l *level) passed(r row) bool {
-	return slices.ContainsFunc(l.items[r.first:r.last], func(it item) bool { return it.kid < 0 })
+// hasPassages reports whether wires pass through a row.
+func (l *level) hasPassages(r row) bool {
+	return slices.ContainsFunc(l.items[r.first:r.last], func(it item) bool { return it.child < 0 })
 }
 
 // straightener moves the items and ports of one level to straighten its wires.
-type settler struct {
-	d      *drawer
-	l      *level
-	beside [2][]touching // indexed by the side of the row, then by the net
+type straightener struct {
+	layouter *layouter
+	level    *level
+	contacts [2][]contact // indexed by the side of the row, then by the net
 }
 
 // contact describes where a net touches the channel on one side of a row.
-type touching struct {
-	sum    int // the sum of the positions in the adjacent row
-	n, own int // the number of positions in the adjacent row and in the row itself
+type contact struct {
+	sum                     int // the sum of the positions in the adjacent row
+	adjacentCount, ownCount int // the number of positions in the adjacent row and in the row itself
 }
 
-// straight reports whether the net can cross the channel without a bend.
-func (t touching) straight() bool { return t.n == 1 && t.own == 1 }
+// isStraight reports whether the net can cross the channel without a bend.
+func (c contact) isStraight() bool { return c.adjacentCount == 1 && c.ownCount == 1 }
 
-func (t touching) mean() float64 { return float64(t.sum) / float64(t.n) }
+func (c contact) mean() float64 { return float64(c.sum) / float64(c.adjacentCount) }
 
 // computeContacts fills s.contacts for the nets of row r.
-func (s *settler) computeNeighbours(r int) {
+func (s *straightener) computeContacts(r int) {
 	for t := range 2 {
-		for i := s.l.rows[r].first; i < s.l.rows[r].last; i++ {
-			for _, p := range s.l.items[i].ports[t] {
-				s.beside[t][p.net] = touching{}
+		for i := s.level.rows[r].first; i < s.level.rows[r].last; i++ {
+			for _, p := range s.level.items[i].ports[t] {
+				s.contacts[t][p.net] = contact{}
 			}
 		}
 
 		other := r - 1 + 2*t
-		if other >= 0 && other < len(s.l.rows) {
-			for i := s.l.rows[other].first; i < s.l.rows[other].last; i++ {
-				it := &s.l.items[i]
+		if other >= 0 && other < len(s.level.rows) {
+			for i := s.level.rows[other].first; i < s.level.rows[other].last; i++ {
+				it := &s.level.items[i]
 				for _, p := range it.ports[1-t] {
-					s.beside[t][p.net].sum += it.at + p.off
-					s.beside[t][p.net].n++
+					s.contacts[t][p.net].sum += it.pos + p.offset
+					s.contacts[t][p.net].adjacentCount++
 				}
 			}
 		}
 
-		for i := s.l.rows[r].first; i < s.l.rows[r].last; i++ {
-			for _, p := range s.l.items[i].ports[t] {
-				s.beside[t][p.net].own++
+		for i := s.level.rows[r].first; i < s.level.rows[r].last; i++ {
+			for _, p := range s.level.items[i].ports[t] {
+				s.contacts[t][p.net].ownCount++
 			}
 		}
 	}
@@ -134,52 +134,52 @@ func (s *settler) computeNeighbours(r int) {
 
 // alignRow moves the items of row r towards the items that they are connected with. It considers the items before the
 // row (side 0), after it (side 1) or on both sides (side 2).
-func (s *settler) follow(r, side int) {
-	s.computeNeighbours(r)
-	row := s.l.rows[r]
+func (s *straightener) alignRow(r, side int) {
+	s.computeContacts(r)
+	row := s.level.rows[r]
 	for i := row.first; i < row.last; i++ {
-		want, weight := s.preferredPosition(&s.l.items[i], side)
+		want, weight := s.preferredPosition(&s.level.items[i], side)
 		distance := 0
 		if i+1 < row.last {
-			distance = s.d.distance(s.l, i)
+			distance = s.layouter.minDistance(s.level, i)
 		}
-		s.d.fitter.add(want, weight, distance)
+		s.layouter.fitter.add(want, weight, distance)
 	}
 
-	for i, at := range s.d.fitter.positions() {
-		s.l.items[row.first+i].at = at
+	for i, at := range s.layouter.fitter.takePositions() {
+		s.level.items[row.first+i].pos = at
 	}
 }
 
 // preferredPosition returns the preferred position of an item, and its weight.
-func (s *settler) preferredPosition(it *item, side int) (want, weight float64) {
+func (s *straightener) preferredPosition(it *item, side int) (want, weight float64) {
 	for t := range 2 {
 		if side != 2 && t != side {
 			continue
 		}
 
 		for _, p := range it.ports[t] {
-			there := s.beside[t][p.net]
-			if there.n == 0 {
+			there := s.contacts[t][p.net]
+			if there.adjacentCount == 0 {
 				continue
 			}
 
 			w := 1.0
-			if it.kid < 0 {
+			if it.child < 0 {
 				w = 3 // a bend in a long wire is more visible
 			}
 
-			if !there.straight() {
+			if !there.isStraight() {
 				w /= 64 // there is a bend in any case
 			}
 
-			want += w * (there.mean() - float64(p.off))
+			want += w * (there.mean() - float64(p.offset))
 			weight += w
 		}
 	}
 
 	if weight == 0 {
-		return float64(it.at), 0.1
+		return float64(it.pos), 0.1
 	}
 
 	return want / weight, weight
@@ -196,15 +196,15 @@ type fitter struct {
 // block is a group of positions that are at their minimum distances. It holds the sum of their weights, the weighted
 // sum of their wanted positions, and their number.
 type block struct {
-	w, wy float64
-	n     int
+	weight, weightedSum float64
+	count               int
 }
 
 // add adds a position, with its minimum distance to the next one.
 func (f *fitter) add(want, weight float64, distance int) {
 	b := block{weight, weight * (want - float64(f.length)), 1}
-	for k := len(f.blocks) - 1; k >= 0 && f.blocks[k].wy*b.w > b.wy*f.blocks[k].w; k-- {
-		b = block{f.blocks[k].w + b.w, f.blocks[k].wy + b.wy, f.blocks[k].n + b.n}
+	for k := len(f.blocks) - 1; k >= 0 && f.blocks[k].weightedSum*b.weight > b.weightedSum*f.blocks[k].weight; k-- {
+		b = block{f.blocks[k].weight + b.weight, f.blocks[k].weightedSum + b.weightedSum, f.blocks[k].count + b.count}
 		f.blocks = f.blocks[:k]
 	}
 
@@ -214,12 +214,12 @@ func (f *fitter) add(want, weight float64, distance int) {
 }
 
 // takePositions returns the fitted positions and resets the fitter. The next call of add overwrites the returned slice.
-func (f *fitter) positions() []int {
+func (f *fitter) takePositions() []int {
 	out := f.offsets
 	i := 0
 	for _, b := range f.blocks {
-		at := int(math.Floor(b.wy/b.w + 0.5))
-		for range b.n {
+		at := int(math.Floor(b.weightedSum/b.weight + 0.5))
+		for range b.count {
 			out[i] += at
 			i++
 		}
@@ -233,61 +233,61 @@ func (f *fitter) positions() []int {
 }
 
 // alignPorts moves the ports of the leaves in row r along their borders to straighten the wires.
-func (s *settler) bend(r, side int) {
-	s.computeNeighbours(r)
-	row := s.l.rows[r]
+func (s *straightener) alignPorts(r, side int) {
+	s.computeContacts(r)
+	row := s.level.rows[r]
 	for i := row.first; i < row.last; i++ {
-		it := &s.l.items[i]
-		if ps := it.ports[side]; it.kid >= 0 && it.flex && len(ps) > 0 {
-			s.bendItem(it, ps, side)
+		it := &s.level.items[i]
+		if ps := it.ports[side]; it.child >= 0 && it.hasMovablePorts && len(ps) > 0 {
+			s.alignItemPorts(it, ps, side)
 		}
 	}
 }
 
 // alignItemPorts moves the ports on one side of an item as close as possible to their preferred offsets.
-func (s *settler) bendItem(it *item, ps []port, side int) {
-	wanted := func(p port) float64 { return s.towards(it, p, side) }
-	slices.SortStableFunc(ps, func(a, b port) int { return compare(wanted(a), wanted(b)) })
-	gap := s.d.gap.portGap
+func (s *straightener) alignItemPorts(it *item, ps []port, side int) {
+	wanted := func(p port) float64 { return s.preferredOffset(it, p, side) }
+	slices.SortStableFunc(ps, func(a, b port) int { return compareFloats(wanted(a), wanted(b)) })
+	gap := s.layouter.gap.portGap
 	if room := it.size - 2; (len(ps)-1)*gap+1 > room {
 		gap = 1
 	}
 
 	low := 1
 	high := it.size - 2
-	if it.size >= 6 && s.d.flow == Down && (len(ps)-1)*gap+1 <= it.size-4 {
+	if it.size >= 6 && s.layouter.flow == Down && (len(ps)-1)*gap+1 <= it.size-4 {
 		// leave the cells next to the corners free
 		low = 2
 		high = it.size - 3
 	}
 
 	for i := range ps {
-		s.d.fitter.add(min(max(wanted(ps[i]), float64(low)), float64(high)), 1, gap)
+		s.layouter.fitter.add(min(max(wanted(ps[i]), float64(low)), float64(high)), 1, gap)
 	}
 
-	at := s.d.fitter.positions()
+	at := s.layouter.fitter.takePositions()
 	for i := range at {
 		at[i] = max(at[i], low+i*gap)
 	}
 
 	for i := range at {
-		ps[i].off = min(at[i], high-(len(at)-1-i)*gap)
+		ps[i].offset = min(at[i], high-(len(at)-1-i)*gap)
 	}
 }
 
 // preferredOffset returns the preferred position of a port on its item. It is opposite the only partner of the port, or
 // else near the middle.
-func (s *settler) towards(it *item, p port, side int) float64 {
+func (s *straightener) preferredOffset(it *item, p port, side int) float64 {
 	middle := float64(it.size-1) / 2
 
-	there := s.beside[side][p.net]
-	if there.n == 0 {
+	there := s.contacts[side][p.net]
+	if there.adjacentCount == 0 {
 		return middle
 	}
 
-	off := there.mean() - float64(it.at)
+	off := there.mean() - float64(it.pos)
 
-	if there.straight() {
+	if there.isStraight() {
 		return off
 	}
 

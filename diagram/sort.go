@@ -5,41 +5,41 @@ import "slices"
 // The limits for ordering layers. maxSweeps limits the passes over all layers, and maxSwapRounds the passes that
 // compare neighbours within one layer. Two boxes are not compared if they have more than maxWirePairs pairs of wires.
 const (
-	sweeps  = 6
-	rounds  = 24
-	tangled = 500
+	maxSweeps     = 6
+	maxSwapRounds = 24
+	maxWirePairs  = 500
 )
 
-// sort orders the layers so that few wires cross. Boxes from the previous picture keep their order unless a swap
+// orderLayers orders the layers so that few wires cross. Boxes from the previous picture keep their order unless a swap
 // removes crossings.
-func (l *level) sort(known func(node int) (float64, bool)) {
-	l.at = make([]float64, len(l.kids))
+func (l *level) orderLayers(previousOrder func(node int) (float64, bool)) {
+	l.positions = make([]float64, len(l.children))
 	old := false
 	for _, layer := range l.layers {
-		old = l.recall(layer, known) || old
-		l.number(layer)
+		old = l.restoreOrder(layer, previousOrder) || old
+		l.updatePositions(layer)
 	}
 
-	l.recall(l.loose, known)
-	l.number(l.loose)
+	l.restoreOrder(l.unconnected, previousOrder)
+	l.updatePositions(l.unconnected)
 
 	if !old {
 		for range 2 {
 			for _, layer := range l.layers {
-				l.gather(layer)
+				l.sortByBarycenter(layer)
 			}
 
 			for _, layer := range slices.Backward(l.layers) {
-				l.gather(layer)
+				l.sortByBarycenter(layer)
 			}
 		}
 	}
 
-	means := make([][]float64, len(l.kids))
-	for range sweeps {
+	means := make([][]float64, len(l.children))
+	for range maxSweeps {
 		changed := false
 		for _, layer := range l.layers {
-			changed = (len(layer) > 1 && l.exchange(layer, means)) || changed
+			changed = (len(layer) > 1 && l.swapNeighbours(layer, means)) || changed
 		}
 
 		if !changed {
@@ -50,16 +50,16 @@ func (l *level) sort(known func(node int) (float64, bool)) {
 
 // restoreOrder sorts the children that were in the previous picture into their previous order, and reports whether
 // there were any. A new child stays behind the child that preceded it.
-func (l *level) recall(layer []int, known func(int) (float64, bool)) bool {
-	keys := make([]keyed, 0, len(layer))
+func (l *level) restoreOrder(layer []int, previousOrder func(int) (float64, bool)) bool {
+	keys := make([]keyedValue, 0, len(layer))
 	last := -1.0
 	any := false
 	for _, k := range layer {
-		if at, ok := known(l.kids[k]); ok {
+		if at, ok := previousOrder(l.children[k]); ok {
 			last = at
 			any = true
 		}
-		keys = append(keys, keyed{last, len(keys), k})
+		keys = append(keys, keyedValue{last, len(keys), k})
 	}
 
 	if any {
@@ -69,19 +69,19 @@ func (l *level) recall(layer []int, known func(int) (float64, bool)) bool {
 	return any
 }
 
-// keyed is a value of a list with its key and its index.
-type keyed struct {
+// keyedValue is a value of a list with its key and its index.
+type keyedValue struct {
 	key          float64
 	index, value int
 }
 
 // sortInto writes values to list in the order of their keys. Values with equal keys keep their order.
-func sortInto(list []int, keys []keyed) {
-	slices.SortFunc(keys, func(a, b keyed) int {
+func sortInto(list []int, keys []keyedValue) {
+	slices.SortFunc(keys, func(a, b keyedValue) int {
 		if a.key == b.key {
 			return a.index - b.index
 		}
-		return compare(a.key, b.key)
+		return compareFloats(a.key, b.key)
 	})
 
 	for i, k := range keys {
@@ -89,7 +89,7 @@ func sortInto(list []int, keys []keyed) {
 	}
 }
 
-func compare(a, b float64) int {
+func compareFloats(a, b float64) int {
 	switch {
 	case a < b:
 		return -1
@@ -101,53 +101,53 @@ func compare(a, b float64) int {
 
 // updatePositions gives the children of a layer positions between 0 and 1, so that layers of different lengths can be
 // compared.
-func (l *level) number(layer []int) {
+func (l *level) updatePositions(layer []int) {
 	for i, k := range layer {
 		at := (float64(i) + 0.5) / float64(len(layer))
-		for _, net := range l.of[k] {
-			l.nets[net].sum += at - l.at[k]
+		for _, net := range l.netsOf[k] {
+			l.nets[net].positionSum += at - l.positions[k]
 		}
-		l.at[k] = at
+		l.positions[k] = at
 	}
 }
 
 // sortByBarycenter sorts a layer by the mean position of the children that each child is connected with.
-func (l *level) gather(layer []int) {
-	keys := make([]keyed, 0, len(layer))
+func (l *level) sortByBarycenter(layer []int) {
+	keys := make([]keyedValue, 0, len(layer))
 	for _, k := range layer {
 		sum := 0.0
 		n := 0
-		for _, i := range l.of[k] {
-			if mean, ok := l.mean(i, k); ok {
+		for _, i := range l.netsOf[k] {
+			if mean, ok := l.meanWithout(i, k); ok {
 				sum += mean
 				n++
 			}
 		}
 
-		want := l.at[k]
+		want := l.positions[k]
 		if n > 0 {
 			want = sum / float64(n)
 		}
 
-		keys = append(keys, keyed{want, len(keys), k})
+		keys = append(keys, keyedValue{want, len(keys), k})
 	}
 
 	sortInto(layer, keys)
-	l.number(layer)
+	l.updatePositions(layer)
 }
 
 // sumWithout returns the sum of the positions of the members of a net, except for one child. The sum of a small net is
 // recomputed, because its means often equal other means, and the rounding errors of a running sum would decide their
 // order.
-func (l *level) sumWithout(n *lnet, kid int) (sum float64) {
+func (l *level) sumWithout(n *levelNet, child int) (sum float64) {
 	const small = 32
 	if len(n.members) > small {
-		return n.sum - l.at[kid]
+		return n.positionSum - l.positions[child]
 	}
 
 	for _, m := range n.members {
-		if m.kid != kid {
-			sum += l.at[m.kid]
+		if m.child != child {
+			sum += l.positions[m.child]
 		}
 	}
 
@@ -156,11 +156,11 @@ func (l *level) sumWithout(n *lnet, kid int) (sum float64) {
 
 // meanWithout returns the mean position of the members of a net, except for one child. It returns false if nothing else
 // pulls on that child.
-func (l *level) mean(net, without int) (float64, bool) {
+func (l *level) meanWithout(net, without int) (float64, bool) {
 	n := &l.nets[net]
 	sum := l.sumWithout(n, without)
 	count := len(n.members) - 1
-	if n.leaves() && (count == 0 || n.pull != 0) {
+	if n.reachesBorder() && (count == 0 || n.pull != 0) {
 		sum += 0.5 + n.pull
 		count++
 	}
@@ -174,25 +174,25 @@ func (l *level) mean(net, without int) (float64, bool) {
 
 // swapNeighbours swaps adjacent children as long as this reduces the number of crossings, and reports whether it
 // changed anything. means is a buffer for the mean position of each net of each child.
-func (l *level) exchange(layer []int, means [][]float64) bool {
+func (l *level) swapNeighbours(layer []int, means [][]float64) bool {
 	for _, k := range layer {
 		means[k] = means[k][:0]
-		for _, i := range l.of[k] {
-			mean, ok := l.mean(i, k)
+		for _, i := range l.netsOf[k] {
+			mean, ok := l.meanWithout(i, k)
 			if !ok {
-				mean = l.at[k]
+				mean = l.positions[k]
 			}
 			means[k] = append(means[k], mean)
 		}
 	}
 
 	changed := false
-	for again, n := true, 0; again && n < min(rounds, len(layer)); n++ {
+	for again, n := true, 0; again && n < min(maxSwapRounds, len(layer)); n++ {
 		again = false
 		for i := 0; i+1 < len(layer); i++ {
 			u := layer[i]
 			v := layer[i+1]
-			if l.crossings(u, v, means) > l.crossings(v, u, means) {
+			if l.countCrossings(u, v, means) > l.countCrossings(v, u, means) {
 				layer[i] = v
 				layer[i+1] = u
 				again = true
@@ -201,21 +201,21 @@ func (l *level) exchange(layer []int, means [][]float64) bool {
 		}
 	}
 
-	l.number(layer)
+	l.updatePositions(layer)
 	return changed
 }
 
-// crossings returns the number of pairs of wires that cross if u is before v.
-func (l *level) crossings(u, v int, means [][]float64) int {
+// countCrossings returns the number of pairs of wires that cross if u is before v.
+func (l *level) countCrossings(u, v int, means [][]float64) int {
 	c := 0
 
-	if len(means[u])*len(means[v]) > tangled {
+	if len(means[u])*len(means[v]) > maxWirePairs {
 		return 0
 	}
 
 	for i, a := range means[u] {
 		for j, b := range means[v] {
-			if l.of[u][i] != l.of[v][j] && a > b+1e-9 {
+			if l.netsOf[u][i] != l.netsOf[v][j] && a > b+1e-9 {
 				c++
 			}
 		}

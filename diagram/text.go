@@ -26,8 +26,8 @@ func Unicode() *Charset {
 		Self:   "↺",
 	}
 
-	c.Dashed[upright] = "┆"
-	c.Dashed[flat] = "┄"
+	c.Dashed[verticalArms] = "┆"
+	c.Dashed[horizontalArms] = "┄"
 	return c
 }
 
@@ -40,12 +40,12 @@ func ASCII() *Charset {
 		c.Dashed[a] = "+"
 	}
 
-	c.Light[upright] = "|"
-	c.Heavy[upright] = "#"
-	c.Dashed[upright] = ":"
-	c.Light[flat] = "-"
-	c.Heavy[flat] = "="
-	c.Dashed[flat] = "."
+	c.Light[verticalArms] = "|"
+	c.Heavy[verticalArms] = "#"
+	c.Dashed[verticalArms] = ":"
+	c.Light[horizontalArms] = "-"
+	c.Heavy[horizontalArms] = "="
+	c.Dashed[horizontalArms] = "."
 	c.Light[0] = " "
 	c.Heavy[0] = " "
 	c.Dashed[0] = " "

@@ -28,8 +28,8 @@ type Writer func(w io.Writer, g diagram.Graph, o Options) error
 // Formats returns the names of the formats.
 func Formats() []string { return []string{"svg", "png", "dot", "mermaid", "text"} }
 
-// endings maps each format to its file extensions, the usual one first.
-var endings = map[string][]string{
+// extensions maps each format to its file extensions, the usual one first.
+var extensions = map[string][]string{
 	"svg":     {".svg"},
 	"png":     {".png"},
 	"dot":     {".dot", ".gv"},
@@ -41,10 +41,10 @@ var endings = map[string][]string{
 func ForFile(name string) (Writer, error) {
 	var usual []string
 	for _, format := range Formats() {
-		if slices.Contains(endings[format], strings.ToLower(path.Ext(name))) {
+		if slices.Contains(extensions[format], strings.ToLower(path.Ext(name))) {
 			return Find(format)
 		}
-		usual = append(usual, endings[format][0])
+		usual = append(usual, extensions[format][0])
 	}
 
 	return nil, i18n.Errorf("%s is no name for a picture: end it with %s", name, strings.Join(usual, ", "))
@@ -123,22 +123,22 @@ func (o Options) title() string {
 // visibleGraph returns the graph as it is visible at the zoom level of o, for formats that have their own layout.
 // Hidden boxes are removed, and their edges lead to their container. The second result is the set of the IDs of the
 // boxes that contain other boxes.
-func shown(g diagram.Graph, o Options) (diagram.Graph, map[string]bool) {
+func visibleGraph(g diagram.Graph, o Options) (diagram.Graph, map[string]bool) {
 	if o.Overview {
 		return g, nil
 	}
 
 	p := diagram.Layout(g, diagram.Options{Zoom: o.Zoom}, nil)
-	instead := map[string]string{}
-	holds := map[string]bool{}
+	representative := map[string]string{}
+	isContainer := map[string]bool{}
 	for _, b := range p.Boxes {
-		instead[b.ID] = b.ID
+		representative[b.ID] = b.ID
 		for _, id := range b.Hidden {
-			instead[id] = b.ID
+			representative[id] = b.ID
 		}
 
 		if b.Parent >= 0 {
-			holds[p.Boxes[b.Parent].ID] = true
+			isContainer[p.Boxes[b.Parent].ID] = true
 		}
 	}
 
@@ -162,8 +162,8 @@ func shown(g diagram.Graph, o Options) (diagram.Graph, map[string]bool) {
 	seen := map[diagram.Edge]bool{}
 	for _, e := range g.Edges {
 		inner := e.From != e.To
-		e.From = instead[e.From]
-		e.To = instead[e.To]
+		e.From = representative[e.From]
+		e.To = representative[e.To]
 		if e.From == "" || e.To == "" || (inner && e.From == e.To) || seen[e] {
 			continue
 		}
@@ -172,11 +172,11 @@ func shown(g diagram.Graph, o Options) (diagram.Graph, map[string]bool) {
 		out.Edges = append(out.Edges, e)
 	}
 
-	return out, holds
+	return out, isContainer
 }
 
 // captionLines returns the lines of text in the box of a node.
-func caption(n diagram.Node, z diagram.Zoom) []string {
+func captionLines(n diagram.Node, z diagram.Zoom) []string {
 	lines := []string{n.Name}
 	for _, b := range n.Badges {
 		lines[0] += " " + b.Text

@@ -10,17 +10,17 @@ import (
 
 // Mermaid writes a graph as a flowchart. Boxes have numbered IDs, because Mermaid allows few characters in IDs.
 func Mermaid(w io.Writer, g diagram.Graph, o Options) error {
-	g, holds := shown(g, o)
-	m := mermaid{g: g, o: o, holds: holds, id: map[string]string{}}
+	g, holds := visibleGraph(g, o)
+	m := mermaidWriter{g: g, o: o, isContainer: holds, id: map[string]string{}}
 	for i, n := range g.Nodes {
 		m.id[n.ID] = fmt.Sprintf("n%d", i+1)
 	}
 
-	fmt.Fprintf(&m.b, "---\ntitle: %s\n---\nflowchart %s\n", yaml(o.title()), o.direction())
-	m.nodes("", 1)
+	fmt.Fprintf(&m.b, "---\ntitle: %s\n---\nflowchart %s\n", quoteYAML(o.title()), o.direction())
+	m.writeNodes("", 1)
 
 	for _, e := range g.Edges {
-		m.edge(e)
+		m.writeEdge(e)
 	}
 
 	_, err := io.WriteString(w, m.b.String())
@@ -28,45 +28,45 @@ func Mermaid(w io.Writer, g diagram.Graph, o Options) error {
 }
 
 // mermaidWriter builds a Mermaid document.
-type mermaid struct {
-	b     strings.Builder
-	g     diagram.Graph
-	o     Options
-	holds map[string]bool
-	id    map[string]string
+type mermaidWriter struct {
+	b           strings.Builder
+	g           diagram.Graph
+	o           Options
+	isContainer map[string]bool
+	id          map[string]string
 }
 
 // writeNodes writes the children of parent and, recursively, their contents.
-func (m *mermaid) nodes(parent string, depth int) {
+func (m *mermaidWriter) writeNodes(parent string, depth int) {
 	indent := strings.Repeat("    ", depth)
 	for _, n := range m.g.Nodes {
 		if n.Parent != parent {
 			continue
 		}
 
-		list := caption(n, m.o.Zoom)
+		list := captionLines(n, m.o.Zoom)
 		for i := range list {
-			list[i] = entities(list[i])
+			list[i] = escapeMermaid(list[i])
 		}
 
 		label := strings.Join(list, "<br/>")
 
-		if !m.holds[n.ID] {
+		if !m.isContainer[n.ID] {
 			fmt.Fprintf(&m.b, "%s%s[\"%s\"]\n", indent, m.id[n.ID], label)
 			continue
 		}
 
 		fmt.Fprintf(&m.b, "%ssubgraph %s[\"%s\"]\n", indent, m.id[n.ID], label)
-		m.nodes(n.ID, depth+1)
+		m.writeNodes(n.ID, depth+1)
 		fmt.Fprintf(&m.b, "%send\n", indent)
 	}
 }
 
-func (m *mermaid) edge(e diagram.Edge) {
-	if e.From != e.To && (within(m.g, e.From, e.To) || within(m.g, e.To, e.From)) {
+func (m *mermaidWriter) writeEdge(e diagram.Edge) {
+	if e.From != e.To && (isWithin(m.g, e.From, e.To) || isWithin(m.g, e.To, e.From)) {
 		// Mermaid rejects diagrams with an edge between a box and its container.
 		fmt.Fprintf(&m.b, "    %%%% %s needs %s, one inside the other: %s\n",
-			m.id[e.From], m.id[e.To], entities(e.Label))
+			m.id[e.From], m.id[e.To], escapeMermaid(e.Label))
 		return
 	}
 
@@ -76,14 +76,14 @@ func (m *mermaid) edge(e diagram.Edge) {
 	}
 
 	if e.Label != "" {
-		arrow += `|"` + entities(e.Label) + `"|`
+		arrow += `|"` + escapeMermaid(e.Label) + `"|`
 	}
 
 	fmt.Fprintf(&m.b, "    %s %s %s\n", m.id[e.From], arrow, m.id[e.To])
 }
 
 // escapeMermaid replaces all characters that may have a special meaning in Mermaid with numeric entities.
-func entities(s string) string {
+func escapeMermaid(s string) string {
 	var b strings.Builder
 	for _, r := range strings.ToValidUTF8(s, "?") {
 		switch {
@@ -101,7 +101,7 @@ func entities(s string) string {
 }
 
 // quoteYAML quotes a string for the YAML front matter.
-func yaml(s string) string {
+func quoteYAML(s string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(strings.Map(func(r rune) rune {
 		if r < ' ' || r == 0x7f || r == 0x85 || r == 0x2028 || r == 0x2029 || r == 0xfeff {
 			return ' '

@@ -26,19 +26,19 @@ const scale = 2
 
 // The colours are the same as in the SVG.
 var (
-	paper    = image.NewUniform(color.RGBA{0xff, 0xff, 0xff, 0xff})
-	ink      = image.NewUniform(color.RGBA{0x1f, 0x29, 0x33, 0xff})
-	pale     = image.NewUniform(color.RGBA{0x52, 0x60, 0x6d, 0xff})
-	kindInk  = image.NewUniform(color.RGBA{0x0b, 0x6e, 0x63, 0xff})
-	wireInk  = image.NewUniform(color.RGBA{0x2b, 0x6c, 0xb0, 0xff})
-	fillings = []*image.Uniform{
-		image.NewUniform(color.RGBA{0xf3, 0xf6, 0xf9, 0xff}), paper,
+	backgroundColor = image.NewUniform(color.RGBA{0xff, 0xff, 0xff, 0xff})
+	textColor       = image.NewUniform(color.RGBA{0x1f, 0x29, 0x33, 0xff})
+	mutedColor      = image.NewUniform(color.RGBA{0x52, 0x60, 0x6d, 0xff})
+	kindColor       = image.NewUniform(color.RGBA{0x0b, 0x6e, 0x63, 0xff})
+	wireColor       = image.NewUniform(color.RGBA{0x2b, 0x6c, 0xb0, 0xff})
+	fillColors      = []*image.Uniform{
+		image.NewUniform(color.RGBA{0xf3, 0xf6, 0xf9, 0xff}), backgroundColor,
 		image.NewUniform(color.RGBA{0xf8, 0xfa, 0xfc, 0xff}),
 	}
 )
 
 // loadFonts returns the regular and the bold font. It parses them only once.
-var fonts = sync.OnceValues(func() ([2]*opentype.Font, error) {
+var loadFonts = sync.OnceValues(func() ([2]*opentype.Font, error) {
 	plain, err := opentype.Parse(gomono.TTF)
 	if err != nil {
 		return [2]*opentype.Font{}, fmt.Errorf("parse the font: %w", err)
@@ -58,29 +58,29 @@ func PNG(w io.Writer, g diagram.Graph, o Options) error {
 
 	p := layout(g, o)
 	width := p.W*cellW + 2*margin
-	height := p.H*cellH + 2*margin + headline
-	r, err := newRaster(max(width, len([]rune(o.title()))*9+2*margin), height)
+	height := p.H*cellH + 2*margin + titleHeight
+	r, err := newCanvas(max(width, len([]rune(o.title()))*9+2*margin), height)
 	if err != nil {
 		return err
 	}
 
-	r.write(margin, margin+14, o.title(), ink, true)
+	r.drawText(margin, margin+14, o.title(), textColor, true)
 	r.dx = margin
-	r.dy = margin + headline
+	r.dy = margin + titleHeight
 
 	for i := range p.Boxes {
-		r.box(&p.Boxes[i])
+		r.drawBox(&p.Boxes[i])
 	}
 
 	for i := range p.Wires {
-		r.wire(&p.Wires[i])
+		r.drawWire(&p.Wires[i])
 	}
 
 	for _, n := range p.Notes {
 		x := n.X * cellW
 		y := n.Y * cellH
-		r.fill(x*scale, y*scale, (x+len([]rune(n.Text))*cellW)*scale, (y+cellH)*scale, paper)
-		r.write(x, y+noteLine, n.Text, pale, false)
+		r.fillRect(x*scale, y*scale, (x+len([]rune(n.Text))*cellW)*scale, (y+cellH)*scale, backgroundColor)
+		r.drawText(x, y+baselineOffset, n.Text, mutedColor, false)
 	}
 
 	if err := png.Encode(w, r.img); err != nil {
@@ -91,19 +91,19 @@ func PNG(w io.Writer, g diagram.Graph, o Options) error {
 }
 
 // canvas is an image that is painted in the coordinates of the SVG.
-type raster struct {
+type canvas struct {
 	img         *image.RGBA
 	plain, bold font.Face
 	dx, dy      int // offset of the picture in the image
 }
 
-func newRaster(w, h int) (*raster, error) {
-	letters, err := fonts()
+func newCanvas(w, h int) (*canvas, error) {
+	letters, err := loadFonts()
 	if err != nil {
 		return nil, err
 	}
 
-	r := &raster{img: image.NewRGBA(image.Rect(0, 0, w*scale, h*scale))}
+	r := &canvas{img: image.NewRGBA(image.Rect(0, 0, w*scale, h*scale))}
 	for i, face := range []*font.Face{&r.plain, &r.bold} {
 		*face, err = opentype.NewFace(letters[i], &opentype.FaceOptions{
 			Size:    13 * scale,
@@ -115,18 +115,18 @@ func newRaster(w, h int) (*raster, error) {
 		}
 	}
 
-	draw.Draw(r.img, r.img.Bounds(), paper, image.Point{}, draw.Src)
+	draw.Draw(r.img, r.img.Bounds(), backgroundColor, image.Point{}, draw.Src)
 	return r, nil
 }
 
-// fill paints a rectangle between two corners, in image pixels.
-func (r *raster) fill(x1, y1, x2, y2 int, c *image.Uniform) {
+// fillRect paints a rectangle between two corners, in image pixels.
+func (r *canvas) fillRect(x1, y1, x2, y2 int, c *image.Uniform) {
 	at := image.Rect(x1, y1, x2, y2).Add(image.Pt(r.dx*scale, r.dy*scale))
 	draw.Draw(r.img, at, c, image.Point{}, draw.Src)
 }
 
-// write paints a text with its baseline at y.
-func (r *raster) write(x, y int, s string, c *image.Uniform, bold bool) {
+// drawText paints a text with its baseline at y.
+func (r *canvas) drawText(x, y int, s string, c *image.Uniform, bold bool) {
 	face := r.plain
 	if bold {
 		face = r.bold
@@ -136,75 +136,79 @@ func (r *raster) write(x, y int, s string, c *image.Uniform, bold bool) {
 	d.DrawString(s)
 }
 
-func (r *raster) box(b *diagram.Box) {
-	x1 := px(b.X) * scale
-	y1 := py(b.Y) * scale
-	x2 := px(b.X+b.W-1) * scale
-	y2 := py(b.Y+b.H-1) * scale
+func (r *canvas) drawBox(b *diagram.Box) {
+	x1 := centerX(b.X) * scale
+	y1 := centerY(b.Y) * scale
+	x2 := centerX(b.X+b.W-1) * scale
+	y2 := centerY(b.Y+b.H-1) * scale
 	if !b.Bare {
-		r.fill(x1-1, y1-1, x2+1, y2+1, pale)
-		r.fill(x1+1, y1+1, x2-1, y2-1, fillings[min(b.Depth, len(fillings)-1)])
+		r.fillRect(x1-1, y1-1, x2+1, y2+1, mutedColor)
+		r.fillRect(x1+1, y1+1, x2-1, y2-1, fillColors[min(b.Depth, len(fillColors)-1)])
 	}
 
 	for _, t := range b.Texts {
 		if t.Y == b.Y { // the title on the border of a container
-			r.fill((t.X*cellW-4)*scale, y1-2, ((t.X+len([]rune(t.Text)))*cellW+4)*scale, y1+2, paper)
+			r.fillRect((t.X*cellW-4)*scale, y1-2, ((t.X+len([]rune(t.Text)))*cellW+4)*scale, y1+2, backgroundColor)
 		}
-		c := map[diagram.TextKind]*image.Uniform{diagram.Name: ink, diagram.Kind: kindInk, diagram.Detail: pale}[t.Kind]
-		r.write(t.X*cellW, t.Y*cellH+13, t.Text, cmp.Or(c, ink), t.Kind == diagram.Name && b.Depth == 0)
+		c := map[diagram.TextKind]*image.Uniform{
+			diagram.Name:   textColor,
+			diagram.Kind:   kindColor,
+			diagram.Detail: mutedColor,
+		}[t.Kind]
+		r.drawText(t.X*cellW, t.Y*cellH+13, t.Text, cmp.Or(c, textColor), t.Kind == diagram.Name && b.Depth == 0)
 	}
 
 	if at, ok := b.SelfAt(); ok {
-		r.write(at.X*cellW, at.Y*cellH+13, diagram.ASCII().Self, wireInk, true)
+		r.drawText(at.X*cellW, at.Y*cellH+13, diagram.ASCII().Self, wireColor, true)
 	}
 }
 
-func (r *raster) wire(w *diagram.Wire) {
+func (r *canvas) drawWire(w *diagram.Wire) {
 	for _, l := range w.Lines {
-		x1 := min(px(l.X1), px(l.X2)) * scale
-		x2 := max(px(l.X1), px(l.X2)) * scale
-		y1 := min(py(l.Y1), py(l.Y2)) * scale
-		y2 := max(py(l.Y1), py(l.Y2)) * scale
+		x1 := min(centerX(l.X1), centerX(l.X2)) * scale
+		x2 := max(centerX(l.X1), centerX(l.X2)) * scale
+		y1 := min(centerY(l.Y1), centerY(l.Y2)) * scale
+		y2 := max(centerY(l.Y1), centerY(l.Y2)) * scale
 
 		if !l.Dashed {
-			r.fill(x1-1, y1-1, x2+1, y2+1, wireInk)
+			r.fillRect(x1-1, y1-1, x2+1, y2+1, wireColor)
 			continue
 		}
 
 		const on, off = 5 * scale, 4 * scale
 		for x := x1; x < x2; x += on + off {
-			r.fill(x, y1-1, min(x+on, x2), y1+1, wireInk)
+			r.fillRect(x, y1-1, min(x+on, x2), y1+1, wireColor)
 		}
 
 		for y := y1; y < y2; y += on + off {
-			r.fill(x1-1, y, x1+1, min(y+on, y2), wireInk)
+			r.fillRect(x1-1, y, x1+1, min(y+on, y2), wireColor)
 		}
 	}
 
 	for _, j := range w.Joints {
-		x := px(j.X) * scale
-		y := py(j.Y) * scale
+		x := centerX(j.X) * scale
+		y := centerY(j.Y) * scale
 		d := jointRadius*scale - 1
-		r.fill(x-d, y-d, x+d, y+d, wireInk)
+		r.fillRect(x-d, y-d, x+d, y+d, wireColor)
 	}
 
 	for _, e := range w.Ends {
 		if e.Exports {
-			r.head(e)
+			r.drawArrowHead(e)
 		}
 	}
 }
 
-// head paints an arrow head whose tip is on the border, as thin lines of increasing width.
-func (r *raster) head(e diagram.End) {
-	x := px(e.X) * scale
-	y := py(e.Y) * scale
-	dx, dy := comesFrom(e)
-	for i := range headLong * scale {
-		wide := i * headHalf / headLong
+// drawArrowHead paints an arrow head whose tip is on the border, as thin lines of increasing width.
+func (r *canvas) drawArrowHead(e diagram.End) {
+	x := centerX(e.X) * scale
+	y := centerY(e.Y) * scale
+	dx, dy := arrowBaseDirection(e)
+	for i := range arrowLength * scale {
+		wide := i * arrowHalfWidth / arrowLength
 		ax := x + dx*i
 		ay := y + dy*i
-		r.fill(ax-wide*abs(dy), ay-wide*abs(dx), ax+wide*abs(dy)+1, ay+wide*abs(dx)+1, wireInk)
+		r.fillRect(ax-wide*abs(dy), ay-wide*abs(dx), ax+wide*abs(dy)+1, ay+wide*abs(dx)+1, wireColor)
 	}
 }
 

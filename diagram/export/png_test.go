@@ -14,13 +14,14 @@ import (
 func TestPNG(t *testing.T) {
 	img := decode(t, shop(), Options{Title: "Shop"})
 	p := layout(shop(), Options{})
-	if want := image.Pt((p.W*cellW+2*margin)*scale, (p.H*cellH+2*margin+headline)*scale); img.Bounds().Size() != want {
+	if want := image.Pt((p.W*cellW+2*margin)*scale,
+		(p.H*cellH+2*margin+titleHeight)*scale); img.Bounds().Size() != want {
 		t.Fatalf("%v dots, want %v", img.Bounds().Size(), want)
 	}
 
-	at := func(x, y int) color.Color { return img.At((x+margin)*scale, (y+margin+headline)*scale) }
+	at := func(x, y int) color.Color { return img.At((x+margin)*scale, (y+margin+titleHeight)*scale) }
 	for _, b := range p.Boxes {
-		if got := at(px(b.X), py(b.Y+b.H-1)-cellH/4); got != pale.C {
+		if got := at(centerX(b.X), centerY(b.Y+b.H-1)-cellH/4); got != mutedColor.C {
 			t.Errorf("%s: its frame is %v", b.ID, got)
 		}
 
@@ -28,7 +29,7 @@ func TestPNG(t *testing.T) {
 		dark := 0
 		for x := name.X * cellW; x < (name.X+len(name.Text))*cellW; x++ {
 			for y := name.Y * cellH; y < (name.Y+1)*cellH; y++ {
-				if at(x, y) == ink.C {
+				if at(x, y) == textColor.C {
 					dark++
 				}
 			}
@@ -41,7 +42,8 @@ func TestPNG(t *testing.T) {
 
 	for _, w := range p.Wires {
 		for _, l := range w.Lines {
-			if got := at(px(l.X1), py(l.Y1)); !l.Dashed && l.X1 <= l.X2 && l.Y1 <= l.Y2 && got != wireInk.C {
+			if got := at(centerX(l.X1), centerY(l.Y1)); !l.Dashed &&
+				l.X1 <= l.X2 && l.Y1 <= l.Y2 && got != wireColor.C {
 				t.Errorf("a wire begins at %d, %d: it is %v", l.X1, l.Y1, got)
 			}
 		}

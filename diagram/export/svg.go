@@ -12,15 +12,15 @@ import (
 
 // The size of a cell and the margin around the picture, in pixels.
 const (
-	cellW, cellH = 8, 18
-	margin       = 12
-	headline     = 28
-	noteLine     = 13 // the offset of the text baseline in a cell
-	jointRadius  = 3
+	cellW, cellH   = 8, 18
+	margin         = 12
+	titleHeight    = 28
+	baselineOffset = 13 // the offset of the text baseline in a cell
+	jointRadius    = 3
 )
 
 // styleSheet is the CSS of the image. It is dark on light, with enough contrast for reading and printing.
-const style = `
+const styleSheet = `
 text { font: 13px ui-monospace, "DejaVu Sans Mono", Menlo, Consolas, monospace; fill: #1f2933; white-space: pre; }
 .headline { font: bold 15px system-ui, "DejaVu Sans", sans-serif; }
 .box rect { fill: #ffffff; stroke: #52606d; stroke-width: 1.2; }
@@ -44,37 +44,37 @@ func SVG(w io.Writer, g diagram.Graph, o Options) error {
 	g.Nodes = slices.Clone(g.Nodes)
 	p := layout(g, o)
 	var b bytes.Buffer
-	d := drawing{out: &b, p: p, names: map[string]string{}}
+	d := svgWriter{out: &b, p: p, names: map[string]string{}}
 	for _, n := range g.Nodes {
 		d.names[n.ID] = n.Name
 	}
 
 	width := p.W*cellW + 2*margin
-	height := p.H*cellH + 2*margin + headline
-	d.put("<?xml version=\"1.0\"?>\n<svg width=\"%d\" height=\"%d\" viewBox=\"0 0 %[1]d %[2]d\" xmlns=\"http://www.w3.org/2000/svg\""+
+	height := p.H*cellH + 2*margin + titleHeight
+	d.printf("<?xml version=\"1.0\"?>\n<svg width=\"%d\" height=\"%d\" viewBox=\"0 0 %[1]d %[2]d\" xmlns=\"http://www.w3.org/2000/svg\""+
 		" role=\"img\" aria-labelledby=\"title desc\">\n", width, height)
-	d.tag("title", "title", o.title())
-	d.tag("desc", "desc", describe(g, p))
-	d.put("<style>%s</style>\n<rect width=\"%d\" height=\"%d\" fill=\"#ffffff\"/>\n", style, width, height)
-	d.text(margin, margin+14, "headline", o.title())
-	d.put("<g transform=\"translate(%d,%d)\">\n", margin, margin+headline)
-	d.boxes()
+	d.writeElement("title", "title", o.title())
+	d.writeElement("desc", "desc", altText(g, p))
+	d.printf("<style>%s</style>\n<rect width=\"%d\" height=\"%d\" fill=\"#ffffff\"/>\n", styleSheet, width, height)
+	d.writeText(margin, margin+14, "headline", o.title())
+	d.printf("<g transform=\"translate(%d,%d)\">\n", margin, margin+titleHeight)
+	d.writeBoxes()
 
 	for i := range p.Wires {
-		d.wire(&p.Wires[i])
+		d.writeWire(&p.Wires[i])
 	}
 
 	for _, n := range p.Notes {
-		d.text(n.X*cellW, n.Y*cellH+noteLine, "detail title", n.Text)
+		d.writeText(n.X*cellW, n.Y*cellH+baselineOffset, "detail title", n.Text)
 	}
 
-	d.put("</g>\n</svg>\n")
+	d.printf("</g>\n</svg>\n")
 	_, err := w.Write(b.Bytes())
 	return err
 }
 
-// describe returns a text alternative for users who cannot see the picture.
-func describe(g diagram.Graph, p *diagram.Picture) string {
+// altText returns a text alternative for users who cannot see the picture.
+func altText(g diagram.Graph, p *diagram.Picture) string {
 	edges := 0
 	for _, e := range g.Edges {
 		if e.From != e.To {
@@ -95,34 +95,34 @@ func describe(g diagram.Graph, p *diagram.Picture) string {
 }
 
 // svgWriter builds the elements of an SVG document.
-type drawing struct {
+type svgWriter struct {
 	out   *bytes.Buffer
 	p     *diagram.Picture
 	names map[string]string
 }
 
 // printf writes markup. The caller must escape user text with escapeXML.
-func (d *drawing) put(format string, args ...any) { fmt.Fprintf(d.out, format, args...) }
+func (d *svgWriter) printf(format string, args ...any) { fmt.Fprintf(d.out, format, args...) }
 
-// tag writes an element that has an ID and contains only text.
-func (d *drawing) tag(name, id, text string) {
-	d.put("<%s id=%q>%s</%s>\n", name, id, xmlText(text), name)
+// writeElement writes an element that has an ID and contains only text.
+func (d *svgWriter) writeElement(name, id, text string) {
+	d.printf("<%s id=%q>%s</%s>\n", name, id, escapeXML(text), name)
 }
 
-func (d *drawing) text(x, y int, class, s string) {
-	d.put("<text x=\"%d\" y=\"%d\" class=%q>%s</text>\n", x, y, class, xmlText(s))
+func (d *svgWriter) writeText(x, y int, class, s string) {
+	d.printf("<text x=\"%d\" y=\"%d\" class=%q>%s</text>\n", x, y, class, escapeXML(s))
 }
 
 // writeBoxes writes all boxes. Containers come before their contents, so that inner boxes are drawn on top.
-func (d *drawing) boxes() {
+func (d *svgWriter) writeBoxes() {
 	for i := range d.p.Boxes {
 		b := &d.p.Boxes[i]
-		d.put("<g id=%q class=\"box depth%d\">\n", boxID(b.ID), min(b.Depth, 2))
-		d.put("<title>%s</title>\n", xmlText(b.ID))
+		d.printf("<g id=%q class=\"box depth%d\">\n", boxID(b.ID), min(b.Depth, 2))
+		d.printf("<title>%s</title>\n", escapeXML(b.ID))
 
 		if !b.Bare {
-			d.put("<rect x=\"%d\" y=\"%d\" width=\"%d\" height=\"%d\" rx=\"5\"/>\n",
-				px(b.X), py(b.Y), (b.W-1)*cellW, (b.H-1)*cellH)
+			d.printf("<rect x=\"%d\" y=\"%d\" width=\"%d\" height=\"%d\" rx=\"5\"/>\n",
+				centerX(b.X), centerY(b.Y), (b.W-1)*cellW, (b.H-1)*cellH)
 		}
 
 		for _, t := range b.Texts {
@@ -136,21 +136,21 @@ func (d *drawing) boxes() {
 				class += " title" // the title on the border of a container
 			}
 
-			d.text(t.X*cellW, t.Y*cellH+13, class, t.Text)
+			d.writeText(t.X*cellW, t.Y*cellH+13, class, t.Text)
 		}
 
 		if at, ok := b.SelfAt(); ok {
-			d.text(at.X*cellW, at.Y*cellH+13, "self", diagram.Unicode().Self)
+			d.writeText(at.X*cellW, at.Y*cellH+13, "self", diagram.Unicode().Self)
 		}
 
-		d.put("</g>\n")
+		d.printf("</g>\n")
 	}
 }
 
 // writeWire writes a wire with its arrow heads.
-func (d *drawing) wire(w *diagram.Wire) {
-	d.put("<g class=\"wire\">\n")
-	d.put("<title>%s</title>\n", xmlText(strings.Join(w.Labels, ", ")))
+func (d *svgWriter) writeWire(w *diagram.Wire) {
+	d.printf("<g class=\"wire\">\n")
+	d.printf("<title>%s</title>\n", escapeXML(strings.Join(w.Labels, ", ")))
 
 	var solid, dashed strings.Builder
 	for _, l := range w.Lines {
@@ -158,47 +158,47 @@ func (d *drawing) wire(w *diagram.Wire) {
 		if l.Dashed {
 			path = &dashed
 		}
-		fmt.Fprintf(path, "M%d %dL%d %d", px(l.X1), py(l.Y1), px(l.X2), py(l.Y2))
+		fmt.Fprintf(path, "M%d %dL%d %d", centerX(l.X1), centerY(l.Y1), centerX(l.X2), centerY(l.Y2))
 	}
 
 	if solid.Len() > 0 {
-		d.put("<path d=%q/>\n", solid.String())
+		d.printf("<path d=%q/>\n", solid.String())
 	}
 	if dashed.Len() > 0 {
-		d.put("<path class=\"dashed\" d=%q/>\n", dashed.String())
+		d.printf("<path class=\"dashed\" d=%q/>\n", dashed.String())
 	}
 
 	for _, j := range w.Joints {
-		d.put("<circle class=\"self\" cx=\"%d\" cy=\"%d\" r=\"%d\"/>\n", px(j.X), py(j.Y), jointRadius)
+		d.printf("<circle class=\"self\" cx=\"%d\" cy=\"%d\" r=\"%d\"/>\n", centerX(j.X), centerY(j.Y), jointRadius)
 	}
 
 	for _, e := range w.Ends {
 		if e.Exports {
-			d.head(e)
+			d.writeArrowHead(e)
 		}
 	}
 
-	d.put("</g>\n")
+	d.printf("</g>\n")
 }
 
-// head writes an arrow head whose tip is on the border.
-func (d *drawing) head(e diagram.End) {
-	x := px(e.X)
-	y := py(e.Y)
-	dx, dy := comesFrom(e)
-	ox := dy * headHalf
-	oy := dx * headHalf
+// writeArrowHead writes an arrow head whose tip is on the border.
+func (d *svgWriter) writeArrowHead(e diagram.End) {
+	x := centerX(e.X)
+	y := centerY(e.Y)
+	dx, dy := arrowBaseDirection(e)
+	ox := dy * arrowHalfWidth
+	oy := dx * arrowHalfWidth
 
-	dx = dx * headLong
-	dy = dy * headLong
-	d.put("<polygon points=\"%d,%d %d,%d %d,%d\"/>\n", x, y, x+dx-ox, y+dy-oy, x+dx+ox, y+dy+oy)
+	dx = dx * arrowLength
+	dy = dy * arrowLength
+	d.printf("<polygon points=\"%d,%d %d,%d %d,%d\"/>\n", x, y, x+dx-ox, y+dy-oy, x+dx+ox, y+dy+oy)
 }
 
 // The length of an arrow head and half of its width, in pixels.
-const headLong, headHalf = 8, 4
+const arrowLength, arrowHalfWidth = 8, 4
 
 // arrowBaseDirection returns the direction from the tip of an arrow head to its base, as a unit vector.
-func comesFrom(e diagram.End) (dx, dy int) {
+func arrowBaseDirection(e diagram.End) (dx, dy int) {
 	side := e.Side
 	if e.Inside {
 		side = (side + 2) % 4
@@ -217,8 +217,8 @@ func comesFrom(e diagram.End) (dx, dy int) {
 }
 
 // centerX and centerY return the centre of a cell in pixels.
-func px(x int) int { return x*cellW + cellW/2 }
-func py(y int) int { return y*cellH + cellH/2 }
+func centerX(x int) int { return x*cellW + cellW/2 }
+func centerY(y int) int { return y*cellH + cellH/2 }
 
 // boxID returns a valid XML name for the ID of a box; different IDs have different names.
 func boxID(id string) string {
@@ -238,8 +238,8 @@ func boxID(id string) string {
 	return b.String()
 }
 
-// xmlText escapes text for XML. Characters that XML does not allow become blanks.
-func xmlText(s string) string {
+// escapeXML escapes text for XML. Characters that XML does not allow become blanks.
+func escapeXML(s string) string {
 	s = strings.Map(func(r rune) rune {
 		if r == '\t' || (r >= ' ' && r <= 0xd7ff && r != 0xfffd) || (r >= 0xe000 && r <= 0xfffd) || r >= 0x10000 {
 			return r

@@ -11,7 +11,7 @@ import (
 )
 
 // layeredLayout is a layered drawing in the style of Sugiyama, in which wires take the place of edges.
-type layers struct {
+type layeredLayout struct {
 	style
 	d     *dag
 	nets  []net
@@ -28,14 +28,14 @@ type net struct {
 
 // item is a box, or a wire that passes a layer.
 type item struct {
-	node    int // -1 for a wire
-	caption caption
-	layer   int
-	x, y    int
-	w, h    int
-	room    int    // the width including labels
-	in, out []*pin // the pins at the top and at the bottom of the item
-	near    [2][]*item
+	node            int // -1 for a wire
+	caption         caption
+	layer           int
+	x, y            int
+	w, h            int
+	widthWithLabels int    // the width including labels
+	in, out         []*pin // the pins at the top and at the bottom of the item
+	neighbours      [2][]*item
 }
 
 // The indexes of item.neighbours.
@@ -63,27 +63,27 @@ func newItem(d *dag, node int, s style, width int) *item {
 		n.Badges = slices.DeleteFunc(slices.Clone(n.Badges), isSign)
 	}
 
-	it := &item{node: node, caption: captionOf(n, min(s.text, width-4))}
-	it.w, it.h = s.size(d.nodes[node], it.caption)
+	it := &item{node: node, caption: captionOf(n, min(s.maxTextWidth, width-4))}
+	it.w, it.h = s.minSize(d.nodes[node], it.caption)
 	return it
 }
 
 func (it *item) middle() int { return it.x + (it.w-1)/2 }
 
-func newLayers(d *dag, s style, width int) *layers {
-	l := &layers{style: s, d: d, items: make([]*item, len(d.nodes))}
+func newLayeredLayout(d *dag, s style, width int) *layeredLayout {
+	l := &layeredLayout{style: s, d: d, items: make([]*item, len(d.nodes))}
 	for _, n := range d.order {
 		l.items[n] = newItem(d, n, s, width)
 	}
 
-	l.bundle()
+	l.bundleEdges()
 
 	for _, n := range d.order {
-		l.measure(l.items[n])
+		l.widenForPins(l.items[n])
 	}
 
-	l.rank(width)
-	l.pass()
+	l.assignLayers(width)
+	l.addPassages()
 
 	for _, row := range l.rows {
 		l.width = max(l.width, l.widthOf(row))
@@ -92,15 +92,15 @@ func newLayers(d *dag, s style, width int) *layers {
 	return l
 }
 
-func (l *layers) widthOf(row []*item) int {
+func (l *layeredLayout) widthOf(row []*item) int {
 	w := -l.gap
 	for _, it := range row {
-		w += it.room + l.gap
+		w += it.widthWithLabels + l.gap
 	}
 	return w
 }
 
-func (l *layers) minHeight() int {
+func (l *layeredLayout) minHeight() int {
 	if l.framed {
 		return 3*len(l.rows) - 2
 	}
@@ -108,16 +108,16 @@ func (l *layers) minHeight() int {
 }
 
 // bundleEdges merges edges into nets. Edges share a net if their bottom nodes have the same top nodes.
-func (l *layers) bundle() {
+func (l *layeredLayout) bundleEdges() {
 	known := map[string]int{}
 	for _, n := range l.d.order {
-		var meanings []meaning
-		tops := map[meaning][]int{}
+		var meanings []edgeAttrs
+		tops := map[edgeAttrs][]int{}
 		for _, e := range l.d.up[n] {
-			if tops[e.meaning] == nil {
-				meanings = append(meanings, e.meaning)
+			if tops[e.edgeAttrs] == nil {
+				meanings = append(meanings, e.edgeAttrs)
 			}
-			tops[e.meaning] = append(tops[e.meaning], e.top)
+			tops[e.edgeAttrs] = append(tops[e.edgeAttrs], e.top)
 		}
 
 		for _, m := range meanings {
@@ -138,13 +138,13 @@ func (l *layers) bundle() {
 
 			it := l.items[n]
 			l.nets[k].bottoms = append(l.nets[k].bottoms, it)
-			it.in = append(it.in, &pin{net: k, item: it, label: cell.Cut(m.label, l.label, "..")})
+			it.in = append(it.in, &pin{net: k, item: it, label: cell.Cut(m.label, l.maxLabelWidth, "..")})
 		}
 	}
 }
 
 // widenForPins widens a box so that its pins fit. A single label may extend beyond the box.
-func (l *layers) measure(it *item) {
+func (l *layeredLayout) widenForPins(it *item) {
 	pins := 0
 	for _, p := range it.in {
 		pins += p.width()
@@ -156,24 +156,27 @@ func (l *layers) measure(it *item) {
 	}
 
 	it.w = max(it.w, 4)
-	it.room = max(it.w, pins+1)
-	if len(it.in) == 1 && (l.gap > 0 || it.room > it.w) {
-		it.room = max(it.room, (it.w-1)/2+pins)
+	it.widthWithLabels = max(it.w, pins+1)
+	if len(it.in) == 1 && (l.gap > 0 || it.widthWithLabels > it.w) {
+		it.widthWithLabels = max(it.widthWithLabels, (it.w-1)/2+pins)
 	}
 }
 
 // assignLayers puts each box into the highest possible layer. It then moves the boxes without incoming wires down
 // towards the boxes that they lead to.
-func (l *layers) rank(width int) {
+func (l *layeredLayout) assignLayers(width int) {
 	used := make([]int, len(l.d.order)+1)
 	first := 0
 
 	width += l.gap
 	if l.wrap {
-		width -= min(len(l.nets), 1+width/30) * (passWidth + l.gap)
+		width -= min(len(l.nets), 1+width/30) * (passageWidth + l.gap)
 	}
 
-	full := func(layer int, it *item) bool { return l.wrap && used[layer] > 0 && used[layer]+it.room+l.gap > width }
+	full := func(layer int, it *item) bool {
+		return l.wrap &&
+			used[layer] > 0 && used[layer]+it.widthWithLabels+l.gap > width
+	}
 	for _, n := range l.d.order {
 		it := l.items[n]
 		it.layer = first
@@ -185,7 +188,7 @@ func (l *layers) rank(width int) {
 			it.layer++
 		}
 
-		used[it.layer] += it.room + l.gap
+		used[it.layer] += it.widthWithLabels + l.gap
 
 		if l.d.nodes[n].Shape == diagram.Origin {
 			first++
@@ -200,8 +203,8 @@ func (l *layers) rank(width int) {
 		}
 
 		if len(it.in) == 0 && it.layer >= first && !full(lowest, it) {
-			used[it.layer] -= it.room + l.gap
-			used[lowest] += it.room + l.gap
+			used[it.layer] -= it.widthWithLabels + l.gap
+			used[lowest] += it.widthWithLabels + l.gap
 			it.layer = lowest
 		}
 
@@ -214,14 +217,14 @@ func (l *layers) rank(width int) {
 }
 
 // passageWidth is the width of a wire that passes through a layer: a blank column, the wire and a spare column.
-const passWidth = 3
+const passageWidth = 3
 
 // addPassages adds an item for each layer that a net passes through, and finds the neighbours of all items.
-func (l *layers) pass() {
+func (l *layeredLayout) addPassages() {
 	byLayer := func(a, b *item) int { return a.layer - b.layer }
 	for k, n := range l.nets {
 		for y := slices.MinFunc(n.tops, byLayer).layer + 1; y < slices.MaxFunc(n.bottoms, byLayer).layer; y++ {
-			it := &item{node: -1, layer: y, w: passWidth, room: passWidth}
+			it := &item{node: -1, layer: y, w: passageWidth, widthWithLabels: passageWidth}
 			it.in = []*pin{{net: k, item: it}}
 			it.out = it.in
 			l.rows[y] = append(l.rows[y], it)
@@ -234,7 +237,8 @@ func (l *layers) pass() {
 		for _, a := range n.tops {
 			for _, b := range n.bottoms {
 				if b.layer == a.layer+1 {
-					a.near[beneath], b.near[above] = append(a.near[beneath], b), append(b.near[above], a)
+					a.neighbours[beneath], b.neighbours[above] = append(a.neighbours[beneath], b),
+						append(b.neighbours[above], a)
 				}
 			}
 		}
@@ -242,9 +246,9 @@ func (l *layers) pass() {
 }
 
 // meanColumn returns the mean of the middle columns of items, or fallback if there are no items.
-func centre(items []*item, usual int) int {
+func meanColumn(items []*item, fallback int) int {
 	if len(items) == 0 {
-		return usual
+		return fallback
 	}
 
 	sum := 0
@@ -256,9 +260,9 @@ func centre(items []*item, usual int) int {
 }
 
 // arrange orders the layers for few crossings, and moves each item towards its neighbours.
-func (l *layers) arrange(width int) {
+func (l *layeredLayout) arrange(width int) {
 	for _, row := range l.rows {
-		l.place(row, width, func(*item) int { return width / 2 })
+		l.placeRow(row, width, func(*item) int { return width / 2 })
 	}
 
 	best := l.rows
@@ -266,7 +270,7 @@ func (l *layers) arrange(width int) {
 	for round := 0; round < 6 && minimum > 0; round++ {
 		l.sweep(round%2, width, true)
 
-		if n := l.crossings(); n < minimum {
+		if n := l.countCrossings(); n < minimum {
 			best = nil
 			minimum = n
 			for _, row := range l.rows {
@@ -284,8 +288,8 @@ func (l *layers) arrange(width int) {
 
 // sweep positions the layers one after the other, moving each item towards its neighbours on one side. If reorder is
 // true, the order within a layer may change.
-func (l *layers) sweep(side, width int, reorder bool) {
-	request := func(it *item) int { return centre(it.near[side], it.middle()) }
+func (l *layeredLayout) sweep(side, width int, reorder bool) {
+	request := func(it *item) int { return meanColumn(it.neighbours[side], it.middle()) }
 	for k := range l.rows {
 		if side == beneath {
 			k = len(l.rows) - 1 - k
@@ -293,31 +297,31 @@ func (l *layers) sweep(side, width int, reorder bool) {
 		if reorder {
 			slices.SortStableFunc(l.rows[k], func(a, b *item) int { return cmp.Compare(request(a), request(b)) })
 		}
-		l.place(l.rows[k], width, request)
+		l.placeRow(l.rows[k], width, request)
 	}
 }
 
 // placeRow positions the items of a row without overlap, each as close as possible to the column that middle returns
 // for it.
-func (l *layers) place(row []*item, width int, middle func(*item) int) {
+func (l *layeredLayout) placeRow(row []*item, width int, middle func(*item) int) {
 	spans := make([]span, len(row))
 	for i, it := range row {
-		spans[i] = span{&it.x, middle(it) - (it.w-1)/2, it.room + l.gap}
+		spans[i] = span{&it.x, middle(it) - (it.w-1)/2, it.widthWithLabels + l.gap}
 	}
 	spread(spans, 0, width+l.gap)
 }
 
 // countCrossings returns the number of pairs of edges that cross between adjacent layers.
-func (l *layers) crossings() (n int) {
+func (l *layeredLayout) countCrossings() (n int) {
 	for _, row := range l.rows {
 		var ends []int // the sorted lower ends of the edges seen so far
 		for _, a := range row {
-			for _, b := range a.near[beneath] {
+			for _, b := range a.neighbours[beneath] {
 				at, _ := slices.BinarySearch(ends, b.x+1)
 				n += len(ends) - at
 			}
 
-			for _, b := range a.near[beneath] {
+			for _, b := range a.neighbours[beneath] {
 				at, _ := slices.BinarySearch(ends, b.x+1)
 				ends = slices.Insert(ends, at, b.x)
 			}

@@ -14,11 +14,11 @@ import (
 
 // style is one way to draw layers.
 type style struct {
-	framed bool
-	gap    int  // the number of columns between boxes
-	label  int  // the maximum width of a label
-	text   int  // the maximum width of the text of a box
-	wrap   bool // boxes that do not fit into their layer move to the next layer
+	framed        bool
+	gap           int  // the number of columns between boxes
+	maxLabelWidth int  // the maximum width of a label
+	maxTextWidth  int  // the maximum width of the text of a box
+	wrap          bool // boxes that do not fit into their layer move to the next layer
 }
 
 // styles are tried in this order.
@@ -33,57 +33,57 @@ var styles = []style{
 
 // maxLayeredNodes is the number of connected nodes above which a layered drawing is too large for a window and too slow
 // to compute.
-const maxLayered = 48
+const maxLayeredNodes = 48
 
 // Layout returns the most spacious picture that fits a window, or the most compact picture if none fits. Edges of
 // unboxed nodes are omitted.
 func Layout(g diagram.Graph, w, h int) *diagram.Picture {
-	d := prepare(g)
+	d := newDAG(g)
 	for _, s := range styles {
-		if len(d.order) > maxLayered {
+		if len(d.order) > maxLayeredNodes {
 			break
 		}
 
-		if l := newLayers(d, s, w); l.width <= w && l.minHeight() <= h {
+		if l := newLayeredLayout(d, s, w); l.width <= w && l.minHeight() <= h {
 			if p := l.draw(w, h); p.W <= w && p.H <= h {
 				return p
 			}
 		}
 	}
 
-	return stairs(d, w)
+	return layoutStairs(d, w)
 }
 
 // Framed returns a picture of framed boxes with unlimited height, for formats that do not draw wires as characters. The
 // picture exceeds the width only if it must.
 func Framed(g diagram.Graph, w int) *diagram.Picture {
-	d := prepare(g)
+	d := newDAG(g)
 	for _, s := range styles {
-		if s.framed && s.gap > 0 && len(d.order) <= maxLayered {
-			if l := newLayers(d, s, w); l.width <= w {
+		if s.framed && s.gap > 0 && len(d.order) <= maxLayeredNodes {
+			if l := newLayeredLayout(d, s, w); l.width <= w {
 				return l.draw(w, math.MaxInt)
 			}
 		}
 	}
 
-	return newLayers(d, styles[1], w).draw(w, math.MaxInt)
+	return newLayeredLayout(d, styles[1], w).draw(w, math.MaxInt)
 }
 
 // dag is a graph whose edges all lead down.
 type dag struct {
-	nodes    []diagram.Node
-	up, down [][]edge // the edges above and below each node
-	order    []int    // the nodes with edges, in topological order
-	loose    []int    // the nodes without edges
+	nodes       []diagram.Node
+	up, down    [][]edge // the edges above and below each node
+	order       []int    // the nodes with edges, in topological order
+	unconnected []int    // the nodes without edges
 }
 
 type edge struct {
 	top, bottom int
-	meaning
+	edgeAttrs
 }
 
 // edgeAttrs are the attributes that the edges of one arrow head have in common.
-type meaning struct {
+type edgeAttrs struct {
 	label    string
 	optional bool
 	upwards  bool // the bottom node needs the top node
@@ -91,7 +91,7 @@ type meaning struct {
 
 // newDAG converts a graph to a DAG. It drops duplicate nodes, duplicate edges, self-references and edges that are not
 // drawn.
-func prepare(g diagram.Graph) *dag {
+func newDAG(g diagram.Graph) *dag {
 	d := &dag{}
 	index := map[string]int{}
 	for _, shape := range []diagram.Shape{diagram.Origin, diagram.Boxed, diagram.Unboxed} {
@@ -111,12 +111,12 @@ func prepare(g diagram.Graph) *dag {
 		if ok && ok2 && from != to && !known[[2]int{from, to}] &&
 			d.nodes[from].Shape != diagram.Unboxed && d.nodes[to].Shape == diagram.Boxed {
 			known[[2]int{from, to}] = true
-			needs[from] = append(needs[from], edge{from, to, meaning{label: e.Label, optional: e.Optional}})
+			needs[from] = append(needs[from], edge{from, to, edgeAttrs{label: e.Label, optional: e.Optional}})
 		}
 	}
 
 	d.breakCycles(needs)
-	d.sort()
+	d.sortTopologically()
 	return d
 }
 
@@ -153,7 +153,7 @@ func (d *dag) breakCycles(needs [][]edge) {
 }
 
 // sortTopologically orders the nodes so that each node comes as soon as possible after the last node above it.
-func (d *dag) sort() {
+func (d *dag) sortTopologically() {
 	reached := make([]int, len(d.nodes))
 	var visit func(n int)
 	visit = func(n int) {
@@ -172,7 +172,7 @@ func (d *dag) sort() {
 		case len(d.down[n]) > 0:
 			visit(n)
 		case d.nodes[n].Shape != diagram.Origin:
-			d.loose = append(d.loose, n)
+			d.unconnected = append(d.unconnected, n)
 		}
 	}
 }
@@ -189,7 +189,7 @@ func captionOf(n diagram.Node, w int) caption {
 	for maximum := max(w, minimum); c.width() > w && maximum >= minimum; maximum-- {
 		for i, b := range whole {
 			if b.Kind != diagram.Kind && b.Kind != diagram.States {
-				c[i].Text = shorten(b.Text, maximum)
+				c[i].Text = elideMiddle(b.Text, maximum)
 			}
 		}
 	}
@@ -198,7 +198,7 @@ func captionOf(n diagram.Node, w int) caption {
 }
 
 // elideMiddle shortens a text to w cells by removing its middle, because names often differ only at their ends.
-func shorten(text string, w int) string {
+func elideMiddle(text string, w int) string {
 	if cell.Width(text) <= w {
 		return text
 	}

@@ -8,13 +8,13 @@ import (
 )
 
 // canvas is a picture that is being drawn.
-type sheet struct {
+type canvas struct {
 	diagram.Picture
 	d *dag
 }
 
 // minSize returns the minimum size of a node.
-func (s style) size(n diagram.Node, c caption) (w, h int) {
+func (s style) minSize(n diagram.Node, c caption) (w, h int) {
 	switch {
 	case n.Shape != diagram.Boxed:
 		return c.width(), 1
@@ -28,11 +28,11 @@ func (s style) size(n diagram.Node, c caption) (w, h int) {
 func isSign(b diagram.Badge) bool { return b.Kind == diagram.Sign }
 
 // addNode draws a node with its caption in the middle. A one-row box gets brackets if there is room for them.
-func (s *sheet) put(node int, c caption, r cell.Rect) {
+func (s *canvas) addNode(node int, c caption, r cell.Rect) {
 	n := s.d.nodes[node]
 	at := diagram.Point{X: r.X + (r.W-c.width())/2, Y: r.Y + r.H/2}
 	if n.Shape == diagram.Origin {
-		s.note(at, c[0].Text, at)
+		s.addNote(at, c[0].Text, at)
 		return
 	}
 
@@ -54,33 +54,33 @@ func (s *sheet) put(node int, c caption, r cell.Rect) {
 	}
 
 	s.Add(b)
-	s.cover(r.X+r.W, r.Y+r.H)
+	s.growTo(r.X+r.W, r.Y+r.H)
 }
 
 // growTo enlarges the picture to at least w by h cells.
-func (s *sheet) cover(w, h int) {
+func (s *canvas) growTo(w, h int) {
 	s.W = max(s.W, w)
 	s.H = max(s.H, h)
 }
 
 // addNote adds a text outside of the boxes, unless the text is empty. end is the end of the wire that the text labels.
-func (s *sheet) note(at diagram.Point, text string, end diagram.Point) {
+func (s *canvas) addNote(at diagram.Point, text string, end diagram.Point) {
 	if text != "" {
 		s.Notes = append(s.Notes, diagram.Note{Point: at, Text: text, End: end})
-		s.cover(at.X+cell.Width(text), at.Y+1)
+		s.growTo(at.X+cell.Width(text), at.Y+1)
 	}
 }
 
 // addLine adds a segment to a wire. The segment must go right or down, and is ignored if it is empty.
-func (s *sheet) line(wire int, l diagram.Line) {
+func (s *canvas) addLine(wire int, l diagram.Line) {
 	if l.X1 < l.X2 || l.Y1 < l.Y2 {
 		s.Wires[wire].Lines = append(s.Wires[wire].Lines, l)
-		s.cover(l.X2+1, l.Y2+1)
+		s.growTo(l.X2+1, l.Y2+1)
 	}
 }
 
 // addEnd attaches a wire to a node that has been drawn, and adds label to the labels of the wire.
-func (s *sheet) end(wire, node int, e diagram.End, label string) {
+func (s *canvas) addEnd(wire, node int, e diagram.End, label string) {
 	w := &s.Wires[wire]
 	if box, ok := s.Find(s.d.nodes[node].ID); ok {
 		e.Box = box
@@ -99,7 +99,7 @@ type row struct {
 }
 
 // wrapIntoRows distributes nodes over rows of the given width. Each change of shape starts a new row.
-func rowsOf(d *dag, nodes []int, st style, width int) (rows []row) {
+func wrapIntoRows(d *dag, nodes []int, st style, width int) (rows []row) {
 	for k, node := range nodes {
 		n := d.nodes[node]
 		gap := min(max(st.gap, 1), 2)
@@ -121,7 +121,7 @@ func rowsOf(d *dag, nodes []int, st style, width int) (rows []row) {
 	return rows
 }
 
-func sizeOf(rows []row) (w, h int) {
+func totalSize(rows []row) (w, h int) {
 	for _, r := range rows {
 		w = max(w, r.w)
 		h += r.h
@@ -130,11 +130,11 @@ func sizeOf(rows []row) (w, h int) {
 }
 
 // appendRows draws rows below the picture, centred in the given width.
-func (s *sheet) below(rows []row, width int) {
+func (s *canvas) appendRows(rows []row, width int) {
 	for _, r := range rows {
 		y := s.H
 		for _, it := range r.items {
-			s.put(it.node, it.caption, cell.Rect{X: max(0, width-r.w)/2 + it.x, Y: y, W: it.w, H: it.h})
+			s.addNode(it.node, it.caption, cell.Rect{X: max(0, width-r.w)/2 + it.x, Y: y, W: it.w, H: it.h})
 		}
 	}
 }

@@ -15,17 +15,17 @@ import (
 //	│  worker
 //	├──├▸ postgresql  sql
 //	└──└▸ redis       cache
-func stairs(d *dag, width int) *diagram.Picture {
+func layoutStairs(d *dag, width int) *diagram.Picture {
 	const textRoom = 24
 	step := 3
-	at, last := steps(d, step)
+	at, last := stairPositions(d, step)
 	if slices.ContainsFunc(d.order,
 		func(n int) bool { return at[n].X+captionOf(d.nodes[n], textRoom).width() > width }) {
 		step = 2
-		at, last = steps(d, step)
+		at, last = stairPositions(d, step)
 	}
 
-	s := &sheet{d: d, Picture: diagram.Picture{Stacked: true, Wires: make([]diagram.Wire, len(d.order))}}
+	s := &canvas{d: d, Picture: diagram.Picture{Stacked: true, Wires: make([]diagram.Wire, len(d.order))}}
 	right := make([]int, len(d.nodes))
 	for y, n := range d.order {
 		c := captionOf(d.nodes[n], width-at[n].X)
@@ -35,10 +35,10 @@ func stairs(d *dag, width int) *diagram.Picture {
 		}
 
 		right[n] = x + c.width()
-		s.put(n, c, cell.Rect{X: x, Y: y, W: c.width(), H: 1})
-		s.line(y, diagram.Line{X1: x, Y1: y, X2: x, Y2: last[n]})
+		s.addNode(n, c, cell.Rect{X: x, Y: y, W: c.width(), H: 1})
+		s.addLine(y, diagram.Line{X1: x, Y1: y, X2: x, Y2: last[n]})
 
-		s.end(y, n, diagram.End{
+		s.addEnd(y, n, diagram.End{
 			Point:   at[n],
 			Side:    diagram.South,
 			Exports: slices.ContainsFunc(d.down[n], leadsUp),
@@ -49,13 +49,13 @@ func stairs(d *dag, width int) *diagram.Picture {
 	column := s.W + 2
 	for y, n := range d.order {
 		tip := diagram.Point{X: at[n].X - step + 1, Y: y}
-		text := strings.Join(s.branches(n, at, tip), ",")
+		text := strings.Join(s.addBranches(n, at, tip), ",")
 		if x := max(right[n]+1, min(column, width-cell.Width(text))); width-x >= min(cell.Width(text), 4) {
-			s.note(diagram.Point{X: x, Y: y}, cell.Cut(text, width-x, ".."), tip)
+			s.addNote(diagram.Point{X: x, Y: y}, cell.Cut(text, width-x, ".."), tip)
 		}
 	}
 
-	s.below(rowsOf(d, d.loose, style{text: width}, width), 0)
+	s.appendRows(wrapIntoRows(d, d.unconnected, style{maxTextWidth: width}, width), 0)
 	return &s.Picture
 }
 
@@ -63,7 +63,7 @@ func leadsUp(e edge) bool { return e.upwards }
 
 // stairPositions returns the position of each node, which is to the right of all wires in its row, and the row in which
 // the wire of each node ends.
-func steps(d *dag, step int) (at []diagram.Point, last []int) {
+func stairPositions(d *dag, step int) (at []diagram.Point, last []int) {
 	at = make([]diagram.Point, len(d.nodes))
 	last = make([]int, len(d.nodes))
 	for y, n := range d.order {
@@ -86,12 +86,12 @@ func steps(d *dag, step int) (at []diagram.Point, last []int) {
 
 // addBranches connects node n with the wires of the nodes above it, and returns the labels of these edges. The branches
 // share one arrow head at tip, unless one of them points backwards.
-func (s *sheet) branches(n int, at []diagram.Point, tip diagram.Point) (labels []string) {
+func (s *canvas) addBranches(n int, at []diagram.Point, tip diagram.Point) (labels []string) {
 	edges := s.d.up[n]
 	mixed := slices.ContainsFunc(edges, leadsUp)
 	for _, e := range edges {
 		top := at[e.top]
-		s.line(top.Y, diagram.Line{X1: top.X, Y1: tip.Y, X2: tip.X, Y2: tip.Y, Dashed: e.optional})
+		s.addLine(top.Y, diagram.Line{X1: top.X, Y1: tip.Y, X2: tip.X, Y2: tip.Y, Dashed: e.optional})
 
 		end := diagram.End{Point: tip, Side: diagram.West, Imports: e.upwards, Exports: !e.upwards}
 		if mixed {
@@ -102,7 +102,7 @@ func (s *sheet) branches(n int, at []diagram.Point, tip diagram.Point) (labels [
 			}
 		}
 
-		s.end(top.Y, n, end, e.label)
+		s.addEnd(top.Y, n, end, e.label)
 
 		if e.label != "" && !slices.Contains(labels, e.label) {
 			labels = append(labels, e.label)

@@ -23,7 +23,7 @@ func instancesOf(app *model.Application, bare bool, translate translator) diagra
 	var g diagram.Graph
 	for path, i := range model.Walk(app.Instances) {
 		n := diagram.Node{ID: path, Parent: model.Parent(path), Name: i.Name, Kind: i.Component, Mark: true}
-		n.Summary = translate(count(i.Children))
+		n.Summary = translate(summaryOf(i.Children))
 
 		if c := app.Graph.Component(i.Component); c != nil {
 			n.Machine = app.Graph.IsMachine(c)
@@ -31,7 +31,7 @@ func instancesOf(app *model.Application, bare bool, translate translator) diagra
 
 		if c := app.Graph.Component(i.Component); c != nil && !bare {
 			exports := model.ResolvedExports(app.Graph, path, i, "", model.FinderOf(app.Instances))
-			n.Lines = append(needs(app.Graph, c, translate), gives(c.Name, exports, translate)...)
+			n.Lines = append(importLines(app.Graph, c, translate), exportLines(c.Name, exports, translate)...)
 			if consumers := model.Consumers(app.Graph, i); consumers != nil {
 				n.Lines = slices.Insert(n.Lines, 0, translate(i18n.Textf("only for %s", strings.Join(consumers, ", "))))
 			}
@@ -48,15 +48,15 @@ func instancesOf(app *model.Application, bare bool, translate translator) diagra
 }
 
 // summaryOf returns the summary of a container, which tells the number of instances in it at any depth.
-func count(list []*model.Instance) i18n.Text {
+func summaryOf(list []*model.Instance) i18n.Text {
 	n := 0
 	for range model.Walk(list) {
 		n++
 	}
-	return inside(n)
+	return insideCountText(n)
 }
 
-func inside(n int) i18n.Text { return i18n.Textf("%d inside", n) }
+func insideCountText(n int) i18n.Text { return i18n.Textf("%d inside", n) }
 
 // Types returns the graph of the components, nested as they can be deployed and connected by their imports. IDs are
 // names. A component that can be deployed on several others is drawn in one of them, and lists the others.
@@ -65,7 +65,7 @@ func Types(types *model.Graph) diagram.Graph { return typesOf(types, i18n.Text.S
 func typesOf(types *model.Graph, translate translator) diagram.Graph {
 	var g diagram.Graph
 
-	parents := homes(types)
+	parents := containersOf(types)
 	below := map[string]int{}
 	for _, c := range types.Components() {
 		for up := parents[c.Name]; up != ""; up = parents[up] {
@@ -82,9 +82,9 @@ func typesOf(types *model.Graph, translate translator) diagram.Graph {
 			Machine: types.IsMachine(c),
 		}
 
-		n.Summary = translate(inside(below[c.Name]))
-		n.Lines = slices.Concat(kinds(types, c, n.Parent, translate),
-			needs(types, c, translate), gives(c.Name, types.Exports(c), translate))
+		n.Summary = translate(insideCountText(below[c.Name]))
+		n.Lines = slices.Concat(hierarchyLines(types, c, n.Parent, translate),
+			importLines(types, c, translate), exportLines(c.Name, types.Exports(c), translate))
 		g.Nodes = append(g.Nodes, n)
 	}
 
@@ -96,10 +96,10 @@ func typesOf(types *model.Graph, translate translator) diagram.Graph {
 }
 
 // containersOf returns the name of the container in which each component is drawn.
-func homes(types *model.Graph) map[string]string {
+func containersOf(types *model.Graph) map[string]string {
 	home := map[string]string{}
 	for _, c := range types.Components() {
-		if h := homeOf(types, c, home); h != "" {
+		if h := chooseContainer(types, c, home); h != "" {
 			home[c.Name] = h
 		}
 	}
@@ -108,9 +108,9 @@ func homes(types *model.Graph) map[string]string {
 
 // chooseContainer returns the first possible container of c that does not extend another possible container, or "" if c
 // has none.
-func homeOf(types *model.Graph, c *model.Component, home map[string]string) string {
+func chooseContainer(types *model.Graph, c *model.Component, home map[string]string) string {
 	possible := slices.DeleteFunc(types.Ancestors(c), func(a *model.Component) bool {
-		return within(home, a.Name, c.Name)
+		return isWithin(home, a.Name, c.Name)
 	})
 	for _, a := range possible {
 		if !slices.ContainsFunc(possible, func(b *model.Component) bool { return a != b && types.Extends(a, b) }) {
@@ -126,7 +126,7 @@ func homeOf(types *model.Graph, c *model.Component, home map[string]string) stri
 }
 
 // isWithin reports whether the component name is the component other or is drawn inside it.
-func within(home map[string]string, name, other string) bool {
+func isWithin(home map[string]string, name, other string) bool {
 	for ; name != ""; name = home[name] {
 		if name == other {
 			return true
@@ -136,7 +136,7 @@ func within(home map[string]string, name, other string) bool {
 }
 
 // hierarchyLines returns the lines that say what a component extends and where else it can be deployed.
-func kinds(types *model.Graph, c *model.Component, home string, translate translator) []string {
+func hierarchyLines(types *model.Graph, c *model.Component, home string, translate translator) []string {
 	var out, also []string
 	if c.Extends.Name != "" {
 		out = append(out, translate(i18n.Textf("extends %s", c.Extends.Name)))
@@ -156,7 +156,7 @@ func kinds(types *model.Graph, c *model.Component, home string, translate transl
 }
 
 // importLines describes the imports of a component, with one line for each prefix.
-func needs(g *model.Graph, c *model.Component, translate translator) []string {
+func importLines(g *model.Graph, c *model.Component, translate translator) []string {
 	type need struct {
 		names     []string
 		mandatory bool
@@ -195,7 +195,7 @@ func needs(g *model.Graph, c *model.Component, translate translator) []string {
 
 // exportLines describes the exports of a component, with one line for each prefix. The prefix of the component itself
 // is omitted.
-func gives(own string, exports []model.Variable, translate translator) []string {
+func exportLines(ownPrefix string, exports []model.Variable, translate translator) []string {
 	byPrefix := map[string][]string{}
 	var order []string
 	for _, v := range exports {
@@ -213,7 +213,7 @@ func gives(own string, exports []model.Variable, translate translator) []string 
 	for _, prefix := range order {
 		names := strings.Join(byPrefix[prefix], ", ")
 		line := i18n.Textf("gives %s", names)
-		if prefix != "" && prefix != own {
+		if prefix != "" && prefix != ownPrefix {
 			line = i18n.Textf("gives %s: %s", prefix, names)
 		}
 		out = append(out, translate(line))
@@ -231,7 +231,7 @@ type Present struct {
 
 // Merge returns the tree of the running instances, followed by the instances that only the files declare. In present,
 // parents must come before their children.
-func Merge(present []Present, text []*model.Instance) []*model.Instance {
+func Merge(present []Present, declared []*model.Instance) []*model.Instance {
 	root := &model.Instance{}
 	at := map[string]*model.Instance{"": root}
 	put := func(path, component string, decl model.Instance) {
@@ -247,7 +247,7 @@ func Merge(present []Present, text []*model.Instance) []*model.Instance {
 	}
 
 	written := map[string]*model.Instance{}
-	for path, i := range model.Walk(text) {
+	for path, i := range model.Walk(declared) {
 		written[path] = cmp.Or(written[path], i)
 	}
 
@@ -261,7 +261,7 @@ func Merge(present []Present, text []*model.Instance) []*model.Instance {
 		put(p.Path, p.Component, decl)
 	}
 
-	for path, i := range model.Walk(text) {
+	for path, i := range model.Walk(declared) {
 		put(path, i.Component, *i)
 	}
 

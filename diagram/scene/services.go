@@ -44,14 +44,14 @@ func (f *Folded) Shows(app *model.Application) bool {
 		return true
 	}
 
-	was := f.app.Graph
-	is := app.Graph
+	oldGraph := f.app.Graph
+	newGraph := app.Graph
 	samePort := func(a, b model.Variable) bool { return a.Value == b.Value || !strings.HasSuffix(a.Name, ".port") }
 	for _, s := range f.Services.Services {
-		a := was.Component(s.Component)
-		b := is.Component(s.Component)
-		if s.Job != is.Policy(s.Component).Job ||
-			(a != nil && b != nil && !slices.EqualFunc(was.Exports(a), is.Exports(b), samePort)) {
+		a := oldGraph.Component(s.Component)
+		b := newGraph.Component(s.Component)
+		if s.Job != newGraph.Policy(s.Component).Job ||
+			(a != nil && b != nil && !slices.EqualFunc(oldGraph.Exports(a), newGraph.Exports(b), samePort)) {
 			return false
 		}
 	}
@@ -73,8 +73,8 @@ func (k Key) Fold(translate translator) *Folded {
 	}
 
 	find := model.FinderOf(app.Instances)
-	f.addIdle(find, translate)
-	f.connect(app.Graph, find, translate)
+	f.addEmptyMachines(find, translate)
+	f.addEdges(app.Graph, find, translate)
 	f.addVisitors(translate)
 
 	return f
@@ -98,7 +98,7 @@ func (f *Folded) addService(g *model.Graph, s services.Service, translate transl
 		n.Badges = append(n.Badges, diagram.Badge{Kind: diagram.Alert, Text: "?" + strings.Join(s.Missing, ",")})
 	}
 
-	f.add(n, count, s.Copies)
+	f.addNode(n, count, s.Copies)
 }
 
 func importsItself(g *model.Graph, component string) bool {
@@ -108,7 +108,7 @@ func importsItself(g *model.Graph, component string) bool {
 }
 
 // addEmptyMachines adds one node for each component that has machines without services.
-func (f *Folded) addIdle(find model.Finder, translate translator) {
+func (f *Folded) addEmptyMachines(find model.Finder, translate translator) {
 	var order []string
 	machines := map[string][]services.Copy{}
 	for _, at := range f.Services.Idle {
@@ -126,7 +126,7 @@ func (f *Folded) addIdle(find model.Finder, translate translator) {
 
 	for _, component := range order {
 		all := machines[component]
-		f.add(diagram.Node{
+		f.addNode(diagram.Node{
 			ID:      all[0].Path,
 			Name:    path.Base(all[0].Path),
 			Kind:    component,
@@ -138,7 +138,7 @@ func (f *Folded) addIdle(find model.Finder, translate translator) {
 }
 
 // addNode adds a node and maps the paths of its replicas to it. A count above 1 is shown as a badge.
-func (f *Folded) add(n diagram.Node, count int, copies []services.Copy) {
+func (f *Folded) addNode(n diagram.Node, count int, copies []services.Copy) {
 	if count > 1 {
 		n.Badges = slices.Insert(n.Badges, 0, diagram.Badge{Kind: diagram.Kind, Text: fmt.Sprintf("×%d", count)})
 	}
@@ -160,7 +160,7 @@ func (f *Folded) add(n diagram.Node, count int, copies []services.Copy) {
 
 // addEdges adds the edges between the services. The edges of jobs are not drawn, so a service also gets a direct edge
 // to each service that it needs only through a job.
-func (f *Folded) connect(g *model.Graph, find model.Finder, translate translator) {
+func (f *Folded) addEdges(g *model.Graph, find model.Finder, translate translator) {
 	byName := map[string]services.Service{}
 	needs := map[string][]services.Dependency{}
 
@@ -184,13 +184,13 @@ func (f *Folded) connect(g *model.Graph, find model.Finder, translate translator
 		add(diagram.Edge{
 			From:     d.From,
 			To:       d.To,
-			Label:    label(g, find, d, byName[d.To], translate),
+			Label:    edgeLabel(g, find, d, byName[d.To], translate),
 			Optional: d.Optional,
 		})
 	}
 
 	for _, d := range f.Services.Guessed {
-		add(diagram.Edge{From: d.From, To: d.To, Label: label(g, find, d, byName[d.To], translate) + guessMark})
+		add(diagram.Edge{From: d.From, To: d.To, Label: edgeLabel(g, find, d, byName[d.To], translate) + guessMark})
 	}
 
 	for k := 0; k < len(f.Graph.Edges); k++ { // a job may need another one
@@ -206,7 +206,9 @@ func (f *Folded) connect(g *model.Graph, find model.Finder, translate translator
 // edgeLabel returns the label for a dependency, which normally lists the imported prefixes. A prefix that would repeat
 // the name of the box is replaced by the port of the exporter, its kind, or its first variable. The variable "ip" is
 // never shown, because it tells the user nothing.
-func label(g *model.Graph, find model.Finder, d services.Dependency, to services.Service, translate translator) string {
+func edgeLabel(
+	g *model.Graph, find model.Finder, d services.Dependency, to services.Service, translate translator,
+) string {
 	others := slices.DeleteFunc(slices.Clone(d.Prefixes), func(p string) bool { return p == to.Component })
 	i := find(to.Copies[0].Path)
 	if len(others) > 0 || i == nil {
