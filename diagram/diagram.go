@@ -2,6 +2,17 @@
 //
 // Boxes are nested for containment; arrows lead from importers to exporters. All functions are deterministic: the
 // same graph, options and previous picture give the same picture. Colours are added by the caller.
+//
+// The layout uses these terms:
+//
+//   - The flow is the direction of the arrows. Positions are measured "along" the flow or "across" it.
+//   - A net is a set of importers and exporters that one branching wire connects.
+//   - A level is the inside of one box. Its children are sorted into layers, with importers before exporters, and each
+//     layer is drawn as one or more rows.
+//   - A channel is the space between two rows. A run is the part of a net in one channel, and lies on one of the
+//     parallel tracks of that channel.
+//   - A port is the position at which a net meets a box.
+//   - A net gets past a row through a passage between the boxes, or on a lane beside all rows.
 package diagram
 
 import "github.com/roboconf/workbench/internal/cell"
