@@ -11,18 +11,19 @@ import (
 )
 
 const (
-	above, below        = 4, 3 // the lines around the rows
+	above, below        = 4, 3 // the number of lines above and below the rows
 	minWidth, minHeight = 60, 10
-	group               = 5 // narrow columns of exercises have a gap after so many
+	group               = 5 // narrow exercise columns have a gap after each group of this size
 	figures             = "%3s %5s %6s %7s %s"
 	figuresWidth        = 34
 )
 
-// layout is the division of a row: name, exercises, figures, and with enough room the title of the open exercise.
+// layout divides a row into the student's name, the exercises, the statistics and, if there is room, the title of the
+// open exercise.
 type layout struct {
 	name  int  // its width
-	wide  bool // each exercise has a number, and shows its hints
-	shown int  // exercises
+	wide  bool // each exercise shows its number and its hints
+	shown int  // the number of exercises that fit
 }
 
 func (m *Model) layout() layout {
@@ -38,6 +39,7 @@ func (m *Model) layout() layout {
 	return l
 }
 
+// columnOffset returns the distance of an exercise column from the first exercise column.
 func (l layout) offset(column int) int {
 	if l.wide {
 		return 3 * column
@@ -45,11 +47,12 @@ func (l layout) offset(column int) int {
 	return column + column/group
 }
 
+// columnX returns the screen column at which an exercise column starts.
 func (l layout) x(column int) int { return l.name + 2 + l.offset(column) }
 
 func (m *Model) page() int { return max(m.h-above-below, 1) }
 
-// put draws a text, cut at the right edge, and returns its end.
+// putText draws a text, cut at the right edge, and returns the column after it.
 func (m *Model) put(g *cell.Grid, x, y int, role theme.Role, text string) int {
 	return g.Put(x, y, cell.Cut(text, max(m.w-x, 0), m.theme.Glyphs().Ellipsis), m.theme.Style(role))
 }
@@ -104,7 +107,7 @@ func (m *Model) drawInvitation(g *cell.Grid) {
 	}
 }
 
-// drawTable draws all between the first and the last line, and returns the keys.
+// drawTable draws everything between the first and the last line, and returns the key hints for the last line.
 func (m *Model) drawTable(g *cell.Grid) (keys string) {
 	l := m.layout()
 	translate := m.theme.Translate
@@ -153,6 +156,7 @@ func (m *Model) drawTable(g *cell.Grid) (keys string) {
 	return translate("%s move  s order: %s  x remove  c code  q quit", arrows, orders[m.order])
 }
 
+// exerciseTitle returns the title of the exercise that a student has open, or "" if there is none.
 func (m *Model) title(r class.Row) string {
 	if r.Number == 0 {
 		return ""
@@ -160,7 +164,7 @@ func (m *Model) title(r class.Row) string {
 	return m.cfg.Titles[r.Number-1]
 }
 
-// cutName keeps the end of a long name, which has the number of a namesake.
+// cutName shortens a long name but keeps its end, where a number distinguishes students with the same name.
 func (m *Model) cutName(name string, width int) string {
 	if cell.Width(name) <= width {
 		return name

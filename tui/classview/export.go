@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/course/class"
 )
 
-// Table is a class for scripts. Fields are only ever added.
+// Table is the machine-readable form of a class. To keep scripts working, fields are only ever added.
 type Table struct {
 	Code      class.Code `json:"code"`
 	Address   string     `json:"address"`
@@ -20,7 +20,7 @@ type Table struct {
 	Students  []Entry    `json:"students"`
 }
 
-// Entry is a class.Row for scripts.
+// Entry is the machine-readable form of a class.Row.
 type Entry struct {
 	Name  string      `json:"name"`
 	State class.State `json:"state"`
@@ -74,7 +74,8 @@ func (t Table) WriteCSV(w io.Writer) error {
 	return csv.NewWriter(w).WriteAll(lines)
 }
 
-// noFormula puts an apostrophe before what a spreadsheet might compute. In a French one, a semicolon begins a cell.
+// escapeFormula puts an apostrophe before any text that a spreadsheet might evaluate as a formula. That includes text
+// after a semicolon, which starts a new cell in a French spreadsheet.
 func noFormula(text string) string {
 	cells := strings.Split(text, ";")
 	for i, c := range cells {

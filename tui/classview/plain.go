@@ -14,8 +14,9 @@ import (
 
 const commands i18n.Text = "Commands: list, remove NAME, quit"
 
-// Speak is the view in plain lines. It reads commands, and says what needs attention. It outlasts its input, so that a
-// class can run in the background.
+// Speak runs the view in plain text mode until ctx is cancelled or the trainer quits. It reads commands from in, and
+// passes what needs attention to report. It continues after the end of its input, so that a class can run in the
+// background.
 func Speak(ctx context.Context, cfg Config, in io.Reader, report func(i18n.Text)) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -31,7 +32,7 @@ func Speak(ctx context.Context, cfg Config, in io.Reader, report func(i18n.Text)
 		}
 	}()
 
-	room, _ := cfg.Source.Room() // the loop reports it
+	room, _ := cfg.Source.Room() // the loop below reports the error
 	lines := append(cfg.invitation(room.Code), commands)
 	var before []class.Row
 	for failed := false; ; {
@@ -62,8 +63,9 @@ func Speak(ctx context.Context, cfg Config, in io.Reader, report func(i18n.Text)
 	}
 }
 
+// runCommand executes a line that the trainer typed, and returns the lines to print.
 func (c Config) execute(line string) []i18n.Text {
-	room, _ := c.Source.Room() // the loop reports it
+	room, _ := c.Source.Room() // the loop in Speak reports the error
 	name, removes := strings.CutPrefix(line, "remove ")
 	if line == "" || line == "list" {
 		return Lines(room, c.Now())
@@ -83,7 +85,8 @@ func (c Config) execute(line string) []i18n.Text {
 	return []i18n.Text{i18n.Textf("no student is called %q; list shows the names", name)}
 }
 
-// news returns the changes that are worth an interruption. Each step of 30 students would be too much to listen to.
+// notableChanges returns the changes that are worth interrupting the trainer for. Every step of 30 students would be
+// too much to listen to.
 func news(before, now []class.Row) (lines []i18n.Text) {
 	notable := func(r class.Row) bool { return r.State != class.Working && r.State != class.Idle }
 	find := func(rows []class.Row, id string) int {

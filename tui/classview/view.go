@@ -18,7 +18,7 @@ import (
 
 // Source is an open class.
 type Source interface {
-	// Room returns a snapshot, which is valid even with an error.
+	// Room returns a snapshot of the class. The snapshot is valid even if there is an error.
 	Room() (class.Room, error)
 	Remove(id string) error
 }
@@ -26,15 +26,15 @@ type Source interface {
 // Config configures a view.
 type Config struct {
 	Source   Source
-	Titles   []string    // of the exercises
-	Command  string      // what students type before the code
-	Notes    []i18n.Text // about the address
+	Titles   []string    // the titles of the exercises
+	Command  string      // the command that students type before the class code
+	Notes    []i18n.Text // notes about the address of the class
 	Language diag.Language
 	Getenv   func(string) string
 	Now      func() time.Time
 }
 
-// Model is the live table.
+// Model is the Bubble Tea model of the live table of students.
 type Model struct {
 	cfg   Config
 	theme *theme.Theme
@@ -46,10 +46,10 @@ type Model struct {
 	rows []class.Row
 
 	order     class.Order
-	selected  string     // the ID of a student; "" follows the first row
+	selected  string     // the ID of the selected student; "" selects the first row
 	top, left int        // the first row and the first exercise on the screen
-	removing  *class.Row // waits for a confirmation
-	inviting  bool       // the instructions hide the table
+	removing  *class.Row // the student whose removal awaits confirmation
+	inviting  bool       // the instructions for joining are shown instead of the table
 }
 
 // snapshot is the class at some moment.
@@ -70,7 +70,7 @@ func New(cfg Config) *Model {
 	return m
 }
 
-// Show runs the view until the trainer quits. With invite, it begins with the instructions.
+// Show runs the view until the trainer quits. If invite is true, it starts with the instructions for joining.
 func Show(ctx context.Context, cfg Config, invite bool, in io.Reader, out io.Writer) error {
 	m := New(cfg)
 	m.inviting = invite
@@ -91,17 +91,17 @@ func (m *Model) load() tea.Msg {
 
 func nextTick() tea.Cmd { return tea.Tick(refreshInterval, func(time.Time) tea.Msg { return tick{} }) }
 
-// Init implements tea.Model.
+// Init asks the terminal for its background colour and starts the refresh timer.
 func (m *Model) Init() tea.Cmd { return tea.Batch(tea.RequestBackgroundColor, nextTick()) }
 
-// View implements tea.Model.
+// View draws the table on the alternate screen.
 func (m *Model) View() tea.View {
 	v := tea.NewView(m.Draw().Render())
 	v.AltScreen = true
 	return v
 }
 
-// Update implements tea.Model.
+// Update handles keys, resizes and refreshes, and then scrolls the selected row into view.
 func (m *Model) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 	switch msg := msg.(type) {
 	case tea.WindowSizeMsg:
@@ -144,7 +144,7 @@ func (m *Model) press(key string) tea.Cmd {
 		return tea.Quit
 	case removing != nil && (key == "y" || key == "o"):
 		return func() tea.Msg {
-			_ = m.cfg.Source.Remove(removing.ID) // Room reports it
+			_ = m.cfg.Source.Remove(removing.ID) // Source.Room reports the error
 			return m.load()
 		}
 	case removing != nil:

@@ -13,7 +13,7 @@ var stateWords = map[class.State]i18n.Text{
 	class.Away: "away",
 }
 
-// duration formats a time in at most six columns, with units that both languages share.
+// formatDuration formats a duration in at most six columns, with units that English and French share.
 func duration(d time.Duration) string {
 	switch {
 	case d < time.Minute:
@@ -30,6 +30,7 @@ func headcount(rows []class.Row) i18n.Text {
 
 func score(r class.Row) i18n.Text { return i18n.Textf("%d of %d solved", r.Solved, len(r.Results)) }
 
+// addressText describes where students can reach the class.
 func place(c class.Code) i18n.Text {
 	if c.Address.Addr().IsLoopback() {
 		return "only on this host"
@@ -45,7 +46,8 @@ func (c Config) invitation(code class.Code) []i18n.Text {
 	}, c.Notes...)
 }
 
-// attention returns who is longest on one step, and who is away. The rows are ordered by time.
+// attentionLines lists the students who are stuck and those who are away. rows must be ordered by the time spent on the
+// current step.
 func attention(rows []class.Row, shorten func(name string) string) (lines []i18n.Text) {
 	var longest, away []i18n.Text
 	for _, r := range rows {
@@ -87,7 +89,7 @@ func sentence(r class.Row) i18n.Text {
 	return i18n.Join(": ", i18n.Raw(r.Name), i18n.Join(", ", parts...))
 }
 
-// Lines returns the table as sentences, longest on one step first.
+// Lines returns the table as sentences, starting with the student who has spent the longest time on one step.
 func Lines(room class.Room, now time.Time) []i18n.Text {
 	rows := room.Rows(now, class.ByTime)
 	lines := []i18n.Text{i18n.Join(", ", i18n.Textf("Class code: %s", room.Code.String()), headcount(rows))}

@@ -21,18 +21,18 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// Request is how a plan was asked for. The zero value agrees to nothing.
+// Request describes how a plan was requested. The zero value agrees to nothing.
 type Request struct {
 	Seen        []planline.Line // the lines that the user accepted in Promote
-	Chosen      bool            // the user has just chosen a lab, which accepts its first start
+	Chosen      bool            // the user has just chosen a lab, and so accepts its first start
 	Unrequested bool            // the user did not ask for the plan, so the default answer is no
-	AtOnce      bool            // it is a full update
+	AtOnce      bool            // the plan is a full update
 	FreePorts   bool            // a free port replaces a fixed one that is in use
-	Back        bool            // it returns to the last good version
-	Release     int             // with Back: it returns to this release instead
-	Saved       []string        // the files that were saved for it without a question
+	Back        bool            // the plan rolls back to the last good release
+	Release     int             // with Back, the release to roll back to instead
+	Saved       []string        // the files that were saved for the plan without asking the user
 
-	replaces i18n.Text // what became of the outdated plan before it; "" if there was none
+	replaces i18n.Text // tells the user what became of the outdated previous plan; "" if there was none
 }
 
 // Destination is the run that a plan is for.
@@ -76,8 +76,8 @@ func (r *Review) Agreed() *Approval {
 	return nil
 }
 
-// Confirm approves the plan after a yes to its Dialog; typed is the name that the user entered. It returns nil if the
-// plan was not shown, cannot be applied, or needs another name.
+// Confirm approves the plan after the user has answered yes to its Dialog. typed is the name that the user entered.
+// Confirm returns nil if the plan was not shown, cannot be applied, or requires another name.
 func (r *Review) Confirm(typed string) *Approval {
 	if r.state != shown || !doable(r.plan) || typed != r.plan.Confirm {
 		return nil
@@ -100,8 +100,8 @@ func (r *Review) isFirstStart() bool {
 	return r.request.Chosen && r.place.Empty && !planline.Has(r.plan.Steps, planline.Warning, planline.Refusal)
 }
 
-// isSeen reports whether the plan has the lines that the user accepted. The expiry of an environment counts from its
-// first push, so that time moves while the user reads the first plan.
+// isSeen reports whether the plan has the lines that the user accepted. It ignores the expiry time of an empty
+// environment, because that counts from the first push and so moves while the user reads the first plan.
 func (r *Review) isSeen() bool {
 	same := func(a, b planline.Line) bool {
 		if r.place.Empty && a.Topic == planline.Expiry && b.Topic == planline.Expiry {
@@ -115,7 +115,7 @@ func (r *Review) isSeen() bool {
 // Approval is a plan that may be applied.
 type Approval struct {
 	plan  live.Plan
-	typed string // the name of the environment; it goes to the server only with this plan
+	typed string // the environment name that the user typed; it is sent to the server only with this plan
 }
 
 // Plan returns the approved plan.
@@ -135,12 +135,13 @@ func (a *Approval) Apply(run Acceptor) live.Work {
 	}
 }
 
-// Restart restarts the manager for a plan that needs it, see live.Plan.
+// Restart restarts the manager for a plan that requires it, and returns the reopened lab. See live.Plan.Restart.
 func (a *Approval) Restart(ctx context.Context, progress func(i18n.Text)) (live.Lab, error) {
 	return a.plan.Restart(api.WithConfirmation(ctx, a.typed), progress)
 }
 
-// Outdated returns the request for a new plan, after the run has refused this one as out of date.
+// Outdated returns the request for a new plan, after the run has rejected the approved plan as out of date. restarted
+// says whether the manager was already restarted for it.
 func (a *Approval) Outdated(restarted bool) Request {
 	q := Request{Unrequested: true, AtOnce: a.plan.AtOnce, Back: a.plan.Back, Release: a.plan.Release}
 	q.replaces = "Nothing was changed: the plan was out of date. This is the new one."
@@ -157,11 +158,11 @@ type Reloader interface {
 	ProposeReload(context.Context) (live.Plan, error)
 }
 
-// reloadTries is how often a reload is planned while the lab changes between the plan and its execution.
+// maxReloadAttempts is how many times a reload is planned if the lab keeps changing between planning and execution.
 const reloadTries = 3
 
-// Reload plans a live reload, and applies it unless it needs a Review. Without force, the plan is empty if the lab has
-// the saved files. It may take long.
+// Reload plans a live reload, and applies it unless it needs a Review. Without force, the plan is empty if the lab
+// already has the saved files. Reload can be slow.
 func Reload(
 	ctx context.Context, lab Reloader, force bool, progress func(i18n.Text),
 ) (p live.Plan, applied bool, err error) {

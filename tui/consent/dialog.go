@@ -8,17 +8,17 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// Dialog is what the user reads of a plan.
+// Dialog is the text in which a plan is presented to the user.
 type Dialog struct {
 	Title i18n.Text
 	Lines []planline.Line
 	Asks  bool   // the plan can be confirmed
-	Yes   bool   // the default answer
+	Yes   bool   // the default answer is yes
 	Name  string // what the user must type; "" if a yes is enough
 }
 
-// Show returns the dialog of the plan, which can be confirmed from now on. serving is the table of the instances that
-// serve during a rollout.
+// Show returns the dialog for the plan and marks the plan as shown, so that it can be confirmed. serving is the table
+// of the instances that serve requests during a rollout.
 func (r *Review) Show(serving []i18n.Text) Dialog {
 	r.state = max(r.state, shown)
 	return Dialog{

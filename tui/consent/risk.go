@@ -19,9 +19,9 @@ type Risk int
 
 // The risks, in ascending order.
 const (
-	Reads    Risk = iota // it needs no confirmation
-	Changes              // it needs a yes
-	Disrupts             // it may stop something that runs, so it needs the name of the environment
+	Reads    Risk = iota // the step needs no confirmation
+	Changes              // the user must answer yes
+	Disrupts             // the step may stop something that runs, so the user must type the name of the environment
 )
 
 // RiskOf returns the highest risk of some steps.
@@ -33,7 +33,7 @@ func RiskOf(v *live.View, steps ...scenario.Step) Risk {
 	return highest
 }
 
-// riskOf returns the risk of a step. Steps that it does not know have the highest one.
+// riskOf returns the risk of a step. Unknown steps have the highest risk.
 func riskOf(step scenario.Step, v *live.View) Risk {
 	switch s := step.(type) {
 	case scenario.Break:
@@ -89,7 +89,8 @@ func Effects(v *live.View, step scenario.Step) []i18n.Text {
 	return nil
 }
 
-// Undeployed returns the path that an operation undeploys, which is "" for everything; false for other operations.
+// Undeployed returns the path that an operation undeploys, or "" if it undeploys everything. ok is false for other
+// operations.
 func Undeployed(op manager.Op) (path string, ok bool) {
 	switch op := op.(type) {
 	case manager.UndeployAll:
@@ -100,7 +101,8 @@ func Undeployed(op manager.Op) (path string, ok bool) {
 	return "", false
 }
 
-// pathsBelow returns the paths of the matching instances from top down; "" is above all.
+// pathsBelow returns the paths of the matching instances at or below top. An empty top stands for the whole
+// application.
 func pathsBelow(v *live.View, top string, match func(manager.Status) bool) (paths []string) {
 	for _, s := range v.Statuses {
 		if strings.HasPrefix(s.Path+"/", top+"/") && match(s) {
@@ -128,7 +130,7 @@ func instructions(v *live.View, command string) (lines []string) {
 	return lines
 }
 
-// Destruction lists what goes with a deployment, and what stays.
+// Destruction lists what is removed together with a deployment, and what remains.
 func Destruction(v *live.View) []i18n.Text {
 	lines := Losses(v, "")
 	var keep []string
@@ -152,8 +154,8 @@ func Destruction(v *live.View) []i18n.Text {
 	return append(lines, i18n.Textf("The volumes of %s stay, until v in Promote removes them.", api.Few(keep)))
 }
 
-// Losses lists what would be lost with an instance, or with the whole lab if path is "": machines, or instances if
-// there is no machine among them.
+// Losses lists what would be lost by removing an instance, or the whole lab if path is "". It lists machines, or
+// instances if no machine is affected.
 func Losses(v *live.View, path string) []i18n.Text {
 	var machines, others []string
 	for _, s := range v.Statuses {

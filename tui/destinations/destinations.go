@@ -27,28 +27,31 @@ type Lab struct {
 // Environment is an environment of an application.
 type Environment struct {
 	Name      string
-	Reference string // of the application in it, for commands
-	Manager   string // its host; "" for this one
+	Reference string // the reference by which commands name the application in this environment
+	Manager   string // the host of its manager; "" for this host
 	Invalid   error  // what is wrong with its files
 	Unchecked bool   // only its manager needs access to its machines, so this host does not check them
-	Lost      bool   // it is deployed, but its file is gone
-	// Server describes its one server on another host; "" for none.
+	Lost      bool   // the environment is deployed, but its file is gone
+	// Server describes the remote host of a single-server environment. It is "" for other environments.
 	Server i18n.Text
 }
 
-// Application is what Find asks about. In its functions, the environment "" is this host.
+// Application describes the application whose destinations Find checks. In its functions, the environment "" stands for
+// this host.
 type Application struct {
-	Labs         []Lab // that are offered
+	Labs         []Lab // the labs that are offered
 	Environments []Environment
-	// Deployed is the kind of its deployment on this host; the zero value if it has none, or that is not known.
+	// Deployed is the kind of the existing deployment on this host. It is the zero value if there is none, or if that
+	// is not known.
 	Deployed Lab
-	// Connect returns a client of a gateway on this host, until ctx ends.
+	// Connect returns a client of a gateway on this host. The client is valid until ctx is done.
 	Connect func(ctx context.Context, environment string) (*client.Client, error)
 	// Status returns the status of a deployment, wherever its manager runs.
 	Status func(ctx context.Context, environment string) (api.Status, error)
 }
 
-// Find checks where the application can be deployed from this host, what is missing, and the plan. It changes nothing.
+// Find checks where the application can be deployed from this host, which requirements are missing, and what the plan
+// would be. It changes nothing.
 func (a Application) Find(ctx context.Context) (out live.Preflight, err error) {
 	var work sync.WaitGroup
 	defer work.Wait()
@@ -92,10 +95,10 @@ func (a Application) Find(ctx context.Context) (out live.Preflight, err error) {
 	return out, nil
 }
 
-// addPlan gives a destination its steps, or the reason why it has none.
+// addPlan requests the plan for a destination. It stores the steps in to, or the reason why there are none.
 func addPlan(ctx context.Context, c *client.Client, to *live.Destination, machines api.MachineKind) (api.Plan, error) {
 	p, err := client.Get(ctx, c, api.GetPlan, api.PlanQuery{Choices: api.Choices{Machines: machines}})
-	to.Unplanned = api.Arg(err, api.ArgUnbuilt) != "" // the images are built when it is opened
+	to.Unplanned = api.Arg(err, api.ArgUnbuilt) != "" // the images are built when the destination is opened
 	if err != nil && !to.Unplanned {
 		to.Off = i18n.FromError(err)
 	}
@@ -109,8 +112,9 @@ func addPlan(ctx context.Context, c *client.Client, to *live.Destination, machin
 	return p, err
 }
 
-// withDeployedLab returns the labs of an application that has one already. That one is always listed, and gets its plan
-// when it is opened. The others cannot be used. deployed is the zero value if its kind is not known.
+// withDeployedLab returns the lab destinations of an application that already has a lab. The existing lab is always
+// listed, and gets its plan when it is opened. The other labs cannot be used. deployed is the zero value if the kind of
+// the existing lab is not known.
 func withDeployedLab(places []live.Destination, deployed Lab, there, unknown i18n.Text) []live.Destination {
 	isDeployed := func(d live.Destination) bool { return deployed.Name == "" || d.Lab == deployed.Name }
 	if !slices.ContainsFunc(places, isDeployed) {
@@ -140,7 +144,7 @@ func withDeployedLab(places []live.Destination, deployed Lab, there, unknown i18
 	return places
 }
 
-// inEnvironment checks the hosts of an environment, and returns the plan.
+// checkEnvironment checks the hosts of an environment, and returns it as a destination with its plan.
 func (a Application) inEnvironment(ctx context.Context, e Environment) live.Destination {
 	place := live.Destination{Lab: e.Name, Environment: e.Name, Title: i18n.Raw(e.Name)}
 	var manager sync.WaitGroup
@@ -172,7 +176,7 @@ func (a Application) inEnvironment(ctx context.Context, e Environment) live.Dest
 		place.Unplanned = true
 		place.Title = i18n.Textf("%s: %s", place.Title, e.Server)
 		return place
-	case e.Unchecked: // the plan is computed when it is opened
+	case e.Unchecked: // the plan is computed when the destination is opened
 		place.Unplanned = true
 		place.Title = i18n.Textf("%s, managed on %s", place.Title, e.Manager)
 		return place
@@ -198,6 +202,7 @@ func (a Application) inEnvironment(ctx context.Context, e Environment) live.Dest
 	return place
 }
 
+// fetchStatus returns the status of a deployment, waiting at most api.AnswerTimeout.
 func (a Application) status(ctx context.Context, environment string) (api.Status, error) {
 	ctx, cancel := context.WithTimeout(ctx, api.AnswerTimeout)
 	defer cancel()
@@ -210,7 +215,8 @@ func (a Application) status(ctx context.Context, environment string) (api.Status
 	return st, err
 }
 
-// describe describes a deployment; "" if there is none. unknown is the reason if that cannot be found out.
+// describeDeployment returns a description of an existing deployment, or "" if there is none. If that cannot be
+// determined, the second result gives the reason.
 func describe(st api.Status, err error) (there, unknown i18n.Text) {
 	started, all := st.Started()
 	switch {

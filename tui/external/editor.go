@@ -9,13 +9,13 @@ import (
 	"strings"
 )
 
-// Chosen returns $VISUAL, else $EDITOR; "" if the user has set neither.
+// Chosen returns the user's editor command: $VISUAL, else $EDITOR, or "" if neither is set.
 func Chosen(getenv func(string) string) string {
 	return cmp.Or(strings.TrimSpace(getenv("VISUAL")), strings.TrimSpace(getenv("EDITOR")))
 }
 
-// Editor returns the command for an absolute path and a line, 0 for none, with the name of the editor. As with git, the
-// variable may have arguments and quotes.
+// Editor returns the command that opens a file at a line, and the name of the editor. file is an absolute path, and
+// line is 0 for no particular line. As with git, the environment variable may contain arguments and quotes.
 func Editor(getenv func(string) string, file string, line int) (cmd *exec.Cmd, name string) {
 	chosen := cmp.Or(Chosen(getenv), "vi")
 	words := strings.Fields(chosen)
@@ -33,7 +33,8 @@ func Editor(getenv func(string) string, file string, line int) (cmd *exec.Cmd, n
 	return exec.Command(name, append(words[1:], args...)...), name
 }
 
-// arguments returns how a program takes a line. +LINE is the convention of vi, Emacs and nano.
+// editorArgs returns the arguments with which an editor opens a file at a line. +LINE is the convention of vi, Emacs
+// and nano.
 func arguments(program, file string, line int) []string {
 	if line == 0 {
 		return []string{file}

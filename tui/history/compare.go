@@ -11,9 +11,9 @@ import (
 type Difference struct {
 	Path       string
 	From, To   lifecycle.State
-	Came, Went bool      // exists only at the second moment; only at the first
-	Reason     i18n.Text // of its second state
-	// Heard are the imports that were added, Lost those that were removed.
+	Came, Went bool      // the instance exists only at the second moment (Came), or only at the first (Went)
+	Reason     i18n.Text // the reason for the state To
+	// Heard holds the imports that were added, and Lost the imports that were removed.
 	Heard, Lost []live.Delivery
 }
 

@@ -7,9 +7,10 @@ import (
 	"github.com/roboconf/workbench/simulator/trace"
 )
 
-// Entries of trace files and of stored histories have no Detail. The literals here are frozen.
+// Entries from trace files and stored histories have no Detail, so the functions here parse their text. The string
+// literals must never change.
 
-// olderAddress returns the address in the entry of a new machine; "" for other entries.
+// olderAddress extracts the address from the text of an entry about a new machine. It returns "" for other entries.
 func olderAddress(e trace.Entry) string {
 	if address, created := strings.CutPrefix(e.Text, "created, "); created {
 		return address
@@ -17,7 +18,7 @@ func olderAddress(e trace.Entry) string {
 	return ""
 }
 
-// olderFailure returns the failure in the text of an entry.
+// olderFailure extracts the failure from the text of an entry.
 func olderFailure(e trace.Entry) *lifecycle.Failure {
 	operation, message, split := strings.Cut(e.Text, ": ")
 	switch {

@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// Record returns the last view of a run from its trace. name is the name of the file. The application defines the
-// instances of the trace; instances without entries were not deployed.
+// Record reconstructs the final view of a run from its trace. name is the name of the trace file. The application
+// defines the instances, and instances without trace entries count as not deployed.
 func Record(name string, t *trace.Trace, app *model.Application) *live.View {
 	v := &live.View{Place: "REC", Record: name, App: app, Trace: t, Len: t.Len(), Now: last(t)}
 	for path, i := range model.Walk(app.Instances) {
@@ -32,8 +32,8 @@ func last(t *trace.Trace) time.Duration {
 	return t.At(t.Len() - 1).At
 }
 
-// Strangers returns the paths in a trace that the application does not have and the trace does not create. It returns
-// at most one more than can be shown.
+// Strangers returns the instance paths in a trace that the application does not declare and the trace does not create.
+// It returns at most one more than can be shown.
 func Strangers(t *trace.Trace, app *model.Application) []string {
 	const limit = 4
 	known := map[string]bool{}
@@ -62,7 +62,8 @@ func Strangers(t *trace.Trace, app *model.Application) []string {
 	return list
 }
 
-// Whole returns the trace for a file. It begins with the initial states, which the trace of a run may omit.
+// Whole returns the complete trace, for saving to a file. It begins with the initial states, which the trace of a run
+// may omit.
 func (t *Recording) Whole() *trace.Trace {
 	whole := &trace.Trace{}
 	for _, l := range t.lives {

@@ -11,56 +11,58 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// Recording computes the states of instances from a trace. It stores regular checkpoints, so that each moment is a
-// few entries away from one. It belongs to one goroutine.
+// Recording computes the states of instances from a trace. It stores regular checkpoints, so that any moment can be
+// reconstructed from a few entries. It is not safe for concurrent use.
 type Recording struct {
 	last  *live.View // the latest view
 	trace *trace.Trace
 	read  int     // number of entries processed
-	whose []int32 // by entry: index in lives of the instance that it concerns, -1 for none
+	whose []int32 // for each entry, the index in lifetimes of the instance that it concerns, or -1
 
 	lives  []life
-	byPath map[string]int32 // index in lives of the instance that has this path now
-	now    []mark           // by life: after the processed entries
+	byPath map[string]int32 // the index in lifetimes of the instance that currently has each path
+	now    []mark           // the mark of each lifetime after the processed entries
 	kept   []checkpoint
 	apps   []given
-	unread []int32 // indexes of lives whose component is not known yet
+	unread []int32 // the indexes of the lifetimes whose component is not known yet
 }
 
-// life describes one instance from its creation to its removal. A later instance with the same path gets its own.
+// lifetime describes one instance from its creation to its removal. A later instance with the same path gets a new
+// lifetime.
 type life struct {
 	path      string
 	component string
 	machine   bool
-	parent    int32           // index in lives; -1 for a root
+	parent    int32           // the index in lifetimes; -1 for a root
 	born      int32           // the entry that created it; -1 if it existed from the beginning
 	before    lifecycle.State // the state until its first transition
 }
 
-// mark contains the indexes of the last entries of each kind about an instance; -1 for none.
+// mark holds the indexes of the latest trace entries about an instance: its state change, its failure, and the creation
+// of its machine. An index is -1 if there is no such entry.
 type mark struct{ moved, failed, made int32 }
 
 var unmarked = mark{-1, -1, -1}
 
-// checkpoint contains the marks after the first read entries.
+// checkpoint holds the marks of all instances after a number of processed entries.
 type checkpoint struct {
 	read  int
 	marks []mark
 }
 
-// given is the application that was current from an entry on.
+// appVersion is the version of the application that was current from an entry on.
 type given struct {
 	from int
 	app  *model.Application
 	at   map[string]*model.Instance // by path; built on first use
 }
 
-// apart is the minimum distance between checkpoints. It grows with the number of instances, so that all checkpoints
-// together are smaller than the trace.
+// minCheckpointInterval is the minimum number of entries between checkpoints. The actual interval grows with the number
+// of instances, so that all checkpoints together are smaller than the trace.
 const apart = 512
 
-// Take adds what happened since the last view: entries, new instances and changes of the model. The view of another
-// run starts a new recording.
+// Take records what has happened since the previous view: trace entries, new instances and changes of the model. A view
+// of another run starts a new recording.
 func (t *Recording) Take(v *live.View) {
 	if v == nil || v == t.last {
 		return
@@ -91,12 +93,13 @@ func (t *Recording) Take(v *live.View) {
 	t.meet(v)
 }
 
+// sameApp reports whether two applications share their graph and instances. It only compares pointers.
 func sameApp(a, b *model.Application) bool {
 	return a == b || (a.Graph == b.Graph && len(a.Instances) == len(b.Instances) &&
 		(len(a.Instances) == 0 || a.Instances[0] == b.Instances[0]))
 }
 
-// enter adds an instance, and its parents if they are missing, and returns its index in lives.
+// addLifetime adds an instance, and its parents if they are missing, and returns its index in lifetimes.
 func (t *Recording) enter(path string, born int32) int32 {
 	parent := t.above(path)
 	l := int32(len(t.lives))
@@ -108,7 +111,8 @@ func (t *Recording) enter(path string, born int32) int32 {
 	return l
 }
 
-// above returns the index of the parent of a path in lives; -1 for a root.
+// ensureParent returns the index in lifetimes of the parent of a path, or -1 for a root. It adds the parent if it is
+// missing.
 func (t *Recording) above(path string) int32 {
 	at := strings.LastIndexByte(path, '/')
 	if at <= 0 {
@@ -122,7 +126,7 @@ func (t *Recording) above(path string) int32 {
 	return t.enter(path[:at], -1)
 }
 
-// fold processes the next entry.
+// processEntry updates the current marks with the next entry of the trace.
 func (t *Recording) fold(e trace.Entry) {
 	l := t.about(e)
 	t.whose = append(t.whose, l)
@@ -137,8 +141,9 @@ func (t *Recording) fold(e trace.Entry) {
 	}
 }
 
-// about returns the index in lives of the instance that an entry concerns, or -1. The first transition of an instance
-// also sets when it was created and its initial state.
+// ensureLifetime returns the index in lifetimes of the instance that an entry concerns, or -1 if it concerns none. It
+// adds an unknown instance. On the first transition of an instance, it also records when the instance was created and
+// its initial state.
 func (t *Recording) about(e trace.Entry) int32 {
 	if e.Path == "" {
 		return -1
@@ -162,10 +167,10 @@ func (t *Recording) about(e trace.Entry) int32 {
 	return l
 }
 
-// address returns the address of a new machine; "" for other entries of kind Machine.
+// machineAddress returns the address in an entry about a new machine, or "" for other entries of kind Machine.
 func address(e trace.Entry) string { return cmp.Or(e.Detail.String(), olderAddress(e)) }
 
-// step returns the marks of an instance after one more entry.
+// advanceMark returns the mark of an instance after one more entry.
 func (t *Recording) step(m mark, e trace.Entry) mark {
 	recipe := m.failed >= 0 && t.trace.At(int(m.failed)).Kind == trace.Recipe
 	switch {
@@ -188,7 +193,7 @@ func (t *Recording) step(m mark, e trace.Entry) mark {
 	return m
 }
 
-// meet sets the component of the instances of which only the path is known.
+// resolveComponents looks up the components of the instances of which only the path is known.
 func (t *Recording) meet(v *live.View) {
 	if len(t.unread) == 0 {
 		return
@@ -226,7 +231,7 @@ func (g *given) instance(path string) *model.Instance {
 	return g.at[path]
 }
 
-// marks returns the marks of each instance after an entry. Callers must not modify them.
+// marksAt returns the mark of each instance after an entry. Callers must not modify the result.
 func (t *Recording) marks(at int) []mark {
 	if at >= t.read-1 {
 		return t.now

@@ -16,9 +16,9 @@ import (
 // Len returns the number of entries.
 func (t *Recording) Len() int { return t.read }
 
-// At returns the run after an entry, as its panes would have shown it. Imports are derived from the exports of
-// started instances, because the trace does not contain messages. For an entry outside of the recording, the nearest
-// one is used; nil if there is none.
+// At returns the view of the run after an entry, as the panes would have shown it. Imports are derived from the exports
+// of started instances, because the trace does not contain messages. An entry outside of the recording is replaced by
+// the nearest entry. At returns nil if the recording is empty.
 func (t *Recording) At(entry int) *live.View {
 	if t.read == 0 {
 		return nil
@@ -56,11 +56,11 @@ func (t *Recording) given(entry int) *given {
 	return &t.apps[0]
 }
 
-// statuses returns the instances that existed after an entry, parents first, siblings in the order of their creation,
-// and the reason of each state by path.
+// statusesAt returns the instances that existed after an entry, and the reason for each state by path. Parents come
+// first, and siblings are in the order of their creation.
 func (t *Recording) statuses(entry int) ([]manager.Status, map[string]i18n.Text) {
 	marks := t.marks(entry)
-	below := make([][]int32, len(t.lives)+1) // by index in lives; the roots are last
+	below := make([][]int32, len(t.lives)+1) // the children of each lifetime; the last element holds the roots
 	for l := range t.lives {
 		if t.lives[l].born <= int32(entry) && !t.gone(marks[l]) {
 			parent := t.lives[l].parent
@@ -97,7 +97,8 @@ func (t *Recording) statuses(entry int) ([]manager.Status, map[string]i18n.Text)
 
 func (t *Recording) gone(m mark) bool { return m.moved >= 0 && t.trace.At(int(m.moved)).To == "" }
 
-// addresses returns the current addresses of machines, for machines whose address is not in the trace.
+// currentAddresses returns the current address of each machine. It serves for machines whose address is not in the
+// trace.
 func (t *Recording) addresses() map[string]string {
 	now := map[string]string{}
 	for _, s := range t.last.Statuses {
@@ -136,10 +137,11 @@ func failure(e trace.Entry) *lifecycle.Failure {
 	return lifecycle.Failure{Operation: e.Failed}.Because(e.Detail)
 }
 
-// published contains the exports of started instances by prefix, in the order of the instances' paths.
+// exportsByPrefix holds the exports of started instances by prefix, in the order of the instances' paths.
 type published map[string][]manager.Import
 
-// hold sets the imports of each deployed instance from the exports of started instances.
+// fillImports sets the imports and the consumers of the statuses in place. The imports of each deployed instance are
+// derived from the exports of started instances.
 func hold(g *given, statuses []manager.Status) {
 	all := publish(g, statuses)
 	consumers := map[string][]string{}
@@ -226,8 +228,8 @@ func publish(g *given, statuses []manager.Status) published {
 	return all
 }
 
-// declared returns the instance as the application declares it, or with its component alone if the application does
-// not contain it; nil if the component is unknown.
+// declared returns the instance as the application declares it. For an undeclared instance, it returns an instance that
+// has only a component. It returns nil if the component is unknown.
 func (g *given) declared(s *manager.Status) *model.Instance {
 	i := g.instance(s.Path)
 	if i == nil {
@@ -281,7 +283,8 @@ func wanted(graph *model.Graph, component string, all published) []manager.Impor
 	return held
 }
 
-// Longer returns a past view with the current trace, which continues while the user looks at the past.
+// Longer extends a view of the past to the current length of the trace and the log, which keep growing while the user
+// looks at the past. It does not modify v.
 func (t *Recording) Longer(v *live.View) *live.View {
 	if v.Len == t.last.Len && v.Printed == t.last.Printed {
 		return v

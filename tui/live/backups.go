@@ -8,8 +8,9 @@ import (
 
 // BackedUp is a Lab that may have backups.
 type BackedUp interface {
-	// Backups returns their state; nil unless it is on one server.
+	// Backups returns the state of the backups, or nil unless the lab is a single-server environment.
 	Backups(ctx context.Context) (*api.BackupStatus, error)
-	// BackupKey returns their key. kept tells the server that the user has stored it.
+	// BackupKey returns the key of the backups. If kept is true, it also tells the server that the user has stored the
+	// key.
 	BackupKey(ctx context.Context, kept bool) (string, error)
 }

@@ -52,6 +52,7 @@ func Deliveries(before, after []manager.Status) []Delivery {
 	return out
 }
 
+// sameSource reports whether two imports have the same prefix and come from the same instance.
 func same(a, b manager.Import) bool {
 	return a.Prefix == b.Prefix && a.App == b.App && a.Path == b.Path
 }

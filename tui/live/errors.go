@@ -7,17 +7,19 @@ import (
 	"github.com/roboconf/workbench/tui/traceback"
 )
 
-// AgentSource is the Source of the lines of an agent.
+// AgentSource is the Line.Source of the lines that an agent prints itself.
 const AgentSource = "agent"
 
-// instanceErrors are those in the output of one instance, as the numbers of their first lines.
+// instanceErrors tracks the errors in the output of one instance. An error is identified by the number of its first
+// line.
 type instanceErrors struct {
 	scanner traceback.Scanner
-	last    int // see LastFrame; -1 for none
+	last    int // the result of LastFrame; -1 for none
 	unread  []int
 }
 
-// scan returns the role of the line that is added next.
+// trackErrors returns the role that the next line has in an error. It also records a new error as unread, and remembers
+// the line if it is a stack frame.
 func (l *Log) scan(line Line) traceback.Role {
 	if line.Source == AgentSource {
 		return traceback.None
@@ -54,7 +56,7 @@ func (l *Log) Unread(path string) int {
 	return len(l.errors[path].unread)
 }
 
-// UnreadOf is Unread for several instances.
+// UnreadOf returns the total number of unread errors of the instances for which counts is true.
 func (l *Log) UnreadOf(counts func(path string) bool) (count int) {
 	if l != nil {
 		for path, e := range l.errors {
@@ -67,7 +69,8 @@ func (l *Log) UnreadOf(counts func(path string) bool) (count int) {
 	return count
 }
 
-// MarkRead marks the errors whose first lines are shown, and returns the first that was unread; End for none.
+// MarkRead marks the errors whose first lines are shown as read. It returns the line number of the first of these
+// errors that was unread, or End() if there was none.
 func (l *Log) MarkRead(shown func(n int) bool) (first int) {
 	first = l.End()
 	for _, e := range l.errors {
@@ -80,7 +83,8 @@ func (l *Log) MarkRead(shown func(n int) bool) (first int) {
 	return first
 }
 
-// LastFrame returns the last line of an instance that names a place within an error. A nil log has none.
+// LastFrame returns the number of the latest line of an instance that is part of an error and names a source location.
+// A nil log has no such line.
 func (l *Log) LastFrame(path string) (n int, found bool) {
 	if l == nil || l.errors[path] == nil {
 		return 0, false
@@ -90,7 +94,7 @@ func (l *Log) LastFrame(path string) (n int, found bool) {
 
 // ErrorAt yields the lines of the error that a line is part of, with their numbers.
 func (l *Log) ErrorAt(n int) iter.Seq2[int, Line] {
-	const reach = 2000 // lines, with those of other instances
+	const reach = 2000 // the maximum number of lines searched, including lines of other instances
 	return func(yield func(int, Line) bool) {
 		if l.At(n).Role == traceback.None {
 			return

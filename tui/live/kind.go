@@ -35,7 +35,7 @@ const (
 	Reload
 )
 
-// Lacks returns why this kind of run does not have a feature; "" if it has.
+// Lacks returns the reason why this kind of run does not have a feature, or "" if it has the feature.
 func (k Kind) Lacks(f Feature) i18n.Text {
 	switch {
 	case f == SetLoad && k != Simulation:

@@ -29,13 +29,13 @@ type Run interface {
 	Kind() Kind
 	// Busy reports whether instances are about to change without a further request.
 	Busy() bool
-	// View returns the current state: the same value until something changes.
+	// View returns the current state. It returns the same pointer until something changes.
 	View() *View
-	// Compare stores the newest text, so that views can report whether the run is outdated.
+	// Compare stores the application as it is currently edited, so that views can report whether the run is outdated.
 	Compare(want *model.Application)
-	// Propose returns the plan that updates the run to the text, without changing anything.
+	// Propose returns a function that computes the plan to update the run to want. It changes nothing.
 	Propose(want *model.Application) func(context.Context) (Plan, error)
-	// ProposeAtOnce is Propose for a plan that stops all that changes, then upgrades and starts it.
+	// ProposeAtOnce is like Propose, but the plan stops everything that changes, then upgrades and starts it.
 	ProposeAtOnce(want *model.Application) func(context.Context) (Plan, error)
 	// Accept applies the plan that Propose returned.
 	Accept(p Plan) Work
@@ -43,30 +43,31 @@ type Run interface {
 	Do(op manager.Op)
 	// Break injects or ends a fault. The effects appear in the trace.
 	Break(f fault.Fault) error
-	// Confirm sets the name of the environment that the user typed for the next calls of Do, Break, Resolve and End;
-	// "" for none.
+	// Confirm sets the environment name that the user typed, which is sent with the next calls of Do, Break, Resolve
+	// and End. An empty name clears it.
 	Confirm(typed string)
 	// End undeploys everything.
 	End() Work
 }
 
-// Lab is a run on real machines, which continues without calls.
+// Lab is a run on real machines. Unlike a simulation, it makes progress without being called.
 type Lab interface {
 	Run
-	// News receives a value when there is a new view. It is closed when the run ends, for any reason.
+	// News returns a channel that receives a value when there is a new view. The channel is closed when the run stops,
+	// for any reason.
 	News() <-chan struct{}
 	// Shell returns the program that opens a shell on a machine or in an instance.
 	Shell(path string) (*exec.Cmd, error)
-	// Console returns a link that logs a browser in and shows a page of this application. It may take long.
+	// Console returns a link that logs a browser in and shows a page of this application. It can be slow.
 	Console(ctx context.Context, page api.ConsolePage) (string, error)
 	// Externals returns what the application imports from others, sorted.
 	Externals(ctx context.Context) ([]External, error)
-	// ProposeBack returns the plan that returns to a release; for 0, to the last good one. It changes
-	// nothing, and may take long.
+	// ProposeBack returns the plan that rolls back to a release, or to the last good release if release is 0. It
+	// changes nothing, and can be slow.
 	ProposeBack(ctx context.Context, release int) (Plan, error)
-	// ProposeReload returns the plan of the saved files that also upgrades all outdated instances in place. Its
-	// Undeploys leaves out these upgrades. Later views mark the instances. It may take long, and so may the Accept of
-	// its plan: both can be called outside of the loop.
+	// ProposeReload returns the plan that applies the saved files and also upgrades all outdated instances in place.
+	// Plan.Undeploys ignores these upgrades. Later views mark the instances as outdated. ProposeReload and the Accept
+	// of its plan can be slow, and both may be called outside of the event loop.
 	ProposeReload(ctx context.Context) (Plan, error)
 	// Leave closes the lab and keeps its machines running. They are found again when the lab is opened the next time.
 	Leave() Work
@@ -74,99 +75,105 @@ type Lab interface {
 
 // Saver is a Lab that copies the saved files of a project into its containers.
 type Saver interface {
-	// FollowSaves turns that on or off, and returns the saves since the last call.
+	// FollowSaves turns the copying on or off, and returns the saves since the previous call.
 	FollowSaves(on bool) []present.Save
-	// FollowsSources reports whether that includes the sources of recipes.
+	// FollowsSources reports whether the sources of recipes are copied too.
 	FollowsSources() bool
-	// Yields says which other process follows the saves instead; "" if none does.
+	// Yields describes the other process that copies the saved files instead, or returns "" if there is none.
 	Yields() i18n.Text
-	// Migrate runs the jobs of the project again. The result is among the saves.
+	// Migrate runs the jobs of the project again. FollowSaves returns the result as a save.
 	Migrate()
 }
 
 // Versioned is a Lab that keeps its releases.
 type Versioned interface {
-	// Releases returns them, the oldest first. It may take long.
+	// Releases returns the releases, oldest first. It can be slow.
 	Releases(ctx context.Context) ([]api.Release, error)
-	// Diff returns what a release has changed; for 0, what the saved files would change. It may take long.
+	// Diff returns what a release has changed or, if release is 0, what the saved files would change. It can be slow.
 	Diff(ctx context.Context, release int) (api.Diff, error)
-	// IsBehind reports whether the saved files differ from the last release. It changes nothing, and may take long.
+	// IsBehind reports whether the saved files differ from the last release. It changes nothing, and can be slow.
 	IsBehind(ctx context.Context) bool
 }
 
-// Question is a request that the server refused, because it wants the name of the environment.
+// Question is a request that the server refused because the user must confirm it with the name of the environment.
 type Question struct {
-	Words i18n.Text // of the operation or the fault
+	Words i18n.Text // describes the operation or the fault
 	Name  string
-	Retry func() // requests it again, see Lab.Confirm
+	Retry func() // sends the request again; see Run.Confirm
 }
 
-// External is a prefix under which the application imports variables of others.
+// External is a prefix under which the application imports variables of other applications.
 type External struct {
 	Prefix        string
-	Bound, Others []string // applications that export it: those that it gets them from, and those that it could
+	Bound, Others []string // the applications that it is bound to, and the other applications that export it
 }
 
-// Work is a slow task. It reports its progress as text; nil is nothing to do.
+// Work is a slow task that reports its progress as text. A nil Work means that there is nothing to do.
 type Work func(ctx context.Context, progress func(i18n.Text)) error
 
 // ErrOtherPlan reports that an accepted plan was refused, because the files or the deployment changed since.
 var ErrOtherPlan = i18n.Errorf("nothing was changed: the plan was out of date")
 
-// Unprepared is the error of an environment that is only opened once the user agrees to prepare its server.
+// Unprepared is the error for an environment that can only be opened once the user agrees to prepare its server.
 type Unprepared struct {
 	Plan []planline.Line
-	Open func(ctx context.Context, progress func(i18n.Text)) (Lab, error) // prepares it first
+	// prepares the server, then opens the environment
+	Open func(ctx context.Context, progress func(i18n.Text)) (Lab, error)
 }
 
+// Error returns a fixed message. The details are in Plan.
 func (*Unprepared) Error() string { return "the server is not prepared" }
 
-// Unclean is the error of a lab that is removed, although recipes failed or were killed. It has a line for each.
+// Unclean is the error for a lab that was removed although recipes failed or were killed. It has one line for each such
+// recipe.
 type Unclean []i18n.Text
 
+// Error returns the lines in English.
 func (u Unclean) Error() string { return u.Words().String() }
 
-// Words returns the lines.
+// Words returns the lines as one translatable text.
 func (u Unclean) Words() i18n.Text { return i18n.Join("\n", u...) }
 
 // Plan lists the steps before they are applied.
 type Plan struct {
 	Steps     []planline.Line // in order, with the reasons
-	Rehearsal []planline.Line // what a simulation says of them; nil if there was none
-	Faults    []planline.Line // what it says of faults during them
-	// Timeline has the visitor, the phases and the serving instances of that simulation.
+	Rehearsal []planline.Line // the result of simulating the steps; nil if they were not simulated
+	Faults    []planline.Line // the result of simulating faults during the steps
+	// Timeline holds the simulated client requests, the phases and the serving instances of that simulation.
 	Timeline api.Rehearsal
 	// Ordered reports that the steps are the phases of a rollout.
 	Ordered bool
-	// Conflict reports that no rollout keeps the invariants. Steps has the reasons and the cures.
+	// Conflict reports that no rollout keeps the invariants. Steps then holds the reasons and the possible fixes.
 	Conflict bool
-	// AtOnce reports that the plan is one of ProposeAtOnce.
+	// AtOnce reports that the plan comes from ProposeAtOnce.
 	AtOnce bool
-	// Doable is how many steps can be applied; the others explain why not.
+	// Doable is the number of steps that can be applied. The other steps explain why they cannot.
 	Doable int
 	// Undeploys reports that the plan undeploys or restarts something that is running.
 	Undeploys bool
-	// Confirm is the name that the server wants for the plan; "" for none. The contexts of Restart and of the work of
-	// Accept have the answer, see api.WithConfirmation.
+	// Confirm is the name that the user must type before the server accepts the plan, or "" if none is required. The
+	// typed name is passed in the contexts of Restart and of the work of Accept; see api.WithConfirmation.
 	Confirm string
 	// Untrusted reports that the plan uses the user's host in ways that were not allowed before: see the warnings among
 	// its steps. Accepting the plan allows them, so the user must always be asked.
 	Untrusted bool
-	// Back reports that the plan returns to an earlier release, and Release is its number if that is known.
+	// Back reports that the plan rolls back to an earlier release. Release is the number of that release, if it is
+	// known.
 	Back    bool
 	Release int
-	// Same reports that the saved files are those that were applied last.
+	// Same reports that the saved files have not changed since they were last applied.
 	Same bool
-	// WithFreePorts is set if a fixed port is in use. It returns the plan that takes a free one, and may take long.
+	// WithFreePorts is set if a fixed port is in use. It returns a plan that uses a free port instead, and can be slow.
 	WithFreePorts func(context.Context) (Plan, error)
 	// Restart is set if the manager must be restarted before the plan is applied. The caller leaves the lab, calls
 	// Restart, and gives the plan to the lab that it returns.
 	Restart func(ctx context.Context, progress func(i18n.Text)) (Lab, error)
-	// Own is the plan in the representation of the run.
+	// Own is the plan in the internal representation of the run that proposed it.
 	Own any
 }
 
-// Lines returns the plan in the order in which users read it. serving follows the phases of a rollout.
+// Lines returns the plan in the order in which users read it. The lines in serving are inserted after the phases of a
+// rollout.
 func (p Plan) Lines(serving []planline.Line) []planline.Line {
 	lead, steps := present.PlanLead(p.Steps, p.Timeline.Visitor)
 	n := 0 // warnings come first, so they need no scrolling
@@ -177,7 +184,7 @@ func (p Plan) Lines(serving []planline.Line) []planline.Line {
 	return slices.Concat(lead, p.Rehearsal[:n], steps, serving, p.Rehearsal[n:])
 }
 
-// SetRehearsal adds the result of its simulation to a plan.
+// SetRehearsal stores the result of simulating the plan.
 func (p *Plan) SetRehearsal(r api.Rehearsal) {
 	p.Timeline = r
 	if !r.Quick {
@@ -185,8 +192,8 @@ func (p *Plan) SetRehearsal(r api.Rehearsal) {
 	}
 }
 
-// View is the state of a run at one moment. It is immutable, except for the trace and the log, which only grow:
-// entries from Len and lines from Printed on belong to a later view.
+// View is the state of a run at one moment. It is immutable, except for the trace and the log, which only grow. Trace
+// entries from index Len on, and log lines from number Printed on, belong to a later view.
 type View struct {
 	Place    i18n.Text            // kind of the run, in three letters: "SIM", "LAB"
 	Real     bool                 // recipes are executed, so servers can be reached
@@ -204,30 +211,30 @@ type View struct {
 	Machines map[string]Machine // by path; contains only known machines
 	Usage    api.Usage          // see Meter; nil while nothing is measured
 	Faults   []Fault            // active injected faults
-	// Instances are those of the manager, with the ports that it drew and the copies that commands made; nil if App has
-	// them.
+	// Instances are the instances that the manager has, including its randomly chosen ports and the replicas that
+	// commands added. It is nil if they equal App.Instances.
 	Instances []*model.Instance
-	// Automation are the rules and the commands that run.
+	// Automation holds the rules and the running commands.
 	Automation manager.Automation
-	Rollout    manager.RolloutStatus // the last one
+	Rollout    manager.RolloutStatus // the latest rollout
 	Barrier    barrier.Result        // the zero value if the manager is of an earlier release
-	// Gate compares old and new at a gate of that rollout; see Meter.
+	// Gate compares the old and the new version at a gate of the rollout; see Meter.
 	Gate api.Gate
 	// CloudServer reports that the deployment has a server in a cloud, which is removed with it.
 	CloudServer bool
-	// Builds are by component. Building means that Pace is the progress of builds or pulls.
+	// Builds holds the build state of each component. If Building is true, Pace shows the progress of builds or pulls.
 	Builds   map[string]BuildState
 	Building bool
-	// Behind reports that the text has changed since it was last applied: F5 applies the changes.
+	// Behind reports that the edited files have changed since they were last applied. F5 applies the changes.
 	Behind bool
 	// Silent reports that the manager does not answer. The states on its machines are Unknown then.
 	Silent bool
-	// Question is the last one of the server; nil for none.
+	// Question is the latest request that the server wants confirmed, or nil.
 	Question *Question
 	// Record is the trace file that the run was read from; "" for a live run.
 	Record string
-	// Past is set if this is an earlier moment; nil is the present. Then Trace, Len and the log contain later
-	// entries.
+	// Past is set if the view shows an earlier moment, and nil if it shows the present. In a view of the past, Trace,
+	// Len and the log also cover later entries.
 	Past *Past
 }
 
@@ -237,9 +244,10 @@ type Past struct {
 	Of    time.Duration // the current time of the run
 }
 
-// Older reports whether a view shows an earlier moment of the same run than another one.
+// Older reports whether v shows an earlier moment of the run than the view than.
 func (v *View) Older(than *View) bool { return v.moment() < than.moment() }
 
+// tracePosition returns the position in the trace of the moment that the view shows.
 func (v *View) moment() int {
 	if v.Past != nil {
 		return v.Past.Entry
@@ -280,7 +288,7 @@ func (v *View) Status(path string) (manager.Status, bool) {
 	return manager.Status{}, false
 }
 
-// Present returns the explanations of the states.
+// Present returns a helper that explains the states of the instances in the view.
 func (v *View) Present() *explain.Present {
 	if v.App == nil {
 		return explain.At(v.Time, nil, v.Statuses)
@@ -288,7 +296,7 @@ func (v *View) Present() *explain.Present {
 	return explain.At(v.Time, v.App.Graph, v.Statuses)
 }
 
-// InOrderedRollout reports whether a rollout with phases is open. First starts and live reloads have none.
+// InOrderedRollout reports whether a rollout with phases is in progress. First starts and live reloads have no phases.
 func (v *View) InOrderedRollout() bool {
 	if v == nil || !v.Rollout.Open() {
 		return false
@@ -310,8 +318,8 @@ func (v *View) Empty() bool {
 // Simulated reports whether everything is simulated, so that there are no logs and no shells.
 func (v *View) Simulated() bool { return v != nil && v.Log == nil }
 
-// ShellOf returns the command of roboconf that opens a shell for an instance, and its path. An instance without real
-// files gets that of its machine.
+// ShellOf returns the roboconf command that opens a shell for an instance, and the path to pass to it. An instance
+// without real files gets the shell of its machine.
 func (v *View) ShellOf(path string) (command, target string) {
 	if s, known := v.Status(path); known && v.Real && !s.Machine && s.State != lifecycle.NotDeployed {
 		return "exec", path
@@ -319,8 +327,8 @@ func (v *View) ShellOf(path string) (command, target string) {
 	return "shell", v.MachineOf(path)
 }
 
-// MachineOf returns the path of the machine that an instance runs on, or its own path for a machine; "" if there is
-// none.
+// MachineOf returns the path of the machine that an instance runs on, or "" if there is none. For a machine, it returns
+// the path of the machine itself.
 func (v *View) MachineOf(path string) string {
 	best := ""
 

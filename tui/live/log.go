@@ -15,23 +15,23 @@ type Line struct {
 	Path   string // path of the instance whose recipe printed it, or of the machine whose agent did
 	Source string // "start", "agent"
 	Text   string
-	Bad    bool           // printed to standard error
-	Cut    bool           // set by the log: Text ends with CutMark in English
+	Bad    bool           // the line was printed to standard error
+	Cut    bool           // set by the log if the line was truncated; Text then ends with CutMark in English
 	Role   traceback.Role // set by the log
 }
 
-// CutMark ends a line that was too long.
+// CutMark is appended to a line that was truncated.
 const CutMark i18n.Text = " (cut)"
 
 // The limits of a log. The size of a line includes its metadata.
 const (
 	Max      = 50_000
 	maxBytes = 32 << 20
-	maxWidth = 4 << 10 // of one line; longer ones are cut
+	maxWidth = 4 << 10 // the limit for one line; longer lines are truncated
 )
 
-// Log keeps the last lines of a run. The zero value is empty. It belongs to one goroutine. Lines are numbered from 0;
-// those before First are deleted.
+// Log keeps the latest lines of output of a run. The zero value is empty. It is not safe for concurrent use. Lines are
+// numbered from 0, and the lines before First have been deleted.
 type Log struct {
 	ring   []Line
 	first  int
@@ -79,5 +79,5 @@ func (l *Log) First() int { return l.first }
 // End returns the number of the next line.
 func (l *Log) End() int { return l.first + len(l.ring) }
 
-// At returns the line with a number from First to End.
+// At returns line number n, which must be at least First and less than End.
 func (l *Log) At(n int) Line { return l.ring[n-l.first] }

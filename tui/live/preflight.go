@@ -14,23 +14,23 @@ type Destination struct {
 	Lab string // name of the lab at this destination
 	// Environment is the environment of the application; "" for this host.
 	Environment string
-	// Unplanned is set if its plan is only made when it is opened.
+	// Unplanned is set if the plan is only computed when the destination is opened.
 	Unplanned bool
 	Title     i18n.Text
 	Needs     []api.Requirement
 	Steps     []planline.Line // in order, with the reasons; empty if everything is up to date
-	Remarks   int             // how many lines of Steps are no steps, such as warnings
-	Rehearsal []planline.Line // what a simulation says of the steps
-	Faults    []planline.Line // what it says of faults during them
+	Remarks   int             // the number of lines in Steps that are not steps, such as warnings
+	Rehearsal []planline.Line // the result of simulating the steps
+	Faults    []planline.Line // the result of simulating faults during the steps
 	Deployed  i18n.Text       // description of an existing deployment; "" for none
 	Off       i18n.Text       // why the steps are unknown
-	// Invalid is the error of Off if the files of an environment are wrong. Its findings have a translation.
+	// Invalid is the error behind Off if the files of an environment are invalid. Its findings can be translated.
 	Invalid error
-	// Unknown is why it is not known whether a deployment exists; "" if that is known.
+	// Unknown is the reason why it could not be determined whether a deployment exists, or "" if it could.
 	Unknown i18n.Text
-	// Rollout is the last one of its deployment.
+	// Rollout is the latest rollout of the existing deployment.
 	Rollout status.RolloutStatus
-	// Timeline and Conflict are those of the Plan.
+	// Timeline and Conflict have the same meaning as in Plan.
 	Timeline api.Rehearsal
 	Conflict bool
 }
@@ -45,7 +45,8 @@ func (p Destination) Ready() bool {
 	return p.Off == ""
 }
 
-// Unchecked reports whether it is only not ready because some requirements were not checked.
+// Unchecked reports whether the only reason why the destination is not ready is that some requirements were not
+// checked.
 func (p Destination) Unchecked() bool {
 	return !p.Ready() && p.Off == "" && !slices.ContainsFunc(p.Needs, api.Requirement.Failed)
 }

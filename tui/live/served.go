@@ -25,7 +25,7 @@ func (v *View) Exports(path string) []model.Variable {
 
 	machine, _ := v.Status(v.MachineOf(path))
 	s, _ := v.Status(path)
-	s.Path = path // it may be only in the files
+	s.Path = path // the instance may exist only in the files
 	exports := present.Exports(v.App.Graph, v.App.Instances, i, s, machine.Address)
 
 	if managed == nil || managed.Component != i.Component {
@@ -45,8 +45,8 @@ func (v *View) Exports(path string) []model.Variable {
 	return exports
 }
 
-// Served returns the addresses, as host:port, at which this host can reach an instance; for a machine, those of
-// everything on it.
+// Served returns the addresses, as host:port, at which this host can reach an instance. For a machine, it returns the
+// addresses of all instances on it.
 func (v *View) Served(path string) []string {
 	if v == nil || !v.Real {
 		return nil
@@ -87,8 +87,8 @@ func (v *View) Served(path string) []string {
 	return out
 }
 
-// reach returns the address at which a port of a machine can be reached: the published one, otherwise that of the
-// machine.
+// reachableAddress returns the address at which a port of a machine can be reached. That is the published address if
+// there is one, and otherwise the address of the machine.
 func (v *View) reach(machine, address string, port int) string {
 	for _, p := range v.Machines[machine].Ports {
 		if p.Inner == port {

@@ -7,24 +7,24 @@ import (
 	"github.com/roboconf/workbench/model/services"
 )
 
-// BuildState is that of the last build of a component in this terminal.
+// BuildState is the state of the latest build of a component in this terminal.
 type BuildState int
 
-// The states.
+// The build states.
 const (
 	NoBuild BuildState = iota
 	Building
 	BuildFailed
 )
 
-// Folding keeps the services of an application until its model changes. The zero value is ready.
+// Folding caches the services of an application until its model changes. The zero value is ready to use.
 type Folding struct {
 	graph     *model.Graph
 	instances []*model.Instance
 	services  *services.Map
 }
 
-// Of returns the services of an application, which may be nil.
+// Of returns the services of an application. app may be nil.
 func (f *Folding) Of(app *model.Application) *services.Map {
 	if app == nil || app.Graph == nil {
 		return &services.Map{}
@@ -37,7 +37,7 @@ func (f *Folding) Of(app *model.Application) *services.Map {
 	return f.services
 }
 
-// OfRun returns the services of a view, which may be nil.
+// OfRun returns the services of the application in a view. v may be nil.
 func (f *Folding) OfRun(v *View) *services.Map {
 	if v == nil || v.App == nil {
 		return f.Of(nil)

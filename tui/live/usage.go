@@ -2,13 +2,14 @@ package live
 
 import "github.com/roboconf/workbench/present"
 
-// Meter is a Lab whose agents can measure.
+// Meter is a Lab whose agents can measure resource usage.
 type Meter interface {
-	// Measure says whether the user looks at figures. Only then do views have a Usage.
+	// Measure turns measuring on while the user looks at the figures, and off otherwise. Views only have a Usage while
+	// it is on.
 	Measure(on bool)
 }
 
-// Address returns where visitors reach the application; "" if that is not known.
+// Address returns the address at which clients reach the application, or "" if it is not known.
 func (v *View) Address() string {
 	if v == nil {
 		return ""

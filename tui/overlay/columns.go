@@ -11,11 +11,11 @@ import (
 // optional first column, the column before the text, and the text. Columns include the blanks after them.
 var columnsPattern = regexp.MustCompile(`^( *\S.*?  +)??( *\S+(?: \S+)*  +)(\S+(?: \S+)*)$`)
 
-// narrowestColumn is the least width in which the last column is wrapped beside the others.
+// minLastColumnWidth is the minimum width in which the last column is wrapped beside the other columns.
 const narrowestColumn = 20
 
-// wrapColumns wraps a line. If it has columns, they keep their positions, and the last one continues below itself. If
-// there is no room for that, the last one moves below the column before it.
+// wrapColumns wraps a line to a width. If the line has columns, they keep their positions, and the last column
+// continues below itself. If there is no room for that, the last column moves below the previous column.
 func wrapColumns(line string, w int) []string {
 	m := columnsPattern.FindStringSubmatch(line)
 	if m == nil {
@@ -47,7 +47,8 @@ func indented(text string, x, w int) []string {
 	return lines
 }
 
-// realign pads translated lines, so that those whose last columns were aligned are aligned again.
+// realign pads the translated lines in place, so that last columns that were aligned in the original lines are aligned
+// again.
 func realign(original, translated []string) {
 	groups := map[int][]int{} // by the position of the last column
 	for i, line := range original {

@@ -39,7 +39,8 @@ func NewChoice(c pane.Choose) *Dialog {
 	return d
 }
 
-// NewConfirm returns a yes/no dialog, with no first, or one that wants a name.
+// NewConfirm returns a yes/no dialog that lists No first or, if c.Name is set, a dialog in which the user must type
+// that name.
 func NewConfirm(c pane.Confirm) Overlay {
 	if c.Name != "" {
 		return newNamed(c)
@@ -56,7 +57,7 @@ func NewConfirm(c pane.Confirm) Overlay {
 	}})
 }
 
-// Update handles keys and clicks.
+// Update handles keys and clicks. It returns the intents of a chosen option, and whether the dialog closes.
 func (d *Dialog) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	switch msg := msg.(type) {
 	case tea.KeyPressMsg:
@@ -89,7 +90,8 @@ func (d *Dialog) key(key string) ([]pane.Intent, bool) {
 	return nil, false
 }
 
-// shownKey returns the key that is shown for an option. In French, o stands for Oui unless another option has it.
+// shownKey returns the key that is shown for an option. In French, "o" stands for Oui unless another option has that
+// key.
 func (d *Dialog) shownKey(key string) string {
 	taken := slices.ContainsFunc(d.options, func(o pane.Action) bool { return o.Key == "o" })
 	if key == "y" && !taken && d.theme.Language() == diag.French {
@@ -106,6 +108,8 @@ func (d *Dialog) optionKey(pressed string) string {
 	return pressed
 }
 
+// chooseSelected runs the selected option and closes the dialog. For a disabled option, it reports the reason and keeps
+// the dialog open.
 func (d *Dialog) choose() ([]pane.Intent, bool) {
 	if d.list.At >= len(d.options) {
 		return nil, true
@@ -135,7 +139,7 @@ func (d *Dialog) Actions() []pane.Action {
 	}, d.options...)
 }
 
-// above returns the number of lines above the options if all of them fit.
+// linesAboveOptions returns the number of lines above the options, assuming that the whole text fits.
 func (d *Dialog) above() int {
 	if len(d.lines) == 0 {
 		return 0
@@ -205,8 +209,8 @@ func (d *Dialog) Draw(g *cell.Grid, f pane.Frame) {
 	}
 }
 
-// drawLines draws the lines that fit above the options, and how many are not visible. It returns the height that they
-// take.
+// drawLines draws the lines that fit above the options, followed by the number of hidden lines. It returns the height
+// that it used.
 func (d *Dialog) drawLines(in *cell.Grid, t *theme.Theme) int {
 	w, h := in.Size()
 	d.room = min(len(d.lines), max(h-len(d.options)-1, 0))
@@ -233,8 +237,8 @@ type Prompt struct {
 	input widget.Input
 }
 
-// NewPrompt returns a prompt. The first typed character replaces the proposed text, unless that ends with a blank: then
-// it is the beginning of the answer.
+// NewPrompt returns a prompt. The first typed character replaces the proposed text, unless that text ends with a space,
+// which makes it the beginning of the answer.
 func NewPrompt(a pane.Ask) *Prompt {
 	p := &Prompt{ask: a}
 	if a.Start || strings.HasSuffix(a.Text, " ") {
@@ -245,7 +249,7 @@ func NewPrompt(a pane.Ask) *Prompt {
 	return p
 }
 
-// Update handles keys and pasted text.
+// Update handles keys and pasted text. It returns the intents for a submitted answer, and whether the prompt closes.
 func (p *Prompt) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	if key, ok := msg.(tea.KeyPressMsg); ok {
 		switch key.String() {
@@ -260,6 +264,7 @@ func (p *Prompt) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	return nil, false
 }
 
+// submit passes the typed text to the callback and closes the prompt. It ignores an empty text.
 func (p *Prompt) answer() ([]pane.Intent, bool) {
 	if p.input.Text == "" {
 		return nil, false

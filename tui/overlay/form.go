@@ -19,10 +19,11 @@ type Field struct {
 	ID, Value           string
 	Label, Hint, Detail i18n.Text
 	Secret              bool // what is typed is not shown
-	Advised             bool // it may stay empty, but the selection stops there on its way to the button
-	Closed              bool // only its choices are valid, so the start of one is enough
+	Advised             bool // the field may stay empty, but the selection stops there on its way to the button
+	Closed              bool // only the choices are valid, so typing the start of a choice is enough
 	Choices             []Choice
-	// Complete returns the values that begin with a text, for Tab; nil if Tab accepts the text.
+	// Complete returns the values that begin with the typed text when the user presses Tab. If Complete is nil, Tab
+	// accepts the text.
 	Complete func(typed string) []string
 }
 
@@ -36,13 +37,13 @@ type Choice struct {
 type FormContent struct {
 	Fields []Field
 	Lines  []i18n.Text // what the values mean, or why they are wrong
-	Failed bool        // it cannot be accepted
+	Failed bool        // the values cannot be accepted
 	Wrong  string      // the ID of the field to correct; "" if that is not known
-	Empty  bool        // that field only lacks its value
+	Empty  bool        // the field to correct is only missing its value
 	Button i18n.Text   // replaces the title of the button unless it is ""
 }
 
-// FormActions are what a form calls. It waits for the next Show after Change and Retry.
+// FormActions are the callbacks of a form. After calling Change or Retry, the form waits for the next Show.
 type FormActions struct {
 	Change func(id, value string)
 	Retry  func()
@@ -50,7 +51,7 @@ type FormActions struct {
 }
 
 // Form has fields whose values depend on each other, and a button below them. Its owner computes the content outside of
-// the loop.
+// the event loop.
 type Form struct {
 	speaker
 	title, button, waitText i18n.Text
@@ -69,8 +70,8 @@ type Form struct {
 type fieldEdit struct {
 	Field
 	input   widget.Input
-	choices []Choice    // those that match the input
-	list    widget.List // of choices
+	choices []Choice    // the choices that match the input
+	list    widget.List // the selection among the choices
 	picked  bool        // the user has moved into the choices
 }
 
@@ -79,7 +80,8 @@ func NewForm(title, button, waitText i18n.Text, do FormActions) *Form {
 	return &Form{title: title, button: button, waitText: waitText, do: do, waiting: true}
 }
 
-// Show replaces the content. It selects a field that is wrong, and what is next once there is none.
+// Show replaces the content. If a field is invalid, Show selects it, and starts editing it if it is empty. Once all
+// fields have become valid, it selects the next advised field or the button.
 func (f *Form) Show(c FormContent) {
 	selected := f.selected().ID
 	ready := len(f.content.Fields) > 0 && !f.content.Failed
@@ -113,7 +115,7 @@ func (f *Form) selectField(id string) {
 	f.list.Select(at)
 }
 
-// next returns the ID of the first advised field that waits for the user; "" if there is none.
+// nextAdvisedField returns the ID of the first advised field that waits for the user, or "" if there is none.
 func (f *Form) next() string {
 	for _, field := range f.content.Fields {
 		if field.Advised && field.Value == "" && !slices.Contains(f.passed, field.ID) {
@@ -134,7 +136,7 @@ func (f *Form) selected() Field {
 	return Field{}
 }
 
-// Update handles keys, pasted text and clicks.
+// Update handles keys, pasted text and clicks. Its second result is true if the form closes.
 func (f *Form) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	if f.edit != nil {
 		f.updateEdit(msg)
@@ -168,7 +170,8 @@ func (f *Form) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	return nil, false
 }
 
-// press is Enter on the selected row. It reports whether the form is accepted.
+// activateSelected handles Enter on the selected row. It starts editing a field, or presses the button. It returns true
+// if it has accepted the form.
 func (f *Form) press() (accepted bool) {
 	switch {
 	case f.selected().ID != "":
@@ -188,7 +191,7 @@ func (f *Form) press() (accepted bool) {
 	return false
 }
 
-// begin begins to edit the selected field, if that is one.
+// startEdit starts editing the selected field. It does nothing if the button is selected.
 func (f *Form) begin() {
 	field := f.selected()
 	if field.ID == "" {
@@ -208,6 +211,7 @@ func (f *Form) begin() {
 	}
 }
 
+// startEditWith starts editing the selected field and passes it msg as the first input.
 func (f *Form) beginWith(msg tea.Msg) {
 	f.begin()
 	if f.edit != nil {
@@ -253,6 +257,7 @@ func (f *Form) updateEdit(msg tea.Msg) {
 	}
 }
 
+// filterChoices keeps the choices whose value or detail contains the input, and resets the selection.
 func (e *fieldEdit) filter(t *theme.Theme) {
 	e.choices = slices.DeleteFunc(slices.Clone(e.Choices), func(c Choice) bool {
 		return !strings.Contains(Bare(c.Value+" "+t.Translate(c.Detail)), Bare(e.input.Text))
@@ -261,7 +266,8 @@ func (e *fieldEdit) filter(t *theme.Theme) {
 	e.picked = false
 }
 
-// commit ends the edit of a field. A value that was wrong is tried again, even if it is the same.
+// commitEdit finishes editing a field and reports a changed value to the owner. An invalid value is retried even if it
+// has not changed.
 func (f *Form) commit(value string) {
 	field := f.edit.Field
 	at := f.list.At
@@ -317,7 +323,7 @@ func (f *Form) Actions() []pane.Action {
 	}
 }
 
-// hear lists the rows by number, or the choices of the field that is edited.
+// plainText lists the rows by number, or the choices of the field that is being edited.
 func (f *Form) hear() Heard {
 	h := Heard{Lines: append([]i18n.Text{f.title}, f.content.Lines...), Field: true}
 
@@ -345,6 +351,8 @@ func (f *Form) hear() Heard {
 	return h
 }
 
+// handleLine sets the value of the field that is being edited, or activates the row with the typed number. An empty
+// line cancels the edit or closes the form.
 func (f *Form) reply(line string) ([]pane.Intent, bool) {
 	n, _ := strconv.Atoi(line)
 	switch {

@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/tui/widget"
 )
 
-// completed returns what was typed into a field. If only its choices are valid, each word that begins just one of them
-// stands for that.
+// expandAbbreviations returns the value for a typed text. If the field only allows its choices, each word that is the
+// prefix of exactly one choice is replaced by that choice.
 func (e *fieldEdit) completed(typed string) string {
 	if !e.Closed {
 		return typed
@@ -30,7 +30,7 @@ func (e *fieldEdit) completed(typed string) string {
 
 var listItem = regexp.MustCompile(`[^, ]+`)
 
-// complete extends the input as far as its completions agree, and offers them.
+// completeInput extends the input to the common prefix of its completions, and offers the completions as choices.
 func (e *fieldEdit) complete() {
 	found := e.Complete(e.input.Text)
 	if len(found) == 0 {
@@ -51,7 +51,7 @@ func (e *fieldEdit) complete() {
 	e.picked = false
 }
 
-// Folders returns a Field.Complete for the paths of folders. Relative ones begin at a folder.
+// Folders returns a Field.Complete function for the paths of folders. Relative paths start at base.
 func Folders(base string) func(typed string) []string {
 	return func(typed string) (found []string) {
 		above, start := filepath.Split(typed)

@@ -13,7 +13,7 @@ import (
 
 const (
 	formWidth = 96
-	// formText is the least number of lines below the rows, for the text or for choices.
+	// formTextMinHeight is the minimum number of lines below the rows, for the text or for the choices.
 	formText = 6
 )
 
@@ -129,7 +129,7 @@ func (e *fieldEdit) drawInput(g *cell.Grid, t *theme.Theme) int {
 	return masked.Draw(g, t, "")
 }
 
-// drawText draws the lines of the content. They are outdated while the form waits.
+// drawText draws the explanatory lines of the content. They are outdated while the form waits.
 func (f *Form) drawText(g *cell.Grid, t *theme.Theme) {
 	if f.waiting {
 		return
@@ -142,7 +142,7 @@ func (f *Form) drawText(g *cell.Grid, t *theme.Theme) {
 	}
 
 	lines := f.wrapped(w - 2)
-	if len(lines) > h && h > 1 { // the end of an error has the remedy
+	if len(lines) > h && h > 1 { // keep the end of an error, which tells how to fix it
 		lines = append(append(lines[:h/2:h/2], t.Glyphs().Ellipsis), lines[len(lines)-(h-h/2-1):]...)
 	}
 
@@ -151,7 +151,7 @@ func (f *Form) drawText(g *cell.Grid, t *theme.Theme) {
 	}
 }
 
-// drawEdit draws what the edited field wants, and its choices.
+// drawEdit draws the hint and the choices of the field that is being edited.
 func (f *Form) drawEdit(g *cell.Grid, t *theme.Theme) {
 	e := f.edit
 	w, h := g.Size()

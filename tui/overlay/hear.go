@@ -11,23 +11,23 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// Heard is an overlay as text, for the plain mode.
+// Heard is the text form of an overlay, for the plain mode.
 type Heard struct {
 	Lines []i18n.Text // the title is first
-	// Options are the choices, by key, or by number if they have none.
+	// Options are the choices. The user selects one by its key, or by its number if it has no key.
 	Options []pane.Action
-	// Field reports that any line of text is an answer; an empty line uses Text.
+	// Field reports that the overlay accepts any line of text. An empty line stands for Text.
 	Field bool
 	Text  string
 }
 
-// audible is an overlay that provides its own text.
+// plainOverlay is an overlay that provides its own text for the plain mode, and handles the lines that the user types.
 type audible interface {
 	hear() Heard
 	reply(line string) (intents []pane.Intent, done bool)
 }
 
-// Hear returns the text of an overlay. If it does not provide one, the text is taken from its drawing.
+// Hear returns the text form of an overlay. If the overlay does not provide one, the text is taken from its drawing.
 func Hear(l Overlay, t *theme.Theme) Heard {
 	if a, ok := l.(audible); ok {
 		return a.hear()
@@ -40,7 +40,7 @@ func Hear(l Overlay, t *theme.Theme) Heard {
 	return Heard{Lines: i18n.RawAll(Lines(g)), Options: l.Actions()}
 }
 
-// Answer sends a line to an overlay; done reports that it closes.
+// Answer sends a typed line to an overlay. done is true if the overlay closes.
 func Answer(l Overlay, line string) (intents []pane.Intent, done bool) {
 	if a, ok := l.(audible); ok {
 		return a.reply(line)
@@ -55,7 +55,8 @@ func Answer(l Overlay, line string) (intents []pane.Intent, done bool) {
 	return a.Do(), a.Key == "esc"
 }
 
-// Chosen returns the option that a line selects by key, number or title, translated or not; -1 for none.
+// Chosen returns the index of the option that a line selects by key, number, or title in either language. It returns -1
+// if there is none.
 func Chosen(t *theme.Theme, options []pane.Action, line string) int {
 	for i, o := range options {
 		titled := strings.EqualFold(t.Translate(o.Title), line) || strings.EqualFold(o.Title.String(), line)
@@ -91,10 +92,12 @@ func Lines(g *cell.Grid) []string {
 	return lines
 }
 
+// plainText returns the title, the text and the options.
 func (d *Dialog) hear() Heard {
 	return Heard{Lines: append([]i18n.Text{d.title}, i18n.RawAll(d.lines)...), Options: d.options}
 }
 
+// handleLine runs the option that the line selects. An empty line cancels the dialog.
 func (d *Dialog) reply(line string) ([]pane.Intent, bool) {
 	at := Chosen(d.theme, d.options, d.optionKey(line))
 	if at < 0 {
@@ -105,10 +108,13 @@ func (d *Dialog) reply(line string) ([]pane.Intent, bool) {
 	return d.choose()
 }
 
+// plainText returns the question, its hint and the proposed answer.
 func (p *Prompt) hear() Heard {
 	return Heard{Lines: []i18n.Text{p.ask.Title, p.ask.Hint}, Field: true, Text: p.ask.Text}
 }
 
+// handleLine submits the line as the answer. An empty line submits the proposed answer, or cancels the prompt if there
+// is none.
 func (p *Prompt) reply(line string) ([]pane.Intent, bool) {
 	if line == "" {
 		line = p.ask.Text
@@ -121,6 +127,7 @@ func (p *Prompt) reply(line string) ([]pane.Intent, bool) {
 	return p.ask.Then(line), true
 }
 
+// plainText returns the title and the non-empty rows.
 func (p *Page) hear() Heard {
 	h := Heard{Lines: []i18n.Text{p.title}}
 	for _, l := range p.rows {
@@ -131,9 +138,10 @@ func (p *Page) hear() Heard {
 	return h
 }
 
+// handleLine closes the page, whatever the line is.
 func (p *Page) reply(string) ([]pane.Intent, bool) { return nil, true }
 
-// hear lists the matching items. Typed text filters them, a number selects one.
+// plainText lists the matching items.
 func (p *Palette) hear() Heard {
 	const limit = 20
 	h := Heard{Lines: []i18n.Text{p.title, p.hint}, Field: true}
@@ -144,6 +152,8 @@ func (p *Palette) hear() Heard {
 	return h
 }
 
+// handleLine runs the item with the typed number, or filters the items by the typed text. A single match is run
+// immediately, and an empty line closes the palette.
 func (p *Palette) reply(line string) ([]pane.Intent, bool) {
 	if line == "" {
 		return nil, true
@@ -164,14 +174,16 @@ func (p *Palette) reply(line string) ([]pane.Intent, bool) {
 	return nil, false
 }
 
+// plainText lists the actions that can follow the leader key.
 func (l *Leader) hear() Heard { return Heard{Lines: []i18n.Text{"then press"}, Options: l.actions} }
 
+// handleLine runs the action with the typed key, if there is one, and closes the list.
 func (l *Leader) reply(line string) ([]pane.Intent, bool) {
 	intents, _ := pane.PressInMenu(l.actions, line)
 	return intents, true
 }
 
-// hear reads the selected alternative. A number selects another one.
+// plainText describes the selected alternative, and lists the other alternatives and the actions as options.
 func (p *Preview) hear() Heard {
 	h := Heard{Lines: []i18n.Text{p.preview.Title, p.preview.Hint}}
 	for i, s := range p.preview.Sights {
@@ -198,6 +210,7 @@ func (p *Preview) hear() Heard {
 	return h
 }
 
+// handleLine selects the alternative with the typed number, or runs the typed action. An empty line closes the preview.
 func (p *Preview) reply(line string) ([]pane.Intent, bool) {
 	options := p.hear().Options
 	switch at := Chosen(p.theme, options, line); {

@@ -38,7 +38,7 @@ func newNamed(c pane.Confirm) *Named {
 	return n
 }
 
-// Update handles keys and pasted text.
+// Update handles keys and pasted text. Its second result is true if the dialog closes.
 func (n *Named) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	if key, ok := msg.(tea.KeyPressMsg); ok {
 		switch key.String() {
@@ -53,7 +53,7 @@ func (n *Named) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	return nil, false
 }
 
-// answer accepts only the name.
+// submit confirms the dialog if the user has typed the right name.
 func (n *Named) answer() ([]pane.Intent, bool) {
 	if strings.TrimSpace(n.input.Text) != n.name {
 		return []pane.Intent{pane.ShowStatus{Text: n.options[0].Title}}, false
@@ -77,10 +77,12 @@ func (n *Named) Draw(g *cell.Grid, f pane.Frame) {
 	}
 }
 
+// plainText returns the text of the dialog, followed by the request to type the name.
 func (n *Named) hear() Heard {
 	return Heard{Lines: append(n.Dialog.hear().Lines, n.options[0].Title), Field: true}
 }
 
+// handleLine submits the line as the name. An empty line cancels the dialog.
 func (n *Named) reply(line string) ([]pane.Intent, bool) {
 	if line == "" {
 		return nil, true

@@ -1,4 +1,4 @@
-// Package overlay implements the dialogs, lists, windows above the panes.
+// Package overlay implements the dialogs that open above the panes.
 package overlay
 
 import (
@@ -27,7 +27,7 @@ func centred(w, h, wantW, wantH int) cell.Rect {
 	return cell.Rect{X: (w - wantW) / 2, Y: min(h, max(1, (h-wantH)/3)), W: wantW, H: wantH}
 }
 
-// below returns a rectangle of full width above the status bar.
+// bottomRect returns a rectangle of full width above the status bar.
 func below(w, h, wantH int) cell.Rect {
 	wantH = max(0, min(wantH, h-2))
 	return cell.Rect{X: 0, Y: max(0, h-1-wantH), W: w, H: wantH}

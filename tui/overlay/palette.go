@@ -15,20 +15,21 @@ import (
 
 // Item is an entry of the palette.
 type Item struct {
-	Title  i18n.Text // searched text
+	Title  i18n.Text // the text that the query is matched against
 	Detail i18n.Text
-	Key    string    // equivalent key
+	Key    string    // the key that has the same effect
 	Off    i18n.Text // why it is disabled; "" if it is enabled
 	Do     func() []pane.Intent
 }
 
-// Source returns the items for the text after a prefix. Fixed items need no query.
+// Source provides the items of a palette for queries that start with Prefix. If Fixed is true, the palette does not
+// filter the items by the query.
 type Source struct {
 	Prefix string // ">", "@", "#", ":", or "" for the default source
 	Hint   i18n.Text
 	Items  func(query string) []Item
 	Fixed  bool
-	// Last returns items that follow the matching ones whatever the query is; nil for none.
+	// Last returns items that are listed after the matches, whatever the query is. It may be nil.
 	Last func(query string) []Item
 }
 
@@ -42,7 +43,7 @@ type Palette struct {
 	found       []hit
 }
 
-// hit is a matching item, with the positions of the matched letters.
+// paletteMatch is an item that matches the query, with the positions of the matched letters.
 type hit struct {
 	Item
 	shown string
@@ -88,6 +89,7 @@ func (p *Palette) source() (Source, string) {
 	return chosen, strings.TrimSpace(rest[len(chosen.Prefix):])
 }
 
+// refreshMatches recomputes the listed items from the typed text.
 func (p *Palette) search() {
 	s, query := p.source()
 	var items []Item
@@ -114,8 +116,9 @@ func (p *Palette) search() {
 	p.list.Resize(len(p.found))
 }
 
-// match searches the translated titles, then the English ones, because documentation may use them. Titles that contain
-// the query come before those that only have its letters.
+// matchItems adds the items that match the query to p.matches. It searches the translated titles, then the English
+// titles, because documentation may use them. Titles that contain the query come before titles that only contain its
+// letters.
 func (p *Palette) match(query string, items []Item) {
 	shown := make([]string, len(items))
 	english := make([]string, len(items))
@@ -150,7 +153,7 @@ func (p *Palette) match(query string, items []Item) {
 	p.found = append(whole, scattered...)
 }
 
-// Update handles keys, pasted text and clicks.
+// Update handles keys, pasted text and clicks. It returns the intents of a chosen item, and whether the palette closes.
 func (p *Palette) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	switch msg := msg.(type) {
 	case tea.KeyPressMsg:
@@ -186,6 +189,8 @@ func (p *Palette) key(msg tea.KeyPressMsg) ([]pane.Intent, bool) {
 	return nil, false
 }
 
+// chooseSelected runs the selected item, or reports why it is disabled, and closes the palette. It does nothing if no
+// item matches.
 func (p *Palette) choose() ([]pane.Intent, bool) {
 	if p.list.At >= len(p.found) {
 		return nil, false

@@ -14,14 +14,14 @@ import (
 	"github.com/roboconf/workbench/tui/widget"
 )
 
-// Preview shows a list of alternatives, and the changes of the selected one.
+// Preview shows a list of alternatives, and the changes that the selected alternative would make.
 type Preview struct {
 	speaker
 	preview pane.Preview
 	list    widget.List
-	rows    []text.Row // changes of the alternative with the index of
-	of      int        // index of the alternative, -1 for none
-	wide    int        // the width for which its sentences were wrapped
+	rows    []text.Row // the changes of the alternative rowsIndex
+	of      int        // the index of the alternative in rows; -1 for none
+	wide    int        // the width for which rows were wrapped
 	top     int        // the first visible row
 	room    int        // number of visible rows in the last frame
 }
@@ -69,6 +69,7 @@ func (p *Preview) key(key string) ([]pane.Intent, bool) {
 	return nil, false
 }
 
+// applySelected applies the selected alternative and closes the preview, unless the alternative cannot be applied.
 func (p *Preview) take() ([]pane.Intent, bool) {
 	if p.list.At >= len(p.preview.Sights) || p.preview.Sights[p.list.At].Take == nil {
 		return nil, false
@@ -146,7 +147,7 @@ const (
 	noteRow    = '.'
 )
 
-// rowsOf returns the sentences of an alternative, wrapped for a width, then its rows.
+// rowsOf returns the sentences of an alternative, wrapped to a width, followed by the rows of its diff.
 func rowsOf(s pane.Sight, t *theme.Theme, w int) (rows []text.Row) {
 	add := func(sign byte, first string, sentences []i18n.Text) {
 		for _, sentence := range sentences {

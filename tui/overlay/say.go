@@ -7,21 +7,22 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// Speak sets the language of an overlay before it opens, because its size depends on the text. Overlays without a
-// text-dependent size ignore it.
+// Speak sets the language of an overlay. It must be called before the overlay opens, because its size depends on the
+// text. Overlays whose size does not depend on the text ignore it.
 func Speak(l Overlay, t *theme.Theme) {
 	if s, ok := l.(interface{ speak(t *theme.Theme) }); ok {
 		s.speak(t)
 	}
 }
 
-// speaker is the language of an overlay that needs its texts outside of Draw. The zero value is English.
+// translator holds the language of an overlay that needs its texts outside of Draw. The zero value is English.
 type speaker struct{ theme *theme.Theme }
 
 func (s *speaker) speak(t *theme.Theme) { s.theme = t }
 
 func (s *speaker) translateText(text i18n.Text) string { return s.theme.Translate(text) }
 
+// setLanguage translates the texts of the dialog, which are wrapped again at the next Place.
 func (d *Dialog) speak(t *theme.Theme) {
 	d.theme = t
 	d.whole = make([]string, len(d.texts))
@@ -34,11 +35,13 @@ func (d *Dialog) speak(t *theme.Theme) {
 	d.width = 0
 }
 
+// setLanguage translates the lines of the page.
 func (p *Page) speak(t *theme.Theme) {
 	p.theme = t
 	p.translate()
 }
 
+// setLanguage repeats the search with the translated titles.
 func (p *Palette) speak(t *theme.Theme) {
 	p.theme = t
 	p.search()
@@ -53,7 +56,8 @@ var unaccented = strings.NewReplacer(
 // Bare returns a text in lower case without accents, for searches.
 func Bare(s string) string { return strings.ToLower(unaccented.Replace(s)) }
 
-// places maps the positions of letters in the text without accents to byte offsets of the original text.
+// originalOffsets converts byte offsets in the unaccented text to the set of the corresponding offsets in the original
+// text.
 func places(text string, plain []int) map[int]bool {
 	at := make(map[int]bool, len(plain))
 	offset := 0

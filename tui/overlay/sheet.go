@@ -20,7 +20,7 @@ type Page struct {
 	title i18n.Text
 	lines []Line
 	rows  []pageRow     // the lines, translated
-	own   int           // number of initial lines; Amend replaces the others
+	own   int           // the number of initial lines; Amend replaces the lines after them
 	more  []pane.Action // actions for the lines that Amend added
 	enter []pane.Action // see OnEnter
 	list  widget.List
@@ -48,7 +48,8 @@ type pageRow struct {
 	off, heading bool
 }
 
-// translate makes the rows. It removes control sequences, because lines quote the output of recipes.
+// translateRows builds the rows from the lines. It removes control sequences, because lines may quote the output of
+// recipes.
 func (p *Page) translate() {
 	p.rows = make([]pageRow, len(p.lines))
 	for i, l := range p.lines {
@@ -56,14 +57,14 @@ func (p *Page) translate() {
 	}
 }
 
-// Amend replaces the text and the actions after the initial text of a page.
+// Amend replaces the lines and the actions that follow the initial text of a page.
 func (p *Page) Amend(lines []Line, actions ...pane.Action) {
 	p.lines = append(p.lines[:p.own:p.own], lines...)
 	p.more = slices.Concat(p.enter, actions)
 	p.translate()
 }
 
-// OnEnter gives Enter an action. The page closes with it.
+// OnEnter sets the action that Enter runs before it closes the page.
 func (p *Page) OnEnter(a pane.Action) {
 	a.Key = "enter"
 	p.enter = []pane.Action{a}
@@ -132,6 +133,7 @@ func (p *Page) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	return nil, false
 }
 
+// copyText returns the intent that copies the text of the page to the clipboard.
 func (p *Page) copy() []pane.Intent {
 	var b strings.Builder
 	for _, l := range p.rows {
@@ -161,7 +163,7 @@ func (p *Page) Place(w, h int) cell.Rect {
 	return centred(w, h, widest+6, len(rows)+3)
 }
 
-// pageKeys starts the last line of a page.
+// pageKeys are the key hints at the start of the last line of a page.
 const pageKeys i18n.Text = "Esc: close, c: copy"
 
 // keysWidth returns the width of the last line.

@@ -1,7 +1,7 @@
 // Package screen writes frames to a terminal as soon as they are drawn.
 //
-// Bubble Tea draws at a fixed rate, which delays keys and wakes up an idle terminal. Here it only handles the modes,
-// the input and the end of the terminal; frames are written directly.
+// Bubble Tea draws at a fixed rate, which delays keys and wakes up an idle terminal. Here it only handles the terminal
+// modes, the input and the shutdown. Frames are written directly.
 package screen
 
 import (
@@ -24,31 +24,31 @@ type Screen struct {
 	again func()
 
 	mu    sync.Mutex
-	ink   bytes.Buffer // output of pen
+	ink   bytes.Buffer // the output of the renderer
 	pen   *uv.TerminalRenderer
 	last  *cell.Grid // the frame that the terminal shows
 	hued  bool       // the colour profile of the terminal is known
 	lent  bool       // another program, such as a shell, uses the terminal
 	torn  bool       // other output was written, so the content of the terminal is unknown
-	whole bool       // the terminal supports synchronized output: it shows a frame when it is complete
+	whole bool       // the terminal supports synchronized output, so it shows a frame only when it is complete
 	point point
 
 	suspended bool     // between Suspend and Resume
-	held      [][]byte // what Bubble Tea wrote meanwhile
+	held      [][]byte // what Bubble Tea wrote during the suspension
 }
 
-// point is the style of the cursor: 0 for hidden, otherwise the number that terminals use.
+// cursorStyle is 0 for a hidden cursor, and otherwise the number by which terminals identify the style.
 type point int
 
-// Over returns a screen for a terminal with the environment of the program. again is called, on its own goroutine,
-// when the frame must be drawn again.
+// Over returns a screen that writes to the terminal out. env is the environment of the program. requestRedraw is called
+// on its own goroutine when the frame must be drawn again.
 func Over(out io.Writer, env []string, again func()) *Screen {
 	s := &Screen{out: out, again: again, last: cell.New(0, 0)}
 	s.pen = uv.NewTerminalRenderer(&s.ink, env)
 	return s
 }
 
-// Output returns the writer for Bubble Tea: a terminal, if out is one.
+// Output returns the writer for Bubble Tea. It is a terminal file if the output of the screen is one.
 func (s *Screen) Output() io.Writer {
 	if f, ok := s.out.(term.File); ok {
 		return file{f, s}
@@ -56,11 +56,13 @@ func (s *Screen) Output() io.Writer {
 	return s
 }
 
+// screenFile is a terminal file whose writes go through a Screen.
 type file struct {
 	term.File
 	to *Screen
 }
 
+// Write passes p to the Screen.
 func (f file) Write(p []byte) (int, error) { return f.to.Write(p) }
 
 // Write forwards the output of Bubble Tea, which contains modes and queries, but no frames. Bubble Tea enables
@@ -92,6 +94,8 @@ func (s *Screen) forwardHeld() error {
 	return nil
 }
 
+// forward writes the output of Bubble Tea to the terminal. It enters or leaves the alternate screen if the output
+// switches bracketed paste, and requests a redraw while it owns the terminal. The caller must hold s.mu.
 func (s *Screen) forward(p []byte) (int, error) {
 	if bytes.Contains(p, []byte(ansi.SetModeBracketedPaste)) {
 		s.lent = false
@@ -123,6 +127,8 @@ func (s *Screen) enter() error {
 	return s.flush()
 }
 
+// leaveAltScreen marks the terminal as released and switches back to the normal screen. If err is not nil, it writes
+// nothing and returns err.
 func (s *Screen) leave(err error) error {
 	s.lent = true
 
@@ -150,8 +156,8 @@ func (s *Screen) Leave() {
 	_ = s.leave(s.forwardHeld())
 }
 
-// Suspend releases the terminal before the process stops, and shows no frame until Resume. restore sets the modes of
-// the input. If another program has the terminal, Suspend does nothing and returns false.
+// Suspend releases the terminal before the process stops, and shows no frame until Resume. restore must restore the
+// input modes. If another program has the terminal, Suspend does nothing and returns false.
 func (s *Screen) Suspend(restore func()) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -211,7 +217,7 @@ func (s *Screen) Invalidate() {
 	s.torn = true
 }
 
-// Hear reads the capabilities of the terminal from messages.
+// Hear records the capabilities of the terminal that a message reports, such as its colour profile.
 func (s *Screen) Hear(msg tea.Msg) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -269,11 +275,12 @@ func (s *Screen) Show(g *cell.Grid, cursor *tea.Cursor) error {
 	return err
 }
 
-// few is the most changed lines that are written as they are. More may be the result of scrolling.
+// maxLinesWithoutScroll is the maximum number of changed lines that are simply rewritten. More changed lines may be the
+// result of scrolling.
 const few = 4
 
-// render passes a frame to the renderer. That measures the width of each cell in each line that it gets, so it gets
-// only the changed lines, unless it may scroll the others.
+// render passes a frame to the renderer. The renderer measures the width of each cell that it receives, so it only
+// receives the changed lines, unless it may be able to scroll the other lines.
 func (s *Screen) render(g *cell.Grid) {
 	resized := g.Bounds() != s.last.Bounds()
 	if resized {
@@ -295,7 +302,8 @@ func (s *Screen) render(g *cell.Grid) {
 	s.pen.Render(g.Buffer(changed))
 }
 
-// wrap hides the cursor during a frame, and uses synchronized output if possible.
+// frameBytes returns the rendered frame with the sequences that hide the cursor while it is drawn and, if possible,
+// synchronize the output. It returns nil if nothing has changed.
 func (s *Screen) wrap(now point) []byte {
 	if s.ink.Len() == 0 && now == s.point && !s.torn {
 		return nil
@@ -326,7 +334,7 @@ func (s *Screen) wrap(now point) []byte {
 	return b.Bytes()
 }
 
-// pointOf returns the style of a cursor. For each shape, the blinking style precedes the steady one.
+// cursorStyleOf returns the style of a cursor. For each shape, the blinking style precedes the steady style.
 func pointOf(c *tea.Cursor) point {
 	if c.Blink {
 		return point(c.Shape)*2 + 1

@@ -6,16 +6,17 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-// Branch returns a session for a world of Again, in which app was applied last.
+// Branch returns a new session for a world that Again has recreated. app is the application that was last applied in
+// that world.
 func (s *Session) Branch(world World, app *model.Application) *Session {
 	branch := New(world, app, s.speed)
 	branch.previous = maps.Clone(s.previous)
 	return branch
 }
 
-// Again returns a function that creates worlds with the same history as this session, up to an entry of its trace, or
-// up to now if it is negative. fresh creates a world in its initial state. The returned function may be slow, and can
-// be called from any goroutine. This session does not change.
+// Again returns a function that creates worlds with the same history as this session. The history is replayed up to an
+// entry of the trace, or up to now if entry is negative. fresh creates a world in its initial state. The returned
+// function may be slow, and can be called from any goroutine. This session does not change.
 func (s *Session) Again(fresh func() World, entry int) func() World {
 	deeds := s.world.Deeds()
 	now := s.world.Now()

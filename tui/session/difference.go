@@ -11,21 +11,21 @@ import (
 	"github.com/roboconf/workbench/runtime/plan"
 )
 
-// doing is an accepted plan, which the manager executes as a rollout.
+// acceptedPlan is a plan that the manager executes as a rollout.
 type doing struct {
 	want  *model.Application // the application after the plan
 	steps int
 	told  bool  // Applied has returned the result
-	err   error // why an abort did not return to the former files
+	err   error // why an abort could not roll back to the previous files
 }
 
-// Difference returns the plan that updates the run to the text, as for a deployment.
+// Difference returns the plan that updates the run to want, like the plan for a deployment.
 func (s *Session) Difference(want *model.Application) plan.Plan {
 	return s.plan(plan.Want{App: want})
 }
 
-// plan returns the plan from the present state of the run. It starts new instances, and what an unfinished rollout
-// may have stopped.
+// makePlan computes a plan from the current state of the run. The plan starts new instances, and instances that an
+// unfinished rollout may have stopped.
 func (s *Session) plan(want plan.Want) plan.Plan {
 	want.Start = true
 	if r := s.world.Rollout(); r.ID > 0 && r.State != manager.RolloutDone && !r.Settling() {
@@ -47,7 +47,7 @@ func (s *Session) have() plan.Have {
 	}
 }
 
-// compared contains the arguments of the last comparison. While they are the same, its result is reused.
+// comparisonKey holds the inputs of the latest comparison. Its result is reused as long as they do not change.
 type compared struct {
 	want *model.Application
 	have *manager.Status // identifies the list of statuses, because the manager creates a new one for each change
@@ -55,7 +55,7 @@ type compared struct {
 	idle bool
 }
 
-// Compare stores the newest text, so that views can report whether the run is outdated.
+// Compare stores the application as it is currently edited, so that views can report whether the run is outdated.
 func (s *Session) Compare(want *model.Application) {
 	now := compared{want: want, idle: (s.rest && !s.waitsForUser()) || s.over()}
 	if list := s.world.Statuses(); len(list) > 0 {
@@ -75,8 +75,8 @@ func (s *Session) Compare(want *model.Application) {
 	}
 }
 
-// merged returns the instances of two lists, with everything below them. For an instance in both, the first list
-// counts.
+// mergeInstances returns the union of two trees of instances. If an instance is in both, the declaration in the first
+// tree wins.
 func merged(list, other []*model.Instance) []*model.Instance {
 	all := slices.Clone(list)
 	at := make(map[string]int, len(list))
@@ -99,7 +99,7 @@ func merged(list, other []*model.Instance) []*model.Instance {
 	return all
 }
 
-// Apply starts a plan, and replaces an unfinished one. The run then counts as up to date with the text.
+// Apply starts a plan, which replaces any unfinished plan. The run then counts as up to date with want.
 func (s *Session) Apply(want *model.Application, p plan.Plan) {
 	s.doing = doing{want: want, steps: shownSteps(p)}
 	previous := s.app
@@ -116,7 +116,7 @@ func (s *Session) Apply(want *model.Application, p plan.Plan) {
 	s.Compare(want)
 }
 
-// returnIfAborted applies the former files after an abort, as the owner of a deployment does.
+// rollBackIfAborted applies the previous files after an aborted rollout, as the owner of a deployment does.
 func (s *Session) returnIfAborted() {
 	r := s.world.Rollout()
 	previous := s.previous[r.ID]
@@ -143,18 +143,19 @@ func (s *Session) waitsForUser() bool {
 	return r.Open() && !r.Failed && (r.Stage != "" || r.State == manager.RolloutPaused)
 }
 
-// watches reports whether the rollout is at a gate that opens by itself.
+// isAtTimedGate reports whether the rollout is at a gate that opens automatically.
 func (s *Session) watches() bool {
 	r := s.world.Rollout()
 	return r.State == manager.RolloutRunning && !r.Until.IsZero()
 }
 
-// over reports whether the last plan has ended, failed or stalled.
+// isRolloutOver reports whether the latest rollout has finished, failed or stalled.
 func (s *Session) over() bool {
 	return s.world.Rollout().State != manager.RolloutRunning && !s.waitsForUser()
 }
 
-// Applied returns once how the steps of the last accepted plan ended; over is false while they are in progress.
+// Applied returns the result of the latest accepted plan, but only once. over is false while the steps are in progress,
+// and after the result has been returned.
 func (s *Session) Applied() (steps int, over bool, err error) {
 	if s.doing.want == nil || s.doing.told || (!s.over() && !s.world.Rollout().Settling()) {
 		return 0, false, nil

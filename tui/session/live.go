@@ -33,12 +33,12 @@ type proposal struct {
 	plan plan.Plan
 }
 
-// Propose returns the plan. It is computed at once.
+// Propose computes the plan to update the run to want immediately, and returns a function that returns it.
 func (s *Session) Propose(want *model.Application) func(context.Context) (live.Plan, error) {
 	return s.propose(plan.Want{App: want})
 }
 
-// ProposeAtOnce is Propose for a full update.
+// ProposeAtOnce is like Propose, but plans a full update.
 func (s *Session) ProposeAtOnce(want *model.Application) func(context.Context) (live.Plan, error) {
 	return s.propose(plan.Want{App: want, AtOnce: true})
 }
@@ -62,14 +62,15 @@ func (s *Session) propose(want plan.Want) func(context.Context) (live.Plan, erro
 	return func(context.Context) (live.Plan, error) { return p, nil }
 }
 
-// shownSteps returns the number of the numbered lines of a plan.
+// countShownSteps returns the number of numbered lines in a plan.
 func shownSteps(p plan.Plan) int { return cmp.Or(len(p.Phases), len(p.Steps)) }
 
-// faultTime limits how long a rehearsal tries faults, because the user waits for it.
+// faultRehearsalTimeout limits how long a rehearsal tries faults, because the user waits for it.
 const faultTime = 10 * time.Second
 
-// Rehearse returns the work that completes a plan of Propose: with its simulation if it has phases, with reasons and
-// simulated cures if it has a conflict. It is nil for other plans. For fresh, see Again.
+// Rehearse returns the work that completes a plan from Propose in place. A plan with phases gets the result of its
+// simulation, and a plan with a conflict gets the reasons and simulated fixes. Rehearse returns nil for other plans.
+// fresh creates a world in its initial state.
 func (s *Session) Rehearse(fresh func() World, p *live.Plan) live.Work {
 	if !p.Ordered && !p.Conflict {
 		return nil
@@ -109,7 +110,7 @@ func (s *Session) Accept(p live.Plan) live.Work {
 // End does nothing, because a simulation has no resources.
 func (s *Session) End() live.Work { return nil }
 
-// waits reports whether a request for an instance has not had its effect.
+// hasPendingRequest reports whether a request for an instance has not had its effect yet.
 func waits(s manager.Status) bool { return explain.Pending(s) || len(s.Draining) > 0 }
 
 // pace describes the speed of virtual time.

@@ -60,7 +60,7 @@ type World interface {
 	Replay(deeds []simulator.Deed, entry int) int
 }
 
-// Leap is the virtual time of one Advance at maximum speed. Vigil is how long a run stays active after a fault
+// Leap is the virtual time that one Advance covers at maximum speed. Vigil is how long a run stays active after a fault
 // without other events, because a failed machine is only detected after missed heartbeats.
 const (
 	Leap  = 30 * time.Second
@@ -76,12 +76,12 @@ type Session struct {
 	paused     bool
 	rest       bool
 	target     time.Duration // the virtual time according to the speed
-	vigil      time.Duration // stay active until this time
+	vigil      time.Duration // the run stays active until this time
 	descriptor model.Descriptor
 	doing      doing
 	behind     bool
 	compared   compared
-	previous   map[int]*model.Application // by ID of a rollout: what its abort returns to
+	previous   map[int]*model.Application // for each rollout ID, the application that an abort rolls back to
 	returned   int                        // ID of the last rollout whose abort was handled
 
 	read    int // number of entries of the trace already read
@@ -89,7 +89,8 @@ type Session struct {
 	view    *live.View
 }
 
-// Refusal explains why a model cannot be run: the first severe problem, and how many there are.
+// Refusal returns an error that explains why a model cannot be run. It names the first severe problem and the number of
+// such problems.
 func Refusal(problems []diag.Problem) error {
 	severe := 0
 	first := diag.Problem{}
@@ -153,7 +154,7 @@ func (s *Session) Break(f fault.Fault) error {
 	return nil
 }
 
-// Load sets what probes measure.
+// Load sets the simulated values that probes measure.
 func (s *Session) Load(l scenario.Load) error {
 	if err := s.world.Load(l); err != nil {
 		return err
@@ -162,17 +163,18 @@ func (s *Session) Load(l scenario.Load) error {
 	return nil
 }
 
-// touch invalidates the current view.
+// wake discards the cached view and makes virtual time advance again, starting from the current moment.
 func (s *Session) touch() {
 	s.view = nil
 	s.rest = false
 	s.target = s.world.Now()
 }
 
-// Awake reports whether Advance must be called: not while the run is paused or stable.
+// Awake reports whether Advance must be called, which is the case unless the run is paused or stable.
 func (s *Session) Awake() bool { return !s.paused && !s.rest }
 
-// Advance advances real time. While the run is stable, virtual time stands still until the next operation.
+// Advance runs the simulation for the virtual time that corresponds to the elapsed real time. While the run is stable,
+// virtual time stands still until the next operation.
 func (s *Session) Advance(real time.Duration) {
 	if !s.Awake() {
 		return
@@ -191,7 +193,7 @@ func (s *Session) Advance(real time.Duration) {
 	s.rest = s.world.Now() >= s.vigil && s.world.AtRest() && !s.watches()
 }
 
-// Step processes the next event, regardless of the speed; false if there is none.
+// Step processes the next event, regardless of the speed. It returns false if there is none.
 func (s *Session) Step() bool {
 	s.view = nil
 	defer s.returnIfAborted()
@@ -228,7 +230,7 @@ func (s *Session) Next(n int) Speed {
 	return Speeds[0]
 }
 
-// View returns the current state: the same value until something changes.
+// View returns the current state. It returns the same pointer until something changes.
 func (s *Session) View() *live.View {
 	if s.view == nil {
 		s.learn()
@@ -256,7 +258,8 @@ func (s *Session) View() *live.View {
 	return s.view
 }
 
-// learn reads the new entries of the trace. It copies the reasons, because earlier views share them.
+// updateReasons reads the reasons for state changes from the new entries of the trace. It copies the map first, because
+// earlier views share it.
 func (s *Session) learn() {
 	t := s.world.Trace()
 	fresh := false

@@ -7,8 +7,8 @@ import (
 	"github.com/roboconf/workbench/simulator/scenario"
 )
 
-// Story returns a scenario with the same operations and faults at the same moments, followed by a wait until nothing
-// is left to happen. It does not include changed texts, because a scenario starts with the current files.
+// Story returns a scenario with the operations and faults of this session at the same moments, followed by a wait until
+// nothing is left to happen. It does not include edits of the files, because a scenario starts with the current files.
 func (s *Session) Story() []scenario.Step {
 	var steps []scenario.Step
 	at := time.Duration(0)

@@ -18,15 +18,15 @@ type KeyBinding struct {
 // Action is the part of an action that matters for its keys.
 type Action struct {
 	ID, Key string // the default key, "" for none
-	// Place is the pane of the action; "" is everywhere.
+	// Place is the pane in which the action is available, or "" if it is available everywhere.
 	Place string
 	// Leader is the default key after the leader key.
 	Leader string
-	// Typing reports that the user types text there, so a letter cannot be a key.
+	// Typing reports that the user types text in that pane, so a letter cannot be a key.
 	Typing bool
 }
 
-// Keys are the changed keys.
+// Keys holds the keys that the user's settings have changed.
 type Keys struct {
 	direct, leader map[string]string
 }
@@ -34,7 +34,7 @@ type Keys struct {
 // Any reports whether a key was changed.
 func (k Keys) Any() bool { return len(k.direct)+len(k.leader) > 0 }
 
-// Of returns the key of an action with this default key.
+// Of returns the key of the action id, or defaultKey if the user has not changed it.
 func (k Keys) Of(id, usual string) string {
 	if own, ok := k.direct[id]; ok {
 		return own
@@ -42,7 +42,7 @@ func (k Keys) Of(id, usual string) string {
 	return usual
 }
 
-// After returns the key of an action after the leader key.
+// After returns the key that triggers the action id after the leader key, or defaultKey if the user has not changed it.
 func (k Keys) After(id, usual string) string {
 	if own, ok := k.leader[id]; ok {
 		return own
@@ -51,8 +51,8 @@ func (k Keys) After(id, usual string) string {
 }
 
 // Bind assigns the keys of the settings to actions. It ignores and reports a setting if its action does not exist, if
-// terminals do not send the key, or if another action already has this key in the same place. Of two settings for one
-// key, the first is used.
+// terminals do not send the key, or if another action already has this key in the same pane. If two settings use the
+// same key, the first wins.
 func Bind(actions []Action, requests []KeyBinding) (Keys, []Problem) {
 	k := Keys{map[string]string{}, map[string]string{}}
 	var problems []Problem
@@ -80,7 +80,7 @@ func Bind(actions []Action, requests []KeyBinding) (Keys, []Problem) {
 	return k, problems
 }
 
-// of returns the map for the kind of a setting.
+// mapFor returns the map of leader keys or of direct keys, depending on the binding.
 func (k Keys) of(w KeyBinding) map[string]string {
 	if w.Leader {
 		return k.leader
@@ -88,7 +88,7 @@ func (k Keys) of(w KeyBinding) map[string]string {
 	return k.direct
 }
 
-// refused explains why a setting is invalid in any case.
+// checkBinding returns the reason why a binding is invalid regardless of the other bindings, or "" if it is valid.
 func refused(actions []Action, w KeyBinding) i18n.Text {
 	i := slices.IndexFunc(actions, func(a Action) bool { return a.ID == w.ID })
 	if i < 0 {
@@ -113,7 +113,8 @@ func refused(actions []Action, w KeyBinding) i18n.Text {
 	return ""
 }
 
-// clash finds two actions with the same key in one place, and returns the setting to ignore: the later one.
+// findConflict finds two actions with the same key in one pane. It returns the later of their settings, which must be
+// ignored, and the message for the user. The message is "" if there is no conflict.
 func (k Keys) clash(actions []Action, requests []KeyBinding) (KeyBinding, i18n.Text) {
 	for i, a := range actions {
 		for _, b := range actions[:i] {
@@ -137,7 +138,7 @@ func (k Keys) clash(actions []Action, requests []KeyBinding) (KeyBinding, i18n.T
 	return KeyBinding{}, ""
 }
 
-// meet reports whether two actions have the same key in the same place.
+// haveSameKey reports whether two actions have the same key in the same pane.
 func (k Keys) meet(a, b Action, leader bool) bool {
 	if leader {
 		key := k.After(a.ID, a.Leader)
@@ -147,7 +148,7 @@ func (k Keys) meet(a, b Action, leader bool) bool {
 	return key != "" && key == k.Of(b.ID, b.Key) && (a.Place == b.Place || a.Place == "" || b.Place == "")
 }
 
-// later returns the last valid setting for one of two actions.
+// lastBindingFor returns the last binding that is in effect for one of the given actions, and whether there is one.
 func (k Keys) later(requests []KeyBinding, leader bool, ids ...string) (KeyBinding, bool) {
 	for _, w := range slices.Backward(requests) {
 		if key, counts := k.of(w)[w.ID]; counts && key == w.Key && w.Leader == leader && slices.Contains(ids, w.ID) {
@@ -157,8 +158,8 @@ func (k Keys) later(requests []KeyBinding, leader bool, ids ...string) (KeyBindi
 	return KeyBinding{}, false
 }
 
-// Renamed replaces default keys in a sentence by the changed ones: "F5 runs it" becomes "F3 runs it". name formats a
-// key.
+// Renamed replaces the default keys in a sentence by the user's keys, so that "F5 runs it" becomes "F3 runs it". name
+// formats a key.
 func (k Keys) Renamed(text string, actions []Action, name func(string) string) string {
 	if len(k.direct) == 0 {
 		return text

@@ -43,7 +43,7 @@ func ReadKey(written string) string {
 	return key
 }
 
-// plain are the named keys that every terminal sends, including arrows with Shift and Ctrl.
+// namedKeys are the named keys that every terminal sends. Terminals also send navigationKeys with Shift and Ctrl.
 var (
 	plain = []string{
 		"enter", "tab", "space", "backspace", "delete", "insert", "left",
@@ -52,7 +52,7 @@ var (
 	arrows = []string{"left", "right", "up", "down", "home", "end", "pgup", "pgdown", "delete"}
 )
 
-// Unsent explains why terminals or desktops do not forward a key; "" if they do.
+// Unsent returns the reason why terminals or desktops do not forward a key, or "" if they forward it.
 func Unsent(key string) i18n.Text {
 	switch {
 	case key == "":

@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// Setting is a setting of the file.
+// Setting describes an option of the settings file.
 type Setting struct {
 	Name string
 	// Values are the allowed values, the default first.
@@ -29,7 +29,7 @@ type Value struct {
 // Usual returns the default value of a setting.
 func (s Setting) Usual() string { return s.Values[0].Word }
 
-// words returns the values without their descriptions.
+// allowedWords returns the allowed values without their descriptions.
 func (s Setting) words() []string {
 	words := make([]string, len(s.Values))
 	for i, v := range s.Values {
@@ -38,7 +38,7 @@ func (s Setting) words() []string {
 	return words
 }
 
-// All are the settings, in the order of the documentation.
+// All lists the settings, in the order of the documentation.
 var All = []Setting{
 	{"theme", []Value{
 		{"auto", "follow the terminal: dark, light or no colours"},
@@ -117,9 +117,10 @@ type Problem struct {
 	Text i18n.Text
 }
 
+// Error returns the message in English.
 func (p Problem) Error() string { return p.Words().String() }
 
-// Words returns the message after the number of the line, in the format of compilers.
+// Words returns the message, prefixed with the line number in the format of compilers.
 func (p Problem) Words() i18n.Text {
 	if p.Line == 0 {
 		return i18n.Textf("settings: %s", p.Text)
@@ -127,7 +128,7 @@ func (p Problem) Words() i18n.Text {
 	return i18n.Textf("settings:%d: %s", p.Line, p.Text)
 }
 
-// Settings are the settings of a file.
+// Settings is the content of a settings file.
 type Settings struct {
 	// Values are the explicit values by setting.
 	Values map[string]string
@@ -202,7 +203,7 @@ func Read(text string) (Settings, []Problem) {
 	return s, problems
 }
 
-// split returns the name and the value of a line; said is false for an empty line or a comment.
+// splitLine returns the name and the value of a line. ok is false for an empty line or a comment.
 func split(line string) (name, value string, said bool) {
 	line = strings.TrimSpace(textfile.Plain(line))
 	if line == "" || line[0] == '#' {
@@ -213,7 +214,7 @@ func split(line string) (name, value string, said bool) {
 	return strings.TrimSpace(name), strings.TrimSpace(value), true
 }
 
-// take stores the setting of one line. It returns a message if it is invalid.
+// store stores the setting of one line. It returns a message if the setting is invalid, and "" otherwise.
 func (s *Settings) take(line int, name, value string) i18n.Text {
 	id, key := strings.CutPrefix(name, KeyOf)
 	id, leader := strings.CutPrefix(id, LeaderOf)
@@ -263,8 +264,8 @@ func withSuggestion(problem i18n.Text, name string, known []string) i18n.Text {
 	return i18n.Textf("%s: use one of %s", problem, strings.Join(known, ", "))
 }
 
-// Set changes a value in the text of a file: in the line of the setting, or in a new line at the end. The rest does
-// not change. An empty value removes the line.
+// Set returns the text of a settings file with one value changed. It edits the line of the setting, or appends a new
+// line, and leaves the rest unchanged. An empty value removes the line.
 func Set(text, name, value string) string {
 	var lines []string
 	if text != "" {

@@ -12,8 +12,8 @@ import (
 	"github.com/roboconf/workbench/internal/cell"
 )
 
-// In returns the theme for the colour profile of a terminal: exact colours, 256, or 16. An unknown profile keeps
-// exact colours; a profile without colours returns Plain.
+// In returns the theme adapted to the colour profile of a terminal, with exact colours, 256 colours or 16 colours. An
+// unknown profile keeps the exact colours, and a profile without colours gets Plain.
 func (t *Theme) In(p colorprofile.Profile) *Theme {
 	if t.Style(Severe).Fg == nil || p == colorprofile.Unknown || p == colorprofile.TrueColor {
 		return t
@@ -42,8 +42,8 @@ func (t *Theme) dark() bool {
 	return r+g+b > 0
 }
 
-// in256 returns the nearest of the 240 colours that are the same in every terminal. Only colours that are at least as
-// light, or at least as dark, are considered, so that the contrast of a text does not decrease.
+// nearest256 returns the nearest of the 240 colours that are the same in every terminal. It only considers colours that
+// are at least as light (or, if lighter is false, at least as dark), so that the contrast of a text does not decrease.
 func in256(c color.Color, lighter bool) color.Color {
 	if c == nil {
 		return nil
@@ -72,6 +72,7 @@ func in256(c color.Color, lighter bool) color.Color {
 // firstShade is the first of xterm's 256 colours that users cannot change: a cube of 216 colours, then 24 greys.
 const firstShade = 16
 
+// shade is a colour with components from 0 to 1, and its relative luminance.
 type shade struct{ r, g, b, light float64 }
 
 var shades = sync.OnceValue(func() (all [256 - firstShade]shade) {
@@ -97,9 +98,9 @@ func shadeOf(c color.Color) shade {
 	return s
 }
 
-// in16 returns the styles for terminals with 16 colours. Terminals and users define these colours, so it uses only
-// those with a high contrast to a black (or white) background in all common terminals. There are no coloured
-// backgrounds: selections, matches and the status bar are reversed, as in the theme without colours.
+// stylesFor16Colors returns the styles for terminals with 16 colours. Terminals and users define these colours, so it
+// uses only those with a high contrast to a black (or white) background in all common terminals. There are no coloured
+// backgrounds. Selections, matches and the status bar are reversed, as in the theme without colours.
 func in16(dark bool) [roles]cell.Style {
 	styles := Plain().styles
 	for r, c := range map[bool]map[Role]ansi.BasicColor{true: onBlack, false: onWhite}[dark] {

@@ -19,7 +19,7 @@ type palette struct {
 	notDeployed, moving, stopped, unresolved, wait_ uint32
 }
 
-// Dark is for a dark background.
+// Dark returns the theme for a dark background.
 func Dark() *Theme {
 	return colours("dark", palette{
 		muted:       0xa8b0b9,
@@ -58,7 +58,7 @@ func Dark() *Theme {
 	})
 }
 
-// Light is for a light background.
+// Light returns the theme for a light background.
 func Light() *Theme {
 	return colours("light", palette{
 		muted:       0x535b64,
@@ -97,8 +97,8 @@ func Light() *Theme {
 	})
 }
 
-// Contrast has few colours, with a contrast of at least 7 to 1 to the background (WCAG AAA). dark selects the variant
-// for a dark background.
+// Contrast returns a theme with few colours, which have a contrast of at least 7 to 1 to the background (WCAG AAA).
+// dark selects the variant for a dark background.
 func Contrast(dark bool) *Theme {
 	const white, yellow, cyan, green, red = 0xffffff, 0xffee58, 0x7df9ff, 0x8cff8c, 0xffa8a8
 	const black, blue, brown, forest, wine = 0x000000, 0x00327a, 0x5a3300, 0x004a1c, 0x8a0010
@@ -223,7 +223,7 @@ func colours(name string, p palette) *Theme {
 	return t
 }
 
-// Plain has no colours, only attributes.
+// Plain returns a theme without colours, which only uses text attributes.
 func Plain() *Theme {
 	t := &Theme{name: "plain", glyphs: Unicode()}
 	bold := cell.Style{Attrs: uv.AttrBold}
@@ -241,7 +241,7 @@ func Plain() *Theme {
 	return t
 }
 
-// ASCII has no colours and uses only ASCII characters.
+// ASCII returns a theme without colours, which only uses ASCII characters.
 func ASCII() *Theme {
 	t := Plain().WithGlyphs(Basic())
 	t.name = "ascii"

@@ -1,6 +1,6 @@
 package theme
 
-// Quiet returns the theme of the plain mode: without colours, borders and symbols, except for the letters of
+// Quiet returns the theme of the plain mode. It has no colours, borders or symbols, except for the letters that mark
 // problems.
 func Quiet() *Theme {
 	const none = " "

@@ -7,14 +7,14 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// Speaking returns the same theme with another language.
+// Speaking returns a copy of the theme with another language.
 func (t *Theme) Speaking(lang diag.Language) *Theme {
 	c := *t
 	c.lang = lang
 	return &c
 }
 
-// Language returns the language of the theme. That of a nil theme is English.
+// Language returns the language of the theme. A nil theme uses English.
 func (t *Theme) Language() diag.Language {
 	if t == nil {
 		return diag.English
@@ -27,10 +27,10 @@ func (t *Theme) Translate(text i18n.Text, args ...any) string {
 	return locale.In(t.Language(), text, args...)
 }
 
-// TranslatePlain is Say for a text that may quote other programs: it removes control sequences.
+// TranslatePlain is like Translate, but removes control sequences. It is for texts that may quote other programs.
 func (t *Theme) TranslatePlain(text i18n.Text) string { return sanitize.Plain(t.Translate(text)) }
 
-// Colon returns the colon between two translated texts, with its blanks. French has one before it.
+// Colon returns the colon that separates two translated texts, with its spaces. French has a space before the colon.
 func (t *Theme) Colon() string { return t.Translate(": ") }
 
 // Speaks reports whether two themes have the same language, so that a layout can be reused.

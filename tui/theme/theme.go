@@ -1,4 +1,4 @@
-// Package theme defines the colours, borders, symbols of the terminal by role.
+// Package theme maps the roles of texts in the terminal to styles.
 package theme
 
 import (
@@ -113,14 +113,14 @@ func (t *Theme) On(s cell.Style, r Role) cell.Style {
 	return s
 }
 
-// WithCurly returns the same theme with, or without, curly underlines.
+// WithCurly returns a copy of the theme with curly underlines turned on or off.
 func (t *Theme) WithCurly(can bool) *Theme {
 	c := *t
 	c.curly = can
 	return &c
 }
 
-// WithGlyphs returns the same theme with other characters.
+// WithGlyphs returns a copy of the theme with other characters.
 func (t *Theme) WithGlyphs(g *Glyphs) *Theme {
 	c := *t
 	c.glyphs = g
@@ -134,17 +134,17 @@ type Glyphs struct {
 	ArrowL, ArrowR, ArrowU, ArrowD                      string
 	Open, Closed                                        string // tree
 	Dirty, Ellipsis                                     string
-	// states, one cell each, distinguishable without colours
+	// The glyphs of the states are one cell wide, and can be told apart without colours.
 	NotDeployed, Moving, Stopped, Unresolved, Waiting, Started, Problem string
-	// the machine is unreachable; the instance uses an unreachable instance
+	// Unreachable marks an unreachable machine, and Unsure an instance that uses an unreachable instance.
 	Unreachable, Unsure   string
-	Outdated              string // it runs an older version
+	Outdated              string // marks an instance that runs an older version
 	Severe, Warning, Hint string // gutter
 	Thumb, Track          string // scroll bar
 	Block                 string // a full cell of a chart
 }
 
-// Bars returns the characters of a bar chart, from the lowest to the one that fills its cell.
+// Bars returns the characters of a bar chart, from the lowest bar to the bar that fills its cell.
 func (g *Glyphs) Bars() string {
 	if g.Block == "█" {
 		return "▁▂▃▄▅▆▇█"

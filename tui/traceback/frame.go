@@ -1,4 +1,4 @@
-// Package traceback finds errors with their places in the output of programs.
+// Package traceback finds errors with their source locations in the output of programs.
 package traceback
 
 import (
@@ -10,14 +10,15 @@ import (
 	"sync"
 )
 
-// Frame is a place that a line names.
+// Frame is a source location that a line of output names.
 type Frame struct {
-	File       string // as the program knows it; for Java, with the folders of its package
-	Line       int    // from 1
-	Start, End int    // the bytes of the text that name it
+	File       string // the path as the program knows it; for Java, it includes the folders of the package
+	Line       int    // starts at 1
+	Start, End int    // the byte range of the location in the line of output
 	syntax     syntax
 }
 
+// frameSyntax is the notation in which a language prints a stack frame.
 type syntax int
 
 const (
@@ -27,7 +28,8 @@ const (
 	colon // Node.js, Go, Ruby, compilers
 )
 
-// frames has an expression for each syntax. Its groups are all that names the place, the file and the line.
+// framePatterns returns a regular expression for each syntax. Its groups match the whole location, the file and the
+// line number.
 var frames = sync.OnceValue(func() []*regexp.Regexp {
 	const extension = `\.(?:py|[cm]?[jt]sx?|vue|svelte|go|rb|erb|ru|rake|php|java|kt|rs)`
 	return []*regexp.Regexp{
@@ -38,7 +40,7 @@ var frames = sync.OnceValue(func() []*regexp.Regexp {
 	}
 })
 
-// Find returns the first place that a line names.
+// Find returns the first source location that a line names, and whether there is one.
 func Find(text string) (Frame, bool) {
 	if !mayHavePlace(text) {
 		return Frame{}, false
@@ -64,7 +66,7 @@ func Find(text string) (Frame, bool) {
 	return Frame{}, false
 }
 
-// mayHavePlace spares most lines the expressions.
+// mayContainFrame is a quick test that saves running the regular expressions on most lines.
 func mayHavePlace(text string) bool {
 	for i := 1; i+1 < len(text); i++ {
 		if (text[i] == ':' || text[i] == '(') && text[i-1] >= 'a' && text[i+1] >= '1' && text[i+1] <= '9' {
@@ -77,13 +79,13 @@ func mayHavePlace(text string) bool {
 // InnermostLast reports whether the stack of the frame begins with the outermost call.
 func (f Frame) InnermostLast() bool { return f.syntax == python }
 
-// libraries are the folders of installed code, the more specific ones first.
+// libraryDirs are the folders of installed code, with the more specific folders first.
 var libraries = []string{
 	"/site-packages/", "/dist-packages/", "/node_modules/", "/gems/", "/vendor/", "/pkg/mod/", "/usr/local/go/src/",
 	"/lib/python", "/usr/lib/", "/usr/local/lib/", "/usr/share/nodejs/", "/usr/share/php/",
 }
 
-// standardGo are the packages of Go that stacks usually have. With -trimpath, nothing precedes them.
+// goStdPackages are the standard Go packages that usually appear in stacks. With -trimpath, no folder precedes them.
 var standardGo = strings.Fields("runtime net sync reflect database encoding io os log text html context time strings")
 
 // inLibrary reports whether the frame is in installed code.
@@ -93,10 +95,11 @@ func (f Frame) inLibrary() bool {
 		(path.Ext(f.File) == ".go" && (slices.Contains(standardGo, first) || strings.Contains(f.File, "@v")))
 }
 
-// Short returns the place as NAME:LINE. own is the name of the file in the project; "" for another file.
+// Short returns the location as NAME:LINE. projectFile is the name of the file in the project, or "" if the file is not
+// part of it.
 func (f Frame) Short(own string) string {
 	switch names := strings.Split(f.File, "/"); {
-	case f.syntax == java: // its line has the package
+	case f.syntax == java: // the line of output already shows the package
 		own = path.Base(f.File)
 	case own == "":
 		own = strings.Join(names[max(len(names)-2, 0):], "/")
@@ -104,10 +107,10 @@ func (f Frame) Short(own string) string {
 	return own + ":" + strconv.Itoa(f.Line)
 }
 
-// Index has the files of a project by their base names.
+// Index maps base names to the files of a project.
 type Index map[string][]string
 
-// NewIndex returns the index of relative names with slashes.
+// NewIndex returns the index of files, which are relative paths with slashes. It leaves out installed libraries.
 func NewIndex(files []string) Index {
 	index := Index{}
 	for _, name := range files {
@@ -118,8 +121,8 @@ func NewIndex(files []string) Index {
 	return index
 }
 
-// Resolve returns the file that a frame is in, for a program that is made of a folder; "" if that is not clear. A build
-// may copy files anywhere, so the longest common end decides.
+// Resolve returns the project file that a frame refers to, for a program that is built from folder. It returns "" if no
+// file or several files match. A build may copy files anywhere, so the longest common path suffix decides.
 func (x Index) Resolve(f Frame, folder string) (file string) {
 	if f.inLibrary() {
 		return ""

@@ -18,20 +18,20 @@ const (
 	Continues
 )
 
-// An error ends after a pause, or after some lines that are no part of it.
+// An error is complete after a pause in the output, or after a number of lines that are not part of it.
 const (
 	longestPause = 2 * time.Second
 	longestGap   = 4
 )
 
-// Scanner groups the lines of one program into errors: a message, its stack, and those of its causes. The zero value is
-// ready.
+// Scanner groups the output lines of one program into errors. An error consists of a message, its stack, and the stacks
+// of its causes. The zero value is ready to use.
 type Scanner struct {
 	open      bool
 	last      time.Time
-	gap       int  // lines since the last one of the error
-	awaits    bool // an exception or a traceback would belong to it
-	traceback bool // of Python, which ends with its exception
+	gap       int  // the number of lines since the last line of the error
+	awaits    bool // a following exception or traceback would belong to the error
+	traceback bool // the scanner is in a Python traceback, which ends with its exception
 }
 
 type expressions struct{ level, exception, stack *regexp.Regexp }
@@ -39,7 +39,7 @@ type expressions struct{ level, exception, stack *regexp.Regexp }
 var patterns = sync.OnceValue(func() expressions {
 	const bad = `(error|fatal|crit|critical|panic|severe|alert|emerg)`
 	return expressions{
-		// The first level counts. Only a bad one fills a group.
+		// Only the first log level in a line counts, and only an error level fills a group.
 		level: regexp.MustCompile(`(?:^|[\s\[.|<])(?:` + strings.ToUpper(bad) + `|INFO|DEBUG|WARN|WARNING|LOG|NOTICE)` +
 			`(?:[\s\]:/|>]|$)|[\[:]` + bad +
 			`\]|(?i:(?:level|levelname|severity)"?[=:] ?"?(?:` + bad + `|([56]0)|\w+)\b)`),
@@ -51,16 +51,17 @@ var patterns = sync.OnceValue(func() expressions {
 })
 
 var (
-	// signs are in each line that has a bad level or an exception.
+	// Each line with an error level or an exception contains one of errorMarkers.
 	signs = strings.Fields(`rror ERROR xception atal FATAL anic PANIC crit CRIT SEVERE
 		alert ALERT emerg EMERG l":5 l":6 :in`)
-	// chains begin the lines between two tracebacks of one error (Python, Lib/traceback.py).
+	// chainPrefixes start the lines between two tracebacks of one error (Python, Lib/traceback.py).
 	chains = []string{"During handling of the above", "The above exception was"}
-	// sequels begin the other lines of a stack.
+	// stackPrefixes start the other lines of a stack.
 	sequels = []string{" ", "\t", causedBy, "goroutine ", "Stack trace:", "#"}
 )
 
-// routine are the errors that the checks of the packages haproxy and postgresql cause at an ordinary start.
+// expectedErrors are the errors that the health checks of the packages haproxy and postgresql cause during a normal
+// start.
 var routine = []string{"backend 'check:", "FATAL:  the database system is starting up"}
 
 const causedBy = "Caused by: "
@@ -68,7 +69,7 @@ const causedBy = "Caused by: "
 // IsCause reports whether a line begins the stack of the cause of a Java exception.
 func IsCause(text string) bool { return strings.HasPrefix(text, causedBy) }
 
-// Scan returns the role of the next line.
+// Scan consumes the next line, which was printed at the given time, and returns its role.
 func (s *Scanner) Scan(text string, at time.Time) Role {
 	if at.Sub(s.last) > longestPause || s.gap > longestGap {
 		*s = Scanner{}
@@ -128,7 +129,7 @@ func continuesIf(belongs bool) Role {
 	return Begins
 }
 
-// classify reports whether a line has the level of an error, and whether it is the message of an exception.
+// classify reports whether a line has an error log level, and whether it is the message of an exception.
 func classify(text string) (level, exception bool) {
 	text = text[:min(len(text), 300)]
 	has := func(part string) bool { return strings.Contains(text, part) }

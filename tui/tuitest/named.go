@@ -15,7 +15,7 @@ var keyWords = map[string]string{
 	"PgUp": "pgup", "PgPréc": "pgup", "PgDn": "pgdown", "PgDown": "pgdown", "PgSuiv": "pgdown",
 }
 
-// ordinary are the words of one letter in English and French.
+// oneLetterWords are the ordinary words of one letter in English and French.
 var ordinary = []string{"a", "A", "I", "y", "Y"}
 
 var (
@@ -27,8 +27,8 @@ var (
 	pressing  = regexp.MustCompile(`\b([Pp]ress|[Aa]ppuyez sur)$`)
 )
 
-// NamedKeys returns the keys that an English or French text names, in Bubble Tea's notation and with their case. The
-// leader key and the key after it are one: "ctrl+k h".
+// NamedKeys returns the keys that an English or French text mentions, in Bubble Tea's notation and with their case. The
+// leader key and the key after it count as one key, such as "ctrl+k h".
 func NamedKeys(text string) (keys []string) {
 	words := strings.Fields(text)
 	for i := 0; i < len(words); i++ {
@@ -45,7 +45,7 @@ func NamedKeys(text string) (keys []string) {
 		case letter.MatchString(words[i]) && !isLetterKey(words[max(0, i-2):i], key, words[min(i+1, len(words)-1)]):
 			continue
 		case letter.MatchString(key) && i > 0 && number.MatchString(words[i-1]) && strings.Contains("sh", key):
-			continue // a unit
+			continue // the letter is a unit after a number
 		}
 
 		if key != "" {

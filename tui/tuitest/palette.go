@@ -45,6 +45,7 @@ func (g Palette) colours(s cell.Style) (fg, bg, line color.RGBA) {
 	return fg, bg, over(s.UnderlineColor, fg)
 }
 
+// colorOr converts c to RGBA, or returns fallback if c is nil.
 func over(c color.Color, usual color.RGBA) color.RGBA {
 	if c == nil {
 		return usual

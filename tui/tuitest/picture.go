@@ -32,7 +32,7 @@ const (
 	emSize       = 15
 )
 
-// faces are the four styles of the font: regular, bold, italic, bold italic.
+// loadFaces returns the four styles of the font: regular, bold, italic and bold italic.
 var faces = sync.OnceValues(func() ([4]font.Face, error) {
 	var all [4]font.Face
 	for i, ttf := range [][]byte{gomono.TTF, gomonobold.TTF, gomonoitalic.TTF, gomonobolditalic.TTF} {
@@ -93,7 +93,7 @@ func PNG(g *cell.Grid, on Palette, path string) error {
 	return f.Close()
 }
 
-// small returns the image with a palette of 256 colours, which takes a third of the bytes. The palette contains the
+// quantize returns the image with a palette of 256 colours, which takes a third of the bytes. The palette contains the
 // most frequent colours that are visibly different, so a single red character stays red and shades at the edges of
 // letters get the nearest colour.
 func small(img *image.RGBA) image.Image {
@@ -156,7 +156,7 @@ func paintCell(img *image.RGBA, g *cell.Grid, on Palette, faces [4]font.Face, x,
 	}
 }
 
-// face returns the index in faces for a style.
+// faceIndex returns the index of the font face for a style.
 func face(s cell.Style) int {
 	n := 0
 	if s.Attrs&uv.AttrBold != 0 {
@@ -170,7 +170,7 @@ func face(s cell.Style) int {
 	return n
 }
 
-// paintText draws a grapheme. One that the font does not contain becomes a frame of the same width.
+// paintText draws a grapheme. A grapheme that the font does not contain is drawn as an empty box of the same width.
 func paintText(img *image.RGBA, area image.Rectangle, text string, f font.Face, c color.RGBA) {
 	if _, ok := f.GlyphAdvance([]rune(text)[0]); !ok {
 		frame(img, area.Inset(2), c)
@@ -180,7 +180,7 @@ func paintText(img *image.RGBA, area image.Rectangle, text string, f font.Face, 
 	d.DrawString(text)
 }
 
-// underline draws the underline of a cell. A curly one continues in the next cell.
+// paintUnderline draws the underline of a cell. A curly underline continues in the next cell.
 func underline(img *image.RGBA, area image.Rectangle, u uv.Underline, c color.RGBA) {
 	switch u {
 	case uv.UnderlineNone:

@@ -10,10 +10,11 @@ import (
 type Recorder struct {
 	// Texts are the drawn texts in order, without lines and borders.
 	Texts []Text
-	// Overlaps are the pairs of texts that share a cell: the earlier one, then the one that was drawn over it.
+	// Overlaps are the pairs of texts that share a cell. The second text of a pair was drawn over the first.
 	Overlaps [][2]string
 
-	owners map[int][]int // by row and column: 1 + the index in Texts, 0 for none
+	// the text that occupies each cell, by row and column: its index in Texts plus 1, or 0 for none
+	owners map[int][]int
 }
 
 // Text is a text that was drawn.
@@ -56,7 +57,7 @@ func (r *Recorder) Put(x, y int, text string, clip cell.Rect) {
 	}
 }
 
-// cells returns the owners of those of n cells in a row that are inside of clip.
+// ownersOf returns the part of r.owners for n cells that start at x and y, limited to clip.
 func (r *Recorder) cells(x, y, n int, clip cell.Rect) []int {
 	area := clip.Intersect(cell.Rect{X: x, Y: y, W: n, H: 1})
 	if area.Empty() {
@@ -85,7 +86,8 @@ func (r *Recorder) Fill(area cell.Rect) {
 	}
 }
 
-// Join returns texts as they are read: with a blank between two, unless one continues the other in its row.
+// Join returns texts as a user reads them. It puts a space between two texts, unless the second continues the first in
+// the same row.
 func Join(texts []Text) string {
 	var b strings.Builder
 	for i, t := range texts {

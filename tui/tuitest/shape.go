@@ -11,7 +11,7 @@ import (
 // arms is the thickness of the lines of a box character to the left, right, top and bottom: 0 none, 1 light, 2 heavy.
 type arms [4]int
 
-// boxes are the box characters. They are drawn here, because fonts rarely join them between cells.
+// boxChars describes the box drawing characters. They are drawn here, because fonts rarely join them between cells.
 var boxes = map[rune]arms{
 	'─': {1, 1, 0, 0}, '│': {0, 0, 1, 1}, '┌': {0, 1, 0, 1}, '┐': {1, 0, 0, 1}, '└': {0, 1, 1, 0}, '┘': {1, 0, 1, 0},
 	'├': {0, 1, 1, 1}, '┤': {1, 0, 1, 1}, '┬': {1, 1, 0, 1}, '┴': {1, 1, 1, 0}, '┼': {1, 1, 1, 1},
@@ -47,7 +47,8 @@ var blocks = map[rune][4]int{
 	'▇': {0, 1, 8, 8},
 }
 
-// paintShape draws a character that is a shape rather than a letter. It reports whether the character is one.
+// paintShape draws a character that is a shape rather than a letter. For other characters, it draws nothing and returns
+// false.
 func paintShape(img *image.RGBA, area image.Rectangle, r rune, c color.RGBA) bool {
 	if a, ok := boxes[r]; ok {
 		paintBox(img, area, a, c)

@@ -19,7 +19,7 @@ var Begin = time.Date(2026, time.January, 1, 9, 0, 0, 0, time.UTC)
 // Terminal is the program that a driver controls.
 type Terminal interface {
 	tea.Model
-	// Grid is the screen drawn by the last View.
+	// Grid returns the screen that the latest call of View has drawn.
 	Grid() *cell.Grid
 }
 
@@ -31,14 +31,14 @@ type Driver struct {
 	now    time.Time
 	timers []timer
 	queue  []tea.Cmd
-	// unseen is set while the frames of a timer are not drawn.
+	// skipDrawing is set while the frames that a timer causes are not drawn.
 	unseen bool
 
 	// Clipboard is the last copied text.
 	Clipboard string
 	// Raw contains direct output to the terminal, outside of the screen.
 	Raw string
-	// Executed are the requested programs with their arguments. They are not executed.
+	// Executed holds the command lines of the programs that the terminal asked to run. The driver does not run them.
 	Executed []string
 	// Ended reports that the program asked to quit.
 	Ended bool
@@ -64,8 +64,8 @@ func New(t testing.TB, w, h int, open func(d *Driver) Terminal) *Driver {
 	return d
 }
 
-// After calls a function with the time when the clock of the driver reaches a duration from now, and sends its
-// result.
+// After starts a timer on the driver's clock. When the duration has passed, the driver calls makeMsg with the time and
+// sends the result to the terminal.
 func (d *Driver) After(in time.Duration, make func(time.Time) tea.Msg) tea.Cmd {
 	return func() tea.Msg {
 		d.timers = append(d.timers, timer{d.now.Add(in), make})
@@ -115,8 +115,8 @@ func (d *Driver) Settle() {
 	}
 }
 
-// receive handles the message that a command returned. Messages for the Bubble Tea program are executed here, all
-// others go to the model.
+// handleResult handles the message that a command returned. Messages for the Bubble Tea program are executed here, and
+// all others go to the model.
 func (d *Driver) receive(msg tea.Msg) {
 	if msg == nil {
 		return
@@ -145,7 +145,7 @@ func (d *Driver) receive(msg tea.Msg) {
 	}
 }
 
-// executed returns the command line of a program that Bubble Tea is asked to run.
+// commandLineOf returns the command line of a program that Bubble Tea is asked to run.
 func executed(v reflect.Value) string {
 	args := v.FieldByName("cmd").Elem().Elem().FieldByName("Cmd").Elem().FieldByName("Args")
 	words := make([]string, args.Len())
@@ -261,7 +261,7 @@ func (d *Driver) Advance(by time.Duration) {
 }
 
 // fireAll triggers all timers that are due until a point in time. With -short, it draws only every tenth frame and the
-// last one, because animations take most of the time of the tests.
+// last frame, because animations take most of the time of the tests.
 func (d *Driver) fireAll(until time.Time) {
 	d.t.Helper()
 
@@ -302,7 +302,8 @@ func (d *Driver) fire(until time.Time) bool {
 // MaxWait is the maximum time that Wait advances the clock.
 const MaxWait = 10 * time.Minute
 
-// Wait advances the clock, timer by timer, until a condition holds on the screen; what describes it in the error.
+// Wait advances the clock, timer by timer, until a condition is true for the screen. If the test fails, what describes
+// the condition.
 func (d *Driver) Wait(what string, cond func(screen string) bool) {
 	d.t.Helper()
 

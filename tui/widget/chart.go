@@ -7,8 +7,8 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// Chart returns the lines of a bar chart, from the top, with one column for each value. That of NaN is empty. The axis
-// goes from low to high and includes 0, so that noise does not look like a change.
+// Chart returns the lines of a bar chart, from the top, with one column for each value. The column of a NaN is empty.
+// The axis goes from low to high and includes 0, so that noise does not look like a change.
 func Chart(glyphs *theme.Glyphs, values []float64, height int) (lines []string, low, high float64) {
 	for _, v := range values {
 		if !math.IsNaN(v) {

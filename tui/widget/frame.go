@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// Tab is a title in the header of a pane. Drawing sets its columns.
+// Tab is a title in the header of a pane. Head sets From and To to the columns that the title occupies.
 type Tab struct {
 	Title    i18n.Text
 	Active   bool
@@ -58,7 +58,7 @@ func Head(g *cell.Grid, t *theme.Theme, tabs []Tab, note i18n.Text, focused bool
 	}
 }
 
-// firstTab returns the first tab to draw, so that the active one is not cut.
+// firstTab returns the index of the first tab to draw, so that the active tab is not cut off.
 func firstTab(t *theme.Theme, tabs []Tab, w int) int {
 	active := slices.IndexFunc(tabs, func(tab Tab) bool { return tab.Active })
 	used := 1
@@ -94,7 +94,7 @@ func Box(g *cell.Grid, t *theme.Theme, title i18n.Text) *cell.Grid {
 	return g.Sub(g.Bounds().Inset(1))
 }
 
-// Empty draws the message of an empty pane: the reason, and a key to press.
+// Empty draws the message of an empty pane, which consists of the reason and of what the user can do about it.
 func Empty(g *cell.Grid, t *theme.Theme, reason, fix i18n.Text) {
 	w, h := g.Size()
 	y := max(0, h/3-1)

@@ -16,7 +16,7 @@ type Input struct {
 	Text string
 	at   int // offset of the cursor in bytes, at a grapheme boundary
 	left int // the first visible column
-	// proposed reports that the first typed character replaces the text.
+	// isProposed is true if the first typed character replaces the text.
 	proposed bool
 }
 
@@ -33,7 +33,7 @@ func (i *Input) Propose(text string) {
 	i.proposed = text != ""
 }
 
-// Update handles a key or a paste, and reports whether it was used.
+// Update applies a key or a paste to the text. It returns false if it did not use the message.
 func (i *Input) Update(msg tea.Msg) bool {
 	switch msg := msg.(type) {
 	case tea.PasteMsg:

@@ -21,7 +21,7 @@ func (l *List) Resize(n int) {
 	l.Top = max(0, min(l.Top, n-1))
 }
 
-// Move moves the selection by n rows, up to the ends.
+// Move moves the selection by n rows. It stops at the first and the last row.
 func (l *List) Move(n int) { l.At = max(0, min(l.At+n, l.Len-1)) }
 
 // Select selects a row.
@@ -34,7 +34,8 @@ func (l *List) Scroll(n int) {
 	l.Move(0)
 }
 
-// Fit scrolls to the selection for a height, and returns the visible rows: [from, to).
+// Fit scrolls so that the selection is visible in the given height, and returns the visible rows as the range [from,
+// to).
 func (l *List) Fit(height int) (from, to int) {
 	l.height = height
 
@@ -49,7 +50,7 @@ func (l *List) Fit(height int) (from, to int) {
 	return l.Top, min(l.Len, l.Top+height)
 }
 
-// Key handles the keys that move the selection, and reports whether it used the key.
+// Key moves the selection if key is a navigation key. It returns false for other keys.
 func (l *List) Key(key string) bool {
 	page := max(l.height-1, 1)
 	switch key {
@@ -72,7 +73,7 @@ func (l *List) Key(key string) bool {
 	return true
 }
 
-// Click selects the row at line y; false if there is none.
+// Click selects the row at line y. It returns false if there is no such row.
 func (l *List) Click(y int) bool {
 	row := l.Top + y
 	if y < 0 || row >= l.Len {

@@ -33,7 +33,7 @@ type Terminal struct {
 	news    chan struct{} // closed and replaced when output arrives
 }
 
-// Start runs a program on a screen of this size. The program must not have files assigned.
+// Start runs a program on a screen of this size. The standard streams of cmd must not be set.
 func Start(cmd *exec.Cmd, columns, lines int) (*Terminal, error) {
 	file, err := pty.StartWithSize(cmd, &pty.Winsize{Cols: uint16(columns), Rows: uint16(lines)})
 	if err != nil {
@@ -57,7 +57,7 @@ func Start(cmd *exec.Cmd, columns, lines int) (*Terminal, error) {
 	return t, nil
 }
 
-// closable returns the same file in a mode where Close interrupts pending reads.
+// makeInterruptible returns the file in a mode in which Close interrupts pending reads.
 func closable(file *os.File) (*os.File, error) {
 	fd, err := syscall.Dup(int(file.Fd()))
 	if err == nil {
@@ -71,6 +71,7 @@ func closable(file *os.File) (*os.File, error) {
 	return os.NewFile(uintptr(fd), file.Name()), nil
 }
 
+// readOutput passes the output of the program to the emulator and wakes up waiting callers, until the output ends.
 func (t *Terminal) listen() {
 	defer close(t.done)
 
@@ -91,7 +92,7 @@ func (t *Terminal) listen() {
 		}
 
 		if err != nil {
-			return // the program has ended, or the terminal was closed
+			return // the program has exited, or the terminal was closed
 		}
 	}
 }
@@ -110,7 +111,7 @@ func (t *Terminal) Raw() string {
 	return t.raw.String()
 }
 
-// Written returns the number of bytes that the program has written, and the time of the last ones.
+// Written returns the number of bytes that the program has written, and the time of the latest write.
 func (t *Terminal) Written() (bytes int64, last time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -138,8 +139,8 @@ func (t *Terminal) Resize(columns, lines int) error {
 	return nil
 }
 
-// Wait calls a condition after each output until it holds for the screen. If ctx ends or the program exits before,
-// the error contains the screen.
+// Wait checks a condition after each output until it is true for the screen. If ctx is done or the program exits first,
+// Wait returns an error that contains the screen.
 func (t *Terminal) Wait(ctx context.Context, wanted func(screen string) bool) error {
 	for {
 		t.mu.Lock()
@@ -209,10 +210,10 @@ func (t *Terminal) Reaction(ctx context.Context, keys string) (time.Duration, er
 // Process returns the process of the program.
 func (t *Terminal) Process() *os.Process { return t.cmd.Process }
 
-// Hang closes the terminal, like a closed window.
+// Hang hangs up the terminal, as closing its window would.
 func (t *Terminal) Hang() error { return t.file.Close() }
 
-// End waits until the program ends, and returns the result of exec.Cmd.Wait. It kills the program when ctx ends.
+// End waits until the program exits, and returns the result of exec.Cmd.Wait. It kills the program when ctx is done.
 func (t *Terminal) End(ctx context.Context) error {
 	ended := make(chan error, 1)
 	go func() { ended <- t.cmd.Wait() }()
@@ -220,7 +221,7 @@ func (t *Terminal) End(ctx context.Context) error {
 
 	select {
 	case err := <-ended:
-		select { // the output that was still pending
+		select { // wait for the output that is still pending
 		case <-t.done:
 		case <-ctx.Done():
 		}
