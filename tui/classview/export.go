@@ -45,11 +45,11 @@ func Export(room class.Room, now time.Time) Table {
 func (t Table) WriteCSV(w io.Writer) error {
 	lines := [][]string{strings.Fields("name state exercise step steps seconds solved hints")}
 	for _, e := range t.Exercises {
-		lines[0] = append(lines[0], noFormula(e))
+		lines[0] = append(lines[0], escapeFormula(e))
 	}
 
 	for _, s := range t.Students {
-		line := []string{noFormula(s.Name), string(s.State), noFormula(s.Exercise)}
+		line := []string{escapeFormula(s.Name), string(s.State), escapeFormula(s.Exercise)}
 		for _, n := range []int{s.Step, s.Steps, s.Seconds, s.Solved, s.Hints} {
 			line = append(line, strconv.Itoa(n))
 		}
@@ -76,7 +76,7 @@ func (t Table) WriteCSV(w io.Writer) error {
 
 // escapeFormula puts an apostrophe before any text that a spreadsheet might evaluate as a formula. That includes text
 // after a semicolon, which starts a new cell in a French spreadsheet.
-func noFormula(text string) string {
+func escapeFormula(text string) string {
 	cells := strings.Split(text, ";")
 	for i, c := range cells {
 		if r, _ := utf8.DecodeRuneInString(c); c != "" && !unicode.IsLetter(r) && !unicode.IsDigit(r) {

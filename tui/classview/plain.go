@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-const commands i18n.Text = "Commands: list, remove NAME, quit"
+const commandHelp i18n.Text = "Commands: list, remove NAME, quit"
 
 // Speak runs the view in plain text mode until ctx is cancelled or the trainer quits. It reads commands from in, and
 // passes what needs attention to report. It continues after the end of its input, so that a class can run in the
@@ -33,7 +33,7 @@ func Speak(ctx context.Context, cfg Config, in io.Reader, report func(i18n.Text)
 	}()
 
 	room, _ := cfg.Source.Room() // the loop below reports the error
-	lines := append(cfg.invitation(room.Code), commands)
+	lines := append(cfg.invitationLines(room.Code), commandHelp)
 	var before []class.Row
 	for failed := false; ; {
 		room, err := cfg.Source.Room()
@@ -42,7 +42,7 @@ func Speak(ctx context.Context, cfg Config, in io.Reader, report func(i18n.Text)
 		}
 
 		rows := room.Rows(cfg.Now(), class.ByName)
-		for _, line := range append(lines, news(before, rows)...) {
+		for _, line := range append(lines, notableChanges(before, rows)...) {
 			report(line)
 		}
 
@@ -58,19 +58,19 @@ func Speak(ctx context.Context, cfg Config, in io.Reader, report func(i18n.Text)
 			if line == "quit" || line == "q" {
 				return
 			}
-			lines = cfg.execute(line)
+			lines = cfg.runCommand(line)
 		}
 	}
 }
 
 // runCommand executes a line that the trainer typed, and returns the lines to print.
-func (c Config) execute(line string) []i18n.Text {
+func (c Config) runCommand(line string) []i18n.Text {
 	room, _ := c.Source.Room() // the loop in Speak reports the error
 	name, removes := strings.CutPrefix(line, "remove ")
 	if line == "" || line == "list" {
 		return Lines(room, c.Now())
 	} else if !removes {
-		return []i18n.Text{commands}
+		return []i18n.Text{commandHelp}
 	}
 
 	for _, s := range room.Students {
@@ -87,14 +87,14 @@ func (c Config) execute(line string) []i18n.Text {
 
 // notableChanges returns the changes that are worth interrupting the trainer for. Every step of 30 students would be
 // too much to listen to.
-func news(before, now []class.Row) (lines []i18n.Text) {
+func notableChanges(before, now []class.Row) (lines []i18n.Text) {
 	notable := func(r class.Row) bool { return r.State != class.Working && r.State != class.Idle }
 	find := func(rows []class.Row, id string) int {
 		return slices.IndexFunc(rows, func(r class.Row) bool { return r.ID == id })
 	}
 	for _, r := range now {
 		if i := find(before, r.ID); i < 0 || (r.State != before[i].State && (notable(r) || notable(before[i]))) {
-			lines = append(lines, sentence(r))
+			lines = append(lines, describeRow(r))
 		}
 	}
 

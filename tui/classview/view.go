@@ -45,11 +45,11 @@ type Model struct {
 	err  error
 	rows []class.Row
 
-	order     class.Order
-	selected  string     // the ID of the selected student; "" selects the first row
-	top, left int        // the first row and the first exercise on the screen
-	removing  *class.Row // the student whose removal awaits confirmation
-	inviting  bool       // the instructions for joining are shown instead of the table
+	order           class.Order
+	selectedID      string     // the ID of the selected student; "" selects the first row
+	top, left       int        // the first row and the first exercise on the screen
+	pendingRemoval  *class.Row // the student whose removal awaits confirmation
+	showsInvitation bool       // the instructions for joining are shown instead of the table
 }
 
 // snapshot is the class at some moment.
@@ -59,21 +59,21 @@ type snapshot struct {
 	err  error
 }
 
-type tick struct{}
+type tickMsg struct{}
 
 const refreshInterval = time.Second
 
 // New returns a view.
 func New(cfg Config) *Model {
 	m := &Model{cfg: cfg, theme: theme.Choose(cfg.Getenv, true).Speaking(cfg.Language)}
-	m.Update(m.load())
+	m.Update(m.loadSnapshot())
 	return m
 }
 
 // Show runs the view until the trainer quits. If invite is true, it starts with the instructions for joining.
 func Show(ctx context.Context, cfg Config, invite bool, in io.Reader, out io.Writer) error {
 	m := New(cfg)
-	m.inviting = invite
+	m.showsInvitation = invite
 
 	_, err := tea.NewProgram(m,
 		tea.WithContext(ctx), tea.WithoutSignalHandler(), tea.WithInput(in), tea.WithOutput(out)).Run()
@@ -84,12 +84,14 @@ func Show(ctx context.Context, cfg Config, invite bool, in io.Reader, out io.Wri
 	return i18n.Errorf("run the terminal: %w", err)
 }
 
-func (m *Model) load() tea.Msg {
+func (m *Model) loadSnapshot() tea.Msg {
 	room, err := m.cfg.Source.Room()
 	return snapshot{room, m.cfg.Now(), err}
 }
 
-func nextTick() tea.Cmd { return tea.Tick(refreshInterval, func(time.Time) tea.Msg { return tick{} }) }
+func nextTick() tea.Cmd {
+	return tea.Tick(refreshInterval, func(time.Time) tea.Msg { return tickMsg{} })
+}
 
 // Init asks the terminal for its background colour and starts the refresh timer.
 func (m *Model) Init() tea.Cmd { return tea.Batch(tea.RequestBackgroundColor, nextTick()) }
@@ -109,35 +111,35 @@ func (m *Model) Update(msg tea.Msg) (_ tea.Model, cmd tea.Cmd) {
 		m.h = msg.Height
 	case tea.BackgroundColorMsg:
 		m.theme = theme.Choose(m.cfg.Getenv, msg.IsDark()).Speaking(m.cfg.Language)
-	case tick:
-		cmd = tea.Batch(m.load, nextTick())
+	case tickMsg:
+		cmd = tea.Batch(m.loadSnapshot, nextTick())
 	case snapshot:
 		m.room = msg.room
 		m.now = msg.now
 		m.err = msg.err
 	case tea.KeyPressMsg:
-		cmd = m.press(msg.String())
+		cmd = m.handleKey(msg.String())
 	}
 
 	m.rows = m.room.Rows(m.now, m.order)
-	at := m.cursor()
-	m.top = max(min(m.top, at, len(m.rows)-m.page()), at-m.page()+1, 0)
-	hidden := len(m.room.Exercises) - m.layout().shown
-	m.left = max(min(m.left, (hidden+group-1)/group*group), 0)
+	at := m.selectedIndex()
+	m.top = max(min(m.top, at, len(m.rows)-m.rowsPerPage()), at-m.rowsPerPage()+1, 0)
+	hidden := len(m.room.Exercises) - m.computeLayout().shownExercises
+	m.left = max(min(m.left, (hidden+columnsPerGroup-1)/columnsPerGroup*columnsPerGroup), 0)
 
 	return m, cmd
 }
 
-func (m *Model) cursor() int {
-	return max(slices.IndexFunc(m.rows, func(r class.Row) bool { return r.ID == m.selected }), 0)
+func (m *Model) selectedIndex() int {
+	return max(slices.IndexFunc(m.rows, func(r class.Row) bool { return r.ID == m.selectedID }), 0)
 }
 
-func (m *Model) press(key string) tea.Cmd {
-	removing := m.removing
-	m.removing = nil
+func (m *Model) handleKey(key string) tea.Cmd {
+	removing := m.pendingRemoval
+	m.pendingRemoval = nil
 
 	moves := map[string]int{
-		"up": -1, "k": -1, "down": 1, "j": 1, "pgup": -m.page(), "pgdown": m.page(), "end": len(m.rows),
+		"up": -1, "k": -1, "down": 1, "j": 1, "pgup": -m.rowsPerPage(), "pgdown": m.rowsPerPage(), "end": len(m.rows),
 	}
 	switch {
 	case key == "q" || key == "ctrl+q" || key == "ctrl+c":
@@ -145,27 +147,27 @@ func (m *Model) press(key string) tea.Cmd {
 	case removing != nil && (key == "y" || key == "o"):
 		return func() tea.Msg {
 			_ = m.cfg.Source.Remove(removing.ID) // Source.Room reports the error
-			return m.load()
+			return m.loadSnapshot()
 		}
 	case removing != nil:
-	case m.inviting || len(m.rows) == 0:
-		m.inviting = false
+	case m.showsInvitation || len(m.rows) == 0:
+		m.showsInvitation = false
 	case moves[key] != 0:
-		m.selected = m.rows[max(min(m.cursor()+moves[key], len(m.rows)-1), 0)].ID
+		m.selectedID = m.rows[max(min(m.selectedIndex()+moves[key], len(m.rows)-1), 0)].ID
 	case key == "home" || key == "esc":
-		m.selected = ""
+		m.selectedID = ""
 	case key == "left":
-		m.left -= group
+		m.left -= columnsPerGroup
 	case key == "right":
-		m.left += group
+		m.left += columnsPerGroup
 	case key == "s":
 		m.order = (m.order + 1) % class.Orders
-		m.selected = ""
+		m.selectedID = ""
 	case key == "c":
-		m.inviting = true
+		m.showsInvitation = true
 	case key == "x" || key == "delete":
-		m.removing = &m.rows[m.cursor()]
-		m.selected = m.removing.ID
+		m.pendingRemoval = &m.rows[m.selectedIndex()]
+		m.selectedID = m.pendingRemoval.ID
 	}
 
 	return nil

@@ -94,7 +94,7 @@ func TestEveryExerciseCanBeReached(t *testing.T) {
 				m.after(tea.KeyRight)
 			}
 
-			if m.left+m.layout().shown < exercises {
+			if m.left+m.computeLayout().shownExercises < exercises {
 				t.Errorf("%d exercises:\n%s", exercises, m.after())
 			}
 		}
@@ -107,7 +107,7 @@ func TestRemovalHitsWhoWasNamed(t *testing.T) {
 	s := cfg.Source.(*source)
 	contains(t, m.after('x', tea.KeyEnter, tea.KeyHome, 'x'), "Remove Ann?", "30 students")
 	s.room.Students[0].Seconds = 0 // her row moves down
-	m.Update(m.load())
+	m.Update(m.loadSnapshot())
 	contains(t, m.after('y'), "29 students")
 	if s.room.Students[0].Label == "Ann" {
 		t.Error("another student was removed")

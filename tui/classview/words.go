@@ -14,7 +14,7 @@ var stateWords = map[class.State]i18n.Text{
 }
 
 // formatDuration formats a duration in at most six columns, with units that English and French share.
-func duration(d time.Duration) string {
+func formatDuration(d time.Duration) string {
 	switch {
 	case d < time.Minute:
 		return fmt.Sprintf("%d s", d/time.Second)
@@ -24,21 +24,21 @@ func duration(d time.Duration) string {
 	return fmt.Sprintf("%d h", min(d/time.Hour, 9999))
 }
 
-func headcount(rows []class.Row) i18n.Text {
+func studentCountText(rows []class.Row) i18n.Text {
 	return i18n.Plural(len(rows), "%d student", "%d students")
 }
 
-func score(r class.Row) i18n.Text { return i18n.Textf("%d of %d solved", r.Solved, len(r.Results)) }
+func scoreText(r class.Row) i18n.Text { return i18n.Textf("%d of %d solved", r.Solved, len(r.Results)) }
 
 // addressText describes where students can reach the class.
-func place(c class.Code) i18n.Text {
+func addressText(c class.Code) i18n.Text {
 	if c.Address.Addr().IsLoopback() {
 		return "only on this host"
 	}
 	return i18n.Raw(c.Address.String())
 }
 
-func (c Config) invitation(code class.Code) []i18n.Text {
+func (c Config) invitationLines(code class.Code) []i18n.Text {
 	return append([]i18n.Text{
 		"Write this on the board:",
 		i18n.Raw(c.Command + " " + code.String()),
@@ -48,13 +48,13 @@ func (c Config) invitation(code class.Code) []i18n.Text {
 
 // attentionLines lists the students who are stuck and those who are away. rows must be ordered by the time spent on the
 // current step.
-func attention(rows []class.Row, shorten func(name string) string) (lines []i18n.Text) {
+func attentionLines(rows []class.Row, shorten func(name string) string) (lines []i18n.Text) {
 	var longest, away []i18n.Text
 	for _, r := range rows {
 		if r.State == class.Away {
 			away = append(away, i18n.Raw(shorten(r.Name)))
 		} else if r.State == class.Stuck {
-			longest = append(longest, i18n.Raw(shorten(r.Name)+" "+duration(r.For)))
+			longest = append(longest, i18n.Raw(shorten(r.Name)+" "+formatDuration(r.For)))
 		}
 	}
 
@@ -68,17 +68,17 @@ func attention(rows []class.Row, shorten func(name string) string) (lines []i18n
 	return lines
 }
 
-// sentence describes a row for a screen reader.
-func sentence(r class.Row) i18n.Text {
+// describeRow describes a row for a screen reader.
+func describeRow(r class.Row) i18n.Text {
 	parts := []i18n.Text{stateWords[r.State]}
 	if r.Busy() {
 		parts = append(parts,
-			i18n.Textf("exercise %d, step %d of %d for %s", r.Number, r.At.Step, r.At.Steps, duration(r.For)))
+			i18n.Textf("exercise %d, step %d of %d for %s", r.Number, r.At.Step, r.At.Steps, formatDuration(r.For)))
 	} else if r.State == class.Away {
-		parts[0] = i18n.Textf("away for %s", duration(r.For))
+		parts[0] = i18n.Textf("away for %s", formatDuration(r.For))
 	}
 
-	parts = append(parts, score(r))
+	parts = append(parts, scoreText(r))
 	for i, result := range r.Results {
 		if result.Skipped {
 			parts = append(parts, i18n.Textf("exercise %d skipped", i+1))
@@ -92,9 +92,9 @@ func sentence(r class.Row) i18n.Text {
 // Lines returns the table as sentences, starting with the student who has spent the longest time on one step.
 func Lines(room class.Room, now time.Time) []i18n.Text {
 	rows := room.Rows(now, class.ByTime)
-	lines := []i18n.Text{i18n.Join(", ", i18n.Textf("Class code: %s", room.Code.String()), headcount(rows))}
+	lines := []i18n.Text{i18n.Join(", ", i18n.Textf("Class code: %s", room.Code.String()), studentCountText(rows))}
 	for _, r := range rows {
-		lines = append(lines, sentence(r))
+		lines = append(lines, describeRow(r))
 	}
 
 	return lines

@@ -32,7 +32,7 @@ type Request struct {
 	Release     int             // with Back, the release to roll back to instead
 	Saved       []string        // the files that were saved for the plan without asking the user
 
-	replaces i18n.Text // tells the user what became of the outdated previous plan; "" if there was none
+	outdatedNote i18n.Text // tells the user what became of the outdated previous plan; "" if there was none
 }
 
 // Destination is the run that a plan is for.
@@ -45,31 +45,31 @@ type Destination struct {
 
 // Review follows one plan from its computation to its approval.
 type Review struct {
-	request Request
-	plan    live.Plan
-	place   Destination
-	state   state
+	request     Request
+	plan        live.Plan
+	destination Destination
+	state       reviewState
 }
 
-type state int
+type reviewState int
 
 const (
-	computed state = iota
-	shown
-	approved
+	stateComputed reviewState = iota
+	stateShown
+	stateApproved
 )
 
 // NewReview begins the review of the plan that answers a request.
-func NewReview(q Request, p live.Plan, at Destination) *Review {
-	return &Review{request: q, plan: p, place: at}
+func NewReview(q Request, p live.Plan, destination Destination) *Review {
+	return &Review{request: q, plan: p, destination: destination}
 }
 
 // Agreed approves the plan if an earlier agreement covers it. Otherwise it returns nil, and the user must be asked.
 func (r *Review) Agreed() *Approval {
-	if r.state != computed || r.request.Back || !harmless(r.plan) {
+	if r.state != stateComputed || r.request.Back || !isHarmless(r.plan) {
 		return nil
 	}
-	if (r.place.Kind == live.Simulation && !r.plan.Ordered) || r.isSeen() || r.isFirstStart() {
+	if (r.destination.Kind == live.Simulation && !r.plan.Ordered) || r.isSeen() || r.isFirstStart() {
 		return r.approve("")
 	}
 
@@ -79,32 +79,32 @@ func (r *Review) Agreed() *Approval {
 // Confirm approves the plan after the user has answered yes to its Dialog. typed is the name that the user entered.
 // Confirm returns nil if the plan was not shown, cannot be applied, or requires another name.
 func (r *Review) Confirm(typed string) *Approval {
-	if r.state != shown || !doable(r.plan) || typed != r.plan.Confirm {
+	if r.state != stateShown || !isApplicable(r.plan) || typed != r.plan.Confirm {
 		return nil
 	}
 	return r.approve(typed)
 }
 
 func (r *Review) approve(typed string) *Approval {
-	r.state = approved
-	return &Approval{plan: r.plan, typed: typed}
+	r.state = stateApproved
+	return &Approval{plan: r.plan, typedName: typed}
 }
 
-func doable(p live.Plan) bool { return p.Doable > 0 && !p.Conflict }
+func isApplicable(p live.Plan) bool { return p.Doable > 0 && !p.Conflict }
 
-// harmless reports whether an earlier agreement can cover a plan.
-func harmless(p live.Plan) bool { return doable(p) && !p.Untrusted && !p.Undeploys }
+// isHarmless reports whether an earlier agreement can cover a plan.
+func isHarmless(p live.Plan) bool { return isApplicable(p) && !p.Untrusted && !p.Undeploys }
 
 // isFirstStart reports whether the plan deploys to an empty lab that the user has chosen, without warning or refusal.
 func (r *Review) isFirstStart() bool {
-	return r.request.Chosen && r.place.Empty && !planline.Has(r.plan.Steps, planline.Warning, planline.Refusal)
+	return r.request.Chosen && r.destination.Empty && !planline.Has(r.plan.Steps, planline.Warning, planline.Refusal)
 }
 
 // isSeen reports whether the plan has the lines that the user accepted. It ignores the expiry time of an empty
 // environment, because that counts from the first push and so moves while the user reads the first plan.
 func (r *Review) isSeen() bool {
 	same := func(a, b planline.Line) bool {
-		if r.place.Empty && a.Topic == planline.Expiry && b.Topic == planline.Expiry {
+		if r.destination.Empty && a.Topic == planline.Expiry && b.Topic == planline.Expiry {
 			return a.RemovedBy == b.RemovedBy
 		}
 		return a.String() == b.String()
@@ -114,8 +114,8 @@ func (r *Review) isSeen() bool {
 
 // Approval is a plan that may be applied.
 type Approval struct {
-	plan  live.Plan
-	typed string // the environment name that the user typed; it is sent to the server only with this plan
+	plan      live.Plan
+	typedName string // the environment name that the user typed; it is sent to the server only with this plan
 }
 
 // Plan returns the approved plan.
@@ -131,22 +131,22 @@ func (a *Approval) Apply(run Acceptor) live.Work {
 		return nil
 	}
 	return func(ctx context.Context, progress func(i18n.Text)) error {
-		return work(api.WithConfirmation(ctx, a.typed), progress)
+		return work(api.WithConfirmation(ctx, a.typedName), progress)
 	}
 }
 
 // Restart restarts the manager for a plan that requires it, and returns the reopened lab. See live.Plan.Restart.
 func (a *Approval) Restart(ctx context.Context, progress func(i18n.Text)) (live.Lab, error) {
-	return a.plan.Restart(api.WithConfirmation(ctx, a.typed), progress)
+	return a.plan.Restart(api.WithConfirmation(ctx, a.typedName), progress)
 }
 
 // Outdated returns the request for a new plan, after the run has rejected the approved plan as out of date. restarted
 // says whether the manager was already restarted for it.
 func (a *Approval) Outdated(restarted bool) Request {
 	q := Request{Unrequested: true, AtOnce: a.plan.AtOnce, Back: a.plan.Back, Release: a.plan.Release}
-	q.replaces = "Nothing was changed: the plan was out of date. This is the new one."
+	q.outdatedNote = "Nothing was changed: the plan was out of date. This is the new one."
 	if restarted {
-		q.replaces = "Only the manager was restarted: the plan was out of date. This is the new one."
+		q.outdatedNote = "Only the manager was restarted: the plan was out of date. This is the new one."
 	}
 
 	return q
@@ -159,19 +159,19 @@ type Reloader interface {
 }
 
 // maxReloadAttempts is how many times a reload is planned if the lab keeps changing between planning and execution.
-const reloadTries = 3
+const maxReloadAttempts = 3
 
 // Reload plans a live reload, and applies it unless it needs a Review. Without force, the plan is empty if the lab
 // already has the saved files. Reload can be slow.
 func Reload(
 	ctx context.Context, lab Reloader, force bool, progress func(i18n.Text),
 ) (p live.Plan, applied bool, err error) {
-	for range reloadTries {
+	for range maxReloadAttempts {
 		p, err = lab.ProposeReload(ctx)
 		if p.Same && !force {
 			return live.Plan{}, false, err
 		}
-		if err != nil || !harmless(p) || p.Restart != nil {
+		if err != nil || !isHarmless(p) || p.Restart != nil {
 			return p, false, err
 		}
 

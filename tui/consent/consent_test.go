@@ -156,7 +156,7 @@ func TestReload(t *testing.T) {
 		"forced":          {[]live.Plan{same}, true, true, 1},
 		"untrusted":       {[]live.Plan{{Doable: 1, Untrusted: true}}, true, false, 0},
 		"becomes harmful": {[]live.Plan{plain, {Doable: 1, Undeploys: true}}, false, false, 1},
-		"always outdated": {slices.Repeat([]live.Plan{plain}, 9), false, true, reloadTries},
+		"always outdated": {slices.Repeat([]live.Plan{plain}, 9), false, true, maxReloadAttempts},
 	} {
 		lab := &fakeLab{plans: tt.plans}
 		if _, applied, _ := Reload(t.Context(), lab, tt.force, nil); applied != tt.applied ||

@@ -20,13 +20,13 @@ type Dialog struct {
 // Show returns the dialog for the plan and marks the plan as shown, so that it can be confirmed. serving is the table
 // of the instances that serve requests during a rollout.
 func (r *Review) Show(serving []i18n.Text) Dialog {
-	r.state = max(r.state, shown)
+	r.state = max(r.state, stateShown)
 	return Dialog{
 		Title: r.title(),
 		Lines: r.lines(serving),
-		Asks:  doable(r.plan),
+		Asks:  isApplicable(r.plan),
 		Name:  r.plan.Confirm,
-		Yes:   harmless(r.plan) && !r.request.Unrequested && !r.place.Environment,
+		Yes:   isHarmless(r.plan) && !r.request.Unrequested && !r.destination.Environment,
 	}
 }
 
@@ -39,23 +39,23 @@ func (r *Review) title() i18n.Text {
 		return "This plan is refused: no step is done"
 	case p.Doable == 0:
 		return "This cannot be changed while it runs"
-	case r.place.Kind == live.Simulation:
+	case r.destination.Kind == live.Simulation:
 		return "Apply the difference to the run?"
 	case p.Untrusted:
 		return "It uses this host: see the lines marked !. Trust it, and do this?"
 	case p.Release != 0:
-		return i18n.Textf("Return %s to release %d?", r.place.Name, p.Release)
+		return i18n.Textf("Return %s to release %d?", r.destination.Name, p.Release)
 	case p.Back:
-		return i18n.Textf("Return %s to its last good version?", r.place.Name)
+		return i18n.Textf("Return %s to its last good version?", r.destination.Name)
 	}
 
-	return i18n.Textf("Do this in %s? %s", r.place.Name, i18n.Plural(p.Doable, "%d step", "%d steps"))
+	return i18n.Textf("Do this in %s? %s", r.destination.Name, i18n.Plural(p.Doable, "%d step", "%d steps"))
 }
 
 func (r *Review) lines(serving []i18n.Text) []planline.Line {
 	var notes []i18n.Text
-	if r.request.replaces != "" {
-		notes = append(notes, r.request.replaces, "")
+	if r.request.outdatedNote != "" {
+		notes = append(notes, r.request.outdatedNote, "")
 	}
 
 	if saved := r.request.Saved; len(saved) > 0 {

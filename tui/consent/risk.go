@@ -74,16 +74,16 @@ func Effects(v *live.View, step scenario.Step) []i18n.Text {
 	stops := func(s manager.Status) bool { return started(s) && !s.Machine }
 	switch op := do.Op.(type) {
 	case manager.DeployAndStart:
-		return indented(pathsBelow(v, op.Path, func(s manager.Status) bool { return !started(s) }))
+		return indentNames(pathsBelow(v, op.Path, func(s manager.Status) bool { return !started(s) }))
 	case manager.StopAll:
-		return indented(pathsBelow(v, op.Path, stops))
+		return indentNames(pathsBelow(v, op.Path, stops))
 	case manager.Request:
 		if op.State == lifecycle.DeployedStopped {
-			return indented(slices.DeleteFunc(pathsBelow(v, op.Path, stops),
+			return indentNames(slices.DeleteFunc(pathsBelow(v, op.Path, stops),
 				func(p string) bool { return p == op.Path }))
 		}
 	case manager.RunCommand:
-		return indented(instructions(v, op.Command))
+		return indentNames(commandInstructions(v, op.Command))
 	}
 
 	return nil
@@ -112,8 +112,8 @@ func pathsBelow(v *live.View, top string, match func(manager.Status) bool) (path
 	return paths
 }
 
-// instructions returns the lines of a deployed command, without comments.
-func instructions(v *live.View, command string) (lines []string) {
+// commandInstructions returns the lines of a deployed command, without comments.
+func commandInstructions(v *live.View, command string) (lines []string) {
 	for _, s := range v.Automation.Scripts {
 		if path.Base(s.Name) != command+".commands" {
 			continue
@@ -169,12 +169,12 @@ func Losses(v *live.View, path string) []i18n.Text {
 	}
 
 	removed := i18n.Plural(len(machines), "%d machine will be removed", "%d machines will be removed")
-	ends := indented(machines)
+	ends := indentNames(machines)
 	text := i18n.Textf("%s, with %s:",
 		removed, i18n.Plural(len(others), "%d instance", "%d instances"))
 	switch {
 	case len(machines) == 0:
-		ends = indented(others)
+		ends = indentNames(others)
 		text = i18n.Plural(len(others), "%d instance ends:", "%d instances end:")
 	case len(others) == 0:
 		text = i18n.Plural(len(machines), "%d machine will be removed:", "%d machines will be removed:")
@@ -192,7 +192,7 @@ func Losses(v *live.View, path string) []i18n.Text {
 	return append([]i18n.Text{text}, ends...)
 }
 
-func indented(names []string) (lines []i18n.Text) {
+func indentNames(names []string) (lines []i18n.Text) {
 	for _, name := range names {
 		lines = append(lines, i18n.Raw("  "+name))
 	}

@@ -61,7 +61,7 @@ func (a Application) Find(ctx context.Context) (out live.Preflight, err error) {
 
 	environments := make([]live.Destination, len(a.Environments))
 	for i, e := range a.Environments { // hosts may take long to answer
-		work.Go(func() { environments[i] = a.inEnvironment(ctx, e) })
+		work.Go(func() { environments[i] = a.checkEnvironment(ctx, e) })
 	}
 
 	c, err := a.Connect(ctx, "")
@@ -86,7 +86,7 @@ func (a Application) Find(ctx context.Context) (out live.Preflight, err error) {
 		out.Targets = found.Targets
 	}
 
-	if there, unknown := describe(a.status(ctx, "")); there != "" || unknown != "" {
+	if there, unknown := describeDeployment(a.fetchStatus(ctx, "")); there != "" || unknown != "" {
 		out.Destinations = withDeployedLab(out.Destinations, a.Deployed, there, unknown)
 	}
 
@@ -115,10 +115,10 @@ func addPlan(ctx context.Context, c *client.Client, to *live.Destination, machin
 // withDeployedLab returns the lab destinations of an application that already has a lab. The existing lab is always
 // listed, and gets its plan when it is opened. The other labs cannot be used. deployed is the zero value if the kind of
 // the existing lab is not known.
-func withDeployedLab(places []live.Destination, deployed Lab, there, unknown i18n.Text) []live.Destination {
+func withDeployedLab(labs []live.Destination, deployed Lab, description, unknownReason i18n.Text) []live.Destination {
 	isDeployed := func(d live.Destination) bool { return deployed.Name == "" || d.Lab == deployed.Name }
-	if !slices.ContainsFunc(places, isDeployed) {
-		places = append(places, live.Destination{Lab: deployed.Name, Title: deployed.Title})
+	if !slices.ContainsFunc(labs, isDeployed) {
+		labs = append(labs, live.Destination{Lab: deployed.Name, Title: deployed.Title})
 	}
 
 	taken := api.Requirement{
@@ -127,31 +127,31 @@ func withDeployedLab(places []live.Destination, deployed Lab, there, unknown i18
 		Fix:     "destroy that one first",
 	}
 
-	for i := range places {
-		place := &places[i]
+	for i := range labs {
+		place := &labs[i]
 		place.Steps = nil
 		place.Remarks = 0
 		place.Unplanned = false
 
 		if isDeployed(*place) {
-			place.Deployed = there
-			place.Unknown = unknown
+			place.Deployed = description
+			place.Unknown = unknownReason
 		} else {
 			place.Needs = append(slices.DeleteFunc(place.Needs, api.Requirement.Fine), taken)
 		}
 	}
 
-	return places
+	return labs
 }
 
 // checkEnvironment checks the hosts of an environment, and returns it as a destination with its plan.
-func (a Application) inEnvironment(ctx context.Context, e Environment) live.Destination {
+func (a Application) checkEnvironment(ctx context.Context, e Environment) live.Destination {
 	place := live.Destination{Lab: e.Name, Environment: e.Name, Title: i18n.Raw(e.Name)}
 	var manager sync.WaitGroup
 	manager.Go(func() {
-		st, err := a.status(ctx, e.Name)
+		st, err := a.fetchStatus(ctx, e.Name)
 		place.Rollout = st.Rollout
-		place.Deployed, place.Unknown = describe(st, err)
+		place.Deployed, place.Unknown = describeDeployment(st, err)
 	})
 
 	var found api.Preflight
@@ -203,7 +203,7 @@ func (a Application) inEnvironment(ctx context.Context, e Environment) live.Dest
 }
 
 // fetchStatus returns the status of a deployment, waiting at most api.AnswerTimeout.
-func (a Application) status(ctx context.Context, environment string) (api.Status, error) {
+func (a Application) fetchStatus(ctx context.Context, environment string) (api.Status, error) {
 	ctx, cancel := context.WithTimeout(ctx, api.AnswerTimeout)
 	defer cancel()
 
@@ -217,7 +217,7 @@ func (a Application) status(ctx context.Context, environment string) (api.Status
 
 // describeDeployment returns a description of an existing deployment, or "" if there is none. If that cannot be
 // determined, the second result gives the reason.
-func describe(st api.Status, err error) (there, unknown i18n.Text) {
+func describeDeployment(st api.Status, err error) (description, unknownReason i18n.Text) {
 	started, all := st.Started()
 	switch {
 	case errors.Is(err, api.ErrNoDeployment):

@@ -26,7 +26,7 @@ func TestSilentManagerIsNotAnEmptyEnvironment(t *testing.T) {
 		{api.Status{}, errors.New("exit status 255"), "", "exit status 255"},
 	} {
 		a := Application{Status: func(context.Context, string) (api.Status, error) { return tt.status, tt.err }}
-		there, unknown := describe(a.status(t.Context(), ""))
+		there, unknown := describeDeployment(a.fetchStatus(t.Context(), ""))
 		like := func(got, want string) bool { return strings.Contains(got, want) && (got == "") == (want == "") }
 		if !like(there.String(), tt.there) || !like(unknown.String(), tt.unknown) {
 			t.Errorf("%+v: there %q, unknown %q", tt, there, unknown)

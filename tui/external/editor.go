@@ -24,7 +24,7 @@ func Editor(getenv func(string) string, file string, line int) (cmd *exec.Cmd, n
 		name, _, _ = strings.Cut(chosen[1:], chosen[:1])
 	}
 
-	args := arguments(strings.TrimSuffix(filepath.Base(name), ".exe"), file, line)
+	args := editorArgs(strings.TrimSuffix(filepath.Base(name), ".exe"), file, line)
 
 	if strings.ContainsAny(chosen, `"'\$~`) {
 		return exec.Command("sh", append([]string{"-c", chosen + ` "$@"`, name}, args...)...), name
@@ -35,7 +35,7 @@ func Editor(getenv func(string) string, file string, line int) (cmd *exec.Cmd, n
 
 // editorArgs returns the arguments with which an editor opens a file at a line. +LINE is the convention of vi, Emacs
 // and nano.
-func arguments(program, file string, line int) []string {
+func editorArgs(program, file string, line int) []string {
 	if line == 0 {
 		return []string{file}
 	}

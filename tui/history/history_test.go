@@ -149,8 +149,8 @@ func TestCheckpointsChangeNothing(t *testing.T) {
 	v := large(20_000)
 	tape := &Recording{}
 	tape.Take(v)
-	if len(tape.kept) < 10 {
-		t.Fatalf("%d checkpoints", len(tape.kept))
+	if len(tape.checkpoints) < 10 {
+		t.Fatalf("%d checkpoints", len(tape.checkpoints))
 	}
 
 	for entry := 0; entry < v.Len; entry += 613 {
@@ -159,8 +159,8 @@ func TestCheckpointsChangeNothing(t *testing.T) {
 		from := &Recording{}
 		from.Take(&short)
 
-		got := tape.marks(entry)
-		want := from.now
+		got := tape.marksAt(entry)
+		want := from.currentMarks
 		if !slices.Equal(got, want) {
 			t.Fatalf("entry %d differs", entry)
 		}

@@ -13,7 +13,7 @@ import (
 // Record reconstructs the final view of a run from its trace. name is the name of the trace file. The application
 // defines the instances, and instances without trace entries count as not deployed.
 func Record(name string, t *trace.Trace, app *model.Application) *live.View {
-	v := &live.View{Place: "REC", Record: name, App: app, Trace: t, Len: t.Len(), Now: last(t)}
+	v := &live.View{Place: "REC", Record: name, App: app, Trace: t, Len: t.Len(), Now: lastEntryTime(t)}
 	for path, i := range model.Walk(app.Instances) {
 		s := manager.Status{Path: path, Component: i.Component}
 		if c := app.Graph.Component(i.Component); c != nil {
@@ -25,7 +25,7 @@ func Record(name string, t *trace.Trace, app *model.Application) *live.View {
 	return v
 }
 
-func last(t *trace.Trace) time.Duration {
+func lastEntryTime(t *trace.Trace) time.Duration {
 	if t.Len() == 0 {
 		return 0
 	}
@@ -64,20 +64,20 @@ func Strangers(t *trace.Trace, app *model.Application) []string {
 
 // Whole returns the complete trace, for saving to a file. It begins with the initial states, which the trace of a run
 // may omit.
-func (t *Recording) Whole() *trace.Trace {
+func (r *Recording) Whole() *trace.Trace {
 	whole := &trace.Trace{}
-	for _, l := range t.lives {
-		if l.born < 0 && l.before != lifecycle.NotDeployed {
-			state := l.before.String()
+	for _, l := range r.lifetimes {
+		if l.createdAt < 0 && l.initialState != lifecycle.NotDeployed {
+			state := l.initialState.String()
 			whole.Add(trace.Entry{Kind: trace.State, Path: l.path, From: state, To: state, Words: "as it was before"})
 		}
 	}
 
 	if whole.Len() == 0 {
-		return t.trace.Copy()
+		return r.trace.Copy()
 	}
 
-	for e := range t.trace.Since(0) {
+	for e := range r.trace.Since(0) {
 		whole.Add(e)
 	}
 

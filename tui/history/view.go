@@ -14,71 +14,71 @@ import (
 )
 
 // Len returns the number of entries.
-func (t *Recording) Len() int { return t.read }
+func (r *Recording) Len() int { return r.processed }
 
 // At returns the view of the run after an entry, as the panes would have shown it. Imports are derived from the exports
 // of started instances, because the trace does not contain messages. An entry outside of the recording is replaced by
 // the nearest entry. At returns nil if the recording is empty.
-func (t *Recording) At(entry int) *live.View {
-	if t.read == 0 {
+func (r *Recording) At(entry int) *live.View {
+	if r.processed == 0 {
 		return nil
 	}
 
-	entry = max(0, min(entry, t.read-1))
-	g := t.given(entry)
-	v := *t.last
-	v.Now = t.trace.At(entry).At
+	entry = max(0, min(entry, r.processed-1))
+	a := r.appVersionAt(entry)
+	v := *r.latestView
+	v.Now = r.trace.At(entry).At
 	v.Pace = ""
 	v.Behind = false
 	v.Faults = nil
-	v.App = g.app
+	v.App = a.app
 	v.Time = time.Time{}
 	v.Rollout = manager.RolloutStatus{}
-	v.Past = &live.Past{Entry: entry, Of: t.last.Now}
-	v.Statuses, v.Reasons = t.statuses(entry)
-	hold(g, v.Statuses)
+	v.Past = &live.Past{Entry: entry, Of: r.latestView.Now}
+	v.Statuses, v.Reasons = r.statusesAt(entry)
+	fillImports(a, v.Statuses)
 
 	return &v
 }
 
-// given returns the application that was current at an entry.
-func (t *Recording) given(entry int) *given {
-	for i := len(t.apps) - 1; i > 0; i-- {
-		if t.apps[i].from <= entry {
-			return &t.apps[i]
+// appVersionAt returns the application that was current at an entry.
+func (r *Recording) appVersionAt(entry int) *appVersion {
+	for i := len(r.appVersions) - 1; i > 0; i-- {
+		if r.appVersions[i].from <= entry {
+			return &r.appVersions[i]
 		}
 	}
 
-	if len(t.apps) == 0 { // a trace without a model
-		return &given{app: &model.Application{Graph: model.NewGraph(nil, nil)}}
+	if len(r.appVersions) == 0 { // a trace without a model
+		return &appVersion{app: &model.Application{Graph: model.NewGraph(nil, nil)}}
 	}
 
-	return &t.apps[0]
+	return &r.appVersions[0]
 }
 
 // statusesAt returns the instances that existed after an entry, and the reason for each state by path. Parents come
 // first, and siblings are in the order of their creation.
-func (t *Recording) statuses(entry int) ([]manager.Status, map[string]i18n.Text) {
-	marks := t.marks(entry)
-	below := make([][]int32, len(t.lives)+1) // the children of each lifetime; the last element holds the roots
-	for l := range t.lives {
-		if t.lives[l].born <= int32(entry) && !t.gone(marks[l]) {
-			parent := t.lives[l].parent
+func (r *Recording) statusesAt(entry int) ([]manager.Status, map[string]i18n.Text) {
+	marks := r.marksAt(entry)
+	below := make([][]int32, len(r.lifetimes)+1) // the children of each lifetime; the last element holds the roots
+	for l := range r.lifetimes {
+		if r.lifetimes[l].createdAt <= int32(entry) && !r.isRemoved(marks[l]) {
+			parent := r.lifetimes[l].parent
 			if parent < 0 {
-				parent = int32(len(t.lives))
+				parent = int32(len(r.lifetimes))
 			}
 			below[parent] = append(below[parent], int32(l))
 		}
 	}
 
-	list := make([]manager.Status, 0, len(t.byPath))
-	reasons := make(map[string]i18n.Text, len(t.byPath))
-	addresses := t.addresses()
+	list := make([]manager.Status, 0, len(r.byPath))
+	reasons := make(map[string]i18n.Text, len(r.byPath))
+	addresses := r.currentAddresses()
 	var add func(l int32)
 	add = func(l int32) {
-		s := t.status(&t.lives[l], marks[l], addresses)
-		if m := marks[l].moved; m >= 0 {
-			reasons[s.Path] = t.trace.At(int(m)).Words
+		s := r.statusOf(&r.lifetimes[l], marks[l], addresses)
+		if m := marks[l].stateEntry; m >= 0 {
+			reasons[s.Path] = r.trace.At(int(m)).Words
 		}
 
 		list = append(list, s)
@@ -88,20 +88,22 @@ func (t *Recording) statuses(entry int) ([]manager.Status, map[string]i18n.Text)
 		}
 	}
 
-	for _, root := range below[len(t.lives)] {
+	for _, root := range below[len(r.lifetimes)] {
 		add(root)
 	}
 
 	return list, reasons
 }
 
-func (t *Recording) gone(m mark) bool { return m.moved >= 0 && t.trace.At(int(m.moved)).To == "" }
+func (r *Recording) isRemoved(m mark) bool {
+	return m.stateEntry >= 0 && r.trace.At(int(m.stateEntry)).To == ""
+}
 
 // currentAddresses returns the current address of each machine. It serves for machines whose address is not in the
 // trace.
-func (t *Recording) addresses() map[string]string {
+func (r *Recording) currentAddresses() map[string]string {
 	now := map[string]string{}
-	for _, s := range t.last.Statuses {
+	for _, s := range r.latestView.Statuses {
 		if s.Address != "" {
 			now[s.Path] = s.Address
 		}
@@ -109,28 +111,28 @@ func (t *Recording) addresses() map[string]string {
 	return now
 }
 
-func (t *Recording) status(l *life, m mark, addresses map[string]string) manager.Status {
-	s := manager.Status{Path: l.path, Component: l.component, Machine: l.machine, State: l.before}
-	if m.moved >= 0 {
-		s.State, _ = lifecycle.ParseState(t.trace.At(int(m.moved)).To)
+func (r *Recording) statusOf(l *lifetime, m mark, addresses map[string]string) manager.Status {
+	s := manager.Status{Path: l.path, Component: l.component, Machine: l.isMachine, State: l.initialState}
+	if m.stateEntry >= 0 {
+		s.State, _ = lifecycle.ParseState(r.trace.At(int(m.stateEntry)).To)
 	}
 
-	if m.failed >= 0 {
-		s.Failure = failure(t.trace.At(int(m.failed)))
+	if m.failureEntry >= 0 {
+		s.Failure = failureOf(r.trace.At(int(m.failureEntry)))
 	}
 
-	if l.machine && s.State != lifecycle.NotDeployed {
+	if l.isMachine && s.State != lifecycle.NotDeployed {
 		s.Address = addresses[l.path]
-		if m.made >= 0 {
-			s.Address = address(t.trace.At(int(m.made)))
+		if m.machineEntry >= 0 {
+			s.Address = machineAddress(r.trace.At(int(m.machineEntry)))
 		}
 	}
 
 	return s
 }
 
-// failure returns the failure that an entry describes.
-func failure(e trace.Entry) *lifecycle.Failure {
+// failureOf returns the failure that an entry describes.
+func failureOf(e trace.Entry) *lifecycle.Failure {
 	if e.Failed == "" {
 		return olderFailure(e)
 	}
@@ -138,16 +140,16 @@ func failure(e trace.Entry) *lifecycle.Failure {
 }
 
 // exportsByPrefix holds the exports of started instances by prefix, in the order of the instances' paths.
-type published map[string][]manager.Import
+type exportsByPrefix map[string][]manager.Import
 
 // fillImports sets the imports and the consumers of the statuses in place. The imports of each deployed instance are
 // derived from the exports of started instances.
-func hold(g *given, statuses []manager.Status) {
-	all := publish(g, statuses)
+func fillImports(a *appVersion, statuses []manager.Status) {
+	all := collectExports(a, statuses)
 	consumers := map[string][]string{}
 	for i := range statuses {
-		if declared := g.instance(statuses[i].Path); declared != nil {
-			statuses[i].For = model.Consumers(g.app.Graph, declared)
+		if declared := a.instance(statuses[i].Path); declared != nil {
+			statuses[i].For = model.Consumers(a.app.Graph, declared)
 			if statuses[i].For != nil {
 				consumers[statuses[i].Path] = statuses[i].For
 			}
@@ -167,8 +169,8 @@ func hold(g *given, statuses []manager.Status) {
 
 		held, known := needs[s.Component]
 		if !known {
-			forOthers := func(i manager.Import) bool { return !g.app.Graph.Admits(consumers[i.Path], s.Component) }
-			held = slices.DeleteFunc(wanted(g.app.Graph, s.Component, all), forOthers)
+			forOthers := func(i manager.Import) bool { return !a.app.Graph.Admits(consumers[i.Path], s.Component) }
+			held = slices.DeleteFunc(importsOf(a.app.Graph, s.Component, all), forOthers)
 			needs[s.Component] = held
 		}
 
@@ -184,9 +186,9 @@ func hold(g *given, statuses []manager.Status) {
 	}
 }
 
-// publish returns the exports of started instances on started machines.
-func publish(g *given, statuses []manager.Status) published {
-	all := published{}
+// collectExports returns the exports of started instances on started machines.
+func collectExports(a *appVersion, statuses []manager.Status) exportsByPrefix {
+	all := exportsByPrefix{}
 	var machines []*manager.Status // the machines around the current instance, the outermost first
 	for i := range statuses {
 		s := &statuses[i]
@@ -198,7 +200,7 @@ func publish(g *given, statuses []manager.Status) published {
 			machines = append(machines, s)
 		}
 
-		declared := g.declared(s)
+		declared := a.declared(s)
 		if s.State != lifecycle.DeployedStarted || declared == nil || len(machines) == 0 {
 			continue
 		}
@@ -208,7 +210,7 @@ func publish(g *given, statuses []manager.Status) published {
 			continue
 		}
 
-		for _, v := range model.ResolvedExports(g.app.Graph, s.Path, declared, on.Address, g.instance) {
+		for _, v := range model.ResolvedExports(a.app.Graph, s.Path, declared, on.Address, a.instance) {
 			prefix, _ := model.SplitName(v.Name)
 			if prefix == "" {
 				continue
@@ -216,7 +218,7 @@ func publish(g *given, statuses []manager.Status) published {
 
 			list := all[prefix]
 			if n := len(list); n == 0 || list[n-1].Path != s.Path {
-				list = append(list, manager.Import{Prefix: prefix, App: g.app.Descriptor.Name, Path: s.Path})
+				list = append(list, manager.Import{Prefix: prefix, App: a.app.Descriptor.Name, Path: s.Path})
 			}
 
 			last := &list[len(list)-1]
@@ -230,21 +232,21 @@ func publish(g *given, statuses []manager.Status) published {
 
 // declared returns the instance as the application declares it. For an undeclared instance, it returns an instance that
 // has only a component. It returns nil if the component is unknown.
-func (g *given) declared(s *manager.Status) *model.Instance {
-	i := g.instance(s.Path)
+func (a *appVersion) declared(s *manager.Status) *model.Instance {
+	i := a.instance(s.Path)
 	if i == nil {
 		i = &model.Instance{Component: s.Component}
 	}
 
-	if g.app.Graph.Component(i.Component) == nil {
+	if a.app.Graph.Component(i.Component) == nil {
 		return nil
 	}
 
 	return i
 }
 
-// wanted returns the published variables that a component imports, sorted by prefix.
-func wanted(graph *model.Graph, component string, all published) []manager.Import {
+// importsOf returns the published variables that a component imports, sorted by prefix.
+func importsOf(graph *model.Graph, component string, all exportsByPrefix) []manager.Import {
 	c := graph.Component(component)
 	if c == nil {
 		return nil
@@ -285,15 +287,15 @@ func wanted(graph *model.Graph, component string, all published) []manager.Impor
 
 // Longer extends a view of the past to the current length of the trace and the log, which keep growing while the user
 // looks at the past. It does not modify v.
-func (t *Recording) Longer(v *live.View) *live.View {
-	if v.Len == t.last.Len && v.Printed == t.last.Printed {
+func (r *Recording) Longer(v *live.View) *live.View {
+	if v.Len == r.latestView.Len && v.Printed == r.latestView.Printed {
 		return v
 	}
 
 	longer := *v
-	longer.Len = t.last.Len
-	longer.Printed = t.last.Printed
-	longer.Past = &live.Past{Entry: v.Past.Entry, Of: t.last.Now}
+	longer.Len = r.latestView.Len
+	longer.Printed = r.latestView.Printed
+	longer.Past = &live.Past{Entry: v.Past.Entry, Of: r.latestView.Now}
 
 	return &longer
 }

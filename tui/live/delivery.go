@@ -36,14 +36,14 @@ func Deliveries(before, after []manager.Status) []Delivery {
 
 		for _, now := range has {
 			if !slices.ContainsFunc(had, func(was manager.Import) bool {
-				return same(was, now) && slices.EqualFunc(was.Vars, now.Vars, sameValue)
+				return sameSource(was, now) && slices.EqualFunc(was.Vars, now.Vars, sameValue)
 			}) {
 				out = append(out, Delivery{From: now.Path, To: to, Prefix: now.Prefix})
 			}
 		}
 
 		for _, was := range had {
-			if !slices.ContainsFunc(has, func(now manager.Import) bool { return same(was, now) }) {
+			if !slices.ContainsFunc(has, func(now manager.Import) bool { return sameSource(was, now) }) {
 				out = append(out, Delivery{From: was.Path, To: to, Prefix: was.Prefix, Gone: true})
 			}
 		}
@@ -53,7 +53,7 @@ func Deliveries(before, after []manager.Status) []Delivery {
 }
 
 // sameSource reports whether two imports have the same prefix and come from the same instance.
-func same(a, b manager.Import) bool {
+func sameSource(a, b manager.Import) bool {
 	return a.Prefix == b.Prefix && a.App == b.App && a.Path == b.Path
 }
 

@@ -13,21 +13,21 @@ const AgentSource = "agent"
 // instanceErrors tracks the errors in the output of one instance. An error is identified by the number of its first
 // line.
 type instanceErrors struct {
-	scanner traceback.Scanner
-	last    int // the result of LastFrame; -1 for none
-	unread  []int
+	scanner   traceback.Scanner
+	lastFrame int // the result of LastFrame; -1 for none
+	unread    []int
 }
 
 // trackErrors returns the role that the next line has in an error. It also records a new error as unread, and remembers
 // the line if it is a stack frame.
-func (l *Log) scan(line Line) traceback.Role {
+func (l *Log) trackErrors(line Line) traceback.Role {
 	if line.Source == AgentSource {
 		return traceback.None
 	}
 
 	e := l.errors[line.Path]
 	if e == nil {
-		e = (&instanceErrors{last: -1})
+		e = (&instanceErrors{lastFrame: -1})
 		if l.errors == nil {
 			l.errors = map[string]*instanceErrors{}
 		}
@@ -41,7 +41,7 @@ func (l *Log) scan(line Line) traceback.Role {
 
 	if role != traceback.None {
 		if _, named := traceback.Find(line.Text); named {
-			e.last = l.End()
+			e.lastFrame = l.End()
 		}
 	}
 
@@ -89,7 +89,7 @@ func (l *Log) LastFrame(path string) (n int, found bool) {
 	if l == nil || l.errors[path] == nil {
 		return 0, false
 	}
-	return l.errors[path].last, l.errors[path].last >= l.first
+	return l.errors[path].lastFrame, l.errors[path].lastFrame >= l.first
 }
 
 // ErrorAt yields the lines of the error that a line is part of, with their numbers.

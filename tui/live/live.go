@@ -245,10 +245,10 @@ type Past struct {
 }
 
 // Older reports whether v shows an earlier moment of the run than the view than.
-func (v *View) Older(than *View) bool { return v.moment() < than.moment() }
+func (v *View) Older(than *View) bool { return v.tracePosition() < than.tracePosition() }
 
 // tracePosition returns the position in the trace of the moment that the view shows.
-func (v *View) moment() int {
+func (v *View) tracePosition() int {
 	if v.Past != nil {
 		return v.Past.Entry
 	}

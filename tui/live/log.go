@@ -33,7 +33,7 @@ const (
 // Log keeps the latest lines of output of a run. The zero value is empty. It is not safe for concurrent use. Lines are
 // numbered from 0, and the lines before First have been deleted.
 type Log struct {
-	ring   []Line
+	lines  []Line
 	first  int
 	bytes  int
 	errors map[string]*instanceErrors // by path
@@ -50,34 +50,34 @@ func (l *Log) Add(line Line) {
 
 	line.Text = strings.Clone(line.Text) // it may be a slice of a much larger string
 	for l.Len() == Max || (l.Len() > 0 && l.bytes+len(line.Text) > maxBytes) {
-		l.drop()
+		l.dropOldest()
 	}
 
-	line.Role = l.scan(line)
+	line.Role = l.trackErrors(line)
 	l.bytes += len(line.Text)
-	l.ring = append(l.ring, line)
+	l.lines = append(l.lines, line)
 }
 
-// drop deletes the oldest line. The memory is released when half of the array is unused.
-func (l *Log) drop() {
-	if e := l.errors[l.ring[0].Path]; e != nil && len(e.unread) > 0 && e.unread[0] == l.first {
+// dropOldest deletes the oldest line. The memory is released when half of the array is unused.
+func (l *Log) dropOldest() {
+	if e := l.errors[l.lines[0].Path]; e != nil && len(e.unread) > 0 && e.unread[0] == l.first {
 		e.unread = e.unread[1:]
 	}
 
-	l.bytes -= len(l.ring[0].Text)
-	l.ring[0] = Line{}
-	l.ring = l.ring[1:] // append copies the rest to a new array when this one is full
+	l.bytes -= len(l.lines[0].Text)
+	l.lines[0] = Line{}
+	l.lines = l.lines[1:] // append copies the rest to a new array when this one is full
 	l.first++
 }
 
 // Len returns the number of kept lines.
-func (l *Log) Len() int { return len(l.ring) }
+func (l *Log) Len() int { return len(l.lines) }
 
 // First returns the number of the oldest kept line.
 func (l *Log) First() int { return l.first }
 
 // End returns the number of the next line.
-func (l *Log) End() int { return l.first + len(l.ring) }
+func (l *Log) End() int { return l.first + len(l.lines) }
 
 // At returns line number n, which must be at least First and less than End.
-func (l *Log) At(n int) Line { return l.ring[n-l.first] }
+func (l *Log) At(n int) Line { return l.lines[n-l.first] }

@@ -78,7 +78,8 @@ func (v *View) Served(path string) []string {
 		_, name := model.SplitName(e.Name)
 		if port, err := strconv.Atoi(e.Value.Text); err == nil &&
 			strings.Contains(strings.ToLower(name), "port") && at.Address != "" {
-			if address := v.reach(machine, at.Address, port); !slices.Contains(out, address) { // facets repeat a port
+			// facets repeat a port
+			if address := v.reachableAddress(machine, at.Address, port); !slices.Contains(out, address) {
 				out = append(out, address)
 			}
 		}
@@ -89,7 +90,7 @@ func (v *View) Served(path string) []string {
 
 // reachableAddress returns the address at which a port of a machine can be reached. That is the published address if
 // there is one, and otherwise the address of the machine.
-func (v *View) reach(machine, address string, port int) string {
+func (v *View) reachableAddress(machine, address string, port int) string {
 	for _, p := range v.Machines[machine].Ports {
 		if p.Inner == port {
 			return p.Outer

@@ -12,7 +12,7 @@ import (
 var columnsPattern = regexp.MustCompile(`^( *\S.*?  +)??( *\S+(?: \S+)*  +)(\S+(?: \S+)*)$`)
 
 // minLastColumnWidth is the minimum width in which the last column is wrapped beside the other columns.
-const narrowestColumn = 20
+const minLastColumnWidth = 20
 
 // wrapColumns wraps a line to a width. If the line has columns, they keep their positions, and the last column
 // continues below itself. If there is no room for that, the last column moves below the previous column.
@@ -24,8 +24,8 @@ func wrapColumns(line string, w int) []string {
 
 	head := m[1] + m[2]
 	text := m[3]
-	if x := cell.Width(head); w-x >= narrowestColumn {
-		lines := indented(text, x, w)
+	if x := cell.Width(head); w-x >= minLastColumnWidth {
+		lines := wrapIndented(text, x, w)
 		lines[0] = head + lines[0][x:]
 		return lines
 	}
@@ -35,11 +35,11 @@ func wrapColumns(line string, w int) []string {
 		lines = wrapColumns(lines[0], w)
 	}
 
-	return append(lines, indented(text, min(cell.Width(m[1])+2, w/3), w)...)
+	return append(lines, wrapIndented(text, min(cell.Width(m[1])+2, w/3), w)...)
 }
 
-// indented wraps a text between the columns x and w.
-func indented(text string, x, w int) []string {
+// wrapIndented wraps a text between the columns x and w.
+func wrapIndented(text string, x, w int) []string {
 	lines := cell.Wrap(text, w-x)
 	for i := range lines {
 		lines[i] = strings.Repeat(" ", x) + lines[i]

@@ -37,7 +37,7 @@ func TestPlanKeepsItsColumns(t *testing.T) {
 		},
 	} {
 		d := NewChoice(pane.Choose{Title: "Plan", Lines: planLines})
-		d.speak(tt.theme)
+		d.setLanguage(tt.theme)
 
 		shown := screen(d, 80, 24)
 		columns := map[int]bool{}

@@ -17,23 +17,23 @@ import (
 
 // Dialog asks the user to choose an option.
 type Dialog struct {
-	speaker
-	title   i18n.Text
-	texts   []i18n.Text
-	again   string   // a key equivalent to Enter
-	whole   []string // the translated texts
-	lines   []string // the wrapped lines
-	width   int      // width of the screen for which they were wrapped
-	options []pane.Action
-	list    widget.List
-	top     int // the first visible line
-	room    int // number of visible lines in the last frame
+	translator
+	title        i18n.Text
+	texts        []i18n.Text
+	confirmKey   string   // a key equivalent to Enter
+	translated   []string // the translated texts
+	lines        []string // the wrapped lines
+	width        int      // width of the screen for which they were wrapped
+	options      []pane.Action
+	list         widget.List
+	top          int // the first visible line
+	visibleLines int // number of visible lines in the last frame
 }
 
 // NewChoice returns a dialog with options; Esc cancels.
 func NewChoice(c pane.Choose) *Dialog {
-	d := &Dialog{title: c.Title, again: c.Again, texts: c.Lines, options: c.Options}
-	d.speak(nil)
+	d := &Dialog{title: c.Title, confirmKey: c.Again, texts: c.Lines, options: c.Options}
+	d.setLanguage(nil)
 	d.list.Resize(len(c.Options))
 	d.list.Select(c.At)
 	return d
@@ -52,7 +52,7 @@ func NewConfirm(c pane.Confirm) Overlay {
 	}
 
 	return NewChoice(pane.Choose{Title: c.Title, Lines: c.Lines, At: at, Options: []pane.Action{
-		{ID: "confirm.no", Key: "n", Title: "No", Do: nothing},
+		{ID: "confirm.no", Key: "n", Title: "No", Do: noIntents},
 		{ID: "confirm.yes", Key: "y", Title: "Yes", Do: c.Then},
 	}})
 }
@@ -61,24 +61,24 @@ func NewConfirm(c pane.Confirm) Overlay {
 func (d *Dialog) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	switch msg := msg.(type) {
 	case tea.KeyPressMsg:
-		return d.key(msg.String())
+		return d.handleKey(msg.String())
 	case tea.MouseClickMsg:
-		if d.list.Click(msg.Y - min(d.above(), d.room+1) - 1) {
-			return d.choose()
+		if d.list.Click(msg.Y - min(d.linesAboveOptions(), d.visibleLines+1) - 1) {
+			return d.chooseSelected()
 		}
 	}
 
 	return nil, false
 }
 
-func (d *Dialog) key(key string) ([]pane.Intent, bool) {
+func (d *Dialog) handleKey(key string) ([]pane.Intent, bool) {
 	switch key {
 	case "esc":
 		return nil, true
-	case "enter", d.again:
-		return d.choose()
+	case "enter", d.confirmKey:
+		return d.chooseSelected()
 	case "pgup", "pgdown":
-		d.page(key == "pgdown")
+		d.scrollPage(key == "pgdown")
 		return nil, false
 	}
 
@@ -110,7 +110,7 @@ func (d *Dialog) optionKey(pressed string) string {
 
 // chooseSelected runs the selected option and closes the dialog. For a disabled option, it reports the reason and keeps
 // the dialog open.
-func (d *Dialog) choose() ([]pane.Intent, bool) {
+func (d *Dialog) chooseSelected() ([]pane.Intent, bool) {
 	if d.list.At >= len(d.options) {
 		return nil, true
 	}
@@ -131,34 +131,34 @@ func (d *Dialog) Actions() []pane.Action {
 			Key:   "enter",
 			Title: "Choose",
 			Do: func() []pane.Intent {
-				intents, _ := d.choose()
+				intents, _ := d.chooseSelected()
 				return intents
 			},
 		},
-		{ID: "dialog.close", Key: "esc", Title: "Cancel", Do: nothing},
+		{ID: "dialog.close", Key: "esc", Title: "Cancel", Do: noIntents},
 	}, d.options...)
 }
 
 // linesAboveOptions returns the number of lines above the options, assuming that the whole text fits.
-func (d *Dialog) above() int {
+func (d *Dialog) linesAboveOptions() int {
 	if len(d.lines) == 0 {
 		return 0
 	}
 	return len(d.lines) + 1
 }
 
-// page scrolls the lines by a page.
-func (d *Dialog) page(down bool) {
-	by := max(d.room-1, 1)
+// scrollPage scrolls the lines by a page.
+func (d *Dialog) scrollPage(down bool) {
+	by := max(d.visibleLines-1, 1)
 	if !down {
 		by = -by
 	}
-	d.top = max(0, min(d.top+by, len(d.lines)-d.room))
+	d.top = max(0, min(d.top+by, len(d.lines)-d.visibleLines))
 }
 
 // Place returns a rectangle near the middle.
 func (d *Dialog) Place(w, h int) cell.Rect {
-	d.fit(w)
+	d.wrapLines(w)
 	widest := cell.Width(d.translateText(d.title)) + 6
 	for _, l := range d.lines {
 		widest = max(widest, cell.Width(l)+4)
@@ -168,18 +168,18 @@ func (d *Dialog) Place(w, h int) cell.Rect {
 		widest = max(widest, cell.Width(strings.TrimSpace(d.translateText(o.Title)+" "+d.translateText(o.Off)))+9)
 	}
 
-	return centred(w, h, max(widest, 36), d.above()+len(d.options)+2)
+	return centredRect(w, h, max(widest, 36), d.linesAboveOptions()+len(d.options)+2)
 }
 
-// fit wraps the lines for the width of the screen.
-func (d *Dialog) fit(w int) {
+// wrapLines wraps the lines for the width of the screen.
+func (d *Dialog) wrapLines(w int) {
 	if w == d.width {
 		return
 	}
 
 	d.width = w
 	d.lines = nil
-	for _, l := range d.whole {
+	for _, l := range d.translated {
 		if maximum := w - 6; cell.Width(l) > maximum {
 			d.lines = append(d.lines, wrapColumns(l, maximum)...)
 		} else {
@@ -213,26 +213,26 @@ func (d *Dialog) Draw(g *cell.Grid, f pane.Frame) {
 // that it used.
 func (d *Dialog) drawLines(in *cell.Grid, t *theme.Theme) int {
 	w, h := in.Size()
-	d.room = min(len(d.lines), max(h-len(d.options)-1, 0))
-	if d.room == 0 {
+	d.visibleLines = min(len(d.lines), max(h-len(d.options)-1, 0))
+	if d.visibleLines == 0 {
 		return 0
 	}
 
-	d.top = min(d.top, len(d.lines)-d.room)
-	for y, l := range d.lines[d.top : d.top+d.room] {
+	d.top = min(d.top, len(d.lines)-d.visibleLines)
+	for y, l := range d.lines[d.top : d.top+d.visibleLines] {
 		in.Put(1, y, cell.Cut(l, w-2, t.Glyphs().Ellipsis), t.Style(theme.Text))
 	}
 
-	if more := len(d.lines) - d.room; more > 0 {
-		in.Put(1, d.room, t.Translate("%d more: PgUp, PgDn", more), t.Style(theme.Muted))
+	if more := len(d.lines) - d.visibleLines; more > 0 {
+		in.Put(1, d.visibleLines, t.Translate("%d more: PgUp, PgDn", more), t.Style(theme.Muted))
 	}
 
-	return d.room + 1
+	return d.visibleLines + 1
 }
 
 // Prompt asks for a line of text.
 type Prompt struct {
-	speaker
+	translator
 	ask   pane.Ask
 	input widget.Input
 }
@@ -256,7 +256,7 @@ func (p *Prompt) Update(msg tea.Msg) ([]pane.Intent, bool) {
 		case "esc":
 			return nil, true
 		case "enter":
-			return p.answer()
+			return p.submit()
 		}
 	}
 
@@ -265,7 +265,7 @@ func (p *Prompt) Update(msg tea.Msg) ([]pane.Intent, bool) {
 }
 
 // submit passes the typed text to the callback and closes the prompt. It ignores an empty text.
-func (p *Prompt) answer() ([]pane.Intent, bool) {
+func (p *Prompt) submit() ([]pane.Intent, bool) {
 	if p.input.Text == "" {
 		return nil, false
 	}
@@ -280,17 +280,17 @@ func (p *Prompt) Actions() []pane.Action {
 			Key:   "enter",
 			Title: "OK",
 			Do: func() []pane.Intent {
-				intents, _ := p.answer()
+				intents, _ := p.submit()
 				return intents
 			},
 		},
-		{ID: "prompt.close", Key: "esc", Title: "Cancel", Do: nothing},
+		{ID: "prompt.close", Key: "esc", Title: "Cancel", Do: noIntents},
 	}
 }
 
 // Place returns a rectangle near the middle.
 func (p *Prompt) Place(w, h int) cell.Rect {
-	return centred(w, h, max(cell.Width(p.translateText(p.ask.Title))+8, 56), 5)
+	return centredRect(w, h, max(cell.Width(p.translateText(p.ask.Title))+8, 56), 5)
 }
 
 // Draw draws the field.

@@ -53,15 +53,15 @@ type FormActions struct {
 // Form has fields whose values depend on each other, and a button below them. Its owner computes the content outside of
 // the event loop.
 type Form struct {
-	speaker
+	translator
 	title, button, waitText i18n.Text
-	do                      FormActions
+	callbacks               FormActions
 
-	content FormContent
-	waiting bool
-	list    widget.List // the fields, then the button
-	edit    *fieldEdit  // nil unless a value is being typed
-	passed  []string    // the IDs of the fields that the user has answered or skipped
+	content       FormContent
+	waiting       bool
+	list          widget.List // the fields, then the button
+	edit          *fieldEdit  // nil unless a value is being typed
+	visitedFields []string    // the IDs of the fields that the user has answered or skipped
 
 	shownRows int // how many rows the last frame had room for
 }
@@ -77,13 +77,13 @@ type fieldEdit struct {
 
 // NewForm returns a form that waits for its content.
 func NewForm(title, button, waitText i18n.Text, do FormActions) *Form {
-	return &Form{title: title, button: button, waitText: waitText, do: do, waiting: true}
+	return &Form{title: title, button: button, waitText: waitText, callbacks: do, waiting: true}
 }
 
 // Show replaces the content. If a field is invalid, Show selects it, and starts editing it if it is empty. Once all
 // fields have become valid, it selects the next advised field or the button.
 func (f *Form) Show(c FormContent) {
-	selected := f.selected().ID
+	selected := f.selectedField().ID
 	ready := len(f.content.Fields) > 0 && !f.content.Failed
 	f.content = c
 	f.waiting = false
@@ -95,13 +95,13 @@ func (f *Form) Show(c FormContent) {
 	case c.Failed:
 		selected = c.Wrong
 	case !ready:
-		selected = f.next()
+		selected = f.nextAdvisedField()
 	}
 
 	f.selectField(selected)
 
 	if c.Empty && f.edit == nil {
-		f.begin()
+		f.startEdit()
 	}
 }
 
@@ -116,9 +116,9 @@ func (f *Form) selectField(id string) {
 }
 
 // nextAdvisedField returns the ID of the first advised field that waits for the user, or "" if there is none.
-func (f *Form) next() string {
+func (f *Form) nextAdvisedField() string {
 	for _, field := range f.content.Fields {
-		if field.Advised && field.Value == "" && !slices.Contains(f.passed, field.ID) {
+		if field.Advised && field.Value == "" && !slices.Contains(f.visitedFields, field.ID) {
 			return field.ID
 		}
 	}
@@ -128,8 +128,8 @@ func (f *Form) next() string {
 // Waiting reports whether the content is outdated until the next Show.
 func (f *Form) Waiting() bool { return f.waiting }
 
-// selected returns the selected field; the zero value for the button.
-func (f *Form) selected() Field {
+// selectedField returns the selected field; the zero value for the button.
+func (f *Form) selectedField() Field {
 	if f.list.At < len(f.content.Fields) {
 		return f.content.Fields[f.list.At]
 	}
@@ -146,22 +146,22 @@ func (f *Form) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	switch msg := msg.(type) {
 	case tea.MouseClickMsg:
 		if _, fields := f.list.Fit(f.shownRows); msg.Y-1 < fields-f.list.Top && f.list.Click(msg.Y-1) {
-			return nil, f.press()
+			return nil, f.activateSelected()
 		}
 	case tea.PasteMsg:
-		f.beginWith(msg)
+		f.startEditWith(msg)
 	case tea.KeyPressMsg:
 		switch key := msg.String(); {
 		case key == "esc":
 			return nil, true
 		case key == "enter":
-			return nil, f.press()
+			return nil, f.activateSelected()
 		case key == "tab", key == "down":
 			f.list.Select((f.list.At + 1) % max(f.list.Len, 1))
 		case key == "shift+tab", key == "up":
 			f.list.Select((f.list.At + f.list.Len - 1) % max(f.list.Len, 1))
 		case msg.Text != "", key == "backspace", key == "delete":
-			f.beginWith(msg)
+			f.startEditWith(msg)
 		default:
 			f.list.Key(key)
 		}
@@ -172,19 +172,19 @@ func (f *Form) Update(msg tea.Msg) ([]pane.Intent, bool) {
 
 // activateSelected handles Enter on the selected row. It starts editing a field, or presses the button. It returns true
 // if it has accepted the form.
-func (f *Form) press() (accepted bool) {
+func (f *Form) activateSelected() (accepted bool) {
 	switch {
-	case f.selected().ID != "":
-		f.begin()
+	case f.selectedField().ID != "":
+		f.startEdit()
 	case f.waiting: // the user has not seen what would be accepted
 	case f.content.Empty:
 		f.selectField(f.content.Wrong)
-		f.begin()
+		f.startEdit()
 	case f.content.Failed:
 		f.waiting = true
-		f.do.Retry()
+		f.callbacks.Retry()
 	default:
-		f.do.Accept()
+		f.callbacks.Accept()
 		return true
 	}
 
@@ -192,8 +192,8 @@ func (f *Form) press() (accepted bool) {
 }
 
 // startEdit starts editing the selected field. It does nothing if the button is selected.
-func (f *Form) begin() {
-	field := f.selected()
+func (f *Form) startEdit() {
+	field := f.selectedField()
 	if field.ID == "" {
 		return
 	}
@@ -212,8 +212,8 @@ func (f *Form) begin() {
 }
 
 // startEditWith starts editing the selected field and passes it msg as the first input.
-func (f *Form) beginWith(msg tea.Msg) {
-	f.begin()
+func (f *Form) startEditWith(msg tea.Msg) {
+	f.startEdit()
 	if f.edit != nil {
 		f.updateEdit(msg)
 	}
@@ -232,10 +232,10 @@ func (f *Form) updateEdit(msg tea.Msg) {
 
 	case "enter", "tab":
 		if key == "tab" && e.Complete != nil {
-			e.complete()
+			e.completeInput()
 			return
 		}
-		f.commit(e.input.Text)
+		f.commitEdit(e.input.Text)
 
 	case "up", "down", "pgup", "pgdown":
 		if len(e.choices) == 0 {
@@ -252,13 +252,13 @@ func (f *Form) updateEdit(msg tea.Msg) {
 	default:
 		e.input.Update(msg)
 		if e.input.Text != before {
-			e.filter(f.theme)
+			e.filterChoices(f.theme)
 		}
 	}
 }
 
 // filterChoices keeps the choices whose value or detail contains the input, and resets the selection.
-func (e *fieldEdit) filter(t *theme.Theme) {
+func (e *fieldEdit) filterChoices(t *theme.Theme) {
 	e.choices = slices.DeleteFunc(slices.Clone(e.Choices), func(c Choice) bool {
 		return !strings.Contains(Bare(c.Value+" "+t.Translate(c.Detail)), Bare(e.input.Text))
 	})
@@ -268,10 +268,10 @@ func (e *fieldEdit) filter(t *theme.Theme) {
 
 // commitEdit finishes editing a field and reports a changed value to the owner. An invalid value is retried even if it
 // has not changed.
-func (f *Form) commit(value string) {
+func (f *Form) commitEdit(value string) {
 	field := f.edit.Field
 	at := f.list.At
-	value = f.edit.completed(value)
+	value = f.edit.expandAbbreviations(value)
 	f.edit = nil
 
 	same := value == field.Value || (field.Secret && value == "")
@@ -283,17 +283,17 @@ func (f *Form) commit(value string) {
 			f.content.Fields[at].Detail = ""
 		}
 		f.waiting = true
-		f.do.Change(field.ID, value)
+		f.callbacks.Change(field.ID, value)
 	case f.content.Failed && !f.content.Empty:
 		f.waiting = true
-		f.do.Retry()
+		f.callbacks.Retry()
 	}
 
 	if field.Advised {
 		for _, above := range f.content.Fields[:min(at+1, len(f.content.Fields))] {
-			f.passed = append(f.passed, above.ID)
+			f.visitedFields = append(f.visitedFields, above.ID)
 		}
-		f.selectField(f.next())
+		f.selectField(f.nextAdvisedField())
 	}
 }
 
@@ -313,18 +313,18 @@ func (f *Form) Actions() []pane.Action {
 	title := f.buttonTitle()
 	if f.edit != nil {
 		title = "OK"
-	} else if f.selected().ID != "" {
+	} else if f.selectedField().ID != "" {
 		title = "Change the value"
 	}
 
 	return []pane.Action{
-		{ID: "form.enter", Key: "enter", Title: title, Do: nothing},
-		{ID: "form.close", Key: "esc", Title: "Cancel", Do: nothing},
+		{ID: "form.enter", Key: "enter", Title: title, Do: noIntents},
+		{ID: "form.close", Key: "esc", Title: "Cancel", Do: noIntents},
 	}
 }
 
 // plainText lists the rows by number, or the choices of the field that is being edited.
-func (f *Form) hear() Heard {
+func (f *Form) plainText() Heard {
 	h := Heard{Lines: append([]i18n.Text{f.title}, f.content.Lines...), Field: true}
 
 	if e := f.edit; e != nil {
@@ -353,7 +353,7 @@ func (f *Form) hear() Heard {
 
 // handleLine sets the value of the field that is being edited, or activates the row with the typed number. An empty
 // line cancels the edit or closes the form.
-func (f *Form) reply(line string) ([]pane.Intent, bool) {
+func (f *Form) handleLine(line string) ([]pane.Intent, bool) {
 	n, _ := strconv.Atoi(line)
 	switch {
 	case line == "" && f.edit == nil:
@@ -361,10 +361,10 @@ func (f *Form) reply(line string) ([]pane.Intent, bool) {
 	case line == "":
 		f.edit = nil
 	case f.edit != nil:
-		f.commit(line)
+		f.commitEdit(line)
 	case n >= 1 && n <= f.list.Len:
 		f.list.Select(n - 1)
-		return nil, f.press()
+		return nil, f.activateSelected()
 	}
 
 	return nil, false

@@ -12,12 +12,12 @@ import (
 
 // expandAbbreviations returns the value for a typed text. If the field only allows its choices, each word that is the
 // prefix of exactly one choice is replaced by that choice.
-func (e *fieldEdit) completed(typed string) string {
+func (e *fieldEdit) expandAbbreviations(typed string) string {
 	if !e.Closed {
 		return typed
 	}
 
-	return listItem.ReplaceAllStringFunc(typed, func(word string) string {
+	return listItemPattern.ReplaceAllStringFunc(typed, func(word string) string {
 		found := slices.DeleteFunc(slices.Clone(e.Choices), func(c Choice) bool {
 			return !strings.HasPrefix(Bare(strings.TrimPrefix(c.Value, "/")), Bare(strings.TrimPrefix(word, "/")))
 		})
@@ -28,10 +28,10 @@ func (e *fieldEdit) completed(typed string) string {
 	})
 }
 
-var listItem = regexp.MustCompile(`[^, ]+`)
+var listItemPattern = regexp.MustCompile(`[^, ]+`)
 
 // completeInput extends the input to the common prefix of its completions, and offers the completions as choices.
-func (e *fieldEdit) complete() {
+func (e *fieldEdit) completeInput() {
 	found := e.Complete(e.input.Text)
 	if len(found) == 0 {
 		return

@@ -14,19 +14,19 @@ import (
 const (
 	formWidth = 96
 	// formTextMinHeight is the minimum number of lines below the rows, for the text or for the choices.
-	formText = 6
+	formTextMinHeight = 6
 )
 
 // Place returns a rectangle in the upper middle, which does not move when the content changes.
 func (f *Form) Place(w, h int) cell.Rect {
 	const frame = 4 // the border, the rule and the line with the keys
-	text := max(formText, len(f.wrapped(min(formWidth, w-2)-4)))
-	r := centred(w, h, formWidth, len(f.content.Fields)+1+text+frame)
+	text := max(formTextMinHeight, len(f.wrappedText(min(formWidth, w-2)-4)))
+	r := centredRect(w, h, formWidth, len(f.content.Fields)+1+text+frame)
 	r.Y = min(1+max(h-24, 0)/4, max(h-1-r.H, 0))
 	return r
 }
 
-func (f *Form) wrapped(w int) (lines []string) {
+func (f *Form) wrappedText(w int) (lines []string) {
 	for _, text := range f.content.Lines {
 		for line := range strings.Lines(f.translateText(text)) {
 			lines = append(lines, cell.Wrap(strings.TrimSuffix(line, "\n"), max(w, 10))...)
@@ -41,7 +41,7 @@ func (f *Form) Draw(g *cell.Grid, frame pane.Frame) {
 	in := widget.Box(g, t, f.title)
 	w, h := in.Size()
 	rows := len(f.content.Fields) + 1
-	f.shownRows = max(min(rows, h-2-formText), min(rows, h/2))
+	f.shownRows = max(min(rows, h-2-formTextMinHeight), min(rows, h/2))
 	f.drawRows(in.Sub(cell.Rect{W: w, H: f.shownRows}), frame)
 	in.Fill(cell.Rect{Y: f.shownRows, W: w, H: 1}, t.Glyphs().H, t.Style(theme.Border))
 
@@ -54,7 +54,7 @@ func (f *Form) Draw(g *cell.Grid, frame pane.Frame) {
 	case e != nil:
 		keys = "Enter: OK, Esc: cancel"
 		f.drawEdit(below, t)
-	case f.selected().ID != "":
+	case f.selectedField().ID != "":
 		keys = "Up, Down: select  Enter: change  Esc: cancel"
 		fallthrough
 	default:
@@ -141,7 +141,7 @@ func (f *Form) drawText(g *cell.Grid, t *theme.Theme) {
 		role = theme.Severe
 	}
 
-	lines := f.wrapped(w - 2)
+	lines := f.wrappedText(w - 2)
 	if len(lines) > h && h > 1 { // keep the end of an error, which tells how to fix it
 		lines = append(append(lines[:h/2:h/2], t.Glyphs().Ellipsis), lines[len(lines)-(h-h/2-1):]...)
 	}

@@ -16,10 +16,10 @@ func TestOAnswersYesOnlyInFrench(t *testing.T) {
 			return nil
 		}}).(*Dialog)
 
-		d.speak(theme.Plain().Speaking(lang))
-		d.key("y")
-		d.key("o")
-		d.reply("o")
+		d.setLanguage(theme.Plain().Speaking(lang))
+		d.handleKey("y")
+		d.handleKey("o")
+		d.handleLine("o")
 		if agreed != want {
 			t.Errorf("language %d: %d answers were yes, want %d", lang, agreed, want)
 		}

@@ -22,36 +22,36 @@ type Heard struct {
 }
 
 // plainOverlay is an overlay that provides its own text for the plain mode, and handles the lines that the user types.
-type audible interface {
-	hear() Heard
-	reply(line string) (intents []pane.Intent, done bool)
+type plainOverlay interface {
+	plainText() Heard
+	handleLine(line string) (intents []pane.Intent, done bool)
 }
 
 // Hear returns the text form of an overlay. If the overlay does not provide one, the text is taken from its drawing.
-func Hear(l Overlay, t *theme.Theme) Heard {
-	if a, ok := l.(audible); ok {
-		return a.hear()
+func Hear(o Overlay, t *theme.Theme) Heard {
+	if a, ok := o.(plainOverlay); ok {
+		return a.plainText()
 	}
 
-	area := l.Place(100, 60)
+	area := o.Place(100, 60)
 	g := cell.New(area.W, area.H)
-	l.Draw(g, pane.Frame{Theme: t})
+	o.Draw(g, pane.Frame{Theme: t})
 
-	return Heard{Lines: i18n.RawAll(Lines(g)), Options: l.Actions()}
+	return Heard{Lines: i18n.RawAll(Lines(g)), Options: o.Actions()}
 }
 
 // Answer sends a typed line to an overlay. done is true if the overlay closes.
-func Answer(l Overlay, line string) (intents []pane.Intent, done bool) {
-	if a, ok := l.(audible); ok {
-		return a.reply(line)
+func Answer(o Overlay, line string) (intents []pane.Intent, done bool) {
+	if a, ok := o.(plainOverlay); ok {
+		return a.handleLine(line)
 	}
 
-	at := Chosen(nil, l.Actions(), line)
+	at := Chosen(nil, o.Actions(), line)
 	if at < 0 {
 		return nil, line == ""
 	}
 
-	a := l.Actions()[at]
+	a := o.Actions()[at]
 	return a.Do(), a.Key == "esc"
 }
 
@@ -93,29 +93,29 @@ func Lines(g *cell.Grid) []string {
 }
 
 // plainText returns the title, the text and the options.
-func (d *Dialog) hear() Heard {
+func (d *Dialog) plainText() Heard {
 	return Heard{Lines: append([]i18n.Text{d.title}, i18n.RawAll(d.lines)...), Options: d.options}
 }
 
 // handleLine runs the option that the line selects. An empty line cancels the dialog.
-func (d *Dialog) reply(line string) ([]pane.Intent, bool) {
+func (d *Dialog) handleLine(line string) ([]pane.Intent, bool) {
 	at := Chosen(d.theme, d.options, d.optionKey(line))
 	if at < 0 {
 		return nil, line == ""
 	}
 
 	d.list.Select(at)
-	return d.choose()
+	return d.chooseSelected()
 }
 
 // plainText returns the question, its hint and the proposed answer.
-func (p *Prompt) hear() Heard {
+func (p *Prompt) plainText() Heard {
 	return Heard{Lines: []i18n.Text{p.ask.Title, p.ask.Hint}, Field: true, Text: p.ask.Text}
 }
 
 // handleLine submits the line as the answer. An empty line submits the proposed answer, or cancels the prompt if there
 // is none.
-func (p *Prompt) reply(line string) ([]pane.Intent, bool) {
+func (p *Prompt) handleLine(line string) ([]pane.Intent, bool) {
 	if line == "" {
 		line = p.ask.Text
 	}
@@ -128,7 +128,7 @@ func (p *Prompt) reply(line string) ([]pane.Intent, bool) {
 }
 
 // plainText returns the title and the non-empty rows.
-func (p *Page) hear() Heard {
+func (p *Page) plainText() Heard {
 	h := Heard{Lines: []i18n.Text{p.title}}
 	for _, l := range p.rows {
 		if text := strings.TrimRight(l.key+"  "+l.text, " "); text != "" {
@@ -139,13 +139,13 @@ func (p *Page) hear() Heard {
 }
 
 // handleLine closes the page, whatever the line is.
-func (p *Page) reply(string) ([]pane.Intent, bool) { return nil, true }
+func (p *Page) handleLine(string) ([]pane.Intent, bool) { return nil, true }
 
 // plainText lists the matching items.
-func (p *Palette) hear() Heard {
+func (p *Palette) plainText() Heard {
 	const limit = 20
 	h := Heard{Lines: []i18n.Text{p.title, p.hint}, Field: true}
-	for _, it := range p.found[:min(len(p.found), limit)] {
+	for _, it := range p.matches[:min(len(p.matches), limit)] {
 		h.Options = append(h.Options, pane.Action{Title: i18n.Join("  ", it.Title, it.Detail), Off: it.Off})
 	}
 
@@ -154,37 +154,39 @@ func (p *Palette) hear() Heard {
 
 // handleLine runs the item with the typed number, or filters the items by the typed text. A single match is run
 // immediately, and an empty line closes the palette.
-func (p *Palette) reply(line string) ([]pane.Intent, bool) {
+func (p *Palette) handleLine(line string) ([]pane.Intent, bool) {
 	if line == "" {
 		return nil, true
 	}
 
-	if n, err := strconv.Atoi(line); err == nil && n >= 1 && n <= len(p.found) {
+	if n, err := strconv.Atoi(line); err == nil && n >= 1 && n <= len(p.matches) {
 		p.list.Select(n - 1)
-		return p.choose()
+		return p.chooseSelected()
 	}
 
 	p.input.Set(line)
-	p.search()
+	p.refreshMatches()
 
-	if len(p.found) == 1 {
-		return p.choose()
+	if len(p.matches) == 1 {
+		return p.chooseSelected()
 	}
 
 	return nil, false
 }
 
 // plainText lists the actions that can follow the leader key.
-func (l *Leader) hear() Heard { return Heard{Lines: []i18n.Text{"then press"}, Options: l.actions} }
+func (l *Leader) plainText() Heard {
+	return Heard{Lines: []i18n.Text{"then press"}, Options: l.actions}
+}
 
 // handleLine runs the action with the typed key, if there is one, and closes the list.
-func (l *Leader) reply(line string) ([]pane.Intent, bool) {
+func (l *Leader) handleLine(line string) ([]pane.Intent, bool) {
 	intents, _ := pane.PressInMenu(l.actions, line)
 	return intents, true
 }
 
 // plainText describes the selected alternative, and lists the other alternatives and the actions as options.
-func (p *Preview) hear() Heard {
+func (p *Preview) plainText() Heard {
 	h := Heard{Lines: []i18n.Text{p.preview.Title, p.preview.Hint}}
 	for i, s := range p.preview.Sights {
 		h.Options = append(h.Options, pane.Action{Title: i18n.Join("  ", s.Title, s.Detail)})
@@ -211,8 +213,8 @@ func (p *Preview) hear() Heard {
 }
 
 // handleLine selects the alternative with the typed number, or runs the typed action. An empty line closes the preview.
-func (p *Preview) reply(line string) ([]pane.Intent, bool) {
-	options := p.hear().Options
+func (p *Preview) handleLine(line string) ([]pane.Intent, bool) {
+	options := p.plainText().Options
 	switch at := Chosen(p.theme, options, line); {
 	case at < 0:
 		return nil, line == ""
@@ -220,6 +222,6 @@ func (p *Preview) reply(line string) ([]pane.Intent, bool) {
 		p.list.Select(at)
 		return nil, false
 	default:
-		return p.key(options[at].Key)
+		return p.handleKey(options[at].Key)
 	}
 }

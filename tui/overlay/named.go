@@ -14,25 +14,25 @@ import (
 
 // Named is a dialog that the user confirms by typing a name.
 type Named struct {
-	*Dialog // its options are Enter and Esc
-	name    string
-	input   widget.Input
-	then    func() []pane.Intent
+	*Dialog   // its options are Enter and Esc
+	name      string
+	input     widget.Input
+	onConfirm func() []pane.Intent
 }
 
 func newNamed(c pane.Confirm) *Named {
-	n := &Named{name: c.Name, then: c.Then}
+	n := &Named{name: c.Name, onConfirm: c.Then}
 	n.Dialog = NewChoice(pane.Choose{Title: c.Title, Lines: c.Lines, Options: []pane.Action{
 		{
 			ID:    "confirm.name",
 			Key:   "enter",
 			Title: i18n.Textf("To confirm, type %s", c.Name),
 			Do: func() []pane.Intent {
-				intents, _ := n.answer()
+				intents, _ := n.submit()
 				return intents
 			},
 		},
-		{ID: "dialog.close", Key: "esc", Title: "Cancel", Do: nothing},
+		{ID: "dialog.close", Key: "esc", Title: "Cancel", Do: noIntents},
 	}})
 
 	return n
@@ -43,7 +43,7 @@ func (n *Named) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	if key, ok := msg.(tea.KeyPressMsg); ok {
 		switch key.String() {
 		case "enter":
-			return n.answer()
+			return n.submit()
 		case "esc", "pgup", "pgdown":
 			return n.Dialog.Update(msg)
 		}
@@ -54,11 +54,11 @@ func (n *Named) Update(msg tea.Msg) ([]pane.Intent, bool) {
 }
 
 // submit confirms the dialog if the user has typed the right name.
-func (n *Named) answer() ([]pane.Intent, bool) {
+func (n *Named) submit() ([]pane.Intent, bool) {
 	if strings.TrimSpace(n.input.Text) != n.name {
 		return []pane.Intent{pane.ShowStatus{Text: n.options[0].Title}}, false
 	}
-	return n.then(), true
+	return n.onConfirm(), true
 }
 
 // Actions returns the options.
@@ -78,15 +78,15 @@ func (n *Named) Draw(g *cell.Grid, f pane.Frame) {
 }
 
 // plainText returns the text of the dialog, followed by the request to type the name.
-func (n *Named) hear() Heard {
-	return Heard{Lines: append(n.Dialog.hear().Lines, n.options[0].Title), Field: true}
+func (n *Named) plainText() Heard {
+	return Heard{Lines: append(n.Dialog.plainText().Lines, n.options[0].Title), Field: true}
 }
 
 // handleLine submits the line as the name. An empty line cancels the dialog.
-func (n *Named) reply(line string) ([]pane.Intent, bool) {
+func (n *Named) handleLine(line string) ([]pane.Intent, bool) {
 	if line == "" {
 		return nil, true
 	}
 	n.input.Set(line)
-	return n.answer()
+	return n.submit()
 }

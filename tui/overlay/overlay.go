@@ -20,15 +20,15 @@ type Overlay interface {
 	Actions() []pane.Action
 }
 
-// centred returns a rectangle near the middle of the screen, which never covers the last line.
-func centred(w, h, wantW, wantH int) cell.Rect {
+// centredRect returns a rectangle near the middle of the screen, which never covers the last line.
+func centredRect(w, h, wantW, wantH int) cell.Rect {
 	wantW = max(0, min(wantW, w-2))
 	wantH = max(0, min(wantH, h-2))
 	return cell.Rect{X: (w - wantW) / 2, Y: min(h, max(1, (h-wantH)/3)), W: wantW, H: wantH}
 }
 
 // bottomRect returns a rectangle of full width above the status bar.
-func below(w, h, wantH int) cell.Rect {
+func bottomRect(w, h, wantH int) cell.Rect {
 	wantH = max(0, min(wantH, h-2))
 	return cell.Rect{X: 0, Y: max(0, h-1-wantH), W: w, H: wantH}
 }

@@ -35,19 +35,19 @@ type Source struct {
 
 // Palette is a searchable list.
 type Palette struct {
-	speaker
+	translator
 	title, hint i18n.Text
 	sources     []Source
 	input       widget.Input
 	list        widget.List
-	found       []hit
+	matches     []paletteMatch
 }
 
 // paletteMatch is an item that matches the query, with the positions of the matched letters.
-type hit struct {
+type paletteMatch struct {
 	Item
-	shown string
-	at    map[int]bool
+	shownTitle     string
+	matchedOffsets map[int]bool
 }
 
 // NewPalette returns a palette with an initial text, usually a prefix.
@@ -59,7 +59,7 @@ func NewPalette(sources []Source, text string) *Palette {
 	}
 
 	p.input.Set(text)
-	p.search()
+	p.refreshMatches()
 	return p
 }
 
@@ -69,15 +69,15 @@ func NewChoiceOf(title i18n.Text, items []Item) *Palette {
 		Hint:  "No matches.",
 		Items: func(string) []Item { return items },
 	}}}
-	p.search()
+	p.refreshMatches()
 	return p
 }
 
 // Select selects a row of an open palette.
 func (p *Palette) Select(row int) { p.list.Select(row) }
 
-// source returns the source that the typed prefix selects, and the text after the prefix.
-func (p *Palette) source() (Source, string) {
+// currentSource returns the source that the typed prefix selects, and the text after the prefix.
+func (p *Palette) currentSource() (Source, string) {
 	rest := p.input.Text
 	chosen := Source{}
 	for _, s := range p.sources {
@@ -90,36 +90,36 @@ func (p *Palette) source() (Source, string) {
 }
 
 // refreshMatches recomputes the listed items from the typed text.
-func (p *Palette) search() {
-	s, query := p.source()
+func (p *Palette) refreshMatches() {
+	s, query := p.currentSource()
 	var items []Item
 	if s.Items != nil {
 		items = s.Items(query)
 	}
 
-	p.found = p.found[:0]
+	p.matches = p.matches[:0]
 	if query == "" || s.Fixed {
 		for _, it := range items {
-			p.found = append(p.found, hit{Item: it, shown: p.translateText(it.Title)})
+			p.matches = append(p.matches, paletteMatch{Item: it, shownTitle: p.translateText(it.Title)})
 		}
 	} else {
-		p.match(query, items)
+		p.matchItems(query, items)
 	}
 
 	if s.Last != nil {
 		for _, it := range s.Last(query) {
-			p.found = append(p.found, hit{Item: it, shown: p.translateText(it.Title)})
+			p.matches = append(p.matches, paletteMatch{Item: it, shownTitle: p.translateText(it.Title)})
 		}
 	}
 
 	p.list.Select(0)
-	p.list.Resize(len(p.found))
+	p.list.Resize(len(p.matches))
 }
 
 // matchItems adds the items that match the query to p.matches. It searches the translated titles, then the English
 // titles, because documentation may use them. Titles that contain the query come before titles that only contain its
 // letters.
-func (p *Palette) match(query string, items []Item) {
+func (p *Palette) matchItems(query string, items []Item) {
 	shown := make([]string, len(items))
 	english := make([]string, len(items))
 	for i, it := range items {
@@ -129,60 +129,63 @@ func (p *Palette) match(query string, items []Item) {
 	found := map[int]bool{}
 	for _, m := range fuzzy.Find(unaccented.Replace(query), shown) {
 		title := p.translateText(items[m.Index].Title)
-		p.found = append(p.found, hit{items[m.Index], title, places(title, m.MatchedIndexes)})
+		p.matches = append(p.matches, paletteMatch{items[m.Index], title, originalOffsets(title, m.MatchedIndexes)})
 		found[m.Index] = true
 	}
 
 	bare := Bare(query)
-	none := len(p.found) == 0
+	none := len(p.matches) == 0
 	for _, m := range fuzzy.Find(query, english) {
 		if !found[m.Index] && (none || strings.Contains(Bare(m.Str), bare)) {
-			p.found = append(p.found, hit{Item: items[m.Index], shown: p.translateText(items[m.Index].Title)})
+			p.matches = append(p.matches, paletteMatch{
+				Item:       items[m.Index],
+				shownTitle: p.translateText(items[m.Index].Title),
+			})
 		}
 	}
 
-	var whole, scattered []hit
-	for _, h := range p.found {
-		if strings.Contains(Bare(h.shown), bare) || strings.Contains(Bare(h.Title.String()), bare) {
+	var whole, scattered []paletteMatch
+	for _, h := range p.matches {
+		if strings.Contains(Bare(h.shownTitle), bare) || strings.Contains(Bare(h.Title.String()), bare) {
 			whole = append(whole, h)
 		} else {
 			scattered = append(scattered, h)
 		}
 	}
 
-	p.found = append(whole, scattered...)
+	p.matches = append(whole, scattered...)
 }
 
 // Update handles keys, pasted text and clicks. It returns the intents of a chosen item, and whether the palette closes.
 func (p *Palette) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	switch msg := msg.(type) {
 	case tea.KeyPressMsg:
-		return p.key(msg)
+		return p.handleKey(msg)
 	case tea.PasteMsg:
 		p.input.Update(msg)
-		p.search()
+		p.refreshMatches()
 	case tea.MouseWheelMsg:
 		p.list.Scroll(pane.Wheel(msg))
 	case tea.MouseClickMsg:
 		if p.list.Click(msg.Y - 3) {
-			return p.choose()
+			return p.chooseSelected()
 		}
 	}
 
 	return nil, false
 }
 
-func (p *Palette) key(msg tea.KeyPressMsg) ([]pane.Intent, bool) {
+func (p *Palette) handleKey(msg tea.KeyPressMsg) ([]pane.Intent, bool) {
 	switch key := msg.String(); key {
 	case "esc", "ctrl+p":
 		return nil, true
 	case "enter":
-		return p.choose()
+		return p.chooseSelected()
 	case "up", "down", "pgup", "pgdown":
 		p.list.Key(key)
 	default:
 		if p.input.Update(msg) {
-			p.search()
+			p.refreshMatches()
 		}
 	}
 
@@ -191,12 +194,12 @@ func (p *Palette) key(msg tea.KeyPressMsg) ([]pane.Intent, bool) {
 
 // chooseSelected runs the selected item, or reports why it is disabled, and closes the palette. It does nothing if no
 // item matches.
-func (p *Palette) choose() ([]pane.Intent, bool) {
-	if p.list.At >= len(p.found) {
+func (p *Palette) chooseSelected() ([]pane.Intent, bool) {
+	if p.list.At >= len(p.matches) {
 		return nil, false
 	}
 
-	it := p.found[p.list.At]
+	it := p.matches[p.list.At]
 	if it.Off != "" {
 		return []pane.Intent{pane.Disabled(it.Title, it.Off)}, true
 	}
@@ -212,19 +215,19 @@ func (p *Palette) Actions() []pane.Action {
 			Key:   "enter",
 			Title: "Run",
 			Do: func() []pane.Intent {
-				intents, _ := p.choose()
+				intents, _ := p.chooseSelected()
 				return intents
 			},
 		},
-		{ID: "palette.close", Key: "esc", Title: "Close", Do: nothing},
+		{ID: "palette.close", Key: "esc", Title: "Close", Do: noIntents},
 	}
 }
 
-func nothing() []pane.Intent { return nil }
+func noIntents() []pane.Intent { return nil }
 
 // Place returns a rectangle in the upper middle.
 func (p *Palette) Place(w, h int) cell.Rect {
-	r := centred(w, h, 84, max(1, min(len(p.found), 14))+4)
+	r := centredRect(w, h, 84, max(1, min(len(p.matches), 14))+4)
 	r.Y = min(1, h)
 	return r
 }
@@ -234,7 +237,7 @@ func (p *Palette) Draw(g *cell.Grid, f pane.Frame) {
 	t := f.Theme
 	in := widget.Box(g, t, p.title)
 	w, h := in.Size()
-	s, _ := p.source()
+	s, _ := p.currentSource()
 
 	at := p.input.Draw(in.Sub(cell.Rect{X: 1, W: w - 2, H: 1}), t, p.hint)
 	if f.Cursor != nil {
@@ -244,7 +247,7 @@ func (p *Palette) Draw(g *cell.Grid, f pane.Frame) {
 	in.Fill(cell.Rect{Y: 1, W: w, H: 1}, t.Glyphs().H, t.Style(theme.Border))
 	rows := in.Sub(cell.Rect{Y: 2, W: w, H: h - 2})
 
-	if len(p.found) == 0 {
+	if len(p.matches) == 0 {
 		rows.Put(1, 0, cell.Cut(t.Translate(pane.First(s.Hint, "No matches.")), w-2, t.Glyphs().Ellipsis),
 			t.Style(theme.Muted))
 		return
@@ -252,7 +255,7 @@ func (p *Palette) Draw(g *cell.Grid, f pane.Frame) {
 
 	from, to := p.list.Fit(h - 2)
 	for i := from; i < to; i++ {
-		drawItem(rows, i-from, p.found[i], t)
+		drawItem(rows, i-from, p.matches[i], t)
 		if i == p.list.At {
 			widget.Row(rows, i-from, t, true)
 		}
@@ -261,7 +264,7 @@ func (p *Palette) Draw(g *cell.Grid, f pane.Frame) {
 	p.list.Bar(rows, t)
 }
 
-func drawItem(g *cell.Grid, y int, it hit, t *theme.Theme) {
+func drawItem(g *cell.Grid, y int, it paletteMatch, t *theme.Theme) {
 	w, _ := g.Size()
 	w -= 2
 
@@ -277,13 +280,13 @@ func drawItem(g *cell.Grid, y int, it hit, t *theme.Theme) {
 	g.Put(w, y, key, t.Style(theme.Link))
 
 	x := 1
-	for i, r := range it.shown {
+	for i, r := range it.shownTitle {
 		if x >= w-1 {
 			break
 		}
 
 		s := style
-		if it.at[i] {
+		if it.matchedOffsets[i] {
 			s = t.On(t.Style(theme.Strong), theme.Match)
 		}
 

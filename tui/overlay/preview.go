@@ -16,19 +16,19 @@ import (
 
 // Preview shows a list of alternatives, and the changes that the selected alternative would make.
 type Preview struct {
-	speaker
-	preview pane.Preview
-	list    widget.List
-	rows    []text.Row // the changes of the alternative rowsIndex
-	of      int        // the index of the alternative in rows; -1 for none
-	wide    int        // the width for which rows were wrapped
-	top     int        // the first visible row
-	room    int        // number of visible rows in the last frame
+	translator
+	preview     pane.Preview
+	list        widget.List
+	rows        []text.Row // the changes of the alternative rowsIndex
+	rowsIndex   int        // the index of the alternative in rows; -1 for none
+	rowsWidth   int        // the width for which rows were wrapped
+	top         int        // the first visible row
+	visibleRows int        // number of visible rows in the last frame
 }
 
 // NewPreview returns a preview with the first alternative selected.
 func NewPreview(l pane.Preview) *Preview {
-	p := &Preview{preview: l, of: -1}
+	p := &Preview{preview: l, rowsIndex: -1}
 	p.list.Resize(len(l.Sights))
 	return p
 }
@@ -37,27 +37,27 @@ func NewPreview(l pane.Preview) *Preview {
 func (p *Preview) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	switch msg := msg.(type) {
 	case tea.KeyPressMsg:
-		return p.key(msg.String())
+		return p.handleKey(msg.String())
 	case tea.MouseWheelMsg:
-		p.turn(pane.Wheel(msg))
+		p.scrollChanges(pane.Wheel(msg))
 	case tea.MouseClickMsg:
-		p.list.Click(msg.Y - 1 - p.above())
+		p.list.Click(msg.Y - 1 - p.hintHeight())
 	}
 
 	return nil, false
 }
 
-func (p *Preview) key(key string) ([]pane.Intent, bool) {
+func (p *Preview) handleKey(key string) ([]pane.Intent, bool) {
 	switch key {
 	case "esc":
 		return nil, true
 	case "enter":
-		return p.take()
+		return p.applySelected()
 	case "pgup":
-		p.turn(-max(p.room-1, 1))
+		p.scrollChanges(-max(p.visibleRows-1, 1))
 		return nil, false
 	case "pgdown", "space":
-		p.turn(max(p.room-1, 1))
+		p.scrollChanges(max(p.visibleRows-1, 1))
 		return nil, false
 	}
 
@@ -70,15 +70,15 @@ func (p *Preview) key(key string) ([]pane.Intent, bool) {
 }
 
 // applySelected applies the selected alternative and closes the preview, unless the alternative cannot be applied.
-func (p *Preview) take() ([]pane.Intent, bool) {
+func (p *Preview) applySelected() ([]pane.Intent, bool) {
 	if p.list.At >= len(p.preview.Sights) || p.preview.Sights[p.list.At].Take == nil {
 		return nil, false
 	}
 	return p.preview.Sights[p.list.At].Take(), true
 }
 
-// turn scrolls the changes.
-func (p *Preview) turn(by int) { p.top = max(0, min(p.top+by, len(p.rows)-p.room)) }
+// scrollChanges scrolls the changes.
+func (p *Preview) scrollChanges(by int) { p.top = max(0, min(p.top+by, len(p.rows)-p.visibleRows)) }
 
 // Actions returns the actions of the preview.
 func (p *Preview) Actions() []pane.Action {
@@ -89,16 +89,16 @@ func (p *Preview) Actions() []pane.Action {
 			Key:   "enter",
 			Title: accept,
 			Do: func() []pane.Intent {
-				intents, _ := p.take()
+				intents, _ := p.applySelected()
 				return intents
 			},
 		},
-		{ID: "preview.close", Key: "esc", Title: "Cancel", Do: nothing},
+		{ID: "preview.close", Key: "esc", Title: "Cancel", Do: noIntents},
 	}, p.preview.Options...)
 }
 
-// above returns the number of lines of the hint.
-func (p *Preview) above() int {
+// hintHeight returns the number of lines of the hint.
+func (p *Preview) hintHeight() int {
 	if p.preview.Hint == "" {
 		return 0
 	}
@@ -106,7 +106,7 @@ func (p *Preview) above() int {
 }
 
 // Place returns almost the full screen, because texts need space.
-func (p *Preview) Place(w, h int) cell.Rect { return centred(w, h, min(w-4, 130), h-3) }
+func (p *Preview) Place(w, h int) cell.Rect { return centredRect(w, h, min(w-4, 130), h-3) }
 
 // Draw draws the list, and the changes of the selected alternative below it.
 func (p *Preview) Draw(g *cell.Grid, f pane.Frame) {
@@ -118,27 +118,27 @@ func (p *Preview) Draw(g *cell.Grid, f pane.Frame) {
 	}
 
 	listed := min(len(p.preview.Sights), max(1, h/3))
-	p.drawList(in.Sub(cell.Rect{Y: p.above(), W: w, H: listed}), t)
-	rule := p.above() + listed
+	p.drawList(in.Sub(cell.Rect{Y: p.hintHeight(), W: w, H: listed}), t)
+	rule := p.hintHeight() + listed
 	in.Fill(cell.Rect{Y: rule, W: w, H: 1}, t.Glyphs().H, t.Style(theme.Border))
 
-	if (p.of != p.list.At || p.wide != w) && p.list.At < len(p.preview.Sights) {
+	if (p.rowsIndex != p.list.At || p.rowsWidth != w) && p.list.At < len(p.preview.Sights) {
 		p.rows = rowsOf(p.preview.Sights[p.list.At], t, w)
-		p.of = p.list.At
-		p.wide = w
+		p.rowsIndex = p.list.At
+		p.rowsWidth = w
 		p.top = 0
 	}
 
-	p.room = max(0, h-rule-2)
-	p.turn(0)
+	p.visibleRows = max(0, h-rule-2)
+	p.scrollChanges(0)
 
-	body := in.Sub(cell.Rect{Y: rule + 1, W: w, H: p.room})
+	body := in.Sub(cell.Rect{Y: rule + 1, W: w, H: p.visibleRows})
 	if len(p.rows) == 0 {
 		body.Put(1, 0, t.Translate("This is the current text."), t.Style(theme.Muted))
 	}
 
 	DrawRows(body, t, p.rows[min(p.top, len(p.rows)):])
-	in.Put(1, h-1, cell.Cut(p.keys(t), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+	in.Put(1, h-1, cell.Cut(p.keyHints(t), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 }
 
 // The signs of rows that hold sentences instead of lines of a file.
@@ -172,8 +172,8 @@ func rowsOf(s pane.Sight, t *theme.Theme, w int) (rows []text.Row) {
 	return append(rows, s.Rows()...)
 }
 
-// keys returns the last line, which lists the keys.
-func (p *Preview) keys(t *theme.Theme) string {
+// keyHints returns the last line, which lists the keys.
+func (p *Preview) keyHints(t *theme.Theme) string {
 	var parts []i18n.Text
 	if p.list.At < len(p.preview.Sights) && p.preview.Sights[p.list.At].Take != nil {
 		parts = append(parts, "Enter: OK")
@@ -183,7 +183,7 @@ func (p *Preview) keys(t *theme.Theme) string {
 		parts = append(parts, i18n.Join(" ", KeyName(o.Key), o.Title))
 	}
 
-	if len(p.rows) > p.room {
+	if len(p.rows) > p.visibleRows {
 		parts = append(parts, "PgDown: more")
 	}
 

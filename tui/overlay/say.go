@@ -9,42 +9,42 @@ import (
 
 // Speak sets the language of an overlay. It must be called before the overlay opens, because its size depends on the
 // text. Overlays whose size does not depend on the text ignore it.
-func Speak(l Overlay, t *theme.Theme) {
-	if s, ok := l.(interface{ speak(t *theme.Theme) }); ok {
-		s.speak(t)
+func Speak(o Overlay, t *theme.Theme) {
+	if s, ok := o.(interface{ setLanguage(t *theme.Theme) }); ok {
+		s.setLanguage(t)
 	}
 }
 
 // translator holds the language of an overlay that needs its texts outside of Draw. The zero value is English.
-type speaker struct{ theme *theme.Theme }
+type translator struct{ theme *theme.Theme }
 
-func (s *speaker) speak(t *theme.Theme) { s.theme = t }
+func (tr *translator) setLanguage(t *theme.Theme) { tr.theme = t }
 
-func (s *speaker) translateText(text i18n.Text) string { return s.theme.Translate(text) }
+func (tr *translator) translateText(text i18n.Text) string { return tr.theme.Translate(text) }
 
 // setLanguage translates the texts of the dialog, which are wrapped again at the next Place.
-func (d *Dialog) speak(t *theme.Theme) {
+func (d *Dialog) setLanguage(t *theme.Theme) {
 	d.theme = t
-	d.whole = make([]string, len(d.texts))
+	d.translated = make([]string, len(d.texts))
 	for i, text := range d.texts {
-		d.whole[i] = d.translateText(text)
+		d.translated[i] = d.translateText(text)
 	}
 
-	realign(i18n.Strings(d.texts), d.whole)
-	d.lines = d.whole
+	realign(i18n.Strings(d.texts), d.translated)
+	d.lines = d.translated
 	d.width = 0
 }
 
 // setLanguage translates the lines of the page.
-func (p *Page) speak(t *theme.Theme) {
+func (p *Page) setLanguage(t *theme.Theme) {
 	p.theme = t
-	p.translate()
+	p.translateRows()
 }
 
 // setLanguage repeats the search with the translated titles.
-func (p *Palette) speak(t *theme.Theme) {
+func (p *Palette) setLanguage(t *theme.Theme) {
 	p.theme = t
-	p.search()
+	p.refreshMatches()
 }
 
 // unaccented replaces accented letters, for searches.
@@ -58,7 +58,7 @@ func Bare(s string) string { return strings.ToLower(unaccented.Replace(s)) }
 
 // originalOffsets converts byte offsets in the unaccented text to the set of the corresponding offsets in the original
 // text.
-func places(text string, plain []int) map[int]bool {
+func originalOffsets(text string, plain []int) map[int]bool {
 	at := make(map[int]bool, len(plain))
 	offset := 0
 	next := 0

@@ -16,15 +16,15 @@ import (
 
 // Page shows a text, such as help.
 type Page struct {
-	speaker
-	title i18n.Text
-	lines []Line
-	rows  []pageRow     // the lines, translated
-	own   int           // the number of initial lines; Amend replaces the lines after them
-	more  []pane.Action // actions for the lines that Amend added
-	enter []pane.Action // see OnEnter
-	list  widget.List
-	width int
+	translator
+	title          i18n.Text
+	lines          []Line
+	rows           []pageRow     // the lines, translated
+	initialLines   int           // the number of initial lines; Amend replaces the lines after them
+	amendedActions []pane.Action // actions for the lines that Amend added
+	enterActions   []pane.Action // see OnEnter
+	list           widget.List
+	width          int
 }
 
 // Line is a line of a page.
@@ -37,8 +37,8 @@ type Line struct {
 
 // NewPage returns a page.
 func NewPage(title i18n.Text, lines []Line) *Page {
-	p := &Page{title: title, lines: lines, own: len(lines)}
-	p.translate()
+	p := &Page{title: title, lines: lines, initialLines: len(lines)}
+	p.translateRows()
 	return p
 }
 
@@ -50,7 +50,7 @@ type pageRow struct {
 
 // translateRows builds the rows from the lines. It removes control sequences, because lines may quote the output of
 // recipes.
-func (p *Page) translate() {
+func (p *Page) translateRows() {
 	p.rows = make([]pageRow, len(p.lines))
 	for i, l := range p.lines {
 		p.rows[i] = pageRow{p.translateText(l.Key), sanitize.Plain(p.translateText(l.Text)), l.Off, l.Heading}
@@ -59,16 +59,16 @@ func (p *Page) translate() {
 
 // Amend replaces the lines and the actions that follow the initial text of a page.
 func (p *Page) Amend(lines []Line, actions ...pane.Action) {
-	p.lines = append(p.lines[:p.own:p.own], lines...)
-	p.more = slices.Concat(p.enter, actions)
-	p.translate()
+	p.lines = append(p.lines[:p.initialLines:p.initialLines], lines...)
+	p.amendedActions = slices.Concat(p.enterActions, actions)
+	p.translateRows()
 }
 
 // OnEnter sets the action that Enter runs before it closes the page.
 func (p *Page) OnEnter(a pane.Action) {
 	a.Key = "enter"
-	p.enter = []pane.Action{a}
-	p.more = append([]pane.Action{a}, p.more...)
+	p.enterActions = []pane.Action{a}
+	p.amendedActions = append([]pane.Action{a}, p.amendedActions...)
 }
 
 // Help returns a page with the actions of each context, and why some are disabled.
@@ -109,12 +109,12 @@ func (p *Page) Update(msg tea.Msg) ([]pane.Intent, bool) {
 	case tea.KeyPressMsg:
 		switch key := msg.String(); key {
 		case "enter":
-			intents, _ := pane.Press(p.enter, key)
+			intents, _ := pane.Press(p.enterActions, key)
 			return intents, true
 		case "esc", "q", "Q", "f1":
 			return nil, true
 		case "c", "C":
-			return p.copy(), true
+			return p.copyText(), true
 		case "up", "k":
 			p.list.Scroll(-1)
 		case "down", "j":
@@ -124,7 +124,7 @@ func (p *Page) Update(msg tea.Msg) ([]pane.Intent, bool) {
 		case "pgdown", "space":
 			p.list.Scroll(10)
 		default:
-			return pane.PressInMenu(p.more, key)
+			return pane.PressInMenu(p.amendedActions, key)
 		}
 	case tea.MouseWheelMsg:
 		p.list.Scroll(pane.Wheel(msg))
@@ -134,7 +134,7 @@ func (p *Page) Update(msg tea.Msg) ([]pane.Intent, bool) {
 }
 
 // copyText returns the intent that copies the text of the page to the clipboard.
-func (p *Page) copy() []pane.Intent {
+func (p *Page) copyText() []pane.Intent {
 	var b strings.Builder
 	for _, l := range p.rows {
 		b.WriteString(strings.TrimSpace(l.key+"\t"+l.text) + "\n")
@@ -145,22 +145,22 @@ func (p *Page) copy() []pane.Intent {
 // Actions returns the actions of the page.
 func (p *Page) Actions() []pane.Action {
 	return append([]pane.Action{
-		{ID: "page.close", Key: "esc", Title: "Close", Do: nothing},
-		{ID: "page.copy", Key: "c", Title: "Copy the text", Do: p.copy},
-	}, p.more...)
+		{ID: "page.close", Key: "esc", Title: "Close", Do: noIntents},
+		{ID: "page.copy", Key: "c", Title: "Copy the text", Do: p.copyText},
+	}, p.amendedActions...)
 }
 
 // Place returns a rectangle in the middle, as large as the text.
 func (p *Page) Place(w, h int) cell.Rect {
 	p.width = min(w-8, 84)
 
-	rows := p.wrapped()
+	rows := p.wrappedRows()
 	widest := max(cell.Width(p.translateText(p.title)), p.keysWidth())
 	for _, r := range rows {
-		widest = max(widest, p.indent()+cell.Width(r.text))
+		widest = max(widest, p.keyColumnWidth()+cell.Width(r.text))
 	}
 
-	return centred(w, h, widest+6, len(rows)+3)
+	return centredRect(w, h, widest+6, len(rows)+3)
 }
 
 // pageKeys are the key hints at the start of the last line of a page.
@@ -169,14 +169,14 @@ const pageKeys i18n.Text = "Esc: close, c: copy"
 // keysWidth returns the width of the last line.
 func (p *Page) keysWidth() int {
 	n := cell.Width(p.translateText(pageKeys))
-	for _, a := range p.more {
+	for _, a := range p.amendedActions {
 		n += 4 + cell.Width(p.translateText(KeyName(a.Key))) + cell.Width(p.translateText(a.Title))
 	}
 	return n
 }
 
-// indent returns the width of the column of keys.
-func (p *Page) indent() int {
+// keyColumnWidth returns the width of the column of keys.
+func (p *Page) keyColumnWidth() int {
 	n := 0
 	for _, l := range p.rows {
 		if l.key != "" {
@@ -186,11 +186,11 @@ func (p *Page) indent() int {
 	return n
 }
 
-// wrapped returns the lines, wrapped to the width.
-func (p *Page) wrapped() []pageRow {
+// wrappedRows returns the lines, wrapped to the width.
+func (p *Page) wrappedRows() []pageRow {
 	var rows []pageRow
 	for _, l := range p.rows {
-		for i, part := range cell.Wrap(l.text, max(p.width-p.indent(), 10)) {
+		for i, part := range cell.Wrap(l.text, max(p.width-p.keyColumnWidth(), 10)) {
 			row := l
 			row.text = part
 			if i > 0 {
@@ -208,7 +208,7 @@ func (p *Page) Draw(g *cell.Grid, f pane.Frame) {
 	t := f.Theme
 	in := widget.Box(g, t, p.title)
 	w, h := in.Size()
-	rows := p.wrapped()
+	rows := p.wrappedRows()
 	p.list.Resize(len(rows))
 
 	body := in.Sub(cell.Rect{W: w, H: h - 1})
@@ -229,7 +229,7 @@ func (p *Page) Draw(g *cell.Grid, f pane.Frame) {
 		body.Put(2, i-from, r.key, t.Style(theme.Link))
 		x := 2
 		if !r.heading {
-			x += p.indent()
+			x += p.keyColumnWidth()
 		}
 
 		body.Put(x, i-from, r.text, style)
@@ -237,7 +237,7 @@ func (p *Page) Draw(g *cell.Grid, f pane.Frame) {
 
 	p.list.Bar(body, t)
 	x := in.Put(2, h-1, t.Translate(pageKeys), t.Style(theme.Muted))
-	for _, a := range p.more {
+	for _, a := range p.amendedActions {
 		x = in.Put(x+3, h-1, t.Translate(KeyName(a.Key)), t.Style(theme.Link))
 		x = in.Put(x+1, h-1, t.Translate(a.Title), t.Style(theme.Muted))
 	}
@@ -267,8 +267,8 @@ func (l *Leader) Actions() []pane.Action { return l.actions }
 
 // Place returns a rectangle at the lower edge.
 func (l *Leader) Place(w, h int) cell.Rect {
-	columns := max(1, (w-2)/leaderColumn)
-	return below(w, h, (len(l.actions)+columns-1)/columns+2)
+	columns := max(1, (w-2)/leaderColumnWidth)
+	return bottomRect(w, h, (len(l.actions)+columns-1)/columns+2)
 }
 
 // Name returns the name of an action: its title without the explanation that follows a colon or a question.
@@ -280,7 +280,7 @@ func Name(title string) string {
 	return strings.TrimSpace(name)
 }
 
-const leaderColumn = 26
+const leaderColumnWidth = 26
 
 // Draw draws the actions in columns.
 func (l *Leader) Draw(g *cell.Grid, f pane.Frame) {
@@ -288,9 +288,9 @@ func (l *Leader) Draw(g *cell.Grid, f pane.Frame) {
 	in := widget.Box(g, t, "then press")
 	w, _ := in.Size()
 
-	columns := max(1, w/leaderColumn)
+	columns := max(1, w/leaderColumnWidth)
 	rows := (len(l.actions) + columns - 1) / columns
-	wide := max(w/columns, leaderColumn)
+	wide := max(w/columns, leaderColumnWidth)
 	x := 1
 	for column := range slices.Chunk(l.actions, rows) {
 		for y, a := range column {

@@ -20,50 +20,50 @@ import (
 
 // Screen is a terminal that Bubble Tea writes to and that shows frames. Both can happen concurrently.
 type Screen struct {
-	out   io.Writer
-	again func()
+	out           io.Writer
+	requestRedraw func()
 
-	mu    sync.Mutex
-	ink   bytes.Buffer // the output of the renderer
-	pen   *uv.TerminalRenderer
-	last  *cell.Grid // the frame that the terminal shows
-	hued  bool       // the colour profile of the terminal is known
-	lent  bool       // another program, such as a shell, uses the terminal
-	torn  bool       // other output was written, so the content of the terminal is unknown
-	whole bool       // the terminal supports synchronized output, so it shows a frame only when it is complete
-	point point
+	mu              sync.Mutex
+	rendered        bytes.Buffer // the output of the renderer
+	renderer        *uv.TerminalRenderer
+	shownFrame      *cell.Grid // the frame that the terminal shows
+	hasColorProfile bool       // the colour profile of the terminal is known
+	released        bool       // another program, such as a shell, uses the terminal
+	invalidated     bool       // other output was written, so the content of the terminal is unknown
+	hasSyncOutput   bool       // the terminal supports synchronized output, so it shows a frame only when it is complete
+	cursorStyle     cursorStyle
 
-	suspended bool     // between Suspend and Resume
-	held      [][]byte // what Bubble Tea wrote during the suspension
+	suspended  bool     // between Suspend and Resume
+	heldOutput [][]byte // what Bubble Tea wrote during the suspension
 }
 
 // cursorStyle is 0 for a hidden cursor, and otherwise the number by which terminals identify the style.
-type point int
+type cursorStyle int
 
 // Over returns a screen that writes to the terminal out. env is the environment of the program. requestRedraw is called
 // on its own goroutine when the frame must be drawn again.
-func Over(out io.Writer, env []string, again func()) *Screen {
-	s := &Screen{out: out, again: again, last: cell.New(0, 0)}
-	s.pen = uv.NewTerminalRenderer(&s.ink, env)
+func Over(out io.Writer, env []string, requestRedraw func()) *Screen {
+	s := &Screen{out: out, requestRedraw: requestRedraw, shownFrame: cell.New(0, 0)}
+	s.renderer = uv.NewTerminalRenderer(&s.rendered, env)
 	return s
 }
 
 // Output returns the writer for Bubble Tea. It is a terminal file if the output of the screen is one.
 func (s *Screen) Output() io.Writer {
 	if f, ok := s.out.(term.File); ok {
-		return file{f, s}
+		return screenFile{f, s}
 	}
 	return s
 }
 
 // screenFile is a terminal file whose writes go through a Screen.
-type file struct {
+type screenFile struct {
 	term.File
-	to *Screen
+	screen *Screen
 }
 
 // Write passes p to the Screen.
-func (f file) Write(p []byte) (int, error) { return f.to.Write(p) }
+func (f screenFile) Write(p []byte) (int, error) { return f.screen.Write(p) }
 
 // Write forwards the output of Bubble Tea, which contains modes and queries, but no frames. Bubble Tea enables
 // bracketed paste when it takes the terminal and disables it when it releases it; the alternate screen follows this.
@@ -72,7 +72,7 @@ func (s *Screen) Write(p []byte) (int, error) {
 	defer s.mu.Unlock()
 
 	if s.suspended { // the shell would get these modes
-		s.held = append(s.held, bytes.Clone(p))
+		s.heldOutput = append(s.heldOutput, bytes.Clone(p))
 		return len(p), nil
 	}
 
@@ -81,9 +81,9 @@ func (s *Screen) Write(p []byte) (int, error) {
 
 // forwardHeld ends the suspension, and writes the output that was held back.
 func (s *Screen) forwardHeld() error {
-	held := s.held
+	held := s.heldOutput
 	s.suspended = false
-	s.held = nil
+	s.heldOutput = nil
 
 	for _, p := range held {
 		if _, err := s.forward(p); err != nil {
@@ -98,8 +98,8 @@ func (s *Screen) forwardHeld() error {
 // switches bracketed paste, and requests a redraw while it owns the terminal. The caller must hold s.mu.
 func (s *Screen) forward(p []byte) (int, error) {
 	if bytes.Contains(p, []byte(ansi.SetModeBracketedPaste)) {
-		s.lent = false
-		if err := s.enter(); err != nil {
+		s.released = false
+		if err := s.enterAltScreen(); err != nil {
 			return 0, err
 		}
 	}
@@ -107,45 +107,45 @@ func (s *Screen) forward(p []byte) (int, error) {
 	n, err := s.out.Write(p)
 
 	if bytes.Contains(p, []byte(ansi.ResetModeBracketedPaste)) {
-		return n, s.leave(err)
+		return n, s.leaveAltScreen(err)
 	}
 
-	if !s.lent {
-		s.torn = true
-		go s.again()
+	if !s.released {
+		s.invalidated = true
+		go s.requestRedraw()
 	}
 
 	return n, err
 }
 
-// enter switches to the alternate screen.
-func (s *Screen) enter() error {
-	if s.pen.Fullscreen() {
+// enterAltScreen switches to the alternate screen.
+func (s *Screen) enterAltScreen() error {
+	if s.renderer.Fullscreen() {
 		return nil
 	}
-	s.pen.EnterAltScreen()
+	s.renderer.EnterAltScreen()
 	return s.flush()
 }
 
 // leaveAltScreen marks the terminal as released and switches back to the normal screen. If err is not nil, it writes
 // nothing and returns err.
-func (s *Screen) leave(err error) error {
-	s.lent = true
+func (s *Screen) leaveAltScreen(err error) error {
+	s.released = true
 
-	if err != nil || !s.pen.Fullscreen() {
+	if err != nil || !s.renderer.Fullscreen() {
 		return err
 	}
 
-	s.pen.ExitAltScreen()
-	_, _ = s.pen.WriteString(ansi.SetCursorStyle(0)) // the user's default cursor; writing to a buffer cannot fail
+	s.renderer.ExitAltScreen()
+	_, _ = s.renderer.WriteString(ansi.SetCursorStyle(0)) // the user's default cursor; writing to a buffer cannot fail
 	return s.flush()
 }
 
 func (s *Screen) flush() error {
-	if err := s.pen.Flush(); err != nil {
+	if err := s.renderer.Flush(); err != nil {
 		return err
 	}
-	_, err := s.ink.WriteTo(s.out)
+	_, err := s.rendered.WriteTo(s.out)
 	return err
 }
 
@@ -153,7 +153,7 @@ func (s *Screen) flush() error {
 func (s *Screen) Leave() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	_ = s.leave(s.forwardHeld())
+	_ = s.leaveAltScreen(s.forwardHeld())
 }
 
 // Suspend releases the terminal before the process stops, and shows no frame until Resume. restore must restore the
@@ -162,11 +162,11 @@ func (s *Screen) Suspend(restore func()) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if s.lent {
+	if s.released {
 		return false
 	}
 
-	if s.pen.Fullscreen() && !s.suspended {
+	if s.renderer.Fullscreen() && !s.suspended {
 		// It fails if the terminal was closed. The modes of the Kitty keyboard belong to the alternate screen.
 		_, _ = io.WriteString(s.out, ansi.ResetModifyOtherKeys+ansi.ResetModeBracketedPaste+ansi.ResetModeFocusEvent+
 			ansi.ResetModeMouseButtonEvent+ansi.ResetModeMouseExtSgr+ansi.ResetStyle+
@@ -192,7 +192,7 @@ func (s *Screen) Resume(in io.Reader, v tea.View) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if s.lent || !s.pen.Fullscreen() { // Bubble Tea sets the modes
+	if s.released || !s.renderer.Fullscreen() { // Bubble Tea sets the modes
 		return s.forwardHeld()
 	}
 
@@ -205,7 +205,7 @@ func (s *Screen) Resume(in io.Reader, v tea.View) error {
 		modes += ansi.SetModeFocusEvent
 	}
 
-	s.torn = true
+	s.invalidated = true
 	_, err := io.WriteString(s.out, modes)
 	return errors.Join(err, s.forwardHeld())
 }
@@ -214,7 +214,7 @@ func (s *Screen) Resume(in io.Reader, v tea.View) error {
 func (s *Screen) Invalidate() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	s.torn = true
+	s.invalidated = true
 }
 
 // Hear records the capabilities of the terminal that a message reports, such as its colour profile.
@@ -224,15 +224,15 @@ func (s *Screen) Hear(msg tea.Msg) {
 
 	switch msg := msg.(type) {
 	case tea.ColorProfileMsg:
-		s.pen.SetColorProfile(msg.Profile)
-		s.hued = true
-		s.torn = true
+		s.renderer.SetColorProfile(msg.Profile)
+		s.hasColorProfile = true
+		s.invalidated = true
 	case tea.ModeReportMsg:
 		switch {
 		case msg.Mode == ansi.ModeSynchronizedOutput && msg.Value == ansi.ModeReset:
-			s.whole = true
+			s.hasSyncOutput = true
 		case msg.Mode == ansi.ModeUnicodeCore && msg.Value == ansi.ModeReset: // Bubble Tea then enables it
-			s.pen.SetGraphemeWidth(true)
+			s.renderer.SetGraphemeWidth(true)
 		}
 	}
 }
@@ -243,29 +243,29 @@ func (s *Screen) Show(g *cell.Grid, cursor *tea.Cursor) error {
 	defer s.mu.Unlock()
 
 	w, h := g.Size()
-	if s.lent || s.suspended || !s.hued || w == 0 || h == 0 {
+	if s.released || s.suspended || !s.hasColorProfile || w == 0 || h == 0 {
 		return nil
 	}
 
-	if err := s.enter(); err != nil {
+	if err := s.enterAltScreen(); err != nil {
 		return err
 	}
 
 	s.render(g)
-	now := point(0)
+	style := cursorStyle(0)
 	if cursor != nil {
-		s.pen.MoveTo(cursor.X, cursor.Y)
-		now = pointOf(cursor)
+		s.renderer.MoveTo(cursor.X, cursor.Y)
+		style = cursorStyleOf(cursor)
 	}
 
-	if err := s.pen.Flush(); err != nil {
+	if err := s.renderer.Flush(); err != nil {
 		return err
 	}
 
-	text := s.wrap(now)
-	s.ink.Reset()
-	s.torn = false
-	s.point = now
+	text := s.frameBytes(style)
+	s.rendered.Reset()
+	s.invalidated = false
+	s.cursorStyle = style
 
 	if len(text) == 0 {
 		return nil
@@ -277,57 +277,57 @@ func (s *Screen) Show(g *cell.Grid, cursor *tea.Cursor) error {
 
 // maxLinesWithoutScroll is the maximum number of changed lines that are simply rewritten. More changed lines may be the
 // result of scrolling.
-const few = 4
+const maxLinesWithoutScroll = 4
 
 // render passes a frame to the renderer. The renderer measures the width of each cell that it receives, so it only
 // receives the changed lines, unless it may be able to scroll the other lines.
 func (s *Screen) render(g *cell.Grid) {
-	resized := g.Bounds() != s.last.Bounds()
+	resized := g.Bounds() != s.shownFrame.Bounds()
 	if resized {
-		s.last = cell.New(g.Size())
+		s.shownFrame = cell.New(g.Size())
 	}
 
-	changed := s.last.CopyFrom(g)
+	changed := s.shownFrame.CopyFrom(g)
 
-	if resized || s.torn {
-		s.pen.Resize(g.Size())
-		s.pen.Erase()
+	if resized || s.invalidated {
+		s.renderer.Resize(g.Size())
+		s.renderer.Erase()
 	}
 
-	if resized || s.torn || len(changed) > few {
+	if resized || s.invalidated || len(changed) > maxLinesWithoutScroll {
 		changed = nil
 	}
 
-	s.pen.SetScrollOptim(changed == nil)
-	s.pen.Render(g.Buffer(changed))
+	s.renderer.SetScrollOptim(changed == nil)
+	s.renderer.Render(g.Buffer(changed))
 }
 
 // frameBytes returns the rendered frame with the sequences that hide the cursor while it is drawn and, if possible,
 // synchronize the output. It returns nil if nothing has changed.
-func (s *Screen) wrap(now point) []byte {
-	if s.ink.Len() == 0 && now == s.point && !s.torn {
+func (s *Screen) frameBytes(cursor cursorStyle) []byte {
+	if s.rendered.Len() == 0 && cursor == s.cursorStyle && !s.invalidated {
 		return nil
 	}
 
 	var b bytes.Buffer
-	if s.whole {
+	if s.hasSyncOutput {
 		b.WriteString(ansi.SetModeSynchronizedOutput)
 	}
 
-	if s.point != 0 || s.torn {
+	if s.cursorStyle != 0 || s.invalidated {
 		b.WriteString(ansi.ResetModeTextCursorEnable)
 	}
 
-	b.Write(s.ink.Bytes())
+	b.Write(s.rendered.Bytes())
 
-	if now != 0 {
-		if now != s.point || s.torn {
-			b.WriteString(ansi.SetCursorStyle(int(now)))
+	if cursor != 0 {
+		if cursor != s.cursorStyle || s.invalidated {
+			b.WriteString(ansi.SetCursorStyle(int(cursor)))
 		}
 		b.WriteString(ansi.SetModeTextCursorEnable)
 	}
 
-	if s.whole {
+	if s.hasSyncOutput {
 		b.WriteString(ansi.ResetModeSynchronizedOutput)
 	}
 
@@ -335,9 +335,9 @@ func (s *Screen) wrap(now point) []byte {
 }
 
 // cursorStyleOf returns the style of a cursor. For each shape, the blinking style precedes the steady style.
-func pointOf(c *tea.Cursor) point {
+func cursorStyleOf(c *tea.Cursor) cursorStyle {
 	if c.Blink {
-		return point(c.Shape)*2 + 1
+		return cursorStyle(c.Shape)*2 + 1
 	}
-	return point(c.Shape)*2 + 2
+	return cursorStyle(c.Shape)*2 + 2
 }

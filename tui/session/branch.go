@@ -10,7 +10,7 @@ import (
 // that world.
 func (s *Session) Branch(world World, app *model.Application) *Session {
 	branch := New(world, app, s.speed)
-	branch.previous = maps.Clone(s.previous)
+	branch.rollbackTargets = maps.Clone(s.rollbackTargets)
 	return branch
 }
 

@@ -7,8 +7,8 @@ import (
 	"github.com/roboconf/workbench/tui/live"
 )
 
-// faults returns the injected faults that have not ended.
-func (s *Session) faults() (list []live.Fault) {
+// activeFaults returns the injected faults that have not ended.
+func (s *Session) activeFaults() (list []live.Fault) {
 	for _, f := range s.world.Faults() {
 		var end fault.Fault = fault.Heal{}
 		if words := strings.Fields(f.Fault()); len(words) > 1 && words[1][0] == '/' {

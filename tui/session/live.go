@@ -44,10 +44,10 @@ func (s *Session) ProposeAtOnce(want *model.Application) func(context.Context) (
 }
 
 func (s *Session) propose(want plan.Want) func(context.Context) (live.Plan, error) {
-	d := s.plan(want)
+	d := s.makePlan(want)
 	p := live.Plan{
 		Steps:     d.Lines(),
-		Doable:    shownSteps(d),
+		Doable:    countShownSteps(d),
 		Undeploys: d.Destroys() > 0,
 		Own:       proposal{want.App, d},
 		Ordered:   len(d.Phases) > 0,
@@ -63,10 +63,10 @@ func (s *Session) propose(want plan.Want) func(context.Context) (live.Plan, erro
 }
 
 // countShownSteps returns the number of numbered lines in a plan.
-func shownSteps(p plan.Plan) int { return cmp.Or(len(p.Phases), len(p.Steps)) }
+func countShownSteps(p plan.Plan) int { return cmp.Or(len(p.Phases), len(p.Steps)) }
 
 // faultRehearsalTimeout limits how long a rehearsal tries faults, because the user waits for it.
-const faultTime = 10 * time.Second
+const faultRehearsalTimeout = 10 * time.Second
 
 // Rehearse returns the work that completes a plan from Propose in place. A plan with phases gets the result of its
 // simulation, and a plan with a conflict gets the reasons and simulated fixes. Rehearse returns nil for other plans.
@@ -85,7 +85,7 @@ func (s *Session) Rehearse(fresh func() World, p *live.Plan) live.Work {
 	}
 
 	return func(ctx context.Context, _ func(i18n.Text)) error {
-		limited, cancel := context.WithTimeout(ctx, faultTime)
+		limited, cancel := context.WithTimeout(ctx, faultRehearsalTimeout)
 		defer cancel()
 
 		scene.Enough = func() bool { return limited.Err() != nil }
@@ -111,16 +111,16 @@ func (s *Session) Accept(p live.Plan) live.Work {
 func (s *Session) End() live.Work { return nil }
 
 // hasPendingRequest reports whether a request for an instance has not had its effect yet.
-func waits(s manager.Status) bool { return explain.Pending(s) || len(s.Draining) > 0 }
+func hasPendingRequest(s manager.Status) bool { return explain.Pending(s) || len(s.Draining) > 0 }
 
-// pace describes the speed of virtual time.
-func (s *Session) pace() i18n.Text {
+// speedText describes the speed of virtual time.
+func (s *Session) speedText() i18n.Text {
 	switch {
 	case s.paused:
 		return "paused"
-	case s.rest && slices.ContainsFunc(s.world.Statuses(), waits):
+	case s.atRest && slices.ContainsFunc(s.world.Statuses(), hasPendingRequest):
 		return "a request waits"
-	case s.rest:
+	case s.atRest:
 		return "at rest"
 	case s.speed == 0:
 		return i18n.Raw("xmax")

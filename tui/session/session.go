@@ -69,24 +69,25 @@ const (
 
 // Session is one simulation. It belongs to the event loop of the terminal and is not safe for concurrent use.
 type Session struct {
-	world      World
-	app        *model.Application
-	files      []*model.Instance // all instances that were ever in the files of this run; commands added the others
-	speed      Speed
-	paused     bool
-	rest       bool
-	target     time.Duration // the virtual time according to the speed
-	vigil      time.Duration // the run stays active until this time
-	descriptor model.Descriptor
-	doing      doing
-	behind     bool
-	compared   compared
-	previous   map[int]*model.Application // for each rollout ID, the application that an abort rolls back to
-	returned   int                        // ID of the last rollout whose abort was handled
+	world World
+	app   *model.Application
+	// all instances that were ever in the files of this run; commands added the others
+	declaredInstances []*model.Instance
+	speed             Speed
+	paused            bool
+	atRest            bool
+	targetTime        time.Duration // the virtual time according to the speed
+	activeUntil       time.Duration // the run stays active until this time
+	descriptor        model.Descriptor
+	accepted          acceptedPlan
+	behind            bool
+	lastComparison    comparisonKey
+	rollbackTargets   map[int]*model.Application // for each rollout ID, the application that an abort rolls back to
+	lastRolledBack    int                        // ID of the last rollout whose abort was handled
 
-	read    int // number of entries of the trace already read
-	reasons map[string]i18n.Text
-	view    *live.View
+	readEntries int // number of entries of the trace already read
+	reasons     map[string]i18n.Text
+	view        *live.View
 }
 
 // Refusal returns an error that explains why a model cannot be run. It names the first severe problem and the number of
@@ -110,13 +111,13 @@ func Refusal(problems []diag.Problem) error {
 	case 0:
 		return nil
 	case 1:
-		return i18n.Errorf("fix this first: %s", brief(first))
+		return i18n.Errorf("fix this first: %s", summarizeProblem(first))
 	}
 
-	return i18n.Errorf("fix %d problems first: %s", severe, brief(first))
+	return i18n.Errorf("fix %d problems first: %s", severe, summarizeProblem(first))
 }
 
-func brief(p diag.Problem) i18n.Text {
+func summarizeProblem(p diag.Problem) i18n.Text {
 	if p.Place.IsZero() {
 		return diag.Translatable(p.Message)
 	}
@@ -126,21 +127,21 @@ func brief(p diag.Problem) i18n.Text {
 // New returns a session for a world in which the application exists and nothing is deployed.
 func New(world World, app *model.Application, speed Speed) *Session {
 	return &Session{
-		world:      world,
-		app:        app,
-		files:      app.Instances,
-		speed:      speed,
-		descriptor: app.Descriptor,
-		reasons:    map[string]i18n.Text{},
-		previous:   map[int]*model.Application{},
+		world:             world,
+		app:               app,
+		declaredInstances: app.Instances,
+		speed:             speed,
+		descriptor:        app.Descriptor,
+		reasons:           map[string]i18n.Text{},
+		rollbackTargets:   map[int]*model.Application{},
 	}
 }
 
 // Do requests an operation. Its result, or its rejection, appears in the trace.
 func (s *Session) Do(op manager.Op) {
 	s.world.Do(op)
-	s.touch()
-	s.returnIfAborted()
+	s.wake()
+	s.rollBackIfAborted()
 }
 
 // Break injects a fault.
@@ -149,8 +150,8 @@ func (s *Session) Break(f fault.Fault) error {
 		return err
 	}
 
-	s.vigil = s.world.Now() + Vigil
-	s.touch()
+	s.activeUntil = s.world.Now() + Vigil
+	s.wake()
 	return nil
 }
 
@@ -159,44 +160,44 @@ func (s *Session) Load(l scenario.Load) error {
 	if err := s.world.Load(l); err != nil {
 		return err
 	}
-	s.touch()
+	s.wake()
 	return nil
 }
 
 // wake discards the cached view and makes virtual time advance again, starting from the current moment.
-func (s *Session) touch() {
+func (s *Session) wake() {
 	s.view = nil
-	s.rest = false
-	s.target = s.world.Now()
+	s.atRest = false
+	s.targetTime = s.world.Now()
 }
 
 // Awake reports whether Advance must be called, which is the case unless the run is paused or stable.
-func (s *Session) Awake() bool { return !s.paused && !s.rest }
+func (s *Session) Awake() bool { return !s.paused && !s.atRest }
 
 // Advance runs the simulation for the virtual time that corresponds to the elapsed real time. While the run is stable,
 // virtual time stands still until the next operation.
-func (s *Session) Advance(real time.Duration) {
+func (s *Session) Advance(elapsed time.Duration) {
 	if !s.Awake() {
 		return
 	}
 
 	s.view = nil
-	defer s.returnIfAborted()
+	defer s.rollBackIfAborted()
 
 	if s.speed == 0 {
-		s.target = s.world.Now() + Leap
+		s.targetTime = s.world.Now() + Leap
 	} else {
-		s.target = max(s.target, s.world.Now()) + time.Duration(float64(real)*float64(s.speed))
+		s.targetTime = max(s.targetTime, s.world.Now()) + time.Duration(float64(elapsed)*float64(s.speed))
 	}
 
-	s.world.Run(s.target)
-	s.rest = s.world.Now() >= s.vigil && s.world.AtRest() && !s.watches()
+	s.world.Run(s.targetTime)
+	s.atRest = s.world.Now() >= s.activeUntil && s.world.AtRest() && !s.isAtTimedGate()
 }
 
 // Step processes the next event, regardless of the speed. It returns false if there is none.
 func (s *Session) Step() bool {
 	s.view = nil
-	defer s.returnIfAborted()
+	defer s.rollBackIfAborted()
 	return s.world.Step()
 }
 
@@ -204,7 +205,7 @@ func (s *Session) Step() bool {
 func (s *Session) Pause(paused bool) {
 	s.paused = paused
 	s.view = nil
-	s.target = s.world.Now()
+	s.targetTime = s.world.Now()
 }
 
 // Paused reports whether virtual time is paused.
@@ -217,7 +218,7 @@ func (s *Session) Speed() Speed { return s.speed }
 func (s *Session) SetSpeed(v Speed) {
 	s.speed = v
 	s.view = nil
-	s.target = s.world.Now()
+	s.targetTime = s.world.Now()
 }
 
 // Next returns the speed n positions faster (slower if negative) in Speeds.
@@ -233,22 +234,22 @@ func (s *Session) Next(n int) Speed {
 // View returns the current state. It returns the same pointer until something changes.
 func (s *Session) View() *live.View {
 	if s.view == nil {
-		s.learn()
+		s.updateReasons()
 
 		s.view = &live.View{
 			Place:      "SIM",
 			Now:        s.world.Now(),
 			Epoch:      simulator.Epoch,
-			Pace:       s.pace(),
+			Pace:       s.speedText(),
 			App:        s.app,
 			Behind:     s.behind,
 			Statuses:   s.world.Statuses(),
 			Automation: s.world.Automation(),
 			Reasons:    s.reasons,
 			Trace:      s.world.Trace(),
-			Len:        s.read,
+			Len:        s.readEntries,
 			Time:       simulator.Epoch.Add(s.world.Now()),
-			Faults:     s.faults(),
+			Faults:     s.activeFaults(),
 			Rollout:    s.world.Rollout(),
 			Barrier:    s.world.Barrier(),
 			Instances:  s.world.Instances(),
@@ -260,11 +261,11 @@ func (s *Session) View() *live.View {
 
 // updateReasons reads the reasons for state changes from the new entries of the trace. It copies the map first, because
 // earlier views share it.
-func (s *Session) learn() {
+func (s *Session) updateReasons() {
 	t := s.world.Trace()
 	fresh := false
-	for ; s.read < t.Len(); s.read++ {
-		e := t.At(s.read)
+	for ; s.readEntries < t.Len(); s.readEntries++ {
+		e := t.At(s.readEntries)
 		if e.Path == "" || e.Kind != "state" {
 			continue
 		}

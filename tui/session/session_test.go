@@ -606,7 +606,7 @@ func BenchmarkBeat(b *testing.B) {
 	s := New(simulator.New(r.App, simulator.Options{Seed: 1}), r.App, 5)
 	s.Do(manager.DeployAndStart{})
 	for b.Loop() {
-		s.rest = false
+		s.atRest = false
 		s.Advance(33 * time.Millisecond)
 		s.View()
 		s.Compare(r.App)

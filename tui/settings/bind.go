@@ -35,19 +35,19 @@ type Keys struct {
 func (k Keys) Any() bool { return len(k.direct)+len(k.leader) > 0 }
 
 // Of returns the key of the action id, or defaultKey if the user has not changed it.
-func (k Keys) Of(id, usual string) string {
+func (k Keys) Of(id, defaultKey string) string {
 	if own, ok := k.direct[id]; ok {
 		return own
 	}
-	return usual
+	return defaultKey
 }
 
 // After returns the key that triggers the action id after the leader key, or defaultKey if the user has not changed it.
-func (k Keys) After(id, usual string) string {
+func (k Keys) After(id, defaultKey string) string {
 	if own, ok := k.leader[id]; ok {
 		return own
 	}
-	return usual
+	return defaultKey
 }
 
 // Bind assigns the keys of the settings to actions. It ignores and reports a setting if its action does not exist, if
@@ -56,24 +56,24 @@ func (k Keys) After(id, usual string) string {
 func Bind(actions []Action, requests []KeyBinding) (Keys, []Problem) {
 	k := Keys{map[string]string{}, map[string]string{}}
 	var problems []Problem
-	for _, w := range requests {
-		if text := refused(actions, w); text != "" {
-			problems = append(problems, Problem{w.Line, text})
+	for _, binding := range requests {
+		if text := checkBinding(actions, binding); text != "" {
+			problems = append(problems, Problem{binding.Line, text})
 			continue
 		}
 
-		if of := k.of(w); of != nil {
-			of[w.ID] = w.Key
+		if of := k.mapFor(binding); of != nil {
+			of[binding.ID] = binding.Key
 		}
 	}
 
 	for k.Any() {
-		w, text := k.clash(actions, requests)
+		binding, text := k.findConflict(actions, requests)
 		if text == "" {
 			break
 		}
-		delete(k.of(w), w.ID)
-		problems = append(problems, Problem{w.Line, text})
+		delete(k.mapFor(binding), binding.ID)
+		problems = append(problems, Problem{binding.Line, text})
 	}
 
 	slices.SortStableFunc(problems, func(a, b Problem) int { return a.Line - b.Line })
@@ -81,33 +81,33 @@ func Bind(actions []Action, requests []KeyBinding) (Keys, []Problem) {
 }
 
 // mapFor returns the map of leader keys or of direct keys, depending on the binding.
-func (k Keys) of(w KeyBinding) map[string]string {
-	if w.Leader {
+func (k Keys) mapFor(binding KeyBinding) map[string]string {
+	if binding.Leader {
 		return k.leader
 	}
 	return k.direct
 }
 
 // checkBinding returns the reason why a binding is invalid regardless of the other bindings, or "" if it is valid.
-func refused(actions []Action, w KeyBinding) i18n.Text {
-	i := slices.IndexFunc(actions, func(a Action) bool { return a.ID == w.ID })
+func checkBinding(actions []Action, binding KeyBinding) i18n.Text {
+	i := slices.IndexFunc(actions, func(a Action) bool { return a.ID == binding.ID })
 	if i < 0 {
 		ids := make([]string, len(actions))
 		for i, a := range actions {
 			ids[i] = a.ID
 		}
-		return withSuggestion(i18n.Textf("unknown action %q", w.ID), w.ID, ids)
+		return withSuggestion(i18n.Textf("unknown action %q", binding.ID), binding.ID, ids)
 	}
 
 	switch a := actions[i]; {
-	case w.Key == "":
+	case binding.Key == "":
 		return ""
-	case Unsent(w.Key) != "":
-		return i18n.Textf("%s cannot be the key of %s: %s", w.Key, w.ID, Unsent(w.Key))
-	case w.Key == "esc":
-		return i18n.Textf("esc always goes back: it cannot be the key of %s", w.ID)
-	case !w.Leader && a.Typing && len([]rune(w.Key)) == 1:
-		return i18n.Textf("%s cannot be the key of %s: it types text", w.Key, w.ID)
+	case Unsent(binding.Key) != "":
+		return i18n.Textf("%s cannot be the key of %s: %s", binding.Key, binding.ID, Unsent(binding.Key))
+	case binding.Key == "esc":
+		return i18n.Textf("esc always goes back: it cannot be the key of %s", binding.ID)
+	case !binding.Leader && a.Typing && len([]rune(binding.Key)) == 1:
+		return i18n.Textf("%s cannot be the key of %s: it types text", binding.Key, binding.ID)
 	}
 
 	return ""
@@ -115,21 +115,22 @@ func refused(actions []Action, w KeyBinding) i18n.Text {
 
 // findConflict finds two actions with the same key in one pane. It returns the later of their settings, which must be
 // ignored, and the message for the user. The message is "" if there is no conflict.
-func (k Keys) clash(actions []Action, requests []KeyBinding) (KeyBinding, i18n.Text) {
+func (k Keys) findConflict(actions []Action, requests []KeyBinding) (KeyBinding, i18n.Text) {
 	for i, a := range actions {
 		for _, b := range actions[:i] {
 			for _, leader := range []bool{false, true} {
-				if !k.meet(a, b, leader) {
+				if !k.haveSameKey(a, b, leader) {
 					continue
 				}
 
-				if w, ok := k.later(requests, leader, a.ID, b.ID); ok {
+				if binding, ok := k.lastBindingFor(requests, leader, a.ID, b.ID); ok {
 					other := a.ID
-					if other == w.ID {
+					if other == binding.ID {
 						other = b.ID
 					}
-					return w, i18n.Textf("%s cannot be the key of %s: it is already the key of %s; change that one first",
-						w.Key, w.ID, other)
+					return binding,
+						i18n.Textf("%s cannot be the key of %s: it is already the key of %s; change that one first",
+							binding.Key, binding.ID, other)
 				}
 			}
 		}
@@ -139,7 +140,7 @@ func (k Keys) clash(actions []Action, requests []KeyBinding) (KeyBinding, i18n.T
 }
 
 // haveSameKey reports whether two actions have the same key in the same pane.
-func (k Keys) meet(a, b Action, leader bool) bool {
+func (k Keys) haveSameKey(a, b Action, leader bool) bool {
 	if leader {
 		key := k.After(a.ID, a.Leader)
 		return key != "" && key == k.After(b.ID, b.Leader)
@@ -149,10 +150,11 @@ func (k Keys) meet(a, b Action, leader bool) bool {
 }
 
 // lastBindingFor returns the last binding that is in effect for one of the given actions, and whether there is one.
-func (k Keys) later(requests []KeyBinding, leader bool, ids ...string) (KeyBinding, bool) {
-	for _, w := range slices.Backward(requests) {
-		if key, counts := k.of(w)[w.ID]; counts && key == w.Key && w.Leader == leader && slices.Contains(ids, w.ID) {
-			return w, true
+func (k Keys) lastBindingFor(requests []KeyBinding, leader bool, ids ...string) (KeyBinding, bool) {
+	for _, binding := range slices.Backward(requests) {
+		if key, counts := k.mapFor(binding)[binding.ID]; counts && key == binding.Key &&
+			binding.Leader == leader && slices.Contains(ids, binding.ID) {
+			return binding, true
 		}
 	}
 	return KeyBinding{}, false

@@ -45,11 +45,11 @@ func ReadKey(written string) string {
 
 // namedKeys are the named keys that every terminal sends. Terminals also send navigationKeys with Shift and Ctrl.
 var (
-	plain = []string{
+	namedKeys = []string{
 		"enter", "tab", "space", "backspace", "delete", "insert", "left",
 		"right", "up", "down", "home", "end", "pgup", "pgdown", "esc",
 	}
-	arrows = []string{"left", "right", "up", "down", "home", "end", "pgup", "pgdown", "delete"}
+	navigationKeys = []string{"left", "right", "up", "down", "home", "end", "pgup", "pgdown", "delete"}
 )
 
 // Unsent returns the reason why terminals or desktops do not forward a key, or "" if they forward it.
@@ -61,7 +61,7 @@ func Unsent(key string) i18n.Text {
 		return "many terminals use Alt themselves"
 	case strings.Contains(key, "ctrl+shift+") || strings.Contains(key, "shift+ctrl+"):
 		return "terminals cannot tell Ctrl+Shift from Ctrl"
-	case len([]rune(key)) == 1 || slices.Contains(plain, key) || key == "shift+tab":
+	case len([]rune(key)) == 1 || slices.Contains(namedKeys, key) || key == "shift+tab":
 		return ""
 	}
 
@@ -70,7 +70,7 @@ func Unsent(key string) i18n.Text {
 	switch {
 	case !ctrl && strings.HasPrefix(rest, "f") && len(rest) > 1:
 		return unsentFunction(rest[1:])
-	case (ctrl || shift) && slices.Contains(arrows, rest):
+	case (ctrl || shift) && slices.Contains(navigationKeys, rest):
 		return ""
 	case ctrl:
 		return unsentControl(rest)

@@ -30,7 +30,7 @@ type Value struct {
 func (s Setting) Usual() string { return s.Values[0].Word }
 
 // allowedWords returns the allowed values without their descriptions.
-func (s Setting) words() []string {
+func (s Setting) allowedWords() []string {
 	words := make([]string, len(s.Values))
 	for i, v := range s.Values {
 		words[i] = v.Word
@@ -142,14 +142,14 @@ func (s Settings) Value(name string) string {
 		return v
 	}
 
-	if known, ok := find(name); ok {
+	if known, ok := findSetting(name); ok {
 		return known.Usual()
 	}
 
 	return ""
 }
 
-func find(name string) (Setting, bool) {
+func findSetting(name string) (Setting, bool) {
 	i := slices.IndexFunc(All, func(s Setting) bool { return s.Name == name })
 	if i < 0 {
 		return Setting{}, false
@@ -183,12 +183,12 @@ func Read(text string) (Settings, []Problem) {
 	}
 
 	for i, line := range strings.Split(text, "\n") {
-		name, value, said := split(line)
+		name, value, said := splitLine(line)
 		if !said {
 			continue
 		}
 
-		problem := s.take(i+1, name, value)
+		problem := s.store(i+1, name, value)
 		if at := first[name]; at > 0 && problem == "" {
 			problem = i18n.Textf("%s is already set in line %d; the last line is used", name, at)
 		}
@@ -204,7 +204,7 @@ func Read(text string) (Settings, []Problem) {
 }
 
 // splitLine returns the name and the value of a line. ok is false for an empty line or a comment.
-func split(line string) (name, value string, said bool) {
+func splitLine(line string) (name, value string, ok bool) {
 	line = strings.TrimSpace(textfile.Plain(line))
 	if line == "" || line[0] == '#' {
 		return "", "", false
@@ -215,35 +215,37 @@ func split(line string) (name, value string, said bool) {
 }
 
 // store stores the setting of one line. It returns a message if the setting is invalid, and "" otherwise.
-func (s *Settings) take(line int, name, value string) i18n.Text {
+func (s *Settings) store(line int, name, value string) i18n.Text {
 	id, key := strings.CutPrefix(name, KeyOf)
 	id, leader := strings.CutPrefix(id, LeaderOf)
 	if key || leader {
 		request := KeyBinding{Line: line, ID: id, Key: ReadKey(value), Leader: leader}
-		s.Keys = slices.DeleteFunc(s.Keys, func(w KeyBinding) bool { return w.ID == id && w.Leader == leader })
+		s.Keys = slices.DeleteFunc(s.Keys, func(binding KeyBinding) bool {
+			return binding.ID == id && binding.Leader == leader
+		})
 		s.Keys = append(s.Keys, request)
 		return ""
 	}
 
-	known, ok := find(name)
+	known, ok := findSetting(name)
 	if !ok {
-		return withSuggestion(i18n.Textf("unknown setting %q", name), name, names())
+		return withSuggestion(i18n.Textf("unknown setting %q", name), name, settingNames())
 	}
 
 	word := strings.ToLower(value)
-	if on, err := scalar.Bool(value); err == nil && slices.Contains(known.words(), "off") {
+	if on, err := scalar.Bool(value); err == nil && slices.Contains(known.allowedWords(), "off") {
 		word = map[bool]string{true: "on", false: "off"}[on]
 	}
 
-	if !slices.Contains(known.words(), word) {
-		return i18n.Textf("%s cannot be %q: use one of %s", name, value, strings.Join(known.words(), ", "))
+	if !slices.Contains(known.allowedWords(), word) {
+		return i18n.Textf("%s cannot be %q: use one of %s", name, value, strings.Join(known.allowedWords(), ", "))
 	}
 
 	s.Values[name] = word
 	return ""
 }
 
-func names() []string {
+func settingNames() []string {
 	var all []string
 	for _, s := range All {
 		all = append(all, s.Name)
@@ -274,7 +276,7 @@ func Set(text, name, value string) string {
 
 	last := -1
 	for i, line := range lines {
-		if n, _, said := split(line); said && n == name {
+		if n, _, said := splitLine(line); said && n == name {
 			last = i
 		}
 	}

@@ -174,7 +174,7 @@ func TestBindKeepsKeysApart(t *testing.T) {
 		var requests []KeyBinding
 		seen := map[string]bool{}
 		for line := range chance.IntN(6) {
-			w := KeyBinding{
+			binding := KeyBinding{
 				Line:   line + 1,
 				ID:     bench[chance.IntN(len(bench))].ID,
 				Key:    keys[chance.IntN(len(keys))],
@@ -182,9 +182,9 @@ func TestBindKeepsKeysApart(t *testing.T) {
 			}
 
 			// as in the result of Read, where only the last line of each setting counts
-			if name := fmt.Sprint(w.ID, w.Leader); !seen[name] {
+			if name := fmt.Sprint(binding.ID, binding.Leader); !seen[name] {
 				seen[name] = true
-				requests = append(requests, w)
+				requests = append(requests, binding)
 			}
 		}
 
@@ -197,7 +197,7 @@ func TestBindKeepsKeysApart(t *testing.T) {
 		for i, a := range bench {
 			for _, b := range bench[:i] {
 				for _, leader := range []bool{false, true} {
-					if k.meet(a, b, leader) && !(Keys{}).meet(a, b, leader) {
+					if k.haveSameKey(a, b, leader) && !(Keys{}).haveSameKey(a, b, leader) {
 						t.Fatalf("seed %d: %s and %s have one key with %+v", seed, a.ID, b.ID, requests)
 					}
 				}

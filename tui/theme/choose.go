@@ -21,17 +21,17 @@ func Choose(env func(string) string, dark bool) *Theme {
 		t = Light()
 	}
 
-	if onlyASCII(env) {
+	if requiresASCII(env) {
 		if t.name == "plain" {
 			return ASCII()
 		}
 		t = t.WithGlyphs(Basic())
 	}
 
-	return t.WithCurly(curls(env))
+	return t.WithCurly(supportsCurlyUnderlines(env))
 }
 
-func onlyASCII(env func(string) string) bool {
+func requiresASCII(env func(string) string) bool {
 	if term := env("TERM"); term == "dumb" || term == "linux" || strings.HasPrefix(term, "vt") {
 		return true
 	}
@@ -50,8 +50,8 @@ func onlyASCII(env func(string) string) bool {
 	return false
 }
 
-// curls reports whether a terminal can draw curly underlines.
-func curls(env func(string) string) bool {
+// supportsCurlyUnderlines reports whether a terminal can draw curly underlines.
+func supportsCurlyUnderlines(env func(string) string) bool {
 	if env("TERM_PROGRAM") == "Apple_Terminal" {
 		return false
 	}

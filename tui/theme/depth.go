@@ -22,13 +22,13 @@ func (t *Theme) In(p colorprofile.Profile) *Theme {
 	c := *t
 	switch p {
 	case colorprofile.ANSI256:
-		dark := t.dark()
+		dark := t.isDark()
 		for r := range c.styles {
-			c.styles[r].Fg = in256(c.styles[r].Fg, dark)
-			c.styles[r].Bg = in256(c.styles[r].Bg, !dark)
+			c.styles[r].Fg = nearest256(c.styles[r].Fg, dark)
+			c.styles[r].Bg = nearest256(c.styles[r].Bg, !dark)
 		}
 	case colorprofile.ANSI:
-		c.styles = in16(t.dark())
+		c.styles = stylesFor16Colors(t.isDark())
 	default:
 		c.styles = Plain().styles
 	}
@@ -36,15 +36,15 @@ func (t *Theme) In(p colorprofile.Profile) *Theme {
 	return &c
 }
 
-// dark reports whether the theme is for a dark background.
-func (t *Theme) dark() bool {
+// isDark reports whether the theme is for a dark background.
+func (t *Theme) isDark() bool {
 	r, g, b, _ := t.Style(Strong).Fg.RGBA()
 	return r+g+b > 0
 }
 
 // nearest256 returns the nearest of the 240 colours that are the same in every terminal. It only considers colours that
 // are at least as light (or, if lighter is false, at least as dark), so that the contrast of a text does not decrease.
-func in256(c color.Color, lighter bool) color.Color {
+func nearest256(c color.Color, lighter bool) color.Color {
 	if c == nil {
 		return nil
 	}
@@ -53,7 +53,7 @@ func in256(c color.Color, lighter bool) color.Color {
 	best := 0
 	minimum := math.Inf(1)
 	for i, s := range shades() {
-		if (s.light < want.light && lighter) || (s.light > want.light && !lighter) {
+		if (s.luminance < want.luminance && lighter) || (s.luminance > want.luminance && !lighter) {
 			continue
 		}
 
@@ -73,7 +73,7 @@ func in256(c color.Color, lighter bool) color.Color {
 const firstShade = 16
 
 // shade is a colour with components from 0 to 1, and its relative luminance.
-type shade struct{ r, g, b, light float64 }
+type shade struct{ r, g, b, luminance float64 }
 
 var shades = sync.OnceValue(func() (all [256 - firstShade]shade) {
 	for i := range all {
@@ -94,16 +94,16 @@ func shadeOf(c color.Color) shade {
 		return math.Pow((v+0.055)/1.055, 2.4)
 	}
 
-	s.light = 0.2126*linear(s.r) + 0.7152*linear(s.g) + 0.0722*linear(s.b)
+	s.luminance = 0.2126*linear(s.r) + 0.7152*linear(s.g) + 0.0722*linear(s.b)
 	return s
 }
 
 // stylesFor16Colors returns the styles for terminals with 16 colours. Terminals and users define these colours, so it
 // uses only those with a high contrast to a black (or white) background in all common terminals. There are no coloured
 // backgrounds. Selections, matches and the status bar are reversed, as in the theme without colours.
-func in16(dark bool) [roles]cell.Style {
+func stylesFor16Colors(dark bool) [roleCount]cell.Style {
 	styles := Plain().styles
-	for r, c := range map[bool]map[Role]ansi.BasicColor{true: onBlack, false: onWhite}[dark] {
+	for r, c := range map[bool]map[Role]ansi.BasicColor{true: basicColorsOnBlack, false: basicColorsOnWhite}[dark] {
 		styles[r].Fg = c
 	}
 
@@ -115,7 +115,7 @@ func in16(dark bool) [roles]cell.Style {
 	return styles
 }
 
-var onBlack = map[Role]ansi.BasicColor{
+var basicColorsOnBlack = map[Role]ansi.BasicColor{
 	Border:          ansi.BrightBlack,
 	BorderFocused:   ansi.BrightCyan,
 	TitleFocused:    ansi.BrightCyan,
@@ -137,7 +137,7 @@ var onBlack = map[Role]ansi.BasicColor{
 	StateProblem:    ansi.BrightRed,
 }
 
-var onWhite = map[Role]ansi.BasicColor{
+var basicColorsOnWhite = map[Role]ansi.BasicColor{
 	Border:          ansi.BrightBlack,
 	BorderFocused:   ansi.Blue,
 	TitleFocused:    ansi.Blue,

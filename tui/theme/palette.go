@@ -9,19 +9,19 @@ import (
 
 // palette contains the colours of a theme. Background and plain text have the default colours of the terminal.
 type palette struct {
-	muted, strong, border, focus, gutter            uint32
-	selectBg, selectFg, faintBg, lineBg             uint32
-	statusBg, statusFg, statusKey                   uint32
-	severe, warning, hint, matchBg, matchFg         uint32
-	good, link                                      uint32
-	comment, keyword, property, typ, variable       uint32
-	value, str, name, punct                         uint32
-	notDeployed, moving, stopped, unresolved, wait_ uint32
+	muted, strong, border, focus, gutter              uint32
+	selectBg, selectFg, faintBg, lineBg               uint32
+	statusBg, statusFg, statusKey                     uint32
+	severe, warning, hint, matchBg, matchFg           uint32
+	good, link                                        uint32
+	comment, keyword, property, typ, variable         uint32
+	value, str, name, punct                           uint32
+	notDeployed, moving, stopped, unresolved, waiting uint32
 }
 
 // Dark returns the theme for a dark background.
 func Dark() *Theme {
-	return colours("dark", palette{
+	return themeFromPalette("dark", palette{
 		muted:       0xa8b0b9,
 		strong:      0xffffff,
 		border:      0x5c6670,
@@ -54,13 +54,13 @@ func Dark() *Theme {
 		moving:      0xf2b84b,
 		stopped:     0xb8c0c8,
 		unresolved:  0xff9f6b,
-		wait_:       0xd9b8ff,
+		waiting:     0xd9b8ff,
 	})
 }
 
 // Light returns the theme for a light background.
 func Light() *Theme {
-	return colours("light", palette{
+	return themeFromPalette("light", palette{
 		muted:       0x535b64,
 		strong:      0x000000,
 		border:      0x9aa3ad,
@@ -93,7 +93,7 @@ func Light() *Theme {
 		moving:      0x7d5000,
 		stopped:     0x4f5760,
 		unresolved:  0xa13c00,
-		wait_:       0x6a2fb0,
+		waiting:     0x6a2fb0,
 	})
 }
 
@@ -104,7 +104,7 @@ func Contrast(dark bool) *Theme {
 	const black, blue, brown, forest, wine = 0x000000, 0x00327a, 0x5a3300, 0x004a1c, 0x8a0010
 
 	if !dark {
-		return colours("contrast", palette{
+		return themeFromPalette("contrast", palette{
 			muted:       0x303030,
 			strong:      black,
 			border:      black,
@@ -137,11 +137,11 @@ func Contrast(dark bool) *Theme {
 			moving:      brown,
 			stopped:     black,
 			unresolved:  wine,
-			wait_:       brown,
+			waiting:     brown,
 		})
 	}
 
-	return colours("contrast", palette{
+	return themeFromPalette("contrast", palette{
 		muted:       0xdcdcdc,
 		strong:      white,
 		border:      white,
@@ -174,15 +174,15 @@ func Contrast(dark bool) *Theme {
 		moving:      yellow,
 		stopped:     white,
 		unresolved:  red,
-		wait_:       yellow,
+		waiting:     yellow,
 	})
 }
 
-func colours(name string, p palette) *Theme {
+func themeFromPalette(name string, p palette) *Theme {
 	t := &Theme{name: name, glyphs: Unicode()}
 	fg := func(c uint32, attrs uint8) cell.Style { return cell.Style{Fg: rgb(c), Attrs: attrs} }
 	on := func(f, b uint32) cell.Style { return cell.Style{Fg: rgb(f), Bg: rgb(b)} }
-	t.styles = [roles]cell.Style{
+	t.styles = [roleCount]cell.Style{
 		Muted:            fg(p.muted, 0),
 		Strong:           fg(p.strong, uv.AttrBold),
 		Border:           fg(p.border, 0),
@@ -215,7 +215,7 @@ func colours(name string, p palette) *Theme {
 		StateMoving:      fg(p.moving, 0),
 		StateStopped:     fg(p.stopped, 0),
 		StateUnresolved:  fg(p.unresolved, 0),
-		StateWaiting:     fg(p.wait_, 0),
+		StateWaiting:     fg(p.waiting, 0),
 		StateStarted:     fg(p.good, 0),
 		StateProblem:     fg(p.severe, uv.AttrBold),
 	}
@@ -229,7 +229,7 @@ func Plain() *Theme {
 	bold := cell.Style{Attrs: uv.AttrBold}
 	faint := cell.Style{Attrs: uv.AttrFaint}
 	reverse := cell.Style{Attrs: uv.AttrReverse}
-	t.styles = [roles]cell.Style{
+	t.styles = [roleCount]cell.Style{
 		Muted: faint, Strong: bold, BorderFocused: bold, TitleFocused: bold,
 		Selection: reverse, SelectionFaint: {Underline: uv.UnderlineSingle}, Gutter: faint,
 		Status: reverse, StatusKey: {Attrs: uv.AttrReverse | uv.AttrBold},

@@ -51,13 +51,13 @@ const (
 	StateWaiting
 	StateStarted
 	StateProblem
-	roles
+	roleCount
 )
 
 // Theme contains the styles and symbols. It is immutable.
 type Theme struct {
 	name   string
-	styles [roles]cell.Style
+	styles [roleCount]cell.Style
 	glyphs *Glyphs
 	curly  bool
 	lang   diag.Language
@@ -68,7 +68,7 @@ func (t *Theme) Name() string { return t.name }
 
 // Style returns the style of a role.
 func (t *Theme) Style(r Role) cell.Style {
-	if r >= roles {
+	if r >= roleCount {
 		return cell.Style{}
 	}
 	return t.styles[r]
@@ -114,9 +114,9 @@ func (t *Theme) On(s cell.Style, r Role) cell.Style {
 }
 
 // WithCurly returns a copy of the theme with curly underlines turned on or off.
-func (t *Theme) WithCurly(can bool) *Theme {
+func (t *Theme) WithCurly(curly bool) *Theme {
 	c := *t
-	c.curly = can
+	c.curly = curly
 	return &c
 }
 

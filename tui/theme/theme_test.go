@@ -60,7 +60,7 @@ func TestContrast(t *testing.T) {
 
 				for _, ground := range on {
 					theme := th.In(p)
-					for r := range roles {
+					for r := range roleCount {
 						checkRole(t, theme, r, ground, palette, want,
 							fmt.Sprintf("%s (dark %v), %v, %s on %06x", th.Name(), th.dark, p, name, ground))
 					}
@@ -122,13 +122,13 @@ func drawn(c color.Color, palette [16]uint32) color.Color {
 }
 
 func contrast(a, b color.Color) float64 {
-	x, y := shadeOf(a).light, shadeOf(b).light
+	x, y := shadeOf(a).luminance, shadeOf(b).luminance
 	return (max(x, y) + 0.05) / (min(x, y) + 0.05)
 }
 
 func TestPlainThemesHaveNoColour(t *testing.T) {
 	for _, th := range []*Theme{Plain(), ASCII()} {
-		for r := range roles {
+		for r := range roleCount {
 			if s := th.Style(r); s.Fg != nil || s.Bg != nil || th.Underlined(s, Severe).UnderlineColor != nil {
 				t.Errorf("%s: role %d has a colour: %s", th.Name(), r, cell.Describe(s))
 			}

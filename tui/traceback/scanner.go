@@ -27,18 +27,18 @@ const (
 // Scanner groups the output lines of one program into errors. An error consists of a message, its stack, and the stacks
 // of its causes. The zero value is ready to use.
 type Scanner struct {
-	open      bool
-	last      time.Time
-	gap       int  // the number of lines since the last line of the error
-	awaits    bool // a following exception or traceback would belong to the error
-	traceback bool // the scanner is in a Python traceback, which ends with its exception
+	inError      bool
+	lastTime     time.Time
+	gap          int  // the number of lines since the last line of the error
+	expectsStack bool // a following exception or traceback would belong to the error
+	inTraceback  bool // the scanner is in a Python traceback, which ends with its exception
 }
 
-type expressions struct{ level, exception, stack *regexp.Regexp }
+type errorPatterns struct{ level, exception, stack *regexp.Regexp }
 
-var patterns = sync.OnceValue(func() expressions {
+var patterns = sync.OnceValue(func() errorPatterns {
 	const bad = `(error|fatal|crit|critical|panic|severe|alert|emerg)`
-	return expressions{
+	return errorPatterns{
 		// Only the first log level in a line counts, and only an error level fills a group.
 		level: regexp.MustCompile(`(?:^|[\s\[.|<])(?:` + strings.ToUpper(bad) + `|INFO|DEBUG|WARN|WARNING|LOG|NOTICE)` +
 			`(?:[\s\]:/|>]|$)|[\[:]` + bad +
@@ -52,17 +52,17 @@ var patterns = sync.OnceValue(func() expressions {
 
 var (
 	// Each line with an error level or an exception contains one of errorMarkers.
-	signs = strings.Fields(`rror ERROR xception atal FATAL anic PANIC crit CRIT SEVERE
+	errorMarkers = strings.Fields(`rror ERROR xception atal FATAL anic PANIC crit CRIT SEVERE
 		alert ALERT emerg EMERG l":5 l":6 :in`)
 	// chainPrefixes start the lines between two tracebacks of one error (Python, Lib/traceback.py).
-	chains = []string{"During handling of the above", "The above exception was"}
+	chainPrefixes = []string{"During handling of the above", "The above exception was"}
 	// stackPrefixes start the other lines of a stack.
-	sequels = []string{" ", "\t", causedBy, "goroutine ", "Stack trace:", "#"}
+	stackPrefixes = []string{" ", "\t", causedBy, "goroutine ", "Stack trace:", "#"}
 )
 
 // expectedErrors are the errors that the health checks of the packages haproxy and postgresql cause during a normal
 // start.
-var routine = []string{"backend 'check:", "FATAL:  the database system is starting up"}
+var expectedErrors = []string{"backend 'check:", "FATAL:  the database system is starting up"}
 
 const causedBy = "Caused by: "
 
@@ -71,15 +71,15 @@ func IsCause(text string) bool { return strings.HasPrefix(text, causedBy) }
 
 // Scan consumes the next line, which was printed at the given time, and returns its role.
 func (s *Scanner) Scan(text string, at time.Time) Role {
-	if at.Sub(s.last) > longestPause || s.gap > longestGap {
+	if at.Sub(s.lastTime) > longestPause || s.gap > longestGap {
 		*s = Scanner{}
 	}
 
 	role := s.roleOf(text)
 	s.gap++
 	if role != None {
-		s.open = true
-		s.last = at
+		s.inError = true
+		s.lastTime = at
 		s.gap = 0
 	}
 
@@ -90,32 +90,33 @@ func (s *Scanner) roleOf(text string) Role {
 	starts := func(prefix string) bool { return strings.HasPrefix(text, prefix) }
 
 	indented := starts(" ") || starts("\t")
-	awaited := s.awaits
+	awaited := s.expectsStack
 	level, exception := classify(text)
 	frame, named := Find(text)
 	switch {
 	case strings.HasSuffix(text, "Traceback (most recent call last):"):
-		s.traceback = true
-		s.awaits = false
-		return continuesIf(awaited || (s.open && indented))
-	case s.traceback:
-		s.traceback = indented || text == ""
+		s.inTraceback = true
+		s.expectsStack = false
+		return continuesIf(awaited || (s.inError && indented))
+	case s.inTraceback:
+		s.inTraceback = indented || text == ""
 		return Continues
-	case s.open && slices.ContainsFunc(chains, starts):
-		s.awaits = true
+	case s.inError && slices.ContainsFunc(chainPrefixes, starts):
+		s.expectsStack = true
 		return Continues
 	case exception:
-		s.awaits = false
+		s.expectsStack = false
 		return continuesIf(awaited && !level)
-	case level && !(s.open && indented), named && frame.End-frame.Start == len(text): // Node.js begins with the place
-		s.awaits = true
+	case level && !(s.inError && indented), named && frame.End-frame.Start == len(text):
+		// Node.js begins with the place
+		s.expectsStack = true
 		return Begins
 	case named && patterns().stack.MatchString(text):
 		// a SyntaxError has no heading
-		s.awaits = false
-		s.traceback = frame.syntax == python
-		return continuesIf(awaited || (s.open && !s.traceback))
-	case s.open && s.gap == 0 && (text == "" || slices.ContainsFunc(sequels, starts)):
+		s.expectsStack = false
+		s.inTraceback = frame.syntax == pythonSyntax
+		return continuesIf(awaited || (s.inError && !s.inTraceback))
+	case s.inError && s.gap == 0 && (text == "" || slices.ContainsFunc(stackPrefixes, starts)):
 		return Continues
 	}
 
@@ -133,7 +134,7 @@ func continuesIf(belongs bool) Role {
 func classify(text string) (level, exception bool) {
 	text = text[:min(len(text), 300)]
 	has := func(part string) bool { return strings.Contains(text, part) }
-	if !slices.ContainsFunc(signs, has) || slices.ContainsFunc(routine, has) {
+	if !slices.ContainsFunc(errorMarkers, has) || slices.ContainsFunc(expectedErrors, has) {
 		return false, false
 	}
 

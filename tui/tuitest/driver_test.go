@@ -24,12 +24,12 @@ func TestPressGivesTheNameBack(t *testing.T) {
 	}
 
 	for r, want := range map[rune]string{'\n': "enter", '\t': "tab", ' ': "space", 'x': "x", 'É': "É"} {
-		if got := typed(r).String(); got != want {
+		if got := keyPressFor(r).String(); got != want {
 			t.Errorf("typing %q presses %q, want %q", r, got, want)
 		}
 	}
 
-	if typed(' ').Text != " " || Press("enter").Text != "" || Press("ctrl+a").Text != "" {
+	if keyPressFor(' ').Text != " " || Press("enter").Text != "" || Press("ctrl+a").Text != "" {
 		t.Error("only what is printed has a text")
 	}
 }

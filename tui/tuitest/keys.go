@@ -7,8 +7,8 @@ import (
 	tea "charm.land/bubbletea/v2"
 )
 
-// named maps the names of keys to their codes.
-var named = map[string]rune{
+// keyCodes maps the names of keys to their codes.
+var keyCodes = map[string]rune{
 	"enter":     tea.KeyEnter,
 	"tab":       tea.KeyTab,
 	"esc":       tea.KeyEscape,
@@ -62,7 +62,7 @@ func Press(name string) tea.KeyPressMsg {
 		rest = tail
 	}
 
-	if code, ok := named[rest]; ok {
+	if code, ok := keyCodes[rest]; ok {
 		k.Code = code
 		if rest == "space" && k.Mod == 0 {
 			k.Text = " "
@@ -79,8 +79,8 @@ func Press(name string) tea.KeyPressMsg {
 	return k
 }
 
-// typed returns the key press that types a character. A line feed is typed with Enter.
-func typed(r rune) tea.KeyPressMsg {
+// keyPressFor returns the key press that types a character. A line feed is typed with Enter.
+func keyPressFor(r rune) tea.KeyPressMsg {
 	switch r {
 	case '\n':
 		return Press("enter")

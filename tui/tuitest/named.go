@@ -16,15 +16,15 @@ var keyWords = map[string]string{
 }
 
 // oneLetterWords are the ordinary words of one letter in English and French.
-var ordinary = []string{"a", "A", "I", "y", "Y"}
+var oneLetterWords = []string{"a", "A", "I", "y", "Y"}
 
 var (
-	modified  = regexp.MustCompile(`^(\^|Ctrl\+|Shift\+|Maj\+)(.+)$`)
-	function  = regexp.MustCompile(`^F\d\d?$`)
-	letter    = regexp.MustCompile(`^[a-zA-Z]$`)
-	bracketed = regexp.MustCompile(`^\[([a-zA-Z])\]`)
-	number    = regexp.MustCompile(`^[\d.,]*\d$`)
-	pressing  = regexp.MustCompile(`\b([Pp]ress|[Aa]ppuyez sur)$`)
+	modifierPattern    = regexp.MustCompile(`^(\^|Ctrl\+|Shift\+|Maj\+)(.+)$`)
+	functionKeyPattern = regexp.MustCompile(`^F\d\d?$`)
+	letterPattern      = regexp.MustCompile(`^[a-zA-Z]$`)
+	bracketedPattern   = regexp.MustCompile(`^\[([a-zA-Z])\]`)
+	numberPattern      = regexp.MustCompile(`^[\d.,]*\d$`)
+	pressVerbPattern   = regexp.MustCompile(`\b([Pp]ress|[Aa]ppuyez sur)$`)
 )
 
 // NamedKeys returns the keys that an English or French text mentions, in Bubble Tea's notation and with their case. The
@@ -32,19 +32,21 @@ var (
 func NamedKeys(text string) (keys []string) {
 	words := strings.Fields(text)
 	for i := 0; i < len(words); i++ {
-		key := keyOf(bare(words[i]))
+		key := keyOf(trimPunctuation(words[i]))
 		next := ""
 		if i+1 < len(words) {
-			next = bare(words[i+1])
+			next = trimPunctuation(words[i+1])
 		}
 
 		switch {
 		case key == "ctrl+k" && len(next) == 1 && next != ":":
 			key = key + " " + next
 			i++
-		case letter.MatchString(words[i]) && !isLetterKey(words[max(0, i-2):i], key, words[min(i+1, len(words)-1)]):
+		case letterPattern.MatchString(words[i]) &&
+			!isLetterKey(words[max(0, i-2):i], key, words[min(i+1, len(words)-1)]):
 			continue
-		case letter.MatchString(key) && i > 0 && number.MatchString(words[i-1]) && strings.Contains("sh", key):
+		case letterPattern.MatchString(key) && i > 0 &&
+			numberPattern.MatchString(words[i-1]) && strings.Contains("sh", key):
 			continue // the letter is a unit after a number
 		}
 
@@ -58,14 +60,14 @@ func NamedKeys(text string) (keys []string) {
 
 // isLetterKey reports whether a word of one letter is a key, given the two words before it and the one after it.
 func isLetterKey(before []string, word, after string) bool {
-	if !slices.Contains(ordinary, word) || after == ":" {
+	if !slices.Contains(oneLetterWords, word) || after == ":" {
 		return true
 	}
-	return pressing.MatchString(strings.Join(before, " "))
+	return pressVerbPattern.MatchString(strings.Join(before, " "))
 }
 
-// bare removes the punctuation around a word.
-func bare(word string) string {
+// trimPunctuation removes the punctuation around a word.
+func trimPunctuation(word string) string {
 	if len(word) == 1 {
 		return word
 	}
@@ -74,11 +76,11 @@ func bare(word string) string {
 
 // keyOf returns the key that a word names; "" for none.
 func keyOf(word string) string {
-	if m := bracketed.FindStringSubmatch(word); m != nil {
+	if m := bracketedPattern.FindStringSubmatch(word); m != nil {
 		return m[1]
 	}
 
-	if m := modified.FindStringSubmatch(word); m != nil {
+	if m := modifierPattern.FindStringSubmatch(word); m != nil {
 		key := keyOf(m[2])
 		switch {
 		case key == "":
@@ -90,9 +92,9 @@ func keyOf(word string) string {
 	}
 
 	switch {
-	case function.MatchString(word):
+	case functionKeyPattern.MatchString(word):
 		return strings.ToLower(word)
-	case letter.MatchString(word):
+	case letterPattern.MatchString(word):
 		return word
 	}
 

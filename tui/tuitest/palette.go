@@ -22,18 +22,18 @@ func rgb(c uint32) color.RGBA {
 	return color.RGBA{R: uint8(c >> 16), G: uint8(c >> 8), B: uint8(c), A: 0xff}
 }
 
-// background returns a terminal's answer to the query for its background colour.
-func background(dark bool) tea.BackgroundColorMsg {
+// backgroundColorMsg returns a terminal's answer to the query for its background colour.
+func backgroundColorMsg(dark bool) tea.BackgroundColorMsg {
 	if dark {
 		return tea.BackgroundColorMsg{Color: Dark.Bg}
 	}
 	return tea.BackgroundColorMsg{Color: Light.Bg}
 }
 
-// colours returns the colours of a cell: foreground, background and underline.
-func (g Palette) colours(s cell.Style) (fg, bg, line color.RGBA) {
-	fg = over(s.Fg, g.Fg)
-	bg = over(s.Bg, g.Bg)
+// cellColours returns the colours of a cell: foreground, background and underline.
+func (g Palette) cellColours(s cell.Style) (fg, bg, line color.RGBA) {
+	fg = colorOr(s.Fg, g.Fg)
+	bg = colorOr(s.Bg, g.Bg)
 	if s.Attrs&uv.AttrReverse != 0 {
 		fg, bg = bg, fg
 	}
@@ -42,13 +42,13 @@ func (g Palette) colours(s cell.Style) (fg, bg, line color.RGBA) {
 		fg = mix(fg, bg)
 	}
 
-	return fg, bg, over(s.UnderlineColor, fg)
+	return fg, bg, colorOr(s.UnderlineColor, fg)
 }
 
 // colorOr converts c to RGBA, or returns fallback if c is nil.
-func over(c color.Color, usual color.RGBA) color.RGBA {
+func colorOr(c color.Color, fallback color.RGBA) color.RGBA {
 	if c == nil {
-		return usual
+		return fallback
 	}
 	return color.RGBAModel.Convert(c).(color.RGBA)
 }

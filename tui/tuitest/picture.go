@@ -33,7 +33,7 @@ const (
 )
 
 // loadFaces returns the four styles of the font: regular, bold, italic and bold italic.
-var faces = sync.OnceValues(func() ([4]font.Face, error) {
+var loadFaces = sync.OnceValues(func() ([4]font.Face, error) {
 	var all [4]font.Face
 	for i, ttf := range [][]byte{gomono.TTF, gomonobold.TTF, gomonoitalic.TTF, gomonobolditalic.TTF} {
 		f, err := opentype.Parse(ttf)
@@ -52,7 +52,7 @@ var faces = sync.OnceValues(func() ([4]font.Face, error) {
 
 // Picture returns an image of a grid, as a terminal with these default colours shows it.
 func Picture(g *cell.Grid, on Palette) (*image.RGBA, error) {
-	faces, err := faces()
+	faces, err := loadFaces()
 	if err != nil {
 		return nil, err
 	}
@@ -85,7 +85,7 @@ func PNG(g *cell.Grid, on Palette, path string) error {
 		return fmt.Errorf("write picture: %w", err)
 	}
 
-	if err := (&png.Encoder{CompressionLevel: png.BestCompression}).Encode(f, small(img)); err != nil {
+	if err := (&png.Encoder{CompressionLevel: png.BestCompression}).Encode(f, quantize(img)); err != nil {
 		f.Close()
 		return fmt.Errorf("write picture %s: %w", path, err)
 	}
@@ -96,7 +96,7 @@ func PNG(g *cell.Grid, on Palette, path string) error {
 // quantize returns the image with a palette of 256 colours, which takes a third of the bytes. The palette contains the
 // most frequent colours that are visibly different, so a single red character stays red and shades at the edges of
 // letters get the nearest colour.
-func small(img *image.RGBA) image.Image {
+func quantize(img *image.RGBA) image.Image {
 	at := func(i int) color.RGBA {
 		return color.RGBA{img.Pix[4*i], img.Pix[4*i+1], img.Pix[4*i+2], img.Pix[4*i+3]}
 	}
@@ -111,7 +111,7 @@ func small(img *image.RGBA) image.Image {
 	var palette color.Palette
 	for _, c := range often {
 		if len(palette) < 256 &&
-			!slices.ContainsFunc(palette, func(p color.Color) bool { return alike(c, p.(color.RGBA)) }) {
+			!slices.ContainsFunc(palette, func(p color.Color) bool { return looksAlike(c, p.(color.RGBA)) }) {
 			palette = append(palette, c)
 		}
 	}
@@ -128,8 +128,8 @@ func small(img *image.RGBA) image.Image {
 	return out
 }
 
-// alike reports whether two colours are too similar to be distinguished in an image of text.
-func alike(a, b color.RGBA) bool {
+// looksAlike reports whether two colours are too similar to be distinguished in an image of text.
+func looksAlike(a, b color.RGBA) bool {
 	r := int(a.R) - int(b.R)
 	g := int(a.G) - int(b.G)
 	bl := int(a.B) - int(b.B)
@@ -143,21 +143,21 @@ func paintCell(img *image.RGBA, g *cell.Grid, on Palette, faces [4]font.Face, x,
 	}
 
 	area := image.Rect(x*CellW, y*CellH, (x+max(1, cell.Width(text)))*CellW, (y+1)*CellH)
-	fg, bg, line := on.colours(style)
+	fg, bg, line := on.cellColours(style)
 	draw.Draw(img, area, image.NewUniform(bg), image.Point{}, draw.Src)
 	if text != " " && !paintShape(img, area, []rune(text)[0], fg) {
-		paintText(img, area, text, faces[face(style)], fg)
+		paintText(img, area, text, faces[faceIndex(style)], fg)
 	}
 
-	underline(img, area, style.Underline, line)
+	paintUnderline(img, area, style.Underline, line)
 
 	if style.Attrs&uv.AttrStrikethrough != 0 {
-		fill(img, area, 0, CellH/2, area.Dx(), CellH/2+1, fg)
+		fillRect(img, area, 0, CellH/2, area.Dx(), CellH/2+1, fg)
 	}
 }
 
 // faceIndex returns the index of the font face for a style.
-func face(s cell.Style) int {
+func faceIndex(s cell.Style) int {
 	n := 0
 	if s.Attrs&uv.AttrBold != 0 {
 		n++
@@ -173,7 +173,7 @@ func face(s cell.Style) int {
 // paintText draws a grapheme. A grapheme that the font does not contain is drawn as an empty box of the same width.
 func paintText(img *image.RGBA, area image.Rectangle, text string, f font.Face, c color.RGBA) {
 	if _, ok := f.GlyphAdvance([]rune(text)[0]); !ok {
-		frame(img, area.Inset(2), c)
+		strokeRect(img, area.Inset(2), c)
 		return
 	}
 	d := font.Drawer{Dst: img, Src: image.NewUniform(c), Face: f, Dot: fixed.P(area.Min.X, area.Min.Y+baseline)}
@@ -181,37 +181,37 @@ func paintText(img *image.RGBA, area image.Rectangle, text string, f font.Face, 
 }
 
 // paintUnderline draws the underline of a cell. A curly underline continues in the next cell.
-func underline(img *image.RGBA, area image.Rectangle, u uv.Underline, c color.RGBA) {
+func paintUnderline(img *image.RGBA, area image.Rectangle, u uv.Underline, c color.RGBA) {
 	switch u {
 	case uv.UnderlineNone:
 	case uv.UnderlineCurly:
 		for x := area.Min.X; x < area.Max.X; x++ {
 			y := [...]int{0, 0, 1, 2, 2, 1}[x%6]
-			fill(img, area, x-area.Min.X, CellH-4+y, x-area.Min.X+1, CellH-2+y, c)
+			fillRect(img, area, x-area.Min.X, CellH-4+y, x-area.Min.X+1, CellH-2+y, c)
 		}
 	case uv.UnderlineDouble:
-		fill(img, area, 0, CellH-4, area.Dx(), CellH-3, c)
-		fill(img, area, 0, CellH-2, area.Dx(), CellH-1, c)
+		fillRect(img, area, 0, CellH-4, area.Dx(), CellH-3, c)
+		fillRect(img, area, 0, CellH-2, area.Dx(), CellH-1, c)
 	case uv.UnderlineDotted, uv.UnderlineDashed:
 		for x := 0; x < area.Dx(); x += 3 {
-			fill(img, area, x, CellH-3, x+2, CellH-2, c)
+			fillRect(img, area, x, CellH-3, x+2, CellH-2, c)
 		}
 	default:
-		fill(img, area, 0, CellH-3, area.Dx(), CellH-2, c)
+		fillRect(img, area, 0, CellH-3, area.Dx(), CellH-2, c)
 	}
 }
 
-// fill fills a rectangle, relative to the corner of a cell.
-func fill(img *image.RGBA, area image.Rectangle, x0, y0, x1, y1 int, c color.RGBA) {
+// fillRect fills a rectangle, relative to the corner of a cell.
+func fillRect(img *image.RGBA, area image.Rectangle, x0, y0, x1, y1 int, c color.RGBA) {
 	r := image.Rect(x0, y0, x1, y1).Add(area.Min).Intersect(area)
 	draw.Draw(img, r, image.NewUniform(c), image.Point{}, draw.Src)
 }
 
-func frame(img *image.RGBA, r image.Rectangle, c color.RGBA) {
+func strokeRect(img *image.RGBA, r image.Rectangle, c color.RGBA) {
 	w := r.Dx()
 	h := r.Dy()
-	fill(img, r, 0, 0, w, 1, c)
-	fill(img, r, 0, h-1, w, h, c)
-	fill(img, r, 0, 0, 1, h, c)
-	fill(img, r, w-1, 0, w, h, c)
+	fillRect(img, r, 0, 0, w, 1, c)
+	fillRect(img, r, 0, h-1, w, h, c)
+	fillRect(img, r, 0, 0, 1, h, c)
+	fillRect(img, r, w-1, 0, w, h, c)
 }

@@ -38,7 +38,7 @@ func (r *Recorder) Put(x, y int, text string, clip cell.Rect) {
 		return
 	}
 
-	for _, owner := range r.cells(x, y, cell.Width(text), clip) {
+	for _, owner := range r.ownersOf(x, y, cell.Width(text), clip) {
 		if owner > 0 {
 			r.Overlaps = append(r.Overlaps, [2]string{r.Texts[owner-1].Text, text})
 			break
@@ -51,14 +51,14 @@ func (r *Recorder) Put(x, y int, text string, clip cell.Rect) {
 	}
 
 	r.Texts = append(r.Texts, Text{X: x, Y: y, Text: text, Clip: clip})
-	owners := r.cells(x+cell.Width(text[:strings.Index(text, words)]), y, cell.Width(words), clip)
+	owners := r.ownersOf(x+cell.Width(text[:strings.Index(text, words)]), y, cell.Width(words), clip)
 	for i := range owners {
 		owners[i] = len(r.Texts)
 	}
 }
 
 // ownersOf returns the part of r.owners for n cells that start at x and y, limited to clip.
-func (r *Recorder) cells(x, y, n int, clip cell.Rect) []int {
+func (r *Recorder) ownersOf(x, y, n int, clip cell.Rect) []int {
 	area := clip.Intersect(cell.Rect{X: x, Y: y, W: n, H: 1})
 	if area.Empty() {
 		return nil
@@ -82,7 +82,7 @@ func (r *Recorder) Fill(area cell.Rect) {
 	}
 
 	for y := area.Y; y < area.Y+area.H; y++ {
-		clear(r.cells(area.X, y, area.W, area))
+		clear(r.ownersOf(area.X, y, area.W, area))
 	}
 }
 

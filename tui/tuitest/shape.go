@@ -12,7 +12,7 @@ import (
 type arms [4]int
 
 // boxChars describes the box drawing characters. They are drawn here, because fonts rarely join them between cells.
-var boxes = map[rune]arms{
+var boxChars = map[rune]arms{
 	'─': {1, 1, 0, 0}, '│': {0, 0, 1, 1}, '┌': {0, 1, 0, 1}, '┐': {1, 0, 0, 1}, '└': {0, 1, 1, 0}, '┘': {1, 0, 1, 0},
 	'├': {0, 1, 1, 1}, '┤': {1, 0, 1, 1}, '┬': {1, 1, 0, 1}, '┴': {1, 1, 1, 0}, '┼': {1, 1, 1, 1},
 	'━': {2, 2, 0, 0}, '┃': {0, 0, 2, 2}, '┏': {0, 2, 0, 2}, '┓': {2, 0, 0, 2}, '┗': {0, 2, 2, 0}, '┛': {2, 0, 2, 0},
@@ -23,16 +23,16 @@ var boxes = map[rune]arms{
 	'╭': {0, 1, 0, 1}, '╮': {1, 0, 0, 1}, '╰': {0, 1, 1, 0}, '╯': {1, 0, 1, 0},
 }
 
-// dashes are the dashed lines.
-var dashes = map[rune]struct{ upright, heavy bool }{
+// dashChars are the dashed lines.
+var dashChars = map[rune]struct{ upright, heavy bool }{
 	'┄': {},
 	'┆': {upright: true},
 	'┅': {heavy: true},
 	'┇': {upright: true, heavy: true},
 }
 
-// blocks are the filled parts of a cell, in eighths: x0, y0, x1, y1.
-var blocks = map[rune][4]int{
+// blockChars are the filled parts of a cell, in eighths: x0, y0, x1, y1.
+var blockChars = map[rune][4]int{
 	'█': {0, 0, 8, 8},
 	'▌': {0, 0, 4, 8},
 	'▐': {4, 0, 8, 8},
@@ -50,18 +50,18 @@ var blocks = map[rune][4]int{
 // paintShape draws a character that is a shape rather than a letter. For other characters, it draws nothing and returns
 // false.
 func paintShape(img *image.RGBA, area image.Rectangle, r rune, c color.RGBA) bool {
-	if a, ok := boxes[r]; ok {
+	if a, ok := boxChars[r]; ok {
 		paintBox(img, area, a, c)
 		return true
 	}
 
-	if d, ok := dashes[r]; ok {
+	if d, ok := dashChars[r]; ok {
 		paintDashes(img, area, d.upright, d.heavy, c)
 		return true
 	}
 
-	if b, ok := blocks[r]; ok {
-		fill(img, area, b[0]*CellW/8, b[1]*CellH/8, b[2]*CellW/8, b[3]*CellH/8, c)
+	if b, ok := blockChars[r]; ok {
+		fillRect(img, area, b[0]*CellW/8, b[1]*CellH/8, b[2]*CellW/8, b[3]*CellH/8, c)
 		return true
 	}
 
@@ -102,7 +102,7 @@ func paintBox(img *image.RGBA, area image.Rectangle, a arms, c color.RGBA) {
 			highY = CellH
 		}
 
-		fill(img, area, lowX, lowY, highX, highY, c)
+		fillRect(img, area, lowX, lowY, highX, highY, c)
 	}
 }
 
@@ -114,13 +114,13 @@ func paintDashes(img *image.RGBA, area image.Rectangle, upright, heavy bool, c c
 
 	if upright {
 		for y := 1; y < CellH; y += 5 {
-			fill(img, area, midX, y, midX+thick, y+3, c)
+			fillRect(img, area, midX, y, midX+thick, y+3, c)
 		}
 		return
 	}
 
 	for x := 0; x < CellW; x += 3 {
-		fill(img, area, x, midY, x+2, midY+thick, c)
+		fillRect(img, area, x, midY, x+2, midY+thick, c)
 	}
 }
 

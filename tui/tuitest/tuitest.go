@@ -32,7 +32,7 @@ type Driver struct {
 	timers []timer
 	queue  []tea.Cmd
 	// skipDrawing is set while the frames that a timer causes are not drawn.
-	unseen bool
+	skipDrawing bool
 
 	// Clipboard is the last copied text.
 	Clipboard string
@@ -46,8 +46,8 @@ type Driver struct {
 
 // timer is a message that is due at a point in time.
 type timer struct {
-	at   time.Time
-	make func(time.Time) tea.Msg
+	at      time.Time
+	makeMsg func(time.Time) tea.Msg
 }
 
 // New returns a driver with a terminal of w by h cells. open creates the terminal, with the clock and the timers of
@@ -66,9 +66,9 @@ func New(t testing.TB, w, h int, open func(d *Driver) Terminal) *Driver {
 
 // After starts a timer on the driver's clock. When the duration has passed, the driver calls makeMsg with the time and
 // sends the result to the terminal.
-func (d *Driver) After(in time.Duration, make func(time.Time) tea.Msg) tea.Cmd {
+func (d *Driver) After(delay time.Duration, makeMsg func(time.Time) tea.Msg) tea.Cmd {
 	return func() tea.Msg {
-		d.timers = append(d.timers, timer{d.now.Add(in), make})
+		d.timers = append(d.timers, timer{d.now.Add(delay), makeMsg})
 		return nil
 	}
 }
@@ -88,7 +88,7 @@ func (d *Driver) Send(msgs ...tea.Msg) {
 func (d *Driver) update(msg tea.Msg) {
 	model, cmd := d.model.Update(msg)
 	d.model = model
-	if !d.unseen {
+	if !d.skipDrawing {
 		d.model.View() // as the program does after each message
 	}
 
@@ -110,14 +110,14 @@ func (d *Driver) Settle() {
 		cmd := d.queue[0]
 		d.queue = d.queue[1:]
 		if cmd != nil {
-			d.receive(cmd())
+			d.handleResult(cmd())
 		}
 	}
 }
 
 // handleResult handles the message that a command returned. Messages for the Bubble Tea program are executed here, and
 // all others go to the model.
-func (d *Driver) receive(msg tea.Msg) {
+func (d *Driver) handleResult(msg tea.Msg) {
 	if msg == nil {
 		return
 	}
@@ -137,7 +137,7 @@ func (d *Driver) receive(msg tea.Msg) {
 			d.queue = append(d.queue, v.Index(i).Interface().(tea.Cmd))
 		}
 	case v.Type().Name() == "execMsg":
-		d.Executed = append(d.Executed, executed(v))
+		d.Executed = append(d.Executed, commandLineOf(v))
 	case v.Type().Name() == "setClipboardMsg":
 		d.Clipboard = v.String()
 	default:
@@ -146,7 +146,7 @@ func (d *Driver) receive(msg tea.Msg) {
 }
 
 // commandLineOf returns the command line of a program that Bubble Tea is asked to run.
-func executed(v reflect.Value) string {
+func commandLineOf(v reflect.Value) string {
 	args := v.FieldByName("cmd").Elem().Elem().FieldByName("Cmd").Elem().FieldByName("Args")
 	words := make([]string, args.Len())
 	for i := range words {
@@ -168,7 +168,7 @@ func (d *Driver) Keys(names ...string) {
 func (d *Driver) Type(text string) {
 	d.t.Helper()
 	for _, r := range text {
-		d.Send(typed(r))
+		d.Send(keyPressFor(r))
 	}
 }
 
@@ -176,7 +176,7 @@ func (d *Driver) Type(text string) {
 func (d *Driver) TypeAhead(text string) {
 	d.t.Helper()
 	for _, r := range text {
-		d.update(typed(r))
+		d.update(keyPressFor(r))
 	}
 	d.Settle()
 }
@@ -246,7 +246,7 @@ func (d *Driver) Resize(w, h int) {
 // Background sends the terminal's answer to the query for its background colour.
 func (d *Driver) Background(dark bool) {
 	d.t.Helper()
-	d.Send(background(dark))
+	d.Send(backgroundColorMsg(dark))
 }
 
 // Waiting returns the number of active timers.
@@ -265,19 +265,19 @@ func (d *Driver) Advance(by time.Duration) {
 func (d *Driver) fireAll(until time.Time) {
 	d.t.Helper()
 
-	for n := 1; d.fire(until); n++ {
-		d.unseen = testing.Short() && n%10 != 0
+	for n := 1; d.fireNext(until); n++ {
+		d.skipDrawing = testing.Short() && n%10 != 0
 	}
 
-	d.unseen = false
+	d.skipDrawing = false
 
 	if testing.Short() {
 		d.model.View()
 	}
 }
 
-// fire triggers the next timer that is due until a point in time. It returns false if there is none.
-func (d *Driver) fire(until time.Time) bool {
+// fireNext triggers the next timer that is due until a point in time. It returns false if there is none.
+func (d *Driver) fireNext(until time.Time) bool {
 	d.t.Helper()
 
 	next := -1
@@ -294,7 +294,7 @@ func (d *Driver) fire(until time.Time) bool {
 	t := d.timers[next]
 	d.timers = append(d.timers[:next:next], d.timers[next+1:]...)
 	d.now = t.at
-	d.Send(t.make(t.at))
+	d.Send(t.makeMsg(t.at))
 
 	return true
 }
@@ -311,7 +311,7 @@ func (d *Driver) Wait(what string, cond func(screen string) bool) {
 		if cond(d.Screen()) {
 			return
 		}
-		if !d.fire(end) {
+		if !d.fireNext(end) {
 			d.t.Fatalf("%s: not within %v, %d timers left\n%s", what, d.now.Sub(Begin), len(d.timers), d.Screen())
 		}
 	}

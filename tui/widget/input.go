@@ -13,24 +13,24 @@ import (
 
 // Input is a text field with one line. The zero value is empty.
 type Input struct {
-	Text string
-	at   int // offset of the cursor in bytes, at a grapheme boundary
-	left int // the first visible column
+	Text    string
+	cursor  int // offset of the cursor in bytes, at a grapheme boundary
+	scrollX int // the first visible column
 	// isProposed is true if the first typed character replaces the text.
-	proposed bool
+	isProposed bool
 }
 
 // Set replaces the text, with the cursor at its end.
 func (i *Input) Set(text string) {
 	i.Text = text
-	i.at = len(text)
-	i.proposed = false
+	i.cursor = len(text)
+	i.isProposed = false
 }
 
 // Propose sets a text that the first typed character replaces. Moving the cursor keeps it.
 func (i *Input) Propose(text string) {
 	i.Set(text)
-	i.proposed = text != ""
+	i.isProposed = text != ""
 }
 
 // Update applies a key or a paste to the text. It returns false if it did not use the message.
@@ -40,52 +40,52 @@ func (i *Input) Update(msg tea.Msg) bool {
 		i.insert(strings.Join(strings.Fields(msg.Content), " "))
 		return true
 	case tea.KeyPressMsg:
-		return i.key(msg)
+		return i.handleKey(msg)
 	}
 
 	return false
 }
 
-func (i *Input) key(msg tea.KeyPressMsg) bool {
-	if key := msg.String(); i.proposed && (key == "backspace" || key == "delete") {
+func (i *Input) handleKey(msg tea.KeyPressMsg) bool {
+	if key := msg.String(); i.isProposed && (key == "backspace" || key == "delete") {
 		i.Set("")
 		return true
 	}
 
 	if msg.Text == "" {
-		i.proposed = false
+		i.isProposed = false
 	}
 
 	switch msg.String() {
 	case "left":
-		i.at -= len(i.before())
+		i.cursor -= len(i.graphemeBefore())
 
 	case "right":
-		i.at += len(i.after())
+		i.cursor += len(i.graphemeAfter())
 
 	case "home", "ctrl+a":
-		i.at = 0
+		i.cursor = 0
 
 	case "end":
-		i.at = len(i.Text)
+		i.cursor = len(i.Text)
 
 	case "backspace":
-		n := len(i.before())
-		i.Text = i.Text[:i.at-n] + i.Text[i.at:]
-		i.at -= n
+		n := len(i.graphemeBefore())
+		i.Text = i.Text[:i.cursor-n] + i.Text[i.cursor:]
+		i.cursor -= n
 
 	case "delete":
-		i.Text = i.Text[:i.at] + i.Text[i.at+len(i.after()):]
+		i.Text = i.Text[:i.cursor] + i.Text[i.cursor+len(i.graphemeAfter()):]
 
 	case "ctrl+u":
-		i.Text = i.Text[i.at:]
-		i.at = 0
+		i.Text = i.Text[i.cursor:]
+		i.cursor = 0
 
 	case "ctrl+w":
-		head := strings.TrimRightFunc(i.Text[:i.at], unicode.IsSpace)
+		head := strings.TrimRightFunc(i.Text[:i.cursor], unicode.IsSpace)
 		cut := strings.LastIndexFunc(head, unicode.IsSpace) + 1
-		i.Text = i.Text[:cut] + i.Text[i.at:]
-		i.at = cut
+		i.Text = i.Text[:cut] + i.Text[i.cursor:]
+		i.cursor = cut
 
 	default:
 		if msg.Text == "" {
@@ -98,26 +98,26 @@ func (i *Input) key(msg tea.KeyPressMsg) bool {
 }
 
 func (i *Input) insert(text string) {
-	if i.proposed {
+	if i.isProposed {
 		i.Set("")
 	}
-	i.Text = i.Text[:i.at] + text + i.Text[i.at:]
-	i.at += len(text)
+	i.Text = i.Text[:i.cursor] + text + i.Text[i.cursor:]
+	i.cursor += len(text)
 }
 
-// before returns the grapheme to the left of the cursor.
-func (i *Input) before() string {
+// graphemeBefore returns the grapheme to the left of the cursor.
+func (i *Input) graphemeBefore() string {
 	last := ""
-	cell.Graphemes(i.Text[:i.at], func(_ int, g string, _ int) bool {
+	cell.Graphemes(i.Text[:i.cursor], func(_ int, g string, _ int) bool {
 		last = g
 		return true
 	})
 	return last
 }
 
-func (i *Input) after() string {
+func (i *Input) graphemeAfter() string {
 	first := ""
-	cell.Graphemes(i.Text[i.at:], func(_ int, g string, _ int) bool {
+	cell.Graphemes(i.Text[i.cursor:], func(_ int, g string, _ int) bool {
 		first = g
 		return false
 	})
@@ -127,12 +127,12 @@ func (i *Input) after() string {
 // Draw draws the field and returns the column of the cursor. hint is shown while the field is empty.
 func (i *Input) Draw(g *cell.Grid, t *theme.Theme, hint i18n.Text) int {
 	w, _ := g.Size()
-	at := cell.Width(i.Text[:i.at])
-	if at < i.left {
-		i.left = at
+	at := cell.Width(i.Text[:i.cursor])
+	if at < i.scrollX {
+		i.scrollX = at
 	}
-	if at >= i.left+w {
-		i.left = at - w + 1
+	if at >= i.scrollX+w {
+		i.scrollX = at - w + 1
 	}
 
 	if i.Text == "" {
@@ -141,10 +141,10 @@ func (i *Input) Draw(g *cell.Grid, t *theme.Theme, hint i18n.Text) int {
 	}
 
 	style := t.Style(theme.Text)
-	if i.proposed {
+	if i.isProposed {
 		style = t.On(style, theme.Selection)
 	}
 
-	g.Put(-i.left, 0, i.Text, style)
-	return at - i.left
+	g.Put(-i.scrollX, 0, i.Text, style)
+	return at - i.scrollX
 }

@@ -25,12 +25,12 @@ type Terminal struct {
 	cmd  *exec.Cmd
 	done chan struct{} // closed when the output has ended
 
-	mu      sync.Mutex
-	screen  *vt.Emulator
-	raw     strings.Builder
-	written int64
-	last    time.Time     // when the last output arrived
-	news    chan struct{} // closed and replaced when output arrives
+	mu           sync.Mutex
+	screen       *vt.Emulator
+	raw          strings.Builder
+	written      int64
+	lastOutput   time.Time     // when the last output arrived
+	outputSignal chan struct{} // closed and replaced when output arrives
 }
 
 // Start runs a program on a screen of this size. The standard streams of cmd must not be set.
@@ -40,25 +40,25 @@ func Start(cmd *exec.Cmd, columns, lines int) (*Terminal, error) {
 		return nil, fmt.Errorf("start %s in a pseudo terminal: %w", cmd.Path, err)
 	}
 
-	if file, err = closable(file); err != nil {
+	if file, err = makeInterruptible(file); err != nil {
 		return nil, errors.Join(err, cmd.Process.Kill(), cmd.Wait())
 	}
 
 	t := &Terminal{
-		file:   file,
-		cmd:    cmd,
-		done:   make(chan struct{}),
-		screen: vt.NewEmulator(columns, lines),
-		news:   make(chan struct{}),
+		file:         file,
+		cmd:          cmd,
+		done:         make(chan struct{}),
+		screen:       vt.NewEmulator(columns, lines),
+		outputSignal: make(chan struct{}),
 	}
 
 	go func() { _, _ = io.Copy(file, t.screen) }() // the answers of a terminal to queries
-	go t.listen()
+	go t.readOutput()
 	return t, nil
 }
 
 // makeInterruptible returns the file in a mode in which Close interrupts pending reads.
-func closable(file *os.File) (*os.File, error) {
+func makeInterruptible(file *os.File) (*os.File, error) {
 	fd, err := syscall.Dup(int(file.Fd()))
 	if err == nil {
 		err = errors.Join(syscall.SetNonblock(fd, true), file.Close())
@@ -72,7 +72,7 @@ func closable(file *os.File) (*os.File, error) {
 }
 
 // readOutput passes the output of the program to the emulator and wakes up waiting callers, until the output ends.
-func (t *Terminal) listen() {
+func (t *Terminal) readOutput() {
 	defer close(t.done)
 
 	buf := make([]byte, 64<<10)
@@ -85,9 +85,9 @@ func (t *Terminal) listen() {
 			_, _ = t.screen.Write(buf[:n])
 			t.raw.Write(buf[:n])
 			t.written += int64(n)
-			t.last = now
-			close(t.news)
-			t.news = make(chan struct{})
+			t.lastOutput = now
+			close(t.outputSignal)
+			t.outputSignal = make(chan struct{})
 			t.mu.Unlock()
 		}
 
@@ -115,7 +115,7 @@ func (t *Terminal) Raw() string {
 func (t *Terminal) Written() (bytes int64, last time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.written, t.last
+	return t.written, t.lastOutput
 }
 
 // Type sends keys as a terminal does: letters as they are, others as their control sequences.
@@ -145,7 +145,7 @@ func (t *Terminal) Wait(ctx context.Context, wanted func(screen string) bool) er
 	for {
 		t.mu.Lock()
 		text := t.screen.String()
-		news := t.news
+		news := t.outputSignal
 		t.mu.Unlock()
 
 		if wanted(text) {
@@ -166,11 +166,11 @@ func (t *Terminal) Wait(ctx context.Context, wanted func(screen string) bool) er
 }
 
 // Quiet waits until the program has written nothing for a duration.
-func (t *Terminal) Quiet(ctx context.Context, spell time.Duration) error {
+func (t *Terminal) Quiet(ctx context.Context, duration time.Duration) error {
 	for {
 		t.mu.Lock()
-		rest := spell - time.Since(t.last)
-		news := t.news
+		rest := duration - time.Since(t.lastOutput)
+		news := t.outputSignal
 		t.mu.Unlock()
 
 		if rest <= 0 {
@@ -189,7 +189,7 @@ func (t *Terminal) Quiet(ctx context.Context, spell time.Duration) error {
 // Reaction types keys and returns the time until the program writes something.
 func (t *Terminal) Reaction(ctx context.Context, keys string) (time.Duration, error) {
 	t.mu.Lock()
-	news := t.news
+	news := t.outputSignal
 	t.mu.Unlock()
 
 	from := time.Now()
