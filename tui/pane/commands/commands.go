@@ -20,7 +20,7 @@ type Ran struct {
 	Line  string
 }
 
-// maxCommands is the maximum number of commands.
+// maxCommands is the maximum number of commands that the pane keeps.
 const maxCommands = 1000
 
 // Pane lists the commands, the newest last. Create it with New.
@@ -38,7 +38,8 @@ func (p *Pane) ID() string { return "commands" }
 // Title returns "Commands".
 func (p *Pane) Title() i18n.Text { return "Commands" }
 
-// Update handles keys, the mouse and new commands. If the last command is selected, a new one becomes selected.
+// Update handles keys, the mouse and new commands. If the last command is selected, the selection moves on to each new
+// command.
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case Ran:
@@ -91,7 +92,7 @@ func (p *Pane) Actions() []pane.Action {
 	}
 }
 
-// script returns all commands as a shell script, each with a comment.
+// shellScript returns all commands as a shell script, each with a comment.
 func (p *Pane) script() string {
 	var b strings.Builder
 	b.WriteString("#!/bin/sh\n")

@@ -102,6 +102,7 @@ func (p *Pane) fileActions() []pane.Action {
 	return acts
 }
 
+// reasonIf returns reason if cond is true, and "" otherwise.
 func when(cond bool, reason i18n.Text) i18n.Text {
 	if cond {
 		return reason
@@ -109,7 +110,7 @@ func when(cond bool, reason i18n.Text) i18n.Text {
 	return ""
 }
 
-// writing returns the reason why the text cannot be changed; "" if it can.
+// notEditableReason returns the reason why the text cannot be changed, or "" if it can.
 func (p *Pane) writing() i18n.Text {
 	t := p.tab()
 	if t == nil {
@@ -214,6 +215,7 @@ func (p *Pane) cut() []pane.Intent {
 	return append(intents, copied...)
 }
 
+// askLine asks for a line number, with an optional column, and moves the cursor there.
 func (p *Pane) askLine() []pane.Intent {
 	t := p.tab()
 	if t == nil {

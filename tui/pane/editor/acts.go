@@ -8,16 +8,17 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// acts records which revisions of a buffer belong to changes of several files, so that undo and redo can update the
-// other files too.
+// actTracker records which revisions of a buffer belong to acts. An act is a numbered change of several files, so
+// undoing or redoing it in one file must update the other files too.
 type acts struct {
-	// by revision: the number of the change that created it; negative if the revision undid that change
+	// actByRevision holds the number of the act that created each revision. The number is negative if the revision
+	// undid that act.
 	made map[int]int
-	at   int // the revision at the last call
+	at   int // the revision at the previous call
 	last int // the highest revision so far
 }
 
-// note records that an act created the current revision, or that it was undone if the number is negative.
+// record notes that an act created the current revision. A negative number means that the revision undid the act.
 func (a *acts) note(b *text.Buffer, act int) {
 	if a.made == nil {
 		a.made = map[int]int{}
@@ -26,12 +27,13 @@ func (a *acts) note(b *text.Buffer, act int) {
 	a.stand(b)
 }
 
+// syncRevision remembers the current revision of the buffer.
 func (a *acts) stand(b *text.Buffer) {
 	a.at = b.Revision()
 	a.last = max(a.last, a.at)
 }
 
-// holds reports whether a revision includes an act.
+// includes reports whether a revision includes an act.
 func (a *acts) holds(b *text.Buffer, revision, act int) bool {
 	latest := -1
 	on := false
@@ -45,7 +47,8 @@ func (a *acts) holds(b *text.Buffer, revision, act int) bool {
 	return on
 }
 
-// crossed returns an intent for each act that undo or redo has undone or redone since the last call.
+// takeToggledActs returns an intent for each act that was undone or redone since the previous call, and remembers the
+// current revision.
 func (a *acts) crossed(b *text.Buffer) []pane.Intent {
 	from := a.at
 	to := b.Revision()
@@ -69,16 +72,16 @@ func (a *acts) crossed(b *text.Buffer) []pane.Intent {
 	return intents
 }
 
-// Turn describes the effect of an act on one file, for undoing or redoing it.
+// Turn is a request to undo or redo, in one file, a numbered change of several files (an act).
 type Turn struct {
-	File, Now string // its current text
+	File, Now string // the name of the file and its current text
 	From, To  string // the texts before and after the step
 	Act       int
-	On        bool // whether the act is redone
+	On        bool // true to redo the act, false to undo it
 }
 
-// Turn undoes or redoes an act in one file, and keeps later edits. If later edits changed the same words, done is
-// false and the text stays unchanged.
+// Turn undoes or redoes an act in one file, and keeps later edits. It returns the resulting text and intents. If later
+// edits changed the same words, done is false and the text stays unchanged.
 func (p *Pane) Turn(s Turn) (now string, then []pane.Intent, done bool) {
 	t := p.named(s.File)
 	if t == nil {
@@ -108,8 +111,8 @@ func (p *Pane) Turn(s Turn) (now string, then []pane.Intent, done bool) {
 	return b.String(), p.edited(t)[1:], true
 }
 
-// step tries to undo or redo one step of the buffer. It reverts this and returns false if the result is not that of
-// the act.
+// tryUndoOrRedo tries to carry out s with a single undo or redo step of the buffer. If that does not give the expected
+// text, it reverts the step and returns false.
 func (t *tab) step(s Turn) bool {
 	step := t.buf.Undo
 	back := t.buf.Redo

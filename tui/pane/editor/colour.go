@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// tint is the colour role of a span of text.
+// highlight is a span of text with its colour role.
 type tint struct {
 	span source.Span
 	role theme.Role
@@ -20,7 +20,7 @@ type tint struct {
 // highlightCache is a cache of the data for syntax highlighting.
 type highlightCache struct {
 	tree    *syntax.Tree
-	version int // version of the buffer that tree or tokens belong to, plus 1
+	version int // the version of the buffer that tree or tokens belong to, plus 1
 	tokens  []langquery.Token
 	all     []tint // for texts that are highlighted as a whole
 	tints   []tint
@@ -37,6 +37,7 @@ const (
 	properties
 )
 
+// languageOf selects the highlighter for a file from its name and the beginning of its text.
 func languageOf(file, text string) language {
 	switch path.Ext(file) {
 	case ".graph", ".instances":
@@ -59,7 +60,7 @@ func languageOf(file, text string) language {
 	return plain
 }
 
-// tree returns the syntax tree of the current text. It reuses that of the snapshot if the text is the same.
+// syntaxTree returns the syntax tree of the current text. It reuses the tree of the snapshot if the text is the same.
 func (p *Pane) tree(t *tab) *syntax.Tree {
 	if t.language() != graphs {
 		return nil
@@ -115,7 +116,7 @@ var classes = map[syntax.Class]theme.Role{
 	syntax.ClassBad:      theme.SynBad,
 }
 
-// colour returns the tints of a range of whole lines, in order.
+// highlightRange returns the highlights for a range of whole lines, in order.
 func (p *Pane) colour(t *tab, window source.Span) []tint {
 	tints := t.highlights.tints[:0]
 	switch t.language() {
@@ -141,8 +142,8 @@ func (p *Pane) colour(t *tab, window source.Span) []tint {
 	return tints
 }
 
-// tokens returns the tokens of a text in one of the other languages. While the snapshot has an older text, it returns
-// the previous tokens.
+// queryTokens returns the tokens of a file of the kind langOther. While the snapshot still has an older text, it
+// returns the previous tokens.
 func (p *Pane) tokens(t *tab) []langquery.Token {
 	version := t.buf.Version() + 1
 	if t.highlights.version == version || p.snap == nil || p.snap.Result == nil {

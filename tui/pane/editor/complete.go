@@ -20,24 +20,24 @@ import (
 
 // completer is the list of completions at the cursor.
 type completer struct {
-	// wanted means that the list opens when a snapshot of the current text arrives.
+	// pending means that the list opens when a snapshot of the current text arrives.
 	wanted bool
-	// asked means that the user requested the list, bare that the cursor is at an empty placeholder. In both cases it
-	// opens without a typed prefix.
+	// explicit means that the user requested the list, and atPlaceholder that the cursor is at an empty placeholder. In
+	// both cases the list opens without a typed prefix.
 	asked, bare bool
-	// chosen means that Enter accepts the item, because the user requested the list, moved in it, or typed letters of
-	// a name. Otherwise Enter inserts a line break, as without a list.
+	// enterAccepts is true if Enter accepts the selected item, because the user requested the list, moved in it, or
+	// typed letters of a name. Otherwise Enter inserts a line break, as it does without a list.
 	chosen bool
 	made   moment
-	shown  []langquery.Item // matching items, the best first
+	shown  []langquery.Item // the matching items, with the best first
 	list   widget.List
 	width  int       // width of the rows in cells
 	box    cell.Rect // position of the rows on the screen
 	doc    cell.Rect // position of the documentation on the screen
 }
 
-// moment identifies a version of a text and a position of the cursor. A list is valid for one moment and closes when
-// the text or the cursor changes.
+// editState identifies a version of a text and a position of the cursor. A completion list is valid for one editState,
+// and closes when the text or the cursor changes.
 type moment struct {
 	tab           *tab
 	version, head int
@@ -55,7 +55,7 @@ func (c *completer) open() bool { return len(c.shown) > 0 }
 
 func (c *completer) close() { *c = completer{} }
 
-// expire closes a list that belongs to an earlier moment.
+// closeStaleCompletions closes the list if the text or the cursor has changed since it was requested.
 func (p *Pane) expire() {
 	c := &p.complete
 	switch now := p.moment(); {
@@ -67,7 +67,7 @@ func (p *Pane) expire() {
 	}
 }
 
-// suggest requests the list. It opens at once, because the user asked for it.
+// requestCompletions opens the list at the user's request, or shows a message if there are no completions.
 func (p *Pane) suggest() []pane.Intent {
 	p.complete = completer{wanted: true, asked: true}
 	p.offer()
@@ -79,8 +79,9 @@ func (p *Pane) suggest() []pane.Intent {
 	return nil
 }
 
-// typed requests the list after a character was typed: a letter or a character that precedes names opens it. Any
-// character that cannot be part of a name closes it.
+// afterTyping requests the list after a character was typed. A letter, or a character that precedes names, opens the
+// list. It stays closed after a character that cannot be part of a name. before is the state of the list before the
+// key.
 func (c *completer) typed(before completer, s string) {
 	r, _ := utf8.DecodeLastRuneInString(s)
 	opens := unicode.IsLetter(r) || strings.ContainsRune("_.$/", r)
@@ -90,14 +91,14 @@ func (c *completer) typed(before completer, s string) {
 	}
 }
 
-// erased requests an open list again after a character was deleted.
+// afterDeletion requests the list again after a character was deleted, if it was open before.
 func (c *completer) erased(before completer) {
 	if before.open() {
 		*c = completer{wanted: true, asked: before.asked}
 	}
 }
 
-// offer builds the list for the cursor if the snapshot has the current text.
+// buildCompletions fills a requested list with the items for the cursor, once the snapshot has the current text.
 func (p *Pane) offer() {
 	t := p.tab()
 
@@ -135,7 +136,7 @@ func (p *Pane) offer() {
 	c.list.Resize(len(c.shown))
 }
 
-// completeKey handles a key while the list is open; done is false if the list does not use the key.
+// handleCompletionKey handles a key while the list is open. done is false if the list does not use the key.
 func (p *Pane) completeKey(key string) (intents []pane.Intent, done bool) {
 	switch c := &p.complete; key {
 	case "esc":
@@ -172,7 +173,7 @@ func (p *Pane) completeKey(key string) (intents []pane.Intent, done bool) {
 	return nil, false
 }
 
-// typedWhole reports whether the name of an item is already typed, so that accepting it adds only what follows the
+// isFullyTyped reports whether the name of an item is already typed, so that accepting it only adds what follows the
 // name.
 func (p *Pane) typedWhole(it langquery.Item) bool {
 	t := p.tab()
@@ -180,8 +181,8 @@ func (p *Pane) typedWhole(it langquery.Item) bool {
 	return !it.Snippet && word != "" && word == cmp.Or(it.Filter, it.Label)
 }
 
-// completeMouse handles the mouse while the list is open: a click on a row accepts it, the wheel scrolls. A click
-// elsewhere closes the list.
+// handleCompletionMouse handles the mouse while the list is open. A click on a row accepts it, the wheel scrolls, and a
+// click elsewhere closes the list.
 func (p *Pane) completeMouse(m tea.Mouse, click, wheel bool) (intents []pane.Intent, done bool) {
 	c := &p.complete
 	on := c.box.Contains(m.X, m.Y)
@@ -203,8 +204,8 @@ func (p *Pane) completeMouse(m tea.Mouse, click, wheel bool) (intents []pane.Int
 	return nil, false
 }
 
-// accept replaces the typed prefix by an item. The next list opens if another name follows, or at an empty
-// placeholder.
+// acceptCompletion replaces the typed prefix by an item. It opens the next list if another name follows, or if the
+// cursor is at an empty placeholder.
 func (p *Pane) accept(it langquery.Item) []pane.Intent {
 	p.complete.close()
 	return p.act(func(t *tab) {
@@ -235,7 +236,7 @@ func (p *Pane) accept(it langquery.Item) []pane.Intent {
 		}
 
 		if inside {
-			// a plain word inside a placeholder: the snippet around it stays active
+			// A plain word inside a placeholder keeps the surrounding snippet active.
 			t.buf.SetCursors(text.At(start + len(s.text)))
 		} else {
 			p.stops = s.at(start)

@@ -59,7 +59,7 @@ func (p *Pane) cursorActions() []pane.Action {
 // several reports whether there are several cursors.
 func (p *Pane) several() bool { return p.tab() != nil && len(p.tab().buf.Cursors()) > 1 }
 
-// cursors changes the cursors, and shows the returned message unless it is "".
+// changeCursors lets do change the cursors, and shows the message that it returns unless that is "".
 func (p *Pane) cursors(do func(*text.Buffer) i18n.Text) []pane.Intent {
 	var progress i18n.Text
 	intents := p.act(func(t *tab) { progress = do(t.buf) })
@@ -70,8 +70,8 @@ func (p *Pane) cursors(do func(*text.Buffer) i18n.Text) []pane.Intent {
 	return intents
 }
 
-// everywhere repeats an edit of the first cursor at the other cursors. Cursors with a different text around them are
-// left out.
+// editAtAllCursors returns an edit at the first cursor, repeated at the other cursors. It leaves out cursors that have
+// a different text around them.
 func everywhere(b *text.Buffer, replaced source.Span, with string) []source.Edit {
 	cursors := b.Cursors()
 	s := b.Text()

@@ -9,8 +9,8 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// disk applies a change on disk to an open text. It merges unsaved changes, or asks the user if they conflict. Undo
-// restores the previous text.
+// handleDiskChange applies a change on disk to an open text. It merges the change with unsaved edits, or asks the user
+// if they conflict. Undo restores the previous text.
 func (p *Pane) disk(c workspace.Change) []pane.Intent {
 	t := p.named(c.File)
 	switch {
@@ -20,7 +20,7 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 		p.gone([]string{c.File})
 		return nil
 	case t.readOnly != "":
-		if t.readOnly == p.snap.Packaged(c.File) { // it was upgraded
+		if t.readOnly == p.snap.Packaged(c.File) { // the package was upgraded
 			t.buf.Become(c.Text)
 		}
 		return nil
@@ -76,7 +76,8 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 	return p.settle(t, c, merged.Text, i18n.Textf("%s changed on disk; both changes were merged. ^Z undoes it.", name))
 }
 
-// settle sets the text after a change on disk.
+// resolveDiskChange replaces the text of a tab with newText, records that it includes the change on disk, and shows a
+// status message.
 func (p *Pane) settle(t *tab, c workspace.Change, now string, progress i18n.Text) []pane.Intent {
 	t.theirs = nil
 	p.choose = false
@@ -91,7 +92,7 @@ func (p *Pane) settle(t *tab, c workspace.Change, now string, progress i18n.Text
 	}
 }
 
-// pending returns the change on disk that the user has to decide about, or nil.
+// pendingConflict returns the change on disk that the user has to decide about, or nil.
 func (p *Pane) pending() *workspace.Change {
 	if t := p.tab(); t != nil {
 		return t.theirs
@@ -99,6 +100,7 @@ func (p *Pane) pending() *workspace.Change {
 	return nil
 }
 
+// keepMine resolves a conflict in favour of the text in the editor.
 func (p *Pane) keepMine() []pane.Intent {
 	t := p.tab()
 
@@ -110,6 +112,7 @@ func (p *Pane) keepMine() []pane.Intent {
 	return p.settle(t, *t.theirs, t.buf.String(), "Your version is kept; ^S overwrites the file on disk.")
 }
 
+// takeTheirs resolves a conflict in favour of the file on disk.
 func (p *Pane) takeTheirs() []pane.Intent {
 	t := p.tab()
 	switch {
@@ -122,8 +125,8 @@ func (p *Pane) takeTheirs() []pane.Intent {
 	return p.settle(t, *t.theirs, t.theirs.Text, "Loaded the version on disk; ^Z restores yours.")
 }
 
-// drop accepts that the file was deleted. The text returns if a file of this name is opened again before the program
-// ends.
+// acceptDeletion closes the tab of a file that was deleted on disk. The text comes back if a file of this name is
+// opened again before the program exits.
 func (p *Pane) drop() []pane.Intent {
 	t := p.tab()
 	t.theirs = nil
@@ -131,6 +134,7 @@ func (p *Pane) drop() []pane.Intent {
 	return []pane.Intent{pane.Revert{File: t.file}}
 }
 
+// mergeWithMarkers resolves a conflict by merging both versions with conflict markers.
 func (p *Pane) mergeMarked() []pane.Intent {
 	t := p.tab()
 
@@ -142,7 +146,7 @@ func (p *Pane) mergeMarked() []pane.Intent {
 	return p.settle(t, *t.theirs, merged.Text, "Merged with the conflict markers <<<<<<< and >>>>>>>; ^Z undoes it.")
 }
 
-// compare previews the result of each answer to the question.
+// previewResolutions shows what each way of resolving the conflict would do to the text.
 func (p *Pane) compare() []pane.Intent {
 	t := p.tab()
 

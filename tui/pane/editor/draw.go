@@ -15,7 +15,7 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// shape contains the positions of the last frame, which are needed to interpret the mouse.
+// screenLayout holds the positions in the last frame, which are needed to interpret the mouse.
 type shape struct {
 	strip  bool // the first row contains tabs
 	tabs   []stretch
@@ -25,7 +25,7 @@ type shape struct {
 	lines  []row // contents of each row
 }
 
-// stretch is the range of columns of a tab in the first row.
+// tabExtent is the range of columns that a tab occupies in the first row.
 type stretch struct{ from, to, tab int }
 
 // frame is the state while one frame is drawn.
@@ -87,7 +87,7 @@ func (p *Pane) Draw(g *cell.Grid, fr pane.Frame) {
 	}
 }
 
-// inSight reports whether the line of the cursor is in a window of this height.
+// isCursorVisible reports whether the line of the cursor is inside a window of the given height.
 func (p *Pane) inSight(t *tab, rows int) bool {
 	line := t.buf.Text().LineOf(t.buf.Cursor().Head)
 	return t.top <= line && line < t.top+rows
@@ -115,7 +115,7 @@ func (p *Pane) drawTabs(f *frame) {
 		name := p.tabName(f, i)
 		last := i == len(p.tabs)-1
 		cut := x+cell.Width(name) > w || (!last && x+cell.Width(name+more)+1 > w)
-		if cut { // the mark also stands for the tabs that follow
+		if cut { // the ellipsis also stands for the tabs that follow
 			name = cell.Cut(name+more, w-x, more)
 		}
 
@@ -149,8 +149,8 @@ func (p *Pane) tabName(f *frame, i int) string {
 	return " " + name + " "
 }
 
-// folderOf returns the folder that distinguishes a tab from others with the same file name. For recipes that is the
-// folder of their component. It returns "" if the file name is unique.
+// distinguishingFolder returns the folder that distinguishes a tab from other tabs with the same file name. For recipes
+// that is the folder of their component. It returns "" if the file name is unique.
 func (p *Pane) folderOf(tab int) string {
 	folders := func(file string) []string { return strings.Split(path.Dir(file), "/") }
 	own := folders(p.tabs[tab].file)
@@ -172,7 +172,7 @@ func (p *Pane) folderOf(tab int) string {
 	return best
 }
 
-// firstTab returns the first tab to draw so that the current one is visible.
+// firstTab returns the index of the first tab to draw, so that the current tab is visible.
 func (p *Pane) firstTab(f *frame, width int) int {
 	mark := cell.Width(f.Theme.Glyphs().Ellipsis) // on each side where tabs are left out
 	first := p.at
@@ -323,7 +323,7 @@ func (p *Pane) drawFoot(f *frame, top int) int {
 	return bottom
 }
 
-// atMost returns at most n lines, and marks the last one if it cuts something off.
+// limitLines returns at most n lines. If it drops lines, it marks the last line with more.
 func atMost(lines []string, n int, more string) []string {
 	if len(lines) <= n {
 		return lines
@@ -334,7 +334,7 @@ func atMost(lines []string, n int, more string) []string {
 	return lines
 }
 
-// question returns the question about a change on disk.
+// conflictQuestion returns the question that asks the user how to handle a change on disk.
 func (p *Pane) question() i18n.Text {
 	switch removed := p.pending().Removed; {
 	case removed && p.choose:
@@ -348,7 +348,7 @@ func (p *Pane) question() i18n.Text {
 	return "Changed on disk; your text is kept here.  Esc: choose"
 }
 
-// bars draws a text in up to three rows above bottom, and returns the first of them.
+// drawWrappedBar draws a text in up to three rows above bottom, and returns the first of these rows.
 func (f *frame) bars(top, bottom int, r theme.Role, text i18n.Text) int {
 	w, _ := f.g.Size()
 	s := f.Theme.Translate(text)

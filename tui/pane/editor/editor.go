@@ -19,7 +19,8 @@ import (
 
 // Options are the options of the pane.
 type Options struct {
-	// Now returns the time, which is used to group undo steps and to detect double clicks. If nil, time stands still.
+	// Now returns the time, which is used to group undo steps and to detect double clicks. If Now is nil, time stands
+	// still.
 	Now func() time.Time
 	// Language is the language of messages.
 	Language diag.Language
@@ -27,8 +28,8 @@ type Options struct {
 	Manner pane.Manner
 }
 
-// Pane edits texts. It reports each change to the root with pane.Edited; the next snapshot contains the new colours
-// and problems.
+// Pane edits texts. It reports each change to the root model with pane.Edited. The next snapshot contains the new
+// colours and problems.
 type Pane struct {
 	options  Options
 	snap     *workspace.Snapshot
@@ -37,18 +38,18 @@ type Pane struct {
 	closed   map[string]*tab // closed files, with their undo history
 	clip     text.Clip
 	find     finder
-	choose   bool // keys answer the question about a change on disk
+	choose   bool // keys answer the question about a conflicting change on disk
 	click    click
 	fixes    pane.Fixes
 	complete completer
-	stops    stops     // of the current snippet
+	stops    stops     // the placeholders of the current snippet
 	shape    shape     // positions of the last frame
 	hinting  bool      // show hints at the ends of lines
 	wrap     bool      // wrap long lines
 	vim      *vim.Keys // nil if vim keys are disabled
 	aim      aim
 	folded   folded
-	told     string // the last object that was sent as the common selection
+	told     string // the object that was last sent as the shared selection
 }
 
 // New returns an editor without files.
@@ -67,12 +68,12 @@ type tab struct {
 	file       string
 	buf        *text.Buffer
 	readOnly   i18n.Text         // why the text cannot be changed
-	top        int               // first visible line
-	skip       int               // number of its rows above the window, if lines are wrapped
+	top        int               // the first visible line
+	skip       int               // the number of rows of that line above the window, if lines are wrapped
 	left       int               // first visible column
 	reveal     bool              // scroll to the cursor in the next frame
-	seek       source.Span       // with several selections, the one to scroll to; empty for the cursor
-	theirs     *workspace.Change // change on disk that the text does not include; nil if there is none
+	seek       source.Span       // with several selections, the selection to scroll to; empty for the cursor
+	theirs     *workspace.Change // the change on disk that the text does not include; nil if there is none
 	versions   versions
 	acts       acts
 	highlights highlightCache
@@ -82,7 +83,7 @@ type tab struct {
 // ID returns the name of the pane.
 func (p *Pane) ID() string { return "editor" }
 
-// Typing reports whether keys insert text.
+// Typing always returns true, because the editor uses letter keys itself.
 func (p *Pane) Typing() bool { return true }
 
 // Inserting reports whether a letter would be inserted into the text now.
@@ -99,7 +100,8 @@ func (p *Pane) Title() i18n.Text {
 	return i18n.Raw(t.file)
 }
 
-// State returns the position of the cursor.
+// State returns the text for the status bar: the vim mode, the position of the cursor, and whether the file is
+// read-only or unsaved.
 func (p *Pane) State() i18n.Text {
 	t := p.tab()
 	if t == nil {
@@ -157,7 +159,7 @@ func (p *Pane) tab() *tab {
 
 func (p *Pane) dirty(file string) bool { return p.snap != nil && p.snap.Dirty[file] }
 
-// Update handles keys, the mouse and notices.
+// Update handles keys, the mouse and notifications from the root model.
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	before := p.moment()
 	finding := p.find.open
@@ -181,6 +183,7 @@ func (p *Pane) update(msg tea.Msg) []pane.Intent {
 	}
 }
 
+// handleNotice handles a notification from the root model, such as a new snapshot.
 func (p *Pane) notice(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case pane.Snapshot:
@@ -240,7 +243,7 @@ func (p *Pane) behave(m pane.Manner) {
 	}
 }
 
-// show opens or activates a file and moves the cursor.
+// showFile opens or activates a file and moves the cursor.
 func (p *Pane) show(msg pane.Show) []pane.Intent {
 	i := p.index(msg.File)
 	if i < 0 {
@@ -268,7 +271,7 @@ func (p *Pane) show(msg pane.Show) []pane.Intent {
 	return p.selected(t)
 }
 
-// moved renames open and closed files.
+// renameFiles updates the names of open and closed files after they were moved.
 func (p *Pane) moved(moves []source.Move) {
 	for _, t := range p.tabs {
 		t.file = renamed(t.file, moves)
@@ -283,7 +286,7 @@ func (p *Pane) moved(moves []source.Move) {
 	p.closed = closed
 }
 
-// gone removes files that no longer exist.
+// forgetFiles removes the tabs of files that no longer exist.
 func (p *Pane) gone(files []string) {
 	for _, file := range files {
 		delete(p.closed, file)
@@ -298,6 +301,7 @@ func (p *Pane) gone(files []string) {
 	p.at = max(0, min(p.at, len(p.tabs)-1))
 }
 
+// applyMoves returns the name that a file has after the given moves of files and folders.
 func renamed(name string, moves []source.Move) string {
 	for _, m := range moves {
 		if rest, below := strings.CutPrefix(name+"/", m.From+"/"); below {
@@ -316,7 +320,7 @@ func (p *Pane) index(file string) int {
 	return -1
 }
 
-// named returns the tab of a file that is or was open.
+// findTab returns the tab of a file that is or was open, or nil.
 func (p *Pane) named(file string) *tab {
 	if i := p.index(file); i >= 0 {
 		return p.tabs[i]
@@ -324,7 +328,7 @@ func (p *Pane) named(file string) *tab {
 	return p.closed[file]
 }
 
-// replace replaces the text of a file in one undo step. If the file is not open, it is opened in a tab, so that the
+// replaceText replaces the text of a file in one undo step. If the file is not open, it is opened in a tab, so that the
 // change can be undone.
 func (p *Pane) replace(msg pane.Replace) []pane.Intent {
 	t := p.named(msg.File)
@@ -362,7 +366,8 @@ func (p *Pane) known(file string) (string, bool) {
 	return f.Text, true
 }
 
-// act edits the current text or moves its cursor, and returns the resulting intents.
+// withTab calls do to edit the current text or move its cursor. It then scrolls to the cursor and returns the resulting
+// intents.
 func (p *Pane) act(do func(*tab)) []pane.Intent {
 	t := p.tab()
 	if t == nil {
@@ -382,7 +387,7 @@ func (p *Pane) act(do func(*tab)) []pane.Intent {
 	return p.selected(t)
 }
 
-// change is like act for edits. It shows the reason if the text is read-only.
+// edit is like withTab, but for edits only. If the text is read-only, it shows the reason instead.
 func (p *Pane) change(do func(*text.Buffer)) []pane.Intent {
 	if t := p.tab(); t != nil && t.readOnly != "" {
 		return []pane.Intent{pane.ShowStatus{Text: t.readOnly, Problem: true}}
@@ -397,7 +402,7 @@ func (p *Pane) paste(s string) []pane.Intent {
 	return p.change(func(b *text.Buffer) { b.Insert(s) })
 }
 
-// turn activates another tab, relative to the current one.
+// cycleTab activates the tab that is by positions away from the current tab.
 func (p *Pane) turn(by int) []pane.Intent {
 	if n := len(p.tabs); n > 0 {
 		p.at = (p.at + by + n) % n

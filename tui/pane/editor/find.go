@@ -13,14 +13,14 @@ import (
 // finder is the bar for finding and replacing.
 type finder struct {
 	open      bool
-	replacing bool // shows the second field
-	second    bool // the second field has the focus
+	replacing bool // the bar shows the field for the replacement
+	second    bool // the field for the replacement has the focus
 	brief     bool // Enter closes the bar
 	what      *text.Buffer
 	with      *text.Buffer
-	cases     bool // match upper and lower case
-	from      int  // start of the search
-	// matches of the query in one version of one text
+	cases     bool // the search is case-sensitive
+	from      int  // the offset at which the search started
+	// matches caches the matches for matchesKey, which is one query in one version of one text.
 	matches []source.Span
 	of      matchKey
 }
@@ -72,7 +72,7 @@ func (f *finder) field() *text.Buffer {
 	return f.what
 }
 
-// key handles a key while the bar is open; done is false if the bar does not use it.
+// handleKey handles a key while the bar is open. done is false if the bar does not use the key.
 func (f *finder) key(p *Pane, key, typed string) (intents []pane.Intent, done bool) {
 	switch key {
 	case "esc":
@@ -122,7 +122,7 @@ func (f *finder) key(p *Pane, key, typed string) (intents []pane.Intent, done bo
 	return nil, true
 }
 
-// edit edits the focused field.
+// editField applies a key to the focused field. It returns false if the field does not use the key.
 func (f *finder) edit(p *Pane, key, typed string) ([]pane.Intent, bool) {
 	field := f.field()
 	version := field.Version()
@@ -180,6 +180,8 @@ func (f *finder) previous(p *Pane) []pane.Intent {
 	})
 }
 
+// goToMatch selects the match that search finds from the current selection. With vim keys and a closed bar, it only
+// moves the cursor there.
 func (f *finder) goTo(p *Pane, search func(text.Query, string, source.Span) (source.Span, bool)) []pane.Intent {
 	t := p.tab()
 	if t == nil {
@@ -223,7 +225,7 @@ func (f *finder) all(t *tab) []source.Span {
 	return f.matches
 }
 
-// count returns the number of matches and the index of the selected one.
+// matchCountText returns a text with the number of matches and the position of the selected match.
 func (f *finder) count(t *tab) i18n.Text {
 	all := f.all(t)
 	switch {

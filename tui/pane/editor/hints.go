@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// hints returns the hints after the visible lines, by line: inherited values, importers, hidden values. There are
-// none while the snapshot has an older text.
+// hintsByLine returns the hints to show after the visible lines, such as inherited values, importers and hidden values.
+// There are no hints while the snapshot has an older text.
 func (p *Pane) hints(t *tab, window source.Span) map[int][]string {
 	if !p.hinting || p.snap == nil || p.snap.Result.App == nil {
 		return nil
@@ -32,7 +32,7 @@ func (p *Pane) hints(t *tab, window source.Span) map[int][]string {
 	return byLine
 }
 
-// about returns the list entry that a hint refers to; "" outside of a property.
+// hintSubject returns the name of the list entry that a hint at an offset refers to, or "" outside of a property.
 func about(t *tab, line, at int) string {
 	s := t.buf.Text()
 	before := s.Slice(source.Span{Start: s.LineStart(line), End: at})

@@ -25,7 +25,7 @@ var edits = map[string]func(*text.Buffer) bool{
 	"ctrl+backspace": (*text.Buffer).BackspaceWord, "alt+backspace": (*text.Buffer).BackspaceWord,
 }
 
-// aliases maps keys to the keys that they stand for, because some terminals cannot send those.
+// keyAliases maps substitute keys to the keys that they stand for, which some terminals cannot send.
 var aliases = map[string]string{
 	"ctrl+_":       "ctrl+/",
 	"ctrl+7":       "ctrl+/",
@@ -73,8 +73,9 @@ func (p *Pane) key(msg tea.KeyPressMsg) []pane.Intent {
 	return p.plainKey(key, msg)
 }
 
-// stopKey handles a key while a snippet is being filled in. Tab moves to the next placeholder, as does typing the
-// character that already follows. Enter leaves the placeholder as it is and moves on, to a new line after the last one.
+// handleSnippetKey handles a key while a snippet is being filled in. Tab moves to the next placeholder, as does typing
+// the character that already follows. Enter leaves the placeholder as it is and moves on. After the last placeholder,
+// it starts a new line.
 func (p *Pane) stopKey(key, typed string) (intents []pane.Intent, done bool) {
 	if p.stops.places == nil {
 		return nil, false
@@ -106,7 +107,7 @@ func (p *Pane) stopKey(key, typed string) (intents []pane.Intent, done bool) {
 	return nil, false
 }
 
-// plainKey handles a key that no list and no snippet uses.
+// handlePlainKey handles a key that neither the completion list nor a snippet uses.
 func (p *Pane) plainKey(key string, msg tea.KeyPressMsg) []pane.Intent {
 	before := p.complete
 	p.complete.close()
@@ -134,7 +135,7 @@ func (p *Pane) plainKey(key string, msg tea.KeyPressMsg) []pane.Intent {
 	return nil
 }
 
-// typedText returns the text that a key types; "" for a command.
+// typedText returns the text that a key types, or "" for a command key.
 func typedText(msg tea.KeyPressMsg) string {
 	if msg.Mod&(tea.ModCtrl|tea.ModAlt|tea.ModMeta|tea.ModSuper) != 0 {
 		return ""
@@ -142,7 +143,7 @@ func typedText(msg tea.KeyPressMsg) string {
 	return msg.Text
 }
 
-// move handles a key that moves the cursor.
+// handleMotionKey moves the cursor for a navigation key. It returns false for other keys.
 func (p *Pane) move(key string) ([]pane.Intent, bool) {
 	extend := false
 	plain := key
@@ -205,7 +206,7 @@ func (p *Pane) page(n int, extend bool) []pane.Intent {
 	})
 }
 
-// scroll moves the window and not the cursor.
+// scrollWindow scrolls by n lines without moving the cursor.
 func (p *Pane) scroll(n int) []pane.Intent {
 	if t := p.tab(); t != nil {
 		to := p.walk(t, spot{t.top, t.skip}, n)
@@ -215,7 +216,7 @@ func (p *Pane) scroll(n int) []pane.Intent {
 	return nil
 }
 
-// answer handles a key while the question about a change on disk is shown.
+// handleConflictKey handles a key while the user is asked about a conflicting change on disk.
 func (p *Pane) answer(key string) []pane.Intent {
 	if p.pending() == nil {
 		p.choose = false

@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// ink is the appearance of one byte of a line.
+// byteStyle is the appearance of one byte of a line.
 type ink struct {
 	role  theme.Role
 	level uint8 // level of a problem: 1 severe, 2 warning, 3 hint; 0 none
@@ -24,8 +24,8 @@ const (
 	inCursor
 )
 
-// spread calls yield with the offset, text, column and width of each character of a line, starting at an offset whose
-// column is given. A tab extends to the next tab stop.
+// forEachGrapheme calls yield with the offset, text, column and width of each character of a line. It starts at the
+// offset from, which is at the given column. A tab extends to the next tab stop.
 func spread(line string, from, column int, yield func(offset int, grapheme string, column, width int) bool) {
 	cell.Graphemes(line[from:], func(offset int, g string, width int) bool {
 		if g == "\t" {
@@ -38,8 +38,8 @@ func spread(line string, from, column int, yield func(offset int, grapheme strin
 	})
 }
 
-// skip returns an offset at or before a column whose column is equal to the offset. spread can start there instead of
-// at the start of the line.
+// skipASCIIPrefix returns an offset at or before a column, up to which each byte is one column wide. forEachGrapheme
+// can start there instead of at the start of the line.
 func skip(line string, column int) int {
 	from := max(0, min(column, len(line))-1)
 	if simple(line[:from]) && (from == len(line) || line[from] < utf8.RuneSelf) {
@@ -85,7 +85,7 @@ func offsetAt(line string, column int) int {
 	return found
 }
 
-// simple reports whether each byte is a character of one column.
+// isOneColumnPerByte reports whether each byte of s is a character that is one column wide.
 func simple(s string) bool {
 	for i := range len(s) {
 		if s[i] < ' ' || s[i] >= utf8.RuneSelf-1 {
@@ -129,7 +129,8 @@ func (p *Pane) drawText(f *frame) {
 	}
 }
 
-// markCut marks the sides on which a line continues: in the blank column of the gutter, and in place of the last cell.
+// markCutLine marks the sides on which a line continues outside of the window. The left mark goes in the blank column
+// of the gutter, and the right mark replaces the last cell.
 func (p *Pane) markCut(f *frame, y int, r row, line string) {
 	area := p.shape.text
 	mark := func(x int) {
@@ -155,7 +156,7 @@ func trimEnd(line string) string {
 	return line
 }
 
-// stain is a span with the level of a problem or with flags.
+// decoration is a span of text that has a problem, or that is a selection, a match or a cursor.
 type stain struct {
 	span  source.Span
 	level uint8
@@ -167,13 +168,13 @@ type painter struct {
 	f      *frame
 	area   *cell.Grid
 	left   int    // first visible column
-	now    int    // line of the cursor
-	tints  []tint // not yet drawn
+	now    int    // the line of the cursor
+	tints  []tint // the highlights that are not drawn yet
 	stains []stain
 	inks   []ink
 }
 
-// gather collects selections, matches and problems in a window.
+// collectDecorations collects the selections, matches and problems in a range of the text.
 func (pt *painter) gather(p *Pane, window source.Span) {
 	t := pt.f.t
 	touches := func(s source.Span) bool { return s.Start <= window.End && s.End >= window.Start }
@@ -203,7 +204,7 @@ func (pt *painter) gather(p *Pane, window source.Span) {
 	}
 }
 
-// row draws the part of a line that a row shows. The line starts at offset at of the text.
+// drawRow draws the part of a line that a row shows. lineStart is the offset of the line in the text.
 func (pt *painter) row(y int, r row, at int, line string) {
 	now := r.line == pt.now
 	width := pt.area.Bounds().W
@@ -253,7 +254,7 @@ func (pt *painter) row(y int, r row, at int, line string) {
 	}
 }
 
-// put draws a run with the same ink, starting at a column.
+// drawRun draws characters that have the same style, starting at a column.
 func (pt *painter) put(y, column int, s string, k ink, now bool) {
 	style := pt.style(k, now)
 	if s == "\t" {
@@ -288,7 +289,8 @@ func (pt *painter) style(k ink, now bool) cell.Style {
 	return style
 }
 
-// mix returns the ink of n bytes from an offset on. The last byte may be a line ending.
+// stylesFor combines highlights and decorations into the styles of n bytes from an offset on. If endsLine is true, the
+// last byte is a line ending. It discards the highlights before the offset.
 func (pt *painter) mix(at, n int, end bool) []ink {
 	if cap(pt.inks) < n {
 		pt.inks = make([]ink, n+n/2)

@@ -8,13 +8,14 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// Keys with a name that act like a letter in vim: always, and while text is selected.
+// These maps translate named keys to the vim commands that they act like. vimKeyAliases always applies, and
+// vimSelectionAliases applies while text is selected.
 var (
 	asLetters = map[string]string{"enter": "j", "backspace": "h", "delete": "x", "space": "l"}
 	extending = map[string]string{"left": "h", "right": "l", "up": "k", "down": "j", "home": "0", "end": "$"}
 )
 
-// modal handles a key if vim keys are enabled; done is false if the key keeps its usual meaning.
+// handleVimKey handles a key if vim keys are enabled. done is false if the key keeps its usual meaning.
 func (p *Pane) modal(key, typed string) (intents []pane.Intent, done bool) {
 	t := p.tab()
 	if p.vim == nil || t == nil {
@@ -55,7 +56,7 @@ func (p *Pane) modal(key, typed string) (intents []pane.Intent, done bool) {
 	return append(intents, p.wished(request)...), true
 }
 
-// wished executes the request of a vim command that is not an edit.
+// handleVimRequest executes the request of a vim command that is not an edit.
 func (p *Pane) wished(w vim.Request) []pane.Intent {
 	switch w {
 	case vim.Copied:
@@ -89,8 +90,8 @@ func (p *Pane) wished(w vim.Request) []pane.Intent {
 	return nil
 }
 
-// command executes a command line. Leaving the only open file also ends the workbench, as closing the last window
-// ends vim.
+// runExCommand executes a vim command line. Quitting the only open file also exits the workbench, as closing the last
+// window exits vim.
 func (p *Pane) command(line string) []pane.Intent {
 	l, ok := vim.ReadLine(line)
 	t := p.tab()
@@ -145,7 +146,8 @@ func (p *Pane) command(line string) []pane.Intent {
 	return intents
 }
 
-// watched updates vim's state after a change that did not come from its keys: undo, a click, a search.
+// syncVimState updates vim's state after a change that did not come from its keys, such as an undo, a click or a
+// search.
 func (p *Pane) watched(before moment, finding bool) {
 	t := p.tab()
 	if p.vim == nil || t == nil || p.find.open {
@@ -161,8 +163,8 @@ func (p *Pane) watched(before moment, finding bool) {
 	p.vim.Follow(t.buf)
 }
 
-// standing returns the current match, after which a search continues. With vim keys nothing stays selected, so it is
-// the character at the cursor.
+// currentMatch returns the span after which a search continues. That is the selection or, with vim keys, which leave
+// nothing selected, the character at the cursor.
 func (p *Pane) standing(t *tab) source.Span {
 	c := t.buf.Cursor()
 	if p.vim != nil && c.Empty() {

@@ -19,7 +19,7 @@ type click struct {
 	times int // 1 places the cursor, 2 selects a word, 3 a line
 	when  time.Time
 	down  bool
-	first source.Span // selection of the first press, which dragging extends
+	first source.Span // the selection made by the first press, which dragging extends
 }
 
 func (p *Pane) mouse(msg tea.MouseMsg) []pane.Intent {
@@ -119,7 +119,8 @@ func (p *Pane) press(m tea.Mouse) []pane.Intent {
 	})
 }
 
-// unit returns the span that a click selects at an offset: nothing, a word or a line.
+// spanForClick returns the span that the current click selects at an offset. It is empty, a word or a line, depending
+// on the number of clicks.
 func (p *Pane) unit(t *tab, at int) source.Span {
 	switch p.click.times {
 	case 2:
@@ -145,8 +146,8 @@ func (p *Pane) drag(m tea.Mouse) []pane.Intent {
 	})
 }
 
-// offset returns the offset of the text at a cell. Cells above and below the window are in the text outside of the
-// window.
+// offsetAtCell returns the offset of the text at a screen cell. Cells above and below the window map to the text
+// outside of the window.
 func (p *Pane) offset(t *tab, x, y int) int {
 	s := t.buf.Text()
 	rows := p.shape.lines

@@ -24,7 +24,8 @@ func (p *Pane) Opened() []Opened {
 	return all
 }
 
-// Return restores the cursor and the scroll position. Positions beyond the end of the text are moved to its end.
+// Return restores the cursor and the scroll position of a file. Positions beyond the end of the text are moved to its
+// end.
 func (p *Pane) Return(o Opened) []pane.Intent {
 	t := p.tab()
 	if t == nil || t.file != o.File {

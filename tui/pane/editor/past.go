@@ -11,7 +11,8 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// past lists all texts that the current file has had since it was opened, the newest first, including undone ones.
+// showHistory lists all revisions that the current file has had since it was opened, including undone revisions. The
+// newest comes first.
 func (p *Pane) past() []pane.Intent {
 	t := p.tab()
 	if t == nil {
@@ -54,14 +55,16 @@ func (p *Pane) bringBack(t *tab, r text.Revision) []pane.Intent {
 	intents := p.change(func(b *text.Buffer) {
 		holds := t.versions.of(b, r.ID)
 		if b.Become(then.String()) && t.versions.all != nil {
-			t.versions.held[b.Revision()] = holds // it includes the same version on disk as then
+			// the restored text includes the same version on disk as the revision did
+			t.versions.held[b.Revision()] = holds
 		}
 	})
 
 	return append(intents, pane.ShowStatus{Text: "Restored the earlier version; ^Z undoes it."})
 }
 
-// done describes the edit that created a revision, and marks revisions that undo does not reach.
+// describeRevision describes the edit that created a revision. If isAncestor is false, undo does not reach the
+// revision, and it is marked as undone.
 func done(r text.Revision, led bool) i18n.Text {
 	var what i18n.Text = "when opened"
 	if e := r.Edit; r.Parent >= 0 {

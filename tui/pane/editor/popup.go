@@ -37,7 +37,7 @@ const (
 	docRows  = 8
 )
 
-// widthOf returns the width of the rows of a list. Only the best items of a long list count.
+// completionWidth returns the width of the rows of a completion list. Only the best items of a long list count.
 func widthOf(items []langquery.Item) int {
 	w := minRow
 	for _, it := range items[:min(len(items), 200)] {
@@ -51,7 +51,7 @@ func widthOf(items []langquery.Item) int {
 	return min(w, maxRow)
 }
 
-// drawCompletion draws the list below or above the cursor's line, where there is more room, and the documentation of
+// drawCompletion draws the list below or above the cursor's line, wherever there is more room, and the documentation of
 // the selected item beside it. The line itself stays visible.
 func (p *Pane) drawCompletion(f *frame) {
 	c := &p.complete
@@ -102,7 +102,7 @@ func (p *Pane) drawItems(f *frame) {
 				on = theme.SelectionFaint // Tab accepts it, Enter does not
 			}
 			g.Fill(cell.Rect{X: 0, Y: i - from, W: box.W, H: 1}, " ", f.Theme.On(f.style(theme.Text), on))
-			// visible without colours as well
+			// Mark the selection so that it is also visible without colours.
 			g.Put(0, i-from, f.Theme.Glyphs().Closed, f.Theme.On(f.style(theme.Text), on))
 		}
 

@@ -42,7 +42,7 @@ func (p *Pane) problems(t *tab) []diag.Problem {
 	return t.flaws.list
 }
 
-// inLine returns the problems that start in a line. Those after the end of the text belong to the last line.
+// problemsInLine returns the problems that start in a line. Problems after the end of the text belong to the last line.
 func (p *Pane) inLine(t *tab, line int) []diag.Problem {
 	all := p.problems(t)
 	s := t.buf.Text()
@@ -57,7 +57,8 @@ func (p *Pane) inLine(t *tab, line int) []diag.Problem {
 	return all[from(full.Start):from(full.End)]
 }
 
-// current returns the problem to explain in the cursor's line: the one at the cursor, otherwise the most severe.
+// currentProblem returns the problem to explain in the cursor's line. That is the problem at the cursor, or else the
+// most severe problem of the line.
 func (p *Pane) current() (diag.Problem, bool) {
 	t := p.tab()
 	if t == nil {
@@ -91,7 +92,7 @@ func (p *Pane) fixTitles() []string {
 	return p.fixes.Titles(p.snap, d, p.options.Language)
 }
 
-// fix applies the only fix, or lets the user choose.
+// quickFix applies the quick fix of the current problem, or lets the user choose if there are several.
 func (p *Pane) fix() []pane.Intent {
 	d, ok := p.current()
 	if !ok {
@@ -110,7 +111,7 @@ func levelSign(g *theme.Glyphs, l diag.Level) string {
 	return [...]string{g.Severe, g.Warning, g.Hint}[l]
 }
 
-// selected makes the declaration at the cursor the common selection, unless it already is.
+// shareSelection makes the declaration at the cursor the selection that all panes share, unless it already is.
 func (p *Pane) selected(t *tab) []pane.Intent {
 	sel := p.declaration(t)
 	id := sel.Instance + "\n" + sel.Type
@@ -171,7 +172,7 @@ func (p *Pane) path(file string, header int) string {
 	return ""
 }
 
-// covered returns the underlined part of a problem's span, at least one character.
+// underlinedSpan returns the part of a problem's span that is underlined. It covers at least one character.
 func covered(d diag.Problem, size int) source.Span {
 	s := d.Place.Span
 	s.Start = max(0, min(s.Start, size))

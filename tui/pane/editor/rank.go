@@ -10,8 +10,9 @@ import (
 	"github.com/roboconf/workbench/editor/langquery"
 )
 
-// fitting returns the items that start with the typed word, then those that contain its letters in order. It leaves
-// out an item that is already complete. Without a typed word it returns nothing, unless bare is set.
+// rankCompletions returns the items that start with the typed word, followed by the items that contain its letters in
+// order. It leaves out an item that is already complete. Without a typed word it returns nothing, unless allowEmpty is
+// set.
 func fitting(items []langquery.Item, text string, at int, bare bool) []langquery.Item {
 	type ranked struct {
 		langquery.Item
@@ -53,7 +54,8 @@ func fitting(items []langquery.Item, text string, at int, bare bool) []langquery
 	return out
 }
 
-// written reports whether a complete item already precedes the cursor. Longer items are then only suggestions.
+// hasCompleteItem reports whether the text before the cursor already equals one of the items. Longer items are then
+// only suggestions.
 func written(items []langquery.Item, text string, at int) bool {
 	return slices.ContainsFunc(items, func(it langquery.Item) bool {
 		return it.Replace.Start >= 0 && it.Replace.Start < at &&
@@ -61,8 +63,8 @@ func written(items []langquery.Item, text string, at int) bool {
 	})
 }
 
-// fit returns how well a typed word matches a name: 0 for its prefix, 1 for its prefix in another case, 2 if it
-// contains the letters in order, starting at the beginning of a word; -1 if it does not match.
+// matchRank returns how well a typed word matches a name. It is 0 for a prefix, 1 for a prefix in another case, and 2
+// if the name contains the letters in order, starting at the beginning of a word. It is -1 if the word does not match.
 func fit(name, word string) int {
 	switch {
 	case strings.HasPrefix(name, word):
@@ -76,7 +78,7 @@ func fit(name, word string) int {
 	return -1
 }
 
-// begun reports whether a name contains letters in order, starting at the beginning of one of its words.
+// matchesFromWordStart reports whether a name contains letters in order, starting at the beginning of one of its words.
 func begun(name, letters string) bool {
 	first, size := utf8.DecodeRuneInString(letters)
 	before := ' '

@@ -8,12 +8,13 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// scheme highlights a text line by line. It keeps state between lines, for example for an open string.
+// lineHighlighter highlights a text line by line. It keeps state between lines, for example for an open string.
 type scheme interface {
+	// highlightLine appends the highlights of the line l, which starts at the offset at.
 	line(tints []tint, l string, at int) []tint
 }
 
-// lines returns the tints of a window. The whole text is highlighted once for each version.
+// highlightByLine returns the highlights for a range of the text. The whole text is highlighted once for each version.
 func (t *tab) lines(window source.Span, s scheme) []tint {
 	if version := t.buf.Version() + 1; t.highlights.version != version {
 		t.highlights.all = painted(t.highlights.all[:0], t.buf.String(), s)
@@ -27,7 +28,7 @@ func (t *tab) lines(window source.Span, s scheme) []tint {
 	return all[first:max(first, last)]
 }
 
-// painted returns the tints of a whole text.
+// highlightText appends the highlights of a whole text.
 func painted(tints []tint, text string, s scheme) []tint {
 	at := 0
 	for l := range strings.Lines(text) {
@@ -37,6 +38,8 @@ func painted(tints []tint, text string, s scheme) []tint {
 	return tints
 }
 
+// appendHighlight appends a highlight for the bytes from up to to of the line that starts at the offset at. It ignores
+// an empty range.
 func mark(tints []tint, at, from, to int, role theme.Role) []tint {
 	if from == to {
 		return tints
@@ -44,11 +47,12 @@ func mark(tints []tint, at, from, to int, role theme.Role) []tint {
 	return append(tints, tint{source.Span{Start: at + from, End: at + to}, role})
 }
 
-// sheet highlights properties files: names, punctuation, values and their references.
+// propertiesHighlighter highlights the names, punctuation, values and references in properties files.
 type sheet struct {
 	goesOn bool // the previous line ends with a continuation
 }
 
+// highlightLine appends the highlights of one line of a properties file.
 func (s *sheet) line(tints []tint, l string, at int) []tint {
 	body := strings.TrimLeft(l, " \t")
 	start := len(l) - len(body)
@@ -82,7 +86,7 @@ func (s *sheet) line(tints []tint, l string, at int) []tint {
 	return expanded(tints, l, at, len(l)-len(value), len(l), theme.SynValue)
 }
 
-// expanded highlights a part of a line and the variables in it.
+// highlightWithVariables highlights a part of a line with a role, and the variables in it as variables.
 func expanded(tints []tint, l string, at, from, to int, role theme.Role) []tint {
 	for j := from; j < to; j++ {
 		if l[j] == '\\' {
@@ -144,7 +148,7 @@ var shellWords = map[string]bool{
 
 // script highlights shell scripts.
 type script struct {
-	quote byte      // quote of a string that continues from the previous line; 0 if there is none
+	quote byte      // the quote of a string that continues from the previous line; 0 if there is none
 	here  []heredoc // here-documents that start after this line
 }
 
@@ -155,6 +159,7 @@ type heredoc struct {
 	raw  bool // variables are not expanded
 }
 
+// highlightLine appends the highlights of one line of a shell script.
 func (s *script) line(tints []tint, l string, at int) []tint {
 	if len(s.here) > 0 {
 		return s.documentLine(tints, l, at)
@@ -195,8 +200,8 @@ func (s *script) line(tints []tint, l string, at int) []tint {
 	return tints
 }
 
-// text highlights a string from an offset on; its contents start at the offset letters. It returns the end of the
-// string, or that of the line if the string continues.
+// highlightString highlights a quoted string that starts at from, and whose contents start at contentStart. It returns
+// the end of the string, or the end of the line if the string continues.
 func (s *script) text(tints []tint, l string, at, from, letters int) ([]tint, int) {
 	end := len(l)
 	quote := s.quote
@@ -217,8 +222,8 @@ func (s *script) text(tints []tint, l string, at, from, letters int) ([]tint, in
 	return expanded(tints, l, at, from, end, theme.SynString), end
 }
 
-// announced reads << and the end word of a here-document, and returns the offset after it. It ignores <<< and the
-// shift operator.
+// parseHeredocStart parses << and the delimiter of a here-document, records the here-document, and returns the offset
+// after the delimiter. It ignores <<< and the shift operator.
 func (s *script) announced(l string, i int) int {
 	if strings.HasPrefix(l[i:], "<<<") {
 		return i + 3
@@ -272,6 +277,7 @@ func (s *script) documentLine(tints []tint, l string, at int) []tint {
 	return expanded(tints, l, at, 0, len(l), theme.SynString)
 }
 
+// highlightShellWord highlights the word l[i:end] if it is a keyword or the name in an assignment.
 func shellWord(tints []tint, l string, at, i, end int) []tint {
 	switch {
 	case shellWords[l[i:end]]:
@@ -282,7 +288,7 @@ func shellWord(tints []tint, l string, at, i, end int) []tint {
 	return tints
 }
 
-// expansion returns the end of $name, ${...} or $( at an offset; a single $ ends after itself.
+// expansionEnd returns the end of the $name, ${...} or $( at an offset. A lone $ ends after itself.
 func expansion(l string, i int) int {
 	switch rest := l[i+1:]; {
 	case rest == "":

@@ -7,16 +7,16 @@ import (
 	"github.com/roboconf/workbench/editor/text"
 )
 
-// row is the part of a line in one row of the screen: the columns from up to to. Long lines are cut at the edge of
-// the pane or, if wrapping is enabled, continue in the next row.
+// row is the part of a line that one row of the screen shows, from the column from up to the column to. Long lines are
+// cut at the edge of the pane or, if wrapping is enabled, continue in the next row.
 type row struct {
 	line, from, to int
-	first, last    bool // of the rows of this line
-	cut            bool // at the edge of the pane
+	first, last    bool // it is the first or the last row of its line
+	cut            bool // the line is cut at the edge of the pane
 	start, end     int  // the bytes of the line in this row, if it is not cut
 }
 
-// fold is the start of a row within its line.
+// rowStart is the position in a wrapped line at which a row starts.
 type fold struct{ column, offset int }
 
 // layRows computes the contents of each visible row.
@@ -66,7 +66,7 @@ func (p *Pane) layRows(t *tab) {
 	}
 }
 
-// folded caches the rows of lines for one version of a text and one width.
+// wrapCache caches how lines are wrapped, for one version of a text and one width.
 type folded struct {
 	tab            *tab
 	version, width int
@@ -89,7 +89,7 @@ func (p *Pane) folds(t *tab, line int) []fold {
 	return folds
 }
 
-// wrapped returns the starts of the rows of a line for a width. Rows end after a blank if possible.
+// wrapLine returns the starts of the rows of a line for a width. Rows end after a blank if possible.
 func wrapped(line string, width int) []fold {
 	folds := []fold{{}}
 
@@ -137,7 +137,7 @@ func rowOf(folds []fold, column int) int {
 	return k
 }
 
-// cellOf returns the position of an offset in the pane; false if it is not visible.
+// cellOf returns the position of an offset in the pane. ok is false if the offset is not visible.
 func (p *Pane) cellOf(t *tab, offset int) (x, y int, ok bool) {
 	s := t.buf.Text()
 	line := s.LineOf(offset)
@@ -151,7 +151,7 @@ func (p *Pane) cellOf(t *tab, offset int) (x, y int, ok bool) {
 	return 0, 0, false
 }
 
-// spot identifies row k of a line, visible or not.
+// rowPos identifies a row by its line and its index within that line. The row need not be visible.
 type spot struct{ line, k int }
 
 // before reports whether a row is above another one.
@@ -163,7 +163,8 @@ func (p *Pane) lastTop(t *tab) spot {
 	return p.walk(t, end, 1-max(p.shape.rows, 1))
 }
 
-// walk returns the row n rows below a spot, or above it if n is negative. It stops at both ends of the text.
+// advanceRows returns the row that is n rows below a position, or above it if n is negative. It stops at both ends of
+// the text.
 func (p *Pane) walk(t *tab, at spot, n int) spot {
 	if !p.wrap {
 		return spot{max(0, min(at.line+n, t.buf.Text().Lines()-1)), 0}
@@ -210,14 +211,14 @@ func (p *Pane) revealWrapped(t *tab, line, column int) {
 	t.left = 0
 }
 
-// aim contains the column of each cursor that vertical movements try to keep.
+// goalColumns holds the column of each cursor that vertical movements try to keep.
 type aim struct {
 	of      moment
 	columns []int
 }
 
-// moveRows moves each cursor n rows down in wrapped lines, or up if n is negative. It moves up from the first row to
-// its start, and down from the last row to its end.
+// moveRows moves each cursor n rows down in wrapped lines, or up if n is negative. Moving up from the first row goes to
+// its start, and moving down from the last row goes to its end.
 func (p *Pane) moveRows(t *tab, n int, extend bool) {
 	s := t.buf.Text()
 

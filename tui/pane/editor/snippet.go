@@ -8,15 +8,15 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// snippet is a text with placeholders such as ${1:name}. They are filled in by number, $0 last.
+// snippet is a text with placeholders such as ${1:name}. They are filled in by number, and $0 comes last.
 type snippet struct {
 	text  string
 	stops []stop // in the order in which they are filled in
 }
 
-// stop is a placeholder with its default text.
+// tabStop is a placeholder of a snippet, with the span of its default text.
 type stop struct {
-	number int // 0 is the last one
+	number int // 0 is the final position
 	span   source.Span
 }
 
@@ -94,8 +94,7 @@ func placeholder(s string, i int) (number int, word string, end int, ok bool) {
 	return number, word, at + close + 1, true
 }
 
-// indented adds the indentation of the current line to all lines except the first, and uses the line ending of the
-// text.
+// indented returns the snippet with indent added to all lines except the first, and with lineEnd as its line ending.
 func (s snippet) indented(lineEnd, by string) snippet {
 	end := lineEnd + by
 	if end == "\n" || !strings.Contains(s.text, "\n") {
@@ -113,14 +112,16 @@ func (s snippet) indented(lineEnd, by string) snippet {
 	return out
 }
 
-// stops are the placeholders of a snippet that are still to be filled in. The zero value contains none.
+// activeSnippet holds the placeholders of an inserted snippet that are still to be filled in. The zero value contains
+// none.
 type stops struct {
 	places []source.Span
 	at     int
-	size   int // length of the text at the last call
+	size   int // the length of the text at the previous call
 }
 
-// at returns the placeholders of a snippet that was inserted at an offset; its end if it has none.
+// activateAt returns the placeholders of a snippet that was inserted at an offset. A snippet without placeholders gets
+// one at its end.
 func (s snippet) at(offset int) stops {
 	var out stops
 	for _, st := range s.stops {
@@ -135,7 +136,7 @@ func (s snippet) at(offset int) stops {
 	return out
 }
 
-// show selects the current placeholder. The last one ends the snippet.
+// selectCurrent selects the current placeholder. Reaching the last placeholder finishes the snippet.
 func (s *stops) show(b *text.Buffer) {
 	place := s.places[s.at]
 	b.Select(place)
@@ -146,7 +147,8 @@ func (s *stops) show(b *text.Buffer) {
 	}
 }
 
-// follow adjusts the placeholders after an edit in the current one. The snippet ends if the cursor left it.
+// trackEdit adjusts the placeholders after an edit in the current placeholder. The snippet is finished if the cursor
+// has left that placeholder.
 func (s *stops) follow(b *text.Buffer) {
 	if s.places == nil {
 		return
@@ -169,7 +171,7 @@ func (s *stops) follow(b *text.Buffer) {
 	}
 }
 
-// next moves to the next placeholder; false if there is none.
+// next moves to the next placeholder. It returns false if there is none.
 func (s *stops) next(b *text.Buffer) bool {
 	if s.places == nil {
 		return false
@@ -180,9 +182,9 @@ func (s *stops) next(b *text.Buffer) bool {
 	return true
 }
 
-// past returns the length of the text between the current placeholder and the next one if exactly this text is typed,
-// such as the semicolon of a snippet. The caller then moves over it instead of inserting it again. It returns 0
-// otherwise.
+// overtypeLength returns the length of the text between the current and the next placeholder if the user types exactly
+// this text, such as the semicolon of a snippet. The caller then moves over the text instead of inserting it again.
+// Otherwise it returns 0.
 func (s *stops) past(b *text.Buffer, typed string) int {
 	if s.places == nil || s.at+1 >= len(s.places) || !b.Cursor().Empty() {
 		return 0
@@ -198,7 +200,8 @@ func (s *stops) past(b *text.Buffer, typed string) int {
 	return to - from
 }
 
-// splits reports whether a new line would delete the current placeholder, or separate it from the rest of its line.
+// newlineWouldSplit reports whether a line break would delete the current placeholder, or separate it from the rest of
+// its line.
 func (s *stops) splits(b *text.Buffer) bool {
 	place := s.places[s.at]
 	cursor := b.Cursor().Span()
@@ -216,7 +219,7 @@ func (s *stops) endsLine(b *text.Buffer) bool {
 		!strings.Contains(s.between(b), "\n")
 }
 
-// between returns the text from the current placeholder to the next one.
+// textToNextStop returns the text between the current placeholder and the next placeholder.
 func (s *stops) between(b *text.Buffer) string {
 	from := s.places[s.at].End
 	return b.Text().Slice(source.Span{Start: from, End: max(from, s.places[s.at+1].Start)})

@@ -6,22 +6,23 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// versions records what other programs wrote to an open file, and which version each revision of the buffer includes.
-// A revision from before a merge does not include the merged version, so saving it after undo must ask first.
+// diskVersions records what other programs wrote to an open file, and which version each revision of the buffer
+// includes. A revision from before a merge does not include the merged version, so saving it after an undo must ask
+// first.
 type versions struct {
-	all  []version   // the first is the origin of the text, the last is on disk; empty until another program writes
-	held map[int]int // by revision: index of the version that it and its descendants include
-	rev  int         // the revision to which at belongs
-	at   int         // index of the version that the current text includes
+	all  []version   // from the origin of the text to the version on disk; empty until another program writes
+	held map[int]int // for a revision, the index of the version that it and its descendants include
+	rev  int         // the revision to which current belongs
+	at   int         // the index of the version that the current text includes
 }
 
-// version is a text that was on disk; gone means that the file did not exist.
+// diskVersion is a text that was on disk. If gone is true, the file did not exist.
 type version struct {
 	text string
 	gone bool
 }
 
-// maxVersions limits the memory. Older versions are treated as the oldest one that is kept.
+// maxVersions limits the memory that versions use. Older versions are treated as the oldest version that is kept.
 const maxVersions = 20
 
 // arrive adds a version that another program wrote. The text does not include it yet.
@@ -43,21 +44,23 @@ func (v *versions) arrive(c workspace.Change) {
 // last returns the index of the version on disk.
 func (v *versions) last() int { return len(v.all) - 1 }
 
-// take marks the newest version as included in the current text.
+// markIncluded marks the newest version as included in the current text.
 func (v *versions) take(b *text.Buffer) {
 	v.rev = b.Revision()
 	v.at = v.last()
 	v.held[v.rev] = v.at
 }
 
-// prefer marks the newest version as included in all revisions, because the user prefers them to it.
+// markOverridden marks the newest version as included in all revisions, because the user has chosen the editor's text
+// over it.
 func (v *versions) prefer(b *text.Buffer) {
 	v.held = map[int]int{}
 	v.take(b)
 	v.held[0] = v.at
 }
 
-// of returns the version that a revision includes, which is that of its latest ancestor with an entry.
+// includedBy returns the index of the version that a revision includes. A revision without an entry inherits the
+// version of its latest ancestor that has one.
 func (v *versions) of(b *text.Buffer, revision int) int {
 	latest := 0
 	for r := range v.held {
@@ -68,7 +71,7 @@ func (v *versions) of(b *text.Buffer, revision int) int {
 	return v.held[latest]
 }
 
-// missing returns the change on disk that the current text does not include; nil if there is none.
+// missingChange returns the change on disk that the current text does not include, or nil if there is none.
 func (v *versions) missing(file string) *workspace.Change {
 	if v.at == v.last() {
 		return nil
@@ -77,8 +80,8 @@ func (v *versions) missing(file string) *workspace.Change {
 	return &workspace.Change{File: file, Text: now.text, Removed: now.gone, Base: v.all[v.at].text, Dirty: true}
 }
 
-// edited returns the intents after a text changed. If undo or redo crossed a merge, the root gets the version that
-// the text includes, and the question about the disk is updated.
+// afterEdit returns the intents that report a changed text. If undo or redo has crossed a merge, it also tells the root
+// model which disk version the text now includes, and updates the pending conflict of the tab.
 func (p *Pane) edited(t *tab) []pane.Intent {
 	now := t.buf.String()
 	intents := append([]pane.Intent{pane.Edited{File: t.file, Text: now}}, t.acts.crossed(t.buf)...)
@@ -107,8 +110,8 @@ func (p *Pane) edited(t *tab) []pane.Intent {
 	return append(intents, pane.Rebased{File: t.file, Base: v.all[v.at].text, Gone: v.all[v.at].gone})
 }
 
-// saved records that a text of this editor is on disk. If it did not include the version on disk, the user chose to
-// overwrite that.
+// handleSaved records that a text of this editor is on disk. If the text did not include the previous version on disk,
+// the user has chosen to overwrite that version.
 func (p *Pane) saved(s pane.Saved) {
 	t := p.named(s.File)
 	if t == nil || t.versions.all == nil {

@@ -20,14 +20,14 @@ import (
 // Options are the exercise and its callbacks.
 type Options struct {
 	Exercise *course.Exercise // nil if no exercise is open
-	// Number is its position in the course, from 1, out of Of exercises.
+	// Number is the position of the exercise in the course, starting at 1, and Of is the number of exercises.
 	Number, Of int
 	Language   diag.Language
-	// Solved reports that it was solved earlier, so its solution can be shown.
+	// Solved reports that the exercise was solved earlier, so its solution can be shown.
 	Solved bool
 	// Success is called when all checks are met for the first time.
 	Success func()
-	// Reached are the lines "once" that were true earlier. Reach is called when there are more.
+	// Reached holds the "once" conditions that were met earlier. Reach is called with the new list when more are met.
 	Reached []string
 	Reach   func([]string)
 	// More returns additional actions, such as the next exercise.
@@ -39,17 +39,17 @@ type Pane struct {
 	o      Options
 	now    course.Now
 	view   *live.View
-	holds  []bool // by index of the check: whether it is met
+	holds  []bool // whether each check is met
 	hints  int    // number of hints shown
 	solved bool
-	fresh  bool // solved since the exercise was opened
+	fresh  bool // the exercise was solved since it was opened
 	seek   int  // index of the part of the text to which the next Draw scrolls; 0 for none
 
 	seen Observed
 
 	steps   int  // number of steps that are done
 	reveal  bool // the next Draw scrolls to the step to do
-	focused bool // in the last frame
+	focused bool // the pane had the focus in the last frame
 
 	top, rows, room int // first visible row of the text, number of rows, number of visible rows
 }
@@ -66,7 +66,7 @@ func New(o Options) *Pane {
 // ID returns "exercise".
 func (p *Pane) ID() string { return "exercise" }
 
-// Title contains the number of the exercise.
+// Title returns the title of the pane, with the number of the exercise.
 func (p *Pane) Title() i18n.Text {
 	if p.o.Exercise == nil {
 		return "Exercise"
@@ -119,7 +119,8 @@ func (p *Pane) follow(v *live.View) {
 	}
 }
 
-// evaluate evaluates the checks.
+// evaluate updates the steps and the checks. When all checks are met for the first time, it calls Options.Success and
+// returns a message for the user.
 func (p *Pane) evaluate() []pane.Intent {
 	if p.o.Exercise == nil {
 		return nil
@@ -153,7 +154,7 @@ func (p *Pane) evaluate() []pane.Intent {
 	return []pane.Intent{pane.ShowStatus{Text: "Solved! For the next exercise, press ^K j, then n."}}
 }
 
-// scroll scrolls the text.
+// scrollByKey scrolls the text if key is a navigation key.
 func (p *Pane) scroll(key string) {
 	switch page := max(p.room-1, 1); key {
 	case "up", "k":
@@ -209,7 +210,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	todo, whole := p.todo(w, (h-len(page))/2-1-min(len(page), 3))
 	above := h - len(todo) - 1
 
-	// the user leaves to do the step
+	// The user leaves the pane to do the step.
 	p.reveal = p.reveal || (p.focused && !f.Focused)
 	p.focused = f.Focused
 	text := p.drawPage(g.Sub(cell.Rect{W: w, H: above}), page, f.Theme)
@@ -221,7 +222,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	}
 }
 
-// done returns the number of checks that are met.
+// progressText returns a text that says how many checks are met.
 func (p *Pane) done() i18n.Text {
 	n := 0
 	for _, holds := range p.holds {
@@ -232,7 +233,7 @@ func (p *Pane) done() i18n.Text {
 	return i18n.Textf("%d of %d done", n, len(p.holds))
 }
 
-// drawText draws the visible part of the text. withGoals puts all checks at its end.
+// drawText draws the visible part of the text. If withGoals is true, all checks are listed at the end of the text.
 func (p *Pane) drawText(g *cell.Grid, t *theme.Theme, withGoals bool) {
 	w, h := g.Size()
 	rows, parts := p.text(w-2, t)
@@ -253,7 +254,8 @@ func (p *Pane) drawText(g *cell.Grid, t *theme.Theme, withGoals bool) {
 	switch hintShown := len(parts) > 1 && p.top+h > parts[1]; {
 	case p.seek > 0:
 		p.top = parts[p.seek]
-	case p.reveal && to > 0 && !hintShown && p.seen.NoEngine == "": // a hint that the user reads stays
+	case p.reveal && to > 0 && !hintShown && p.seen.NoEngine == "":
+		// do not scroll away from a hint that the user is reading
 		p.top = min(max(p.top, to-h), from)
 	}
 

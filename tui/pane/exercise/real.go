@@ -14,17 +14,18 @@ import (
 	"github.com/roboconf/workbench/tui/widget"
 )
 
-// Observed is the notice with what snapshots and views do not tell. Its fields are of the same moment, so an exercise
-// that needs an engine is checked only with it.
+// Observed is the notification with the facts that snapshots and views do not contain. All its fields describe the same
+// moment, so an exercise that needs a container engine is checked only against Observed.
 type Observed struct {
 	Weak     *weak.Report
-	View     *live.View   // the present; nil if nothing runs
-	Real     *course.Real // nil unless that run is a real one
+	View     *live.View   // the current view; nil if nothing runs
+	Real     *course.Real // nil unless that run is real
 	NoEngine i18n.Text    // why the exercise cannot be done here; "" if it can
 }
 
 func (p *Pane) real() bool { return p.o.Exercise != nil && p.o.Exercise.Engine }
 
+// observe stores new observations and evaluates the checks against them.
 func (p *Pane) observe(o Observed) []pane.Intent {
 	if !p.real() && o.Weak == p.now.Weak {
 		return nil
@@ -48,7 +49,7 @@ func (p *Pane) observe(o Observed) []pane.Intent {
 	return p.evaluate()
 }
 
-// engineRows returns the rows that say why the exercise cannot be done.
+// noEngineRows returns the rows that say why the exercise cannot be done.
 func (p *Pane) engineRows(width int, t *theme.Theme) (rows []row) {
 	if p.seen.NoEngine == "" {
 		return nil
@@ -61,7 +62,7 @@ func (p *Pane) engineRows(width int, t *theme.Theme) (rows []row) {
 	return append(append(rows, wrap([]run{{reason, theme.Text}}, 0, width)...), row{})
 }
 
-// page returns the page of the run, or why there is none.
+// webPage returns the web page that the running application serves, or the reason why there is none.
 func (p *Pane) page() (i18n.Text, theme.Role) {
 	switch r := p.seen.Real; {
 	case r == nil:
@@ -89,8 +90,8 @@ func (p *Pane) pageActions() []pane.Action {
 	}}}
 }
 
-// pageRows returns the beginning of the page. The number of rows is fixed, so that the text does not jump,
-// except for one more that continues the last line.
+// pageRows returns the beginning of the web page. The number of rows is fixed, so that the text does not jump. One more
+// row may continue the last line.
 func (p *Pane) pageRows(w, h int, t *theme.Theme) (rows []row) {
 	if p.seen.View == nil {
 		return nil

@@ -18,15 +18,15 @@ func (p *Pane) Progress() course.Progress {
 	return now
 }
 
-// advance counts the steps that are done. They are done in order, and stay done.
+// advanceSteps updates the number of steps that are done. Steps are done in order, and stay done.
 func (p *Pane) advance() {
 	for steps := p.o.Exercise.Steps; p.steps < len(steps) && steps[p.steps].Holds(p.now); p.steps++ {
 		p.reveal = true
 	}
 }
 
-// markSteps replaces the bullets of the task: those of the items to do now, and of the finished ones. It returns the
-// rows of the former, or the rows after the list if all items are done.
+// markSteps replaces, in place, the bullets of the finished items of the task and of the items to do now. It returns
+// the range of rows of the items to do now, or the rows after the list if all items are done.
 func (p *Pane) markSteps(task []row, t *theme.Theme) (from, to int) {
 	steps := p.o.Exercise.Steps
 	done := 0

@@ -19,7 +19,7 @@ type run struct {
 type row struct {
 	indent int
 	runs   []run
-	item   bool // it starts an item of a list, and its first run is the bullet
+	item   bool // the row starts a list item, and its first run is the bullet
 }
 
 func (r row) draw(g *cell.Grid, y int, t *theme.Theme) {
@@ -29,8 +29,8 @@ func (r row) draw(g *cell.Grid, y int, t *theme.Theme) {
 	}
 }
 
-// text returns the rows of the task, of the requested hints and, after success, of the conclusion. parts are the
-// first rows of each.
+// textRows returns the rows of the task, of the requested hints and, after success, of the conclusion. parts holds the
+// index of the first row of each of these parts.
 func (p *Pane) text(width int, t *theme.Theme) (rows []row, parts []int) {
 	words := p.o.Exercise.In(p.o.Language)
 
@@ -73,7 +73,8 @@ func (p *Pane) goals(width int) (all [][]row) {
 	return all
 }
 
-// todo returns the checks that fit into most rows, and whether those are all. Open ones go first, and none is cut.
+// fitGoals returns the rows of the checks that fit into maxRows rows, and whether all checks fit. Checks that are not
+// met have priority, and no check is cut off.
 func (p *Pane) todo(width, limit int) (rows []row, whole bool) {
 	goals := p.goals(width)
 	whole = true
@@ -140,7 +141,7 @@ func layout(markdown string, width int) (rows []row) {
 	return rows
 }
 
-// spans divides a paragraph into runs.
+// parseInline divides a paragraph of Markdown into runs.
 func spans(text string) (runs []run) {
 	for i, part := range strings.Split(text, "`") {
 		if i%2 == 1 {
@@ -159,7 +160,7 @@ func spans(text string) (runs []run) {
 // wrap breaks runs into rows between words. A word may consist of several runs.
 func wrap(runs []run, indent, width int) (rows []row) {
 	var text strings.Builder
-	var roles []theme.Role // of each byte that is not a blank
+	var roles []theme.Role // the role of each byte that is not a blank
 	for _, r := range runs {
 		text.WriteString(r.text)
 		roles = append(roles, slices.Repeat([]theme.Role{r.role}, len(r.text)-strings.Count(r.text, " "))...)

@@ -12,7 +12,7 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// The intents of this pane. The root checks the names.
+// The intents of this pane. The root model validates the names.
 type (
 	// Create creates a file and opens it.
 	Create struct{ Name string }
@@ -22,7 +22,8 @@ type (
 	Delete struct{ Name string }
 )
 
-// kind is a kind of file. The user types what stands between its folder and its extension.
+// fileKind is a kind of file that the user can create. The user types the part of the name between the folder and the
+// extension.
 type kind struct {
 	key         string
 	title       i18n.Text
@@ -84,14 +85,14 @@ func (p *Pane) chooseKind() []pane.Intent {
 	return []pane.Intent{c}
 }
 
-// newScript completes the name of a script to a place where recipes are read. For a component alone, it asks for the
-// action.
+// newScript returns the intent that creates a recipe script, with the typed name completed to a path from which recipes
+// are read. If the name is only a component, the intent asks which action the script is for.
 func (p *Pane) newScript(folder, name string) pane.Intent {
 	typed, rest, _ := strings.Cut(strings.TrimSuffix(name, "/"), "/")
 	component, known := p.component(typed)
 	create := func(script string) Create { return Create{folder + component + "/" + script + scriptExt} }
 	switch {
-	case strings.Contains(rest, "/"): // its component may be written later
+	case strings.Contains(rest, "/"): // the component may be declared later
 		return create(rest)
 	case !known:
 		text := i18n.Textf("%s is not a component; type COMPONENT/scripts/start, or the name of a component", typed)
@@ -113,7 +114,8 @@ func (p *Pane) newScript(folder, name string) pane.Intent {
 	return c
 }
 
-// component returns the name of a component as the graph writes it; the typed name if there is none.
+// resolveComponent returns the name of a component as the graph spells it. For an unknown component, it returns the
+// typed name.
 func (p *Pane) component(typed string) (name string, known bool) {
 	name = typed
 
@@ -131,7 +133,8 @@ func (p *Pane) component(typed string) (name string, known bool) {
 	return name, known
 }
 
-// chosenFolder returns the selected folder, or that of the selected file, with a final slash; "" for the top.
+// selectedFolder returns the selected folder, or the folder of the selected file, with a trailing slash. It returns ""
+// for the top folder.
 func (p *Pane) chosenFolder() string {
 	if at := p.Chosen(); at != "" && p.rows[p.list.At].dir {
 		return at + "/"
@@ -166,7 +169,8 @@ func (p *Pane) askRename() []pane.Intent {
 	}}
 }
 
-// CleanName returns a typed path as the workspace writes it. It keeps "..", so that such a path is refused.
+// CleanName normalizes a typed path to the form that the workspace uses. It keeps "..", so that such a path is rejected
+// later.
 func CleanName(typed string) string {
 	return strings.TrimPrefix(filepath.ToSlash(strings.TrimSpace(typed)), "./")
 }

@@ -45,7 +45,7 @@ func New() *Pane { return &Pane{folded: map[string]bool{}} }
 // ID returns "files".
 func (p *Pane) ID() string { return "files" }
 
-// Title returns the folder's name.
+// Title returns "Files".
 func (p *Pane) Title() i18n.Text { return "Files" }
 
 // Update handles keys, the mouse and new snapshots.
@@ -96,7 +96,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	return nil
 }
 
-// counts adds the problems of each file to it and to the folders above it.
+// countProblems counts the problems of each file, and adds them to the folders above the file.
 func counts(found []diag.Problem) map[string]count {
 	all := map[string]count{}
 	for i := 0; i < len(found); {
@@ -118,7 +118,7 @@ func counts(found []diag.Problem) map[string]count {
 	return all
 }
 
-// foldRecipes collapses the folders of recipes at first, because they contain many files.
+// collapseRecipes collapses the folders of recipes initially, because they contain many files.
 func (p *Pane) foldRecipes(snap *workspace.Snapshot) {
 	if snap.Result == nil {
 		return
@@ -133,7 +133,8 @@ func (p *Pane) foldRecipes(snap *workspace.Snapshot) {
 	}
 }
 
-// foldPackages collapses new packages, and with the first one the folder of all, because they are not the user's files.
+// collapsePackages collapses the folders of new packages, because they are not the user's files. When the first package
+// appears, it also collapses the folder that contains all packages.
 func (p *Pane) foldPackages(snap *workspace.Snapshot) {
 	if snap.Result == nil {
 		return
@@ -166,7 +167,7 @@ func (p *Pane) refresh() {
 	p.choose(chosen)
 }
 
-// unfold appends the entries of a folder; all contains the paths below it, sorted.
+// appendEntries appends the visible rows for the contents of a folder. all contains the sorted paths below that folder.
 func unfold(rows []row, all []string, dir string, depth int, folded map[string]bool) []row {
 	for i := 0; i < len(all); {
 		rest := strings.TrimPrefix(all[i], dir)
@@ -202,6 +203,7 @@ func (p *Pane) Chosen() string {
 	return p.rows[p.list.At].path
 }
 
+// selectPath selects the row of a path. It returns false if that path is not visible.
 func (p *Pane) choose(at string) bool {
 	for i, r := range p.rows {
 		if r.path == at {
@@ -253,7 +255,7 @@ func (p *Pane) Actions() []pane.Action {
 	}
 }
 
-// enter opens a file, or toggles a folder.
+// activateSelected opens the selected file, or toggles the selected folder.
 func (p *Pane) enter() []pane.Intent {
 	if p.list.At >= len(p.rows) {
 		return nil
@@ -267,7 +269,8 @@ func (p *Pane) enter() []pane.Intent {
 	return []pane.Intent{pane.Open{File: r.path}}
 }
 
-// fold collapses or expands a folder. For a file or a collapsed folder, it selects the parent.
+// setCollapsed collapses or expands the selected folder. For a file or an already collapsed folder, collapsing selects
+// the parent.
 func (p *Pane) fold(closed bool) []pane.Intent {
 	r := p.rows[p.list.At]
 	if closed && (!r.dir || p.folded[r.path]) {
@@ -324,8 +327,8 @@ func (p *Pane) drawRow(g *cell.Grid, y int, r row, t *theme.Theme) {
 	g.Put(w-1-cell.Width(marks), y, marks, t.Style(role))
 }
 
-// marks returns the unsaved mark and the number of problems. An expanded folder has none, because its files show
-// them.
+// statusMarks returns the mark for unsaved changes and the number of problems. An expanded folder has no marks, because
+// its files show them.
 func (p *Pane) marks(r row, t *theme.Theme) (string, theme.Role) {
 	if r.dir && !p.folded[r.path] {
 		return "", theme.Muted

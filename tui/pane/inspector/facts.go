@@ -15,7 +15,8 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// rebuild lists the facts about the selected instance: from the run, otherwise from the files.
+// rebuild lists the facts about the selected instance. They come from the run if it has the instance, and otherwise
+// from the files.
 func (p *Pane) rebuild() {
 	p.facts = p.facts[:0]
 	s, there := p.view.Status(p.path)
@@ -29,7 +30,7 @@ func (p *Pane) rebuild() {
 	p.lay(p.width)
 }
 
-// title adds the heading: the path of the instance and its component.
+// addTitle adds the heading, which shows the path of the instance and its component.
 func (p *Pane) title(component string) {
 	p.facts = append(p.facts, fact{
 		label:   i18n.Raw(p.path),
@@ -57,7 +58,7 @@ func (p *Pane) running(s manager.Status) {
 	reason := p.view.Present().Why(p.path)
 	var reasons []explain.Reason
 	for _, r := range reason.Reasons {
-		if r.Path == p.path && (r.Code == explain.Started || r.Code == explain.Done) { // the state says so
+		if r.Path == p.path && (r.Code == explain.Started || r.Code == explain.Done) { // the state already says this
 			reasons = append(reasons, r.Behind...)
 		} else {
 			reasons = append(reasons, r)
@@ -75,7 +76,7 @@ func (p *Pane) running(s manager.Status) {
 		name = ""
 	}
 
-	if !s.State.Waits() { // then it has no process, and its imports matter
+	if !s.State.Waits() { // a waiting instance has no process, and its imports matter more
 		p.usage(s)
 	}
 
@@ -84,7 +85,7 @@ func (p *Pane) running(s manager.Status) {
 	p.machine(s)
 }
 
-// rollout adds the part that the instance has in a rollout.
+// addRolloutFacts adds the part that the instance plays in a rollout.
 func (p *Pane) rollout(s manager.Status) {
 	switch _, role := pane.RolloutTag(nil, s); s.Age {
 	case rollout.Old:
@@ -102,8 +103,8 @@ func (p *Pane) rollout(s manager.Status) {
 	}
 }
 
-// broken adds the faults that the user injected into a machine. They come first, because they affect everything on
-// it.
+// addFaults adds the faults that the user has injected into a machine. They come first, because they affect everything
+// on the machine.
 func (p *Pane) broken(machine string) {
 	for _, f := range p.view.Faults {
 		if f.About(machine) {
@@ -168,7 +169,7 @@ func size(bytes int64) i18n.Text {
 	return i18n.Textf("%.1f MiB", float64(bytes)/(1<<20))
 }
 
-// imports adds the imports that the instance has, then the missing ones.
+// addImports adds the imports that the instance has received, followed by the missing imports.
 func (p *Pane) imports(s manager.Status) {
 	g := p.view.App.Graph
 	c := g.Component(s.Component)
@@ -202,7 +203,7 @@ func (p *Pane) imports(s manager.Status) {
 	}
 }
 
-// values returns variables without their prefix.
+// formatVariables formats variables without their prefix.
 func values(vars []model.Variable) string {
 	parts := make([]string, len(vars))
 	for i, v := range vars {

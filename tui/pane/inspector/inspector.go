@@ -30,7 +30,7 @@ type Pane struct {
 	facts  []fact
 	rows   []row // one for each line at the current width
 	width  int
-	theme  *theme.Theme // theme of the last frame, whose language the rows have
+	theme  *theme.Theme // the theme of the last frame; the rows are in its language
 	column int          // column of the texts, after the longest name
 	list   widget.List
 }
@@ -41,13 +41,13 @@ type row struct {
 	name, text string
 }
 
-// fact is a heading, or a value with its label.
+// fact is one entry of the inspector, either a heading or a value with its label.
 type fact struct {
 	label, value i18n.Text
 	role         theme.Role
 	heading      bool
 	state        bool   // the value is the word of a state; Draw adds the glyph
-	long         bool   // may take several rows
+	long         bool   // the value may take several rows
 	copy         string // text for the clipboard; by default, a long value as it is shown
 	jump         string // path of the instance that the row refers to
 	failed       string // path of the instance whose failure the row describes
@@ -62,7 +62,7 @@ func (p *Pane) ID() string { return "inspector" }
 // Title returns "Inspector".
 func (p *Pane) Title() i18n.Text { return "Inspector" }
 
-// Update handles keys, the mouse and notices.
+// Update handles keys, the mouse and notifications from the root model.
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case pane.Snapshot:
@@ -134,6 +134,7 @@ func (p *Pane) Actions() []pane.Action {
 	}, p.target().Actions("inspector")...)
 }
 
+// target returns the selected instance as the target of operations, with the reason if they are disabled.
 func (p *Pane) target() pane.Target {
 	t := pane.Target{Path: p.path, View: p.view}
 	_, there := p.view.Status(p.path)
@@ -173,7 +174,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	p.list.Bar(g, f.Theme)
 }
 
-// lay distributes the facts over rows.
+// layoutRows distributes the facts over rows of the given width.
 func (p *Pane) lay(width int) {
 	const widest = 18 // longer names are shortened
 	p.width = width
@@ -210,7 +211,7 @@ func (p *Pane) lay(width int) {
 	p.list.Resize(len(p.rows))
 }
 
-// said translates a fact. It removes the path of the selected instance from the start of a long value.
+// translateFact translates a fact. It removes the path of the selected instance from the start of a long value.
 func (p *Pane) said(f fact) row {
 	r := row{fact: f, name: p.theme.Translate(f.label), text: p.theme.Translate(f.value)}
 	if f.long {

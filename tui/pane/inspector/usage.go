@@ -9,7 +9,8 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// usage adds the figures of the list: those of the instance, then those of all copies of its service.
+// addUsage adds the build state and the usage figures of the instance, followed by the totals for all replicas of its
+// service. It adds nothing in a simulation.
 func (p *Pane) usage(s manager.Status) {
 	if !p.view.Real {
 		return
@@ -35,6 +36,7 @@ func (p *Pane) usage(s manager.Status) {
 	}
 }
 
+// addFigures adds the total usage figures of a set of instances.
 func (p *Pane) figures(of map[string]bool) {
 	var sum api.Figures
 	restarts := 0

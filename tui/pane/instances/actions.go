@@ -63,6 +63,7 @@ func (p *Pane) Actions() []pane.Action {
 	return slices.Insert(own, 1, target.Actions("instances")...)
 }
 
+// groupingAction returns the action that switches between the lists by service and by machine.
 func (p *Pane) groupingAction() pane.Action {
 	a := pane.Action{ID: "instances.grouping", Key: "i", Title: "List by machine, or by service"}
 	a.Do = func() []pane.Intent {
@@ -77,7 +78,7 @@ func (p *Pane) groupingAction() pane.Action {
 	return a
 }
 
-// target returns the selected row, and the reason why it has no operations.
+// selectedRow returns the selected row, and the reason why operations on it are disabled, if they are.
 func (p *Pane) target() (row, i18n.Text) {
 	if p.list.At >= len(p.rows) {
 		return row{}, "there are no instances"
@@ -94,7 +95,8 @@ func (p *Pane) target() (row, i18n.Text) {
 	return r, ""
 }
 
-// noText explains why the declaration of an instance cannot be shown or changed.
+// noDeclarationReason returns the reason why the declaration of an instance cannot be shown or changed, or "" if it
+// can. A non-empty noSelection takes precedence.
 func (p *Pane) noText(r row, none i18n.Text) i18n.Text {
 	if none != "" {
 		return none
@@ -116,7 +118,7 @@ func (p *Pane) open(r row) []pane.Intent {
 	return []pane.Intent{pane.Select{Instance: r.path}, pane.Open{File: place.File, Span: place.Span}}
 }
 
-// ask asks for the name of a copy, with a suggestion.
+// askCopyName asks for the name of a copy of an instance, and suggests one.
 func (p *Pane) ask(r row) []pane.Intent {
 	return []pane.Intent{pane.Ask{
 		Title: i18n.Textf("Add a copy of %s", r.path),
@@ -128,7 +130,8 @@ func (p *Pane) ask(r row) []pane.Intent {
 	}}
 }
 
-// Free returns a name similar to that of an instance, with a number that no sibling uses.
+// Free returns an unused name for a copy of an instance. It is the name of the instance with a number that no sibling
+// uses.
 func (p *Pane) Free(path string) string {
 	parent := path[:strings.LastIndexByte(path, '/')+1]
 	name := last(path)
@@ -141,7 +144,8 @@ func (p *Pane) Free(path string) string {
 	return pane.Fresh(name, func(name string) bool { return taken[parent+name] })
 }
 
-// fold collapses or expands an instance. For a collapsed instance or one without children, it selects the parent.
+// setCollapsed collapses or expands the selected instance. If the instance is already collapsed or has no children,
+// collapsing selects the parent.
 func (p *Pane) fold(closed bool) []pane.Intent {
 	r := p.rows[p.list.At]
 

@@ -44,9 +44,9 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	p.list.Bar(g, f.Theme)
 }
 
-// drawRollout draws an open rollout in the last lines, and returns the area above them.
+// drawRollout draws a rollout that is in progress in the last lines, and returns the area above them.
 func (p *Pane) drawRollout(g *cell.Grid, t *theme.Theme) *cell.Grid {
-	if p.view == nil || !p.view.Rollout.HasSteps() || p.view.InOrderedRollout() { // that has a bar of its own
+	if p.view == nil || !p.view.Rollout.HasSteps() || p.view.InOrderedRollout() { // an ordered rollout has its own bar
 		return g
 	}
 
@@ -55,9 +55,9 @@ func (p *Pane) drawRollout(g *cell.Grid, t *theme.Theme) *cell.Grid {
 	return drawBelow(g, text, min(2, h/2), t, role)
 }
 
-// drawFailure draws the whole reason of the selected instance in the last lines if its recipe has failed, because rows
-// cut the last line of output. For another instance it draws the first failure. It only takes lines that rows leave
-// free.
+// drawFailure draws the full reason for a failed recipe in the last lines, because rows cut off the last line of
+// output. It shows the failure of the selected instance, or else the first failure. It only uses lines that the rows
+// leave free, and returns the area above them.
 func (p *Pane) drawFailure(g *cell.Grid, t *theme.Theme) *cell.Grid {
 	_, h := g.Size()
 	free := h - len(p.rows) - p.header
@@ -78,7 +78,7 @@ func (p *Pane) drawFailure(g *cell.Grid, t *theme.Theme) *cell.Grid {
 	return drawBelow(g, r.path+t.Colon()+pane.Reason(t, p.present, r.status), min(free, 4), t, theme.StateProblem)
 }
 
-// drawBelow wraps a text in at most n last lines of an area, and returns the area above them.
+// drawBelow wraps a text into at most n lines at the bottom of an area, and returns the area above them.
 func drawBelow(g *cell.Grid, text string, n int, t *theme.Theme, role theme.Role) *cell.Grid {
 	w, h := g.Size()
 	width := max(w-2, 1)
@@ -95,7 +95,7 @@ func drawBelow(g *cell.Grid, text string, n int, t *theme.Theme, role theme.Role
 	return g.Sub(cell.Rect{W: w, H: h - len(lines)})
 }
 
-// column returns the column of the states, after the longest visible name with its tag.
+// stateColumn returns the column of the states, which follows the longest visible name with its tag.
 func (p *Pane) column(from, to int, t *theme.Theme) int {
 	longest := 0
 	for _, r := range p.rows[from:to] {
@@ -109,8 +109,8 @@ func (p *Pane) column(from, to int, t *theme.Theme) int {
 	return longest + 2
 }
 
-// wordRoom is the width of the column of states, "unresolved" and a gap; reasonRoom is the minimum width for a
-// reason.
+// stateWordWidth is the width of the column of states, which fits "unresolved" and a gap. minReasonWidth is the minimum
+// width for a reason.
 const (
 	wordRoom   = 12
 	reasonRoom = 10

@@ -22,20 +22,20 @@ import (
 type Pane struct {
 	app     *model.Application
 	view    *live.View
-	present *explain.Present // of view
+	present *explain.Present // explains the states in view
 	all     []row
 	rows    []row // visible rows
 	folded  map[string]bool
 	list    widget.List
-	sel     string // the common selection, even if there is no row for it yet
+	sel     string // the path that all panes have selected, even if it has no row yet
 
 	snap             *workspace.Snapshot
 	byMachine        bool
-	follows          bool // the selection was made here
+	follows          bool // the selection was made in this pane
 	running, written live.Folding
 	groups           []*group
-	unfolded         map[string]bool // by the name of a service
-	header           int             // lines above the rows
+	unfolded         map[string]bool // the expanded services, by name
+	header           int             // the number of lines above the rows
 }
 
 // row is one instance, or a service with the state of one of its instances.
@@ -44,10 +44,10 @@ type row struct {
 	depth                 int
 	children              bool
 	machine               bool
-	missing               bool // exists in the files, not in the run
+	missing               bool // the instance exists in the files, but not in the run
 	status                manager.Status
 	group                 *group // nil outside of services
-	head                  bool   // it stands for the whole service
+	head                  bool   // the row stands for the whole service
 }
 
 // New returns an empty tree.
@@ -56,7 +56,7 @@ func New() *Pane { return &Pane{folded: map[string]bool{}, unfolded: map[string]
 // ID returns "instances".
 func (p *Pane) ID() string { return "instances" }
 
-// Title says what the rows are.
+// Title says whether the rows are services or instances.
 func (p *Pane) Title() i18n.Text {
 	if p.byService() {
 		return "[[list]]Services"
@@ -64,7 +64,7 @@ func (p *Pane) Title() i18n.Text {
 	return "Instances"
 }
 
-// Update handles keys, the mouse and notices.
+// Update handles keys, the mouse and notifications from the root model.
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case pane.Snapshot:
@@ -104,7 +104,7 @@ func (p *Pane) key(key string) []pane.Intent {
 	return nil
 }
 
-// shareSelection makes the selected instance the common selection.
+// shareSelection makes the selected instance the selection that all panes share.
 func (p *Pane) shareSelection() []pane.Intent {
 	if r, ok := p.Chosen(); ok {
 		p.sel = r
@@ -114,8 +114,8 @@ func (p *Pane) shareSelection() []pane.Intent {
 	return nil
 }
 
-// rebuild lists all instances: those of the run, then those that exist only in the files. If the selected instance
-// was removed, the row that replaces it becomes the common selection.
+// rebuild lists the instances of the run, followed by the instances that exist only in the files. If the selected
+// instance was removed, the row that replaces it becomes the shared selection.
 func (p *Pane) rebuild() []pane.Intent {
 	was := slices.ContainsFunc(p.all, func(r row) bool { return r.path == p.sel })
 	before, _ := p.target()
@@ -179,7 +179,8 @@ func (p *Pane) rebuild() []pane.Intent {
 	return p.followService(before)
 }
 
-// followService selects the instance whose state the row of the selected service has now.
+// followService updates the shared selection when the row of the selected service has come to show the state of another
+// instance.
 func (p *Pane) followService(before row) []pane.Intent {
 	if r, _ := p.target(); r.head && before.head && r.path != before.path && r.group.has(p.sel) && p.follows {
 		return p.shareSelection()

@@ -15,13 +15,14 @@ import (
 // group is a service with its rows.
 type group struct {
 	*services.Service
-	members []*row // its machines, each followed by its instances
+	members []*row // the machines of the service, each followed by its instances
 }
 
 // byService reports whether the rows are services.
 func (p *Pane) byService() bool { return p.view != nil && !p.byMachine }
 
-// ShowMachines makes the list of a run the tree of machines, or the table of services.
+// ShowMachines switches the list of a run to the tree of machines if on is true, and otherwise to the table of
+// services.
 func (p *Pane) ShowMachines(on bool) {
 	if p.byMachine != on {
 		p.byMachine = on
@@ -30,7 +31,8 @@ func (p *Pane) ShowMachines(on bool) {
 	}
 }
 
-// regroup assigns the instances to services, and returns the others. What is not applied yet is folded as in the files.
+// groupByService assigns the instances to services, and returns the instances that belong to none. Instances that are
+// not applied yet are grouped as in the files.
 func (p *Pane) regroup() (others []*row) {
 	running := p.running.OfRun(p.view)
 	byName := map[string]*group{}
@@ -82,7 +84,8 @@ func (p *Pane) regroup() (others []*row) {
 	return others
 }
 
-// listServices makes a row of each service, of the members of those that are unfolded, and of what is in no service.
+// listServices builds the visible rows from the services, the members of expanded services, and the instances that
+// belong to no service.
 func (p *Pane) listServices() {
 	others := p.regroup()
 
@@ -118,7 +121,8 @@ func (p *Pane) listServices() {
 	}
 }
 
-// urgency orders the members of a service. Its row has the state of the first with the highest one.
+// urgency ranks how much a member of a service needs attention. The row of the service shows the state of the first
+// member with the highest urgency.
 func urgency(r *row) int {
 	s := &r.status
 	return -slices.Index([]bool{
@@ -134,7 +138,7 @@ func urgency(r *row) int {
 	}, true)
 }
 
-// software returns the instances whose figures a row adds up.
+// measuredInstances returns the instances whose figures a row adds up.
 func (r *row) software() []*row {
 	if !r.head {
 		return []*row{r}
@@ -142,7 +146,8 @@ func (r *row) software() []*row {
 	return slices.DeleteFunc(slices.Clone(r.group.members), func(m *row) bool { return m.machine })
 }
 
-// copies returns how many copies of a service work with all on them, and how many there are.
+// countReplicas returns how many replicas of a service work, together with all instances inside them, and how many
+// replicas there are.
 func (g *group) copies() (working, all int) {
 	top := ""
 	works := false
@@ -167,7 +172,7 @@ func (g *group) has(path string) bool {
 	return g != nil && slices.ContainsFunc(g.members, func(m *row) bool { return m.path == path })
 }
 
-// groupOf returns the first service with an instance or a machine; nil for none.
+// groupOf returns the first service that contains an instance or a machine, or nil if there is none.
 func (p *Pane) groupOf(path string) *group {
 	if k := slices.IndexFunc(p.groups, func(g *group) bool { return g.has(path) }); k >= 0 && p.byService() {
 		return p.groups[k]
@@ -175,7 +180,8 @@ func (p *Pane) groupOf(path string) *group {
 	return nil
 }
 
-// ChooseService selects the row of the service of an instance that is about to be selected, unless it is unfolded.
+// ChooseService selects the row of the service of an instance that is about to be selected, unless that service is
+// expanded.
 func (p *Pane) ChooseService(path string) {
 	if g := p.groupOf(path); g != nil && !p.unfolded[g.Name] {
 		p.follows = p.follows && p.sel == path
@@ -184,7 +190,8 @@ func (p *Pane) ChooseService(path string) {
 	}
 }
 
-// chooseRow selects the row that stands for the same as an earlier one; false if there is none.
+// reselectRow selects the row that shows the same instance or service as an earlier row. It returns false if there is
+// none.
 func (p *Pane) chooseRow(was row) bool {
 	k := slices.IndexFunc(p.rows, func(r row) bool {
 		return r.head == was.head && (r.head || r.path == was.path) &&
@@ -198,7 +205,7 @@ func (p *Pane) chooseRow(was row) bool {
 	return k >= 0
 }
 
-// foldService folds or unfolds the service of a row.
+// setServiceCollapsed collapses or expands the service of a row.
 func (p *Pane) foldService(r row, closed bool) []pane.Intent {
 	if r.group == nil || (!closed && !r.head) {
 		return nil
@@ -211,5 +218,5 @@ func (p *Pane) foldService(r row, closed bool) []pane.Intent {
 	return p.shareSelection()
 }
 
-// Share returns the intent that makes the selected row the common selection.
+// Share returns the intent that makes the selected row the selection that all panes share.
 func (p *Pane) Share() []pane.Intent { return p.shareSelection() }

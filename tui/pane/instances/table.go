@@ -30,11 +30,11 @@ var headings = [figureColumns]i18n.Text{
 	"[[column]]BUILT", "[[column]]RST", "[[column]]CPU", "[[column]]MEM", "[[column]]REQ", "[[column]]5XX",
 }
 
-// Least widths in columns.
+// Minimum widths, in columns.
 const (
 	stateRoom  = 8
 	figureRoom = 4
-	// In a narrower pane, the sign alone may say that a service is started.
+	// In a pane narrower than minWidthForWords, the glyph alone may show that a service is started.
 	roomForWords = 50
 )
 
@@ -46,7 +46,7 @@ type span struct {
 // tableRow has the texts of a row.
 type tableRow struct {
 	name, state []span
-	urgent      bool // its state may take the room of its figures
+	urgent      bool // the state may use the room of the figures
 	figures     [figureColumns]span
 }
 
@@ -100,7 +100,8 @@ func (p *Pane) drawTable(g *cell.Grid, f pane.Frame) {
 	p.list.Bar(body, f.Theme)
 }
 
-// fitColumns returns the widths of the columns; 0 for those that are empty or have no room. Warnings come first.
+// fitColumns returns the widths of the figure columns. A column that is empty or has no room gets 0. Columns with
+// warnings have priority.
 func fitColumns(rows []tableRow, room int, t *theme.Theme) (widths [figureColumns]int) {
 	var needed [figureColumns]int
 	var warns [figureColumns]bool
@@ -184,7 +185,8 @@ func (p *Pane) tableRow(r *row, t *theme.Theme) (out tableRow) {
 	return out
 }
 
-// nameOf returns the signs and the name of a row, its copies or its part in a rollout, and its unread errors.
+// nameSpans returns the name column of a row. It holds the glyphs, the name, the replica count or the part in a
+// rollout, and the number of unread errors.
 func (p *Pane) nameOf(r *row, style pane.StateStyle, t *theme.Theme) []span {
 	fold := strings.Repeat(" ", r.depth+1)
 	role := theme.Text
@@ -228,7 +230,8 @@ func (p *Pane) nameOf(r *row, style pane.StateStyle, t *theme.Theme) []span {
 	return spans
 }
 
-// figuresOf adds up the figures of some instances. The load is unknown if that of a running process is.
+// figuresOf adds up the figures of some instances. The total load is unknown if the load of any running process is
+// unknown.
 func (p *Pane) figuresOf(instances []*row) (cells [figureColumns]span) {
 	var sum api.Figures
 	restarts := 0
@@ -269,7 +272,7 @@ func (p *Pane) figuresOf(instances []*row) (cells [figureColumns]span) {
 	return cells
 }
 
-// missingWord returns the state of an instance that is only in the files.
+// unappliedWord returns the word that is shown as the state of an instance that exists only in the files.
 func (p *Pane) missingWord() i18n.Text {
 	if p.view != nil && p.view.Building {
 		return "waits for the build"

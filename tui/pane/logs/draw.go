@@ -130,7 +130,7 @@ func (p *Pane) Actions() []pane.Action {
 	return actions
 }
 
-// readingActions returns those for long lines and for errors. off is why no line is selected.
+// readingActions returns the actions for long lines and for errors. off is the reason why no line is selected, or "".
 func (p *Pane) readingActions(off i18n.Text) []pane.Action {
 	do := func(f func()) func() []pane.Intent {
 		return func() []pane.Intent {
@@ -169,7 +169,7 @@ func (p *Pane) readingActions(off i18n.Text) []pane.Action {
 	}
 }
 
-// WrapTitle says what ToggleWrap does.
+// WrapTitle returns the title for the action that calls ToggleWrap.
 func (p *Pane) WrapTitle() i18n.Text {
 	if p.wraps() {
 		return "Cut long lines"
@@ -177,7 +177,7 @@ func (p *Pane) WrapTitle() i18n.Text {
 	return "Wrap long lines"
 }
 
-// Source returns the place that Enter opens for the selected line; the zero value for none.
+// Source returns the location that Enter opens for the selected line, or the zero value if there is none.
 func (p *Pane) Source() pane.Open {
 	l, _ := p.chosen()
 	switch at := p.cause(l).(type) {
@@ -190,8 +190,8 @@ func (p *Pane) Source() pane.Open {
 	return pane.Open{}
 }
 
-// cause returns the intent that opens the file that the selected line or its traceback names, or the recipe for the
-// last output of a failed instance; nil for other lines.
+// openCauseIntent returns the intent that opens the file that a line or its traceback names. For the last output of a
+// failed instance, the intent opens the recipe. It returns nil for other lines.
 func (p *Pane) cause(l live.Line) pane.Intent {
 	if p.line() < 0 {
 		return nil

@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/tui/traceback"
 )
 
-// service returns the service whose copies are shown; nil for none.
+// shownService returns the service whose replicas are shown, or nil if there is none.
 func (p *Pane) service() *services.Service {
 	if !p.only || !p.whole {
 		return nil
@@ -34,13 +34,15 @@ func (p *Pane) inScope() func(path string) bool {
 	}
 }
 
-// passes reports whether a line matches. The filter also applies to the path, and to a frame as it is shown.
+// matchesFilter reports whether a line is listed. The filter also applies to the path, and to a stack frame in the form
+// in which it is shown.
 func (p *Pane) passes(l live.Line, inScope func(string) bool) bool {
 	return inScope(l.Path) && (p.filter.Passes(l.Text, l.Path, l.Source) ||
 		(l.Role != traceback.None && p.filter.Passes(l.Text, p.shorten(l).text)))
 }
 
-// MarkRead marks the errors among the listed lines as read, and returns the first one that was not.
+// MarkRead marks the errors among the listed lines as read. It returns the line number of the first of these errors
+// that was unread, and whether there was one.
 func (p *Pane) MarkRead() (first int, found bool) {
 	if p.log == nil {
 		return 0, false
@@ -54,7 +56,7 @@ func (p *Pane) MarkRead() (first int, found bool) {
 	return first, first < p.log.End()
 }
 
-// seek shows the unread error that was asked for, once it is listed.
+// seekUnreadError shows the requested unread error once it is listed, and marks the listed errors as read.
 func (p *Pane) seek() {
 	p.seeking = p.seeking && p.follow
 	if !p.seeking {
@@ -67,7 +69,8 @@ func (p *Pane) seek() {
 	}
 }
 
-// followError shows the selected error again if it goes on in the lines from a number on, unless the user has moved.
+// followError shows the selected error again if it continues in the new lines, which start at number from. It does
+// nothing if the user has moved the selection.
 func (p *Pane) followError(from int) {
 	if p.follow || p.read == from || p.placed < 0 || p.line() != p.placed {
 		return
@@ -85,7 +88,7 @@ func (p *Pane) followError(from int) {
 	}
 }
 
-// showError selects the innermost frame of the user's code in the error that begins at a line.
+// showError selects the innermost frame of the user's code in the error that begins at line n.
 func (p *Pane) showError(n int) {
 	_, frame := p.project.Innermost(p.snap, p.view, n)
 	row, _ := slices.BinarySearch(p.rows, frame)
@@ -95,14 +98,15 @@ func (p *Pane) showError(n int) {
 	p.below = 0
 	p.placed = p.line()
 
-	if f, named := traceback.Find(p.log.At(frame).Text); named && f.InnermostLast() { // its message follows
+	// the error message follows the frame
+	if f, named := traceback.Find(p.log.At(frame).Text); named && f.InnermostLast() {
 		for last := range p.log.ErrorAt(n) {
 			p.below, _ = slices.BinarySearch(p.rows, last)
 		}
 	}
 }
 
-// nextError shows the error after the selected line, or before it.
+// nextError shows the first error after the selected line, or before it if step is negative.
 func (p *Pane) nextError(step int) []pane.Intent {
 	from := p.list.At
 	for first := range p.log.ErrorAt(p.line()) {

@@ -19,7 +19,7 @@ import (
 type Pane struct {
 	snap *workspace.Snapshot
 	view *live.View
-	log  *live.Log // the log of the rows
+	log  *live.Log // the log that rows refers to
 	read int       // index of the next line to filter
 	rows []int     // indexes of the matching lines, in order
 
@@ -27,24 +27,24 @@ type Pane struct {
 	folding live.Folding
 	labels  map[string]string // the short names of the instances of the rows, by path
 
-	cut    bool  // long lines are not wrapped
-	offset int   // columns that are scrolled out on the left
+	cut    bool  // long lines are cut instead of wrapped
+	offset int   // the number of columns that are scrolled out on the left
 	hidden bool  // the last frame had lines that are wider than the pane
-	below  int   // a row after the selected one that the next frame should show too
+	below  int   // a row after the selected row that the next frame should show too
 	drawn  []int // the row at each line of the last frame
 
-	seeking bool // an unread error was asked for, and its first line is not listed yet
+	seeking bool // an unread error was requested, and its first line is not listed yet
 	placed  int  // the line that showError has selected
 
 	selected string
-	whole    bool // only means all copies of its service
+	whole    bool // onlySelected extends to all replicas of the selected service
 	only     bool // show only the selected instance and everything below it
 	filter   present.LogFilter
 	typing   bool
 	input    widget.Input
 	list     widget.List
 	follow   bool
-	anchor   int // index of the line selected before the filter was edited, so that partial filters do not lose it
+	anchor   int // the line that was selected before the filter was edited, so that partial filters do not lose it
 	longest  int // width of the longest path so far; it only grows, so that columns do not move
 }
 
@@ -57,7 +57,7 @@ func (p *Pane) ID() string { return "logs" }
 // Typing reports whether the filter has the focus.
 func (p *Pane) Typing() bool { return p.typing }
 
-// Title includes the filter and the number of unread errors.
+// Title returns the title of the pane, with the filter and the number of unread errors.
 func (p *Pane) Title() i18n.Text {
 	var title i18n.Text = "Logs"
 	if s := p.service(); s != nil {
@@ -154,7 +154,8 @@ func (p *Pane) key(msg tea.KeyPressMsg) []pane.Intent {
 	return nil
 }
 
-// typed sends a key to the filter while the user edits it.
+// editFilter passes a message to the filter while the user edits it, and filters the lines again. It returns false if
+// the message was not used.
 func (p *Pane) typed(msg tea.Msg) bool {
 	if !p.typing || !p.input.Update(msg) {
 		return false
@@ -165,7 +166,7 @@ func (p *Pane) typed(msg tea.Msg) bool {
 	return true
 }
 
-// take reads new lines; a new run clears the list.
+// setView reads the new lines of a view. A view of another run clears the list.
 func (p *Pane) take(v *live.View) {
 	p.view = v
 	var log *live.Log
@@ -217,7 +218,7 @@ func (p *Pane) take(v *live.View) {
 	}
 }
 
-// again applies a changed filter to all lines, and keeps the selection or moves it to the next matching line.
+// refilter applies a changed filter to all lines. It keeps the selection, or moves it to the next matching line.
 func (p *Pane) again() {
 	at := p.anchor
 	if !p.typing {

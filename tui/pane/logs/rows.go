@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/tui/widget"
 )
 
-// Widths in columns.
+// Widths in columns. Times and full paths are only shown in a pane of the given minimum width.
 const (
 	roomForTime  = 100
 	roomForPaths = 200
@@ -22,13 +22,13 @@ const (
 	sideStep     = 20
 )
 
-// shown is the text of a line on the screen.
+// displayLine is the text of a line as it appears on the screen.
 type shown struct {
 	text string
-	link [2]int // the bytes that name a place in the user's code
+	link [2]int // the byte range that names a location in the user's code
 }
 
-// shorten returns a line with its place as NAME:LINE.
+// shortenLocation returns a line with its source location shortened to NAME:LINE.
 func (p *Pane) shorten(l live.Line) shown {
 	f, named := traceback.Find(l.Text)
 	if !named {
@@ -46,7 +46,9 @@ func (p *Pane) shorten(l live.Line) shown {
 	return s
 }
 
-// shownOf is shorten, unless that hides what the filter has matched. It names any source but the program.
+// displayLineOf returns a line as it is shown. It translates the line and shortens its source location, unless that
+// would hide a match of the filter. In the narrow layout, it prefixes output that does not come from the program with
+// its source.
 func (p *Pane) shownOf(l live.Line, c columns) shown {
 	if l.Cut {
 		l.Text = strings.TrimSuffix(l.Text, live.CutMark.String()) + locale.In(c.language, live.CutMark)
@@ -67,8 +69,8 @@ func (p *Pane) shownOf(l live.Line, c columns) shown {
 
 // columns is the layout for a width.
 type columns struct {
-	label, text int // where they begin
-	width       int // of the text
+	label, text int // the columns at which the label and the text begin
+	width       int // the width of the text
 	full        bool
 	language    diag.Language
 }
@@ -92,7 +94,8 @@ func (p *Pane) columnsFor(w int) (c columns) {
 	return c
 }
 
-// relabel names each instance as its machine, if that has a service of this name or others have the same name.
+// updateLabels chooses the short label of each instance. It is the name of the instance, or the name of its machine if
+// the name is ambiguous or the machine is named after the service.
 func (p *Pane) relabel() {
 	uses := map[string]int{}
 	for at := range p.labels {
@@ -112,13 +115,14 @@ func (p *Pane) relabel() {
 
 func (p *Pane) wraps() bool { return !p.cut && p.offset == 0 }
 
-// ToggleWrap wraps long lines, or cuts them.
+// ToggleWrap switches between wrapping and cutting long lines.
 func (p *Pane) ToggleWrap() {
 	p.cut = p.wraps()
 	p.offset = 0
 }
 
-// parts returns the bytes of a text for each row that it takes. A row ends after a blank in its second half.
+// wrapRanges returns the byte range of each row of a wrapped text. A row ends after a blank if there is one in its
+// second half.
 func (p *Pane) parts(text string, width int) (rows [][2]int) {
 	start := 0
 
@@ -154,7 +158,7 @@ func (p *Pane) parts(text string, width int) (rows [][2]int) {
 	return append(rows, [2]int{start, len(text)})
 }
 
-// topFor returns the first row of a screen that ends with a row.
+// topFor returns the first visible row of a screen of height h whose last row is last.
 func (p *Pane) topFor(last, h int, c columns) int {
 	for row := last; row >= 0; row-- {
 		h -= len(p.parts(p.shownOf(p.log.At(p.rows[row]), c).text, c.width))
@@ -192,12 +196,12 @@ func (p *Pane) drawRows(g *cell.Grid, f pane.Frame) {
 		}
 	}
 
-	p.list.Fit(max(whole, 1)) // for the keys that turn pages
+	p.list.Fit(max(whole, 1)) // PgUp and PgDn need the height of a page
 	p.list.Top = top
 	(&widget.List{Top: top, Len: p.list.Len - whole + h}).Bar(g, f.Theme)
 }
 
-// drawLine returns how many rows the line takes.
+// drawLine draws a line at row y, and returns how many rows it takes.
 func (p *Pane) drawLine(g *cell.Grid, y int, l live.Line, c columns, t *theme.Theme) int {
 	more := t.Glyphs().Ellipsis
 	label := p.labels[l.Path]

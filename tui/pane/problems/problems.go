@@ -23,8 +23,8 @@ import (
 type Pane struct {
 	snap  *workspace.Snapshot
 	list  widget.List
-	lines int // details below the selected problem
-	// stepped means that the user selected the problem, by Step or in the list.
+	lines int // the number of detail lines below the selected problem
+	// userSelected is true if the user has selected the problem, with Step or in the list.
 	stepped bool
 	// language is the language of the messages.
 	language diag.Language
@@ -38,7 +38,7 @@ func New(lang diag.Language) *Pane { return &Pane{language: lang} }
 // ID returns "problems".
 func (p *Pane) ID() string { return "problems" }
 
-// Title contains the number of problems.
+// Title returns the title of the pane, with the number of problems.
 func (p *Pane) Title() i18n.Text {
 	if p.snap == nil || len(p.snap.Problems) == 0 {
 		return "Problems"
@@ -67,7 +67,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	return nil
 }
 
-// click selects a problem. A click on the selected one opens it.
+// handleClick selects a problem. A click on the selected problem opens it.
 func (p *Pane) click(y int) []pane.Intent {
 	at := p.list.At
 	if below := y - (at - p.list.Top); below > 0 {
@@ -84,7 +84,7 @@ func (p *Pane) click(y int) []pane.Intent {
 	return nil
 }
 
-// take updates the list and keeps the selection if the problem still exists.
+// setSnapshot updates the list, and keeps the selection if the problem still exists.
 func (p *Pane) take(snap *workspace.Snapshot) {
 	chosen, had := p.Chosen()
 	p.snap = snap
@@ -102,7 +102,7 @@ func (p *Pane) take(snap *workspace.Snapshot) {
 		}
 	}
 
-	p.stepped = false // it was fixed: select the most severe one
+	p.stepped = false // the problem was fixed, so select the most severe problem
 }
 
 // Chosen returns the selected problem.
@@ -113,8 +113,8 @@ func (p *Pane) Chosen() (diag.Problem, bool) {
 	return p.snap.Problems[p.list.At], true
 }
 
-// Step selects another problem, n positions further, most severe first, with wrap-around. The first call selects the
-// first one.
+// Step selects and returns the problem n positions further, with wrap-around. Problems are ordered by severity. The
+// first call selects the first problem.
 func (p *Pane) Step(n int) (diag.Problem, bool) {
 	if p.snap == nil || p.list.Len == 0 {
 		return diag.Problem{}, false
@@ -230,8 +230,8 @@ type line struct {
 	role theme.Role
 }
 
-// help returns the details of the selected problem: the full message, quick fixes and related places. They
-// are aligned with the message only if that leaves them most of the width.
+// detailLines returns the details of the selected problem, which are the full message, quick fixes and related
+// locations. They are aligned with the message only if that leaves them most of the width.
 func (p *Pane) help(w int, t *theme.Theme) []line {
 	chosen, ok := p.Chosen()
 	if !ok {
@@ -270,7 +270,8 @@ func (p *Pane) sentence(pr diag.Problem) string {
 	return strings.ReplaceAll(locale.Finding(p.language, pr).Message(p.language), "\n", " ")
 }
 
-// split returns the column and the width of the message. The code of the problem follows it if there is room.
+// messageColumn returns the column and the width of the message. The code of the problem follows the message if there
+// is room.
 func split(t *theme.Theme, w int, pr diag.Problem) (x, room int) {
 	x = max(3+cell.Width(t.Translate(where(pr)))+2, min(24, w/3))
 	room = w - x - 2

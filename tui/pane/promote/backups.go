@@ -11,12 +11,12 @@ import (
 )
 
 type (
-	// Backups contains the state of the backups of the open environment at a time. Status may be nil.
+	// Backups reports the state of the backups of the open environment at a point in time. Status may be nil.
 	Backups struct {
 		Status *api.BackupStatus
 		Time   time.Time
 	}
-	// ShowBackupKey asks the root to show their key.
+	// ShowBackupKey asks the root model to show the key of the backups.
 	ShowBackupKey struct{}
 )
 

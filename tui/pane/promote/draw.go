@@ -65,8 +65,8 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	p.drawSteps(g.Sub(cell.Rect{Y: upper, W: w, H: h - upper}), t)
 }
 
-// drawPlaces draws the destinations, then the requirements of the selected one and of the targets; if brief is set,
-// only those that are not met. It returns the number of lines.
+// drawDestinations draws the destinations, followed by the requirements of the selected destination and of the targets.
+// If brief is set, it only draws requirements that are not met. It returns the number of lines.
 func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 	t := f.Theme
 	w, _ := g.Size()
@@ -137,7 +137,8 @@ func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
 	return drawNeeds(g, t, y, "Targets of the project", p.found.Targets, brief)
 }
 
-// mark returns the end of the row of a destination. What is deployed holds ports, and may cost money.
+// deploymentLabel returns the text at the end of the row of a destination, which shows a rollout or a deployment. Users
+// should notice a deployment, because it occupies ports and may cost money.
 func (p *Pane) mark(at live.Destination) (i18n.Text, theme.Role) {
 	if p.open != nil && p.view != nil && placeOf(at) == placeOf(p.open.Destination) {
 		at.Rollout = p.view.Rollout
@@ -153,7 +154,8 @@ func (p *Pane) mark(at live.Destination) (i18n.Text, theme.Role) {
 	return "", theme.Text
 }
 
-// isDeployed reports whether a destination has a deployment. For the open one, that is whether it has a machine.
+// isDeployed reports whether a destination has a deployment. For the open destination, that means that it has a
+// machine.
 func (p *Pane) isDeployed(at live.Destination) bool {
 	if p.open == nil || p.view == nil || placeOf(at) != placeOf(p.open.Destination) {
 		return at.Deployed != ""
@@ -161,20 +163,20 @@ func (p *Pane) isDeployed(at live.Destination) bool {
 	return slices.ContainsFunc(p.view.Statuses, func(s manager.Status) bool { return s.State != lifecycle.NotDeployed })
 }
 
-// drawOpen draws what is known of the open deployment, and returns the next free line.
+// drawOpenDeployment draws what is known about the open deployment, and returns the next free line.
 func (p *Pane) drawOpen(g *cell.Grid, t *theme.Theme, y int, brief bool) int {
 	if p.silent() {
 		y = paragraph(g, t, 1, y, "Its manager does not answer, so the states are not known.", theme.Warning)
 	}
 
-	if p.view != nil && p.view.Rollout.HasSteps() && !p.view.InOrderedRollout() { // that has a bar of its own
+	if p.view != nil && p.view.Rollout.HasSteps() && !p.view.InOrderedRollout() { // an ordered rollout has its own bar
 		text, role := pane.RolloutLine(t, p.view)
 		y = paragraph(g, t, 1, y, i18n.Raw(text), role)
 	}
 
 	y = p.drawBackups(g, t, y)
 	maximum := 5
-	if _, h := g.Size(); brief { // the steps are below them
+	if _, h := g.Size(); brief { // leave room for the steps below the releases
 		maximum = min(maximum, max(1, (h-y)/3))
 		if len(p.steps()) > 0 {
 			maximum = min(maximum, 2)
@@ -184,7 +186,8 @@ func (p *Pane) drawOpen(g *cell.Grid, t *theme.Theme, y int, brief bool) int {
 	return p.drawReleases(g, t, p.drawDrifts(g, t, y), maximum)
 }
 
-// listError says why the destinations are not listed. Severe problems are not quoted: their pane has them.
+// listError returns the reason why the destinations are not listed. It does not quote severe problems, because the
+// problems pane shows them.
 func (p *Pane) listError() i18n.Text {
 	reason := i18n.FromError(p.found.Err)
 	if p.invalid {
@@ -193,12 +196,12 @@ func (p *Pane) listError() i18n.Text {
 	return i18n.Textf("Cannot list the destinations: %s", reason)
 }
 
-// explains reports whether listError already says why a destination has no plan.
+// isExplainedByListError reports whether listError already says why a destination has no plan.
 func (p *Pane) explains(at live.Destination) bool {
 	return p.found.Err != nil && (p.invalid || at.Off == i18n.FromError(p.found.Err))
 }
 
-// sign draws a glyph that shows whether something is fine.
+// drawCheckMark draws a glyph that shows whether something is fine, and returns the column after it.
 func sign(g *cell.Grid, t *theme.Theme, x, y int, fine bool) int {
 	if fine {
 		return g.Put(x, y, t.Glyphs().Started, t.Style(theme.Good)) + 1
@@ -206,7 +209,8 @@ func sign(g *cell.Grid, t *theme.Theme, x, y int, fine bool) int {
 	return g.Put(x, y, t.Glyphs().Problem, t.Style(theme.Severe)) + 1
 }
 
-// drawNeeds draws requirements, with a solution for those that are not met. It returns the next free line.
+// drawRequirements draws requirements, with a solution for each requirement that is not met. It returns the next free
+// line.
 func drawNeeds(g *cell.Grid, t *theme.Theme, y int, title i18n.Text, needs []api.Requirement, brief bool) int {
 	if brief {
 		needs = slices.DeleteFunc(slices.Clone(needs), api.Requirement.Fine)
@@ -301,7 +305,7 @@ func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
 	p.drawFoot(g, t, p.planKeys()...)
 }
 
-// planKeys returns what the last line says below a plan.
+// planKeyHints returns the key hints for the last line below a plan.
 func (p *Pane) planKeys() (foot []i18n.Text) {
 	switch at, _ := p.place(); {
 	case p.executing() && p.activity != nil:
@@ -333,14 +337,14 @@ func (p *Pane) drawFoot(g *cell.Grid, t *theme.Theme, foot ...i18n.Text) {
 
 // hasPhases reports whether the steps are phases, which are wrapped because their gates are at their end.
 func (p *Pane) hasPhases() bool {
-	if p.executing() { // its plan is dropped by then
+	if p.executing() { // the plan has been dropped by now
 		return p.phased
 	}
 	at, _ := p.place()
 	return at.Timeline.Phases != nil
 }
 
-// timeline returns the table of the serving instances of a plan that is not executed yet.
+// servingTable returns the table of the serving instances for a plan that has not been executed yet.
 func (p *Pane) timeline(t *theme.Theme, w int) []string {
 	if p.executing() {
 		return nil
@@ -366,8 +370,8 @@ type stepRow struct {
 	step planline.Line // the line that begins in this row
 }
 
-// wrapped returns the rows of the list of steps. A step is cut when it is drawn. Other lines are wrapped instead,
-// because a remedy is at their end.
+// stepRows returns the rows of the list of steps. A step is cut when it is drawn. Other lines are wrapped instead,
+// because they end with a remedy.
 func (p *Pane) wrapped(t *theme.Theme, w int) (rows []stepRow) {
 	if p.executing() {
 		w -= 2 // see drawStep
@@ -390,7 +394,8 @@ func (p *Pane) wrapped(t *theme.Theme, w int) (rows []stepRow) {
 	return rows
 }
 
-// wrapLine wraps a line of a plan. The last column of a step continues below itself; that of another line is indented.
+// wrapLine wraps a line of a plan. The last column of a step continues below itself, and the continuation of any other
+// line is indented.
 func wrapLine(line string, isStep bool, w int) (rows []string) {
 	const indent = "  "
 
@@ -420,6 +425,7 @@ type translation struct {
 	lines []string
 }
 
+// translate returns the formatted lines in the language of the theme, from the cache if nothing has changed.
 func (c *translation) of(t *theme.Theme, lines []planline.Line) []string {
 	if texts := planline.Texts(lines); c.lang != t.Language() || !slices.Equal(c.texts, texts) {
 		*c = translation{t.Language(), texts, planline.Format(lines, t.TranslatePlain)}
@@ -453,7 +459,8 @@ func (p *Pane) heading() i18n.Text {
 	}
 }
 
-// result returns the heading of executed steps. Instances may still be starting when all steps were applied.
+// resultHeading returns the heading for executed steps, and whether they are still in progress. Instances may still be
+// starting after all steps were applied.
 func (p *Pane) result() (heading i18n.Text, ongoing bool) {
 	switch started, all := p.progress(); {
 	case p.view != nil && p.view.Rollout.State == manager.RolloutPaused:
@@ -483,7 +490,8 @@ func (p *Pane) result() (heading i18n.Text, ongoing bool) {
 
 func outdated(s manager.Status) bool { return explain.Needs(s) != message.UpToDate }
 
-// progress returns the number of started instances and of all instances; for an open rollout, its progress.
+// progress returns the number of started instances and the number of all instances. During a rollout, it returns the
+// progress of the rollout instead.
 func (p *Pane) progress() (started, all int) {
 	if p.view == nil {
 		return 0, 0
@@ -522,7 +530,7 @@ func (p *Pane) drawStep(g *cell.Grid, t *theme.Theme, y int, row stepRow) {
 	w, _ := g.Size()
 	x := 1
 	if p.executing() {
-		// An instance works before its phase too, which would look like progress.
+		// An instance also works before its phase, which would look like progress.
 		if s, ok := p.statusOf(row.step); ok && !(p.phased && pane.Works(s)) {
 			style := pane.InstanceStyle(t, s)
 			g.Put(x, y, style.Glyph, t.Style(style.Role))
@@ -531,7 +539,7 @@ func (p *Pane) drawStep(g *cell.Grid, t *theme.Theme, y int, row stepRow) {
 	}
 
 	what, reason := columns(row.text)
-	if p.hasPhases() { // they have no column of reasons
+	if p.hasPhases() { // phases have no column of reasons
 		what = row.text
 		reason = ""
 	}

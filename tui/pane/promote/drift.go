@@ -13,12 +13,12 @@ import (
 )
 
 type (
-	// Drifted contains what others changed at the machines of the open lab, or the error.
+	// Drifted reports the changes that were made to the machines of the open lab outside of Roboconf, or an error.
 	Drifted struct {
 		List []live.Drift
 		Err  error
 	}
-	// Resolve asks the root to do something about a change: live.Repair, live.Replace or live.Accept.
+	// Resolve asks the root model to resolve a drift. Choice is live.Repair, live.Replace or live.Accept.
 	Resolve struct {
 		live.Drift
 		Choice string
@@ -30,7 +30,7 @@ func describe(d live.Drift) i18n.Text {
 	return present.Drift(api.Drift{Path: d.Path, What: d.What, Want: d.Want, Has: d.Has})
 }
 
-// drawDrifts draws what others changed. It returns the next free line.
+// drawDrifts draws the changes that were made outside of Roboconf. It returns the next free line.
 func (p *Pane) drawDrifts(g *cell.Grid, t *theme.Theme, y int) int {
 	if p.drifted.Err != nil {
 		return paragraph(g, t, 1, y, i18n.Textf("What others changed is unknown: %s", p.drifted.Err), theme.Warning)
@@ -49,7 +49,7 @@ func (p *Pane) drawDrifts(g *cell.Grid, t *theme.Theme, y int) int {
 	return paragraph(g, t, 3, y, "Press d to choose what to do.", theme.Link)
 }
 
-// driftAction lets the user choose what to do about the changes of others.
+// driftAction returns the action that lets the user choose how to resolve the drifts.
 func (p *Pane) driftAction() pane.Action {
 	off := p.busy
 	if len(p.drifted.List) == 0 || !p.atOpen() {
@@ -80,7 +80,7 @@ func (p *Pane) driftAction() pane.Action {
 	}}
 }
 
-// resolve asks what to do about one change.
+// askResolution asks the user how to resolve one drift.
 func (p *Pane) resolve(d live.Drift) []pane.Intent {
 	c := pane.Choose{Title: "What about this change?", Lines: []i18n.Text{describe(d)}}
 	do := func(choice string) []pane.Intent { return []pane.Intent{Resolve{Drift: d, Choice: choice}} }

@@ -11,21 +11,22 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// The messages about environments. Each is the name of one.
+// The messages about environments. The value of each message is the name of an environment.
 type (
-	// Added reports a new environment, which is selected.
+	// Added reports a new environment, which the pane then selects.
 	Added string
-	// Edit opens its files.
+	// Edit asks the root model to open the files of the environment.
 	Edit string
-	// FetchPrices fetches its prices again.
+	// FetchPrices asks the root model to fetch the prices of the environment again.
 	FetchPrices string
-	// Clean removes its kept volumes; for "", those of the lab.
+	// Clean asks the root model to remove the volumes that the environment has kept. The name "" stands for the lab.
 	Clean string
-	// Remove deletes its files.
+	// Remove asks the root model to delete the files of the environment.
 	Remove string
 )
 
-// AddID is the action of the root that adds a destination. NoSetup is why it is disabled in a terminal without it.
+// AddID is the ID of the root model's action that adds a destination. NoSetup is the reason why that action is disabled
+// in a terminal that cannot set up environments.
 const (
 	AddID             = "destination.add"
 	NoSetup i18n.Text = "destinations cannot be changed here"
@@ -33,16 +34,16 @@ const (
 
 const addTitle i18n.Text = "Add a destination"
 
-// WithSetup gives the pane the row and the keys that maintain environments.
+// WithSetup enables or disables the row and the keys that maintain environments. It returns p.
 func (p *Pane) WithSetup(on bool) *Pane {
 	p.setup = on
 	return p
 }
 
-// atAdd reports whether the row that adds a destination is selected. It follows the destinations.
+// isAddRowSelected reports whether the row that adds a destination is selected. That row follows the destinations.
 func (p *Pane) atAdd() bool { return p.setup && p.list.Len > 0 && p.list.At == len(p.all) }
 
-// added lists a new environment until the next look has its plan.
+// handleAdded lists and selects a new environment. It has no plan until the destinations are refreshed.
 func (p *Pane) added(name string) {
 	d := live.Destination{Lab: name, Environment: name, Title: i18n.Raw(name), Unplanned: true}
 	p.found = Looked{Preflight: p.found.Preflight}
@@ -89,9 +90,10 @@ func (p *Pane) environmentActions() []pane.Action {
 	}
 }
 
+// emit returns an action function that returns the given intent.
 func do(i pane.Intent) func() []pane.Intent { return func() []pane.Intent { return []pane.Intent{i} } }
 
-// drawAdd says what adding a destination does, in place of a plan.
+// drawAddHelp explains, in place of a plan, what adding a destination does.
 func (p *Pane) drawAdd(g *cell.Grid, t *theme.Theme) {
 	const text i18n.Text = "Push the application to a cloud, to hosts with SSH or to a container engine."
 	y := paragraph(g, t, 1, 1, text, theme.Text)

@@ -14,7 +14,7 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// outlook returns the address of the open application, then what its machines wait for and why.
+// statusLines returns the address of the open application, and lines that say what its machines wait for and why.
 func (p *Pane) outlook() (address string, lines []planline.Line) {
 	if !p.atOpen() || p.view == nil || p.silent() {
 		return "", nil
@@ -34,7 +34,8 @@ func (p *Pane) outlook() (address string, lines []planline.Line) {
 	return address, append(planline.Notes(present.Activities(waiting, p.view.Time)), troubles...)
 }
 
-// drawOutlook draws the outlook, and returns the room below it. That keeps a heading, a step and the keys.
+// drawStatusLines draws the result of statusLines, and returns the area below it. That area keeps room for a heading, a
+// step and the keys.
 func (p *Pane) drawOutlook(g *cell.Grid, t *theme.Theme) *cell.Grid {
 	const kept = 3
 	w, h := g.Size()
@@ -61,8 +62,9 @@ func (p *Pane) drawOutlook(g *cell.Grid, t *theme.Theme) *cell.Grid {
 	return g.Sub(below)
 }
 
-// statusOf returns the instance whose state stands for a step. The first plan of an environment has one step for a
-// machine with its software, so that is the first of these that fails, or else does not work yet.
+// statusOf returns the status of the instance whose state is shown for a step. In the first plan of an environment, one
+// step covers a machine together with its software. For such a step, it is the first of these instances that fails, or
+// else the first that does not work yet.
 func (p *Pane) statusOf(step planline.Line) (manager.Status, bool) {
 	s, there := p.view.Status(step.Path)
 	if !there || p.open.Environment == "" || step.Kind != planline.Addition {

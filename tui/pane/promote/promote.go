@@ -16,54 +16,55 @@ import (
 	"github.com/roboconf/workbench/tui/widget"
 )
 
-// The messages between this pane and the root.
+// The messages between this pane and the root model.
 type (
 	// RefreshDestinations asks the root to list the destinations again.
 	RefreshDestinations struct{}
-	// Go applies a plan at a destination. Steps are those that the user has seen; nil for none.
+	// Go asks the root model to apply a plan at a destination. Steps are the steps that the user has seen, or nil.
 	Go struct {
 		DestinationID
 		Steps       []planline.Line
 		Unrequested bool // the user did not ask for the plan, see Requested
 	}
 	// Requested says whether the user asked for the plan that is shown. Any other plan may have appeared between two
-	// keys, so Enter does not confirm it.
+	// key presses, so Enter does not confirm it.
 	Requested bool
-	// Busy says why nothing else can start; "" once the task has ended.
+	// Busy reports a running task. Reason says why nothing else can start, and is "" once the task has finished.
 	Busy struct {
 		Reason   i18n.Text
 		Progress func() i18n.Text // what the task does now; it may be nil
 	}
-	// Applied reports the result of the steps of Doing. It follows the end of Busy, unless they were cancelled.
+	// Applied reports the result of the steps in Doing. It is sent after Busy has been cleared, unless the steps were
+	// cancelled.
 	Applied struct{ Err error }
-	// Back returns a deployment to a release; for 0, to the last good one.
+	// Back asks the root model to roll a deployment back to a release. Release 0 stands for the last good release.
 	Back struct {
 		DestinationID
 		Release int
 	}
-	// Open shows a deployment, and changes nothing of it.
+	// Open asks the root model to show a deployment without changing it.
 	Open struct{ DestinationID }
-	// Changed reports that the open deployment has changed, which outdates its plan.
+	// Changed reports that the open deployment has changed, so its plan is out of date.
 	Changed struct{}
 	// Replan asks the root for the plan of the open deployment.
 	Replan struct{}
-	// Destroy removes a deployment.
+	// Destroy asks the root model to remove a deployment.
 	Destroy struct{ DestinationID }
-	// Destroyed reports that, before the destinations are listed again.
+	// Destroyed reports that a deployment was removed. It is sent before the destinations are listed again.
 	Destroyed DestinationID
-	// Opened contains the open lab or environment. It replaces the listed destination.
+	// Opened reports the open lab or environment, which replaces its listed destination.
 	Opened struct {
 		live.Destination
 		Planned  bool // the steps are known
-		Planning bool // they are being computed
+		Planning bool // the steps are being computed
 	}
 	// Closed reports that no lab or environment is open.
 	Closed struct{}
-	// Doing contains the steps that are executed now; nil shows the plan again.
+	// Doing reports the steps that are being executed. A nil value shows the plan again.
 	Doing []planline.Line
-	// Phased says whether those steps are the phases of a rollout.
+	// Phased says whether the steps in Doing are the phases of a rollout.
 	Phased bool
-	// Looked contains the destinations, or the error.
+	// Looked reports the result of listing the destinations.
 	Looked struct {
 		live.Preflight
 		Err error
@@ -79,7 +80,7 @@ func placeOf(d live.Destination) DestinationID { return DestinationID{d.Lab, d.E
 type Pane struct {
 	found   Looked
 	open    *Opened            // nil if no lab is open
-	all     []live.Destination // those of found, with the open one
+	all     []live.Destination // the destinations of preflight, including the open destination
 	drawn   bool               // the plan of the selected destination was drawn since it last changed
 	looking bool
 	looked  bool
@@ -97,16 +98,16 @@ type Pane struct {
 	releases Released
 	history  history
 	chosen   bool // the user has selected a row
-	rollout  int  // the last one before the steps of doing
-	phased   bool // those steps are phases
+	rollout  int  // the ID of the latest rollout before runningSteps began
+	phased   bool // runningSteps are the phases of a rollout
 	backups  Backups
 	setup    bool // see WithSetup
 
 	requested bool             // see Requested
-	unsaved   bool             // some text is not saved, so it is in no plan
+	unsaved   bool             // some text is not saved, so no plan includes it
 	busy      i18n.Text        // see Busy
 	activity  func() i18n.Text // see Busy
-	applied   *Applied         // the result of doing; nil if there is none
+	applied   *Applied         // the result of runningSteps; nil if there is none
 }
 
 // New returns a pane without destinations.
@@ -118,7 +119,7 @@ func (p *Pane) ID() string { return "promote" }
 // Title returns "Promote".
 func (p *Pane) Title() i18n.Text { return "Promote" }
 
-// Update handles keys, the mouse and notices.
+// Update handles keys, the mouse and notifications from the root model.
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case RefreshDestinations:
@@ -239,7 +240,8 @@ func (p *Pane) input(msg tea.Msg) []pane.Intent {
 	return nil
 }
 
-// chooseDeployed selects what is deployed, a rollout first, so that Enter does not deploy a second copy.
+// selectDeployed selects a destination with a rollout, or else with a deployment, so that Enter does not deploy the
+// application a second time. It keeps a selection that the user has made.
 func (p *Pane) chooseDeployed() {
 	at := slices.IndexFunc(p.all, func(d live.Destination) bool { return d.Rollout.HasSteps() })
 	if at < 0 {
@@ -250,7 +252,8 @@ func (p *Pane) chooseDeployed() {
 	}
 }
 
-// keepRollout notes the rollout of the open deployment for its row, which stays when that is closed.
+// rememberRollout copies the rollout of the open deployment to its listed destination, so that the row still shows it
+// after the deployment is closed.
 func (p *Pane) keepRollout() {
 	for i, d := range p.found.Destinations {
 		if p.open != nil && p.view != nil && placeOf(d) == placeOf(p.open.Destination) {
@@ -266,7 +269,8 @@ func (p *Pane) destroyed(at DestinationID) {
 	}
 }
 
-// changed drops the plan of the open deployment, and the progress of a rollout that another one has followed.
+// handleChanged discards the plan of the open deployment. It also discards the shown progress if another rollout has
+// started since. It requests a new plan unless progress is still shown.
 func (p *Pane) changed() []pane.Intent {
 	if p.open == nil {
 		return nil
@@ -294,10 +298,10 @@ func (p *Pane) changed() []pane.Intent {
 	return []pane.Intent{Replan{}}
 }
 
-// merge lists the destinations again, and keeps the selection.
+// rebuildDestinations builds the list from the found destinations and the open destination, and keeps the selection.
 func (p *Pane) merge() {
 	chosen, some := p.place()
-	adding := p.atAdd() && len(p.all) > 0 // as the only row, it was no choice
+	adding := p.atAdd() && len(p.all) > 0 // as the only row, it was not the user's choice
 	p.all = slices.Clone(p.found.Destinations)
 	p.drawn = false
 
@@ -339,7 +343,7 @@ func (p *Pane) choose(at DestinationID) {
 	}
 }
 
-// atOpen reports whether the selected destination is the open one.
+// isOpenSelected reports whether the open destination is selected.
 func (p *Pane) atOpen() bool {
 	at, some := p.place()
 	return some && p.open != nil && placeOf(at) == placeOf(p.open.Destination)
@@ -348,7 +352,7 @@ func (p *Pane) atOpen() bool {
 // silent reports whether the manager of the open destination does not answer.
 func (p *Pane) silent() bool { return p.open != nil && p.view != nil && p.view.Silent }
 
-// executing reports whether the steps that are shown are being executed, or were.
+// showsExecution reports whether the shown steps are being executed, or have been.
 func (p *Pane) executing() bool { return p.doing != nil && p.atOpen() }
 
 // scroll scrolls the steps.
@@ -365,7 +369,7 @@ func (p *Pane) place() (live.Destination, bool) {
 	return p.all[p.list.At], true
 }
 
-// steps returns the steps being executed, otherwise those of the selected destination.
+// steps returns the steps that are being executed, or else the steps of the selected destination.
 func (p *Pane) steps() []planline.Line {
 	if p.executing() {
 		return p.doing
@@ -374,7 +378,8 @@ func (p *Pane) steps() []planline.Line {
 	return at.Steps
 }
 
-// lines returns what the list of steps shows: first what users will notice; while a plan is executed, only its steps.
+// shownLines returns the lines for the list of steps. What users will notice comes first. While a plan is executed,
+// only its steps are shown.
 func (p *Pane) lines() []planline.Line {
 	if p.executing() {
 		return slices.DeleteFunc(slices.Clone(p.doing), func(l planline.Line) bool { return !l.IsStep() })
@@ -389,7 +394,7 @@ func (p *Pane) lines() []planline.Line {
 	return slices.Concat(at.Faults, plan.Lines(nil))
 }
 
-// faultsAction shows or hides what a fault during the plan would do.
+// faultsAction returns the action that shows or hides what a fault during the plan would do.
 func (p *Pane) faultsAction() pane.Action {
 	var off i18n.Text
 	if at, _ := p.place(); at.Faults == nil || p.executing() {
@@ -467,10 +472,10 @@ func (p *Pane) Actions() []pane.Action {
 // mayExist reports whether a destination has a deployment, or may have one.
 func mayExist(d live.Destination) bool { return d.Deployed != "" || d.Unknown != "" }
 
-// refused reports whether the plan of a destination only says what cannot be done.
+// isRefused reports whether the plan of a destination only says what cannot be done.
 func refused(d live.Destination) bool { return len(d.Steps) > 0 && d.Remarks == len(d.Steps) }
 
-// deployOff explains why Enter does nothing; "" if it does.
+// deployDisabledReason returns the reason why Enter cannot deploy, or "" if it can.
 func (p *Pane) deployOff() i18n.Text {
 	at, some := p.place()
 	switch {
@@ -478,9 +483,9 @@ func (p *Pane) deployOff() i18n.Text {
 		return p.busy
 	case p.invalid:
 		return "fix the severe problems first"
-	case p.atOpen() && (len(at.Steps) == 0 || at.Off != "" || p.unsaved || p.silent()): // it is computed again
+	case p.atOpen() && (len(at.Steps) == 0 || at.Off != "" || p.unsaved || p.silent()): // the plan is computed again
 		return ""
-	case at.Conflict, planline.HasBusyPort(at.Steps): // its dialog offers the cures
+	case at.Conflict, planline.HasBusyPort(at.Steps): // the dialog of the plan offers the fixes
 		return ""
 	case p.looking && !p.atOpen() && !at.Unplanned:
 		return "the check is still running"

@@ -19,11 +19,11 @@ import (
 
 // The messages about releases. The number 0 stands for the saved files.
 type (
-	// Released contains the releases of the open deployment, the oldest first.
+	// Released reports the releases of the open deployment, oldest first.
 	Released []api.Release
 	// Compare asks the root for the changes of a release.
 	Compare int
-	// Compared contains them, or the error.
+	// Compared reports the changes of a release, or an error.
 	Compared struct {
 		Release int
 		Diff    api.Diff
@@ -31,13 +31,14 @@ type (
 	}
 )
 
-// history takes the place of destinations and plan. It lists the saved files, then the releases, the newest first.
+// history is the list of releases, which replaces the destinations and the plan while it is shown. It starts with the
+// saved files, followed by the releases, newest first.
 type history struct {
 	shown bool
 	list  widget.List
-	area  cell.Rect // of the list in the last frame
+	area  cell.Rect // the area of the list in the last frame
 	title i18n.Text
-	lines []present.DiffLine // of the selected row; nil until they are known
+	lines []present.DiffLine // the diff of the selected row; nil until it is known
 	rows  []diffRow          // the lines, wrapped for width
 	width int
 }
@@ -47,7 +48,7 @@ type diffRow struct {
 	role theme.Role
 }
 
-// selected returns the selected release; the zero value for the saved files.
+// selectedRelease returns the selected release, or the zero value if the saved files are selected.
 func (p *Pane) selected() api.Release {
 	if at := p.history.list.At; p.history.shown && at > 0 {
 		return p.releases[len(p.releases)-at]
@@ -55,7 +56,8 @@ func (p *Pane) selected() api.Release {
 	return api.Release{}
 }
 
-// released takes a new list, and keeps the selection on its release.
+// handleReleased stores a new list of releases and keeps the selected release. If that release is not in the list, it
+// selects the saved files and requests their diff.
 func (p *Pane) released(list Released) []pane.Intent {
 	number := p.selected().Number
 	p.releases = list
@@ -75,6 +77,7 @@ func (p *Pane) released(list Released) []pane.Intent {
 	return p.compare()
 }
 
+// requestDiff clears the shown diff and returns the intent that requests the diff of the selected row.
 func (p *Pane) compare() []pane.Intent {
 	p.history.title = "Comparing..."
 	p.history.lines = nil
@@ -83,6 +86,7 @@ func (p *Pane) compare() []pane.Intent {
 	return []pane.Intent{Compare(p.selected().Number)}
 }
 
+// handleCompared shows a diff, unless the user has selected another row in the meantime.
 func (p *Pane) compared(c Compared) {
 	h := &p.history
 	if !h.shown || c.Release != p.selected().Number {
@@ -100,7 +104,8 @@ func (p *Pane) compared(c Compared) {
 	}
 }
 
-// historyAction shows or hides the history. It begins with the saved files if those have a plan.
+// historyAction returns the action that shows or hides the history. The history opens at the saved files if they have a
+// plan.
 func (p *Pane) historyAction() pane.Action {
 	a := pane.Action{ID: "promote.history", Key: "h", Title: "Releases and changes", Do: func() []pane.Intent {
 		p.history.shown = !p.history.shown
@@ -125,7 +130,7 @@ func (p *Pane) historyAction() pane.Action {
 	return a
 }
 
-// backAction returns to the selected release, otherwise to the last good one.
+// rollbackAction returns the action that rolls back to the selected release, or else to the last good release.
 func (p *Pane) backAction(at DestinationID, off i18n.Text) pane.Action {
 	r := p.selected()
 	if p.history.shown && (r.Number == 0 || r.Current) {
@@ -134,7 +139,7 @@ func (p *Pane) backAction(at DestinationID, off i18n.Text) pane.Action {
 	return pane.Action{ID: "promote.back", Key: "b", Title: "Roll back", Off: off, Do: do(Back{at, r.Number})}
 }
 
-// browse handles the keys and clicks that move in the history.
+// handleHistoryInput handles the keys and clicks that move in the history.
 func (p *Pane) browse(msg tea.Msg) []pane.Intent {
 	h := &p.history
 	before := h.list.At
@@ -207,7 +212,8 @@ var diffRoles = map[present.DiffKind]theme.Role{
 	present.DiffAdded: theme.Good, present.DiffRemoved: theme.Severe, present.DiffMissing: theme.Warning,
 }
 
-// diffRows wraps sentences at words, and code at the edge, because a change may be at the end of a line.
+// diffRows wraps the lines of a diff. Sentences are wrapped between words. Code is wrapped at the edge, because a
+// change may be at the end of a line.
 func diffRows(t *theme.Theme, lines []present.DiffLine, w int) (rows []diffRow) {
 	expand := func(s string) string { return strings.ReplaceAll(s, "\t", "    ") }
 	for _, l := range lines {
@@ -240,7 +246,7 @@ func diffRows(t *theme.Theme, lines []present.DiffLine, w int) (rows []diffRow) 
 	return rows
 }
 
-// drawReleases draws the last releases, the newest first. It returns the next free line.
+// drawReleases draws up to maxRows of the latest releases, newest first. It returns the next free line.
 func (p *Pane) drawReleases(g *cell.Grid, t *theme.Theme, y, limit int) int {
 	if len(p.releases) == 0 {
 		return y
@@ -257,7 +263,8 @@ func (p *Pane) drawReleases(g *cell.Grid, t *theme.Theme, y, limit int) int {
 	return y + 1
 }
 
-// drawRelease draws number, result, what tells the release apart, and as far as there is room its time and user.
+// drawRelease draws the number, the result and a distinguishing description of a release, followed by its time and user
+// as far as there is room.
 func (p *Pane) drawRelease(g *cell.Grid, t *theme.Theme, y int, r api.Release) {
 	const roomForSummary = 34
 	w, _ := g.Size()
@@ -285,7 +292,8 @@ func (p *Pane) drawRelease(g *cell.Grid, t *theme.Theme, y int, r api.Release) {
 		t.Style(theme.Text))
 }
 
-// stateOf leaves the progress of a rollout to the title, which has the present one.
+// releaseLabel returns the state of a release. It omits the progress of a rollout, because the title shows the current
+// progress.
 func stateOf(r api.Release) i18n.Text {
 	if r.Rollout != nil {
 		return present.RolloutLabel(*r.Rollout)

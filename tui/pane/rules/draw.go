@@ -14,15 +14,15 @@ import (
 	"github.com/roboconf/workbench/tui/widget"
 )
 
-// row is what one line shows. Without a name, its note fills the line.
+// row holds what one line shows. If it has no name, its note fills the line.
 type row struct {
 	sign, name, what, note string
 	role                   theme.Role
-	chart                  string               // before the note
-	probe                  *manager.ProbeStatus // whose history is shown while it is selected
+	chart                  string               // drawn before the note
+	probe                  *manager.ProbeStatus // the probe whose history is shown while the row is selected
 }
 
-// Draw draws a line for each row. Below them are the whole note and the chart of the selected one.
+// Draw draws a line for each row. Below the rows, it draws the full note and the chart of the selected row.
 func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	t := f.Theme
 	switch {
@@ -101,7 +101,7 @@ func (p *Pane) rows(t *theme.Theme, chartWidth int) (rows []row) {
 // columns are the widths of the parts that are aligned.
 type columns struct{ name, what int }
 
-// note returns where the note of a row begins.
+// noteColumn returns the column at which the note of a row begins.
 func (c columns) note(r row) int {
 	switch {
 	case r.name == "":
@@ -133,7 +133,7 @@ func translateAll(t *theme.Theme, texts []i18n.Text) string {
 	return t.Translate(i18n.Join("; ", texts...))
 }
 
-// lastRun says when a rule or a job ran, and how that ended. The reason of a failure is in its alarm.
+// lastRunNotes says when a rule or a job last ran, and with what result. The reason for a failure is in its alert.
 func (p *Pane) lastRun(began time.Time, r manager.Result) (notes []i18n.Text) {
 	ended := !r.At.IsZero() && !r.At.Before(began)
 	switch {

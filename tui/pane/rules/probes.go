@@ -63,7 +63,7 @@ func (p *Pane) probeRow(t *theme.Theme, s *manager.ProbeStatus, chartWidth int) 
 	return out
 }
 
-// measuring returns the check with the values that a rule depends on; nil if none has any.
+// probeForRule returns the probe whose measurements a rule depends on, or nil if no such probe has measured anything.
 func (p *Pane) measuring(r manager.RuleStatus) (found *manager.ProbeStatus) {
 	all := p.view.Automation.Probes
 	for i := range all {
@@ -79,9 +79,9 @@ func (p *Pane) measuring(r manager.RuleStatus) (found *manager.ProbeStatus) {
 	return found
 }
 
-// drawChart draws the history of a check from a line on, if there is room.
+// drawChart draws the history of a probe, starting at line y, if there is room.
 func (p *Pane) drawChart(g *cell.Grid, t *theme.Theme, y int, s *manager.ProbeStatus) {
-	const labels = 16 // columns
+	const labels = 16 // the width of the axis labels
 	w, h := g.Size()
 	means, span := s.Series(min(w-labels, int(manager.HistorySpan/manager.HistoryStep)), p.view.Time)
 	if h-y-1 < lowestChart || means == nil {

@@ -1,4 +1,4 @@
-// Package rules implements the pane that shows what an application does by itself.
+// Package rules implements the pane that shows what an application does automatically.
 package rules
 
 import (
@@ -22,11 +22,11 @@ import (
 	"github.com/roboconf/workbench/tui/widget"
 )
 
-// Pane lists the alarms, the rules, the jobs, the commands that run, then the probes. Create it with New.
+// Pane lists the alerts, the rules, the jobs, the running commands and the probes, in this order. Create it with New.
 type Pane struct {
 	view   *live.View
 	list   widget.List
-	listed int // rows that were drawn; details are below them
+	listed int // the number of rows that were drawn; the details are below them
 }
 
 // New returns an empty list.
@@ -38,7 +38,7 @@ func (p *Pane) ID() string { return "rules" }
 // Title returns "Rules".
 func (p *Pane) Title() i18n.Text { return "Rules" }
 
-// Note reports in the title that the rules are frozen, or that an alarm lasts.
+// Note returns a remark for the title bar if the rules are frozen or an alert is active.
 func (p *Pane) Note() i18n.Text {
 	switch a := p.automation(); {
 	case a.Frozen:
@@ -56,7 +56,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		at := p.selected()
 		p.view = msg.View
 		a := p.automation()
-		if at >= 0 { // an alarm that comes or goes does not move the selection to another rule
+		if at >= 0 { // an alert that appears or disappears does not move the selection to another rule
 			p.list.At = at + len(a.AlarmWords())
 		}
 		p.list.Resize(len(a.AlarmWords()) + len(a.Rules) + len(a.Jobs) + len(a.Runs) + len(a.Probes))
@@ -83,13 +83,13 @@ func (p *Pane) automation() manager.Automation {
 	return p.view.Automation
 }
 
-// selected returns the selected row, counted from the first rule.
+// selectedIndex returns the index of the selected row, counted from the first rule.
 func (p *Pane) selected() int { return p.list.At - len(p.automation().AlarmWords()) }
 
 // rule returns the selected rule.
 func (p *Pane) rule() (manager.RuleStatus, bool) { return item(p.automation().Rules, p.selected()) }
 
-// running returns the selected command.
+// selectedCommand returns the selected running command, and whether one is selected.
 func (p *Pane) running() (manager.CommandStatus, bool) {
 	a := p.automation()
 	return item(a.Runs, p.selected()-len(a.Rules)-len(a.Jobs))
@@ -182,6 +182,7 @@ func (p *Pane) Actions() []pane.Action {
 	}
 }
 
+// controlRule returns the intent that applies a control operation to a rule.
 func steer(name string, what manager.RuleControl) []pane.Intent {
 	return []pane.Intent{pane.Operate{Op: manager.SetRule{Name: name, Do: what}}}
 }
@@ -209,7 +210,7 @@ func (p *Pane) noCommand() i18n.Text {
 	return ""
 }
 
-// choose lets the user run a command.
+// chooseCommand lets the user choose a command to run.
 func (p *Pane) choose() []pane.Intent {
 	c := pane.Pick{Title: "Run a command"}
 	for _, name := range p.commands() {
@@ -222,7 +223,7 @@ func (p *Pane) choose() []pane.Intent {
 	return []pane.Intent{c}
 }
 
-// run runs a command. If that has parameters, it asks for them first.
+// runCommand runs a command. If the command has parameters, it asks for them first.
 func (p *Pane) run(name string) []pane.Intent {
 	var files []*command.File
 	for _, s := range p.view.Automation.Scripts {
@@ -250,7 +251,7 @@ func (p *Pane) run(name string) []pane.Intent {
 	}}
 }
 
-// raise reports the first event of a rule, as a probe of an instance would.
+// raiseEvent sends the first event of a rule to the manager, as a probe of an instance would.
 func (p *Pane) raise(r manager.RuleStatus) []pane.Intent {
 	at := ""
 	for _, s := range p.view.Statuses {
@@ -271,7 +272,8 @@ func (p *Pane) raise(r manager.RuleStatus) []pane.Intent {
 	}}
 }
 
-// measured returns an instance with probes, and what they measure; "" if there is none.
+// findProbedInstance returns the path of an instance with probes and the quantity that they measure, or "" if there is
+// none.
 func (p *Pane) measured() (path, quantity string) {
 	if p.view == nil {
 		return "", ""
@@ -286,6 +288,7 @@ func (p *Pane) measured() (path, quantity string) {
 	return "", ""
 }
 
+// cannotSetLoadReason returns the reason why the user cannot set the load, or "" if the user can.
 func (p *Pane) unmeasured() i18n.Text {
 	if path, _ := p.measured(); path == "" {
 		return "no instance has probes"
@@ -298,8 +301,8 @@ func (p *Pane) unmeasured() i18n.Text {
 	return ""
 }
 
-// sharing returns a component whose instances may share the load that an instance measures: one that it imports
-// from, as a load balancer does, otherwise its own.
+// loadSharingComponent returns a component whose instances may share the load that an instance measures. That is a
+// component that the instance imports from, as a load balancer does, or else its own component.
 func (p *Pane) sharing(path string) string {
 	measuring, _ := p.view.Status(path)
 	for _, i := range measuring.Imports {
@@ -324,7 +327,7 @@ func (p *Pane) askLoad() []pane.Intent {
 				}
 			}
 
-			// The form of a whole line of a scenario is no help, because only its end is typed here.
+			// The syntax of a whole scenario line would not help, because the user only types the end of the line here.
 			var invalid *phrase.Mistake
 			if errors.As(err, &invalid) && !invalid.Syntax {
 				return []pane.Intent{pane.ShowStatus{Text: invalid.Message, Problem: true}}
@@ -347,7 +350,7 @@ func (p *Pane) open(rule string) []pane.Intent {
 	return []pane.Intent{pane.Open{File: p.view.Automation.Scripts[i].Name}}
 }
 
-// moment formats a time of the run as the timeline does, in a real one as the time of day.
+// formatTime formats a time of a simulation as the timeline does, and a time of a real run as the time of day.
 func (p *Pane) moment(t time.Time) string {
 	if p.view.Epoch.IsZero() {
 		return t.Local().Format("15:04:05")
@@ -355,7 +358,7 @@ func (p *Pane) moment(t time.Time) string {
 	return pane.Clock(t.Sub(p.view.Epoch))
 }
 
-// now returns the time of the manager.
+// simulatedNow returns the time on the manager's clock in a simulation, and the zero time in a real run.
 func (p *Pane) now() time.Time {
 	if p.view.Epoch.IsZero() {
 		return time.Time{}

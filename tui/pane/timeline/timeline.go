@@ -23,7 +23,7 @@ type Pane struct {
 	trace *trace.Trace // the trace of the rows
 	read  int
 	rows  []trace.Entry // entries that match the filter
-	// longest is the width of the longest path in rows. It only grows, so that columns do not move.
+	// longestPath is the width of the longest path in rows. It only grows, so that columns do not move.
 	longest int
 	list    widget.List
 	follow  bool
@@ -42,7 +42,7 @@ func (p *Pane) ID() string { return "timeline" }
 // Typing reports whether the filter has the focus.
 func (p *Pane) Typing() bool { return p.typing }
 
-// Title includes the filter.
+// Title returns the title of the pane, with the filter.
 func (p *Pane) Title() i18n.Text {
 	if p.filter != "" {
 		return i18n.Textf("Timeline /%s %d", p.filter, len(p.rows))
@@ -70,7 +70,8 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	return nil
 }
 
-// moved returns the intents after the selection changed. In the past, the run is shown at the selected entry.
+// afterMove returns the intents for a changed selection. While the user looks at the past, they show the run at the
+// selected entry.
 func (p *Pane) moved() []pane.Intent {
 	p.follow = p.list.At == p.list.Len-1 && !p.inPast()
 	if p.inPast() {
@@ -79,7 +80,7 @@ func (p *Pane) moved() []pane.Intent {
 	return p.selected()
 }
 
-// goes shows the run at the selected entry and selects its instance.
+// goToSelected shows the run at the selected entry and selects the instance of that entry.
 func (p *Pane) goes() []pane.Intent {
 	e, ok := p.Chosen()
 	if !ok {
@@ -106,7 +107,7 @@ func (p *Pane) key(msg tea.KeyPressMsg) []pane.Intent {
 	return nil
 }
 
-// typed sends a key to the filter while the user edits it.
+// editFilter passes a message to the filter while the user edits it. It returns false if the message was not used.
 func (p *Pane) typed(msg tea.Msg) bool {
 	if !p.typing || !p.input.Update(msg) {
 		return false
@@ -120,7 +121,7 @@ func (p *Pane) scroll(n int) {
 	p.follow = p.list.At == p.list.Len-1 && !p.inPast()
 }
 
-// take adds new entries. A new run replaces the list.
+// setView adds the new entries of a view. A view of another run replaces the list.
 func (p *Pane) take(v *live.View) {
 	before := p.view
 	p.view = v
@@ -156,6 +157,7 @@ func (p *Pane) take(v *live.View) {
 	}
 }
 
+// syncList adjusts the list to the rows, and selects the last row while the pane follows the run.
 func (p *Pane) settle() {
 	p.list.Resize(len(p.rows))
 	if p.follow {
@@ -163,6 +165,7 @@ func (p *Pane) settle() {
 	}
 }
 
+// refilter sets the filter and rebuilds the rows. It keeps the selection, or moves it to the next matching entry.
 func (p *Pane) refilter(text string) {
 	chosen, some := p.Chosen()
 	follow := p.follow
@@ -176,7 +179,7 @@ func (p *Pane) refilter(text string) {
 	}
 }
 
-// after returns the row of an entry, or of the next one that matches the filter.
+// rowAtOrAfter returns the row of an entry, or the row of the next entry that matches the filter.
 func (p *Pane) after(seq int) int {
 	for i, e := range p.rows {
 		if e.Seq >= seq {
@@ -186,14 +189,14 @@ func (p *Pane) after(seq int) int {
 	return len(p.rows) - 1
 }
 
-// at returns the row of the last matching entry up to an entry.
+// rowAtOrBefore returns the row of the last matching entry up to an entry.
 func (p *Pane) at(seq int) int {
 	row := sort.Search(len(p.rows), func(i int) bool { return p.rows[i].Seq > seq })
 	return max(0, row-1)
 }
 
-// passes reports whether an entry matches a filter: it must contain every word, and no !word; kind: and to: match a
-// field.
+// matchesFilter reports whether an entry matches a filter. The entry must match every word, and no word that starts
+// with "!".
 func passes(e trace.Entry, filter string) bool {
 	line := ""
 	for _, word := range strings.Fields(strings.ToLower(filter)) {
@@ -211,6 +214,8 @@ func passes(e trace.Entry, filter string) bool {
 	return true
 }
 
+// matchesWord reports whether an entry, whose text is line, matches one word of a filter. A word that starts with
+// "kind:" or "state:" only matches that field.
 func answers(e trace.Entry, line, word string) bool {
 	if kind, ok := strings.CutPrefix(word, "kind:"); ok {
 		return strings.HasPrefix(e.Kind, kind)
@@ -326,7 +331,7 @@ func (p *Pane) Actions() []pane.Action {
 	return actions
 }
 
-// marks marks an entry for comparisons, or removes the mark if the entry has it.
+// toggleMark marks an entry for comparisons, or removes the mark if the entry has it.
 func (p *Pane) marks(seq int) []pane.Intent {
 	if p.mark == seq {
 		p.mark = -1
@@ -336,7 +341,7 @@ func (p *Pane) marks(seq int) []pane.Intent {
 	return []pane.Intent{pane.ShowStatus{Text: "marked; to compare, select another moment and press c"}}
 }
 
-// following selects the last entry and returns to the present.
+// followRun selects the last entry and returns to the present.
 func (p *Pane) following() []pane.Intent {
 	p.follow = true
 
@@ -404,7 +409,7 @@ const (
 	eventRoom = 42
 )
 
-// columns divides a width. Times and paths give way to the events.
+// columnsFor divides a width between the columns. Times and paths shrink to leave room for the events.
 func (p *Pane) columns(w int) columns {
 	c := columns{time: timeRoom}
 	if w < timeRoom+2+pathRoom+2+eventRoom {
@@ -459,7 +464,7 @@ func (p *Pane) drawRow(g *cell.Grid, y int, e trace.Entry, c columns, t *theme.T
 	}
 }
 
-// happened returns the glyph, the word and the colour of an entry: those of its state, or of a failure.
+// eventStyle returns the glyph, the word and the colour for an entry, which show its new state or its failure.
 func happened(t *theme.Theme, e trace.Entry) (sign, word string, role theme.Role) {
 	switch {
 	case e.Kind == trace.State && e.Problem && e.To != lifecycle.Problem.String():

@@ -138,7 +138,7 @@ func (p *Pane) moveActions() []pane.Action {
 		})
 }
 
-// quiet returns an action without intents.
+// withoutIntents wraps a function as an action function that returns no intents.
 func quiet(do func()) func() []pane.Intent {
 	return func() []pane.Intent {
 		do()
@@ -146,7 +146,7 @@ func quiet(do func()) func() []pane.Intent {
 	}
 }
 
-// target explains why the selected box has no operations.
+// noOperationsReason returns the reason why operations on the selected box are disabled, or "" if they are enabled.
 func (p *Pane) target() i18n.Text {
 	switch _, ok := p.statuses[p.sel]; {
 	case p.subject == types:
@@ -162,7 +162,7 @@ func (p *Pane) target() i18n.Text {
 	}
 }
 
-// noText explains why the declaration of the selected box cannot be shown.
+// noDeclarationReason returns the reason why the declaration of the selected box cannot be shown, or "" if it can.
 func (p *Pane) noText() i18n.Text {
 	if p.sel == "" {
 		return "no box is selected"
@@ -201,7 +201,8 @@ func (p *Pane) open() []pane.Intent {
 	return []pane.Intent{pane.Open{File: place.File, Span: place.Span}}
 }
 
-// shows explains why an action is disabled if the subject is already shown.
+// alreadyShownReason returns the reason for disabling the action that shows a subject, or "" if that subject is not
+// shown yet.
 func (p *Pane) shows(s subject) i18n.Text {
 	if p.subject == s && p.unfolded == "" {
 		return "they are already shown"
@@ -209,7 +210,7 @@ func (p *Pane) shows(s subject) i18n.Text {
 	return ""
 }
 
-// turnTo shows another subject, and selects the box that corresponds to the current one.
+// switchSubject shows another subject, and selects the box that corresponds to the selected box.
 func (p *Pane) turnTo(s subject) {
 	next := p.sel
 	switch {
@@ -261,6 +262,7 @@ func (p *Pane) instanceOf(component string) string {
 	return ""
 }
 
+// resetView restores the default zoom and scroll position.
 func (p *Pane) reset() {
 	p.zoom = diagram.Names
 	p.at = diagram.Point{}
@@ -277,6 +279,7 @@ func (p *Pane) toggleFocus() {
 	p.stale = true
 }
 
+// clearRestrictions removes the focus, the filter and the highlighted dependency.
 func (p *Pane) clear() {
 	p.stale = p.stale || p.focus != "" || p.filter.text != ""
 	p.focus = ""

@@ -12,28 +12,29 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// The intents that edit services, which they name. The root applies each as one step that can be undone.
+// The intents that edit services. They refer to services by name. The root model applies each intent as one step that
+// can be undone.
 type (
-	// AddService lets the user describe a new service. Beside is the selected one; "" for none.
+	// AddService lets the user describe a new service. Beside is the selected service, or "".
 	AddService struct{ Beside string }
-	// Connect lets a service use another.
+	// Connect makes the service From use the service To.
 	Connect struct{ From, To string }
-	// Disconnect ends that.
+	// Disconnect removes the connection from the service From to the service To.
 	Disconnect struct{ From, To string }
-	// Recount changes the number of copies by a difference.
+	// Recount changes the number of replicas of a service by the difference By.
 	Recount struct {
 		Service string
 		By      int
 	}
 	// RenameService gives a service another name.
 	RenameService struct{ Service, To string }
-	// DeleteService removes a service with what is only there for it.
+	// DeleteService removes a service, together with everything that exists only for it.
 	DeleteService struct{ Service string }
 	// UpgradeService upgrades the package of a service.
 	UpgradeService struct{ Service string }
 )
 
-// Ask returns the question for the new name, which proposes To.
+// Ask returns the prompt for the new name, with To as the suggestion.
 func (r RenameService) Ask() pane.Ask {
 	return pane.Ask{
 		Title: i18n.Textf("Rename %s", r.Service),
@@ -48,14 +49,14 @@ var designBriefs = map[string]i18n.Text{
 	"topology.weak-points": "[[key]]weak points",
 }
 
-// design is the state of the mouse in the picture of services.
+// dragState is the state of the mouse in the picture of services.
 type design struct {
 	held   string    // the service on which the button was pressed; "" for none
 	over   string    // the other service that the pointer has reached since
-	button cell.Rect // adds a service
+	button cell.Rect // the area of the button that adds a service
 }
 
-// onService returns an action for the selected service.
+// serviceAction returns an action that applies do to the selected service.
 func (p *Pane) onService(id, key string, title i18n.Text, do func(name string) pane.Intent) pane.Action {
 	a := pane.Action{ID: "topology." + id, Key: key, Title: title, Off: "no service is selected"}
 	if p.service() != nil {
@@ -66,7 +67,8 @@ func (p *Pane) onService(id, key string, title i18n.Text, do func(name string) p
 	return a
 }
 
-// designActions returns the edits of the picture of services. Their IDs and keys are those for instances.
+// designActions returns the editing actions of the picture of services. They have the same IDs and keys as the actions
+// for instances.
 func (p *Pane) designActions() []pane.Action {
 	connect := p.onService("import", "m", "Connect or disconnect", p.connections)
 	if connect.Off == "" && len(p.services.Services) < 2 {
@@ -106,7 +108,8 @@ func (p *Pane) addService() []pane.Intent {
 	return []pane.Intent{AddService{}}
 }
 
-// connections lists the services that one can be connected to, then its connections.
+// chooseConnection returns a menu with the services that a service can be connected to, followed by its existing
+// connections.
 func (p *Pane) connections(name string) pane.Intent {
 	option := func(title i18n.Text, i pane.Intent) pane.Option {
 		return pane.Option{Title: title, Do: func() []pane.Intent { return []pane.Intent{i} }}
@@ -130,7 +133,8 @@ func (p *Pane) connections(name string) pane.Intent {
 	return pane.Pick{Title: i18n.Textf("Connect %s to", name), Options: append(open, made...)}
 }
 
-// pointer handles the mouse: the right button opens a menu, and a drag between two services connects them.
+// handleDesignMouse handles the mouse for editing. The right button opens a menu, and dragging from one service to
+// another connects them.
 func (p *Pane) pointer(msg tea.MouseMsg) []pane.Intent {
 	if p.subject != folded {
 		return p.mouse(msg)
@@ -175,7 +179,8 @@ func (p *Pane) pointer(msg tea.MouseMsg) []pane.Intent {
 	return p.mouse(msg)
 }
 
-// menu selects the service under the pointer, and offers its edits. Beside the boxes, it offers to add one and to undo.
+// openContextMenu selects the service under the pointer and offers its edits. Outside of the boxes, it offers to add a
+// service and to undo.
 func (p *Pane) menu(at tea.Mouse, name string) (intents []pane.Intent) {
 	at.Button = tea.MouseLeft
 
@@ -192,7 +197,8 @@ func (p *Pane) menu(at tea.Mouse, name string) (intents []pane.Intent) {
 	return append(intents, c)
 }
 
-// drawButton draws the button that adds a service, unless a box is there. During a drag, it says what that will do.
+// drawButton draws the button that adds a service, unless a box is in its place. During a drag, it says what releasing
+// the mouse will do.
 func (p *Pane) drawButton(g *cell.Grid, t *theme.Theme) {
 	d := &p.design
 	d.button = (cell.Rect{})
@@ -208,7 +214,7 @@ func (p *Pane) drawButton(g *cell.Grid, t *theme.Theme) {
 
 	w, h := g.Size()
 
-	if len(p.graph.Nodes) == 0 { // the whole pane says how to add one
+	if len(p.graph.Nodes) == 0 { // the empty pane already says how to add a service
 		d.button = cell.Rect{W: w, H: h}
 		return
 	}

@@ -70,7 +70,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	p.below(g.Sub(cell.Rect{Y: h - 1, W: w, H: 1}), f)
 }
 
-// nothing explains why there is no picture, and how to get one.
+// emptyMessage returns the reason why there is no picture, and how to get one.
 func (p *Pane) nothing() (reason, fix i18n.Text) {
 	switch {
 	case p.app == nil:
@@ -90,7 +90,7 @@ func (p *Pane) nothing() (reason, fix i18n.Text) {
 	return "The graph is empty.", "Declare a component in graph/main.graph: VM { installer: target; }"
 }
 
-// brush draws one frame.
+// painter draws one frame.
 type brush struct {
 	p       *Pane
 	g       *cell.Grid
@@ -189,7 +189,7 @@ func (b *brush) box(i int, box *diagram.Box) {
 	}
 }
 
-// unmarked draws the border where the glyph of the state would be if the application ran.
+// closeMarkGap draws the border where the state glyph would be if the application were running.
 func (b *brush) unmarked(i int, box *diagram.Box) {
 	if box.Leaf || box.Mark.Y != box.Y {
 		return
@@ -229,7 +229,7 @@ func (b *brush) put(at diagram.Point, text string, s cell.Style) {
 	b.g.Put(at.X-b.p.at.X, at.Y-b.p.at.Y, text, s)
 }
 
-// more returns arrows in the directions in which the picture continues outside of the window.
+// overflowArrows returns arrows for the directions in which the picture continues outside of the window.
 func (p *Pane) more(g *theme.Glyphs) string {
 	text := ""
 	for _, d := range []struct {
@@ -246,7 +246,8 @@ func (p *Pane) more(g *theme.Glyphs) string {
 	return text
 }
 
-// below draws the line below the picture: the filter while it is edited, otherwise facts about the selected box.
+// drawFooter draws the line below the picture. It shows the filter while the user edits it, and otherwise facts about
+// the selected box.
 func (p *Pane) below(g *cell.Grid, f pane.Frame) {
 	w, _ := g.Size()
 
@@ -297,7 +298,7 @@ func putFacts(g *cell.Grid, t *theme.Theme, facts []fact) {
 	}
 }
 
-// facts returns the facts about the selected box, or a hint about the keys if there is none.
+// footerFacts returns the facts about the selected box, or a hint about the keys if no box is selected.
 func (p *Pane) facts(t *theme.Theme) []fact {
 	if p.subject == folded {
 		return p.serviceFacts(t)
@@ -321,7 +322,7 @@ func (p *Pane) facts(t *theme.Theme) []fact {
 	return append(out, p.relations(t, p.sel)...)
 }
 
-// relations returns what a box needs, and what needs it.
+// relationFacts returns what a box needs, and what needs the box.
 func (p *Pane) relations(t *theme.Theme, id string) (out []fact) {
 	if needs := p.neighbours(id, importsFrom); needs != "" {
 		out = append(out, fact{t.Translate("needs %s", needs), theme.Text})
@@ -334,7 +335,7 @@ func (p *Pane) relations(t *theme.Theme, id string) (out []fact) {
 	return out
 }
 
-// tally returns the number of boxes.
+// boxCountText returns a text with the number of boxes.
 func (p *Pane) tally() i18n.Text {
 	n, shown := len(p.graph.Nodes), len(p.show().Nodes)
 	switch {
@@ -349,7 +350,7 @@ func (p *Pane) tally() i18n.Text {
 	return i18n.Plural(n, "%d instance", "%d instances")
 }
 
-// The two directions in which an edge is read.
+// importsFrom and exportsTo return the ends of an edge as the importer and as the exporter see them.
 func importsFrom(e diagram.Edge) (here, there string) { return e.From, e.To }
 func exportsTo(e diagram.Edge) (here, there string)   { return e.To, e.From }
 
@@ -381,7 +382,7 @@ func (p *Pane) Spoken() (lines []i18n.Text) {
 	return lines
 }
 
-// neighbours lists the boxes at the other end of a box's edges, without duplicates.
+// neighbourNames lists the boxes at the other end of a box's edges, without duplicates. ends selects the direction.
 func (p *Pane) neighbours(id string, ends func(diagram.Edge) (here, there string)) string {
 	const limit = 3
 
@@ -405,7 +406,7 @@ func (p *Pane) neighbours(id string, ends func(diagram.Edge) (here, there string
 	return strings.Join(out, ", ")
 }
 
-// state returns the status of an instance or a service in the run; ok is false if it does not exist there.
+// statusOf returns the status of an instance or a service in the run. It returns false if the run does not have it.
 func (p *Pane) state(id string) (manager.Status, bool) {
 	if p.subject == types {
 		return manager.Status{}, false
@@ -418,7 +419,7 @@ func (p *Pane) state(id string) (manager.Status, bool) {
 	return s, ok
 }
 
-// word returns the word for the state of an instance; "" if it is not in the run.
+// stateWord returns the word for the state of an instance, or "" if the run does not have it.
 func (p *Pane) word(id string) i18n.Text {
 	s, ok := p.state(id)
 	if !ok {

@@ -27,7 +27,8 @@ func (p *Pane) declarationActions() []pane.Action {
 	}
 }
 
-// component returns the selected component, or that of the selected instance; nil if no file declares it.
+// selectedComponent returns the selected component, or the component of the selected instance. It returns nil if no
+// file declares it.
 func (p *Pane) component() *model.Component {
 	if p.app == nil {
 		return nil
@@ -45,7 +46,7 @@ func (p *Pane) component() *model.Component {
 	return p.app.Graph.Component(name)
 }
 
-// fruitless explains why nothing can be added.
+// cannotAddReason returns the reason why nothing can be added, or "" if something can.
 func (p *Pane) fruitless() i18n.Text {
 	switch {
 	case p.result == nil:
@@ -63,7 +64,7 @@ func (p *Pane) fruitless() i18n.Text {
 	return ""
 }
 
-// content explains why no import can be added to the selected box.
+// cannotImportReason returns the reason why no import can be added to the selected box, or "" if one can.
 func (p *Pane) content() i18n.Text {
 	t := p.component()
 	switch {
@@ -76,7 +77,8 @@ func (p *Pane) content() i18n.Text {
 	return ""
 }
 
-// add lets the user choose between components that can run on the selected box, machines, and a copy of the box.
+// chooseAddition lets the user choose what to add: a component that can run on the selected box, a machine, or a copy
+// of the box.
 func (p *Pane) add() []pane.Intent {
 	if p.subject == types {
 		return p.addGuest()
@@ -127,7 +129,8 @@ func (p *Pane) addCopy() []pane.Intent {
 	})
 }
 
-// named asks for a name below a parent. The suggestion is a name that neither the files nor the run use.
+// askInstanceName asks for the name of a new instance below parent, and passes it to do. It suggests a name, derived
+// from base, that neither the files nor the run use.
 func (p *Pane) named(title i18n.Text, parent, request string, do func(name string) pane.Intent) []pane.Intent {
 	name := pane.Fresh(request, func(name string) bool {
 		return p.knows(parent+"/"+name) ||
@@ -141,7 +144,7 @@ func (p *Pane) named(title i18n.Text, parent, request string, do func(name strin
 	}
 }
 
-// addGuest lets the user choose a component that may run on the selected one.
+// chooseChildComponent lets the user choose a component that may run on the selected component.
 func (p *Pane) addGuest() []pane.Intent {
 	t := p.component()
 	var options []pane.Option
@@ -155,7 +158,7 @@ func (p *Pane) addGuest() []pane.Intent {
 	return []pane.Intent{pane.Pick{Title: i18n.Textf("Which component can also run on %s?", t.Name), Options: options}}
 }
 
-// imports lets the user choose an export of another component.
+// chooseImport lets the user choose an export of another component to import.
 func (p *Pane) imports() []pane.Intent {
 	t := p.component()
 	var options []pane.Option

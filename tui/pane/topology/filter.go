@@ -13,7 +13,7 @@ import (
 type filter struct {
 	text  string // as the user typed it
 	words []word
-	live  bool // depends on the states of instances
+	live  bool // the result depends on the states of instances
 }
 
 type word struct {
@@ -45,7 +45,8 @@ func parseFilter(text string) filter {
 	return f
 }
 
-// match reports whether the filter selects a box. state is the word for its state, "" if it is not running.
+// match reports whether the filter selects a box. state is the word for the state of the box, or "" if it is not
+// running.
 func (f filter) match(n diagram.Node, state string) bool {
 	for _, w := range f.words {
 		if w.match(n, state) == w.not {

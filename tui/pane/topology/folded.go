@@ -14,7 +14,8 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// service returns the selected service, or that of the selected instance; nil if there is none.
+// selectedService returns the selected service, or the service of the selected instance. It returns nil if there is
+// none.
 func (p *Pane) service() *services.Service { return p.serviceOf(p.node(p.sel)) }
 
 // serviceAt returns the service that is drawn at a cell of the pane; nil if there is none.
@@ -40,7 +41,7 @@ func (p *Pane) serviceOf(box string) *services.Service {
 	return p.services.At(box)
 }
 
-// node returns the ID of the box that shows an instance. Other IDs stay as they are.
+// nodeID returns the ID of the box that shows an instance. It returns other IDs unchanged.
 func (p *Pane) node(id string) string {
 	if p.subject == folded {
 		return cmp.Or(p.fold.NodeOf[id], id)
@@ -48,7 +49,8 @@ func (p *Pane) node(id string) string {
 	return id
 }
 
-// unfold shows the machines of the selected service, or all if there is none.
+// unfold switches to the instances on the machines of the selected service, or to all instances if no service is
+// selected.
 func (p *Pane) unfold() {
 	name := p.node(p.sel)
 	p.clear()
@@ -56,7 +58,7 @@ func (p *Pane) unfold() {
 	p.unfolded = name
 }
 
-// unfolds returns the test whether an instance is on a machine of the unfolded service.
+// unfoldedPredicate returns a function that reports whether an instance is on a machine of the unfolded service.
 func (p *Pane) unfolds() func(path string) bool {
 	machines := map[string]bool{}
 	for _, c := range p.fold.Copies[p.unfolded] {
@@ -71,7 +73,8 @@ func (p *Pane) unfolds() func(path string) bool {
 	}
 }
 
-// escape returns the action that ends a restriction of the picture, or else folds it.
+// escapeAction returns the action for Esc. It removes the filter, the focus or the highlighted dependency if there is
+// one, and otherwise folds the picture into services.
 func (p *Pane) escape() pane.Action {
 	a := pane.Action{ID: "topology.clear", Key: "esc", Title: "Show everything", Do: quiet(p.clear)}
 	switch {
@@ -98,7 +101,7 @@ type click struct {
 	when time.Time
 }
 
-// SetClock sets the source of the time, without which there are no double clicks.
+// SetClock sets the source of the time. Without a clock, double clicks are not detected.
 func (p *Pane) SetClock(now func() time.Time) { p.now = now }
 
 // click selects the box at a cell of the pane. A double click unfolds it.
@@ -115,7 +118,7 @@ func (p *Pane) click(at diagram.Point) []pane.Intent {
 	return intents
 }
 
-// urgency ranks how much an instance needs attention: 0 if it works.
+// urgency ranks how much an instance needs attention. It is 0 if the instance works.
 func urgency(s *manager.Status) int {
 	switch {
 	case explain.Failing(*s), s.State == lifecycle.Problem, pane.RecipeFailed(*s):
@@ -148,8 +151,8 @@ func mostUrgent(list []manager.Status) (s manager.Status, ok bool) {
 	return s, maximum >= 0
 }
 
-// stateOfCopy returns the status that says most about a copy: its own, that of a part, or that of a machine on which
-// it is not deployed yet. Jobs on it, such as a backup, count only if they fail.
+// replicaStatus returns the most telling status for a replica. That is the status of the replica, of one of its parts,
+// or of its machine if the replica is not deployed yet. Jobs on the replica, such as a backup, only count if they fail.
 func (p *Pane) stateOfCopy(c services.Copy) (manager.Status, bool) {
 	s, ok := p.statuses[c.Path]
 	if s.State == lifecycle.NotDeployed {
@@ -168,7 +171,7 @@ func (p *Pane) stateOfCopy(c services.Copy) (manager.Status, bool) {
 	return s, ok
 }
 
-// statesOf returns the states of the copies of a service that the run has.
+// replicaStatuses returns the statuses of the replicas of a service that exist in the run.
 func (p *Pane) statesOf(id string) []manager.Status {
 	list, known := p.states[id]
 	if known || p.view == nil {
@@ -190,7 +193,8 @@ func (p *Pane) statesOf(id string) []manager.Status {
 	return list
 }
 
-// speaker returns the instance that stands for a service: the one in most trouble, or else the first copy.
+// representative returns the path of the instance that stands for a service. That is the replica that needs the most
+// attention, or else the first replica.
 func (p *Pane) speaker(id string) string {
 	if s, ok := p.state(id); ok && urgency(&s) > 0 && p.node(s.Path) == id {
 		return s.Path
@@ -203,7 +207,8 @@ func (p *Pane) speaker(id string) string {
 	return ""
 }
 
-// serviceActions returns the actions of an instance for the selected service. Those that need one go to its speaker.
+// serviceActions returns the actions for the selected service. Actions that need a single instance apply to its
+// representative.
 func (p *Pane) serviceActions() []pane.Action {
 	target := pane.Target{Path: p.speaker(p.node(p.sel)), Service: p.service(), View: p.view, Off: p.target()}
 	open := pane.Action{ID: "topology.open", Key: "enter", Title: "Unfold", Do: quiet(p.unfold)}

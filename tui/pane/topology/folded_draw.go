@@ -15,7 +15,8 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// foldedGraph returns the services with their marks, and with their states and parts in a rollout if they run.
+// foldedGraph returns the graph of the services with their marks. Running services also show their states and their
+// parts in a rollout.
 func (p *Pane) foldedGraph() diagram.Graph {
 	g := diagram.Graph{Nodes: slices.Clone(p.fold.Graph.Nodes), Edges: p.fold.Graph.Edges}
 	if len(p.drawn.Present) > 0 {
@@ -43,7 +44,7 @@ func (p *Pane) foldedGraph() diagram.Graph {
 	return g
 }
 
-// times returns a number of copies in the characters of a theme.
+// adaptTimesSign replaces the multiplication sign of a replica count by "x" in an ASCII theme.
 func times(t *theme.Theme, text string) string {
 	if t.Glyphs().H == "-" {
 		return strings.Replace(text, "×", "x", 1)
@@ -58,13 +59,13 @@ func roleOf(m pane.Mark) theme.Role {
 	return theme.Warning
 }
 
-// crosses reports whether a cell shows a wire that has nothing to do with the selected service.
+// isUnrelatedWire reports whether a cell shows a wire that has nothing to do with the selected service.
 func (b *brush) crosses(c diagram.Cell) bool {
 	return b.p.subject == folded && b.p.way == nil && !c.Head &&
 		!slices.ContainsFunc(b.p.pic.Wires[c.Wire].Ends, func(e diagram.End) bool { return e.Box == b.sel })
 }
 
-// notes draws the visitors and the labels of wires.
+// drawNotes draws the "visitors" note, which stands for the clients of the application, and the labels of wires.
 func (b *brush) notes() {
 	for _, n := range b.p.pic.Notes {
 		role := theme.Muted
@@ -75,7 +76,8 @@ func (b *brush) notes() {
 	}
 }
 
-// remarkLines returns the text of the selected mark for the free rows below the picture; nil if there are too few.
+// remarkLines returns the text of the selected service's mark, wrapped for the free rows below the picture. It returns
+// nil if the text does not fit.
 func (p *Pane) remarkLines(t *theme.Theme) []string {
 	if mark := p.marks[p.node(p.sel)]; mark.Text != "" && p.subject == folded {
 		if lines := cell.Wrap(t.Translate(mark.Text), p.w); len(lines) <= p.sight()+p.at.Y-p.pic.H {
@@ -92,7 +94,7 @@ func (b *brush) remark() {
 	}
 }
 
-// badge draws a text that only the box of a service has.
+// drawBadge draws a text that only the box of a service has, such as its state glyphs.
 func (b *brush) badge(box int, t diagram.Text) {
 	id := b.p.pic.Boxes[box].ID
 	role := theme.Border
@@ -118,13 +120,13 @@ func (b *brush) badge(box int, t diagram.Text) {
 	b.put(t.Point, t.Text, b.t.Style(role))
 }
 
-// share is the copies of a service that are in the same state.
+// stateGroup counts the replicas of a service that are in the same state.
 type share struct {
 	first      *manager.Status
 	urgency, n int
 }
 
-// sharesOf groups states, the most urgent first.
+// groupByState groups statuses by their state, with the most urgent group first.
 func sharesOf(list []manager.Status) (shares []share) {
 	for i := range list {
 		s := &list[i]
@@ -141,7 +143,8 @@ func sharesOf(list []manager.Status) (shares []share) {
 	return shares
 }
 
-// sample returns at most n states in the proportions of all. One failure among thousands is in it.
+// sampleStatuses returns at most n statuses, with states in the same proportions as in the whole list. Even a single
+// failure among thousands is included.
 func sample(list []manager.Status, n int) (shown []manager.Status) {
 	if len(list) <= n {
 		return list
@@ -164,7 +167,7 @@ func sample(list []manager.Status, n int) (shown []manager.Status) {
 	return shown
 }
 
-// serviceFacts returns the line below the services: what is wrong with the selected one comes first.
+// serviceFacts returns the facts for the line below the services. Problems of the selected service come first.
 func (p *Pane) serviceFacts(t *theme.Theme) []fact {
 	id := p.node(p.sel)
 	if id == "" {
@@ -206,7 +209,7 @@ func (p *Pane) serviceFacts(t *theme.Theme) []fact {
 	return append(out, p.relations(t, id)...)
 }
 
-// missing names the imports of a service that nothing can resolve; "" if there are none.
+// missingImportsText names the imports of a service that nothing can resolve, or returns "" if there are none.
 func (p *Pane) missing(id string) i18n.Text {
 	if s := p.services.Named(id); s != nil && len(s.Missing) > 0 {
 		return i18n.Textf("no service gives it %s", strings.Join(s.Missing, ", "))
@@ -214,7 +217,7 @@ func (p *Pane) missing(id string) i18n.Text {
 	return ""
 }
 
-// spokenService returns in words what the box of a service shows.
+// describeService returns in words what the box of a service shows, for the plain mode.
 func (p *Pane) spokenService(n diagram.Node) []i18n.Text {
 	name := n.Name
 	states := p.statesOf(n.ID)

@@ -29,7 +29,7 @@ func (p *Pane) key(msg tea.KeyPressMsg) []pane.Intent {
 	return intents
 }
 
-// typed handles a key while the filter is edited. The picture is updated after each character.
+// editFilter handles a key while the filter is edited. The picture is updated after each character.
 func (p *Pane) typed(msg tea.KeyPressMsg) {
 	switch msg.String() {
 	case "enter":
@@ -58,14 +58,14 @@ func (p *Pane) step(side diagram.Side) []pane.Intent {
 
 	next := p.pic.Next(i, side)
 	if next < 0 {
-		p.pan(side, 2) // no box in this direction: scroll to show it
+		p.pan(side, 2) // there is no box in this direction, so scroll instead
 		return nil
 	}
 
 	return p.selectBox(next)
 }
 
-// turn selects the next or previous box in the order of the picture.
+// cycleSelection selects the next or the previous box in the order of the picture.
 func (p *Pane) turn(by int) []pane.Intent {
 	if p.pic == nil || len(p.pic.Boxes) == 0 {
 		return nil
@@ -80,7 +80,7 @@ func (p *Pane) turn(by int) []pane.Intent {
 	return p.selectBox((i + by + n) % n)
 }
 
-// selectBox makes a box the common selection.
+// selectBox selects a box and shares the selection with the other panes.
 func (p *Pane) selectBox(i int) []pane.Intent {
 	if p.pic == nil || i < 0 || i >= len(p.pic.Boxes) {
 		return nil
@@ -116,7 +116,8 @@ func (p *Pane) reveal() {
 	p.clamp()
 }
 
-// nearest moves a window [at, at+size) so that it contains [x, x+n), or the start of it if it is too long.
+// scrollToInclude returns the nearest start for the window [at, at+size) at which it contains [x, x+n). If that range
+// is too long, the window contains its start.
 func nearest(at, size, x, n int) int {
 	if x+n > at+size {
 		at = x + n - size
@@ -149,6 +150,8 @@ func (p *Pane) clamp() {
 	p.at.Y = within(p.at.Y, p.sight(), p.pic.H)
 }
 
+// clampOffset limits the scroll offset of a window to a picture of the given size, or centres a picture that is smaller
+// than the window.
 func within(at, window, size int) int {
 	if size <= window {
 		return -(window - size) / 2
@@ -205,7 +208,8 @@ func (p *Pane) wheel(msg tea.MouseWheelMsg) {
 	}
 }
 
-// zoomTo changes the zoom and ignores values outside of the range. Zoom is unsigned, so one below the first is 255.
+// zoomTo changes the zoom level and ignores values outside of the range. Zoom is unsigned, so one below the first level
+// is 255.
 func (p *Pane) zoomTo(z diagram.Zoom) {
 	if z > diagram.Details {
 		return

@@ -9,8 +9,8 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// Messages move for the time travel. Without animations, their connection is highlighted for the time stay instead.
-// If there are many messages, only the last crowd ones are drawn.
+// A message takes travelTime to move along its wire. Without animations, its wire is highlighted for highlightTime
+// instead. Only the latest maxMessages messages are drawn.
 const (
 	travelTime = 700 * time.Millisecond
 	stayTime   = time.Second
@@ -18,11 +18,11 @@ const (
 	tail       = 3 // number of cells behind a message that are highlighted
 )
 
-// passing is an animated message.
+// movingMessage is a message that is animated on its way from an exporter to an importer.
 type passing struct {
 	live.Delivery
 	age time.Duration
-	way []diagram.Point // from the exporter to the importer, in pic; empty if the picture does not contain it
+	way []diagram.Point // the cells in pic from the exporter to the importer; empty if pic has no such wire
 	pic *diagram.Picture
 }
 
@@ -46,13 +46,13 @@ func (p *Pane) send(before, after *live.View) {
 	}
 }
 
-// Still disables animations: messages highlight their connection instead.
+// Still turns animations off or on. Without animations, a message highlights its wire instead.
 func (p *Pane) Still(still bool) { p.still = still }
 
 // Moving reports whether a message is being animated.
 func (p *Pane) Moving() bool { return len(p.messages) > 0 }
 
-// Pass advances the animation.
+// Pass advances the animation by the elapsed time d.
 func (p *Pane) Pass(d time.Duration) {
 	left := p.messages[:0]
 	for _, m := range p.messages {
@@ -106,7 +106,7 @@ func (p *Pane) route(m *passing) []diagram.Point {
 	return nil
 }
 
-// messages draws the messages: a moving symbol with a short tail, or a highlighted wire.
+// drawMessages draws each message as a moving symbol with a short tail, or as a highlighted wire.
 func (b *brush) messages() {
 	for i := range b.p.messages {
 		m := &b.p.messages[i]

@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// save asks for a file and writes the picture to it, with the visible boxes and the current zoom.
+// exportPicture asks for a file name and writes the picture to that file, with the visible boxes and the current zoom.
 func (p *Pane) save() []pane.Intent {
 	g := p.show()
 	zoom := p.zoom

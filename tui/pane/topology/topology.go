@@ -29,11 +29,11 @@ type Pane struct {
 	result *load.Result // the result that contains app
 	view   *live.View
 
-	services *services.Map // those of the files and of the run; nil without an application
+	services *services.Map // the services of the files and of the run; nil without an application
 	marks    pane.Marks
 	design   design
 	fold     *scene.Folded
-	states   map[string][]manager.Status // by service: those of its copies; filled on demand
+	states   map[string][]manager.Status // the statuses of the replicas of each service; filled on demand
 	unfolded string                      // the service whose machines are shown; "" for all
 	now      func() time.Time
 	clicked  click
@@ -49,19 +49,19 @@ type Pane struct {
 	wanted  string // a selection for which there is no box yet
 
 	graph    diagram.Graph // the unfiltered graph
-	drawn    scene.Key     // key of graph
+	drawn    scene.Key     // the key from which graph was computed
 	pic      *diagram.Picture
 	stale    bool // pic does not match the current graph, zoom or window
 	statuses map[string]manager.Status
 	lit      map[diagram.Point]bool // cells of the highlighted wires
 	way      *way                   // nil if no dependency is explained
-	on       []bool                 // by index of the box: whether it is part of way
+	on       []bool                 // whether each box is part of the highlighted dependency
 	messages []passing
 	still    bool         // animations are disabled
 	theme    *theme.Theme // theme with the language of the details; nil for English
 
 	w, h int           // size of the window in the last frame, without the line below
-	foot int           // number of rows that the explanation of way needs
+	foot int           // the number of rows that the explanation of the dependency needs
 	at   diagram.Point // the top left cell of the picture in the window
 	drag *diagram.Point
 }
@@ -87,7 +87,7 @@ func (p *Pane) Typing() bool { return p.typing }
 // Title returns "Topology".
 func (p *Pane) Title() i18n.Text { return "Topology" }
 
-// State returns the subject and the zoom.
+// State returns the subject and the zoom level, for the status bar.
 func (p *Pane) State() i18n.Text {
 	parts := []i18n.Text{
 		map[subject]i18n.Text{instances: "instances", types: "components", folded: "services"}[p.subject],
@@ -110,7 +110,7 @@ func (p *Pane) State() i18n.Text {
 	return i18n.Join(", ", parts...)
 }
 
-// Update takes keys, mouse and notices.
+// Update handles keys, the mouse and notifications from the root model.
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case pane.Snapshot:
@@ -145,7 +145,7 @@ func (p *Pane) SetModel(app *model.Application) {
 	p.refresh()
 }
 
-// SetRun sets the states of a run; nil if nothing is running.
+// SetRun sets the view of the run whose states are shown. v is nil if nothing is running.
 func (p *Pane) SetRun(v *live.View) {
 	p.send(p.view, v)
 	p.view = v
@@ -227,7 +227,7 @@ func (p *Pane) setGraph(g diagram.Graph) {
 	p.renewWay()
 }
 
-// alike reports whether a graph looks the same as the current one.
+// looksSame reports whether a graph would be drawn like the current graph.
 func (p *Pane) alike(g diagram.Graph) bool {
 	return slices.Equal(g.Edges, p.graph.Edges) &&
 		slices.EqualFunc(g.Nodes, p.graph.Nodes, func(a, b diagram.Node) bool {
@@ -238,7 +238,7 @@ func (p *Pane) alike(g diagram.Graph) bool {
 		})
 }
 
-// knows reports whether the graph contains a box, or an instance that is folded into one.
+// hasNode reports whether the graph contains a box with an ID, or an instance that is folded into a box.
 func (p *Pane) knows(id string) bool {
 	id = p.node(id)
 	for i := range p.graph.Nodes {
@@ -249,7 +249,7 @@ func (p *Pane) knows(id string) bool {
 	return false
 }
 
-// follow selects the box that corresponds to the common selection.
+// followSelection selects the box that corresponds to the selection that all panes share.
 func (p *Pane) follow(s pane.Selected) {
 	id := s.Instance
 	if p.subject == types {
@@ -285,7 +285,8 @@ func (p *Pane) follow(s pane.Selected) {
 	}
 }
 
-// show returns the visible part of the graph.
+// visibleGraph returns the part of the graph that remains after applying the restrictions, such as the focus and the
+// filter.
 func (p *Pane) show() diagram.Graph {
 	g := p.graph
 	if p.focus != "" {
@@ -374,7 +375,7 @@ func (p *Pane) boxOf(id string) int {
 	return -1
 }
 
-// light computes the cells of the wires between the selected box, including its contents, and its neighbours.
+// highlightWires computes the cells of the wires between the selected box, including its contents, and its neighbours.
 func (p *Pane) light() {
 	p.lit = map[diagram.Point]bool{}
 

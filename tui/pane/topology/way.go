@@ -8,7 +8,8 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// way is the dependency of one box on another. It is highlighted in the picture and explained below it.
+// dependency is the chain through which one box depends on another. It is highlighted in the picture and explained
+// below it.
 type way struct {
 	from, to string
 	steps    []diagram.Step
@@ -33,7 +34,7 @@ func (p *Pane) wayAction() pane.Action {
 	}
 }
 
-// askWay lists the other boxes, starting with those on which the selected one depends.
+// askDependency lets the user choose another box. The boxes on which the selected box depends are listed first.
 func (p *Pane) askWay() []pane.Intent {
 	from := p.node(p.sel)
 	chains := p.graph.Chains(p.node(p.sel))
@@ -121,7 +122,7 @@ func (p *Pane) lightWay() {
 	}
 }
 
-// revealWay scrolls as little as possible to show all boxes of the dependency, or at least the top left ones.
+// revealDependency scrolls as little as possible to show all boxes of the dependency, or at least its top left boxes.
 func (p *Pane) revealWay() {
 	var all cell.Rect
 	for i, on := range p.on {
@@ -141,10 +142,10 @@ func (p *Pane) revealWay() {
 	}
 }
 
-// aside reports whether a box is not part of the dependency that is shown.
+// isOutsideDependency reports whether a dependency is shown and a box is not part of it.
 func (p *Pane) aside(box int) bool { return p.way != nil && box < len(p.on) && !p.on[box] }
 
-// words draws the explanation, one line for each step, as far as there is room.
+// drawExplanation draws the explanation of the dependency, with one line for each step, as far as there is room.
 func (p *Pane) words(g *cell.Grid, t *theme.Theme) {
 	w, h := g.Size()
 	line := func(y int, facts ...fact) { putFacts(g.Sub(cell.Rect{Y: y, W: w, H: 1}), t, facts) }
@@ -166,7 +167,7 @@ func (p *Pane) words(g *cell.Grid, t *theme.Theme) {
 	}
 }
 
-// sentence returns the text of a step. Its subject is in the line above.
+// stepText returns the text for a step of the dependency. The subject of that sentence is in the line above.
 func (p *Pane) sentence(s diagram.Step) i18n.Text {
 	switch {
 	case p.subject == folded:

@@ -30,7 +30,7 @@ func totals(r *weak.Report) []i18n.Text {
 	return lines
 }
 
-// empty explains why there is no list; "" if there is one.
+// emptyReason returns the reason why there is no list, or "" if there is one.
 func (p *Pane) empty() i18n.Text {
 	switch s := p.state; {
 	case s.Stale || (s.Report == nil && s.Failure == ""):
@@ -44,7 +44,7 @@ func (p *Pane) empty() i18n.Text {
 	return ""
 }
 
-// Draw draws a row for each loss, with the details of the selected one.
+// Draw draws a row for each loss, with the details of the selected loss.
 func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	p.rowAt = p.rowAt[:0]
 
@@ -65,7 +65,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	}
 }
 
-// lines returns all lines, and the range of those of the selected row.
+// buildLines returns all lines, and the range of the lines that belong to the selected row.
 func (p *Pane) lines(w int, t *theme.Theme) (lines []line, first, end int) {
 	r := p.state.Report
 	rows := r.Table(w, func(text i18n.Text) string { return t.Translate(text) }, cell.Wrap)

@@ -1,4 +1,4 @@
-// Package weakpoints implements the pane that lists what the loss of each part does.
+// Package weakpoints implements the pane that lists the effects of losing each part of an application.
 package weakpoints
 
 import (
@@ -12,35 +12,35 @@ import (
 	"github.com/roboconf/workbench/tui/widget"
 )
 
-// ID is that of the pane.
+// ID is the ID of the pane.
 const ID = "weak"
 
-// Simulating is why nothing can be done while the result is not current.
+// Simulating is the reason why actions are disabled while the result is out of date.
 const Simulating i18n.Text = "the weak points are being simulated"
 
-// State is the notice with the result for the present files.
+// State is the notification with the simulation result for the current files.
 type State struct {
 	Report  *weak.Report // nil after a failure
 	Failure i18n.Text
-	Stale   bool // the files have changed since
+	Stale   bool // the files have changed since the simulation
 	Fixing  bool // the fixes are not known yet
 }
 
-// Played is the notice with what a fault has done in the run.
+// Played is the notification with the effect that a fault has had in the run.
 type Played struct {
 	Loss weak.Loss
 	Seen i18n.Text
 }
 
-// The intents.
+// The intents of this pane.
 type (
-	// Apply makes the edit of a fix.
+	// Apply asks the root model to edit the files according to a fix.
 	Apply struct{ Fix weak.Fix }
-	// Play causes a loss in the run.
+	// Play asks the root model to inject a loss into the run.
 	Play struct{ Loss weak.Loss }
-	// PlayOnPage is Play after a question for the page to request.
+	// PlayOnPage is like Play, but first asks the user which web page to request.
 	PlayOnPage struct{ Loss weak.Loss }
-	// NextDestination turns to the next environment, or to the lab.
+	// NextDestination switches the analysis to the next environment, or back to the lab.
 	NextDestination struct{}
 )
 
@@ -49,14 +49,14 @@ type Pane struct {
 	state  State
 	played Played
 	list   widget.List // the losses, then the totals
-	rowAt  []int       // by line of the screen
+	rowAt  []int       // the row at each line of the screen
 	runs   bool
 }
 
 // ID returns "weak".
 func (p *Pane) ID() string { return ID }
 
-// Title contains the number of weak points.
+// Title returns the title of the pane, with the number of weak points.
 func (p *Pane) Title() i18n.Text {
 	if r := p.state.Report; r != nil && !p.state.Stale && r.Weak() > 0 {
 		return i18n.Textf("Weak points %d", r.Weak())
@@ -64,7 +64,7 @@ func (p *Pane) Title() i18n.Text {
 	return "Weak points"
 }
 
-// Note names the place.
+// Note names the lab or the environment that the report is about. It returns "" while the report is out of date.
 func (p *Pane) Note() i18n.Text {
 	if p.state.Report == nil || p.state.Stale {
 		return ""
@@ -72,7 +72,7 @@ func (p *Pane) Note() i18n.Text {
 	return p.state.Report.Place()
 }
 
-// Update handles keys, the mouse and notices.
+// Update handles keys, the mouse and notifications from the root model.
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case State:
@@ -154,7 +154,7 @@ func (p *Pane) Actions() []pane.Action {
 	}
 }
 
-// FixOff explains why a fix, which may be nil, cannot be applied; "" if it can.
+// FixOff returns the reason why a fix cannot be applied, or "" if it can. fix may be nil.
 func (s State) FixOff(fix *weak.Fix) i18n.Text {
 	switch {
 	case s.Stale || s.Fixing || s == State{}:
@@ -165,7 +165,8 @@ func (s State) FixOff(fix *weak.Fix) i18n.Text {
 	return ""
 }
 
-// Of returns the weak point that stands for a service: the one with the first fix, or else the worst one.
+// Of returns the weak point that is shown for a service. That is the weak point with the first fix, or else the worst
+// weak point. The last result is false if the service has none.
 func (s State) Of(service string) (l weak.Loss, fix *weak.Fix, some bool) {
 	if s.Report == nil {
 		return l, nil, false
@@ -221,6 +222,7 @@ func (s State) Marks() pane.Marks {
 	return marks
 }
 
+// markText returns the sentence that explains the mark of a service.
 func (s State) remark(service string) i18n.Text {
 	l, fix, _ := s.Of(service)
 	effect := l.Effect()
