@@ -25,8 +25,8 @@ const maxCommands = 1000
 
 // Pane lists the commands, the newest last. Create it with New.
 type Pane struct {
-	ran  []Ran
-	list widget.List
+	commands []Ran
+	list     widget.List
 }
 
 // New returns an empty list.
@@ -43,17 +43,17 @@ func (p *Pane) Title() i18n.Text { return "Commands" }
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case Ran:
-		if n := len(p.ran); n > 0 && p.ran[n-1] == msg {
+		if n := len(p.commands); n > 0 && p.commands[n-1] == msg {
 			return nil
 		}
 
-		last := p.list.At+1 >= len(p.ran)
-		p.ran = append(p.ran, msg)
-		p.ran = p.ran[max(0, len(p.ran)-maxCommands):]
-		p.list.Resize(len(p.ran))
+		last := p.list.At+1 >= len(p.commands)
+		p.commands = append(p.commands, msg)
+		p.commands = p.commands[max(0, len(p.commands)-maxCommands):]
+		p.list.Resize(len(p.commands))
 
 		if last {
-			p.list.Select(len(p.ran) - 1)
+			p.list.Select(len(p.commands) - 1)
 		}
 
 	case tea.KeyPressMsg:
@@ -75,28 +75,30 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 // Actions returns the actions that copy commands.
 func (p *Pane) Actions() []pane.Action {
 	var none i18n.Text
-	if len(p.ran) == 0 {
+	if len(p.commands) == 0 {
 		none = "there are no commands yet"
 	}
 
 	return []pane.Action{
 		{ID: "commands.copy", Key: "enter", Title: "Copy the command", Off: none, Do: func() []pane.Intent {
-			return []pane.Intent{pane.Copy{Text: p.ran[p.list.At].Line}}
+			return []pane.Intent{pane.Copy{Text: p.commands[p.list.At].Line}}
 		}},
 		{ID: "commands.read", Key: "v", Title: "Show the full command", Off: none, Do: func() []pane.Intent {
-			return []pane.Intent{pane.Read{Title: p.ran[p.list.At].Title, Text: i18n.Raw(p.ran[p.list.At].Line)}}
+			return []pane.Intent{
+				pane.Read{Title: p.commands[p.list.At].Title, Text: i18n.Raw(p.commands[p.list.At].Line)},
+			}
 		}},
 		{ID: "commands.script", Key: "a", Title: "Copy all as a script", Off: none, Do: func() []pane.Intent {
-			return []pane.Intent{pane.Copy{Text: p.script()}}
+			return []pane.Intent{pane.Copy{Text: p.shellScript()}}
 		}},
 	}
 }
 
 // shellScript returns all commands as a shell script, each with a comment.
-func (p *Pane) script() string {
+func (p *Pane) shellScript() string {
 	var b strings.Builder
 	b.WriteString("#!/bin/sh\n")
-	for _, r := range p.ran {
+	for _, r := range p.commands {
 		fmt.Fprintf(&b, "# %s\n%s\n", r.Title, r.Line)
 	}
 
@@ -107,14 +109,14 @@ func (p *Pane) script() string {
 func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	t := f.Theme
 
-	if len(p.ran) == 0 {
+	if len(p.commands) == 0 {
 		widget.Empty(g, t, "Everything you do appears here as a command line.", "Press F5 to run the application.")
 		return
 	}
 
 	w, h := g.Size()
 	column := 0
-	for _, r := range p.ran {
+	for _, r := range p.commands {
 		column = max(column, cell.Width(t.Translate(r.Title)))
 	}
 
@@ -122,8 +124,8 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	from, to := p.list.Fit(h)
 	for i := from; i < to; i++ {
 		y := i - from
-		g.Put(1, y, cell.Cut(t.Translate(p.ran[i].Title), column, t.Glyphs().Ellipsis), t.Style(theme.Muted))
-		g.Put(column+3, y, cell.Cut(p.ran[i].Line, w-column-5, t.Glyphs().Ellipsis), t.Style(theme.Text))
+		g.Put(1, y, cell.Cut(t.Translate(p.commands[i].Title), column, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+		g.Put(column+3, y, cell.Cut(p.commands[i].Line, w-column-5, t.Glyphs().Ellipsis), t.Style(theme.Text))
 		if i == p.list.At {
 			widget.Row(g, y, t, f.Focused)
 		}

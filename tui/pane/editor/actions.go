@@ -34,13 +34,13 @@ func (p *Pane) Actions() []pane.Action {
 const noFile i18n.Text = "no file is open: ^O opens one"
 
 func (p *Pane) fileActions() []pane.Action {
-	t := p.tab()
-	none := when(t == nil, noFile)
-	single := when(len(p.tabs) < 2, "only one file is open")
-	asked := when(p.pending() == nil, "the file did not change on disk")
+	t := p.currentTab()
+	none := reasonIf(t == nil, noFile)
+	single := reasonIf(len(p.tabs) < 2, "only one file is open")
+	asked := reasonIf(p.pendingConflict() == nil, "the file did not change on disk")
 
 	clean := none
-	if t != nil && !p.dirty(t.file) {
+	if t != nil && !p.isDirty(t.file) {
 		clean = "everything is saved"
 		if p.snap != nil && len(p.snap.Dirty) > 0 {
 			clean = "this file is saved; ^K s saves the others"
@@ -48,12 +48,12 @@ func (p *Pane) fileActions() []pane.Action {
 	}
 
 	choose := asked
-	if p.choose {
+	if p.askingConflict {
 		choose = "the question is already open"
 	}
 
 	gone := asked
-	if c := p.pending(); c != nil && c.Removed {
+	if c := p.pendingConflict(); c != nil && c.Removed {
 		gone = "the file was deleted: there is nothing to merge"
 	}
 
@@ -65,35 +65,35 @@ func (p *Pane) fileActions() []pane.Action {
 			Off:   clean,
 			Do:    func() []pane.Intent { return []pane.Intent{pane.Save{File: p.File()}} },
 		},
-		{ID: "editor.close", Key: "ctrl+w", Title: "Close the file", Off: none, Do: p.close},
+		{ID: "editor.close", Key: "ctrl+w", Title: "Close the file", Off: none, Do: p.closeTab},
 		{
 			ID:    "editor.next-file",
 			Key:   "ctrl+pgdown",
 			Title: "Next open file",
 			Off:   single,
-			Do:    func() []pane.Intent { return p.turn(1) },
+			Do:    func() []pane.Intent { return p.cycleTab(1) },
 		},
 		{
 			ID:    "editor.previous-file",
 			Key:   "ctrl+pgup",
 			Title: "Previous open file",
 			Off:   single,
-			Do:    func() []pane.Intent { return p.turn(-1) },
+			Do:    func() []pane.Intent { return p.cycleTab(-1) },
 		},
 		{ID: "editor.keep-mine", Title: "Changed on disk: keep my version", Off: asked, Do: p.keepMine},
 		{ID: "editor.take-theirs", Title: "Changed on disk: use the version on disk", Off: asked, Do: p.takeTheirs},
-		{ID: "editor.merge", Title: "Changed on disk: merge with conflict markers", Off: gone, Do: p.mergeMarked},
-		{ID: "editor.compare", Title: "Changed on disk: compare both versions", Off: gone, Do: p.compare},
+		{ID: "editor.merge", Title: "Changed on disk: merge with conflict markers", Off: gone, Do: p.mergeWithMarkers},
+		{ID: "editor.compare", Title: "Changed on disk: compare both versions", Off: gone, Do: p.previewResolutions},
 	}
 
-	if p.pending() != nil {
+	if p.pendingConflict() != nil {
 		acts = append(acts, pane.Action{
 			ID:    "editor.choose",
 			Key:   "esc",
 			Title: "Choose between my version and the one on disk",
 			Off:   choose,
 			Do: func() []pane.Intent {
-				p.choose = true
+				p.askingConflict = true
 				return nil
 			},
 		})
@@ -103,7 +103,7 @@ func (p *Pane) fileActions() []pane.Action {
 }
 
 // reasonIf returns reason if cond is true, and "" otherwise.
-func when(cond bool, reason i18n.Text) i18n.Text {
+func reasonIf(cond bool, reason i18n.Text) i18n.Text {
 	if cond {
 		return reason
 	}
@@ -111,8 +111,8 @@ func when(cond bool, reason i18n.Text) i18n.Text {
 }
 
 // notEditableReason returns the reason why the text cannot be changed, or "" if it can.
-func (p *Pane) writing() i18n.Text {
-	t := p.tab()
+func (p *Pane) notEditableReason() i18n.Text {
+	t := p.currentTab()
 	if t == nil {
 		return noFile
 	}
@@ -120,8 +120,8 @@ func (p *Pane) writing() i18n.Text {
 }
 
 func (p *Pane) textActions() []pane.Action {
-	off := p.writing()
-	none := when(p.tab() == nil, noFile)
+	off := p.notEditableReason()
+	none := reasonIf(p.currentTab() == nil, noFile)
 
 	fix := off
 	if fix == "" && p.fixTitles() == nil {
@@ -130,18 +130,18 @@ func (p *Pane) textActions() []pane.Action {
 
 	edit := func(id, key string, title i18n.Text, do func(*text.Buffer) bool) pane.Action {
 		return pane.Action{ID: "editor." + id, Key: key, Title: title, Off: off, Do: func() []pane.Intent {
-			return p.change(func(b *text.Buffer) { do(b) })
+			return p.edit(func(b *text.Buffer) { do(b) })
 		}}
 	}
 
 	return []pane.Action{
 		edit("undo", "ctrl+z", "Undo", (*text.Buffer).Undo),
 		edit("redo", "ctrl+y", "Redo", (*text.Buffer).Redo),
-		{ID: "editor.cut", Key: "ctrl+x", Title: "Cut the selection, or the line", Off: off, Do: p.cut},
-		{ID: "editor.copy", Key: "ctrl+c", Title: "Copy the selection, or the line", Off: none, Do: p.copy},
-		edit("paste", "ctrl+v", "Paste", func(b *text.Buffer) bool { return b.Paste(p.clip) }),
+		{ID: "editor.cut", Key: "ctrl+x", Title: "Cut the selection, or the line", Off: off, Do: p.cutSelection},
+		{ID: "editor.copy", Key: "ctrl+c", Title: "Copy the selection, or the line", Off: none, Do: p.copySelection},
+		edit("paste", "ctrl+v", "Paste", func(b *text.Buffer) bool { return b.Paste(p.clipboard) }),
 		{ID: "editor.select-all", Key: "ctrl+a", Title: "Select everything", Off: none, Do: func() []pane.Intent {
-			return p.act(func(t *tab) { t.buf.SelectAll() })
+			return p.withTab(func(t *tab) { t.buf.SelectAll() })
 		}},
 		edit("comment", "ctrl+/", "Comment or uncomment lines", (*text.Buffer).ToggleComment),
 		edit("indent", "tab", "Indent lines", (*text.Buffer).Indent),
@@ -150,16 +150,16 @@ func (p *Pane) textActions() []pane.Action {
 		edit("duplicate-lines", "", "Duplicate lines", (*text.Buffer).DuplicateLines),
 		edit("lines-up", "", "Move lines up", (*text.Buffer).MoveLinesUp),
 		edit("lines-down", "", "Move lines down", (*text.Buffer).MoveLinesDown),
-		{ID: "editor.complete", Key: "ctrl+space", Title: "Suggest completions", Off: off, Do: p.suggest},
+		{ID: "editor.complete", Key: "ctrl+space", Title: "Suggest completions", Off: off, Do: p.requestCompletions},
 		{ID: "editor.hints", Title: "Show or hide hints at line ends", Off: none, Do: p.toggleHints},
-		{ID: "editor.fix", Key: "f7", Title: "Quick fix", Off: fix, Do: p.fix},
+		{ID: "editor.fix", Key: "f7", Title: "Quick fix", Off: fix, Do: p.quickFix},
 	}
 }
 
 func (p *Pane) searchActions() []pane.Action {
-	none := when(p.tab() == nil, noFile)
+	none := reasonIf(p.currentTab() == nil, noFile)
 	idle := none
-	if idle == "" && p.find.query().Text == "" {
+	if idle == "" && p.finder.query().Text == "" {
 		idle = "nothing to search for yet: press ^F"
 	}
 
@@ -169,55 +169,55 @@ func (p *Pane) searchActions() []pane.Action {
 			Key:   "ctrl+f",
 			Title: "Find",
 			Off:   none,
-			Do:    func() []pane.Intent { return p.find.start(p, false) },
+			Do:    func() []pane.Intent { return p.finder.openBar(p, false) },
 		},
 		{
 			ID:    "editor.replace",
 			Key:   "ctrl+r",
 			Title: "Replace",
-			Off:   p.writing(),
-			Do:    func() []pane.Intent { return p.find.start(p, true) },
+			Off:   p.notEditableReason(),
+			Do:    func() []pane.Intent { return p.finder.openBar(p, true) },
 		},
 		{
 			ID:    "editor.find-next",
 			Key:   "f3",
 			Title: "Find next",
 			Off:   idle,
-			Do:    func() []pane.Intent { return p.find.next(p) },
+			Do:    func() []pane.Intent { return p.finder.nextMatch(p) },
 		},
 		{
 			ID:    "editor.find-previous",
 			Key:   "shift+f3",
 			Title: "Find previous",
 			Off:   idle,
-			Do:    func() []pane.Intent { return p.find.previous(p) },
+			Do:    func() []pane.Intent { return p.finder.previousMatch(p) },
 		},
 		{ID: "editor.go-to-line", Key: "ctrl+g", Title: "Go to line", Off: none, Do: p.askLine},
 	}
 }
 
-func (p *Pane) copy() []pane.Intent {
-	t := p.tab()
+func (p *Pane) copySelection() []pane.Intent {
+	t := p.currentTab()
 	if t == nil {
 		return nil
 	}
 
-	p.clip = t.buf.Copy()
-	return []pane.Intent{pane.Copy{Text: p.clip.String()}}
+	p.clipboard = t.buf.Copy()
+	return []pane.Intent{pane.Copy{Text: p.clipboard.String()}}
 }
 
-func (p *Pane) cut() []pane.Intent {
+func (p *Pane) cutSelection() []pane.Intent {
 	var copied []pane.Intent
-	intents := p.change(func(b *text.Buffer) {
-		p.clip = b.Cut()
-		copied = []pane.Intent{pane.Copy{Text: p.clip.String()}}
+	intents := p.edit(func(b *text.Buffer) {
+		p.clipboard = b.Cut()
+		copied = []pane.Intent{pane.Copy{Text: p.clipboard.String()}}
 	})
 	return append(intents, copied...)
 }
 
 // askLine asks for a line number, with an optional column, and moves the cursor there.
 func (p *Pane) askLine() []pane.Intent {
-	t := p.tab()
+	t := p.currentTab()
 	if t == nil {
 		return nil
 	}
@@ -232,7 +232,7 @@ func (p *Pane) askLine() []pane.Intent {
 				problem := i18n.Textf("%q is not a line: enter a number from 1 to %d.", answer, lines)
 				return []pane.Intent{pane.ShowStatus{Text: problem, Problem: true}}
 			}
-			return p.act(func(t *tab) { t.buf.SetCursors(text.At(t.buf.Text().Offset(at))) })
+			return p.withTab(func(t *tab) { t.buf.SetCursors(text.At(t.buf.Text().Offset(at))) })
 		},
 	}}
 }

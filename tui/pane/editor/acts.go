@@ -10,34 +10,34 @@ import (
 
 // actTracker records which revisions of a buffer belong to acts. An act is a numbered change of several files, so
 // undoing or redoing it in one file must update the other files too.
-type acts struct {
+type actTracker struct {
 	// actByRevision holds the number of the act that created each revision. The number is negative if the revision
 	// undid that act.
-	made map[int]int
-	at   int // the revision at the previous call
-	last int // the highest revision so far
+	actByRevision map[int]int
+	lastRevision  int // the revision at the previous call
+	maxRevision   int // the highest revision so far
 }
 
 // record notes that an act created the current revision. A negative number means that the revision undid the act.
-func (a *acts) note(b *text.Buffer, act int) {
-	if a.made == nil {
-		a.made = map[int]int{}
+func (a *actTracker) record(b *text.Buffer, act int) {
+	if a.actByRevision == nil {
+		a.actByRevision = map[int]int{}
 	}
-	a.made[b.Revision()] = act
-	a.stand(b)
+	a.actByRevision[b.Revision()] = act
+	a.syncRevision(b)
 }
 
 // syncRevision remembers the current revision of the buffer.
-func (a *acts) stand(b *text.Buffer) {
-	a.at = b.Revision()
-	a.last = max(a.last, a.at)
+func (a *actTracker) syncRevision(b *text.Buffer) {
+	a.lastRevision = b.Revision()
+	a.maxRevision = max(a.maxRevision, a.lastRevision)
 }
 
 // includes reports whether a revision includes an act.
-func (a *acts) holds(b *text.Buffer, revision, act int) bool {
+func (a *actTracker) includes(b *text.Buffer, revision, act int) bool {
 	latest := -1
 	on := false
-	for r, n := range a.made {
+	for r, n := range a.actByRevision {
 		if (n == act || n == -act) && r > latest && b.Descends(revision, r) {
 			latest = r
 			on = n == act
@@ -49,21 +49,21 @@ func (a *acts) holds(b *text.Buffer, revision, act int) bool {
 
 // takeToggledActs returns an intent for each act that was undone or redone since the previous call, and remembers the
 // current revision.
-func (a *acts) crossed(b *text.Buffer) []pane.Intent {
-	from := a.at
+func (a *actTracker) takeToggledActs(b *text.Buffer) []pane.Intent {
+	from := a.lastRevision
 	to := b.Revision()
 
-	fresh := to > a.last // created by an edit, not reached by undo or redo
-	a.stand(b)
-	if from == to || fresh || a.made == nil {
+	fresh := to > a.maxRevision // created by an edit, not reached by undo or redo
+	a.syncRevision(b)
+	if from == to || fresh || a.actByRevision == nil {
 		return nil
 	}
 
 	var intents []pane.Intent
 	seen := map[int]bool{}
-	for _, r := range slices.Sorted(maps.Keys(a.made)) {
-		act := max(a.made[r], -a.made[r])
-		if on := a.holds(b, to, act); !seen[act] && on != a.holds(b, from, act) {
+	for _, r := range slices.Sorted(maps.Keys(a.actByRevision)) {
+		act := max(a.actByRevision[r], -a.actByRevision[r])
+		if on := a.includes(b, to, act); !seen[act] && on != a.includes(b, from, act) {
 			intents = append(intents, pane.Turned{Act: act, On: on})
 		}
 		seen[act] = true
@@ -82,8 +82,8 @@ type Turn struct {
 
 // Turn undoes or redoes an act in one file, and keeps later edits. It returns the resulting text and intents. If later
 // edits changed the same words, done is false and the text stays unchanged.
-func (p *Pane) Turn(s Turn) (now string, then []pane.Intent, done bool) {
-	t := p.named(s.File)
+func (p *Pane) Turn(s Turn) (newText string, intents []pane.Intent, done bool) {
+	t := p.findTab(s.File)
 	if t == nil {
 		t = &tab{file: s.File, buf: text.NewBuffer(s.Now)}
 		p.closed[s.File] = t
@@ -91,7 +91,7 @@ func (p *Pane) Turn(s Turn) (now string, then []pane.Intent, done bool) {
 
 	b := t.buf
 	a := &t.acts
-	if a.holds(b, b.Revision(), s.Act) != s.On && !t.step(s) {
+	if a.includes(b, b.Revision(), s.Act) != s.On && !t.tryUndoOrRedo(s) {
 		merged, ok := text.MergeWords(s.From, b.String(), s.To)
 		if !ok {
 			return b.String(), nil, false
@@ -103,17 +103,17 @@ func (p *Pane) Turn(s Turn) (now string, then []pane.Intent, done bool) {
 		}
 
 		if b.Become(merged) {
-			a.note(b, act)
+			a.record(b, act)
 		}
 	}
 
-	a.stand(b)
-	return b.String(), p.edited(t)[1:], true
+	a.syncRevision(b)
+	return b.String(), p.afterEdit(t)[1:], true
 }
 
 // tryUndoOrRedo tries to carry out s with a single undo or redo step of the buffer. If that does not give the expected
 // text, it reverts the step and returns false.
-func (t *tab) step(s Turn) bool {
+func (t *tab) tryUndoOrRedo(s Turn) bool {
 	step := t.buf.Undo
 	back := t.buf.Redo
 	if s.On {
@@ -123,7 +123,7 @@ func (t *tab) step(s Turn) bool {
 	if !step() {
 		return false
 	}
-	if t.buf.String() == s.To && t.acts.holds(t.buf, t.buf.Revision(), s.Act) == s.On {
+	if t.buf.String() == s.To && t.acts.includes(t.buf, t.buf.Revision(), s.Act) == s.On {
 		return true
 	}
 

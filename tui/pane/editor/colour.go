@@ -12,57 +12,57 @@ import (
 )
 
 // highlight is a span of text with its colour role.
-type tint struct {
+type highlight struct {
 	span source.Span
 	role theme.Role
 }
 
 // highlightCache is a cache of the data for syntax highlighting.
 type highlightCache struct {
-	tree    *syntax.Tree
-	version int // the version of the buffer that tree or tokens belong to, plus 1
-	tokens  []langquery.Token
-	all     []tint // for texts that are highlighted as a whole
-	tints   []tint
+	tree       *syntax.Tree
+	version    int // the version of the buffer that tree or tokens belong to, plus 1
+	tokens     []langquery.Token
+	wholeText  []highlight // for texts that are highlighted as a whole
+	highlights []highlight
 }
 
 // language selects the highlighter of a file.
 type language uint8
 
 const (
-	plain language = iota
-	graphs
-	others // the other file types of an application
-	shell
-	properties
+	langPlain language = iota
+	langGraph
+	langOther // the other file types of an application
+	langShell
+	langProperties
 )
 
 // languageOf selects the highlighter for a file from its name and the beginning of its text.
 func languageOf(file, text string) language {
 	switch path.Ext(file) {
 	case ".graph", ".instances":
-		return graphs
+		return langGraph
 	case ".commands", ".drl", ".measures":
-		return others
+		return langOther
 	case ".sh", ".bash", ".bats":
-		return shell
+		return langShell
 	case ".properties", ".ini", ".conf", ".cfg":
-		return properties
+		return langProperties
 	}
 
 	if strings.HasPrefix(text, "#!") && strings.Contains(strings.SplitN(text, "\n", 2)[0], "sh") {
-		return shell
+		return langShell
 	}
 	if assist.Of(file) != nil {
-		return others
+		return langOther
 	}
 
-	return plain
+	return langPlain
 }
 
 // syntaxTree returns the syntax tree of the current text. It reuses the tree of the snapshot if the text is the same.
-func (p *Pane) tree(t *tab) *syntax.Tree {
-	if t.language() != graphs {
+func (p *Pane) syntaxTree(t *tab) *syntax.Tree {
+	if t.language() != langGraph {
 		return nil
 	}
 
@@ -73,8 +73,8 @@ func (p *Pane) tree(t *tab) *syntax.Tree {
 
 	s := t.buf.String()
 	switch {
-	case p.snapTree(t.file, s) != nil:
-		t.highlights.tree = p.snapTree(t.file, s)
+	case p.snapshotTree(t.file, s) != nil:
+		t.highlights.tree = p.snapshotTree(t.file, s)
 	case t.highlights.tree != nil:
 		t.highlights.tree = t.highlights.tree.Reparse(s)
 	default:
@@ -85,8 +85,8 @@ func (p *Pane) tree(t *tab) *syntax.Tree {
 	return t.highlights.tree
 }
 
-// snapTree returns the syntax tree of a file in the snapshot, or nil if the text differs.
-func (p *Pane) snapTree(file, text string) *syntax.Tree {
+// snapshotTree returns the syntax tree of a file in the snapshot, or nil if the text differs.
+func (p *Pane) snapshotTree(file, text string) *syntax.Tree {
 	if p.snap == nil || p.snap.Result == nil {
 		return nil
 	}
@@ -102,8 +102,8 @@ func (t *tab) language() language {
 	return languageOf(t.file, t.buf.Text().Slice(source.Span{End: 80}))
 }
 
-// classes maps classes of tokens to colour roles.
-var classes = map[syntax.Class]theme.Role{
+// classRoles maps classes of tokens to colour roles.
+var classRoles = map[syntax.Class]theme.Role{
 	syntax.ClassComment:  theme.SynComment,
 	syntax.ClassKeyword:  theme.SynKeyword,
 	syntax.ClassProperty: theme.SynProperty,
@@ -117,34 +117,35 @@ var classes = map[syntax.Class]theme.Role{
 }
 
 // highlightRange returns the highlights for a range of whole lines, in order.
-func (p *Pane) colour(t *tab, window source.Span) []tint {
-	tints := t.highlights.tints[:0]
+func (p *Pane) highlightRange(t *tab, window source.Span) []highlight {
+	highlights := t.highlights.highlights[:0]
 	switch t.language() {
-	case graphs:
-		for token := range p.tree(t).Tokens(window) {
-			if role, ok := classes[token.Class]; ok {
-				tints = append(tints, tint{token.Span, role})
+	case langGraph:
+		for token := range p.syntaxTree(t).Tokens(window) {
+			if role, ok := classRoles[token.Class]; ok {
+				highlights = append(highlights, highlight{token.Span, role})
 			}
 		}
-	case others:
-		for _, token := range p.tokens(t) {
-			if role, ok := classes[token.Class]; ok && token.Span.End > window.Start && token.Span.Start < window.End {
-				tints = append(tints, tint{token.Span, role})
+	case langOther:
+		for _, token := range p.queryTokens(t) {
+			if role, ok := classRoles[token.Class]; ok &&
+				token.Span.End > window.Start && token.Span.Start < window.End {
+				highlights = append(highlights, highlight{token.Span, role})
 			}
 		}
-	case shell:
-		return t.lines(window, &script{})
-	case properties:
-		return t.lines(window, &sheet{})
+	case langShell:
+		return t.highlightByLine(window, &shellHighlighter{})
+	case langProperties:
+		return t.highlightByLine(window, &propertiesHighlighter{})
 	}
 
-	t.highlights.tints = tints
-	return tints
+	t.highlights.highlights = highlights
+	return highlights
 }
 
 // queryTokens returns the tokens of a file of the kind langOther. While the snapshot still has an older text, it
 // returns the previous tokens.
-func (p *Pane) tokens(t *tab) []langquery.Token {
+func (p *Pane) queryTokens(t *tab) []langquery.Token {
 	version := t.buf.Version() + 1
 	if t.highlights.version == version || p.snap == nil || p.snap.Result == nil {
 		return t.highlights.tokens

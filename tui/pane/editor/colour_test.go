@@ -22,7 +22,7 @@ func tintsOf(t *testing.T, file, text string) string {
 	d.open(file, text)
 
 	var b strings.Builder
-	for _, tn := range d.p.colour(d.p.tab(), source.Span{End: len(text)}) {
+	for _, tn := range d.p.highlightRange(d.p.currentTab(), source.Span{End: len(text)}) {
 		fmt.Fprintf(&b, "%-8s %q\n", words[tn.role], tn.span.Of(text))
 	}
 
@@ -61,20 +61,21 @@ next = 5
 
 func TestLanguageOf(t *testing.T) {
 	for file, want := range map[string]language{
-		"a.graph":      graphs,
-		"b.instances":  graphs,
-		"start.sh":     shell,
-		"x.properties": properties,
-		"README.md":    plain,
-		"site.pp":      plain,
-		"graph/Web/roboconf-templates/a.template": others,
+		"a.graph":      langGraph,
+		"b.instances":  langGraph,
+		"start.sh":     langShell,
+		"x.properties": langProperties,
+		"README.md":    langPlain,
+		"site.pp":      langPlain,
+		"graph/Web/roboconf-templates/a.template": langOther,
 	} {
 		if got := languageOf(file, ""); got != want {
 			t.Errorf("%s: %d, want %d", file, got, want)
 		}
 	}
 
-	if languageOf("start", "#!/usr/bin/env bash\n") != shell || languageOf("run", "#!/usr/bin/python3\n") != plain {
+	if languageOf("start", "#!/usr/bin/env bash\n") != langShell ||
+		languageOf("run", "#!/usr/bin/python3\n") != langPlain {
 		t.Error("the first line is not looked at")
 	}
 }
@@ -87,9 +88,9 @@ func FuzzColours(f *testing.F) {
 	f.Add("cat <<-'A' <<B\n\tA\n$x\nB\n\"a\n$b\" c")
 
 	f.Fuzz(func(t *testing.T, text string) {
-		for _, s := range []scheme{&script{}, &sheet{}} {
+		for _, s := range []lineHighlighter{&shellHighlighter{}, &propertiesHighlighter{}} {
 			last := 0
-			for _, tn := range painted(nil, text, s) {
+			for _, tn := range highlightText(nil, text, s) {
 				if tn.span.Start < last || tn.span.End < tn.span.Start || tn.span.End > len(text) {
 					t.Fatalf("tint %v after %d in %q", tn.span, last, text)
 				}

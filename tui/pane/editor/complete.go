@@ -21,58 +21,58 @@ import (
 // completer is the list of completions at the cursor.
 type completer struct {
 	// pending means that the list opens when a snapshot of the current text arrives.
-	wanted bool
+	pending bool
 	// explicit means that the user requested the list, and atPlaceholder that the cursor is at an empty placeholder. In
 	// both cases the list opens without a typed prefix.
-	asked, bare bool
+	explicit, atPlaceholder bool
 	// enterAccepts is true if Enter accepts the selected item, because the user requested the list, moved in it, or
 	// typed letters of a name. Otherwise Enter inserts a line break, as it does without a list.
-	chosen bool
-	made   moment
-	shown  []langquery.Item // the matching items, with the best first
-	list   widget.List
-	width  int       // width of the rows in cells
-	box    cell.Rect // position of the rows on the screen
-	doc    cell.Rect // position of the documentation on the screen
+	enterAccepts bool
+	validFor     editState
+	items        []langquery.Item // the matching items, with the best first
+	list         widget.List
+	width        int       // width of the rows in cells
+	listArea     cell.Rect // position of the rows on the screen
+	docArea      cell.Rect // position of the documentation on the screen
 }
 
 // editState identifies a version of a text and a position of the cursor. A completion list is valid for one editState,
 // and closes when the text or the cursor changes.
-type moment struct {
+type editState struct {
 	tab           *tab
 	version, head int
 }
 
-func (p *Pane) moment() moment {
-	t := p.tab()
+func (p *Pane) currentEditState() editState {
+	t := p.currentTab()
 	if t == nil {
-		return moment{}
+		return editState{}
 	}
-	return moment{t, t.buf.Version(), t.buf.Cursor().Head}
+	return editState{t, t.buf.Version(), t.buf.Cursor().Head}
 }
 
-func (c *completer) open() bool { return len(c.shown) > 0 }
+func (c *completer) isOpen() bool { return len(c.items) > 0 }
 
 func (c *completer) close() { *c = completer{} }
 
 // closeStaleCompletions closes the list if the text or the cursor has changed since it was requested.
-func (p *Pane) expire() {
-	c := &p.complete
-	switch now := p.moment(); {
-	case !c.wanted && !c.open():
-	case c.made == moment{}:
-		c.made = now
-	case c.made != now:
+func (p *Pane) closeStaleCompletions() {
+	c := &p.completer
+	switch now := p.currentEditState(); {
+	case !c.pending && !c.isOpen():
+	case c.validFor == editState{}:
+		c.validFor = now
+	case c.validFor != now:
 		c.close()
 	}
 }
 
 // requestCompletions opens the list at the user's request, or shows a message if there are no completions.
-func (p *Pane) suggest() []pane.Intent {
-	p.complete = completer{wanted: true, asked: true}
-	p.offer()
-	if !p.complete.open() {
-		p.complete.close()
+func (p *Pane) requestCompletions() []pane.Intent {
+	p.completer = completer{pending: true, explicit: true}
+	p.buildCompletions()
+	if !p.completer.isOpen() {
+		p.completer.close()
 		return []pane.Intent{pane.ShowStatus{Text: "there are no completions here"}}
 	}
 
@@ -82,32 +82,32 @@ func (p *Pane) suggest() []pane.Intent {
 // afterTyping requests the list after a character was typed. A letter, or a character that precedes names, opens the
 // list. It stays closed after a character that cannot be part of a name. before is the state of the list before the
 // key.
-func (c *completer) typed(before completer, s string) {
+func (c *completer) afterTyping(before completer, s string) {
 	r, _ := utf8.DecodeLastRuneInString(s)
 	opens := unicode.IsLetter(r) || strings.ContainsRune("_.$/", r)
-	goesOn := before.open() && (unicode.IsDigit(r) || r == '-')
+	goesOn := before.isOpen() && (unicode.IsDigit(r) || r == '-')
 	if opens || goesOn {
-		*c = completer{wanted: true, asked: before.asked}
+		*c = completer{pending: true, explicit: before.explicit}
 	}
 }
 
 // afterDeletion requests the list again after a character was deleted, if it was open before.
-func (c *completer) erased(before completer) {
-	if before.open() {
-		*c = completer{wanted: true, asked: before.asked}
+func (c *completer) afterDeletion(before completer) {
+	if before.isOpen() {
+		*c = completer{pending: true, explicit: before.explicit}
 	}
 }
 
 // buildCompletions fills a requested list with the items for the cursor, once the snapshot has the current text.
-func (p *Pane) offer() {
-	t := p.tab()
+func (p *Pane) buildCompletions() {
+	t := p.currentTab()
 
-	c := &p.complete
-	if !c.wanted {
+	c := &p.completer
+	if !c.pending {
 		return
 	}
 
-	if t == nil || t.readOnly != "" || !t.buf.Cursor().Empty() || p.find.open || p.choose {
+	if t == nil || t.readOnly != "" || !t.buf.Cursor().Empty() || p.finder.open || p.askingConflict {
 		c.close()
 		return
 	}
@@ -124,37 +124,37 @@ func (p *Pane) offer() {
 		return // wait for the snapshot of this text
 	}
 
-	now := p.moment()
+	now := p.currentEditState()
 	before, _ := utf8.DecodeLastRuneInString(s[:now.head])
-	*c = completer{asked: c.asked, bare: c.bare, made: now}
+	*c = completer{explicit: c.explicit, atPlaceholder: c.atPlaceholder, validFor: now}
 
 	items := language.Complete(snapshot, t.file, now.head).Items
-	c.shown = fitting(items, s, now.head, c.asked || c.bare)
+	c.items = rankCompletions(items, s, now.head, c.explicit || c.atPlaceholder)
 	named := unicode.IsLetter(before) || unicode.IsDigit(before) || before == '_'
-	c.chosen = c.asked || (!c.bare && named && !written(items, s, now.head))
-	c.width = widthOf(c.shown)
-	c.list.Resize(len(c.shown))
+	c.enterAccepts = c.explicit || (!c.atPlaceholder && named && !hasCompleteItem(items, s, now.head))
+	c.width = completionWidth(c.items)
+	c.list.Resize(len(c.items))
 }
 
 // handleCompletionKey handles a key while the list is open. done is false if the list does not use the key.
-func (p *Pane) completeKey(key string) (intents []pane.Intent, done bool) {
-	switch c := &p.complete; key {
+func (p *Pane) handleCompletionKey(key string) (intents []pane.Intent, done bool) {
+	switch c := &p.completer; key {
 	case "esc":
 		c.close()
 		return []pane.Intent{pane.Taken{}}, true
 
 	case "enter", "kpenter":
-		if !c.chosen {
+		if !c.enterAccepts {
 			return nil, false
 		}
 
-		it := c.shown[c.list.At]
-		whole := p.typedWhole(it)
-		intents = p.accept(it)
+		it := c.items[c.list.At]
+		whole := p.isFullyTyped(it)
+		intents = p.acceptCompletion(it)
 		if whole { // the name was complete, so Enter also ends the line
-			more, done := p.stopKey(key, "")
+			more, done := p.handleSnippetKey(key, "")
 			if !done {
-				more = p.change(func(b *text.Buffer) { b.Newline() })
+				more = p.edit(func(b *text.Buffer) { b.Newline() })
 			}
 			intents = append(intents, more...)
 		}
@@ -162,11 +162,11 @@ func (p *Pane) completeKey(key string) (intents []pane.Intent, done bool) {
 		return intents, true
 
 	case "tab":
-		return p.accept(c.shown[c.list.At]), true
+		return p.acceptCompletion(c.items[c.list.At]), true
 
 	case "up", "down", "pgup", "pgdown":
 		c.list.Key(key)
-		c.chosen = true
+		c.enterAccepts = true
 		return nil, true
 	}
 
@@ -175,27 +175,27 @@ func (p *Pane) completeKey(key string) (intents []pane.Intent, done bool) {
 
 // isFullyTyped reports whether the name of an item is already typed, so that accepting it only adds what follows the
 // name.
-func (p *Pane) typedWhole(it langquery.Item) bool {
-	t := p.tab()
+func (p *Pane) isFullyTyped(it langquery.Item) bool {
+	t := p.currentTab()
 	word := t.buf.Text().Slice(source.Span{Start: it.Replace.Start, End: t.buf.Cursor().Head})
 	return !it.Snippet && word != "" && word == cmp.Or(it.Filter, it.Label)
 }
 
 // handleCompletionMouse handles the mouse while the list is open. A click on a row accepts it, the wheel scrolls, and a
 // click elsewhere closes the list.
-func (p *Pane) completeMouse(m tea.Mouse, click, wheel bool) (intents []pane.Intent, done bool) {
-	c := &p.complete
-	on := c.box.Contains(m.X, m.Y)
+func (p *Pane) handleCompletionMouse(m tea.Mouse, click, wheel bool) (intents []pane.Intent, done bool) {
+	c := &p.completer
+	on := c.listArea.Contains(m.X, m.Y)
 	switch {
-	case click && on && m.Button == tea.MouseLeft && c.list.Click(m.Y-c.box.Y):
-		return p.accept(c.shown[c.list.At]), true
+	case click && on && m.Button == tea.MouseLeft && c.list.Click(m.Y-c.listArea.Y):
+		return p.acceptCompletion(c.items[c.list.At]), true
 	case wheel && on && m.Button == tea.MouseWheelUp:
 		c.list.Scroll(-1)
 		return nil, true
 	case wheel && on && m.Button == tea.MouseWheelDown:
 		c.list.Scroll(1)
 		return nil, true
-	case on || c.doc.Contains(m.X, m.Y):
+	case on || c.docArea.Contains(m.X, m.Y):
 		return nil, true
 	case click || wheel:
 		c.close()
@@ -206,9 +206,9 @@ func (p *Pane) completeMouse(m tea.Mouse, click, wheel bool) (intents []pane.Int
 
 // acceptCompletion replaces the typed prefix by an item. It opens the next list if another name follows, or if the
 // cursor is at an empty placeholder.
-func (p *Pane) accept(it langquery.Item) []pane.Intent {
-	p.complete.close()
-	return p.act(func(t *tab) {
+func (p *Pane) acceptCompletion(it langquery.Item) []pane.Intent {
+	p.completer.close()
+	return p.withTab(func(t *tab) {
 		at := t.buf.Cursor().Head
 		s := snippet{text: it.Text}
 		if it.Snippet {
@@ -220,8 +220,8 @@ func (p *Pane) accept(it langquery.Item) []pane.Intent {
 		start := it.Replace.Start
 		place := source.Span{Start: it.Replace.Start, End: max(it.Replace.End, at)}
 
-		edits := everywhere(t.buf, place, s.text)
-		many := p.several()
+		edits := editAtAllCursors(t.buf, place, s.text)
+		many := p.hasSeveralCursors()
 		for _, e := range it.Also {
 			edits = append(edits, e)
 			if e.Place.Span.End <= it.Replace.Start {
@@ -229,7 +229,7 @@ func (p *Pane) accept(it langquery.Item) []pane.Intent {
 			}
 		}
 
-		inside := p.stops.places != nil && len(s.stops) == 0 && len(it.Also) == 0
+		inside := p.snippet.placeholders != nil && len(s.stops) == 0 && len(it.Also) == 0
 
 		if !t.buf.Apply(edits) || many {
 			return // with several cursors, each stays after its text
@@ -239,29 +239,29 @@ func (p *Pane) accept(it langquery.Item) []pane.Intent {
 			// A plain word inside a placeholder keeps the surrounding snippet active.
 			t.buf.SetCursors(text.At(start + len(s.text)))
 		} else {
-			p.stops = s.at(start)
-			p.stops.show(t.buf)
+			p.snippet = s.activateAt(start)
+			p.snippet.selectCurrent(t.buf)
 		}
 
-		p.complete.wanted = strings.HasSuffix(s.text, "/") || strings.HasSuffix(s.text, ".")
-		p.offerAtStop(t)
+		p.completer.pending = strings.HasSuffix(s.text, "/") || strings.HasSuffix(s.text, ".")
+		p.completeAtPlaceholder(t)
 	})
 }
 
-// offerAtStop requests the list if the current placeholder is empty.
-func (p *Pane) offerAtStop(t *tab) {
-	if p.stops.places != nil && t.buf.Cursor().Empty() && p.stops.places[p.stops.at].Len() == 0 {
-		p.complete = completer{wanted: true, bare: true}
+// completeAtPlaceholder requests the list if the current placeholder is empty.
+func (p *Pane) completeAtPlaceholder(t *tab) {
+	if p.snippet.placeholders != nil && t.buf.Cursor().Empty() && p.snippet.placeholders[p.snippet.current].Len() == 0 {
+		p.completer = completer{pending: true, atPlaceholder: true}
 	}
 }
 
-// nextStop moves to the next placeholder of a snippet.
-func (p *Pane) nextStop() []pane.Intent {
-	intents := p.act(func(t *tab) {
-		p.stops.next(t.buf)
-		p.offerAtStop(t)
+// nextPlaceholder moves to the next placeholder of a snippet.
+func (p *Pane) nextPlaceholder() []pane.Intent {
+	intents := p.withTab(func(t *tab) {
+		p.snippet.next(t.buf)
+		p.completeAtPlaceholder(t)
 	})
-	p.offer()
+	p.buildCompletions()
 	return intents
 }
 

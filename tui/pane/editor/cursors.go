@@ -9,10 +9,10 @@ import (
 
 // cursorActions returns the actions for several cursors.
 func (p *Pane) cursorActions() []pane.Action {
-	none := when(p.tab() == nil, noFile)
+	none := reasonIf(p.currentTab() == nil, noFile)
 	below := func(id string, title, reason i18n.Text, do func(*text.Buffer) bool) pane.Action {
 		return pane.Action{ID: "editor." + id, Title: title, Off: none, Do: func() []pane.Intent {
-			return p.cursors(func(b *text.Buffer) i18n.Text { return when(!do(b), reason) })
+			return p.changeCursors(func(b *text.Buffer) i18n.Text { return reasonIf(!do(b), reason) })
 		}}
 	}
 
@@ -23,15 +23,15 @@ func (p *Pane) cursorActions() []pane.Action {
 			Title: "Select the word, then its next occurrence",
 			Off:   none,
 			Do: func() []pane.Intent {
-				return p.cursors(func(b *text.Buffer) i18n.Text {
+				return p.changeCursors(func(b *text.Buffer) i18n.Text {
 					at, ok := b.AddNext()
-					p.tab().seek = at
-					return when(!ok, "every occurrence is selected")
+					p.currentTab().scrollTarget = at
+					return reasonIf(!ok, "every occurrence is selected")
 				})
 			},
 		},
 		{ID: "editor.all-same", Title: "Select every occurrence of the word", Off: none, Do: func() []pane.Intent {
-			return p.cursors(func(b *text.Buffer) i18n.Text {
+			return p.changeCursors(func(b *text.Buffer) i18n.Text {
 				return i18n.Textf("%d selected; Esc: single cursor", b.AddAll())
 			})
 		}},
@@ -39,13 +39,13 @@ func (p *Pane) cursorActions() []pane.Action {
 		below("cursor-below", "Add a cursor below", "there is no line below", (*text.Buffer).AddBelow),
 	}
 
-	if p.several() && p.pending() == nil {
+	if p.hasSeveralCursors() && p.pendingConflict() == nil {
 		acts = append(acts, pane.Action{
 			ID:    "editor.one-cursor",
 			Key:   "esc",
 			Title: "Single cursor",
 			Do: func() []pane.Intent {
-				return append(p.cursors(func(b *text.Buffer) i18n.Text {
+				return append(p.changeCursors(func(b *text.Buffer) i18n.Text {
 					b.Single()
 					return ""
 				}), pane.Taken{})
@@ -56,13 +56,15 @@ func (p *Pane) cursorActions() []pane.Action {
 	return acts
 }
 
-// several reports whether there are several cursors.
-func (p *Pane) several() bool { return p.tab() != nil && len(p.tab().buf.Cursors()) > 1 }
+// hasSeveralCursors reports whether there are several cursors.
+func (p *Pane) hasSeveralCursors() bool {
+	return p.currentTab() != nil && len(p.currentTab().buf.Cursors()) > 1
+}
 
 // changeCursors lets do change the cursors, and shows the message that it returns unless that is "".
-func (p *Pane) cursors(do func(*text.Buffer) i18n.Text) []pane.Intent {
+func (p *Pane) changeCursors(do func(*text.Buffer) i18n.Text) []pane.Intent {
 	var progress i18n.Text
-	intents := p.act(func(t *tab) { progress = do(t.buf) })
+	intents := p.withTab(func(t *tab) { progress = do(t.buf) })
 	if progress != "" {
 		intents = append(intents, pane.ShowStatus{Text: progress})
 	}
@@ -72,7 +74,7 @@ func (p *Pane) cursors(do func(*text.Buffer) i18n.Text) []pane.Intent {
 
 // editAtAllCursors returns an edit at the first cursor, repeated at the other cursors. It leaves out cursors that have
 // a different text around them.
-func everywhere(b *text.Buffer, replaced source.Span, with string) []source.Edit {
+func editAtAllCursors(b *text.Buffer, replaced source.Span, with string) []source.Edit {
 	cursors := b.Cursors()
 	s := b.Text()
 	head := cursors[0].Head

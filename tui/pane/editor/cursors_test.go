@@ -20,7 +20,7 @@ func TestSeveralCursors(t *testing.T) {
 	d.want("1 two\ntwo 1\n1\n")
 	d.keys("esc")
 	last[pane.Taken](d)
-	if d.p.several() {
+	if d.p.hasSeveralCursors() {
 		t.Error("Esc leaves several cursors")
 	}
 

@@ -11,13 +11,13 @@ import (
 
 // handleDiskChange applies a change on disk to an open text. It merges the change with unsaved edits, or asks the user
 // if they conflict. Undo restores the previous text.
-func (p *Pane) disk(c workspace.Change) []pane.Intent {
-	t := p.named(c.File)
+func (p *Pane) handleDiskChange(c workspace.Change) []pane.Intent {
+	t := p.findTab(c.File)
 	switch {
 	case t == nil:
 		return nil
 	case t.readOnly != "" && c.Removed:
-		p.gone([]string{c.File})
+		p.forgetFiles([]string{c.File})
 		return nil
 	case t.readOnly != "":
 		if t.readOnly == p.snap.Packaged(c.File) { // the package was upgraded
@@ -28,16 +28,16 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 
 	mine := t.buf.String()
 	name := path.Base(c.File)
-	t.versions.arrive(c)
+	t.versions.add(c)
 	switch {
 	case c.Removed && !c.Dirty:
-		t.versions.prefer(t.buf)
+		t.versions.markOverridden(t.buf)
 		problem := i18n.Textf("%s was deleted on disk. Its text is still open here; to write it again, edit it and press ^S.",
 			name)
 		return []pane.Intent{pane.ShowStatus{Text: problem, Problem: true}}
 
 	case c.Removed:
-		t.theirs = &c
+		t.conflict = &c
 		return []pane.Intent{
 			pane.ShowStatus{
 				Text:    i18n.Textf("%s was deleted on disk; your unsaved changes are kept.", name),
@@ -46,15 +46,15 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 		}
 
 	case mine == c.Text:
-		t.theirs = nil
-		t.versions.take(t.buf)
+		t.conflict = nil
+		t.versions.markIncluded(t.buf)
 		return nil
 
 	case !c.Dirty && mine == c.Base:
-		t.theirs = nil
+		t.conflict = nil
 		t.buf.Become(c.Text)
-		t.versions.take(t.buf)
-		if p.index(c.File) < 0 {
+		t.versions.markIncluded(t.buf)
+		if p.tabIndex(c.File) < 0 {
 			return nil
 		}
 		return []pane.Intent{pane.ShowStatus{Text: i18n.Textf("%s changed on disk and was reloaded.", name)}}
@@ -62,7 +62,7 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 
 	merged := text.Merge(c.Base, mine, c.Text)
 	if merged.Conflicts > 0 {
-		t.theirs = &c
+		t.conflict = &c
 		return []pane.Intent{
 			pane.Rebased{File: c.File, Base: c.Base},
 			pane.ShowStatus{
@@ -73,89 +73,91 @@ func (p *Pane) disk(c workspace.Change) []pane.Intent {
 		}
 	}
 
-	return p.settle(t, c, merged.Text, i18n.Textf("%s changed on disk; both changes were merged. ^Z undoes it.", name))
+	return p.resolveDiskChange(t, c, merged.Text,
+		i18n.Textf("%s changed on disk; both changes were merged. ^Z undoes it.", name))
 }
 
 // resolveDiskChange replaces the text of a tab with newText, records that it includes the change on disk, and shows a
 // status message.
-func (p *Pane) settle(t *tab, c workspace.Change, now string, progress i18n.Text) []pane.Intent {
-	t.theirs = nil
-	p.choose = false
-	t.buf.Become(now)
-	t.versions.take(t.buf)
-	t.reveal = true
+func (p *Pane) resolveDiskChange(t *tab, c workspace.Change, newText string, status i18n.Text) []pane.Intent {
+	t.conflict = nil
+	p.askingConflict = false
+	t.buf.Become(newText)
+	t.versions.markIncluded(t.buf)
+	t.needsScroll = true
 
 	return []pane.Intent{
 		pane.Edited{File: t.file, Text: t.buf.String()},
 		pane.Rebased{File: t.file, Base: c.Text, Gone: c.Removed},
-		pane.ShowStatus{Text: progress},
+		pane.ShowStatus{Text: status},
 	}
 }
 
 // pendingConflict returns the change on disk that the user has to decide about, or nil.
-func (p *Pane) pending() *workspace.Change {
-	if t := p.tab(); t != nil {
-		return t.theirs
+func (p *Pane) pendingConflict() *workspace.Change {
+	if t := p.currentTab(); t != nil {
+		return t.conflict
 	}
 	return nil
 }
 
 // keepMine resolves a conflict in favour of the text in the editor.
 func (p *Pane) keepMine() []pane.Intent {
-	t := p.tab()
+	t := p.currentTab()
 
-	if p.pending() == nil {
+	if p.pendingConflict() == nil {
 		return nil
 	}
 
-	t.versions.prefer(t.buf)
-	return p.settle(t, *t.theirs, t.buf.String(), "Your version is kept; ^S overwrites the file on disk.")
+	t.versions.markOverridden(t.buf)
+	return p.resolveDiskChange(t, *t.conflict, t.buf.String(), "Your version is kept; ^S overwrites the file on disk.")
 }
 
 // takeTheirs resolves a conflict in favour of the file on disk.
 func (p *Pane) takeTheirs() []pane.Intent {
-	t := p.tab()
+	t := p.currentTab()
 	switch {
-	case p.pending() == nil:
+	case p.pendingConflict() == nil:
 		return nil
-	case t.theirs.Removed:
-		return p.drop()
+	case t.conflict.Removed:
+		return p.acceptDeletion()
 	}
 
-	return p.settle(t, *t.theirs, t.theirs.Text, "Loaded the version on disk; ^Z restores yours.")
+	return p.resolveDiskChange(t, *t.conflict, t.conflict.Text, "Loaded the version on disk; ^Z restores yours.")
 }
 
 // acceptDeletion closes the tab of a file that was deleted on disk. The text comes back if a file of this name is
 // opened again before the program exits.
-func (p *Pane) drop() []pane.Intent {
-	t := p.tab()
-	t.theirs = nil
-	p.close()
+func (p *Pane) acceptDeletion() []pane.Intent {
+	t := p.currentTab()
+	t.conflict = nil
+	p.closeTab()
 	return []pane.Intent{pane.Revert{File: t.file}}
 }
 
 // mergeWithMarkers resolves a conflict by merging both versions with conflict markers.
-func (p *Pane) mergeMarked() []pane.Intent {
-	t := p.tab()
+func (p *Pane) mergeWithMarkers() []pane.Intent {
+	t := p.currentTab()
 
-	if c := p.pending(); c == nil || c.Removed {
+	if c := p.pendingConflict(); c == nil || c.Removed {
 		return nil
 	}
 
-	merged := text.Merge(t.theirs.Base, t.buf.String(), t.theirs.Text)
-	return p.settle(t, *t.theirs, merged.Text, "Merged with the conflict markers <<<<<<< and >>>>>>>; ^Z undoes it.")
+	merged := text.Merge(t.conflict.Base, t.buf.String(), t.conflict.Text)
+	return p.resolveDiskChange(t, *t.conflict, merged.Text,
+		"Merged with the conflict markers <<<<<<< and >>>>>>>; ^Z undoes it.")
 }
 
 // previewResolutions shows what each way of resolving the conflict would do to the text.
-func (p *Pane) compare() []pane.Intent {
-	t := p.tab()
+func (p *Pane) previewResolutions() []pane.Intent {
+	t := p.currentTab()
 
-	c := p.pending()
+	c := p.pendingConflict()
 	if c == nil || c.Removed {
 		return nil
 	}
 
-	p.choose = false
+	p.askingConflict = false
 	mine := t.buf.String()
 
 	sight := func(title, detail i18n.Text, from, to string, take func() []pane.Intent) pane.Sight {
@@ -164,7 +166,7 @@ func (p *Pane) compare() []pane.Intent {
 			Detail: detail,
 			Rows:   func() []text.Row { return text.Compare(from, to, 3) },
 			Take: func() []pane.Intent {
-				if p.pending() != c {
+				if p.pendingConflict() != c {
 					return []pane.Intent{
 						pane.ShowStatus{Text: "The file changed on disk again: compare again.", Problem: true},
 					}
@@ -179,7 +181,7 @@ func (p *Pane) compare() []pane.Intent {
 		Hint:  "You and another program changed the same lines.",
 		Sights: []pane.Sight{
 			sight("Merge with conflict markers", "both versions of each conflict",
-				mine, text.Merge(c.Base, mine, c.Text).Text, p.mergeMarked),
+				mine, text.Merge(c.Base, mine, c.Text).Text, p.mergeWithMarkers),
 			sight("Use the version on disk", "how your text changes", mine, c.Text, p.takeTheirs),
 			sight("Keep my version", "your changes", c.Base, mine, p.keepMine),
 		},

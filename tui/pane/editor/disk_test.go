@@ -156,7 +156,7 @@ func TestConflictOnDisk(t *testing.T) {
 		d := begin(t)
 		d.send(disk(workspace.Change{File: graph, Text: base, Base: base, Dirty: true}))
 		d.want("my kone\ntwo\n")
-		if p := d.p.pending(); p != nil {
+		if p := d.p.pendingConflict(); p != nil {
 			t.Errorf("still asked about %+v", p)
 		}
 	})
@@ -339,10 +339,10 @@ func TestUndoneMergeIsNotSavedSilently(t *testing.T) {
 
 			r.send(press("ctrl+s"))
 			if refused := errors.Is(r.fail, workspace.ErrChanged); refused != c.refused {
-				t.Fatalf("refused: %v (%v), want %v; the text is %q", refused, r.fail, c.refused, r.p.tab().buf)
+				t.Fatalf("refused: %v (%v), want %v; the text is %q", refused, r.fail, c.refused, r.p.currentTab().buf)
 			}
 
-			if asked := r.p.pending() != nil; asked != c.refused {
+			if asked := r.p.pendingConflict() != nil; asked != c.refused {
 				t.Errorf("the question about the disk is asked: %v, want %v", asked, c.refused)
 			}
 		})
@@ -358,12 +358,12 @@ func TestEarlierTextIsNotSavedSilently(t *testing.T) {
 	r.rescan()
 	r.send(press("esc"))
 	r.send(press("m"))
-	for _, i := range r.p.past() {
+	for _, i := range r.p.showHistory() {
 		list := i.(pane.Preview)
 		r.do(list.Sights[0].Take())
 	}
 
-	if got := r.p.tab().buf.String(); got != "x"+base {
+	if got := r.p.currentTab().buf.String(); got != "x"+base {
 		t.Fatalf("the text is %q", got)
 	}
 
@@ -379,7 +379,7 @@ func TestEarlierTextIsNotSavedSilently(t *testing.T) {
 	r.send(pane.Saved{File: graph, Text: "x" + base})
 	r.send(press("z"))
 	r.send(press("ctrl+s"))
-	if r.fail != nil || r.p.pending() != nil {
+	if r.fail != nil || r.p.pendingConflict() != nil {
 		t.Errorf("asked again about what was decided: %v", r.fail)
 	}
 }

@@ -16,17 +16,17 @@ import (
 )
 
 // screenLayout holds the positions in the last frame, which are needed to interpret the mouse.
-type shape struct {
-	strip  bool // the first row contains tabs
-	tabs   []stretch
-	gutter cell.Rect
-	text   cell.Rect
-	rows   int   // number of rows of text
-	lines  []row // contents of each row
+type screenLayout struct {
+	hasTabBar bool // the first row contains tabs
+	tabs      []tabExtent
+	gutter    cell.Rect
+	text      cell.Rect
+	rows      int   // number of rows of text
+	lines     []row // contents of each row
 }
 
 // tabExtent is the range of columns that a tab occupies in the first row.
-type stretch struct{ from, to, tab int }
+type tabExtent struct{ from, to, tab int }
 
 // frame is the state while one frame is drawn.
 type frame struct {
@@ -40,55 +40,55 @@ func (f *frame) style(r theme.Role) cell.Style { return f.Theme.Style(r) }
 // Draw draws the visible text with tabs, gutter, completions, the explanation of a problem and the search bar.
 func (p *Pane) Draw(g *cell.Grid, fr pane.Frame) {
 	w, h := g.Size()
-	f := &frame{fr, g, p.tab()}
+	f := &frame{fr, g, p.currentTab()}
 	g.Fill(g.Bounds(), " ", f.style(theme.Text))
 	if f.t == nil {
-		p.shape = shape{}
+		p.layout = screenLayout{}
 		p.drawEmpty(f)
 		return
 	}
 
 	if !fr.Focused {
-		p.complete.close() // completions are only useful while the user types here
+		p.completer.close() // completions are only useful while the user types here
 	}
 
-	was := p.shape.text
+	was := p.layout.text
 
-	p.shape = shape{strip: len(p.tabs) > 1, tabs: p.shape.tabs[:0], lines: p.shape.lines[:0]}
+	p.layout = screenLayout{hasTabBar: len(p.tabs) > 1, tabs: p.layout.tabs[:0], lines: p.layout.lines[:0]}
 	top := 0
-	if p.shape.strip {
+	if p.layout.hasTabBar {
 		p.drawTabs(f)
 		top = 1
 	}
 
-	bottom := p.drawFoot(f, top)
+	bottom := p.drawFooter(f, top)
 	gutter := len(fmt.Sprint(max(f.t.buf.Text().Lines(), 10))) + 2
-	p.shape.rows = max(0, bottom-top)
-	p.shape.gutter = cell.Rect{X: 0, Y: top, W: gutter, H: p.shape.rows}
+	p.layout.rows = max(0, bottom-top)
+	p.layout.gutter = cell.Rect{X: 0, Y: top, W: gutter, H: p.layout.rows}
 
-	p.shape.text = cell.Rect{X: gutter, Y: top, W: max(0, w-gutter), H: p.shape.rows}
-	if p.shape.text != was && p.inSight(f.t, was.H) { // keep the cursor visible when the pane gets smaller
-		f.t.reveal = true
+	p.layout.text = cell.Rect{X: gutter, Y: top, W: max(0, w-gutter), H: p.layout.rows}
+	if p.layout.text != was && p.isCursorVisible(f.t, was.H) { // keep the cursor visible when the pane gets smaller
+		f.t.needsScroll = true
 	}
 
-	if f.t.reveal {
-		f.t.reveal = false
-		p.reveal(f.t)
+	if f.t.needsScroll {
+		f.t.needsScroll = false
+		p.scrollToCursor(f.t)
 	}
 
 	f.t.top = max(0, min(f.t.top, f.t.buf.Text().Lines()-1))
-	p.layRows(f.t)
+	p.layoutRows(f.t)
 	p.drawText(f)
 	p.drawGutter(f)
 	p.drawCompletion(f)
 
-	if h > 0 && fr.Focused && fr.Cursor != nil && !p.find.open && !p.choose {
-		p.putCursor(f)
+	if h > 0 && fr.Focused && fr.Cursor != nil && !p.finder.open && !p.askingConflict {
+		p.placeTerminalCursor(f)
 	}
 }
 
 // isCursorVisible reports whether the line of the cursor is inside a window of the given height.
-func (p *Pane) inSight(t *tab, rows int) bool {
+func (p *Pane) isCursorVisible(t *tab, rows int) bool {
 	line := t.buf.Text().LineOf(t.buf.Cursor().Head)
 	return t.top <= line && line < t.top+rows
 }
@@ -120,12 +120,12 @@ func (p *Pane) drawTabs(f *frame) {
 		}
 
 		style := f.style(theme.Muted)
-		if i == p.at {
+		if i == p.activeTab {
 			style = f.Theme.On(f.style(theme.Strong), theme.CursorLine)
 		}
 
 		to := f.g.Put(x, 0, name, style)
-		p.shape.tabs = append(p.shape.tabs, stretch{x, to, i})
+		p.layout.tabs = append(p.layout.tabs, tabExtent{x, to, i})
 
 		if cut {
 			break
@@ -138,11 +138,11 @@ func (p *Pane) drawTabs(f *frame) {
 func (p *Pane) tabName(f *frame, i int) string {
 	t := p.tabs[i]
 	name := path.Base(t.file)
-	if folder := p.folderOf(i); folder != "" {
+	if folder := p.distinguishingFolder(i); folder != "" {
 		name += " (" + folder + ")"
 	}
 
-	if p.dirty(t.file) {
+	if p.isDirty(t.file) {
 		return " " + name + " " + f.Theme.Glyphs().Dirty + " "
 	}
 
@@ -151,7 +151,7 @@ func (p *Pane) tabName(f *frame, i int) string {
 
 // distinguishingFolder returns the folder that distinguishes a tab from other tabs with the same file name. For recipes
 // that is the folder of their component. It returns "" if the file name is unique.
-func (p *Pane) folderOf(tab int) string {
+func (p *Pane) distinguishingFolder(tab int) string {
 	folders := func(file string) []string { return strings.Split(path.Dir(file), "/") }
 	own := folders(p.tabs[tab].file)
 	best := ""
@@ -175,8 +175,8 @@ func (p *Pane) folderOf(tab int) string {
 // firstTab returns the index of the first tab to draw, so that the current tab is visible.
 func (p *Pane) firstTab(f *frame, width int) int {
 	mark := cell.Width(f.Theme.Glyphs().Ellipsis) // on each side where tabs are left out
-	first := p.at
-	total := min(len(p.tabs)-1-p.at, 1) * mark
+	first := p.activeTab
+	total := min(len(p.tabs)-1-p.activeTab, 1) * mark
 	for ; first >= 0; first-- {
 		total += cell.Width(p.tabName(f, first)) + 1
 		if total+min(first, 1)*mark > width {
@@ -184,20 +184,20 @@ func (p *Pane) firstTab(f *frame, width int) int {
 		}
 	}
 
-	return min(first+1, p.at)
+	return min(first+1, p.activeTab)
 }
 
-// reveal scrolls as little as possible to show the cursor, or centres it if it is far away.
-func (p *Pane) reveal(t *tab) {
+// scrollToCursor scrolls as little as possible to show the cursor, or centres it if it is far away.
+func (p *Pane) scrollToCursor(t *tab) {
 	head := t.buf.Cursor().Head
-	if t.seek.Len() > 0 {
-		head = t.seek.End
-		t.seek = source.Span{}
+	if t.scrollTarget.Len() > 0 {
+		head = t.scrollTarget.End
+		t.scrollTarget = source.Span{}
 	}
 
 	s := t.buf.Text()
 	line := s.LineOf(head)
-	rows := p.shape.rows
+	rows := p.layout.rows
 
 	if p.wrap {
 		p.revealWrapped(t, line, columnAt(s.Line(line), head-s.LineStart(line)))
@@ -217,7 +217,7 @@ func (p *Pane) reveal(t *tab) {
 	before := s.Slice(source.Span{Start: s.LineStart(line), End: head})
 
 	column := columnAt(before, len(before))
-	width := p.shape.text.W
+	width := p.layout.text.W
 	if column < t.left {
 		t.left = max(0, column-margin)
 	}
@@ -229,8 +229,8 @@ func (p *Pane) reveal(t *tab) {
 	}
 }
 
-// putCursor sets the position of the terminal's cursor.
-func (p *Pane) putCursor(f *frame) {
+// placeTerminalCursor sets the position of the terminal's cursor.
+func (p *Pane) placeTerminalCursor(f *frame) {
 	head := f.t.buf.Cursor().Head
 	if p.vim != nil {
 		head = p.vim.On(f.t.buf.Text(), f.t.buf.Cursor())
@@ -240,18 +240,18 @@ func (p *Pane) putCursor(f *frame) {
 	*f.Cursor = pane.Point{
 		X:    x,
 		Y:    y,
-		Show: ok && p.shape.text.Contains(x, y),
+		Show: ok && p.layout.text.Contains(x, y),
 		Bar:  p.vim != nil && p.vim.Mode() == vim.Insert,
 	}
 }
 
 // drawGutter draws the line numbers and the most severe problem of each line.
 func (p *Pane) drawGutter(f *frame) {
-	r := p.shape.gutter
+	r := p.layout.gutter
 	g := f.g.Sub(r)
 	s := f.t.buf.Text()
 	now := s.LineOf(f.t.buf.Cursor().Head)
-	for y, row := range p.shape.lines {
+	for y, row := range p.layout.lines {
 		if !row.first {
 			continue
 		}
@@ -264,13 +264,13 @@ func (p *Pane) drawGutter(f *frame) {
 		g.Put(1, y, fmt.Sprintf("%*d", r.W-2, row.line+1), style)
 	}
 
-	for y, row := range p.shape.lines {
+	for y, row := range p.layout.lines {
 		if !row.first {
 			continue
 		}
 
 		worst := diag.Hint + 1
-		for _, d := range p.inLine(f.t, row.line) {
+		for _, d := range p.problemsInLine(f.t, row.line) {
 			worst = min(worst, d.Level())
 		}
 
@@ -280,29 +280,29 @@ func (p *Pane) drawGutter(f *frame) {
 	}
 }
 
-// drawFoot draws the rows below the text and returns the row where the text ends.
-func (p *Pane) drawFoot(f *frame, top int) int {
+// drawFooter draws the rows below the text and returns the row where the text ends.
+func (p *Pane) drawFooter(f *frame, top int) int {
 	w, h := f.g.Size()
 	bottom := h
-	if p.find.open && bottom-1 > top {
+	if p.finder.open && bottom-1 > top {
 		bottom--
-		p.find.draw(p, f, bottom)
+		p.finder.draw(p, f, bottom)
 	}
 
-	if c := p.pending(); c != nil && bottom-1 > top {
-		bottom = f.bars(top, bottom, theme.Warning, p.question())
+	if c := p.pendingConflict(); c != nil && bottom-1 > top {
+		bottom = f.drawWrappedBar(top, bottom, theme.Warning, p.conflictQuestion())
 	}
 
 	if f.t.readOnly != "" && bottom-1 > top {
-		bottom = f.bars(top, bottom, theme.Muted, f.t.readOnly)
+		bottom = f.drawWrappedBar(top, bottom, theme.Muted, f.t.readOnly)
 	}
 
-	d, ok := p.current()
-	if !ok || p.pending() != nil || p.complete.open() {
+	d, ok := p.currentProblem()
+	if !ok || p.pendingConflict() != nil || p.completer.isOpen() {
 		return bottom // the problems of a line are not shown while a name in it is incomplete
 	}
 
-	lines := atMost(cell.Wrap(d.Message(p.options.Language), max(10, w-3)), 3, f.Theme.Glyphs().Ellipsis)
+	lines := limitLines(cell.Wrap(d.Message(p.options.Language), max(10, w-3)), 3, f.Theme.Glyphs().Ellipsis)
 	if titles := p.fixTitles(); len(titles) > 0 {
 		lines = append(lines, f.Theme.Translate("F7: %s", titles[0]))
 	}
@@ -314,7 +314,7 @@ func (p *Pane) drawFoot(f *frame, top int) int {
 	bottom -= len(lines)
 	role := levelRole(d.Level())
 	for i, line := range lines {
-		f.bar(bottom+i, theme.Text, "  "+line)
+		f.drawBar(bottom+i, theme.Text, "  "+line)
 		if i == 0 {
 			f.g.Put(0, bottom, levelSign(f.Theme.Glyphs(), d.Level()), f.Theme.On(f.style(role), theme.CursorLine))
 		}
@@ -324,7 +324,7 @@ func (p *Pane) drawFoot(f *frame, top int) int {
 }
 
 // limitLines returns at most n lines. If it drops lines, it marks the last line with more.
-func atMost(lines []string, n int, more string) []string {
+func limitLines(lines []string, n int, more string) []string {
 	if len(lines) <= n {
 		return lines
 	}
@@ -335,13 +335,13 @@ func atMost(lines []string, n int, more string) []string {
 }
 
 // conflictQuestion returns the question that asks the user how to handle a change on disk.
-func (p *Pane) question() i18n.Text {
-	switch removed := p.pending().Removed; {
-	case removed && p.choose:
+func (p *Pane) conflictQuestion() i18n.Text {
+	switch removed := p.pendingConflict().Removed; {
+	case removed && p.askingConflict:
 		return "Deleted on disk: [k]eep mine  [t]ake theirs  Esc: later"
 	case removed:
 		return "Deleted on disk; your text is kept here.  Esc: choose"
-	case p.choose:
+	case p.askingConflict:
 		return "Changed on disk: [k]eep mine  [t]ake theirs  [m]erge  [c]ompare  Esc: later"
 	}
 
@@ -349,24 +349,24 @@ func (p *Pane) question() i18n.Text {
 }
 
 // drawWrappedBar draws a text in up to three rows above bottom, and returns the first of these rows.
-func (f *frame) bars(top, bottom int, r theme.Role, text i18n.Text) int {
+func (f *frame) drawWrappedBar(top, bottom int, r theme.Role, text i18n.Text) int {
 	w, _ := f.g.Size()
 	s := f.Theme.Translate(text)
 	lines := []string{s}
 	if cell.Width(s) > w-1 {
-		lines = atMost(cell.Wrap(s, max(10, w-2)), min(3, bottom-1-top), f.Theme.Glyphs().Ellipsis)
+		lines = limitLines(cell.Wrap(s, max(10, w-2)), min(3, bottom-1-top), f.Theme.Glyphs().Ellipsis)
 	}
 
 	bottom -= len(lines)
 	for i, line := range lines {
-		f.bar(bottom+i, r, " "+line)
+		f.drawBar(bottom+i, r, " "+line)
 	}
 
 	return bottom
 }
 
-// bar draws a row that spans the pane.
-func (f *frame) bar(y int, r theme.Role, s string) {
+// drawBar draws a row that spans the pane.
+func (f *frame) drawBar(y int, r theme.Role, s string) {
 	w, _ := f.g.Size()
 	style := f.Theme.On(f.style(r), theme.CursorLine)
 	f.g.Fill(cell.Rect{X: 0, Y: y, W: w, H: 1}, " ", style)
@@ -378,18 +378,18 @@ func (f *finder) draw(p *Pane, fr *frame, y int) {
 	w, _ := fr.g.Size()
 	style := fr.Theme.On(fr.style(theme.Text), theme.CursorLine)
 	key := fr.Theme.On(fr.style(theme.StatusKey), theme.CursorLine)
-	fr.bar(y, theme.Text, "")
+	fr.drawBar(y, theme.Text, "")
 
 	width := max(8, (w-34)/2)
-	x := f.drawField(fr, f.what, !f.second, fr.g.Put(0, y, fr.Theme.Translate(" Find "), key), y, width)
+	x := f.drawField(fr, f.queryField, !f.inReplaceField, fr.g.Put(0, y, fr.Theme.Translate(" Find "), key), y, width)
 	if f.replacing {
 		x = fr.g.Put(x, y, fr.Theme.Translate(" with "), key)
-		x = f.drawField(fr, f.with, f.second, x, y, width)
+		x = f.drawField(fr, f.replaceField, f.inReplaceField, x, y, width)
 	}
 
-	x = fr.g.Put(x+1, y, fr.Theme.Translate(f.count(p.tab())), style)
+	x = fr.g.Put(x+1, y, fr.Theme.Translate(f.matchCountText(p.currentTab())), style)
 	letters := "^L aA"
-	if f.cases {
+	if f.matchCase {
 		letters = "^L Aa!"
 	}
 

@@ -58,7 +58,7 @@ func (d *driver) snapshot() {
 			s.Dirty[name] = true
 		}
 
-		if languageOf(name, text) != graphs {
+		if languageOf(name, text) != langGraph {
 			continue
 		}
 
@@ -129,7 +129,7 @@ func (d *driver) screen() string {
 }
 
 // text returns the text of the current file.
-func (d *driver) text() string { return d.p.tab().buf.String() }
+func (d *driver) text() string { return d.p.currentTab().buf.String() }
 
 // typed types a text; a line feed is typed with Enter.
 func (d *driver) typed(s string) {

@@ -31,7 +31,7 @@ func (d *driver) want(text string) {
 
 func (d *driver) selects(want string) {
 	d.t.Helper()
-	b := d.p.tab().buf
+	b := d.p.currentTab().buf
 	if got := b.Text().Slice(b.Cursor().Span()); got != want {
 		d.t.Fatalf("selected %q, want %q", got, want)
 	}
@@ -355,7 +355,7 @@ func TestQuickFix(t *testing.T) {
 		},
 	}}
 
-	d.p.tab().flaws = flaws{}
+	d.p.currentTab().problemCache = problemCache{}
 	d.keys("down")
 	d.sees("F7: add a semicolon")
 	d.keys("f7")
@@ -478,7 +478,7 @@ func FuzzKeys(f *testing.F) {
 				d.send(tea.PasteMsg{Content: start[:min(len(start), int(k))]})
 			}
 
-			if t := d.p.tab(); t != nil && d.texts[t.file] != t.buf.String() && d.texts[t.file] != "" {
+			if t := d.p.currentTab(); t != nil && d.texts[t.file] != t.buf.String() && d.texts[t.file] != "" {
 				d.t.Fatalf("the root was told %q, the text is %q", d.texts[t.file], t.buf.String())
 			}
 		}

@@ -31,25 +31,25 @@ type Options struct {
 // Pane edits texts. It reports each change to the root model with pane.Edited. The next snapshot contains the new
 // colours and problems.
 type Pane struct {
-	options  Options
-	snap     *workspace.Snapshot
-	tabs     []*tab
-	at       int             // index of the current tab
-	closed   map[string]*tab // closed files, with their undo history
-	clip     text.Clip
-	find     finder
-	choose   bool // keys answer the question about a conflicting change on disk
-	click    click
-	fixes    pane.Fixes
-	complete completer
-	stops    stops     // the placeholders of the current snippet
-	shape    shape     // positions of the last frame
-	hinting  bool      // show hints at the ends of lines
-	wrap     bool      // wrap long lines
-	vim      *vim.Keys // nil if vim keys are disabled
-	aim      aim
-	folded   folded
-	told     string // the object that was last sent as the shared selection
+	options        Options
+	snap           *workspace.Snapshot
+	tabs           []*tab
+	activeTab      int             // index of the current tab
+	closed         map[string]*tab // closed files, with their undo history
+	clipboard      text.Clip
+	finder         finder
+	askingConflict bool // keys answer the question about a conflicting change on disk
+	lastClick      click
+	fixes          pane.Fixes
+	completer      completer
+	snippet        activeSnippet // the placeholders of the current snippet
+	layout         screenLayout  // positions of the last frame
+	showHints      bool          // show hints at the ends of lines
+	wrap           bool          // wrap long lines
+	vim            *vim.Keys     // nil if vim keys are disabled
+	goalColumns    goalColumns
+	wrapCache      wrapCache
+	lastShared     string // the object that was last sent as the shared selection
 }
 
 // New returns an editor without files.
@@ -59,25 +59,25 @@ func New(o Options) *Pane {
 	}
 
 	p := &Pane{options: o, closed: map[string]*tab{}}
-	p.behave(o.Manner)
+	p.applySettings(o.Manner)
 	return p
 }
 
 // tab is an open file.
 type tab struct {
-	file       string
-	buf        *text.Buffer
-	readOnly   i18n.Text         // why the text cannot be changed
-	top        int               // the first visible line
-	skip       int               // the number of rows of that line above the window, if lines are wrapped
-	left       int               // first visible column
-	reveal     bool              // scroll to the cursor in the next frame
-	seek       source.Span       // with several selections, the selection to scroll to; empty for the cursor
-	theirs     *workspace.Change // the change on disk that the text does not include; nil if there is none
-	versions   versions
-	acts       acts
-	highlights highlightCache
-	flaws      flaws
+	file         string
+	buf          *text.Buffer
+	readOnly     i18n.Text         // why the text cannot be changed
+	top          int               // the first visible line
+	skippedRows  int               // the number of rows of that line above the window, if lines are wrapped
+	left         int               // first visible column
+	needsScroll  bool              // scroll to the cursor in the next frame
+	scrollTarget source.Span       // with several selections, the selection to scroll to; empty for the cursor
+	conflict     *workspace.Change // the change on disk that the text does not include; nil if there is none
+	versions     diskVersions
+	acts         actTracker
+	highlights   highlightCache
+	problemCache problemCache
 }
 
 // ID returns the name of the pane.
@@ -88,12 +88,12 @@ func (p *Pane) Typing() bool { return true }
 
 // Inserting reports whether a letter would be inserted into the text now.
 func (p *Pane) Inserting() bool {
-	return p.tab() != nil && !p.find.open && !p.choose && (p.vim == nil || p.vim.Mode() == vim.Insert)
+	return p.currentTab() != nil && !p.finder.open && !p.askingConflict && (p.vim == nil || p.vim.Mode() == vim.Insert)
 }
 
 // Title returns the name of the file.
 func (p *Pane) Title() i18n.Text {
-	t := p.tab()
+	t := p.currentTab()
 	if t == nil {
 		return "Editor"
 	}
@@ -103,7 +103,7 @@ func (p *Pane) Title() i18n.Text {
 // State returns the text for the status bar: the vim mode, the position of the cursor, and whether the file is
 // read-only or unsaved.
 func (p *Pane) State() i18n.Text {
-	t := p.tab()
+	t := p.currentTab()
 	if t == nil {
 		return ""
 	}
@@ -122,7 +122,7 @@ func (p *Pane) State() i18n.Text {
 	switch {
 	case t.readOnly != "":
 		s = i18n.Join("  ", s, "read-only")
-	case p.dirty(t.file):
+	case p.isDirty(t.file):
 		s = i18n.Join("  ", s, "unsaved")
 	}
 
@@ -135,7 +135,7 @@ func (p *Pane) State() i18n.Text {
 
 // File returns the current file; "" if there is none.
 func (p *Pane) File() string {
-	if t := p.tab(); t != nil {
+	if t := p.currentTab(); t != nil {
 		return t.file
 	}
 	return ""
@@ -143,79 +143,79 @@ func (p *Pane) File() string {
 
 // Place returns the position of the cursor, with the selection.
 func (p *Pane) Place() source.Place {
-	t := p.tab()
+	t := p.currentTab()
 	if t == nil {
 		return source.Place{}
 	}
 	return source.Place{File: t.file, Span: t.buf.Cursor().Span()}
 }
 
-func (p *Pane) tab() *tab {
-	if p.at >= len(p.tabs) {
+func (p *Pane) currentTab() *tab {
+	if p.activeTab >= len(p.tabs) {
 		return nil
 	}
-	return p.tabs[p.at]
+	return p.tabs[p.activeTab]
 }
 
-func (p *Pane) dirty(file string) bool { return p.snap != nil && p.snap.Dirty[file] }
+func (p *Pane) isDirty(file string) bool { return p.snap != nil && p.snap.Dirty[file] }
 
 // Update handles keys, the mouse and notifications from the root model.
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
-	before := p.moment()
-	finding := p.find.open
-	intents := p.update(msg)
-	p.watched(before, finding)
-	p.expire()
+	before := p.currentEditState()
+	finding := p.finder.open
+	intents := p.dispatch(msg)
+	p.syncVimState(before, finding)
+	p.closeStaleCompletions()
 
 	return intents
 }
 
-func (p *Pane) update(msg tea.Msg) []pane.Intent {
+func (p *Pane) dispatch(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case tea.KeyPressMsg:
-		return p.key(msg)
+		return p.handleKey(msg)
 	case tea.PasteMsg:
 		return p.paste(msg.Content)
 	case tea.MouseMsg:
-		return p.mouse(msg)
+		return p.handleMouse(msg)
 	default:
-		return p.notice(msg)
+		return p.handleNotice(msg)
 	}
 }
 
 // handleNotice handles a notification from the root model, such as a new snapshot.
-func (p *Pane) notice(msg tea.Msg) []pane.Intent {
+func (p *Pane) handleNotice(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case pane.Snapshot:
 		p.snap = msg.Now
-		p.offer()
-		if t := p.tab(); t != nil {
-			return p.selected(t)
+		p.buildCompletions()
+		if t := p.currentTab(); t != nil {
+			return p.shareSelection(t)
 		}
 
 	case pane.Show:
-		return p.show(msg)
+		return p.showFile(msg)
 
 	case pane.Replace:
-		return p.replace(msg)
+		return p.replaceText(msg)
 
 	case pane.Manner:
-		p.behave(msg)
+		p.applySettings(msg)
 
 	case pane.Past:
-		return p.past()
+		return p.showHistory()
 
 	case pane.Saved:
-		p.saved(msg)
+		p.handleSaved(msg)
 
 	case pane.Moved:
-		p.moved(msg.Moves)
-		p.gone(msg.Gone)
+		p.renameFiles(msg.Moves)
+		p.forgetFiles(msg.Gone)
 
 	case pane.Disk:
 		var intents []pane.Intent
 		for _, c := range msg.Changes {
-			intents = append(intents, p.disk(c)...)
+			intents = append(intents, p.handleDiskChange(c)...)
 		}
 		return intents
 	}
@@ -223,13 +223,13 @@ func (p *Pane) notice(msg tea.Msg) []pane.Intent {
 	return nil
 }
 
-// behave applies the user's editing preferences.
-func (p *Pane) behave(m pane.Manner) {
+// applySettings applies the user's editing preferences.
+func (p *Pane) applySettings(m pane.Manner) {
 	if m.Wrap != p.wrap {
 		for _, t := range p.tabs {
-			t.skip = 0
+			t.skippedRows = 0
 			t.left = 0
-			t.reveal = true
+			t.needsScroll = true
 		}
 	}
 
@@ -244,8 +244,8 @@ func (p *Pane) behave(m pane.Manner) {
 }
 
 // showFile opens or activates a file and moves the cursor.
-func (p *Pane) show(msg pane.Show) []pane.Intent {
-	i := p.index(msg.File)
+func (p *Pane) showFile(msg pane.Show) []pane.Intent {
+	i := p.tabIndex(msg.File)
 	if i < 0 {
 		readOnly := pane.First(msg.ReadOnly, p.snap.Packaged(msg.File))
 		t := p.closed[msg.File]
@@ -259,27 +259,27 @@ func (p *Pane) show(msg pane.Show) []pane.Intent {
 		i = len(p.tabs) - 1
 	}
 
-	p.at = i
-	p.choose = false
+	p.activeTab = i
+	p.askingConflict = false
 
 	t := p.tabs[i]
 	if msg.Span != (source.Span{}) {
 		t.buf.SetCursors(text.At(msg.Span.Start))
-		t.reveal = true
+		t.needsScroll = true
 	}
 
-	return p.selected(t)
+	return p.shareSelection(t)
 }
 
 // renameFiles updates the names of open and closed files after they were moved.
-func (p *Pane) moved(moves []source.Move) {
+func (p *Pane) renameFiles(moves []source.Move) {
 	for _, t := range p.tabs {
-		t.file = renamed(t.file, moves)
+		t.file = applyMoves(t.file, moves)
 	}
 
 	closed := make(map[string]*tab, len(p.closed))
 	for _, t := range p.closed { // file names are unique, so the order does not matter
-		t.file = renamed(t.file, moves)
+		t.file = applyMoves(t.file, moves)
 		closed[t.file] = t
 	}
 
@@ -287,22 +287,22 @@ func (p *Pane) moved(moves []source.Move) {
 }
 
 // forgetFiles removes the tabs of files that no longer exist.
-func (p *Pane) gone(files []string) {
+func (p *Pane) forgetFiles(files []string) {
 	for _, file := range files {
 		delete(p.closed, file)
-		if i := p.index(file); i >= 0 {
+		if i := p.tabIndex(file); i >= 0 {
 			p.tabs = append(p.tabs[:i:i], p.tabs[i+1:]...)
-			if p.at > i {
-				p.at--
+			if p.activeTab > i {
+				p.activeTab--
 			}
 		}
 	}
 
-	p.at = max(0, min(p.at, len(p.tabs)-1))
+	p.activeTab = max(0, min(p.activeTab, len(p.tabs)-1))
 }
 
 // applyMoves returns the name that a file has after the given moves of files and folders.
-func renamed(name string, moves []source.Move) string {
+func applyMoves(name string, moves []source.Move) string {
 	for _, m := range moves {
 		if rest, below := strings.CutPrefix(name+"/", m.From+"/"); below {
 			name = strings.TrimSuffix(m.To+"/"+rest, "/")
@@ -311,7 +311,7 @@ func renamed(name string, moves []source.Move) string {
 	return name
 }
 
-func (p *Pane) index(file string) int {
+func (p *Pane) tabIndex(file string) int {
 	for i, t := range p.tabs {
 		if t.file == file {
 			return i
@@ -321,8 +321,8 @@ func (p *Pane) index(file string) int {
 }
 
 // findTab returns the tab of a file that is or was open, or nil.
-func (p *Pane) named(file string) *tab {
-	if i := p.index(file); i >= 0 {
+func (p *Pane) findTab(file string) *tab {
+	if i := p.tabIndex(file); i >= 0 {
 		return p.tabs[i]
 	}
 	return p.closed[file]
@@ -330,10 +330,10 @@ func (p *Pane) named(file string) *tab {
 
 // replaceText replaces the text of a file in one undo step. If the file is not open, it is opened in a tab, so that the
 // change can be undone.
-func (p *Pane) replace(msg pane.Replace) []pane.Intent {
-	t := p.named(msg.File)
+func (p *Pane) replaceText(msg pane.Replace) []pane.Intent {
+	t := p.findTab(msg.File)
 	if t == nil {
-		old, ok := p.known(msg.File)
+		old, ok := p.snapshotText(msg.File)
 		if !ok {
 			return []pane.Intent{pane.Edited{File: msg.File, Text: msg.Text}}
 		}
@@ -346,14 +346,14 @@ func (p *Pane) replace(msg pane.Replace) []pane.Intent {
 	}
 
 	if msg.Act != 0 {
-		t.acts.note(t.buf, msg.Act)
+		t.acts.record(t.buf, msg.Act)
 	}
 
-	return p.edited(t)
+	return p.afterEdit(t)
 }
 
-// known returns the text of a file in the snapshot.
-func (p *Pane) known(file string) (string, bool) {
+// snapshotText returns the text of a file in the snapshot.
+func (p *Pane) snapshotText(file string) (string, bool) {
 	if p.snap == nil || p.snap.Result == nil {
 		return "", false
 	}
@@ -368,8 +368,8 @@ func (p *Pane) known(file string) (string, bool) {
 
 // withTab calls do to edit the current text or move its cursor. It then scrolls to the cursor and returns the resulting
 // intents.
-func (p *Pane) act(do func(*tab)) []pane.Intent {
-	t := p.tab()
+func (p *Pane) withTab(do func(*tab)) []pane.Intent {
+	t := p.currentTab()
 	if t == nil {
 		return nil
 	}
@@ -377,54 +377,54 @@ func (p *Pane) act(do func(*tab)) []pane.Intent {
 	version := t.buf.Version()
 	t.buf.Tick(p.options.Now())
 	do(t)
-	p.stops.follow(t.buf)
-	t.reveal = true
+	p.snippet.trackEdit(t.buf)
+	t.needsScroll = true
 
 	if t.buf.Version() != version {
-		return p.edited(t) // the selection is determined when the snapshot of the new text arrives
+		return p.afterEdit(t) // the selection is determined when the snapshot of the new text arrives
 	}
 
-	return p.selected(t)
+	return p.shareSelection(t)
 }
 
 // edit is like withTab, but for edits only. If the text is read-only, it shows the reason instead.
-func (p *Pane) change(do func(*text.Buffer)) []pane.Intent {
-	if t := p.tab(); t != nil && t.readOnly != "" {
+func (p *Pane) edit(do func(*text.Buffer)) []pane.Intent {
+	if t := p.currentTab(); t != nil && t.readOnly != "" {
 		return []pane.Intent{pane.ShowStatus{Text: t.readOnly, Problem: true}}
 	}
-	return p.act(func(t *tab) { do(t.buf) })
+	return p.withTab(func(t *tab) { do(t.buf) })
 }
 
 func (p *Pane) paste(s string) []pane.Intent {
-	if p.find.open {
-		return p.find.paste(p, s)
+	if p.finder.open {
+		return p.finder.paste(p, s)
 	}
-	return p.change(func(b *text.Buffer) { b.Insert(s) })
+	return p.edit(func(b *text.Buffer) { b.Insert(s) })
 }
 
 // cycleTab activates the tab that is by positions away from the current tab.
-func (p *Pane) turn(by int) []pane.Intent {
+func (p *Pane) cycleTab(by int) []pane.Intent {
 	if n := len(p.tabs); n > 0 {
-		p.at = (p.at + by + n) % n
-		p.choose = false
-		return p.selected(p.tabs[p.at])
+		p.activeTab = (p.activeTab + by + n) % n
+		p.askingConflict = false
+		return p.shareSelection(p.tabs[p.activeTab])
 	}
 	return nil
 }
 
-// close closes the tab. Its text and undo history are kept for the next time that the file is opened.
-func (p *Pane) close() []pane.Intent {
-	t := p.tab()
+// closeTab closes the tab. Its text and undo history are kept for the next time that the file is opened.
+func (p *Pane) closeTab() []pane.Intent {
+	t := p.currentTab()
 	if t == nil {
 		return nil
 	}
 
 	p.closed[t.file] = t
-	p.tabs = append(p.tabs[:p.at:p.at], p.tabs[p.at+1:]...)
-	p.at = max(0, min(p.at, len(p.tabs)-1))
-	p.choose = false
+	p.tabs = append(p.tabs[:p.activeTab:p.activeTab], p.tabs[p.activeTab+1:]...)
+	p.activeTab = max(0, min(p.activeTab, len(p.tabs)-1))
+	p.askingConflict = false
 
-	if p.dirty(t.file) {
+	if p.isDirty(t.file) {
 		return []pane.Intent{
 			pane.ShowStatus{
 				Text: i18n.Textf("%s has unsaved changes: open it and press ^S to save them.", path.Base(t.file)),

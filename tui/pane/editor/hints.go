@@ -12,8 +12,8 @@ import (
 
 // hintsByLine returns the hints to show after the visible lines, such as inherited values, importers and hidden values.
 // There are no hints while the snapshot has an older text.
-func (p *Pane) hints(t *tab, window source.Span) map[int][]string {
-	if !p.hinting || p.snap == nil || p.snap.Result.App == nil {
+func (p *Pane) hintsByLine(t *tab, window source.Span) map[int][]string {
+	if !p.showHints || p.snap == nil || p.snap.Result.App == nil {
 		return nil
 	}
 
@@ -26,14 +26,15 @@ func (p *Pane) hints(t *tab, window source.Span) map[int][]string {
 	byLine := map[int][]string{}
 	for _, h := range language.Hints(snapshot, t.file, window) {
 		line := t.buf.Text().LineOf(h.At)
-		byLine[line] = append(byLine[line], strings.TrimSpace(about(t, line, h.At)+" "+strings.Trim(h.Text, " :")))
+		byLine[line] = append(byLine[line],
+			strings.TrimSpace(hintSubject(t, line, h.At)+" "+strings.Trim(h.Text, " :")))
 	}
 
 	return byLine
 }
 
 // hintSubject returns the name of the list entry that a hint at an offset refers to, or "" outside of a property.
-func about(t *tab, line, at int) string {
+func hintSubject(t *tab, line, at int) string {
 	s := t.buf.Text()
 	before := s.Slice(source.Span{Start: s.LineStart(line), End: at})
 	_, value, ok := strings.Cut(before, ":")
@@ -54,16 +55,16 @@ func (p *Pane) drawHints(f *frame, y int, r row, hints []string) {
 
 	s := f.t.buf.Text().Line(r.line)
 	x := columnAt(s, len(s)) - r.from + 2
-	area := f.g.Sub(p.shape.text)
-	if room := p.shape.text.W - x; x >= 0 && room > 4 {
+	area := f.g.Sub(p.layout.text)
+	if room := p.layout.text.W - x; x >= 0 && room > 4 {
 		area.Put(x, y, cell.Cut(strings.Join(hints, ", "), room, f.Theme.Glyphs().Ellipsis), f.style(theme.SynComment))
 	}
 }
 
 // toggleHints shows or hides the hints.
 func (p *Pane) toggleHints() []pane.Intent {
-	p.hinting = !p.hinting
-	if p.hinting {
+	p.showHints = !p.showHints
+	if p.showHints {
 		return []pane.Intent{pane.ShowStatus{Text: "hints at line ends: inherited values, importers"}}
 	}
 	return nil

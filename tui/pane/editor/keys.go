@@ -9,15 +9,15 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// motions maps keys to movements of the cursor. With Shift they extend the selection.
-var motions = map[string]text.Motion{
+// motionKeys maps keys to movements of the cursor. With Shift they extend the selection.
+var motionKeys = map[string]text.Motion{
 	"left": text.Left, "right": text.Right, "up": text.Up, "down": text.Down,
 	"ctrl+left": text.WordLeft, "ctrl+right": text.WordRight, "alt+left": text.WordLeft, "alt+right": text.WordRight,
 	"home": text.LineStart, "end": text.LineEnd, "ctrl+home": text.Top, "ctrl+end": text.Bottom,
 }
 
-// edits maps keys to edits that are not listed as actions.
-var edits = map[string]func(*text.Buffer) bool{
+// editKeys maps keys to edits that are not listed as actions.
+var editKeys = map[string]func(*text.Buffer) bool{
 	"enter": (*text.Buffer).Newline, "kpenter": (*text.Buffer).Newline, "shift+enter": (*text.Buffer).Newline,
 	"backspace": (*text.Buffer).Backspace, "shift+backspace": (*text.Buffer).Backspace,
 	"ctrl+h": (*text.Buffer).Backspace, // some terminals send this for backspace
@@ -26,7 +26,7 @@ var edits = map[string]func(*text.Buffer) bool{
 }
 
 // keyAliases maps substitute keys to the keys that they stand for, which some terminals cannot send.
-var aliases = map[string]string{
+var keyAliases = map[string]string{
 	"ctrl+_":       "ctrl+/",
 	"ctrl+7":       "ctrl+/",
 	"ctrl+insert":  "ctrl+c",
@@ -37,68 +37,68 @@ var aliases = map[string]string{
 
 func keyOf(msg tea.KeyPressMsg) string {
 	key := msg.Keystroke()
-	if other, ok := aliases[key]; ok {
+	if other, ok := keyAliases[key]; ok {
 		return other
 	}
 	return key
 }
 
-func (p *Pane) key(msg tea.KeyPressMsg) []pane.Intent {
+func (p *Pane) handleKey(msg tea.KeyPressMsg) []pane.Intent {
 	key := keyOf(msg)
 
-	if p.choose {
-		return p.answer(key)
+	if p.askingConflict {
+		return p.handleConflictKey(key)
 	}
 
-	if p.find.open {
-		if intents, done := p.find.key(p, key, msg.Text); done {
+	if p.finder.open {
+		if intents, done := p.finder.handleKey(p, key, msg.Text); done {
 			return intents
 		}
 	}
 
-	if intents, done := p.modal(key, typedText(msg)); done {
+	if intents, done := p.handleVimKey(key, typedText(msg)); done {
 		return intents
 	}
 
-	if p.complete.open() {
-		if intents, done := p.completeKey(key); done {
+	if p.completer.isOpen() {
+		if intents, done := p.handleCompletionKey(key); done {
 			return intents
 		}
 	}
 
-	if intents, done := p.stopKey(key, msg.Text); done {
+	if intents, done := p.handleSnippetKey(key, msg.Text); done {
 		return intents
 	}
 
-	return p.plainKey(key, msg)
+	return p.handlePlainKey(key, msg)
 }
 
 // handleSnippetKey handles a key while a snippet is being filled in. Tab moves to the next placeholder, as does typing
 // the character that already follows. Enter leaves the placeholder as it is and moves on. After the last placeholder,
 // it starts a new line.
-func (p *Pane) stopKey(key, typed string) (intents []pane.Intent, done bool) {
-	if p.stops.places == nil {
+func (p *Pane) handleSnippetKey(key, typed string) (intents []pane.Intent, done bool) {
+	if p.snippet.placeholders == nil {
 		return nil, false
 	}
 
-	b := p.tab().buf
+	b := p.currentTab().buf
 	switch {
-	case key == "tab", p.stops.past(b, typed) > 0:
-		p.complete.close()
-		return p.nextStop(), true
+	case key == "tab", p.snippet.overtypeLength(b, typed) > 0:
+		p.completer.close()
+		return p.nextPlaceholder(), true
 
 	case key == "esc":
-		p.stops = stops{}
+		p.snippet = activeSnippet{}
 		return []pane.Intent{pane.Taken{}}, true
 
-	case (key == "enter" || key == "kpenter") && p.stops.splits(b):
-		p.complete.close()
+	case (key == "enter" || key == "kpenter") && p.snippet.newlineWouldSplit(b):
+		p.completer.close()
 
-		ends := p.stops.endsLine(b)
-		intents = p.nextStop()
+		ends := p.snippet.endsLine(b)
+		intents = p.nextPlaceholder()
 		if ends {
-			p.complete.close()
-			intents = append(intents, p.change(func(b *text.Buffer) { b.Newline() })...)
+			p.completer.close()
+			intents = append(intents, p.edit(func(b *text.Buffer) { b.Newline() })...)
 		}
 
 		return intents, true
@@ -108,28 +108,28 @@ func (p *Pane) stopKey(key, typed string) (intents []pane.Intent, done bool) {
 }
 
 // handlePlainKey handles a key that neither the completion list nor a snippet uses.
-func (p *Pane) plainKey(key string, msg tea.KeyPressMsg) []pane.Intent {
-	before := p.complete
-	p.complete.close()
+func (p *Pane) handlePlainKey(key string, msg tea.KeyPressMsg) []pane.Intent {
+	before := p.completer
+	p.completer.close()
 
 	if intents, ok := pane.Press(p.Actions(), key); ok {
 		return intents
 	}
 
-	if edit, ok := edits[key]; ok {
+	if edit, ok := editKeys[key]; ok {
 		if key == "backspace" || key == "ctrl+h" {
-			p.complete.erased(before)
+			p.completer.afterDeletion(before)
 		}
-		return p.change(func(b *text.Buffer) { edit(b) })
+		return p.edit(func(b *text.Buffer) { edit(b) })
 	}
 
-	if intents, ok := p.move(key); ok {
+	if intents, ok := p.handleMotionKey(key); ok {
 		return intents
 	}
 
 	if typed := typedText(msg); typed != "" {
-		p.complete.typed(before, typed)
-		return p.change(func(b *text.Buffer) { b.Type(typed) })
+		p.completer.afterTyping(before, typed)
+		return p.edit(func(b *text.Buffer) { b.Type(typed) })
 	}
 
 	return nil
@@ -144,7 +144,7 @@ func typedText(msg tea.KeyPressMsg) string {
 }
 
 // handleMotionKey moves the cursor for a navigation key. It returns false for other keys.
-func (p *Pane) move(key string) ([]pane.Intent, bool) {
+func (p *Pane) handleMotionKey(key string) ([]pane.Intent, bool) {
 	extend := false
 	plain := key
 	if i := len("shift+"); len(key) > i && key[:i] == "shift+" {
@@ -155,8 +155,8 @@ func (p *Pane) move(key string) ([]pane.Intent, bool) {
 		plain = "ctrl+" + key[i:]
 	}
 
-	if m, ok := motions[plain]; ok {
-		return p.act(func(t *tab) {
+	if m, ok := motionKeys[plain]; ok {
+		return p.withTab(func(t *tab) {
 			switch {
 			case p.wrap && m == text.Up:
 				p.moveRows(t, -1, extend)
@@ -168,33 +168,33 @@ func (p *Pane) move(key string) ([]pane.Intent, bool) {
 		}), true
 	}
 
-	page := max(1, p.shape.rows-2)
+	page := max(1, p.layout.rows-2)
 	switch plain {
 	case "pgup":
-		return p.page(-page, extend), true
+		return p.movePages(-page, extend), true
 	case "pgdown":
-		return p.page(page, extend), true
+		return p.movePages(page, extend), true
 	case "ctrl+up":
-		return p.scroll(-1), true
+		return p.scrollWindow(-1), true
 	case "ctrl+down":
-		return p.scroll(1), true
+		return p.scrollWindow(1), true
 	}
 
 	return nil, false
 }
 
-// page moves the cursor and the window by pages.
-func (p *Pane) page(n int, extend bool) []pane.Intent {
-	return p.act(func(t *tab) {
-		top := spot{t.top, t.skip}
-		to := p.walk(t, top, n)
-		end := p.lastTop(t)
-		if n < 0 || to.before(end) {
+// movePages moves the cursor and the window by pages.
+func (p *Pane) movePages(n int, extend bool) []pane.Intent {
+	return p.withTab(func(t *tab) {
+		top := rowPos{t.top, t.skippedRows}
+		to := p.advanceRows(t, top, n)
+		end := p.maxTopRow(t)
+		if n < 0 || to.isAbove(end) {
 			t.top = to.line
-			t.skip = to.k
-		} else if top.before(end) {
+			t.skippedRows = to.index
+		} else if top.isAbove(end) {
 			t.top = end.line
-			t.skip = end.k
+			t.skippedRows = end.index
 		}
 
 		if p.wrap {
@@ -207,19 +207,19 @@ func (p *Pane) page(n int, extend bool) []pane.Intent {
 }
 
 // scrollWindow scrolls by n lines without moving the cursor.
-func (p *Pane) scroll(n int) []pane.Intent {
-	if t := p.tab(); t != nil {
-		to := p.walk(t, spot{t.top, t.skip}, n)
+func (p *Pane) scrollWindow(n int) []pane.Intent {
+	if t := p.currentTab(); t != nil {
+		to := p.advanceRows(t, rowPos{t.top, t.skippedRows}, n)
 		t.top = to.line
-		t.skip = to.k
+		t.skippedRows = to.index
 	}
 	return nil
 }
 
 // handleConflictKey handles a key while the user is asked about a conflicting change on disk.
-func (p *Pane) answer(key string) []pane.Intent {
-	if p.pending() == nil {
-		p.choose = false
+func (p *Pane) handleConflictKey(key string) []pane.Intent {
+	if p.pendingConflict() == nil {
+		p.askingConflict = false
 		return nil
 	}
 
@@ -229,11 +229,11 @@ func (p *Pane) answer(key string) []pane.Intent {
 	case "t":
 		return p.takeTheirs()
 	case "m":
-		return p.mergeMarked()
+		return p.mergeWithMarkers()
 	case "c":
-		return p.compare()
+		return p.previewResolutions()
 	case "esc":
-		p.choose = false
+		p.askingConflict = false
 		return []pane.Intent{pane.Taken{}}
 	}
 

@@ -12,7 +12,7 @@ import (
 )
 
 // byteStyle is the appearance of one byte of a line.
-type ink struct {
+type byteStyle struct {
 	role  theme.Role
 	level uint8 // level of a problem: 1 severe, 2 warning, 3 hint; 0 none
 	flags uint8
@@ -26,7 +26,7 @@ const (
 
 // forEachGrapheme calls yield with the offset, text, column and width of each character of a line. It starts at the
 // offset from, which is at the given column. A tab extends to the next tab stop.
-func spread(line string, from, column int, yield func(offset int, grapheme string, column, width int) bool) {
+func forEachGrapheme(line string, from, column int, yield func(offset int, grapheme string, column, width int) bool) {
 	cell.Graphemes(line[from:], func(offset int, g string, width int) bool {
 		if g == "\t" {
 			width = text.TabWidth - column%text.TabWidth
@@ -40,9 +40,9 @@ func spread(line string, from, column int, yield func(offset int, grapheme strin
 
 // skipASCIIPrefix returns an offset at or before a column, up to which each byte is one column wide. forEachGrapheme
 // can start there instead of at the start of the line.
-func skip(line string, column int) int {
+func skipASCIIPrefix(line string, column int) int {
 	from := max(0, min(column, len(line))-1)
-	if simple(line[:from]) && (from == len(line) || line[from] < utf8.RuneSelf) {
+	if isOneColumnPerByte(line[:from]) && (from == len(line) || line[from] < utf8.RuneSelf) {
 		return from
 	}
 	return 0
@@ -50,12 +50,12 @@ func skip(line string, column int) int {
 
 // columnAt returns the column of an offset in a line.
 func columnAt(line string, offset int) int {
-	if offset <= len(line) && simple(line[:offset]) {
+	if offset <= len(line) && isOneColumnPerByte(line[:offset]) {
 		return offset
 	}
 
 	column := 0
-	spread(line, 0, 0, func(at int, _ string, from, width int) bool {
+	forEachGrapheme(line, 0, 0, func(at int, _ string, from, width int) bool {
 		if at >= offset {
 			return false
 		}
@@ -73,8 +73,8 @@ func offsetAt(line string, column int) int {
 	}
 
 	found := len(line)
-	from := skip(line, column)
-	spread(line, from, from, func(at int, _ string, from, width int) bool {
+	from := skipASCIIPrefix(line, column)
+	forEachGrapheme(line, from, from, func(at int, _ string, from, width int) bool {
 		if from+width > column {
 			found = at
 			return false
@@ -86,7 +86,7 @@ func offsetAt(line string, column int) int {
 }
 
 // isOneColumnPerByte reports whether each byte of s is a character that is one column wide.
-func simple(s string) bool {
+func isOneColumnPerByte(s string) bool {
 	for i := range len(s) {
 		if s[i] < ' ' || s[i] >= utf8.RuneSelf-1 {
 			return false
@@ -98,18 +98,23 @@ func simple(s string) bool {
 // drawText draws the visible lines.
 func (p *Pane) drawText(f *frame) {
 	s := f.t.buf.Text()
-	r := p.shape.text
+	r := p.layout.text
 
-	rows := p.shape.lines
+	rows := p.layout.lines
 	if len(rows) == 0 {
 		return
 	}
 
 	window := source.Span{Start: s.LineStart(rows[0].line), End: s.FullLine(rows[len(rows)-1].line).End}
-	painter := &painter{f: f, area: f.g.Sub(r), tints: p.colour(f.t, window), now: s.LineOf(f.t.buf.Cursor().Head)}
-	painter.gather(p, window)
+	painter := &painter{
+		f:          f,
+		area:       f.g.Sub(r),
+		highlights: p.highlightRange(f.t, window),
+		cursorLine: s.LineOf(f.t.buf.Cursor().Head),
+	}
+	painter.collectDecorations(p, window)
 
-	hints := p.hints(f.t, window)
+	hints := p.hintsByLine(f.t, window)
 	at := window.Start
 	full := ""
 	for y, row := range rows {
@@ -118,21 +123,21 @@ func (p *Pane) drawText(f *frame) {
 			full = s.Slice(source.Span{Start: at, End: s.FullLine(row.line).End})
 		}
 
-		painter.row(y, row, at, trimEnd(full))
+		painter.drawRow(y, row, at, trimLineEnding(full))
 
 		if row.last {
 			p.drawHints(f, y, row, hints[row.line])
 		}
 		if row.cut {
-			p.markCut(f, y, row, trimEnd(full))
+			p.markCutLine(f, y, row, trimLineEnding(full))
 		}
 	}
 }
 
 // markCutLine marks the sides on which a line continues outside of the window. The left mark goes in the blank column
 // of the gutter, and the right mark replaces the last cell.
-func (p *Pane) markCut(f *frame, y int, r row, line string) {
-	area := p.shape.text
+func (p *Pane) markCutLine(f *frame, y int, r row, line string) {
+	area := p.layout.text
 	mark := func(x int) {
 		f.g.Fill(cell.Rect{X: x, Y: area.Y + y, W: 1, H: 1}, f.Theme.Glyphs().Ellipsis, f.style(theme.Link))
 	}
@@ -145,8 +150,8 @@ func (p *Pane) markCut(f *frame, y int, r row, line string) {
 	}
 }
 
-// trimEnd removes the line ending.
-func trimEnd(line string) string {
+// trimLineEnding removes the line ending.
+func trimLineEnding(line string) string {
 	if n := len(line); n > 0 && line[n-1] == '\n' {
 		line = line[:n-1]
 		if n > 1 && line[n-2] == '\r' {
@@ -157,7 +162,7 @@ func trimEnd(line string) string {
 }
 
 // decoration is a span of text that has a problem, or that is a selection, a match or a cursor.
-type stain struct {
+type decoration struct {
 	span  source.Span
 	level uint8
 	flags uint8
@@ -165,24 +170,24 @@ type stain struct {
 
 // painter draws lines from top to bottom.
 type painter struct {
-	f      *frame
-	area   *cell.Grid
-	left   int    // first visible column
-	now    int    // the line of the cursor
-	tints  []tint // the highlights that are not drawn yet
-	stains []stain
-	inks   []ink
+	f           *frame
+	area        *cell.Grid
+	left        int         // first visible column
+	cursorLine  int         // the line of the cursor
+	highlights  []highlight // the highlights that are not drawn yet
+	decorations []decoration
+	styles      []byteStyle
 }
 
 // collectDecorations collects the selections, matches and problems in a range of the text.
-func (pt *painter) gather(p *Pane, window source.Span) {
+func (pt *painter) collectDecorations(p *Pane, window source.Span) {
 	t := pt.f.t
 	touches := func(s source.Span) bool { return s.Start <= window.End && s.End >= window.Start }
 
-	if p.find.open {
-		q := p.find.query()
+	if p.finder.open {
+		q := p.finder.query()
 		for _, m := range q.All(t.buf.Text().Slice(window), 0) {
-			pt.stains = append(pt.stains, stain{span: m.Shift(window.Start), flags: inMatch})
+			pt.decorations = append(pt.decorations, decoration{span: m.Shift(window.Start), flags: inMatch})
 		}
 	}
 
@@ -190,25 +195,28 @@ func (pt *painter) gather(p *Pane, window source.Span) {
 		switch {
 		case !touches(c.Span()):
 		case !c.Empty():
-			pt.stains = append(pt.stains, stain{span: c.Span(), flags: inSelection})
+			pt.decorations = append(pt.decorations, decoration{span: c.Span(), flags: inSelection})
 		case i > 0: // the terminal shows the first cursor
-			pt.stains = append(pt.stains, stain{span: source.Span{Start: c.Head, End: c.Head + 1}, flags: inCursor})
+			pt.decorations = append(pt.decorations, decoration{
+				span:  source.Span{Start: c.Head, End: c.Head + 1},
+				flags: inCursor,
+			})
 		}
 	}
 
 	size := t.buf.Text().Len()
 	for _, d := range p.problems(t) {
-		if s := covered(d, size); touches(s) {
-			pt.stains = append(pt.stains, stain{span: s, level: uint8(d.Level()) + 1})
+		if s := underlinedSpan(d, size); touches(s) {
+			pt.decorations = append(pt.decorations, decoration{span: s, level: uint8(d.Level()) + 1})
 		}
 	}
 }
 
 // drawRow draws the part of a line that a row shows. lineStart is the offset of the line in the text.
-func (pt *painter) row(y int, r row, at int, line string) {
-	now := r.line == pt.now
+func (pt *painter) drawRow(y int, r row, lineStart int, line string) {
+	isCursorLine := r.line == pt.cursorLine
 	width := pt.area.Bounds().W
-	if now && pt.f.Focused {
+	if isCursorLine && pt.f.Focused {
 		pt.area.Fill(cell.Rect{X: 0, Y: y, W: width, H: 1}, " ",
 			pt.f.Theme.On(pt.f.style(theme.Text), theme.CursorLine))
 	}
@@ -219,30 +227,30 @@ func (pt *painter) row(y int, r row, at int, line string) {
 	column := r.from
 	end := r.end
 	if r.cut {
-		first = skip(line, r.from)
+		first = skipASCIIPrefix(line, r.from)
 		end = offsetAt(line, r.to)
 		column = first
 	}
 
 	end = min(end, len(line))
-	inks := pt.mix(at+first, end-first+1, end == len(line))
+	inks := pt.stylesFor(lineStart+first, end-first+1, end == len(line))
 
 	// offset and column where the current run starts
 	start := first
 	from := column
 	flush := func(end int) {
 		if end > start && column > r.from {
-			pt.put(y, from, line[start:end], inks[start-first], now)
+			pt.drawRun(y, from, line[start:end], inks[start-first], isCursorLine)
 		}
 	}
 
-	spread(line[:end], first, column, func(offset int, g string, at, width int) bool {
+	forEachGrapheme(line[:end], first, column, func(offset int, g string, lineStart, width int) bool {
 		if offset > start && (inks[offset-first] != inks[start-first] || g == "\t" || line[start] == '\t') {
 			flush(offset)
 			start = offset
-			from = at
+			from = lineStart
 		}
-		column = at + width
+		column = lineStart + width
 		return true
 	})
 
@@ -250,13 +258,13 @@ func (pt *painter) row(y int, r row, at int, line string) {
 
 	// the line ending
 	if last := inks[end-first]; end == len(line) && (last.flags&(inSelection|inCursor) != 0 || last.level != 0) {
-		pt.put(y, column, " ", last, now)
+		pt.drawRun(y, column, " ", last, isCursorLine)
 	}
 }
 
 // drawRun draws characters that have the same style, starting at a column.
-func (pt *painter) put(y, column int, s string, k ink, now bool) {
-	style := pt.style(k, now)
+func (pt *painter) drawRun(y, column int, s string, k byteStyle, isCursorLine bool) {
+	style := pt.cellStyle(k, isCursorLine)
 	if s == "\t" {
 		x := column - pt.left
 		pt.area.Fill(cell.Rect{X: x, Y: y, W: text.TabWidth - column%text.TabWidth, H: 1}, " ", style)
@@ -265,7 +273,7 @@ func (pt *painter) put(y, column int, s string, k ink, now bool) {
 	pt.area.Put(column-pt.left, y, s, style)
 }
 
-func (pt *painter) style(k ink, now bool) cell.Style {
+func (pt *painter) cellStyle(k byteStyle, isCursorLine bool) cell.Style {
 	f := pt.f
 	style := f.style(k.role)
 	switch {
@@ -275,7 +283,7 @@ func (pt *painter) style(k ink, now bool) cell.Style {
 		style = f.Theme.On(style, theme.SelectionFaint)
 	case k.flags&inMatch != 0:
 		style = f.Theme.On(style, theme.Match)
-	case now && f.Focused:
+	case isCursorLine && f.Focused:
 		style = f.Theme.On(style, theme.CursorLine)
 	}
 
@@ -291,37 +299,37 @@ func (pt *painter) style(k ink, now bool) cell.Style {
 
 // stylesFor combines highlights and decorations into the styles of n bytes from an offset on. If endsLine is true, the
 // last byte is a line ending. It discards the highlights before the offset.
-func (pt *painter) mix(at, n int, end bool) []ink {
-	if cap(pt.inks) < n {
-		pt.inks = make([]ink, n+n/2)
+func (pt *painter) stylesFor(at, n int, endsLine bool) []byteStyle {
+	if cap(pt.styles) < n {
+		pt.styles = make([]byteStyle, n+n/2)
 	}
 
-	inks := pt.inks[:n]
-	clear(inks)
+	styles := pt.styles[:n]
+	clear(styles)
 
-	for len(pt.tints) > 0 && pt.tints[0].span.End <= at {
-		pt.tints = pt.tints[1:]
+	for len(pt.highlights) > 0 && pt.highlights[0].span.End <= at {
+		pt.highlights = pt.highlights[1:]
 	}
 
-	for _, t := range pt.tints {
+	for _, t := range pt.highlights {
 		if t.span.Start >= at+n {
 			break
 		}
 
 		for i := max(0, t.span.Start-at); i < min(n, t.span.End-at); i++ {
-			inks[i].role = t.role
+			styles[i].role = t.role
 		}
 	}
 
-	for _, s := range pt.stains {
+	for _, s := range pt.decorations {
 		for i := max(0, s.span.Start-at); i < min(n, s.span.End-at); i++ {
-			inks[i].flags |= s.flags
-			if s.level != 0 && (inks[i].level == 0 || s.level < inks[i].level) &&
-				(!end || i < n-1 || s.span.Start == at+i) {
-				inks[i].level = s.level
+			styles[i].flags |= s.flags
+			if s.level != 0 && (styles[i].level == 0 || s.level < styles[i].level) &&
+				(!endsLine || i < n-1 || s.span.Start == at+i) {
+				styles[i].level = s.level
 			}
 		}
 	}
 
-	return inks
+	return styles
 }

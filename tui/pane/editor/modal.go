@@ -11,13 +11,13 @@ import (
 // These maps translate named keys to the vim commands that they act like. vimKeyAliases always applies, and
 // vimSelectionAliases applies while text is selected.
 var (
-	asLetters = map[string]string{"enter": "j", "backspace": "h", "delete": "x", "space": "l"}
-	extending = map[string]string{"left": "h", "right": "l", "up": "k", "down": "j", "home": "0", "end": "$"}
+	vimKeyAliases       = map[string]string{"enter": "j", "backspace": "h", "delete": "x", "space": "l"}
+	vimSelectionAliases = map[string]string{"left": "h", "right": "l", "up": "k", "down": "j", "home": "0", "end": "$"}
 )
 
 // handleVimKey handles a key if vim keys are enabled. done is false if the key keeps its usual meaning.
-func (p *Pane) modal(key, typed string) (intents []pane.Intent, done bool) {
-	t := p.tab()
+func (p *Pane) handleVimKey(key, typed string) (intents []pane.Intent, done bool) {
+	t := p.currentTab()
 	if p.vim == nil || t == nil {
 		return nil, false
 	}
@@ -26,20 +26,20 @@ func (p *Pane) modal(key, typed string) (intents []pane.Intent, done bool) {
 		if p.vim.Mode() == vim.Normal && p.vim.Pending() == "" {
 			return nil, false
 		}
-		p.complete.close()
-		p.stops = stops{}
-		return append(p.act(func(t *tab) { p.vim.Escape(t.buf) }), pane.Taken{}), true
+		p.completer.close()
+		p.snippet = activeSnippet{}
+		return append(p.withTab(func(t *tab) { p.vim.Escape(t.buf) }), pane.Taken{}), true
 	}
 
 	if p.vim.Mode() == vim.Insert {
 		return nil, false
 	}
 
-	if letter, ok := extending[key]; ok && p.vim.Mode() != vim.Normal {
+	if letter, ok := vimSelectionAliases[key]; ok && p.vim.Mode() != vim.Normal {
 		typed = letter
 	}
 
-	if letter, ok := asLetters[key]; ok && p.vim.Pending() == "" {
+	if letter, ok := vimKeyAliases[key]; ok && p.vim.Pending() == "" {
 		typed = letter
 	}
 
@@ -49,42 +49,46 @@ func (p *Pane) modal(key, typed string) (intents []pane.Intent, done bool) {
 
 	request := vim.Nothing
 	p.vim.Locked = t.readOnly != ""
-	p.vim.Clip = p.clip
-	intents = p.act(func(t *tab) { request = p.vim.Type(t.buf, typed) })
-	p.clip = p.vim.Clip
+	p.vim.Clip = p.clipboard
+	intents = p.withTab(func(t *tab) { request = p.vim.Type(t.buf, typed) })
+	p.clipboard = p.vim.Clip
 
-	return append(intents, p.wished(request)...), true
+	return append(intents, p.handleVimRequest(request)...), true
 }
 
 // handleVimRequest executes the request of a vim command that is not an edit.
-func (p *Pane) wished(w vim.Request) []pane.Intent {
+func (p *Pane) handleVimRequest(w vim.Request) []pane.Intent {
 	switch w {
 	case vim.Copied:
-		return []pane.Intent{pane.Copy{Text: p.clip.String()}}
+		return []pane.Intent{pane.Copy{Text: p.clipboard.String()}}
 	case vim.Ask:
 		return []pane.Intent{
-			pane.Ask{Title: ":", Hint: "w: save, q: close, wq: both, 12: go to line 12, e FILE: open", Then: p.command},
+			pane.Ask{
+				Title: ":",
+				Hint:  "w: save, q: close, wq: both, 12: go to line 12, e FILE: open",
+				Then:  p.runExCommand,
+			},
 		}
 	case vim.Find:
-		intents := p.find.start(p, false)
-		p.find.brief = true
+		intents := p.finder.openBar(p, false)
+		p.finder.closeOnEnter = true
 		return intents
 	case vim.Next:
-		return p.find.next(p)
+		return p.finder.nextMatch(p)
 	case vim.Previous:
-		return p.find.previous(p)
+		return p.finder.previousMatch(p)
 	case vim.Word:
-		t := p.tab()
+		t := p.currentTab()
 		if word := t.buf.Text().Slice(t.buf.Text().WordAt(t.buf.Cursor().Head)); word != "" {
-			p.find.what = text.NewBuffer(word)
-			p.find.with = text.NewBuffer("")
-			p.find.cases = true
-			return p.find.next(p)
+			p.finder.queryField = text.NewBuffer(word)
+			p.finder.replaceField = text.NewBuffer("")
+			p.finder.matchCase = true
+			return p.finder.nextMatch(p)
 		}
 	case vim.Leave:
-		return p.command("wq")
+		return p.runExCommand("wq")
 	case vim.Refused:
-		return []pane.Intent{pane.ShowStatus{Text: p.tab().readOnly, Problem: true}}
+		return []pane.Intent{pane.ShowStatus{Text: p.currentTab().readOnly, Problem: true}}
 	}
 
 	return nil
@@ -92,9 +96,9 @@ func (p *Pane) wished(w vim.Request) []pane.Intent {
 
 // runExCommand executes a vim command line. Quitting the only open file also exits the workbench, as closing the last
 // window exits vim.
-func (p *Pane) command(line string) []pane.Intent {
+func (p *Pane) runExCommand(line string) []pane.Intent {
 	l, ok := vim.ReadLine(line)
-	t := p.tab()
+	t := p.currentTab()
 	if !ok || t == nil {
 		problem := i18n.Textf("unknown command %s: use w, q, wq, x, wa, qa, a line number or e FILE", line)
 		return []pane.Intent{pane.ShowStatus{Text: problem, Problem: true}}
@@ -107,7 +111,7 @@ func (p *Pane) command(line string) []pane.Intent {
 
 	case l.Swap.Old != "":
 		told := pane.ShowStatus{}
-		intents := p.change(func(b *text.Buffer) { told.Text = i18n.Textf("%d replaced; ^Z undoes it.", l.Swap.Do(b)) })
+		intents := p.edit(func(b *text.Buffer) { told.Text = i18n.Textf("%d replaced; ^Z undoes it.", l.Swap.Do(b)) })
 		if told.Text == "" {
 			return intents // the text is read-only
 		}
@@ -119,10 +123,10 @@ func (p *Pane) command(line string) []pane.Intent {
 		if l.Row < 0 {
 			row = s.Lines() - 1
 		}
-		return p.act(func(t *tab) { t.buf.SetCursors(text.At(s.LineStart(row) + len(s.Indent(row)))) })
+		return p.withTab(func(t *tab) { t.buf.SetCursors(text.At(s.LineStart(row) + len(s.Indent(row)))) })
 
 	case l.Drop:
-		return p.drop()
+		return p.acceptDeletion()
 
 	case l.Save && l.Leave && l.All:
 		return []pane.Intent{pane.Act{ID: "app.save-quit"}}
@@ -140,7 +144,7 @@ func (p *Pane) command(line string) []pane.Intent {
 	}
 
 	if l.Leave {
-		intents = append(intents, p.close()...)
+		intents = append(intents, p.closeTab()...)
 	}
 
 	return intents
@@ -148,9 +152,9 @@ func (p *Pane) command(line string) []pane.Intent {
 
 // syncVimState updates vim's state after a change that did not come from its keys, such as an undo, a click or a
 // search.
-func (p *Pane) watched(before moment, finding bool) {
-	t := p.tab()
-	if p.vim == nil || t == nil || p.find.open {
+func (p *Pane) syncVimState(before editState, finding bool) {
+	t := p.currentTab()
+	if p.vim == nil || t == nil || p.finder.open {
 		return
 	}
 
@@ -165,7 +169,7 @@ func (p *Pane) watched(before moment, finding bool) {
 
 // currentMatch returns the span after which a search continues. That is the selection or, with vim keys, which leave
 // nothing selected, the character at the cursor.
-func (p *Pane) standing(t *tab) source.Span {
+func (p *Pane) currentMatch(t *tab) source.Span {
 	c := t.buf.Cursor()
 	if p.vim != nil && c.Empty() {
 		c.Anchor = t.buf.Text().Next(c.Head)

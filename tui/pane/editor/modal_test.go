@@ -159,7 +159,7 @@ func TestVimCommandLine(t *testing.T) {
 
 func TestVimReadOnly(t *testing.T) {
 	d := drive(t, 60, 8)
-	d.p.behave(pane.Manner{Vim: true})
+	d.p.applySettings(pane.Manner{Vim: true})
 	d.send(pane.Show{File: "a.txt", Text: "one two\n", ReadOnly: "it is not in UTF-8"})
 	d.typed("x")
 	d.heard("not in UTF-8")
@@ -192,7 +192,7 @@ func hammer(t *testing.T, deeds []byte) {
 		case n < len(hit):
 			d.send(press(hit[n]))
 		case n < 150:
-			d.p.act(func(t *tab) { t.buf.AddBelow() })
+			d.p.withTab(func(t *tab) { t.buf.AddBelow() })
 			d.send(nil)
 		case n < 200:
 			d.send(tea.MouseClickMsg{X: n % 30, Y: n % 9, Button: tea.MouseLeft})
@@ -209,7 +209,7 @@ func hammer(t *testing.T, deeds []byte) {
 			break // stop before the text doubles too often
 		}
 
-		for _, c := range d.p.tab().buf.Cursors() {
+		for _, c := range d.p.currentTab().buf.Cursors() {
 			if s := c.Span(); s.Start < 0 || s.End > len(d.text()) {
 				t.Fatalf("a cursor at %v of %d bytes", s, len(d.text()))
 			}
@@ -220,7 +220,7 @@ func hammer(t *testing.T, deeds []byte) {
 		t.Errorf("the root was told %q, the text is %q", d.texts["notes.txt"], d.text())
 	}
 
-	for d.p.tab().buf.Undo() {
+	for d.p.currentTab().buf.Undo() {
 	}
 
 	if d.text() != was {

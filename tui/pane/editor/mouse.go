@@ -10,46 +10,46 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// doubleClick is the maximum time between the clicks of a double click.
-const doubleClick = 500 * time.Millisecond
+// doubleClickInterval is the maximum time between the clicks of a double click.
+const doubleClickInterval = 500 * time.Millisecond
 
 // click describes the last press of a mouse button.
 type click struct {
-	x, y  int
-	times int // 1 places the cursor, 2 selects a word, 3 a line
-	when  time.Time
-	down  bool
-	first source.Span // the selection made by the first press, which dragging extends
+	x, y           int
+	count          int // 1 places the cursor, 2 selects a word, 3 a line
+	when           time.Time
+	down           bool
+	firstSelection source.Span // the selection made by the first press, which dragging extends
 }
 
-func (p *Pane) mouse(msg tea.MouseMsg) []pane.Intent {
+func (p *Pane) handleMouse(msg tea.MouseMsg) []pane.Intent {
 	m := msg.Mouse()
-	if p.complete.open() {
+	if p.completer.isOpen() {
 		_, click := msg.(tea.MouseClickMsg)
 		_, wheel := msg.(tea.MouseWheelMsg)
-		if intents, done := p.completeMouse(m, click, wheel); done {
+		if intents, done := p.handleCompletionMouse(m, click, wheel); done {
 			return intents
 		}
 	}
 
 	switch msg.(type) {
 	case tea.MouseWheelMsg:
-		return p.wheel(m)
+		return p.handleWheel(m)
 	case tea.MouseReleaseMsg:
-		p.click.down = false
+		p.lastClick.down = false
 	case tea.MouseMotionMsg:
-		if p.click.down {
-			return p.drag(m)
+		if p.lastClick.down {
+			return p.handleDrag(m)
 		}
 	case tea.MouseClickMsg:
-		return p.press(m)
+		return p.handleMousePress(m)
 	}
 
 	return nil
 }
 
-func (p *Pane) wheel(m tea.Mouse) []pane.Intent {
-	t := p.tab()
+func (p *Pane) handleWheel(m tea.Mouse) []pane.Intent {
+	t := p.currentTab()
 	if t == nil {
 		return nil
 	}
@@ -63,66 +63,67 @@ func (p *Pane) wheel(m tea.Mouse) []pane.Intent {
 	case m.Button == tea.MouseWheelRight || (m.Button == tea.MouseWheelDown && sideways):
 		t.left += cells
 	case m.Button == tea.MouseWheelUp:
-		return p.scroll(-lines)
+		return p.scrollWindow(-lines)
 	case m.Button == tea.MouseWheelDown:
-		return p.scroll(lines)
+		return p.scrollWindow(lines)
 	}
 
 	return nil
 }
 
-func (p *Pane) press(m tea.Mouse) []pane.Intent {
-	for _, s := range p.shape.tabs {
-		if m.Y == 0 && p.shape.strip && m.X >= s.from && m.X < s.to {
-			p.at = s.tab
-			p.choose = false
+func (p *Pane) handleMousePress(m tea.Mouse) []pane.Intent {
+	for _, s := range p.layout.tabs {
+		if m.Y == 0 && p.layout.hasTabBar && m.X >= s.from && m.X < s.to {
+			p.activeTab = s.tab
+			p.askingConflict = false
 			if m.Button == tea.MouseMiddle {
-				return p.close()
+				return p.closeTab()
 			}
-			return p.selected(p.tabs[s.tab])
+			return p.shareSelection(p.tabs[s.tab])
 		}
 	}
 
-	if p.tab() == nil || m.Button != tea.MouseLeft ||
-		(!p.shape.text.Contains(m.X, m.Y) && !p.shape.gutter.Contains(m.X, m.Y)) {
+	if p.currentTab() == nil || m.Button != tea.MouseLeft ||
+		(!p.layout.text.Contains(m.X, m.Y) && !p.layout.gutter.Contains(m.X, m.Y)) {
 		return nil
 	}
 
 	now := p.options.Now()
-	if m.X == p.click.x && m.Y == p.click.y && p.click.times < 3 && now.Sub(p.click.when) <= doubleClick {
-		p.click.times++
+	if m.X == p.lastClick.x && m.Y == p.lastClick.y && p.lastClick.count < 3 &&
+		now.Sub(p.lastClick.when) <= doubleClickInterval {
+		p.lastClick.count++
 	} else {
-		p.click.times = 1
+		p.lastClick.count = 1
 	}
 
-	if p.shape.gutter.Contains(m.X, m.Y) {
-		p.click.times = 3
+	if p.layout.gutter.Contains(m.X, m.Y) {
+		p.lastClick.count = 3
 	}
 
-	p.click.x = m.X
-	p.click.y = m.Y
-	p.click.when = now
-	p.click.down = true
+	p.lastClick.x = m.X
+	p.lastClick.y = m.Y
+	p.lastClick.when = now
+	p.lastClick.down = true
 
-	return p.act(func(t *tab) {
-		at := p.offset(t, m.X, m.Y)
+	return p.withTab(func(t *tab) {
+		at := p.offsetAtCell(t, m.X, m.Y)
 
 		if m.Mod.Contains(tea.ModShift) {
 			c := text.Cursor{Anchor: t.buf.Cursor().Anchor, Head: at}
-			p.click.first = source.Span{Start: c.Anchor, End: c.Anchor}
+			p.lastClick.firstSelection = source.Span{Start: c.Anchor, End: c.Anchor}
 			t.buf.SetCursors(c)
 			return
 		}
 
-		p.click.first = p.unit(t, at)
-		t.buf.Select(p.click.first)
+		p.lastClick.firstSelection = p.spanForClick(t, at)
+		t.buf.Select(p.lastClick.firstSelection)
 	})
 }
 
 // spanForClick returns the span that the current click selects at an offset. It is empty, a word or a line, depending
 // on the number of clicks.
-func (p *Pane) unit(t *tab, at int) source.Span {
-	switch p.click.times {
+func (p *Pane) spanForClick(t *tab, at int) source.Span {
+	switch p.lastClick.count {
 	case 2:
 		return t.buf.Text().WordAt(at)
 	case 3:
@@ -131,12 +132,12 @@ func (p *Pane) unit(t *tab, at int) source.Span {
 	return source.Span{Start: at, End: at}
 }
 
-// drag extends the selection, and scrolls beyond the upper or lower edge.
-func (p *Pane) drag(m tea.Mouse) []pane.Intent {
-	return p.act(func(t *tab) {
-		at := p.offset(t, m.X, m.Y)
-		first := p.click.first
-		to := p.unit(t, at)
+// handleDrag extends the selection, and scrolls beyond the upper or lower edge.
+func (p *Pane) handleDrag(m tea.Mouse) []pane.Intent {
+	return p.withTab(func(t *tab) {
+		at := p.offsetAtCell(t, m.X, m.Y)
+		first := p.lastClick.firstSelection
+		to := p.spanForClick(t, at)
 		if at < first.Start {
 			t.buf.SetCursors(text.Cursor{Anchor: first.End, Head: to.Start})
 			return
@@ -148,22 +149,22 @@ func (p *Pane) drag(m tea.Mouse) []pane.Intent {
 
 // offsetAtCell returns the offset of the text at a screen cell. Cells above and below the window map to the text
 // outside of the window.
-func (p *Pane) offset(t *tab, x, y int) int {
+func (p *Pane) offsetAtCell(t *tab, x, y int) int {
 	s := t.buf.Text()
-	rows := p.shape.lines
+	rows := p.layout.lines
 
-	x -= p.shape.text.X
-	y -= p.shape.text.Y
+	x -= p.layout.text.X
+	y -= p.layout.text.Y
 
-	top := spot{t.top, t.skip}
-	at := p.walk(t, top, y)
+	top := rowPos{t.top, t.skippedRows}
+	at := p.advanceRows(t, top, y)
 	switch {
-	case y < 0 && at == p.walk(t, top, y+1):
+	case y < 0 && at == p.advanceRows(t, top, y+1):
 		return 0
-	case y >= len(rows) && at == p.walk(t, top, y-1):
+	case y >= len(rows) && at == p.advanceRows(t, top, y-1):
 		return s.Len()
 	case p.wrap:
-		return p.inRow(t, at, x)
+		return p.offsetInRow(t, at, x)
 	}
 
 	return s.LineStart(at.line) + offsetAt(s.Line(at.line), x+t.left)

@@ -19,7 +19,7 @@ func (p *Pane) Opened() []Opened {
 	var all []Opened
 	for i, t := range p.tabs {
 		c := t.buf.Cursor()
-		all = append(all, Opened{t.file, c.Anchor, c.Head, t.top, i == p.at})
+		all = append(all, Opened{t.file, c.Anchor, c.Head, t.top, i == p.activeTab})
 	}
 	return all
 }
@@ -27,14 +27,14 @@ func (p *Pane) Opened() []Opened {
 // Return restores the cursor and the scroll position of a file. Positions beyond the end of the text are moved to its
 // end.
 func (p *Pane) Return(o Opened) []pane.Intent {
-	t := p.tab()
+	t := p.currentTab()
 	if t == nil || t.file != o.File {
 		return nil
 	}
 
 	t.buf.SetCursors(text.Cursor{Anchor: o.Anchor, Head: o.Head})
 	t.top = max(0, min(o.Top, t.buf.Text().Lines()-1))
-	t.reveal = true
+	t.needsScroll = true
 
-	return p.selected(t)
+	return p.shareSelection(t)
 }

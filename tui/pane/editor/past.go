@@ -13,8 +13,8 @@ import (
 
 // showHistory lists all revisions that the current file has had since it was opened, including undone revisions. The
 // newest comes first.
-func (p *Pane) past() []pane.Intent {
-	t := p.tab()
+func (p *Pane) showHistory() []pane.Intent {
+	t := p.currentTab()
 	if t == nil {
 		return []pane.Intent{pane.ShowStatus{Text: noFile}}
 	}
@@ -28,13 +28,13 @@ func (p *Pane) past() []pane.Intent {
 		}
 
 		list.Sights = append(list.Sights, pane.Sight{
-			Title:  p.since(r),
-			Detail: done(r, t.buf.Descends(t.buf.Revision(), r.ID)),
+			Title:  p.revisionAge(r),
+			Detail: describeRevision(r, t.buf.Descends(t.buf.Revision(), r.ID)),
 			Rows: func() []text.Row {
 				then, _ := t.buf.Past(r.ID)
 				return text.Compare(now, then.String(), 3)
 			},
-			Take: func() []pane.Intent { return p.bringBack(t, r) },
+			Take: func() []pane.Intent { return p.restoreRevision(t, r) },
 		})
 	}
 
@@ -45,18 +45,18 @@ func (p *Pane) past() []pane.Intent {
 	return []pane.Intent{list}
 }
 
-// bringBack restores an earlier text in one undo step.
-func (p *Pane) bringBack(t *tab, r text.Revision) []pane.Intent {
-	if t.readOnly != "" || p.tab() != t {
+// restoreRevision restores an earlier text in one undo step.
+func (p *Pane) restoreRevision(t *tab, r text.Revision) []pane.Intent {
+	if t.readOnly != "" || p.currentTab() != t {
 		return nil
 	}
 
 	then, _ := t.buf.Past(r.ID)
-	intents := p.change(func(b *text.Buffer) {
-		holds := t.versions.of(b, r.ID)
+	intents := p.edit(func(b *text.Buffer) {
+		holds := t.versions.includedBy(b, r.ID)
 		if b.Become(then.String()) && t.versions.all != nil {
 			// the restored text includes the same version on disk as the revision did
-			t.versions.held[b.Revision()] = holds
+			t.versions.byRevision[b.Revision()] = holds
 		}
 	})
 
@@ -65,7 +65,7 @@ func (p *Pane) bringBack(t *tab, r text.Revision) []pane.Intent {
 
 // describeRevision describes the edit that created a revision. If isAncestor is false, undo does not reach the
 // revision, and it is marked as undone.
-func done(r text.Revision, led bool) i18n.Text {
+func describeRevision(r text.Revision, isAncestor bool) i18n.Text {
 	var what i18n.Text = "when opened"
 	if e := r.Edit; r.Parent >= 0 {
 		what = i18n.Textf("typed %s", firstWords(e.New))
@@ -74,7 +74,7 @@ func done(r text.Revision, led bool) i18n.Text {
 		}
 	}
 
-	if !led {
+	if !isAncestor {
 		what = i18n.Join("  ", what, "(undone)")
 	}
 
@@ -97,8 +97,8 @@ func firstWords(s string) i18n.Text {
 	return i18n.Textf("%q", s)
 }
 
-// since returns the age of a revision.
-func (p *Pane) since(r text.Revision) i18n.Text {
+// revisionAge returns the age of a revision.
+func (p *Pane) revisionAge(r text.Revision) i18n.Text {
 	ago := p.options.Now().Sub(r.When)
 	switch {
 	case r.When.IsZero():

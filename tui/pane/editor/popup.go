@@ -29,17 +29,17 @@ var kindRoles = map[langquery.Kind]theme.Role{
 
 // The sizes of the list and of the documentation beside it, in cells.
 const (
-	listRows = 8
-	minRow   = 20 // minimum width of a row, if there is room
-	maxRow   = 46
-	minDoc   = 28
-	maxDoc   = 60
-	docRows  = 8
+	listRows     = 8
+	minListWidth = 20 // minimum width of a row, if there is room
+	maxListWidth = 46
+	minDocWidth  = 28
+	maxDocWidth  = 60
+	docRows      = 8
 )
 
 // completionWidth returns the width of the rows of a completion list. Only the best items of a long list count.
-func widthOf(items []langquery.Item) int {
-	w := minRow
+func completionWidth(items []langquery.Item) int {
+	w := minListWidth
 	for _, it := range items[:min(len(items), 200)] {
 		n := cell.Width(it.Label) + 3
 		if it.Detail != "" {
@@ -48,19 +48,19 @@ func widthOf(items []langquery.Item) int {
 		w = max(w, n)
 	}
 
-	return min(w, maxRow)
+	return min(w, maxListWidth)
 }
 
 // drawCompletion draws the list below or above the cursor's line, wherever there is more room, and the documentation of
 // the selected item beside it. The line itself stays visible.
 func (p *Pane) drawCompletion(f *frame) {
-	c := &p.complete
-	c.box = cell.Rect{}
-	c.doc = cell.Rect{}
+	c := &p.completer
+	c.listArea = cell.Rect{}
+	c.docArea = cell.Rect{}
 
 	w, h := f.g.Size()
-	area := cell.Rect{X: p.shape.text.X, Y: p.shape.text.Y, W: w - p.shape.text.X, H: h - p.shape.text.Y}
-	if !c.open() || area.W < 16 || area.H < 3 {
+	area := cell.Rect{X: p.layout.text.X, Y: p.layout.text.Y, W: w - p.layout.text.X, H: h - p.layout.text.Y}
+	if !c.isOpen() || area.W < 16 || area.H < 3 {
 		return
 	}
 
@@ -69,17 +69,17 @@ func (p *Pane) drawCompletion(f *frame) {
 		return
 	}
 
-	x, _, _ := p.cellOf(f.t, c.shown[c.list.At].Replace.Start)
+	x, _, _ := p.cellOf(f.t, c.items[c.list.At].Replace.Start)
 	x = max(area.X, x)
 	below := area.Y + area.H - y - 1
 
 	above := y - area.Y
 	width := min(c.width, area.W)
-	rows := min(len(c.shown), listRows)
-	c.box = cell.Rect{X: max(area.X, min(x-1, area.X+area.W-width)), Y: y + 1, W: width, H: min(rows, below)}
+	rows := min(len(c.items), listRows)
+	c.listArea = cell.Rect{X: max(area.X, min(x-1, area.X+area.W-width)), Y: y + 1, W: width, H: min(rows, below)}
 	if rows > below && above > below {
-		c.box.H = min(rows, above)
-		c.box.Y = y - c.box.H
+		c.listArea.H = min(rows, above)
+		c.listArea.Y = y - c.listArea.H
 	}
 
 	p.drawItems(f)
@@ -87,9 +87,9 @@ func (p *Pane) drawCompletion(f *frame) {
 }
 
 func (p *Pane) drawItems(f *frame) {
-	c := &p.complete
-	g := f.g.Sub(c.box)
-	box := c.box
+	c := &p.completer
+	g := f.g.Sub(c.listArea)
+	box := c.listArea
 	base := f.Theme.On(f.style(theme.Text), theme.CursorLine)
 	g.Fill(g.Bounds(), " ", base)
 
@@ -98,7 +98,7 @@ func (p *Pane) drawItems(f *frame) {
 		on := theme.CursorLine
 		if i == c.list.At {
 			on = theme.Selection
-			if !c.chosen {
+			if !c.enterAccepts {
 				on = theme.SelectionFaint // Tab accepts it, Enter does not
 			}
 			g.Fill(cell.Rect{X: 0, Y: i - from, W: box.W, H: 1}, " ", f.Theme.On(f.style(theme.Text), on))
@@ -106,7 +106,7 @@ func (p *Pane) drawItems(f *frame) {
 			g.Put(0, i-from, f.Theme.Glyphs().Closed, f.Theme.On(f.style(theme.Text), on))
 		}
 
-		drawItem(f, g, c.shown[i], i-from, on)
+		drawItem(f, g, c.items[i], i-from, on)
 	}
 
 	c.list.Bar(g, f.Theme)
@@ -130,30 +130,30 @@ func drawItem(f *frame, g *cell.Grid, it langquery.Item, y int, on theme.Role) {
 // drawDoc draws the documentation of the selected item in the first place with enough room: to the right of the list,
 // to its left, or above or below it.
 func (p *Pane) drawDoc(f *frame, area cell.Rect, line int) {
-	c := &p.complete
-	doc := plainText(c.shown[c.list.At].Doc)
+	c := &p.completer
+	doc := stripMarkdown(c.items[c.list.At].Doc)
 	if doc == "" {
 		return
 	}
 
-	box := c.box
-	above := c.box.Y < line
+	box := c.listArea
+	above := c.listArea.Y < line
 	right := area.X + area.W - box.X - box.W
 	left := box.X - area.X
 
-	r := cell.Rect{X: box.X + box.W, Y: box.Y, W: min(maxDoc, right)}
+	r := cell.Rect{X: box.X + box.W, Y: box.Y, W: min(maxDocWidth, right)}
 	rows := area.Y + area.H - r.Y
 	if above {
 		rows = line - r.Y
 	}
 
 	switch {
-	case right >= minDoc:
-	case left >= minDoc:
-		r.W = min(maxDoc, left)
+	case right >= minDocWidth:
+	case left >= minDocWidth:
+		r.W = min(maxDocWidth, left)
 		r.X = box.X - r.W
 	default:
-		r.W = min(maxDoc, area.W)
+		r.W = min(maxDocWidth, area.W)
 		r.X = max(area.X, min(box.X, area.X+area.W-r.W))
 		r.Y = box.Y + box.H
 		rows -= box.H
@@ -168,7 +168,7 @@ func (p *Pane) drawDoc(f *frame, area cell.Rect, line int) {
 		r.Y = box.Y - r.H
 	}
 
-	c.doc = r
+	c.docArea = r
 	g := f.g.Sub(r)
 	style := f.Theme.On(f.style(theme.Muted), theme.SelectionFaint)
 	style.Underline = f.style(theme.Muted).Underline
@@ -185,7 +185,7 @@ func (p *Pane) drawDoc(f *frame, area cell.Rect, line int) {
 	}
 }
 
-// plainText removes the markup of Markdown.
-func plainText(markdown string) string {
+// stripMarkdown removes the markup of Markdown.
+func stripMarkdown(markdown string) string {
 	return strings.TrimSpace(strings.NewReplacer("**", "", "`", "", "\n\n", "\n", "```", "").Replace(markdown))
 }

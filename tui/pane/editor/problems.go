@@ -13,8 +13,8 @@ import (
 	"github.com/roboconf/workbench/tui/theme"
 )
 
-// flaws caches the problems of one file in one snapshot, sorted by position.
-type flaws struct {
+// problemCache caches the problems of one file in one snapshot, sorted by position.
+type problemCache struct {
 	snap *workspace.Snapshot
 	list []diag.Problem
 }
@@ -25,25 +25,25 @@ func (p *Pane) problems(t *tab) []diag.Problem {
 		return nil
 	}
 
-	if t.flaws.snap != p.snap {
-		t.flaws = flaws{snap: p.snap}
+	if t.problemCache.snap != p.snap {
+		t.problemCache = problemCache{snap: p.snap}
 		for _, d := range p.snap.Problems {
 			d.Place, d.Range = d.Spot()
 			if d.Place.File == t.file {
-				t.flaws.list = append(t.flaws.list, d)
+				t.problemCache.list = append(t.problemCache.list, d)
 			}
 		}
 
-		slices.SortStableFunc(t.flaws.list, func(a, b diag.Problem) int {
+		slices.SortStableFunc(t.problemCache.list, func(a, b diag.Problem) int {
 			return a.Place.Span.Start - b.Place.Span.Start
 		})
 	}
 
-	return t.flaws.list
+	return t.problemCache.list
 }
 
 // problemsInLine returns the problems that start in a line. Problems after the end of the text belong to the last line.
-func (p *Pane) inLine(t *tab, line int) []diag.Problem {
+func (p *Pane) problemsInLine(t *tab, line int) []diag.Problem {
 	all := p.problems(t)
 	s := t.buf.Text()
 	from := func(offset int) int {
@@ -59,8 +59,8 @@ func (p *Pane) inLine(t *tab, line int) []diag.Problem {
 
 // currentProblem returns the problem to explain in the cursor's line. That is the problem at the cursor, or else the
 // most severe problem of the line.
-func (p *Pane) current() (diag.Problem, bool) {
-	t := p.tab()
+func (p *Pane) currentProblem() (diag.Problem, bool) {
+	t := p.currentTab()
 	if t == nil {
 		return diag.Problem{}, false
 	}
@@ -68,7 +68,7 @@ func (p *Pane) current() (diag.Problem, bool) {
 	at := t.buf.Cursor().Head
 	best := diag.Problem{}
 	rank := -1
-	for _, d := range p.inLine(t, t.buf.Text().LineOf(at)) {
+	for _, d := range p.problemsInLine(t, t.buf.Text().LineOf(at)) {
 		r := int(diag.Hint - d.Level())
 		if d.Place.Span.Contains(at) {
 			r += 10
@@ -85,7 +85,7 @@ func (p *Pane) current() (diag.Problem, bool) {
 
 // fixTitles returns the titles of the quick fixes of the current problem.
 func (p *Pane) fixTitles() []string {
-	d, ok := p.current()
+	d, ok := p.currentProblem()
 	if !ok {
 		return nil
 	}
@@ -93,8 +93,8 @@ func (p *Pane) fixTitles() []string {
 }
 
 // quickFix applies the quick fix of the current problem, or lets the user choose if there are several.
-func (p *Pane) fix() []pane.Intent {
-	d, ok := p.current()
+func (p *Pane) quickFix() []pane.Intent {
+	d, ok := p.currentProblem()
 	if !ok {
 		return nil
 	}
@@ -112,20 +112,20 @@ func levelSign(g *theme.Glyphs, l diag.Level) string {
 }
 
 // shareSelection makes the declaration at the cursor the selection that all panes share, unless it already is.
-func (p *Pane) selected(t *tab) []pane.Intent {
-	sel := p.declaration(t)
+func (p *Pane) shareSelection(t *tab) []pane.Intent {
+	sel := p.declarationAtCursor(t)
 	id := sel.Instance + "\n" + sel.Type
-	if sel == (pane.Select{}) || id == p.told {
+	if sel == (pane.Select{}) || id == p.lastShared {
 		return nil
 	}
 
-	p.told = id
+	p.lastShared = id
 	return []pane.Intent{sel}
 }
 
-// declaration returns the type or the instance whose declaration contains the cursor.
-func (p *Pane) declaration(t *tab) pane.Select {
-	tree := p.tree(t)
+// declarationAtCursor returns the type or the instance whose declaration contains the cursor.
+func (p *Pane) declarationAtCursor(t *tab) pane.Select {
+	tree := p.syntaxTree(t)
 	if tree == nil || t.buf.Text().Len() == 0 {
 		return pane.Select{}
 	}
@@ -141,24 +141,24 @@ func (p *Pane) declaration(t *tab) pane.Select {
 	case syntax.Component, syntax.Facet:
 		return pane.Select{Type: item.Name().Of(chunk.Text())}
 	case syntax.Instance:
-		return pane.Select{Instance: p.path(t.file, base+innermost(item, at-base).Head().Start)}
+		return pane.Select{Instance: p.instancePath(t.file, base+innermostInstance(item, at-base).Head().Start)}
 	}
 
 	return pane.Select{}
 }
 
-// innermost returns the innermost instance block at an offset.
-func innermost(n syntax.Node, at int) syntax.Node {
+// innermostInstance returns the innermost instance block at an offset.
+func innermostInstance(n syntax.Node, at int) syntax.Node {
 	for child := range n.Children() {
 		if s := child.Span(); child.Kind() == syntax.Instance && s.Start <= at && at < s.End {
-			return innermost(child, at)
+			return innermostInstance(child, at)
 		}
 	}
 	return n
 }
 
-// path returns the path of the instance whose header starts at an offset of a file.
-func (p *Pane) path(file string, header int) string {
+// instancePath returns the path of the instance whose header starts at an offset of a file.
+func (p *Pane) instancePath(file string, header int) string {
 	if p.snap == nil || p.snap.Result == nil || p.snap.Result.App == nil {
 		return ""
 	}
@@ -173,7 +173,7 @@ func (p *Pane) path(file string, header int) string {
 }
 
 // underlinedSpan returns the part of a problem's span that is underlined. It covers at least one character.
-func covered(d diag.Problem, size int) source.Span {
+func underlinedSpan(d diag.Problem, size int) source.Span {
 	s := d.Place.Span
 	s.Start = max(0, min(s.Start, size))
 	s.End = max(s.Start, min(s.End, size))

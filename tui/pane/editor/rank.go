@@ -13,7 +13,7 @@ import (
 // rankCompletions returns the items that start with the typed word, followed by the items that contain its letters in
 // order. It leaves out an item that is already complete. Without a typed word it returns nothing, unless allowEmpty is
 // set.
-func fitting(items []langquery.Item, text string, at int, bare bool) []langquery.Item {
+func rankCompletions(items []langquery.Item, text string, at int, allowEmpty bool) []langquery.Item {
 	type ranked struct {
 		langquery.Item
 		rank int
@@ -26,13 +26,13 @@ func fitting(items []langquery.Item, text string, at int, bare bool) []langquery
 		}
 
 		word := text[it.Replace.Start:at]
-		rank := fit(cmp.Or(it.Filter, it.Label), word)
+		rank := matchRank(cmp.Or(it.Filter, it.Label), word)
 		if rank == 0 && it.Kind == langquery.KindComponent && it.Label == word+" {…}" {
 			rank = 1 // a template for a new component comes after an existing component
 		}
 
 		named := word != "" || (at > 0 && strings.IndexByte(".$/", text[at-1]) >= 0)
-		if rank < 0 || (!named && !bare) || (it.Text == word && it.Replace.End <= at) {
+		if rank < 0 || (!named && !allowEmpty) || (it.Text == word && it.Replace.End <= at) {
 			continue
 		}
 
@@ -56,7 +56,7 @@ func fitting(items []langquery.Item, text string, at int, bare bool) []langquery
 
 // hasCompleteItem reports whether the text before the cursor already equals one of the items. Longer items are then
 // only suggestions.
-func written(items []langquery.Item, text string, at int) bool {
+func hasCompleteItem(items []langquery.Item, text string, at int) bool {
 	return slices.ContainsFunc(items, func(it langquery.Item) bool {
 		return it.Replace.Start >= 0 && it.Replace.Start < at &&
 			it.Replace.End <= at && it.Text == text[it.Replace.Start:at]
@@ -65,13 +65,13 @@ func written(items []langquery.Item, text string, at int) bool {
 
 // matchRank returns how well a typed word matches a name. It is 0 for a prefix, 1 for a prefix in another case, and 2
 // if the name contains the letters in order, starting at the beginning of a word. It is -1 if the word does not match.
-func fit(name, word string) int {
+func matchRank(name, word string) int {
 	switch {
 	case strings.HasPrefix(name, word):
 		return 0
 	case len(name) >= len(word) && strings.EqualFold(name[:len(word)], word):
 		return 1
-	case begun(name, strings.ToLower(word)):
+	case matchesFromWordStart(name, strings.ToLower(word)):
 		return 2
 	}
 
@@ -79,12 +79,13 @@ func fit(name, word string) int {
 }
 
 // matchesFromWordStart reports whether a name contains letters in order, starting at the beginning of one of its words.
-func begun(name, letters string) bool {
+func matchesFromWordStart(name, letters string) bool {
 	first, size := utf8.DecodeRuneInString(letters)
 	before := ' '
 	for i, r := range name {
 		begins := !unicode.IsLetter(before) || (unicode.IsUpper(r) && !unicode.IsUpper(before))
-		if begins && unicode.ToLower(r) == first && inOrder(strings.ToLower(after(name[i:])), letters[size:]) {
+		if begins && unicode.ToLower(r) == first &&
+			containsInOrder(strings.ToLower(dropFirstRune(name[i:])), letters[size:]) {
 			return true
 		}
 		before = r
@@ -93,20 +94,20 @@ func begun(name, letters string) bool {
 	return false
 }
 
-func inOrder(name, letters string) bool {
+func containsInOrder(name, letters string) bool {
 	for _, r := range letters {
 		i := strings.IndexRune(name, r)
 		if i < 0 {
 			return false
 		}
-		name = after(name[i:])
+		name = dropFirstRune(name[i:])
 	}
 
 	return true
 }
 
-// after returns a text without its first character.
-func after(s string) string {
+// dropFirstRune returns a text without its first character.
+func dropFirstRune(s string) string {
 	_, size := utf8.DecodeRuneInString(s)
 	return s[size:]
 }

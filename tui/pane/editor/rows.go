@@ -17,21 +17,21 @@ type row struct {
 }
 
 // rowStart is the position in a wrapped line at which a row starts.
-type fold struct{ column, offset int }
+type rowStart struct{ column, offset int }
 
-// layRows computes the contents of each visible row.
-func (p *Pane) layRows(t *tab) {
+// layoutRows computes the contents of each visible row.
+func (p *Pane) layoutRows(t *tab) {
 	s := t.buf.Text()
-	r := p.shape.text
-	p.shape.lines = p.shape.lines[:0]
+	r := p.layout.text
+	p.layout.lines = p.layout.lines[:0]
 
-	if t.skip > 0 { // the line may have become shorter, or the pane wider
-		t.skip = min(t.skip, len(p.folds(t, t.top))-1)
+	if t.skippedRows > 0 { // the line may have become shorter, or the pane wider
+		t.skippedRows = min(t.skippedRows, len(p.rowStarts(t, t.top))-1)
 	}
 
-	for n := t.top; n < s.Lines() && len(p.shape.lines) < r.H; n++ {
+	for n := t.top; n < s.Lines() && len(p.layout.lines) < r.H; n++ {
 		if !p.wrap {
-			p.shape.lines = append(p.shape.lines, row{
+			p.layout.lines = append(p.layout.lines, row{
 				line:  n,
 				from:  t.left,
 				to:    t.left + r.W,
@@ -42,7 +42,7 @@ func (p *Pane) layRows(t *tab) {
 			continue
 		}
 
-		folds := p.folds(t, n)
+		folds := p.rowStarts(t, n)
 		for k, f := range folds {
 			shown := row{
 				line:  n,
@@ -59,39 +59,39 @@ func (p *Pane) layRows(t *tab) {
 				shown.end = folds[k+1].offset
 			}
 
-			if (n > t.top || k >= t.skip) && len(p.shape.lines) < r.H {
-				p.shape.lines = append(p.shape.lines, shown)
+			if (n > t.top || k >= t.skippedRows) && len(p.layout.lines) < r.H {
+				p.layout.lines = append(p.layout.lines, shown)
 			}
 		}
 	}
 }
 
 // wrapCache caches how lines are wrapped, for one version of a text and one width.
-type folded struct {
+type wrapCache struct {
 	tab            *tab
 	version, width int
-	lines          map[int][]fold
+	lines          map[int][]rowStart
 }
 
-// folds returns the start of each row of a line.
-func (p *Pane) folds(t *tab, line int) []fold {
-	width := p.shape.text.W - 1 // one column is reserved for the cursor
-	if c := &p.folded; c.tab != t || c.version != t.buf.Version() || c.width != width {
-		*c = folded{t, t.buf.Version(), width, map[int][]fold{}}
+// rowStarts returns the start of each row of a line.
+func (p *Pane) rowStarts(t *tab, line int) []rowStart {
+	width := p.layout.text.W - 1 // one column is reserved for the cursor
+	if c := &p.wrapCache; c.tab != t || c.version != t.buf.Version() || c.width != width {
+		*c = wrapCache{t, t.buf.Version(), width, map[int][]rowStart{}}
 	}
 
-	folds, known := p.folded.lines[line]
+	folds, known := p.wrapCache.lines[line]
 	if !known {
-		folds = wrapped(t.buf.Text().Line(line), width)
-		p.folded.lines[line] = folds
+		folds = wrapLine(t.buf.Text().Line(line), width)
+		p.wrapCache.lines[line] = folds
 	}
 
 	return folds
 }
 
 // wrapLine returns the starts of the rows of a line for a width. Rows end after a blank if possible.
-func wrapped(line string, width int) []fold {
-	folds := []fold{{}}
+func wrapLine(line string, width int) []rowStart {
+	folds := []rowStart{{}}
 
 	width = max(width, text.TabWidth*2)
 	if len(line)+(text.TabWidth-1)*strings.Count(line, "\t") <= width {
@@ -99,11 +99,11 @@ func wrapped(line string, width int) []fold {
 	}
 
 	// blank is the position after the last blank in this row
-	start := fold{}
-	blank := fold{}
+	start := rowStart{}
+	blank := rowStart{}
 	step := func(offset int, g string, column, w int) bool {
 		if column+w > start.column+width && g != " " {
-			start = (fold{column, offset})
+			start = (rowStart{column, offset})
 			if blank.column > folds[len(folds)-1].column {
 				start = blank
 			}
@@ -111,27 +111,27 @@ func wrapped(line string, width int) []fold {
 		}
 
 		if g == " " || g == "\t" {
-			blank = fold{column + w, offset + len(g)}
+			blank = rowStart{column + w, offset + len(g)}
 		}
 
 		return true
 	}
 
-	if simple(line) { // fast path, because a line of data may be as long as the file
+	if isOneColumnPerByte(line) { // fast path, because a line of data may be as long as the file
 		for i := range len(line) {
 			step(i, line[i:i+1], i, 1)
 		}
 		return folds
 	}
 
-	spread(line, 0, 0, step)
+	forEachGrapheme(line, 0, 0, step)
 	return folds
 }
 
 // rowOf returns the index of the row that contains a column.
-func rowOf(folds []fold, column int) int {
-	k := len(folds) - 1
-	for k > 0 && folds[k].column > column {
+func rowOf(starts []rowStart, column int) int {
+	k := len(starts) - 1
+	for k > 0 && starts[k].column > column {
 		k--
 	}
 	return k
@@ -142,9 +142,9 @@ func (p *Pane) cellOf(t *tab, offset int) (x, y int, ok bool) {
 	s := t.buf.Text()
 	line := s.LineOf(offset)
 	column := columnAt(s.Line(line), offset-s.LineStart(line))
-	for i, r := range p.shape.lines {
+	for i, r := range p.layout.lines {
 		if r.line == line && (column < r.to || r.last) && (column >= r.from || r.first) {
-			return p.shape.text.X + column - r.from, p.shape.text.Y + i, true
+			return p.layout.text.X + column - r.from, p.layout.text.Y + i, true
 		}
 	}
 
@@ -152,38 +152,40 @@ func (p *Pane) cellOf(t *tab, offset int) (x, y int, ok bool) {
 }
 
 // rowPos identifies a row by its line and its index within that line. The row need not be visible.
-type spot struct{ line, k int }
+type rowPos struct{ line, index int }
 
-// before reports whether a row is above another one.
-func (s spot) before(o spot) bool { return s.line < o.line || (s.line == o.line && s.k < o.k) }
+// isAbove reports whether a row is above another one.
+func (s rowPos) isAbove(o rowPos) bool {
+	return s.line < o.line || (s.line == o.line && s.index < o.index)
+}
 
-// lastTop returns the first visible row if the window is scrolled to the end of the text.
-func (p *Pane) lastTop(t *tab) spot {
-	end, _ := p.spotOf(t, t.buf.Text().Len())
-	return p.walk(t, end, 1-max(p.shape.rows, 1))
+// maxTopRow returns the first visible row if the window is scrolled to the end of the text.
+func (p *Pane) maxTopRow(t *tab) rowPos {
+	end, _ := p.rowPosOf(t, t.buf.Text().Len())
+	return p.advanceRows(t, end, 1-max(p.layout.rows, 1))
 }
 
 // advanceRows returns the row that is n rows below a position, or above it if n is negative. It stops at both ends of
 // the text.
-func (p *Pane) walk(t *tab, at spot, n int) spot {
+func (p *Pane) advanceRows(t *tab, at rowPos, n int) rowPos {
 	if !p.wrap {
-		return spot{max(0, min(at.line+n, t.buf.Text().Lines()-1)), 0}
+		return rowPos{max(0, min(at.line+n, t.buf.Text().Lines()-1)), 0}
 	}
 
 	for ; n < 0; n++ {
-		if at.k > 0 {
-			at.k--
+		if at.index > 0 {
+			at.index--
 		} else if at.line > 0 {
 			at.line--
-			at.k = len(p.folds(t, at.line)) - 1
+			at.index = len(p.rowStarts(t, at.line)) - 1
 		}
 	}
 
 	for ; n > 0; n-- {
-		if at.k < len(p.folds(t, at.line))-1 {
-			at.k++
+		if at.index < len(p.rowStarts(t, at.line))-1 {
+			at.index++
 		} else if at.line < t.buf.Text().Lines()-1 {
-			at = spot{at.line + 1, 0}
+			at = rowPos{at.line + 1, 0}
 		}
 	}
 
@@ -192,29 +194,29 @@ func (p *Pane) walk(t *tab, at spot, n int) spot {
 
 // revealWrapped scrolls as little as possible to show a column of a line, or centres it if it is far away.
 func (p *Pane) revealWrapped(t *tab, line, column int) {
-	rows := max(p.shape.rows, 1)
-	at := spot{line, rowOf(p.folds(t, line), column)}
-	top := spot{t.top, t.skip}
+	rows := max(p.layout.rows, 1)
+	at := rowPos{line, rowOf(p.rowStarts(t, line), column)}
+	top := rowPos{t.top, t.skippedRows}
 	switch {
 	case line < t.top-rows || line >= t.top+2*rows:
-		top = p.walk(t, at, -rows/2)
-	case at.before(top):
+		top = p.advanceRows(t, at, -rows/2)
+	case at.isAbove(top):
 		top = at
 	default:
-		if first := p.walk(t, at, 1-rows); top.before(first) {
+		if first := p.advanceRows(t, at, 1-rows); top.isAbove(first) {
 			top = first
 		}
 	}
 
 	t.top = top.line
-	t.skip = top.k
+	t.skippedRows = top.index
 	t.left = 0
 }
 
 // goalColumns holds the column of each cursor that vertical movements try to keep.
-type aim struct {
-	of      moment
-	columns []int
+type goalColumns struct {
+	validFor editState
+	columns  []int
 }
 
 // moveRows moves each cursor n rows down in wrapped lines, or up if n is negative. Moving up from the first row goes to
@@ -223,19 +225,19 @@ func (p *Pane) moveRows(t *tab, n int, extend bool) {
 	s := t.buf.Text()
 
 	cursors := t.buf.Cursors()
-	from := make([]spot, len(cursors))
+	from := make([]rowPos, len(cursors))
 	columns := make([]int, len(cursors))
 	for i, c := range cursors {
-		from[i], columns[i] = p.spotOf(t, c.Head)
+		from[i], columns[i] = p.rowPosOf(t, c.Head)
 	}
 
-	if p.aim.of == p.moment() && len(p.aim.columns) == len(cursors) {
-		columns = p.aim.columns
+	if p.goalColumns.validFor == p.currentEditState() && len(p.goalColumns.columns) == len(cursors) {
+		columns = p.goalColumns.columns
 	}
 
 	for i, c := range cursors {
-		to := p.walk(t, from[i], n)
-		head := p.inRow(t, to, columns[i])
+		to := p.advanceRows(t, from[i], n)
+		head := p.offsetInRow(t, to, columns[i])
 		switch {
 		case to == from[i] && n < 0:
 			head = 0
@@ -250,28 +252,28 @@ func (p *Pane) moveRows(t *tab, n int, extend bool) {
 	}
 
 	t.buf.SetCursors(cursors...)
-	p.aim = aim{p.moment(), columns}
+	p.goalColumns = goalColumns{p.currentEditState(), columns}
 }
 
-// spotOf returns the row that contains an offset, and the column within that row.
-func (p *Pane) spotOf(t *tab, offset int) (at spot, column int) {
+// rowPosOf returns the row that contains an offset, and the column within that row.
+func (p *Pane) rowPosOf(t *tab, offset int) (at rowPos, column int) {
 	s := t.buf.Text()
 	line := s.LineOf(offset)
 	column = columnAt(s.Line(line), offset-s.LineStart(line))
-	folds := p.folds(t, line)
+	folds := p.rowStarts(t, line)
 	k := rowOf(folds, column)
 
-	return spot{line, k}, column - folds[k].column
+	return rowPos{line, k}, column - folds[k].column
 }
 
-// inRow returns the offset nearest to a column of a row.
-func (p *Pane) inRow(t *tab, at spot, column int) int {
+// offsetInRow returns the offset nearest to a column of a row.
+func (p *Pane) offsetInRow(t *tab, at rowPos, column int) int {
 	s := t.buf.Text()
 
-	folds := p.folds(t, at.line)
-	column = max(0, column) + folds[at.k].column
-	if at.k < len(folds)-1 {
-		column = min(column, folds[at.k+1].column-1)
+	folds := p.rowStarts(t, at.line)
+	column = max(0, column) + folds[at.index].column
+	if at.index < len(folds)-1 {
+		column = min(column, folds[at.index+1].column-1)
 	}
 
 	return s.LineStart(at.line) + offsetAt(s.Line(at.line), column)

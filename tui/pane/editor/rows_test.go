@@ -27,7 +27,7 @@ func TestWrapped(t *testing.T) {
 		{"\t\tone two", 12, "[0 12]"},
 	} {
 		var columns []int
-		for _, f := range wrapped(c.line, c.width) {
+		for _, f := range wrapLine(c.line, c.width) {
 			columns = append(columns, f.column)
 		}
 
@@ -47,9 +47,9 @@ func FuzzWrapped(f *testing.F) {
 			return
 		}
 
-		folds := wrapped(line, width)
+		folds := wrapLine(line, width)
 		for i, from := range folds {
-			to := fold{columnAt(line, len(line)), len(line)}
+			to := rowStart{columnAt(line, len(line)), len(line)}
 			if i+1 < len(folds) {
 				to = folds[i+1]
 			}
@@ -87,12 +87,12 @@ func TestWrappedLines(t *testing.T) {
 	d.keys("backspace", "up", "end")
 
 	_, at := d.draw()
-	x, y, ok := d.p.cellOf(d.p.tab(), d.p.tab().buf.Cursor().Head)
+	x, y, ok := d.p.cellOf(d.p.currentTab(), d.p.currentTab().buf.Cursor().Head)
 	if !ok || (at != pane.Point{X: x, Y: y, Show: true}) {
 		t.Errorf("the cursor is shown at %+v\n%s", at, d.screen())
 	}
 
-	if got := d.p.offset(d.p.tab(), x, y); got != d.p.tab().buf.Cursor().Head {
+	if got := d.p.offsetAtCell(d.p.currentTab(), x, y); got != d.p.currentTab().buf.Cursor().Head {
 		t.Errorf("the mouse finds %d there", got)
 	}
 }
@@ -104,14 +104,14 @@ func TestWrappedLinesWithSeveralCursors(t *testing.T) {
 	d.open("notes.txt", long+"\n"+long+"\n")
 	d.send(pane.Manner{Wrap: true})
 	d.p.Update(nil)
-	d.p.act(func(t *tab) { t.buf.AddBelow() })
+	d.p.withTab(func(t *tab) { t.buf.AddBelow() })
 	d.keys("down")
 	d.typed("+")
 	d.want(strings.ReplaceAll(long, "five", "+five") + "\n" + strings.ReplaceAll(long, "five", "+five") + "\n")
 	d.keys("ctrl+z", "ctrl+home", "pgdown")
-	if tab := d.p.tab(); tab.top != 0 || tab.skip != 0 || tab.buf.Cursor().Head != 2*len(long)+2 {
+	if tab := d.p.currentTab(); tab.top != 0 || tab.skippedRows != 0 || tab.buf.Cursor().Head != 2*len(long)+2 {
 		t.Errorf("a page leads to row %d of line %d, the cursor to %+v\n%s",
-			tab.skip, tab.top, tab.buf.Cursor(), d.screen())
+			tab.skippedRows, tab.top, tab.buf.Cursor(), d.screen())
 	}
 
 	d.keys("ctrl+home")
@@ -122,7 +122,7 @@ func TestWrappedLinesWithSeveralCursors(t *testing.T) {
 		Button: tea.MouseLeft,
 	}, tea.MouseMotionMsg{X: 4 + 4, Y: 1, Button: tea.MouseLeft})
 
-	if got := d.p.tab().buf.Copy().String(); got != "two three four five" {
+	if got := d.p.currentTab().buf.Copy().String(); got != "two three four five" {
 		t.Errorf("selected %q", got)
 	}
 }
@@ -139,11 +139,11 @@ func TestLongerThanThePane(t *testing.T) {
 
 	g := cell.New(24, 6)
 	for range 500 {
-		d.p.scroll(1)
+		d.p.scrollWindow(1)
 		d.p.Draw(g, pane.Frame{Theme: theme.Plain()})
 	}
 
-	if !strings.Contains(g.Plain(), "next") && d.p.tab().top != 2 {
-		t.Errorf("scrolled to line %d\n%s", d.p.tab().top, g.Plain())
+	if !strings.Contains(g.Plain(), "next") && d.p.currentTab().top != 2 {
+		t.Errorf("scrolled to line %d\n%s", d.p.currentTab().top, g.Plain())
 	}
 }

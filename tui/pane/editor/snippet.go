@@ -11,11 +11,11 @@ import (
 // snippet is a text with placeholders such as ${1:name}. They are filled in by number, and $0 comes last.
 type snippet struct {
 	text  string
-	stops []stop // in the order in which they are filled in
+	stops []tabStop // in the order in which they are filled in
 }
 
 // tabStop is a placeholder of a snippet, with the span of its default text.
-type stop struct {
+type tabStop struct {
 	number int // 0 is the final position
 	span   source.Span
 }
@@ -25,12 +25,12 @@ func parseSnippet(s string) snippet {
 	var b strings.Builder
 	var out snippet
 	for i := 0; i < len(s); {
-		number, word, end, ok := placeholder(s, i)
+		number, word, end, ok := parsePlaceholder(s, i)
 		switch {
 		case ok:
 			from := b.Len()
 			b.WriteString(word)
-			out.stops = append(out.stops, stop{number, source.Span{Start: from, End: b.Len()}})
+			out.stops = append(out.stops, tabStop{number, source.Span{Start: from, End: b.Len()}})
 			i = end
 		case s[i] == '\\' && i+1 < len(s):
 			b.WriteByte(s[i+1])
@@ -43,25 +43,25 @@ func parseSnippet(s string) snippet {
 
 	out.text = b.String()
 
-	if out.stops != nil && !slices.ContainsFunc(out.stops, func(s stop) bool { return s.number == 0 }) {
+	if out.stops != nil && !slices.ContainsFunc(out.stops, func(s tabStop) bool { return s.number == 0 }) {
 		// the final position of the cursor
-		out.stops = append(out.stops, stop{0, source.Span{Start: b.Len(), End: b.Len()}})
+		out.stops = append(out.stops, tabStop{0, source.Span{Start: b.Len(), End: b.Len()}})
 	}
 
-	slices.SortStableFunc(out.stops, func(a, b stop) int { return a.order() - b.order() })
+	slices.SortStableFunc(out.stops, func(a, b tabStop) int { return a.sortKey() - b.sortKey() })
 	return out
 }
 
-// order returns the sort key of a placeholder; 0 comes last.
-func (s stop) order() int {
+// sortKey returns the sort key of a placeholder; 0 comes last.
+func (s tabStop) sortKey() int {
 	if s.number == 0 {
 		return 1 << 30
 	}
 	return s.number
 }
 
-// placeholder parses $1, ${1} or ${1:word} at an offset.
-func placeholder(s string, i int) (number int, word string, end int, ok bool) {
+// parsePlaceholder parses $1, ${1} or ${1:word} at an offset.
+func parsePlaceholder(s string, i int) (number int, word string, end int, ok bool) {
 	if s[i] != '$' || i+1 >= len(s) {
 		return 0, "", 0, false
 	}
@@ -95,8 +95,8 @@ func placeholder(s string, i int) (number int, word string, end int, ok bool) {
 }
 
 // indented returns the snippet with indent added to all lines except the first, and with lineEnd as its line ending.
-func (s snippet) indented(lineEnd, by string) snippet {
-	end := lineEnd + by
+func (s snippet) indented(lineEnd, indent string) snippet {
+	end := lineEnd + indent
 	if end == "\n" || !strings.Contains(s.text, "\n") {
 		return s
 	}
@@ -104,7 +104,7 @@ func (s snippet) indented(lineEnd, by string) snippet {
 	shift := func(at int) int { return at + (len(end)-1)*strings.Count(s.text[:at], "\n") }
 	out := snippet{text: strings.ReplaceAll(s.text, "\n", end)}
 	for _, st := range s.stops {
-		out.stops = append(out.stops, stop{
+		out.stops = append(out.stops, tabStop{
 			st.number, source.Span{Start: shift(st.span.Start), End: shift(st.span.End)},
 		})
 	}
@@ -114,84 +114,84 @@ func (s snippet) indented(lineEnd, by string) snippet {
 
 // activeSnippet holds the placeholders of an inserted snippet that are still to be filled in. The zero value contains
 // none.
-type stops struct {
-	places []source.Span
-	at     int
-	size   int // the length of the text at the previous call
+type activeSnippet struct {
+	placeholders []source.Span
+	current      int
+	textLen      int // the length of the text at the previous call
 }
 
 // activateAt returns the placeholders of a snippet that was inserted at an offset. A snippet without placeholders gets
 // one at its end.
-func (s snippet) at(offset int) stops {
-	var out stops
+func (s snippet) activateAt(offset int) activeSnippet {
+	var out activeSnippet
 	for _, st := range s.stops {
-		out.places = append(out.places, st.span.Shift(offset))
+		out.placeholders = append(out.placeholders, st.span.Shift(offset))
 	}
 
-	if out.places == nil {
+	if out.placeholders == nil {
 		end := offset + len(s.text)
-		out.places = []source.Span{{Start: end, End: end}}
+		out.placeholders = []source.Span{{Start: end, End: end}}
 	}
 
 	return out
 }
 
 // selectCurrent selects the current placeholder. Reaching the last placeholder finishes the snippet.
-func (s *stops) show(b *text.Buffer) {
-	place := s.places[s.at]
+func (s *activeSnippet) selectCurrent(b *text.Buffer) {
+	place := s.placeholders[s.current]
 	b.Select(place)
-	s.size = b.Text().Len()
+	s.textLen = b.Text().Len()
 
-	if s.at == len(s.places)-1 {
-		*s = stops{}
+	if s.current == len(s.placeholders)-1 {
+		*s = activeSnippet{}
 	}
 }
 
 // trackEdit adjusts the placeholders after an edit in the current placeholder. The snippet is finished if the cursor
 // has left that placeholder.
-func (s *stops) follow(b *text.Buffer) {
-	if s.places == nil {
+func (s *activeSnippet) trackEdit(b *text.Buffer) {
+	if s.placeholders == nil {
 		return
 	}
 
-	grown := b.Text().Len() - s.size
-	s.size += grown
+	grown := b.Text().Len() - s.textLen
+	s.textLen += grown
 
-	now := s.places[s.at]
-	for i, p := range s.places {
-		if i != s.at && p.Start >= now.End {
-			s.places[i] = p.Shift(grown)
+	now := s.placeholders[s.current]
+	for i, p := range s.placeholders {
+		if i != s.current && p.Start >= now.End {
+			s.placeholders[i] = p.Shift(grown)
 		}
 	}
 
 	now.End += grown
-	s.places[s.at] = now
+	s.placeholders[s.current] = now
 	if c := b.Cursor().Span(); now.End < now.Start || c.Start < now.Start || c.End > now.End {
-		*s = stops{}
+		*s = activeSnippet{}
 	}
 }
 
 // next moves to the next placeholder. It returns false if there is none.
-func (s *stops) next(b *text.Buffer) bool {
-	if s.places == nil {
+func (s *activeSnippet) next(b *text.Buffer) bool {
+	if s.placeholders == nil {
 		return false
 	}
 
-	s.at++
-	s.show(b)
+	s.current++
+	s.selectCurrent(b)
 	return true
 }
 
 // overtypeLength returns the length of the text between the current and the next placeholder if the user types exactly
 // this text, such as the semicolon of a snippet. The caller then moves over the text instead of inserting it again.
 // Otherwise it returns 0.
-func (s *stops) past(b *text.Buffer, typed string) int {
-	if s.places == nil || s.at+1 >= len(s.places) || !b.Cursor().Empty() {
+func (s *activeSnippet) overtypeLength(b *text.Buffer, typed string) int {
+	if s.placeholders == nil || s.current+1 >= len(s.placeholders) || !b.Cursor().Empty() {
 		return 0
 	}
 
-	from := s.places[s.at].End
-	to := s.places[s.at+1].Start
+	from := s.placeholders[s.current].End
+	to := s.placeholders[s.current+1].Start
 	if b.Cursor().Head != from || to < from || typed == "" ||
 		b.Text().Slice(source.Span{Start: from, End: to}) != typed {
 		return 0
@@ -202,25 +202,25 @@ func (s *stops) past(b *text.Buffer, typed string) int {
 
 // newlineWouldSplit reports whether a line break would delete the current placeholder, or separate it from the rest of
 // its line.
-func (s *stops) splits(b *text.Buffer) bool {
-	place := s.places[s.at]
+func (s *activeSnippet) newlineWouldSplit(b *text.Buffer) bool {
+	place := s.placeholders[s.current]
 	cursor := b.Cursor().Span()
 	if cursor == place && place.Len() > 0 {
 		return true
 	}
 
-	rest, _, _ := strings.Cut(s.between(b), "\n")
+	rest, _, _ := strings.Cut(s.textToNextStop(b), "\n")
 	return cursor.Len() == 0 && cursor.End == place.End && strings.TrimSpace(rest) != ""
 }
 
 // endsLine reports whether only the end of the snippet follows the current placeholder, on the same line.
-func (s *stops) endsLine(b *text.Buffer) bool {
-	return s.at+2 == len(s.places) && s.places[s.at+1].Start >= s.places[s.at].End &&
-		!strings.Contains(s.between(b), "\n")
+func (s *activeSnippet) endsLine(b *text.Buffer) bool {
+	return s.current+2 == len(s.placeholders) && s.placeholders[s.current+1].Start >= s.placeholders[s.current].End &&
+		!strings.Contains(s.textToNextStop(b), "\n")
 }
 
 // textToNextStop returns the text between the current placeholder and the next placeholder.
-func (s *stops) between(b *text.Buffer) string {
-	from := s.places[s.at].End
-	return b.Text().Slice(source.Span{Start: from, End: max(from, s.places[s.at+1].Start)})
+func (s *activeSnippet) textToNextStop(b *text.Buffer) string {
+	from := s.placeholders[s.current].End
+	return b.Text().Slice(source.Span{Start: from, End: max(from, s.placeholders[s.current+1].Start)})
 }

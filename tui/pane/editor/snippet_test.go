@@ -19,7 +19,7 @@ func TestEnterLeavesAPlaceholderAlone(t *testing.T) {
 	} {
 		d := drive(t, 80, 24)
 		d.open("notes.txt", "")
-		d.take(d.p.accept(langquery.Item{Text: c.snippet, Snippet: true}))
+		d.take(d.p.acceptCompletion(langquery.Item{Text: c.snippet, Snippet: true}))
 
 		for i, part := range strings.Split(c.typed, "|") {
 			if i > 0 {

@@ -36,29 +36,29 @@ type Options struct {
 
 // Pane shows one exercise. Create it with New.
 type Pane struct {
-	o      Options
-	now    course.Now
-	view   *live.View
-	holds  []bool // whether each check is met
-	hints  int    // number of hints shown
-	solved bool
-	fresh  bool // the exercise was solved since it was opened
-	seek   int  // index of the part of the text to which the next Draw scrolls; 0 for none
+	options      Options
+	checkInput   course.Now
+	view         *live.View
+	checksMet    []bool // whether each check is met
+	hintsShown   int    // number of hints shown
+	solved       bool
+	justSolved   bool // the exercise was solved since it was opened
+	scrollToPart int  // index of the part of the text to which the next Draw scrolls; 0 for none
 
-	seen Observed
+	observed Observed
 
-	steps   int  // number of steps that are done
-	reveal  bool // the next Draw scrolls to the step to do
-	focused bool // the pane had the focus in the last frame
+	stepsDone    int  // number of steps that are done
+	scrollToStep bool // the next Draw scrolls to the step to do
+	focused      bool // the pane had the focus in the last frame
 
-	top, rows, room int // first visible row of the text, number of rows, number of visible rows
+	top, rows, visibleRows int // first visible row of the text, number of rows, number of visible rows
 }
 
 // New returns a pane; the exercise may be nil.
 func New(o Options) *Pane {
-	p := &Pane{o: o, solved: o.Solved, now: course.Now{Reached: o.Reached}}
+	p := &Pane{options: o, solved: o.Solved, checkInput: course.Now{Reached: o.Reached}}
 	if o.Exercise != nil {
-		p.holds = make([]bool, len(o.Exercise.Checks))
+		p.checksMet = make([]bool, len(o.Exercise.Checks))
 	}
 	return p
 }
@@ -68,10 +68,10 @@ func (p *Pane) ID() string { return "exercise" }
 
 // Title returns the title of the pane, with the number of the exercise.
 func (p *Pane) Title() i18n.Text {
-	if p.o.Exercise == nil {
+	if p.options.Exercise == nil {
 		return "Exercise"
 	}
-	return i18n.Textf("Exercise %d/%d", p.o.Number, p.o.Of)
+	return i18n.Textf("Exercise %d/%d", p.options.Number, p.options.Of)
 }
 
 // Solved reports whether the exercise was solved, now or earlier.
@@ -81,73 +81,79 @@ func (p *Pane) Solved() bool { return p.solved }
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case pane.Snapshot:
-		p.take(msg.Now)
-		if !p.real() {
+		p.setSnapshot(msg.Now)
+		if !p.needsEngine() {
 			return p.evaluate()
 		}
 	case Observed:
 		return p.observe(msg)
 	case pane.Running:
-		if msg.View != p.view && !p.real() {
-			p.follow(msg.View)
+		if msg.View != p.view && !p.needsEngine() {
+			p.setView(msg.View)
 			return p.evaluate()
 		}
 	case tea.KeyPressMsg:
 		if intents, ok := pane.Press(p.Actions(), msg.String()); ok {
 			return intents
 		}
-		p.scroll(msg.String())
+		p.scrollByKey(msg.String())
 	case tea.MouseWheelMsg:
-		p.top = max(0, min(p.top+pane.Wheel(msg), p.rows-p.room))
+		p.top = max(0, min(p.top+pane.Wheel(msg), p.rows-p.visibleRows))
 	}
 
 	return nil
 }
 
-func (p *Pane) take(snap *workspace.Snapshot) {
-	p.now.Model = snap.Result
-	p.now.Problems = snap.Problems
-	p.now.Weak = nil
+func (p *Pane) setSnapshot(snap *workspace.Snapshot) {
+	p.checkInput.Model = snap.Result
+	p.checkInput.Problems = snap.Problems
+	p.checkInput.Weak = nil
 }
 
-func (p *Pane) follow(v *live.View) {
+func (p *Pane) setView(v *live.View) {
 	p.view = v
-	p.now.Run = nil
+	p.checkInput.Run = nil
 	if v != nil {
-		p.now.Run = &course.Run{Statuses: v.Statuses, Rollout: v.Rollout, Trace: v.Trace, Len: v.Len, Behind: v.Behind}
-		p.now.Run.Rules = v.Automation.Rules
+		p.checkInput.Run = &course.Run{
+			Statuses: v.Statuses,
+			Rollout:  v.Rollout,
+			Trace:    v.Trace,
+			Len:      v.Len,
+			Behind:   v.Behind,
+		}
+		p.checkInput.Run.Rules = v.Automation.Rules
 	}
 }
 
 // evaluate updates the steps and the checks. When all checks are met for the first time, it calls Options.Success and
 // returns a message for the user.
 func (p *Pane) evaluate() []pane.Intent {
-	if p.o.Exercise == nil {
+	if p.options.Exercise == nil {
 		return nil
 	}
 
-	if reached := p.o.Exercise.Reach(p.now); len(reached) > len(p.now.Reached) {
-		p.now.Reached = reached
-		p.o.Reach(reached)
+	if reached := p.options.Exercise.Reach(p.checkInput); len(reached) > len(p.checkInput.Reached) {
+		p.checkInput.Reached = reached
+		p.options.Reach(reached)
 	}
 
-	p.advance()
+	p.advanceSteps()
 	all := true
-	for i := range p.holds {
-		p.holds[i] = p.o.Exercise.Checks[i].Holds(p.now)
-		all = all && p.holds[i]
+	for i := range p.checksMet {
+		p.checksMet[i] = p.options.Exercise.Checks[i].Holds(p.checkInput)
+		all = all && p.checksMet[i]
 	}
 
-	if !all || p.fresh {
+	if !all || p.justSolved {
 		return nil
 	}
 
 	p.solved = true
-	p.fresh = true
-	p.seek = p.hints + 1
-	p.o.Success()
+	p.justSolved = true
+	p.scrollToPart = p.hintsShown + 1
+	p.options.Success()
 
-	if p.o.Number == p.o.Of {
+	if p.options.Number == p.options.Of {
 		return []pane.Intent{pane.ShowStatus{Text: "Solved! This was the last exercise."}}
 	}
 
@@ -155,8 +161,8 @@ func (p *Pane) evaluate() []pane.Intent {
 }
 
 // scrollByKey scrolls the text if key is a navigation key.
-func (p *Pane) scroll(key string) {
-	switch page := max(p.room-1, 1); key {
+func (p *Pane) scrollByKey(key string) {
+	switch page := max(p.visibleRows-1, 1); key {
 	case "up", "k":
 		p.top--
 	case "down", "j":
@@ -171,17 +177,17 @@ func (p *Pane) scroll(key string) {
 		p.top = p.rows
 	}
 
-	p.top = max(0, min(p.top, p.rows-p.room))
+	p.top = max(0, min(p.top, p.rows-p.visibleRows))
 }
 
 // Actions returns the actions of the exercise.
 func (p *Pane) Actions() []pane.Action {
-	if p.o.Exercise == nil {
-		return p.o.More()
+	if p.options.Exercise == nil {
+		return p.options.More()
 	}
 
 	var all i18n.Text
-	if p.hints == course.Hints {
+	if p.hintsShown == course.Hints {
 		all = "all hints are shown"
 	}
 
@@ -190,32 +196,33 @@ func (p *Pane) Actions() []pane.Action {
 			return []pane.Intent{pane.Focus{Pane: "editor"}}
 		}},
 		{ID: "exercise.hint", Key: "h", Title: "Hint", Off: all, Main: true, Do: func() []pane.Intent {
-			p.hints++
-			p.seek = p.hints
+			p.hintsShown++
+			p.scrollToPart = p.hintsShown
 			return nil
 		}},
-	}, append(p.pageActions(), p.o.More()...)...)
+	}, append(p.pageActions(), p.options.More()...)...)
 }
 
 // Draw draws the text and the checks below it.
 func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	w, h := g.Size()
 
-	if p.o.Exercise == nil {
+	if p.options.Exercise == nil {
 		widget.Empty(g, f.Theme, "No exercise is open.", "Press a to see all exercises.")
 		return
 	}
 
 	page := p.pageRows(w, h, f.Theme)
-	todo, whole := p.todo(w, (h-len(page))/2-1-min(len(page), 3))
+	todo, whole := p.fitGoals(w, (h-len(page))/2-1-min(len(page), 3))
 	above := h - len(todo) - 1
 
 	// The user leaves the pane to do the step.
-	p.reveal = p.reveal || (p.focused && !f.Focused)
+	p.scrollToStep = p.scrollToStep || (p.focused && !f.Focused)
 	p.focused = f.Focused
 	text := p.drawPage(g.Sub(cell.Rect{W: w, H: above}), page, f.Theme)
 	p.drawText(g.Sub(cell.Rect{W: w, H: text}), f.Theme, !whole)
-	widget.Head(g.Sub(cell.Rect{Y: above, W: w, H: 1}), f.Theme, []widget.Tab{{Title: "To do"}}, p.done(), false)
+	widget.Head(g.Sub(cell.Rect{Y: above, W: w, H: 1}), f.Theme,
+		[]widget.Tab{{Title: "To do"}}, p.progressText(), false)
 
 	for i, r := range todo {
 		r.draw(g, h-len(todo)+i, f.Theme)
@@ -223,20 +230,20 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 }
 
 // progressText returns a text that says how many checks are met.
-func (p *Pane) done() i18n.Text {
+func (p *Pane) progressText() i18n.Text {
 	n := 0
-	for _, holds := range p.holds {
+	for _, holds := range p.checksMet {
 		if holds {
 			n++
 		}
 	}
-	return i18n.Textf("%d of %d done", n, len(p.holds))
+	return i18n.Textf("%d of %d done", n, len(p.checksMet))
 }
 
 // drawText draws the visible part of the text. If withGoals is true, all checks are listed at the end of the text.
 func (p *Pane) drawText(g *cell.Grid, t *theme.Theme, withGoals bool) {
 	w, h := g.Size()
-	rows, parts := p.text(w-2, t)
+	rows, parts := p.textRows(w-2, t)
 	task := len(rows)
 	if len(parts) > 1 {
 		task = parts[1] - 1
@@ -244,25 +251,25 @@ func (p *Pane) drawText(g *cell.Grid, t *theme.Theme, withGoals bool) {
 
 	if withGoals {
 		rows = append(rows, row{}, row{runs: []run{{t.Translate("To do"), theme.Strong}}})
-		rows = append(rows, slices.Concat(p.goals(w-1)...)...)
+		rows = append(rows, slices.Concat(p.goalRows(w-1)...)...)
 	}
 
 	p.rows = len(rows)
-	p.room = h
+	p.visibleRows = h
 
 	from, to := p.markSteps(rows[:task], t)
 	switch hintShown := len(parts) > 1 && p.top+h > parts[1]; {
-	case p.seek > 0:
-		p.top = parts[p.seek]
-	case p.reveal && to > 0 && !hintShown && p.seen.NoEngine == "":
+	case p.scrollToPart > 0:
+		p.top = parts[p.scrollToPart]
+	case p.scrollToStep && to > 0 && !hintShown && p.observed.NoEngine == "":
 		// do not scroll away from a hint that the user is reading
 		p.top = min(max(p.top, to-h), from)
 	}
 
-	p.seek = 0
-	p.reveal = false
+	p.scrollToPart = 0
+	p.scrollToStep = false
 
-	p.top = max(0, min(p.top, p.rows-p.room))
+	p.top = max(0, min(p.top, p.rows-p.visibleRows))
 	for i, r := range rows[p.top:min(p.top+h, len(rows))] {
 		r.draw(g, i, t)
 	}

@@ -23,48 +23,48 @@ type Observed struct {
 	NoEngine i18n.Text    // why the exercise cannot be done here; "" if it can
 }
 
-func (p *Pane) real() bool { return p.o.Exercise != nil && p.o.Exercise.Engine }
+func (p *Pane) needsEngine() bool { return p.options.Exercise != nil && p.options.Exercise.Engine }
 
 // observe stores new observations and evaluates the checks against them.
 func (p *Pane) observe(o Observed) []pane.Intent {
-	if !p.real() && o.Weak == p.now.Weak {
+	if !p.needsEngine() && o.Weak == p.checkInput.Weak {
 		return nil
 	}
 
-	p.now.Weak = o.Weak
+	p.checkInput.Weak = o.Weak
 
-	if !p.real() {
+	if !p.needsEngine() {
 		return p.evaluate()
 	}
 
-	p.reveal = p.reveal || (o.View == nil) != (p.seen.View == nil) // the page takes rows of the text
-	p.seen = o
+	p.scrollToStep = p.scrollToStep || (o.View == nil) != (p.observed.View == nil) // the page takes rows of the text
+	p.observed = o
 
-	p.now.Run = nil
+	p.checkInput.Run = nil
 	if o.Real != nil && !o.View.Silent {
-		p.follow(o.View)
-		p.now.Run.Real = o.Real
+		p.setView(o.View)
+		p.checkInput.Run.Real = o.Real
 	}
 
 	return p.evaluate()
 }
 
 // noEngineRows returns the rows that say why the exercise cannot be done.
-func (p *Pane) engineRows(width int, t *theme.Theme) (rows []row) {
-	if p.seen.NoEngine == "" {
+func (p *Pane) noEngineRows(width int, t *theme.Theme) (rows []row) {
+	if p.observed.NoEngine == "" {
 		return nil
 	}
 
 	const lead = "This exercise needs Docker or Podman. Press n to skip it."
-	rows = append(wrap([]run{{t.Translate(lead), theme.Warning}}, 0, width), row{})
-	reason := strings.Join(strings.Fields(t.Translate(p.seen.NoEngine)), " ")
+	rows = append(wrapRuns([]run{{t.Translate(lead), theme.Warning}}, 0, width), row{})
+	reason := strings.Join(strings.Fields(t.Translate(p.observed.NoEngine)), " ")
 
-	return append(append(rows, wrap([]run{{reason, theme.Text}}, 0, width)...), row{})
+	return append(append(rows, wrapRuns([]run{{reason, theme.Text}}, 0, width)...), row{})
 }
 
 // webPage returns the web page that the running application serves, or the reason why there is none.
-func (p *Pane) page() (i18n.Text, theme.Role) {
-	switch r := p.seen.Real; {
+func (p *Pane) webPage() (i18n.Text, theme.Role) {
+	switch r := p.observed.Real; {
 	case r == nil:
 		return "Only containers count here. Shift+F5 ends this run.", theme.Warning
 	case r.Page.Text == "":
@@ -75,17 +75,17 @@ func (p *Pane) page() (i18n.Text, theme.Role) {
 }
 
 func (p *Pane) pageActions() []pane.Action {
-	if !p.real() {
+	if !p.needsEngine() {
 		return nil
 	}
 
 	var off i18n.Text
-	if p.seen.View == nil {
+	if p.observed.View == nil {
 		off = pane.NothingRuns
 	}
 
 	return []pane.Action{{ID: "exercise.page", Key: "p", Title: "Read the page", Off: off, Do: func() []pane.Intent {
-		text, _ := p.page()
+		text, _ := p.webPage()
 		return []pane.Intent{pane.Read{Title: "Web page", Text: text}}
 	}}}
 }
@@ -93,16 +93,16 @@ func (p *Pane) pageActions() []pane.Action {
 // pageRows returns the beginning of the web page. The number of rows is fixed, so that the text does not jump. One more
 // row may continue the last line.
 func (p *Pane) pageRows(w, h int, t *theme.Theme) (rows []row) {
-	if p.seen.View == nil {
+	if p.observed.View == nil {
 		return nil
 	}
 
 	maximum := min(max(3, h/7), h/3)
-	text, role := p.page()
+	text, role := p.webPage()
 	for line := range strings.Lines(t.Translate(text)) {
 		if len(rows) < maximum {
 			line = cell.Cut(strings.Join(strings.Fields(line), " "), maximum*w, "")
-			rows = append(rows, wrap([]run{{line, role}}, 0, w-2)...)
+			rows = append(rows, wrapRuns([]run{{line, role}}, 0, w-2)...)
 		}
 	}
 

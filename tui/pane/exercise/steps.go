@@ -8,27 +8,28 @@ import (
 )
 
 // StepsDone returns how many steps of the exercise are done.
-func (p *Pane) StepsDone() int { return p.steps }
+func (p *Pane) StepsDone() int { return p.stepsDone }
 
 // Progress returns how far the user is in the open exercise.
 func (p *Pane) Progress() course.Progress {
-	now := p.o.Exercise.ProgressAfter(p.steps)
-	now.Hints = p.hints
+	now := p.options.Exercise.ProgressAfter(p.stepsDone)
+	now.Hints = p.hintsShown
 	now.Solved = p.solved
 	return now
 }
 
 // advanceSteps updates the number of steps that are done. Steps are done in order, and stay done.
-func (p *Pane) advance() {
-	for steps := p.o.Exercise.Steps; p.steps < len(steps) && steps[p.steps].Holds(p.now); p.steps++ {
-		p.reveal = true
+func (p *Pane) advanceSteps() {
+	for steps := p.options.Exercise.Steps; p.stepsDone < len(steps) &&
+		steps[p.stepsDone].Holds(p.checkInput); p.stepsDone++ {
+		p.scrollToStep = true
 	}
 }
 
 // markSteps replaces, in place, the bullets of the finished items of the task and of the items to do now. It returns
 // the range of rows of the items to do now, or the rows after the list if all items are done.
 func (p *Pane) markSteps(task []row, t *theme.Theme) (from, to int) {
-	steps := p.o.Exercise.Steps
+	steps := p.options.Exercise.Steps
 	done := 0
 	last := len(task)
 
@@ -36,14 +37,14 @@ func (p *Pane) markSteps(task []row, t *theme.Theme) (from, to int) {
 		return 0, 0
 	}
 
-	if p.steps > 0 {
-		done = steps[p.steps-1].Item
+	if p.stepsDone > 0 {
+		done = steps[p.stepsDone-1].Item
 	}
 
-	if p.fresh {
+	if p.justSolved {
 		done = last
-	} else if p.steps < len(steps) {
-		last = steps[p.steps].Item
+	} else if p.stepsDone < len(steps) {
+		last = steps[p.stepsDone].Item
 	}
 
 	from = -1
@@ -71,7 +72,7 @@ func (p *Pane) markSteps(task []row, t *theme.Theme) (from, to int) {
 	}
 
 	if from < 0 {
-		from = max(0, len(task)-p.room)
+		from = max(0, len(task)-p.visibleRows)
 	}
 
 	return from, to

@@ -31,41 +31,41 @@ func (r row) draw(g *cell.Grid, y int, t *theme.Theme) {
 
 // textRows returns the rows of the task, of the requested hints and, after success, of the conclusion. parts holds the
 // index of the first row of each of these parts.
-func (p *Pane) text(width int, t *theme.Theme) (rows []row, parts []int) {
-	words := p.o.Exercise.In(p.o.Language)
+func (p *Pane) textRows(width int, t *theme.Theme) (rows []row, parts []int) {
+	words := p.options.Exercise.In(p.options.Language)
 
 	add := func(title i18n.Text, role theme.Role, markdown string) {
 		parts = append(parts, len(rows))
-		rows = append(rows, wrap([]run{{t.Translate(title), role}}, 0, width)...)
+		rows = append(rows, wrapRuns([]run{{t.Translate(title), role}}, 0, width)...)
 		rows = append(rows, row{})
-		rows = append(append(rows, layout(markdown, width)...), row{})
+		rows = append(append(rows, layoutMarkdown(markdown, width)...), row{})
 	}
 
-	rows = p.engineRows(width, t)
+	rows = p.noEngineRows(width, t)
 	add(i18n.Raw(words.Title), theme.Strong, words.Body)
 
-	for i := range p.hints {
+	for i := range p.hintsShown {
 		add(i18n.Textf("Hint %d", i+1), theme.Hint, words.Hints[i])
 	}
 
-	if p.fresh {
+	if p.justSolved {
 		add("Solved", theme.Good, words.After)
 	}
 
 	return rows[:len(rows)-1], parts
 }
 
-// goals returns the rows of each check, with its result.
-func (p *Pane) goals(width int) (all [][]row) {
-	for i, c := range p.o.Exercise.Checks {
+// goalRows returns the rows of each check, with its result.
+func (p *Pane) goalRows(width int) (all [][]row) {
+	for i, c := range p.options.Exercise.Checks {
 		mark := run{"○ ", theme.Warning}
-		text := run{c.In(p.o.Language), theme.Text}
-		if p.holds[i] {
+		text := run{c.In(p.options.Language), theme.Text}
+		if p.checksMet[i] {
 			mark = run{"● ", theme.Good}
 			text.role = theme.Muted
 		}
 
-		lines := wrap([]run{text}, 2, width-3)
+		lines := wrapRuns([]run{text}, 2, width-3)
 		lines[0] = row{runs: append([]run{mark}, lines[0].runs...)}
 		all = append(all, lines)
 	}
@@ -75,27 +75,27 @@ func (p *Pane) goals(width int) (all [][]row) {
 
 // fitGoals returns the rows of the checks that fit into maxRows rows, and whether all checks fit. Checks that are not
 // met have priority, and no check is cut off.
-func (p *Pane) todo(width, limit int) (rows []row, whole bool) {
-	goals := p.goals(width)
-	whole = true
+func (p *Pane) fitGoals(width, maxRows int) (rows []row, allFit bool) {
+	goals := p.goalRows(width)
+	allFit = true
 	for _, met := range []bool{false, true} {
 		for i, lines := range goals {
 			switch {
-			case p.holds[i] != met:
-			case whole && len(lines) <= limit:
-				limit -= len(lines)
+			case p.checksMet[i] != met:
+			case allFit && len(lines) <= maxRows:
+				maxRows -= len(lines)
 			default:
 				goals[i] = nil
-				whole = false
+				allFit = false
 			}
 		}
 	}
 
-	return slices.Concat(goals...), whole
+	return slices.Concat(goals...), allFit
 }
 
-// layout converts Markdown to rows: paragraphs, lists, code blocks, *emphasis* and `code`.
-func layout(markdown string, width int) (rows []row) {
+// layoutMarkdown converts Markdown to rows: paragraphs, lists, code blocks, *emphasis* and `code`.
+func layoutMarkdown(markdown string, width int) (rows []row) {
 	code := false
 	var paragraph []string
 	flush := func() {
@@ -107,7 +107,7 @@ func layout(markdown string, width int) (rows []row) {
 				indent = 2
 			}
 
-			lines := wrap(spans(text), indent, width-indent)
+			lines := wrapRuns(parseInline(text), indent, width-indent)
 			if indent > 0 {
 				lines[0] = row{runs: append([]run{{"• ", theme.Muted}}, lines[0].runs...), item: true}
 			}
@@ -142,7 +142,7 @@ func layout(markdown string, width int) (rows []row) {
 }
 
 // parseInline divides a paragraph of Markdown into runs.
-func spans(text string) (runs []run) {
+func parseInline(text string) (runs []run) {
 	for i, part := range strings.Split(text, "`") {
 		if i%2 == 1 {
 			runs = append(runs, run{part, theme.SynValue})
@@ -157,8 +157,8 @@ func spans(text string) (runs []run) {
 	return runs
 }
 
-// wrap breaks runs into rows between words. A word may consist of several runs.
-func wrap(runs []run, indent, width int) (rows []row) {
+// wrapRuns breaks runs into rows between words. A word may consist of several runs.
+func wrapRuns(runs []run, indent, width int) (rows []row) {
 	var text strings.Builder
 	var roles []theme.Role // the role of each byte that is not a blank
 	for _, r := range runs {

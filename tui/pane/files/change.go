@@ -24,7 +24,7 @@ type (
 
 // fileKind is a kind of file that the user can create. The user types the part of the name between the folder and the
 // extension.
-type kind struct {
+type fileKind struct {
 	key         string
 	title       i18n.Text
 	folder, ext string
@@ -33,7 +33,7 @@ type kind struct {
 
 const scriptExt = ".sh"
 
-var kinds = []kind{
+var fileKinds = []fileKind{
 	{"g", "Graph: components and facets", "graph/", ".graph", "its name"},
 	{"i", "Instances of components", "instances/", ".instances", "its name"},
 	{"s", "Script of a recipe", "graph/", scriptExt, "COMPONENT/scripts/start, or another action"},
@@ -59,12 +59,12 @@ func (p *Pane) chooseKind() []pane.Intent {
 	c := pane.Choose{Title: "New file", Options: []pane.Action{option("f", "Any file, by its path", pane.Ask{
 		Title: "New file",
 		Hint:  "its path in the application",
-		Text:  p.chosenFolder(),
+		Text:  p.selectedFolder(),
 		Start: true,
 		Then:  func(name string) []pane.Intent { return []pane.Intent{Create{CleanName(name)}} },
 	})}}
 
-	for _, k := range kinds {
+	for _, k := range fileKinds {
 		if p.snap != nil && p.snap.Result != nil && !strings.HasPrefix(k.folder, ".") {
 			k.folder = path.Join(p.snap.Result.Base, k.folder) + "/"
 		}
@@ -89,7 +89,7 @@ func (p *Pane) chooseKind() []pane.Intent {
 // are read. If the name is only a component, the intent asks which action the script is for.
 func (p *Pane) newScript(folder, name string) pane.Intent {
 	typed, rest, _ := strings.Cut(strings.TrimSuffix(name, "/"), "/")
-	component, known := p.component(typed)
+	component, known := p.resolveComponent(typed)
 	create := func(script string) Create { return Create{folder + component + "/" + script + scriptExt} }
 	switch {
 	case strings.Contains(rest, "/"): // the component may be declared later
@@ -116,7 +116,7 @@ func (p *Pane) newScript(folder, name string) pane.Intent {
 
 // resolveComponent returns the name of a component as the graph spells it. For an unknown component, it returns the
 // typed name.
-func (p *Pane) component(typed string) (name string, known bool) {
+func (p *Pane) resolveComponent(typed string) (name string, known bool) {
 	name = typed
 
 	if p.snap == nil || p.snap.Result == nil {
@@ -135,7 +135,7 @@ func (p *Pane) component(typed string) (name string, known bool) {
 
 // selectedFolder returns the selected folder, or the folder of the selected file, with a trailing slash. It returns ""
 // for the top folder.
-func (p *Pane) chosenFolder() string {
+func (p *Pane) selectedFolder() string {
 	if at := p.Chosen(); at != "" && p.rows[p.list.At].dir {
 		return at + "/"
 	}

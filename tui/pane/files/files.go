@@ -22,11 +22,11 @@ import (
 
 // Pane is the tree. Create it with New.
 type Pane struct {
-	snap   *workspace.Snapshot
-	rows   []row
-	folded map[string]bool
-	counts map[string]count
-	list   widget.List
+	snap          *workspace.Snapshot
+	rows          []row
+	collapsed     map[string]bool
+	problemCounts map[string]problemCount
+	list          widget.List
 }
 
 // row is a visible folder or file.
@@ -36,11 +36,11 @@ type row struct {
 	dir   bool
 }
 
-// count is the number of problems of each level in a file or a folder.
-type count [3]int
+// problemCount is the number of problems of each level in a file or a folder.
+type problemCount [3]int
 
 // New returns an empty tree.
-func New() *Pane { return &Pane{folded: map[string]bool{}} }
+func New() *Pane { return &Pane{collapsed: map[string]bool{}} }
 
 // ID returns "files".
 func (p *Pane) ID() string { return "files" }
@@ -53,14 +53,14 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case pane.Snapshot:
 		if p.snap == nil {
-			p.foldRecipes(msg.Now)
+			p.collapseRecipes(msg.Now)
 		}
 
 		old := p.snap
-		p.foldPackages(msg.Now)
+		p.collapsePackages(msg.Now)
 
 		p.snap = msg.Now
-		p.counts = counts(msg.Now.Problems)
+		p.problemCounts = countProblems(msg.Now.Problems)
 		if old == nil || !slices.Equal(old.All, p.snap.All) || !slices.Equal(old.Settings, p.snap.Settings) {
 			p.refresh()
 		}
@@ -69,7 +69,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.reveal(msg.File)
 
 	case pane.Reveal:
-		delete(p.folded, msg.Path)
+		delete(p.collapsed, msg.Path)
 		p.reveal(msg.Path)
 
 	case tea.KeyPressMsg:
@@ -89,7 +89,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 
 	case tea.MouseClickMsg:
 		if p.list.Click(msg.Y) {
-			return p.enter()
+			return p.activateSelected()
 		}
 	}
 
@@ -97,11 +97,11 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 }
 
 // countProblems counts the problems of each file, and adds them to the folders above the file.
-func counts(found []diag.Problem) map[string]count {
-	all := map[string]count{}
+func countProblems(found []diag.Problem) map[string]problemCount {
+	all := map[string]problemCount{}
 	for i := 0; i < len(found); {
 		file := found[i].Place.File
-		n := count{}
+		n := problemCount{}
 		for ; i < len(found) && found[i].Place.File == file; i++ {
 			n[found[i].Level()]++
 		}
@@ -119,23 +119,23 @@ func counts(found []diag.Problem) map[string]count {
 }
 
 // collapseRecipes collapses the folders of recipes initially, because they contain many files.
-func (p *Pane) foldRecipes(snap *workspace.Snapshot) {
+func (p *Pane) collapseRecipes(snap *workspace.Snapshot) {
 	if snap.Result == nil {
 		return
 	}
 
 	for name := range snap.Result.Resources {
-		p.folded[path.Join(snap.Result.Base, "graph", name)] = true
+		p.collapsed[path.Join(snap.Result.Base, "graph", name)] = true
 	}
 
 	for name := range snap.Result.Files {
-		p.unfoldAbove(name)
+		p.expandParents(name)
 	}
 }
 
 // collapsePackages collapses the folders of new packages, because they are not the user's files. When the first package
 // appears, it also collapses the folder that contains all packages.
-func (p *Pane) foldPackages(snap *workspace.Snapshot) {
+func (p *Pane) collapsePackages(snap *workspace.Snapshot) {
 	if snap.Result == nil {
 		return
 	}
@@ -147,10 +147,10 @@ func (p *Pane) foldPackages(snap *workspace.Snapshot) {
 
 	for _, now := range snap.Result.Packages {
 		if !slices.ContainsFunc(had, func(old load.Package) bool { return old.Dir == now.Dir }) {
-			p.folded[now.Dir] = true
+			p.collapsed[now.Dir] = true
 		}
 		if len(had) == 0 {
-			p.folded[path.Dir(now.Dir)] = true
+			p.collapsed[path.Dir(now.Dir)] = true
 		}
 	}
 }
@@ -160,15 +160,15 @@ func (p *Pane) refresh() {
 	chosen := p.Chosen()
 	p.rows = p.rows[:0]
 	if p.snap != nil {
-		p.rows = unfold(p.rows, p.snap.Files(), "", 0, p.folded)
+		p.rows = appendEntries(p.rows, p.snap.Files(), "", 0, p.collapsed)
 	}
 
 	p.list.Resize(len(p.rows))
-	p.choose(chosen)
+	p.selectPath(chosen)
 }
 
 // appendEntries appends the visible rows for the contents of a folder. all contains the sorted paths below that folder.
-func unfold(rows []row, all []string, dir string, depth int, folded map[string]bool) []row {
+func appendEntries(rows []row, all []string, dir string, depth int, collapsed map[string]bool) []row {
 	for i := 0; i < len(all); {
 		rest := strings.TrimPrefix(all[i], dir)
 		name, _, below := strings.Cut(rest, "/")
@@ -185,8 +185,8 @@ func unfold(rows []row, all []string, dir string, depth int, folded map[string]b
 		}
 
 		rows = append(rows, row{path: sub, depth: depth, dir: true})
-		if !folded[sub] {
-			rows = unfold(rows, all[i:end], sub+"/", depth+1, folded)
+		if !collapsed[sub] {
+			rows = appendEntries(rows, all[i:end], sub+"/", depth+1, collapsed)
 		}
 
 		i = end
@@ -204,7 +204,7 @@ func (p *Pane) Chosen() string {
 }
 
 // selectPath selects the row of a path. It returns false if that path is not visible.
-func (p *Pane) choose(at string) bool {
+func (p *Pane) selectPath(at string) bool {
 	for i, r := range p.rows {
 		if r.path == at {
 			p.list.Select(i)
@@ -216,14 +216,14 @@ func (p *Pane) choose(at string) bool {
 
 // reveal selects a file, and expands the folders above it.
 func (p *Pane) reveal(file string) {
-	p.unfoldAbove(file)
+	p.expandParents(file)
 	p.refresh()
-	p.choose(file)
+	p.selectPath(file)
 }
 
-func (p *Pane) unfoldAbove(file string) {
+func (p *Pane) expandParents(file string) {
 	for dir := path.Dir(file); dir != "."; dir = path.Dir(dir) {
-		delete(p.folded, dir)
+		delete(p.collapsed, dir)
 	}
 }
 
@@ -238,15 +238,21 @@ func (p *Pane) Actions() []pane.Action {
 	}
 
 	return []pane.Action{
-		{ID: "files.open", Key: "enter", Title: "Open", Off: none, Do: p.enter},
+		{ID: "files.open", Key: "enter", Title: "Open", Off: none, Do: p.activateSelected},
 		{
 			ID:    "files.unfold",
 			Key:   "right",
 			Title: "Expand",
 			Off:   folder,
-			Do:    func() []pane.Intent { return p.fold(false) },
+			Do:    func() []pane.Intent { return p.setCollapsed(false) },
 		},
-		{ID: "files.fold", Key: "left", Title: "Collapse", Off: none, Do: func() []pane.Intent { return p.fold(true) }},
+		{
+			ID:    "files.fold",
+			Key:   "left",
+			Title: "Collapse",
+			Off:   none,
+			Do:    func() []pane.Intent { return p.setCollapsed(true) },
+		},
 		{ID: "files.new", Key: "n", Title: "New file", Do: p.chooseKind},
 		{ID: "files.rename", Key: "r", Title: "Rename", Off: none, Do: p.askRename},
 		{ID: "files.delete", Key: "d", Title: "Delete", Off: none, Do: func() []pane.Intent {
@@ -256,14 +262,14 @@ func (p *Pane) Actions() []pane.Action {
 }
 
 // activateSelected opens the selected file, or toggles the selected folder.
-func (p *Pane) enter() []pane.Intent {
+func (p *Pane) activateSelected() []pane.Intent {
 	if p.list.At >= len(p.rows) {
 		return nil
 	}
 
 	r := p.rows[p.list.At]
 	if r.dir {
-		return p.fold(!p.folded[r.path])
+		return p.setCollapsed(!p.collapsed[r.path])
 	}
 
 	return []pane.Intent{pane.Open{File: r.path}}
@@ -271,17 +277,17 @@ func (p *Pane) enter() []pane.Intent {
 
 // setCollapsed collapses or expands the selected folder. For a file or an already collapsed folder, collapsing selects
 // the parent.
-func (p *Pane) fold(closed bool) []pane.Intent {
+func (p *Pane) setCollapsed(closed bool) []pane.Intent {
 	r := p.rows[p.list.At]
-	if closed && (!r.dir || p.folded[r.path]) {
-		p.choose(path.Dir(r.path))
+	if closed && (!r.dir || p.collapsed[r.path]) {
+		p.selectPath(path.Dir(r.path))
 		return nil
 	}
 
 	if closed {
-		p.folded[r.path] = true
+		p.collapsed[r.path] = true
 	} else {
-		delete(p.folded, r.path)
+		delete(p.collapsed, r.path)
 	}
 
 	p.refresh()
@@ -309,7 +315,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 
 func (p *Pane) drawRow(g *cell.Grid, y int, r row, t *theme.Theme) {
 	w, _ := g.Size()
-	marks, role := p.marks(r, t)
+	marks, role := p.statusMarks(r, t)
 	room := w - 1 - cell.Width(marks) - 1
 
 	style := t.Style(theme.Text)
@@ -317,7 +323,7 @@ func (p *Pane) drawRow(g *cell.Grid, y int, r row, t *theme.Theme) {
 	if r.dir {
 		style = t.Style(theme.Strong)
 		sign = t.Glyphs().Open
-		if p.folded[r.path] {
+		if p.collapsed[r.path] {
 			sign = t.Glyphs().Closed
 		}
 	}
@@ -329,14 +335,14 @@ func (p *Pane) drawRow(g *cell.Grid, y int, r row, t *theme.Theme) {
 
 // statusMarks returns the mark for unsaved changes and the number of problems. An expanded folder has no marks, because
 // its files show them.
-func (p *Pane) marks(r row, t *theme.Theme) (string, theme.Role) {
-	if r.dir && !p.folded[r.path] {
+func (p *Pane) statusMarks(r row, t *theme.Theme) (string, theme.Role) {
+	if r.dir && !p.collapsed[r.path] {
 		return "", theme.Muted
 	}
 
 	text := ""
 	role := theme.Muted
-	for level, n := range p.counts[r.path] {
+	for level, n := range p.problemCounts[r.path] {
 		if n > 0 {
 			role, text = problemMark(t, diag.Level(level), n)
 			break

@@ -22,38 +22,40 @@ func (p *Pane) rebuild() {
 	s, there := p.view.Status(p.path)
 	switch {
 	case there:
-		p.running(s)
+		p.addRunningFacts(s)
 	case p.app != nil:
-		p.written()
+		p.addDeclaredFacts()
 	}
 
-	p.lay(p.width)
+	p.layoutRows(p.width)
 }
 
 // addTitle adds the heading, which shows the path of the instance and its component.
-func (p *Pane) title(component string) {
+func (p *Pane) addTitle(component string) {
 	p.facts = append(p.facts, fact{
-		label:   i18n.Raw(p.path),
-		value:   i18n.Raw(component),
-		role:    theme.SynType,
-		heading: true,
-		copy:    p.path,
+		label:    i18n.Raw(p.path),
+		value:    i18n.Raw(component),
+		role:     theme.SynType,
+		heading:  true,
+		copyText: p.path,
 	})
 }
 
-func (p *Pane) head(name i18n.Text) { p.facts = append(p.facts, fact{label: name, heading: true}) }
-
-func (p *Pane) fact(name, text i18n.Text, r theme.Role) {
-	p.facts = append(p.facts, fact{label: name, value: text, role: r, copy: text.String()})
+func (p *Pane) addHeading(name i18n.Text) {
+	p.facts = append(p.facts, fact{label: name, heading: true})
 }
 
-// running adds the facts about an instance of the run.
-func (p *Pane) running(s manager.Status) {
-	p.title(s.Component)
+func (p *Pane) addFact(name, text i18n.Text, r theme.Role) {
+	p.facts = append(p.facts, fact{label: name, value: text, role: r, copyText: text.String()})
+}
+
+// addRunningFacts adds the facts about an instance of the run.
+func (p *Pane) addRunningFacts(s manager.Status) {
+	p.addTitle(s.Component)
 	style := pane.InstanceStyle(theme.Plain(), s)
-	p.facts = append(p.facts, fact{label: "state", value: explain.Word(s), role: style.Role, state: true})
-	p.broken(p.view.MachineOf(p.path))
-	p.rollout(s)
+	p.facts = append(p.facts, fact{label: "state", value: explain.Word(s), role: style.Role, isState: true})
+	p.addFaults(p.view.MachineOf(p.path))
+	p.addRolloutFacts(s)
 
 	reason := p.view.Present().Why(p.path)
 	var reasons []explain.Reason
@@ -72,97 +74,103 @@ func (p *Pane) running(s manager.Status) {
 		if line.Failed != "" {
 			role = theme.Severe
 		}
-		p.facts = append(p.facts, fact{label: name, value: line.Words, role: role, long: true, failed: line.Failed})
+		p.facts = append(p.facts, fact{label: name, value: line.Words, role: role, long: true, failedPath: line.Failed})
 		name = ""
 	}
 
 	if !s.State.Waits() { // a waiting instance has no process, and its imports matter more
-		p.usage(s)
+		p.addUsage(s)
 	}
 
-	p.imports(s)
-	p.exports(present.ExportsTitle(s), p.view.Exports(p.path))
-	p.machine(s)
+	p.addImports(s)
+	p.addExports(present.ExportsTitle(s), p.view.Exports(p.path))
+	p.addMachineFacts(s)
 }
 
 // addRolloutFacts adds the part that the instance plays in a rollout.
-func (p *Pane) rollout(s manager.Status) {
+func (p *Pane) addRolloutFacts(s manager.Status) {
 	switch _, role := pane.RolloutTag(nil, s); s.Age {
 	case rollout.Old:
-		p.fact("rollout", "old version", role)
+		p.addFact("rollout", "old version", role)
 	case rollout.New:
-		p.fact("rollout", "new version", role)
+		p.addFact("rollout", "new version", role)
 	}
 
 	if s.Weight != nil {
-		p.fact("weight", i18n.Raw(strconv.Itoa(*s.Weight)), theme.Text)
+		p.addFact("weight", i18n.Raw(strconv.Itoa(*s.Weight)), theme.Text)
 	}
 
 	if machine, _ := p.view.Status(p.view.MachineOf(s.Path)); machine.Surge {
-		p.fact("surge", "temporary copy", theme.Link)
+		p.addFact("surge", "temporary copy", theme.Link)
 	}
 }
 
 // addFaults adds the faults that the user has injected into a machine. They come first, because they affect everything
 // on the machine.
-func (p *Pane) broken(machine string) {
+func (p *Pane) addFaults(machine string) {
 	for _, f := range p.view.Faults {
 		if f.About(machine) {
 			text := i18n.Textf("%s (injected fault); end it with %s", fault.LineWords(f.Text), f.Ends)
-			p.facts = append(p.facts, fact{label: "fault", value: text, role: theme.Warning, copy: f.Ends, long: true})
+			p.facts = append(p.facts, fact{
+				label:    "fault",
+				value:    text,
+				role:     theme.Warning,
+				copyText: f.Ends,
+				long:     true,
+			})
 		}
 	}
 }
 
-// machine adds the facts about the machine of the instance.
-func (p *Pane) machine(s manager.Status) {
+// addMachineFacts adds the facts about the machine of the instance.
+func (p *Pane) addMachineFacts(s manager.Status) {
 	path := p.view.MachineOf(p.path)
 	at, there := p.view.Status(path)
 	if !there {
 		return
 	}
 
-	p.head("Machine")
+	p.addHeading("Machine")
 
 	if path != s.Path {
 		p.facts = append(p.facts, fact{
-			label: "runs on",
-			value: i18n.Raw(path),
-			role:  theme.SynName,
-			copy:  path,
-			jump:  path,
+			label:    "runs on",
+			value:    i18n.Raw(path),
+			role:     theme.SynName,
+			copyText: path,
+			jumpPath: path,
 		})
 	}
 
 	if at.Address != "" {
-		p.fact("address", i18n.Raw(at.Address), theme.Text)
+		p.addFact("address", i18n.Raw(at.Address), theme.Text)
 	}
 
 	if version := s.Version.Short(); version != "" && p.view.Real {
-		p.fact("version", i18n.Raw(version), theme.Text)
+		p.addFact("version", i18n.Raw(version), theme.Text)
 	}
 
 	m := p.view.Machines[path]
 	for _, f := range [][2]i18n.Text{
 		{
 			"public", i18n.Raw(m.PublicAddress),
-		}, {"runs as", m.Kind}, {"image", i18n.Raw(m.Image)}, {"memory", size(m.Memory)},
+		}, {"runs as", m.Kind}, {"image", i18n.Raw(m.Image)}, {"memory", formatMiB(m.Memory)},
 	} {
 		if f[1] != "" {
-			p.fact(f[0], f[1], theme.Text)
+			p.addFact(f[0], f[1], theme.Text)
 		}
 	}
 
 	for _, endpoint := range m.Endpoints {
-		p.fact("published", i18n.Raw(endpoint), theme.Link)
+		p.addFact("published", i18n.Raw(endpoint), theme.Link)
 	}
 
 	for _, address := range p.view.Served(s.Path) {
-		p.fact("serves", i18n.Raw(address), theme.Link)
+		p.addFact("serves", i18n.Raw(address), theme.Link)
 	}
 }
 
-func size(bytes int64) i18n.Text {
+func formatMiB(bytes int64) i18n.Text {
 	if bytes == 0 {
 		return ""
 	}
@@ -170,7 +178,7 @@ func size(bytes int64) i18n.Text {
 }
 
 // addImports adds the imports that the instance has received, followed by the missing imports.
-func (p *Pane) imports(s manager.Status) {
+func (p *Pane) addImports(s manager.Status) {
 	g := p.view.App.Graph
 	c := g.Component(s.Component)
 	if c == nil {
@@ -179,17 +187,17 @@ func (p *Pane) imports(s manager.Status) {
 
 	needs := g.Imports(c)
 	if len(needs) > 0 {
-		p.head("[[heading]]Imports")
+		p.addHeading("[[heading]]Imports")
 	}
 
 	for _, i := range s.Imports {
-		text := i18n.Textf("%s  %s", i18n.Textf("from %s", i.Path), values(i.Vars))
+		text := i18n.Textf("%s  %s", i18n.Textf("from %s", i.Path), formatVariables(i.Vars))
 		p.facts = append(p.facts, fact{
-			label: i18n.Raw(i.Prefix),
-			value: text,
-			role:  theme.Text,
-			copy:  values(i.Vars),
-			jump:  i.Path,
+			label:    i18n.Raw(i.Prefix),
+			value:    text,
+			role:     theme.Text,
+			copyText: formatVariables(i.Vars),
+			jumpPath: i.Path,
 		})
 	}
 
@@ -204,7 +212,7 @@ func (p *Pane) imports(s manager.Status) {
 }
 
 // formatVariables formats variables without their prefix.
-func values(vars []model.Variable) string {
+func formatVariables(vars []model.Variable) string {
 	parts := make([]string, len(vars))
 	for i, v := range vars {
 		_, name := model.SplitName(v.Name)
@@ -213,12 +221,12 @@ func values(vars []model.Variable) string {
 	return strings.Join(parts, ", ")
 }
 
-func (p *Pane) exports(title i18n.Text, list []model.Variable) {
+func (p *Pane) addExports(title i18n.Text, list []model.Variable) {
 	if len(list) == 0 {
 		return
 	}
 
-	p.head(title)
+	p.addHeading(title)
 
 	for _, v := range list {
 		text := i18n.Raw(v.Value.Text)
@@ -227,12 +235,12 @@ func (p *Pane) exports(title i18n.Text, list []model.Variable) {
 			text = "not known yet"
 			role = theme.Muted
 		}
-		p.facts = append(p.facts, fact{label: i18n.Raw(v.Name), value: text, role: role, copy: v.Value.Text})
+		p.facts = append(p.facts, fact{label: i18n.Raw(v.Name), value: text, role: role, copyText: v.Value.Text})
 	}
 }
 
-// written adds the facts about an instance that exists only in the files.
-func (p *Pane) written() {
+// addDeclaredFacts adds the facts about an instance that exists only in the files.
+func (p *Pane) addDeclaredFacts() {
 	i := model.Find(p.app.Instances, p.path)
 	if i == nil {
 		return
@@ -243,7 +251,7 @@ func (p *Pane) written() {
 		text = "not applied yet; press F5 to apply your changes"
 	}
 
-	p.title(i.Component)
+	p.addTitle(i.Component)
 	p.facts = append(p.facts, fact{label: "state", value: text, role: theme.Muted})
 
 	c := p.app.Graph.Component(i.Component)
@@ -251,12 +259,13 @@ func (p *Pane) written() {
 		return
 	}
 
-	p.needs(c)
-	p.exports("[[heading]]Exports", model.ResolvedExports(p.app.Graph, p.path, i, "", model.FinderOf(p.app.Instances)))
+	p.addDeclaredImports(c)
+	p.addExports("[[heading]]Exports",
+		model.ResolvedExports(p.app.Graph, p.path, i, "", model.FinderOf(p.app.Instances)))
 }
 
-// needs adds the imports that the component declares.
-func (p *Pane) needs(c *model.Component) {
+// addDeclaredImports adds the imports that the component declares.
+func (p *Pane) addDeclaredImports(c *model.Component) {
 	told := map[string]bool{}
 	for _, n := range p.app.Graph.Imports(c) {
 		if told[n.Prefix] {
@@ -264,7 +273,7 @@ func (p *Pane) needs(c *model.Component) {
 		}
 
 		if len(told) == 0 {
-			p.head("[[heading]]Imports")
+			p.addHeading("[[heading]]Imports")
 		}
 
 		told[n.Prefix] = true

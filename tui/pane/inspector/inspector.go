@@ -27,12 +27,12 @@ type Pane struct {
 	snap    *workspace.Snapshot
 	folding live.Folding
 
-	facts  []fact
-	rows   []row // one for each line at the current width
-	width  int
-	theme  *theme.Theme // the theme of the last frame; the rows are in its language
-	column int          // column of the texts, after the longest name
-	list   widget.List
+	facts      []fact
+	rows       []row // one for each line at the current width
+	width      int
+	theme      *theme.Theme // the theme of the last frame; the rows are in its language
+	textColumn int          // column of the texts, after the longest name
+	list       widget.List
 }
 
 // row is one translated line of a fact.
@@ -46,11 +46,11 @@ type fact struct {
 	label, value i18n.Text
 	role         theme.Role
 	heading      bool
-	state        bool   // the value is the word of a state; Draw adds the glyph
+	isState      bool   // the value is the word of a state; Draw adds the glyph
 	long         bool   // the value may take several rows
-	copy         string // text for the clipboard; by default, a long value as it is shown
-	jump         string // path of the instance that the row refers to
-	failed       string // path of the instance whose failure the row describes
+	copyText     string // text for the clipboard; by default, a long value as it is shown
+	jumpPath     string // path of the instance that the row refers to
+	failedPath   string // path of the instance whose failure the row describes
 }
 
 // New returns an empty inspector.
@@ -107,19 +107,19 @@ func (p *Pane) Actions() []pane.Action {
 	}
 
 	var jump, copied i18n.Text
-	if r.jump == "" {
+	if r.jumpPath == "" {
 		jump = "this line refers to no other instance"
 	}
 
-	if r.copy == "" {
+	if r.copyText == "" {
 		copied = "this line has no value"
 	}
 
 	enter := pane.Action{ID: "inspector.go", Key: "enter", Title: "Go to the instance in this line", Off: jump}
-	enter.Do = func() []pane.Intent { return []pane.Intent{pane.Select{Instance: r.jump}} }
+	enter.Do = func() []pane.Intent { return []pane.Intent{pane.Select{Instance: r.jumpPath}} }
 
-	if r.jump == "" {
-		enter = pane.Target{Path: cmp.Or(r.failed, p.path), View: p.view}.OrCause(enter)
+	if r.jumpPath == "" {
+		enter = pane.Target{Path: cmp.Or(r.failedPath, p.path), View: p.view}.OrCause(enter)
 	}
 
 	return append([]pane.Action{
@@ -129,7 +129,7 @@ func (p *Pane) Actions() []pane.Action {
 			Key:   "c",
 			Title: "Copy the value",
 			Off:   copied,
-			Do:    func() []pane.Intent { return []pane.Intent{pane.Copy{Text: r.copy}} },
+			Do:    func() []pane.Intent { return []pane.Intent{pane.Copy{Text: r.copyText}} },
 		},
 	}, p.target().Actions("inspector")...)
 }
@@ -155,7 +155,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	w, h := g.Size()
 	if theme := p.theme; w != p.width || !f.Theme.Speaks(theme) {
 		p.theme = f.Theme
-		p.lay(w)
+		p.layoutRows(w)
 	}
 
 	if len(p.rows) == 0 {
@@ -175,20 +175,20 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 }
 
 // layoutRows distributes the facts over rows of the given width.
-func (p *Pane) lay(width int) {
+func (p *Pane) layoutRows(width int) {
 	const widest = 18 // longer names are shortened
 	p.width = width
-	p.column = 0
+	p.textColumn = 0
 	p.rows = p.rows[:0]
 
 	facts := make([]row, len(p.facts))
 	for i, f := range p.facts {
-		facts[i] = p.said(f)
+		facts[i] = p.translateFact(f)
 	}
 
 	for _, f := range facts {
 		if !f.heading {
-			p.column = max(p.column, min(cell.Width(f.name), widest)+3)
+			p.textColumn = max(p.textColumn, min(cell.Width(f.name), widest)+3)
 		}
 	}
 
@@ -198,7 +198,7 @@ func (p *Pane) lay(width int) {
 			continue
 		}
 
-		for i, part := range cell.Wrap(f.text, max(width-1-p.column, 12)) {
+		for i, part := range cell.Wrap(f.text, max(width-1-p.textColumn, 12)) {
 			r := f
 			r.text = part
 			if i > 0 {
@@ -212,14 +212,14 @@ func (p *Pane) lay(width int) {
 }
 
 // translateFact translates a fact. It removes the path of the selected instance from the start of a long value.
-func (p *Pane) said(f fact) row {
+func (p *Pane) translateFact(f fact) row {
 	r := row{fact: f, name: p.theme.Translate(f.label), text: p.theme.Translate(f.value)}
 	if f.long {
 		r.text = strings.TrimPrefix(sanitize.Plain(strings.TrimSpace(r.text)), p.path+" ")
 	}
 
-	if f.copy == "" && f.long {
-		r.copy = r.text
+	if f.copyText == "" && f.long {
+		r.copyText = r.text
 	}
 
 	return r
@@ -241,11 +241,11 @@ func (p *Pane) drawRow(g *cell.Grid, y int, r row, t *theme.Theme) {
 	}
 
 	text := r.text
-	if r.state {
+	if r.isState {
 		s, _ := p.view.Status(p.path)
 		text = pane.InstanceStyle(t, s).Glyph + " " + text
 	}
 
-	g.Put(1, y, cell.Cut(r.name, p.column-3, more), t.Style(theme.Muted))
-	g.Put(p.column, y, cell.Cut(text, w-p.column, more), t.Style(r.role))
+	g.Put(1, y, cell.Cut(r.name, p.textColumn-3, more), t.Style(theme.Muted))
+	g.Put(p.textColumn, y, cell.Cut(text, w-p.textColumn, more), t.Style(r.role))
 }

@@ -118,7 +118,7 @@ func TestLinesLeadOn(t *testing.T) {
 		t.Fatalf("no line is called %q", name)
 	}
 
-	p.lay(60)
+	p.layoutRows(60)
 	at("GuestBook")
 	if got := tuitest.PressAll(p.Update, "enter"); len(got) != 1 ||
 		got[0] != (pane.Select{Instance: "/app1/tomcat/guestbook"}) {

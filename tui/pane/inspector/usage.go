@@ -11,16 +11,16 @@ import (
 
 // addUsage adds the build state and the usage figures of the instance, followed by the totals for all replicas of its
 // service. It adds nothing in a simulation.
-func (p *Pane) usage(s manager.Status) {
+func (p *Pane) addUsage(s manager.Status) {
 	if !p.view.Real {
 		return
 	}
 
 	if build, role := pane.BuildOf(p.snap, p.view, s.Path, s.Component); build != "" {
-		p.fact("[[label]]build", build, role)
+		p.addFact("[[label]]build", build, role)
 	}
 
-	p.figures(map[string]bool{s.Path: true})
+	p.addFigures(map[string]bool{s.Path: true})
 
 	if service := p.folding.OfRun(p.view).At(s.Path); service != nil && len(service.Copies) > 1 {
 		members := map[string]bool{}
@@ -31,18 +31,18 @@ func (p *Pane) usage(s manager.Status) {
 			}
 		}
 
-		p.head("[[heading]]All copies")
-		p.figures(members)
+		p.addHeading("[[heading]]All copies")
+		p.addFigures(members)
 	}
 }
 
 // addFigures adds the total usage figures of a set of instances.
-func (p *Pane) figures(of map[string]bool) {
+func (p *Pane) addFigures(paths map[string]bool) {
 	var sum api.Figures
 	restarts := 0
 	supervised := false
 	for _, s := range p.view.Statuses {
-		if of[s.Path] {
+		if paths[s.Path] {
 			sum = sum.Plus(p.view.Usage[s.Path])
 			supervised = supervised || s.Service
 			restarts += s.Crashes
@@ -50,16 +50,16 @@ func (p *Pane) figures(of map[string]bool) {
 	}
 
 	if cells := present.Figures(sum); sum.Load != nil {
-		p.fact("[[label]]load", i18n.Textf("CPU %s, memory %s", cells.CPU, cells.Memory), theme.Text)
+		p.addFact("[[label]]load", i18n.Textf("CPU %s, memory %s", cells.CPU, cells.Memory), theme.Text)
 	} else if supervised {
-		p.fact("[[label]]load", api.NotKnown, theme.Muted)
+		p.addFact("[[label]]load", api.NotKnown, theme.Muted)
 	}
 
 	if t := sum.Traffic; t != nil {
-		p.fact("[[label]]requests", i18n.Textf("%d, of which %d failed", t.Requests, t.Errors), theme.Text)
+		p.addFact("[[label]]requests", i18n.Textf("%d, of which %d failed", t.Requests, t.Errors), theme.Text)
 	}
 
 	if supervised {
-		p.fact("[[label]]restarts", i18n.Textf("%d", restarts), theme.Text)
+		p.addFact("[[label]]restarts", i18n.Textf("%d", restarts), theme.Text)
 	}
 }

@@ -11,7 +11,7 @@ import (
 
 // Actions returns the actions of the tree.
 func (p *Pane) Actions() []pane.Action {
-	r, reason := p.target()
+	r, reason := p.selectedRow()
 	var text i18n.Text
 	if len(p.rows) == 0 {
 		text = "there are no instances"
@@ -22,40 +22,46 @@ func (p *Pane) Actions() []pane.Action {
 			ID:    "instances.open",
 			Key:   "enter",
 			Title: "Go to its declaration",
-			Off:   p.noText(r, text),
-			Do:    func() []pane.Intent { return p.open(r) },
+			Off:   p.noDeclarationReason(r, text),
+			Do:    func() []pane.Intent { return p.openDeclaration(r) },
 		},
 		{
 			ID:    "instances.add",
 			Key:   "a",
 			Title: "Add a copy",
-			Off:   p.noText(r, text),
-			Do:    func() []pane.Intent { return p.ask(r) },
+			Off:   p.noDeclarationReason(r, text),
+			Do:    func() []pane.Intent { return p.askCopyName(r) },
 		},
-		{ID: "instances.remove", Key: "delete", Title: "Remove", Off: p.noText(r, text), Do: func() []pane.Intent {
-			return []pane.Intent{pane.Deletes{Path: r.path}}
-		}},
+		{
+			ID:    "instances.remove",
+			Key:   "delete",
+			Title: "Remove",
+			Off:   p.noDeclarationReason(r, text),
+			Do: func() []pane.Intent {
+				return []pane.Intent{pane.Deletes{Path: r.path}}
+			},
+		},
 		{
 			ID:    "instances.unfold",
 			Key:   "right",
 			Title: "Expand",
 			Off:   text,
-			Do:    func() []pane.Intent { return p.fold(false) },
+			Do:    func() []pane.Intent { return p.setCollapsed(false) },
 		},
 		{
 			ID:    "instances.fold",
 			Key:   "left",
 			Title: "Collapse",
 			Off:   text,
-			Do:    func() []pane.Intent { return p.fold(true) },
+			Do:    func() []pane.Intent { return p.setCollapsed(true) },
 		},
 	}
 
 	target := pane.Target{Path: r.path, View: p.view, Off: reason}
-	if r.head {
+	if r.isService {
 		target.Service = r.group.Service
 		own[2].Off = pane.First(own[2].Off, "unfold the service, and select an instance")
-		own[1].Do = func() []pane.Intent { return p.ask(*r.group.members[0]) }
+		own[1].Do = func() []pane.Intent { return p.askCopyName(*r.group.members[0]) }
 	}
 
 	own = append(own, p.groupingAction())
@@ -79,7 +85,7 @@ func (p *Pane) groupingAction() pane.Action {
 }
 
 // selectedRow returns the selected row, and the reason why operations on it are disabled, if they are.
-func (p *Pane) target() (row, i18n.Text) {
+func (p *Pane) selectedRow() (row, i18n.Text) {
 	if p.list.At >= len(p.rows) {
 		return row{}, "there are no instances"
 	}
@@ -88,7 +94,7 @@ func (p *Pane) target() (row, i18n.Text) {
 	switch {
 	case p.view == nil:
 		return r, pane.NothingRuns
-	case r.missing && (!r.head || r.software()[0].missing):
+	case r.unapplied && (!r.isService || r.measuredInstances()[0].unapplied):
 		return r, "it is not applied yet; press F5 to apply your changes"
 	}
 
@@ -97,9 +103,9 @@ func (p *Pane) target() (row, i18n.Text) {
 
 // noDeclarationReason returns the reason why the declaration of an instance cannot be shown or changed, or "" if it
 // can. A non-empty noSelection takes precedence.
-func (p *Pane) noText(r row, none i18n.Text) i18n.Text {
-	if none != "" {
-		return none
+func (p *Pane) noDeclarationReason(r row, noSelection i18n.Text) i18n.Text {
+	if noSelection != "" {
+		return noSelection
 	}
 	if p.app == nil {
 		return "no application is open"
@@ -112,14 +118,14 @@ func (p *Pane) noText(r row, none i18n.Text) i18n.Text {
 	return ""
 }
 
-func (p *Pane) open(r row) []pane.Intent {
+func (p *Pane) openDeclaration(r row) []pane.Intent {
 	in := model.Find(p.app.Instances, r.path)
 	place := in.Place(in.Origin.Name)
 	return []pane.Intent{pane.Select{Instance: r.path}, pane.Open{File: place.File, Span: place.Span}}
 }
 
 // askCopyName asks for the name of a copy of an instance, and suggests one.
-func (p *Pane) ask(r row) []pane.Intent {
+func (p *Pane) askCopyName(r row) []pane.Intent {
 	return []pane.Intent{pane.Ask{
 		Title: i18n.Textf("Add a copy of %s", r.path),
 		Hint:  "name of the new instance",
@@ -134,10 +140,10 @@ func (p *Pane) ask(r row) []pane.Intent {
 // uses.
 func (p *Pane) Free(path string) string {
 	parent := path[:strings.LastIndexByte(path, '/')+1]
-	name := last(path)
+	name := baseName(path)
 
 	taken := map[string]bool{}
-	for _, r := range p.all {
+	for _, r := range p.allRows {
 		taken[r.path] = true
 	}
 
@@ -146,22 +152,22 @@ func (p *Pane) Free(path string) string {
 
 // setCollapsed collapses or expands the selected instance. If the instance is already collapsed or has no children,
 // collapsing selects the parent.
-func (p *Pane) fold(closed bool) []pane.Intent {
+func (p *Pane) setCollapsed(closed bool) []pane.Intent {
 	r := p.rows[p.list.At]
 
-	if p.byService() {
-		return p.foldService(r, closed)
+	if p.listsServices() {
+		return p.setServiceCollapsed(r, closed)
 	}
 
-	if closed && (!r.children || p.folded[r.path]) {
-		p.choose(model.Parent(r.path))
+	if closed && (!r.hasChildren || p.collapsed[r.path]) {
+		p.selectPath(model.Parent(r.path))
 		return p.shareSelection()
 	}
 
 	if closed {
-		p.folded[r.path] = true
+		p.collapsed[r.path] = true
 	} else {
-		delete(p.folded, r.path)
+		delete(p.collapsed, r.path)
 	}
 
 	p.refresh()

@@ -24,16 +24,16 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	}
 
 	g = p.drawFailure(p.drawRollout(g, f.Theme), f.Theme)
-	p.header = 0
+	p.headerLines = 0
 
-	if p.byService() {
+	if p.listsServices() {
 		p.drawTable(g, f)
 		return
 	}
 
 	_, h := g.Size()
 	from, to := p.list.Fit(h)
-	column := p.column(from, to, f.Theme)
+	column := p.stateColumn(from, to, f.Theme)
 	for i := from; i < to; i++ {
 		p.drawRow(g, i-from, p.rows[i], column, f.Theme)
 		if i == p.list.At {
@@ -60,7 +60,7 @@ func (p *Pane) drawRollout(g *cell.Grid, t *theme.Theme) *cell.Grid {
 // leave free, and returns the area above them.
 func (p *Pane) drawFailure(g *cell.Grid, t *theme.Theme) *cell.Grid {
 	_, h := g.Size()
-	free := h - len(p.rows) - p.header
+	free := h - len(p.rows) - p.headerLines
 	if free <= 0 || p.view == nil {
 		return g
 	}
@@ -75,7 +75,7 @@ func (p *Pane) drawFailure(g *cell.Grid, t *theme.Theme) *cell.Grid {
 	}
 
 	r := p.rows[at]
-	return drawBelow(g, r.path+t.Colon()+pane.Reason(t, p.present, r.status), min(free, 4), t, theme.StateProblem)
+	return drawBelow(g, r.path+t.Colon()+pane.Reason(t, p.explainer, r.status), min(free, 4), t, theme.StateProblem)
 }
 
 // drawBelow wraps a text into at most n lines at the bottom of an area, and returns the area above them.
@@ -96,7 +96,7 @@ func drawBelow(g *cell.Grid, text string, n int, t *theme.Theme, role theme.Role
 }
 
 // stateColumn returns the column of the states, which follows the longest visible name with its tag.
-func (p *Pane) column(from, to int, t *theme.Theme) int {
+func (p *Pane) stateColumn(from, to int, t *theme.Theme) int {
 	longest := 0
 	for _, r := range p.rows[from:to] {
 		end := 2*r.depth + 4 + cell.Width(r.name)
@@ -112,8 +112,8 @@ func (p *Pane) column(from, to int, t *theme.Theme) int {
 // stateWordWidth is the width of the column of states, which fits "unresolved" and a gap. minReasonWidth is the minimum
 // width for a reason.
 const (
-	wordRoom   = 12
-	reasonRoom = 10
+	stateWordWidth = 12
+	minReasonWidth = 10
 )
 
 func (p *Pane) drawRow(g *cell.Grid, y int, r row, column int, t *theme.Theme) {
@@ -122,9 +122,9 @@ func (p *Pane) drawRow(g *cell.Grid, y int, r row, column int, t *theme.Theme) {
 	style := pane.InstanceStyle(t, r.status)
 
 	fold := " "
-	if r.children {
+	if r.hasChildren {
 		fold = t.Glyphs().Open
-		if p.folded[r.path] {
+		if p.collapsed[r.path] {
 			fold = t.Glyphs().Closed
 		}
 	}
@@ -138,8 +138,8 @@ func (p *Pane) drawRow(g *cell.Grid, y int, r row, column int, t *theme.Theme) {
 	}
 
 	word := style.Word
-	if r.missing {
-		word = t.Translate(p.missingWord())
+	if r.unapplied {
+		word = t.Translate(p.unappliedWord())
 	}
 
 	x = g.Put(x, y, cell.Cut(r.name, w-x, t.Glyphs().Ellipsis), t.Style(name))
@@ -162,8 +162,8 @@ func (p *Pane) drawRow(g *cell.Grid, y int, r row, column int, t *theme.Theme) {
 		x = g.Put(at, y, cell.Cut(r.component, w-at, t.Glyphs().Ellipsis), t.Style(theme.SynType))
 	}
 
-	x = max(x+2, column+wordRoom)
-	if w-x >= reasonRoom && p.view != nil && !r.missing {
-		g.Put(x, y, cell.Cut(pane.Reason(t, p.present, r.status), w-x, t.Glyphs().Ellipsis), t.Style(theme.Muted))
+	x = max(x+2, column+stateWordWidth)
+	if w-x >= minReasonWidth && p.view != nil && !r.unapplied {
+		g.Put(x, y, cell.Cut(pane.Reason(t, p.explainer, r.status), w-x, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 	}
 }

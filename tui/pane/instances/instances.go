@@ -20,45 +20,45 @@ import (
 
 // Pane is the tree. Create it with New.
 type Pane struct {
-	app     *model.Application
-	view    *live.View
-	present *explain.Present // explains the states in view
-	all     []row
-	rows    []row // visible rows
-	folded  map[string]bool
-	list    widget.List
-	sel     string // the path that all panes have selected, even if it has no row yet
+	app             *model.Application
+	view            *live.View
+	explainer       *explain.Present // explains the states in view
+	allRows         []row
+	rows            []row // visible rows
+	collapsed       map[string]bool
+	list            widget.List
+	sharedSelection string // the path that all panes have selected, even if it has no row yet
 
-	snap             *workspace.Snapshot
-	byMachine        bool
-	follows          bool // the selection was made in this pane
-	running, written live.Folding
-	groups           []*group
-	unfolded         map[string]bool // the expanded services, by name
-	header           int             // the number of lines above the rows
+	snap                              *workspace.Snapshot
+	byMachine                         bool
+	ownsSelection                     bool // the selection was made in this pane
+	runningServices, declaredServices live.Folding
+	groups                            []*serviceGroup
+	expandedServices                  map[string]bool // the expanded services, by name
+	headerLines                       int             // the number of lines above the rows
 }
 
 // row is one instance, or a service with the state of one of its instances.
 type row struct {
 	path, name, component string
 	depth                 int
-	children              bool
+	hasChildren           bool
 	machine               bool
-	missing               bool // the instance exists in the files, but not in the run
+	unapplied             bool // the instance exists in the files, but not in the run
 	status                manager.Status
-	group                 *group // nil outside of services
-	head                  bool   // the row stands for the whole service
+	group                 *serviceGroup // nil outside of services
+	isService             bool          // the row stands for the whole service
 }
 
 // New returns an empty tree.
-func New() *Pane { return &Pane{folded: map[string]bool{}, unfolded: map[string]bool{}} }
+func New() *Pane { return &Pane{collapsed: map[string]bool{}, expandedServices: map[string]bool{}} }
 
 // ID returns "instances".
 func (p *Pane) ID() string { return "instances" }
 
 // Title says whether the rows are services or instances.
 func (p *Pane) Title() i18n.Text {
-	if p.byService() {
+	if p.listsServices() {
 		return "[[list]]Services"
 	}
 	return "Instances"
@@ -80,11 +80,11 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	case pane.Selected:
 		p.reveal(msg.Instance)
 	case tea.KeyPressMsg:
-		return p.key(msg.String())
+		return p.handleKey(msg.String())
 	case tea.MouseWheelMsg:
 		p.list.Scroll(pane.Wheel(msg))
 	case tea.MouseClickMsg:
-		if p.list.Click(msg.Y - p.header) {
+		if p.list.Click(msg.Y - p.headerLines) {
 			return p.shareSelection()
 		}
 	}
@@ -92,7 +92,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	return nil
 }
 
-func (p *Pane) key(key string) []pane.Intent {
+func (p *Pane) handleKey(key string) []pane.Intent {
 	if intents, ok := pane.Press(p.Actions(), key); ok {
 		return intents
 	}
@@ -107,8 +107,8 @@ func (p *Pane) key(key string) []pane.Intent {
 // shareSelection makes the selected instance the selection that all panes share.
 func (p *Pane) shareSelection() []pane.Intent {
 	if r, ok := p.Chosen(); ok {
-		p.sel = r
-		p.follows = true
+		p.sharedSelection = r
+		p.ownsSelection = true
 		return []pane.Intent{pane.Select{Instance: r}}
 	}
 	return nil
@@ -117,20 +117,20 @@ func (p *Pane) shareSelection() []pane.Intent {
 // rebuild lists the instances of the run, followed by the instances that exist only in the files. If the selected
 // instance was removed, the row that replaces it becomes the shared selection.
 func (p *Pane) rebuild() []pane.Intent {
-	was := slices.ContainsFunc(p.all, func(r row) bool { return r.path == p.sel })
-	before, _ := p.target()
+	was := slices.ContainsFunc(p.allRows, func(r row) bool { return r.path == p.sharedSelection })
+	before, _ := p.selectedRow()
 
-	p.all = p.all[:0]
+	p.allRows = p.allRows[:0]
 	known := map[string]bool{}
 	if p.view != nil {
-		p.present = p.view.Present()
+		p.explainer = p.view.Present()
 
 		for _, s := range p.view.Statuses {
 			known[s.Path] = true
 
-			p.all = append(p.all, row{
+			p.allRows = append(p.allRows, row{
 				path:      s.Path,
-				name:      last(s.Path),
+				name:      baseName(s.Path),
 				component: s.Component,
 				depth:     strings.Count(s.Path, "/") - 1,
 				machine:   s.Machine,
@@ -155,24 +155,24 @@ func (p *Pane) rebuild() []pane.Intent {
 				name:      in.Name,
 				component: in.Component,
 				depth:     strings.Count(path, "/") - 1,
-				missing:   p.view != nil,
+				unapplied: p.view != nil,
 			}
 
 			if c := p.app.Graph.Component(in.Component); c != nil {
 				r.machine = p.app.Graph.IsMachine(c)
 			}
 
-			p.all = append(p.all, r)
+			p.allRows = append(p.allRows, r)
 		}
 	}
 
-	for i := range p.all {
-		p.all[i].children = i+1 < len(p.all) && strings.HasPrefix(p.all[i+1].path, p.all[i].path+"/")
+	for i := range p.allRows {
+		p.allRows[i].hasChildren = i+1 < len(p.allRows) && strings.HasPrefix(p.allRows[i+1].path, p.allRows[i].path+"/")
 	}
 
 	p.refresh()
 
-	if was && !slices.ContainsFunc(p.all, func(r row) bool { return r.path == p.sel }) {
+	if was && !slices.ContainsFunc(p.allRows, func(r row) bool { return r.path == p.sharedSelection }) {
 		return p.shareSelection()
 	}
 
@@ -182,7 +182,8 @@ func (p *Pane) rebuild() []pane.Intent {
 // followService updates the shared selection when the row of the selected service has come to show the state of another
 // instance.
 func (p *Pane) followService(before row) []pane.Intent {
-	if r, _ := p.target(); r.head && before.head && r.path != before.path && r.group.has(p.sel) && p.follows {
+	if r, _ := p.selectedRow(); r.isService && before.isService &&
+		r.path != before.path && r.group.contains(p.sharedSelection) && p.ownsSelection {
 		return p.shareSelection()
 	}
 	return nil
@@ -190,32 +191,33 @@ func (p *Pane) followService(before row) []pane.Intent {
 
 // refresh computes the visible rows and keeps the selection.
 func (p *Pane) refresh() {
-	chosen, _ := p.target()
+	chosen, _ := p.selectedRow()
 	p.rows = p.rows[:0]
 
-	if p.byService() {
+	if p.listsServices() {
 		p.listServices()
 	} else {
 		p.listMachines()
 	}
 
 	p.list.Resize(len(p.rows))
-	kept := p.chooseRow(chosen)
-	if now, _ := p.target(); !kept || (now.path != p.sel && !(now.head && now.group.has(p.sel))) {
-		p.choose(p.sel)
-		p.ChooseService(p.sel)
+	kept := p.reselectRow(chosen)
+	if now, _ := p.selectedRow(); !kept ||
+		(now.path != p.sharedSelection && !(now.isService && now.group.contains(p.sharedSelection))) {
+		p.selectPath(p.sharedSelection)
+		p.ChooseService(p.sharedSelection)
 	}
 }
 
 func (p *Pane) listMachines() {
 	hidden := ""
-	for _, r := range p.all {
+	for _, r := range p.allRows {
 		if hidden != "" && strings.HasPrefix(r.path, hidden+"/") {
 			continue
 		}
 
 		hidden = ""
-		if p.folded[r.path] {
+		if p.collapsed[r.path] {
 			hidden = r.path
 		}
 
@@ -233,35 +235,36 @@ func (p *Pane) Chosen() (string, bool) {
 
 // reveal selects an instance, and expands its parents.
 func (p *Pane) reveal(path string) {
-	if r, _ := p.target(); path == p.sel && (r.path == path || (r.head && r.group.has(path))) {
+	if r, _ := p.selectedRow(); path == p.sharedSelection &&
+		(r.path == path || (r.isService && r.group.contains(path))) {
 		return
 	}
 
-	p.sel = path
-	p.follows = false
+	p.sharedSelection = path
+	p.ownsSelection = false
 
 	hidden := false
-	if g := p.groupOf(path); g != nil && !p.unfolded[g.Name] {
+	if g := p.groupOf(path); g != nil && !p.expandedServices[g.Name] {
 		if len(g.members) == 2 && g.members[1].path == path { // the service is this instance
 			p.ChooseService(path)
 			return
 		}
-		p.unfolded[g.Name] = true
+		p.expandedServices[g.Name] = true
 		hidden = true
 	}
 
 	for at := strings.LastIndexByte(path, '/'); at > 0; at = strings.LastIndexByte(path[:at], '/') {
-		hidden = hidden || p.folded[path[:at]]
-		delete(p.folded, path[:at])
+		hidden = hidden || p.collapsed[path[:at]]
+		delete(p.collapsed, path[:at])
 	}
 
 	if hidden {
 		p.refresh()
 	}
 
-	p.choose(path)
+	p.selectPath(path)
 }
 
-func (p *Pane) choose(path string) { p.chooseRow(row{path: path}) }
+func (p *Pane) selectPath(path string) { p.reselectRow(row{path: path}) }
 
-func last(path string) string { return path[strings.LastIndexByte(path, '/')+1:] }
+func baseName(path string) string { return path[strings.LastIndexByte(path, '/')+1:] }

@@ -80,7 +80,7 @@ func TestCopyUnderItsFormerName(t *testing.T) {
 		v.Statuses[k].Path = strings.Replace(v.Statuses[k].Path, "/back", "/back1", 1)
 	}
 
-	if p := with(t, v); len(p.all) != len(v.Statuses) {
+	if p := with(t, v); len(p.allRows) != len(v.Statuses) {
 		t.Error(screen(p, 60, 14))
 	}
 }

@@ -12,14 +12,14 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// group is a service with its rows.
-type group struct {
+// serviceGroup is a service with its rows.
+type serviceGroup struct {
 	*services.Service
 	members []*row // the machines of the service, each followed by its instances
 }
 
-// byService reports whether the rows are services.
-func (p *Pane) byService() bool { return p.view != nil && !p.byMachine }
+// listsServices reports whether the rows are services.
+func (p *Pane) listsServices() bool { return p.view != nil && !p.byMachine }
 
 // ShowMachines switches the list of a run to the tree of machines if on is true, and otherwise to the table of
 // services.
@@ -27,22 +27,22 @@ func (p *Pane) ShowMachines(on bool) {
 	if p.byMachine != on {
 		p.byMachine = on
 		p.refresh()
-		p.reveal(p.sel)
+		p.reveal(p.sharedSelection)
 	}
 }
 
 // groupByService assigns the instances to services, and returns the instances that belong to none. Instances that are
 // not applied yet are grouped as in the files.
-func (p *Pane) regroup() (others []*row) {
-	running := p.running.OfRun(p.view)
-	byName := map[string]*group{}
+func (p *Pane) groupByService() (others []*row) {
+	running := p.runningServices.OfRun(p.view)
+	byName := map[string]*serviceGroup{}
 
 	machines := map[string]*row{}
 	grouped := map[*row]bool{}
-	lastMachine := map[*group]*row{}
+	lastMachine := map[*serviceGroup]*row{}
 	p.groups = nil
-	for k := range p.all {
-		r := &p.all[k]
+	for k := range p.allRows {
+		r := &p.allRows[k]
 		machines[r.path] = machines[model.Parent(r.path)]
 		if r.machine {
 			machines[r.path] = r
@@ -51,7 +51,7 @@ func (p *Pane) regroup() (others []*row) {
 
 		s := running.At(r.path)
 		if s == nil {
-			s = p.written.Of(p.app).At(r.path)
+			s = p.declaredServices.Of(p.app).At(r.path)
 		}
 
 		if s == nil {
@@ -60,7 +60,7 @@ func (p *Pane) regroup() (others []*row) {
 
 		g := byName[s.Name]
 		if g == nil {
-			g = &group{Service: s}
+			g = &serviceGroup{Service: s}
 			byName[s.Name] = g
 			p.groups = append(p.groups, g)
 		}
@@ -75,9 +75,9 @@ func (p *Pane) regroup() (others []*row) {
 		grouped[r] = true
 	}
 
-	for k := range p.all {
-		if !grouped[&p.all[k]] {
-			others = append(others, &p.all[k])
+	for k := range p.allRows {
+		if !grouped[&p.allRows[k]] {
+			others = append(others, &p.allRows[k])
 		}
 	}
 
@@ -87,19 +87,19 @@ func (p *Pane) regroup() (others []*row) {
 // listServices builds the visible rows from the services, the members of expanded services, and the instances that
 // belong to no service.
 func (p *Pane) listServices() {
-	others := p.regroup()
+	others := p.groupByService()
 
 	for _, g := range p.groups {
 		head := *slices.MaxFunc(g.members, func(a, b *row) int { return urgency(a) - urgency(b) })
 		head.name = g.Name
 		head.group = g
-		head.head = true
+		head.isService = true
 		head.depth = 0
-		head.children = true
+		head.hasChildren = true
 		head.machine = false
 		p.rows = append(p.rows, head)
 
-		if !p.unfolded[g.Name] {
+		if !p.expandedServices[g.Name] {
 			continue
 		}
 
@@ -107,7 +107,7 @@ func (p *Pane) listServices() {
 			r := *m
 			r.group = g
 			r.depth++
-			r.children = false
+			r.hasChildren = false
 			p.rows = append(p.rows, r)
 		}
 	}
@@ -116,7 +116,7 @@ func (p *Pane) listServices() {
 		r := *m
 		r.name = strings.TrimPrefix(r.path, "/")
 		r.depth = 0
-		r.children = false
+		r.hasChildren = false
 		p.rows = append(p.rows, r)
 	}
 }
@@ -139,8 +139,8 @@ func urgency(r *row) int {
 }
 
 // measuredInstances returns the instances whose figures a row adds up.
-func (r *row) software() []*row {
-	if !r.head {
+func (r *row) measuredInstances() []*row {
+	if !r.isService {
 		return []*row{r}
 	}
 	return slices.DeleteFunc(slices.Clone(r.group.members), func(m *row) bool { return m.machine })
@@ -148,7 +148,7 @@ func (r *row) software() []*row {
 
 // countReplicas returns how many replicas of a service work, together with all instances inside them, and how many
 // replicas there are.
-func (g *group) copies() (working, all int) {
+func (g *serviceGroup) countReplicas() (working, all int) {
 	top := ""
 	works := false
 	for _, m := range g.members {
@@ -168,13 +168,14 @@ func (g *group) copies() (working, all int) {
 	return working, all
 }
 
-func (g *group) has(path string) bool {
+func (g *serviceGroup) contains(path string) bool {
 	return g != nil && slices.ContainsFunc(g.members, func(m *row) bool { return m.path == path })
 }
 
 // groupOf returns the first service that contains an instance or a machine, or nil if there is none.
-func (p *Pane) groupOf(path string) *group {
-	if k := slices.IndexFunc(p.groups, func(g *group) bool { return g.has(path) }); k >= 0 && p.byService() {
+func (p *Pane) groupOf(path string) *serviceGroup {
+	if k := slices.IndexFunc(p.groups, func(g *serviceGroup) bool { return g.contains(path) }); k >= 0 &&
+		p.listsServices() {
 		return p.groups[k]
 	}
 	return nil
@@ -183,19 +184,19 @@ func (p *Pane) groupOf(path string) *group {
 // ChooseService selects the row of the service of an instance that is about to be selected, unless that service is
 // expanded.
 func (p *Pane) ChooseService(path string) {
-	if g := p.groupOf(path); g != nil && !p.unfolded[g.Name] {
-		p.follows = p.follows && p.sel == path
-		p.sel = path
-		p.chooseRow(row{group: g, head: true})
+	if g := p.groupOf(path); g != nil && !p.expandedServices[g.Name] {
+		p.ownsSelection = p.ownsSelection && p.sharedSelection == path
+		p.sharedSelection = path
+		p.reselectRow(row{group: g, isService: true})
 	}
 }
 
 // reselectRow selects the row that shows the same instance or service as an earlier row. It returns false if there is
 // none.
-func (p *Pane) chooseRow(was row) bool {
+func (p *Pane) reselectRow(previous row) bool {
 	k := slices.IndexFunc(p.rows, func(r row) bool {
-		return r.head == was.head && (r.head || r.path == was.path) &&
-			(r.group == nil || was.group == nil || r.group.Name == was.group.Name)
+		return r.isService == previous.isService && (r.isService || r.path == previous.path) &&
+			(r.group == nil || previous.group == nil || r.group.Name == previous.group.Name)
 	})
 
 	if k >= 0 {
@@ -206,13 +207,13 @@ func (p *Pane) chooseRow(was row) bool {
 }
 
 // setServiceCollapsed collapses or expands the service of a row.
-func (p *Pane) foldService(r row, closed bool) []pane.Intent {
-	if r.group == nil || (!closed && !r.head) {
+func (p *Pane) setServiceCollapsed(r row, closed bool) []pane.Intent {
+	if r.group == nil || (!closed && !r.isService) {
 		return nil
 	}
 
-	p.unfolded[r.group.Name] = !closed
-	p.chooseRow(row{group: r.group, head: true})
+	p.expandedServices[r.group.Name] = !closed
+	p.reselectRow(row{group: r.group, isService: true})
 	p.refresh()
 
 	return p.shareSelection()

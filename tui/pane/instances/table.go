@@ -32,10 +32,10 @@ var headings = [figureColumns]i18n.Text{
 
 // Minimum widths, in columns.
 const (
-	stateRoom  = 8
-	figureRoom = 4
+	minStateWidth  = 8
+	minFigureWidth = 4
 	// In a pane narrower than minWidthForWords, the glyph alone may show that a service is started.
-	roomForWords = 50
+	minWidthForWords = 50
 )
 
 type span struct {
@@ -61,12 +61,12 @@ func widthOf(spans []span) (w int) {
 func (p *Pane) drawTable(g *cell.Grid, f pane.Frame) {
 	w, h := g.Size()
 	if p.view.Real && h > 2 {
-		p.header = 1
+		p.headerLines = 1
 	}
 
-	body := g.Sub(cell.Rect{Y: p.header, W: w, H: h - p.header})
+	body := g.Sub(cell.Rect{Y: p.headerLines, W: w, H: h - p.headerLines})
 
-	from, to := p.list.Fit(h - p.header)
+	from, to := p.list.Fit(h - p.headerLines)
 	rows := make([]tableRow, to-from)
 	stateAt := 0
 	for k := range rows {
@@ -75,10 +75,10 @@ func (p *Pane) drawTable(g *cell.Grid, f pane.Frame) {
 	}
 
 	var widths [figureColumns]int
-	if p.header > 0 {
+	if p.headerLines > 0 {
 		room := w - stateAt
-		if w >= roomForWords {
-			room -= 1 + stateRoom
+		if w >= minWidthForWords {
+			room -= 1 + minStateWidth
 		}
 
 		widths = fitColumns(rows, room, f.Theme)
@@ -106,7 +106,7 @@ func fitColumns(rows []tableRow, room int, t *theme.Theme) (widths [figureColumn
 	var needed [figureColumns]int
 	var warns [figureColumns]bool
 	for c, heading := range headings {
-		minimum := max(cell.Width(t.Translate(heading)), figureRoom)
+		minimum := max(cell.Width(t.Translate(heading)), minFigureWidth)
 		for _, r := range rows {
 			if f := r.figures[c]; f.text != "" {
 				needed[c] = max(needed[c], 1+minimum, 1+cell.Width(f.text))
@@ -139,7 +139,7 @@ func (r tableRow) draw(g *cell.Grid, y, stateAt int, widths [figureColumns]int, 
 
 	put := func(x, end int, spans []span) {
 		for _, s := range spans {
-			if room := end - x; room > figureRoom || cell.Width(s.text) <= room {
+			if room := end - x; room > minFigureWidth || cell.Width(s.text) <= room {
 				x = g.Put(x, y, cell.Cut(s.text, room, t.Glyphs().Ellipsis), t.Style(s.role))
 			}
 		}
@@ -154,13 +154,13 @@ func (r tableRow) draw(g *cell.Grid, y, stateAt int, widths [figureColumns]int, 
 
 func (p *Pane) tableRow(r *row, t *theme.Theme) (out tableRow) {
 	style := pane.InstanceStyle(t, r.status)
-	out.name = p.nameOf(r, style, t)
+	out.name = p.nameSpans(r, style, t)
 	out.urgent = style.Role != theme.StateStarted || r.status.Job
 
 	out.state = []span{{style.Word, style.Role}}
-	if r.missing {
-		out.state[0].text = t.Translate(p.missingWord())
-	} else if reason := pane.Reason(t, p.present, r.status); reason != "" {
+	if r.unapplied {
+		out.state[0].text = t.Translate(p.unappliedWord())
+	} else if reason := pane.Reason(t, p.explainer, r.status); reason != "" {
 		out.state = append(out.state, span{"  " + reason, theme.Muted})
 	}
 
@@ -168,14 +168,14 @@ func (p *Pane) tableRow(r *row, t *theme.Theme) (out tableRow) {
 		return out
 	}
 
-	software := r.software()
+	software := r.measuredInstances()
 	out.figures = p.figuresOf(software)
 
 	build, role := pane.BuildOf(p.snap, p.view, software[0].path, software[0].component)
 	switch {
 	case p.view.Builds[software[0].component] == live.NoBuild:
 		out.figures[buildColumn] = span{t.Translate(build), role}
-	case r.missing || style.Role == theme.StateStarted:
+	case r.unapplied || style.Role == theme.StateStarted:
 		out.state = []span{{t.Translate(build), role}}
 		out.urgent = true
 	default:
@@ -187,7 +187,7 @@ func (p *Pane) tableRow(r *row, t *theme.Theme) (out tableRow) {
 
 // nameSpans returns the name column of a row. It holds the glyphs, the name, the replica count or the part in a
 // rollout, and the number of unread errors.
-func (p *Pane) nameOf(r *row, style pane.StateStyle, t *theme.Theme) []span {
+func (p *Pane) nameSpans(r *row, style pane.StateStyle, t *theme.Theme) []span {
 	fold := strings.Repeat(" ", r.depth+1)
 	role := theme.Text
 	tag, tagRole := pane.RolloutTag(t, r.status)
@@ -196,15 +196,15 @@ func (p *Pane) nameOf(r *row, style pane.StateStyle, t *theme.Theme) []span {
 		role = theme.Muted
 	}
 
-	if r.head {
+	if r.isService {
 		fold = t.Glyphs().Closed
 		role = theme.Strong
 
-		if p.unfolded[r.group.Name] {
+		if p.expandedServices[r.group.Name] {
 			fold = t.Glyphs().Open
 		}
 
-		if working, all := r.group.copies(); all > 1 {
+		if working, all := r.group.countReplicas(); all > 1 {
 			tag = fmt.Sprintf("%d/%d", working, all)
 			tagRole = theme.Muted
 		}
@@ -219,7 +219,7 @@ func (p *Pane) nameOf(r *row, style pane.StateStyle, t *theme.Theme) []span {
 		spans = append(spans, span{" " + tag, tagRole})
 	}
 
-	for _, m := range r.software() {
+	for _, m := range r.measuredInstances() {
 		unread += p.view.Log.Unread(m.path)
 	}
 
@@ -273,7 +273,7 @@ func (p *Pane) figuresOf(instances []*row) (cells [figureColumns]span) {
 }
 
 // unappliedWord returns the word that is shown as the state of an instance that exists only in the files.
-func (p *Pane) missingWord() i18n.Text {
+func (p *Pane) unappliedWord() i18n.Text {
 	if p.view != nil && p.view.Building {
 		return "waits for the build"
 	}

@@ -27,7 +27,7 @@ func (p *Pane) Actions() []pane.Action {
 					return nil
 				},
 			},
-			{ID: "logs.drop-filter", Key: "esc", Title: "Clear the filter", Do: p.drop},
+			{ID: "logs.drop-filter", Key: "esc", Title: "Clear the filter", Do: p.clearFilter},
 		}
 	}
 
@@ -39,17 +39,17 @@ func (p *Pane) Actions() []pane.Action {
 		none = "simulations have no logs; use the lab"
 	}
 
-	l, some := p.chosen()
+	l, some := p.selectedLine()
 	if !some {
 		line = pane.First(none, "there is no output")
 	}
 
-	if p.selected == "" {
+	if p.selectedPath == "" {
 		one = pane.First(none, "no instance is selected")
 	}
 
 	var only i18n.Text = "Only the selected instance"
-	if p.only {
+	if p.onlySelected {
 		only = "All instances"
 	}
 
@@ -59,7 +59,7 @@ func (p *Pane) Actions() []pane.Action {
 	}}
 
 	enter := pane.Action{ID: "logs.read", Key: "enter", Title: "Open the line", Off: line, Do: full.Do}
-	if cause := p.cause(l); cause != nil {
+	if cause := p.openCauseIntent(l); cause != nil {
 		enter.Title = pane.CauseTitle
 		enter.Main = true
 		enter.Do = func() []pane.Intent { return []pane.Intent{cause} }
@@ -77,7 +77,7 @@ func (p *Pane) Actions() []pane.Action {
 			Off:   none,
 			Do: func() []pane.Intent {
 				p.typing = true
-				p.anchor = p.line()
+				p.anchor = p.selectedLineNumber()
 				p.input.Set(p.filter.Text)
 				return nil
 			},
@@ -88,8 +88,8 @@ func (p *Pane) Actions() []pane.Action {
 			Title: only,
 			Off:   one,
 			Do: func() []pane.Intent {
-				p.only = !p.only
-				p.again()
+				p.onlySelected = !p.onlySelected
+				p.refilter()
 				return nil
 			},
 		},
@@ -100,7 +100,7 @@ func (p *Pane) Actions() []pane.Action {
 			Off:   none,
 			Do: func() []pane.Intent {
 				p.follow = true
-				p.take(p.view)
+				p.setView(p.view)
 				return nil
 			},
 		},
@@ -123,8 +123,13 @@ func (p *Pane) Actions() []pane.Action {
 
 	actions[1].Brief = "[[key]]filter"
 	actions = slices.Insert(actions, 2, p.readingActions(line)...)
-	if p.filter.Text != "" || p.only {
-		actions = append(actions, pane.Action{ID: "logs.drop-filter", Key: "esc", Title: "Show everything", Do: p.drop})
+	if p.filter.Text != "" || p.onlySelected {
+		actions = append(actions, pane.Action{
+			ID:    "logs.drop-filter",
+			Key:   "esc",
+			Title: "Show everything",
+			Do:    p.clearFilter,
+		})
 	}
 
 	return actions
@@ -158,11 +163,11 @@ func (p *Pane) readingActions(off i18n.Text) []pane.Action {
 		{ID: "logs.previous-error", Key: "N", Title: "Previous error", Off: off, Do: jump(-1)},
 		{ID: "logs.wrap", Key: "w", Title: p.WrapTitle(), Brief: "[[key]]wrap", Off: off, Do: do(p.ToggleWrap)},
 		{ID: "logs.left", Key: "left", Title: "Scroll the lines back", Off: off, Do: do(func() {
-			p.offset = max(p.offset-sideStep, 0)
+			p.scrollX = max(p.scrollX-horizontalScrollStep, 0)
 		})},
 		{ID: "logs.right", Key: "right", Title: "Scroll the lines sideways", Off: off, Do: do(func() {
-			if p.hidden {
-				p.offset += sideStep
+			if p.hasCutLines {
+				p.scrollX += horizontalScrollStep
 			}
 		})},
 		browse,
@@ -171,7 +176,7 @@ func (p *Pane) readingActions(off i18n.Text) []pane.Action {
 
 // WrapTitle returns the title for the action that calls ToggleWrap.
 func (p *Pane) WrapTitle() i18n.Text {
-	if p.wraps() {
+	if p.wrapsLines() {
 		return "Cut long lines"
 	}
 	return "Wrap long lines"
@@ -179,8 +184,8 @@ func (p *Pane) WrapTitle() i18n.Text {
 
 // Source returns the location that Enter opens for the selected line, or the zero value if there is none.
 func (p *Pane) Source() pane.Open {
-	l, _ := p.chosen()
-	switch at := p.cause(l).(type) {
+	l, _ := p.selectedLine()
+	switch at := p.openCauseIntent(l).(type) {
 	case pane.Open:
 		return at
 	case pane.OpenSource:
@@ -192,8 +197,8 @@ func (p *Pane) Source() pane.Open {
 
 // openCauseIntent returns the intent that opens the file that a line or its traceback names. For the last output of a
 // failed instance, the intent opens the recipe. It returns nil for other lines.
-func (p *Pane) cause(l live.Line) pane.Intent {
-	if p.line() < 0 {
+func (p *Pane) openCauseIntent(l live.Line) pane.Intent {
+	if p.selectedLineNumber() < 0 {
 		return nil
 	}
 
@@ -206,7 +211,7 @@ func (p *Pane) cause(l live.Line) pane.Intent {
 		return at
 	}
 
-	if at, _ := p.project.Innermost(p.snap, p.view, p.line()); at.File != "" {
+	if at, _ := p.project.Innermost(p.snap, p.view, p.selectedLineNumber()); at.File != "" {
 		return pane.OpenSource(at)
 	}
 
@@ -217,11 +222,11 @@ func (p *Pane) cause(l live.Line) pane.Intent {
 	return nil
 }
 
-func (p *Pane) drop() []pane.Intent {
+func (p *Pane) clearFilter() []pane.Intent {
 	p.typing = false
-	p.only = false
+	p.onlySelected = false
 	p.filter = present.LogFilter{}
-	p.again()
+	p.refilter()
 	return []pane.Intent{pane.Taken{}}
 }
 

@@ -11,22 +11,22 @@ import (
 )
 
 // shownService returns the service whose replicas are shown, or nil if there is none.
-func (p *Pane) service() *services.Service {
-	if !p.only || !p.whole {
+func (p *Pane) shownService() *services.Service {
+	if !p.onlySelected || !p.wholeService {
 		return nil
 	}
-	return p.folding.OfRun(p.view).At(p.selected)
+	return p.folding.OfRun(p.view).At(p.selectedPath)
 }
 
 // inScope returns a function that reports whether the lines of an instance are shown.
 func (p *Pane) inScope() func(path string) bool {
 	var paths []string
-	if s := p.service(); s != nil {
+	if s := p.shownService(); s != nil {
 		for _, c := range s.Copies {
 			paths = append(paths, c.Path)
 		}
-	} else if p.only && p.selected != "" {
-		paths = []string{p.selected}
+	} else if p.onlySelected && p.selectedPath != "" {
+		paths = []string{p.selectedPath}
 	}
 
 	return func(path string) bool {
@@ -36,9 +36,9 @@ func (p *Pane) inScope() func(path string) bool {
 
 // matchesFilter reports whether a line is listed. The filter also applies to the path, and to a stack frame in the form
 // in which it is shown.
-func (p *Pane) passes(l live.Line, inScope func(string) bool) bool {
+func (p *Pane) matchesFilter(l live.Line, inScope func(string) bool) bool {
 	return inScope(l.Path) && (p.filter.Passes(l.Text, l.Path, l.Source) ||
-		(l.Role != traceback.None && p.filter.Passes(l.Text, p.shorten(l).text)))
+		(l.Role != traceback.None && p.filter.Passes(l.Text, p.shortenLocation(l).text)))
 }
 
 // MarkRead marks the errors among the listed lines as read. It returns the line number of the first of these errors
@@ -57,7 +57,7 @@ func (p *Pane) MarkRead() (first int, found bool) {
 }
 
 // seekUnreadError shows the requested unread error once it is listed, and marks the listed errors as read.
-func (p *Pane) seek() {
+func (p *Pane) seekUnreadError() {
 	p.seeking = p.seeking && p.follow
 	if !p.seeking {
 		return
@@ -72,13 +72,13 @@ func (p *Pane) seek() {
 // followError shows the selected error again if it continues in the new lines, which start at number from. It does
 // nothing if the user has moved the selection.
 func (p *Pane) followError(from int) {
-	if p.follow || p.read == from || p.placed < 0 || p.line() != p.placed {
+	if p.follow || p.nextLine == from || p.errorLine < 0 || p.selectedLineNumber() != p.errorLine {
 		return
 	}
 
-	first := p.placed
-	last := p.placed
-	for n := range p.log.ErrorAt(p.placed) {
+	first := p.errorLine
+	last := p.errorLine
+	for n := range p.log.ErrorAt(p.errorLine) {
 		first = min(first, n)
 		last = n
 	}
@@ -95,13 +95,13 @@ func (p *Pane) showError(n int) {
 	p.list.Select(row)
 	p.list.Top, _ = slices.BinarySearch(p.rows, n)
 	p.follow = false
-	p.below = 0
-	p.placed = p.line()
+	p.extraVisibleRow = 0
+	p.errorLine = p.selectedLineNumber()
 
 	// the error message follows the frame
 	if f, named := traceback.Find(p.log.At(frame).Text); named && f.InnermostLast() {
 		for last := range p.log.ErrorAt(n) {
-			p.below, _ = slices.BinarySearch(p.rows, last)
+			p.extraVisibleRow, _ = slices.BinarySearch(p.rows, last)
 		}
 	}
 }
@@ -109,7 +109,7 @@ func (p *Pane) showError(n int) {
 // nextError shows the first error after the selected line, or before it if step is negative.
 func (p *Pane) nextError(step int) []pane.Intent {
 	from := p.list.At
-	for first := range p.log.ErrorAt(p.line()) {
+	for first := range p.log.ErrorAt(p.selectedLineNumber()) {
 		from, _ = slices.BinarySearch(p.rows, first)
 		break
 	}

@@ -17,39 +17,39 @@ import (
 
 // Pane lists the lines. Create it with New.
 type Pane struct {
-	snap *workspace.Snapshot
-	view *live.View
-	log  *live.Log // the log that rows refers to
-	read int       // index of the next line to filter
-	rows []int     // indexes of the matching lines, in order
+	snap     *workspace.Snapshot
+	view     *live.View
+	log      *live.Log // the log that rows refers to
+	nextLine int       // index of the next line to filter
+	rows     []int     // indexes of the matching lines, in order
 
 	project pane.Project
 	folding live.Folding
 	labels  map[string]string // the short names of the instances of the rows, by path
 
-	cut    bool  // long lines are cut instead of wrapped
-	offset int   // the number of columns that are scrolled out on the left
-	hidden bool  // the last frame had lines that are wider than the pane
-	below  int   // a row after the selected row that the next frame should show too
-	drawn  []int // the row at each line of the last frame
+	noWrap          bool  // long lines are cut instead of wrapped
+	scrollX         int   // the number of columns that are scrolled out on the left
+	hasCutLines     bool  // the last frame had lines that are wider than the pane
+	extraVisibleRow int   // a row after the selected row that the next frame should show too
+	drawnRows       []int // the row at each line of the last frame
 
-	seeking bool // an unread error was requested, and its first line is not listed yet
-	placed  int  // the line that showError has selected
+	seeking   bool // an unread error was requested, and its first line is not listed yet
+	errorLine int  // the line that showError has selected
 
-	selected string
-	whole    bool // onlySelected extends to all replicas of the selected service
-	only     bool // show only the selected instance and everything below it
-	filter   present.LogFilter
-	typing   bool
-	input    widget.Input
-	list     widget.List
-	follow   bool
-	anchor   int // the line that was selected before the filter was edited, so that partial filters do not lose it
-	longest  int // width of the longest path so far; it only grows, so that columns do not move
+	selectedPath string
+	wholeService bool // onlySelected extends to all replicas of the selected service
+	onlySelected bool // show only the selected instance and everything below it
+	filter       present.LogFilter
+	typing       bool
+	input        widget.Input
+	list         widget.List
+	follow       bool
+	anchor       int // the line that was selected before the filter was edited, so that partial filters do not lose it
+	longestPath  int // width of the longest path so far; it only grows, so that columns do not move
 }
 
 // New returns an empty log that follows new lines.
-func New() *Pane { return &Pane{follow: true, placed: -1, labels: map[string]string{}} }
+func New() *Pane { return &Pane{follow: true, errorLine: -1, labels: map[string]string{}} }
 
 // ID returns "logs".
 func (p *Pane) ID() string { return "logs" }
@@ -60,10 +60,10 @@ func (p *Pane) Typing() bool { return p.typing }
 // Title returns the title of the pane, with the filter and the number of unread errors.
 func (p *Pane) Title() i18n.Text {
 	var title i18n.Text = "Logs"
-	if s := p.service(); s != nil {
+	if s := p.shownService(); s != nil {
 		title = i18n.Textf("Logs of %s", s.Name)
-	} else if p.only && p.selected != "" {
-		title = i18n.Textf("Logs of %s", p.selected)
+	} else if p.onlySelected && p.selectedPath != "" {
+		title = i18n.Textf("Logs of %s", p.selectedPath)
 	}
 
 	if p.filter.Text != "" {
@@ -98,41 +98,41 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.project = msg
 
 	case pane.Running:
-		read := p.read
-		p.take(msg.View)
-		p.seek()
+		read := p.nextLine
+		p.setView(msg.View)
+		p.seekUnreadError()
 		p.followError(read)
 
 	case pane.Selected:
-		p.selected = msg.Instance
-		if p.only {
-			p.again()
+		p.selectedPath = msg.Instance
+		if p.onlySelected {
+			p.refilter()
 		}
 
 	case pane.ReadLog:
-		p.selected = msg.Path
-		p.whole = msg.Service
-		p.only = true
+		p.selectedPath = msg.Path
+		p.wholeService = msg.Service
+		p.onlySelected = true
 		p.follow = true
 		p.filter = present.LogFilter{}
-		p.offset = 0
-		p.again()
+		p.scrollX = 0
+		p.refilter()
 		p.seeking = p.log.UnreadOf(p.inScope()) > 0
-		p.seek()
+		p.seekUnreadError()
 
 	case tea.KeyPressMsg:
-		return p.key(msg)
+		return p.handleKey(msg)
 
 	case tea.PasteMsg:
-		p.typed(msg)
+		p.editFilter(msg)
 
 	case tea.MouseWheelMsg:
 		p.list.Scroll(pane.Wheel(msg))
 		p.follow = p.atEnd()
 
 	case tea.MouseClickMsg:
-		if msg.Y >= 0 && msg.Y < len(p.drawn) {
-			p.list.Select(p.drawn[msg.Y])
+		if msg.Y >= 0 && msg.Y < len(p.drawnRows) {
+			p.list.Select(p.drawnRows[msg.Y])
 			p.follow = p.atEnd()
 		}
 	}
@@ -142,12 +142,12 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 
 func (p *Pane) atEnd() bool { return p.list.At >= p.list.Len-1 }
 
-func (p *Pane) key(msg tea.KeyPressMsg) []pane.Intent {
+func (p *Pane) handleKey(msg tea.KeyPressMsg) []pane.Intent {
 	if intents, ok := pane.Press(p.Actions(), msg.String()); ok {
 		return intents
 	}
 
-	if !p.typed(msg) && p.list.Key(msg.String()) {
+	if !p.editFilter(msg) && p.list.Key(msg.String()) {
 		p.follow = p.atEnd()
 	}
 
@@ -156,18 +156,18 @@ func (p *Pane) key(msg tea.KeyPressMsg) []pane.Intent {
 
 // editFilter passes a message to the filter while the user edits it, and filters the lines again. It returns false if
 // the message was not used.
-func (p *Pane) typed(msg tea.Msg) bool {
+func (p *Pane) editFilter(msg tea.Msg) bool {
 	if !p.typing || !p.input.Update(msg) {
 		return false
 	}
 
 	p.filter = present.ParseLogFilter(p.input.Text)
-	p.again()
+	p.refilter()
 	return true
 }
 
 // setView reads the new lines of a view. A view of another run clears the list.
-func (p *Pane) take(v *live.View) {
+func (p *Pane) setView(v *live.View) {
 	p.view = v
 	var log *live.Log
 	if v != nil {
@@ -176,12 +176,12 @@ func (p *Pane) take(v *live.View) {
 
 	if log != p.log {
 		p.log = log
-		p.read = 0
+		p.nextLine = 0
 		p.rows = nil
-		p.longest = 0
+		p.longestPath = 0
 		p.follow = true
 		p.seeking = false
-		p.placed = -1
+		p.errorLine = -1
 		clear(p.labels)
 	}
 
@@ -197,18 +197,18 @@ func (p *Pane) take(v *live.View) {
 
 	scope := p.inScope()
 	labelled := len(p.labels)
-	for p.read = max(p.read, log.First()); p.read < v.Printed; p.read++ {
-		if l := log.At(p.read); p.passes(l, scope) {
+	for p.nextLine = max(p.nextLine, log.First()); p.nextLine < v.Printed; p.nextLine++ {
+		if l := log.At(p.nextLine); p.matchesFilter(l, scope) {
 			if _, known := p.labels[l.Path]; !known {
 				p.labels[l.Path] = ""
 			}
-			p.rows = append(p.rows, p.read)
-			p.longest = max(p.longest, len(l.Path)+1+len(l.Source))
+			p.rows = append(p.rows, p.nextLine)
+			p.longestPath = max(p.longestPath, len(l.Path)+1+len(l.Source))
 		}
 	}
 
 	if len(p.labels) > labelled {
-		p.relabel()
+		p.updateLabels()
 	}
 
 	p.list.Resize(len(p.rows))
@@ -219,16 +219,16 @@ func (p *Pane) take(v *live.View) {
 }
 
 // refilter applies a changed filter to all lines. It keeps the selection, or moves it to the next matching line.
-func (p *Pane) again() {
+func (p *Pane) refilter() {
 	at := p.anchor
 	if !p.typing {
-		at = p.line()
+		at = p.selectedLineNumber()
 	}
 
 	p.rows = nil
-	p.read = 0
+	p.nextLine = 0
 	clear(p.labels)
-	p.take(p.view)
+	p.setView(p.view)
 
 	if !p.follow {
 		row, _ := slices.BinarySearch(p.rows, at)
@@ -236,16 +236,16 @@ func (p *Pane) again() {
 	}
 }
 
-// line returns the number of the selected line; -1 if there is none.
-func (p *Pane) line() int {
+// selectedLineNumber returns the number of the selected line; -1 if there is none.
+func (p *Pane) selectedLineNumber() int {
 	if p.list.At >= len(p.rows) {
 		return -1
 	}
 	return p.rows[p.list.At]
 }
 
-// chosen returns the selected line.
-func (p *Pane) chosen() (live.Line, bool) {
+// selectedLine returns the selected line.
+func (p *Pane) selectedLine() (live.Line, bool) {
 	if p.log == nil || p.list.At >= len(p.rows) {
 		return live.Line{}, false
 	}

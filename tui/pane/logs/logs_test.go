@@ -128,7 +128,7 @@ func TestOnlyTheSelected(t *testing.T) {
 	}
 
 	keys(p, "o", "esc")
-	if len(p.rows) != 5 || p.only {
+	if len(p.rows) != 5 || p.onlySelected {
 		t.Errorf("after esc: %q", texts(p))
 	}
 }
@@ -151,19 +151,19 @@ func TestFollow(t *testing.T) {
 
 	keys(p, "g", "down", "down", "down")
 	more(10)
-	if got, _ := p.chosen(); got.Text != "unpacking guestbook.war" {
+	if got, _ := p.selectedLine(); got.Text != "unpacking guestbook.war" {
 		t.Errorf("the choice moved to %q", got.Text)
 	}
 
 	filtered(p, "!noise|port")
 	keys(p, "enter")
-	if got, _ := p.chosen(); got.Text != "unpacking guestbook.war" {
+	if got, _ := p.selectedLine(); got.Text != "unpacking guestbook.war" {
 		t.Errorf("a filter moved the choice to %q", got.Text)
 	}
 
 	keys(p, "esc")
 	more(live.Max)
-	if got, _ := p.chosen(); p.list.At != 0 || got.Text != "noise" || len(p.rows) != live.Max {
+	if got, _ := p.selectedLine(); p.list.At != 0 || got.Text != "noise" || len(p.rows) != live.Max {
 		t.Errorf("after everything was forgotten: line %d of %d, %q", p.list.At, len(p.rows), got.Text)
 	}
 
@@ -173,7 +173,7 @@ func TestFollow(t *testing.T) {
 	}
 
 	p.Update(pane.Running{})
-	if _, some := p.chosen(); some || len(p.rows) > 0 {
+	if _, some := p.selectedLine(); some || len(p.rows) > 0 {
 		t.Error("lines of a run that is over are shown")
 	}
 }
@@ -213,7 +213,7 @@ func BenchmarkFilterEverything(b *testing.B) {
 	p := with(full())
 	p.filter = present.ParseLogFilter("took 9[0-5]")
 	for b.Loop() {
-		p.again()
+		p.refilter()
 	}
 }
 

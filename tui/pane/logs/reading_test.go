@@ -118,7 +118,7 @@ func TestErrorThatIsStillArriving(t *testing.T) {
 		p.Update(pane.Running{View: &v})
 	}
 
-	if l, _ := p.chosen(); !strings.Contains(l.Text, "line 8") {
+	if l, _ := p.selectedLine(); !strings.Contains(l.Text, "line 8") {
 		t.Errorf("%q is selected", l.Text)
 	}
 }

@@ -16,29 +16,29 @@ import (
 
 // Widths in columns. Times and full paths are only shown in a pane of the given minimum width.
 const (
-	roomForTime  = 100
-	roomForPaths = 200
-	longestLabel = 12
-	sideStep     = 20
+	minWidthForTime      = 100
+	minWidthForPaths     = 200
+	maxLabelWidth        = 12
+	horizontalScrollStep = 20
 )
 
 // displayLine is the text of a line as it appears on the screen.
-type shown struct {
+type displayLine struct {
 	text string
 	link [2]int // the byte range that names a location in the user's code
 }
 
 // shortenLocation returns a line with its source location shortened to NAME:LINE.
-func (p *Pane) shorten(l live.Line) shown {
+func (p *Pane) shortenLocation(l live.Line) displayLine {
 	f, named := traceback.Find(l.Text)
 	if !named {
-		return shown{text: l.Text}
+		return displayLine{text: l.Text}
 	}
 
 	status, _ := p.view.StatusOrOriginal(l.Path)
 	own := p.project.FileOf(p.snap, status.Component, f)
 	place := f.Short(own)
-	s := shown{text: l.Text[:f.Start] + place + l.Text[f.End:]}
+	s := displayLine{text: l.Text[:f.Start] + place + l.Text[f.End:]}
 	if own != "" {
 		s.link = [2]int{f.Start, f.Start + len(place)}
 	}
@@ -49,19 +49,19 @@ func (p *Pane) shorten(l live.Line) shown {
 // displayLineOf returns a line as it is shown. It translates the line and shortens its source location, unless that
 // would hide a match of the filter. In the narrow layout, it prefixes output that does not come from the program with
 // its source.
-func (p *Pane) shownOf(l live.Line, c columns) shown {
+func (p *Pane) displayLineOf(l live.Line, c columns) displayLine {
 	if l.Cut {
 		l.Text = strings.TrimSuffix(l.Text, live.CutMark.String()) + locale.In(c.language, live.CutMark)
 	}
 
 	l.Text = locale.LogLine(c.language, l.Text)
-	s := p.shorten(l)
+	s := p.shortenLocation(l)
 	if s.text != l.Text && len(p.filter.Matches(s.text)) < len(p.filter.Matches(l.Text)) {
-		s = shown{text: l.Text}
+		s = displayLine{text: l.Text}
 	}
 
-	if source := l.Source + ": "; !c.full && l.Source != "run" && l.Source != "start" && l.Source != "" {
-		s = shown{source + s.text, [2]int{s.link[0] + len(source), s.link[1] + len(source)}}
+	if source := l.Source + ": "; !c.fullPaths && l.Source != "run" && l.Source != "start" && l.Source != "" {
+		s = displayLine{source + s.text, [2]int{s.link[0] + len(source), s.link[1] + len(source)}}
 	}
 
 	return s
@@ -71,22 +71,22 @@ func (p *Pane) shownOf(l live.Line, c columns) shown {
 type columns struct {
 	label, text int // the columns at which the label and the text begin
 	width       int // the width of the text
-	full        bool
+	fullPaths   bool
 	language    diag.Language
 }
 
 func (p *Pane) columnsFor(w int) (c columns) {
-	if w >= roomForTime {
+	if w >= minWidthForTime {
 		c.label = len("15:04:05 ")
 	}
 
 	c.text = c.label
-	c.full = w >= roomForPaths
-	if c.full {
-		c.text += min(p.longest, w/3) + 1
-	} else if len(p.labels) > 1 || !p.only {
+	c.fullPaths = w >= minWidthForPaths
+	if c.fullPaths {
+		c.text += min(p.longestPath, w/3) + 1
+	} else if len(p.labels) > 1 || !p.onlySelected {
 		for _, label := range p.labels {
-			c.text = max(c.text, c.label+min(cell.Width(label), longestLabel)+1)
+			c.text = max(c.text, c.label+min(cell.Width(label), maxLabelWidth)+1)
 		}
 	}
 
@@ -96,7 +96,7 @@ func (p *Pane) columnsFor(w int) (c columns) {
 
 // updateLabels chooses the short label of each instance. It is the name of the instance, or the name of its machine if
 // the name is ambiguous or the machine is named after the service.
-func (p *Pane) relabel() {
+func (p *Pane) updateLabels() {
 	uses := map[string]int{}
 	for at := range p.labels {
 		uses[path.Base(at)]++
@@ -113,17 +113,17 @@ func (p *Pane) relabel() {
 	}
 }
 
-func (p *Pane) wraps() bool { return !p.cut && p.offset == 0 }
+func (p *Pane) wrapsLines() bool { return !p.noWrap && p.scrollX == 0 }
 
 // ToggleWrap switches between wrapping and cutting long lines.
 func (p *Pane) ToggleWrap() {
-	p.cut = p.wraps()
-	p.offset = 0
+	p.noWrap = p.wrapsLines()
+	p.scrollX = 0
 }
 
 // wrapRanges returns the byte range of each row of a wrapped text. A row ends after a blank if there is one in its
 // second half.
-func (p *Pane) parts(text string, width int) (rows [][2]int) {
+func (p *Pane) wrapRanges(text string, width int) (rows [][2]int) {
 	start := 0
 
 	blank := 0
@@ -132,11 +132,11 @@ func (p *Pane) parts(text string, width int) (rows [][2]int) {
 	blankX := 0
 	cell.Graphemes(text, func(at int, grapheme string, w int) bool {
 		switch {
-		case x < p.offset:
+		case x < p.scrollX:
 			start = len(text)
 		case start > at:
 			start = at
-		case p.wraps() && x+w-startX > width:
+		case p.wrapsLines() && x+w-startX > width:
 			if blankX-startX <= width/2 {
 				blank = at
 				blankX = x
@@ -161,7 +161,7 @@ func (p *Pane) parts(text string, width int) (rows [][2]int) {
 // topFor returns the first visible row of a screen of height h whose last row is last.
 func (p *Pane) topFor(last, h int, c columns) int {
 	for row := last; row >= 0; row-- {
-		h -= len(p.parts(p.shownOf(p.log.At(p.rows[row]), c).text, c.width))
+		h -= len(p.wrapRanges(p.displayLineOf(p.log.At(p.rows[row]), c).text, c.width))
 		if h < 0 {
 			return min(row+1, last)
 		}
@@ -175,23 +175,23 @@ func (p *Pane) drawRows(g *cell.Grid, f pane.Frame) {
 	last := len(p.rows) - 1
 	c.language = f.Theme.Language()
 
-	top := max(p.list.Top, p.topFor(min(max(p.list.At, p.below), last), h, c))
+	top := max(p.list.Top, p.topFor(min(max(p.list.At, p.extraVisibleRow), last), h, c))
 	top = min(top, p.list.At, p.topFor(last, h, c))
-	p.below = 0
-	p.drawn = p.drawn[:0]
-	p.hidden = false
+	p.extraVisibleRow = 0
+	p.drawnRows = p.drawnRows[:0]
+	p.hasCutLines = false
 
 	whole := 0
-	for row := top; row <= last && len(p.drawn) < h; row++ {
-		y := len(p.drawn)
+	for row := top; row <= last && len(p.drawnRows) < h; row++ {
+		y := len(p.drawnRows)
 		for k := range p.drawLine(g, y, p.log.At(p.rows[row]), c, f.Theme) {
-			p.drawn = append(p.drawn, row)
+			p.drawnRows = append(p.drawnRows, row)
 			if row == p.list.At && (f.Focused || !p.follow) {
 				widget.Row(g, y+k, f.Theme, f.Focused)
 			}
 		}
 
-		if len(p.drawn) <= h {
+		if len(p.drawnRows) <= h {
 			whole++
 		}
 	}
@@ -209,20 +209,20 @@ func (p *Pane) drawLine(g *cell.Grid, y int, l live.Line, c columns, t *theme.Th
 	if c.label > 0 {
 		g.Put(0, y, l.Time.Format("15:04:05"), t.Style(theme.Muted))
 	}
-	if c.full {
+	if c.fullPaths {
 		label = l.Path + " " + l.Source
 	}
 	if c.text > c.label {
 		g.Put(c.label, y, cell.CutStart(label, c.text-c.label-1, more), t.Style(theme.SynName))
 	}
 
-	s := p.shownOf(l, c)
-	parts := p.parts(s.text, c.width)
+	s := p.displayLineOf(l, c)
+	parts := p.wrapRanges(s.text, c.width)
 	matches := p.filter.Matches(s.text)
 	_, h := g.Size()
 	for k, part := range parts[:min(len(parts), h-y)] {
 		text := s.text[part[0]:part[1]]
-		p.hidden = p.hidden || k > 0 || cell.Width(text) > c.width
+		p.hasCutLines = p.hasCutLines || k > 0 || cell.Width(text) > c.width
 		g.Put(c.text, y+k, cell.Cut(text, c.width, more), t.Style(roleOf(l)))
 
 		mark := func(from, to int, role theme.Role) {

@@ -21,15 +21,15 @@ import (
 
 // Pane is the list. Create it with New.
 type Pane struct {
-	snap  *workspace.Snapshot
-	list  widget.List
-	lines int // the number of detail lines below the selected problem
+	snap         *workspace.Snapshot
+	list         widget.List
+	detailHeight int // the number of detail lines below the selected problem
 	// userSelected is true if the user has selected the problem, with Step or in the list.
-	stepped bool
+	userSelected bool
 	// language is the language of the messages.
-	language diag.Language
-	fixes    pane.Fixes
-	runs     bool // the application runs
+	language  diag.Language
+	fixes     pane.Fixes
+	isRunning bool // the application runs
 }
 
 // New returns an empty list with messages in a language.
@@ -50,34 +50,34 @@ func (p *Pane) Title() i18n.Text {
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case pane.Snapshot:
-		p.take(msg.Now)
+		p.setSnapshot(msg.Now)
 	case pane.Running:
-		p.runs = msg.View != nil
+		p.isRunning = msg.View != nil
 	case tea.KeyPressMsg:
 		if intents, ok := pane.Press(p.Actions(), msg.String()); ok {
 			return intents
 		}
-		p.stepped = p.list.Key(msg.String()) || p.stepped
+		p.userSelected = p.list.Key(msg.String()) || p.userSelected
 	case tea.MouseWheelMsg:
 		p.list.Scroll(pane.Wheel(msg))
 	case tea.MouseClickMsg:
-		return p.click(msg.Y)
+		return p.handleClick(msg.Y)
 	}
 
 	return nil
 }
 
 // handleClick selects a problem. A click on the selected problem opens it.
-func (p *Pane) click(y int) []pane.Intent {
+func (p *Pane) handleClick(y int) []pane.Intent {
 	at := p.list.At
 	if below := y - (at - p.list.Top); below > 0 {
-		y -= min(below, p.lines)
+		y -= min(below, p.detailHeight)
 	}
 
 	if p.list.Click(y) {
-		p.stepped = true
+		p.userSelected = true
 		if p.list.At == at {
-			return p.open()
+			return p.openSelected()
 		}
 	}
 
@@ -85,7 +85,7 @@ func (p *Pane) click(y int) []pane.Intent {
 }
 
 // setSnapshot updates the list, and keeps the selection if the problem still exists.
-func (p *Pane) take(snap *workspace.Snapshot) {
+func (p *Pane) setSnapshot(snap *workspace.Snapshot) {
 	chosen, had := p.Chosen()
 	p.snap = snap
 	p.list.Resize(len(snap.Problems))
@@ -102,7 +102,7 @@ func (p *Pane) take(snap *workspace.Snapshot) {
 		}
 	}
 
-	p.stepped = false // the problem was fixed, so select the most severe problem
+	p.userSelected = false // the problem was fixed, so select the most severe problem
 }
 
 // Chosen returns the selected problem.
@@ -130,12 +130,12 @@ func (p *Pane) Step(n int) (diag.Problem, bool) {
 	})
 
 	at := slices.Index(order, p.list.At) + n
-	if !p.stepped {
+	if !p.userSelected {
 		at = 0
 	}
 
 	p.list.Select(order[(at+len(order))%len(order)])
-	p.stepped = true
+	p.userSelected = true
 	return p.Chosen()
 }
 
@@ -158,19 +158,20 @@ func (p *Pane) Actions() []pane.Action {
 	}
 
 	return []pane.Action{
-		{ID: "problems.open", Key: "enter", Title: "Go to it", Off: place, Main: true, Do: p.open},
+		{ID: "problems.open", Key: "enter", Title: "Go to it", Off: place, Main: true, Do: p.openSelected},
 		{ID: "problems.fix", Key: "f7", Title: "Quick fix", Off: fix, Do: func() []pane.Intent {
 			return pane.Cured(p.fixes.Of(p.snap, chosen, p.language), p.language)
 		}},
 		pane.EditAction("problems", place),
 		{ID: "problems.copy", Key: "c", Title: "Copy", Off: none, Do: func() []pane.Intent {
-			text := locale.In(p.language, "%s %s [%s]", where(chosen), chosen.Message(p.language), string(chosen.Code))
+			text := locale.In(p.language, "%s %s [%s]",
+				locationText(chosen), chosen.Message(p.language), string(chosen.Code))
 			return []pane.Intent{pane.Copy{Text: text}}
 		}},
 	}
 }
 
-func (p *Pane) open() []pane.Intent {
+func (p *Pane) openSelected() []pane.Intent {
 	chosen, ok := p.Chosen()
 	if !ok || chosen.Place.IsZero() {
 		return nil
@@ -184,7 +185,7 @@ func (p *Pane) open() []pane.Intent {
 func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	if p.snap == nil || len(p.snap.Problems) == 0 {
 		var next i18n.Text = "Press F5 to run the application."
-		if p.runs {
+		if p.isRunning {
 			next = ""
 		}
 		widget.Empty(g, f.Theme, "No problems found.", next)
@@ -192,18 +193,18 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	}
 
 	w, h := g.Size()
-	help := p.help(w, f.Theme)
-	p.lines = min(len(help)-1, max(h/2, h-p.list.Len))
-	if p.lines < len(help)-1 {
-		help[p.lines].text += f.Theme.Glyphs().Ellipsis
+	help := p.detailLines(w, f.Theme)
+	p.detailHeight = min(len(help)-1, max(h/2, h-p.list.Len))
+	if p.detailHeight < len(help)-1 {
+		help[p.detailHeight].text += f.Theme.Glyphs().Ellipsis
 	}
 
-	from, to := p.list.Fit(h - p.lines)
+	from, to := p.list.Fit(h - p.detailHeight)
 	y := 0
 	for i := from; i < to; i++ {
 		pr := p.snap.Problems[i]
-		text := p.sentence(pr)
-		if i == p.list.At && p.lines > 0 {
+		text := p.oneLineMessage(pr)
+		if i == p.list.At && p.detailHeight > 0 {
 			text = help[0].text
 		}
 
@@ -211,7 +212,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 
 		if i == p.list.At {
 			widget.Row(g, y, f.Theme, f.Focused)
-			for _, line := range help[1 : 1+p.lines] {
+			for _, line := range help[1 : 1+p.detailHeight] {
 				y++
 				g.Put(line.x, y, cell.Cut(line.text, w-line.x-1, f.Theme.Glyphs().Ellipsis), f.Theme.Style(line.role))
 			}
@@ -232,14 +233,14 @@ type line struct {
 
 // detailLines returns the details of the selected problem, which are the full message, quick fixes and related
 // locations. They are aligned with the message only if that leaves them most of the width.
-func (p *Pane) help(w int, t *theme.Theme) []line {
+func (p *Pane) detailLines(w int, t *theme.Theme) []line {
 	chosen, ok := p.Chosen()
 	if !ok {
 		return []line{{}}
 	}
 
-	x, room := split(t, w, chosen)
-	message := strings.Join(cell.Words(p.sentence(chosen)), " ")
+	x, room := messageColumn(t, w, chosen)
+	message := strings.Join(cell.Words(p.oneLineMessage(chosen)), " ")
 	lines := []line{{x, cell.Wrap(message, max(room, 10))[0], theme.Text}}
 
 	if x > w/4 {
@@ -265,15 +266,15 @@ func (p *Pane) help(w int, t *theme.Theme) []line {
 	return lines
 }
 
-// sentence returns the message of a problem in one line.
-func (p *Pane) sentence(pr diag.Problem) string {
+// oneLineMessage returns the message of a problem in one line.
+func (p *Pane) oneLineMessage(pr diag.Problem) string {
 	return strings.ReplaceAll(locale.Finding(p.language, pr).Message(p.language), "\n", " ")
 }
 
 // messageColumn returns the column and the width of the message. The code of the problem follows the message if there
 // is room.
-func split(t *theme.Theme, w int, pr diag.Problem) (x, room int) {
-	x = max(3+cell.Width(t.Translate(where(pr)))+2, min(24, w/3))
+func messageColumn(t *theme.Theme, w int, pr diag.Problem) (x, room int) {
+	x = max(3+cell.Width(t.Translate(locationText(pr)))+2, min(24, w/3))
 	room = w - x - 2
 	if code := len(pr.Code); room > code+40 {
 		room -= code + 2
@@ -286,9 +287,9 @@ func drawRow(g *cell.Grid, y int, pr diag.Problem, text string, t *theme.Theme) 
 	w, _ := g.Size()
 	role, sign := Mark(t, pr.Level())
 	g.Put(1, y, sign, t.Style(role))
-	g.Put(3, y, t.Translate(where(pr)), t.Style(theme.Muted))
+	g.Put(3, y, t.Translate(locationText(pr)), t.Style(theme.Muted))
 
-	x, room := split(t, w, pr)
+	x, room := messageColumn(t, w, pr)
 	if code := string(pr.Code); room < w-x-2 {
 		g.Put(w-len(code)-2, y, code, t.Style(theme.Muted))
 	}
@@ -307,7 +308,7 @@ func Mark(t *theme.Theme, l diag.Level) (theme.Role, string) {
 	return theme.Hint, t.Glyphs().Hint
 }
 
-func where(p diag.Problem) i18n.Text {
+func locationText(p diag.Problem) i18n.Text {
 	if p.Place.IsZero() {
 		return "the application"
 	}

@@ -28,23 +28,29 @@ func (p *Pane) drawBackups(g *cell.Grid, t *theme.Theme, y int) int {
 	}
 
 	if b.KeyPending {
-		y = paragraph(g, t, 1, y, "Only the server has the key of its backups. Press K to get it.", theme.Warning)
+		y = drawParagraph(g, t, 1, y, "Only the server has the key of its backups. Press K to get it.", theme.Warning)
 	}
 
 	for _, alarm := range b.Alarms {
-		y = paragraph(g, t, sign(g, t, 1, y, false), y, alarm, theme.Severe)
+		y = drawParagraph(g, t, drawCheckMark(g, t, 1, y, false), y, alarm, theme.Severe)
 	}
 
 	for _, line := range present.Backup(b, p.backups.Time) {
-		y = paragraph(g, t, 1, y, line, theme.Text)
+		y = drawParagraph(g, t, 1, y, line, theme.Text)
 	}
 
 	return y
 }
 
 func (p *Pane) backupKeyAction() pane.Action {
-	a := pane.Action{ID: "promote.key", Key: "K", Title: "Key of the backups", Off: p.busy, Do: do(ShowBackupKey{})}
-	if b := p.backups.Status; b == nil || b.Place == "" || !p.atOpen() {
+	a := pane.Action{
+		ID:    "promote.key",
+		Key:   "K",
+		Title: "Key of the backups",
+		Off:   p.busyReason,
+		Do:    emit(ShowBackupKey{}),
+	}
+	if b := p.backups.Status; b == nil || b.Place == "" || !p.isOpenSelected() {
 		a.Off = "it is no open environment with backups"
 	}
 	return a

@@ -23,8 +23,8 @@ import (
 	"github.com/roboconf/workbench/tui/widget"
 )
 
-// firstPlace is the line of the first destination, below a heading.
-const firstPlace = 1
+// firstDestinationLine is the line of the first destination, below a heading.
+const firstDestinationLine = 1
 
 // Draw draws destinations and requirements, and the steps beside or below them.
 func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
@@ -32,122 +32,124 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	w, h := g.Size()
 	switch {
 	case p.history.shown:
-		p.drawn = false
+		p.planDrawn = false
 		p.drawHistory(g, f)
 		return
 	case p.open != nil:
-	case p.found.Err != nil:
+	case p.preflight.Err != nil:
 		widget.Empty(g, t, p.listError(), "Press r to retry.")
 		return
-	case !p.looked && p.looking:
+	case !p.loaded && p.loading:
 		widget.Empty(g, t, "Looking for destinations...", "")
 		return
-	case !p.looked:
+	case !p.loaded:
 		widget.Empty(g, t, "The destinations are not listed yet.", "Press r to list them.")
 		return
-	case len(p.found.Destinations) == 0 && !p.setup:
+	case len(p.preflight.Destinations) == 0 && !p.canSetUp:
 		widget.Empty(g, t, "No destination is available.", "Press F5 to run a simulation.")
 		return
 	}
 
-	p.drawn = true
+	p.planDrawn = true
 
 	if w >= 90 {
 		left := min(w*2/5, 64)
-		p.drawPlaces(g.Sub(cell.Rect{W: left, H: h}), f, false)
+		p.drawDestinations(g.Sub(cell.Rect{W: left, H: h}), f, false)
 		g.Fill(cell.Rect{X: left, W: 1, H: h}, t.Glyphs().V, t.Style(theme.Border))
 		p.drawSteps(g.Sub(cell.Rect{X: left + 1, W: w - left - 1, H: h}), t)
 		return
 	}
 
-	upper := min(p.drawPlaces(g.Sub(cell.Rect{W: w, H: h}), f, true), max(h-4, h/2))
+	upper := min(p.drawDestinations(g.Sub(cell.Rect{W: w, H: h}), f, true), max(h-4, h/2))
 	g.Fill(cell.Rect{Y: upper, W: w, H: h - upper}, " ", t.Style(theme.Text))
 	p.drawSteps(g.Sub(cell.Rect{Y: upper, W: w, H: h - upper}), t)
 }
 
 // drawDestinations draws the destinations, followed by the requirements of the selected destination and of the targets.
 // If brief is set, it only draws requirements that are not met. It returns the number of lines.
-func (p *Pane) drawPlaces(g *cell.Grid, f pane.Frame, brief bool) int {
+func (p *Pane) drawDestinations(g *cell.Grid, f pane.Frame, brief bool) int {
 	t := f.Theme
 	w, _ := g.Size()
 
 	var title i18n.Text = "Destinations"
-	if p.looking {
+	if p.loading {
 		title = "Looking for destinations..."
 	}
 
 	g.Put(1, 0, t.Translate(title), t.Style(theme.Strong))
 
-	for i, at := range p.all {
-		y := firstPlace + i
-		x := sign(g, t, 1, y, at.Ready())
+	for i, dest := range p.destinations {
+		y := firstDestinationLine + i
+		x := drawCheckMark(g, t, 1, y, dest.Ready())
 
-		if at.Unchecked() || (at.Unknown != "" && at.Ready()) ||
-			(p.silent() && placeOf(at) == placeOf(p.open.Destination)) {
+		if dest.Unchecked() || (dest.Unknown != "" && dest.Ready()) ||
+			(p.isManagerSilent() && destinationID(dest) == destinationID(p.open.Destination)) {
 			g.Put(1, y, "?", t.Style(theme.Warning))
 		}
 
 		end := w - 1
-		if text, role := p.mark(at); text != "" {
+		if text, role := p.deploymentLabel(dest); text != "" {
 			mark := t.Translate(text)
 			end -= cell.Width(mark) + 1
 			g.Put(end+1, y, mark, t.Style(role))
 		}
 
-		g.Put(x, y, cell.Cut(t.Translate(at.Title), end-x, t.Glyphs().Ellipsis), t.Style(theme.Text))
+		g.Put(x, y, cell.Cut(t.Translate(dest.Title), end-x, t.Glyphs().Ellipsis), t.Style(theme.Text))
 
 		if i == p.list.At {
 			widget.Row(g, y, t, f.Focused)
 		}
 	}
 
-	y := firstPlace + len(p.all)
-	if p.setup {
+	y := firstDestinationLine + len(p.destinations)
+	if p.canSetUp {
 		g.Put(1, y, cell.Cut("+ "+t.Translate(addTitle), w-2, t.Glyphs().Ellipsis), t.Style(theme.Link))
-		if p.atAdd() {
+		if p.isAddRowSelected() {
 			widget.Row(g, y, t, f.Focused)
 		}
 		y++
 	}
 
-	if p.found.Err != nil {
-		y = paragraph(g, t, 1, y, p.listError(), theme.Warning)
+	if p.preflight.Err != nil {
+		y = drawParagraph(g, t, 1, y, p.listError(), theme.Warning)
 	}
 
-	at, _ := p.place()
-	if at.Unknown != "" {
-		y = paragraph(g, t, 1, y, i18n.Textf("It is not known whether it is deployed: %s", at.Unknown), theme.Warning)
+	dest, _ := p.selectedDestination()
+	if dest.Unknown != "" {
+		y = drawParagraph(g, t, 1,
+			y, i18n.Textf("It is not known whether it is deployed: %s", dest.Unknown), theme.Warning)
 	}
 
-	y = drawNeeds(g, t, y, "Requirements", at.Needs, brief)
-	if retried := p.busy != "" || (p.looking && !p.atOpen()); at.Off != "" && !p.explains(at) && !retried {
-		y = paragraph(g, t, 3, y, at.Off, theme.Severe)
+	y = drawRequirements(g, t, y, "Requirements", dest.Needs, brief)
+	if retried := p.busyReason != "" || (p.loading && !p.isOpenSelected()); dest.Off != "" &&
+		!p.isExplainedByListError(dest) && !retried {
+		y = drawParagraph(g, t, 3, y, dest.Off, theme.Severe)
 	}
 
-	if at.Deployed != "" {
-		y = paragraph(g, t, 1, y, i18n.Textf("Already deployed: %s", at.Deployed), theme.Text)
+	if dest.Deployed != "" {
+		y = drawParagraph(g, t, 1, y, i18n.Textf("Already deployed: %s", dest.Deployed), theme.Text)
 	}
-	if p.atOpen() {
-		y = p.drawOpen(g, t, y, brief)
+	if p.isOpenSelected() {
+		y = p.drawOpenDeployment(g, t, y, brief)
 	}
 	if p.unsaved {
-		y = paragraph(g, t, 1, y, "Unsaved text is not in the plan.", theme.Warning)
+		y = drawParagraph(g, t, 1, y, "Unsaved text is not in the plan.", theme.Warning)
 	}
 
-	return drawNeeds(g, t, y, "Targets of the project", p.found.Targets, brief)
+	return drawRequirements(g, t, y, "Targets of the project", p.preflight.Targets, brief)
 }
 
 // deploymentLabel returns the text at the end of the row of a destination, which shows a rollout or a deployment. Users
 // should notice a deployment, because it occupies ports and may cost money.
-func (p *Pane) mark(at live.Destination) (i18n.Text, theme.Role) {
-	if p.open != nil && p.view != nil && placeOf(at) == placeOf(p.open.Destination) {
-		at.Rollout = p.view.Rollout
+func (p *Pane) deploymentLabel(dest live.Destination) (i18n.Text, theme.Role) {
+	if p.open != nil && p.view != nil && destinationID(dest) == destinationID(p.open.Destination) {
+		dest.Rollout = p.view.Rollout
 	}
 
 	switch {
-	case at.Rollout.HasSteps():
-		return present.RolloutLabel(at.Rollout), theme.Warning
-	case p.isDeployed(at):
+	case dest.Rollout.HasSteps():
+		return present.RolloutLabel(dest.Rollout), theme.Warning
+	case p.isDeployed(dest):
 		return "deployed", theme.Good
 	}
 
@@ -156,22 +158,22 @@ func (p *Pane) mark(at live.Destination) (i18n.Text, theme.Role) {
 
 // isDeployed reports whether a destination has a deployment. For the open destination, that means that it has a
 // machine.
-func (p *Pane) isDeployed(at live.Destination) bool {
-	if p.open == nil || p.view == nil || placeOf(at) != placeOf(p.open.Destination) {
-		return at.Deployed != ""
+func (p *Pane) isDeployed(dest live.Destination) bool {
+	if p.open == nil || p.view == nil || destinationID(dest) != destinationID(p.open.Destination) {
+		return dest.Deployed != ""
 	}
 	return slices.ContainsFunc(p.view.Statuses, func(s manager.Status) bool { return s.State != lifecycle.NotDeployed })
 }
 
 // drawOpenDeployment draws what is known about the open deployment, and returns the next free line.
-func (p *Pane) drawOpen(g *cell.Grid, t *theme.Theme, y int, brief bool) int {
-	if p.silent() {
-		y = paragraph(g, t, 1, y, "Its manager does not answer, so the states are not known.", theme.Warning)
+func (p *Pane) drawOpenDeployment(g *cell.Grid, t *theme.Theme, y int, brief bool) int {
+	if p.isManagerSilent() {
+		y = drawParagraph(g, t, 1, y, "Its manager does not answer, so the states are not known.", theme.Warning)
 	}
 
 	if p.view != nil && p.view.Rollout.HasSteps() && !p.view.InOrderedRollout() { // an ordered rollout has its own bar
 		text, role := pane.RolloutLine(t, p.view)
-		y = paragraph(g, t, 1, y, i18n.Raw(text), role)
+		y = drawParagraph(g, t, 1, y, i18n.Raw(text), role)
 	}
 
 	y = p.drawBackups(g, t, y)
@@ -189,7 +191,7 @@ func (p *Pane) drawOpen(g *cell.Grid, t *theme.Theme, y int, brief bool) int {
 // listError returns the reason why the destinations are not listed. It does not quote severe problems, because the
 // problems pane shows them.
 func (p *Pane) listError() i18n.Text {
-	reason := i18n.FromError(p.found.Err)
+	reason := i18n.FromError(p.preflight.Err)
 	if p.invalid {
 		reason = "fix the severe problems first"
 	}
@@ -197,12 +199,12 @@ func (p *Pane) listError() i18n.Text {
 }
 
 // isExplainedByListError reports whether listError already says why a destination has no plan.
-func (p *Pane) explains(at live.Destination) bool {
-	return p.found.Err != nil && (p.invalid || at.Off == i18n.FromError(p.found.Err))
+func (p *Pane) isExplainedByListError(dest live.Destination) bool {
+	return p.preflight.Err != nil && (p.invalid || dest.Off == i18n.FromError(p.preflight.Err))
 }
 
 // drawCheckMark draws a glyph that shows whether something is fine, and returns the column after it.
-func sign(g *cell.Grid, t *theme.Theme, x, y int, fine bool) int {
+func drawCheckMark(g *cell.Grid, t *theme.Theme, x, y int, fine bool) int {
 	if fine {
 		return g.Put(x, y, t.Glyphs().Started, t.Style(theme.Good)) + 1
 	}
@@ -211,7 +213,7 @@ func sign(g *cell.Grid, t *theme.Theme, x, y int, fine bool) int {
 
 // drawRequirements draws requirements, with a solution for each requirement that is not met. It returns the next free
 // line.
-func drawNeeds(g *cell.Grid, t *theme.Theme, y int, title i18n.Text, needs []api.Requirement, brief bool) int {
+func drawRequirements(g *cell.Grid, t *theme.Theme, y int, title i18n.Text, needs []api.Requirement, brief bool) int {
 	if brief {
 		needs = slices.DeleteFunc(slices.Clone(needs), api.Requirement.Fine)
 	}
@@ -227,23 +229,23 @@ func drawNeeds(g *cell.Grid, t *theme.Theme, y int, title i18n.Text, needs []api
 	g.Put(1, y, t.Translate(title), t.Style(theme.Strong))
 	y++
 	for _, n := range needs {
-		x := sign(g, t, 1, y, n.Fine())
+		x := drawCheckMark(g, t, 1, y, n.Fine())
 
 		if !n.Fine() && !n.Failed() {
 			g.Put(1, y, "?", t.Style(theme.Warning))
 		}
 
-		y = paragraph(g, t, x, y, i18n.Textf("%s: %s", n.Name, cmp.Or(n.Problem, n.Found)), theme.Text)
+		y = drawParagraph(g, t, x, y, i18n.Textf("%s: %s", n.Name, cmp.Or(n.Problem, n.Found)), theme.Text)
 		if n.Failed() {
-			y = paragraph(g, t, x, y, n.Fix, theme.Link)
+			y = drawParagraph(g, t, x, y, n.Fix, theme.Link)
 		}
 	}
 
 	return y
 }
 
-// paragraph draws a wrapped text and returns the next free line.
-func paragraph(g *cell.Grid, t *theme.Theme, x, y int, text i18n.Text, role theme.Role) int {
+// drawParagraph draws a wrapped text and returns the next free line.
+func drawParagraph(g *cell.Grid, t *theme.Theme, x, y int, text i18n.Text, role theme.Role) int {
 	w, _ := g.Size()
 	for _, line := range cell.Wrap(t.TranslatePlain(text), max(w-x-1, 10)) {
 		g.Put(x, y, line, t.Style(role))
@@ -254,72 +256,72 @@ func paragraph(g *cell.Grid, t *theme.Theme, x, y int, text i18n.Text, role them
 
 // drawSteps draws the planned steps, or their progress.
 func (p *Pane) drawSteps(g *cell.Grid, t *theme.Theme) {
-	if p.atAdd() {
-		p.drawAdd(g, t)
+	if p.isAddRowSelected() {
+		p.drawAddHelp(g, t)
 		return
 	}
 
-	g = p.drawOutlook(g, t)
+	g = p.drawStatusLines(g, t)
 	w, h := g.Size()
 	steps := p.steps()
-	lines := p.wrapped(t, w-2)
-	table := p.timeline(t, w-2)
+	lines := p.stepRows(t, w-2)
+	table := p.servingTable(t, w-2)
 
-	p.room = max(h-2, 0)
+	p.visibleSteps = max(h-2, 0)
 	p.rows = len(lines) + len(table)
 
-	x := g.Put(1, 0, t.Translate(p.heading()), t.Style(theme.Strong)) + 2
-	if p.executing() && p.view != nil {
-		p.drawBar(g, t, x)
+	x := g.Put(1, 0, t.Translate(p.stepsHeading()), t.Style(theme.Strong)) + 2
+	if p.showsExecution() && p.view != nil {
+		p.drawProgressBar(g, t, x)
 	}
 
 	if len(steps) == 0 {
-		at, _ := p.place()
+		dest, _ := p.selectedDestination()
 		var text i18n.Text = "Nothing to do: the deployment is up to date."
 		switch {
 		case p.activity != nil: // no key works meanwhile, and the title has little room
 			text = p.activity()
-		case p.atOpen() && p.open.Planning && !p.silent():
+		case p.isOpenSelected() && p.open.Planning && !p.isManagerSilent():
 			text = "Computing the plan..."
-		case p.atOpen() && (!p.open.Planned || at.Off != "" || p.silent()):
+		case p.isOpenSelected() && (!p.open.Planned || dest.Off != "" || p.isManagerSilent()):
 			text = "Press Enter to compare the deployment with the files."
-		case p.looking && !p.atOpen():
+		case p.loading && !p.isOpenSelected():
 			text = "Computing the plan..."
-		case mayExist(at) && at.Off == "":
+		case mayHaveDeployment(dest) && dest.Off == "":
 			text = "Press Enter to open the deployment and compare it with the files."
-		case at.Unchecked(), at.Unplanned:
+		case dest.Unchecked(), dest.Unplanned:
 			text = "Press Enter to check it and see its plan."
-		case !at.Ready():
+		case !dest.Ready():
 			text = "Fix the missing requirements, then press r."
-		case p.atOpen() && p.view != nil && p.view.Rollout.HasSteps():
+		case p.isOpenSelected() && p.view != nil && p.view.Rollout.HasSteps():
 			text = "Nothing more to deploy: the saved files are being rolled out."
 		case p.unsaved:
 			text = "Nothing to do for the saved files."
 		}
 
-		paragraph(g, t, 1, 1, text, theme.Muted)
+		drawParagraph(g, t, 1, 1, text, theme.Muted)
 		return
 	}
 
 	p.drawList(g, t, lines, table)
-	p.drawFoot(g, t, p.planKeys()...)
+	p.drawFooter(g, t, p.planKeyHints()...)
 }
 
 // planKeyHints returns the key hints for the last line below a plan.
-func (p *Pane) planKeys() (foot []i18n.Text) {
-	switch at, _ := p.place(); {
-	case p.executing() && p.activity != nil:
+func (p *Pane) planKeyHints() (foot []i18n.Text) {
+	switch dest, _ := p.selectedDestination(); {
+	case p.showsExecution() && p.activity != nil:
 		foot = append(foot, p.activity())
-	case p.executing():
-	case at.Conflict:
+	case p.showsExecution():
+	case dest.Conflict:
 		foot = append(foot, "Enter: resolve the conflict, r: refresh")
-	case planline.HasBusyPort(at.Steps):
+	case planline.HasBusyPort(dest.Steps):
 		foot = append(foot, "Enter: take a free port, r: refresh")
-	case refused(at):
+	case isRefused(dest):
 		foot = append(foot, "r: refresh")
 	default:
 		foot = append(foot, "Enter: deploy, r: refresh")
-		if at.Faults != nil {
+		if dest.Faults != nil {
 			foot = append(foot, "f: faults")
 		}
 	}
@@ -327,9 +329,9 @@ func (p *Pane) planKeys() (foot []i18n.Text) {
 	return foot
 }
 
-func (p *Pane) drawFoot(g *cell.Grid, t *theme.Theme, foot ...i18n.Text) {
+func (p *Pane) drawFooter(g *cell.Grid, t *theme.Theme, foot ...i18n.Text) {
 	w, h := g.Size()
-	if more := p.rows - p.top - p.room; more > 0 {
+	if more := p.rows - p.top - p.visibleSteps; more > 0 {
 		foot = slices.Insert(foot, 0, i18n.Textf("%d more: PgDn", more))
 	}
 	g.Put(1, h-1, cell.Cut(t.Translate(i18n.Join("  ", foot...)), w-2, t.Glyphs().Ellipsis), t.Style(theme.Link))
@@ -337,25 +339,25 @@ func (p *Pane) drawFoot(g *cell.Grid, t *theme.Theme, foot ...i18n.Text) {
 
 // hasPhases reports whether the steps are phases, which are wrapped because their gates are at their end.
 func (p *Pane) hasPhases() bool {
-	if p.executing() { // the plan has been dropped by now
+	if p.showsExecution() { // the plan has been dropped by now
 		return p.phased
 	}
-	at, _ := p.place()
-	return at.Timeline.Phases != nil
+	dest, _ := p.selectedDestination()
+	return dest.Timeline.Phases != nil
 }
 
 // servingTable returns the table of the serving instances for a plan that has not been executed yet.
-func (p *Pane) timeline(t *theme.Theme, w int) []string {
-	if p.executing() {
+func (p *Pane) servingTable(t *theme.Theme, w int) []string {
+	if p.showsExecution() {
 		return nil
 	}
-	at, _ := p.place()
-	return pane.ServingTable(t, at.Timeline, w)
+	dest, _ := p.selectedDestination()
+	return pane.ServingTable(t, dest.Timeline, w)
 }
 
 // drawList draws the visible part of the steps and of the table below them.
 func (p *Pane) drawList(g *cell.Grid, t *theme.Theme, steps []stepRow, table []string) {
-	for y := 0; y < p.room && p.top+y < p.rows; y++ {
+	for y := 0; y < p.visibleSteps && p.top+y < p.rows; y++ {
 		if at := p.top + y; at < len(steps) {
 			p.drawStep(g, t, y+1, steps[at])
 		} else {
@@ -372,13 +374,13 @@ type stepRow struct {
 
 // stepRows returns the rows of the list of steps. A step is cut when it is drawn. Other lines are wrapped instead,
 // because they end with a remedy.
-func (p *Pane) wrapped(t *theme.Theme, w int) (rows []stepRow) {
-	if p.executing() {
+func (p *Pane) stepRows(t *theme.Theme, w int) (rows []stepRow) {
+	if p.showsExecution() {
 		w -= 2 // see drawStep
 	}
 
-	lines := p.lines()
-	for i, said := range p.said.of(t, lines) {
+	lines := p.shownLines()
+	for i, said := range p.translations.translate(t, lines) {
 		line := lines[i]
 		if (line.IsStep() && !p.hasPhases()) || cell.Width(said) <= w {
 			rows = append(rows, stepRow{said, line})
@@ -399,7 +401,7 @@ func (p *Pane) wrapped(t *theme.Theme, w int) (rows []stepRow) {
 func wrapLine(line string, isStep bool, w int) (rows []string) {
 	const indent = "  "
 
-	what, reason := columns(line)
+	what, reason := splitStepAndReason(line)
 	if reason == "" {
 		return cell.Wrap(what, w)
 	}
@@ -418,37 +420,37 @@ func wrapLine(line string, isStep bool, w int) (rows []string) {
 	return rows
 }
 
-// translation caches the translated lines, because a plan can have thousands and each frame needs all of them.
-type translation struct {
+// translationCache caches the translated lines, because a plan can have thousands and each frame needs all of them.
+type translationCache struct {
 	lang  diag.Language
 	texts []i18n.Text
 	lines []string
 }
 
 // translate returns the formatted lines in the language of the theme, from the cache if nothing has changed.
-func (c *translation) of(t *theme.Theme, lines []planline.Line) []string {
+func (c *translationCache) translate(t *theme.Theme, lines []planline.Line) []string {
 	if texts := planline.Texts(lines); c.lang != t.Language() || !slices.Equal(c.texts, texts) {
-		*c = translation{t.Language(), texts, planline.Format(lines, t.TranslatePlain)}
+		*c = translationCache{t.Language(), texts, planline.Format(lines, t.TranslatePlain)}
 	}
 	return c.lines
 }
 
-// columns splits a line of a plan into the step and its reason.
-func columns(line string) (what, reason string) {
+// splitStepAndReason splits a line of a plan into the step and its reason.
+func splitStepAndReason(line string) (what, reason string) {
 	if at := strings.LastIndex(line, "  "); at > 0 {
 		return strings.TrimRight(line[:at], " "), line[at+2:]
 	}
 	return line, ""
 }
 
-// heading returns a heading that says whether the steps are planned, running or done.
-func (p *Pane) heading() i18n.Text {
-	at, _ := p.place()
-	switch steps := len(at.Steps) - at.Remarks; {
-	case p.executing():
-		heading, _ := p.result()
+// stepsHeading returns a heading that says whether the steps are planned, running or done.
+func (p *Pane) stepsHeading() i18n.Text {
+	dest, _ := p.selectedDestination()
+	switch steps := len(dest.Steps) - dest.Remarks; {
+	case p.showsExecution():
+		heading, _ := p.resultHeading()
 		return heading
-	case refused(at):
+	case isRefused(dest):
 		return "Plan: no step can be applied"
 	case steps == 0:
 		return "Plan"
@@ -461,23 +463,23 @@ func (p *Pane) heading() i18n.Text {
 
 // resultHeading returns the heading for executed steps, and whether they are still in progress. Instances may still be
 // starting after all steps were applied.
-func (p *Pane) result() (heading i18n.Text, ongoing bool) {
+func (p *Pane) resultHeading() (heading i18n.Text, ongoing bool) {
 	switch started, all := p.progress(); {
 	case p.view != nil && p.view.Rollout.State == manager.RolloutPaused:
 		return "Paused: steps remain", false
-	case p.applied == nil && p.busy != "", p.view != nil && p.view.Rollout.HasSteps():
+	case p.applied == nil && p.busyReason != "", p.view != nil && p.view.Rollout.HasSteps():
 		return "In progress", true
 	case p.applied == nil:
 		return "Cancelled: not all steps were applied", false
 	case p.applied.Err != nil:
 		return "Failed: not all steps were applied", false
-	case p.silent():
+	case p.isManagerSilent():
 		return "The result is not known", false
 	case started == all && p.view != nil && p.view.Barrier.State == barrier.Waiting:
 		return "In progress", true // a balancer may lack its backends
 	case started == all && p.view != nil && p.view.Barrier.State == barrier.Failed && !p.view.Barrier.Serves():
 		return "Failed: not everything is started", false
-	case started == all && p.view != nil && slices.ContainsFunc(p.view.Statuses, outdated):
+	case started == all && p.view != nil && slices.ContainsFunc(p.view.Statuses, isOutdated):
 		return "Done, but some instances are outdated", false
 	case started == all:
 		return "Done: everything is started", false
@@ -488,7 +490,7 @@ func (p *Pane) result() (heading i18n.Text, ongoing bool) {
 	return "In progress", true
 }
 
-func outdated(s manager.Status) bool { return explain.Needs(s) != message.UpToDate }
+func isOutdated(s manager.Status) bool { return explain.Needs(s) != message.UpToDate }
 
 // progress returns the number of started instances and the number of all instances. During a rollout, it returns the
 // progress of the rollout instead.
@@ -510,7 +512,7 @@ func (p *Pane) progress() (started, all int) {
 	return started, len(p.view.Statuses)
 }
 
-func (p *Pane) drawBar(g *cell.Grid, t *theme.Theme, x int) {
+func (p *Pane) drawProgressBar(g *cell.Grid, t *theme.Theme, x int) {
 	w, _ := g.Size()
 	started, all := p.progress()
 	text := fmt.Sprintf(" %d/%d", started, all)
@@ -529,7 +531,7 @@ func (p *Pane) drawBar(g *cell.Grid, t *theme.Theme, x int) {
 func (p *Pane) drawStep(g *cell.Grid, t *theme.Theme, y int, row stepRow) {
 	w, _ := g.Size()
 	x := 1
-	if p.executing() {
+	if p.showsExecution() {
 		// An instance also works before its phase, which would look like progress.
 		if s, ok := p.statusOf(row.step); ok && !(p.phased && pane.Works(s)) {
 			style := pane.InstanceStyle(t, s)
@@ -538,7 +540,7 @@ func (p *Pane) drawStep(g *cell.Grid, t *theme.Theme, y int, row stepRow) {
 		x += 2
 	}
 
-	what, reason := columns(row.text)
+	what, reason := splitStepAndReason(row.text)
 	if p.hasPhases() { // phases have no column of reasons
 		what = row.text
 		reason = ""

@@ -26,14 +26,14 @@ type (
 	}
 )
 
-func describe(d live.Drift) i18n.Text {
+func describeDrift(d live.Drift) i18n.Text {
 	return present.Drift(api.Drift{Path: d.Path, What: d.What, Want: d.Want, Has: d.Has})
 }
 
 // drawDrifts draws the changes that were made outside of Roboconf. It returns the next free line.
 func (p *Pane) drawDrifts(g *cell.Grid, t *theme.Theme, y int) int {
 	if p.drifted.Err != nil {
-		return paragraph(g, t, 1, y, i18n.Textf("What others changed is unknown: %s", p.drifted.Err), theme.Warning)
+		return drawParagraph(g, t, 1, y, i18n.Textf("What others changed is unknown: %s", p.drifted.Err), theme.Warning)
 	}
 	if len(p.drifted.List) == 0 {
 		return y
@@ -42,23 +42,23 @@ func (p *Pane) drawDrifts(g *cell.Grid, t *theme.Theme, y int) int {
 	g.Put(1, y, t.Translate("Changed by others"), t.Style(theme.Strong))
 	y++
 	for _, d := range p.drifted.List {
-		x := sign(g, t, 1, y, false)
-		y = paragraph(g, t, x, y, describe(d), theme.Text)
+		x := drawCheckMark(g, t, 1, y, false)
+		y = drawParagraph(g, t, x, y, describeDrift(d), theme.Text)
 	}
 
-	return paragraph(g, t, 3, y, "Press d to choose what to do.", theme.Link)
+	return drawParagraph(g, t, 3, y, "Press d to choose what to do.", theme.Link)
 }
 
 // driftAction returns the action that lets the user choose how to resolve the drifts.
 func (p *Pane) driftAction() pane.Action {
-	off := p.busy
-	if len(p.drifted.List) == 0 || !p.atOpen() {
+	off := p.busyReason
+	if len(p.drifted.List) == 0 || !p.isOpenSelected() {
 		off = "nobody changed a machine"
 	}
 
 	return pane.Action{ID: "promote.drift", Key: "d", Title: "Changes by others", Off: off, Do: func() []pane.Intent {
 		if len(p.drifted.List) == 1 {
-			return p.resolve(p.drifted.List[0])
+			return p.askResolution(p.drifted.List[0])
 		}
 
 		c := pane.Choose{Title: "Which change?"}
@@ -71,8 +71,8 @@ func (p *Pane) driftAction() pane.Action {
 			c.Options = append(c.Options, pane.Action{
 				ID:    fmt.Sprintf("drift.%d", i),
 				Key:   key,
-				Title: describe(d),
-				Do:    func() []pane.Intent { return p.resolve(d) },
+				Title: describeDrift(d),
+				Do:    func() []pane.Intent { return p.askResolution(d) },
 			})
 		}
 
@@ -81,8 +81,8 @@ func (p *Pane) driftAction() pane.Action {
 }
 
 // askResolution asks the user how to resolve one drift.
-func (p *Pane) resolve(d live.Drift) []pane.Intent {
-	c := pane.Choose{Title: "What about this change?", Lines: []i18n.Text{describe(d)}}
+func (p *Pane) askResolution(d live.Drift) []pane.Intent {
+	c := pane.Choose{Title: "What about this change?", Lines: []i18n.Text{describeDrift(d)}}
 	do := func(choice string) []pane.Intent { return []pane.Intent{Resolve{Drift: d, Choice: choice}} }
 	for _, choice := range d.Choices {
 		a := pane.Action{ID: "drift." + choice, Do: func() []pane.Intent { return do(choice) }}

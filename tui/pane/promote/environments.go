@@ -36,38 +36,40 @@ const addTitle i18n.Text = "Add a destination"
 
 // WithSetup enables or disables the row and the keys that maintain environments. It returns p.
 func (p *Pane) WithSetup(on bool) *Pane {
-	p.setup = on
+	p.canSetUp = on
 	return p
 }
 
 // isAddRowSelected reports whether the row that adds a destination is selected. That row follows the destinations.
-func (p *Pane) atAdd() bool { return p.setup && p.list.Len > 0 && p.list.At == len(p.all) }
+func (p *Pane) isAddRowSelected() bool {
+	return p.canSetUp && p.list.Len > 0 && p.list.At == len(p.destinations)
+}
 
 // handleAdded lists and selects a new environment. It has no plan until the destinations are refreshed.
-func (p *Pane) added(name string) {
+func (p *Pane) handleAdded(name string) {
 	d := live.Destination{Lab: name, Environment: name, Title: i18n.Raw(name), Unplanned: true}
-	p.found = Looked{Preflight: p.found.Preflight}
-	p.found.Destinations = append(slices.Clip(p.found.Destinations), d)
-	p.looked = true
-	p.merge()
-	p.choose(placeOf(d))
-	p.chosen = true
+	p.preflight = Looked{Preflight: p.preflight.Preflight}
+	p.preflight.Destinations = append(slices.Clip(p.preflight.Destinations), d)
+	p.loaded = true
+	p.rebuildDestinations()
+	p.selectDestination(destinationID(d))
+	p.userSelected = true
 }
 
 // environmentActions returns the actions that maintain environments.
 func (p *Pane) environmentActions() []pane.Action {
-	at, _ := p.place()
+	dest, _ := p.selectedDestination()
 	var other, deployed i18n.Text
 
-	off := p.busy
-	if !p.setup {
+	off := p.busyReason
+	if !p.canSetUp {
 		off = NoSetup
 	}
 
-	if at.Environment == "" {
+	if dest.Environment == "" {
 		other = "it is not an environment"
 	}
-	if p.atOpen() || at.Deployed != "" {
+	if p.isOpenSelected() || dest.Deployed != "" {
 		deployed = "destroy its deployment first"
 	}
 
@@ -75,28 +77,30 @@ func (p *Pane) environmentActions() []pane.Action {
 	kept := cmp.Or(off, deployed)
 	deployed = cmp.Or(other, deployed)
 
-	if at.Lab == "" {
+	if dest.Lab == "" {
 		kept = other
 	}
 
-	name := at.Environment
-	none := !slices.ContainsFunc(p.all, func(d live.Destination) bool { return d.Environment != "" })
+	name := dest.Environment
+	none := !slices.ContainsFunc(p.destinations, func(d live.Destination) bool { return d.Environment != "" })
 	return []pane.Action{
-		{ID: "promote.add", Key: "a", Title: addTitle, Off: off, Do: do(pane.Act{ID: AddID}), Main: none},
-		{ID: "promote.edit", Key: "e", Title: "Edit its files", Off: other, Do: do(Edit(name))},
-		{ID: "promote.remove", Key: "D", Title: "Remove the destination", Off: deployed, Do: do(Remove(name))},
-		{ID: "promote.clean", Key: "v", Title: "Remove its kept volumes", Off: kept, Do: do(Clean(name))},
-		{ID: "promote.prices", Key: "p", Title: "Fetch its prices again", Off: other, Do: do(FetchPrices(name))},
+		{ID: "promote.add", Key: "a", Title: addTitle, Off: off, Do: emit(pane.Act{ID: AddID}), Main: none},
+		{ID: "promote.edit", Key: "e", Title: "Edit its files", Off: other, Do: emit(Edit(name))},
+		{ID: "promote.remove", Key: "D", Title: "Remove the destination", Off: deployed, Do: emit(Remove(name))},
+		{ID: "promote.clean", Key: "v", Title: "Remove its kept volumes", Off: kept, Do: emit(Clean(name))},
+		{ID: "promote.prices", Key: "p", Title: "Fetch its prices again", Off: other, Do: emit(FetchPrices(name))},
 	}
 }
 
 // emit returns an action function that returns the given intent.
-func do(i pane.Intent) func() []pane.Intent { return func() []pane.Intent { return []pane.Intent{i} } }
+func emit(i pane.Intent) func() []pane.Intent {
+	return func() []pane.Intent { return []pane.Intent{i} }
+}
 
 // drawAddHelp explains, in place of a plan, what adding a destination does.
-func (p *Pane) drawAdd(g *cell.Grid, t *theme.Theme) {
+func (p *Pane) drawAddHelp(g *cell.Grid, t *theme.Theme) {
 	const text i18n.Text = "Push the application to a cloud, to hosts with SSH or to a container engine."
-	y := paragraph(g, t, 1, 1, text, theme.Text)
-	y = paragraph(g, t, 1, y, "You see the price and the plan before anything is created.", theme.Text)
-	paragraph(g, t, 1, y, "Press Enter to choose where.", theme.Link)
+	y := drawParagraph(g, t, 1, 1, text, theme.Text)
+	y = drawParagraph(g, t, 1, y, "You see the price and the plan before anything is created.", theme.Text)
+	drawParagraph(g, t, 1, y, "Press Enter to choose where.", theme.Link)
 }

@@ -15,14 +15,14 @@ import (
 )
 
 // statusLines returns the address of the open application, and lines that say what its machines wait for and why.
-func (p *Pane) outlook() (address string, lines []planline.Line) {
-	if !p.atOpen() || p.view == nil || p.silent() {
+func (p *Pane) statusLines() (address string, lines []planline.Line) {
+	if !p.isOpenSelected() || p.view == nil || p.isManagerSilent() {
 		return "", nil
 	}
 
 	waiting := p.view.Waiting()
 
-	if started, all := p.progress(); started == all || p.phased || !p.executing() {
+	if started, all := p.progress(); started == all || p.phased || !p.showsExecution() {
 		address = p.view.Address()
 	}
 
@@ -36,14 +36,14 @@ func (p *Pane) outlook() (address string, lines []planline.Line) {
 
 // drawStatusLines draws the result of statusLines, and returns the area below it. That area keeps room for a heading, a
 // step and the keys.
-func (p *Pane) drawOutlook(g *cell.Grid, t *theme.Theme) *cell.Grid {
+func (p *Pane) drawStatusLines(g *cell.Grid, t *theme.Theme) *cell.Grid {
 	const kept = 3
 	w, h := g.Size()
 
 	y := 0
-	address, lines := p.outlook()
+	address, lines := p.statusLines()
 	if address != "" {
-		y = paragraph(g, t, 1, y, i18n.Textf("Address: %s", address), theme.Link)
+		y = drawParagraph(g, t, 1, y, i18n.Textf("Address: %s", address), theme.Link)
 	}
 
 	for _, line := range lines {
@@ -51,7 +51,7 @@ func (p *Pane) drawOutlook(g *cell.Grid, t *theme.Theme) *cell.Grid {
 			g.Put(1, y, cell.Cut(t.TranslatePlain(line.Text), w-2, t.Glyphs().Ellipsis), t.Style(theme.Muted))
 			y++
 		} else {
-			y = paragraph(g, t, 1, y, line.Text, theme.Text)
+			y = drawParagraph(g, t, 1, y, line.Text, theme.Text)
 		}
 	}
 

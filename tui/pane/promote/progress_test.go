@@ -82,8 +82,8 @@ func TestEffectsComeFirst(t *testing.T) {
 	steps := append([]planline.Line{planline.Notef(bill.Until(time.Hour)), step},
 		planline.Notes(bill.Details())...)
 	p := New()
-	at := live.Destination{Steps: steps, Rehearsal: present.Rehearsal(r), Faults: present.Faults(r)}
-	p.Update(Opened{Planned: true, Destination: at})
+	dest := live.Destination{Steps: steps, Rehearsal: present.Rehearsal(r), Faults: present.Faults(r)}
+	p.Update(Opened{Planned: true, Destination: dest})
 
 	const first = "stops for about 5s: /a/b ! step 1 may lose the data of /c for good takes about 25s"
 	text := shown(p, theme.Plain())
@@ -126,11 +126,11 @@ func TestRecipesThatEndedAreNotAwaited(t *testing.T) {
 func TestClosedDestinationKeepsTheEndOfItsRollout(t *testing.T) {
 	r := manager.RolloutStatus{ID: 2, State: manager.RolloutRunning, Steps: 4}.Completed()
 	p := New()
-	at := live.Destination{Environment: "staging", Deployed: "all started", Rollout: r}
-	p.Update(Looked{Preflight: live.Preflight{Destinations: []live.Destination{at}}})
+	dest := live.Destination{Environment: "staging", Deployed: "all started", Rollout: r}
+	p.Update(Looked{Preflight: live.Preflight{Destinations: []live.Destination{dest}}})
 
 	before := shown(p, theme.Plain())
-	p.Update(Opened{Destination: at})
+	p.Update(Opened{Destination: dest})
 	r.State = manager.RolloutDone
 	p.Update(pane.Running{View: &live.View{Rollout: r}})
 	p.Update(Closed{})

@@ -74,40 +74,40 @@ type (
 // DestinationID identifies a destination, as in live.Destination.
 type DestinationID struct{ Lab, Environment string }
 
-func placeOf(d live.Destination) DestinationID { return DestinationID{d.Lab, d.Environment} }
+func destinationID(d live.Destination) DestinationID { return DestinationID{d.Lab, d.Environment} }
 
 // Pane lists the destinations on the left and the plan of the selected one next to them. Create it with New.
 type Pane struct {
-	found   Looked
-	open    *Opened            // nil if no lab is open
-	all     []live.Destination // the destinations of preflight, including the open destination
-	drawn   bool               // the plan of the selected destination was drawn since it last changed
-	looking bool
-	looked  bool
-	list    widget.List // the destinations
-	top     int         // the first visible step
-	room    int         // number of visible steps in the last frame
-	rows    int         // number of lines of all steps in the last frame
-	faults  bool        // the plan also says what a fault during it would do
-	view    *live.View
-	doing   []planline.Line // the steps being executed; nil before
-	invalid bool            // the project has errors, so it cannot run
-	drifted Drifted
-	said    translation
+	preflight    Looked
+	open         *Opened            // nil if no lab is open
+	destinations []live.Destination // the destinations of preflight, including the open destination
+	planDrawn    bool               // the plan of the selected destination was drawn since it last changed
+	loading      bool
+	loaded       bool
+	list         widget.List // the destinations
+	top          int         // the first visible step
+	visibleSteps int         // number of visible steps in the last frame
+	rows         int         // number of lines of all steps in the last frame
+	showFaults   bool        // the plan also says what a fault during it would do
+	view         *live.View
+	runningSteps []planline.Line // the steps being executed; nil before
+	invalid      bool            // the project has errors, so it cannot run
+	drifted      Drifted
+	translations translationCache
 
-	releases Released
-	history  history
-	chosen   bool // the user has selected a row
-	rollout  int  // the ID of the latest rollout before runningSteps began
-	phased   bool // runningSteps are the phases of a rollout
-	backups  Backups
-	setup    bool // see WithSetup
+	releases          Released
+	history           history
+	userSelected      bool // the user has selected a row
+	previousRolloutID int  // the ID of the latest rollout before runningSteps began
+	phased            bool // runningSteps are the phases of a rollout
+	backups           Backups
+	canSetUp          bool // see WithSetup
 
-	requested bool             // see Requested
-	unsaved   bool             // some text is not saved, so no plan includes it
-	busy      i18n.Text        // see Busy
-	activity  func() i18n.Text // see Busy
-	applied   *Applied         // the result of runningSteps; nil if there is none
+	requested  bool             // see Requested
+	unsaved    bool             // some text is not saved, so no plan includes it
+	busyReason i18n.Text        // see Busy
+	activity   func() i18n.Text // see Busy
+	applied    *Applied         // the result of runningSteps; nil if there is none
 }
 
 // New returns a pane without destinations.
@@ -123,54 +123,54 @@ func (p *Pane) Title() i18n.Text { return "Promote" }
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case RefreshDestinations:
-		p.looking = true
-		p.found.Err = nil
+		p.loading = true
+		p.preflight.Err = nil
 		p.history.shown = false
-		if _, ongoing := p.result(); !ongoing {
-			p.doing = nil
+		if _, ongoing := p.resultHeading(); !ongoing {
+			p.runningSteps = nil
 		}
 
 	case Looked:
-		p.found = msg
-		p.looking = false
-		p.looked = true
-		p.keepRollout()
-		p.merge()
-		p.chooseDeployed()
+		p.preflight = msg
+		p.loading = false
+		p.loaded = true
+		p.rememberRollout()
+		p.rebuildDestinations()
+		p.selectDeployed()
 
 	case Changed:
-		return p.changed()
+		return p.handleChanged()
 
 	case Compared:
-		p.compared(msg)
+		p.handleCompared(msg)
 
 	case Opened:
 		first := p.open == nil
 		p.open = &msg
-		p.merge()
+		p.rebuildDestinations()
 		if first {
-			p.choose(placeOf(msg.Destination))
+			p.selectDestination(destinationID(msg.Destination))
 		}
 
 	case Closed:
 		p.open = nil
-		p.doing = nil
+		p.runningSteps = nil
 		p.drifted = Drifted{}
 		p.requested = false
 		p.releases = nil
 		p.backups = Backups{}
 		p.history = history{}
-		p.chosen = true
-		p.merge()
+		p.userSelected = true
+		p.rebuildDestinations()
 
 	case Destroyed:
-		p.destroyed(DestinationID(msg))
+		p.handleDestroyed(DestinationID(msg))
 
 	case Added:
-		p.added(string(msg))
+		p.handleAdded(string(msg))
 
 	case Released:
-		return p.released(msg)
+		return p.handleReleased(msg)
 
 	case Backups:
 		p.backups = msg
@@ -182,11 +182,11 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.phased = bool(msg)
 
 	case Doing:
-		p.doing = msg
+		p.runningSteps = msg
 		p.top = 0
 		p.applied = nil
 		p.history.shown = false
-		p.rollout = cmp.Or(p.view, &live.View{}).Rollout.ID
+		p.previousRolloutID = cmp.Or(p.view, &live.View{}).Rollout.ID
 
 	case Applied:
 		p.applied = &msg
@@ -195,7 +195,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.requested = bool(msg)
 
 	case Busy:
-		p.busy = msg.Reason
+		p.busyReason = msg.Reason
 		p.activity = msg.Progress
 		p.requested = false
 
@@ -205,19 +205,19 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 
 	case pane.Running:
 		p.view = msg.View
-		p.keepRollout()
+		p.rememberRollout()
 
 	case tea.MouseWheelMsg:
-		p.scroll(pane.Wheel(msg))
+		p.scrollSteps(pane.Wheel(msg))
 
 	case tea.KeyPressMsg, tea.MouseClickMsg:
-		return p.input(msg)
+		return p.handleInput(msg)
 	}
 
 	return nil
 }
 
-func (p *Pane) input(msg tea.Msg) []pane.Intent {
+func (p *Pane) handleInput(msg tea.Msg) []pane.Intent {
 	key, isKey := msg.(tea.KeyPressMsg)
 	if isKey {
 		if intents, ok := pane.Press(p.Actions(), key.String()); ok {
@@ -226,15 +226,15 @@ func (p *Pane) input(msg tea.Msg) []pane.Intent {
 	}
 
 	if p.history.shown {
-		return p.browse(msg)
+		return p.handleHistoryInput(msg)
 	}
 
 	click, isClick := msg.(tea.MouseClickMsg)
-	if (isKey && p.list.Key(key.String())) || (isClick && p.list.Click(click.Y-firstPlace)) {
+	if (isKey && p.list.Key(key.String())) || (isClick && p.list.Click(click.Y-firstDestinationLine)) {
 		p.top = 0
-		p.drawn = false
+		p.planDrawn = false
 		p.requested = true
-		p.chosen = true
+		p.userSelected = true
 	}
 
 	return nil
@@ -242,36 +242,36 @@ func (p *Pane) input(msg tea.Msg) []pane.Intent {
 
 // selectDeployed selects a destination with a rollout, or else with a deployment, so that Enter does not deploy the
 // application a second time. It keeps a selection that the user has made.
-func (p *Pane) chooseDeployed() {
-	at := slices.IndexFunc(p.all, func(d live.Destination) bool { return d.Rollout.HasSteps() })
+func (p *Pane) selectDeployed() {
+	at := slices.IndexFunc(p.destinations, func(d live.Destination) bool { return d.Rollout.HasSteps() })
 	if at < 0 {
-		at = slices.IndexFunc(p.all, mayExist)
+		at = slices.IndexFunc(p.destinations, mayHaveDeployment)
 	}
-	if at >= 0 && !p.chosen && p.open == nil {
+	if at >= 0 && !p.userSelected && p.open == nil {
 		p.list.Select(at)
 	}
 }
 
 // rememberRollout copies the rollout of the open deployment to its listed destination, so that the row still shows it
 // after the deployment is closed.
-func (p *Pane) keepRollout() {
-	for i, d := range p.found.Destinations {
-		if p.open != nil && p.view != nil && placeOf(d) == placeOf(p.open.Destination) {
-			p.found.Destinations[i].Rollout = p.view.Rollout
+func (p *Pane) rememberRollout() {
+	for i, d := range p.preflight.Destinations {
+		if p.open != nil && p.view != nil && destinationID(d) == destinationID(p.open.Destination) {
+			p.preflight.Destinations[i].Rollout = p.view.Rollout
 		}
 	}
 }
 
-func (p *Pane) destroyed(at DestinationID) {
-	if i := p.index(at); i >= 0 {
-		p.all[i].Deployed = ""
-		p.all[i].Rollout = status.RolloutStatus{}
+func (p *Pane) handleDestroyed(id DestinationID) {
+	if i := p.destinationIndex(id); i >= 0 {
+		p.destinations[i].Deployed = ""
+		p.destinations[i].Rollout = status.RolloutStatus{}
 	}
 }
 
 // handleChanged discards the plan of the open deployment. It also discards the shown progress if another rollout has
 // started since. It requests a new plan unless progress is still shown.
-func (p *Pane) changed() []pane.Intent {
+func (p *Pane) handleChanged() []pane.Intent {
 	if p.open == nil {
 		return nil
 	}
@@ -280,18 +280,18 @@ func (p *Pane) changed() []pane.Intent {
 	p.open = &Opened{
 		Destination: live.Destination{Lab: d.Lab, Environment: d.Environment, Title: d.Title, Needs: d.Needs},
 	}
-	if at := p.index(placeOf(d)); at >= 0 {
-		p.open.Title = p.all[at].Title
-		p.all[at] = p.open.Destination
+	if at := p.destinationIndex(destinationID(d)); at >= 0 {
+		p.open.Title = p.destinations[at].Title
+		p.destinations[at] = p.open.Destination
 	}
 
-	p.requested = p.requested && !p.atOpen()
+	p.requested = p.requested && !p.isOpenSelected()
 
-	if p.view != nil && p.view.Rollout.ID > p.rollout+1 {
-		p.doing = nil
+	if p.view != nil && p.view.Rollout.ID > p.previousRolloutID+1 {
+		p.runningSteps = nil
 	}
 
-	if p.doing != nil {
+	if p.runningSteps != nil {
 		return nil
 	}
 
@@ -299,11 +299,11 @@ func (p *Pane) changed() []pane.Intent {
 }
 
 // rebuildDestinations builds the list from the found destinations and the open destination, and keeps the selection.
-func (p *Pane) merge() {
-	chosen, some := p.place()
-	adding := p.atAdd() && len(p.all) > 0 // as the only row, it was not the user's choice
-	p.all = slices.Clone(p.found.Destinations)
-	p.drawn = false
+func (p *Pane) rebuildDestinations() {
+	chosen, some := p.selectedDestination()
+	adding := p.isAddRowSelected() && len(p.destinations) > 0 // as the only row, it was not the user's choice
+	p.destinations = slices.Clone(p.preflight.Destinations)
+	p.planDrawn = false
 
 	if !p.history.shown {
 		p.top = 0
@@ -311,98 +311,98 @@ func (p *Pane) merge() {
 
 	if p.open != nil {
 		open := p.open.Destination
-		if at := p.index(placeOf(open)); at >= 0 {
-			open.Title = p.all[at].Title
-			p.all[at] = open
+		if at := p.destinationIndex(destinationID(open)); at >= 0 {
+			open.Title = p.destinations[at].Title
+			p.destinations[at] = open
 		} else {
-			p.all = append(p.all, open)
+			p.destinations = append(p.destinations, open)
 		}
 	}
 
-	rows := len(p.all)
-	if p.setup {
+	rows := len(p.destinations)
+	if p.canSetUp {
 		rows++
 	}
 
 	p.list.Resize(rows)
 
 	if some {
-		p.choose(placeOf(chosen))
+		p.selectDestination(destinationID(chosen))
 	} else if adding {
-		p.list.Select(len(p.all))
+		p.list.Select(len(p.destinations))
 	}
 }
 
-func (p *Pane) index(at DestinationID) int {
-	return slices.IndexFunc(p.all, func(d live.Destination) bool { return placeOf(d) == at })
+func (p *Pane) destinationIndex(id DestinationID) int {
+	return slices.IndexFunc(p.destinations, func(d live.Destination) bool { return destinationID(d) == id })
 }
 
-func (p *Pane) choose(at DestinationID) {
-	if i := p.index(at); i >= 0 {
+func (p *Pane) selectDestination(id DestinationID) {
+	if i := p.destinationIndex(id); i >= 0 {
 		p.list.Select(i)
 	}
 }
 
 // isOpenSelected reports whether the open destination is selected.
-func (p *Pane) atOpen() bool {
-	at, some := p.place()
-	return some && p.open != nil && placeOf(at) == placeOf(p.open.Destination)
+func (p *Pane) isOpenSelected() bool {
+	dest, some := p.selectedDestination()
+	return some && p.open != nil && destinationID(dest) == destinationID(p.open.Destination)
 }
 
-// silent reports whether the manager of the open destination does not answer.
-func (p *Pane) silent() bool { return p.open != nil && p.view != nil && p.view.Silent }
+// isManagerSilent reports whether the manager of the open destination does not answer.
+func (p *Pane) isManagerSilent() bool { return p.open != nil && p.view != nil && p.view.Silent }
 
 // showsExecution reports whether the shown steps are being executed, or have been.
-func (p *Pane) executing() bool { return p.doing != nil && p.atOpen() }
+func (p *Pane) showsExecution() bool { return p.runningSteps != nil && p.isOpenSelected() }
 
-// scroll scrolls the steps.
-func (p *Pane) scroll(by int) []pane.Intent {
-	p.top = max(0, min(p.top+by, p.rows-p.room))
+// scrollSteps scrolls the steps.
+func (p *Pane) scrollSteps(by int) []pane.Intent {
+	p.top = max(0, min(p.top+by, p.rows-p.visibleSteps))
 	return nil
 }
 
-// place returns the selected destination.
-func (p *Pane) place() (live.Destination, bool) {
-	if p.list.At >= len(p.all) {
+// selectedDestination returns the selected destination.
+func (p *Pane) selectedDestination() (live.Destination, bool) {
+	if p.list.At >= len(p.destinations) {
 		return live.Destination{}, false
 	}
-	return p.all[p.list.At], true
+	return p.destinations[p.list.At], true
 }
 
 // steps returns the steps that are being executed, or else the steps of the selected destination.
 func (p *Pane) steps() []planline.Line {
-	if p.executing() {
-		return p.doing
+	if p.showsExecution() {
+		return p.runningSteps
 	}
-	at, _ := p.place()
-	return at.Steps
+	dest, _ := p.selectedDestination()
+	return dest.Steps
 }
 
 // shownLines returns the lines for the list of steps. What users will notice comes first. While a plan is executed,
 // only its steps are shown.
-func (p *Pane) lines() []planline.Line {
-	if p.executing() {
-		return slices.DeleteFunc(slices.Clone(p.doing), func(l planline.Line) bool { return !l.IsStep() })
+func (p *Pane) shownLines() []planline.Line {
+	if p.showsExecution() {
+		return slices.DeleteFunc(slices.Clone(p.runningSteps), func(l planline.Line) bool { return !l.IsStep() })
 	}
 
-	at, _ := p.place()
-	if !p.faults {
-		at.Faults = nil
+	dest, _ := p.selectedDestination()
+	if !p.showFaults {
+		dest.Faults = nil
 	}
 
-	plan := live.Plan{Steps: at.Steps, Rehearsal: at.Rehearsal, Timeline: at.Timeline, Ordered: p.hasPhases()}
-	return slices.Concat(at.Faults, plan.Lines(nil))
+	plan := live.Plan{Steps: dest.Steps, Rehearsal: dest.Rehearsal, Timeline: dest.Timeline, Ordered: p.hasPhases()}
+	return slices.Concat(dest.Faults, plan.Lines(nil))
 }
 
 // faultsAction returns the action that shows or hides what a fault during the plan would do.
 func (p *Pane) faultsAction() pane.Action {
 	var off i18n.Text
-	if at, _ := p.place(); at.Faults == nil || p.executing() {
+	if dest, _ := p.selectedDestination(); dest.Faults == nil || p.showsExecution() {
 		off = "no plan of an environment is shown"
 	}
 
 	return pane.Action{ID: "promote.faults", Key: "f", Title: "Faults", Off: off, Do: func() []pane.Intent {
-		p.faults = !p.faults
+		p.showFaults = !p.showFaults
 		p.top = 0
 		return nil
 	}}
@@ -410,27 +410,27 @@ func (p *Pane) faultsAction() pane.Action {
 
 // Actions returns the actions for the selected destination.
 func (p *Pane) Actions() []pane.Action {
-	at, _ := p.place()
+	dest, _ := p.selectedDestination()
 	var more, closed, absent i18n.Text
-	if p.rows <= p.room {
+	if p.rows <= p.visibleSteps {
 		more = "all steps are visible"
 	}
 
 	if p.open == nil {
 		closed = "no lab or environment is open"
 	}
-	if !p.atOpen() && !mayExist(at) {
+	if !p.isOpenSelected() && !mayHaveDeployment(dest) {
 		absent = "nothing is deployed there"
 	}
 
-	seen := at.Steps
-	if !p.drawn || !p.requested || p.executing() {
+	seen := dest.Steps
+	if !p.planDrawn || !p.requested || p.showsExecution() {
 		seen = nil
 	}
 
-	closed = cmp.Or(p.busy, closed)
-	absent = cmp.Or(p.busy, absent)
-	deploy := do(Go{placeOf(at), seen, !p.requested})
+	closed = cmp.Or(p.busyReason, closed)
+	absent = cmp.Or(p.busyReason, absent)
+	deploy := emit(Go{destinationID(dest), seen, !p.requested})
 
 	refresh := func() []pane.Intent {
 		p.requested = true
@@ -438,29 +438,29 @@ func (p *Pane) Actions() []pane.Action {
 	}
 
 	scroll := func(pages int) func() []pane.Intent {
-		return func() []pane.Intent { return p.scroll(pages * max(p.room-1, 1)) }
+		return func() []pane.Intent { return p.scrollSteps(pages * max(p.visibleSteps-1, 1)) }
 	}
-	enter := pane.Action{ID: "promote.go", Key: "enter", Title: "Deploy", Off: p.deployOff(), Do: deploy}
+	enter := pane.Action{ID: "promote.go", Key: "enter", Title: "Deploy", Off: p.deployDisabledReason(), Do: deploy}
 	switch {
 	case p.history.shown:
 		enter.Off = "Esc shows the plan"
-	case p.atAdd():
+	case p.isAddRowSelected():
 		enter.Title = addTitle
-		enter.Off = p.busy
-		enter.Do = do(pane.Act{ID: AddID})
-	case !p.atOpen() && mayExist(at) && (at.Off == "" || at.Environment == ""):
+		enter.Off = p.busyReason
+		enter.Do = emit(pane.Act{ID: AddID})
+	case !p.isOpenSelected() && mayHaveDeployment(dest) && (dest.Off == "" || dest.Environment == ""):
 		enter.Title = "Open"
-		enter.Off = p.busy
-		enter.Do = do(Open{placeOf(at)})
+		enter.Off = p.busyReason
+		enter.Do = emit(Open{destinationID(dest)})
 	}
 
 	return append([]pane.Action{
 		enter,
-		{ID: "promote.look", Key: "r", Title: "Refresh", Off: p.busy, Do: refresh},
-		p.backAction(placeOf(at), absent),
+		{ID: "promote.look", Key: "r", Title: "Refresh", Off: p.busyReason, Do: refresh},
+		p.rollbackAction(destinationID(dest), absent),
 		p.historyAction(),
-		{ID: "promote.close", Key: "c", Title: "Close", Off: closed, Do: do(pane.Act{ID: "run.close"})},
-		{ID: "promote.destroy", Key: "x", Title: "Destroy", Off: absent, Do: do(Destroy{placeOf(at)})},
+		{ID: "promote.close", Key: "c", Title: "Close", Off: closed, Do: emit(pane.Act{ID: "run.close"})},
+		{ID: "promote.destroy", Key: "x", Title: "Destroy", Off: absent, Do: emit(Destroy{destinationID(dest)})},
 		p.driftAction(),
 		p.faultsAction(),
 		p.backupKeyAction(),
@@ -469,35 +469,37 @@ func (p *Pane) Actions() []pane.Action {
 	}, p.environmentActions()...)
 }
 
-// mayExist reports whether a destination has a deployment, or may have one.
-func mayExist(d live.Destination) bool { return d.Deployed != "" || d.Unknown != "" }
+// mayHaveDeployment reports whether a destination has a deployment, or may have one.
+func mayHaveDeployment(d live.Destination) bool { return d.Deployed != "" || d.Unknown != "" }
 
 // isRefused reports whether the plan of a destination only says what cannot be done.
-func refused(d live.Destination) bool { return len(d.Steps) > 0 && d.Remarks == len(d.Steps) }
+func isRefused(d live.Destination) bool { return len(d.Steps) > 0 && d.Remarks == len(d.Steps) }
 
 // deployDisabledReason returns the reason why Enter cannot deploy, or "" if it can.
-func (p *Pane) deployOff() i18n.Text {
-	at, some := p.place()
+func (p *Pane) deployDisabledReason() i18n.Text {
+	dest, some := p.selectedDestination()
 	switch {
-	case p.busy != "":
-		return p.busy
+	case p.busyReason != "":
+		return p.busyReason
 	case p.invalid:
 		return "fix the severe problems first"
-	case p.atOpen() && (len(at.Steps) == 0 || at.Off != "" || p.unsaved || p.silent()): // the plan is computed again
+	case p.isOpenSelected() && (len(dest.Steps) == 0 || dest.Off != "" || p.unsaved || p.isManagerSilent()):
+		// the plan is computed again
 		return ""
-	case at.Conflict, planline.HasBusyPort(at.Steps): // the dialog of the plan offers the fixes
+	case dest.Conflict, planline.HasBusyPort(dest.Steps): // the dialog of the plan offers the fixes
 		return ""
-	case p.looking && !p.atOpen() && !at.Unplanned:
+	case p.loading && !p.isOpenSelected() && !dest.Unplanned:
 		return "the check is still running"
 	case !some:
 		return "there is no destination"
-	case at.Unchecked(), at.Unplanned: // it is checked when it is opened, and its plan needs a confirmation
+	case dest.Unchecked(), dest.Unplanned: // it is checked when it is opened, and its plan needs a confirmation
 		return ""
-	case !at.Ready() && (!mayExist(at) || at.Off != ""): // a deployment can be opened while a host does not answer
+	case !dest.Ready() && (!mayHaveDeployment(dest) || dest.Off != ""):
+		// a deployment can be opened while a host does not answer
 		return "some requirements are missing"
-	case len(at.Steps) == 0 && !mayExist(at):
+	case len(dest.Steps) == 0 && !mayHaveDeployment(dest):
 		return "the deployment is up to date"
-	case refused(at):
+	case isRefused(dest):
 		return "no step can be applied"
 	}
 

@@ -22,8 +22,8 @@ func TestHostDoesNotAnswer(t *testing.T) {
 	silent := api.Requirement{Name: "hosts", Problem: "10.0.0.1 does not answer"}
 	for there, want := range map[string]string{"6 of 6 instances started": "", "": "some requirements are missing"} {
 		p := New()
-		at := live.Destination{Environment: "staging", Needs: []api.Requirement{silent}, Deployed: i18n.Raw(there)}
-		p.Update(Looked{Preflight: live.Preflight{Destinations: []live.Destination{at}}})
+		dest := live.Destination{Environment: "staging", Needs: []api.Requirement{silent}, Deployed: i18n.Raw(there)}
+		p.Update(Looked{Preflight: live.Preflight{Destinations: []live.Destination{dest}}})
 		if off := p.Actions()[0].Off; off.String() != want {
 			t.Errorf("deployed: %q, Enter is off: %q, want %q", there, off, want)
 		}
@@ -38,7 +38,7 @@ func TestLooksAgain(t *testing.T) {
 	g := cell.New(80, 10)
 	for want, msg := range map[string]any{
 		"Looking for destinations...": RefreshDestinations{},
-		"Destinations":                Looked{Preflight: p.found.Preflight},
+		"Destinations":                Looked{Preflight: p.preflight.Preflight},
 	} {
 		p.Update(msg)
 		p.Draw(g, pane.Frame{Theme: theme.Plain()})
@@ -164,7 +164,7 @@ func TestNewDestinationIsOpenedDuringTheCheck(t *testing.T) {
 	p := New()
 	p.Update(Added("staging"))
 	p.Update(RefreshDestinations{})
-	if p.deployOff() != "" {
-		t.Error(p.deployOff())
+	if p.deployDisabledReason() != "" {
+		t.Error(p.deployDisabledReason())
 	}
 }

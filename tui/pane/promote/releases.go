@@ -49,7 +49,7 @@ type diffRow struct {
 }
 
 // selectedRelease returns the selected release, or the zero value if the saved files are selected.
-func (p *Pane) selected() api.Release {
+func (p *Pane) selectedRelease() api.Release {
 	if at := p.history.list.At; p.history.shown && at > 0 {
 		return p.releases[len(p.releases)-at]
 	}
@@ -58,8 +58,8 @@ func (p *Pane) selected() api.Release {
 
 // handleReleased stores a new list of releases and keeps the selected release. If that release is not in the list, it
 // selects the saved files and requests their diff.
-func (p *Pane) released(list Released) []pane.Intent {
-	number := p.selected().Number
+func (p *Pane) handleReleased(list Released) []pane.Intent {
+	number := p.selectedRelease().Number
 	p.releases = list
 	p.history.list.Resize(len(list) + 1)
 
@@ -74,22 +74,22 @@ func (p *Pane) released(list Released) []pane.Intent {
 		return nil
 	}
 
-	return p.compare()
+	return p.requestDiff()
 }
 
 // requestDiff clears the shown diff and returns the intent that requests the diff of the selected row.
-func (p *Pane) compare() []pane.Intent {
+func (p *Pane) requestDiff() []pane.Intent {
 	p.history.title = "Comparing..."
 	p.history.lines = nil
 	p.history.rows = nil
 	p.top = 0
-	return []pane.Intent{Compare(p.selected().Number)}
+	return []pane.Intent{Compare(p.selectedRelease().Number)}
 }
 
 // handleCompared shows a diff, unless the user has selected another row in the meantime.
-func (p *Pane) compared(c Compared) {
+func (p *Pane) handleCompared(c Compared) {
 	h := &p.history
-	if !h.shown || c.Release != p.selected().Number {
+	if !h.shown || c.Release != p.selectedRelease().Number {
 		return
 	}
 
@@ -99,7 +99,7 @@ func (p *Pane) compared(c Compared) {
 		h.lines = []present.DiffLine{{Kind: present.DiffMissing, Text: c.Err}}
 	}
 
-	if reason := p.selected().Reason; reason != "" {
+	if reason := p.selectedRelease().Reason; reason != "" {
 		h.lines = slices.Insert(h.lines, 0, present.DiffLine{Kind: present.DiffMissing, Text: reason})
 	}
 }
@@ -116,14 +116,14 @@ func (p *Pane) historyAction() pane.Action {
 
 		p.history.list.Select(1)
 
-		if len(p.open.Steps) > 0 && !p.executing() {
+		if len(p.open.Steps) > 0 && !p.showsExecution() {
 			p.history.list.Select(0)
 		}
 
-		return p.compare()
+		return p.requestDiff()
 	}}
 
-	if !p.history.shown && (!p.atOpen() || len(p.releases) == 0) {
+	if !p.history.shown && (!p.isOpenSelected() || len(p.releases) == 0) {
 		a.Off = "open a deployment first"
 	}
 
@@ -131,16 +131,16 @@ func (p *Pane) historyAction() pane.Action {
 }
 
 // rollbackAction returns the action that rolls back to the selected release, or else to the last good release.
-func (p *Pane) backAction(at DestinationID, off i18n.Text) pane.Action {
-	r := p.selected()
+func (p *Pane) rollbackAction(id DestinationID, off i18n.Text) pane.Action {
+	r := p.selectedRelease()
 	if p.history.shown && (r.Number == 0 || r.Current) {
 		off = cmp.Or(off, "select an earlier release")
 	}
-	return pane.Action{ID: "promote.back", Key: "b", Title: "Roll back", Off: off, Do: do(Back{at, r.Number})}
+	return pane.Action{ID: "promote.back", Key: "b", Title: "Roll back", Off: off, Do: emit(Back{id, r.Number})}
 }
 
 // handleHistoryInput handles the keys and clicks that move in the history.
-func (p *Pane) browse(msg tea.Msg) []pane.Intent {
+func (p *Pane) handleHistoryInput(msg tea.Msg) []pane.Intent {
 	h := &p.history
 	before := h.list.At
 	switch msg := msg.(type) {
@@ -159,7 +159,7 @@ func (p *Pane) browse(msg tea.Msg) []pane.Intent {
 		return nil
 	}
 
-	return p.compare()
+	return p.requestDiff()
 }
 
 func (p *Pane) drawHistory(g *cell.Grid, f pane.Frame) {
@@ -192,19 +192,19 @@ func (p *Pane) drawHistory(g *cell.Grid, f pane.Frame) {
 		h.width = w
 	}
 
-	p.room = max(height-h.area.H-2, 0)
+	p.visibleSteps = max(height-h.area.H-2, 0)
 	p.rows = len(h.rows)
-	p.scroll(0)
-	for y, row := range h.rows[p.top:min(p.rows, p.top+p.room)] {
+	p.scrollSteps(0)
+	for y, row := range h.rows[p.top:min(p.rows, p.top+p.visibleSteps)] {
 		body.Put(1, y+1, row.text, t.Style(row.role))
 	}
 
 	var back i18n.Text
-	if r := p.selected(); r.Number != 0 && !r.Current {
+	if r := p.selectedRelease(); r.Number != 0 && !r.Current {
 		back = i18n.Textf("b: return to release %d", r.Number)
 	}
 
-	p.drawFoot(g, t, back, "Esc: plan")
+	p.drawFooter(g, t, back, "Esc: plan")
 }
 
 var diffRoles = map[present.DiffKind]theme.Role{
@@ -247,7 +247,7 @@ func diffRows(t *theme.Theme, lines []present.DiffLine, w int) (rows []diffRow) 
 }
 
 // drawReleases draws up to maxRows of the latest releases, newest first. It returns the next free line.
-func (p *Pane) drawReleases(g *cell.Grid, t *theme.Theme, y, limit int) int {
+func (p *Pane) drawReleases(g *cell.Grid, t *theme.Theme, y, maxRows int) int {
 	if len(p.releases) == 0 {
 		return y
 	}
@@ -255,7 +255,7 @@ func (p *Pane) drawReleases(g *cell.Grid, t *theme.Theme, y, limit int) int {
 	x := g.Put(1, y, t.Translate("Releases"), t.Style(theme.Strong))
 	g.Put(x+2, y, t.Translate("h: what they change"), t.Style(theme.Link))
 
-	for _, r := range slices.Backward(p.releases[max(0, len(p.releases)-limit):]) {
+	for _, r := range slices.Backward(p.releases[max(0, len(p.releases)-maxRows):]) {
 		y++
 		p.drawRelease(g, t, y, r)
 	}
@@ -269,11 +269,11 @@ func (p *Pane) drawRelease(g *cell.Grid, t *theme.Theme, y int, r api.Release) {
 	const roomForSummary = 34
 	w, _ := g.Size()
 	x := g.Put(1, y, fmt.Sprintf("%3d  ", r.Number), t.Style(theme.Text))
-	g.Put(x, y, t.Translate(stateOf(r)), t.Style(resultRole(r.Result)))
+	g.Put(x, y, t.Translate(releaseLabel(r)), t.Style(resultRole(r.Result)))
 
 	widest := 0
 	for _, other := range p.releases {
-		widest = max(widest, cell.Width(t.Translate(stateOf(other))))
+		widest = max(widest, cell.Width(t.Translate(releaseLabel(other))))
 	}
 
 	x += widest + 2
@@ -294,7 +294,7 @@ func (p *Pane) drawRelease(g *cell.Grid, t *theme.Theme, y int, r api.Release) {
 
 // releaseLabel returns the state of a release. It omits the progress of a rollout, because the title shows the current
 // progress.
-func stateOf(r api.Release) i18n.Text {
+func releaseLabel(r api.Release) i18n.Text {
 	if r.Rollout != nil {
 		return present.RolloutLabel(*r.Rollout)
 	}

@@ -39,7 +39,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	}
 
 	w, h := g.Size()
-	rows := p.rows(t, min(w/8, 15))
+	rows := p.buildRows(t, min(w/8, 15))
 	var c columns
 	for _, r := range rows {
 		c.name = max(c.name, min(cell.Width(r.name), w/4))
@@ -48,31 +48,31 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 
 	selected := rows[p.list.At]
 	var whole []string
-	if cell.Width(selected.note) > w-c.note(selected)-1 {
+	if cell.Width(selected.note) > w-c.noteColumn(selected)-1 {
 		whole = cell.Wrap(selected.note, w-4)
 	}
 
 	from, to := p.list.Fit(h - min(len(whole), h/2))
-	p.listed = to - from
+	p.drawnRows = to - from
 	for i := from; i < to; i++ {
-		c.draw(g, t, i-from, rows[i])
+		c.drawRow(g, t, i-from, rows[i])
 		if i == p.list.At {
 			widget.Row(g, i-from, t, f.Focused)
 		}
 	}
 
 	for i, line := range whole {
-		g.Put(3, p.listed+i, line, t.Style(theme.Muted))
+		g.Put(3, p.drawnRows+i, line, t.Style(theme.Muted))
 	}
 
 	if selected.probe != nil {
-		p.drawChart(g, t, p.listed+len(whole), selected.probe)
+		p.drawChart(g, t, p.drawnRows+len(whole), selected.probe)
 	}
 
-	p.list.Bar(g.Sub(cell.Rect{W: w, H: p.listed}), t)
+	p.list.Bar(g.Sub(cell.Rect{W: w, H: p.drawnRows}), t)
 }
 
-func (p *Pane) rows(t *theme.Theme, chartWidth int) (rows []row) {
+func (p *Pane) buildRows(t *theme.Theme, chartWidth int) (rows []row) {
 	a := p.automation()
 	for _, text := range a.AlarmWords() {
 		note := t.Translate(manager.Alarm{Text: text}.Words())
@@ -88,7 +88,7 @@ func (p *Pane) rows(t *theme.Theme, chartWidth int) (rows []row) {
 	}
 
 	for _, c := range a.Runs {
-		rows = append(rows, p.runRow(t, c))
+		rows = append(rows, p.commandRow(t, c))
 	}
 
 	for i := range a.Probes {
@@ -102,7 +102,7 @@ func (p *Pane) rows(t *theme.Theme, chartWidth int) (rows []row) {
 type columns struct{ name, what int }
 
 // noteColumn returns the column at which the note of a row begins.
-func (c columns) note(r row) int {
+func (c columns) noteColumn(r row) int {
 	switch {
 	case r.name == "":
 		return 3
@@ -112,7 +112,7 @@ func (c columns) note(r row) int {
 	return c.name + c.what + 7
 }
 
-func (c columns) draw(g *cell.Grid, t *theme.Theme, y int, r row) {
+func (c columns) drawRow(g *cell.Grid, t *theme.Theme, y int, r row) {
 	w, _ := g.Size()
 	dots := t.Glyphs().Ellipsis
 
@@ -125,7 +125,7 @@ func (c columns) draw(g *cell.Grid, t *theme.Theme, y int, r row) {
 	g.Put(3, y, cell.Cut(r.name, c.name, dots), t.Style(theme.SynName))
 	g.Put(c.name+5, y, cell.Cut(r.what, c.what, dots), t.Style(theme.Text))
 	g.Put(c.name+c.what+7, y, r.chart, t.Style(theme.Good))
-	g.Put(c.note(r), y, cell.Cut(r.note, w-c.note(r)-1, dots), t.Style(role))
+	g.Put(c.noteColumn(r), y, cell.Cut(r.note, w-c.noteColumn(r)-1, dots), t.Style(role))
 }
 
 // translateAll translates texts and joins them.
@@ -134,24 +134,24 @@ func translateAll(t *theme.Theme, texts []i18n.Text) string {
 }
 
 // lastRunNotes says when a rule or a job last ran, and with what result. The reason for a failure is in its alert.
-func (p *Pane) lastRun(began time.Time, r manager.Result) (notes []i18n.Text) {
-	ended := !r.At.IsZero() && !r.At.Before(began)
+func (p *Pane) lastRunNotes(startedAt time.Time, r manager.Result) (notes []i18n.Text) {
+	ended := !r.At.IsZero() && !r.At.Before(startedAt)
 	switch {
-	case !ended && began.IsZero():
+	case !ended && startedAt.IsZero():
 		return nil
 	case !ended:
-		return []i18n.Text{i18n.Textf("ran at %s", p.moment(began))}
+		return []i18n.Text{i18n.Textf("ran at %s", p.formatTime(startedAt))}
 	case r.Ending == manager.RepairPending:
-		return []i18n.Text{i18n.Textf("ran at %s", p.moment(r.At)), "not repaired yet"}
+		return []i18n.Text{i18n.Textf("ran at %s", p.formatTime(r.At)), "not repaired yet"}
 	case r.Ending == manager.CommandFailed:
-		return []i18n.Text{i18n.Textf("run failed at %s", p.moment(r.At))}
+		return []i18n.Text{i18n.Textf("run failed at %s", p.formatTime(r.At))}
 	case r.Ending == manager.CommandSkipped:
-		return []i18n.Text{i18n.Textf("run skipped at %s", p.moment(r.At)), r.ReasonWords()}
+		return []i18n.Text{i18n.Textf("run skipped at %s", p.formatTime(r.At)), r.ReasonWords()}
 	case r.Ending == manager.CommandCancelled:
-		return []i18n.Text{i18n.Textf("run cancelled at %s", p.moment(r.At))}
+		return []i18n.Text{i18n.Textf("run cancelled at %s", p.formatTime(r.At))}
 	}
 
-	return []i18n.Text{i18n.Textf("ran at %s, done", p.moment(cmp.Or(began, r.At)))}
+	return []i18n.Text{i18n.Textf("ran at %s, done", p.formatTime(cmp.Or(startedAt, r.At)))}
 }
 
 func (p *Pane) ruleRow(t *theme.Theme, r manager.RuleStatus) row {
@@ -174,11 +174,11 @@ func (p *Pane) ruleRow(t *theme.Theme, r manager.RuleStatus) row {
 	}
 
 	var notes []i18n.Text
-	first := p.lastRun(r.Last, r.Result)
-	second := r.NextWords(p.now(), p.moment)
+	first := p.lastRunNotes(r.Last, r.Result)
+	second := r.NextWords(p.simulatedNow(), p.formatTime)
 
 	if r.Observed {
-		first = []i18n.Text{i18n.Textf("dry run at %s", p.moment(r.Last))}
+		first = []i18n.Text{i18n.Textf("dry run at %s", p.formatTime(r.Last))}
 	}
 
 	if r.Scale != nil {
@@ -187,7 +187,7 @@ func (p *Pane) ruleRow(t *theme.Theme, r manager.RuleStatus) row {
 	}
 
 	out.note = translateAll(t, slices.Concat(notes, first, second))
-	out.probe = p.measuring(r)
+	out.probe = p.probeForRule(r)
 	return out
 }
 
@@ -199,7 +199,7 @@ func (p *Pane) jobRow(t *theme.Theme, j manager.JobStatus) row {
 		what: j.Times + " " + t.Glyphs().ArrowR + " " + j.Command,
 	}
 
-	next := i18n.Textf("next at %s", p.moment(j.Next))
+	next := i18n.Textf("next at %s", p.formatTime(j.Next))
 	if j.Next.IsZero() {
 		out.sign = t.Glyphs().Stopped
 		out.role = theme.Muted
@@ -217,11 +217,11 @@ func (p *Pane) jobRow(t *theme.Theme, j manager.JobStatus) row {
 		out.role = theme.Severe
 	}
 
-	out.note = translateAll(t, append(p.lastRun(j.Last, j.Result), next))
+	out.note = translateAll(t, append(p.lastRunNotes(j.Last, j.Result), next))
 	return out
 }
 
-func (p *Pane) runRow(t *theme.Theme, c manager.CommandStatus) row {
+func (p *Pane) commandRow(t *theme.Theme, c manager.CommandStatus) row {
 	out := row{sign: t.Glyphs().Moving, role: theme.Link, name: c.Command, note: c.Line}
 	out.what = t.Translate(c.RunBy())
 

@@ -86,7 +86,7 @@ func TestSelectionFollowsTheRule(t *testing.T) {
 	calm.Automation.Alarms = nil
 	for _, view := range []*live.View{calm, troubled(), calm} {
 		p.Update(pane.Running{View: view})
-		if r, _ := p.rule(); r.Name != "web" {
+		if r, _ := p.selectedRule(); r.Name != "web" {
 			t.Fatalf("with the alarms %q, row %d is selected", view.Automation.Alarms, p.list.At)
 		}
 	}

@@ -15,8 +15,8 @@ import (
 
 // The heights of the chart below the list, without its title.
 const (
-	lowestChart  = 2
-	highestChart = 8
+	minChartHeight = 2
+	maxChartHeight = 8
 )
 
 func (p *Pane) probeRow(t *theme.Theme, s *manager.ProbeStatus, chartWidth int) row {
@@ -52,7 +52,7 @@ func (p *Pane) probeRow(t *theme.Theme, s *manager.ProbeStatus, chartWidth int) 
 	}
 
 	if s.Instances > 0 {
-		notes = append(notes, i18n.Textf("checked at %s", p.moment(s.At)))
+		notes = append(notes, i18n.Textf("checked at %s", p.formatTime(s.At)))
 	}
 
 	out.note = translateAll(t, notes)
@@ -64,7 +64,7 @@ func (p *Pane) probeRow(t *theme.Theme, s *manager.ProbeStatus, chartWidth int) 
 }
 
 // probeForRule returns the probe whose measurements a rule depends on, or nil if no such probe has measured anything.
-func (p *Pane) measuring(r manager.RuleStatus) (found *manager.ProbeStatus) {
+func (p *Pane) probeForRule(r manager.RuleStatus) (found *manager.ProbeStatus) {
 	all := p.view.Automation.Probes
 	for i := range all {
 		switch s := &all[i]; {
@@ -84,18 +84,18 @@ func (p *Pane) drawChart(g *cell.Grid, t *theme.Theme, y int, s *manager.ProbeSt
 	const labels = 16 // the width of the axis labels
 	w, h := g.Size()
 	means, span := s.Series(min(w-labels, int(manager.HistorySpan/manager.HistoryStep)), p.view.Time)
-	if h-y-1 < lowestChart || means == nil {
+	if h-y-1 < minChartHeight || means == nil {
 		return
 	}
 
-	if h-y-1 > 2*lowestChart {
+	if h-y-1 > 2*minChartHeight {
 		y++
 	}
 
 	title := t.Translate("mean of the last %d min", span/time.Minute)
 	g.Put(3, y, strings.TrimSpace(s.Component+" "+s.Quantity)+t.Colon()+title, t.Style(theme.Muted))
 
-	lines, low, high := widget.Chart(t.Glyphs(), means, min(h-y-1, highestChart))
+	lines, low, high := widget.Chart(t.Glyphs(), means, min(h-y-1, maxChartHeight))
 	marks := map[int]string{0: status.Figure(high), len(lines) - 1: status.Figure(low)}
 	for i, line := range lines {
 		g.Put(3, y+1+i, line, t.Style(theme.Good))

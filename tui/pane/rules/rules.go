@@ -24,9 +24,9 @@ import (
 
 // Pane lists the alerts, the rules, the jobs, the running commands and the probes, in this order. Create it with New.
 type Pane struct {
-	view   *live.View
-	list   widget.List
-	listed int // the number of rows that were drawn; the details are below them
+	view      *live.View
+	list      widget.List
+	drawnRows int // the number of rows that were drawn; the details are below them
 }
 
 // New returns an empty list.
@@ -53,7 +53,7 @@ func (p *Pane) Note() i18n.Text {
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case pane.Running:
-		at := p.selected()
+		at := p.selectedIndex()
 		p.view = msg.View
 		a := p.automation()
 		if at >= 0 { // an alert that appears or disappears does not move the selection to another rule
@@ -68,7 +68,7 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	case tea.MouseWheelMsg:
 		p.list.Scroll(pane.Wheel(msg))
 	case tea.MouseClickMsg:
-		if msg.Y < p.listed {
+		if msg.Y < p.drawnRows {
 			p.list.Click(msg.Y)
 		}
 	}
@@ -84,18 +84,20 @@ func (p *Pane) automation() manager.Automation {
 }
 
 // selectedIndex returns the index of the selected row, counted from the first rule.
-func (p *Pane) selected() int { return p.list.At - len(p.automation().AlarmWords()) }
+func (p *Pane) selectedIndex() int { return p.list.At - len(p.automation().AlarmWords()) }
 
-// rule returns the selected rule.
-func (p *Pane) rule() (manager.RuleStatus, bool) { return item(p.automation().Rules, p.selected()) }
-
-// selectedCommand returns the selected running command, and whether one is selected.
-func (p *Pane) running() (manager.CommandStatus, bool) {
-	a := p.automation()
-	return item(a.Runs, p.selected()-len(a.Rules)-len(a.Jobs))
+// selectedRule returns the selected rule.
+func (p *Pane) selectedRule() (manager.RuleStatus, bool) {
+	return itemAt(p.automation().Rules, p.selectedIndex())
 }
 
-func item[T any](list []T, at int) (found T, ok bool) {
+// selectedCommand returns the selected running command, and whether one is selected.
+func (p *Pane) selectedCommand() (manager.CommandStatus, bool) {
+	a := p.automation()
+	return itemAt(a.Runs, p.selectedIndex()-len(a.Rules)-len(a.Jobs))
+}
+
+func itemAt[T any](list []T, at int) (found T, ok bool) {
 	if at < 0 || at >= len(list) {
 		return found, false
 	}
@@ -114,7 +116,7 @@ func (p *Pane) Actions() []pane.Action {
 		idle = "this is a recorded run"
 	}
 
-	rule, some := p.rule()
+	rule, some := p.selectedRule()
 	none := idle
 	calm := idle
 
@@ -130,7 +132,7 @@ func (p *Pane) Actions() []pane.Action {
 		eventless = pane.First(none, "it follows a value, not an event")
 	}
 
-	running, runs := p.running()
+	running, runs := p.selectedCommand()
 	ended := idle
 	if !runs {
 		ended = pane.First(idle, "select a running command first")
@@ -143,7 +145,7 @@ func (p *Pane) Actions() []pane.Action {
 		control = manager.Observe
 	}
 
-	unmeasured := pane.First(idle, p.unmeasured())
+	unmeasured := pane.First(idle, p.cannotSetLoadReason())
 
 	freeze := i18n.Text("Freeze all rules")
 	frost := manager.Freeze
@@ -154,12 +156,24 @@ func (p *Pane) Actions() []pane.Action {
 
 	return []pane.Action{
 		{ID: "rules.accept", Key: "enter", Title: accept, Off: none, Main: true, Do: func() []pane.Intent {
-			return steer(rule.Name, control)
+			return controlRule(rule.Name, control)
 		}},
-		{ID: "rules.freeze", Key: "f", Title: freeze, Off: idle, Do: func() []pane.Intent { return steer("", frost) }},
-		{ID: "rules.run", Key: "r", Title: "Run a command", Off: pane.First(idle, p.noCommand()), Do: p.choose},
+		{
+			ID:    "rules.freeze",
+			Key:   "f",
+			Title: freeze,
+			Off:   idle,
+			Do:    func() []pane.Intent { return controlRule("", frost) },
+		},
+		{
+			ID:    "rules.run",
+			Key:   "r",
+			Title: "Run a command",
+			Off:   pane.First(idle, p.noCommandReason()),
+			Do:    p.chooseCommand,
+		},
 		{ID: "rules.raise", Key: "e", Title: "Report its event", Off: eventless, Do: func() []pane.Intent {
-			return p.raise(rule)
+			return p.raiseEvent(rule)
 		}},
 		{ID: "rules.load", Key: "l", Title: "Set the load", Off: unmeasured, Main: true, Do: p.askLoad},
 		{
@@ -167,7 +181,7 @@ func (p *Pane) Actions() []pane.Action {
 			Key:   "c",
 			Title: "Answer: continue",
 			Off:   calm,
-			Do:    func() []pane.Intent { return steer(rule.Name, manager.Continue) },
+			Do:    func() []pane.Intent { return controlRule(rule.Name, manager.Continue) },
 		},
 		{ID: "rules.cancel", Key: "x", Title: "Cancel the command", Off: ended, Do: func() []pane.Intent {
 			return []pane.Intent{pane.Operate{Op: manager.Cancel{ID: running.ID}}}
@@ -177,18 +191,18 @@ func (p *Pane) Actions() []pane.Action {
 			Key:   "o",
 			Title: "Open its file",
 			Off:   none,
-			Do:    func() []pane.Intent { return p.open(rule.Name) },
+			Do:    func() []pane.Intent { return p.openRuleFile(rule.Name) },
 		},
 	}
 }
 
 // controlRule returns the intent that applies a control operation to a rule.
-func steer(name string, what manager.RuleControl) []pane.Intent {
+func controlRule(name string, what manager.RuleControl) []pane.Intent {
 	return []pane.Intent{pane.Operate{Op: manager.SetRule{Name: name, Do: what}}}
 }
 
-// commands returns the names of the commands of the application.
-func (p *Pane) commands() (names []string) {
+// commandNames returns the names of the commands of the application.
+func (p *Pane) commandNames() (names []string) {
 	if p.view == nil {
 		return nil
 	}
@@ -203,20 +217,20 @@ func (p *Pane) commands() (names []string) {
 	return names
 }
 
-func (p *Pane) noCommand() i18n.Text {
-	if len(p.commands()) == 0 {
+func (p *Pane) noCommandReason() i18n.Text {
+	if len(p.commandNames()) == 0 {
 		return "the application has no commands"
 	}
 	return ""
 }
 
 // chooseCommand lets the user choose a command to run.
-func (p *Pane) choose() []pane.Intent {
+func (p *Pane) chooseCommand() []pane.Intent {
 	c := pane.Pick{Title: "Run a command"}
-	for _, name := range p.commands() {
+	for _, name := range p.commandNames() {
 		c.Options = append(c.Options, pane.Option{
 			Title: i18n.Raw(name),
-			Do:    func() []pane.Intent { return p.run(name) },
+			Do:    func() []pane.Intent { return p.runCommand(name) },
 		})
 	}
 
@@ -224,7 +238,7 @@ func (p *Pane) choose() []pane.Intent {
 }
 
 // runCommand runs a command. If the command has parameters, it asks for them first.
-func (p *Pane) run(name string) []pane.Intent {
+func (p *Pane) runCommand(name string) []pane.Intent {
 	var files []*command.File
 	for _, s := range p.view.Automation.Scripts {
 		if other, ok := strings.CutSuffix(path.Base(s.Name), ".commands"); ok {
@@ -252,7 +266,7 @@ func (p *Pane) run(name string) []pane.Intent {
 }
 
 // raiseEvent sends the first event of a rule to the manager, as a probe of an instance would.
-func (p *Pane) raise(r manager.RuleStatus) []pane.Intent {
+func (p *Pane) raiseEvent(r manager.RuleStatus) []pane.Intent {
 	at := ""
 	for _, s := range p.view.Statuses {
 		if !s.Machine && pane.Works(s) {
@@ -274,7 +288,7 @@ func (p *Pane) raise(r manager.RuleStatus) []pane.Intent {
 
 // findProbedInstance returns the path of an instance with probes and the quantity that they measure, or "" if there is
 // none.
-func (p *Pane) measured() (path, quantity string) {
+func (p *Pane) findProbedInstance() (path, quantity string) {
 	if p.view == nil {
 		return "", ""
 	}
@@ -289,8 +303,8 @@ func (p *Pane) measured() (path, quantity string) {
 }
 
 // cannotSetLoadReason returns the reason why the user cannot set the load, or "" if the user can.
-func (p *Pane) unmeasured() i18n.Text {
-	if path, _ := p.measured(); path == "" {
+func (p *Pane) cannotSetLoadReason() i18n.Text {
+	if path, _ := p.findProbedInstance(); path == "" {
 		return "no instance has probes"
 	}
 
@@ -303,7 +317,7 @@ func (p *Pane) unmeasured() i18n.Text {
 
 // loadSharingComponent returns a component whose instances may share the load that an instance measures. That is a
 // component that the instance imports from, as a load balancer does, or else its own component.
-func (p *Pane) sharing(path string) string {
+func (p *Pane) loadSharingComponent(path string) string {
 	measuring, _ := p.view.Status(path)
 	for _, i := range measuring.Imports {
 		if s, ok := p.view.Status(i.Path); ok {
@@ -315,10 +329,10 @@ func (p *Pane) sharing(path string) string {
 
 // askLoad lets the user set what the probes of the simulation measure.
 func (p *Pane) askLoad() []pane.Intent {
-	path, quantity := p.measured()
+	path, quantity := p.findProbedInstance()
 	return []pane.Intent{pane.Ask{
 		Title: i18n.Textf("Set the load: %s of %s", quantity, path),
-		Hint:  i18n.Textf("300, or 300 shared by %s over 10m", p.sharing(path)),
+		Hint:  i18n.Textf("300, or 300 shared by %s over 10m", p.loadSharingComponent(path)),
 		Then: func(value string) []pane.Intent {
 			story, err := scenario.Parse("", "load "+path+" "+quantity+" "+value)
 			if len(story.Acts) == 1 && err == nil {
@@ -338,7 +352,7 @@ func (p *Pane) askLoad() []pane.Intent {
 	}}
 }
 
-func (p *Pane) open(rule string) []pane.Intent {
+func (p *Pane) openRuleFile(rule string) []pane.Intent {
 	i := slices.IndexFunc(p.view.Automation.Scripts, func(s model.Script) bool {
 		return path.Base(s.Name) == rule+".drl" ||
 			(strings.HasSuffix(s.Name, ".drl") && strings.Contains(s.Text, `"`+rule+`"`))
@@ -351,7 +365,7 @@ func (p *Pane) open(rule string) []pane.Intent {
 }
 
 // formatTime formats a time of a simulation as the timeline does, and a time of a real run as the time of day.
-func (p *Pane) moment(t time.Time) string {
+func (p *Pane) formatTime(t time.Time) string {
 	if p.view.Epoch.IsZero() {
 		return t.Local().Format("15:04:05")
 	}
@@ -359,7 +373,7 @@ func (p *Pane) moment(t time.Time) string {
 }
 
 // simulatedNow returns the time on the manager's clock in a simulation, and the zero time in a real run.
-func (p *Pane) now() time.Time {
+func (p *Pane) simulatedNow() time.Time {
 	if p.view.Epoch.IsZero() {
 		return time.Time{}
 	}

@@ -18,7 +18,7 @@ func TestParameters(t *testing.T) {
 		{Name: "commands/restart.commands", Text: "stop all $(path)\n"},
 	}}}})
 
-	options := p.choose()[0].(pane.Pick).Options
+	options := p.chooseCommand()[0].(pane.Pick).Options
 	if _, runs := options[0].Do()[0].(pane.Operate); !runs {
 		t.Error("a command without parameters does not run at once")
 	}

@@ -19,22 +19,22 @@ import (
 
 // Pane is the list. Create it with New.
 type Pane struct {
-	view  *live.View
-	trace *trace.Trace // the trace of the rows
-	read  int
-	rows  []trace.Entry // entries that match the filter
+	view      *live.View
+	trace     *trace.Trace // the trace of the rows
+	nextEntry int
+	rows      []trace.Entry // entries that match the filter
 	// longestPath is the width of the longest path in rows. It only grows, so that columns do not move.
-	longest int
-	list    widget.List
-	follow  bool
-	filter  string
-	typing  bool
-	input   widget.Input
-	mark    int // the marked entry for comparisons, -1 for none
+	longestPath int
+	list        widget.List
+	follow      bool
+	filter      string
+	typing      bool
+	input       widget.Input
+	markedEntry int // the marked entry for comparisons, -1 for none
 }
 
 // New returns an empty timeline that follows the run.
-func New() *Pane { return &Pane{follow: true, mark: -1} }
+func New() *Pane { return &Pane{follow: true, markedEntry: -1} }
 
 // ID returns "timeline".
 func (p *Pane) ID() string { return "timeline" }
@@ -54,16 +54,16 @@ func (p *Pane) Title() i18n.Text {
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case pane.Running:
-		p.take(msg.View)
+		p.setView(msg.View)
 	case tea.KeyPressMsg:
-		return p.key(msg)
+		return p.handleKey(msg)
 	case tea.PasteMsg:
-		p.typed(msg)
+		p.editFilter(msg)
 	case tea.MouseWheelMsg:
 		p.scroll(pane.Wheel(msg))
 	case tea.MouseClickMsg:
 		if p.list.Click(msg.Y) {
-			return p.moved()
+			return p.afterMove()
 		}
 	}
 
@@ -72,43 +72,43 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 
 // afterMove returns the intents for a changed selection. While the user looks at the past, they show the run at the
 // selected entry.
-func (p *Pane) moved() []pane.Intent {
+func (p *Pane) afterMove() []pane.Intent {
 	p.follow = p.list.At == p.list.Len-1 && !p.inPast()
 	if p.inPast() {
-		return p.goes()
+		return p.goToSelected()
 	}
-	return p.selected()
+	return p.shareSelection()
 }
 
 // goToSelected shows the run at the selected entry and selects the instance of that entry.
-func (p *Pane) goes() []pane.Intent {
+func (p *Pane) goToSelected() []pane.Intent {
 	e, ok := p.Chosen()
 	if !ok {
 		return nil
 	}
-	return append([]pane.Intent{pane.Travel{Entry: e.Seq}}, p.selected()...)
+	return append([]pane.Intent{pane.Travel{Entry: e.Seq}}, p.shareSelection()...)
 }
 
 func (p *Pane) inPast() bool { return p.view != nil && p.view.Past != nil }
 
-func (p *Pane) key(msg tea.KeyPressMsg) []pane.Intent {
+func (p *Pane) handleKey(msg tea.KeyPressMsg) []pane.Intent {
 	if intents, ok := pane.Press(p.Actions(), msg.String()); ok {
 		return intents
 	}
 
-	if p.typed(msg) {
+	if p.editFilter(msg) {
 		return nil
 	}
 
 	if at := p.list.At; p.list.Key(msg.String()) && at != p.list.At {
-		return p.moved()
+		return p.afterMove()
 	}
 
 	return nil
 }
 
 // editFilter passes a message to the filter while the user edits it. It returns false if the message was not used.
-func (p *Pane) typed(msg tea.Msg) bool {
+func (p *Pane) editFilter(msg tea.Msg) bool {
 	if !p.typing || !p.input.Update(msg) {
 		return false
 	}
@@ -122,43 +122,43 @@ func (p *Pane) scroll(n int) {
 }
 
 // setView adds the new entries of a view. A view of another run replaces the list.
-func (p *Pane) take(v *live.View) {
+func (p *Pane) setView(v *live.View) {
 	before := p.view
 	p.view = v
 
 	if v == nil || v.Trace != p.trace {
 		p.trace = nil
-		p.read = 0
+		p.nextEntry = 0
 		p.rows = nil
-		p.longest = 0
+		p.longestPath = 0
 		p.follow = true
 	}
 
 	if before != nil && (v == nil || v.Trace != before.Trace) {
-		p.mark = -1
+		p.markedEntry = -1
 	}
 
 	if v != nil {
 		p.trace = v.Trace
-		for ; p.read < v.Len; p.read++ {
-			if e := v.Trace.At(p.read); passes(e, p.filter) {
+		for ; p.nextEntry < v.Len; p.nextEntry++ {
+			if e := v.Trace.At(p.nextEntry); matchesFilter(e, p.filter) {
 				p.rows = append(p.rows, e)
-				p.longest = max(p.longest, cell.Width(e.Path))
+				p.longestPath = max(p.longestPath, cell.Width(e.Path))
 			}
 		}
 	}
 
 	returned := before != nil && before.Past != nil && !p.inPast()
 	p.follow = (p.follow && !p.inPast()) || returned
-	p.settle()
+	p.syncList()
 
 	if p.inPast() && (before == nil || before.Past == nil || before.Past.Entry != v.Past.Entry) {
-		p.list.Select(p.at(v.Past.Entry))
+		p.list.Select(p.rowAtOrBefore(v.Past.Entry))
 	}
 }
 
 // syncList adjusts the list to the rows, and selects the last row while the pane follows the run.
-func (p *Pane) settle() {
+func (p *Pane) syncList() {
 	p.list.Resize(len(p.rows))
 	if p.follow {
 		p.list.Select(len(p.rows) - 1)
@@ -171,16 +171,16 @@ func (p *Pane) refilter(text string) {
 	follow := p.follow
 	p.filter = text
 	p.trace = nil
-	p.take(p.view)
+	p.setView(p.view)
 	p.follow = follow
 
 	if !follow && some {
-		p.list.Select(p.after(chosen.Seq))
+		p.list.Select(p.rowAtOrAfter(chosen.Seq))
 	}
 }
 
 // rowAtOrAfter returns the row of an entry, or the row of the next entry that matches the filter.
-func (p *Pane) after(seq int) int {
+func (p *Pane) rowAtOrAfter(seq int) int {
 	for i, e := range p.rows {
 		if e.Seq >= seq {
 			return i
@@ -190,14 +190,14 @@ func (p *Pane) after(seq int) int {
 }
 
 // rowAtOrBefore returns the row of the last matching entry up to an entry.
-func (p *Pane) at(seq int) int {
+func (p *Pane) rowAtOrBefore(seq int) int {
 	row := sort.Search(len(p.rows), func(i int) bool { return p.rows[i].Seq > seq })
 	return max(0, row-1)
 }
 
 // matchesFilter reports whether an entry matches a filter. The entry must match every word, and no word that starts
 // with "!".
-func passes(e trace.Entry, filter string) bool {
+func matchesFilter(e trace.Entry, filter string) bool {
 	line := ""
 	for _, word := range strings.Fields(strings.ToLower(filter)) {
 		if line == "" {
@@ -206,7 +206,7 @@ func passes(e trace.Entry, filter string) bool {
 
 		not := strings.HasPrefix(word, "!") && len(word) > 1
 		word = strings.TrimPrefix(word, "!")
-		if answers(e, line, word) == not {
+		if matchesWord(e, line, word) == not {
 			return false
 		}
 	}
@@ -216,7 +216,7 @@ func passes(e trace.Entry, filter string) bool {
 
 // matchesWord reports whether an entry, whose text is line, matches one word of a filter. A word that starts with
 // "kind:" or "state:" only matches that field.
-func answers(e trace.Entry, line, word string) bool {
+func matchesWord(e trace.Entry, line, word string) bool {
 	if kind, ok := strings.CutPrefix(word, "kind:"); ok {
 		return strings.HasPrefix(e.Kind, kind)
 	}
@@ -236,7 +236,7 @@ func (p *Pane) Chosen() (trace.Entry, bool) {
 	return p.rows[p.list.At], true
 }
 
-func (p *Pane) selected() []pane.Intent {
+func (p *Pane) shareSelection() []pane.Intent {
 	if e, ok := p.Chosen(); ok && e.Path != "" {
 		return []pane.Intent{pane.Select{Instance: e.Path}}
 	}
@@ -256,7 +256,7 @@ func (p *Pane) Actions() []pane.Action {
 					return nil
 				},
 			},
-			{ID: "timeline.drop-filter", Key: "esc", Title: "Clear the filter", Do: p.drop},
+			{ID: "timeline.drop-filter", Key: "esc", Title: "Clear the filter", Do: p.clearFilter},
 		}
 	}
 
@@ -277,19 +277,19 @@ func (p *Pane) Actions() []pane.Action {
 
 	to := -1
 	compare := i18n.Text("Compare this moment with now")
-	if p.mark >= 0 {
-		to = p.mark
+	if p.markedEntry >= 0 {
+		to = p.markedEntry
 		compare = "Compare with the marked moment"
 	}
 
 	actions := []pane.Action{
-		{ID: "timeline.travel", Key: "enter", Title: "Go to this moment", Off: entry, Main: true, Do: p.goes},
+		{ID: "timeline.travel", Key: "enter", Title: "Go to this moment", Off: entry, Main: true, Do: p.goToSelected},
 		{
 			ID:    "timeline.mark",
 			Key:   "m",
 			Title: "Mark this moment",
 			Off:   entry,
-			Do:    func() []pane.Intent { return p.marks(e.Seq) },
+			Do:    func() []pane.Intent { return p.toggleMark(e.Seq) },
 		},
 		{
 			ID:    "timeline.compare",
@@ -316,7 +316,7 @@ func (p *Pane) Actions() []pane.Action {
 				return nil
 			},
 		},
-		{ID: "timeline.follow", Key: "f", Title: "Follow new lines", Off: none, Do: p.following},
+		{ID: "timeline.follow", Key: "f", Title: "Follow new lines", Off: none, Do: p.followRun},
 	}
 
 	if p.filter != "" {
@@ -324,7 +324,7 @@ func (p *Pane) Actions() []pane.Action {
 			ID:    "timeline.drop-filter",
 			Key:   "esc",
 			Title: "Clear the filter",
-			Do:    p.drop,
+			Do:    p.clearFilter,
 		})
 	}
 
@@ -332,28 +332,28 @@ func (p *Pane) Actions() []pane.Action {
 }
 
 // toggleMark marks an entry for comparisons, or removes the mark if the entry has it.
-func (p *Pane) marks(seq int) []pane.Intent {
-	if p.mark == seq {
-		p.mark = -1
+func (p *Pane) toggleMark(seq int) []pane.Intent {
+	if p.markedEntry == seq {
+		p.markedEntry = -1
 		return []pane.Intent{pane.ShowStatus{Text: "no moment is marked"}}
 	}
-	p.mark = seq
+	p.markedEntry = seq
 	return []pane.Intent{pane.ShowStatus{Text: "marked; to compare, select another moment and press c"}}
 }
 
 // followRun selects the last entry and returns to the present.
-func (p *Pane) following() []pane.Intent {
+func (p *Pane) followRun() []pane.Intent {
 	p.follow = true
 
 	if p.inPast() {
 		return []pane.Intent{pane.Travel{Entry: -1}}
 	}
 
-	p.settle()
+	p.syncList()
 	return nil
 }
 
-func (p *Pane) drop() []pane.Intent {
+func (p *Pane) clearFilter() []pane.Intent {
 	p.typing = false
 	p.refilter("")
 	return nil
@@ -388,7 +388,7 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 func (p *Pane) drawRows(g *cell.Grid, f pane.Frame) {
 	w, h := g.Size()
 	from, to := p.list.Fit(h)
-	at := p.columns(w - 1)
+	at := p.columnsFor(w - 1)
 	for i := from; i < to; i++ {
 		p.drawRow(g, i-from, p.rows[i], at, f.Theme)
 		if i == p.list.At && (f.Focused || !p.follow) {
@@ -404,19 +404,19 @@ type columns struct{ time, path int }
 
 // The widths that the columns try to keep.
 const (
-	timeRoom  = 9
-	pathRoom  = 10
-	eventRoom = 42
+	timeWidth  = 9
+	pathWidth  = 10
+	eventWidth = 42
 )
 
 // columnsFor divides a width between the columns. Times and paths shrink to leave room for the events.
-func (p *Pane) columns(w int) columns {
-	c := columns{time: timeRoom}
-	if w < timeRoom+2+pathRoom+2+eventRoom {
+func (p *Pane) columnsFor(w int) columns {
+	c := columns{time: timeWidth}
+	if w < timeWidth+2+pathWidth+2+eventWidth {
 		c.time = len(pane.Clock(p.rows[len(p.rows)-1].At)) + 1
 	}
 
-	c.path = min(p.longest, max(min(w/3, w-c.time-4-eventRoom), pathRoom))
+	c.path = min(p.longestPath, max(min(w/3, w-c.time-4-eventWidth), pathWidth))
 	return c
 }
 
@@ -433,7 +433,7 @@ func (p *Pane) drawRow(g *cell.Grid, y int, e trace.Entry, c columns, t *theme.T
 	w, _ := g.Size()
 	w--
 
-	if e.Seq == p.mark {
+	if e.Seq == p.markedEntry {
 		g.Put(c.time+1, y, t.Glyphs().ArrowR, t.Style(theme.Link))
 	}
 
@@ -446,7 +446,7 @@ func (p *Pane) drawRow(g *cell.Grid, y int, e trace.Entry, c columns, t *theme.T
 		x += c.path + 2
 	}
 
-	sign, word, role := happened(t, e)
+	sign, word, role := eventStyle(t, e)
 	g.Put(x, y, sign, t.Style(role))
 	x = g.Put(x+2, y, cell.Cut(word, w-x-2, t.Glyphs().Ellipsis), t.Style(role)) + 2
 
@@ -465,7 +465,7 @@ func (p *Pane) drawRow(g *cell.Grid, y int, e trace.Entry, c columns, t *theme.T
 }
 
 // eventStyle returns the glyph, the word and the colour for an entry, which show its new state or its failure.
-func happened(t *theme.Theme, e trace.Entry) (sign, word string, role theme.Role) {
+func eventStyle(t *theme.Theme, e trace.Entry) (sign, word string, role theme.Role) {
 	switch {
 	case e.Kind == trace.State && e.Problem && e.To != lifecycle.Problem.String():
 		return t.Glyphs().Problem, t.Translate("failed"), theme.StateProblem

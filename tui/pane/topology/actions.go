@@ -13,7 +13,7 @@ import (
 // Actions returns the actions of the picture.
 func (p *Pane) Actions() []pane.Action {
 	all := slices.Concat(p.objectActions(), p.editActions(), p.viewActions(), p.weakActions(), p.moveActions())
-	if p.subject == folded {
+	if p.subject == subjectServices {
 		for i := range all {
 			all[i].DesignBrief = designBriefs[all[i].ID]
 		}
@@ -23,12 +23,18 @@ func (p *Pane) Actions() []pane.Action {
 
 // objectActions returns the actions for the selected box.
 func (p *Pane) objectActions() []pane.Action {
-	if p.subject == folded {
+	if p.subject == subjectServices {
 		return p.serviceActions()
 	}
 
-	target := pane.Target{Path: p.sel, View: p.view, Off: p.target()}
-	open := pane.Action{ID: "topology.open", Key: "enter", Title: "Go to its declaration", Off: p.noText(), Do: p.open}
+	target := pane.Target{Path: p.selectedID, View: p.view, Off: p.noOperationsReason()}
+	open := pane.Action{
+		ID:    "topology.open",
+		Key:   "enter",
+		Title: "Go to its declaration",
+		Off:   p.noDeclarationReason(),
+		Do:    p.openDeclaration,
+	}
 	return append([]pane.Action{target.OrCause(open)}, target.Actions("topology")...)
 }
 
@@ -49,45 +55,57 @@ func (p *Pane) viewActions() []pane.Action {
 	if p.zoom == diagram.Machines {
 		far = pane.First(empty, "only machines are shown")
 	}
-	if p.sel == "" && p.focus == "" {
+	if p.selectedID == "" && p.focus == "" {
 		around = pane.First(empty, "no box is selected")
 	}
 
 	return []pane.Action{
-		{ID: "topology.zoom-in", Key: "+", Title: "Zoom in", Off: near, Do: quiet(func() { p.zoomTo(p.zoom + 1) })},
-		{ID: "topology.zoom-out", Key: "-", Title: "Zoom out", Off: far, Do: quiet(func() { p.zoomTo(p.zoom - 1) })},
-		{ID: "topology.zoom-reset", Key: "0", Title: "Show names", Off: empty, Do: quiet(p.reset)},
+		{
+			ID:    "topology.zoom-in",
+			Key:   "+",
+			Title: "Zoom in",
+			Off:   near,
+			Do:    withoutIntents(func() { p.zoomTo(p.zoom + 1) }),
+		},
+		{
+			ID:    "topology.zoom-out",
+			Key:   "-",
+			Title: "Zoom out",
+			Off:   far,
+			Do:    withoutIntents(func() { p.zoomTo(p.zoom - 1) }),
+		},
+		{ID: "topology.zoom-reset", Key: "0", Title: "Show names", Off: empty, Do: withoutIntents(p.resetView)},
 		{
 			ID:    "topology.types",
 			Key:   "c",
 			Title: "Show components",
-			Off:   p.shows(types),
-			Do:    quiet(func() { p.turnTo(types) }),
+			Off:   p.alreadyShownReason(subjectTypes),
+			Do:    withoutIntents(func() { p.switchSubject(subjectTypes) }),
 		},
 		{
 			ID:    "topology.instances",
 			Key:   "i",
 			Title: "Show instances",
-			Off:   p.shows(instances),
-			Do:    quiet(func() { p.turnTo(instances) }),
+			Off:   p.alreadyShownReason(subjectInstances),
+			Do:    withoutIntents(func() { p.switchSubject(subjectInstances) }),
 		},
 		{
 			ID:    "topology.focus",
 			Key:   "f",
 			Title: "Only neighbours of the box, or everything",
 			Off:   around,
-			Do:    quiet(p.toggleFocus),
+			Do:    withoutIntents(p.toggleFocus),
 		},
-		p.wayAction(),
-		{ID: "topology.save", Key: "e", Title: "Save the picture as a file", Off: empty, Do: p.save},
+		p.dependencyAction(),
+		{ID: "topology.save", Key: "e", Title: "Save the picture as a file", Off: empty, Do: p.exportPicture},
 		{
 			ID:    "topology.filter",
 			Key:   "/",
 			Title: "Filter: words, !not, state:, re:",
 			Off:   empty,
-			Do:    quiet(func() { p.typing = true }),
+			Do:    withoutIntents(func() { p.typing = true }),
 		},
-		p.escape(),
+		p.escapeAction(),
 	}
 }
 
@@ -114,8 +132,8 @@ func (p *Pane) moveActions() []pane.Action {
 		{"left", "Select the box on the left", "Scroll left", diagram.West},
 		{"right", "Select the box on the right", "Scroll right", diagram.East},
 	} {
-		step := func() []pane.Intent { return p.step(d.side) }
-		pan := quiet(func() { p.pan(d.side, 3) })
+		step := func() []pane.Intent { return p.moveSelection(d.side) }
+		pan := withoutIntents(func() { p.pan(d.side, 3) })
 		out = append(out,
 			pane.Action{ID: "topology." + d.key, Key: d.key, Title: d.choose, Off: empty, Do: step},
 			pane.Action{ID: "topology.pan-" + d.key, Key: "shift+" + d.key, Title: d.scroll, Off: whole, Do: pan})
@@ -127,19 +145,19 @@ func (p *Pane) moveActions() []pane.Action {
 			Key:   "tab",
 			Title: "Select the next box",
 			Off:   empty,
-			Do:    func() []pane.Intent { return p.turn(1) },
+			Do:    func() []pane.Intent { return p.cycleSelection(1) },
 		},
 		pane.Action{
 			ID:    "topology.previous",
 			Key:   "shift+tab",
 			Title: "Select the previous box",
 			Off:   empty,
-			Do:    func() []pane.Intent { return p.turn(-1) },
+			Do:    func() []pane.Intent { return p.cycleSelection(-1) },
 		})
 }
 
 // withoutIntents wraps a function as an action function that returns no intents.
-func quiet(do func()) func() []pane.Intent {
+func withoutIntents(do func()) func() []pane.Intent {
 	return func() []pane.Intent {
 		do()
 		return nil
@@ -147,11 +165,11 @@ func quiet(do func()) func() []pane.Intent {
 }
 
 // noOperationsReason returns the reason why operations on the selected box are disabled, or "" if they are enabled.
-func (p *Pane) target() i18n.Text {
-	switch _, ok := p.statuses[p.sel]; {
-	case p.subject == types:
+func (p *Pane) noOperationsReason() i18n.Text {
+	switch _, ok := p.statuses[p.selectedID]; {
+	case p.subject == subjectTypes:
 		return "a component does not run; i: show the instances"
-	case p.sel == "":
+	case p.selectedID == "":
 		return "no box is selected"
 	case p.view == nil:
 		return pane.NothingRuns
@@ -163,47 +181,47 @@ func (p *Pane) target() i18n.Text {
 }
 
 // noDeclarationReason returns the reason why the declaration of the selected box cannot be shown, or "" if it can.
-func (p *Pane) noText() i18n.Text {
-	if p.sel == "" {
+func (p *Pane) noDeclarationReason() i18n.Text {
+	if p.selectedID == "" {
 		return "no box is selected"
 	}
 
-	if o, ok := p.origin(); !ok || o.File == "" {
+	if o, ok := p.selectedOrigin(); !ok || o.File == "" {
 		return "no file declares it"
 	}
 
 	return ""
 }
 
-// origin returns the position of the selected box's declaration.
-func (p *Pane) origin() (model.Origin, bool) {
+// selectedOrigin returns the position of the selected box's declaration.
+func (p *Pane) selectedOrigin() (model.Origin, bool) {
 	if p.app == nil {
 		return model.Origin{}, false
 	}
 
-	if p.subject == types {
-		if c := p.app.Graph.Component(p.sel); c != nil {
+	if p.subject == subjectTypes {
+		if c := p.app.Graph.Component(p.selectedID); c != nil {
 			return c.Origin, true
 		}
 		return model.Origin{}, false
 	}
 
-	if i := model.Find(p.app.Instances, p.sel); i != nil {
+	if i := model.Find(p.app.Instances, p.selectedID); i != nil {
 		return i.Origin, true
 	}
 
 	return model.Origin{}, false
 }
 
-func (p *Pane) open() []pane.Intent {
-	o, _ := p.origin()
+func (p *Pane) openDeclaration() []pane.Intent {
+	o, _ := p.selectedOrigin()
 	place := o.Place(o.Name)
 	return []pane.Intent{pane.Open{File: place.File, Span: place.Span}}
 }
 
 // alreadyShownReason returns the reason for disabling the action that shows a subject, or "" if that subject is not
 // shown yet.
-func (p *Pane) shows(s subject) i18n.Text {
+func (p *Pane) alreadyShownReason(s subject) i18n.Text {
 	if p.subject == s && p.unfolded == "" {
 		return "they are already shown"
 	}
@@ -211,32 +229,32 @@ func (p *Pane) shows(s subject) i18n.Text {
 }
 
 // switchSubject shows another subject, and selects the box that corresponds to the selected box.
-func (p *Pane) turnTo(s subject) {
-	next := p.sel
+func (p *Pane) switchSubject(s subject) {
+	next := p.selectedID
 	switch {
-	case s == types:
+	case s == subjectTypes:
 		next = ""
 		if c := p.selectedInstance(); c != nil {
 			next = c.Component
 		}
-	case p.subject == types:
-		next = p.instanceOf(p.sel)
+	case p.subject == subjectTypes:
+		next = p.firstInstanceOf(p.selectedID)
 	}
 
-	if s == folded {
+	if s == subjectServices {
 		p.zoom = diagram.Names
 	}
 
 	p.subject = s
-	p.chosen = s != folded
+	p.userChoseSubject = s != subjectServices
 	p.focus = ""
-	p.way = nil
-	p.at = diagram.Point{}
-	p.sel = next
-	p.wanted = ""
+	p.dependency = nil
+	p.scroll = diagram.Point{}
+	p.selectedID = next
+	p.pendingSelection = ""
 	p.unfolded = ""
 	p.pic = nil
-	p.drawn = scene.Key{}
+	p.graphKey = scene.Key{}
 	p.refresh()
 	p.stale = true
 }
@@ -246,11 +264,11 @@ func (p *Pane) selectedInstance() *model.Instance {
 	if p.app == nil {
 		return nil
 	}
-	return model.Find(p.app.Instances, p.sel)
+	return model.Find(p.app.Instances, p.selectedID)
 }
 
-// instanceOf returns the path of the first instance of a component; "" if there is none.
-func (p *Pane) instanceOf(component string) string {
+// firstInstanceOf returns the path of the first instance of a component; "" if there is none.
+func (p *Pane) firstInstanceOf(component string) string {
 	if p.app != nil && component != "" {
 		for path, i := range model.Walk(p.app.Instances) {
 			if i.Component == component {
@@ -263,9 +281,9 @@ func (p *Pane) instanceOf(component string) string {
 }
 
 // resetView restores the default zoom and scroll position.
-func (p *Pane) reset() {
+func (p *Pane) resetView() {
 	p.zoom = diagram.Names
-	p.at = diagram.Point{}
+	p.scroll = diagram.Point{}
 	p.stale = true
 	p.refresh()
 }
@@ -274,17 +292,17 @@ func (p *Pane) toggleFocus() {
 	if p.focus != "" {
 		p.focus = ""
 	} else {
-		p.focus = p.node(p.sel)
+		p.focus = p.nodeID(p.selectedID)
 	}
 	p.stale = true
 }
 
 // clearRestrictions removes the focus, the filter and the highlighted dependency.
-func (p *Pane) clear() {
+func (p *Pane) clearRestrictions() {
 	p.stale = p.stale || p.focus != "" || p.filter.text != ""
 	p.focus = ""
-	p.way = nil
+	p.dependency = nil
 	p.filter = filter{}
 	p.input.Set("")
-	p.light()
+	p.highlightWires()
 }

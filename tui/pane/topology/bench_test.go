@@ -71,7 +71,7 @@ func BenchmarkFrame(b *testing.B) {
 
 	b.Run("select", func(b *testing.B) {
 		for b.Loop() {
-			p.turn(1)
+			p.cycleSelection(1)
 			p.Draw(g, f)
 		}
 	})

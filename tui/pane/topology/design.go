@@ -50,27 +50,27 @@ var designBriefs = map[string]i18n.Text{
 }
 
 // dragState is the state of the mouse in the picture of services.
-type design struct {
-	held   string    // the service on which the button was pressed; "" for none
-	over   string    // the other service that the pointer has reached since
-	button cell.Rect // the area of the button that adds a service
+type dragState struct {
+	source    string    // the service on which the button was pressed; "" for none
+	target    string    // the other service that the pointer has reached since
+	addButton cell.Rect // the area of the button that adds a service
 }
 
 // serviceAction returns an action that applies do to the selected service.
-func (p *Pane) onService(id, key string, title i18n.Text, do func(name string) pane.Intent) pane.Action {
+func (p *Pane) serviceAction(id, key string, title i18n.Text, do func(name string) pane.Intent) pane.Action {
 	a := pane.Action{ID: "topology." + id, Key: key, Title: title, Off: "no service is selected"}
-	if p.service() != nil {
+	if p.selectedService() != nil {
 		a.Off = ""
 	}
 
-	a.Do = func() []pane.Intent { return []pane.Intent{do(p.service().Name)} }
+	a.Do = func() []pane.Intent { return []pane.Intent{do(p.selectedService().Name)} }
 	return a
 }
 
 // designActions returns the editing actions of the picture of services. They have the same IDs and keys as the actions
 // for instances.
 func (p *Pane) designActions() []pane.Action {
-	connect := p.onService("import", "m", "Connect or disconnect", p.connections)
+	connect := p.serviceAction("import", "m", "Connect or disconnect", p.chooseConnection)
 	if connect.Off == "" && len(p.services.Services) < 2 {
 		connect.Off = "there is no other service; a adds one"
 	}
@@ -78,22 +78,24 @@ func (p *Pane) designActions() []pane.Action {
 	return []pane.Action{
 		{ID: "topology.add", Key: "a", Title: "Add a service", Do: p.addService},
 		connect,
-		p.onService("rename", "f2", "Rename", func(name string) pane.Intent { return RenameService{name, name}.Ask() }),
-		p.onService("remove", "delete", "Remove", func(name string) pane.Intent { return DeleteService{name} }),
+		p.serviceAction("rename", "f2", "Rename", func(name string) pane.Intent {
+			return RenameService{name, name}.Ask()
+		}),
+		p.serviceAction("remove", "delete", "Remove", func(name string) pane.Intent { return DeleteService{name} }),
 	}
 }
 
 // editActions returns the actions that change the files.
 func (p *Pane) editActions() []pane.Action {
 	own := p.declarationActions
-	if p.subject == folded {
+	if p.subject == subjectServices {
 		own = p.designActions
 	}
 
 	return append(own(),
-		p.onService("more", ">", "One copy more", func(name string) pane.Intent { return Recount{name, 1} }),
-		p.onService("fewer", "<", "One copy less", func(name string) pane.Intent { return Recount{name, -1} }),
-		p.onService("upgrade", "U", "Upgrade the service", func(name string) pane.Intent {
+		p.serviceAction("more", ">", "One copy more", func(name string) pane.Intent { return Recount{name, 1} }),
+		p.serviceAction("fewer", "<", "One copy less", func(name string) pane.Intent { return Recount{name, -1} }),
+		p.serviceAction("upgrade", "U", "Upgrade the service", func(name string) pane.Intent {
 			return UpgradeService{name}
 		}),
 		pane.Action{ID: "topology.undo", Key: "ctrl+z", Title: "Undo the last change", Do: func() []pane.Intent {
@@ -102,7 +104,7 @@ func (p *Pane) editActions() []pane.Action {
 }
 
 func (p *Pane) addService() []pane.Intent {
-	if s := p.service(); s != nil {
+	if s := p.selectedService(); s != nil {
 		return []pane.Intent{AddService{s.Name}}
 	}
 	return []pane.Intent{AddService{}}
@@ -110,7 +112,7 @@ func (p *Pane) addService() []pane.Intent {
 
 // chooseConnection returns a menu with the services that a service can be connected to, followed by its existing
 // connections.
-func (p *Pane) connections(name string) pane.Intent {
+func (p *Pane) chooseConnection(name string) pane.Intent {
 	option := func(title i18n.Text, i pane.Intent) pane.Option {
 		return pane.Option{Title: title, Do: func() []pane.Intent { return []pane.Intent{i} }}
 	}
@@ -135,13 +137,13 @@ func (p *Pane) connections(name string) pane.Intent {
 
 // handleDesignMouse handles the mouse for editing. The right button opens a menu, and dragging from one service to
 // another connects them.
-func (p *Pane) pointer(msg tea.MouseMsg) []pane.Intent {
-	if p.subject != folded {
-		return p.mouse(msg)
+func (p *Pane) handleDesignMouse(msg tea.MouseMsg) []pane.Intent {
+	if p.subject != subjectServices {
+		return p.handleMouse(msg)
 	}
 
 	at := msg.Mouse()
-	d := &p.design
+	d := &p.designDrag
 
 	name := ""
 	if s := p.serviceAt(at.X, at.Y); s != nil {
@@ -150,42 +152,42 @@ func (p *Pane) pointer(msg tea.MouseMsg) []pane.Intent {
 
 	switch msg.(type) {
 	case tea.MouseClickMsg:
-		d.held = ""
-		d.over = ""
+		d.source = ""
+		d.target = ""
 		switch {
 		case at.Button == tea.MouseRight:
-			return p.menu(at, name)
+			return p.openContextMenu(at, name)
 		case at.Button != tea.MouseLeft:
-		case name == "" && d.button.Contains(at.X, at.Y):
+		case name == "" && d.addButton.Contains(at.X, at.Y):
 			return p.addService()
 		default:
-			d.held = name
+			d.source = name
 		}
 
 	case tea.MouseMotionMsg:
-		d.over = name
-		if d.held != "" {
+		d.target = name
+		if d.source != "" {
 			return nil
 		}
 
 	case tea.MouseReleaseMsg:
-		from := d.held
-		d.held = ""
+		from := d.source
+		d.source = ""
 		if from != "" && name != "" && name != from {
-			return append(p.mouse(msg), Connect{from, name})
+			return append(p.handleMouse(msg), Connect{from, name})
 		}
 	}
 
-	return p.mouse(msg)
+	return p.handleMouse(msg)
 }
 
 // openContextMenu selects the service under the pointer and offers its edits. Outside of the boxes, it offers to add a
 // service and to undo.
-func (p *Pane) menu(at tea.Mouse, name string) (intents []pane.Intent) {
+func (p *Pane) openContextMenu(at tea.Mouse, name string) (intents []pane.Intent) {
 	at.Button = tea.MouseLeft
 
 	if name != "" {
-		intents = append(p.mouse(tea.MouseClickMsg(at)), p.mouse(tea.MouseReleaseMsg(at))...)
+		intents = append(p.handleMouse(tea.MouseClickMsg(at)), p.handleMouse(tea.MouseReleaseMsg(at))...)
 	}
 
 	c := pane.Choose{Title: i18n.Raw(name), Options: p.editActions()}
@@ -200,29 +202,29 @@ func (p *Pane) menu(at tea.Mouse, name string) (intents []pane.Intent) {
 // drawButton draws the button that adds a service, unless a box is in its place. During a drag, it says what releasing
 // the mouse will do.
 func (p *Pane) drawButton(g *cell.Grid, t *theme.Theme) {
-	d := &p.design
-	d.button = (cell.Rect{})
+	d := &p.designDrag
+	d.addButton = (cell.Rect{})
 
-	if p.subject != folded || p.app == nil {
+	if p.subject != subjectServices || p.app == nil {
 		return
 	}
 
-	if d.held != "" && d.over != "" && d.over != d.held {
-		g.Put(1, 0, t.Translate("release to connect %s to %s", d.held, d.over), t.Style(theme.Link))
+	if d.source != "" && d.target != "" && d.target != d.source {
+		g.Put(1, 0, t.Translate("release to connect %s to %s", d.source, d.target), t.Style(theme.Link))
 		return
 	}
 
 	w, h := g.Size()
 
 	if len(p.graph.Nodes) == 0 { // the empty pane already says how to add a service
-		d.button = cell.Rect{W: w, H: h}
+		d.addButton = cell.Rect{W: w, H: h}
 		return
 	}
 
 	text := t.Translate("[+ add]")
 	r := cell.Rect{X: w - cell.Width(text) - 1, W: cell.Width(text), H: 1}
 	if p.serviceAt(r.X, 0) == nil && p.serviceAt(w-2, 0) == nil {
-		d.button = r
+		d.addButton = r
 		g.Put(r.X, 0, text, t.Style(theme.Link))
 	}
 }

@@ -26,64 +26,64 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 
 	if !f.Theme.Speaks(p.theme) {
 		p.theme = f.Theme
-		p.drawn = scene.Key{}
+		p.graphKey = scene.Key{}
 		p.refresh()
 	}
 
 	defer p.drawButton(g, f.Theme)
 
-	if reason, fix := p.nothing(); reason != "" {
+	if reason, fix := p.emptyMessage(); reason != "" {
 		widget.Empty(g, f.Theme, reason, fix)
 		return
 	}
 
 	foot := 0
-	if p.way != nil {
-		foot = min(len(p.way.steps)+1, h/3)
+	if p.dependency != nil {
+		foot = min(len(p.dependency.steps)+1, h/3)
 	}
 
 	p.layout(w, h-1, foot)
 
-	b := brush{
-		p:       p,
-		g:       g.Sub(cell.Rect{W: w, H: p.sight()}),
-		t:       f.Theme,
-		focused: f.Focused,
-		sel:     p.box(),
-		set:     diagram.Unicode(),
+	pt := painter{
+		p:           p,
+		g:           g.Sub(cell.Rect{W: w, H: p.pictureHeight()}),
+		t:           f.Theme,
+		focused:     f.Focused,
+		selectedBox: p.selectedBox(),
+		charset:     diagram.Unicode(),
 	}
 
-	if b.t.Glyphs().H == "-" {
-		b.set = diagram.ASCII()
+	if pt.t.Glyphs().H == "-" {
+		pt.charset = diagram.ASCII()
 	}
 
-	b.lines()
-	b.messages()
-	b.boxes()
-	b.notes()
-	b.remark()
+	pt.drawLines()
+	pt.drawMessages()
+	pt.drawBoxes()
+	pt.drawNotes()
+	pt.drawRemark()
 
 	if foot > 0 {
-		p.words(g.Sub(cell.Rect{Y: p.sight(), W: w, H: foot}), f.Theme)
+		p.drawExplanation(g.Sub(cell.Rect{Y: p.pictureHeight(), W: w, H: foot}), f.Theme)
 	}
 
-	p.below(g.Sub(cell.Rect{Y: h - 1, W: w, H: 1}), f)
+	p.drawFooter(g.Sub(cell.Rect{Y: h - 1, W: w, H: 1}), f)
 }
 
 // emptyMessage returns the reason why there is no picture, and how to get one.
-func (p *Pane) nothing() (reason, fix i18n.Text) {
+func (p *Pane) emptyMessage() (reason, fix i18n.Text) {
 	switch {
 	case p.app == nil:
 		return "No application is open.", "Press ^O to open one"
 	case len(p.graph.Nodes) > 0:
 		return "", ""
-	case p.subject == folded && len(p.app.Graph.Components()) > 0:
+	case p.subject == subjectServices && len(p.app.Graph.Components()) > 0:
 		return "There is no service yet.", "Press a, or click here, to add a command, an image, a folder or a package"
-	case p.subject == instances && len(p.app.Graph.Components()) > 0 && !pane.HasSoftware(p.app):
+	case p.subject == subjectInstances && len(p.app.Graph.Components()) > 0 && !pane.HasSoftware(p.app):
 		return "There is no software yet.", "c: show the components, ^K C: add one"
-	case p.subject == instances && len(p.app.Graph.Components()) > 0:
+	case p.subject == subjectInstances && len(p.app.Graph.Components()) > 0:
 		return "There are no instances.", "a: add one, c: show the components"
-	case p.subject == types && len(p.app.Instances) > 0:
+	case p.subject == subjectTypes && len(p.app.Instances) > 0:
 		return "There are no components.", "i: show the instances"
 	}
 
@@ -91,28 +91,29 @@ func (p *Pane) nothing() (reason, fix i18n.Text) {
 }
 
 // painter draws one frame.
-type brush struct {
-	p       *Pane
-	g       *cell.Grid
-	t       *theme.Theme
-	set     *diagram.Charset
-	focused bool
-	sel     int
+type painter struct {
+	p           *Pane
+	g           *cell.Grid
+	t           *theme.Theme
+	charset     *diagram.Charset
+	focused     bool
+	selectedBox int
 }
 
-// lines draws borders and wires.
-func (b *brush) lines() {
-	w, h := b.g.Size()
-	at := b.p.at
-	b.p.pic.Cells(cell.Rect{X: at.X, Y: at.Y, W: w, H: h}, func(c diagram.Cell) {
-		lit := c.Wire >= 0 && b.p.lit[diagram.Point{X: c.X + at.X, Y: c.Y + at.Y}] && !b.crosses(c)
+// drawLines draws borders and wires.
+func (pt *painter) drawLines() {
+	w, h := pt.g.Size()
+	at := pt.p.scroll
+	pt.p.pic.Cells(cell.Rect{X: at.X, Y: at.Y, W: w, H: h}, func(c diagram.Cell) {
+		lit := c.Wire >= 0 && pt.p.highlightedCells[diagram.Point{X: c.X + at.X, Y: c.Y + at.Y}] &&
+			!pt.isUnrelatedWire(c)
 		role := theme.Border
 		heavy := false
 		switch {
-		case c.Box >= 0 && c.Box == b.sel:
+		case c.Box >= 0 && c.Box == pt.selectedBox:
 			role = theme.BorderFocused
 			heavy = true
-		case c.Box >= 0 && c.Wire < 0 && b.p.way != nil && !b.p.aside(c.Box):
+		case c.Box >= 0 && c.Wire < 0 && pt.p.dependency != nil && !pt.p.isOutsideDependency(c.Box):
 			role = theme.Link
 		case lit:
 			role = theme.Link
@@ -127,117 +128,119 @@ func (b *brush) lines() {
 			role = theme.Link
 		}
 
-		b.g.Put(c.X, c.Y, b.set.Glyph(c, heavy), b.t.Style(role))
+		pt.g.Put(c.X, c.Y, pt.charset.Glyph(c, heavy), pt.t.Style(role))
 	})
 }
 
-// boxes draws names, states and details.
-func (b *brush) boxes() {
-	w, h := b.g.Size()
-	window := cell.Rect{X: b.p.at.X, Y: b.p.at.Y, W: w, H: h}
-	for i := range b.p.pic.Boxes {
-		if box := &b.p.pic.Boxes[i]; !box.Intersect(window).Empty() {
-			b.box(i, box)
+// drawBoxes draws names, states and details.
+func (pt *painter) drawBoxes() {
+	w, h := pt.g.Size()
+	window := cell.Rect{X: pt.p.scroll.X, Y: pt.p.scroll.Y, W: w, H: h}
+	for i := range pt.p.pic.Boxes {
+		if box := &pt.p.pic.Boxes[i]; !box.Intersect(window).Empty() {
+			pt.drawBox(i, box)
 		}
 	}
 }
 
-func (b *brush) box(i int, box *diagram.Box) {
-	state, running := b.p.state(box.ID)
-	style := pane.InstanceStyle(b.t, state)
+func (pt *painter) drawBox(i int, box *diagram.Box) {
+	state, running := pt.p.statusOf(box.ID)
+	style := pane.InstanceStyle(pt.t, state)
 	for _, t := range box.Texts {
-		style := b.t.Style(theme.Muted)
+		style := pt.t.Style(theme.Muted)
 		switch t.Kind {
 		case diagram.Name:
-			style = b.name(i, running && state.State == lifecycle.NotDeployed)
+			style = pt.nameStyle(i, running && state.State == lifecycle.NotDeployed)
 		case diagram.Kind:
-			style = b.t.Style(theme.SynType)
-			t.Text = times(b.t, t.Text)
+			style = pt.t.Style(theme.SynType)
+			t.Text = adaptTimesSign(pt.t, t.Text)
 		case diagram.States, diagram.Alert, diagram.Sign, diagram.Bracket:
-			b.badge(i, t)
+			pt.drawBadge(i, t)
 			continue
 		case diagram.Tag:
-			_, role := pane.RolloutTag(b.t, state)
-			if b.p.subject == folded {
+			_, role := pane.RolloutTag(pt.t, state)
+			if pt.p.subject == subjectServices {
 				role = theme.Link
 			}
-			style = b.t.Style(role)
+			style = pt.t.Style(role)
 		}
 
-		b.put(t.Point, t.Text, style)
+		pt.putText(t.Point, t.Text, style)
 	}
 
 	switch {
 	case !box.HasMark:
-	case b.p.view == nil:
-		b.unmarked(i, box)
+	case pt.p.view == nil:
+		pt.closeMarkGap(i, box)
 	case !running:
-		b.put(box.Mark, "+", b.t.Style(theme.Muted)) // exists in the files, not in the run
+		pt.putText(box.Mark, "+", pt.t.Style(theme.Muted)) // exists in the files, not in the run
 	default:
-		b.put(box.Mark, style.Glyph, b.t.Style(style.Role))
+		pt.putText(box.Mark, style.Glyph, pt.t.Style(style.Role))
 	}
 
 	for k := range box.DotCount {
-		if s, ok := b.p.state(box.Hidden[k]); ok {
-			inner := pane.InstanceStyle(b.t, s)
-			b.put(diagram.Point{X: box.Dots.X + k, Y: box.Dots.Y}, inner.Glyph, b.t.Style(inner.Role))
+		if s, ok := pt.p.statusOf(box.Hidden[k]); ok {
+			inner := pane.InstanceStyle(pt.t, s)
+			pt.putText(diagram.Point{X: box.Dots.X + k, Y: box.Dots.Y}, inner.Glyph, pt.t.Style(inner.Role))
 		}
 	}
 
 	if at, ok := box.SelfAt(); ok {
-		b.put(at, b.set.Self, b.t.Style(theme.Muted))
+		pt.putText(at, pt.charset.Self, pt.t.Style(theme.Muted))
 	}
 }
 
 // closeMarkGap draws the border where the state glyph would be if the application were running.
-func (b *brush) unmarked(i int, box *diagram.Box) {
+func (pt *painter) closeMarkGap(i int, box *diagram.Box) {
 	if box.Leaf || box.Mark.Y != box.Y {
 		return
 	}
 
 	role := theme.Border
 	switch {
-	case i == b.sel:
+	case i == pt.selectedBox:
 		role = theme.BorderFocused
-	case b.p.way != nil && !b.p.aside(i):
+	case pt.p.dependency != nil && !pt.p.isOutsideDependency(i):
 		role = theme.Link
 	}
 
-	border := b.set.Glyph(diagram.Cell{Arms: diagram.ArmE | diagram.ArmW}, i == b.sel)
+	border := pt.charset.Glyph(diagram.Cell{Arms: diagram.ArmE | diagram.ArmW}, i == pt.selectedBox)
 	for x := range 2 {
-		b.put(diagram.Point{X: box.Mark.X + x, Y: box.Y}, border, b.t.Style(role))
+		pt.putText(diagram.Point{X: box.Mark.X + x, Y: box.Y}, border, pt.t.Style(role))
 	}
 }
 
-func (b *brush) name(i int, pale bool) cell.Style {
-	style := b.t.Style(theme.Text)
+func (pt *painter) nameStyle(i int, pale bool) cell.Style {
+	style := pt.t.Style(theme.Text)
 	switch {
-	case i == b.sel && b.focused:
-		return b.t.On(b.t.Style(theme.Strong), theme.Selection)
-	case i == b.sel:
-		return b.t.On(b.t.Style(theme.Strong), theme.SelectionFaint)
-	case pale, b.p.aside(i):
-		return b.t.Style(theme.Muted)
-	case b.p.pic.Boxes[i].Depth == 0:
-		style = b.t.Style(theme.Strong)
+	case i == pt.selectedBox && pt.focused:
+		return pt.t.On(pt.t.Style(theme.Strong), theme.Selection)
+	case i == pt.selectedBox:
+		return pt.t.On(pt.t.Style(theme.Strong), theme.SelectionFaint)
+	case pale, pt.p.isOutsideDependency(i):
+		return pt.t.Style(theme.Muted)
+	case pt.p.pic.Boxes[i].Depth == 0:
+		style = pt.t.Style(theme.Strong)
 	}
 
 	return style
 }
 
-func (b *brush) put(at diagram.Point, text string, s cell.Style) {
-	b.g.Put(at.X-b.p.at.X, at.Y-b.p.at.Y, text, s)
+func (pt *painter) putText(at diagram.Point, text string, s cell.Style) {
+	pt.g.Put(at.X-pt.p.scroll.X, at.Y-pt.p.scroll.Y, text, s)
 }
 
 // overflowArrows returns arrows for the directions in which the picture continues outside of the window.
-func (p *Pane) more(g *theme.Glyphs) string {
+func (p *Pane) overflowArrows(g *theme.Glyphs) string {
 	text := ""
 	for _, d := range []struct {
 		on    bool
 		glyph string
 	}{{
-		p.at.X > 0, g.ArrowL,
-	}, {p.at.Y > 0, g.ArrowU}, {p.at.Y+p.sight() < p.pic.H, g.ArrowD}, {p.at.X+p.w < p.pic.W, g.ArrowR}} {
+		p.scroll.X > 0, g.ArrowL,
+	}, {
+		p.scroll.Y > 0, g.ArrowU,
+	}, {p.scroll.Y+p.pictureHeight() < p.pic.H, g.ArrowD}, {p.scroll.X+p.w < p.pic.W, g.ArrowR}} {
 		if d.on {
 			text += d.glyph
 		}
@@ -248,7 +251,7 @@ func (p *Pane) more(g *theme.Glyphs) string {
 
 // drawFooter draws the line below the picture. It shows the filter while the user edits it, and otherwise facts about
 // the selected box.
-func (p *Pane) below(g *cell.Grid, f pane.Frame) {
+func (p *Pane) drawFooter(g *cell.Grid, f pane.Frame) {
 	w, _ := g.Size()
 
 	if p.typing {
@@ -267,12 +270,12 @@ func (p *Pane) below(g *cell.Grid, f pane.Frame) {
 		return
 	}
 
-	if more := p.more(f.Theme.Glyphs()); more != "" {
+	if more := p.overflowArrows(f.Theme.Glyphs()); more != "" {
 		w -= cell.Width(more) + 1
 		g.Put(w+1, 0, more, f.Theme.Style(theme.Link))
 	}
 
-	putFacts(g.Sub(cell.Rect{W: w, H: 1}), f.Theme, p.facts(f.Theme))
+	putFacts(g.Sub(cell.Rect{W: w, H: 1}), f.Theme, p.footerFacts(f.Theme))
 }
 
 // fact is a part of the line below the picture.
@@ -299,19 +302,19 @@ func putFacts(g *cell.Grid, t *theme.Theme, facts []fact) {
 }
 
 // footerFacts returns the facts about the selected box, or a hint about the keys if no box is selected.
-func (p *Pane) facts(t *theme.Theme) []fact {
-	if p.subject == folded {
+func (p *Pane) footerFacts(t *theme.Theme) []fact {
+	if p.subject == subjectServices {
 		return p.serviceFacts(t)
 	}
 
-	if p.sel == "" {
+	if p.selectedID == "" {
 		return []fact{{
-			t.Translate(p.tally()), theme.Muted,
+			t.Translate(p.boxCountText()), theme.Muted,
 		}, {t.Translate("arrows select  + - zoom  / filter"), theme.Muted}}
 	}
 
-	out := []fact{{p.sel, theme.Strong}}
-	if s, ok := p.statuses[p.sel]; ok && p.subject == instances {
+	out := []fact{{p.selectedID, theme.Strong}}
+	if s, ok := p.statuses[p.selectedID]; ok && p.subject == subjectInstances {
 		style := pane.InstanceStyle(t, s)
 		out = append(out, fact{style.Glyph + " " + style.Word, style.Role})
 		if reason := pane.Reason(t, p.view.Present(), s); reason != "" {
@@ -319,16 +322,16 @@ func (p *Pane) facts(t *theme.Theme) []fact {
 		}
 	}
 
-	return append(out, p.relations(t, p.sel)...)
+	return append(out, p.relationFacts(t, p.selectedID)...)
 }
 
 // relationFacts returns what a box needs, and what needs the box.
-func (p *Pane) relations(t *theme.Theme, id string) (out []fact) {
-	if needs := p.neighbours(id, importsFrom); needs != "" {
+func (p *Pane) relationFacts(t *theme.Theme, id string) (out []fact) {
+	if needs := p.neighbourNames(id, importsFrom); needs != "" {
 		out = append(out, fact{t.Translate("needs %s", needs), theme.Text})
 	}
 
-	if users := p.neighbours(id, exportsTo); users != "" {
+	if users := p.neighbourNames(id, exportsTo); users != "" {
 		out = append(out, fact{t.Translate("needed by %s", users), theme.Muted})
 	}
 
@@ -336,12 +339,12 @@ func (p *Pane) relations(t *theme.Theme, id string) (out []fact) {
 }
 
 // boxCountText returns a text with the number of boxes.
-func (p *Pane) tally() i18n.Text {
-	n, shown := len(p.graph.Nodes), len(p.show().Nodes)
+func (p *Pane) boxCountText() i18n.Text {
+	n, shown := len(p.graph.Nodes), len(p.visibleGraph().Nodes)
 	switch {
-	case p.subject == types && shown != n:
+	case p.subject == subjectTypes && shown != n:
 		return i18n.Plural(n, "%[2]d of %[1]d component", "%[2]d of %[1]d components", shown)
-	case p.subject == types:
+	case p.subject == subjectTypes:
 		return i18n.Plural(n, "%d component", "%d components")
 	case shown != n:
 		return i18n.Plural(n, "%[2]d of %[1]d instance", "%[2]d of %[1]d instances", shown)
@@ -356,23 +359,23 @@ func exportsTo(e diagram.Edge) (here, there string)   { return e.To, e.From }
 
 // Spoken returns the picture as text, with a line for each visible box, for the plain mode.
 func (p *Pane) Spoken() (lines []i18n.Text) {
-	for _, n := range p.show().Nodes {
+	for _, n := range p.visibleGraph().Nodes {
 		if n.Shape == diagram.Origin {
 			continue
 		}
 
-		parts := []i18n.Text{i18n.Join(": ", i18n.Raw(n.ID), p.word(n.ID))}
-		if p.subject == folded {
-			parts = p.spokenService(n)
-		} else if s, ok := p.state(n.ID); ok {
+		parts := []i18n.Text{i18n.Join(": ", i18n.Raw(n.ID), p.stateWord(n.ID))}
+		if p.subject == subjectServices {
+			parts = p.describeService(n)
+		} else if s, ok := p.statusOf(n.ID); ok {
 			parts = append(parts, present.RolloutTag(s))
 		}
 
-		if needs := p.neighbours(n.ID, importsFrom); needs != "" {
+		if needs := p.neighbourNames(n.ID, importsFrom); needs != "" {
 			parts = append(parts, i18n.Textf("needs %s", needs))
 		}
 
-		if users := p.neighbours(n.ID, exportsTo); users != "" {
+		if users := p.neighbourNames(n.ID, exportsTo); users != "" {
 			parts = append(parts, i18n.Textf("needed by %s", users))
 		}
 
@@ -383,7 +386,7 @@ func (p *Pane) Spoken() (lines []i18n.Text) {
 }
 
 // neighbourNames lists the boxes at the other end of a box's edges, without duplicates. ends selects the direction.
-func (p *Pane) neighbours(id string, ends func(diagram.Edge) (here, there string)) string {
+func (p *Pane) neighbourNames(id string, ends func(diagram.Edge) (here, there string)) string {
 	const limit = 3
 
 	var out []string
@@ -407,12 +410,12 @@ func (p *Pane) neighbours(id string, ends func(diagram.Edge) (here, there string
 }
 
 // statusOf returns the status of an instance or a service in the run. It returns false if the run does not have it.
-func (p *Pane) state(id string) (manager.Status, bool) {
-	if p.subject == types {
+func (p *Pane) statusOf(id string) (manager.Status, bool) {
+	if p.subject == subjectTypes {
 		return manager.Status{}, false
 	}
-	if p.subject == folded {
-		return mostUrgent(p.statesOf(id))
+	if p.subject == subjectServices {
+		return mostUrgent(p.replicaStatuses(id))
 	}
 
 	s, ok := p.statuses[id]
@@ -420,8 +423,8 @@ func (p *Pane) state(id string) (manager.Status, bool) {
 }
 
 // stateWord returns the word for the state of an instance, or "" if the run does not have it.
-func (p *Pane) word(id string) i18n.Text {
-	s, ok := p.state(id)
+func (p *Pane) stateWord(id string) i18n.Text {
+	s, ok := p.statusOf(id)
 	if !ok {
 		return ""
 	}

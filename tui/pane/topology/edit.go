@@ -11,32 +11,32 @@ import (
 
 // declarationActions returns the actions that change the declarations of what is shown.
 func (p *Pane) declarationActions() []pane.Action {
-	var add, remove i18n.Text = "Add an instance", p.noText()
-	if p.subject == types {
+	var add, remove i18n.Text = "Add an instance", p.noDeclarationReason()
+	if p.subject == subjectTypes {
 		add = "Allow another component on it"
 		remove = "delete the component in its file; press Enter to go there"
 	}
 
 	return []pane.Action{
-		{ID: "topology.add", Key: "a", Title: add, Off: p.fruitless(), Do: p.add},
-		{ID: "topology.import", Key: "m", Title: "Add an import", Off: p.content(), Do: p.imports},
-		{ID: "topology.rename", Key: "f2", Title: "Rename", Off: p.noText(), Do: p.rename},
+		{ID: "topology.add", Key: "a", Title: add, Off: p.cannotAddReason(), Do: p.chooseAddition},
+		{ID: "topology.import", Key: "m", Title: "Add an import", Off: p.cannotImportReason(), Do: p.chooseImport},
+		{ID: "topology.rename", Key: "f2", Title: "Rename", Off: p.noDeclarationReason(), Do: p.renameSelected},
 		{ID: "topology.remove", Key: "delete", Title: "Remove", Off: remove, Do: func() []pane.Intent {
-			return []pane.Intent{pane.Deletes{Path: p.sel}}
+			return []pane.Intent{pane.Deletes{Path: p.selectedID}}
 		}},
 	}
 }
 
 // selectedComponent returns the selected component, or the component of the selected instance. It returns nil if no
 // file declares it.
-func (p *Pane) component() *model.Component {
+func (p *Pane) selectedComponent() *model.Component {
 	if p.app == nil {
 		return nil
 	}
 
-	name := p.sel
-	if p.subject != types {
-		in := model.Find(p.app.Instances, p.sel)
+	name := p.selectedID
+	if p.subject != subjectTypes {
+		in := model.Find(p.app.Instances, p.selectedID)
 		if in == nil {
 			return nil
 		}
@@ -47,17 +47,17 @@ func (p *Pane) component() *model.Component {
 }
 
 // cannotAddReason returns the reason why nothing can be added, or "" if something can.
-func (p *Pane) fruitless() i18n.Text {
+func (p *Pane) cannotAddReason() i18n.Text {
 	switch {
 	case p.result == nil:
 		return "no application is open"
-	case p.subject != types && len(p.app.Graph.Roots()) == 0:
+	case p.subject != subjectTypes && len(p.app.Graph.Roots()) == 0:
 		return "no component is a machine: declare VM { installer: target; } in graph/main.graph"
-	case p.subject != types:
+	case p.subject != subjectTypes:
 		return ""
-	case p.component() == nil:
+	case p.selectedComponent() == nil:
 		return "no box is selected"
-	case len(refactor.Guests(p.app.Graph, p.component())) == 0:
+	case len(refactor.Guests(p.app.Graph, p.selectedComponent())) == 0:
 		return "no other component could run on it"
 	}
 
@@ -65,11 +65,11 @@ func (p *Pane) fruitless() i18n.Text {
 }
 
 // cannotImportReason returns the reason why no import can be added to the selected box, or "" if one can.
-func (p *Pane) content() i18n.Text {
-	t := p.component()
+func (p *Pane) cannotImportReason() i18n.Text {
+	t := p.selectedComponent()
 	switch {
 	case t == nil:
-		return pane.First(p.noText(), "no file declares its component")
+		return pane.First(p.noDeclarationReason(), "no file declares its component")
 	case len(refactor.Importables(p.app.Graph, t)) == 0:
 		return "it already imports everything that others export"
 	}
@@ -79,29 +79,29 @@ func (p *Pane) content() i18n.Text {
 
 // chooseAddition lets the user choose what to add: a component that can run on the selected box, a machine, or a copy
 // of the box.
-func (p *Pane) add() []pane.Intent {
-	if p.subject == types {
-		return p.addGuest()
+func (p *Pane) chooseAddition() []pane.Intent {
+	if p.subject == subjectTypes {
+		return p.chooseChildComponent()
 	}
 
 	var options []pane.Option
 	offer := func(title, detail i18n.Text, do func() []pane.Intent) {
 		options = append(options, pane.Option{Title: title, Detail: detail, Do: do})
 	}
-	if t := p.component(); t != nil {
+	if t := p.selectedComponent(); t != nil {
 		for _, c := range p.app.Graph.Children(t) {
-			offer(i18n.Raw(c.Name), i18n.Textf("a child of %s", p.sel), func() []pane.Intent {
-				return p.addTo(p.sel, c.Name)
+			offer(i18n.Raw(c.Name), i18n.Textf("a child of %s", p.selectedID), func() []pane.Intent {
+				return p.addInstance(p.selectedID, c.Name)
 			})
 		}
 	}
 
 	for _, c := range p.app.Graph.Roots() {
-		offer(i18n.Raw(c.Name), "a root instance", func() []pane.Intent { return p.addTo("", c.Name) })
+		offer(i18n.Raw(c.Name), "a root instance", func() []pane.Intent { return p.addInstance("", c.Name) })
 	}
 
-	if p.noText() == "" {
-		offer(i18n.Textf("Copy of %s", p.sel), "with everything on it", p.addCopy)
+	if p.noDeclarationReason() == "" {
+		offer(i18n.Textf("Copy of %s", p.selectedID), "with everything on it", p.addCopy)
 	}
 
 	if len(options) == 1 {
@@ -111,29 +111,30 @@ func (p *Pane) add() []pane.Intent {
 	return []pane.Intent{pane.Pick{Title: "Add an instance", Options: options}}
 }
 
-// addTo asks for the name of a new instance, with a suggestion.
-func (p *Pane) addTo(parent, component string) []pane.Intent {
+// addInstance asks for the name of a new instance, with a suggestion.
+func (p *Pane) addInstance(parent, component string) []pane.Intent {
 	title := i18n.Textf("Add a %s on %s", component, parent)
 	if parent == "" {
 		title = i18n.Textf("Add a %s", component)
 	}
-	return p.named(title, parent, strings.ToLower(component), func(name string) pane.Intent {
+	return p.askInstanceName(title, parent, strings.ToLower(component), func(name string) pane.Intent {
 		return pane.Adds{Parent: parent, Component: component, Name: name}
 	})
 }
 
 func (p *Pane) addCopy() []pane.Intent {
-	cut := strings.LastIndexByte(p.sel, '/')
-	return p.named(i18n.Textf("Add a copy of %s", p.sel), p.sel[:cut], p.sel[cut+1:], func(name string) pane.Intent {
-		return pane.Copies{Path: p.sel, Name: name}
-	})
+	cut := strings.LastIndexByte(p.selectedID, '/')
+	return p.askInstanceName(i18n.Textf("Add a copy of %s", p.selectedID),
+		p.selectedID[:cut], p.selectedID[cut+1:], func(name string) pane.Intent {
+			return pane.Copies{Path: p.selectedID, Name: name}
+		})
 }
 
 // askInstanceName asks for the name of a new instance below parent, and passes it to do. It suggests a name, derived
 // from base, that neither the files nor the run use.
-func (p *Pane) named(title i18n.Text, parent, request string, do func(name string) pane.Intent) []pane.Intent {
-	name := pane.Fresh(request, func(name string) bool {
-		return p.knows(parent+"/"+name) ||
+func (p *Pane) askInstanceName(title i18n.Text, parent, base string, do func(name string) pane.Intent) []pane.Intent {
+	name := pane.Fresh(base, func(name string) bool {
+		return p.hasNode(parent+"/"+name) ||
 			refactor.Taken(p.result, parent, name)
 	})
 
@@ -145,8 +146,8 @@ func (p *Pane) named(title i18n.Text, parent, request string, do func(name strin
 }
 
 // chooseChildComponent lets the user choose a component that may run on the selected component.
-func (p *Pane) addGuest() []pane.Intent {
-	t := p.component()
+func (p *Pane) chooseChildComponent() []pane.Intent {
+	t := p.selectedComponent()
 	var options []pane.Option
 	for _, c := range refactor.Guests(p.app.Graph, t) {
 		installer := i18n.Raw(p.app.Graph.Installer(c))
@@ -159,8 +160,8 @@ func (p *Pane) addGuest() []pane.Intent {
 }
 
 // chooseImport lets the user choose an export of another component to import.
-func (p *Pane) imports() []pane.Intent {
-	t := p.component()
+func (p *Pane) chooseImport() []pane.Intent {
+	t := p.selectedComponent()
 	var options []pane.Option
 	for _, i := range refactor.Importables(p.app.Graph, t) {
 		options = append(options, pane.Option{
@@ -175,9 +176,9 @@ func (p *Pane) imports() []pane.Intent {
 	return []pane.Intent{pane.Pick{Title: i18n.Textf("What should %s also import?", t.Name), Options: options}}
 }
 
-func (p *Pane) rename() []pane.Intent {
-	if p.subject == types {
-		return []pane.Intent{pane.Renames{Type: p.sel}}
+func (p *Pane) renameSelected() []pane.Intent {
+	if p.subject == subjectTypes {
+		return []pane.Intent{pane.Renames{Type: p.selectedID}}
 	}
-	return []pane.Intent{pane.Renames{Instance: p.sel}}
+	return []pane.Intent{pane.Renames{Instance: p.selectedID}}
 }

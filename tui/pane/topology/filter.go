@@ -11,25 +11,25 @@ import (
 // component; "state:started" matches a state, "re:^/app" is a regular expression for the path, and "!" inverts a
 // word.
 type filter struct {
-	text  string // as the user typed it
-	words []word
-	live  bool // the result depends on the states of instances
+	text       string // as the user typed it
+	words      []filterTerm
+	usesStates bool // the result depends on the states of instances
 }
 
-type word struct {
-	not   bool
-	state bool
-	text  string
-	re    *regexp.Regexp
+type filterTerm struct {
+	negated bool
+	isState bool
+	text    string
+	re      *regexp.Regexp
 }
 
 func parseFilter(text string) filter {
 	f := filter{text: strings.TrimSpace(text)}
 	for _, field := range strings.Fields(text) {
-		w := word{text: strings.ToLower(field)}
-		w.text, w.not = strings.CutPrefix(w.text, "!")
-		w.text, w.state = strings.CutPrefix(w.text, "state:")
-		f.live = f.live || w.state
+		w := filterTerm{text: strings.ToLower(field)}
+		w.text, w.negated = strings.CutPrefix(w.text, "!")
+		w.text, w.isState = strings.CutPrefix(w.text, "state:")
+		f.usesStates = f.usesStates || w.isState
 
 		if expr, ok := strings.CutPrefix(strings.TrimPrefix(field, "!"), "re:"); ok {
 			re, err := regexp.Compile(expr)
@@ -49,18 +49,18 @@ func parseFilter(text string) filter {
 // running.
 func (f filter) match(n diagram.Node, state string) bool {
 	for _, w := range f.words {
-		if w.match(n, state) == w.not {
+		if w.match(n, state) == w.negated {
 			return false
 		}
 	}
 	return true
 }
 
-func (w word) match(n diagram.Node, state string) bool {
+func (w filterTerm) match(n diagram.Node, state string) bool {
 	switch {
 	case w.re != nil:
 		return w.re.MatchString(n.ID)
-	case w.state:
+	case w.isState:
 		return strings.HasPrefix(strings.ReplaceAll(state, " ", "-"), w.text)
 	}
 

@@ -16,15 +16,15 @@ import (
 
 // selectedService returns the selected service, or the service of the selected instance. It returns nil if there is
 // none.
-func (p *Pane) service() *services.Service { return p.serviceOf(p.node(p.sel)) }
+func (p *Pane) selectedService() *services.Service { return p.serviceOf(p.nodeID(p.selectedID)) }
 
 // serviceAt returns the service that is drawn at a cell of the pane; nil if there is none.
 func (p *Pane) serviceAt(x, y int) *services.Service {
-	if p.pic == nil || y >= p.sight() {
+	if p.pic == nil || y >= p.pictureHeight() {
 		return nil
 	}
 
-	if i := p.pic.At(x+p.at.X, y+p.at.Y); i >= 0 {
+	if i := p.pic.At(x+p.scroll.X, y+p.scroll.Y); i >= 0 {
 		return p.serviceOf(p.pic.Boxes[i].ID)
 	}
 
@@ -33,18 +33,18 @@ func (p *Pane) serviceAt(x, y int) *services.Service {
 
 func (p *Pane) serviceOf(box string) *services.Service {
 	switch {
-	case p.services == nil, p.subject == types:
+	case p.services == nil, p.subject == subjectTypes:
 		return nil
-	case p.subject == folded:
+	case p.subject == subjectServices:
 		return p.services.Named(box)
 	}
 	return p.services.At(box)
 }
 
 // nodeID returns the ID of the box that shows an instance. It returns other IDs unchanged.
-func (p *Pane) node(id string) string {
-	if p.subject == folded {
-		return cmp.Or(p.fold.NodeOf[id], id)
+func (p *Pane) nodeID(id string) string {
+	if p.subject == subjectServices {
+		return cmp.Or(p.folded.NodeOf[id], id)
 	}
 	return id
 }
@@ -52,16 +52,16 @@ func (p *Pane) node(id string) string {
 // unfold switches to the instances on the machines of the selected service, or to all instances if no service is
 // selected.
 func (p *Pane) unfold() {
-	name := p.node(p.sel)
-	p.clear()
-	p.turnTo(instances)
+	name := p.nodeID(p.selectedID)
+	p.clearRestrictions()
+	p.switchSubject(subjectInstances)
 	p.unfolded = name
 }
 
 // unfoldedPredicate returns a function that reports whether an instance is on a machine of the unfolded service.
-func (p *Pane) unfolds() func(path string) bool {
+func (p *Pane) unfoldedPredicate() func(path string) bool {
 	machines := map[string]bool{}
-	for _, c := range p.fold.Copies[p.unfolded] {
+	for _, c := range p.folded.Copies[p.unfolded] {
 		machines[cmp.Or(c.Machine, c.Path)] = true
 	}
 
@@ -75,15 +75,20 @@ func (p *Pane) unfolds() func(path string) bool {
 
 // escapeAction returns the action for Esc. It removes the filter, the focus or the highlighted dependency if there is
 // one, and otherwise folds the picture into services.
-func (p *Pane) escape() pane.Action {
-	a := pane.Action{ID: "topology.clear", Key: "esc", Title: "Show everything", Do: quiet(p.clear)}
+func (p *Pane) escapeAction() pane.Action {
+	a := pane.Action{
+		ID:    "topology.clear",
+		Key:   "esc",
+		Title: "Show everything",
+		Do:    withoutIntents(p.clearRestrictions),
+	}
 	switch {
-	case p.filter.text != "" || p.focus != "" || p.way != nil:
-	case p.chosen && p.app != nil:
+	case p.filter.text != "" || p.focus != "" || p.dependency != nil:
+	case p.userChoseSubject && p.app != nil:
 		a.Title = "Fold into services"
 		a.Main = true
 		a.Do = func() []pane.Intent {
-			p.turnTo(folded)
+			p.switchSubject(subjectServices)
 			return []pane.Intent{pane.Taken{}}
 		}
 	default:
@@ -93,8 +98,8 @@ func (p *Pane) escape() pane.Action {
 	return a
 }
 
-// doubleClick is the longest time between the clicks of a double click.
-const doubleClick = 500 * time.Millisecond
+// doubleClickInterval is the longest time between the clicks of a double click.
+const doubleClickInterval = 500 * time.Millisecond
 
 type click struct {
 	at   diagram.Point
@@ -104,13 +109,14 @@ type click struct {
 // SetClock sets the source of the time. Without a clock, double clicks are not detected.
 func (p *Pane) SetClock(now func() time.Time) { p.now = now }
 
-// click selects the box at a cell of the pane. A double click unfolds it.
-func (p *Pane) click(at diagram.Point) []pane.Intent {
-	intents := p.selectBox(p.pic.At(at.X+p.at.X, at.Y+p.at.Y))
-	last := p.clicked
+// handleClick selects the box at a cell of the pane. A double click unfolds it.
+func (p *Pane) handleClick(at diagram.Point) []pane.Intent {
+	intents := p.selectBox(p.pic.At(at.X+p.scroll.X, at.Y+p.scroll.Y))
+	last := p.lastClick
 	if p.now != nil {
-		p.clicked = click{at, p.now()}
-		if intents != nil && p.subject == folded && at == last.at && p.clicked.when.Sub(last.when) <= doubleClick {
+		p.lastClick = click{at, p.now()}
+		if intents != nil && p.subject == subjectServices && at == last.at &&
+			p.lastClick.when.Sub(last.when) <= doubleClickInterval {
 			p.unfold()
 		}
 	}
@@ -153,7 +159,7 @@ func mostUrgent(list []manager.Status) (s manager.Status, ok bool) {
 
 // replicaStatus returns the most telling status for a replica. That is the status of the replica, of one of its parts,
 // or of its machine if the replica is not deployed yet. Jobs on the replica, such as a backup, only count if they fail.
-func (p *Pane) stateOfCopy(c services.Copy) (manager.Status, bool) {
+func (p *Pane) replicaStatus(c services.Copy) (manager.Status, bool) {
 	s, ok := p.statuses[c.Path]
 	if s.State == lifecycle.NotDeployed {
 		if machine := p.statuses[c.Machine]; urgency(&machine) > urgency(&s) {
@@ -172,35 +178,35 @@ func (p *Pane) stateOfCopy(c services.Copy) (manager.Status, bool) {
 }
 
 // replicaStatuses returns the statuses of the replicas of a service that exist in the run.
-func (p *Pane) statesOf(id string) []manager.Status {
-	list, known := p.states[id]
+func (p *Pane) replicaStatuses(id string) []manager.Status {
+	list, known := p.serviceStatuses[id]
 	if known || p.view == nil {
 		return list
 	}
 
-	list = make([]manager.Status, 0, len(p.fold.Copies[id]))
-	for _, c := range p.fold.Copies[id] {
-		if s, ok := p.stateOfCopy(c); ok {
+	list = make([]manager.Status, 0, len(p.folded.Copies[id]))
+	for _, c := range p.folded.Copies[id] {
+		if s, ok := p.replicaStatus(c); ok {
 			list = append(list, s)
 		}
 	}
 
-	if p.states == nil {
-		p.states = map[string][]manager.Status{}
+	if p.serviceStatuses == nil {
+		p.serviceStatuses = map[string][]manager.Status{}
 	}
 
-	p.states[id] = list
+	p.serviceStatuses[id] = list
 	return list
 }
 
 // representative returns the path of the instance that stands for a service. That is the replica that needs the most
 // attention, or else the first replica.
-func (p *Pane) speaker(id string) string {
-	if s, ok := p.state(id); ok && urgency(&s) > 0 && p.node(s.Path) == id {
+func (p *Pane) representative(id string) string {
+	if s, ok := p.statusOf(id); ok && urgency(&s) > 0 && p.nodeID(s.Path) == id {
 		return s.Path
 	}
 
-	if copies := p.fold.Copies[id]; len(copies) > 0 {
+	if copies := p.folded.Copies[id]; len(copies) > 0 {
 		return copies[0].Path
 	}
 
@@ -210,8 +216,13 @@ func (p *Pane) speaker(id string) string {
 // serviceActions returns the actions for the selected service. Actions that need a single instance apply to its
 // representative.
 func (p *Pane) serviceActions() []pane.Action {
-	target := pane.Target{Path: p.speaker(p.node(p.sel)), Service: p.service(), View: p.view, Off: p.target()}
-	open := pane.Action{ID: "topology.open", Key: "enter", Title: "Unfold", Do: quiet(p.unfold)}
+	target := pane.Target{
+		Path:    p.representative(p.nodeID(p.selectedID)),
+		Service: p.selectedService(),
+		View:    p.view,
+		Off:     p.noOperationsReason(),
+	}
+	open := pane.Action{ID: "topology.open", Key: "enter", Title: "Unfold", Do: withoutIntents(p.unfold)}
 	if len(p.graph.Nodes) == 0 {
 		open.Off = "there is nothing to draw"
 	}

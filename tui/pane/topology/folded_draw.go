@@ -18,14 +18,14 @@ import (
 // foldedGraph returns the graph of the services with their marks. Running services also show their states and their
 // parts in a rollout.
 func (p *Pane) foldedGraph() diagram.Graph {
-	g := diagram.Graph{Nodes: slices.Clone(p.fold.Graph.Nodes), Edges: p.fold.Graph.Edges}
-	if len(p.drawn.Present) > 0 {
-		g = p.fold.WithStates()
+	g := diagram.Graph{Nodes: slices.Clone(p.folded.Graph.Nodes), Edges: p.folded.Graph.Edges}
+	if len(p.graphKey.Present) > 0 {
+		g = p.folded.WithStates()
 	}
 
 	tags := map[string][]string{}
-	for _, i := range p.drawn.Present {
-		if id := p.fold.NodeOf[i.Path]; i.Tag != "" && !slices.Contains(tags[id], i.Tag) {
+	for _, i := range p.graphKey.Present {
+		if id := p.folded.NodeOf[i.Path]; i.Tag != "" && !slices.Contains(tags[id], i.Tag) {
 			tags[id] = append(tags[id], i.Tag)
 		}
 	}
@@ -45,14 +45,14 @@ func (p *Pane) foldedGraph() diagram.Graph {
 }
 
 // adaptTimesSign replaces the multiplication sign of a replica count by "x" in an ASCII theme.
-func times(t *theme.Theme, text string) string {
+func adaptTimesSign(t *theme.Theme, text string) string {
 	if t.Glyphs().H == "-" {
 		return strings.Replace(text, "×", "x", 1)
 	}
 	return text
 }
 
-func roleOf(m pane.Mark) theme.Role {
+func markRole(m pane.Mark) theme.Role {
 	if m.Severe {
 		return theme.Severe
 	}
@@ -60,102 +60,103 @@ func roleOf(m pane.Mark) theme.Role {
 }
 
 // isUnrelatedWire reports whether a cell shows a wire that has nothing to do with the selected service.
-func (b *brush) crosses(c diagram.Cell) bool {
-	return b.p.subject == folded && b.p.way == nil && !c.Head &&
-		!slices.ContainsFunc(b.p.pic.Wires[c.Wire].Ends, func(e diagram.End) bool { return e.Box == b.sel })
+func (pt *painter) isUnrelatedWire(c diagram.Cell) bool {
+	return pt.p.subject == subjectServices && pt.p.dependency == nil && !c.Head &&
+		!slices.ContainsFunc(pt.p.pic.Wires[c.Wire].Ends, func(e diagram.End) bool { return e.Box == pt.selectedBox })
 }
 
 // drawNotes draws the "visitors" note, which stands for the clients of the application, and the labels of wires.
-func (b *brush) notes() {
-	for _, n := range b.p.pic.Notes {
+func (pt *painter) drawNotes() {
+	for _, n := range pt.p.pic.Notes {
 		role := theme.Muted
-		if b.p.lit[n.End] {
+		if pt.p.highlightedCells[n.End] {
 			role = theme.Link
 		}
-		b.put(n.Point, n.Text, b.t.Style(role))
+		pt.putText(n.Point, n.Text, pt.t.Style(role))
 	}
 }
 
 // remarkLines returns the text of the selected service's mark, wrapped for the free rows below the picture. It returns
 // nil if the text does not fit.
 func (p *Pane) remarkLines(t *theme.Theme) []string {
-	if mark := p.marks[p.node(p.sel)]; mark.Text != "" && p.subject == folded {
-		if lines := cell.Wrap(t.Translate(mark.Text), p.w); len(lines) <= p.sight()+p.at.Y-p.pic.H {
+	if mark := p.marks[p.nodeID(p.selectedID)]; mark.Text != "" && p.subject == subjectServices {
+		if lines := cell.Wrap(t.Translate(mark.Text), p.w); len(lines) <= p.pictureHeight()+p.scroll.Y-p.pic.H {
 			return lines
 		}
 	}
 	return nil
 }
 
-func (b *brush) remark() {
-	lines := b.p.remarkLines(b.t)
+func (pt *painter) drawRemark() {
+	lines := pt.p.remarkLines(pt.t)
 	for k, line := range lines {
-		b.g.Put(0, b.p.sight()-len(lines)+k, line, b.t.Style(roleOf(b.p.marks[b.p.node(b.p.sel)])))
+		pt.g.Put(0, pt.p.pictureHeight()-len(lines)+k, line,
+			pt.t.Style(markRole(pt.p.marks[pt.p.nodeID(pt.p.selectedID)])))
 	}
 }
 
 // drawBadge draws a text that only the box of a service has, such as its state glyphs.
-func (b *brush) badge(box int, t diagram.Text) {
-	id := b.p.pic.Boxes[box].ID
+func (pt *painter) drawBadge(box int, t diagram.Text) {
+	id := pt.p.pic.Boxes[box].ID
 	role := theme.Border
 	switch {
 	case t.Kind == diagram.States:
-		shown := sample(b.p.statesOf(id), len(t.Text))
+		shown := sampleStatuses(pt.p.replicaStatuses(id), len(t.Text))
 		for k := range len(t.Text) {
 			style := pane.StateStyle{Glyph: "+", Role: theme.Muted} // exists in the files, not in the run
 			if k < len(shown) {
-				style = pane.InstanceStyle(b.t, shown[k])
+				style = pane.InstanceStyle(pt.t, shown[k])
 			}
-			b.put(diagram.Point{X: t.X + k, Y: t.Y}, style.Glyph, b.t.Style(style.Role))
+			pt.putText(diagram.Point{X: t.X + k, Y: t.Y}, style.Glyph, pt.t.Style(style.Role))
 		}
 		return
 	case t.Kind == diagram.Alert:
 		role = theme.Severe
 	case t.Kind == diagram.Sign:
-		role = roleOf(b.p.marks[id])
-	case box == b.sel:
+		role = markRole(pt.p.marks[id])
+	case box == pt.selectedBox:
 		role = theme.BorderFocused
 	}
 
-	b.put(t.Point, t.Text, b.t.Style(role))
+	pt.putText(t.Point, t.Text, pt.t.Style(role))
 }
 
 // stateGroup counts the replicas of a service that are in the same state.
-type share struct {
-	first      *manager.Status
-	urgency, n int
+type stateGroup struct {
+	first          *manager.Status
+	urgency, count int
 }
 
 // groupByState groups statuses by their state, with the most urgent group first.
-func sharesOf(list []manager.Status) (shares []share) {
+func groupByState(list []manager.Status) (groups []stateGroup) {
 	for i := range list {
 		s := &list[i]
 		u := urgency(&list[i])
-		k := slices.IndexFunc(shares, func(o share) bool { return o.urgency == u && o.first.State == s.State })
+		k := slices.IndexFunc(groups, func(o stateGroup) bool { return o.urgency == u && o.first.State == s.State })
 		if k < 0 {
-			k = len(shares)
-			shares = append(shares, share{first: s, urgency: u})
+			k = len(groups)
+			groups = append(groups, stateGroup{first: s, urgency: u})
 		}
-		shares[k].n++
+		groups[k].count++
 	}
 
-	slices.SortStableFunc(shares, func(a, b share) int { return cmp.Compare(b.urgency, a.urgency) })
-	return shares
+	slices.SortStableFunc(groups, func(a, b stateGroup) int { return cmp.Compare(b.urgency, a.urgency) })
+	return groups
 }
 
 // sampleStatuses returns at most n statuses, with states in the same proportions as in the whole list. Even a single
 // failure among thousands is included.
-func sample(list []manager.Status, n int) (shown []manager.Status) {
+func sampleStatuses(list []manager.Status, n int) (shown []manager.Status) {
 	if len(list) <= n {
 		return list
 	}
 
-	shares := sharesOf(list)
+	shares := groupByState(list)
 	for k, s := range shares[:min(len(shares), n)] {
 		later := len(shares) - 1 - k
 		count := n - len(shown) - later
 		if later > 0 {
-			count = min(count, s.n*n/len(list))
+			count = min(count, s.count*n/len(list))
 		}
 
 		for range max(count, 1) {
@@ -169,7 +170,7 @@ func sample(list []manager.Status, n int) (shown []manager.Status) {
 
 // serviceFacts returns the facts for the line below the services. Problems of the selected service come first.
 func (p *Pane) serviceFacts(t *theme.Theme) []fact {
-	id := p.node(p.sel)
+	id := p.nodeID(p.selectedID)
 	if id == "" {
 		n := len(p.services.Services)
 		tally := i18n.Plural(n, "%d service", "%d services")
@@ -178,17 +179,17 @@ func (p *Pane) serviceFacts(t *theme.Theme) []fact {
 
 	out := []fact{{id, theme.Strong}}
 	mark := p.marks[id]
-	states := p.statesOf(id)
+	states := p.replicaStatuses(id)
 
 	if p.remarkLines(t) != nil {
 		mark = pane.Mark{}
 	}
 
-	if shares := sharesOf(states); len(shares) > 0 && (shares[0].urgency > 0 || mark.Text == "") {
+	if shares := groupByState(states); len(shares) > 0 && (shares[0].urgency > 0 || mark.Text == "") {
 		for _, s := range shares {
 			style := pane.InstanceStyle(t, *s.first)
 			if len(states) > 1 {
-				style.Word += times(t, fmt.Sprintf(" ×%d", s.n))
+				style.Word += adaptTimesSign(t, fmt.Sprintf(" ×%d", s.count))
 			}
 			out = append(out, fact{style.Glyph + " " + style.Word, style.Role})
 		}
@@ -198,19 +199,19 @@ func (p *Pane) serviceFacts(t *theme.Theme) []fact {
 		}
 	}
 
-	if missing := p.missing(id); missing != "" {
+	if missing := p.missingImportsText(id); missing != "" {
 		out = append(out, fact{t.Translate(missing), theme.Severe})
 	}
 
 	if mark.Text != "" {
-		out = append(out, fact{t.Translate(mark.Text), roleOf(mark)})
+		out = append(out, fact{t.Translate(mark.Text), markRole(mark)})
 	}
 
-	return append(out, p.relations(t, id)...)
+	return append(out, p.relationFacts(t, id)...)
 }
 
 // missingImportsText names the imports of a service that nothing can resolve, or returns "" if there are none.
-func (p *Pane) missing(id string) i18n.Text {
+func (p *Pane) missingImportsText(id string) i18n.Text {
 	if s := p.services.Named(id); s != nil && len(s.Missing) > 0 {
 		return i18n.Textf("no service gives it %s", strings.Join(s.Missing, ", "))
 	}
@@ -218,9 +219,9 @@ func (p *Pane) missing(id string) i18n.Text {
 }
 
 // describeService returns in words what the box of a service shows, for the plain mode.
-func (p *Pane) spokenService(n diagram.Node) []i18n.Text {
+func (p *Pane) describeService(n diagram.Node) []i18n.Text {
 	name := n.Name
-	states := p.statesOf(n.ID)
+	states := p.replicaStatuses(n.ID)
 	for _, b := range n.Badges {
 		if b.Kind == diagram.Kind || b.Kind == diagram.Detail || b.Kind == diagram.Tag {
 			name += " " + strings.Replace(b.Text, "×", "x", 1)
@@ -228,13 +229,15 @@ func (p *Pane) spokenService(n diagram.Node) []i18n.Text {
 	}
 
 	var words []i18n.Text
-	for _, s := range sharesOf(states) {
+	for _, s := range groupByState(states) {
 		word := explain.Word(*s.first)
-		if s.n < len(states) {
-			word = i18n.Join(" ", i18n.Raw(fmt.Sprint(s.n)), word)
+		if s.count < len(states) {
+			word = i18n.Join(" ", i18n.Raw(fmt.Sprint(s.count)), word)
 		}
 		words = append(words, word)
 	}
 
-	return []i18n.Text{i18n.Join(": ", i18n.Raw(name), i18n.Join(", ", words...)), p.missing(n.ID), p.marks[n.ID].Text}
+	return []i18n.Text{
+		i18n.Join(": ", i18n.Raw(name), i18n.Join(", ", words...)), p.missingImportsText(n.ID), p.marks[n.ID].Text,
+	}
 }

@@ -59,8 +59,8 @@ func TestOnlyAQuickSecondClickUnfolds(t *testing.T) {
 	for _, pause := range []time.Duration{0, time.Second, time.Millisecond} {
 		d.expect("tomcat ×2")
 		now = now.Add(pause)
-		at := d.p.corner()
-		click := tea.Mouse{X: at.X - d.p.at.X, Y: at.Y - d.p.at.Y, Button: tea.MouseLeft}
+		at := d.p.selectedCorner()
+		click := tea.Mouse{X: at.X - d.p.scroll.X, Y: at.Y - d.p.scroll.Y, Button: tea.MouseLeft}
 		d.send(tea.MouseClickMsg(click), tea.MouseReleaseMsg(click))
 	}
 
@@ -92,10 +92,10 @@ func TestAMarkMovesNothing(t *testing.T) {
 	d := foldedRun(t)
 	d.screen()
 
-	before := d.p.pic.Boxes[d.p.box()].Rect
+	before := d.p.pic.Boxes[d.p.selectedBox()].Rect
 	d.send(pane.Marks{"tomcat": {Sign: "!", Text: "it may break"}})
 	d.expect("●◇ !", "it may break")
-	if d.p.pic.Boxes[d.p.box()].Rect != before {
+	if d.p.pic.Boxes[d.p.selectedBox()].Rect != before {
 		t.Error("the box has changed")
 	}
 }
@@ -112,7 +112,8 @@ func TestAMissingImportIsInTheBox(t *testing.T) {
 func TestOneFailureAmongThousandsIsShown(t *testing.T) {
 	list := make([]manager.Status, 3000)
 	list[1234].State = lifecycle.Problem
-	if got := sample(list, 5); len(got) != 5 || got[4].State != lifecycle.Problem || got[3].State == lifecycle.Problem {
+	if got := sampleStatuses(list, 5); len(got) != 5 ||
+		got[4].State != lifecycle.Problem || got[3].State == lifecycle.Problem {
 		t.Errorf("%+v", got)
 	}
 }

@@ -7,21 +7,21 @@ import (
 	"github.com/roboconf/workbench/tui/pane"
 )
 
-// alias maps keys to equivalent keys.
-var alias = map[string]string{
+// keyAliases maps keys to equivalent keys.
+var keyAliases = map[string]string{
 	"k": "up", "j": "down", "h": "left", "l": "right",
 	"K": "shift+up", "J": "shift+down", "H": "shift+left", "L": "shift+right",
 	"=": "+", "p": "shift+tab", "n": "tab",
 }
 
-func (p *Pane) key(msg tea.KeyPressMsg) []pane.Intent {
+func (p *Pane) handleKey(msg tea.KeyPressMsg) []pane.Intent {
 	if p.typing {
-		p.typed(msg)
+		p.editFilter(msg)
 		return nil
 	}
 
 	key := msg.String()
-	if other, ok := alias[key]; ok {
+	if other, ok := keyAliases[key]; ok {
 		key = other
 	}
 
@@ -30,28 +30,29 @@ func (p *Pane) key(msg tea.KeyPressMsg) []pane.Intent {
 }
 
 // editFilter handles a key while the filter is edited. The picture is updated after each character.
-func (p *Pane) typed(msg tea.KeyPressMsg) {
+func (p *Pane) editFilter(msg tea.KeyPressMsg) {
 	switch msg.String() {
 	case "enter":
 		p.typing = false
 	case "esc":
 		p.typing = false
-		p.narrow("")
+		p.setFilter("")
 	default:
 		p.input.Update(msg)
-		p.narrow(p.input.Text)
+		p.setFilter(p.input.Text)
 	}
 }
 
-// narrow sets the filter.
-func (p *Pane) narrow(text string) {
+// setFilter sets the filter.
+func (p *Pane) setFilter(text string) {
 	p.filter = parseFilter(text)
 	p.stale = true
 }
 
-// step moves the selection to the nearest box in a direction. If nothing is selected, it selects the first box.
-func (p *Pane) step(side diagram.Side) []pane.Intent {
-	i := p.box()
+// moveSelection moves the selection to the nearest box in a direction. If nothing is selected, it selects the first
+// box.
+func (p *Pane) moveSelection(side diagram.Side) []pane.Intent {
+	i := p.selectedBox()
 	if i < 0 {
 		return p.selectBox(0)
 	}
@@ -66,12 +67,12 @@ func (p *Pane) step(side diagram.Side) []pane.Intent {
 }
 
 // cycleSelection selects the next or the previous box in the order of the picture.
-func (p *Pane) turn(by int) []pane.Intent {
+func (p *Pane) cycleSelection(by int) []pane.Intent {
 	if p.pic == nil || len(p.pic.Boxes) == 0 {
 		return nil
 	}
 
-	i := p.box()
+	i := p.selectedBox()
 	n := len(p.pic.Boxes)
 	if i < 0 && by < 0 {
 		i = 0
@@ -86,39 +87,39 @@ func (p *Pane) selectBox(i int) []pane.Intent {
 		return nil
 	}
 
-	p.sel = p.pic.Boxes[i].ID
-	p.wanted = ""
+	p.selectedID = p.pic.Boxes[i].ID
+	p.pendingSelection = ""
 
-	if p.subject == folded {
-		p.sel = p.speaker(p.sel)
+	if p.subject == subjectServices {
+		p.selectedID = p.representative(p.selectedID)
 	}
 
-	p.light()
-	p.reveal()
+	p.highlightWires()
+	p.revealSelection()
 
-	if p.subject == types {
-		return []pane.Intent{pane.Select{Type: p.sel}}
+	if p.subject == subjectTypes {
+		return []pane.Intent{pane.Select{Type: p.selectedID}}
 	}
 
-	return []pane.Intent{pane.Select{Instance: p.sel}}
+	return []pane.Intent{pane.Select{Instance: p.selectedID}}
 }
 
-// reveal scrolls as little as possible to show the selected box, or at least its name.
-func (p *Pane) reveal() {
-	i := p.box()
+// revealSelection scrolls as little as possible to show the selected box, or at least its name.
+func (p *Pane) revealSelection() {
+	i := p.selectedBox()
 	if i < 0 || p.w <= 0 || p.h <= 0 {
 		return
 	}
 
 	b := p.pic.Boxes[i]
-	p.at.X = nearest(p.at.X, p.w, b.X, b.W)
-	p.at.Y = nearest(p.at.Y, p.sight(), b.Y, b.H)
-	p.clamp()
+	p.scroll.X = scrollToInclude(p.scroll.X, p.w, b.X, b.W)
+	p.scroll.Y = scrollToInclude(p.scroll.Y, p.pictureHeight(), b.Y, b.H)
+	p.clampWindow()
 }
 
 // scrollToInclude returns the nearest start for the window [at, at+size) at which it contains [x, x+n). If that range
 // is too long, the window contains its start.
-func nearest(at, size, x, n int) int {
+func scrollToInclude(at, size, x, n int) int {
 	if x+n > at+size {
 		at = x + n - size
 	}
@@ -129,41 +130,41 @@ func nearest(at, size, x, n int) int {
 func (p *Pane) pan(side diagram.Side, n int) {
 	switch side {
 	case diagram.North:
-		p.at.Y -= n
+		p.scroll.Y -= n
 	case diagram.South:
-		p.at.Y += n
+		p.scroll.Y += n
 	case diagram.West:
-		p.at.X -= 2 * n
+		p.scroll.X -= 2 * n
 	default:
-		p.at.X += 2 * n
+		p.scroll.X += 2 * n
 	}
 
-	p.clamp()
+	p.clampWindow()
 }
 
-// clamp keeps the window inside the picture, and centres a picture that is smaller than the window.
-func (p *Pane) clamp() {
+// clampWindow keeps the window inside the picture, and centres a picture that is smaller than the window.
+func (p *Pane) clampWindow() {
 	if p.pic == nil {
 		return
 	}
-	p.at.X = within(p.at.X, p.w, p.pic.W)
-	p.at.Y = within(p.at.Y, p.sight(), p.pic.H)
+	p.scroll.X = clampOffset(p.scroll.X, p.w, p.pic.W)
+	p.scroll.Y = clampOffset(p.scroll.Y, p.pictureHeight(), p.pic.H)
 }
 
 // clampOffset limits the scroll offset of a window to a picture of the given size, or centres a picture that is smaller
 // than the window.
-func within(at, window, size int) int {
+func clampOffset(at, window, size int) int {
 	if size <= window {
 		return -(window - size) / 2
 	}
 	return max(0, min(at, size-window))
 }
 
-func (p *Pane) mouse(msg tea.MouseMsg) []pane.Intent {
+func (p *Pane) handleMouse(msg tea.MouseMsg) []pane.Intent {
 	at := msg.Mouse()
 	switch msg := msg.(type) {
 	case tea.MouseWheelMsg:
-		p.wheel(msg)
+		p.handleWheel(msg)
 
 	case tea.MouseClickMsg:
 		if at.Button != tea.MouseLeft || p.pic == nil {
@@ -172,16 +173,16 @@ func (p *Pane) mouse(msg tea.MouseMsg) []pane.Intent {
 
 		p.drag = &diagram.Point{X: at.X, Y: at.Y}
 
-		if at.Y < p.sight() {
-			return p.click(diagram.Point{X: at.X, Y: at.Y})
+		if at.Y < p.pictureHeight() {
+			return p.handleClick(diagram.Point{X: at.X, Y: at.Y})
 		}
 
 	case tea.MouseMotionMsg:
 		if p.drag != nil {
-			p.at.X += p.drag.X - at.X
-			p.at.Y += p.drag.Y - at.Y
+			p.scroll.X += p.drag.X - at.X
+			p.scroll.Y += p.drag.Y - at.Y
 			*p.drag = diagram.Point{X: at.X, Y: at.Y}
-			p.clamp()
+			p.clampWindow()
 		}
 
 	case tea.MouseReleaseMsg:
@@ -191,8 +192,8 @@ func (p *Pane) mouse(msg tea.MouseMsg) []pane.Intent {
 	return nil
 }
 
-// wheel scrolls. With Ctrl it zooms, with Shift it scrolls horizontally.
-func (p *Pane) wheel(msg tea.MouseWheelMsg) {
+// handleWheel scrolls. With Ctrl it zooms, with Shift it scrolls horizontally.
+func (p *Pane) handleWheel(msg tea.MouseWheelMsg) {
 	switch {
 	case msg.Mod.Contains(tea.ModCtrl) && msg.Button == tea.MouseWheelUp:
 		p.zoomTo(p.zoom + 1)
@@ -203,8 +204,8 @@ func (p *Pane) wheel(msg tea.MouseWheelMsg) {
 	case msg.Button == tea.MouseWheelRight, msg.Button == tea.MouseWheelDown && msg.Mod.Contains(tea.ModShift):
 		p.pan(diagram.East, 3)
 	default:
-		p.at.Y += pane.Wheel(msg)
-		p.clamp()
+		p.scroll.Y += pane.Wheel(msg)
+		p.clampWindow()
 	}
 }
 
@@ -215,8 +216,8 @@ func (p *Pane) zoomTo(z diagram.Zoom) {
 		return
 	}
 
-	if p.subject == folded {
-		p.turnTo(instances)
+	if p.subject == subjectServices {
+		p.switchSubject(subjectInstances)
 		if z > p.zoom {
 			return
 		}

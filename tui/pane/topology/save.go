@@ -11,17 +11,17 @@ import (
 )
 
 // exportPicture asks for a file name and writes the picture to that file, with the visible boxes and the current zoom.
-func (p *Pane) save() []pane.Intent {
-	g := p.show()
+func (p *Pane) exportPicture() []pane.Intent {
+	g := p.visibleGraph()
 	zoom := p.zoom
 
-	flat := p.subject == folded
+	flat := p.subject == subjectServices
 	if flat { // a document has no states
 		shown := map[string]bool{}
 		for _, n := range g.Nodes {
 			shown[n.ID] = true
 		}
-		g = p.fold.Graph.Keep(func(n diagram.Node) bool { return shown[n.ID] })
+		g = p.folded.Graph.Keep(func(n diagram.Node) bool { return shown[n.ID] })
 	}
 
 	title := cmp.Or(p.app.Descriptor.DisplayName, p.app.Descriptor.Name)

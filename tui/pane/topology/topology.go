@@ -29,50 +29,50 @@ type Pane struct {
 	result *load.Result // the result that contains app
 	view   *live.View
 
-	services *services.Map // the services of the files and of the run; nil without an application
-	marks    pane.Marks
-	design   design
-	fold     *scene.Folded
-	states   map[string][]manager.Status // the statuses of the replicas of each service; filled on demand
-	unfolded string                      // the service whose machines are shown; "" for all
-	now      func() time.Time
-	clicked  click
+	services        *services.Map // the services of the files and of the run; nil without an application
+	marks           pane.Marks
+	designDrag      dragState
+	folded          *scene.Folded
+	serviceStatuses map[string][]manager.Status // the statuses of the replicas of each service; filled on demand
+	unfolded        string                      // the service whose machines are shown; "" for all
+	now             func() time.Time
+	lastClick       click
 
-	subject subject
-	chosen  bool // the user selected the subject
-	zoom    diagram.Zoom
-	focus   string // show only this box and its neighbours; "" for all boxes
-	filter  filter
-	typing  bool // the filter is being edited
-	input   widget.Input
-	sel     string // path or type of the selected box
-	wanted  string // a selection for which there is no box yet
+	subject          subject
+	userChoseSubject bool // the user selected the subject
+	zoom             diagram.Zoom
+	focus            string // show only this box and its neighbours; "" for all boxes
+	filter           filter
+	typing           bool // the filter is being edited
+	input            widget.Input
+	selectedID       string // path or type of the selected box
+	pendingSelection string // a selection for which there is no box yet
 
-	graph    diagram.Graph // the unfiltered graph
-	drawn    scene.Key     // the key from which graph was computed
-	pic      *diagram.Picture
-	stale    bool // pic does not match the current graph, zoom or window
-	statuses map[string]manager.Status
-	lit      map[diagram.Point]bool // cells of the highlighted wires
-	way      *way                   // nil if no dependency is explained
-	on       []bool                 // whether each box is part of the highlighted dependency
-	messages []passing
-	still    bool         // animations are disabled
-	theme    *theme.Theme // theme with the language of the details; nil for English
+	graph            diagram.Graph // the unfiltered graph
+	graphKey         scene.Key     // the key from which graph was computed
+	pic              *diagram.Picture
+	stale            bool // pic does not match the current graph, zoom or window
+	statuses         map[string]manager.Status
+	highlightedCells map[diagram.Point]bool // cells of the highlighted wires
+	dependency       *dependency            // nil if no dependency is explained
+	inDependency     []bool                 // whether each box is part of the highlighted dependency
+	messages         []movingMessage
+	noAnimations     bool         // animations are disabled
+	theme            *theme.Theme // theme with the language of the details; nil for English
 
-	w, h int           // size of the window in the last frame, without the line below
-	foot int           // the number of rows that the explanation of the dependency needs
-	at   diagram.Point // the top left cell of the picture in the window
-	drag *diagram.Point
+	w, h            int           // size of the window in the last frame, without the line below
+	explanationRows int           // the number of rows that the explanation of the dependency needs
+	scroll          diagram.Point // the top left cell of the picture in the window
+	drag            *diagram.Point
 }
 
 // subject selects what the picture shows.
 type subject uint8
 
 const (
-	instances subject = iota
-	types
-	folded // one box for each service; the selection is the path of one of its instances
+	subjectInstances subject = iota
+	subjectTypes
+	subjectServices // one box for each service; the selection is the path of one of its instances
 )
 
 // New returns an empty picture.
@@ -90,7 +90,11 @@ func (p *Pane) Title() i18n.Text { return "Topology" }
 // State returns the subject and the zoom level, for the status bar.
 func (p *Pane) State() i18n.Text {
 	parts := []i18n.Text{
-		map[subject]i18n.Text{instances: "instances", types: "components", folded: "services"}[p.subject],
+		map[subject]i18n.Text{
+			subjectInstances: "instances",
+			subjectTypes:     "components",
+			subjectServices:  "services",
+		}[p.subject],
 		map[diagram.Zoom]i18n.Text{diagram.Machines: "machines only", diagram.Details: "with details"}[p.zoom],
 	}
 
@@ -103,8 +107,8 @@ func (p *Pane) State() i18n.Text {
 	if p.filter.text != "" {
 		parts = append(parts, i18n.Textf("filter %s", p.filter.text))
 	}
-	if p.way != nil {
-		parts = append(parts, i18n.Textf("how %s depends on %s", p.way.from, p.way.to))
+	if p.dependency != nil {
+		parts = append(parts, i18n.Textf("how %s depends on %s", p.dependency.from, p.dependency.to))
 	}
 
 	return i18n.Join(", ", parts...)
@@ -120,20 +124,20 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 		p.SetRun(msg.View)
 	case pane.Marks:
 		p.marks = msg
-		if p.subject == folded {
+		if p.subject == subjectServices {
 			p.setGraph(p.foldedGraph())
 		}
 	case pane.Selected:
-		p.follow(msg)
+		p.followSelection(msg)
 	case tea.KeyPressMsg:
-		return p.key(msg)
+		return p.handleKey(msg)
 	case tea.PasteMsg:
 		if p.typing {
 			p.input.Update(msg)
-			p.narrow(p.input.Text)
+			p.setFilter(p.input.Text)
 		}
 	case tea.MouseMsg:
-		return p.pointer(msg)
+		return p.handleDesignMouse(msg)
 	}
 
 	return nil
@@ -147,9 +151,9 @@ func (p *Pane) SetModel(app *model.Application) {
 
 // SetRun sets the view of the run whose states are shown. v is nil if nothing is running.
 func (p *Pane) SetRun(v *live.View) {
-	p.send(p.view, v)
+	p.animateDeliveries(p.view, v)
 	p.view = v
-	p.states = nil
+	p.serviceStatuses = nil
 
 	p.statuses = map[string]manager.Status{}
 	if v != nil {
@@ -160,7 +164,7 @@ func (p *Pane) SetRun(v *live.View) {
 
 	p.refresh()
 
-	if p.filter.live && p.filter.text != "" {
+	if p.filter.usesStates && p.filter.text != "" {
 		p.stale = true
 	}
 }
@@ -171,15 +175,15 @@ func (p *Pane) refresh() {
 		return
 	}
 
-	if !p.chosen {
-		p.subject = folded
+	if !p.userChoseSubject {
+		p.subject = subjectServices
 		if len(p.app.Instances) == 0 && len(p.statuses) == 0 && pane.HasSoftware(p.app) {
-			p.subject = types
+			p.subject = subjectTypes
 		}
 	}
 
-	key := scene.Key{App: p.app, Types: p.subject == types, Bare: p.zoom != diagram.Details}
-	if p.view != nil && p.subject != types {
+	key := scene.Key{App: p.app, Types: p.subject == subjectTypes, Bare: p.zoom != diagram.Details}
+	if p.view != nil && p.subject != subjectTypes {
 		for _, s := range p.view.Statuses {
 			present := scene.Present{Path: s.Path, Component: s.Component, For: strings.Join(s.For, ", ")}
 			present.Tag, _ = pane.RolloutTag(p.theme, s)
@@ -187,48 +191,48 @@ func (p *Pane) refresh() {
 		}
 	}
 
-	if key.Equal(p.drawn) && p.fold.Shows(p.app) {
+	if key.Equal(p.graphKey) && p.folded.Shows(p.app) {
 		return
 	}
 
-	p.drawn, p.fold, p.states = key, key.Fold(p.theme.TranslatePlain), nil
-	p.services = p.fold.Services
+	p.graphKey, p.folded, p.serviceStatuses = key, key.Fold(p.theme.TranslatePlain), nil
+	p.services = p.folded.Services
 
-	if p.subject == folded {
+	if p.subject == subjectServices {
 		p.setGraph(p.foldedGraph())
 	} else {
 		p.setGraph(key.GraphIn(p.theme.TranslatePlain))
 	}
 
-	if p.unfolded != "" && p.fold.Copies[p.unfolded] == nil {
-		p.unfolded = p.fold.NodeOf[p.sel]
+	if p.unfolded != "" && p.folded.Copies[p.unfolded] == nil {
+		p.unfolded = p.folded.NodeOf[p.selectedID]
 		p.stale = true
 	}
 
-	if p.sel != "" && !p.knows(p.sel) {
+	if p.selectedID != "" && !p.hasNode(p.selectedID) {
 		// the box may return, for example after undo or when a name is complete
-		p.wanted = cmp.Or(p.wanted, p.sel)
-		p.sel = ""
+		p.pendingSelection = cmp.Or(p.pendingSelection, p.selectedID)
+		p.selectedID = ""
 	}
 
-	if p.wanted != "" && p.knows(p.wanted) {
-		p.sel = p.wanted
-		p.wanted = ""
+	if p.pendingSelection != "" && p.hasNode(p.pendingSelection) {
+		p.selectedID = p.pendingSelection
+		p.pendingSelection = ""
 	}
 
-	if p.focus != "" && !p.knows(p.focus) {
+	if p.focus != "" && !p.hasNode(p.focus) {
 		p.focus = ""
 	}
 }
 
 func (p *Pane) setGraph(g diagram.Graph) {
-	p.stale = p.stale || !p.alike(g) // most edits do not change the picture
+	p.stale = p.stale || !p.looksSame(g) // most edits do not change the picture
 	p.graph = g
-	p.renewWay()
+	p.refreshDependency()
 }
 
 // looksSame reports whether a graph would be drawn like the current graph.
-func (p *Pane) alike(g diagram.Graph) bool {
+func (p *Pane) looksSame(g diagram.Graph) bool {
 	return slices.Equal(g.Edges, p.graph.Edges) &&
 		slices.EqualFunc(g.Nodes, p.graph.Nodes, func(a, b diagram.Node) bool {
 			return a.ID == b.ID && a.Parent == b.Parent && a.Name == b.Name &&
@@ -239,8 +243,8 @@ func (p *Pane) alike(g diagram.Graph) bool {
 }
 
 // hasNode reports whether the graph contains a box with an ID, or an instance that is folded into a box.
-func (p *Pane) knows(id string) bool {
-	id = p.node(id)
+func (p *Pane) hasNode(id string) bool {
+	id = p.nodeID(id)
 	for i := range p.graph.Nodes {
 		if p.graph.Nodes[i].ID == id {
 			return true
@@ -250,9 +254,9 @@ func (p *Pane) knows(id string) bool {
 }
 
 // followSelection selects the box that corresponds to the selection that all panes share.
-func (p *Pane) follow(s pane.Selected) {
+func (p *Pane) followSelection(s pane.Selected) {
 	id := s.Instance
-	if p.subject == types {
+	if p.subject == subjectTypes {
 		id = s.Type
 		if id == "" && p.app != nil {
 			if i := model.Find(p.app.Instances, s.Instance); i != nil {
@@ -261,98 +265,98 @@ func (p *Pane) follow(s pane.Selected) {
 		}
 	}
 
-	if p.subject == folded && id == "" {
-		id = p.instanceOf(s.Type)
+	if p.subject == subjectServices && id == "" {
+		id = p.firstInstanceOf(s.Type)
 	}
 
 	switch {
-	case id == "" || id == p.sel:
+	case id == "" || id == p.selectedID:
 
-	case !p.knows(id):
-		p.wanted = id
+	case !p.hasNode(id):
+		p.pendingSelection = id
 
 	default:
-		p.sel = id
-		p.wanted = ""
+		p.selectedID = id
+		p.pendingSelection = ""
 
-		if p.unfolded != "" && !p.unfolds()(id) {
-			p.unfolded = p.fold.NodeOf[id]
+		if p.unfolded != "" && !p.unfoldedPredicate()(id) {
+			p.unfolded = p.folded.NodeOf[id]
 			p.stale = true
 		}
 
-		p.light()
-		p.reveal()
+		p.highlightWires()
+		p.revealSelection()
 	}
 }
 
 // visibleGraph returns the part of the graph that remains after applying the restrictions, such as the focus and the
 // filter.
-func (p *Pane) show() diagram.Graph {
+func (p *Pane) visibleGraph() diagram.Graph {
 	g := p.graph
 	if p.focus != "" {
 		g = g.Around(p.focus)
 	} else if p.unfolded != "" {
-		shown := p.unfolds()
+		shown := p.unfoldedPredicate()
 		g = g.Keep(func(n diagram.Node) bool { return shown(n.ID) })
 	}
 
 	if p.filter.text != "" {
-		g = g.Keep(func(n diagram.Node) bool { return p.filter.match(n, p.word(n.ID).String()) })
+		g = g.Keep(func(n diagram.Node) bool { return p.filter.match(n, p.stateWord(n.ID).String()) })
 	}
 
 	return g
 }
 
-// sight returns the number of visible rows of the picture.
-func (p *Pane) sight() int { return p.h - p.foot }
+// pictureHeight returns the number of visible rows of the picture.
+func (p *Pane) pictureHeight() int { return p.h - p.explanationRows }
 
 // layout computes the picture for a window, and keeps the selected box at its position in the window.
 func (p *Pane) layout(w, h, foot int) {
-	if p.pic != nil && !p.stale && w == p.w && h == p.h && (foot == p.foot || p.subject != folded) {
-		if foot != p.foot {
-			p.foot = foot
-			p.revealWay()
-			p.reveal()
-			p.clamp()
+	if p.pic != nil && !p.stale && w == p.w && h == p.h && (foot == p.explanationRows || p.subject != subjectServices) {
+		if foot != p.explanationRows {
+			p.explanationRows = foot
+			p.revealDependency()
+			p.revealSelection()
+			p.clampWindow()
 		}
 		return
 	}
 
 	old := p.pic
-	was := p.corner()
+	oldCorner := p.selectedCorner()
 	p.w = w
 	p.h = h
-	p.foot = foot
+	p.explanationRows = foot
 
-	if p.subject == folded {
-		p.pic = overview.Layout(p.show(), w, h-foot)
+	if p.subject == subjectServices {
+		p.pic = overview.Layout(p.visibleGraph(), w, h-foot)
 	} else {
-		p.pic = diagram.Layout(p.show(), diagram.Options{Width: w, Height: h, Zoom: p.zoom}, p.pic)
+		p.pic = diagram.Layout(p.visibleGraph(), diagram.Options{Width: w, Height: h, Zoom: p.zoom}, p.pic)
 	}
 
 	p.stale = false
 
-	if is := p.corner(); old != nil && was != nil && is != nil {
-		p.at.X += is.X - was.X
-		p.at.Y += is.Y - was.Y
+	if newCorner := p.selectedCorner(); old != nil && oldCorner != nil && newCorner != nil {
+		p.scroll.X += newCorner.X - oldCorner.X
+		p.scroll.Y += newCorner.Y - oldCorner.Y
 	}
 
-	p.light()
-	p.reveal()
-	p.clamp()
+	p.highlightWires()
+	p.revealSelection()
+	p.clampWindow()
 }
 
-// corner returns the top left cell of the selected box in the picture.
-func (p *Pane) corner() *diagram.Point {
-	i := p.box()
+// selectedCorner returns the top left cell of the selected box in the picture.
+func (p *Pane) selectedCorner() *diagram.Point {
+	i := p.selectedBox()
 	if i < 0 {
 		return nil
 	}
 	return &diagram.Point{X: p.pic.Boxes[i].X, Y: p.pic.Boxes[i].Y}
 }
 
-// box returns the index of the selected box; -1 for none.
-func (p *Pane) box() int { return p.boxOf(p.sel) }
+// selectedBox returns the index of the selected box; -1 for none.
+func (p *Pane) selectedBox() int { return p.boxOf(p.selectedID) }
 
 // boxOf returns the index of a box, or of its innermost visible container; -1 for none.
 func (p *Pane) boxOf(id string) int {
@@ -360,7 +364,7 @@ func (p *Pane) boxOf(id string) int {
 		return -1
 	}
 
-	if i, ok := p.pic.Find(p.node(id)); ok {
+	if i, ok := p.pic.Find(p.nodeID(id)); ok {
 		return i
 	}
 
@@ -376,22 +380,22 @@ func (p *Pane) boxOf(id string) int {
 }
 
 // highlightWires computes the cells of the wires between the selected box, including its contents, and its neighbours.
-func (p *Pane) light() {
-	p.lit = map[diagram.Point]bool{}
+func (p *Pane) highlightWires() {
+	p.highlightedCells = map[diagram.Point]bool{}
 
-	if p.way != nil && p.pic != nil {
-		p.lightWay()
+	if p.dependency != nil && p.pic != nil {
+		p.highlightDependency()
 		return
 	}
 
-	i := p.box()
+	i := p.selectedBox()
 	if i < 0 {
 		return
 	}
 
 	for k := range p.pic.Wires {
 		for _, c := range p.pic.Wires[k].From(func(box int) bool { return p.pic.Holds(i, box) }) {
-			p.lit[c] = true
+			p.highlightedCells[c] = true
 		}
 	}
 }

@@ -205,8 +205,8 @@ func TestEmptyStatesSayWhyAndWhatToDo(t *testing.T) {
 
 func (d *driver) wantSelected(id string) {
 	d.t.Helper()
-	if d.p.sel != id {
-		d.t.Errorf("selected: %q, want %q\n%s", d.p.sel, id, d.screen())
+	if d.p.selectedID != id {
+		d.t.Errorf("selected: %q, want %q\n%s", d.p.selectedID, id, d.screen())
 	}
 }
 
@@ -237,14 +237,14 @@ func TestTabVisitsEveryBoxOnce(t *testing.T) {
 	seen := map[string]bool{}
 	for range len(d.p.pic.Boxes) {
 		d.keys("tab")
-		seen[d.p.sel] = true
+		seen[d.p.selectedID] = true
 	}
 
 	if len(seen) != len(d.p.graph.Nodes) {
 		t.Errorf("%d boxes visited, of %d", len(seen), len(d.p.graph.Nodes))
 	}
 
-	last := d.p.sel
+	last := d.p.selectedID
 	d.keys("tab shift+tab")
 	d.wantSelected(last)
 }
@@ -257,14 +257,14 @@ func TestTheSelectedBoxIsInSight(t *testing.T) {
 				d.send(pane.Selected{Instance: path})
 				d.keys(keys)
 
-				box := d.p.box()
+				box := d.p.selectedBox()
 				if box < 0 {
 					t.Fatalf("%v: %s is not in the picture", size, path)
 				}
 
 				name := d.p.pic.Boxes[box].Texts[0]
-				if !(cell.Rect{X: d.p.at.X, Y: d.p.at.Y, W: d.p.w, H: d.p.h}).Contains(name.X, name.Y) {
-					t.Errorf("%v: name of %s at %v is out of sight from %v", size, path, name.Point, d.p.at)
+				if !(cell.Rect{X: d.p.scroll.X, Y: d.p.scroll.Y, W: d.p.w, H: d.p.h}).Contains(name.X, name.Y) {
+					t.Errorf("%v: name of %s at %v is out of sight from %v", size, path, name.Point, d.p.scroll)
 				}
 			}
 		}
@@ -290,8 +290,8 @@ func TestOpenShowsTheDeclaration(t *testing.T) {
 		t.Errorf("intents for the type: %#v", d.out)
 	}
 
-	if d.p.sel != "MySQL" {
-		t.Errorf("the component of the instance is not selected, but %q", d.p.sel)
+	if d.p.selectedID != "MySQL" {
+		t.Errorf("the component of the instance is not selected, but %q", d.p.selectedID)
 	}
 }
 
@@ -384,17 +384,22 @@ func TestWayIsInSight(t *testing.T) {
 			t.Errorf("%v: the way is not told:\n%s", size, got)
 		}
 
-		for i, on := range d.p.on {
+		for i, on := range d.p.inDependency {
 			b := d.p.pic.Boxes[i]
 			if name := b.Texts[0]; on &&
-				!(cell.Rect{X: d.p.at.X, Y: d.p.at.Y, W: d.p.w, H: d.p.sight()}).Contains(name.X, name.Y) {
+				!(cell.Rect{
+					X: d.p.scroll.X,
+					Y: d.p.scroll.Y,
+					W: d.p.w,
+					H: d.p.pictureHeight(),
+				}).Contains(name.X, name.Y) {
 				t.Errorf("%v: %s is out of sight\n%s", size, b.ID, d.screen())
 			}
 		}
 
 		d.wantSelected("/app2/tomcat/guestbook")
 		d.keys("esc")
-		if d.p.way != nil || strings.Contains(d.screen(), "depends on") {
+		if d.p.dependency != nil || strings.Contains(d.screen(), "depends on") {
 			t.Errorf("%v: esc leaves the way", size)
 		}
 	}
@@ -404,25 +409,25 @@ func TestMouse(t *testing.T) {
 	d := drive(t, 30, 10)
 	box, _ := d.p.pic.Find("/front/haproxy")
 	at := d.p.pic.Boxes[box].Texts[0].Point
-	x := at.X - d.p.at.X
-	y := at.Y - d.p.at.Y
+	x := at.X - d.p.scroll.X
+	y := at.Y - d.p.scroll.Y
 	d.send(tea.MouseClickMsg{X: x, Y: y, Button: tea.MouseLeft})
 	d.wantSelected("/front/haproxy")
 
-	before := d.p.at
+	before := d.p.scroll
 	d.send(tea.MouseMotionMsg{X: x, Y: y - 2, Button: tea.MouseLeft}, tea.MouseReleaseMsg{X: x, Y: y - 2})
-	if d.p.at.Y != before.Y+2 {
-		t.Errorf("dragged by 2: %v to %v", before, d.p.at)
+	if d.p.scroll.Y != before.Y+2 {
+		t.Errorf("dragged by 2: %v to %v", before, d.p.scroll)
 	}
 
 	d.send(tea.MouseMotionMsg{X: x, Y: y - 6})
-	if d.p.at.Y != before.Y+2 {
+	if d.p.scroll.Y != before.Y+2 {
 		t.Error("the picture moved without a button")
 	}
 
 	d.send(tea.MouseWheelMsg{Button: tea.MouseWheelDown})
-	if d.p.at.Y != before.Y+5 {
-		t.Errorf("wheel: %v", d.p.at)
+	if d.p.scroll.Y != before.Y+5 {
+		t.Errorf("wheel: %v", d.p.scroll)
 	}
 }
 
@@ -499,9 +504,9 @@ func FuzzKeys(f *testing.F) {
 			Button: tea.MouseLeft,
 		}, tea.MouseMotionMsg{X: h, Y: w}, pane.Running{})
 
-		if d.p.pic != nil && d.p.sel != "" && !d.p.typing &&
-			d.p.filter.text == "" && d.p.focus == "" && !d.p.knows(d.p.sel) {
-			t.Errorf("%q is selected, which nobody knows", d.p.sel)
+		if d.p.pic != nil && d.p.selectedID != "" && !d.p.typing &&
+			d.p.filter.text == "" && d.p.focus == "" && !d.p.hasNode(d.p.selectedID) {
+			t.Errorf("%q is selected, which nobody knows", d.p.selectedID)
 		}
 
 		_ = diagram.Names

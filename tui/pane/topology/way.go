@@ -10,16 +10,16 @@ import (
 
 // dependency is the chain through which one box depends on another. It is highlighted in the picture and explained
 // below it.
-type way struct {
+type dependency struct {
 	from, to string
 	steps    []diagram.Step
 }
 
-// wayAction returns the action that explains how the selected box depends on another one.
-func (p *Pane) wayAction() pane.Action {
+// dependencyAction returns the action that explains how the selected box depends on another one.
+func (p *Pane) dependencyAction() pane.Action {
 	var off i18n.Text
 	switch {
-	case p.sel == "":
+	case p.selectedID == "":
 		off = "no box is selected"
 	case len(p.graph.Nodes) < 2:
 		off = "there is no other box"
@@ -30,17 +30,17 @@ func (p *Pane) wayAction() pane.Action {
 		Key:   "r",
 		Title: "Show how it depends on another box",
 		Off:   off,
-		Do:    p.askWay,
+		Do:    p.askDependency,
 	}
 }
 
 // askDependency lets the user choose another box. The boxes on which the selected box depends are listed first.
-func (p *Pane) askWay() []pane.Intent {
-	from := p.node(p.sel)
-	chains := p.graph.Chains(p.node(p.sel))
+func (p *Pane) askDependency() []pane.Intent {
+	from := p.nodeID(p.selectedID)
+	chains := p.graph.Chains(p.nodeID(p.selectedID))
 	var near, rest []pane.Option
 	for _, n := range p.graph.Nodes {
-		o := pane.Option{Title: i18n.Raw(n.ID), Do: func() []pane.Intent { return p.showWay(from, n.ID) }}
+		o := pane.Option{Title: i18n.Raw(n.ID), Do: func() []pane.Intent { return p.showDependency(from, n.ID) }}
 		switch steps := chains[n.ID]; {
 		case n.ID == from, n.Shape == diagram.Origin:
 		case steps == nil:
@@ -59,8 +59,8 @@ func (p *Pane) askWay() []pane.Intent {
 	}
 }
 
-// showWay highlights the dependency between two boxes, in either direction.
-func (p *Pane) showWay(from, to string) []pane.Intent {
+// showDependency highlights the dependency between two boxes, in either direction.
+func (p *Pane) showDependency(from, to string) []pane.Intent {
 	var told []pane.Intent
 	steps := p.graph.Chains(from)[to]
 	if steps == nil {
@@ -75,40 +75,40 @@ func (p *Pane) showWay(from, to string) []pane.Intent {
 		from, to = to, from
 	}
 
-	p.clear()
+	p.clearRestrictions()
 	p.stale = p.stale || p.unfolded != ""
 	p.unfolded = ""
-	p.way = &way{from: from, to: to, steps: steps}
-	p.light()
+	p.dependency = &dependency{from: from, to: to, steps: steps}
+	p.highlightWires()
 
 	return told
 }
 
-// renewWay updates the dependency for a new graph, and removes it if it no longer exists.
-func (p *Pane) renewWay() {
-	if p.way == nil {
+// refreshDependency updates the dependency for a new graph, and removes it if it no longer exists.
+func (p *Pane) refreshDependency() {
+	if p.dependency == nil {
 		return
 	}
 
-	p.way.steps = p.graph.Chains(p.way.from)[p.way.to]
-	if p.way.steps == nil {
-		p.way = nil
+	p.dependency.steps = p.graph.Chains(p.dependency.from)[p.dependency.to]
+	if p.dependency.steps == nil {
+		p.dependency = nil
 	}
 }
 
-// lightWay computes the boxes and cells to highlight.
-func (p *Pane) lightWay() {
+// highlightDependency computes the boxes and cells to highlight.
+func (p *Pane) highlightDependency() {
 	put := func(id string) int {
 		i := p.boxOf(id)
 		if i >= 0 {
-			p.on[i] = true
+			p.inDependency[i] = true
 		}
 		return i
 	}
 
-	p.on = make([]bool, len(p.pic.Boxes))
+	p.inDependency = make([]bool, len(p.pic.Boxes))
 
-	for _, s := range p.way.steps {
+	for _, s := range p.dependency.steps {
 		a := put(s.From)
 		b := put(s.To)
 		if s.Link != diagram.Imports || a < 0 || b < 0 {
@@ -117,17 +117,17 @@ func (p *Pane) lightWay() {
 
 		cells, _ := p.pic.Path(p.pic.Boxes[a].ID, p.pic.Boxes[b].ID)
 		for _, c := range cells {
-			p.lit[c] = true
+			p.highlightedCells[c] = true
 		}
 	}
 }
 
 // revealDependency scrolls as little as possible to show all boxes of the dependency, or at least its top left boxes.
-func (p *Pane) revealWay() {
+func (p *Pane) revealDependency() {
 	var all cell.Rect
-	for i, on := range p.on {
+	for i, on := range p.inDependency {
 		switch b := p.pic.Boxes[i].Rect; {
-		case p.way == nil || !on:
+		case p.dependency == nil || !on:
 		case all.Empty():
 			all = b
 		default:
@@ -138,23 +138,28 @@ func (p *Pane) revealWay() {
 	}
 
 	if !all.Empty() {
-		p.at = diagram.Point{X: nearest(p.at.X, p.w, all.X, all.W), Y: nearest(p.at.Y, p.sight(), all.Y, all.H)}
+		p.scroll = diagram.Point{
+			X: scrollToInclude(p.scroll.X, p.w, all.X, all.W),
+			Y: scrollToInclude(p.scroll.Y, p.pictureHeight(), all.Y, all.H),
+		}
 	}
 }
 
 // isOutsideDependency reports whether a dependency is shown and a box is not part of it.
-func (p *Pane) aside(box int) bool { return p.way != nil && box < len(p.on) && !p.on[box] }
+func (p *Pane) isOutsideDependency(box int) bool {
+	return p.dependency != nil && box < len(p.inDependency) && !p.inDependency[box]
+}
 
 // drawExplanation draws the explanation of the dependency, with one line for each step, as far as there is room.
-func (p *Pane) words(g *cell.Grid, t *theme.Theme) {
+func (p *Pane) drawExplanation(g *cell.Grid, t *theme.Theme) {
 	w, h := g.Size()
 	line := func(y int, facts ...fact) { putFacts(g.Sub(cell.Rect{Y: y, W: w, H: 1}), t, facts) }
-	title := t.Translate("%s depends on %s", p.way.from, p.way.to)
+	title := t.Translate("%s depends on %s", p.dependency.from, p.dependency.to)
 	line(0, fact{title, theme.Strong}, fact{t.Translate("Esc: close"), theme.Muted})
 
-	for i, s := range p.way.steps[:min(h-1, len(p.way.steps))] {
-		facts := []fact{{"  " + t.Glyphs().ArrowR + " " + t.Translate(p.sentence(s)), theme.Text}}
-		if state, ok := p.state(s.To); ok {
+	for i, s := range p.dependency.steps[:min(h-1, len(p.dependency.steps))] {
+		facts := []fact{{"  " + t.Glyphs().ArrowR + " " + t.Translate(p.stepText(s)), theme.Text}}
+		if state, ok := p.statusOf(s.To); ok {
 			style := pane.InstanceStyle(t, state)
 			facts = append(facts, fact{style.Glyph + " " + style.Word, style.Role})
 		}
@@ -168,9 +173,9 @@ func (p *Pane) words(g *cell.Grid, t *theme.Theme) {
 }
 
 // stepText returns the text for a step of the dependency. The subject of that sentence is in the line above.
-func (p *Pane) sentence(s diagram.Step) i18n.Text {
+func (p *Pane) stepText(s diagram.Step) i18n.Text {
 	switch {
-	case p.subject == folded:
+	case p.subject == subjectServices:
 		return i18n.Textf("needs %s", s.To+" ("+s.Label+")")
 	case s.Link == diagram.Stands:
 		return i18n.Textf("runs on %s", s.To)

@@ -9,7 +9,7 @@ import (
 func (p *Pane) weakActions() []pane.Action {
 	name := ""
 	off := i18n.Text("no box is selected")
-	if s := p.service(); s != nil {
+	if s := p.selectedService(); s != nil {
 		name = s.Name
 		off = ""
 	}

@@ -22,7 +22,7 @@ type line struct {
 	role theme.Role
 }
 
-func totals(r *weak.Report) []i18n.Text {
+func summaryLines(r *weak.Report) []i18n.Text {
 	lines := r.Totals()
 	for _, g := range r.Guesses {
 		lines = append(lines, i18n.Textf("guess: %s", r.Explain(g)))
@@ -31,7 +31,7 @@ func totals(r *weak.Report) []i18n.Text {
 }
 
 // emptyReason returns the reason why there is no list, or "" if there is one.
-func (p *Pane) empty() i18n.Text {
+func (p *Pane) emptyReason() i18n.Text {
 	switch s := p.state; {
 	case s.Stale || (s.Report == nil && s.Failure == ""):
 		return Simulating
@@ -48,13 +48,13 @@ func (p *Pane) empty() i18n.Text {
 func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 	p.rowAt = p.rowAt[:0]
 
-	if reason := p.empty(); reason != "" {
+	if reason := p.emptyReason(); reason != "" {
 		widget.Empty(g, f.Theme, reason, "")
 		return
 	}
 
 	w, h := g.Size()
-	lines, first, end := p.lines(w-2, f.Theme)
+	lines, first, end := p.buildLines(w-2, f.Theme)
 	top := min(first, max(0, end+1-h))
 	for y, l := range lines[top:min(len(lines), top+h)] {
 		g.Put(1, y, l.text, f.Theme.Style(l.role))
@@ -66,10 +66,10 @@ func (p *Pane) Draw(g *cell.Grid, f pane.Frame) {
 }
 
 // buildLines returns all lines, and the range of the lines that belong to the selected row.
-func (p *Pane) lines(w int, t *theme.Theme) (lines []line, first, end int) {
+func (p *Pane) buildLines(w int, t *theme.Theme) (lines []line, first, end int) {
 	r := p.state.Report
 	rows := r.Table(w, func(text i18n.Text) string { return t.Translate(text) }, cell.Wrap)
-	for _, text := range totals(r) {
+	for _, text := range summaryLines(r) {
 		rows = append(rows, cell.Wrap(t.Translate(text), max(w, 10)))
 	}
 
@@ -92,7 +92,7 @@ func (p *Pane) lines(w int, t *theme.Theme) (lines []line, first, end int) {
 		}
 
 		if isLoss {
-			for _, d := range p.details(r.Losses[row]) {
+			for _, d := range p.lossDetails(r.Losses[row]) {
 				for _, text := range cell.Wrap(t.Translate(d.text), max(w-4, 10)) {
 					lines = append(lines, line{row, "    " + text, d.role})
 				}
@@ -106,7 +106,7 @@ func (p *Pane) lines(w int, t *theme.Theme) (lines []line, first, end int) {
 	return lines, first, end
 }
 
-func (p *Pane) details(l weak.Loss) (list []remark) {
+func (p *Pane) lossDetails(l weak.Loss) (list []remark) {
 	r := p.state.Report
 
 	add := func(role theme.Role, texts ...i18n.Text) {

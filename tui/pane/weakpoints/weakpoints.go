@@ -46,11 +46,11 @@ type (
 
 // Pane is the list. The zero value waits for its first State.
 type Pane struct {
-	state  State
-	played Played
-	list   widget.List // the losses, then the totals
-	rowAt  []int       // the row at each line of the screen
-	runs   bool
+	state     State
+	played    Played
+	list      widget.List // the losses, then the totals
+	rowAt     []int       // the row at each line of the screen
+	isRunning bool
 }
 
 // ID returns "weak".
@@ -76,13 +76,13 @@ func (p *Pane) Note() i18n.Text {
 func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	switch msg := msg.(type) {
 	case State:
-		chosen, off := p.selected()
+		chosen, off := p.selectedLoss()
 		p.state = msg
 
 		if msg.Report != nil {
-			p.list.Resize(len(msg.Report.Losses) + len(totals(msg.Report)))
+			p.list.Resize(len(msg.Report.Losses) + len(summaryLines(msg.Report)))
 			if off == "" {
-				p.choose(chosen)
+				p.selectLoss(chosen)
 			}
 		}
 
@@ -91,11 +91,11 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 
 	case pane.ShowWeakPoints:
 		if l, _, some := p.state.Of(msg.Service); some {
-			p.choose(l)
+			p.selectLoss(l)
 		}
 
 	case pane.Running:
-		p.runs = msg.View != nil
+		p.isRunning = msg.View != nil
 
 	case tea.KeyPressMsg:
 		if intents, ok := pane.Press(p.Actions(), msg.String()); ok {
@@ -115,13 +115,13 @@ func (p *Pane) Update(msg tea.Msg) []pane.Intent {
 	return nil
 }
 
-func (p *Pane) choose(l weak.Loss) {
+func (p *Pane) selectLoss(l weak.Loss) {
 	if at := slices.IndexFunc(p.state.Report.Losses, l.Same); at >= 0 {
 		p.list.Select(at)
 	}
 }
 
-func (p *Pane) selected() (l weak.Loss, off i18n.Text) {
+func (p *Pane) selectedLoss() (l weak.Loss, off i18n.Text) {
 	if r := p.state.Report; r != nil && p.list.At < len(r.Losses) {
 		return r.Losses[p.list.At], ""
 	}
@@ -130,7 +130,7 @@ func (p *Pane) selected() (l weak.Loss, off i18n.Text) {
 
 // Actions returns the actions of the list.
 func (p *Pane) Actions() []pane.Action {
-	l, off := p.selected()
+	l, off := p.selectedLoss()
 	var fix *weak.Fix
 	if p.state.Stale {
 		off = Simulating
@@ -139,7 +139,7 @@ func (p *Pane) Actions() []pane.Action {
 	}
 
 	play := off
-	if !p.runs {
+	if !p.isRunning {
 		play = pane.First(off, pane.NothingRuns)
 	}
 
@@ -167,7 +167,7 @@ func (s State) FixOff(fix *weak.Fix) i18n.Text {
 
 // Of returns the weak point that is shown for a service. That is the weak point with the first fix, or else the worst
 // weak point. The last result is false if the service has none.
-func (s State) Of(service string) (l weak.Loss, fix *weak.Fix, some bool) {
+func (s State) Of(service string) (l weak.Loss, fix *weak.Fix, ok bool) {
 	if s.Report == nil {
 		return l, nil, false
 	}
@@ -184,13 +184,13 @@ func (s State) Of(service string) (l weak.Loss, fix *weak.Fix, some bool) {
 	}
 
 	for _, other := range s.Report.Losses {
-		if concerns(other) && (!some || (other.Severe() && !l.Severe())) {
+		if concerns(other) && (!ok || (other.Severe() && !l.Severe())) {
 			l = other
-			some = true
+			ok = true
 		}
 	}
 
-	return l, nil, some
+	return l, nil, ok
 }
 
 // Marks returns the marks of the services that have weak points.
@@ -213,7 +213,7 @@ func (s State) Marks() pane.Marks {
 				marks[service] = pane.Mark{
 					Sign:   "!",
 					Severe: marks[service].Severe || l.Severe(),
-					Text:   s.remark(service),
+					Text:   s.markText(service),
 				}
 			}
 		}
@@ -223,7 +223,7 @@ func (s State) Marks() pane.Marks {
 }
 
 // markText returns the sentence that explains the mark of a service.
-func (s State) remark(service string) i18n.Text {
+func (s State) markText(service string) i18n.Text {
 	l, fix, _ := s.Of(service)
 	effect := l.Effect()
 	if l.Loses(weak.Lost) || (l.Loses(weak.SinceSave) && fix == nil) {
