@@ -30,7 +30,7 @@ type Screen struct {
 	hasColorProfile bool       // the colour profile of the terminal is known
 	released        bool       // another program, such as a shell, uses the terminal
 	invalidated     bool       // other output was written, so the content of the terminal is unknown
-	hasSyncOutput   bool       // the terminal supports synchronized output, so it shows a frame only when it is complete
+	hasSyncOutput   bool       // the terminal supports synchronized output, which shows only complete frames
 	cursorStyle     cursorStyle
 
 	suspended  bool     // between Suspend and Resume
