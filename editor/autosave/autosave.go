@@ -1,8 +1,7 @@
 // Package autosave stores unsaved texts, so that they survive a crash of the program.
 //
 // They are stored outside of the application's folder, in one file for each application and running program. The file
-// is deleted once everything is saved. If the program of a file does not run any more, the text in the file was lost in
-// a crash.
+// is deleted once everything is saved. A file whose program is no longer running holds text that was lost in a crash.
 package autosave
 
 import (
@@ -29,7 +28,7 @@ import (
 // Store is the folder in which a program stores unsaved texts. It is safe for concurrent use.
 type Store struct {
 	dir string
-	me  string // identifies this program
+	me  string // a random ID of the running program
 	now func() time.Time
 
 	mu    sync.Mutex
@@ -38,7 +37,7 @@ type Store struct {
 	over  bool
 }
 
-// Open returns the store in a folder. The folder is created when there is something to store.
+// Open returns the store in dir. The folder is only created when there is something to store.
 func Open(dir string, now func() time.Time) *Store {
 	name := make([]byte, 6)
 	_, _ = rand.Read(name) // it never fails
@@ -51,8 +50,8 @@ const (
 	aliveEnd = ".alive"
 )
 
-// Keep stores the unsaved texts of an application and replaces the earlier file. If everything is saved, it deletes the
-// file.
+// Keep stores the unsaved texts of an application, replacing the previous draft. If everything is saved, it deletes the
+// draft.
 func (s *Store) Keep(ws *workspace.Workspace) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -82,7 +81,7 @@ func (s *Store) Keep(ws *workspace.Workspace) error {
 	return nil
 }
 
-// drop deletes a file of this program.
+// removeDraft deletes a draft file that this program has written.
 func (s *Store) drop(file string) error {
 	if !s.kept[file] {
 		return nil
@@ -96,7 +95,7 @@ func (s *Store) drop(file string) error {
 	return nil
 }
 
-// live creates the lock file of this program.
+// acquireLock creates the lock file that shows that this program is running.
 func (s *Store) live() error {
 	if s.alive != nil {
 		return nil
@@ -115,7 +114,7 @@ func (s *Store) live() error {
 	return nil
 }
 
-// runs reports whether the program with this lock file still runs.
+// isRunning reports whether the program that owns the lock file is still running.
 func runs(file string) bool {
 	if _, err := os.Stat(file); err != nil {
 		return false
@@ -129,7 +128,8 @@ func runs(file string) bool {
 	return errors.Is(err, filelock.ErrLocked)
 }
 
-// Leave ends the store after the user has saved or discarded everything: it deletes all files and stores nothing more.
+// Leave closes the store after the user has saved or discarded everything. It deletes this program's files and stores
+// nothing more.
 func (s *Store) Leave() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -148,7 +148,7 @@ func (s *Store) Leave() error {
 	return err
 }
 
-// Close ends the store when the program is terminated or fails. The stored texts count as lost from then on.
+// Close closes the store when the program is terminated or fails. The stored texts count as lost from then on.
 func (s *Store) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -168,24 +168,23 @@ func (s *Store) Close() error {
 	return err
 }
 
-// nameOf returns the file name for an application folder. It is always the same for one folder, and different for
-// others.
+// hashDir returns the hash that identifies an application folder in the names of drafts.
 func nameOf(dir string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(dir))) }
 
-// Draft is the unsaved text of an application that a crashed program left.
+// Draft is the unsaved text of an application that a crashed program left behind.
 type Draft struct {
 	When  time.Time // when it was stored, at most a second before the crash
 	Dir   string
 	Texts []workspace.Unsaved
-	// Moves are renamed files and folders that were not saved; To is "" for a deleted file. Texts are named as after
-	// the moves.
+	// Moves lists the unsaved renames of files and folders. To is "" for a deleted file. Texts uses the names that the
+	// files have after the moves.
 	Moves []source.Move
 
 	file string
 }
 
-// Lost returns the drafts of an application that crashed programs left, the newest first. Texts that equal the current
-// ones are left out. A file that cannot be read is returned as an error and not deleted.
+// Lost returns the drafts of an application that crashed programs left behind, the newest first. Texts that equal the
+// current text of their file are left out. A draft that cannot be read is reported as an error and is not deleted.
 func (s *Store) Lost(ws *workspace.Workspace) ([]Draft, error) {
 	files, err := filepath.Glob(filepath.Join(s.dir, nameOf(ws.Dir())+".*"+draftEnd))
 	if err != nil {
@@ -214,7 +213,7 @@ func (s *Store) Lost(ws *workspace.Workspace) ([]Draft, error) {
 		snap := ws.Snapshot()
 		d.Moves = slices.DeleteFunc(d.Moves, func(m source.Move) bool {
 			_, err := fs.Stat(snap.FS, m.From)
-			return err != nil // it was already done, or the file does not exist any more
+			return err != nil // the move was already made, or the file no longer exists
 		})
 
 		if len(d.Texts)+len(d.Moves) > 0 {
@@ -243,9 +242,9 @@ func read(file string) (Draft, error) {
 	return d, nil
 }
 
-// Back returns the change that merges a draft into the current texts, with these texts. Changes that were made since
-// are kept. If both changed the same lines, both versions are inserted between conflict markers, and conflicts counts
-// these places.
+// Back returns the change that restores a draft by merging it into the current texts, and the texts that the change
+// refers to. Changes that were made since the crash are kept. Where both changed the same lines, both versions are
+// inserted between conflict markers, and conflicts counts these places.
 func (d Draft) Back(ws *workspace.Workspace) (c source.Change, texts map[string]string, conflicts int) {
 	texts = map[string]string{}
 	c.Moves = d.Moves

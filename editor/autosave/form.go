@@ -10,15 +10,15 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// The format of a draft: a line that identifies it, a line of JSON, then the texts, each followed by its saved version.
-// It can be read with any text editor.
+// A draft consists of a line that identifies the format, a line of JSON, and the texts, each followed by its saved
+// version. It can be read with any text editor.
 const (
 	family  = "Unsaved text of Roboconf Workbench, "
 	version = "1"
 	sign    = family + version + "\n"
 )
 
-// head is the line of JSON.
+// header is the line of JSON that describes the rest of a draft.
 type head struct {
 	When  time.Time `json:"when"`
 	Dir   string    `json:"dir"`
@@ -26,13 +26,13 @@ type head struct {
 	Moves []move    `json:"moves,omitempty"`
 }
 
-// move is a renamed file or folder; without a new name it was deleted.
+// move is a renamed file or folder. An empty To means that it was deleted.
 type move struct {
 	From string `json:"from"`
 	To   string `json:"to,omitempty"`
 }
 
-// measure holds the sizes of the texts of a file.
+// textHeader describes one file of a draft. Text and Base are the sizes of its unsaved text and of its saved version.
 type measure struct {
 	File    string `json:"file"`
 	Text    int    `json:"text"`
@@ -41,6 +41,7 @@ type measure struct {
 	Program bool   `json:"program,omitempty"`
 }
 
+// encode returns a draft in the format of its file.
 func encode(d Draft) string {
 	h := head{When: d.When, Dir: d.Dir}
 	for _, t := range d.Texts {
@@ -73,6 +74,7 @@ func encode(d Draft) string {
 
 var errDamaged = i18n.Errorf("it is not a recovery copy, or it is damaged; copy the text in it by hand")
 
+// decode parses the file of a draft.
 func decode(s string) (Draft, error) {
 	if rest, ours := strings.CutPrefix(s, family); ours {
 		if number, _, _ := strings.Cut(rest, "\n"); number != version &&

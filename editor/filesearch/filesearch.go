@@ -1,4 +1,4 @@
-// Package filesearch searches a text in every file of an application.
+// Package filesearch searches for a text in every file of an application.
 package filesearch
 
 import (
@@ -12,25 +12,26 @@ import (
 // Hit is one occurrence of the text.
 type Hit struct {
 	source.Place
-	Line   int    // from 1
-	Text   string // the line, without its end
+	Line   int    // counted from 1
+	Text   string // the line, without its line ending
 	Start  int    // where the hit begins in the line, in bytes
 	Locked bool   // the file is read-only
 }
 
-// End returns the end of the hit in its line, in bytes. A hit of several lines ends with the first.
+// End returns where the hit ends in its line, in bytes. A hit that spans several lines is cut at the end of the first
+// line.
 func (h Hit) End() int { return min(len(h.Text), h.Start+h.Span.Len()) }
 
 // Found is the result of a search.
 type Found struct {
 	Query text.Query
-	Hits  []Hit // by file, those of packages last, then by place
+	Hits  []Hit // sorted by file, then by position; files of packages come last
 	Files int   // number of files with a hit
-	More  bool  // there are more than the limit
+	More  bool  // there are more hits than the limit
 }
 
-// In searches all text files of an application, including unsaved text, until there are most hits. It reads files from
-// the disk that were not read yet.
+// In searches all text files of an application, including unsaved text, and stops after limit hits. Files that were not
+// read yet are read from the disk.
 func In(ws *workspace.Workspace, q text.Query, limit int) Found {
 	f := Found{Query: q}
 
@@ -68,7 +69,7 @@ func In(ws *workspace.Workspace, q text.Query, limit int) Found {
 	return f
 }
 
-// hits adds lines to spans.
+// toHits converts the spans that matched in a file to hits, with the number and the text of their lines.
 func hits(file string, doc workspace.Doc, spans []source.Span) []Hit {
 	lines := source.NewLines(doc.Text)
 	all := make([]Hit, len(spans))
@@ -88,8 +89,8 @@ func hits(file string, doc workspace.Doc, spans []source.Span) []Hit {
 	return all
 }
 
-// Replaced returns the change that replaces the hits, and the number of replaced ones. It skips those in without, those
-// in read-only files, and those that already have the new text.
+// Replaced returns the change that replaces the hits, and how many it replaces. It skips the hits whose index is in
+// without, hits in read-only files, and hits that already have the new text.
 func (f Found) Replaced(with string, without map[int]bool) (source.Change, int) {
 	var c source.Change
 	for i, h := range f.Hits {
@@ -100,7 +101,8 @@ func (f Found) Replaced(with string, without map[int]bool) (source.Change, int) 
 	return c, len(c.Edits)
 }
 
-// Replaced returns the line of a hit with the replacement. The hit then covers the new text.
+// Replaced returns the hit as it will be after the replacement: its line contains the new text, and the hit covers that
+// text.
 func (h Hit) Replaced(with string) Hit {
 	h.Text = h.Text[:h.Start] + with + h.Text[h.End():]
 	h.Span.End = h.Span.Start + len(with)

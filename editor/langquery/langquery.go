@@ -18,7 +18,7 @@ type Snapshot struct {
 	Problems []diag.Problem
 	// FS is the folder, with unsaved text in place of the saved files.
 	FS fs.FS
-	// Beside are the other open applications, whose exports satisfy external imports.
+	// Beside lists the other open applications, whose exports satisfy external imports.
 	Beside []Neighbour
 	// Language is the language of the sentences in the answers.
 	Language diag.Language
@@ -26,12 +26,13 @@ type Snapshot struct {
 
 // Neighbour is another application that is open.
 type Neighbour struct {
-	// Dir is its folder, absolute.
+	// Dir is the absolute path of the application's folder.
 	Dir    string
 	Result *load.Result
 }
 
-// Text returns the text of any file of the application, including unsaved text; false if it cannot be read.
+// Text returns the text of any file of the application, including unsaved text. It returns false if the file cannot be
+// read.
 func (g Snapshot) Text(file string) (string, bool) {
 	if f := g.Result.Files[file]; f != nil {
 		return f.Text, true
@@ -54,7 +55,7 @@ type Language interface {
 	Folds(g Snapshot, file string) []Fold
 	// Colors returns the coloured pieces of the text, in order. Plain pieces may be left out.
 	Colors(g Snapshot, file string) []Token
-	// Hints returns words to display inside a part of the text.
+	// Hints returns the inlay hints for a part of the text.
 	Hints(g Snapshot, file string, in source.Span) []Hint
 	Lenses(g Snapshot, file string) []Lens
 	// Links returns places of the text that refer to other files.
@@ -70,7 +71,7 @@ type Kind uint8
 const (
 	KindText Kind = iota
 	KindKeyword
-	KindProperty // of the language: installer, children, name ...
+	KindProperty // a property of the language, such as installer, children or name
 	KindComponent
 	KindFacet
 	KindVariable
@@ -80,7 +81,7 @@ const (
 	KindCommand
 	KindRule
 	KindEvent
-	KindValue // one of a fixed list: installers, handlers, states ...
+	KindValue // a value from a fixed list, such as an installer, a handler or a state
 	KindTarget
 	KindApplication
 	KindSection
@@ -99,13 +100,13 @@ type Item struct {
 	Kind  Kind
 	// Detail is a short text beside the label; Doc is Markdown.
 	Detail, Doc string
-	// Text replaces the span Replace. With Snippet it contains tab stops: ${1:name}, $0.
+	// Text replaces the span Replace. If Snippet is set, it contains tab stops such as ${1:name} and $0.
 	Text    string
 	Snippet bool
 	Replace source.Span
-	// Sort is the sort key, Filter the text to compare with typed letters; "" means the label.
+	// Sort is the sort key, and Filter is the text that typed letters are compared with. Both default to the label.
 	Sort, Filter string
-	// Also are edits elsewhere in the file, such as an added import.
+	// Also lists additional edits elsewhere in the file, such as an added import.
 	Also []source.Edit
 }
 
@@ -119,7 +120,7 @@ type Hover struct {
 type Symbol struct {
 	Name, Detail string
 	Kind         Kind
-	// Whole covers the declaration, Place its name.
+	// Whole covers the whole declaration, and Place covers its name.
 	Whole, Place source.Span
 	Children     []Symbol
 }
@@ -152,7 +153,7 @@ type Hint struct {
 	At      int
 	Text    string
 	Tooltip string
-	// Left requests a blank before it, Right one after it.
+	// Left and Right request a space before and after the hint.
 	Left, Right bool
 }
 
@@ -167,7 +168,7 @@ type Lens struct {
 	Arg string
 }
 
-// Link leads to another file of the application.
+// Link is a span of text that refers to another file of the application.
 type Link struct {
 	Span   source.Span
 	Target string

@@ -19,9 +19,10 @@ func Changed(before, now map[string]string) []string {
 	return slices.DeleteFunc(keysOfBoth(before, now), func(name string) bool { return before[name] == now[name] })
 }
 
-// File returns the user's own text with the difference between the texts that were generated before and now. An empty
-// text stands for a missing file. The result has the line ends of the user, and the language of the comments there.
-// Conflicts say which of the user's edits stay.
+// File merges a regenerated file into the user's version. It applies the difference between the previously generated
+// text (before) and the newly generated text (now) to the user's text (own). An empty text stands for a missing file.
+// The result keeps the user's line endings and the language of the user's comments. Each conflict describes an edit of
+// the user that was kept.
 func File(name, before, own, now string) (merged string, conflicts []i18n.Text) {
 	lang := locale.LanguageOfFile(own, before)
 	before = locale.File(lang, before)
@@ -84,13 +85,14 @@ func mergeFile(name, before, own, now string) (merged string, conflicts []i18n.T
 	return own, conflicts
 }
 
-// part is a key or a definition, with its lines in the text. Its value is never empty, and ignores the layout.
+// part is a property or a definition, with the offsets of its lines in the text. Its value is never empty, and ignores
+// the layout.
 type part struct {
 	value      string
 	start, end int
 }
 
-// splitters return the parts of a text by name, for each extension of a file.
+// splitters maps a file extension to the function that splits such a file into named parts.
 var splitters = map[string]func(text string) map[string]part{
 	".properties": splitProperties, ".graph": splitDefinitions, ".instances": splitDefinitions,
 }
@@ -105,12 +107,13 @@ func splitProperties(text string) map[string]part {
 	return parts
 }
 
-// definition matches one that begins and ends at the margin, with the empty line before it.
+// definitionPattern matches a definition that begins and ends in the first column, with the empty line before it.
 var definition = regexp.MustCompile(`(?m)(?:^\n)?^(\w[^\n{#]*?)\s*\{(?:[^\n#]*\}[ \t]*$|(?s:.*?)^\}[^\n]*)\n`)
 
 func splitDefinitions(text string) map[string]part {
 	parts := map[string]part{}
-	for _, m := range slices.Backward(definition.FindAllStringSubmatchIndex(text, -1)) { // the first of a name counts
+	// the first definition of a name wins
+	for _, m := range slices.Backward(definition.FindAllStringSubmatchIndex(text, -1)) {
 		parts[text[m[2]:m[3]]] = part{strings.Join(strings.Fields(text[m[0]:m[1]]), ""), m[0], m[1]}
 	}
 	return parts

@@ -13,7 +13,7 @@ import (
 type Cursor struct {
 	// Anchor is the start of the selection, Head the position of the cursor. They are equal if nothing is selected.
 	Anchor, Head int
-	// goal is the column, plus one, that vertical moves try to keep; 0 for the column of Head.
+	// goalColumn is the column, plus one, that vertical moves try to keep. 0 stands for the column of Head.
 	goal int
 }
 
@@ -38,7 +38,7 @@ type Buffer struct {
 	eol     string
 	unit    string // one level of indentation
 	version int
-	whole   string // text.String(), valid if wholeOf is version
+	whole   string // caches text.String() while cachedVersion equals version
 	wholeOf int
 }
 
@@ -55,7 +55,7 @@ func NewBuffer(s string) *Buffer {
 	}
 }
 
-// lineEnding returns the most frequent line end at the start of a text.
+// detectLineEnding returns the most frequent line ending in the first part of a text.
 func lineEnding(s string) string {
 	head := s[:min(len(s), 1<<16)]
 	if crlf := strings.Count(head, "\r\n"); crlf > 0 && 2*crlf >= strings.Count(head, "\n") {
@@ -64,7 +64,7 @@ func lineEnding(s string) string {
 	return "\n"
 }
 
-// indentUnit returns the indentation of the first indented line; a tab if there is none.
+// detectIndentUnit returns the indentation of the first indented line, or a tab if no line is indented.
 func indentUnit(t Text) string {
 	for n := range min(t.Lines(), 200) {
 		in := t.Indent(n)
@@ -103,13 +103,13 @@ func (b *Buffer) Cursor() Cursor { return b.cursors[0] }
 // Cursors returns all cursors, in the order of the text.
 func (b *Buffer) Cursors() []Cursor { return slices.Clone(b.cursors) }
 
-// SetCursors sets the cursors. Overlapping ones are joined. Without arguments, the cursors stay.
+// SetCursors replaces the cursors, merging those that overlap. Without arguments it does nothing.
 func (b *Buffer) SetCursors(cursors ...Cursor) {
 	b.history.open = alone
 	b.place(cursors)
 }
 
-// place sorts, limits and joins cursors.
+// placeCursors sets the cursors after sorting them, clamping them to the text and merging those that overlap.
 func (b *Buffer) place(cursors []Cursor) {
 	if len(cursors) == 0 {
 		return
@@ -135,7 +135,7 @@ func (b *Buffer) place(cursors []Cursor) {
 	}
 }
 
-// join joins two overlapping cursors.
+// mergeCursors returns one cursor that covers two overlapping cursors.
 func join(a, c Cursor) Cursor {
 	start := min(a.Span().Start, c.Span().Start)
 	end := max(a.Span().End, c.Span().End)
@@ -153,21 +153,21 @@ func (b *Buffer) Select(s source.Span) { b.SetCursors(Cursor{Anchor: s.Start, He
 // SelectAll selects the whole text.
 func (b *Buffer) SelectAll() { b.Select(source.Span{End: b.text.Len()}) }
 
-// spanOf returns the span of n bytes from an offset.
+// spanOf returns the span of n bytes that starts at an offset.
 func spanOf(at, n int) source.Span { return source.Span{Start: at, End: at + n} }
 
-// stroke is an edit at one cursor: it replaces span by with, then sets the cursor to offsets relative to the start of
-// span.
+// cursorEdit is an edit at one cursor. It replaces span by newText, then sets the cursor to anchor and head, which are
+// relative to the start of span.
 type stroke struct {
 	span         source.Span
 	with         string
 	anchor, head int
 }
 
-// typed returns a stroke that puts the cursor after the new text.
+// replacement returns an edit that replaces a span and puts the cursor after the new text.
 func typed(span source.Span, with string) stroke { return stroke{span, with, len(with), len(with)} }
 
-// each applies an edit at every cursor, as one undo step.
+// editAtCursors applies an edit at every cursor, as one undo step.
 func (b *Buffer) each(k kind, act func(Cursor) stroke) bool {
 	var c change
 	after := make([]Cursor, 0, len(b.cursors))
@@ -194,7 +194,7 @@ func (b *Buffer) each(k kind, act func(Cursor) stroke) bool {
 	return b.commit(k, c, after)
 }
 
-// commit changes the text, sets the cursors and records the change. It returns false if nothing changes.
+// commit applies a change, sets the cursors and records the change in the history. It returns false if nothing changes.
 func (b *Buffer) commit(k kind, c change, after []Cursor) bool {
 	before := slices.Clone(b.cursors)
 
@@ -211,7 +211,7 @@ func (b *Buffer) commit(k kind, c change, after []Cursor) bool {
 	return true
 }
 
-// commitMoved is commit for cursors that move with the text around them.
+// commitAndShiftCursors commits a change and moves the cursors along with the text around them.
 func (b *Buffer) commitMoved(c change) bool {
 	after := slices.Clone(b.cursors)
 	for i := range after {
@@ -245,13 +245,13 @@ func (b *Buffer) Apply(edits []source.Edit) bool {
 // places.
 func (b *Buffer) Become(s string) bool { return b.commitMoved(Difference(b.String(), s)) }
 
-// Undo undoes the last step; false if there is none.
+// Undo undoes the last step. It returns false if there is none.
 func (b *Buffer) Undo() bool { return b.toAStop(b.undo) }
 
-// Redo repeats the step that was undone last; false if there is none.
+// Redo repeats the step that was undone last. It returns false if there is none.
 func (b *Buffer) Redo() bool { return b.toAStop(b.redo) }
 
-// toAStop goes through the history to a state that is not inside a step.
+// repeatToStepBoundary calls step until the history is at a revision that is not in the middle of an undo step.
 func (b *Buffer) toAStop(step func() bool) bool {
 	done := step()
 	for more := done; more && b.history.all[b.history.at].passing; {
@@ -260,7 +260,7 @@ func (b *Buffer) toAStop(step func() bool) bool {
 	return done
 }
 
-// Join combines all changes since an earlier state into one undo step.
+// Join combines all changes since an earlier revision into one undo step.
 func (b *Buffer) Join(since int) {
 	all := b.history.all
 	b.history.open = alone
@@ -279,6 +279,7 @@ func (b *Buffer) redo() bool {
 	return b.replay(changes, cursors, ok)
 }
 
+// applyHistory applies the changes and the cursors that an undo or a redo has returned. It returns ok.
 func (b *Buffer) replay(changes []change, cursors []Cursor, ok bool) bool {
 	for _, c := range changes {
 		b.text = c.apply(b.text)
@@ -292,7 +293,7 @@ func (b *Buffer) replay(changes []change, cursors []Cursor, ok bool) bool {
 	return ok
 }
 
-// Revisions returns all states of the text, the oldest first.
+// Revisions returns all revisions of the text, the oldest first.
 func (b *Buffer) Revisions() []Revision {
 	all := make([]Revision, len(b.history.all))
 	for i, r := range b.history.all {
@@ -305,7 +306,7 @@ func (b *Buffer) Revisions() []Revision {
 	return all
 }
 
-// Past returns the text of any state without changing the buffer; false if there is no such state.
+// Past returns the text of a revision without changing the buffer. It returns false if there is no such revision.
 func (b *Buffer) Past(id int) (Text, bool) {
 	if id < 0 || id >= len(b.history.all) {
 		return Text{}, false
@@ -315,7 +316,7 @@ func (b *Buffer) Past(id int) (Text, bool) {
 	t := b.text
 	at := b.history.at
 
-	// the states are in ascending order, because a state is newer than its parent
+	// The revisions are in ascending order, because a revision is newer than its parent.
 	step, found := slices.BinarySearch(way, at)
 	for ; !found; step, found = slices.BinarySearch(way, at) {
 		for _, c := range slices.Backward(b.history.all[at].changes) {
@@ -333,13 +334,14 @@ func (b *Buffer) Past(id int) (Text, bool) {
 	return t, true
 }
 
-// Descends reports whether undo leads from state id to state from. Each state descends from itself.
+// Descends reports whether undo leads from revision id to revision from. Each revision descends from itself.
 func (b *Buffer) Descends(id, from int) bool { return slices.Contains(b.history.line(id), from) }
 
-// Revision returns the ID of the current state.
+// Revision returns the ID of the current revision.
 func (b *Buffer) Revision() int { return b.history.at }
 
-// GoTo restores any earlier state, also on another branch of the history; false if there is no such state.
+// GoTo restores a revision, which may be on another branch of the history. It returns false if there is no such
+// revision.
 func (b *Buffer) GoTo(id int) bool {
 	if id < 0 || id >= len(b.history.all) {
 		return false

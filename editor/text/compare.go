@@ -4,11 +4,11 @@ import "strings"
 
 // Row is a line in the comparison of two texts.
 type Row struct {
-	// Sign is '+' for a line of the new text, '-' for one of the old text, ' ' for a line of both, '~' for omitted
-	// equal lines.
+	// Sign is '+' for an added line, '-' for a removed line, ' ' for an unchanged line, and '~' for a run of unchanged
+	// lines that is omitted.
 	Sign byte
-	// Number is the line number from 1: in the new text, or in the old one for '-'. For '~' it is the number of omitted
-	// lines.
+	// Number is the line number, counted from 1. It refers to the old text for '-' and to the new text otherwise. For
+	// '~' it is the number of omitted lines.
 	Number int
 	Text   string // without the line end
 }
@@ -20,7 +20,7 @@ func Compare(old, now string, around int) []Row {
 	hunks := diff(a, b)
 
 	var rows []Row
-	at := 0 // the lines of b before it are already handled
+	at := 0 // the first line of b that is not handled yet
 	same := func(from, to int) {
 		for n := from; n < to; n++ {
 			rows = append(rows, Row{' ', n + 1, trimEnd(b[n])})

@@ -6,9 +6,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// AddNext adds a selection of the next place with the selected text; after the last place it continues at the start. If
-// nothing is selected, it selects the word at the cursor. It returns the new selection; false if there is no other
-// place.
+// AddNext also selects the next occurrence of the selected text, wrapping around at the end. If nothing is selected, it
+// selects the word at the cursor. It returns the new selection, or false if there is no other occurrence.
 func (b *Buffer) AddNext() (source.Span, bool) {
 	if s, ok := b.selectWords(); ok {
 		return s, true
@@ -30,7 +29,7 @@ func (b *Buffer) AddNext() (source.Span, bool) {
 	return source.Span{}, false
 }
 
-// AddAll selects all places with the selected text, or with the word at the cursor, and returns their number.
+// AddAll selects all occurrences of the selected text, or of the word at the cursor, and returns their number.
 func (b *Buffer) AddAll() int {
 	b.selectWords()
 
@@ -48,7 +47,8 @@ func (b *Buffer) AddAll() int {
 	return len(b.cursors)
 }
 
-// selectWords selects the word at each cursor without selection and returns the last word; false if nothing changes.
+// selectWords selects the word at each cursor that has no selection, and returns the last word. It returns false if
+// nothing changes.
 func (b *Buffer) selectWords() (last source.Span, ok bool) {
 	cursors := b.Cursors()
 	for i, c := range cursors {
@@ -66,17 +66,20 @@ func (b *Buffer) selectWords() (last source.Span, ok bool) {
 	return last, ok
 }
 
-// same returns all places with the text that a cursor selects.
+// occurrences returns all occurrences of the text that a cursor selects.
 func (b *Buffer) same(c Cursor) []source.Span {
 	return Query{Text: b.text.Slice(c.Span()), Case: true}.All(b.String(), 0)
 }
 
-// AddAbove adds a cursor in the line above the first one, in the same column; false if there is no such line.
+// AddAbove adds a cursor in the line above the first cursor, in the same column. It returns false if there is no such
+// line.
 func (b *Buffer) AddAbove() bool { return b.addLine(b.cursors[0], -1) }
 
-// AddBelow adds a cursor in the line below the last one, in the same column; false if there is no such line.
+// AddBelow adds a cursor in the line below the last cursor, in the same column. It returns false if there is no such
+// line.
 func (b *Buffer) AddBelow() bool { return b.addLine(b.cursors[len(b.cursors)-1], 1) }
 
+// addCursorNear adds a cursor in the line above (direction -1) or below (direction 1) the cursor c.
 func (b *Buffer) addLine(c Cursor, way int) bool {
 	line := b.text.LineOf(c.Head) + way
 	if line < 0 || line >= b.text.Lines() {
@@ -94,7 +97,7 @@ func (b *Buffer) addLine(c Cursor, way int) bool {
 	return true
 }
 
-// Single removes all cursors but the first; false if there was only one.
+// Single removes all cursors but the first. It returns false if there was only one.
 func (b *Buffer) Single() bool {
 	many := len(b.cursors) > 1
 	b.SetCursors(b.cursors[0])

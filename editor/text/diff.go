@@ -5,7 +5,7 @@ import "strings"
 // hunk means that the lines [a0,a1) of one text became the lines [b0,b1) of another.
 type hunk struct{ a0, a1, b0, b1 int }
 
-// linesOf splits a text into lines with their ends.
+// splitLines splits a text into lines that keep their line endings.
 func linesOf(s string) []string {
 	lines := strings.SplitAfter(s, "\n")
 	if lines[len(lines)-1] == "" {
@@ -37,7 +37,7 @@ func Difference(a, b string) []Edit {
 	return edits
 }
 
-// trim shortens an edit by the ASCII characters that old and new text have in common at both ends.
+// trimCommon shortens an edit by the ASCII characters that its old and new text have in common at both ends.
 func trim(e Edit) Edit {
 	for e.Old != "" && e.New != "" && e.Old[0] == e.New[0] && e.Old[0] < 0x80 {
 		e = Edit{At: e.At + 1, Old: e.Old[1:], New: e.New[1:]}
@@ -64,12 +64,13 @@ func diff(a, b []string) []hunk {
 	return d.hunks
 }
 
+// differ collects the hunks in which the lines a and b differ.
 type differ struct {
 	a, b  []string
 	hunks []hunk
 }
 
-// add appends a hunk. It joins it with the last one if they touch.
+// add appends a hunk, or extends the previous hunk if the two touch.
 func (d *differ) add(h hunk) {
 	if n := len(d.hunks) - 1; n >= 0 && d.hunks[n].a1 == h.a0 && d.hunks[n].b1 == h.b0 {
 		d.hunks[n].a1 = h.a1
@@ -79,6 +80,7 @@ func (d *differ) add(h hunk) {
 	d.hunks = append(d.hunks, h)
 }
 
+// compare adds the hunks in which the lines a[a0:a1] and b[b0:b1] differ.
 func (d *differ) compare(a0, a1, b0, b1 int) {
 	for a0 < a1 && b0 < b1 && d.a[a0] == d.b[b0] {
 		a0++
@@ -148,7 +150,7 @@ func (d *differ) anchors(a0, a1, b0, b1 int) [][2]int {
 	return ascending(pairs)
 }
 
-// ascending returns a longest subsequence with ascending second numbers.
+// longestAscending returns a longest subsequence of the pairs in which the second numbers ascend.
 func ascending(pairs [][2]int) [][2]int {
 	var tails []int // for each length, the index of the pair that ends the best sequence
 	back := make([]int, len(pairs))
@@ -184,10 +186,10 @@ func ascending(pairs [][2]int) [][2]int {
 	return run
 }
 
-// commonLimit is the maximum size of the table of common.
+// maxLCSTableSize is the maximum size of the table that longestCommon builds.
 const commonLimit = 1 << 20
 
-// common returns a longest common subsequence of the lines; none if the table would be too large.
+// longestCommon returns a longest common subsequence of the lines, or nothing if the table would be too large.
 func (d *differ) common(a0, a1, b0, b1 int) [][2]int {
 	n := a1 - a0
 	m := b1 - b0

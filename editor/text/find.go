@@ -14,7 +14,7 @@ type Query struct {
 	Case bool // case-sensitive
 }
 
-// All returns the matches in a text, in order, without overlaps. A positive limit is the maximum number.
+// All returns the matches in a text, in order and without overlaps. If limit is positive, it returns at most that many.
 func (q Query) All(s string, limit int) []source.Span {
 	var all []source.Span
 	for at := 0; limit <= 0 || len(all) < limit; {
@@ -54,7 +54,8 @@ func (q Query) first(s string, from int) (source.Span, bool) {
 	return source.Span{}, false
 }
 
-// matches reports whether a text starts with folded characters, and returns their length in bytes.
+// matchFoldedPrefix reports whether s starts with the case-folded characters, and returns the length of the match in
+// bytes.
 func matches(s string, folded []rune) (int, bool) {
 	at := 0
 	for _, want := range folded {
@@ -73,7 +74,7 @@ func matches(s string, folded []rune) (int, bool) {
 	return at, true
 }
 
-// fold returns characters that are equal for texts that differ only in letter case.
+// foldCase returns the characters of s in a form that is equal for texts that differ only in letter case.
 func fold(s string) []rune {
 	folded := make([]rune, 0, len(s))
 	for at := 0; at < len(s); {
@@ -84,7 +85,8 @@ func fold(s string) []rune {
 	return folded
 }
 
-// fold1 folds the first character of a text. An invalid byte is a character of its own that equals no other.
+// foldFirstRune folds the case of the first character of s. An invalid byte is a character of its own that equals no
+// other.
 func fold1(s string) (rune, int) {
 	if c := s[0]; c < utf8.RuneSelf {
 		if 'A' <= c && c <= 'Z' {

@@ -13,7 +13,7 @@ import (
 // TabWidth is the number of columns between two tab stops.
 const TabWidth = 4
 
-// window is the number of bytes before an offset in which the start of a grapheme is searched.
+// graphemeLookback is how many bytes before an offset are searched for the start of a grapheme.
 const window = 256
 
 // Next returns the offset after the grapheme that starts at an offset. A line end is one grapheme.
@@ -73,7 +73,7 @@ func lastCluster(s string) int {
 	}
 }
 
-// columns returns the width of a text at the start of a line.
+// displayWidth returns the width in columns of a text that starts at the beginning of a line.
 func columns(s string) int {
 	col := 0
 	for len(s) > 0 {
@@ -84,7 +84,8 @@ func columns(s string) int {
 	return col
 }
 
-// step returns the size in bytes and the width in columns of the first character of a text at a column.
+// measureFirstChar returns the size in bytes and the width in columns of the first character of s, when it is displayed
+// at the column col.
 func step(s string, col int) (bytes, width int) {
 	if s[0] == '\t' {
 		return 1, TabWidth - col%TabWidth
@@ -97,7 +98,8 @@ func step(s string, col int) (bytes, width int) {
 	return len(cluster), max(width, 1)
 }
 
-// atColumn returns the offset in a line of the character at a column. For columns beyond the line it returns the end.
+// offsetAtColumn returns the offset of the character at a column of a line, or the end of the line for a column beyond
+// it.
 func atColumn(line string, column int) int {
 	at := 0
 	col := 0
@@ -113,7 +115,7 @@ func atColumn(line string, column int) int {
 	return at
 }
 
-// class is a group of characters that a move by words skips together.
+// charClass is a group of characters that a move by words skips together.
 type class uint8
 
 const (
@@ -190,7 +192,7 @@ func (t Text) runLeft(offset int) int {
 	return offset
 }
 
-// WordAt returns the word at an offset, or the one that ends there. Runs of blanks or of signs count as words.
+// WordAt returns the word that contains an offset or ends there. Runs of blanks or of punctuation count as words.
 func (t Text) WordAt(offset int) source.Span {
 	offset = t.clamp(offset)
 	after := t.classAfter(offset)

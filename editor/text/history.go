@@ -34,7 +34,8 @@ func (c change) inverse() change {
 	return back
 }
 
-// move returns the offset in the new text for one in the old text. Offsets in a replaced part move to its end.
+// mapOffset converts an offset in the old text to an offset in the new text. Offsets in a replaced part move to its
+// end.
 func (c change) move(offset int) int {
 	shift := 0
 	for _, e := range c {
@@ -50,11 +51,11 @@ func (c change) move(offset int) int {
 	return offset + shift
 }
 
-// kind is the kind of a change. Successive changes of one kind at one place are undone together.
+// changeKind is the kind of a change. Successive changes of one kind at one place are undone together.
 type kind uint8
 
 const (
-	alone kind = iota // never grouped
+	alone kind = iota // never shares an undo step with another change
 	typing
 	erasing
 )
@@ -65,7 +66,7 @@ const groupPause = 2 * time.Second
 // Revision is one state of a text in the undo tree.
 type Revision struct {
 	ID     int
-	Parent int // ID of the previous state; -1 for the first
+	Parent int // ID of the previous revision; -1 for the first
 	When   time.Time
 	Edit   Edit // the first edit since the parent
 }
@@ -73,17 +74,17 @@ type Revision struct {
 // revision is a node of the undo tree, with the changes since its parent.
 type revision struct {
 	Revision
-	next          int  // the child for redo; -1 for none
-	passing       bool // undo and redo skip it, because it is inside a step
+	next          int  // the child that redo goes to; -1 for none
+	passing       bool // undo and redo skip this revision, because it is in the middle of a step
 	changes       []change
 	before, after []Cursor
 }
 
-// history is an undo tree. Nothing is deleted from it: undone states stay reachable after other edits.
+// history is an undo tree. Nothing is deleted from it, so undone revisions stay reachable after other edits.
 type history struct {
 	all  []revision
 	at   int
-	open kind // kind of changes that can still join the current state; alone if none can
+	open kind // the kind of changes that can still join the current revision; ungrouped if none can
 }
 
 func newHistory() history {
@@ -114,7 +115,7 @@ func (h *history) record(k kind, c change, before, after []Cursor, now time.Time
 	h.open = k
 }
 
-// appendChange adds a change. It joins it with the last one if it continues it.
+// appendChange appends c to changes, or merges it into the last change if it continues that change.
 func appendChange(changes []change, c change) []change {
 	last := changes[len(changes)-1]
 	if len(last) == 1 && len(c) == 1 {
@@ -136,7 +137,7 @@ func appendChange(changes []change, c change) []change {
 	return append(changes, c)
 }
 
-// undo returns the changes that lead to the parent; ok is false at the first state.
+// undo moves to the parent revision and returns the changes that lead there. ok is false at the first revision.
 func (h *history) undo() (changes []change, cursors []Cursor, ok bool) {
 	r := h.all[h.at]
 	h.open = alone
@@ -153,7 +154,7 @@ func (h *history) undo() (changes []change, cursors []Cursor, ok bool) {
 	return changes, r.before, true
 }
 
-// redo returns the changes that lead to the most recent child; ok is false if there is no child.
+// redo moves to the most recent child and returns the changes that lead there. ok is false if there is no child.
 func (h *history) redo() (changes []change, cursors []Cursor, ok bool) {
 	h.open = alone
 
@@ -167,7 +168,7 @@ func (h *history) redo() (changes []change, cursors []Cursor, ok bool) {
 	return r.changes, r.after, true
 }
 
-// line returns the states from the first one to a given one, both included.
+// ancestry returns the IDs of the revisions from the first one to id, both included.
 func (h *history) line(id int) []int {
 	var way []int
 	for ; id >= 0; id = h.all[id].Parent {

@@ -6,7 +6,7 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// run is a range of lines, the last one included.
+// lineRun is a range of lines that includes the last line.
 type run struct{ first, last int }
 
 // touched returns the lines with cursors or selections, as ranges that do not touch each other. A selection that ends
@@ -31,12 +31,12 @@ func (b *Buffer) touched() []run {
 	return runs
 }
 
-// lines returns the span of a range of lines with their ends.
+// spanOfLines returns the span of a range of lines, including their line endings.
 func (b *Buffer) lines(r run) source.Span {
 	return source.Span{Start: b.text.LineStart(r.first), End: b.text.FullLine(r.last).End}
 }
 
-// eachLine collects an edit for every touched line that is not blank.
+// editTouchedLines collects an edit for every touched line that is not blank.
 func (b *Buffer) eachLine(edit func(start int, line string) (Edit, bool)) change {
 	var c change
 	for _, r := range b.touched() {
@@ -55,7 +55,8 @@ func (b *Buffer) eachLine(edit func(start int, line string) (Edit, bool)) change
 	return c
 }
 
-// commitLines is commitMoved, but text inserted at the start of a selection becomes part of it.
+// commitLineEdits works like commitAndShiftCursors, but text inserted at the start of a selection becomes part of the
+// selection.
 func (b *Buffer) commitLines(c change) bool {
 	after := b.Cursors()
 	for i, cursor := range after {
@@ -130,7 +131,8 @@ func (b *Buffer) DeleteLines() bool {
 	for _, r := range b.touched() {
 		s := b.lines(r)
 		if s.End == b.text.Len() && s.Start > 0 && r.last == b.text.Lines()-1 && s.Start < s.End {
-			s.Start = b.text.LineSpan(r.first - 1).End // the last line has no end, so the one before it is deleted
+			// the last line has no line ending, so the ending of the previous line is deleted
+			s.Start = b.text.LineSpan(r.first - 1).End
 		}
 		if s.Len() > 0 {
 			c = append(c, Edit{At: s.Start, Old: b.text.Slice(s)})
@@ -143,7 +145,7 @@ func (b *Buffer) DeleteLines() bool {
 	return b.commit(alone, c, after)
 }
 
-// DuplicateLines inserts a copy of the touched lines below them. The cursors stay in the upper ones.
+// DuplicateLines inserts a copy of the touched lines below them. The cursors stay in the original lines.
 func (b *Buffer) DuplicateLines() bool {
 	var c change
 	for _, r := range b.touched() {
@@ -158,7 +160,8 @@ func (b *Buffer) DuplicateLines() bool {
 	return b.commit(alone, c, b.stay(c))
 }
 
-// stay moves cursors with a change, but keeps them before text that is inserted at their position.
+// cursorsBeforeInsertions returns the cursors as they are after a change, keeping them before text that is inserted at
+// their position.
 func (b *Buffer) stay(c change) []Cursor {
 	put := func(offset int) int {
 		shift := 0
@@ -186,7 +189,8 @@ func (b *Buffer) MoveLinesUp() bool { return b.exchange(-1) }
 // MoveLinesDown swaps the touched lines with the line below.
 func (b *Buffer) MoveLinesDown() bool { return b.exchange(1) }
 
-// exchange swaps the first range of touched lines with a neighbour line. Its cursors move with it.
+// swapLines swaps the first range of touched lines with the line above (direction -1) or below (direction 1). Its
+// cursors move with it.
 func (b *Buffer) exchange(way int) bool {
 	r := b.touched()[0]
 	upper := r
@@ -210,7 +214,7 @@ func (b *Buffer) exchange(way int) bool {
 		shift = -up.Len()
 	}
 
-	if !strings.HasSuffix(tail, "\n") { // the last line has no end, so it gets that of the line above it
+	if !strings.HasSuffix(tail, "\n") { // the last line has no line ending, so it gets the ending of the line above
 		end := head[len(head)-b.endLen(upper.last):]
 		head = head[:len(head)-len(end)]
 		tail += end
@@ -228,5 +232,5 @@ func (b *Buffer) exchange(way int) bool {
 	return b.commit(alone, change{{At: up.Start, Old: b.text.Slice(whole), New: tail + head}}, after)
 }
 
-// endLen returns the number of bytes of a line's end.
+// lineEndingLen returns the length in bytes of the line ending of a line.
 func (b *Buffer) endLen(line int) int { return b.text.FullLine(line).End - b.text.LineSpan(line).End }

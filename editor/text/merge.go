@@ -11,7 +11,7 @@ type Merged struct {
 	// Text is the merged text. If both sides changed the same lines differently, it contains both versions between
 	// conflict markers.
 	Text string
-	// Conflicts is the number of these places.
+	// Conflicts is the number of places with conflict markers.
 	Conflicts int
 }
 
@@ -26,7 +26,8 @@ const (
 // changes of the same lines, unless they are equal.
 func Merge(base, mine, theirs string) Merged { return merge(linesOf, base, mine, theirs) }
 
-// MergeWords is Merge, but changes may be in the same line. It is false if their words touch each other.
+// MergeWords works like Merge, but also merges changes in the same line. It returns false if the changed words touch
+// each other.
 func MergeWords(base, mine, theirs string) (string, bool) {
 	m := Merge(base, mine, theirs)
 	if m.Conflicts > 0 {
@@ -37,6 +38,7 @@ func MergeWords(base, mine, theirs string) (string, bool) {
 
 var wordOrSpace = regexp.MustCompile(`\S+|\s`)
 
+// merge does a three-way merge of the pieces, lines or words, into which split divides the texts.
 func merge(split func(string) []string, base, mine, theirs string) Merged {
 	switch {
 	case mine == theirs || base == theirs:
@@ -50,14 +52,15 @@ func merge(split func(string) []string, base, mine, theirs string) Merged {
 	return Merged{Text: m.out.String(), Conflicts: m.conflicts}
 }
 
+// merger holds the state of a three-way merge.
 type merger struct {
 	base, mine, theirs []string
 	out                strings.Builder
 	conflicts          int
 }
 
-// run goes through the base. x and y are the hunks of both sides, sx and sy the numbers of lines by which they have
-// shifted so far.
+// run walks through the base and writes the merged text. x and y are the hunks of the two sides, and sx and sy are the
+// numbers of lines by which the sides have shifted so far.
 func (m *merger) run(x, y []hunk) {
 	at := 0
 	sx := 0
@@ -80,7 +83,7 @@ func (m *merger) run(x, y []hunk) {
 	m.write(m.base[at:])
 }
 
-// first returns the line of the base at which the next hunk starts.
+// nextHunkStart returns the line of the base at which the next hunk of either side starts.
 func first(x, y []hunk) int {
 	if len(y) == 0 || (len(x) > 0 && x[0].a0 <= y[0].a0) {
 		return x[0].a0
@@ -88,8 +91,8 @@ func first(x, y []hunk) int {
 	return y[0].a0
 }
 
-// region collects the hunks that overlap or touch, from a line of the base on. It returns the end of the region and the
-// number of hunks of each side.
+// overlappingRegion collects the hunks that overlap or touch, starting at the line lo of the base. It returns the end
+// of the region and the number of hunks of each side.
 func region(lo int, x, y []hunk) (hi, nx, ny int) {
 	hi = lo
 	for {
@@ -121,7 +124,7 @@ func (m *merger) write(lines []string) {
 	}
 }
 
-// join writes a region in which at least one side differs from the base.
+// writeRegion writes a region in which at least one side differs from the base.
 func (m *merger) join(base, mine, theirs []string) {
 	switch {
 	case slices.Equal(mine, theirs) || slices.Equal(base, theirs):
@@ -138,7 +141,8 @@ func (m *merger) join(base, mine, theirs []string) {
 	}
 }
 
-// writeWhole writes lines with a line end after the last one, so that a marker starts on its own line.
+// writeTerminated writes lines and makes sure that the last one has a line ending, so that a marker starts on its own
+// line.
 func (m *merger) writeWhole(lines []string) {
 	m.write(lines)
 	if n := len(lines); n > 0 && !strings.HasSuffix(lines[n-1], "\n") {

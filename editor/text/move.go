@@ -13,7 +13,7 @@ const (
 	WordRight
 	Up
 	Down
-	LineStart // first the first character that is not blank, then the very start
+	LineStart // to the first non-blank character, and from there to the very start
 	LineEnd
 	Top
 	Bottom
@@ -38,7 +38,7 @@ func (b *Buffer) Move(m Motion, extend bool) {
 	b.SetCursors(moved...)
 }
 
-// to moves the head of a cursor to an offset.
+// moveHead moves the head of a cursor to an offset.
 func to(c Cursor, offset int, extend bool) Cursor {
 	if extend {
 		return Cursor{Anchor: c.Anchor, Head: offset}
@@ -46,7 +46,7 @@ func to(c Cursor, offset int, extend bool) Cursor {
 	return At(offset)
 }
 
-// target returns the destination of a motion. Left and right from a selection go to its ends.
+// motionTarget returns the destination of a motion. From a selection, left and right go to its ends.
 func (b *Buffer) target(m Motion, c Cursor, extend bool) int {
 	leave := !extend && !c.Empty()
 	switch m {
@@ -75,6 +75,7 @@ func (b *Buffer) target(m Motion, c Cursor, extend bool) int {
 	return 0
 }
 
+// smartHome returns the first non-blank character of the line, or the start of the line if the cursor is already there.
 func (b *Buffer) smartHome(offset int) int {
 	line := b.text.LineOf(offset)
 	start := b.text.LineStart(line)
@@ -107,6 +108,8 @@ func (b *Buffer) column(offset int) int {
 	return columns(b.text.Slice(source.Span{Start: start, End: offset}))
 }
 
+// offsetLinesDown returns the offset of a column, n lines below an offset. Beyond the first or last line it returns the
+// start or end of the text.
 func (b *Buffer) down(offset, n, column int) int {
 	line := b.text.LineOf(offset) + n
 	switch {

@@ -11,8 +11,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// Sizes of chunks in bytes. A chunk ends after the first line end beyond chunkFull. One below chunkSmall is joined with
-// the next.
+// The sizes of chunks in bytes. A chunk ends at the first line ending after chunkFull bytes. A chunk shorter than
+// chunkSmall is joined with the next chunk.
 const (
 	chunkFull  = 4096
 	chunkSmall = 512
@@ -23,17 +23,20 @@ const (
 //
 // Lines are counted from 0. A line ends with LF; a CR before the LF is part of the line end.
 type Text struct {
-	// chunks are whole lines: each ends with LF, except maybe the last one. None is empty.
+	// chunks hold whole lines. Every chunk but the last ends with LF, and no chunk is empty.
 	chunks []chunk
-	// marks are the positions where each chunk starts, and the end of the text; nil for the empty text.
+	// marks holds the position at which each chunk starts, followed by the end of the text. It is nil for the empty
+	// text.
 	marks []mark
 }
 
+// chunk is a piece of a text that consists of whole lines.
 type chunk struct {
 	text  string
-	lines int // number of line ends in it
+	lines int // the number of line endings in text
 }
 
+// mark is a position in a text, as a byte offset and a line number.
 type mark struct{ offset, line int }
 
 // New returns the text of a string.
@@ -60,7 +63,7 @@ func split(s string) []chunk {
 	return chunks
 }
 
-// build joins three lists of chunks. The first is the beginning of t, whose marks are reused.
+// joinChunks builds a text from three lists of chunks. head must be the beginning of t, whose marks are reused.
 func (t Text) build(head, body, tail []chunk) Text {
 	n := len(head) + len(body) + len(tail)
 	if n == 0 {
@@ -107,7 +110,7 @@ func (t Text) String() string {
 	return b.String()
 }
 
-// chunkAt returns the index of the chunk that contains an offset. The end of the text belongs to the last one.
+// chunkAt returns the index of the chunk that contains an offset. The end of the text belongs to the last chunk.
 func (t Text) chunkAt(offset int) int {
 	i := sort.Search(len(t.chunks), func(i int) bool { return t.marks[i+1].offset > offset })
 	return min(i, len(t.chunks)-1)
@@ -142,7 +145,7 @@ func (t Text) Slice(s source.Span) string {
 	return b.String()
 }
 
-// at returns the byte at an offset, 0 outside of the text.
+// byteAt returns the byte at an offset, or 0 outside of the text.
 func (t Text) at(offset int) byte {
 	if offset < 0 || offset >= t.Len() {
 		return 0
@@ -151,10 +154,10 @@ func (t Text) at(offset int) byte {
 	return t.chunks[i].text[offset-t.marks[i].offset]
 }
 
-// Line returns a line without its end; "" if there is no such line.
+// Line returns a line without its line ending, or "" if there is no such line.
 func (t Text) Line(n int) string { return t.Slice(t.LineSpan(n)) }
 
-// LineStart returns the offset of the start of a line. For a number out of range it returns that of the nearest line.
+// LineStart returns the offset at which a line starts. For a number out of range it uses the nearest line.
 func (t Text) LineStart(n int) int {
 	if n <= 0 {
 		return 0
@@ -219,7 +222,7 @@ func (t Text) Position(offset int) source.Position {
 	return source.Position{Line: line + 1, Column: utf8.RuneCountInString(before) + 1}
 }
 
-// Offset is the inverse of Position. For lines and columns that do not exist it uses the nearest ones.
+// Offset is the inverse of Position. A line or column that does not exist is replaced by the nearest one.
 func (t Text) Offset(p source.Position) int {
 	line := max(0, min(p.Line-1, t.Lines()-1))
 	at := t.LineStart(line)

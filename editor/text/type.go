@@ -43,7 +43,7 @@ func (b *Buffer) closingIndent(line int) string {
 	return strings.TrimSuffix(b.text.Indent(line), b.unit)
 }
 
-// code returns a line without surrounding blanks and without a comment after a blank.
+// stripComment returns a line without surrounding blanks and without a comment that follows a blank.
 func code(line string) string {
 	for i := range len(line) {
 		if line[i] == '#' && (i == 0 || line[i-1] == ' ' || line[i-1] == '\t') {
@@ -78,14 +78,14 @@ func (b *Buffer) Newline() bool {
 	})
 }
 
-// Insert replaces every selection by a text, as one undo step. Its line ends are converted to those of the buffer.
+// Insert replaces every selection by a text, as one undo step. The text gets the line endings of the buffer.
 func (b *Buffer) Insert(s string) bool {
 	s = b.lineEnds(s)
 	return b.each(alone, func(c Cursor) stroke { return typed(c.Span(), s) })
 }
 
-// lineEnds converts the line ends of a text to those of the buffer. A lone CR is also a line end, because terminals
-// paste it.
+// convertLineEndings converts the line endings of a text to the line ending of the buffer. A lone CR also counts as a
+// line ending, because terminals paste it.
 func (b *Buffer) lineEnds(s string) string {
 	if strings.Contains(s, "\r") {
 		s = strings.ReplaceAll(strings.ReplaceAll(s, "\r\n", "\n"), "\r", "\n")
@@ -110,6 +110,7 @@ func (b *Buffer) BackspaceWord() bool { return b.erase(b.text.wordLeft) }
 // DeleteWord deletes the selections, or the text up to the end of the word.
 func (b *Buffer) DeleteWord() bool { return b.erase(b.text.wordRight) }
 
+// erase deletes the selections, or the text between each cursor and the offset that to returns for it.
 func (b *Buffer) erase(to func(int) int) bool {
 	return b.each(erasing, func(c Cursor) stroke {
 		if c.Empty() {
@@ -122,7 +123,7 @@ func (b *Buffer) erase(to func(int) int) bool {
 // Clip is copied text, one part for each cursor.
 type Clip struct {
 	Parts []string
-	Lines bool // whole lines, because nothing was selected
+	Lines bool // the parts are whole lines, because nothing was selected
 }
 
 // String returns the clip as one text.

@@ -48,7 +48,7 @@ func (k *Keys) do(b *text.Buffer, c command) Request {
 	return Nothing
 }
 
-// differs executes the commands that have another meaning with a selection.
+// executeOnSelection executes the commands that have a different meaning when text is selected.
 func (k *Keys) differs(b *text.Buffer, c command) {
 	switch selecting := k.selecting(); {
 	case selecting && c.act == "u":
@@ -109,7 +109,7 @@ func (k *Keys) insert(b *text.Buffer, act string) {
 	k.mode = Insert
 }
 
-// copies returns the number of times that the typed text is inserted.
+// insertCount returns how many times the typed text is inserted.
 func (c command) copies() int {
 	if c.op == 0 && slices.Contains([]string{"i", "a", "I", "A"}, c.act) {
 		return c.times()
@@ -117,10 +117,10 @@ func (c command) copies() int {
 	return 1
 }
 
-// repeated returns a text n times, up to one megabyte.
+// repeatCapped returns s repeated n times, but no more than one megabyte.
 func repeated(s string, n int) string { return strings.Repeat(s, max(0, min(n, 1<<20/max(len(s), 1)))) }
 
-// repeat repeats the last change at the current position.
+// repeatLastChange repeats the last change at the current position.
 func (k *Keys) repeat(b *text.Buffer, c command) {
 	last := k.change
 	if c.count > 0 {
@@ -177,7 +177,8 @@ func (k *Keys) put(b *text.Buffer, c command) {
 	k.back(b)
 }
 
-// putLines inserts whole lines above or below those of the cursors, and moves the cursors to the first of them.
+// putLines inserts whole lines above or below the lines of the cursors, and moves the cursors to the first inserted
+// line.
 func (k *Keys) putLines(b *text.Buffer, clip text.Clip, above bool) {
 	cursors := b.Cursors()
 	g := groundOf(b)
@@ -266,8 +267,8 @@ func (k *Keys) join(b *text.Buffer, c command) {
 	k.mode = Normal
 }
 
-// under returns the characters that a command without motion applies to: the selections, or n characters from each
-// cursor on.
+// targetSpans returns the characters that a command without a motion applies to: the selections, or n characters from
+// each cursor on.
 func (k *Keys) under(b *text.Buffer, n int) []source.Span {
 	var spans []source.Span
 	g := groundOf(b)
@@ -284,7 +285,8 @@ func (k *Keys) under(b *text.Buffer, n int) []source.Span {
 	return spans
 }
 
-// rewriteUnder changes the characters of spans. Cursors move after the changed text, or to the start of a selection.
+// transformSpans replaces the text of each span by the result of change. Cursors move after the changed text, or to the
+// start of a selection.
 func (k *Keys) rewriteUnder(b *text.Buffer, spans []source.Span, change func(string) string) {
 	var edits []source.Edit
 	cursors := make([]text.Cursor, len(spans))
@@ -301,7 +303,7 @@ func (k *Keys) rewriteUnder(b *text.Buffer, spans []source.Span, change func(str
 	k.mode = Normal
 }
 
-// replace replaces characters by one character.
+// replaceChars implements the command r, which replaces characters by the typed character.
 func (k *Keys) replace(b *text.Buffer, c command) {
 	selected := k.selecting()
 	spans := k.under(b, c.times())

@@ -19,7 +19,7 @@ type Line struct {
 	Swap  Swap
 }
 
-// Swap replaces one text by another. Both are literal texts, not patterns.
+// Swap is a substitution, such as s/old/new/. Old and New are literal texts, not patterns.
 type Swap struct {
 	Old, New string
 	Whole    bool // in the whole text, not only in the lines of the cursors
@@ -27,7 +27,7 @@ type Swap struct {
 	Fold     bool // ignore letter case
 }
 
-// ReadLine parses the text after a colon; false if the command is not supported.
+// ReadLine parses the text after a colon. It returns false if the command is not supported.
 func ReadLine(s string) (Line, bool) {
 	s = strings.TrimLeft(strings.TrimSpace(s), ":")
 	if n, err := strconv.Atoi(s); err == nil && n >= 0 {
@@ -92,7 +92,7 @@ func readSwap(s string) (Swap, bool) {
 	return Swap{parts[0], parts[1], whole, strings.Contains(flags, "g"), strings.Contains(flags, "i")}, true
 }
 
-// Do replaces as one undo step and returns the number of places.
+// Do makes the substitution as one undo step and returns the number of replacements.
 func (s Swap) Do(b *text.Buffer) int {
 	g := groundOf(b)
 	var edits []source.Edit

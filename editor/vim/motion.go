@@ -11,7 +11,7 @@ import (
 // motionText is a text in which motions are computed.
 type motionText struct {
 	text.Text
-	s string // the same text
+	s string // the whole text as one string
 }
 
 func groundOf(b *text.Buffer) motionText { return motionText{b.Text(), b.String()} }
@@ -61,7 +61,7 @@ func (g motionText) wordRight(at int, big bool) int {
 	return at
 }
 
-// wordLeft returns the start of the word, or of the previous one.
+// wordLeft returns the start of the current word, or of the previous word.
 func (g motionText) wordLeft(at int, big bool) int {
 	at = g.Prev(at)
 	for at > 0 && g.classAt(at, big) == blank && !g.emptyLine(at) {
@@ -75,7 +75,7 @@ func (g motionText) wordLeft(at int, big bool) int {
 	return at
 }
 
-// wordEnd returns the last character of the word, or of the next one.
+// wordEnd returns the last character of the current word, or of the next word.
 func (g motionText) wordEnd(at int, big bool) int {
 	at = g.Next(at)
 	for at < len(g.s) && g.classAt(at, big) == blank {
@@ -89,15 +89,15 @@ func (g motionText) wordEnd(at int, big bool) int {
 	return at
 }
 
-// lineStart and lineEnd return the ends of the line with an offset.
+// lineStart and lineEnd return the ends of the line that contains an offset.
 func (g motionText) lineStart(at int) int { return g.LineStart(g.LineOf(at)) }
 func (g motionText) lineEnd(at int) int   { return g.LineSpan(g.LineOf(at)).End }
 
 // firstWord returns the offset of the first non-blank character of a line.
 func (g motionText) firstWord(line int) int { return g.LineStart(line) + len(g.Indent(line)) }
 
-// search returns the n-th occurrence of a character in the line, from an offset; for t and T, the offset next to it.
-// again means that the search is repeated, so an occurrence directly next to the cursor is skipped.
+// findChar returns the n-th occurrence of a character in the line, starting at an offset. For t and T it returns the
+// offset next to the occurrence. If the search is repeated, an occurrence directly next to the cursor is skipped.
 func (g motionText) search(at int, c command, again bool) (int, bool) {
 	start := g.lineStart(at)
 	end := g.lineEnd(at)
@@ -138,7 +138,7 @@ func (g motionText) search(at int, c command, again bool) (int, bool) {
 	return from, true
 }
 
-// after converts an index in the text after an offset to an index in the whole text; -1 stays -1.
+// absoluteIndex converts an index in the text after an offset to an index in the whole text. -1 stays -1.
 func after(offset, found int) int {
 	if found < 0 {
 		return -1
@@ -146,10 +146,10 @@ func after(offset, found int) int {
 	return offset + found
 }
 
-// pairs are the matching brackets.
+// bracketPairs lists each opening bracket with its closing bracket.
 const pairs = "(){}[]<>"
 
-// partner returns the matching bracket for the one at an offset.
+// matchingBracket returns the bracket that matches the bracket at an offset.
 func (g motionText) partner(at int) (int, bool) {
 	i := strings.IndexByte(pairs, g.s[at])
 	if i < 0 {
@@ -173,7 +173,7 @@ func (g motionText) partner(at int) (int, bool) {
 	return at, false
 }
 
-// match returns the matching bracket for the first bracket of the line from an offset on.
+// matchNextBracket finds the first bracket of the line from an offset on, and returns its matching bracket.
 func (g motionText) match(at int) (int, bool) {
 	i := strings.IndexAny(g.s[at:g.lineEnd(at)], "(){}[]")
 	if i < 0 {
@@ -205,12 +205,12 @@ func (g motionText) paragraph(at, way int) int {
 type extent uint8
 
 const (
-	before extent = iota // up to the target
+	before extent = iota // up to the target, but not including it
 	onto                 // including the character at the target
 	lines                // whole lines
 )
 
-// extents contains the motions whose extent is not before.
+// extents lists the motions that are not exclusive.
 var extents = map[string]extent{
 	"e":  onto,
 	"E":  onto,
@@ -223,7 +223,7 @@ var extents = map[string]extent{
 	"gg": lines,
 }
 
-// lead returns the target of a motion; false if there is none.
+// motionTarget returns the target of a motion, or false if there is none.
 func (g motionText) lead(at int, c command) (int, bool) {
 	switch c.act {
 	case "0":

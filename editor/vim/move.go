@@ -4,7 +4,7 @@ import (
 	"github.com/roboconf/workbench/editor/text"
 )
 
-// lead is ground.lead with the motions that repeat a character search.
+// motionTarget extends motionText.motionTarget with j and k, and with the motions that repeat a character search.
 func (k *Keys) lead(g motionText, at int, c command) (int, bool) {
 	switch c.act {
 	case "f", "F", "t", "T":
@@ -82,7 +82,8 @@ func (k *Keys) reach(g motionText, c text.Cursor, to int) text.Cursor {
 	return k.spanning(g, c, from, to)
 }
 
-// spanning selects the text from one character to another, both included, or their lines.
+// selectRange selects the text from one character to another, both included. In the mode Lines it selects their whole
+// lines.
 func (k *Keys) spanning(g motionText, c text.Cursor, from, to int) text.Cursor {
 	rows := g.rows(from, to)
 	switch down := to >= from; {
@@ -144,7 +145,7 @@ func (k *Keys) rows(b *text.Buffer, c command) {
 	b.SetCursors(after...)
 }
 
-// selects starts to select characters or lines; the same command again ends the selection.
+// toggleVisual starts to select characters or lines. If the editor is already in that mode, it ends the selection.
 func (k *Keys) selects(b *text.Buffer, mode Mode) {
 	if k.mode == mode {
 		k.single(b)

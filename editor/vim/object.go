@@ -6,7 +6,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// object returns the text of an object such as iw or a{ at an offset. whole is true if it consists of whole lines.
+// textObject returns the span of a text object such as iw or a{ at an offset. whole is true if it consists of whole
+// lines.
 func (g motionText) object(at int, act string) (s source.Span, whole, ok bool) {
 	around := act[0] == 'a'
 	switch kind := act[1]; kind {
@@ -60,7 +61,7 @@ func (g motionText) run(at, start, end int, big bool) (from, to int) {
 	return from, to
 }
 
-// quoted returns the string at an offset in the line, otherwise the next one in the line.
+// quotedObject returns the quoted string at an offset, or else the next quoted string in the line.
 func (g motionText) quoted(at int, quote byte, around bool) (source.Span, bool) {
 	start := g.lineStart(at)
 	end := g.lineEnd(at)
@@ -95,8 +96,8 @@ func (g motionText) quoted(at int, quote byte, around bool) (source.Span, bool) 
 	return source.Span{}, false
 }
 
-// bracketed returns the text between the brackets around an offset. If it fills whole lines, the span consists of
-// these.
+// bracketObject returns the text between the brackets around an offset. If the text fills whole lines, the span
+// consists of these lines.
 func (g motionText) bracketed(at int, open byte, around bool) (s source.Span, whole, ok bool) {
 	shut := pairs[strings.IndexByte(pairs, open)+1]
 	depth := 0

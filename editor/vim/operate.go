@@ -7,7 +7,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// stretch returns the text that an operator applies to at a cursor. lined is true if it consists of whole lines.
+// operatorSpan returns the text that an operator applies to at a cursor. linewise is true if it consists of whole
+// lines.
 func (k *Keys) stretch(g motionText, cursor text.Cursor, c command) (s source.Span, lined, ok bool) {
 	at := k.On(g.Text, cursor)
 	switch {
@@ -34,13 +35,13 @@ func (k *Keys) stretch(g motionText, cursor text.Cursor, c command) (s source.Sp
 	return source.Span{Start: min(at, to), End: max(at, to)}, false, true
 }
 
-// rows returns the span from the line of one offset to the line of the other.
+// spanOfLines returns the span from the line of one offset to the line of the other.
 func (g motionText) rows(a, b int) source.Span {
 	return source.Span{Start: g.lineStart(min(a, b)), End: g.FullLine(g.LineOf(max(a, b))).End}
 }
 
-// trimmed ends a motion by words at the end of its line instead of the next line. To change a word keeps the blanks
-// after it.
+// clampWordMotion stops a motion by words at the end of its line, so that it does not reach into the next line. When a
+// word is changed, the blanks after it are kept.
 func (g motionText) trimmed(at, to int, change bool) int {
 	if last := strings.LastIndexByte(g.s[at:to], '\n'); last >= 0 && strings.TrimSpace(g.s[at+last:to]) == "" {
 		to = g.lineEnd(at + last)
@@ -53,7 +54,7 @@ func (g motionText) trimmed(at, to int, change bool) int {
 	return to
 }
 
-// operate executes an operator on its texts.
+// applyOperator applies an operator to the text that it covers at each cursor.
 func (k *Keys) operate(b *text.Buffer, c command) Request {
 	g := groundOf(b)
 	cursors := b.Cursors()
@@ -132,7 +133,7 @@ func (k *Keys) toWords(b *text.Buffer) {
 	b.SetCursors(cursors...)
 }
 
-// rewrite deletes spans and starts insert mode there. For whole lines, the indentation of the first one stays.
+// changeSpans deletes spans and starts insert mode there. For whole lines, the indentation of the first line is kept.
 func (k *Keys) rewrite(b *text.Buffer, spans []text.Cursor, lined bool) {
 	g := groundOf(b)
 	for i, s := range spans {

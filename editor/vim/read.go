@@ -9,11 +9,11 @@ import (
 type command struct {
 	count int    // 0 if none was typed
 	op    byte   // the operator: d, c, y, <, >; 0 for none
-	act   string // a motion, an object or a command; whole for whole lines, chosen for the selection
+	act   string // a motion, a text object, a command, actWholeLines or actSelection
 	arg   string // the character after f, t, r
 }
 
-// The texts that an operator applies to without a motion.
+// The values of command.action for an operator that has no motion.
 const (
 	whole  = "whole lines"
 	chosen = "the selection"
@@ -22,10 +22,10 @@ const (
 // times returns how often a command is repeated.
 func (c command) times() int { return max(c.count, 1) }
 
-// maxCount is the greatest count.
+// maxCount is the largest count that a command can have.
 const maxCount = 9999
 
-// state is the state of a sequence of keys.
+// parseStatus is the result of parsing a sequence of keys.
 type state uint8
 
 const (
@@ -43,7 +43,7 @@ const (
 	objects   = `wW"'` + "`" + `()b{}B[]<>`
 )
 
-// short maps keys to an equivalent operator with a motion.
+// shorthands maps keys to the equivalent operator with a motion.
 var short = map[byte]command{
 	'x': {op: 'd', act: "l"}, 'X': {op: 'd', act: "h"}, 'D': {op: 'd', act: "$"}, 'C': {op: 'c', act: "$"},
 	's': {op: 'c', act: "l"}, 'S': {op: 'c', act: whole}, 'Y': {op: 'y', act: whole},
@@ -80,7 +80,7 @@ func read(keys string, selecting bool) (c command, s state) {
 	return c.motion(keys)
 }
 
-// about parses a command for the selection, or a motion that extends it.
+// parseVisual parses a command for the selection, or a motion that extends the selection.
 func (c command) about(key byte, keys string) (command, state) {
 	if key == 'i' || key == 'a' {
 		return c.object(keys)
@@ -153,7 +153,7 @@ func (c command) object(keys string) (command, state) {
 	return c, unknown
 }
 
-// with returns the command with its character, or unfinished if that is missing.
+// withArgument returns the command with the character that it needs, or unfinished if the character was not typed yet.
 func (c command) with(act, arg string) (command, state) {
 	c.act = act
 	c.arg = arg
@@ -165,7 +165,7 @@ func (c command) with(act, arg string) (command, state) {
 	return c, complete
 }
 
-// number removes a count from the start of the keys; 0 alone is a motion.
+// cutCount removes a count from the start of the keys. A 0 on its own is a motion, not a count.
 func number(keys string) (count int, rest string) {
 	for keys != "" && ((keys[0] >= '1' && keys[0] <= '9') || (count > 0 && keys[0] == '0')) {
 		count = min(count*10+int(keys[0]-'0'), maxCount)

@@ -13,7 +13,7 @@ const (
 	Normal Mode = iota // letters are commands
 	Insert             // letters are typed
 	Visual             // letters apply to the selection
-	Lines              // the same, with whole lines selected
+	Lines              // like Visual, with whole lines selected
 )
 
 // String returns the name of the mode as vim shows it.
@@ -27,10 +27,10 @@ const (
 	Nothing  Request = iota
 	Copied           // Clip has new content, for example for the system clipboard
 	Ask              // open a command line; ReadLine parses its text
-	Find             // ask for a text and search it from the cursor
+	Find             // ask for a text and search for it from the cursor
 	Next             // go to the next match
 	Previous         // go to the previous match
-	Word             // search the word at the cursor
+	Word             // search for the word at the cursor
 	Leave            // save and close the text
 	Refused          // the command would change a locked text
 )
@@ -47,15 +47,15 @@ type Keys struct {
 	pending string
 	search  command // the last f, t, F or T
 	change  command // the last change, which the dot repeats
-	typed   string  // the text that was typed with it
+	typed   string  // the text that was typed with the last change
 	session session
 }
 
-// session is a period in insert mode.
+// insertSession is one period in insert mode.
 type session struct {
 	buf     *text.Buffer
-	since   int  // the revision before the command that started it
-	again   bool // the dot repeats it
+	since   int  // the revision before the command that started insert mode
+	again   bool // the dot command can repeat this session
 	from    int  // the start of the typed text
 	head    int
 	version int
@@ -121,7 +121,7 @@ func (k *Keys) Escape(b *text.Buffer) bool {
 
 func (k *Keys) selecting() bool { return k.mode == Visual || k.mode == Lines }
 
-// leave ends insert mode. The typed text and the command that started it are one undo step.
+// leaveInsertMode ends insert mode. The typed text and the command that started it become one undo step.
 func (k *Keys) leave() {
 	s := k.session
 	b := s.buf
@@ -136,7 +136,7 @@ func (k *Keys) leave() {
 	k.back(b)
 }
 
-// back ends insert mode and puts the cursor on the last typed character.
+// returnToNormalMode switches to normal mode and puts the cursor on the last typed character.
 func (k *Keys) back(b *text.Buffer) {
 	k.mode = Normal
 
@@ -150,7 +150,8 @@ func (k *Keys) back(b *text.Buffer) {
 	k.rest(b)
 }
 
-// Follow updates the state after other code changed the text or its cursors. Callers must call it.
+// Follow updates the state to match the buffer. Callers must call it after other code has changed the text or its
+// cursors.
 func (k *Keys) Follow(b *text.Buffer) {
 	s := &k.session
 	switch head := b.Cursor().Head; {
@@ -159,7 +160,7 @@ func (k *Keys) Follow(b *text.Buffer) {
 	case s.buf != b:
 		k.leave()
 		k.adopt(b)
-	case s.version == b.Version() && s.head != head: // a new start of the typed text
+	case s.version == b.Version() && s.head != head: // the cursor was moved, so the typed text starts here
 		s.from = head
 		s.head = head
 	default:
@@ -169,7 +170,7 @@ func (k *Keys) Follow(b *text.Buffer) {
 	}
 }
 
-// adopt uses a selection that other code has made.
+// adoptSelection enters or leaves visual mode when other code has made or removed a selection.
 func (k *Keys) adopt(b *text.Buffer) {
 	selected := false
 	for _, c := range b.Cursors() {
@@ -188,7 +189,8 @@ func (k *Keys) adopt(b *text.Buffer) {
 	k.rest(b)
 }
 
-// Calm removes the selection and puts the cursor at its start: after undo or a search.
+// Calm removes the selection, puts the cursor at its start and returns to normal mode. Callers use it after an undo or
+// a search.
 func (k *Keys) Calm(b *text.Buffer) {
 	cursors := b.Cursors()
 	for i, c := range cursors {
@@ -223,7 +225,7 @@ func (k *Keys) rest(b *text.Buffer) {
 	}
 }
 
-// On returns the offset of the character under a cursor: the last selected one.
+// On returns the offset of the character under a cursor. For a forward selection this is the last selected character.
 func (k *Keys) On(t text.Text, c text.Cursor) int {
 	if k.selecting() && c.Head > c.Anchor {
 		return t.Prev(c.Head)
@@ -231,7 +233,7 @@ func (k *Keys) On(t text.Text, c text.Cursor) int {
 	return c.Head
 }
 
-// single ends a selection.
+// endSelection removes the selections and returns to normal mode.
 func (k *Keys) single(b *text.Buffer) {
 	cursors := b.Cursors()
 	for i, c := range cursors {

@@ -13,42 +13,44 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// The pace of Changes. An editor needs far less than burstDelay between the steps of a save.
+// The limits of a Burst. An editor needs far less than burstDelay between the steps of a save.
 const (
 	burstDelay = 10 * time.Millisecond
 	burstLimit = 2 * time.Second
-	// fewPaths is how many one save touches: the file, a backup, a temporary file, a swap file.
+	// maxPathsPerSave is how many paths one save touches: the file, a backup, a temporary file and a swap file.
 	fewPaths = 4
-	// maxPaths is where reading all files is faster than a list.
+	// maxPaths is the number of paths above which reading all files is faster than going through a list.
 	maxPaths = 2000
 )
 
-// Burst has changes that came close together.
+// Burst is a group of changes that happened in quick succession.
 type Burst struct {
-	At    time.Time // of the first one
+	At    time.Time // the time of the first change
 	Paths []string  // files and folders, sorted
-	All   bool      // others may have changed too
+	All   bool      // other paths may have changed too
 }
 
-// Changes names what changes in some folders, so that the cost of a save does not depend on their size.
+// Changes reports which paths change in a set of folders, so that the cost of a save does not depend on the size of the
+// folders.
 type Changes struct {
 	wake    chan struct{}
-	scanned time.Time // of the last burst with All; it belongs to Next
+	scanned time.Time // the time of the last burst with All; only Next uses it
 
 	mu      sync.Mutex
-	sys     system   // nil if there is none
-	folders []string // of the last Watch
+	sys     system   // nil while there is no watcher of the operating system
+	folders []string // the folders of the last call of Watch
 	paths   map[string]bool
 	first   time.Time
 	all     bool
 	polling time.Duration // the time between bursts with All; 0 if the system reports every change
 }
 
-// NewChanges returns Changes that watch nothing yet.
+// NewChanges returns a Changes that watches nothing yet.
 func NewChanges() *Changes { return &Changes{wake: make(chan struct{}, 1), paths: map[string]bool{}} }
 
-// Watch sets the folders, without their subfolders. The most important ones come first, because systems have limits. It
-// returns why not all changes are reported; "" if they are. Then a burst with All comes after each interval.
+// Watch sets the folders to watch, without their subfolders. The most important folders must come first, because
+// operating systems limit the number of watches. It returns the reason why not all changes can be reported, or "" if
+// they can. If they cannot, a burst with All set follows after each interval.
 func (c *Changes) Watch(folders []string, interval time.Duration) (cause i18n.Text) {
 	c.mu.Lock()
 	var err error
@@ -96,14 +98,15 @@ func (c *Changes) Watch(folders []string, interval time.Duration) (cause i18n.Te
 	return cause
 }
 
+// signal wakes up Next without blocking.
 func (c *Changes) signal() {
 	select {
 	case c.wake <- struct{}{}:
-	default: // one is pending
+	default: // a signal is already pending
 	}
 }
 
-// note takes an event. The system itself is left with the errors.
+// recordEvent adds the path of an event to the current burst. The notifier itself only has to report errors.
 func (c *Changes) note(e fsnotify.Event) Kind {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -121,7 +124,7 @@ func (c *Changes) note(e fsnotify.Event) Kind {
 	return Nothing
 }
 
-// Next waits for a burst; false if ctx has ended. One goroutine calls it.
+// Next waits for the next burst. It returns false when ctx is canceled. Only one goroutine may call it.
 func (c *Changes) Next(ctx context.Context) (Burst, bool) {
 	pace := Pace{Quiet: debounceDelay, Brief: burstDelay, Limit: burstLimit, looked: c.scanned}
 	for k := Nothing; ; {
@@ -161,14 +164,15 @@ func (c *Changes) Next(ctx context.Context) (Burst, bool) {
 			k = Touched
 		case <-failed: // events were lost
 			if _, _, lost := sys.take(); lost {
-				c.Close() // the next Watch opens another one
+				c.Close() // the next call of Watch opens a new watcher
 			}
 			return c.take(true), true
 		}
 	}
 }
 
-// isOneSave reports whether the paths look like the whole save of a file: editors first empty or remove it.
+// isOneSave reports whether the changed paths look like a completed save of one file. Editors first empty or remove the
+// file.
 func (c *Changes) isOneSave() bool {
 	if len(c.paths) > fewPaths {
 		return false
@@ -185,6 +189,7 @@ func (c *Changes) isOneSave() bool {
 	return written == 1
 }
 
+// takeBurst returns the changes that were collected so far, and starts a new burst.
 func (c *Changes) take(all bool) Burst {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -204,7 +209,7 @@ func (c *Changes) take(all bool) Burst {
 	return b
 }
 
-// Close ends the watch.
+// Close stops watching.
 func (c *Changes) Close() {
 	c.mu.Lock()
 	sys := c.sys

@@ -14,7 +14,7 @@ const maxDescriptors = 3000
 
 var errDescriptors = i18n.Errorf("this system needs an open file for each watched file, and there are too many")
 
-// descriptors counts the files that the watches of folders keep open. The nil value has no limit.
+// descriptorBudget counts the files that the watches of folders keep open. A nil budget has no limit.
 type descriptors struct {
 	left    int
 	folders map[string]int
@@ -27,7 +27,8 @@ func newDescriptors() *descriptors {
 	return &descriptors{left: maxDescriptors, folders: map[string]int{}}
 }
 
-// reserve counts a folder as it is now. After an error it no longer counts, and must not be watched.
+// reserve charges the budget with the current content of a folder. After an error the folder is no longer counted, and
+// must not be watched.
 func (d *descriptors) reserve(dir string) error {
 	if d == nil {
 		return nil
@@ -48,6 +49,7 @@ func (d *descriptors) reserve(dir string) error {
 	return nil
 }
 
+// release returns the descriptors of a folder to the budget.
 func (d *descriptors) release(dir string) {
 	if d != nil {
 		d.left += d.folders[dir]

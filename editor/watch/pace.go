@@ -12,33 +12,34 @@ const (
 	// Touched means that a file has changed.
 	Touched
 	// Moved means that something was created, renamed or deleted. If several folders are created at once, or deleted
-	// and created again, the system reports only some of them, so a second look follows.
+	// and created again, the system reports only some of them, so a second rescan follows.
 	Moved
 )
 
 // Pace decides when to read a folder again. The zero value reacts to every event. It reads no clock.
 type Pace struct {
-	Quiet time.Duration // time without events before a look
-	Brief time.Duration // the same after a save
-	Limit time.Duration // maximum delay of a look; the second look follows after the same time
-	Poll  time.Duration // time between looks if the system reports no changes
+	Quiet time.Duration // the time without events before a rescan
+	Brief time.Duration // replaces Quiet after a completed save
+	Limit time.Duration // the maximum delay of a rescan, and the delay of the second rescan
+	Poll  time.Duration // the time between rescans if the system reports no changes
 
 	polling     bool
 	saved       bool
 	dirty       bool
 	second      bool
-	first, last time.Time // of the events since the last look
+	first, last time.Time // the times of the first and last event since the last rescan
 	looked      time.Time
 }
 
-// Polling sets whether the system reports no changes, so that looks must be made at regular intervals.
+// Polling sets whether the folder must be rescanned at regular intervals, because the system reports no changes.
 func (p *Pace) Polling(yes bool) { p.polling = yes }
 
-// Saved sets whether the events since the last look are the complete save of one file, so that no more are expected.
+// Saved sets whether the events since the last rescan are the complete save of one file, so that no more events are
+// expected.
 func (p *Pace) Saved(yes bool) { p.saved = yes }
 
-// Step processes an event. look is true if the folder should be read now. Otherwise wait is the time until the next
-// step if nothing happens, 0 for no limit.
+// Step processes an event. rescan is true if the folder should be read now. Otherwise wait is the time after which Step
+// must be called again if nothing happens, or 0 for no limit.
 func (p *Pace) Step(now time.Time, k Kind) (look bool, wait time.Duration) {
 	if k != Nothing {
 		if !p.dirty {
@@ -57,7 +58,7 @@ func (p *Pace) Step(now time.Time, k Kind) (look bool, wait time.Duration) {
 		return false, due.Sub(now)
 	}
 
-	p.second = p.second && p.dirty // there is no third look
+	p.second = p.second && p.dirty // there is no third rescan
 	p.dirty = false
 	p.saved = false
 	p.looked = now
@@ -65,7 +66,7 @@ func (p *Pace) Step(now time.Time, k Kind) (look bool, wait time.Duration) {
 	return true, 0
 }
 
-// due returns the time of the next look.
+// nextRescan returns the time of the next rescan, or false if none is due.
 func (p *Pace) due() (at time.Time, some bool) {
 	next := func(t time.Time) {
 		if !some || t.Before(at) {

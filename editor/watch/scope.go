@@ -9,23 +9,25 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Scope says which files of an application count. Those of its sources may be hidden, or outside of its folder. Paths
-// are absolute, without links.
+// Scope says which files of an application are relevant. The files of its sources may be hidden, or outside of its
+// folder. Paths are absolute and contain no symbolic links.
 type Scope interface {
 	// Folders returns the folders of the sources.
 	Folders() []string
 	// HasFolder reports whether a path is among Folders.
 	HasFolder(path string) bool
-	// InSource reports whether a path is a file or folder of a source, or would be one now that it was created.
+	// InSource reports whether a path is a file or folder of a source. If created is set, the path is new, and InSource
+	// reports whether it would belong to a source.
 	InSource(path string, created bool) bool
-	// InModel reports whether a path in the folder of the application counts, unless it is hidden.
+	// InModel reports whether a path in the folder of the application is relevant, provided that it is not hidden.
 	InModel(path string, folder bool) bool
 }
 
-// scopeFinder returns the present scope of a folder; nil if all its files count.
+// scopeFinder returns the current scope of a folder, or nil if all its files are relevant.
 type scopeFinder func(dir string) *Scope
 
-// StartScoped is Start with the scope that find returns at each look. If it returns false, all files count.
+// StartScoped works like Start, but calls find at each rescan to get the scope. If find returns false, all files are
+// relevant.
 func StartScoped[S Scope](ctx context.Context, dir string, find func(context.Context, string) (S, bool)) <-chan Rescan {
 	return start(ctx, dir, func(dir string) *Scope {
 		if scope, ok := find(ctx, dir); ok {
@@ -52,14 +54,15 @@ func (w *watcher) watchSources() (scope *Scope, cause i18n.Text) {
 		if err := w.sys.add(dir); err != nil && !os.IsNotExist(err) && cause == "" {
 			cause = reason(err)
 		}
-		// What was created in a new folder between its listing and its watch is found by a second listing.
+		// A second listing finds what was created in a new folder after it was listed and before it was watched.
 		w.again = w.again || (previous != nil && !(*previous).HasFolder(dir))
 	}
 
 	return scope, cause
 }
 
-// kindOf is the function kindOf, with the scope of the last look. The goroutine of the system calls it.
+// classifyEvent works like the function classifyEvent, but uses the scope of the last rescan. It is called on the
+// goroutine of the notifier.
 func (w *watcher) kindOf(e fsnotify.Event) Kind {
 	last := w.scope.Load()
 	if last == nil {
@@ -72,7 +75,7 @@ func (w *watcher) kindOf(e fsnotify.Event) Kind {
 		if e.Has(fsnotify.Create | fsnotify.Rename | fsnotify.Remove) {
 			return Moved
 		}
-		return Touched // a mode counts too
+		return Touched // a change of permissions is relevant too
 	}
 
 	info, err := os.Lstat(e.Name)

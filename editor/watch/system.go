@@ -8,7 +8,7 @@ import (
 	"github.com/fsnotify/fsnotify"
 )
 
-// notifier gets changes from the operating system.
+// notifier implements systemWatcher with fsnotify.
 type notifier struct {
 	fs   *fsnotify.Watcher
 	open *descriptors
@@ -21,7 +21,7 @@ type notifier struct {
 	lost bool
 }
 
-// openSystem returns a notifier that reports the events for which kindOf does not return Nothing.
+// openSystem returns a notifier that reports the events for which classify does not return Nothing.
 func openSystem(kindOf func(fsnotify.Event) Kind) (system, error) {
 	w, err := fsnotify.NewWatcher()
 	if err != nil {
@@ -57,7 +57,7 @@ func (n *notifier) take() (Kind, string, bool) {
 }
 
 func (n *notifier) close() {
-	_ = n.fs.Close() // ends drain
+	_ = n.fs.Close() // stops drainEvents
 	n.done.Wait()
 }
 
@@ -85,6 +85,7 @@ func (n *notifier) drain(kindOf func(fsnotify.Event) Kind) {
 	}
 }
 
+// recordEvent combines an event with the events that were not taken yet, and wakes up the reader.
 func (n *notifier) note(k Kind, path string, lost bool) {
 	n.mu.Lock()
 	n.kind = max(n.kind, k)
@@ -98,7 +99,8 @@ func (n *notifier) note(k Kind, path string, lost bool) {
 	}
 }
 
-// kindOf ignores events that do not matter: changed permissions, hidden files such as the backups of editors.
+// classifyEvent returns the kind of an event. It returns Nothing for changed permissions and for hidden files, such as
+// the backups of editors.
 func kindOf(e fsnotify.Event) Kind {
 	name := filepath.Base(e.Name)
 	switch {

@@ -16,7 +16,7 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// The intervals between looks at a folder.
+// The delays before a folder is rescanned.
 const (
 	debounceDelay = 75 * time.Millisecond
 	saveDelay     = 2 * time.Millisecond
@@ -26,17 +26,17 @@ const (
 
 var usualPace = Pace{Quiet: debounceDelay, Brief: saveDelay, Limit: limit, Poll: pollInterval}
 
-// Rescan means that the folder should be read again. Maybe nothing has changed.
+// Rescan means that the folder should be read again. It is possible that nothing has changed.
 type Rescan struct {
-	// Polling is the reason why looks are made at regular intervals; "" if the system reports changes.
+	// Polling is the reason why the folder is rescanned at regular intervals, or "" if the system reports changes.
 	Polling i18n.Text
 	// Source means that a file of a source may have changed; see Scope.
 	Source bool
 }
 
-// Dir watches a folder and its subfolders, except hidden ones, until ctx ends. It calls changed once the watch is
-// active, so that no change after an earlier reading is missed, then after each burst of changes. The calls come one at
-// a time, from the goroutine that called Dir. They may be slow, because events are queued.
+// Dir watches a folder and its subfolders, except hidden ones, until ctx is canceled. It calls changed once the watch
+// is active, so that no change after an earlier reading is missed, then after each burst of changes. The calls come one
+// at a time, from the goroutine that called Dir. They may be slow, because events are queued.
 //
 // If the system cannot report changes (too many watches, a network file system, a deleted folder), Dir calls changed
 // every two seconds and tries again.
@@ -54,7 +54,7 @@ func watchDir(ctx context.Context, dir string, find scopeFinder, changed func(Re
 	w.open = func() (system, error) { return openSystem(w.kindOf) }
 
 	if find != nil {
-		if real, err := filepath.EvalSymlinks(abs); err == nil { // as the paths of a scope
+		if real, err := filepath.EvalSymlinks(abs); err == nil { // the paths of a scope contain no links either
 			w.dir = real
 		}
 		w.findScope = func() *Scope { return find(w.dir) }
@@ -63,8 +63,8 @@ func watchDir(ctx context.Context, dir string, find scopeFinder, changed func(Re
 	return w.run(ctx)
 }
 
-// Start runs Dir on its own goroutine, which ends with ctx. The channel holds only the newest look. It is closed when
-// the watch has ended.
+// Start runs Dir on its own goroutine until ctx is canceled. The channel holds only the newest Rescan. It is closed
+// when the watch has stopped.
 func Start(ctx context.Context, dir string) <-chan Rescan { return start(ctx, dir, nil) }
 
 func start(ctx context.Context, dir string, find scopeFinder) <-chan Rescan {
@@ -74,7 +74,7 @@ func start(ctx context.Context, dir string, find scopeFinder) <-chan Rescan {
 
 		err := watchDir(ctx, dir, find, func(l Rescan) {
 			select {
-			case older := <-scans: // it is replaced
+			case older := <-scans: // the new value replaces the unread one
 				l.Source = l.Source || older.Source
 			default:
 			}
@@ -88,33 +88,34 @@ func start(ctx context.Context, dir string, find scopeFinder) <-chan Rescan {
 	return scans
 }
 
-// system reports changes in folders.
+// systemWatcher reports the changes in folders that the operating system has noticed.
 type system interface {
 	// add watches a folder, but not its subfolders. It may be called again for the same folder.
 	add(dir string) error
-	// happened is readable if take has an event.
+	// ready returns a channel that is readable when takeEvents has an event.
 	happened() <-chan struct{}
-	// take returns the events since the last call, and the path of the last one. lost is true if the system will
-	// report no more.
+	// takeEvents returns the combined kind of the events since the last call, and the path of the last event. lost is
+	// true if the system will report no more events.
 	take() (k Kind, path string, lost bool)
-	// close ends the watch and waits for its goroutines.
+	// close stops watching and waits for the goroutines to exit.
 	close()
 }
 
+// watcher watches one folder tree and calls onChange when it should be read again.
 type watcher struct {
 	dir     string
 	changed func(Rescan)
 	open    func() (system, error)
-	sys     system // nil if there is none
+	sys     system // nil while there is no watcher of the operating system
 	pace    Pace
 
-	findScope func() *Scope         // nil if the folder is no application
-	scope     atomic.Pointer[Scope] // of the last look; nil for none
-	source    atomic.Bool           // a source has changed since then
-	again     bool                  // the last look has found new folders in a source
+	findScope func() *Scope         // nil if the folder is not an application
+	scope     atomic.Pointer[Scope] // the scope at the last rescan; nil for none
+	source    atomic.Bool           // a source has changed since the last rescan
+	again     bool                  // the last listing has found new folders in a source
 
-	known   map[string]bool // the files at the last look
-	touched map[string]bool // those of them that have changed since
+	known   map[string]bool // the files at the last rescan
+	touched map[string]bool // the known files that have changed since then
 }
 
 func (w *watcher) run(ctx context.Context) error {
@@ -161,6 +162,7 @@ func (w *watcher) run(ctx context.Context) error {
 	}
 }
 
+// takeEvents returns the kind of the pending events. It closes the system's watcher if that watcher has failed.
 func (w *watcher) take() Kind {
 	k, path, lost := w.sys.take()
 	if lost {
@@ -173,10 +175,10 @@ func (w *watcher) take() Kind {
 	return k
 }
 
-// saved reports whether an event ends the save of one file of a recipe. Editors empty a file and write it, or replace
-// it by a new one. So a file that is missing, empty or new is not the end, and a second file means that more may
-// follow. Files of the model never count: half of a list of instances would remove the others, while half of a recipe
-// only fails until the next look.
+// completesSave reports whether an event completes the save of one file of a recipe. Editors empty a file and write it,
+// or replace it by a new file. So a file that is missing, empty or new does not complete a save, and a second file
+// means that more may follow. Files of the model never count, because half of a list of instances would remove the
+// others, while half of a recipe only fails until the next rescan.
 func (w *watcher) saved(path string) bool {
 	if !w.known[path] {
 		return false
@@ -190,8 +192,8 @@ func (w *watcher) saved(path string) bool {
 
 var inRecipe = regexp.MustCompile(`/graph/[^/]+/(files|scripts|templates)/`)
 
-// rescan watches all current folders, then calls changed. Watches come first, so that every later change is reported by
-// the system, and every earlier one is seen by the caller.
+// rescan watches all current folders, then calls onChange. Watches come first, so that the system reports every later
+// change, and the caller sees every earlier change.
 func (w *watcher) rescan() {
 	w.known = map[string]bool{}
 	w.touched = map[string]bool{}
@@ -207,7 +209,8 @@ func (w *watcher) rescan() {
 	w.changed(Rescan{Polling: reason, Source: source || (reason != "" && w.scope.Load() != nil)})
 }
 
-// watch returns the reason why the system cannot report all changes, "" if it can.
+// addWatches watches all current folders. It returns the reason why the system cannot report all changes, or "" if it
+// can.
 func (w *watcher) watch() i18n.Text {
 	if w.sys == nil {
 		sys, err := w.open()
@@ -253,7 +256,7 @@ const silentFileSystem = "a network file system tells nothing of what others wri
 // hidden reports whether a name is ignored, as in the workspace.
 func hidden(name string) bool { return textfile.IsHidden(name) && name != ".roboconf" }
 
-// reason explains a known error of the system and how to solve it.
+// explainError returns a text for the user that names the limit behind a known error of the system.
 func reason(err error) i18n.Text {
 	s := err.Error()
 	switch {

@@ -16,17 +16,17 @@ import (
 // Act holds the changes of one action of the user. They are written to the disk together, when one of its files is
 // saved.
 type Act struct {
-	// Texts are the new texts of files, by their names before the moves. Missing files are created.
+	// Texts holds the new texts of files, by their names before the moves. Missing files are created.
 	Texts map[string]string
-	// Programs are the new files with the permission to execute.
+	// Programs marks the new files that are executable.
 	Programs map[string]bool
-	// Moves rename files and folders.
+	// Moves lists the renames of files and folders.
 	Moves []source.Move
-	// Gone are the files to delete.
+	// Gone lists the files to delete.
 	Gone []string
 }
 
-// act is an action whose changes are not saved yet.
+// pendingAction is an action whose changes are not saved yet.
 type act struct {
 	names []string      // its files and folders, by their current names
 	moves []source.Move // To is "" for a deleted file
@@ -107,7 +107,7 @@ func (w *Workspace) Do(a Act) (*Snapshot, error) {
 
 var errTaken = i18n.Errorf("a file or folder with this name already exists; choose another name, or remove it first")
 
-// possible returns an error if an action would overwrite a file, refers to a missing one, or changes a package.
+// checkAction returns an error if an action would overwrite a file, refers to a missing file, or changes a package.
 func (w *Workspace) possible(names []string, moves []source.Move) error {
 	for _, name := range names {
 		if err := cmp.Or(w.view.room(name), w.snap.Result.Editable(name)); err != nil {
@@ -145,7 +145,7 @@ func (w *Workspace) possible(names []string, moves []source.Move) error {
 	return nil
 }
 
-// room returns why a file or folder cannot have a name: it is outside of the application, or below a file.
+// checkLocation returns an error if a name is outside of the application, or below a file.
 func (v view) room(name string) error {
 	if !v.valid(name) || name == "." {
 		return i18n.Errorf("it is not a path inside the application")
@@ -160,7 +160,7 @@ func (v view) room(name string) error {
 	return nil
 }
 
-// stay keeps files that were to be deleted but have a new text.
+// cancelDeletions drops the pending deletions of the named files, because these files have a new text.
 func (w *Workspace) stay(names []string) {
 	for i := range w.acts {
 		a := &w.acts[i]
@@ -171,7 +171,7 @@ func (w *Workspace) stay(names []string) {
 	w.disk = w.real.as(w.pending())
 }
 
-// join records what is saved together. Actions that change the same files are combined.
+// recordAction records which changes must be saved together. Actions that change the same files are combined.
 func (w *Workspace) join(names []string, moves []source.Move) {
 	for _, m := range moves {
 		names = append(names, m.From)
@@ -213,7 +213,7 @@ func (w *Workspace) join(names []string, moves []source.Move) {
 	w.disk = w.real.as(w.pending())
 }
 
-// about reports whether an action changes a file or folder, or a file in that folder.
+// affects reports whether an action changes a file or folder, or a file in that folder.
 func (a act) about(name string) bool {
 	return slices.ContainsFunc(a.names, func(n string) bool { return meet(n, name) })
 }
@@ -223,8 +223,8 @@ func meet(a, b string) bool {
 	return a == b || strings.HasPrefix(a, b+"/") || strings.HasPrefix(b, a+"/")
 }
 
-// after appends a move to a list. It combines it with the last move of the same file. If the file returns to its old
-// place, both are removed.
+// appendMove appends a move to a list, combining it with the last move of the same file. If the file returns to its old
+// place, both moves are removed.
 func after(moves []source.Move, m source.Move) []source.Move {
 	for i, earlier := range slices.Backward(moves) {
 		if earlier.To == m.From && m.To != "" {
@@ -243,7 +243,8 @@ func after(moves []source.Move, m source.Move) []source.Move {
 	return append(slices.Clone(moves), m)
 }
 
-// part removes changes that are already on the disk from the actions.
+// pruneActions drops the actions that no longer tie anything together, because they have no moves and fewer than two
+// unsaved files.
 func (w *Workspace) part() {
 	w.acts = slices.DeleteFunc(w.acts, func(a act) bool {
 		laid := 0
@@ -256,7 +257,7 @@ func (w *Workspace) part() {
 	})
 }
 
-// moved returns the name of a file after moves; "" if it was deleted.
+// nameAfterMoves returns the name that a file has after the moves, or "" if it was deleted.
 func moved(name string, moves []source.Move) string {
 	for _, m := range moves {
 		if name == m.From {
@@ -280,7 +281,8 @@ func (w *Workspace) pending() []source.Move {
 	return moves
 }
 
-// see uses a new scan of the disk. The caller holds io and mu, so that a holder of io may read real without mu.
+// setScan adopts a new scan of the disk. The caller holds ioMu and mu, so that a holder of ioMu may read scanned
+// without mu.
 func (w *Workspace) see(real *disk) {
 	w.disk = real.as(w.pending())
 	w.real = real

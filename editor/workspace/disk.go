@@ -23,28 +23,28 @@ type disk struct {
 	dirs  map[string]fs.FileInfo // by path: the scanned folders
 	names map[string][]string    // sorted names in each of these folders
 	lists map[string][]fs.DirEntry
-	// others are folders that are not scanned: hidden ones, and links to folders.
+	// unscanned holds the folders that are not scanned: hidden folders, and links to folders.
 	others map[string]fs.FileInfo
-	// moves are the unsaved moves that were applied to this disk; see as.
+	// moves lists the unsaved moves that withMoves has applied to this disk.
 	moves []source.Move
 }
 
 // file is one file on the disk.
 type file struct {
 	path string
-	info fs.FileInfo // for a link, the file that it leads to
+	info fs.FileInfo // for a link, describes the target
 	link bool
 
 	mu   sync.Mutex
 	read bool
 	text string
-	form textfile.Form // how the text is written
+	form textfile.Form // the encoding and the line endings
 	err  error
-	when time.Time // time of the reading
+	when time.Time // when the text was read
 }
 
-// mtimePrecision is the minimal age of a file at the time of reading for which an equal stat proves an equal text. Some
-// file systems store times with a precision of two seconds.
+// mtimePrecision is how old a file must be when it is read, so that an unchanged stat later proves an unchanged text.
+// Some file systems store times with a precision of two seconds.
 const mtimePrecision = 2 * time.Second
 
 // content returns the text of the file. It is read only once.
@@ -61,7 +61,8 @@ func (f *file) content() (string, error) {
 	return f.text, f.err
 }
 
-// known returns the text if it was already read. sure means that a file with an equal stat still has this text.
+// cachedText returns the text if it was already read. reliable means that a file with an equal stat still has this
+// text.
 func (f *file) known() (text string, read, sure bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
@@ -101,8 +102,8 @@ func scan(dir string, prev *disk) (*disk, error) {
 	return d, nil
 }
 
-// folder adds the content of a folder. A folder that cannot be read counts as empty. An entry that was deleted
-// meanwhile is skipped.
+// addFolder adds the content of a folder. A folder that cannot be read counts as empty. An entry that was deleted in
+// the meantime is skipped.
 func (d *disk) folder(name string, info fs.FileInfo, entries []fs.DirEntry, prev *disk) {
 	d.dirs[name] = info
 
@@ -138,7 +139,7 @@ func (d *disk) folder(name string, info fs.FileInfo, entries []fs.DirEntry, prev
 	d.lists[name] = view{disk: d}.list(name, d.names[name])
 }
 
-// entry returns a file. It reuses the one of prev if it has not changed.
+// reuseFile returns the file of the previous scan if it has not changed, and otherwise f.
 func (d *disk) entry(name string, f *file, prev *disk) *file {
 	if prev == nil || prev.files[name] == nil {
 		return f
@@ -160,7 +161,7 @@ func (d *disk) entry(name string, f *file, prev *disk) *file {
 	return f
 }
 
-// differences returns the visible files whose text differs from an older disk. same means that nothing else differs
+// changedFiles returns the visible files whose text differs from an older scan. same means that nothing else differs
 // either.
 func (d *disk) differences(old *disk) (names []string, same bool) {
 	same = maps.EqualFunc(d.names, old.names, slices.Equal)
@@ -191,7 +192,7 @@ func (d *disk) differences(old *disk) (names []string, same bool) {
 	return names, same
 }
 
-// written returns the form of the file; the default form if it cannot be read.
+// diskForm returns the encoding and the line endings of the file, or the default form if the file cannot be read.
 func (f *file) written() textfile.Form {
 	if f == nil {
 		return textfile.Form{}
@@ -200,7 +201,7 @@ func (f *file) written() textfile.Form {
 	return f.form
 }
 
-// equal reports whether two states of a file have the same text and form, as far as the older one was read.
+// equal reports whether two states of a file have the same text and form, as far as the older state was read.
 func (f *file) equal(was *file) bool {
 	text, read, _ := was.known()
 	if !read {
@@ -220,7 +221,7 @@ func hiddenPath(name string) bool {
 	return false
 }
 
-// text returns the text of a file; has is false if it does not exist or cannot be read.
+// text returns the text of a file. ok is false if the file does not exist or cannot be read.
 func (d *disk) text(name string) (text string, ok bool) {
 	f := d.files[name]
 	if f == nil {
@@ -255,8 +256,8 @@ func (d *disk) after(name string) string {
 	return text
 }
 
-// visible returns the regular files that are not hidden, including unsaved new ones, sorted. Those in .roboconf are
-// the settings.
+// visibleFiles returns the regular files that are not hidden, including unsaved new files, sorted. The files in
+// .roboconf are returned separately, as settings.
 func (d *disk) visible(fresh []string) (all, settings []string) {
 	all = make([]string, 0, len(d.files))
 	show := func(name string) {
@@ -284,7 +285,7 @@ func (d *disk) visible(fresh []string) (all, settings []string) {
 	return all, settings
 }
 
-// reread returns the disk after a text was written to a file.
+// withWrittenFile returns the disk as it is after a text was written to a file.
 func (d *disk) reread(name, text string, form textfile.Form) *disk {
 	real := filepath.Join(d.dir, filepath.FromSlash(name))
 	info, err := os.Stat(real)

@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// as returns the disk as it will be after moves. Files are still read from their current place. Moves that are not
-// possible any more, because the disk has changed, are skipped.
+// withMoves returns the disk as it will be after the moves. Files are still read from their current location. Moves
+// that are no longer possible, because the disk has changed, are skipped.
 func (d *disk) as(moves []source.Move) *disk {
 	if len(moves) == 0 {
 		return d
@@ -60,7 +60,7 @@ func (d *disk) move(m source.Move) {
 	}
 }
 
-// enter adds a name to its parent folders. Missing ones are created when it is saved.
+// addToParents adds a name to the lists of its parent folders. Missing folders are created when the file is saved.
 func (d *disk) enter(name string) {
 	for ; name != "."; name = path.Dir(name) {
 		parent := path.Dir(name)
@@ -95,7 +95,7 @@ func rekey[T any](all map[string]T, m source.Move) {
 	maps.Copy(all, renamed)
 }
 
-// lies returns the current name of a file on the disk.
+// nameOnDisk returns the name that a file has on the disk, before the unsaved moves.
 func (d *disk) lies(name string) string {
 	for _, m := range slices.Backward(d.moves) {
 		if rest, below := strings.CutPrefix(name+"/", m.To+"/"); m.To != "" && below {

@@ -18,9 +18,10 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// Create, Rename, Settle and Delete change the disk at once, unlike Apply. They save no text that the user typed.
+// Unlike Apply, the methods Create, Rename, Settle and Delete change the disk immediately. They save no text that the
+// user typed.
 
-// Free returns why a new file or folder cannot have a name; nil if it can.
+// Free returns an error if a new file or folder cannot have the name.
 func (s *Snapshot) Free(name string) error {
 	v := s.FS.(view)
 	if err := v.room(name); err != nil {
@@ -43,15 +44,15 @@ func (s *Snapshot) Free(name string) error {
 	return s.Result.Editable(name)
 }
 
-// Below returns the listed files that a name stands for: the file itself, or those of the folder.
+// Below returns the listed files that a name stands for: the file itself, or the files in the folder.
 func (s *Snapshot) Below(name string) []string {
 	return slices.DeleteFunc(s.Files(), func(file string) bool { return !strings.HasPrefix(file+"/", name+"/") })
 }
 
-// Files returns All, then Settings.
+// Files returns All, followed by Settings.
 func (s *Snapshot) Files() []string { return slices.Concat(s.All, s.Settings) }
 
-// OwnFirst returns some files with those of packages at the end.
+// OwnFirst returns the files reordered so that the files of packages come last.
 func (s *Snapshot) OwnFirst(files []string) []string {
 	var own, packaged []string
 	for _, name := range files {
@@ -65,10 +66,10 @@ func (s *Snapshot) OwnFirst(files []string) []string {
 	return append(own, packaged...)
 }
 
-// errPending refuses a change on the disk because the names of files there are not those that the user sees.
+// errUnsavedMoves refuses a change on the disk, because the files there do not have the names that the user sees.
 var errPending = i18n.Errorf("save all first (^K s): a rename or a deletion is not saved yet")
 
-// Settled returns an error unless the files have the same names on the disk.
+// Settled returns an error if a rename or a deletion is not saved yet.
 func (w *Workspace) Settled() error {
 	if len(w.Moves()) > 0 {
 		return errPending
@@ -76,7 +77,7 @@ func (w *Workspace) Settled() error {
 	return nil
 }
 
-// onDisk changes the disk, then reads it again. texts adapts the unsaved texts to the change.
+// changeDisk runs change, then scans the disk again. texts adapts the unsaved texts to the change.
 func (w *Workspace) onDisk(change func(*Snapshot) error, texts func(map[string]overlay)) (*Snapshot, error) {
 	w.io.Lock()
 	defer w.io.Unlock()
@@ -90,7 +91,7 @@ func (w *Workspace) onDisk(change func(*Snapshot) error, texts func(map[string]o
 		return w.Snapshot(), reason(err)
 	}
 
-	real, err := w.scan() // only the holder of io writes w.real
+	real, err := w.scan() // only the holder of ioMu writes w.scanned
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -108,7 +109,7 @@ func (w *Workspace) onDisk(change func(*Snapshot) error, texts func(map[string]o
 	return w.renew(), err
 }
 
-// Create writes a new file, with its folders. It never replaces one.
+// Create writes a new file, with its folders. It never replaces an existing file.
 func (w *Workspace) Create(f source.File) (*Snapshot, error) {
 	file := savedFile{name: f.Name, mode: 0o666, data: []byte(f.Text)}
 	if f.Executable {
@@ -159,8 +160,8 @@ func (w *Workspace) Rename(m source.Move) (*Snapshot, error) {
 	return snap, err
 }
 
-// Settle writes the action that changed a file, but not the text that was unsaved before. It makes the moves. Each file
-// of the action gets the text that adapt makes of its saved one; the rest stays unsaved.
+// Settle saves the action that changed a file, without the text that was already unsaved before that action. It makes
+// the moves, and writes to each file of the action what adapt returns for its saved text. The rest stays unsaved.
 func (w *Workspace) Settle(file string, adapt func(name, saved string) string) error {
 	w.io.Lock()
 	defer w.io.Unlock()
@@ -183,7 +184,7 @@ func (w *Workspace) Settle(file string, adapt func(name, saved string) string) e
 	return errors.Join(problem, err)
 }
 
-// changeable returns an error unless a name stands for listed files that are in no package.
+// checkChangeable returns an error unless a name stands for listed files that are not in a package.
 func (s *Snapshot) changeable(name string) error {
 	if len(s.Below(name)) == 0 {
 		return i18n.Errorf("the application has no such file")
@@ -191,8 +192,8 @@ func (s *Snapshot) changeable(name string) error {
 	return s.Result.Editable(name)
 }
 
-// Delete deletes a file or a folder, with its unsaved text. restore brings both back and returns their name, which is
-// another one if the old one is taken by then.
+// Delete deletes a file or a folder, with its unsaved text. restore brings both back and returns their name, which
+// differs from the old name if that is taken by then.
 func (w *Workspace) Delete(name string) (restore func() (string, error), err error) {
 	var files []savedFile
 	unsaved := map[string]overlay{}
@@ -228,11 +229,11 @@ func (w *Workspace) Delete(name string) (restore func() (string, error), err err
 	return func() (string, error) { return w.undelete(name, files, unsaved) }, err
 }
 
-// undelete writes deleted files again, and returns the name that they have instead of the old one.
+// undelete writes deleted files again, and returns the name under which they were restored.
 func (w *Workspace) undelete(name string, files []savedFile, unsaved map[string]overlay) (string, error) {
 	var aside []source.Move
 	_, err := w.onDisk(func(s *Snapshot) error {
-		// a failed attempt leaves the names as they were
+		// A failed attempt leaves the names as they were.
 		aside = s.aside(name)
 		files = slices.Clone(files)
 		for i := range files {
@@ -253,8 +254,9 @@ func (w *Workspace) undelete(name string, files []savedFile, unsaved map[string]
 	return moved(name, aside), err
 }
 
-// aside returns the move that avoids a file or folder with this name, or a file in the place of one of its folders. The
-// new name has an extension that nothing reads, so a restored rule or job does not run beside the newer one.
+// movesToFreeName returns the move that avoids an existing file or folder with this name, or a file in the place of one
+// of its folders. The new name has an extension that nothing reads, so that a restored rule or job does not run beside
+// the newer one.
 func (s *Snapshot) aside(name string) []source.Move {
 	taken := func(name string) bool {
 		_, err := fs.Stat(s.FS, name)
@@ -278,7 +280,7 @@ type savedFile struct {
 	data []byte // the target, for a link
 }
 
-// restorable is the most that Delete keeps in memory, in bytes.
+// maxBackupSize is the number of bytes that Delete keeps in memory at most.
 const restorable = 64 << 20
 
 // backUp reads a file, or a folder with everything in it, parents first. Links are not followed.

@@ -32,8 +32,8 @@ type Group struct {
 // member is an open application.
 type member struct {
 	workspace *Workspace
-	result    *load.Result // the latest; nil before the first analysis
-	face      string       // its external exports as text
+	result    *load.Result // the latest result; nil before the first analysis
+	face      string       // the external exports, as text
 }
 
 // Discover returns the application folders and reusable recipes at or below a folder, sorted. It does not search hidden
@@ -59,11 +59,11 @@ func Discover(root string) ([]string, error) {
 	return found, err
 }
 
-// ModelFolder is the folder in which a project with files of its own has its model.
+// ModelFolder is the subfolder that holds the model in a project that also has other files.
 const ModelFolder = image.ModelFolder
 
-// ModelOf returns the ModelFolder of a project that has an application in it. Any other folder is returned as it is,
-// also one that has a descriptor itself.
+// ModelOf returns the ModelFolder of a project if that folder contains an application. Any other folder is returned
+// unchanged, including a folder that has a descriptor itself.
 func ModelOf(dir string) string {
 	described := func(dir string) bool {
 		_, err := os.Stat(filepath.Join(dir, "descriptor", "application.properties"))
@@ -76,7 +76,7 @@ func ModelOf(dir string) string {
 	return dir
 }
 
-// RootOf returns the project that has a folder as its model; "" if the folder is no such model.
+// RootOf returns the root of the project whose ModelFolder is model, or "" if model is not such a folder.
 func RootOf(model string) string {
 	abs, err := filepath.Abs(model)
 	if err != nil || filepath.Base(abs) != ModelFolder || ModelOf(filepath.Dir(abs)) != abs {
@@ -103,7 +103,7 @@ func ProjectOf(dir string) string {
 	return project
 }
 
-// PackageAround returns the folder of the application and the name of the package that a path on the disk is in.
+// PackageAround returns the folder of the application and the name of the package that contain a path on the disk.
 func PackageAround(path string) (app, name string, found bool) {
 	dir, err := filepath.Abs(path)
 	for ; err == nil && dir != filepath.Dir(dir); dir = filepath.Dir(dir) {
@@ -234,7 +234,7 @@ func (g *Group) Affected(w *Workspace) []*Workspace {
 	return stale
 }
 
-// beside returns the other applications, with the epoch of this information.
+// neighbours returns the other open applications, with the epoch at which they were listed.
 func (g *Group) beside(w *Workspace) (others []langquery.Neighbour, epoch int) {
 	if g == nil {
 		return nil, 0
@@ -295,7 +295,7 @@ func (g *Group) publish(w *Workspace, r *load.Result, epoch int) int {
 	return epoch
 }
 
-// turn increments the epoch if external exports changed. The caller holds mu.
+// bumpEpoch increments the epoch if the external exports have changed. The caller holds mu.
 func (g *Group) turn(was, now string) {
 	if was != now {
 		g.epoch++

@@ -12,11 +12,11 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// IsAbove reports whether a name is that of a file of the project around a ModelFolder, such as ../app.py. A workspace
-// has such a file from its first Read on, but does not list it.
+// IsAbove reports whether a name refers to a file of the project outside of its ModelFolder, such as ../app.py. A
+// workspace tracks such a file from its first Read on, but does not list it.
 func IsAbove(name string) bool { return strings.HasPrefix(name, "../") }
 
-// Project returns the folder around a ModelFolder, otherwise Dir.
+// Project returns the parent folder if the application is in a ModelFolder, and otherwise Dir.
 func (w *Workspace) Project() string {
 	if filepath.Base(w.dir) == ModelFolder {
 		return filepath.Dir(w.dir)
@@ -51,7 +51,8 @@ func (w *Workspace) Contains(name string) error {
 	return nil
 }
 
-// include adds a file of the project to those that are scanned. It does nothing for other names.
+// trackProjectFile adds a file outside of the ModelFolder to the files that are scanned. It does nothing for other
+// names.
 func (w *Workspace) include(name string) error {
 	inner, above := strings.CutPrefix(name, "../")
 	switch {
@@ -59,7 +60,7 @@ func (w *Workspace) include(name string) error {
 		return nil
 	case w.Project() == w.dir || !fs.ValidPath(inner):
 		return errNotInProject
-	case meet(inner, ModelFolder): // a file has one name
+	case meet(inner, ModelFolder): // a file must not have two names
 		return fs.ErrInvalid
 	}
 
@@ -89,6 +90,7 @@ func (w *Workspace) include(name string) error {
 	return nil
 }
 
+// statProjectFile returns a file of the project outside of the ModelFolder, without reading its text.
 func (w *Workspace) fileAbove(name string) (*file, error) {
 	if err := w.Contains(name); err != nil {
 		return nil, err
@@ -97,7 +99,7 @@ func (w *Workspace) fileAbove(name string) (*file, error) {
 	return &file{path: w.path(name), info: info}, err
 }
 
-// scan reads the folder and the included files again. The caller holds io.
+// scan reads the folder and the tracked project files again. The caller holds ioMu.
 func (w *Workspace) scan() (*disk, error) {
 	d, err := scan(w.dir, w.real)
 	if err != nil {
@@ -113,7 +115,7 @@ func (w *Workspace) scan() (*disk, error) {
 	return d, nil
 }
 
-// valid reports whether a name is inside of the folder, or is that of an included file.
+// isValidName reports whether a name is inside of the folder, or refers to a tracked project file.
 func (v view) valid(name string) bool {
 	return fs.ValidPath(name) || slices.Contains(v.above, name)
 }

@@ -15,8 +15,8 @@ func (w *Workspace) Form(file string) textfile.Form {
 	return d.files[file].written()
 }
 
-// Recode converts a file to UTF-8 with usual line ends at once; unsaved text stays unsaved. back restores the earlier
-// bytes, unless another program changed the file.
+// Recode immediately converts a file to UTF-8 with standard line endings. Unsaved text stays unsaved. undo restores the
+// previous bytes, unless another program has changed the file.
 func (w *Workspace) Recode(file string) (next *Snapshot, back func() (*Snapshot, error), err error) {
 	w.io.Lock()
 	defer w.io.Unlock()
@@ -59,7 +59,7 @@ func (w *Workspace) Recode(file string) (next *Snapshot, back func() (*Snapshot,
 	}, nil
 }
 
-// recode returns the earlier bytes of a file, and its text.
+// recode converts a file on the disk, and returns its previous bytes and its text.
 func (w *Workspace) recode(file string) (before []byte, text string, err error) {
 	path, err := follow(w.path(file))
 	if err != nil {
@@ -87,7 +87,7 @@ func (w *Workspace) recode(file string) (before []byte, text string, err error) 
 	return before, text, replace(path, text, info)
 }
 
-// reread scans a file that was written. The caller holds io.
+// rescanFile reads a file again after it was written, and returns the new snapshot. The caller holds ioMu.
 func (w *Workspace) reread(file string) *Snapshot {
 	text, form, err := textfile.ReadFile(w.path(file))
 

@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/internal/sys/atomicfile"
 )
 
-// follow returns the target of a path through links; the path itself if the file does not exist.
+// resolveLinks returns the path with its symbolic links resolved, or the path itself if the file does not exist.
 func follow(path string) (string, error) {
 	target, err := filepath.EvalSymlinks(path)
 	if err == nil {
@@ -24,8 +24,8 @@ func follow(path string) (string, error) {
 	return "", i18n.Errorf("the target of the link does not exist: %w", reason(err))
 }
 
-// replace replaces the text of a file so that after any failure the file has either the old or the new text. old
-// describes the existing file, nil if there is none. A file with several hard links is overwritten instead.
+// writeAtomically replaces the text of a file so that after any failure the file has either the old or the new text.
+// old describes the existing file, and is nil if there is none. A file with several hard links is overwritten instead.
 func replace(path, text string, old fs.FileInfo) error {
 	f, err := atomicfile.Create(filepath.Dir(path), 0o666)
 	if err != nil {

@@ -21,6 +21,7 @@ func (w *Workspace) Together(file string) []string {
 	return w.together(file)
 }
 
+// filesSavedWith implements Together. The caller holds mu.
 func (w *Workspace) together(file string) []string {
 	var files []string
 	if _, laid := w.overlays[file]; laid {
@@ -49,7 +50,7 @@ func (w *Workspace) Moves() []source.Move {
 	return w.pending()
 }
 
-// shifted returns the files and folders whose unsaved place differs from the disk, and deleted files that still exist.
+// movedNames returns the files and folders with an unsaved move, and the files with an unsaved deletion.
 func (w *Workspace) shifted() []string {
 	var names []string
 	moves := w.pending()
@@ -64,7 +65,8 @@ func (w *Workspace) shifted() []string {
 	return names
 }
 
-// begin removes and returns what is saved together with a file: the texts by name, and their action.
+// beginSave returns the names and the texts of the files that are saved together with a file, and moves their action to
+// w.saving.
 func (w *Workspace) begin(file string) (files []string, texts map[string]overlay) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -90,10 +92,10 @@ func (w *Workspace) begin(file string) (files []string, texts map[string]overlay
 	return files, texts
 }
 
-// end updates the state after saving, with the changes that remain.
+// finishSave updates the state after a save. remaining holds the changes that were not saved.
 func (w *Workspace) end(written map[string]overlay, left act) (*Snapshot, error) {
 	moved := len(left.moves) != len(w.saving.moves)
-	real := w.real // only the holder of io writes it
+	real := w.real // only the holder of ioMu writes it
 	for _, name := range slices.Sorted(maps.Keys(written)) {
 		if !moved {
 			real = real.reread(name, written[name].text, written[name].form)
@@ -135,8 +137,8 @@ func (w *Workspace) end(written map[string]overlay, left act) (*Snapshot, error)
 	return w.renew(), nil
 }
 
-// put makes the moves of an action, then writes its texts. It first checks that all files can be written, and otherwise
-// changes nothing.
+// writeAction makes the moves of the action that is being saved, then writes its texts. It first checks that all files
+// can be written, and otherwise changes nothing.
 func (w *Workspace) put(
 	files []string, texts map[string]overlay, forced string,
 ) (written map[string]overlay, left act, err error) {
@@ -170,11 +172,11 @@ func (w *Workspace) put(
 	return written, act{}, nil
 }
 
-// refused returns an error with the name of the file that could not be saved, as the path of an fs.PathError. It may be
-// another file than the one that the caller asked for.
+// saveError returns an fs.PathError whose path is the file that could not be saved. This may not be the file that the
+// caller asked to save.
 func refused(name string, err error) error { return &fs.PathError{Op: "save", Path: name, Err: err} }
 
-// shift makes moves on the disk. back undoes them in reverse order.
+// applyMoves makes moves on the disk. rollback undoes them in reverse order.
 func (w *Workspace) shift(moves []source.Move) (back func() error, err error) {
 	var undo []func() error
 	back = func() error {
@@ -207,7 +209,8 @@ func (w *Workspace) shift(moves []source.Move) (back func() error, err error) {
 
 func nothing() error { return nil }
 
-// rename moves a file or folder. If it does not exist any more, another program has moved or deleted it.
+// rename moves a file or folder. It does nothing if the source no longer exists, because another program has moved or
+// deleted it.
 func (w *Workspace) rename(m source.Move) (back func() error, err error) {
 	from := w.path(m.From)
 	to := w.path(m.To)
@@ -220,7 +223,7 @@ func (w *Workspace) rename(m source.Move) (back func() error, err error) {
 		return nil, err
 	}
 
-	// the same file, on a system that ignores letter case
+	// On a system that ignores letter case, both names may refer to the same file.
 	if other, err := os.Lstat(to); err == nil && !os.SameFile(info, other) {
 		return nil, errTaken
 	}
@@ -267,7 +270,8 @@ func (w *Workspace) remove(name string) (back func() error, err error) {
 	}, nil
 }
 
-// clean deletes folders that became empty, except those that every application has.
+// removeEmptyParents deletes the folders above a name that have become empty, except top-level folders, which every
+// application has.
 func (w *Workspace) clean(name string) {
 	for dir := path.Dir(name); path.Dir(dir) != "."; dir = path.Dir(dir) {
 		if os.Remove(w.path(dir)) != nil { // the folder is not empty

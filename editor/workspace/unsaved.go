@@ -9,9 +9,9 @@ import (
 type Unsaved struct {
 	File    string // relative to the folder of the application
 	Text    string
-	Base    string // the saved text when the unsaved text was made
+	Base    string // the saved text when the editing began
 	Had     bool   // the file existed
-	Program bool   // a new file with the permission to execute
+	Program bool   // the file is new and executable
 }
 
 // Unsaved returns all unsaved texts, sorted by name.

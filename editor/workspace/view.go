@@ -19,10 +19,10 @@ type view struct {
 	fresh    []string // files that exist only as unsaved text, sorted
 	all      []string // see Snapshot.All
 	settings []string // see Snapshot.Settings
-	above    []string // see Workspace
+	above    []string // see Workspace.projectFiles
 }
 
-// over combines a disk with unsaved text. It reuses the list of files of the earlier view if no file was added or
+// newView combines a disk with unsaved text. It reuses the list of files of the previous view if no file was added or
 // removed.
 func over(d *disk, overlays map[string]overlay, before view) view {
 	v := view{disk: d, overlays: overlays}
@@ -45,7 +45,8 @@ func over(d *disk, overlays map[string]overlay, before view) view {
 // Paths returns the files of the folder without reading the disk.
 func (v view) Paths() []string { return v.all }
 
-// Text returns the text of a file. It is false if the text cannot be read; opening the file then returns the reason.
+// Text returns the text of a file. It returns false if the text cannot be read; opening the file then returns the
+// reason.
 func (v view) Text(name string) (string, bool) {
 	if o, laid := v.overlays[name]; laid {
 		return o.text, true
@@ -53,7 +54,7 @@ func (v view) Text(name string) (string, bool) {
 	return v.disk.text(name)
 }
 
-// Form returns the form of a file on the disk, or the one that it will have after saving.
+// Form returns the form that a file has on the disk, or will have after saving.
 func (v view) Form(name string) textfile.Form {
 	form := v.disk.files[name].written()
 	if o, laid := v.overlays[name]; laid && form != (textfile.Form{}) {
@@ -62,7 +63,8 @@ func (v view) Form(name string) textfile.Form {
 	return form
 }
 
-// leads reports whether a folder, which may not exist on the disk, contains unsaved files.
+// containsNewFiles reports whether a folder, which may not exist on the disk, contains new files that are not saved
+// yet.
 func (v view) leads(dir string) bool {
 	for name := range v.overlays {
 		if _, ok := inside(dir, name); ok && v.disk.files[name] == nil {
@@ -72,7 +74,7 @@ func (v view) leads(dir string) bool {
 	return false
 }
 
-// outside reports whether a path is in a folder that was not scanned. It is then read from the disk directly.
+// isUnscanned reports whether a path is in a folder that was not scanned. Such a path is read from the disk directly.
 func (v view) outside(name string) bool {
 	for ; name != "."; name = path.Dir(name) {
 		if v.disk.others[name] != nil {
@@ -90,6 +92,7 @@ func (v view) ReadFile(name string) ([]byte, error) {
 	return []byte(text), err
 }
 
+// readText returns the text of a file. op is the operation that an error names.
 func (v view) text(op, name string) (string, error) {
 	if !v.valid(name) {
 		return "", &fs.PathError{Op: op, Path: name, Err: fs.ErrInvalid}
@@ -199,7 +202,7 @@ func (v view) ReadDir(name string) ([]fs.DirEntry, error) {
 	return entries, nil
 }
 
-// inside returns the first name of a path below a folder.
+// firstElementBelow returns the first element of the path name below dir, or false if name is not in dir.
 func inside(dir, name string) (first string, ok bool) {
 	if dir != "." {
 		name, ok = strings.CutPrefix(name, dir+"/")

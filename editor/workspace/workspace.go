@@ -24,12 +24,12 @@ type Snapshot struct {
 	Version  int
 	Result   *load.Result
 	Problems []diag.Problem
-	// Dirty are the files whose text differs from the disk, the files and folders that will be moved, and the files
+	// Dirty marks the files whose text differs from the disk, the files and folders that will be moved, and the files
 	// that will be deleted.
 	Dirty map[string]bool
-	// All are the paths of all regular files of the folder, except hidden ones, sorted.
+	// All lists the paths of all regular files of the folder, except hidden ones, sorted.
 	All []string
-	// Settings are the paths of the files in .roboconf, which are not in All, sorted.
+	// Settings lists the paths of the files in .roboconf, sorted. They are not in All.
 	Settings []string
 	// FS is the folder, with unsaved text in place of the saved files.
 	FS fs.FS
@@ -46,16 +46,16 @@ type Workspace struct {
 	analyse analysis
 	group   *Group // nil for a single application
 
-	// io is locked while the disk is read or written. It is locked before mu.
+	// ioMu is locked while the disk is read or written. It is locked before mu.
 	io sync.Mutex
-	// above are the files of the project that were read, see IsAbove. A change needs io and mu.
+	// projectFiles lists the files outside of the folder that were read, see IsAbove. Changing it requires ioMu and mu.
 	above []string
 	// mu guards the fields below. An edit needs no other lock.
 	mu       sync.Mutex
 	real     *disk              // the last scan
-	disk     *disk              // the same with the moves that are not saved yet
+	disk     *disk              // the last scan, with the unsaved moves applied
 	acts     []act              // changes that are saved together; no file is in two of them
-	saving   act                // the one that is being saved
+	saving   act                // the action that is being saved
 	overlays map[string]overlay // never changed in place, because snapshots share it
 	view     view               // the view of the latest snapshot
 	snap     *Snapshot
@@ -66,13 +66,13 @@ type Workspace struct {
 // overlay is the unsaved text of a file.
 type overlay struct {
 	text    string
-	base    string        // the saved text when the unsaved text was made
+	base    string        // the saved text when the editing began
 	had     bool          // the file existed
-	program bool          // a new file with the permission to execute
+	program bool          // the file is new and executable
 	form    textfile.Form // the form that the saved file will have
 }
 
-// analysis builds the model of a folder with its findings.
+// analyser builds the model of a folder with its findings.
 type analysis func(fsys fs.FS, prev *load.Result, o check.Options) (*load.Result, []diag.Problem)
 
 func loadAndCheck(fsys fs.FS, prev *load.Result, o check.Options) (*load.Result, []diag.Problem) {
@@ -111,7 +111,7 @@ func openIn(dir string, a analysis, g *Group) (*Workspace, error) {
 	return w, nil
 }
 
-// renew makes a snapshot of the current state. The caller holds mu, or is the only user.
+// takeSnapshot makes a snapshot of the current state. The caller holds mu, or is the only user.
 func (w *Workspace) renew() *Snapshot {
 	w.view = over(w.disk, w.overlays, w.view)
 	w.view.above = w.above
@@ -152,7 +152,7 @@ func (w *Workspace) stale() bool {
 	return w.behind()
 }
 
-// behind is stale for callers that hold mu.
+// isStaleLocked works like isStale, for callers that hold mu.
 func (w *Workspace) behind() bool {
 	return w.group != nil && w.group.now() != w.epoch
 }
@@ -160,8 +160,8 @@ func (w *Workspace) behind() bool {
 // Dir returns the folder of the application.
 func (w *Workspace) Dir() string { return w.dir }
 
-// Snapshot returns the latest snapshot. If another open application changed its external exports since, it makes a new
-// one.
+// Snapshot returns the latest snapshot. If another open application has changed its external exports since, it makes a
+// new snapshot.
 func (w *Workspace) Snapshot() *Snapshot {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -197,7 +197,7 @@ func (w *Workspace) Edit(file, text string) *Snapshot {
 	return w.lay(file, o)
 }
 
-// lay adds an overlay.
+// setOverlay sets the unsaved text of a file and returns the next snapshot.
 func (w *Workspace) lay(file string, o overlay) *Snapshot {
 	overlays := maps.Clone(w.overlays)
 	if overlays == nil {
@@ -209,7 +209,7 @@ func (w *Workspace) lay(file string, o overlay) *Snapshot {
 	return w.renew()
 }
 
-// uncover removes an overlay.
+// removeOverlay drops the unsaved text of a file and returns the next snapshot.
 func (w *Workspace) uncover(file string) *Snapshot {
 	overlays := maps.Clone(w.overlays)
 	delete(overlays, file)
@@ -250,10 +250,10 @@ func (w *Workspace) Rebase(file, base string, gone bool) *Snapshot {
 	return w.snap
 }
 
-// largest is the maximal size of a text that can be edited.
+// maxEditableSize is the size in bytes of the largest text that can be edited.
 const largest = 4 << 20
 
-// shown is how much of a longer text is displayed.
+// previewSize is how many bytes of a longer text are displayed.
 const shown = 256 << 10
 
 // Doc is the text of a file for an editor.
@@ -262,7 +262,7 @@ type Doc struct {
 	ReadOnly i18n.Text // a sentence that says why it cannot be changed; "" if it can
 }
 
-// Read returns the text of any file of the folder, including unsaved text. Of a file that is too long, it returns the
+// Read returns the text of any file of the folder, including unsaved text. If the file is too long, it returns only the
 // beginning. A text in an unknown encoding is read-only (DSL-1), because it could not be written back unchanged.
 func (w *Workspace) Read(file string) (Doc, error) {
 	if err := w.include(file); err != nil {
@@ -289,7 +289,7 @@ func (w *Workspace) Read(file string) (Doc, error) {
 	return doc, nil
 }
 
-// Packaged returns a sentence that says why a file of a package is read-only; "" for any other file.
+// Packaged returns a sentence that says why a file of a package is read-only, or "" for any other file.
 func (s *Snapshot) Packaged(file string) i18n.Text {
 	if s == nil || s.Result == nil {
 		return ""
@@ -308,6 +308,7 @@ const (
 	notUTF8 = "This file is not in UTF-8, so it cannot be changed here without damage: convert it first, with iconv for example."
 )
 
+// newDoc returns the Doc for a text, which is read-only if the text is binary or its encoding is unknown.
 func document(text string, form textfile.Form) Doc {
 	switch form.Encoding {
 	case textfile.Binary:
@@ -354,9 +355,9 @@ func reason(err error) error {
 type Change struct {
 	File    string
 	Text    string // the new text; "" if Removed
-	Base    string // the earlier saved text, or the one that the unsaved text is based on: the base of a merge
+	Base    string // the base of a merge: the previous saved text, or the text that the unsaved text is based on
 	Removed bool
-	Dirty   bool // it has unsaved text, so the user must decide or merge
+	Dirty   bool // the file has unsaved text, so the user must decide or merge
 }
 
 // Rescan reads the disk again and returns the changes since the last scan, sorted by name. If the folder cannot be
@@ -365,7 +366,7 @@ func (w *Workspace) Rescan() (*Snapshot, []Change, error) {
 	w.io.Lock()
 	defer w.io.Unlock()
 
-	real, err := w.scan() // only the holder of io writes w.real
+	real, err := w.scan() // only the holder of ioMu writes w.scanned
 	if err != nil {
 		return w.Snapshot(), nil, err
 	}
@@ -463,8 +464,8 @@ func (w *Workspace) write(file string, o overlay, force bool) (textfile.Form, er
 // ErrEncoding means that a file cannot be written back, because its encoding is not known.
 var ErrEncoding = i18n.Errorf("its encoding is not known, so saving would lose letters; convert it to UTF-8 first")
 
-// goal returns the path to write to, and the existing file, nil if there is none. It returns an error if unseen text
-// would be overwritten.
+// prepareWrite returns the path to write to, and describes the existing file if there is one. It returns an error if
+// text that the user has not seen would be overwritten.
 func (w *Workspace) goal(
 	file string, o overlay, force bool,
 ) (path string, info fs.FileInfo, form textfile.Form, err error) {
