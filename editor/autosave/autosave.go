@@ -27,27 +27,27 @@ import (
 
 // Store is the folder in which a program stores unsaved texts. It is safe for concurrent use.
 type Store struct {
-	dir string
-	me  string // a random ID of the running program
-	now func() time.Time
+	dir       string
+	processID string // a random ID of the running program
+	now       func() time.Time
 
-	mu    sync.Mutex
-	alive *filelock.File  // locked while the program runs
-	kept  map[string]bool // the files that this program has written
-	over  bool
+	mu           sync.Mutex
+	lock         *filelock.File  // locked while the program runs
+	writtenFiles map[string]bool // the files that this program has written
+	closed       bool
 }
 
 // Open returns the store in dir. The folder is only created when there is something to store.
 func Open(dir string, now func() time.Time) *Store {
 	name := make([]byte, 6)
 	_, _ = rand.Read(name) // it never fails
-	return &Store{dir: dir, me: hex.EncodeToString(name), now: now, kept: map[string]bool{}}
+	return &Store{dir: dir, processID: hex.EncodeToString(name), now: now, writtenFiles: map[string]bool{}}
 }
 
 // The suffixes of the file names: unsaved texts, and the lock that shows that the program runs.
 const (
-	draftEnd = ".unsaved"
-	aliveEnd = ".alive"
+	draftSuffix = ".unsaved"
+	lockSuffix  = ".alive"
 )
 
 // Keep stores the unsaved texts of an application, replacing the previous draft. If everything is saved, it deletes the
@@ -56,21 +56,21 @@ func (s *Store) Keep(ws *workspace.Workspace) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	if s.over {
+	if s.closed {
 		return nil
 	}
 
-	file := filepath.Join(s.dir, nameOf(ws.Dir())+"."+s.me+draftEnd)
+	file := filepath.Join(s.dir, hashDir(ws.Dir())+"."+s.processID+draftSuffix)
 
 	texts := ws.Unsaved()
 	moves := ws.Moves()
 	if len(texts)+len(moves) == 0 {
-		return s.drop(file)
+		return s.removeDraft(file)
 	}
 
-	err := s.live()
+	err := s.acquireLock()
 	if err == nil {
-		s.kept[file] = true
+		s.writtenFiles[file] = true
 		err = workspace.ReplaceFile(file, encode(Draft{When: s.now(), Dir: ws.Dir(), Texts: texts, Moves: moves}))
 	}
 
@@ -82,8 +82,8 @@ func (s *Store) Keep(ws *workspace.Workspace) error {
 }
 
 // removeDraft deletes a draft file that this program has written.
-func (s *Store) drop(file string) error {
-	if !s.kept[file] {
+func (s *Store) removeDraft(file string) error {
+	if !s.writtenFiles[file] {
 		return nil
 	}
 
@@ -91,13 +91,13 @@ func (s *Store) drop(file string) error {
 		return i18n.Errorf("delete the recovery copy of saved text: %w", err)
 	}
 
-	delete(s.kept, file)
+	delete(s.writtenFiles, file)
 	return nil
 }
 
 // acquireLock creates the lock file that shows that this program is running.
-func (s *Store) live() error {
-	if s.alive != nil {
+func (s *Store) acquireLock() error {
+	if s.lock != nil {
 		return nil
 	}
 
@@ -105,17 +105,17 @@ func (s *Store) live() error {
 		return err
 	}
 
-	f, err := filelock.Open(filepath.Join(s.dir, s.me+aliveEnd))
+	f, err := filelock.Open(filepath.Join(s.dir, s.processID+lockSuffix))
 	if err != nil {
 		return err
 	}
 
-	s.alive = f
+	s.lock = f
 	return nil
 }
 
 // isRunning reports whether the program that owns the lock file is still running.
-func runs(file string) bool {
+func isRunning(file string) bool {
 	if _, err := os.Stat(file); err != nil {
 		return false
 	}
@@ -134,15 +134,15 @@ func (s *Store) Leave() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.over = true
+	s.closed = true
 	var err error
-	for file := range s.kept {
-		err = errors.Join(err, s.drop(file))
+	for file := range s.writtenFiles {
+		err = errors.Join(err, s.removeDraft(file))
 	}
 
-	if s.alive != nil {
-		err = errors.Join(err, s.alive.Close(), os.Remove(s.alive.Name()))
-		s.alive = nil
+	if s.lock != nil {
+		err = errors.Join(err, s.lock.Close(), os.Remove(s.lock.Name()))
+		s.lock = nil
 	}
 
 	return err
@@ -153,23 +153,23 @@ func (s *Store) Close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 
-	s.over = true
+	s.closed = true
 
-	if s.alive == nil {
+	if s.lock == nil {
 		return nil
 	}
 
-	err := s.alive.Close()
-	if len(s.kept) == 0 {
-		err = errors.Join(err, os.Remove(s.alive.Name()))
+	err := s.lock.Close()
+	if len(s.writtenFiles) == 0 {
+		err = errors.Join(err, os.Remove(s.lock.Name()))
 	}
 
-	s.alive = nil
+	s.lock = nil
 	return err
 }
 
 // hashDir returns the hash that identifies an application folder in the names of drafts.
-func nameOf(dir string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(dir))) }
+func hashDir(dir string) string { return fmt.Sprintf("%x", sha256.Sum256([]byte(dir))) }
 
 // Draft is the unsaved text of an application that a crashed program left behind.
 type Draft struct {
@@ -186,7 +186,7 @@ type Draft struct {
 // Lost returns the drafts of an application that crashed programs left behind, the newest first. Texts that equal the
 // current text of their file are left out. A draft that cannot be read is reported as an error and is not deleted.
 func (s *Store) Lost(ws *workspace.Workspace) ([]Draft, error) {
-	files, err := filepath.Glob(filepath.Join(s.dir, nameOf(ws.Dir())+".*"+draftEnd))
+	files, err := filepath.Glob(filepath.Join(s.dir, hashDir(ws.Dir())+".*"+draftSuffix))
 	if err != nil {
 		return nil, i18n.Errorf("look for unsaved text: %w", err)
 	}
@@ -194,19 +194,19 @@ func (s *Store) Lost(ws *workspace.Workspace) ([]Draft, error) {
 	var lost []Draft
 	var problem error
 	for _, file := range files {
-		me := strings.TrimPrefix(filepath.Ext(strings.TrimSuffix(file, draftEnd)), ".")
-		if me == s.me || runs(filepath.Join(s.dir, me+aliveEnd)) {
+		me := strings.TrimPrefix(filepath.Ext(strings.TrimSuffix(file, draftSuffix)), ".")
+		if me == s.processID || isRunning(filepath.Join(s.dir, me+lockSuffix)) {
 			continue
 		}
 
-		d, err := read(file)
+		d, err := readDraft(file)
 		if err != nil {
 			problem = errors.Join(problem, err)
 			continue
 		}
 
 		d.Texts = slices.DeleteFunc(d.Texts, func(u workspace.Unsaved) bool {
-			doc, err := ws.Read(d.before(u.File))
+			doc, err := ws.Read(d.nameBeforeMoves(u.File))
 			return err == nil && doc.Text == u.Text
 		})
 
@@ -227,7 +227,7 @@ func (s *Store) Lost(ws *workspace.Workspace) ([]Draft, error) {
 	return lost, problem
 }
 
-func read(file string) (Draft, error) {
+func readDraft(file string) (Draft, error) {
 	data, err := os.ReadFile(file)
 	if err != nil {
 		return Draft{}, i18n.Errorf("read the recovery copy of unsaved text: %w", err)
@@ -249,7 +249,7 @@ func (d Draft) Back(ws *workspace.Workspace) (c source.Change, texts map[string]
 	texts = map[string]string{}
 	c.Moves = d.Moves
 	for _, u := range d.Texts {
-		name := d.before(u.File)
+		name := d.nameBeforeMoves(u.File)
 		doc, err := ws.Read(name)
 		if err != nil && u.Program {
 			c.Files = append(c.Files, source.File{Name: name, Text: u.Text, Executable: true})
@@ -275,8 +275,8 @@ func (d Draft) Back(ws *workspace.Workspace) (c source.Change, texts map[string]
 	return c, texts, conflicts
 }
 
-// before returns the name of a file before the moves.
-func (d Draft) before(name string) string {
+// nameBeforeMoves returns the name of a file before the moves.
+func (d Draft) nameBeforeMoves(name string) string {
 	for _, m := range slices.Backward(d.Moves) {
 		if rest, below := strings.CutPrefix(name+"/", m.To+"/"); below && m.To != "" {
 			name = strings.TrimSuffix(m.From+"/"+rest, "/")
@@ -291,9 +291,9 @@ func (s *Store) Forget(d Draft) error {
 		return i18n.Errorf("delete the recovery copy of unsaved text: %w", err)
 	}
 
-	me := strings.TrimPrefix(filepath.Ext(strings.TrimSuffix(d.file, draftEnd)), ".")
-	if rest, _ := filepath.Glob(filepath.Join(s.dir, "*."+me+draftEnd)); len(rest) == 0 {
-		_ = os.Remove(filepath.Join(s.dir, me+aliveEnd)) // not needed any more; an error does not matter
+	me := strings.TrimPrefix(filepath.Ext(strings.TrimSuffix(d.file, draftSuffix)), ".")
+	if rest, _ := filepath.Glob(filepath.Join(s.dir, "*."+me+draftSuffix)); len(rest) == 0 {
+		_ = os.Remove(filepath.Join(s.dir, me+lockSuffix)) // not needed any more; an error does not matter
 	}
 
 	return nil

@@ -17,7 +17,7 @@ var noon = time.Date(2026, time.March, 4, 12, 0, 0, 0, time.UTC)
 func shelf(dir string) *Store { return Open(dir, func() time.Time { return noon }) }
 
 // die simulates a crash: the system closes the files of the program.
-func (s *Store) die() { _ = s.alive.Close() }
+func (s *Store) die() { _ = s.lock.Close() }
 
 // A restored draft is merged with changes that were made since.
 func TestBack(t *testing.T) {
@@ -184,7 +184,7 @@ func TestNothingStaysAfterACleanEnd(t *testing.T) {
 	}
 
 	keep()
-	if rest := left(t, dir); len(rest) != 1 || !strings.HasSuffix(rest[0], aliveEnd) {
+	if rest := left(t, dir); len(rest) != 1 || !strings.HasSuffix(rest[0], lockSuffix) {
 		t.Fatalf("saved, yet there is %v", rest)
 	}
 
@@ -214,7 +214,7 @@ func TestDamagedDraft(t *testing.T) {
 
 	first.die()
 
-	files, _ := filepath.Glob(filepath.Join(dir, "*"+draftEnd))
+	files, _ := filepath.Glob(filepath.Join(dir, "*"+draftSuffix))
 	whole, err := os.ReadFile(files[0])
 	if err != nil {
 		t.Fatal(err)
@@ -234,7 +234,7 @@ func TestDamagedDraft(t *testing.T) {
 }
 
 func TestNewerDraft(t *testing.T) {
-	if _, err := decode(family + "2\nwhatever comes then"); err == nil ||
+	if _, err := decode(formatPrefix + "2\nwhatever comes then"); err == nil ||
 		!strings.Contains(err.Error(), "its format is 2") {
 		t.Errorf("told %v", err)
 	}
@@ -248,7 +248,7 @@ func FuzzDecode(f *testing.F) {
 		Texts: []workspace.Unsaved{{File: "a", Text: "x\n", Base: "y", Had: true}, {File: "b"}},
 	}))
 
-	f.Add(sign + `{"texts":[{"text":9223372036854775807,"base":1}]}` + "\nab")
+	f.Add(formatLine + `{"texts":[{"text":9223372036854775807,"base":1}]}` + "\nab")
 	f.Add("")
 
 	f.Fuzz(func(t *testing.T, s string) {

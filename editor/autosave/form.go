@@ -13,17 +13,17 @@ import (
 // A draft consists of a line that identifies the format, a line of JSON, and the texts, each followed by its saved
 // version. It can be read with any text editor.
 const (
-	family  = "Unsaved text of Roboconf Workbench, "
-	version = "1"
-	sign    = family + version + "\n"
+	formatPrefix  = "Unsaved text of Roboconf Workbench, "
+	formatVersion = "1"
+	formatLine    = formatPrefix + formatVersion + "\n"
 )
 
 // header is the line of JSON that describes the rest of a draft.
-type head struct {
-	When  time.Time `json:"when"`
-	Dir   string    `json:"dir"`
-	Texts []measure `json:"texts"`
-	Moves []move    `json:"moves,omitempty"`
+type header struct {
+	When  time.Time    `json:"when"`
+	Dir   string       `json:"dir"`
+	Texts []textHeader `json:"texts"`
+	Moves []move       `json:"moves,omitempty"`
 }
 
 // move is a renamed file or folder. An empty To means that it was deleted.
@@ -33,7 +33,7 @@ type move struct {
 }
 
 // textHeader describes one file of a draft. Text and Base are the sizes of its unsaved text and of its saved version.
-type measure struct {
+type textHeader struct {
 	File    string `json:"file"`
 	Text    int    `json:"text"`
 	Base    int    `json:"base"`
@@ -43,9 +43,9 @@ type measure struct {
 
 // encode returns a draft in the format of its file.
 func encode(d Draft) string {
-	h := head{When: d.When, Dir: d.Dir}
+	h := header{When: d.When, Dir: d.Dir}
 	for _, t := range d.Texts {
-		h.Texts = append(h.Texts, measure{
+		h.Texts = append(h.Texts, textHeader{
 			File:    t.File,
 			Text:    len(t.Text),
 			Base:    len(t.Base),
@@ -60,7 +60,7 @@ func encode(d Draft) string {
 
 	line, _ := json.Marshal(h) // only strings, numbers and a valid time: it never fails
 	var b strings.Builder
-	b.WriteString(sign)
+	b.WriteString(formatLine)
 	b.Write(line)
 	b.WriteByte('\n')
 
@@ -76,21 +76,21 @@ var errDamaged = i18n.Errorf("it is not a recovery copy, or it is damaged; copy 
 
 // decode parses the file of a draft.
 func decode(s string) (Draft, error) {
-	if rest, ours := strings.CutPrefix(s, family); ours {
-		if number, _, _ := strings.Cut(rest, "\n"); number != version &&
+	if rest, ours := strings.CutPrefix(s, formatPrefix); ours {
+		if number, _, _ := strings.Cut(rest, "\n"); number != formatVersion &&
 			strings.Trim(number, "0123456789") == "" && number != "" {
 			return Draft{}, i18n.Errorf("its format is %s, this version reads %s: use a newer roboconf, or copy "+
-				"the text by hand", number, version)
+				"the text by hand", number, formatVersion)
 		}
 	}
 
-	rest, ours := strings.CutPrefix(s, sign)
+	rest, ours := strings.CutPrefix(s, formatLine)
 	line, rest, whole := strings.Cut(rest, "\n")
 	if !ours || !whole {
 		return Draft{}, errDamaged
 	}
 
-	var h head
+	var h header
 	if err := json.Unmarshal([]byte(line), &h); err != nil {
 		return Draft{}, i18n.Errorf("%w (%w)", errDamaged, err)
 	}

@@ -58,7 +58,7 @@ func In(ws *workspace.Workspace, q text.Query, limit int) Found {
 
 		if len(spans) > 0 {
 			f.Files++
-			f.Hits = append(f.Hits, hits(file, doc, spans)...)
+			f.Hits = append(f.Hits, toHits(file, doc, spans)...)
 		}
 
 		if f.More {
@@ -70,7 +70,7 @@ func In(ws *workspace.Workspace, q text.Query, limit int) Found {
 }
 
 // toHits converts the spans that matched in a file to hits, with the number and the text of their lines.
-func hits(file string, doc workspace.Doc, spans []source.Span) []Hit {
+func toHits(file string, doc workspace.Doc, spans []source.Span) []Hit {
 	lines := source.NewLines(doc.Text)
 	all := make([]Hit, len(spans))
 	for i, s := range spans {
@@ -91,11 +91,11 @@ func hits(file string, doc workspace.Doc, spans []source.Span) []Hit {
 
 // Replaced returns the change that replaces the hits, and how many it replaces. It skips the hits whose index is in
 // without, hits in read-only files, and hits that already have the new text.
-func (f Found) Replaced(with string, without map[int]bool) (source.Change, int) {
+func (f Found) Replaced(replacement string, without map[int]bool) (source.Change, int) {
 	var c source.Change
 	for i, h := range f.Hits {
-		if !h.Locked && !without[i] && h.Text[h.Start:h.End()] != with {
-			c.Edits = append(c.Edits, source.Edit{Place: h.Place, With: with})
+		if !h.Locked && !without[i] && h.Text[h.Start:h.End()] != replacement {
+			c.Edits = append(c.Edits, source.Edit{Place: h.Place, With: replacement})
 		}
 	}
 	return c, len(c.Edits)
@@ -103,8 +103,8 @@ func (f Found) Replaced(with string, without map[int]bool) (source.Change, int) 
 
 // Replaced returns the hit as it will be after the replacement: its line contains the new text, and the hit covers that
 // text.
-func (h Hit) Replaced(with string) Hit {
-	h.Text = h.Text[:h.Start] + with + h.Text[h.End():]
-	h.Span.End = h.Span.Start + len(with)
+func (h Hit) Replaced(replacement string) Hit {
+	h.Text = h.Text[:h.Start] + replacement + h.Text[h.End():]
+	h.Span.End = h.Span.Start + len(replacement)
 	return h
 }

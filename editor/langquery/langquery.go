@@ -33,33 +33,33 @@ type Neighbour struct {
 
 // Text returns the text of any file of the application, including unsaved text. It returns false if the file cannot be
 // read.
-func (g Snapshot) Text(file string) (string, bool) {
-	if f := g.Result.Files[file]; f != nil {
+func (snap Snapshot) Text(file string) (string, bool) {
+	if f := snap.Result.Files[file]; f != nil {
 		return f.Text, true
 	}
 
-	if g.FS == nil {
+	if snap.FS == nil {
 		return "", false
 	}
 
-	text, _, err := textfile.Read(g.FS, file)
+	text, _, err := textfile.Read(snap.FS, file)
 	return text, err == nil
 }
 
 // Language answers the queries that depend on the type of a file. Offsets are in bytes. For a file that cannot be read
 // the answers are empty.
 type Language interface {
-	Complete(g Snapshot, file string, at int) Completion
-	Hover(g Snapshot, file string, at int) (Hover, bool)
-	Outline(g Snapshot, file string) []Symbol
-	Folds(g Snapshot, file string) []Fold
+	Complete(snap Snapshot, file string, at int) Completion
+	Hover(snap Snapshot, file string, at int) (Hover, bool)
+	Outline(snap Snapshot, file string) []Symbol
+	Folds(snap Snapshot, file string) []Fold
 	// Colors returns the coloured pieces of the text, in order. Plain pieces may be left out.
-	Colors(g Snapshot, file string) []Token
+	Colors(snap Snapshot, file string) []Token
 	// Hints returns the inlay hints for a part of the text.
-	Hints(g Snapshot, file string, in source.Span) []Hint
-	Lenses(g Snapshot, file string) []Lens
+	Hints(snap Snapshot, file string, in source.Span) []Hint
+	Lenses(snap Snapshot, file string) []Lens
 	// Links returns places of the text that refer to other files.
-	Links(g Snapshot, file string) []Link
+	Links(snap Snapshot, file string) []Link
 	// Format returns the formatted text. A text that cannot be read is returned unchanged.
 	Format(text string) string
 }

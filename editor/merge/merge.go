@@ -108,12 +108,12 @@ func splitProperties(text string) map[string]part {
 }
 
 // definitionPattern matches a definition that begins and ends in the first column, with the empty line before it.
-var definition = regexp.MustCompile(`(?m)(?:^\n)?^(\w[^\n{#]*?)\s*\{(?:[^\n#]*\}[ \t]*$|(?s:.*?)^\}[^\n]*)\n`)
+var definitionPattern = regexp.MustCompile(`(?m)(?:^\n)?^(\w[^\n{#]*?)\s*\{(?:[^\n#]*\}[ \t]*$|(?s:.*?)^\}[^\n]*)\n`)
 
 func splitDefinitions(text string) map[string]part {
 	parts := map[string]part{}
 	// the first definition of a name wins
-	for _, m := range slices.Backward(definition.FindAllStringSubmatchIndex(text, -1)) {
+	for _, m := range slices.Backward(definitionPattern.FindAllStringSubmatchIndex(text, -1)) {
 		parts[text[m[2]:m[3]]] = part{strings.Join(strings.Fields(text[m[0]:m[1]]), ""), m[0], m[1]}
 	}
 	return parts

@@ -14,7 +14,7 @@ type Cursor struct {
 	// Anchor is the start of the selection, Head the position of the cursor. They are equal if nothing is selected.
 	Anchor, Head int
 	// goalColumn is the column, plus one, that vertical moves try to keep. 0 stands for the column of Head.
-	goal int
+	goalColumn int
 }
 
 // Span returns the selected span.
@@ -31,32 +31,32 @@ func At(offset int) Cursor { return Cursor{Anchor: offset, Head: offset} }
 // Buffer is a text that is being edited. It has at least one cursor, and every edit applies to all cursors. It reads no
 // clock: the caller sets the time with Tick. It is not safe for concurrent use, but the Text that it returns is.
 type Buffer struct {
-	text    Text
-	cursors []Cursor // ascending, without overlaps
-	history history
-	now     time.Time
-	eol     string
-	unit    string // one level of indentation
-	version int
-	whole   string // caches text.String() while cachedVersion equals version
-	wholeOf int
+	text          Text
+	cursors       []Cursor // ascending, without overlaps
+	history       history
+	now           time.Time
+	eol           string
+	indentUnit    string // one level of indentation
+	version       int
+	cachedString  string // caches text.String() while cachedVersion equals version
+	cachedVersion int
 }
 
 // NewBuffer returns a buffer with a text, and a cursor at its start.
 func NewBuffer(s string) *Buffer {
 	t := New(s)
 	return &Buffer{
-		text:    t,
-		cursors: []Cursor{{}},
-		history: newHistory(),
-		whole:   s,
-		eol:     lineEnding(s),
-		unit:    indentUnit(t),
+		text:         t,
+		cursors:      []Cursor{{}},
+		history:      newHistory(),
+		cachedString: s,
+		eol:          detectLineEnding(s),
+		indentUnit:   detectIndentUnit(t),
 	}
 }
 
 // detectLineEnding returns the most frequent line ending in the first part of a text.
-func lineEnding(s string) string {
+func detectLineEnding(s string) string {
 	head := s[:min(len(s), 1<<16)]
 	if crlf := strings.Count(head, "\r\n"); crlf > 0 && 2*crlf >= strings.Count(head, "\n") {
 		return "\r\n"
@@ -65,7 +65,7 @@ func lineEnding(s string) string {
 }
 
 // detectIndentUnit returns the indentation of the first indented line, or a tab if no line is indented.
-func indentUnit(t Text) string {
+func detectIndentUnit(t Text) string {
 	for n := range min(t.Lines(), 200) {
 		in := t.Indent(n)
 		if len(in) > 1 && len(in) <= 8 && strings.Trim(in, " ") == "" {
@@ -84,11 +84,11 @@ func (b *Buffer) Text() Text { return b.text }
 
 // String returns the current text as a string.
 func (b *Buffer) String() string {
-	if b.wholeOf != b.version {
-		b.whole = b.text.String()
-		b.wholeOf = b.version
+	if b.cachedVersion != b.version {
+		b.cachedString = b.text.String()
+		b.cachedVersion = b.version
 	}
-	return b.whole
+	return b.cachedString
 }
 
 // Version is incremented with every change of the text, including undo and redo.
@@ -105,12 +105,12 @@ func (b *Buffer) Cursors() []Cursor { return slices.Clone(b.cursors) }
 
 // SetCursors replaces the cursors, merging those that overlap. Without arguments it does nothing.
 func (b *Buffer) SetCursors(cursors ...Cursor) {
-	b.history.open = alone
-	b.place(cursors)
+	b.history.openKind = ungrouped
+	b.placeCursors(cursors)
 }
 
 // placeCursors sets the cursors after sorting them, clamping them to the text and merging those that overlap.
-func (b *Buffer) place(cursors []Cursor) {
+func (b *Buffer) placeCursors(cursors []Cursor) {
 	if len(cursors) == 0 {
 		return
 	}
@@ -128,7 +128,7 @@ func (b *Buffer) place(cursors []Cursor) {
 	for _, c := range all[1:] {
 		last := &b.cursors[len(b.cursors)-1]
 		if c.Span().Start < last.Span().End || (c.Span().Start == last.Span().End && (c.Empty() || last.Empty())) {
-			*last = join(*last, c)
+			*last = mergeCursors(*last, c)
 			continue
 		}
 		b.cursors = append(b.cursors, c)
@@ -136,7 +136,7 @@ func (b *Buffer) place(cursors []Cursor) {
 }
 
 // mergeCursors returns one cursor that covers two overlapping cursors.
-func join(a, c Cursor) Cursor {
+func mergeCursors(a, c Cursor) Cursor {
 	start := min(a.Span().Start, c.Span().Start)
 	end := max(a.Span().End, c.Span().End)
 
@@ -158,17 +158,19 @@ func spanOf(at, n int) source.Span { return source.Span{Start: at, End: at + n} 
 
 // cursorEdit is an edit at one cursor. It replaces span by newText, then sets the cursor to anchor and head, which are
 // relative to the start of span.
-type stroke struct {
+type cursorEdit struct {
 	span         source.Span
-	with         string
+	newText      string
 	anchor, head int
 }
 
 // replacement returns an edit that replaces a span and puts the cursor after the new text.
-func typed(span source.Span, with string) stroke { return stroke{span, with, len(with), len(with)} }
+func replacement(span source.Span, with string) cursorEdit {
+	return cursorEdit{span, with, len(with), len(with)}
+}
 
 // editAtCursors applies an edit at every cursor, as one undo step.
-func (b *Buffer) each(k kind, act func(Cursor) stroke) bool {
+func (b *Buffer) editAtCursors(k changeKind, act func(Cursor) cursorEdit) bool {
 	var c change
 	after := make([]Cursor, 0, len(b.cursors))
 	shift := 0
@@ -183,41 +185,41 @@ func (b *Buffer) each(k kind, act func(Cursor) stroke) bool {
 		at := s.span.Start + shift
 		after = append(after, Cursor{Anchor: at + s.anchor, Head: at + s.head})
 
-		if old == s.with {
+		if old == s.newText {
 			continue
 		}
 
-		c = append(c, Edit{At: s.span.Start, Old: old, New: s.with})
-		shift += len(s.with) - len(old)
+		c = append(c, Edit{At: s.span.Start, Old: old, New: s.newText})
+		shift += len(s.newText) - len(old)
 	}
 
 	return b.commit(k, c, after)
 }
 
 // commit applies a change, sets the cursors and records the change in the history. It returns false if nothing changes.
-func (b *Buffer) commit(k kind, c change, after []Cursor) bool {
+func (b *Buffer) commit(k changeKind, c change, after []Cursor) bool {
 	before := slices.Clone(b.cursors)
 
 	if len(c) == 0 {
-		b.place(after)
+		b.placeCursors(after)
 		return false
 	}
 
 	b.text = c.apply(b.text)
 	b.version++
-	b.place(after)
+	b.placeCursors(after)
 	b.history.record(k, c, before, slices.Clone(b.cursors), b.now)
 
 	return true
 }
 
 // commitAndShiftCursors commits a change and moves the cursors along with the text around them.
-func (b *Buffer) commitMoved(c change) bool {
+func (b *Buffer) commitAndShiftCursors(c change) bool {
 	after := slices.Clone(b.cursors)
 	for i := range after {
-		after[i] = Cursor{Anchor: c.move(after[i].Anchor), Head: c.move(after[i].Head)}
+		after[i] = Cursor{Anchor: c.mapOffset(after[i].Anchor), Head: c.mapOffset(after[i].Head)}
 	}
-	return b.commit(alone, c, after)
+	return b.commit(ungrouped, c, after)
 }
 
 // Apply applies edits as one undo step. Their spans refer to the current text, in any order. Of overlapping edits, the
@@ -238,23 +240,23 @@ func (b *Buffer) Apply(edits []source.Edit) bool {
 		last = s.End
 	}
 
-	return b.commitMoved(c)
+	return b.commitAndShiftCursors(c)
 }
 
 // Become replaces the text by s as one undo step. It changes only the lines that differ, so the cursors keep their
 // places.
-func (b *Buffer) Become(s string) bool { return b.commitMoved(Difference(b.String(), s)) }
+func (b *Buffer) Become(s string) bool { return b.commitAndShiftCursors(Difference(b.String(), s)) }
 
 // Undo undoes the last step. It returns false if there is none.
-func (b *Buffer) Undo() bool { return b.toAStop(b.undo) }
+func (b *Buffer) Undo() bool { return b.repeatToStepBoundary(b.undo) }
 
 // Redo repeats the step that was undone last. It returns false if there is none.
-func (b *Buffer) Redo() bool { return b.toAStop(b.redo) }
+func (b *Buffer) Redo() bool { return b.repeatToStepBoundary(b.redo) }
 
 // repeatToStepBoundary calls step until the history is at a revision that is not in the middle of an undo step.
-func (b *Buffer) toAStop(step func() bool) bool {
+func (b *Buffer) repeatToStepBoundary(step func() bool) bool {
 	done := step()
-	for more := done; more && b.history.all[b.history.at].passing; {
+	for more := done; more && b.history.revisions[b.history.current].midStep; {
 		more = step()
 	}
 	return done
@@ -262,32 +264,32 @@ func (b *Buffer) toAStop(step func() bool) bool {
 
 // Join combines all changes since an earlier revision into one undo step.
 func (b *Buffer) Join(since int) {
-	all := b.history.all
-	b.history.open = alone
-	for id := all[b.history.at].Parent; id > since; id = all[id].Parent {
-		all[id].passing = true
+	all := b.history.revisions
+	b.history.openKind = ungrouped
+	for id := all[b.history.current].Parent; id > since; id = all[id].Parent {
+		all[id].midStep = true
 	}
 }
 
 func (b *Buffer) undo() bool {
 	changes, cursors, ok := b.history.undo()
-	return b.replay(changes, cursors, ok)
+	return b.applyHistory(changes, cursors, ok)
 }
 
 func (b *Buffer) redo() bool {
 	changes, cursors, ok := b.history.redo()
-	return b.replay(changes, cursors, ok)
+	return b.applyHistory(changes, cursors, ok)
 }
 
 // applyHistory applies the changes and the cursors that an undo or a redo has returned. It returns ok.
-func (b *Buffer) replay(changes []change, cursors []Cursor, ok bool) bool {
+func (b *Buffer) applyHistory(changes []change, cursors []Cursor, ok bool) bool {
 	for _, c := range changes {
 		b.text = c.apply(b.text)
 	}
 
 	if ok {
 		b.version++
-		b.place(cursors)
+		b.placeCursors(cursors)
 	}
 
 	return ok
@@ -295,8 +297,8 @@ func (b *Buffer) replay(changes []change, cursors []Cursor, ok bool) bool {
 
 // Revisions returns all revisions of the text, the oldest first.
 func (b *Buffer) Revisions() []Revision {
-	all := make([]Revision, len(b.history.all))
-	for i, r := range b.history.all {
+	all := make([]Revision, len(b.history.revisions))
+	for i, r := range b.history.revisions {
 		all[i] = r.Revision
 		if len(r.changes) > 0 {
 			all[i].Edit = r.changes[0][0]
@@ -308,25 +310,25 @@ func (b *Buffer) Revisions() []Revision {
 
 // Past returns the text of a revision without changing the buffer. It returns false if there is no such revision.
 func (b *Buffer) Past(id int) (Text, bool) {
-	if id < 0 || id >= len(b.history.all) {
+	if id < 0 || id >= len(b.history.revisions) {
 		return Text{}, false
 	}
 
-	way := b.history.line(id)
+	direction := b.history.ancestry(id)
 	t := b.text
-	at := b.history.at
+	at := b.history.current
 
 	// The revisions are in ascending order, because a revision is newer than its parent.
-	step, found := slices.BinarySearch(way, at)
-	for ; !found; step, found = slices.BinarySearch(way, at) {
-		for _, c := range slices.Backward(b.history.all[at].changes) {
+	step, found := slices.BinarySearch(direction, at)
+	for ; !found; step, found = slices.BinarySearch(direction, at) {
+		for _, c := range slices.Backward(b.history.revisions[at].changes) {
 			t = c.inverse().apply(t)
 		}
-		at = b.history.all[at].Parent
+		at = b.history.revisions[at].Parent
 	}
 
-	for _, id := range way[step+1:] {
-		for _, c := range b.history.all[id].changes {
+	for _, id := range direction[step+1:] {
+		for _, c := range b.history.revisions[id].changes {
 			t = c.apply(t)
 		}
 	}
@@ -335,26 +337,26 @@ func (b *Buffer) Past(id int) (Text, bool) {
 }
 
 // Descends reports whether undo leads from revision id to revision from. Each revision descends from itself.
-func (b *Buffer) Descends(id, from int) bool { return slices.Contains(b.history.line(id), from) }
+func (b *Buffer) Descends(id, from int) bool { return slices.Contains(b.history.ancestry(id), from) }
 
 // Revision returns the ID of the current revision.
-func (b *Buffer) Revision() int { return b.history.at }
+func (b *Buffer) Revision() int { return b.history.current }
 
 // GoTo restores a revision, which may be on another branch of the history. It returns false if there is no such
 // revision.
 func (b *Buffer) GoTo(id int) bool {
-	if id < 0 || id >= len(b.history.all) {
+	if id < 0 || id >= len(b.history.revisions) {
 		return false
 	}
 
-	way := b.history.line(id)
-	for !slices.Contains(way, b.history.at) {
+	direction := b.history.ancestry(id)
+	for !slices.Contains(direction, b.history.current) {
 		b.undo()
 	}
 
-	for _, step := range way[slices.Index(way, b.history.at):] {
-		if step != b.history.at {
-			b.history.all[b.history.at].next = step
+	for _, step := range direction[slices.Index(direction, b.history.current):] {
+		if step != b.history.current {
+			b.history.revisions[b.history.current].redoChild = step
 			b.redo()
 		}
 	}

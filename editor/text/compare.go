@@ -14,21 +14,21 @@ type Row struct {
 }
 
 // Compare returns the lines that differ between two texts, with some equal lines around them.
-func Compare(old, now string, around int) []Row {
-	a := linesOf(old)
-	b := linesOf(now)
+func Compare(old, updated string, context int) []Row {
+	a := splitLines(old)
+	b := splitLines(updated)
 	hunks := diff(a, b)
 
 	var rows []Row
 	at := 0 // the first line of b that is not handled yet
 	same := func(from, to int) {
 		for n := from; n < to; n++ {
-			rows = append(rows, Row{' ', n + 1, trimEnd(b[n])})
+			rows = append(rows, Row{' ', n + 1, trimLineEnding(b[n])})
 		}
 	}
 
 	for i, h := range hunks {
-		from := max(at, h.b0-around)
+		from := max(at, h.b0-context)
 		if from > at {
 			rows = append(rows, Row{Sign: '~', Number: from - at})
 		}
@@ -36,14 +36,14 @@ func Compare(old, now string, around int) []Row {
 		same(from, h.b0)
 
 		for n := h.a0; n < h.a1; n++ {
-			rows = append(rows, Row{'-', n + 1, trimEnd(a[n])})
+			rows = append(rows, Row{'-', n + 1, trimLineEnding(a[n])})
 		}
 
 		for n := h.b0; n < h.b1; n++ {
-			rows = append(rows, Row{'+', n + 1, trimEnd(b[n])})
+			rows = append(rows, Row{'+', n + 1, trimLineEnding(b[n])})
 		}
 
-		at = min(len(b), h.b1+around)
+		at = min(len(b), h.b1+context)
 		if i+1 < len(hunks) {
 			at = min(at, hunks[i+1].b0)
 		}
@@ -58,18 +58,20 @@ func Compare(old, now string, around int) []Row {
 	return rows
 }
 
-func trimEnd(line string) string { return strings.TrimSuffix(strings.TrimSuffix(line, "\n"), "\r") }
+func trimLineEnding(line string) string {
+	return strings.TrimSuffix(strings.TrimSuffix(line, "\n"), "\r")
+}
 
 // Tally returns the numbers of added and removed lines.
-func Tally(rows []Row) (came, went int) {
+func Tally(rows []Row) (added, removed int) {
 	for _, r := range rows {
 		switch r.Sign {
 		case '+':
-			came++
+			added++
 		case '-':
-			went++
+			removed++
 		}
 	}
 
-	return came, went
+	return added, removed
 }

@@ -39,14 +39,14 @@ func FuzzCompare(f *testing.F) {
 			return
 		}
 
-		lines := linesOf(now)
+		lines := splitLines(now)
 		at := 0
 		for _, r := range Compare(old, now, around) {
 			switch r.Sign {
 			case '~':
 				at += r.Number
 			case '+', ' ':
-				if r.Number != at+1 || trimEnd(lines[at]) != r.Text {
+				if r.Number != at+1 || trimLineEnding(lines[at]) != r.Text {
 					t.Fatalf("line %d is shown as %+v", at+1, r)
 				}
 				at++

@@ -14,7 +14,7 @@ func (b *Buffer) AddNext() (source.Span, bool) {
 	}
 
 	last := b.cursors[len(b.cursors)-1]
-	all := b.same(last)
+	all := b.occurrences(last)
 	later := slices.IndexFunc(all, func(s source.Span) bool { return s.Start >= last.Span().End })
 	for _, s := range slices.Concat(all[max(later, 0):], all[:max(later, 0)]) {
 		if !slices.ContainsFunc(b.cursors, func(c Cursor) bool {
@@ -33,7 +33,7 @@ func (b *Buffer) AddNext() (source.Span, bool) {
 func (b *Buffer) AddAll() int {
 	b.selectWords()
 
-	all := b.same(b.cursors[0])
+	all := b.occurrences(b.cursors[0])
 	if len(all) == 0 {
 		return 0
 	}
@@ -67,31 +67,31 @@ func (b *Buffer) selectWords() (last source.Span, ok bool) {
 }
 
 // occurrences returns all occurrences of the text that a cursor selects.
-func (b *Buffer) same(c Cursor) []source.Span {
+func (b *Buffer) occurrences(c Cursor) []source.Span {
 	return Query{Text: b.text.Slice(c.Span()), Case: true}.All(b.String(), 0)
 }
 
 // AddAbove adds a cursor in the line above the first cursor, in the same column. It returns false if there is no such
 // line.
-func (b *Buffer) AddAbove() bool { return b.addLine(b.cursors[0], -1) }
+func (b *Buffer) AddAbove() bool { return b.addCursorNear(b.cursors[0], -1) }
 
 // AddBelow adds a cursor in the line below the last cursor, in the same column. It returns false if there is no such
 // line.
-func (b *Buffer) AddBelow() bool { return b.addLine(b.cursors[len(b.cursors)-1], 1) }
+func (b *Buffer) AddBelow() bool { return b.addCursorNear(b.cursors[len(b.cursors)-1], 1) }
 
 // addCursorNear adds a cursor in the line above (direction -1) or below (direction 1) the cursor c.
-func (b *Buffer) addLine(c Cursor, way int) bool {
-	line := b.text.LineOf(c.Head) + way
+func (b *Buffer) addCursorNear(c Cursor, direction int) bool {
+	line := b.text.LineOf(c.Head) + direction
 	if line < 0 || line >= b.text.Lines() {
 		return false
 	}
 
-	if c.goal == 0 {
-		c.goal = b.column(c.Head) + 1
+	if c.goalColumn == 0 {
+		c.goalColumn = b.column(c.Head) + 1
 	}
 
-	other := At(b.down(c.Head, way, c.goal-1))
-	other.goal = c.goal // so that a short line does not change the column of the next cursors
+	other := At(b.offsetLinesDown(c.Head, direction, c.goalColumn-1))
+	other.goalColumn = c.goalColumn // so that a short line does not change the column of the next cursors
 	b.SetCursors(append(b.Cursors(), other)...)
 
 	return true

@@ -6,7 +6,7 @@ import "strings"
 type hunk struct{ a0, a1, b0, b1 int }
 
 // splitLines splits a text into lines that keep their line endings.
-func linesOf(s string) []string {
+func splitLines(s string) []string {
 	lines := strings.SplitAfter(s, "\n")
 	if lines[len(lines)-1] == "" {
 		lines = lines[:len(lines)-1]
@@ -20,9 +20,9 @@ func Difference(a, b string) []Edit {
 		return nil
 	}
 
-	la := linesOf(a)
+	la := splitLines(a)
 
-	lb := linesOf(b)
+	lb := splitLines(b)
 	var edits []Edit
 	at := 0
 	line := 0
@@ -31,14 +31,14 @@ func Difference(a, b string) []Edit {
 			at += len(la[line])
 		}
 		e := Edit{At: at, Old: strings.Join(la[h.a0:h.a1], ""), New: strings.Join(lb[h.b0:h.b1], "")}
-		edits = append(edits, trim(e))
+		edits = append(edits, trimCommon(e))
 	}
 
 	return edits
 }
 
 // trimCommon shortens an edit by the ASCII characters that its old and new text have in common at both ends.
-func trim(e Edit) Edit {
+func trimCommon(e Edit) Edit {
 	for e.Old != "" && e.New != "" && e.Old[0] == e.New[0] && e.Old[0] < 0x80 {
 		e = Edit{At: e.At + 1, Old: e.Old[1:], New: e.New[1:]}
 	}
@@ -101,9 +101,9 @@ func (d *differ) compare(a0, a1, b0, b1 int) {
 		return
 	}
 
-	pairs := d.anchors(a0, a1, b0, b1)
+	pairs := d.uniqueMatches(a0, a1, b0, b1)
 	if len(pairs) == 0 {
-		pairs = d.common(a0, a1, b0, b1)
+		pairs = d.longestCommon(a0, a1, b0, b1)
 		if len(pairs) == 0 {
 			d.add(hunk{a0, a1, b0, b1})
 			return
@@ -119,8 +119,8 @@ func (d *differ) compare(a0, a1, b0, b1 int) {
 	d.compare(a0, a1, b0, b1)
 }
 
-// anchors returns the longest ascending sequence of lines that occur exactly once in each text.
-func (d *differ) anchors(a0, a1, b0, b1 int) [][2]int {
+// uniqueMatches returns the longest ascending sequence of lines that occur exactly once in each text.
+func (d *differ) uniqueMatches(a0, a1, b0, b1 int) [][2]int {
 	type seen struct{ inA, inB, a, b int }
 	lines := make(map[string]*seen, a1-a0)
 	for i := a0; i < a1; i++ {
@@ -147,11 +147,11 @@ func (d *differ) anchors(a0, a1, b0, b1 int) [][2]int {
 		}
 	}
 
-	return ascending(pairs)
+	return longestAscending(pairs)
 }
 
 // longestAscending returns a longest subsequence of the pairs in which the second numbers ascend.
-func ascending(pairs [][2]int) [][2]int {
+func longestAscending(pairs [][2]int) [][2]int {
 	var tails []int // for each length, the index of the pair that ends the best sequence
 	back := make([]int, len(pairs))
 	for i, p := range pairs {
@@ -187,13 +187,13 @@ func ascending(pairs [][2]int) [][2]int {
 }
 
 // maxLCSTableSize is the maximum size of the table that longestCommon builds.
-const commonLimit = 1 << 20
+const maxLCSTableSize = 1 << 20
 
 // longestCommon returns a longest common subsequence of the lines, or nothing if the table would be too large.
-func (d *differ) common(a0, a1, b0, b1 int) [][2]int {
+func (d *differ) longestCommon(a0, a1, b0, b1 int) [][2]int {
 	n := a1 - a0
 	m := b1 - b0
-	if n*m > commonLimit {
+	if n*m > maxLCSTableSize {
 		return nil
 	}
 

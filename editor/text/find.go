@@ -18,7 +18,7 @@ type Query struct {
 func (q Query) All(s string, limit int) []source.Span {
 	var all []source.Span
 	for at := 0; limit <= 0 || len(all) < limit; {
-		m, ok := q.first(s, at)
+		m, ok := q.firstMatch(s, at)
 		if !ok {
 			break
 		}
@@ -29,8 +29,8 @@ func (q Query) All(s string, limit int) []source.Span {
 	return all
 }
 
-// first returns the first match at or after an offset.
-func (q Query) first(s string, from int) (source.Span, bool) {
+// firstMatch returns the first match at or after an offset.
+func (q Query) firstMatch(s string, from int) (source.Span, bool) {
 	if q.Text == "" || from > len(s) {
 		return source.Span{}, false
 	}
@@ -40,11 +40,11 @@ func (q Query) first(s string, from int) (source.Span, bool) {
 		return spanOf(from+i, len(q.Text)), i >= 0
 	}
 
-	folded := fold(q.Text)
+	folded := foldCase(q.Text)
 	for at := from; at < len(s); {
-		r, n := fold1(s[at:])
+		r, n := foldFirstRune(s[at:])
 		if r == folded[0] {
-			if end, ok := matches(s[at:], folded); ok {
+			if end, ok := matchFoldedPrefix(s[at:], folded); ok {
 				return spanOf(at, end), true
 			}
 		}
@@ -56,14 +56,14 @@ func (q Query) first(s string, from int) (source.Span, bool) {
 
 // matchFoldedPrefix reports whether s starts with the case-folded characters, and returns the length of the match in
 // bytes.
-func matches(s string, folded []rune) (int, bool) {
+func matchFoldedPrefix(s string, folded []rune) (int, bool) {
 	at := 0
 	for _, want := range folded {
 		if at >= len(s) {
 			return 0, false
 		}
 
-		r, n := fold1(s[at:])
+		r, n := foldFirstRune(s[at:])
 		if r != want {
 			return 0, false
 		}
@@ -75,10 +75,10 @@ func matches(s string, folded []rune) (int, bool) {
 }
 
 // foldCase returns the characters of s in a form that is equal for texts that differ only in letter case.
-func fold(s string) []rune {
+func foldCase(s string) []rune {
 	folded := make([]rune, 0, len(s))
 	for at := 0; at < len(s); {
-		r, n := fold1(s[at:])
+		r, n := foldFirstRune(s[at:])
 		folded = append(folded, r)
 		at += n
 	}
@@ -87,7 +87,7 @@ func fold(s string) []rune {
 
 // foldFirstRune folds the case of the first character of s. An invalid byte is a character of its own that equals no
 // other.
-func fold1(s string) (rune, int) {
+func foldFirstRune(s string) (rune, int) {
 	if c := s[0]; c < utf8.RuneSelf {
 		if 'A' <= c && c <= 'Z' {
 			c += 'a' - 'A'
@@ -114,10 +114,10 @@ func fold1(s string) (rune, int) {
 
 // Next returns the first match that starts at or after an offset. After the end, the search continues at the start.
 func (q Query) Next(s string, from int) (source.Span, bool) {
-	if m, ok := q.first(s, max(0, from)); ok {
+	if m, ok := q.firstMatch(s, max(0, from)); ok {
 		return m, true
 	}
-	return q.first(s, 0)
+	return q.firstMatch(s, 0)
 }
 
 // Previous returns the last match that ends at or before an offset. Before the start, the search continues at the end.
@@ -146,7 +146,7 @@ func (b *Buffer) ReplaceAll(q Query, with string) int {
 		}
 	}
 
-	b.commitMoved(c)
+	b.commitAndShiftCursors(c)
 	return len(all)
 }
 
@@ -154,10 +154,10 @@ func (b *Buffer) ReplaceAll(q Query, with string) int {
 func (b *Buffer) ReplaceSelection(q Query, with string) bool {
 	s := b.Cursor().Span()
 	old := b.text.Slice(s)
-	if m, ok := q.first(old, 0); !ok || m.Len() != len(old) {
+	if m, ok := q.firstMatch(old, 0); !ok || m.Len() != len(old) {
 		return false
 	}
 
-	b.commit(alone, change{{At: s.Start, Old: old, New: with}}, []Cursor{At(s.Start + len(with))})
+	b.commit(ungrouped, change{{At: s.Start, Old: old, New: with}}, []Cursor{At(s.Start + len(with))})
 	return true
 }

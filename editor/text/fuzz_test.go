@@ -97,7 +97,7 @@ func checkText(t *testing.T, text Text, want []byte) {
 		}
 
 		if span := text.LineSpan(line); utf8.Valid(want) && offset <= span.End &&
-			utf8.RuneStart(text.at(offset)) && text.Offset(p) != offset {
+			utf8.RuneStart(text.byteAt(offset)) && text.Offset(p) != offset {
 			t.Fatalf("Offset(Position(%d)) is %d", offset, text.Offset(p))
 		}
 	}
@@ -216,8 +216,8 @@ func act(b *Buffer, s *script) {
 		func() { b.Redo() },
 		func() { b.ReplaceAll(Query{Text: pieces[1+s.next(8)]}, pieces[s.next(8)]) },
 		func() { b.Become(pieces[s.next(len(pieces)-1)] + b.Text().Line(s.next(9))) },
-		func() { b.GoTo(s.next(len(b.history.all))) },
-		func() { b.Join(s.next(len(b.history.all))) },
+		func() { b.GoTo(s.next(len(b.history.revisions))) },
+		func() { b.Join(s.next(len(b.history.revisions))) },
 		func() {
 			b.Apply([]source.Edit{
 				{Place: source.Place{Span: spanOf(s.next(size), s.next(5))}, With: "fix"},
@@ -280,7 +280,7 @@ func FuzzMerge(f *testing.F) {
 		}
 
 		kept := map[string]bool{}
-		for _, l := range linesOf(m.Text) {
+		for _, l := range splitLines(m.Text) {
 			kept[strings.TrimSuffix(l, "\n")] = true
 		}
 
@@ -293,9 +293,9 @@ func FuzzMerge(f *testing.F) {
 }
 
 func added(from, to string) []string {
-	b := linesOf(to)
+	b := splitLines(to)
 	var lines []string
-	for _, h := range diff(linesOf(from), b) {
+	for _, h := range diff(splitLines(from), b) {
 		lines = append(lines, b[h.b0:h.b1]...)
 	}
 

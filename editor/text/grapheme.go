@@ -14,7 +14,7 @@ import (
 const TabWidth = 4
 
 // graphemeLookback is how many bytes before an offset are searched for the start of a grapheme.
-const window = 256
+const graphemeLookback = 256
 
 // Next returns the offset after the grapheme that starts at an offset. A line end is one grapheme.
 func (t Text) Next(offset int) int {
@@ -22,8 +22,8 @@ func (t Text) Next(offset int) int {
 		return t.Len()
 	}
 
-	a := t.at(offset)
-	b := t.at(offset + 1)
+	a := t.byteAt(offset)
+	b := t.byteAt(offset + 1)
 	switch {
 	case a == '\r' && b == '\n':
 		return offset + 2
@@ -31,7 +31,7 @@ func (t Text) Next(offset int) int {
 		return offset + 1
 	}
 
-	rest := t.Slice(source.Span{Start: offset, End: min(offset+window, t.FullLine(t.LineOf(offset)).End)})
+	rest := t.Slice(source.Span{Start: offset, End: min(offset+graphemeLookback, t.FullLine(t.LineOf(offset)).End)})
 	cluster, _, _, _ := uniseg.FirstGraphemeClusterInString(rest, -1)
 	return offset + len(cluster)
 }
@@ -42,8 +42,8 @@ func (t Text) Prev(offset int) int {
 		return 0
 	}
 
-	a := t.at(offset - 2)
-	b := t.at(offset - 1)
+	a := t.byteAt(offset - 2)
+	b := t.byteAt(offset - 1)
 	switch {
 	case a == '\r' && b == '\n':
 		return offset - 2
@@ -52,8 +52,9 @@ func (t Text) Prev(offset int) int {
 	}
 
 	start := t.LineStart(t.LineOf(offset - 1))
-	for from := max(start, offset-window); ; from++ {
-		if from <= start || (t.at(from) < utf8.RuneSelf && t.at(from-1) < utf8.RuneSelf) || offset-from < utf8.UTFMax {
+	for from := max(start, offset-graphemeLookback); ; from++ {
+		if from <= start || (t.byteAt(from) < utf8.RuneSelf && t.byteAt(from-1) < utf8.RuneSelf) ||
+			offset-from < utf8.UTFMax {
 			return from + lastCluster(t.Slice(source.Span{Start: from, End: offset}))
 		}
 	}
@@ -74,10 +75,10 @@ func lastCluster(s string) int {
 }
 
 // displayWidth returns the width in columns of a text that starts at the beginning of a line.
-func columns(s string) int {
+func displayWidth(s string) int {
 	col := 0
 	for len(s) > 0 {
-		n, w := step(s, col)
+		n, w := measureFirstChar(s, col)
 		s = s[n:]
 		col += w
 	}
@@ -86,7 +87,7 @@ func columns(s string) int {
 
 // measureFirstChar returns the size in bytes and the width in columns of the first character of s, when it is displayed
 // at the column col.
-func step(s string, col int) (bytes, width int) {
+func measureFirstChar(s string, col int) (bytes, width int) {
 	if s[0] == '\t' {
 		return 1, TabWidth - col%TabWidth
 	}
@@ -100,11 +101,11 @@ func step(s string, col int) (bytes, width int) {
 
 // offsetAtColumn returns the offset of the character at a column of a line, or the end of the line for a column beyond
 // it.
-func atColumn(line string, column int) int {
+func offsetAtColumn(line string, column int) int {
 	at := 0
 	col := 0
 	for at < len(line) {
-		n, w := step(line[at:], col)
+		n, w := measureFirstChar(line[at:], col)
 		if col+w > column {
 			return at
 		}
@@ -116,29 +117,29 @@ func atColumn(line string, column int) int {
 }
 
 // charClass is a group of characters that a move by words skips together.
-type class uint8
+type charClass uint8
 
 const (
-	blank class = iota
-	word
-	sign
-	lineEnd
+	classBlank charClass = iota
+	classWord
+	classPunctuation
+	classLineEnd
 )
 
-func classOf(r rune) class {
+func classOf(r rune) charClass {
 	switch {
 	case r == '\n' || r == '\r':
-		return lineEnd
+		return classLineEnd
 	case unicode.IsSpace(r):
-		return blank
+		return classBlank
 	case r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) || unicode.IsMark(r):
-		return word
+		return classWord
 	}
 
-	return sign
+	return classPunctuation
 }
 
-func (t Text) classAfter(offset int) class {
+func (t Text) classAfter(offset int) charClass {
 	r, _ := utf8.DecodeRuneInString(t.Slice(source.Span{Start: offset, End: offset + utf8.UTFMax}))
 	return classOf(r)
 }
@@ -146,11 +147,11 @@ func (t Text) classAfter(offset int) class {
 // wordRight returns the end of the word at or after an offset. From the end of a line it returns the start of the next
 // line.
 func (t Text) wordRight(offset int) int {
-	if t.classAfter(offset) == lineEnd {
+	if t.classAfter(offset) == classLineEnd {
 		return t.Next(offset)
 	}
 
-	for offset < t.Len() && t.classAfter(offset) == blank {
+	for offset < t.Len() && t.classAfter(offset) == classBlank {
 		offset = t.Next(offset)
 	}
 
@@ -160,11 +161,11 @@ func (t Text) wordRight(offset int) int {
 // wordLeft returns the start of the word at or before an offset. From the start of a line it returns the end of the
 // previous line.
 func (t Text) wordLeft(offset int) int {
-	if p := t.Prev(offset); p < offset && t.classAfter(p) == lineEnd {
+	if p := t.Prev(offset); p < offset && t.classAfter(p) == classLineEnd {
 		return p
 	}
 
-	for p := t.Prev(offset); p < offset && t.classAfter(p) == blank; p = t.Prev(offset) {
+	for p := t.Prev(offset); p < offset && t.classAfter(p) == classBlank; p = t.Prev(offset) {
 		offset = p
 	}
 
@@ -174,7 +175,7 @@ func (t Text) wordLeft(offset int) int {
 // runRight returns the end of the run of characters of one class that starts at an offset.
 func (t Text) runRight(offset int) int {
 	c := t.classAfter(offset)
-	for offset < t.Len() && c != lineEnd && t.classAfter(offset) == c {
+	for offset < t.Len() && c != classLineEnd && t.classAfter(offset) == c {
 		offset = t.Next(offset)
 	}
 	return offset
@@ -184,7 +185,7 @@ func (t Text) runRight(offset int) int {
 func (t Text) runLeft(offset int) int {
 	p := t.Prev(offset)
 	c := t.classAfter(p)
-	for p < offset && c != lineEnd && t.classAfter(p) == c {
+	for p < offset && c != classLineEnd && t.classAfter(p) == c {
 		offset = p
 		p = t.Prev(p)
 	}
@@ -196,10 +197,10 @@ func (t Text) runLeft(offset int) int {
 func (t Text) WordAt(offset int) source.Span {
 	offset = t.clamp(offset)
 	after := t.classAfter(offset)
-	if (offset == t.Len() || after != word) && offset > 0 && t.classAfter(t.Prev(offset)) == word {
+	if (offset == t.Len() || after != classWord) && offset > 0 && t.classAfter(t.Prev(offset)) == classWord {
 		return source.Span{Start: t.runLeft(offset), End: offset}
 	}
-	if offset == t.Len() || after == lineEnd {
+	if offset == t.Len() || after == classLineEnd {
 		return source.Span{Start: offset, End: offset}
 	}
 

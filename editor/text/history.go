@@ -36,7 +36,7 @@ func (c change) inverse() change {
 
 // mapOffset converts an offset in the old text to an offset in the new text. Offsets in a replaced part move to its
 // end.
-func (c change) move(offset int) int {
+func (c change) mapOffset(offset int) int {
 	shift := 0
 	for _, e := range c {
 		if offset < e.At || (offset == e.At && e.Old != "") {
@@ -52,10 +52,10 @@ func (c change) move(offset int) int {
 }
 
 // changeKind is the kind of a change. Successive changes of one kind at one place are undone together.
-type kind uint8
+type changeKind uint8
 
 const (
-	alone kind = iota // never shares an undo step with another change
+	ungrouped changeKind = iota // never shares an undo step with another change
 	typing
 	erasing
 )
@@ -74,45 +74,46 @@ type Revision struct {
 // revision is a node of the undo tree, with the changes since its parent.
 type revision struct {
 	Revision
-	next          int  // the child that redo goes to; -1 for none
-	passing       bool // undo and redo skip this revision, because it is in the middle of a step
+	redoChild     int  // the child that redo goes to; -1 for none
+	midStep       bool // undo and redo skip this revision, because it is in the middle of a step
 	changes       []change
 	before, after []Cursor
 }
 
 // history is an undo tree. Nothing is deleted from it, so undone revisions stay reachable after other edits.
 type history struct {
-	all  []revision
-	at   int
-	open kind // the kind of changes that can still join the current revision; ungrouped if none can
+	revisions []revision
+	current   int
+	openKind  changeKind // the kind of changes that can still join the current revision; ungrouped if none can
 }
 
 func newHistory() history {
-	return history{all: []revision{{Revision: Revision{ID: 0, Parent: -1}, next: -1}}}
+	return history{revisions: []revision{{Revision: Revision{ID: 0, Parent: -1}, redoChild: -1}}}
 }
 
 // record adds a change.
-func (h *history) record(k kind, c change, before, after []Cursor, now time.Time) {
-	r := &h.all[h.at]
-	if k != alone && k == h.open && r.next < 0 && now.Sub(r.When) <= groupPause && slices.Equal(r.after, before) {
+func (h *history) record(k changeKind, c change, before, after []Cursor, now time.Time) {
+	r := &h.revisions[h.current]
+	if k != ungrouped && k == h.openKind && r.redoChild < 0 &&
+		now.Sub(r.When) <= groupPause && slices.Equal(r.after, before) {
 		r.changes = appendChange(r.changes, c)
 		r.after = after
 		r.When = now
 		return
 	}
 
-	id := len(h.all)
-	r.next = id
-	h.all = append(h.all, revision{
-		Revision: Revision{ID: id, Parent: h.at, When: now},
-		next:     -1,
-		changes:  []change{c},
-		before:   before,
-		after:    after,
+	id := len(h.revisions)
+	r.redoChild = id
+	h.revisions = append(h.revisions, revision{
+		Revision:  Revision{ID: id, Parent: h.current, When: now},
+		redoChild: -1,
+		changes:   []change{c},
+		before:    before,
+		after:     after,
 	})
 
-	h.at = id
-	h.open = k
+	h.current = id
+	h.openKind = k
 }
 
 // appendChange appends c to changes, or merges it into the last change if it continues that change.
@@ -139,8 +140,8 @@ func appendChange(changes []change, c change) []change {
 
 // undo moves to the parent revision and returns the changes that lead there. ok is false at the first revision.
 func (h *history) undo() (changes []change, cursors []Cursor, ok bool) {
-	r := h.all[h.at]
-	h.open = alone
+	r := h.revisions[h.current]
+	h.openKind = ungrouped
 	if r.Parent < 0 {
 		return nil, nil, false
 	}
@@ -149,32 +150,32 @@ func (h *history) undo() (changes []change, cursors []Cursor, ok bool) {
 		changes = append(changes, c.inverse())
 	}
 
-	h.all[r.Parent].next = h.at
-	h.at = r.Parent
+	h.revisions[r.Parent].redoChild = h.current
+	h.current = r.Parent
 	return changes, r.before, true
 }
 
 // redo moves to the most recent child and returns the changes that lead there. ok is false if there is no child.
 func (h *history) redo() (changes []change, cursors []Cursor, ok bool) {
-	h.open = alone
+	h.openKind = ungrouped
 
-	next := h.all[h.at].next
+	next := h.revisions[h.current].redoChild
 	if next < 0 {
 		return nil, nil, false
 	}
 
-	h.at = next
-	r := h.all[next]
+	h.current = next
+	r := h.revisions[next]
 	return r.changes, r.after, true
 }
 
 // ancestry returns the IDs of the revisions from the first one to id, both included.
-func (h *history) line(id int) []int {
-	var way []int
-	for ; id >= 0; id = h.all[id].Parent {
-		way = append(way, id)
+func (h *history) ancestry(id int) []int {
+	var direction []int
+	for ; id >= 0; id = h.revisions[id].Parent {
+		direction = append(direction, id)
 	}
 
-	slices.Reverse(way)
-	return way
+	slices.Reverse(direction)
+	return direction
 }

@@ -7,15 +7,15 @@ import (
 )
 
 // lineRun is a range of lines that includes the last line.
-type run struct{ first, last int }
+type lineRun struct{ first, last int }
 
-// touched returns the lines with cursors or selections, as ranges that do not touch each other. A selection that ends
-// at the start of a line does not include that line.
-func (b *Buffer) touched() []run {
-	var runs []run
+// touchedLines returns the lines with cursors or selections, as ranges that do not touch each other. A selection that
+// ends at the start of a line does not include that line.
+func (b *Buffer) touchedLines() []lineRun {
+	var runs []lineRun
 	for _, c := range b.cursors {
 		s := c.Span()
-		r := run{b.text.LineOf(s.Start), b.text.LineOf(s.End)}
+		r := lineRun{b.text.LineOf(s.Start), b.text.LineOf(s.End)}
 		if r.last > r.first && s.End == b.text.LineStart(r.last) {
 			r.last--
 		}
@@ -32,14 +32,14 @@ func (b *Buffer) touched() []run {
 }
 
 // spanOfLines returns the span of a range of lines, including their line endings.
-func (b *Buffer) lines(r run) source.Span {
+func (b *Buffer) spanOfLines(r lineRun) source.Span {
 	return source.Span{Start: b.text.LineStart(r.first), End: b.text.FullLine(r.last).End}
 }
 
 // editTouchedLines collects an edit for every touched line that is not blank.
-func (b *Buffer) eachLine(edit func(start int, line string) (Edit, bool)) change {
+func (b *Buffer) editTouchedLines(edit func(start int, line string) (Edit, bool)) change {
 	var c change
-	for _, r := range b.touched() {
+	for _, r := range b.touchedLines() {
 		for n := r.first; n <= r.last; n++ {
 			line := b.text.Line(n)
 			if strings.TrimSpace(line) == "" {
@@ -57,10 +57,10 @@ func (b *Buffer) eachLine(edit func(start int, line string) (Edit, bool)) change
 
 // commitLineEdits works like commitAndShiftCursors, but text inserted at the start of a selection becomes part of the
 // selection.
-func (b *Buffer) commitLines(c change) bool {
+func (b *Buffer) commitLineEdits(c change) bool {
 	after := b.Cursors()
 	for i, cursor := range after {
-		after[i] = Cursor{Anchor: c.move(cursor.Anchor), Head: c.move(cursor.Head)}
+		after[i] = Cursor{Anchor: c.mapOffset(cursor.Anchor), Head: c.mapOffset(cursor.Head)}
 
 		if cursor.Empty() {
 			continue
@@ -76,22 +76,22 @@ func (b *Buffer) commitLines(c change) bool {
 		}
 	}
 
-	return b.commit(alone, c, after)
+	return b.commit(ungrouped, c, after)
 }
 
 // Indent indents the touched lines by one level, except blank ones. Without a selection it types a tab.
 func (b *Buffer) Indent() bool {
 	if len(b.cursors) == 1 && b.cursors[0].Empty() {
-		return b.Type(b.unit)
+		return b.Type(b.indentUnit)
 	}
-	return b.commitLines(b.eachLine(func(start int, _ string) (Edit, bool) {
-		return Edit{At: start, New: b.unit}, true
+	return b.commitLineEdits(b.editTouchedLines(func(start int, _ string) (Edit, bool) {
+		return Edit{At: start, New: b.indentUnit}, true
 	}))
 }
 
 // Dedent removes one level of indentation from the touched lines.
 func (b *Buffer) Dedent() bool {
-	return b.commitLines(b.eachLine(func(start int, line string) (Edit, bool) {
+	return b.commitLineEdits(b.editTouchedLines(func(start int, line string) (Edit, bool) {
 		n := 0
 		for n < len(line) && n < TabWidth && line[n] == ' ' {
 			n++
@@ -109,14 +109,14 @@ func (b *Buffer) Dedent() bool {
 // their start and keeps the blanks before them. Blank lines do not change.
 func (b *Buffer) ToggleComment() bool {
 	commented := func(line string) bool { return strings.HasPrefix(strings.TrimLeft(line, " \t"), "#") }
-	add := b.eachLine(func(start int, line string) (Edit, bool) {
+	add := b.editTouchedLines(func(start int, line string) (Edit, bool) {
 		return Edit{At: start, New: "#"}, !commented(line)
 	})
 	if len(add) > 0 {
-		return b.commitLines(add)
+		return b.commitLineEdits(add)
 	}
 
-	return b.commitLines(b.eachLine(func(start int, line string) (Edit, bool) {
+	return b.commitLineEdits(b.editTouchedLines(func(start int, line string) (Edit, bool) {
 		rest := strings.TrimLeft(line, " \t")
 		signs := rest[:len(rest)-len(strings.TrimLeft(rest, "#"))]
 		return Edit{At: start + len(line) - len(rest), Old: signs}, true
@@ -128,8 +128,8 @@ func (b *Buffer) DeleteLines() bool {
 	var c change
 	after := make([]Cursor, 0, len(b.cursors))
 	shift := 0
-	for _, r := range b.touched() {
-		s := b.lines(r)
+	for _, r := range b.touchedLines() {
+		s := b.spanOfLines(r)
 		if s.End == b.text.Len() && s.Start > 0 && r.last == b.text.Lines()-1 && s.Start < s.End {
 			// the last line has no line ending, so the ending of the previous line is deleted
 			s.Start = b.text.LineSpan(r.first - 1).End
@@ -142,14 +142,14 @@ func (b *Buffer) DeleteLines() bool {
 		shift += s.Len()
 	}
 
-	return b.commit(alone, c, after)
+	return b.commit(ungrouped, c, after)
 }
 
 // DuplicateLines inserts a copy of the touched lines below them. The cursors stay in the original lines.
 func (b *Buffer) DuplicateLines() bool {
 	var c change
-	for _, r := range b.touched() {
-		s := b.lines(r)
+	for _, r := range b.touchedLines() {
+		s := b.spanOfLines(r)
 		part := b.text.Slice(s)
 		if !strings.HasSuffix(part, "\n") {
 			part = b.eol + part
@@ -157,12 +157,12 @@ func (b *Buffer) DuplicateLines() bool {
 		c = append(c, Edit{At: s.End, New: part})
 	}
 
-	return b.commit(alone, c, b.stay(c))
+	return b.commit(ungrouped, c, b.cursorsBeforeInsertions(c))
 }
 
 // cursorsBeforeInsertions returns the cursors as they are after a change, keeping them before text that is inserted at
 // their position.
-func (b *Buffer) stay(c change) []Cursor {
+func (b *Buffer) cursorsBeforeInsertions(c change) []Cursor {
 	put := func(offset int) int {
 		shift := 0
 		for _, e := range c {
@@ -184,19 +184,19 @@ func (b *Buffer) stay(c change) []Cursor {
 }
 
 // MoveLinesUp swaps the touched lines with the line above.
-func (b *Buffer) MoveLinesUp() bool { return b.exchange(-1) }
+func (b *Buffer) MoveLinesUp() bool { return b.swapLines(-1) }
 
 // MoveLinesDown swaps the touched lines with the line below.
-func (b *Buffer) MoveLinesDown() bool { return b.exchange(1) }
+func (b *Buffer) MoveLinesDown() bool { return b.swapLines(1) }
 
 // swapLines swaps the first range of touched lines with the line above (direction -1) or below (direction 1). Its
 // cursors move with it.
-func (b *Buffer) exchange(way int) bool {
-	r := b.touched()[0]
+func (b *Buffer) swapLines(direction int) bool {
+	r := b.touchedLines()[0]
 	upper := r
-	lower := run{r.last + 1, r.last + 1}
-	if way < 0 {
-		upper = run{r.first - 1, r.first - 1}
+	lower := lineRun{r.last + 1, r.last + 1}
+	if direction < 0 {
+		upper = lineRun{r.first - 1, r.first - 1}
 		lower = r
 	}
 
@@ -204,21 +204,21 @@ func (b *Buffer) exchange(way int) bool {
 		return false
 	}
 
-	up := b.lines(upper)
-	low := b.lines(lower)
+	up := b.spanOfLines(upper)
+	low := b.spanOfLines(lower)
 	head := b.text.Slice(up)
 	tail := b.text.Slice(low)
 
 	shift := low.Len()
-	if way < 0 {
+	if direction < 0 {
 		shift = -up.Len()
 	}
 
 	if !strings.HasSuffix(tail, "\n") { // the last line has no line ending, so it gets the ending of the line above
-		end := head[len(head)-b.endLen(upper.last):]
+		end := head[len(head)-b.lineEndingLen(upper.last):]
 		head = head[:len(head)-len(end)]
 		tail += end
-		if way > 0 {
+		if direction > 0 {
 			shift += len(end)
 		}
 	}
@@ -229,8 +229,10 @@ func (b *Buffer) exchange(way int) bool {
 	}
 
 	whole := source.Span{Start: up.Start, End: low.End}
-	return b.commit(alone, change{{At: up.Start, Old: b.text.Slice(whole), New: tail + head}}, after)
+	return b.commit(ungrouped, change{{At: up.Start, Old: b.text.Slice(whole), New: tail + head}}, after)
 }
 
 // lineEndingLen returns the length in bytes of the line ending of a line.
-func (b *Buffer) endLen(line int) int { return b.text.FullLine(line).End - b.text.LineSpan(line).End }
+func (b *Buffer) lineEndingLen(line int) int {
+	return b.text.FullLine(line).End - b.text.LineSpan(line).End
+}

@@ -24,7 +24,7 @@ const (
 
 // Merge merges two texts with a common base, line by line. Changes without an unchanged line between them count as
 // changes of the same lines, unless they are equal.
-func Merge(base, mine, theirs string) Merged { return merge(linesOf, base, mine, theirs) }
+func Merge(base, mine, theirs string) Merged { return merge(splitLines, base, mine, theirs) }
 
 // MergeWords works like Merge, but also merges changes in the same line. It returns false if the changed words touch
 // each other.
@@ -66,13 +66,13 @@ func (m *merger) run(x, y []hunk) {
 	sx := 0
 	sy := 0
 	for len(x) > 0 || len(y) > 0 {
-		lo := first(x, y)
+		lo := nextHunkStart(x, y)
 		m.write(m.base[at:lo])
 
-		hi, nx, ny := region(lo, x, y)
-		ex := sx + growth(x[:nx])
-		ey := sy + growth(y[:ny])
-		m.join(m.base[lo:hi], m.mine[lo+sx:hi+ex], m.theirs[lo+sy:hi+ey])
+		hi, nx, ny := overlappingRegion(lo, x, y)
+		ex := sx + addedLineCount(x[:nx])
+		ey := sy + addedLineCount(y[:ny])
+		m.writeRegion(m.base[lo:hi], m.mine[lo+sx:hi+ex], m.theirs[lo+sy:hi+ey])
 		at = hi
 		sx = ex
 		sy = ey
@@ -84,7 +84,7 @@ func (m *merger) run(x, y []hunk) {
 }
 
 // nextHunkStart returns the line of the base at which the next hunk of either side starts.
-func first(x, y []hunk) int {
+func nextHunkStart(x, y []hunk) int {
 	if len(y) == 0 || (len(x) > 0 && x[0].a0 <= y[0].a0) {
 		return x[0].a0
 	}
@@ -93,7 +93,7 @@ func first(x, y []hunk) int {
 
 // overlappingRegion collects the hunks that overlap or touch, starting at the line lo of the base. It returns the end
 // of the region and the number of hunks of each side.
-func region(lo int, x, y []hunk) (hi, nx, ny int) {
+func overlappingRegion(lo int, x, y []hunk) (hi, nx, ny int) {
 	hi = lo
 	for {
 		switch {
@@ -109,8 +109,8 @@ func region(lo int, x, y []hunk) (hi, nx, ny int) {
 	}
 }
 
-// growth returns the number of lines that hunks add.
-func growth(hunks []hunk) int {
+// addedLineCount returns the number of lines that hunks add.
+func addedLineCount(hunks []hunk) int {
 	n := 0
 	for _, h := range hunks {
 		n += (h.b1 - h.b0) - (h.a1 - h.a0)
@@ -125,7 +125,7 @@ func (m *merger) write(lines []string) {
 }
 
 // writeRegion writes a region in which at least one side differs from the base.
-func (m *merger) join(base, mine, theirs []string) {
+func (m *merger) writeRegion(base, mine, theirs []string) {
 	switch {
 	case slices.Equal(mine, theirs) || slices.Equal(base, theirs):
 		m.write(mine)
@@ -134,16 +134,16 @@ func (m *merger) join(base, mine, theirs []string) {
 	default:
 		m.conflicts++
 		m.out.WriteString(markMine)
-		m.writeWhole(mine)
+		m.writeTerminated(mine)
 		m.out.WriteString(markMiddle)
-		m.writeWhole(theirs)
+		m.writeTerminated(theirs)
 		m.out.WriteString(markTheirs)
 	}
 }
 
 // writeTerminated writes lines and makes sure that the last one has a line ending, so that a marker starts on its own
 // line.
-func (m *merger) writeWhole(lines []string) {
+func (m *merger) writeTerminated(lines []string) {
 	m.write(lines)
 	if n := len(lines); n > 0 && !strings.HasSuffix(lines[n-1], "\n") {
 		m.out.WriteByte('\n')

@@ -32,14 +32,14 @@ func (b *Buffer) Move(m Motion, extend bool) {
 
 	moved := b.Cursors()
 	for i, c := range moved {
-		moved[i] = to(c, b.target(m, c, extend), extend)
+		moved[i] = moveHead(c, b.motionTarget(m, c, extend), extend)
 	}
 
 	b.SetCursors(moved...)
 }
 
 // moveHead moves the head of a cursor to an offset.
-func to(c Cursor, offset int, extend bool) Cursor {
+func moveHead(c Cursor, offset int, extend bool) Cursor {
 	if extend {
 		return Cursor{Anchor: c.Anchor, Head: offset}
 	}
@@ -47,7 +47,7 @@ func to(c Cursor, offset int, extend bool) Cursor {
 }
 
 // motionTarget returns the destination of a motion. From a selection, left and right go to its ends.
-func (b *Buffer) target(m Motion, c Cursor, extend bool) int {
+func (b *Buffer) motionTarget(m Motion, c Cursor, extend bool) int {
 	leave := !extend && !c.Empty()
 	switch m {
 	case Left:
@@ -91,12 +91,12 @@ func (b *Buffer) smartHome(offset int) int {
 func (b *Buffer) MoveLines(n int, extend bool) {
 	moved := b.Cursors()
 	for i, c := range moved {
-		goal := c.goal
+		goal := c.goalColumn
 		if goal == 0 {
 			goal = b.column(c.Head) + 1
 		}
-		moved[i] = to(c, b.down(c.Head, n, goal-1), extend)
-		moved[i].goal = goal
+		moved[i] = moveHead(c, b.offsetLinesDown(c.Head, n, goal-1), extend)
+		moved[i].goalColumn = goal
 	}
 
 	b.SetCursors(moved...)
@@ -105,12 +105,12 @@ func (b *Buffer) MoveLines(n int, extend bool) {
 // column returns the screen column of an offset, from 0, with tabs expanded.
 func (b *Buffer) column(offset int) int {
 	start := b.text.LineStart(b.text.LineOf(offset))
-	return columns(b.text.Slice(source.Span{Start: start, End: offset}))
+	return displayWidth(b.text.Slice(source.Span{Start: start, End: offset}))
 }
 
 // offsetLinesDown returns the offset of a column, n lines below an offset. Beyond the first or last line it returns the
 // start or end of the text.
-func (b *Buffer) down(offset, n, column int) int {
+func (b *Buffer) offsetLinesDown(offset, n, column int) int {
 	line := b.text.LineOf(offset) + n
 	switch {
 	case line < 0:
@@ -119,5 +119,5 @@ func (b *Buffer) down(offset, n, column int) int {
 		return b.text.Len()
 	}
 
-	return b.text.LineStart(line) + atColumn(b.text.Line(line), column)
+	return b.text.LineStart(line) + offsetAtColumn(b.text.Line(line), column)
 }

@@ -42,11 +42,11 @@ type mark struct{ offset, line int }
 // New returns the text of a string.
 func New(s string) Text {
 	var t Text
-	return t.build(nil, split(s), nil)
+	return t.joinChunks(nil, splitChunks(s), nil)
 }
 
-// split splits a string into chunks after line ends.
-func split(s string) []chunk {
+// splitChunks splits a string into chunks after line ends.
+func splitChunks(s string) []chunk {
 	chunks := make([]chunk, 0, len(s)/chunkFull+1)
 	for len(s) > 0 {
 		end := len(s)
@@ -64,7 +64,7 @@ func split(s string) []chunk {
 }
 
 // joinChunks builds a text from three lists of chunks. head must be the beginning of t, whose marks are reused.
-func (t Text) build(head, body, tail []chunk) Text {
+func (t Text) joinChunks(head, body, tail []chunk) Text {
 	n := len(head) + len(body) + len(tail)
 	if n == 0 {
 		return Text{}
@@ -82,7 +82,7 @@ func (t Text) build(head, body, tail []chunk) Text {
 	return Text{chunks, marks}
 }
 
-func (t Text) end() mark {
+func (t Text) endMark() mark {
 	if len(t.marks) == 0 {
 		return mark{}
 	}
@@ -90,10 +90,10 @@ func (t Text) end() mark {
 }
 
 // Len returns the number of bytes.
-func (t Text) Len() int { return t.end().offset }
+func (t Text) Len() int { return t.endMark().offset }
 
 // Lines returns the number of lines. A text that ends with a line end has an empty last line.
-func (t Text) Lines() int { return t.end().line + 1 }
+func (t Text) Lines() int { return t.endMark().line + 1 }
 
 // String returns the whole text.
 func (t Text) String() string {
@@ -146,7 +146,7 @@ func (t Text) Slice(s source.Span) string {
 }
 
 // byteAt returns the byte at an offset, or 0 outside of the text.
-func (t Text) at(offset int) byte {
+func (t Text) byteAt(offset int) byte {
 	if offset < 0 || offset >= t.Len() {
 		return 0
 	}
@@ -185,9 +185,9 @@ func (t Text) LineStart(n int) int {
 // LineSpan returns the span of a line without its end.
 func (t Text) LineSpan(n int) source.Span {
 	s := t.FullLine(n)
-	if s.End > s.Start && t.at(s.End-1) == '\n' {
+	if s.End > s.Start && t.byteAt(s.End-1) == '\n' {
 		s.End--
-		if s.End > s.Start && t.at(s.End-1) == '\r' {
+		if s.End > s.Start && t.byteAt(s.End-1) == '\r' {
 			s.End--
 		}
 	}
@@ -255,5 +255,5 @@ func (t Text) Replace(s source.Span, with string) Text {
 		body += t.chunks[last].text
 	}
 
-	return t.build(t.chunks[:first], split(body), t.chunks[last+1:])
+	return t.joinChunks(t.chunks[:first], splitChunks(body), t.chunks[last+1:])
 }

@@ -9,18 +9,18 @@ import (
 // Type replaces every selection by typed text. A closing bracket on an empty line gets the indentation of the line that
 // opened the block.
 func (b *Buffer) Type(s string) bool {
-	return b.each(typing, func(c Cursor) stroke {
+	return b.editAtCursors(typing, func(c Cursor) cursorEdit {
 		span := c.Span()
 		if s == "}" && c.Empty() {
 			if line := b.text.LineOf(span.Start); strings.Trim(b.text.Slice(source.Span{
 				Start: b.text.LineStart(line),
 				End:   span.Start,
 			}), " \t") == "" {
-				return typed(source.Span{Start: b.text.LineStart(line), End: span.End}, b.closingIndent(line)+s)
+				return replacement(source.Span{Start: b.text.LineStart(line), End: span.End}, b.closingIndent(line)+s)
 			}
 		}
 
-		return typed(span, s)
+		return replacement(span, s)
 	})
 }
 
@@ -28,7 +28,7 @@ func (b *Buffer) Type(s string) bool {
 func (b *Buffer) closingIndent(line int) string {
 	depth := 1
 	for n := line - 1; n >= 0 && n > line-10_000; n-- {
-		switch code := code(b.text.Line(n)); {
+		switch code := stripComment(b.text.Line(n)); {
 		case strings.HasSuffix(code, "{"):
 			depth--
 		case strings.HasPrefix(code, "}"):
@@ -40,11 +40,11 @@ func (b *Buffer) closingIndent(line int) string {
 		}
 	}
 
-	return strings.TrimSuffix(b.text.Indent(line), b.unit)
+	return strings.TrimSuffix(b.text.Indent(line), b.indentUnit)
 }
 
 // stripComment returns a line without surrounding blanks and without a comment that follows a blank.
-func code(line string) string {
+func stripComment(line string) string {
 	for i := range len(line) {
 		if line[i] == '#' && (i == 0 || line[i-1] == ' ' || line[i-1] == '\t') {
 			line = line[:i]
@@ -57,36 +57,36 @@ func code(line string) string {
 // Newline inserts a line end at every cursor. The new line gets the same indentation, and one level more after an
 // opening bracket. A closing bracket right after the cursor moves to its own line.
 func (b *Buffer) Newline() bool {
-	return b.each(alone, func(c Cursor) stroke {
+	return b.editAtCursors(ungrouped, func(c Cursor) cursorEdit {
 		span := c.Span()
 		line := b.text.LineOf(span.Start)
 
 		before := b.text.Slice(source.Span{Start: b.text.LineStart(line), End: span.Start})
 		indent := before[:len(before)-len(strings.TrimLeft(before, " \t"))]
-		if !strings.HasSuffix(code(before), "{") {
-			return typed(span, b.eol+indent)
+		if !strings.HasSuffix(stripComment(before), "{") {
+			return replacement(span, b.eol+indent)
 		}
 
-		with := b.eol + indent + b.unit
+		with := b.eol + indent + b.indentUnit
 		stand := len(with)
 
-		if b.text.at(span.End) == '}' {
+		if b.text.byteAt(span.End) == '}' {
 			with += b.eol + indent
 		}
 
-		return stroke{span, with, stand, stand}
+		return cursorEdit{span, with, stand, stand}
 	})
 }
 
 // Insert replaces every selection by a text, as one undo step. The text gets the line endings of the buffer.
 func (b *Buffer) Insert(s string) bool {
-	s = b.lineEnds(s)
-	return b.each(alone, func(c Cursor) stroke { return typed(c.Span(), s) })
+	s = b.convertLineEndings(s)
+	return b.editAtCursors(ungrouped, func(c Cursor) cursorEdit { return replacement(c.Span(), s) })
 }
 
 // convertLineEndings converts the line endings of a text to the line ending of the buffer. A lone CR also counts as a
 // line ending, because terminals paste it.
-func (b *Buffer) lineEnds(s string) string {
+func (b *Buffer) convertLineEndings(s string) string {
 	if strings.Contains(s, "\r") {
 		s = strings.ReplaceAll(strings.ReplaceAll(s, "\r\n", "\n"), "\r", "\n")
 	}
@@ -112,11 +112,11 @@ func (b *Buffer) DeleteWord() bool { return b.erase(b.text.wordRight) }
 
 // erase deletes the selections, or the text between each cursor and the offset that to returns for it.
 func (b *Buffer) erase(to func(int) int) bool {
-	return b.each(erasing, func(c Cursor) stroke {
+	return b.editAtCursors(erasing, func(c Cursor) cursorEdit {
 		if c.Empty() {
 			c.Anchor = to(c.Head)
 		}
-		return typed(c.Span(), "")
+		return replacement(c.Span(), "")
 	})
 }
 
@@ -149,8 +149,8 @@ func (b *Buffer) Copy() Clip {
 
 	clip.Lines = true
 
-	for _, r := range b.touched() {
-		part := b.text.Slice(b.lines(r))
+	for _, r := range b.touchedLines() {
+		part := b.text.Slice(b.spanOfLines(r))
 		if !strings.HasSuffix(part, "\n") {
 			part += b.eol
 		}
@@ -168,7 +168,7 @@ func (b *Buffer) Cut() Clip {
 		return clip
 	}
 
-	b.each(alone, func(c Cursor) stroke { return typed(c.Span(), "") })
+	b.editAtCursors(ungrouped, func(c Cursor) cursorEdit { return replacement(c.Span(), "") })
 	return clip
 }
 
@@ -176,19 +176,19 @@ func (b *Buffer) Cut() Clip {
 // at each. Whole lines are inserted above the line of a cursor without selection.
 func (b *Buffer) Paste(clip Clip) bool {
 	i := -1
-	return b.each(alone, func(c Cursor) stroke {
+	return b.editAtCursors(ungrouped, func(c Cursor) cursorEdit {
 		i++
-		s := b.lineEnds(clip.String())
+		s := b.convertLineEndings(clip.String())
 		if len(clip.Parts) == len(b.cursors) {
-			s = b.lineEnds(clip.Parts[i])
+			s = b.convertLineEndings(clip.Parts[i])
 		}
 
 		if !clip.Lines || !c.Empty() {
-			return typed(c.Span(), s)
+			return replacement(c.Span(), s)
 		}
 
 		start := b.text.LineStart(b.text.LineOf(c.Head))
 		stand := c.Head - start + len(s)
-		return stroke{spanOf(start, 0), s, stand, stand}
+		return cursorEdit{spanOf(start, 0), s, stand, stand}
 	})
 }

@@ -5,18 +5,18 @@ import (
 	"strings"
 )
 
-// around is the number of context lines in a diff.
-const around = 3
+// contextLines is the number of context lines in a diff.
+const contextLines = 3
 
 // Unified returns the hunks of a unified diff, without the names of the files.
 func Unified(before, after string) string {
-	a := linesOf(before)
-	b := linesOf(after)
+	a := splitLines(before)
+	b := splitLines(after)
 	changes := diff(a, b)
 	var out strings.Builder
 	for len(changes) > 0 {
 		n := 1
-		for n < len(changes) && changes[n].a0-changes[n-1].a1 <= 2*around {
+		for n < len(changes) && changes[n].a0-changes[n-1].a1 <= 2*contextLines {
 			n++
 		}
 		writeHunk(&out, a, b, changes[:n])
@@ -30,8 +30,8 @@ func Unified(before, after string) string {
 func writeHunk(out *strings.Builder, a, b []string, changes []hunk) {
 	first := changes[0]
 	last := changes[len(changes)-1]
-	lead := min(around, first.a0)
-	tail := min(around, len(a)-last.a1)
+	lead := min(contextLines, first.a0)
+	tail := min(contextLines, len(a)-last.a1)
 	fmt.Fprintf(out, "@@ -%s +%s @@\n", lineRange(first.a0-lead, last.a1+tail), lineRange(first.b0-lead, last.b1+tail))
 
 	at := first.a0 - lead

@@ -8,13 +8,13 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// do executes a command at every cursor.
-func (k *Keys) do(b *text.Buffer, c command) Request {
+// execute executes a command at every cursor.
+func (k *Keys) execute(b *text.Buffer, c command) Request {
 	if c.op != 0 {
-		return k.operate(b, c)
+		return k.applyOperator(b, c)
 	}
 
-	switch c.act {
+	switch c.action {
 	case ":":
 		return Ask
 	case "/", "?":
@@ -28,68 +28,68 @@ func (k *Keys) do(b *text.Buffer, c command) Request {
 	case "ZZ":
 		return Leave
 	case ".":
-		k.repeat(b, c)
+		k.repeatLastChange(b, c)
 	case "v":
-		k.selects(b, Visual)
+		k.toggleVisual(b, Visual)
 	case "V":
-		k.selects(b, Lines)
+		k.toggleVisual(b, Lines)
 	case "p", "P":
 		k.put(b, c)
 	case "J":
-		k.join(b, c)
+		k.joinLines(b, c)
 	case "r":
-		k.replace(b, c)
+		k.replaceChars(b, c)
 	case "~", "U":
-		k.recase(b, c)
+		k.changeCase(b, c)
 	default:
-		k.differs(b, c)
+		k.executeOnSelection(b, c)
 	}
 
 	return Nothing
 }
 
 // executeOnSelection executes the commands that have a different meaning when text is selected.
-func (k *Keys) differs(b *text.Buffer, c command) {
-	switch selecting := k.selecting(); {
-	case selecting && c.act == "u":
-		k.recase(b, c)
-	case selecting && c.act == "o":
+func (k *Keys) executeOnSelection(b *text.Buffer, c command) {
+	switch selecting := k.isSelecting(); {
+	case selecting && c.action == "u":
+		k.changeCase(b, c)
+	case selecting && c.action == "o":
 		cursors := b.Cursors()
 		for i, cursor := range cursors {
 			cursors[i] = text.Cursor{Anchor: cursor.Head, Head: cursor.Anchor}
 		}
 		b.SetCursors(cursors...)
-	case c.act == "u":
-		for range c.times() {
+	case c.action == "u":
+		for range c.repeatCount() {
 			b.Undo()
 		}
 		k.Calm(b)
-	case !selecting && slices.Contains([]string{"i", "a", "I", "A", "o", "O"}, c.act):
-		k.insert(b, c.act)
+	case !selecting && slices.Contains([]string{"i", "a", "I", "A", "o", "O"}, c.action):
+		k.enterInsertMode(b, c.action)
 	default:
-		k.move(b, c)
+		k.moveCursors(b, c)
 	}
 }
 
-// insert starts insert mode near the cursors.
-func (k *Keys) insert(b *text.Buffer, act string) {
+// enterInsertMode starts insert mode near the cursors.
+func (k *Keys) enterInsertMode(b *text.Buffer, act string) {
 	cursors := b.Cursors()
-	g := groundOf(b)
+	txt := newMotionText(b)
 	indents := text.Clip{}
 	for i, c := range cursors {
-		line := g.LineOf(c.Head)
-		indents.Parts = append(indents.Parts, g.Indent(line))
+		line := txt.LineOf(c.Head)
+		indents.Parts = append(indents.Parts, txt.Indent(line))
 
 		to := c.Head
 		switch act {
 		case "a":
-			to = min(g.Next(c.Head), g.lineEnd(c.Head))
+			to = min(txt.Next(c.Head), txt.lineEnd(c.Head))
 		case "I":
-			to = g.firstWord(line)
+			to = txt.firstNonBlank(line)
 		case "A", "o":
-			to = g.lineEnd(c.Head)
+			to = txt.lineEnd(c.Head)
 		case "O":
-			to = g.LineStart(line)
+			to = txt.LineStart(line)
 		}
 
 		cursors[i] = text.At(to)
@@ -110,19 +110,21 @@ func (k *Keys) insert(b *text.Buffer, act string) {
 }
 
 // insertCount returns how many times the typed text is inserted.
-func (c command) copies() int {
-	if c.op == 0 && slices.Contains([]string{"i", "a", "I", "A"}, c.act) {
-		return c.times()
+func (c command) insertCount() int {
+	if c.op == 0 && slices.Contains([]string{"i", "a", "I", "A"}, c.action) {
+		return c.repeatCount()
 	}
 	return 1
 }
 
 // repeatCapped returns s repeated n times, but no more than one megabyte.
-func repeated(s string, n int) string { return strings.Repeat(s, max(0, min(n, 1<<20/max(len(s), 1)))) }
+func repeatCapped(s string, n int) string {
+	return strings.Repeat(s, max(0, min(n, 1<<20/max(len(s), 1))))
+}
 
 // repeatLastChange repeats the last change at the current position.
-func (k *Keys) repeat(b *text.Buffer, c command) {
-	last := k.change
+func (k *Keys) repeatLastChange(b *text.Buffer, c command) {
+	last := k.lastChange
 	if c.count > 0 {
 		last.count = c.count
 	}
@@ -131,18 +133,18 @@ func (k *Keys) repeat(b *text.Buffer, c command) {
 		return
 	}
 
-	k.do(b, last)
+	k.execute(b, last)
 
 	if k.mode == Insert {
-		b.Insert(repeated(k.typed, last.copies()))
-		k.back(b)
+		b.Insert(repeatCapped(k.lastTyped, last.insertCount()))
+		k.returnToNormalMode(b)
 	}
 }
 
 // put inserts the clip after or before the cursors; whole lines go below or above.
 func (k *Keys) put(b *text.Buffer, c command) {
 	clip := k.Clip
-	g := groundOf(b)
+	txt := newMotionText(b)
 
 	cursors := b.Cursors()
 	if len(clip.Parts) != len(cursors) {
@@ -151,41 +153,41 @@ func (k *Keys) put(b *text.Buffer, c command) {
 
 	clip.Parts = slices.Clone(clip.Parts)
 	for i, part := range clip.Parts {
-		clip.Parts[i] = repeated(part, c.times())
+		clip.Parts[i] = repeatCapped(part, c.repeatCount())
 	}
 
 	switch {
 	case clip.String() == "":
 		return
-	case k.selecting():
-		k.putOver(b, clip)
+	case k.isSelecting():
+		k.putOverSelection(b, clip)
 		return
 	case clip.Lines:
-		k.putLines(b, clip, c.act == "P")
+		k.putLines(b, clip, c.action == "P")
 		return
 	}
 
 	for i, cursor := range cursors {
-		if c.act == "p" {
-			cursor.Head = min(g.Next(cursor.Head), g.lineEnd(cursor.Head))
+		if c.action == "p" {
+			cursor.Head = min(txt.Next(cursor.Head), txt.lineEnd(cursor.Head))
 		}
 		cursors[i] = text.At(cursor.Head)
 	}
 
 	b.SetCursors(cursors...)
 	b.Paste(clip)
-	k.back(b)
+	k.returnToNormalMode(b)
 }
 
 // putLines inserts whole lines above or below the lines of the cursors, and moves the cursors to the first inserted
 // line.
 func (k *Keys) putLines(b *text.Buffer, clip text.Clip, above bool) {
 	cursors := b.Cursors()
-	g := groundOf(b)
+	txt := newMotionText(b)
 	for i, c := range cursors {
-		cursors[i] = text.At(g.lineEnd(c.Head))
+		cursors[i] = text.At(txt.lineEnd(c.Head))
 		if above {
-			cursors[i] = text.At(g.lineStart(c.Head))
+			cursors[i] = text.At(txt.lineStart(c.Head))
 		}
 	}
 
@@ -200,20 +202,20 @@ func (k *Keys) putLines(b *text.Buffer, clip text.Clip, above bool) {
 	b.Paste(clip)
 
 	cursors = b.Cursors()
-	g = groundOf(b)
+	txt = newMotionText(b)
 	for i, c := range cursors {
 		rows := strings.Count(clip.Parts[min(i, len(clip.Parts)-1)], "\n")
 		if !above {
 			rows--
 		}
-		cursors[i] = text.At(g.firstWord(max(0, g.LineOf(c.Head)-rows)))
+		cursors[i] = text.At(txt.firstNonBlank(max(0, txt.LineOf(c.Head)-rows)))
 	}
 
 	b.SetCursors(cursors...)
 }
 
-// putOver replaces the selection by the clip. The replaced text becomes the clip.
-func (k *Keys) putOver(b *text.Buffer, clip text.Clip) {
+// putOverSelection replaces the selection by the clip. The replaced text becomes the clip.
+func (k *Keys) putOverSelection(b *text.Buffer, clip text.Clip) {
 	taken := text.Clip{Lines: k.mode == Lines}
 	for _, c := range b.Cursors() {
 		taken.Parts = append(taken.Parts, b.Text().Slice(c.Span()))
@@ -231,25 +233,25 @@ func (k *Keys) putOver(b *text.Buffer, clip text.Clip) {
 	clip.Lines = false
 	b.Paste(clip)
 	k.Clip = taken
-	k.back(b)
+	k.returnToNormalMode(b)
 }
 
-// join joins several lines, with a blank between them.
-func (k *Keys) join(b *text.Buffer, c command) {
-	g := groundOf(b)
+// joinLines joins several lines, with a blank between them.
+func (k *Keys) joinLines(b *text.Buffer, c command) {
+	txt := newMotionText(b)
 	cursors := b.Cursors()
 	var edits []source.Edit
 	for i, cursor := range cursors {
-		first := g.LineOf(cursor.Span().Start)
-		last := first + max(c.times(), 2) - 1
-		if k.selecting() {
-			last = max(first+1, g.LineOf(g.Prev(cursor.Span().End)))
+		first := txt.LineOf(cursor.Span().Start)
+		last := first + max(c.repeatCount(), 2) - 1
+		if k.isSelecting() {
+			last = max(first+1, txt.LineOf(txt.Prev(cursor.Span().End)))
 		}
 
-		for n := first; n < min(last, g.Lines()-1); n++ {
-			end, next := g.LineSpan(n).End, g.firstWord(n+1)
+		for n := first; n < min(last, txt.Lines()-1); n++ {
+			end, next := txt.LineSpan(n).End, txt.firstNonBlank(n+1)
 			with := " "
-			if next == g.LineSpan(n+1).End || g.s[next] == ')' || end == g.LineStart(n) {
+			if next == txt.LineSpan(n+1).End || txt.s[next] == ')' || end == txt.LineStart(n) {
 				with = ""
 			}
 
@@ -259,7 +261,7 @@ func (k *Keys) join(b *text.Buffer, c command) {
 			})
 		}
 
-		cursors[i] = text.At(g.LineSpan(first).End)
+		cursors[i] = text.At(txt.LineSpan(first).End)
 	}
 
 	b.SetCursors(cursors...)
@@ -269,14 +271,14 @@ func (k *Keys) join(b *text.Buffer, c command) {
 
 // targetSpans returns the characters that a command without a motion applies to: the selections, or n characters from
 // each cursor on.
-func (k *Keys) under(b *text.Buffer, n int) []source.Span {
+func (k *Keys) targetSpans(b *text.Buffer, n int) []source.Span {
 	var spans []source.Span
-	g := groundOf(b)
+	txt := newMotionText(b)
 	for _, c := range b.Cursors() {
 		s := c.Span()
 		for range n {
-			if !k.selecting() && s.End < g.lineEnd(c.Head) {
-				s.End = g.Next(s.End)
+			if !k.isSelecting() && s.End < txt.lineEnd(c.Head) {
+				s.End = txt.Next(s.End)
 			}
 		}
 		spans = append(spans, s)
@@ -287,13 +289,13 @@ func (k *Keys) under(b *text.Buffer, n int) []source.Span {
 
 // transformSpans replaces the text of each span by the result of change. Cursors move after the changed text, or to the
 // start of a selection.
-func (k *Keys) rewriteUnder(b *text.Buffer, spans []source.Span, change func(string) string) {
+func (k *Keys) transformSpans(b *text.Buffer, spans []source.Span, change func(string) string) {
 	var edits []source.Edit
 	cursors := make([]text.Cursor, len(spans))
 	for i, s := range spans {
 		edits = append(edits, source.Edit{Place: source.Place{Span: s}, With: change(b.Text().Slice(s))})
 		cursors[i] = text.At(s.End)
-		if k.selecting() {
+		if k.isSelecting() {
 			cursors[i] = text.At(s.Start)
 		}
 	}
@@ -304,17 +306,17 @@ func (k *Keys) rewriteUnder(b *text.Buffer, spans []source.Span, change func(str
 }
 
 // replaceChars implements the command r, which replaces characters by the typed character.
-func (k *Keys) replace(b *text.Buffer, c command) {
-	selected := k.selecting()
-	spans := k.under(b, c.times())
-	g := groundOf(b)
+func (k *Keys) replaceChars(b *text.Buffer, c command) {
+	selected := k.isSelecting()
+	spans := k.targetSpans(b, c.repeatCount())
+	txt := newMotionText(b)
 	for _, s := range spans {
-		if !selected && len([]rune(g.Slice(s))) < c.times() {
+		if !selected && len([]rune(txt.Slice(s))) < c.repeatCount() {
 			return
 		}
 	}
 
-	k.rewriteUnder(b, spans, func(s string) string {
+	k.transformSpans(b, spans, func(s string) string {
 		return strings.Map(func(r rune) rune {
 			if r == '\n' || r == '\r' {
 				return r
@@ -324,18 +326,18 @@ func (k *Keys) replace(b *text.Buffer, c command) {
 	})
 
 	if !selected {
-		k.back(b)
+		k.returnToNormalMode(b)
 	}
 }
 
-// recase converts letters to lower or upper case, or swaps the case.
-func (k *Keys) recase(b *text.Buffer, c command) {
-	change := map[string]func(string) string{"u": strings.ToLower, "U": strings.ToUpper, "~": turned}[c.act]
-	k.rewriteUnder(b, k.under(b, c.times()), change)
+// changeCase converts letters to lower or upper case, or swaps the case.
+func (k *Keys) changeCase(b *text.Buffer, c command) {
+	change := map[string]func(string) string{"u": strings.ToLower, "U": strings.ToUpper, "~": swapCase}[c.action]
+	k.transformSpans(b, k.targetSpans(b, c.repeatCount()), change)
 }
 
-// turned swaps upper and lower case.
-func turned(s string) string {
+// swapCase swaps upper and lower case.
+func swapCase(s string) string {
 	return strings.Map(func(r rune) rune {
 		if small := []rune(strings.ToLower(string(r)))[0]; small != r {
 			return small

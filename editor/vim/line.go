@@ -34,7 +34,7 @@ func ReadLine(s string) (Line, bool) {
 		return Line{Row: max(n, 1)}, true
 	}
 
-	if swap, ok := readSwap(s); ok {
+	if swap, ok := parseSwap(s); ok {
 		return Line{Swap: swap}, true
 	}
 
@@ -73,8 +73,8 @@ func ReadLine(s string) (Line, bool) {
 	return l, l != Line{}
 }
 
-// readSwap parses s/old/new/ and %s/old/new/g. A backslash escapes a slash.
-func readSwap(s string) (Swap, bool) {
+// parseSwap parses s/old/new/ and %s/old/new/g. A backslash escapes a slash.
+func parseSwap(s string) (Swap, bool) {
 	rest, whole := strings.CutPrefix(s, "%")
 	rest, ok := strings.CutPrefix(rest, "s/")
 	const slash = "\x00"
@@ -94,12 +94,12 @@ func readSwap(s string) (Swap, bool) {
 
 // Do makes the substitution as one undo step and returns the number of replacements.
 func (s Swap) Do(b *text.Buffer) int {
-	g := groundOf(b)
+	txt := newMotionText(b)
 	var edits []source.Edit
 	line := -1
-	for _, found := range (text.Query{Text: s.Old, Case: !s.Fold}).All(g.s, 0) {
-		at := g.LineOf(found.Start)
-		if again := at == line; (again && !s.Every) || (!s.Whole && !touched(g, b.Cursors(), at)) {
+	for _, found := range (text.Query{Text: s.Old, Case: !s.Fold}).All(txt.s, 0) {
+		at := txt.LineOf(found.Start)
+		if again := at == line; (again && !s.Every) || (!s.Whole && !hasCursorInLine(txt, b.Cursors(), at)) {
 			continue
 		}
 		line = at
@@ -110,10 +110,10 @@ func (s Swap) Do(b *text.Buffer) int {
 	return len(edits)
 }
 
-// touched reports whether a cursor or a selection is in a line.
-func touched(g motionText, cursors []text.Cursor, line int) bool {
+// hasCursorInLine reports whether a cursor or a selection is in a line.
+func hasCursorInLine(txt motionText, cursors []text.Cursor, line int) bool {
 	for _, c := range cursors {
-		if s := c.Span(); g.LineOf(s.Start) <= line && line <= g.LineOf(max(s.Start, g.Prev(s.End))) {
+		if s := c.Span(); txt.LineOf(s.Start) <= line && line <= txt.LineOf(max(s.Start, txt.Prev(s.End))) {
 			return true
 		}
 	}

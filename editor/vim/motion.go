@@ -14,111 +14,112 @@ type motionText struct {
 	s string // the whole text as one string
 }
 
-func groundOf(b *text.Buffer) motionText { return motionText{b.Text(), b.String()} }
+func newMotionText(b *text.Buffer) motionText { return motionText{b.Text(), b.String()} }
 
-// class is a class of characters. Words end where the class changes.
-type class uint8
+// charClass is a class of characters. Words end where the class changes.
+type charClass uint8
 
 const (
-	blank class = iota
-	word
-	sign
+	classBlank charClass = iota
+	classWord
+	classPunctuation
 )
 
 // classAt returns the class of the character at an offset. For big words, all characters but blanks have the same
 // class.
-func (g motionText) classAt(at int, big bool) class {
-	r, _ := utf8.DecodeRuneInString(g.s[at:])
+func (txt motionText) classAt(at int, big bool) charClass {
+	r, _ := utf8.DecodeRuneInString(txt.s[at:])
 	switch {
-	case at >= len(g.s) || unicode.IsSpace(r):
-		return blank
+	case at >= len(txt.s) || unicode.IsSpace(r):
+		return classBlank
 	case big || r == '_' || unicode.IsLetter(r) || unicode.IsDigit(r) || unicode.IsMark(r):
-		return word
+		return classWord
 	}
 
-	return sign
+	return classPunctuation
 }
 
-// emptyLine reports whether an empty line starts at an offset.
-func (g motionText) emptyLine(at int) bool {
-	return at < len(g.s) && (at == 0 || g.s[at-1] == '\n') && (g.s[at] == '\n' || strings.HasPrefix(g.s[at:], "\r\n"))
+// isEmptyLine reports whether an empty line starts at an offset.
+func (txt motionText) isEmptyLine(at int) bool {
+	return at < len(txt.s) && (at == 0 || txt.s[at-1] == '\n') &&
+		(txt.s[at] == '\n' || strings.HasPrefix(txt.s[at:], "\r\n"))
 }
 
 // wordRight returns the start of the next word. An empty line counts as a word.
-func (g motionText) wordRight(at int, big bool) int {
-	if c := g.classAt(at, big); c != blank {
-		for at < len(g.s) && g.classAt(at, big) == c {
-			at = g.Next(at)
+func (txt motionText) wordRight(at int, big bool) int {
+	if c := txt.classAt(at, big); c != classBlank {
+		for at < len(txt.s) && txt.classAt(at, big) == c {
+			at = txt.Next(at)
 		}
-	} else if at < len(g.s) {
-		at = g.Next(at)
+	} else if at < len(txt.s) {
+		at = txt.Next(at)
 	}
 
-	for at < len(g.s) && g.classAt(at, big) == blank && !g.emptyLine(at) {
-		at = g.Next(at)
+	for at < len(txt.s) && txt.classAt(at, big) == classBlank && !txt.isEmptyLine(at) {
+		at = txt.Next(at)
 	}
 
 	return at
 }
 
 // wordLeft returns the start of the current word, or of the previous word.
-func (g motionText) wordLeft(at int, big bool) int {
-	at = g.Prev(at)
-	for at > 0 && g.classAt(at, big) == blank && !g.emptyLine(at) {
-		at = g.Prev(at)
+func (txt motionText) wordLeft(at int, big bool) int {
+	at = txt.Prev(at)
+	for at > 0 && txt.classAt(at, big) == classBlank && !txt.isEmptyLine(at) {
+		at = txt.Prev(at)
 	}
 
-	for c := g.classAt(at, big); at > 0 && c != blank && g.classAt(g.Prev(at), big) == c; {
-		at = g.Prev(at)
+	for c := txt.classAt(at, big); at > 0 && c != classBlank && txt.classAt(txt.Prev(at), big) == c; {
+		at = txt.Prev(at)
 	}
 
 	return at
 }
 
 // wordEnd returns the last character of the current word, or of the next word.
-func (g motionText) wordEnd(at int, big bool) int {
-	at = g.Next(at)
-	for at < len(g.s) && g.classAt(at, big) == blank {
-		at = g.Next(at)
+func (txt motionText) wordEnd(at int, big bool) int {
+	at = txt.Next(at)
+	for at < len(txt.s) && txt.classAt(at, big) == classBlank {
+		at = txt.Next(at)
 	}
 
-	for c := g.classAt(at, big); at < len(g.s) && c != blank && g.classAt(g.Next(at), big) == c; {
-		at = g.Next(at)
+	for c := txt.classAt(at, big); at < len(txt.s) && c != classBlank && txt.classAt(txt.Next(at), big) == c; {
+		at = txt.Next(at)
 	}
 
 	return at
 }
 
 // lineStart and lineEnd return the ends of the line that contains an offset.
-func (g motionText) lineStart(at int) int { return g.LineStart(g.LineOf(at)) }
-func (g motionText) lineEnd(at int) int   { return g.LineSpan(g.LineOf(at)).End }
+func (txt motionText) lineStart(at int) int { return txt.LineStart(txt.LineOf(at)) }
+func (txt motionText) lineEnd(at int) int   { return txt.LineSpan(txt.LineOf(at)).End }
 
-// firstWord returns the offset of the first non-blank character of a line.
-func (g motionText) firstWord(line int) int { return g.LineStart(line) + len(g.Indent(line)) }
+// firstNonBlank returns the offset of the first non-blank character of a line.
+func (txt motionText) firstNonBlank(line int) int { return txt.LineStart(line) + len(txt.Indent(line)) }
 
 // findChar returns the n-th occurrence of a character in the line, starting at an offset. For t and T it returns the
 // offset next to the occurrence. If the search is repeated, an occurrence directly next to the cursor is skipped.
-func (g motionText) search(at int, c command, again bool) (int, bool) {
-	start := g.lineStart(at)
-	end := g.lineEnd(at)
+func (txt motionText) findChar(at int, c command, repeated bool) (int, bool) {
+	start := txt.lineStart(at)
+	end := txt.lineEnd(at)
 
-	right := c.act == "f" || c.act == "t"
-	beside := c.act == "t" || c.act == "T"
+	right := c.action == "f" || c.action == "t"
+	beside := c.action == "t" || c.action == "T"
 	from := at
-	if again && beside {
-		from = g.Prev(at)
+	if repeated && beside {
+		from = txt.Prev(at)
 		if right {
-			from = g.Next(at)
+			from = txt.Next(at)
 		}
 	}
 
-	for range c.times() {
+	for range c.repeatCount() {
 		i := -1
 		if right {
-			next := min(g.Next(from), end)
-			i = after(next, strings.Index(g.s[next:end], c.arg))
+			next := min(txt.Next(from), end)
+			i = absoluteIndex(next, strings.Index(txt.s[next:end], c.arg))
 		} else {
-			i = after(start, strings.LastIndex(g.s[start:max(from, start)], c.arg))
+			i = absoluteIndex(start, strings.LastIndex(txt.s[start:max(from, start)], c.arg))
 		}
 
 		if i < 0 {
@@ -130,16 +131,16 @@ func (g motionText) search(at int, c command, again bool) (int, bool) {
 
 	switch {
 	case beside && right:
-		from = g.Prev(from)
+		from = txt.Prev(from)
 	case beside:
-		from = g.Next(from)
+		from = txt.Next(from)
 	}
 
 	return from, true
 }
 
 // absoluteIndex converts an index in the text after an offset to an index in the whole text. -1 stays -1.
-func after(offset, found int) int {
+func absoluteIndex(offset, found int) int {
 	if found < 0 {
 		return -1
 	}
@@ -147,22 +148,22 @@ func after(offset, found int) int {
 }
 
 // bracketPairs lists each opening bracket with its closing bracket.
-const pairs = "(){}[]<>"
+const bracketPairs = "(){}[]<>"
 
 // matchingBracket returns the bracket that matches the bracket at an offset.
-func (g motionText) partner(at int) (int, bool) {
-	i := strings.IndexByte(pairs, g.s[at])
+func (txt motionText) matchingBracket(at int) (int, bool) {
+	i := strings.IndexByte(bracketPairs, txt.s[at])
 	if i < 0 {
 		return at, false
 	}
 
-	way := 1 - 2*(i%2)
+	direction := 1 - 2*(i%2)
 	depth := 0
-	for n := at; n >= 0 && n < len(g.s); n += way {
-		switch g.s[n] {
-		case pairs[i]:
+	for n := at; n >= 0 && n < len(txt.s); n += direction {
+		switch txt.s[n] {
+		case bracketPairs[i]:
 			depth++
-		case pairs[i^1]:
+		case bracketPairs[i^1]:
 			depth--
 			if depth == 0 {
 				return n, true
@@ -174,79 +175,79 @@ func (g motionText) partner(at int) (int, bool) {
 }
 
 // matchNextBracket finds the first bracket of the line from an offset on, and returns its matching bracket.
-func (g motionText) match(at int) (int, bool) {
-	i := strings.IndexAny(g.s[at:g.lineEnd(at)], "(){}[]")
+func (txt motionText) matchNextBracket(at int) (int, bool) {
+	i := strings.IndexAny(txt.s[at:txt.lineEnd(at)], "(){}[]")
 	if i < 0 {
 		return at, false
 	}
-	return g.partner(at + i)
+	return txt.matchingBracket(at + i)
 }
 
-// paragraph returns the next or previous empty line after a paragraph.
-func (g motionText) paragraph(at, way int) int {
-	line := g.LineOf(at)
+// paragraphBoundary returns the next or previous empty line after a paragraph.
+func (txt motionText) paragraphBoundary(at, direction int) int {
+	line := txt.LineOf(at)
 	filled := false
-	for ; line >= 0 && line < g.Lines(); line += way {
-		empty := strings.TrimSpace(g.Line(line)) == ""
+	for ; line >= 0 && line < txt.Lines(); line += direction {
+		empty := strings.TrimSpace(txt.Line(line)) == ""
 		if empty && filled {
-			return g.LineStart(line)
+			return txt.LineStart(line)
 		}
 		filled = filled || !empty
 	}
 
-	if way < 0 {
+	if direction < 0 {
 		return 0
 	}
 
-	return g.Len()
+	return txt.Len()
 }
 
 // extent defines how much text an operator affects with a motion.
 type extent uint8
 
 const (
-	before extent = iota // up to the target, but not including it
-	onto                 // including the character at the target
-	lines                // whole lines
+	extentExclusive extent = iota // up to the target, but not including it
+	extentInclusive               // including the character at the target
+	extentLinewise                // whole lines
 )
 
 // extents lists the motions that are not exclusive.
 var extents = map[string]extent{
-	"e":  onto,
-	"E":  onto,
-	"%":  onto,
-	"f":  onto,
-	"t":  onto,
-	"j":  lines,
-	"k":  lines,
-	"G":  lines,
-	"gg": lines,
+	"e":  extentInclusive,
+	"E":  extentInclusive,
+	"%":  extentInclusive,
+	"f":  extentInclusive,
+	"t":  extentInclusive,
+	"j":  extentLinewise,
+	"k":  extentLinewise,
+	"G":  extentLinewise,
+	"gg": extentLinewise,
 }
 
 // motionTarget returns the target of a motion, or false if there is none.
-func (g motionText) lead(at int, c command) (int, bool) {
-	switch c.act {
+func (txt motionText) motionTarget(at int, c command) (int, bool) {
+	switch c.action {
 	case "0":
-		return g.lineStart(at), true
+		return txt.lineStart(at), true
 	case "^":
-		return g.firstWord(g.LineOf(at)), true
+		return txt.firstNonBlank(txt.LineOf(at)), true
 	case "$":
-		return g.lineEnd(g.LineStart(min(g.LineOf(at)+c.times()-1, g.Lines()-1))), true
+		return txt.lineEnd(txt.LineStart(min(txt.LineOf(at)+c.repeatCount()-1, txt.Lines()-1))), true
 	case "G", "gg":
 		line := c.count - 1
-		if c.count == 0 && c.act == "G" {
-			line = g.Lines() - 1
+		if c.count == 0 && c.action == "G" {
+			line = txt.Lines() - 1
 		}
-		return g.firstWord(max(0, min(line, g.Lines()-1))), true
+		return txt.firstNonBlank(max(0, min(line, txt.Lines()-1))), true
 	case "%":
-		return g.match(at)
+		return txt.matchNextBracket(at)
 	case "f", "F", "t", "T":
-		return g.search(at, c, false)
+		return txt.findChar(at, c, false)
 	}
 
 	to := at
-	for range c.times() {
-		next := g.step(to, c.act)
+	for range c.repeatCount() {
+		next := txt.motionStep(to, c.action)
 		if next == to {
 			break
 		}
@@ -256,23 +257,23 @@ func (g motionText) lead(at int, c command) (int, bool) {
 	return to, true
 }
 
-// step returns the target of one step of a motion that can be repeated.
-func (g motionText) step(at int, act string) int {
+// motionStep returns the target of one step of a motion that can be repeated.
+func (txt motionText) motionStep(at int, act string) int {
 	switch act {
 	case "h":
-		return max(g.Prev(at), g.lineStart(at))
+		return max(txt.Prev(at), txt.lineStart(at))
 	case "l":
-		return min(g.Next(at), g.lineEnd(at))
+		return min(txt.Next(at), txt.lineEnd(at))
 	case "w", "W":
-		return g.wordRight(at, act == "W")
+		return txt.wordRight(at, act == "W")
 	case "b", "B":
-		return g.wordLeft(at, act == "B")
+		return txt.wordLeft(at, act == "B")
 	case "e", "E":
-		return g.wordEnd(at, act == "E")
+		return txt.wordEnd(at, act == "E")
 	case "{":
-		return g.paragraph(at, -1)
+		return txt.paragraphBoundary(at, -1)
 	case "}":
-		return g.paragraph(at, 1)
+		return txt.paragraphBoundary(at, 1)
 	}
 
 	return at

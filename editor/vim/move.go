@@ -5,70 +5,70 @@ import (
 )
 
 // motionTarget extends motionText.motionTarget with j and k, and with the motions that repeat a character search.
-func (k *Keys) lead(g motionText, at int, c command) (int, bool) {
-	switch c.act {
+func (k *Keys) motionTarget(txt motionText, at int, c command) (int, bool) {
+	switch c.action {
 	case "f", "F", "t", "T":
-		k.search = c
+		k.lastSearch = c
 
 	case ";", ",":
-		again := k.search
-		if again.act == "" {
+		again := k.lastSearch
+		if again.action == "" {
 			return at, false
 		}
 
-		if c.act == "," {
-			again.act = map[string]string{"f": "F", "F": "f", "t": "T", "T": "t"}[again.act]
+		if c.action == "," {
+			again.action = map[string]string{"f": "F", "F": "f", "t": "T", "T": "t"}[again.action]
 		}
 
 		again.count = c.count
-		return g.search(at, again, true)
+		return txt.findChar(at, again, true)
 
 	case "j":
-		return g.LineStart(min(g.LineOf(at)+c.times(), g.Lines()-1)), true
+		return txt.LineStart(min(txt.LineOf(at)+c.repeatCount(), txt.Lines()-1)), true
 
 	case "k":
-		return g.LineStart(max(g.LineOf(at)-c.times(), 0)), true
+		return txt.LineStart(max(txt.LineOf(at)-c.repeatCount(), 0)), true
 	}
 
-	return g.lead(at, c)
+	return txt.motionTarget(at, c)
 }
 
-// move moves every cursor, or the end of every selection.
-func (k *Keys) move(b *text.Buffer, c command) {
-	if c.act == "j" || c.act == "k" {
-		k.rows(b, c)
+// moveCursors moves every cursor, or the end of every selection.
+func (k *Keys) moveCursors(b *text.Buffer, c command) {
+	if c.action == "j" || c.action == "k" {
+		k.moveVertically(b, c)
 		return
 	}
 
 	cursors := b.Cursors()
-	g := groundOf(b)
+	txt := newMotionText(b)
 	for i, cursor := range cursors {
-		at := k.On(g.Text, cursor)
+		at := k.On(txt.Text, cursor)
 
-		if len(c.act) == 2 && c.act != "gg" {
-			if s, lined, ok := g.object(at, c.act); ok && s.Len() > 0 {
+		if len(c.action) == 2 && c.action != "gg" {
+			if s, linewise, ok := txt.textObject(at, c.action); ok && s.Len() > 0 {
 				cursors[i] = text.Cursor{Anchor: s.Start, Head: s.End}
-				if lined {
+				if linewise {
 					k.mode = Lines
 				}
 			}
 			continue
 		}
 
-		if to, ok := k.lead(g, at, c); ok {
-			if line := g.LineSpan(g.LineOf(to)); to == line.End && line.Len() > 0 {
-				to = g.Prev(to)
+		if to, ok := k.motionTarget(txt, at, c); ok {
+			if line := txt.LineSpan(txt.LineOf(to)); to == line.End && line.Len() > 0 {
+				to = txt.Prev(to)
 			}
-			cursors[i] = k.reach(g, text.Cursor{Anchor: cursor.Anchor, Head: cursor.Head}, to)
+			cursors[i] = k.moveCursorTo(txt, text.Cursor{Anchor: cursor.Anchor, Head: cursor.Head}, to)
 		}
 	}
 
 	b.SetCursors(cursors...)
 }
 
-// reach moves a cursor to another character. A selection keeps its start.
-func (k *Keys) reach(g motionText, c text.Cursor, to int) text.Cursor {
-	if !k.selecting() {
+// moveCursorTo moves a cursor to another character. A selection keeps its start.
+func (k *Keys) moveCursorTo(txt motionText, c text.Cursor, to int) text.Cursor {
+	if !k.isSelecting() {
 		c.Anchor = to
 		c.Head = to
 		return c
@@ -76,16 +76,16 @@ func (k *Keys) reach(g motionText, c text.Cursor, to int) text.Cursor {
 
 	from := c.Anchor
 	if c.Head < c.Anchor {
-		from = g.Prev(from)
+		from = txt.Prev(from)
 	}
 
-	return k.spanning(g, c, from, to)
+	return k.selectRange(txt, c, from, to)
 }
 
 // selectRange selects the text from one character to another, both included. In the mode Lines it selects their whole
 // lines.
-func (k *Keys) spanning(g motionText, c text.Cursor, from, to int) text.Cursor {
-	rows := g.rows(from, to)
+func (k *Keys) selectRange(txt motionText, c text.Cursor, from, to int) text.Cursor {
+	rows := txt.spanOfLines(from, to)
 	switch down := to >= from; {
 	case k.mode == Lines && down:
 		c.Anchor = rows.Start
@@ -95,38 +95,38 @@ func (k *Keys) spanning(g motionText, c text.Cursor, from, to int) text.Cursor {
 		c.Head = rows.Start
 	case down:
 		c.Anchor = from
-		c.Head = g.Next(to)
+		c.Head = txt.Next(to)
 	default:
-		c.Anchor = g.Next(from)
+		c.Anchor = txt.Next(from)
 		c.Head = to
 	}
 
 	return c
 }
 
-// rows moves every cursor up or down. Each keeps its column if the line is long enough.
-func (k *Keys) rows(b *text.Buffer, c command) {
-	g := groundOf(b)
+// moveVertically moves every cursor up or down. Each keeps its column if the line is long enough.
+func (k *Keys) moveVertically(b *text.Buffer, c command) {
+	txt := newMotionText(b)
 	before := b.Cursors()
 	on := make([]text.Cursor, len(before))
 	for i, cursor := range before {
 		on[i] = cursor
-		on[i].Head = k.On(g.Text, cursor)
+		on[i].Head = k.On(txt.Text, cursor)
 		on[i].Anchor = on[i].Head
 	}
 
-	first := g.LineOf(on[0].Head)
-	last := g.LineOf(on[len(on)-1].Head)
-	n := min(c.times(), g.Lines()-1-last)
-	if c.act == "k" {
-		n = -min(c.times(), first)
+	first := txt.LineOf(on[0].Head)
+	last := txt.LineOf(on[len(on)-1].Head)
+	n := min(c.repeatCount(), txt.Lines()-1-last)
+	if c.action == "k" {
+		n = -min(c.repeatCount(), first)
 	}
 
 	b.SetCursors(on...)
 	b.MoveLines(n, false)
 	after := b.Cursors()
 
-	if !k.selecting() {
+	if !k.isSelecting() {
 		return
 	}
 
@@ -139,32 +139,32 @@ func (k *Keys) rows(b *text.Buffer, c command) {
 		to := after[i].Head
 		after[i].Anchor = before[i].Anchor
 		after[i].Head = before[i].Head
-		after[i] = k.reach(g, after[i], to)
+		after[i] = k.moveCursorTo(txt, after[i], to)
 	}
 
 	b.SetCursors(after...)
 }
 
 // toggleVisual starts to select characters or lines. If the editor is already in that mode, it ends the selection.
-func (k *Keys) selects(b *text.Buffer, mode Mode) {
+func (k *Keys) toggleVisual(b *text.Buffer, mode Mode) {
 	if k.mode == mode {
-		k.single(b)
+		k.endSelection(b)
 		return
 	}
 
 	cursors := b.Cursors()
-	g := groundOf(b)
+	txt := newMotionText(b)
 	for i, c := range cursors {
 		from := c.Anchor
-		to := k.On(g.Text, c)
+		to := k.On(txt.Text, c)
 
 		if c.Head < c.Anchor {
-			from = g.Prev(from)
+			from = txt.Prev(from)
 		}
 
 		was := k.mode
 		k.mode = mode
-		cursors[i] = k.spanning(g, c, from, to)
+		cursors[i] = k.selectRange(txt, c, from, to)
 		k.mode = was
 	}
 

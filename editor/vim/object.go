@@ -8,70 +8,71 @@ import (
 
 // textObject returns the span of a text object such as iw or a{ at an offset. whole is true if it consists of whole
 // lines.
-func (g motionText) object(at int, act string) (s source.Span, whole, ok bool) {
+func (txt motionText) textObject(at int, act string) (s source.Span, whole, ok bool) {
 	around := act[0] == 'a'
 	switch kind := act[1]; kind {
 	case 'w', 'W':
-		return g.wordObject(at, kind == 'W', around), false, true
+		return txt.wordObject(at, kind == 'W', around), false, true
 	case '"', '\'', '`':
-		s, ok = g.quoted(at, kind, around)
+		s, ok = txt.quotedObject(at, kind, around)
 		return s, false, ok
 	case 'b':
-		return g.bracketed(at, '(', around)
+		return txt.bracketObject(at, '(', around)
 	case 'B':
-		return g.bracketed(at, '{', around)
+		return txt.bracketObject(at, '{', around)
 	default:
-		return g.bracketed(at, pairs[strings.IndexByte(pairs, kind)&^1], around)
+		return txt.bracketObject(at, bracketPairs[strings.IndexByte(bracketPairs, kind)&^1], around)
 	}
 }
 
 // wordObject returns the word at an offset, or the blanks there. With around, it includes the blanks after it, or
 // before it if there are none.
-func (g motionText) wordObject(at int, big, around bool) source.Span {
-	start := g.lineStart(at)
-	end := g.lineEnd(at)
-	from, to := g.run(min(at, end), start, end, big)
+func (txt motionText) wordObject(at int, big, around bool) source.Span {
+	start := txt.lineStart(at)
+	end := txt.lineEnd(at)
+	from, to := txt.classRun(min(at, end), start, end, big)
 
 	if !around {
 		return source.Span{Start: from, End: to}
 	}
 
-	if _, next := g.run(to, to, end, big); next > to && (g.classAt(to, big) == blank || g.classAt(from, big) == blank) {
+	if _, next := txt.classRun(to, to, end, big); next > to &&
+		(txt.classAt(to, big) == classBlank || txt.classAt(from, big) == classBlank) {
 		return source.Span{Start: from, End: next}
 	}
 
-	for from > start && g.classAt(g.Prev(from), big) == blank && strings.TrimSpace(g.s[start:from]) != "" {
-		from = g.Prev(from)
+	for from > start && txt.classAt(txt.Prev(from), big) == classBlank && strings.TrimSpace(txt.s[start:from]) != "" {
+		from = txt.Prev(from)
 	}
 
 	return source.Span{Start: from, End: to}
 }
 
-// run returns the characters of one class around an offset, within a line.
-func (g motionText) run(at, start, end int, big bool) (from, to int) {
-	c := g.classAt(at, big)
-	for from = at; from > start && g.classAt(g.Prev(from), big) == c; {
-		from = g.Prev(from)
+// classRun returns the characters of one class around an offset, within a line.
+func (txt motionText) classRun(at, start, end int, big bool) (from, to int) {
+	c := txt.classAt(at, big)
+	for from = at; from > start && txt.classAt(txt.Prev(from), big) == c; {
+		from = txt.Prev(from)
 	}
 
-	for to = at; to < end && g.classAt(to, big) == c; {
-		to = g.Next(to)
+	for to = at; to < end && txt.classAt(to, big) == c; {
+		to = txt.Next(to)
 	}
 
 	return from, to
 }
 
 // quotedObject returns the quoted string at an offset, or else the next quoted string in the line.
-func (g motionText) quoted(at int, quote byte, around bool) (source.Span, bool) {
-	start := g.lineStart(at)
-	end := g.lineEnd(at)
+func (txt motionText) quotedObject(at int, quote byte, around bool) (source.Span, bool) {
+	start := txt.lineStart(at)
+	end := txt.lineEnd(at)
 	open := -1
 	for i := start; i < end; i++ {
 		switch {
-		case g.s[i] == '\\':
+		case txt.s[i] == '\\':
 			i++
 
-		case g.s[i] != quote:
+		case txt.s[i] != quote:
 
 		case open < 0:
 			open = i
@@ -82,7 +83,7 @@ func (g motionText) quoted(at int, quote byte, around bool) (source.Span, bool) 
 			}
 
 			to := i + 1
-			for to < end && (g.s[to] == ' ' || g.s[to] == '\t') {
+			for to < end && (txt.s[to] == ' ' || txt.s[to] == '\t') {
 				to++
 			}
 
@@ -98,19 +99,19 @@ func (g motionText) quoted(at int, quote byte, around bool) (source.Span, bool) 
 
 // bracketObject returns the text between the brackets around an offset. If the text fills whole lines, the span
 // consists of these lines.
-func (g motionText) bracketed(at int, open byte, around bool) (s source.Span, whole, ok bool) {
-	shut := pairs[strings.IndexByte(pairs, open)+1]
+func (txt motionText) bracketObject(at int, open byte, around bool) (s source.Span, whole, ok bool) {
+	shut := bracketPairs[strings.IndexByte(bracketPairs, open)+1]
 	depth := 0
-	for from := min(at, len(g.s)-1); from >= 0; from-- {
+	for from := min(at, len(txt.s)-1); from >= 0; from-- {
 		switch {
-		case g.s[from] == shut && from != at:
+		case txt.s[from] == shut && from != at:
 			depth++
 
-		case g.s[from] == open && depth > 0:
+		case txt.s[from] == open && depth > 0:
 			depth--
 
-		case g.s[from] == open:
-			to, found := g.partner(from)
+		case txt.s[from] == open:
+			to, found := txt.matchingBracket(from)
 			if !found {
 				return s, false, false
 			}
@@ -119,11 +120,11 @@ func (g motionText) bracketed(at int, open byte, around bool) (s source.Span, wh
 				return source.Span{Start: from, End: to + 1}, false, true
 			}
 
-			first := g.LineOf(from)
-			last := g.LineOf(to)
-			own := strings.TrimSpace(g.s[from+1:g.lineEnd(from)]) == "" && g.firstWord(last) == to
+			first := txt.LineOf(from)
+			last := txt.LineOf(to)
+			own := strings.TrimSpace(txt.s[from+1:txt.lineEnd(from)]) == "" && txt.firstNonBlank(last) == to
 			if own && last > first+1 {
-				return source.Span{Start: g.LineStart(first + 1), End: g.LineStart(last)}, true, true
+				return source.Span{Start: txt.LineStart(first + 1), End: txt.LineStart(last)}, true, true
 			}
 
 			return source.Span{Start: from + 1, End: to}, false, true

@@ -9,71 +9,71 @@ import (
 
 // operatorSpan returns the text that an operator applies to at a cursor. linewise is true if it consists of whole
 // lines.
-func (k *Keys) stretch(g motionText, cursor text.Cursor, c command) (s source.Span, lined, ok bool) {
-	at := k.On(g.Text, cursor)
+func (k *Keys) operatorSpan(txt motionText, cursor text.Cursor, c command) (s source.Span, linewise, ok bool) {
+	at := k.On(txt.Text, cursor)
 	switch {
-	case c.act == chosen:
+	case c.action == actSelection:
 		return cursor.Span(), k.mode == Lines, true
-	case c.act == whole:
-		return g.rows(at, g.LineStart(min(g.LineOf(at)+c.times()-1, g.Lines()-1))), true, true
-	case len(c.act) == 2 && c.act != "gg":
-		return g.object(at, c.act)
+	case c.action == actWholeLines:
+		return txt.spanOfLines(at, txt.LineStart(min(txt.LineOf(at)+c.repeatCount()-1, txt.Lines()-1))), true, true
+	case len(c.action) == 2 && c.action != "gg":
+		return txt.textObject(at, c.action)
 	}
 
-	to, ok := k.lead(g, at, c)
+	to, ok := k.motionTarget(txt, at, c)
 	switch {
 	case !ok:
 		return s, false, false
-	case extents[c.act] == lines:
-		return g.rows(at, to), true, true
-	case extents[c.act] == onto:
-		to = g.Next(to)
-	case c.act == "w" || c.act == "W":
-		to = g.trimmed(at, to, c.op == 'c')
+	case extents[c.action] == extentLinewise:
+		return txt.spanOfLines(at, to), true, true
+	case extents[c.action] == extentInclusive:
+		to = txt.Next(to)
+	case c.action == "w" || c.action == "W":
+		to = txt.clampWordMotion(at, to, c.op == 'c')
 	}
 
 	return source.Span{Start: min(at, to), End: max(at, to)}, false, true
 }
 
 // spanOfLines returns the span from the line of one offset to the line of the other.
-func (g motionText) rows(a, b int) source.Span {
-	return source.Span{Start: g.lineStart(min(a, b)), End: g.FullLine(g.LineOf(max(a, b))).End}
+func (txt motionText) spanOfLines(a, b int) source.Span {
+	return source.Span{Start: txt.lineStart(min(a, b)), End: txt.FullLine(txt.LineOf(max(a, b))).End}
 }
 
 // clampWordMotion stops a motion by words at the end of its line, so that it does not reach into the next line. When a
 // word is changed, the blanks after it are kept.
-func (g motionText) trimmed(at, to int, change bool) int {
-	if last := strings.LastIndexByte(g.s[at:to], '\n'); last >= 0 && strings.TrimSpace(g.s[at+last:to]) == "" {
-		to = g.lineEnd(at + last)
+func (txt motionText) clampWordMotion(at, to int, change bool) int {
+	if last := strings.LastIndexByte(txt.s[at:to], '\n'); last >= 0 && strings.TrimSpace(txt.s[at+last:to]) == "" {
+		to = txt.lineEnd(at + last)
 	}
 
-	for change && g.classAt(at, true) != blank && to > at && g.classAt(g.Prev(to), true) == blank {
-		to = g.Prev(to)
+	for change && txt.classAt(at, true) != classBlank && to > at && txt.classAt(txt.Prev(to), true) == classBlank {
+		to = txt.Prev(to)
 	}
 
 	return to
 }
 
 // applyOperator applies an operator to the text that it covers at each cursor.
-func (k *Keys) operate(b *text.Buffer, c command) Request {
-	g := groundOf(b)
+func (k *Keys) applyOperator(b *text.Buffer, c command) Request {
+	txt := newMotionText(b)
 	cursors := b.Cursors()
 	var spans []text.Cursor
 	clip := text.Clip{}
 	for _, cursor := range cursors {
-		s, lined, ok := k.stretch(g, cursor, c)
+		s, linewise, ok := k.operatorSpan(txt, cursor, c)
 		if !ok {
 			continue
 		}
 
 		if c.op == '<' || c.op == '>' {
-			s = g.rows(s.Start, max(s.Start, g.Prev(s.End)))
-			lined = true
+			s = txt.spanOfLines(s.Start, max(s.Start, txt.Prev(s.End)))
+			linewise = true
 		}
 
-		part := g.Slice(s)
-		clip.Lines = lined
-		if lined && !strings.HasSuffix(part, "\n") {
+		part := txt.Slice(s)
+		clip.Lines = linewise
+		if linewise && !strings.HasSuffix(part, "\n") {
 			part += "\n"
 		}
 
@@ -89,12 +89,12 @@ func (k *Keys) operate(b *text.Buffer, c command) Request {
 		k.Clip = clip
 	}
 
-	selected := k.selecting()
+	selected := k.isSelecting()
 	k.mode = Normal
 	switch {
 	case c.op == 'y':
 		if !clip.Lines || selected {
-			b.SetCursors(starts(spans)...)
+			b.SetCursors(cursorsAtStarts(spans)...)
 		}
 		return Copied
 	case c.op == 'd' && !clip.Lines:
@@ -103,18 +103,18 @@ func (k *Keys) operate(b *text.Buffer, c command) Request {
 	case c.op == 'd':
 		b.SetCursors(spans...)
 		b.DeleteLines()
-		k.toWords(b)
+		k.moveToFirstNonBlank(b)
 	case c.op == 'c':
-		k.rewrite(b, spans, clip.Lines)
+		k.changeSpans(b, spans, clip.Lines)
 	default:
-		k.shift(b, spans, c.op)
+		k.shiftLines(b, spans, c.op)
 	}
 
 	return Nothing
 }
 
-// starts returns cursors at the start of spans.
-func starts(spans []text.Cursor) []text.Cursor {
+// cursorsAtStarts returns cursors at the start of spans.
+func cursorsAtStarts(spans []text.Cursor) []text.Cursor {
 	all := make([]text.Cursor, len(spans))
 	for i, s := range spans {
 		all[i] = text.At(s.Span().Start)
@@ -122,30 +122,30 @@ func starts(spans []text.Cursor) []text.Cursor {
 	return all
 }
 
-// toWords puts cursors on the first words of their lines.
-func (k *Keys) toWords(b *text.Buffer) {
+// moveToFirstNonBlank puts cursors on the first words of their lines.
+func (k *Keys) moveToFirstNonBlank(b *text.Buffer) {
 	cursors := b.Cursors()
-	g := groundOf(b)
+	txt := newMotionText(b)
 	for i, c := range cursors {
-		cursors[i] = text.At(g.firstWord(g.LineOf(c.Head)))
+		cursors[i] = text.At(txt.firstNonBlank(txt.LineOf(c.Head)))
 	}
 
 	b.SetCursors(cursors...)
 }
 
 // changeSpans deletes spans and starts insert mode there. For whole lines, the indentation of the first line is kept.
-func (k *Keys) rewrite(b *text.Buffer, spans []text.Cursor, lined bool) {
-	g := groundOf(b)
+func (k *Keys) changeSpans(b *text.Buffer, spans []text.Cursor, linewise bool) {
+	txt := newMotionText(b)
 	for i, s := range spans {
-		if lined {
-			last := g.LineOf(s.Head)
-			if s.Head == g.LineStart(last) && s.Head > s.Anchor {
+		if linewise {
+			last := txt.LineOf(s.Head)
+			if s.Head == txt.LineStart(last) && s.Head > s.Anchor {
 				last--
 			}
 
 			spans[i] = text.Cursor{
-				Anchor: min(g.firstWord(g.LineOf(s.Anchor)), g.LineSpan(last).End),
-				Head:   g.LineSpan(last).End,
+				Anchor: min(txt.firstNonBlank(txt.LineOf(s.Anchor)), txt.LineSpan(last).End),
+				Head:   txt.LineSpan(last).End,
 			}
 		}
 	}
@@ -155,8 +155,8 @@ func (k *Keys) rewrite(b *text.Buffer, spans []text.Cursor, lined bool) {
 	k.mode = Insert
 }
 
-// shift indents or dedents lines by one level.
-func (k *Keys) shift(b *text.Buffer, rows []text.Cursor, op byte) {
+// shiftLines indents or dedents lines by one level.
+func (k *Keys) shiftLines(b *text.Buffer, rows []text.Cursor, op byte) {
 	b.SetCursors(rows...)
 
 	switch {
@@ -167,6 +167,6 @@ func (k *Keys) shift(b *text.Buffer, rows []text.Cursor, op byte) {
 		b.Dedent()
 	}
 
-	b.SetCursors(starts(b.Cursors())...)
-	k.toWords(b)
+	b.SetCursors(cursorsAtStarts(b.Cursors())...)
+	k.moveToFirstNonBlank(b)
 }

@@ -43,22 +43,22 @@ type Keys struct {
 	// Locked is true if the text must not change.
 	Locked bool
 
-	mode    Mode
-	pending string
-	search  command // the last f, t, F or T
-	change  command // the last change, which the dot repeats
-	typed   string  // the text that was typed with the last change
-	session session
+	mode       Mode
+	pending    string
+	lastSearch command // the last f, t, F or T
+	lastChange command // the last change, which the dot repeats
+	lastTyped  string  // the text that was typed with the last change
+	session    insertSession
 }
 
 // insertSession is one period in insert mode.
-type session struct {
-	buf     *text.Buffer
-	since   int  // the revision before the command that started insert mode
-	again   bool // the dot command can repeat this session
-	from    int  // the start of the typed text
-	head    int
-	version int
+type insertSession struct {
+	buf           *text.Buffer
+	startRevision int  // the revision before the command that started insert mode
+	repeatable    bool // the dot command can repeat this session
+	typedFrom     int  // the start of the typed text
+	head          int
+	version       int
 }
 
 // Mode returns the current mode.
@@ -70,7 +70,7 @@ func (k *Keys) Pending() string { return k.pending }
 // Type processes a key in a mode in which keys are commands.
 func (k *Keys) Type(b *text.Buffer, key string) Request {
 	k.pending += key
-	c, s := read(k.pending, k.selecting())
+	c, s := parseKeys(k.pending, k.isSelecting())
 	if s == unfinished {
 		return Nothing
 	}
@@ -80,27 +80,27 @@ func (k *Keys) Type(b *text.Buffer, key string) Request {
 	if s == unknown {
 		return Nothing
 	}
-	if k.Locked && c.changes() {
+	if k.Locked && c.changesText() {
 		return Refused
 	}
 
 	since := b.Revision()
-	again := c.changes() && c.act != "." && c.act != "u" && !k.selecting()
-	if again {
-		k.change = c
-		k.typed = ""
+	repeatable := c.changesText() && c.action != "." && c.action != "u" && !k.isSelecting()
+	if repeatable {
+		k.lastChange = c
+		k.lastTyped = ""
 	}
 
-	request := k.do(b, c)
+	request := k.execute(b, c)
 
 	if k.mode == Insert {
 		head := b.Cursor().Head
-		k.session = session{b, since, again, head, head, b.Version()}
+		k.session = insertSession{b, since, repeatable, head, head, b.Version()}
 	} else {
 		b.Join(since)
 	}
 
-	k.rest(b)
+	k.clampCursors(b)
 	return request
 }
 
@@ -108,9 +108,9 @@ func (k *Keys) Type(b *text.Buffer, key string) Request {
 func (k *Keys) Escape(b *text.Buffer) bool {
 	switch {
 	case k.mode == Insert:
-		k.leave()
-	case k.selecting():
-		k.single(b)
+		k.leaveInsertMode()
+	case k.isSelecting():
+		k.endSelection(b)
 	case k.pending == "":
 		return false
 	}
@@ -119,35 +119,35 @@ func (k *Keys) Escape(b *text.Buffer) bool {
 	return true
 }
 
-func (k *Keys) selecting() bool { return k.mode == Visual || k.mode == Lines }
+func (k *Keys) isSelecting() bool { return k.mode == Visual || k.mode == Lines }
 
 // leaveInsertMode ends insert mode. The typed text and the command that started it become one undo step.
-func (k *Keys) leave() {
+func (k *Keys) leaveInsertMode() {
 	s := k.session
 	b := s.buf
 	k.Follow(b)
-	if head := b.Cursor().Head; s.again && head > k.session.from {
-		k.typed = groundOf(b).s[k.session.from:head]
-		b.Insert(repeated(k.typed, k.change.copies()-1))
+	if head := b.Cursor().Head; s.repeatable && head > k.session.typedFrom {
+		k.lastTyped = newMotionText(b).s[k.session.typedFrom:head]
+		b.Insert(repeatCapped(k.lastTyped, k.lastChange.insertCount()-1))
 	}
 
-	b.Join(s.since)
-	k.session = session{}
-	k.back(b)
+	b.Join(s.startRevision)
+	k.session = insertSession{}
+	k.returnToNormalMode(b)
 }
 
 // returnToNormalMode switches to normal mode and puts the cursor on the last typed character.
-func (k *Keys) back(b *text.Buffer) {
+func (k *Keys) returnToNormalMode(b *text.Buffer) {
 	k.mode = Normal
 
 	cursors := b.Cursors()
-	g := groundOf(b)
+	txt := newMotionText(b)
 	for i, c := range cursors {
-		cursors[i] = text.At(max(g.Prev(c.Head), g.lineStart(c.Head)))
+		cursors[i] = text.At(max(txt.Prev(c.Head), txt.lineStart(c.Head)))
 	}
 
 	b.SetCursors(cursors...)
-	k.rest(b)
+	k.clampCursors(b)
 }
 
 // Follow updates the state to match the buffer. Callers must call it after other code has changed the text or its
@@ -156,22 +156,22 @@ func (k *Keys) Follow(b *text.Buffer) {
 	s := &k.session
 	switch head := b.Cursor().Head; {
 	case k.mode != Insert:
-		k.adopt(b)
+		k.adoptSelection(b)
 	case s.buf != b:
-		k.leave()
-		k.adopt(b)
+		k.leaveInsertMode()
+		k.adoptSelection(b)
 	case s.version == b.Version() && s.head != head: // the cursor was moved, so the typed text starts here
-		s.from = head
+		s.typedFrom = head
 		s.head = head
 	default:
-		s.from = min(s.from, head)
+		s.typedFrom = min(s.typedFrom, head)
 		s.head = head
 		s.version = b.Version()
 	}
 }
 
 // adoptSelection enters or leaves visual mode when other code has made or removed a selection.
-func (k *Keys) adopt(b *text.Buffer) {
+func (k *Keys) adoptSelection(b *text.Buffer) {
 	selected := false
 	for _, c := range b.Cursors() {
 		selected = selected || !c.Empty()
@@ -186,7 +186,7 @@ func (k *Keys) adopt(b *text.Buffer) {
 		k.pending = ""
 	}
 
-	k.rest(b)
+	k.clampCursors(b)
 }
 
 // Calm removes the selection, puts the cursor at its start and returns to normal mode. Callers use it after an undo or
@@ -200,11 +200,11 @@ func (k *Keys) Calm(b *text.Buffer) {
 	b.SetCursors(cursors...)
 	k.mode = Normal
 	k.pending = ""
-	k.rest(b)
+	k.clampCursors(b)
 }
 
-// rest keeps cursors on characters in normal mode, so none is after the end of a line.
-func (k *Keys) rest(b *text.Buffer) {
+// clampCursors keeps cursors on characters in normal mode, so none is after the end of a line.
+func (k *Keys) clampCursors(b *text.Buffer) {
 	if k.mode != Normal {
 		return
 	}
@@ -227,14 +227,14 @@ func (k *Keys) rest(b *text.Buffer) {
 
 // On returns the offset of the character under a cursor. For a forward selection this is the last selected character.
 func (k *Keys) On(t text.Text, c text.Cursor) int {
-	if k.selecting() && c.Head > c.Anchor {
+	if k.isSelecting() && c.Head > c.Anchor {
 		return t.Prev(c.Head)
 	}
 	return c.Head
 }
 
 // endSelection removes the selections and returns to normal mode.
-func (k *Keys) single(b *text.Buffer) {
+func (k *Keys) endSelection(b *text.Buffer) {
 	cursors := b.Cursors()
 	for i, c := range cursors {
 		cursors[i] = text.At(k.On(b.Text(), c))
@@ -242,5 +242,5 @@ func (k *Keys) single(b *text.Buffer) {
 
 	k.mode = Normal
 	b.SetCursors(cursors...)
-	k.rest(b)
+	k.clampCursors(b)
 }

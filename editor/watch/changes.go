@@ -18,7 +18,7 @@ const (
 	burstDelay = 10 * time.Millisecond
 	burstLimit = 2 * time.Second
 	// maxPathsPerSave is how many paths one save touches: the file, a backup, a temporary file and a swap file.
-	fewPaths = 4
+	maxPathsPerSave = 4
 	// maxPaths is the number of paths above which reading all files is faster than going through a list.
 	maxPaths = 2000
 )
@@ -33,16 +33,16 @@ type Burst struct {
 // Changes reports which paths change in a set of folders, so that the cost of a save does not depend on the size of the
 // folders.
 type Changes struct {
-	wake    chan struct{}
-	scanned time.Time // the time of the last burst with All; only Next uses it
+	wake         chan struct{}
+	lastFullScan time.Time // the time of the last burst with All; only Next uses it
 
-	mu      sync.Mutex
-	sys     system   // nil while there is no watcher of the operating system
-	folders []string // the folders of the last call of Watch
-	paths   map[string]bool
-	first   time.Time
-	all     bool
-	polling time.Duration // the time between bursts with All; 0 if the system reports every change
+	mu           sync.Mutex
+	sys          systemWatcher // nil while there is no watcher of the operating system
+	folders      []string      // the folders of the last call of Watch
+	paths        map[string]bool
+	firstChange  time.Time
+	all          bool
+	pollInterval time.Duration // the time between bursts with All; 0 if the system reports every change
 }
 
 // NewChanges returns a Changes that watches nothing yet.
@@ -55,7 +55,7 @@ func (c *Changes) Watch(folders []string, interval time.Duration) (cause i18n.Te
 	c.mu.Lock()
 	var err error
 	if c.sys == nil {
-		c.sys, err = openSystem(c.note)
+		c.sys, err = openSystem(c.recordEvent)
 	}
 
 	sys := c.sys
@@ -65,7 +65,7 @@ func (c *Changes) Watch(folders []string, interval time.Duration) (cause i18n.Te
 	c.mu.Unlock()
 
 	if err != nil {
-		cause = reason(err)
+		cause = explainError(err)
 		folders = nil
 		before = nil
 	}
@@ -78,20 +78,20 @@ func (c *Changes) Watch(folders []string, interval time.Duration) (cause i18n.Te
 
 	for _, dir := range folders {
 		if err := sys.add(dir); err != nil && !os.IsNotExist(err) && !os.IsPermission(err) && cause == "" {
-			cause = reason(err)
+			cause = explainError(err)
 		}
 	}
 
-	if cause == "" && len(folders) > 0 && remote(folders[0]) {
-		cause = silentFileSystem
+	if cause == "" && len(folders) > 0 && isNetworkFileSystem(folders[0]) {
+		cause = networkFileSystemReason
 	}
 
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	c.polling = 0
+	c.pollInterval = 0
 	if cause != "" {
-		c.polling = interval
+		c.pollInterval = interval
 	}
 
 	c.signal()
@@ -107,12 +107,12 @@ func (c *Changes) signal() {
 }
 
 // recordEvent adds the path of an event to the current burst. The notifier itself only has to report errors.
-func (c *Changes) note(e fsnotify.Event) Kind {
+func (c *Changes) recordEvent(e fsnotify.Event) Kind {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	if c.first.IsZero() {
-		c.first = time.Now()
+	if c.firstChange.IsZero() {
+		c.firstChange = time.Now()
 	}
 
 	c.all = c.all || len(c.paths) >= maxPaths
@@ -126,13 +126,13 @@ func (c *Changes) note(e fsnotify.Event) Kind {
 
 // Next waits for the next burst. It returns false when ctx is canceled. Only one goroutine may call it.
 func (c *Changes) Next(ctx context.Context) (Burst, bool) {
-	pace := Pace{Quiet: debounceDelay, Brief: burstDelay, Limit: burstLimit, looked: c.scanned}
+	pace := Pace{Quiet: debounceDelay, Brief: burstDelay, Limit: burstLimit, lastRescan: c.lastFullScan}
 	for k := Nothing; ; {
 		c.mu.Lock()
 		sys := c.sys
 		pending := len(c.paths) > 0 || c.all
-		pace.Poll = c.polling
-		pace.Polling(c.polling > 0)
+		pace.Poll = c.pollInterval
+		pace.Polling(c.pollInterval > 0)
 		pace.Saved(c.isOneSave())
 		c.mu.Unlock()
 
@@ -142,7 +142,7 @@ func (c *Changes) Next(ctx context.Context) (Burst, bool) {
 
 		look, wait := pace.Step(time.Now(), k)
 		if look {
-			return c.take(!pending || (pace.Poll > 0 && time.Since(c.scanned) >= pace.Poll)), true
+			return c.takeBurst(!pending || (pace.Poll > 0 && time.Since(c.lastFullScan) >= pace.Poll)), true
 		}
 
 		var timer <-chan time.Time
@@ -152,7 +152,7 @@ func (c *Changes) Next(ctx context.Context) (Burst, bool) {
 
 		var failed <-chan struct{}
 		if sys != nil {
-			failed = sys.happened()
+			failed = sys.ready()
 		}
 
 		select {
@@ -163,10 +163,10 @@ func (c *Changes) Next(ctx context.Context) (Burst, bool) {
 		case <-c.wake:
 			k = Touched
 		case <-failed: // events were lost
-			if _, _, lost := sys.take(); lost {
+			if _, _, lost := sys.takeEvents(); lost {
 				c.Close() // the next call of Watch opens a new watcher
 			}
-			return c.take(true), true
+			return c.takeBurst(true), true
 		}
 	}
 }
@@ -174,14 +174,14 @@ func (c *Changes) Next(ctx context.Context) (Burst, bool) {
 // isOneSave reports whether the changed paths look like a completed save of one file. Editors first empty or remove the
 // file.
 func (c *Changes) isOneSave() bool {
-	if len(c.paths) > fewPaths {
+	if len(c.paths) > maxPathsPerSave {
 		return false
 	}
 
 	written := 0
 	for path := range c.paths { // the order does not matter
 		if info, err := os.Lstat(path); err == nil &&
-			info.Mode().IsRegular() && info.Size() > 0 && !hidden(info.Name()) {
+			info.Mode().IsRegular() && info.Size() > 0 && !isHidden(info.Name()) {
 			written++
 		}
 	}
@@ -190,20 +190,20 @@ func (c *Changes) isOneSave() bool {
 }
 
 // takeBurst returns the changes that were collected so far, and starts a new burst.
-func (c *Changes) take(all bool) Burst {
+func (c *Changes) takeBurst(all bool) Burst {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 
-	b := Burst{At: c.first, Paths: slices.Sorted(maps.Keys(c.paths)), All: all || c.all}
+	b := Burst{At: c.firstChange, Paths: slices.Sorted(maps.Keys(c.paths)), All: all || c.all}
 	if b.All {
-		c.scanned = time.Now()
+		c.lastFullScan = time.Now()
 	}
 	if b.At.IsZero() {
 		b.At = time.Now()
 	}
 
 	c.paths = map[string]bool{}
-	c.first = time.Time{}
+	c.firstChange = time.Time{}
 	c.all = false
 
 	return b

@@ -15,21 +15,21 @@ const maxDescriptors = 3000
 var errDescriptors = i18n.Errorf("this system needs an open file for each watched file, and there are too many")
 
 // descriptorBudget counts the files that the watches of folders keep open. A nil budget has no limit.
-type descriptors struct {
-	left    int
-	folders map[string]int
+type descriptorBudget struct {
+	remaining int
+	folders   map[string]int
 }
 
-func newDescriptors() *descriptors {
+func newDescriptorBudget() *descriptorBudget {
 	if runtime.GOOS == "linux" || runtime.GOOS == "windows" {
 		return nil
 	}
-	return &descriptors{left: maxDescriptors, folders: map[string]int{}}
+	return &descriptorBudget{remaining: maxDescriptors, folders: map[string]int{}}
 }
 
 // reserve charges the budget with the current content of a folder. After an error the folder is no longer counted, and
 // must not be watched.
-func (d *descriptors) reserve(dir string) error {
+func (d *descriptorBudget) reserve(dir string) error {
 	if d == nil {
 		return nil
 	}
@@ -40,19 +40,19 @@ func (d *descriptors) reserve(dir string) error {
 	if err != nil {
 		return err
 	}
-	if len(entries) >= d.left {
+	if len(entries) >= d.remaining {
 		return errDescriptors
 	}
 
 	d.folders[dir] = len(entries) + 1
-	d.left -= len(entries) + 1
+	d.remaining -= len(entries) + 1
 	return nil
 }
 
 // release returns the descriptors of a folder to the budget.
-func (d *descriptors) release(dir string) {
+func (d *descriptorBudget) release(dir string) {
 	if d != nil {
-		d.left += d.folders[dir]
+		d.remaining += d.folders[dir]
 		delete(d.folders, dir)
 	}
 }

@@ -12,7 +12,7 @@ func TestFoldersBeyondTheDescriptorsArePolled(t *testing.T) {
 	defer c.Close()
 
 	c.Watch(nil, time.Hour)
-	c.sys.(*notifier).open = &descriptors{left: 3, folders: map[string]int{}}
+	c.sys.(*notifier).budget = &descriptorBudget{remaining: 3, folders: map[string]int{}}
 
 	folders := []string{t.TempDir(), t.TempDir()}
 	save := func() {

@@ -23,12 +23,12 @@ type Pace struct {
 	Limit time.Duration // the maximum delay of a rescan, and the delay of the second rescan
 	Poll  time.Duration // the time between rescans if the system reports no changes
 
-	polling     bool
-	saved       bool
-	dirty       bool
-	second      bool
-	first, last time.Time // the times of the first and last event since the last rescan
-	looked      time.Time
+	polling           bool
+	saved             bool
+	dirty             bool
+	needsSecondRescan bool
+	first, last       time.Time // the times of the first and last event since the last rescan
+	lastRescan        time.Time
 }
 
 // Polling sets whether the folder must be rescanned at regular intervals, because the system reports no changes.
@@ -40,17 +40,17 @@ func (p *Pace) Saved(yes bool) { p.saved = yes }
 
 // Step processes an event. rescan is true if the folder should be read now. Otherwise wait is the time after which Step
 // must be called again if nothing happens, or 0 for no limit.
-func (p *Pace) Step(now time.Time, k Kind) (look bool, wait time.Duration) {
+func (p *Pace) Step(now time.Time, k Kind) (rescan bool, wait time.Duration) {
 	if k != Nothing {
 		if !p.dirty {
 			p.first = now
 		}
 		p.dirty = true
 		p.last = now
-		p.second = p.second || k == Moved
+		p.needsSecondRescan = p.needsSecondRescan || k == Moved
 	}
 
-	due, some := p.due()
+	due, some := p.nextRescan()
 	switch {
 	case !some:
 		return false, 0
@@ -58,20 +58,20 @@ func (p *Pace) Step(now time.Time, k Kind) (look bool, wait time.Duration) {
 		return false, due.Sub(now)
 	}
 
-	p.second = p.second && p.dirty // there is no third rescan
+	p.needsSecondRescan = p.needsSecondRescan && p.dirty // there is no third rescan
 	p.dirty = false
 	p.saved = false
-	p.looked = now
+	p.lastRescan = now
 
 	return true, 0
 }
 
 // nextRescan returns the time of the next rescan, or false if none is due.
-func (p *Pace) due() (at time.Time, some bool) {
+func (p *Pace) nextRescan() (at time.Time, ok bool) {
 	next := func(t time.Time) {
-		if !some || t.Before(at) {
+		if !ok || t.Before(at) {
 			at = t
-			some = true
+			ok = true
 		}
 	}
 
@@ -82,13 +82,13 @@ func (p *Pace) due() (at time.Time, some bool) {
 	if p.dirty {
 		next(p.last.Add(p.Quiet))
 		next(p.first.Add(p.Limit))
-	} else if p.second {
-		next(p.looked.Add(p.Limit))
+	} else if p.needsSecondRescan {
+		next(p.lastRescan.Add(p.Limit))
 	}
 
 	if p.polling {
-		next(p.looked.Add(p.Poll))
+		next(p.lastRescan.Add(p.Poll))
 	}
 
-	return at, some
+	return at, ok
 }

@@ -51,7 +51,7 @@ func TestPace(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			start := time.Unix(1000, 0)
-			p := usualPace
+			p := defaultPace
 			for i, s := range steps {
 				look, wait := p.Step(start.Add(s.at), s.kind)
 				if look != s.look || wait != s.wait {
@@ -64,7 +64,7 @@ func TestPace(t *testing.T) {
 
 func TestPacePolls(t *testing.T) {
 	now := time.Unix(1000, 0)
-	p := usualPace
+	p := defaultPace
 	p.Polling(true)
 
 	looks := 0

@@ -2,9 +2,9 @@ package watch
 
 import "syscall"
 
-// distant are the magic numbers of file systems that other machines can change: NFS, SMB, CIFS, SMB2, FUSE, 9P, AFS,
-// Ceph.
-var distant = map[uint32]bool{
+// networkFileSystems are the magic numbers of file systems that other machines can change: NFS, SMB, CIFS, SMB2, FUSE,
+// 9P, AFS, Ceph.
+var networkFileSystems = map[uint32]bool{
 	0x6969:     true,
 	0x517b:     true,
 	0xff534d42: true,
@@ -15,8 +15,8 @@ var distant = map[uint32]bool{
 	0x00c36400: true,
 }
 
-// remote reports whether a folder is on a file system that other machines can change.
-func remote(dir string) bool {
+// isNetworkFileSystem reports whether a folder is on a file system that other machines can change.
+func isNetworkFileSystem(dir string) bool {
 	var s syscall.Statfs_t
-	return syscall.Statfs(dir, &s) == nil && distant[uint32(s.Type)]
+	return syscall.Statfs(dir, &s) == nil && networkFileSystems[uint32(s.Type)]
 }

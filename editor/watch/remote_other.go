@@ -3,4 +3,4 @@
 package watch
 
 // remote reports whether a folder is on a file system that other machines can change. This is only known on Linux.
-func remote(string) bool { return false }
+func isNetworkFileSystem(string) bool { return false }

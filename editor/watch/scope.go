@@ -52,10 +52,10 @@ func (w *watcher) watchSources() (scope *Scope, cause i18n.Text) {
 
 	for _, dir := range (*scope).Folders() {
 		if err := w.sys.add(dir); err != nil && !os.IsNotExist(err) && cause == "" {
-			cause = reason(err)
+			cause = explainError(err)
 		}
 		// A second listing finds what was created in a new folder after it was listed and before it was watched.
-		w.again = w.again || (previous != nil && !(*previous).HasFolder(dir))
+		w.foundNewFolders = w.foundNewFolders || (previous != nil && !(*previous).HasFolder(dir))
 	}
 
 	return scope, cause
@@ -63,15 +63,15 @@ func (w *watcher) watchSources() (scope *Scope, cause i18n.Text) {
 
 // classifyEvent works like the function classifyEvent, but uses the scope of the last rescan. It is called on the
 // goroutine of the notifier.
-func (w *watcher) kindOf(e fsnotify.Event) Kind {
+func (w *watcher) classifyEvent(e fsnotify.Event) Kind {
 	last := w.scope.Load()
 	if last == nil {
-		return kindOf(e)
+		return classifyEvent(e)
 	}
 
 	scope := *last
 	if scope.InSource(e.Name, e.Has(fsnotify.Create)) {
-		w.source.Store(true)
+		w.sourceChanged.Store(true)
 		if e.Has(fsnotify.Create | fsnotify.Rename | fsnotify.Remove) {
 			return Moved
 		}
@@ -80,7 +80,7 @@ func (w *watcher) kindOf(e fsnotify.Event) Kind {
 
 	info, err := os.Lstat(e.Name)
 	if scope.InModel(e.Name, false) || ((err != nil || info.IsDir()) && scope.InModel(e.Name, true)) {
-		return kindOf(e)
+		return classifyEvent(e)
 	}
 
 	return Nothing

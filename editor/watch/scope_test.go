@@ -37,8 +37,9 @@ func TestScopeSelectsEvents(t *testing.T) {
 	} {
 		w := &watcher{}
 		w.scope.Store(new(Scope(beside{"/model", "/source"})))
-		if kind := w.kindOf(fsnotify.Event{Name: tt.name, Op: tt.op}); kind != tt.kind || w.source.Load() != tt.source {
-			t.Errorf("%s: kind %v, source %t", tt.name, kind, w.source.Load())
+		if kind := w.classifyEvent(fsnotify.Event{Name: tt.name, Op: tt.op}); kind != tt.kind ||
+			w.sourceChanged.Load() != tt.source {
+			t.Errorf("%s: kind %v, source %t", tt.name, kind, w.sourceChanged.Load())
 		}
 	}
 }

@@ -10,10 +10,10 @@ import (
 
 // notifier implements systemWatcher with fsnotify.
 type notifier struct {
-	fs   *fsnotify.Watcher
-	open *descriptors
-	wake chan struct{}
-	done sync.WaitGroup
+	fs     *fsnotify.Watcher
+	budget *descriptorBudget
+	wake   chan struct{}
+	done   sync.WaitGroup
 
 	mu   sync.Mutex
 	kind Kind
@@ -22,19 +22,19 @@ type notifier struct {
 }
 
 // openSystem returns a notifier that reports the events for which classify does not return Nothing.
-func openSystem(kindOf func(fsnotify.Event) Kind) (system, error) {
+func openSystem(classify func(fsnotify.Event) Kind) (systemWatcher, error) {
 	w, err := fsnotify.NewWatcher()
 	if err != nil {
 		return nil, err
 	}
 
-	n := &notifier{fs: w, open: newDescriptors(), wake: make(chan struct{}, 1)}
-	n.done.Go(func() { n.drain(kindOf) })
+	n := &notifier{fs: w, budget: newDescriptorBudget(), wake: make(chan struct{}, 1)}
+	n.done.Go(func() { n.drainEvents(classify) })
 	return n, nil
 }
 
 func (n *notifier) add(dir string) error {
-	if err := n.open.reserve(dir); err != nil {
+	if err := n.budget.reserve(dir); err != nil {
 		n.remove(dir)
 		return err
 	}
@@ -42,13 +42,13 @@ func (n *notifier) add(dir string) error {
 }
 
 func (n *notifier) remove(dir string) {
-	n.open.release(dir)
+	n.budget.release(dir)
 	_ = n.fs.Remove(dir) // it may not be watched
 }
 
-func (n *notifier) happened() <-chan struct{} { return n.wake }
+func (n *notifier) ready() <-chan struct{} { return n.wake }
 
-func (n *notifier) take() (Kind, string, bool) {
+func (n *notifier) takeEvents() (Kind, string, bool) {
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	k := n.kind
@@ -61,32 +61,32 @@ func (n *notifier) close() {
 	n.done.Wait()
 }
 
-// drain reads events as fast as they arrive, because the queue of the system would overflow.
-func (n *notifier) drain(kindOf func(fsnotify.Event) Kind) {
+// drainEvents reads events as fast as they arrive, because the queue of the system would overflow.
+func (n *notifier) drainEvents(classify func(fsnotify.Event) Kind) {
 	for {
 		select {
 		case e, ok := <-n.fs.Events:
 			if !ok {
-				n.note(Moved, "", true)
+				n.recordEvent(Moved, "", true)
 				return
 			}
 
-			if k := kindOf(e); k != Nothing {
-				n.note(k, e.Name, false)
+			if k := classify(e); k != Nothing {
+				n.recordEvent(k, e.Name, false)
 			}
 
 		case err, ok := <-n.fs.Errors:
 			if !ok {
-				n.note(Moved, "", true)
+				n.recordEvent(Moved, "", true)
 				return
 			}
-			n.note(Moved, "", !errors.Is(err, fsnotify.ErrEventOverflow))
+			n.recordEvent(Moved, "", !errors.Is(err, fsnotify.ErrEventOverflow))
 		}
 	}
 }
 
 // recordEvent combines an event with the events that were not taken yet, and wakes up the reader.
-func (n *notifier) note(k Kind, path string, lost bool) {
+func (n *notifier) recordEvent(k Kind, path string, lost bool) {
 	n.mu.Lock()
 	n.kind = max(n.kind, k)
 	n.path = path
@@ -101,10 +101,10 @@ func (n *notifier) note(k Kind, path string, lost bool) {
 
 // classifyEvent returns the kind of an event. It returns Nothing for changed permissions and for hidden files, such as
 // the backups of editors.
-func kindOf(e fsnotify.Event) Kind {
+func classifyEvent(e fsnotify.Event) Kind {
 	name := filepath.Base(e.Name)
 	switch {
-	case hidden(name):
+	case isHidden(name):
 		return Nothing
 	case e.Op&(fsnotify.Create|fsnotify.Rename|fsnotify.Remove) != 0:
 		return Moved

@@ -14,7 +14,7 @@ func TestFilesOfEditorsAreNoChange(t *testing.T) {
 		"a/4913":       Nothing,
 		"a/.#start.sh": Nothing,
 	} {
-		if got := kindOf(fsnotify.Event{Name: name, Op: fsnotify.Create}); got != want {
+		if got := classifyEvent(fsnotify.Event{Name: name, Op: fsnotify.Create}); got != want {
 			t.Errorf("%s: %v, want %v", name, got, want)
 		}
 	}

@@ -18,13 +18,13 @@ import (
 
 // The delays before a folder is rescanned.
 const (
-	debounceDelay = 75 * time.Millisecond
-	saveDelay     = 2 * time.Millisecond
-	limit         = 500 * time.Millisecond
-	pollInterval  = 2 * time.Second
+	debounceDelay  = 75 * time.Millisecond
+	saveDelay      = 2 * time.Millisecond
+	maxRescanDelay = 500 * time.Millisecond
+	pollInterval   = 2 * time.Second
 )
 
-var usualPace = Pace{Quiet: debounceDelay, Brief: saveDelay, Limit: limit, Poll: pollInterval}
+var defaultPace = Pace{Quiet: debounceDelay, Brief: saveDelay, Limit: maxRescanDelay, Poll: pollInterval}
 
 // Rescan means that the folder should be read again. It is possible that nothing has changed.
 type Rescan struct {
@@ -50,8 +50,8 @@ func watchDir(ctx context.Context, dir string, find scopeFinder, changed func(Re
 		return fmt.Errorf("watch %s: %w", dir, err)
 	}
 
-	w := &watcher{dir: abs, changed: changed, pace: usualPace}
-	w.open = func() (system, error) { return openSystem(w.kindOf) }
+	w := &watcher{dir: abs, onChange: changed, pace: defaultPace}
+	w.open = func() (systemWatcher, error) { return openSystem(w.classifyEvent) }
 
 	if find != nil {
 		if real, err := filepath.EvalSymlinks(abs); err == nil { // the paths of a scope contain no links either
@@ -89,30 +89,30 @@ func start(ctx context.Context, dir string, find scopeFinder) <-chan Rescan {
 }
 
 // systemWatcher reports the changes in folders that the operating system has noticed.
-type system interface {
+type systemWatcher interface {
 	// add watches a folder, but not its subfolders. It may be called again for the same folder.
 	add(dir string) error
 	// ready returns a channel that is readable when takeEvents has an event.
-	happened() <-chan struct{}
+	ready() <-chan struct{}
 	// takeEvents returns the combined kind of the events since the last call, and the path of the last event. lost is
 	// true if the system will report no more events.
-	take() (k Kind, path string, lost bool)
+	takeEvents() (k Kind, path string, lost bool)
 	// close stops watching and waits for the goroutines to exit.
 	close()
 }
 
 // watcher watches one folder tree and calls onChange when it should be read again.
 type watcher struct {
-	dir     string
-	changed func(Rescan)
-	open    func() (system, error)
-	sys     system // nil while there is no watcher of the operating system
-	pace    Pace
+	dir      string
+	onChange func(Rescan)
+	open     func() (systemWatcher, error)
+	sys      systemWatcher // nil while there is no watcher of the operating system
+	pace     Pace
 
-	findScope func() *Scope         // nil if the folder is not an application
-	scope     atomic.Pointer[Scope] // the scope at the last rescan; nil for none
-	source    atomic.Bool           // a source has changed since the last rescan
-	again     bool                  // the last listing has found new folders in a source
+	findScope       func() *Scope         // nil if the folder is not an application
+	scope           atomic.Pointer[Scope] // the scope at the last rescan; nil for none
+	sourceChanged   atomic.Bool           // a source has changed since the last rescan
+	foundNewFolders bool                  // the last listing has found new folders in a source
 
 	known   map[string]bool // the files at the last rescan
 	touched map[string]bool // the known files that have changed since then
@@ -130,7 +130,7 @@ func (w *watcher) run(ctx context.Context) error {
 
 	k := Nothing
 	w.rescan()
-	w.pace.looked = time.Now()
+	w.pace.lastRescan = time.Now()
 
 	for {
 		look, wait := w.pace.Step(time.Now(), k)
@@ -148,7 +148,7 @@ func (w *watcher) run(ctx context.Context) error {
 
 		var happened <-chan struct{}
 		if w.sys != nil {
-			happened = w.sys.happened()
+			happened = w.sys.ready()
 		}
 
 		select {
@@ -157,21 +157,21 @@ func (w *watcher) run(ctx context.Context) error {
 		case <-timer.C:
 			k = Nothing
 		case <-happened:
-			k = w.take()
+			k = w.takeEvents()
 		}
 	}
 }
 
 // takeEvents returns the kind of the pending events. It closes the system's watcher if that watcher has failed.
-func (w *watcher) take() Kind {
-	k, path, lost := w.sys.take()
+func (w *watcher) takeEvents() Kind {
+	k, path, lost := w.sys.takeEvents()
 	if lost {
 		w.sys.close()
 		w.sys = nil
 		return Moved // the last events are unknown
 	}
 
-	w.pace.Saved(w.saved(path))
+	w.pace.Saved(w.completesSave(path))
 	return k
 }
 
@@ -179,7 +179,7 @@ func (w *watcher) take() Kind {
 // or replace it by a new file. So a file that is missing, empty or new does not complete a save, and a second file
 // means that more may follow. Files of the model never count, because half of a list of instances would remove the
 // others, while half of a recipe only fails until the next rescan.
-func (w *watcher) saved(path string) bool {
+func (w *watcher) completesSave(path string) bool {
 	if !w.known[path] {
 		return false
 	}
@@ -187,35 +187,35 @@ func (w *watcher) saved(path string) bool {
 	w.touched[path] = true
 	info, err := os.Stat(path)
 	return len(w.touched) == 1 && err == nil && info.Size() > 0 &&
-		inRecipe.MatchString(filepath.ToSlash(path[len(w.dir):]))
+		recipeFilePattern.MatchString(filepath.ToSlash(path[len(w.dir):]))
 }
 
-var inRecipe = regexp.MustCompile(`/graph/[^/]+/(files|scripts|templates)/`)
+var recipeFilePattern = regexp.MustCompile(`/graph/[^/]+/(files|scripts|templates)/`)
 
 // rescan watches all current folders, then calls onChange. Watches come first, so that the system reports every later
 // change, and the caller sees every earlier change.
 func (w *watcher) rescan() {
 	w.known = map[string]bool{}
 	w.touched = map[string]bool{}
-	source := w.source.Swap(false)
+	source := w.sourceChanged.Swap(false)
 
-	w.again = false
-	reason := w.watch()
-	if w.again {
-		reason = w.watch()
+	w.foundNewFolders = false
+	reason := w.addWatches()
+	if w.foundNewFolders {
+		reason = w.addWatches()
 	}
 
 	w.pace.Polling(reason != "")
-	w.changed(Rescan{Polling: reason, Source: source || (reason != "" && w.scope.Load() != nil)})
+	w.onChange(Rescan{Polling: reason, Source: source || (reason != "" && w.scope.Load() != nil)})
 }
 
 // addWatches watches all current folders. It returns the reason why the system cannot report all changes, or "" if it
 // can.
-func (w *watcher) watch() i18n.Text {
+func (w *watcher) addWatches() i18n.Text {
 	if w.sys == nil {
 		sys, err := w.open()
 		if err != nil {
-			return reason(err)
+			return explainError(err)
 		}
 		w.sys = sys
 	}
@@ -232,32 +232,32 @@ func (w *watcher) watch() i18n.Text {
 		case !d.IsDir():
 			w.known[path] = true
 			return nil
-		case path != w.dir && (hidden(d.Name()) || (scope != nil && !(*scope).InModel(path, true))):
+		case path != w.dir && (isHidden(d.Name()) || (scope != nil && !(*scope).InModel(path, true))):
 			return fs.SkipDir
 		}
 
 		// The folder is read after this, so that new subfolders are reported.
 		if err := w.sys.add(path); err != nil && !os.IsNotExist(err) && cause == "" {
-			cause = reason(err)
+			cause = explainError(err)
 		}
 
 		return nil
 	})
 
-	if cause == "" && remote(w.dir) {
-		cause = silentFileSystem
+	if cause == "" && isNetworkFileSystem(w.dir) {
+		cause = networkFileSystemReason
 	}
 
 	return cause
 }
 
-const silentFileSystem = "a network file system tells nothing of what others write"
+const networkFileSystemReason = "a network file system tells nothing of what others write"
 
-// hidden reports whether a name is ignored, as in the workspace.
-func hidden(name string) bool { return textfile.IsHidden(name) && name != ".roboconf" }
+// isHidden reports whether a name is ignored, as in the workspace.
+func isHidden(name string) bool { return textfile.IsHidden(name) && name != ".roboconf" }
 
 // explainError returns a text for the user that names the limit behind a known error of the system.
-func reason(err error) i18n.Text {
+func explainError(err error) i18n.Text {
 	s := err.Error()
 	switch {
 	case strings.Contains(s, "no space left"):

@@ -37,9 +37,9 @@ func (f *fake) add(dir string) error {
 	f.dirs = append(f.dirs, dir)
 	return f.refuse
 }
-func (f *fake) happened() <-chan struct{} { return f.wake }
-func (f *fake) close()                    { f.closed = true }
-func (f *fake) take() (Kind, string, bool) {
+func (f *fake) ready() <-chan struct{} { return f.wake }
+func (f *fake) close()                 { f.closed = true }
+func (f *fake) takeEvents() (Kind, string, bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	k := f.kind
@@ -75,8 +75,8 @@ func story(t *testing.T, progress func(dir string, scans *journal), systems ...*
 		}
 
 		given := 0
-		w := &watcher{dir: dir, pace: usualPace}
-		w.open = func() (system, error) {
+		w := &watcher{dir: dir, pace: defaultPace}
+		w.open = func() (systemWatcher, error) {
 			f := systems[min(given, len(systems)-1)]
 			given++
 			if f == nil {
@@ -86,7 +86,7 @@ func story(t *testing.T, progress func(dir string, scans *journal), systems ...*
 			return f, nil
 		}
 
-		w.changed = func(l Rescan) { scans.add(fmt.Sprintf("%v %s", time.Since(start), l.Polling)) }
+		w.onChange = func(l Rescan) { scans.add(fmt.Sprintf("%v %s", time.Since(start), l.Polling)) }
 		ctx, stop := context.WithCancel(t.Context())
 		done := make(chan error)
 		go func() { done <- w.run(ctx) }()
@@ -271,7 +271,7 @@ func TestAFolderThatComesBack(t *testing.T) {
 }
 
 func TestReasons(t *testing.T) {
-	if got := reason(errors.New("strange")); got.String() != "strange" {
+	if got := explainError(errors.New("strange")); got.String() != "strange" {
 		t.Error(got)
 	}
 }
@@ -322,7 +322,7 @@ func watched(t *testing.T) *folder {
 func (f *folder) read() map[string]string {
 	texts := map[string]string{}
 	_ = filepath.WalkDir(f.dir, func(path string, d fs.DirEntry, err error) error {
-		if err == nil && !d.IsDir() && !hidden(d.Name()) {
+		if err == nil && !d.IsDir() && !isHidden(d.Name()) {
 			if data, err := os.ReadFile(path); err == nil {
 				name, _ := filepath.Rel(f.dir, path)
 				texts[filepath.ToSlash(name)] = string(data)

@@ -27,7 +27,7 @@ type Act struct {
 }
 
 // pendingAction is an action whose changes are not saved yet.
-type act struct {
+type pendingAction struct {
 	names []string      // its files and folders, by their current names
 	moves []source.Move // To is "" for a deleted file
 }
@@ -45,14 +45,14 @@ func (w *Workspace) Apply(c source.Change) (*Snapshot, error) {
 	for _, name := range slices.Sorted(maps.Keys(byFile)) {
 		text, err := fs.ReadFile(snap.FS, name)
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			return snap, i18n.Errorf("change %s: %w", name, reason(err))
+			return snap, i18n.Errorf("change %s: %w", name, withoutPath(err))
 		}
 		a.Texts[name] = source.Apply(string(text), byFile[name])
 	}
 
 	for _, f := range c.Files {
 		if _, err := fs.Stat(snap.FS, f.Name); err == nil {
-			return snap, i18n.Errorf("make %s: %w", f.Name, errTaken)
+			return snap, i18n.Errorf("make %s: %w", f.Name, errNameTaken)
 		}
 		a.Texts[f.Name] = f.Text
 		a.Programs[f.Name] = f.Executable
@@ -72,54 +72,54 @@ func (w *Workspace) Do(a Act) (*Snapshot, error) {
 	}
 
 	names := slices.Sorted(maps.Keys(a.Texts))
-	if err := w.possible(names, moves); err != nil {
+	if err := w.checkAction(names, moves); err != nil {
 		return w.snap, err
 	}
 
-	w.stay(names)
+	w.cancelDeletions(names)
 	overlays := maps.Clone(w.overlays)
 	if overlays == nil {
 		overlays = map[string]overlay{}
 	}
 
 	for _, name := range names {
-		o, laid := overlays[name]
-		if !laid {
-			o.base, o.had = w.disk.text(name)
-			o.program = a.Programs[name]
+		o, hasOverlay := overlays[name]
+		if !hasOverlay {
+			o.base, o.existed = w.disk.text(name)
+			o.executable = a.Programs[name]
 		}
 		o.text = a.Texts[name]
 		overlays[name] = o
 	}
 
-	w.join(names, moves)
+	w.recordAction(names, moves)
 	w.overlays = make(map[string]overlay, len(overlays))
 	for name, o := range overlays { // any order: each name has one new name
-		to := moved(name, moves)
+		to := nameAfterMoves(name, moves)
 		if onDisk, had := w.disk.text(to); to != "" && !(had && onDisk == o.text) {
 			w.overlays[to] = o
 		}
 	}
 
-	w.part()
-	return w.renew(), nil
+	w.pruneActions()
+	return w.takeSnapshot(), nil
 }
 
-var errTaken = i18n.Errorf("a file or folder with this name already exists; choose another name, or remove it first")
+var errNameTaken = i18n.Errorf("a file or folder with this name already exists; choose another name, or remove it first")
 
 // checkAction returns an error if an action would overwrite a file, refers to a missing file, or changes a package.
-func (w *Workspace) possible(names []string, moves []source.Move) error {
+func (w *Workspace) checkAction(names []string, moves []source.Move) error {
 	for _, name := range names {
-		if err := cmp.Or(w.view.room(name), w.snap.Result.Editable(name)); err != nil {
+		if err := cmp.Or(w.view.checkLocation(name), w.snap.Result.Editable(name)); err != nil {
 			return i18n.Errorf("change %s: %w", name, err)
 		}
 	}
 
 	v := w.view
 	for _, m := range moves {
-		err := cmp.Or(v.room(m.From), w.snap.Result.Editable(m.From))
+		err := cmp.Or(v.checkLocation(m.From), w.snap.Result.Editable(m.From))
 		if _, gone := v.Stat(m.From); err == nil && gone != nil && !slices.Contains(names, m.From) {
-			err = reason(gone)
+			err = withoutPath(gone)
 		}
 
 		if err != nil {
@@ -130,24 +130,24 @@ func (w *Workspace) possible(names []string, moves []source.Move) error {
 		}
 
 		if _, free := v.Stat(m.To); free == nil {
-			err = errTaken
+			err = errNameTaken
 		} else {
-			err = cmp.Or(v.room(m.To), w.snap.Result.Editable(m.To))
+			err = cmp.Or(v.checkLocation(m.To), w.snap.Result.Editable(m.To))
 		}
 
 		if err != nil {
 			return i18n.Errorf("move %s to %s: %w", m.From, m.To, err)
 		}
 
-		v.disk = v.disk.as([]source.Move{m})
+		v.disk = v.disk.withMoves([]source.Move{m})
 	}
 
 	return nil
 }
 
 // checkLocation returns an error if a name is outside of the application, or below a file.
-func (v view) room(name string) error {
-	if !v.valid(name) || name == "." {
+func (v view) checkLocation(name string) error {
+	if !v.isValidName(name) || name == "." {
 		return i18n.Errorf("it is not a path inside the application")
 	}
 
@@ -161,18 +161,18 @@ func (v view) room(name string) error {
 }
 
 // cancelDeletions drops the pending deletions of the named files, because these files have a new text.
-func (w *Workspace) stay(names []string) {
-	for i := range w.acts {
-		a := &w.acts[i]
+func (w *Workspace) cancelDeletions(names []string) {
+	for i := range w.actions {
+		a := &w.actions[i]
 		a.moves = slices.DeleteFunc(slices.Clone(a.moves), func(m source.Move) bool {
 			return m.To == "" && slices.Contains(names, m.From)
 		})
 	}
-	w.disk = w.real.as(w.pending())
+	w.disk = w.scanned.withMoves(w.pendingMoves())
 }
 
 // recordAction records which changes must be saved together. Actions that change the same files are combined.
-func (w *Workspace) join(names []string, moves []source.Move) {
+func (w *Workspace) recordAction(names []string, moves []source.Move) {
 	for _, m := range moves {
 		names = append(names, m.From)
 		if m.To != "" {
@@ -180,10 +180,10 @@ func (w *Workspace) join(names []string, moves []source.Move) {
 		}
 	}
 
-	one := act{}
-	rest := []act(nil)
-	for _, other := range w.acts {
-		if !slices.ContainsFunc(names, other.about) {
+	one := pendingAction{}
+	rest := []pendingAction(nil)
+	for _, other := range w.actions {
+		if !slices.ContainsFunc(names, other.affects) {
 			rest = append(rest, other)
 			continue
 		}
@@ -192,7 +192,7 @@ func (w *Workspace) join(names []string, moves []source.Move) {
 	}
 
 	for _, name := range append(one.names, names...) {
-		if to := moved(name, moves); to != "" {
+		if to := nameAfterMoves(name, moves); to != "" {
 			name = to
 		}
 		one.names = append(one.names, name)
@@ -204,28 +204,28 @@ func (w *Workspace) join(names []string, moves []source.Move) {
 	d := w.disk
 	for _, m := range moves {
 		if d.has(m.From) { // otherwise it exists only as unsaved text, which is already renamed
-			one.moves = after(one.moves, m)
-			d = d.as([]source.Move{m})
+			one.moves = appendMove(one.moves, m)
+			d = d.withMoves([]source.Move{m})
 		}
 	}
 
-	w.acts = append(rest, one)
-	w.disk = w.real.as(w.pending())
+	w.actions = append(rest, one)
+	w.disk = w.scanned.withMoves(w.pendingMoves())
 }
 
 // affects reports whether an action changes a file or folder, or a file in that folder.
-func (a act) about(name string) bool {
-	return slices.ContainsFunc(a.names, func(n string) bool { return meet(n, name) })
+func (a pendingAction) affects(name string) bool {
+	return slices.ContainsFunc(a.names, func(n string) bool { return pathsOverlap(n, name) })
 }
 
-// meet reports whether two names are equal, or one is inside the other.
-func meet(a, b string) bool {
+// pathsOverlap reports whether two names are equal, or one is inside the other.
+func pathsOverlap(a, b string) bool {
 	return a == b || strings.HasPrefix(a, b+"/") || strings.HasPrefix(b, a+"/")
 }
 
 // appendMove appends a move to a list, combining it with the last move of the same file. If the file returns to its old
 // place, both moves are removed.
-func after(moves []source.Move, m source.Move) []source.Move {
+func appendMove(moves []source.Move, m source.Move) []source.Move {
 	for i, earlier := range slices.Backward(moves) {
 		if earlier.To == m.From && m.To != "" {
 			rest := slices.Delete(slices.Clone(moves), i, i+1)
@@ -235,7 +235,7 @@ func after(moves []source.Move, m source.Move) []source.Move {
 			return rest
 		}
 
-		if meet(earlier.From, m.From) || meet(earlier.To, m.From) || meet(earlier.From, m.To) {
+		if pathsOverlap(earlier.From, m.From) || pathsOverlap(earlier.To, m.From) || pathsOverlap(earlier.From, m.To) {
 			break // the order of moves matters
 		}
 	}
@@ -245,20 +245,20 @@ func after(moves []source.Move, m source.Move) []source.Move {
 
 // pruneActions drops the actions that no longer tie anything together, because they have no moves and fewer than two
 // unsaved files.
-func (w *Workspace) part() {
-	w.acts = slices.DeleteFunc(w.acts, func(a act) bool {
-		laid := 0
+func (w *Workspace) pruneActions() {
+	w.actions = slices.DeleteFunc(w.actions, func(a pendingAction) bool {
+		hasOverlay := 0
 		for _, name := range a.names {
 			if _, ok := w.overlays[name]; ok {
-				laid++
+				hasOverlay++
 			}
 		}
-		return len(a.moves) == 0 && laid < 2
+		return len(a.moves) == 0 && hasOverlay < 2
 	})
 }
 
 // nameAfterMoves returns the name that a file has after the moves, or "" if it was deleted.
-func moved(name string, moves []source.Move) string {
+func nameAfterMoves(name string, moves []source.Move) string {
 	for _, m := range moves {
 		if name == m.From {
 			name = m.To
@@ -272,10 +272,10 @@ func moved(name string, moves []source.Move) string {
 	return name
 }
 
-// pending returns the moves that are not saved yet, in order.
-func (w *Workspace) pending() []source.Move {
+// pendingMoves returns the moves that are not saved yet, in order.
+func (w *Workspace) pendingMoves() []source.Move {
 	moves := slices.Clone(w.saving.moves)
-	for _, a := range w.acts {
+	for _, a := range w.actions {
 		moves = append(moves, a.moves...)
 	}
 	return moves
@@ -283,7 +283,7 @@ func (w *Workspace) pending() []source.Move {
 
 // setScan adopts a new scan of the disk. The caller holds ioMu and mu, so that a holder of ioMu may read scanned
 // without mu.
-func (w *Workspace) see(real *disk) {
-	w.disk = real.as(w.pending())
-	w.real = real
+func (w *Workspace) setScan(real *disk) {
+	w.disk = real.withMoves(w.pendingMoves())
+	w.scanned = real
 }

@@ -79,8 +79,8 @@ func TestAnActIsSavedAsAWhole(t *testing.T) {
 	if _, err := w.Do(back); err != nil {
 		t.Fatal(err)
 	}
-	if got := everything(t, w); !equal(got, before) || len(w.acts) > 0 {
-		t.Errorf("taken back: %q, was %q; left: %v", got, before, w.acts)
+	if got := everything(t, w); !equal(got, before) || len(w.actions) > 0 {
+		t.Errorf("taken back: %q, was %q; left: %v", got, before, w.actions)
 	}
 
 	if _, err := w.Apply(change); err != nil {
@@ -143,7 +143,7 @@ func TestAnActIsNotSavedInPart(t *testing.T) {
 	}
 
 	put(t, w.path("graph/Jetty/start.sh"), "another folder of that name")
-	if _, err := w.Save("instances/a.instances", true); !errors.Is(err, errTaken) ||
+	if _, err := w.Save("instances/a.instances", true); !errors.Is(err, errNameTaken) ||
 		disked(t, w, "instances/a.instances") != "theirs" {
 		t.Fatalf("saved over a folder: %v", err)
 	}

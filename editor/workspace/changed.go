@@ -21,7 +21,7 @@ func (v view) Changed(since fs.FS) (names []string, known bool) {
 	changed := map[string]bool{}
 	for _, pair := range [][2]map[string]overlay{{v.overlays, old.overlays}, {old.overlays, v.overlays}} {
 		for name, o := range pair[0] {
-			if other, laid := pair[1][name]; !laid || other.text != o.text {
+			if other, hasOverlay := pair[1][name]; !hasOverlay || other.text != o.text {
 				changed[name] = true
 			}
 		}
@@ -42,7 +42,7 @@ func (v view) Changed(since fs.FS) (names []string, known bool) {
 
 // sameText reports whether two states of a file certainly have the same text.
 func sameText(a, b *file) bool {
-	text, read, _ := a.known()
-	other, both, _ := b.known()
+	text, read, _ := a.cachedText()
+	other, both, _ := b.cachedText()
 	return read && both && text == other
 }

@@ -24,7 +24,7 @@ type disk struct {
 	names map[string][]string    // sorted names in each of these folders
 	lists map[string][]fs.DirEntry
 	// unscanned holds the folders that are not scanned: hidden folders, and links to folders.
-	others map[string]fs.FileInfo
+	unscanned map[string]fs.FileInfo
 	// moves lists the unsaved moves that withMoves has applied to this disk.
 	moves []source.Move
 }
@@ -35,12 +35,12 @@ type file struct {
 	info fs.FileInfo // for a link, describes the target
 	link bool
 
-	mu   sync.Mutex
-	read bool
-	text string
-	form textfile.Form // the encoding and the line endings
-	err  error
-	when time.Time // when the text was read
+	mu     sync.Mutex
+	isRead bool
+	text   string
+	form   textfile.Form // the encoding and the line endings
+	err    error
+	readAt time.Time // when the text was read
 }
 
 // mtimePrecision is how old a file must be when it is read, so that an unchanged stat later proves an unchanged text.
@@ -52,9 +52,9 @@ func (f *file) content() (string, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 
-	if !f.read {
-		f.read = true
-		f.when = time.Now()
+	if !f.isRead {
+		f.isRead = true
+		f.readAt = time.Now()
 		f.text, f.form, f.err = textfile.ReadFile(f.path)
 	}
 
@@ -63,48 +63,49 @@ func (f *file) content() (string, error) {
 
 // cachedText returns the text if it was already read. reliable means that a file with an equal stat still has this
 // text.
-func (f *file) known() (text string, read, sure bool) {
+func (f *file) cachedText() (text string, read, reliable bool) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	return f.text, f.read && f.err == nil, !f.read || (f.err == nil && f.when.Sub(f.info.ModTime()) > mtimePrecision)
+	return f.text, f.isRead && f.err == nil, !f.isRead ||
+		(f.err == nil && f.readAt.Sub(f.info.ModTime()) > mtimePrecision)
 }
 
 func sameStat(a, b fs.FileInfo) bool {
 	return a.Size() == b.Size() && a.Mode() == b.Mode() && a.ModTime().Equal(b.ModTime()) && os.SameFile(a, b)
 }
 
-// hidden reports whether a name is ignored because it starts with a dot or belongs to an editor. The folder with the
+// isHidden reports whether a name is ignored because it starts with a dot or belongs to an editor. The folder with the
 // project's settings is not ignored.
-func hidden(name string) bool { return textfile.IsHidden(name) && name != ".roboconf" }
+func isHidden(name string) bool { return textfile.IsHidden(name) && name != ".roboconf" }
 
 // scan reads a folder. Unchanged files are reused from prev.
 func scan(dir string, prev *disk) (*disk, error) {
 	d := &disk{
-		dir:    dir,
-		files:  map[string]*file{},
-		dirs:   map[string]fs.FileInfo{},
-		names:  map[string][]string{},
-		lists:  map[string][]fs.DirEntry{},
-		others: map[string]fs.FileInfo{},
+		dir:       dir,
+		files:     map[string]*file{},
+		dirs:      map[string]fs.FileInfo{},
+		names:     map[string][]string{},
+		lists:     map[string][]fs.DirEntry{},
+		unscanned: map[string]fs.FileInfo{},
 	}
 
 	info, err := os.Stat(dir)
 	if err != nil {
-		return nil, i18n.Errorf("read folder %s: %w", dir, reason(err))
+		return nil, i18n.Errorf("read folder %s: %w", dir, withoutPath(err))
 	}
 
 	entries, err := os.ReadDir(dir)
 	if err != nil {
-		return nil, i18n.Errorf("read folder %s: %w", dir, reason(err))
+		return nil, i18n.Errorf("read folder %s: %w", dir, withoutPath(err))
 	}
 
-	d.folder(".", info, entries, prev)
+	d.addFolder(".", info, entries, prev)
 	return d, nil
 }
 
 // addFolder adds the content of a folder. A folder that cannot be read counts as empty. An entry that was deleted in
 // the meantime is skipped.
-func (d *disk) folder(name string, info fs.FileInfo, entries []fs.DirEntry, prev *disk) {
+func (d *disk) addFolder(name string, info fs.FileInfo, entries []fs.DirEntry, prev *disk) {
 	d.dirs[name] = info
 
 	for _, e := range entries {
@@ -126,27 +127,27 @@ func (d *disk) folder(name string, info fs.FileInfo, entries []fs.DirEntry, prev
 		d.names[name] = append(d.names[name], e.Name())
 
 		switch {
-		case info.IsDir() && (link || hidden(e.Name())):
-			d.others[full] = info
+		case info.IsDir() && (link || isHidden(e.Name())):
+			d.unscanned[full] = info
 		case info.IsDir():
 			inside, _ := os.ReadDir(real)
-			d.folder(full, info, inside, prev)
+			d.addFolder(full, info, inside, prev)
 		default:
-			d.files[full] = d.entry(full, &file{path: real, info: info, link: link}, prev)
+			d.files[full] = d.reuseFile(full, &file{path: real, info: info, link: link}, prev)
 		}
 	}
 
-	d.lists[name] = view{disk: d}.list(name, d.names[name])
+	d.lists[name] = view{disk: d}.dirEntries(name, d.names[name])
 }
 
 // reuseFile returns the file of the previous scan if it has not changed, and otherwise f.
-func (d *disk) entry(name string, f *file, prev *disk) *file {
+func (d *disk) reuseFile(name string, f *file, prev *disk) *file {
 	if prev == nil || prev.files[name] == nil {
 		return f
 	}
 
 	old := prev.files[name]
-	text, read, sure := old.known()
+	text, read, sure := old.cachedText()
 	if sure && sameStat(old.info, f.info) && old.link == f.link {
 		return old
 	}
@@ -163,7 +164,7 @@ func (d *disk) entry(name string, f *file, prev *disk) *file {
 
 // changedFiles returns the visible files whose text differs from an older scan. same means that nothing else differs
 // either.
-func (d *disk) differences(old *disk) (names []string, same bool) {
+func (d *disk) changedFiles(old *disk) (names []string, same bool) {
 	same = maps.EqualFunc(d.names, old.names, slices.Equal)
 	for name, f := range d.files {
 		was := old.files[name]
@@ -176,13 +177,13 @@ func (d *disk) differences(old *disk) (names []string, same bool) {
 
 		same = false
 
-		if !hiddenPath(name) || IsAbove(name) {
+		if !isHiddenPath(name) || IsAbove(name) {
 			names = append(names, name)
 		}
 	}
 
 	for name := range old.files {
-		if d.files[name] == nil && (!hiddenPath(name) || IsAbove(name)) {
+		if d.files[name] == nil && (!isHiddenPath(name) || IsAbove(name)) {
 			same = false
 			names = append(names, name)
 		}
@@ -193,7 +194,7 @@ func (d *disk) differences(old *disk) (names []string, same bool) {
 }
 
 // diskForm returns the encoding and the line endings of the file, or the default form if the file cannot be read.
-func (f *file) written() textfile.Form {
+func (f *file) diskForm() textfile.Form {
 	if f == nil {
 		return textfile.Form{}
 	}
@@ -203,7 +204,7 @@ func (f *file) written() textfile.Form {
 
 // equal reports whether two states of a file have the same text and form, as far as the older state was read.
 func (f *file) equal(was *file) bool {
-	text, read, _ := was.known()
+	text, read, _ := was.cachedText()
 	if !read {
 		return sameStat(f.info, was.info)
 	}
@@ -212,9 +213,9 @@ func (f *file) equal(was *file) bool {
 	return err == nil && now == text && f.form == was.form && f.info.Mode() == was.info.Mode()
 }
 
-func hiddenPath(name string) bool {
+func isHiddenPath(name string) bool {
 	for part := range strings.SplitSeq(name, "/") {
-		if hidden(part) {
+		if isHidden(part) {
 			return true
 		}
 	}
@@ -232,23 +233,24 @@ func (d *disk) text(name string) (text string, ok bool) {
 	return text, err == nil
 }
 
-// before returns the text of a file if it was ever read.
-func (d *disk) before(name string) string {
+// textIfRead returns the text of a file if it was ever read.
+func (d *disk) textIfRead(name string) string {
 	if f := d.files[name]; f != nil {
-		text, _, _ := f.known()
+		text, _, _ := f.cachedText()
 		return text
 	}
 	return ""
 }
 
-// after returns the text of a changed file. A file that is too long for an editor is read only if it was read before.
-func (d *disk) after(name string) string {
+// textAfterChange returns the text of a changed file. A file that is too long for an editor is read only if it was read
+// before.
+func (d *disk) textAfterChange(name string) string {
 	f := d.files[name]
 	if f == nil {
 		return ""
 	}
 
-	if _, read, _ := f.known(); !read && f.info.Size() > largest {
+	if _, read, _ := f.cachedText(); !read && f.info.Size() > maxEditableSize {
 		return ""
 	}
 
@@ -258,11 +260,11 @@ func (d *disk) after(name string) string {
 
 // visibleFiles returns the regular files that are not hidden, including unsaved new files, sorted. The files in
 // .roboconf are returned separately, as settings.
-func (d *disk) visible(fresh []string) (all, settings []string) {
+func (d *disk) visibleFiles(fresh []string) (all, settings []string) {
 	all = make([]string, 0, len(d.files))
 	show := func(name string) {
 		switch {
-		case hiddenPath(name), IsAbove(name):
+		case isHiddenPath(name), IsAbove(name):
 		case strings.HasPrefix(name, ".roboconf/"):
 			settings = append(settings, name)
 		default:
@@ -286,7 +288,7 @@ func (d *disk) visible(fresh []string) (all, settings []string) {
 }
 
 // withWrittenFile returns the disk as it is after a text was written to a file.
-func (d *disk) reread(name, text string, form textfile.Form) *disk {
+func (d *disk) withWrittenFile(name, text string, form textfile.Form) *disk {
 	real := filepath.Join(d.dir, filepath.FromSlash(name))
 	info, err := os.Stat(real)
 	if err != nil {
@@ -294,16 +296,24 @@ func (d *disk) reread(name, text string, form textfile.Form) *disk {
 	}
 
 	next := &disk{
-		dir:    d.dir,
-		files:  maps.Clone(d.files),
-		dirs:   maps.Clone(d.dirs),
-		names:  maps.Clone(d.names),
-		lists:  maps.Clone(d.lists),
-		others: d.others,
+		dir:       d.dir,
+		files:     maps.Clone(d.files),
+		dirs:      maps.Clone(d.dirs),
+		names:     maps.Clone(d.names),
+		lists:     maps.Clone(d.lists),
+		unscanned: d.unscanned,
 	}
 
 	link := d.files[name] != nil && d.files[name].link
-	next.files[name] = &file{path: real, info: info, link: link, read: true, text: text, form: form, when: time.Now()}
+	next.files[name] = &file{
+		path:   real,
+		info:   info,
+		link:   link,
+		isRead: true,
+		text:   text,
+		form:   form,
+		readAt: time.Now(),
+	}
 
 	if IsAbove(name) {
 		return next
@@ -323,7 +333,7 @@ func (d *disk) reread(name, text string, form textfile.Form) *disk {
 	}
 
 	for ; name != "."; name = path.Dir(name) {
-		next.lists[path.Dir(name)] = view{disk: next}.list(path.Dir(name), next.names[path.Dir(name)])
+		next.lists[path.Dir(name)] = view{disk: next}.dirEntries(path.Dir(name), next.names[path.Dir(name)])
 	}
 
 	return next

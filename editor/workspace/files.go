@@ -24,7 +24,7 @@ import (
 // Free returns an error if a new file or folder cannot have the name.
 func (s *Snapshot) Free(name string) error {
 	v := s.FS.(view)
-	if err := v.room(name); err != nil {
+	if err := v.checkLocation(name); err != nil {
 		return err
 	}
 
@@ -33,11 +33,11 @@ func (s *Snapshot) Free(name string) error {
 		return i18n.Errorf("a name cannot contain a backslash or a control character")
 	case slices.ContainsFunc(strings.Split(name, "/"), textfile.IsStray):
 		return i18n.Errorf("such names are those of editors and systems, and are ignored")
-	case hiddenPath(name):
+	case isHiddenPath(name):
 		return i18n.Errorf("names that begin with a dot are ignored, except for .roboconf")
 	case missing == nil:
-		return errTaken
-	case v.outside(name):
+		return errNameTaken
+	case v.isUnscanned(name):
 		return i18n.Errorf("it is in a linked folder, which may be outside of the application")
 	}
 
@@ -67,20 +67,20 @@ func (s *Snapshot) OwnFirst(files []string) []string {
 }
 
 // errUnsavedMoves refuses a change on the disk, because the files there do not have the names that the user sees.
-var errPending = i18n.Errorf("save all first (^K s): a rename or a deletion is not saved yet")
+var errUnsavedMoves = i18n.Errorf("save all first (^K s): a rename or a deletion is not saved yet")
 
 // Settled returns an error if a rename or a deletion is not saved yet.
 func (w *Workspace) Settled() error {
 	if len(w.Moves()) > 0 {
-		return errPending
+		return errUnsavedMoves
 	}
 	return nil
 }
 
 // changeDisk runs change, then scans the disk again. texts adapts the unsaved texts to the change.
-func (w *Workspace) onDisk(change func(*Snapshot) error, texts func(map[string]overlay)) (*Snapshot, error) {
-	w.io.Lock()
-	defer w.io.Unlock()
+func (w *Workspace) changeDisk(change func(*Snapshot) error, texts func(map[string]overlay)) (*Snapshot, error) {
+	w.ioMu.Lock()
+	defer w.ioMu.Unlock()
 
 	err := w.Settled()
 	if err == nil {
@@ -88,7 +88,7 @@ func (w *Workspace) onDisk(change func(*Snapshot) error, texts func(map[string]o
 	}
 
 	if err != nil {
-		return w.Snapshot(), reason(err)
+		return w.Snapshot(), withoutPath(err)
 	}
 
 	real, err := w.scan() // only the holder of ioMu writes w.scanned
@@ -97,16 +97,16 @@ func (w *Workspace) onDisk(change func(*Snapshot) error, texts func(map[string]o
 	defer w.mu.Unlock()
 
 	if err == nil {
-		w.see(real)
+		w.setScan(real)
 	}
 
 	overlays := map[string]overlay{}
 	maps.Copy(overlays, w.overlays)
 	texts(overlays)
 	w.overlays = overlays
-	w.part()
+	w.pruneActions()
 
-	return w.renew(), err
+	return w.takeSnapshot(), err
 }
 
 // Create writes a new file, with its folders. It never replaces an existing file.
@@ -116,14 +116,14 @@ func (w *Workspace) Create(f source.File) (*Snapshot, error) {
 		file.mode = 0o777
 	}
 
-	snap, err := w.onDisk(func(s *Snapshot) error {
+	snap, err := w.changeDisk(func(s *Snapshot) error {
 		if err := s.Free(f.Name); err != nil {
 			return err
 		}
 		return file.create(w)
 	}, func(map[string]overlay) {})
 
-	if err != nil && !errors.Is(err, errPending) {
+	if err != nil && !errors.Is(err, errUnsavedMoves) {
 		err = i18n.Errorf("create %s: %w", f.Name, err)
 	}
 
@@ -133,8 +133,8 @@ func (w *Workspace) Create(f source.File) (*Snapshot, error) {
 // Rename moves a file or a folder. Unsaved text follows its file and stays unsaved.
 func (w *Workspace) Rename(m source.Move) (*Snapshot, error) {
 	moves := []source.Move{m}
-	snap, err := w.onDisk(func(s *Snapshot) error {
-		err := cmp.Or(s.changeable(m.From), s.Free(m.To))
+	snap, err := w.changeDisk(func(s *Snapshot) error {
+		err := cmp.Or(s.checkChangeable(m.From), s.Free(m.To))
 		if err == nil && strings.HasPrefix(m.To, m.From+"/") {
 			err = i18n.Errorf("a folder cannot move into itself")
 		}
@@ -145,15 +145,15 @@ func (w *Workspace) Rename(m source.Move) (*Snapshot, error) {
 		return err
 	}, func(overlays map[string]overlay) {
 		rekey(overlays, m)
-		for i, a := range w.acts {
-			w.acts[i].names = nil
+		for i, a := range w.actions {
+			w.actions[i].names = nil
 			for _, name := range a.names {
-				w.acts[i].names = append(w.acts[i].names, moved(name, moves))
+				w.actions[i].names = append(w.actions[i].names, nameAfterMoves(name, moves))
 			}
 		}
 	})
 
-	if err != nil && !errors.Is(err, errPending) {
+	if err != nil && !errors.Is(err, errUnsavedMoves) {
 		err = i18n.Errorf("rename %s to %s: %w", m.From, m.To, err)
 	}
 
@@ -163,29 +163,29 @@ func (w *Workspace) Rename(m source.Move) (*Snapshot, error) {
 // Settle saves the action that changed a file, without the text that was already unsaved before that action. It makes
 // the moves, and writes to each file of the action what adapt returns for its saved text. The rest stays unsaved.
 func (w *Workspace) Settle(file string, adapt func(name, saved string) string) error {
-	w.io.Lock()
-	defer w.io.Unlock()
+	w.ioMu.Lock()
+	defer w.ioMu.Unlock()
 
-	files, texts := w.begin(file)
+	files, texts := w.beginSave(file)
 	var changed []string
 	for _, name := range files {
 		o := texts[name]
 		o.text = adapt(name, o.base)
-		if o.had && o.text != o.base {
+		if o.existed && o.text != o.base {
 			changed = append(changed, name)
 			texts[name] = o
 		}
 	}
 
-	written, left, problem := w.put(changed, texts, "")
+	written, left, problem := w.writeAction(changed, texts, "")
 	left.names = w.saving.names // what stays unsaved is still saved together
-	_, err := w.end(written, left)
+	_, err := w.finishSave(written, left)
 
 	return errors.Join(problem, err)
 }
 
 // checkChangeable returns an error unless a name stands for listed files that are not in a package.
-func (s *Snapshot) changeable(name string) error {
+func (s *Snapshot) checkChangeable(name string) error {
 	if len(s.Below(name)) == 0 {
 		return i18n.Errorf("the application has no such file")
 	}
@@ -197,8 +197,8 @@ func (s *Snapshot) changeable(name string) error {
 func (w *Workspace) Delete(name string) (restore func() (string, error), err error) {
 	var files []savedFile
 	unsaved := map[string]overlay{}
-	_, err = w.onDisk(func(s *Snapshot) (err error) {
-		if err = s.changeable(name); err == nil {
+	_, err = w.changeDisk(func(s *Snapshot) (err error) {
+		if err = s.checkChangeable(name); err == nil {
 			files, err = w.backUp(name)
 		}
 
@@ -207,22 +207,22 @@ func (w *Workspace) Delete(name string) (restore func() (string, error), err err
 		}
 
 		if err := os.RemoveAll(w.path(name)); err != nil {
-			_ = w.restore(files) // it fails for the files that are still there
+			_ = w.restoreFiles(files) // it fails for the files that are still there
 			return err
 		}
 
-		w.clean(name)
+		w.removeEmptyParents(name)
 		return nil
 	}, func(overlays map[string]overlay) {
 		for file, o := range overlays { // any order
-			if meet(file, name) {
+			if pathsOverlap(file, name) {
 				unsaved[file] = o
 				delete(overlays, file)
 			}
 		}
 	})
 
-	if err != nil && !errors.Is(err, errPending) {
+	if err != nil && !errors.Is(err, errUnsavedMoves) {
 		err = i18n.Errorf("delete %s: %w", name, err)
 	}
 
@@ -232,32 +232,32 @@ func (w *Workspace) Delete(name string) (restore func() (string, error), err err
 // undelete writes deleted files again, and returns the name under which they were restored.
 func (w *Workspace) undelete(name string, files []savedFile, unsaved map[string]overlay) (string, error) {
 	var aside []source.Move
-	_, err := w.onDisk(func(s *Snapshot) error {
+	_, err := w.changeDisk(func(s *Snapshot) error {
 		// A failed attempt leaves the names as they were.
-		aside = s.aside(name)
+		aside = s.movesToFreeName(name)
 		files = slices.Clone(files)
 		for i := range files {
-			files[i].name = moved(files[i].name, aside)
+			files[i].name = nameAfterMoves(files[i].name, aside)
 		}
 
-		return w.restore(files)
+		return w.restoreFiles(files)
 	}, func(overlays map[string]overlay) {
 		for file, o := range unsaved { // any order
-			overlays[moved(file, aside)] = o
+			overlays[nameAfterMoves(file, aside)] = o
 		}
 	})
 
-	if err != nil && !errors.Is(err, errPending) {
+	if err != nil && !errors.Is(err, errUnsavedMoves) {
 		err = i18n.Errorf("restore %s: %w", name, err)
 	}
 
-	return moved(name, aside), err
+	return nameAfterMoves(name, aside), err
 }
 
 // movesToFreeName returns the move that avoids an existing file or folder with this name, or a file in the place of one
 // of its folders. The new name has an extension that nothing reads, so that a restored rule or job does not run beside
 // the newer one.
-func (s *Snapshot) aside(name string) []source.Move {
+func (s *Snapshot) movesToFreeName(name string) []source.Move {
 	taken := func(name string) bool {
 		_, err := fs.Stat(s.FS, name)
 		return err == nil
@@ -281,7 +281,7 @@ type savedFile struct {
 }
 
 // maxBackupSize is the number of bytes that Delete keeps in memory at most.
-const restorable = 64 << 20
+const maxBackupSize = 64 << 20
 
 // backUp reads a file, or a folder with everything in it, parents first. Links are not followed.
 func (w *Workspace) backUp(name string) (files []savedFile, err error) {
@@ -303,8 +303,8 @@ func (w *Workspace) backUp(name string) (files []savedFile, err error) {
 		f := savedFile{name: name + filepath.ToSlash(strings.TrimPrefix(at, w.path(name))), mode: info.Mode()}
 		size += info.Size()
 		switch {
-		case size > restorable:
-			return i18n.Errorf("more than %d MiB could not be restored; delete it in a shell", restorable>>20)
+		case size > maxBackupSize:
+			return i18n.Errorf("more than %d MiB could not be restored; delete it in a shell", maxBackupSize>>20)
 		case f.mode&fs.ModeSymlink != 0:
 			var target string
 			target, err = os.Readlink(at)
@@ -322,8 +322,8 @@ func (w *Workspace) backUp(name string) (files []savedFile, err error) {
 	return files, err
 }
 
-// restore writes files again, with their permissions.
-func (w *Workspace) restore(files []savedFile) (err error) {
+// restoreFiles writes files again, with their permissions.
+func (w *Workspace) restoreFiles(files []savedFile) (err error) {
 	for _, f := range files {
 		failed := f.create(w)
 		if failed == nil && f.mode.IsRegular() {

@@ -33,7 +33,7 @@ type Group struct {
 type member struct {
 	workspace *Workspace
 	result    *load.Result // the latest result; nil before the first analysis
-	face      string       // the external exports, as text
+	exports   string       // the external exports, as text
 }
 
 // Discover returns the application folders and reusable recipes at or below a folder, sorted. It does not search hidden
@@ -43,7 +43,7 @@ func Discover(root string) ([]string, error) {
 	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
 		switch {
 		case err != nil && path == root:
-			return i18n.Errorf("look for applications in %s: %w", root, reason(err))
+			return i18n.Errorf("look for applications in %s: %w", root, withoutPath(err))
 		case err != nil || !d.IsDir():
 			return nil // a folder that cannot be read is skipped
 		case path != root && (strings.HasPrefix(d.Name(), ".") || d.Name() == "node_modules"):
@@ -227,7 +227,7 @@ func (g *Group) Find(path string) (w *Workspace, file string, ok bool) {
 func (g *Group) Affected(w *Workspace) []*Workspace {
 	var stale []*Workspace
 	for _, other := range g.Workspaces() {
-		if other != w && other.stale() {
+		if other != w && other.isStale() {
 			stale = append(stale, other)
 		}
 	}
@@ -235,7 +235,7 @@ func (g *Group) Affected(w *Workspace) []*Workspace {
 }
 
 // neighbours returns the other open applications, with the epoch at which they were listed.
-func (g *Group) beside(w *Workspace) (others []langquery.Neighbour, epoch int) {
+func (g *Group) neighbours(w *Workspace) (others []langquery.Neighbour, epoch int) {
 	if g == nil {
 		return nil, 0
 	}
@@ -252,8 +252,8 @@ func (g *Group) beside(w *Workspace) (others []langquery.Neighbour, epoch int) {
 	return others, g.epoch
 }
 
-// now returns the current epoch.
-func (g *Group) now() int {
+// currentEpoch returns the current epoch.
+func (g *Group) currentEpoch() int {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	return g.epoch
@@ -277,16 +277,16 @@ func (g *Group) publish(w *Workspace, r *load.Result, epoch int) int {
 			g.members = map[string]*member{}
 		}
 		g.members[w.dir] = m
-		m.face = "opens" // a single application cannot check its external imports, but two can
+		m.exports = "opens" // a single application cannot check its external imports, but two can
 	case m == nil || m.workspace != w: // it was closed
 		return epoch
 	}
 
-	was := m.face
+	was := m.exports
 	current := g.epoch
 	m.result = r
-	m.face = face(r.App)
-	g.turn(was, m.face)
+	m.exports = formatExternalExports(r.App)
+	g.bumpEpoch(was, m.exports)
 
 	if current == epoch {
 		return g.epoch
@@ -296,14 +296,14 @@ func (g *Group) publish(w *Workspace, r *load.Result, epoch int) int {
 }
 
 // bumpEpoch increments the epoch if the external exports have changed. The caller holds mu.
-func (g *Group) turn(was, now string) {
+func (g *Group) bumpEpoch(was, now string) {
 	if was != now {
 		g.epoch++
 	}
 }
 
-// face returns the external exports of an application as text, for comparison.
-func face(app *model.Application) string {
+// formatExternalExports returns the external exports of an application as text, for comparison.
+func formatExternalExports(app *model.Application) string {
 	if app == nil || app.Descriptor.ExportsPrefix == "" {
 		return ""
 	}
@@ -320,8 +320,8 @@ func face(app *model.Application) string {
 // QuerySnapshot returns the data for queries about the snapshot. The other applications are in their current state.
 func (s *Snapshot) QuerySnapshot(lang diag.Language) langquery.Snapshot {
 	var others []langquery.Neighbour
-	if s.from != nil {
-		others, _ = s.from.group.beside(s.from)
+	if s.workspace != nil {
+		others, _ = s.workspace.group.neighbours(s.workspace)
 	}
 	return langquery.Snapshot{Result: s.Result, Problems: s.Problems, FS: s.FS, Beside: others, Language: lang}
 }

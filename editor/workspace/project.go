@@ -30,7 +30,7 @@ var errNotInProject = i18n.Errorf("it is outside of the project")
 func (w *Workspace) Contains(name string) error {
 	project, err := filepath.EvalSymlinks(w.Project())
 	if err != nil {
-		return reason(err)
+		return withoutPath(err)
 	}
 
 	at := w.path(name)
@@ -41,7 +41,7 @@ func (w *Workspace) Contains(name string) error {
 	}
 
 	if err != nil {
-		return reason(err)
+		return withoutPath(err)
 	}
 
 	if inner, err := filepath.Rel(project, real); err != nil || !filepath.IsLocal(inner) {
@@ -53,45 +53,45 @@ func (w *Workspace) Contains(name string) error {
 
 // trackProjectFile adds a file outside of the ModelFolder to the files that are scanned. It does nothing for other
 // names.
-func (w *Workspace) include(name string) error {
+func (w *Workspace) trackProjectFile(name string) error {
 	inner, above := strings.CutPrefix(name, "../")
 	switch {
 	case !above:
 		return nil
 	case w.Project() == w.dir || !fs.ValidPath(inner):
 		return errNotInProject
-	case meet(inner, ModelFolder): // a file must not have two names
+	case pathsOverlap(inner, ModelFolder): // a file must not have two names
 		return fs.ErrInvalid
 	}
 
-	w.io.Lock()
-	defer w.io.Unlock()
+	w.ioMu.Lock()
+	defer w.ioMu.Unlock()
 
-	if slices.Contains(w.above, name) {
+	if slices.Contains(w.projectFiles, name) {
 		return nil
 	}
 
-	f, err := w.fileAbove(name)
+	f, err := w.statProjectFile(name)
 	if err != nil {
 		return err
 	}
 
-	next := *w.real
+	next := *w.scanned
 	next.files = maps.Clone(next.files)
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
 	next.files[name] = f
-	w.above = append(w.above, name)
-	w.see(&next)
-	w.renew()
+	w.projectFiles = append(w.projectFiles, name)
+	w.setScan(&next)
+	w.takeSnapshot()
 
 	return nil
 }
 
 // statProjectFile returns a file of the project outside of the ModelFolder, without reading its text.
-func (w *Workspace) fileAbove(name string) (*file, error) {
+func (w *Workspace) statProjectFile(name string) (*file, error) {
 	if err := w.Contains(name); err != nil {
 		return nil, err
 	}
@@ -101,14 +101,14 @@ func (w *Workspace) fileAbove(name string) (*file, error) {
 
 // scan reads the folder and the tracked project files again. The caller holds ioMu.
 func (w *Workspace) scan() (*disk, error) {
-	d, err := scan(w.dir, w.real)
+	d, err := scan(w.dir, w.scanned)
 	if err != nil {
 		return nil, err
 	}
 
-	for _, name := range w.above {
-		if f, err := w.fileAbove(name); err == nil {
-			d.files[name] = d.entry(name, f, w.real)
+	for _, name := range w.projectFiles {
+		if f, err := w.statProjectFile(name); err == nil {
+			d.files[name] = d.reuseFile(name, f, w.scanned)
 		}
 	}
 
@@ -116,6 +116,6 @@ func (w *Workspace) scan() (*disk, error) {
 }
 
 // isValidName reports whether a name is inside of the folder, or refers to a tracked project file.
-func (v view) valid(name string) bool {
-	return fs.ValidPath(name) || slices.Contains(v.above, name)
+func (v view) isValidName(name string) bool {
+	return fs.ValidPath(name) || slices.Contains(v.projectFiles, name)
 }

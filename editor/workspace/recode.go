@@ -12,29 +12,29 @@ func (w *Workspace) Form(file string) textfile.Form {
 	w.mu.Lock()
 	d := w.disk
 	w.mu.Unlock()
-	return d.files[file].written()
+	return d.files[file].diskForm()
 }
 
 // Recode immediately converts a file to UTF-8 with standard line endings. Unsaved text stays unsaved. undo restores the
 // previous bytes, unless another program has changed the file.
-func (w *Workspace) Recode(file string) (next *Snapshot, back func() (*Snapshot, error), err error) {
-	w.io.Lock()
-	defer w.io.Unlock()
+func (w *Workspace) Recode(file string) (next *Snapshot, undo func() (*Snapshot, error), err error) {
+	w.ioMu.Lock()
+	defer w.ioMu.Unlock()
 
 	w.mu.Lock()
-	lies := w.disk.lies(file)
+	lies := w.disk.nameOnDisk(file)
 	w.mu.Unlock()
 
 	before, text, err := w.recode(lies)
 	if err != nil {
-		return w.Snapshot(), nil, i18n.Errorf("save %s as UTF-8: %w", file, reason(err))
+		return w.Snapshot(), nil, i18n.Errorf("save %s as UTF-8: %w", file, withoutPath(err))
 	}
 
-	return w.reread(lies), func() (*Snapshot, error) {
-		w.io.Lock()
-		defer w.io.Unlock()
+	return w.rescanFile(lies), func() (*Snapshot, error) {
+		w.ioMu.Lock()
+		defer w.ioMu.Unlock()
 
-		path, err := follow(w.path(lies))
+		path, err := resolveLinks(w.path(lies))
 		if err != nil {
 			return w.Snapshot(), err
 		}
@@ -48,20 +48,20 @@ func (w *Workspace) Recode(file string) (next *Snapshot, back func() (*Snapshot,
 		}
 
 		if err == nil {
-			err = replace(path, string(before), info)
+			err = writeAtomically(path, string(before), info)
 		}
 
 		if err != nil {
-			return w.Snapshot(), i18n.Errorf("save %s as it was: %w", file, reason(err))
+			return w.Snapshot(), i18n.Errorf("save %s as it was: %w", file, withoutPath(err))
 		}
 
-		return w.reread(lies), nil
+		return w.rescanFile(lies), nil
 	}, nil
 }
 
 // recode converts a file on the disk, and returns its previous bytes and its text.
 func (w *Workspace) recode(file string) (before []byte, text string, err error) {
-	path, err := follow(w.path(file))
+	path, err := resolveLinks(w.path(file))
 	if err != nil {
 		return nil, "", err
 	}
@@ -84,19 +84,19 @@ func (w *Workspace) recode(file string) (before []byte, text string, err error) 
 		return nil, "", ErrReadOnly
 	}
 
-	return before, text, replace(path, text, info)
+	return before, text, writeAtomically(path, text, info)
 }
 
 // rescanFile reads a file again after it was written, and returns the new snapshot. The caller holds ioMu.
-func (w *Workspace) reread(file string) *Snapshot {
+func (w *Workspace) rescanFile(file string) *Snapshot {
 	text, form, err := textfile.ReadFile(w.path(file))
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
 	if err == nil {
-		w.see(w.real.reread(file, text, form))
+		w.setScan(w.scanned.withWrittenFile(file, text, form))
 	}
 
-	return w.renew()
+	return w.takeSnapshot()
 }

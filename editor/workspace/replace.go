@@ -11,7 +11,7 @@ import (
 )
 
 // resolveLinks returns the path with its symbolic links resolved, or the path itself if the file does not exist.
-func follow(path string) (string, error) {
+func resolveLinks(path string) (string, error) {
 	target, err := filepath.EvalSymlinks(path)
 	if err == nil {
 		return target, nil
@@ -21,25 +21,25 @@ func follow(path string) (string, error) {
 		return path, nil
 	}
 
-	return "", i18n.Errorf("the target of the link does not exist: %w", reason(err))
+	return "", i18n.Errorf("the target of the link does not exist: %w", withoutPath(err))
 }
 
 // writeAtomically replaces the text of a file so that after any failure the file has either the old or the new text.
 // old describes the existing file, and is nil if there is none. A file with several hard links is overwritten instead.
-func replace(path, text string, old fs.FileInfo) error {
+func writeAtomically(path, text string, old fs.FileInfo) error {
 	f, err := atomicfile.Create(filepath.Dir(path), 0o666)
 	if err != nil {
-		return i18n.Errorf("write a temporary file beside it: %w", reason(err))
+		return i18n.Errorf("write a temporary file beside it: %w", withoutPath(err))
 	}
 	defer f.Discard()
 
-	if old != nil && hardLinked(old) {
-		return reason(overwrite(path, text, f.File, old))
+	if old != nil && isHardLinked(old) {
+		return withoutPath(overwrite(path, text, f.File, old))
 	}
 
 	_, err = f.WriteString(text)
 	if err == nil && old != nil {
-		own(f.File, old)
+		copyOwner(f.File, old)
 		err = f.Chmod(old.Mode())
 	}
 
@@ -47,7 +47,7 @@ func replace(path, text string, old fs.FileInfo) error {
 		err = f.Commit(path)
 	}
 
-	return reason(err)
+	return withoutPath(err)
 }
 
 // overwrite writes a text into an existing file, because renaming would separate it from its other names. The text is

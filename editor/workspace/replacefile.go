@@ -11,14 +11,14 @@ import (
 // ReplaceFile writes a text to any file as Save does: atomically, through links, with the permissions and the owner of
 // the existing file. It is for commands that have no open workspace.
 func ReplaceFile(file, text string) error {
-	path, err := follow(file)
+	path, err := resolveLinks(file)
 	if err != nil {
 		return i18n.Errorf("write %s: %w", file, err)
 	}
 
 	old, err := os.Stat(path)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return i18n.Errorf("write %s: %w", file, reason(err))
+		return i18n.Errorf("write %s: %w", file, withoutPath(err))
 	}
 	if err == nil && !old.Mode().IsRegular() {
 		return i18n.Errorf("write %s: it is not a regular file: %s", file, old.Mode())
@@ -28,7 +28,7 @@ func ReplaceFile(file, text string) error {
 		old = nil
 	}
 
-	if err := replace(path, text, old); err != nil {
+	if err := writeAtomically(path, text, old); err != nil {
 		return i18n.Errorf("write %s: %w", file, err)
 	}
 

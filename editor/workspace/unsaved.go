@@ -21,7 +21,7 @@ func (w *Workspace) Unsaved() []Unsaved {
 
 	all := make([]Unsaved, 0, len(w.overlays))
 	for name, o := range w.overlays {
-		all = append(all, Unsaved{File: name, Text: o.text, Base: o.base, Had: o.had, Program: o.program})
+		all = append(all, Unsaved{File: name, Text: o.text, Base: o.base, Had: o.existed, Program: o.executable})
 	}
 
 	slices.SortFunc(all, func(a, b Unsaved) int { return cmp.Compare(a.File, b.File) })

@@ -34,7 +34,7 @@ type Snapshot struct {
 	// FS is the folder, with unsaved text in place of the saved files.
 	FS fs.FS
 
-	from *Workspace
+	workspace *Workspace
 }
 
 // Workspace is an open application folder. It is safe for concurrent use.
@@ -43,19 +43,19 @@ type Snapshot struct {
 // and the file is not overwritten without a confirmation.
 type Workspace struct {
 	dir     string
-	analyse analysis
+	analyse analyser
 	group   *Group // nil for a single application
 
 	// ioMu is locked while the disk is read or written. It is locked before mu.
-	io sync.Mutex
+	ioMu sync.Mutex
 	// projectFiles lists the files outside of the folder that were read, see IsAbove. Changing it requires ioMu and mu.
-	above []string
+	projectFiles []string
 	// mu guards the fields below. An edit needs no other lock.
 	mu       sync.Mutex
-	real     *disk              // the last scan
+	scanned  *disk              // the last scan
 	disk     *disk              // the last scan, with the unsaved moves applied
-	acts     []act              // changes that are saved together; no file is in two of them
-	saving   act                // the action that is being saved
+	actions  []pendingAction    // changes that are saved together; no file is in two of them
+	saving   pendingAction      // the action that is being saved
 	overlays map[string]overlay // never changed in place, because snapshots share it
 	view     view               // the view of the latest snapshot
 	snap     *Snapshot
@@ -65,15 +65,15 @@ type Workspace struct {
 
 // overlay is the unsaved text of a file.
 type overlay struct {
-	text    string
-	base    string        // the saved text when the editing began
-	had     bool          // the file existed
-	program bool          // the file is new and executable
-	form    textfile.Form // the form that the saved file will have
+	text       string
+	base       string        // the saved text when the editing began
+	existed    bool          // the file existed
+	executable bool          // the file is new and executable
+	form       textfile.Form // the form that the saved file will have
 }
 
 // analyser builds the model of a folder with its findings.
-type analysis func(fsys fs.FS, prev *load.Result, o check.Options) (*load.Result, []diag.Problem)
+type analyser func(fsys fs.FS, prev *load.Result, o check.Options) (*load.Result, []diag.Problem)
 
 func loadAndCheck(fsys fs.FS, prev *load.Result, o check.Options) (*load.Result, []diag.Problem) {
 	r := load.Dir(fsys, check.Loading(fsys, load.Options{}), prev)
@@ -83,9 +83,9 @@ func loadAndCheck(fsys fs.FS, prev *load.Result, o check.Options) (*load.Result,
 // Open opens a folder.
 func Open(dir string) (*Workspace, error) { return open(dir, loadAndCheck) }
 
-func open(dir string, a analysis) (*Workspace, error) { return openIn(dir, a, nil) }
+func open(dir string, a analyser) (*Workspace, error) { return openIn(dir, a, nil) }
 
-func openIn(dir string, a analysis, g *Group) (*Workspace, error) {
+func openIn(dir string, a analyser, g *Group) (*Workspace, error) {
 	abs, err := filepath.Abs(dir)
 	if err != nil {
 		return nil, i18n.Errorf("open %s: %w", dir, err)
@@ -106,16 +106,22 @@ func openIn(dir string, a analysis, g *Group) (*Workspace, error) {
 		return nil, err
 	}
 
-	w := &Workspace{dir: abs, analyse: a, real: d, disk: d, group: g}
-	w.renew()
+	w := &Workspace{dir: abs, analyse: a, scanned: d, disk: d, group: g}
+	w.takeSnapshot()
 	return w, nil
 }
 
 // takeSnapshot makes a snapshot of the current state. The caller holds mu, or is the only user.
-func (w *Workspace) renew() *Snapshot {
-	w.view = over(w.disk, w.overlays, w.view)
-	w.view.above = w.above
-	next := &Snapshot{Version: 1, Dirty: make(map[string]bool, len(w.overlays)), All: w.view.all, FS: w.view, from: w}
+func (w *Workspace) takeSnapshot() *Snapshot {
+	w.view = newView(w.disk, w.overlays, w.view)
+	w.view.projectFiles = w.projectFiles
+	next := &Snapshot{
+		Version:   1,
+		Dirty:     make(map[string]bool, len(w.overlays)),
+		All:       w.view.all,
+		FS:        w.view,
+		workspace: w,
+	}
 	next.Settings = w.view.settings
 
 	var prev *load.Result
@@ -128,11 +134,11 @@ func (w *Workspace) renew() *Snapshot {
 		next.Dirty[name] = true
 	}
 
-	for _, name := range w.shifted() {
+	for _, name := range w.movedNames() {
 		next.Dirty[name] = true
 	}
 
-	others, epoch := w.group.beside(w)
+	others, epoch := w.group.neighbours(w)
 	o := check.Options{Memo: &w.memo}
 	for _, other := range others {
 		o.Beside = append(o.Beside, other.Result.App)
@@ -145,16 +151,16 @@ func (w *Workspace) renew() *Snapshot {
 	return next
 }
 
-// stale reports whether another open application changed its external exports since the latest snapshot.
-func (w *Workspace) stale() bool {
+// isStale reports whether another open application changed its external exports since the latest snapshot.
+func (w *Workspace) isStale() bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	return w.behind()
+	return w.isStaleLocked()
 }
 
 // isStaleLocked works like isStale, for callers that hold mu.
-func (w *Workspace) behind() bool {
-	return w.group != nil && w.group.now() != w.epoch
+func (w *Workspace) isStaleLocked() bool {
+	return w.group != nil && w.group.currentEpoch() != w.epoch
 }
 
 // Dir returns the folder of the application.
@@ -166,8 +172,8 @@ func (w *Workspace) Snapshot() *Snapshot {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	if w.behind() {
-		return w.renew()
+	if w.isStaleLocked() {
+		return w.takeSnapshot()
 	}
 
 	return w.snap
@@ -178,27 +184,28 @@ func (w *Workspace) Edit(file, text string) *Snapshot {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	o, laid := w.overlays[file]
+	o, hasOverlay := w.overlays[file]
 	onDisk, had := w.disk.text(file)
 	switch {
-	case !w.view.valid(file) || file == "." || (laid && o.text == text) || (!laid && had && onDisk == text):
+	case !w.view.isValidName(file) || file == "." ||
+		(hasOverlay && o.text == text) || (!hasOverlay && had && onDisk == text):
 		return w.snap
-	case !laid:
+	case !hasOverlay:
 		o.base = onDisk
-		o.had = had
+		o.existed = had
 	}
 
 	o.text = text
 
 	if had && onDisk == text {
-		return w.uncover(file)
+		return w.removeOverlay(file)
 	}
 
-	return w.lay(file, o)
+	return w.setOverlay(file, o)
 }
 
 // setOverlay sets the unsaved text of a file and returns the next snapshot.
-func (w *Workspace) lay(file string, o overlay) *Snapshot {
+func (w *Workspace) setOverlay(file string, o overlay) *Snapshot {
 	overlays := maps.Clone(w.overlays)
 	if overlays == nil {
 		overlays = map[string]overlay{}
@@ -206,15 +213,15 @@ func (w *Workspace) lay(file string, o overlay) *Snapshot {
 
 	overlays[file] = o
 	w.overlays = overlays
-	return w.renew()
+	return w.takeSnapshot()
 }
 
 // removeOverlay drops the unsaved text of a file and returns the next snapshot.
-func (w *Workspace) uncover(file string) *Snapshot {
+func (w *Workspace) removeOverlay(file string) *Snapshot {
 	overlays := maps.Clone(w.overlays)
 	delete(overlays, file)
 	w.overlays = overlays
-	return w.renew()
+	return w.takeSnapshot()
 }
 
 // Revert discards the unsaved text of a file.
@@ -222,11 +229,11 @@ func (w *Workspace) Revert(file string) *Snapshot {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	if _, laid := w.overlays[file]; !laid {
+	if _, hasOverlay := w.overlays[file]; !hasOverlay {
 		return w.snap
 	}
 
-	return w.uncover(file)
+	return w.removeOverlay(file)
 }
 
 // Rebase sets the saved text that the unsaved text of a file is based on, or no file if gone is set. Callers use it
@@ -236,14 +243,14 @@ func (w *Workspace) Rebase(file, base string, gone bool) *Snapshot {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	o, laid := w.overlays[file]
-	if !laid {
+	o, hasOverlay := w.overlays[file]
+	if !hasOverlay {
 		return w.snap
 	}
 
 	overlays := maps.Clone(w.overlays)
 	o.base = base
-	o.had = !gone
+	o.existed = !gone
 	overlays[file] = o
 	w.overlays = overlays // the texts are the same, so the snapshot is still valid
 
@@ -251,10 +258,10 @@ func (w *Workspace) Rebase(file, base string, gone bool) *Snapshot {
 }
 
 // maxEditableSize is the size in bytes of the largest text that can be edited.
-const largest = 4 << 20
+const maxEditableSize = 4 << 20
 
 // previewSize is how many bytes of a longer text are displayed.
-const shown = 256 << 10
+const previewSize = 256 << 10
 
 // Doc is the text of a file for an editor.
 type Doc struct {
@@ -265,26 +272,26 @@ type Doc struct {
 // Read returns the text of any file of the folder, including unsaved text. If the file is too long, it returns only the
 // beginning. A text in an unknown encoding is read-only (DSL-1), because it could not be written back unchanged.
 func (w *Workspace) Read(file string) (Doc, error) {
-	if err := w.include(file); err != nil {
-		return Doc{}, i18n.Errorf("read %s: %w", file, reason(err))
+	if err := w.trackProjectFile(file); err != nil {
+		return Doc{}, i18n.Errorf("read %s: %w", file, withoutPath(err))
 	}
 
 	snap := w.Snapshot()
 	fsys := snap.FS
 	info, err := fs.Stat(fsys, file)
 	if err != nil {
-		return Doc{}, i18n.Errorf("read %s: %w", file, reason(err))
+		return Doc{}, i18n.Errorf("read %s: %w", file, withoutPath(err))
 	}
-	if info.Size() > largest && info.Mode().IsRegular() {
-		return w.beginning(file, info.Size())
+	if info.Size() > maxEditableSize && info.Mode().IsRegular() {
+		return w.readPreview(file, info.Size())
 	}
 
 	text, form, err := textfile.Read(fsys, file)
 	if err != nil {
-		return Doc{}, i18n.Errorf("read %s: %w", file, reason(err))
+		return Doc{}, i18n.Errorf("read %s: %w", file, withoutPath(err))
 	}
 
-	doc := document(text, form)
+	doc := newDoc(text, form)
 	doc.ReadOnly = cmp.Or(doc.ReadOnly, snap.Packaged(file))
 	return doc, nil
 }
@@ -309,7 +316,7 @@ const (
 )
 
 // newDoc returns the Doc for a text, which is read-only if the text is binary or its encoding is unknown.
-func document(text string, form textfile.Form) Doc {
+func newDoc(text string, form textfile.Form) Doc {
 	switch form.Encoding {
 	case textfile.Binary:
 		return Doc{ReadOnly: notText}
@@ -319,31 +326,31 @@ func document(text string, form textfile.Form) Doc {
 	return Doc{Text: text}
 }
 
-// beginning reads the first lines of a file that is too long.
-func (w *Workspace) beginning(file string, size int64) (Doc, error) {
-	f, err := os.Open(w.path(w.Snapshot().FS.(view).disk.lies(file)))
+// readPreview reads the first lines of a file that is too long.
+func (w *Workspace) readPreview(file string, size int64) (Doc, error) {
+	f, err := os.Open(w.path(w.Snapshot().FS.(view).disk.nameOnDisk(file)))
 	if err != nil {
-		return Doc{}, i18n.Errorf("read %s: %w", file, reason(err))
+		return Doc{}, i18n.Errorf("read %s: %w", file, withoutPath(err))
 	}
 	defer f.Close()
 
-	data, err := io.ReadAll(io.LimitReader(f, shown))
+	data, err := io.ReadAll(io.LimitReader(f, previewSize))
 	if err != nil {
-		return Doc{}, i18n.Errorf("read %s: %w", file, reason(err))
+		return Doc{}, i18n.Errorf("read %s: %w", file, withoutPath(err))
 	}
 
 	text, form := textfile.Decode(data[:bytes.LastIndexByte(data, '\n')+1])
-	doc := document(text, form)
+	doc := newDoc(text, form)
 	if form.Encoding != textfile.Binary {
 		doc.ReadOnly = i18n.Textf("Only the beginning is shown, and it cannot be changed here: the file has %d "+
-			"MiB, the editor takes up to %d.", size>>20, largest>>20)
+			"MiB, the editor takes up to %d.", size>>20, maxEditableSize>>20)
 	}
 
 	return doc, nil
 }
 
-// reason removes the path from an error of the file system, because the callers add the name of the file.
-func reason(err error) error {
+// withoutPath removes the path from an error of the file system, because the callers add the name of the file.
+func withoutPath(err error) error {
 	var pe *fs.PathError
 	if errors.As(err, &pe) {
 		return pe.Err
@@ -363,8 +370,8 @@ type Change struct {
 // Rescan reads the disk again and returns the changes since the last scan, sorted by name. If the folder cannot be
 // read, nothing changes.
 func (w *Workspace) Rescan() (*Snapshot, []Change, error) {
-	w.io.Lock()
-	defer w.io.Unlock()
+	w.ioMu.Lock()
+	defer w.ioMu.Unlock()
 
 	real, err := w.scan() // only the holder of ioMu writes w.scanned
 	if err != nil {
@@ -373,16 +380,16 @@ func (w *Workspace) Rescan() (*Snapshot, []Change, error) {
 
 	w.mu.Lock()
 	was := w.disk
-	moves := w.pending()
+	moves := w.pendingMoves()
 	w.mu.Unlock()
 
-	next := real.as(moves)
-	names, same := next.differences(was) // without mu, because it reads files and edits must not wait
+	next := real.withMoves(moves)
+	names, same := next.changedFiles(was) // without mu, because it reads files and edits must not wait
 
 	w.mu.Lock()
 	defer w.mu.Unlock()
 
-	w.see(real)
+	w.setScan(real)
 
 	if same {
 		return w.snap, nil, nil
@@ -391,10 +398,15 @@ func (w *Workspace) Rescan() (*Snapshot, []Change, error) {
 	var changes []Change
 	overlays := maps.Clone(w.overlays)
 	for _, name := range names {
-		c := Change{File: name, Text: next.after(name), Removed: next.files[name] == nil, Base: was.before(name)}
-		if o, laid := overlays[name]; laid && !c.Removed && o.text == c.Text {
+		c := Change{
+			File:    name,
+			Text:    next.textAfterChange(name),
+			Removed: next.files[name] == nil,
+			Base:    was.textIfRead(name),
+		}
+		if o, hasOverlay := overlays[name]; hasOverlay && !c.Removed && o.text == c.Text {
 			delete(overlays, name) // the saved text now equals the unsaved one
-		} else if laid {
+		} else if hasOverlay {
 			c.Base = o.base
 			c.Dirty = true
 		}
@@ -402,7 +414,7 @@ func (w *Workspace) Rescan() (*Snapshot, []Change, error) {
 	}
 
 	w.overlays = overlays
-	return w.renew(), changes, nil
+	return w.takeSnapshot(), changes, nil
 }
 
 // ErrChanged means that another program changed the file since the unsaved text was made.
@@ -416,10 +428,10 @@ var ErrReadOnly = i18n.Errorf("the file is read-only; allow writing with chmod u
 //
 // The changes of one action are saved together: the texts of other files, new files and moves (see Act).
 func (w *Workspace) Save(file string, force bool) (*Snapshot, error) {
-	w.io.Lock()
-	defer w.io.Unlock()
+	w.ioMu.Lock()
+	defer w.ioMu.Unlock()
 
-	files, texts := w.begin(file)
+	files, texts := w.beginSave(file)
 	if len(files)+len(w.saving.moves) == 0 {
 		return w.Snapshot(), nil
 	}
@@ -429,15 +441,15 @@ func (w *Workspace) Save(file string, force bool) (*Snapshot, error) {
 		forced = file
 	}
 
-	written, left, problem := w.put(files, texts, forced)
-	snap, err := w.end(written, left)
+	written, left, problem := w.writeAction(files, texts, forced)
+	snap, err := w.finishSave(written, left)
 	return snap, errors.Join(problem, err)
 }
 
 // write replaces the file, after it has checked that no unseen text is overwritten. It keeps the encoding and the line
 // ends of the file if they can hold the text, and returns the form that it used.
 func (w *Workspace) write(file string, o overlay, force bool) (textfile.Form, error) {
-	path, info, form, err := w.goal(file, o, force)
+	path, info, form, err := w.prepareWrite(file, o, force)
 	if err != nil {
 		return form, err
 	}
@@ -449,13 +461,13 @@ func (w *Workspace) write(file string, o overlay, force bool) (textfile.Form, er
 	}
 
 	data, form := form.Encode(o.text)
-	if err := replace(path, string(data), info); err != nil || info != nil || !o.program {
+	if err := writeAtomically(path, string(data), info); err != nil || info != nil || !o.executable {
 		return form, err
 	}
 
 	info, err = os.Stat(path)
 	if err != nil {
-		return form, reason(err)
+		return form, withoutPath(err)
 	}
 
 	return form, os.Chmod(path, info.Mode()|info.Mode()&0o444>>2) // users who may read it may run it
@@ -466,10 +478,10 @@ var ErrEncoding = i18n.Errorf("its encoding is not known, so saving would lose l
 
 // prepareWrite returns the path to write to, and describes the existing file if there is one. It returns an error if
 // text that the user has not seen would be overwritten.
-func (w *Workspace) goal(
+func (w *Workspace) prepareWrite(
 	file string, o overlay, force bool,
 ) (path string, info fs.FileInfo, form textfile.Form, err error) {
-	path, err = follow(w.path(file))
+	path, err = resolveLinks(w.path(file))
 	if err == nil && IsAbove(file) {
 		err = w.Contains(file)
 	}
@@ -481,12 +493,12 @@ func (w *Workspace) goal(
 	info, err = os.Stat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
-		if o.had && !force {
+		if o.existed && !force {
 			return "", nil, form, ErrChanged
 		}
 		return path, nil, form, nil
 	case err != nil:
-		return "", nil, form, reason(err)
+		return "", nil, form, withoutPath(err)
 	case info.Mode().IsRegular() && info.Mode().Perm()&0o222 == 0:
 		return "", nil, form, ErrReadOnly
 	}
@@ -494,8 +506,8 @@ func (w *Workspace) goal(
 	now, form, err := textfile.ReadFile(path)
 	switch {
 	case err != nil:
-		return "", nil, form, reason(err)
-	case !force && now != o.text && (!o.had || now != o.base):
+		return "", nil, form, withoutPath(err)
+	case !force && now != o.text && (!o.existed || now != o.base):
 		return "", nil, form, ErrChanged
 	case !form.Readable():
 		return "", nil, form, ErrEncoding

@@ -376,14 +376,14 @@ func TestAFolderThatGoesAwayTakesNothingAlong(t *testing.T) {
 
 func TestRead(t *testing.T) {
 	w := project(t, graph, "one\n", "logo.png", "\x89PNG\x00\x01", "latin.properties", "# \xe9t\xe9\n",
-		"mac.properties", "# \x8et\x8e\n", "big.log", strings.Repeat("0123456789abcde\n", largest/16+1))
+		"mac.properties", "# \x8et\x8e\n", "big.log", strings.Repeat("0123456789abcde\n", maxEditableSize/16+1))
 	w.Edit(graph, "two\n")
 	for _, c := range []struct{ file, text, readOnly string }{
 		{graph, "two\n", ""},
 		{"logo.png", "", "not text"},
 		{"latin.properties", "# été\n", ""},
 		{"mac.properties", "# \x8et\x8e\n", "not in UTF-8"}, // DSL-1: saved again, it would be another text
-		{"big.log", strings.Repeat("0123456789abcde\n", shown/16), "4 MiB"},
+		{"big.log", strings.Repeat("0123456789abcde\n", previewSize/16), "4 MiB"},
 	} {
 		doc, err := w.Read(c.file)
 		if err != nil || doc.Text != c.text || !strings.Contains(doc.ReadOnly.String(), c.readOnly) ||
