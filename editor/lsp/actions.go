@@ -13,26 +13,26 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// actionKinds are the kinds of actions in the protocol.
+// actionKinds maps the kinds of refactorings to the kinds of code actions in the protocol.
 var actionKinds = [...]string{
 	refactor.QuickFix: protocol.QuickFix, refactor.FixFile: protocol.QuickFix, refactor.FixAll: protocol.QuickFix,
 	refactor.Extract: protocol.RefactorExtract, refactor.MoveTo: protocol.RefactorMove,
 	refactor.Insert: protocol.RefactorRewrite, refactor.Rewrite: protocol.RefactorRewrite,
 }
 
-// The actions of the server itself, in addition to those of package refactor.
+// The IDs of the actions that the server adds to the actions of package refactor.
 const (
 	idFixFile = "lsp.cure"
 	idRecipes = "lsp.recipes"
 )
 
-// resolves reports whether the client requests the edit of an action after the user has chosen it.
+// resolvesActionsLazily reports whether the client requests the edit of an action after the user has chosen it.
 func (c client) resolves() bool {
 	can := c.TextDocument.CodeAction
 	return can.DataSupport && can.ResolveSupport != nil && slices.Contains(can.ResolveSupport.Properties, "edit")
 }
 
-// offered is an action with its change.
+// offeredAction is a code action, with a function that computes its change.
 type offered struct {
 	id, title, kind string
 	code            diag.Code
@@ -40,7 +40,7 @@ type offered struct {
 	change          func() source.Change
 }
 
-// offered returns the actions for a part of the document.
+// offeredActions returns the actions for a part of the document. If only is not empty, it selects the kinds of actions.
 func (q *query) offered(in source.Span, only []string) []offered {
 	var list []offered
 	for _, a := range refactor.Actions(q.site.snapshot, q.file, in) {
@@ -74,13 +74,13 @@ func (q *query) offered(in source.Span, only []string) []offered {
 	return slices.DeleteFunc(list, func(o offered) bool { return !wantsKind(only, o.kind) })
 }
 
-// texts removes changes of encodings, which the protocol cannot express.
+// withoutEncodingChanges removes changes of file encodings, which the protocol cannot express.
 func texts(c source.Change) source.Change {
 	c.UTF8 = nil
 	return c
 }
 
-// wantsKind reports whether a kind is requested, directly or by a more general one: "refactor" includes
+// wantsKind reports whether a kind is requested, directly or through a more general kind: "refactor" includes
 // "refactor.extract".
 func wantsKind(only []string, kind string) bool {
 	return len(only) == 0 || slices.ContainsFunc(only, func(o string) bool {
@@ -88,6 +88,7 @@ func wantsKind(only []string, kind string) bool {
 	})
 }
 
+// handleCodeActions returns the code actions for a range. Clients that do not support code actions get commands.
 func actions(q *query, p protocol.CodeActionParams) (any, error) {
 	list := []any{}
 	literal := q.client.TextDocument.CodeAction.CodeActionLiteralSupport != nil
@@ -124,7 +125,8 @@ func actions(q *query, p protocol.CodeActionParams) (any, error) {
 	return list, nil
 }
 
-// fill adds the edit to an action; false if there is no change, or if the client cannot apply it.
+// withEdit adds the edit for a change to an action. It returns false if the change is empty, or if the client cannot
+// apply it.
 func (q *query) fill(a protocol.CodeAction, c source.Change) (protocol.CodeAction, bool) {
 	e, left := q.workspaceEdit(c, nil, "")
 	if c.Empty() || !left.Empty() {
@@ -140,7 +142,7 @@ func (q *query) fill(a protocol.CodeAction, c source.Change) (protocol.CodeActio
 	return a, true
 }
 
-// resolveAction returns the edit of an action that was chosen.
+// handleResolveAction returns the action that the user has chosen, with its edit.
 func resolveAction(q *query, a protocol.CodeAction) (protocol.CodeAction, error) {
 	o, err := q.find(a.Data)
 	if err != nil {
@@ -155,7 +157,7 @@ func resolveAction(q *query, a protocol.CodeAction) (protocol.CodeAction, error)
 	return filled, nil
 }
 
-// find returns an action for the current text.
+// findAction computes the actions for the current text again, and returns the action that data identifies.
 func (q *query) find(data protocol.ActionData) (offered, error) {
 	only := []string(nil)
 	if data.ID == idFixFile {
@@ -171,7 +173,7 @@ func (q *query) find(data protocol.ActionData) (offered, error) {
 	return offered{}, rpc.Errorf(rpc.ContentModified, "%s: it is not offered any more", data.Title)
 }
 
-// words returns a text of the server in the language of the client.
+// localize formats a message of the server in the language of the client.
 func (d *converter) words(text i18n.Text, args ...any) string {
 	return locale.In(d.client.language, text, args...)
 }

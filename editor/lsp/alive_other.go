@@ -4,7 +4,7 @@ package lsp
 
 import "os"
 
-// alive reports whether a process runs, by opening it.
+// isProcessRunning reports whether a process is running, by opening it.
 func alive(pid int) bool {
 	p, err := os.FindProcess(pid)
 	if err != nil {

@@ -7,5 +7,5 @@ import (
 	"syscall"
 )
 
-// alive reports whether a process runs. Signal 0 only checks this.
+// isProcessRunning reports whether a process is running. Signal 0 only checks that the process exists.
 func alive(pid int) bool { return !errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) }

@@ -71,13 +71,13 @@ func (nothing) Open(name string) (fs.File, error) {
 	return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 }
 
-// overlay is a folder in which one file has another text.
+// overlay is a folder in which the text of one file is replaced.
 type overlay struct {
 	fs.FS
 	name, text string
 }
 
-// ReadFile returns the other text, or the file of the folder.
+// ReadFile returns the replacement text for the overlaid file, and reads any other file from the folder.
 func (o overlay) ReadFile(name string) ([]byte, error) {
 	if name == o.name {
 		return []byte(o.text), nil
@@ -85,7 +85,7 @@ func (o overlay) ReadFile(name string) ([]byte, error) {
 	return fs.ReadFile(o.FS, name)
 }
 
-// Open opens the other text, or the file of the folder.
+// Open opens the replacement text for the overlaid file, and any other file in the folder.
 func (o overlay) Open(name string) (fs.File, error) {
 	if name != o.name {
 		return o.FS.Open(name)
@@ -93,7 +93,7 @@ func (o overlay) Open(name string) (fs.File, error) {
 	return &opened{strings.NewReader(o.text), info{name, int64(len(o.text))}}, nil
 }
 
-// Stat describes the other text, or the file of the folder.
+// Stat describes the replacement text for the overlaid file, and any other file in the folder.
 func (o overlay) Stat(name string) (fs.FileInfo, error) {
 	if name != o.name {
 		return fs.Stat(o.FS, name)

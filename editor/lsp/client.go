@@ -9,15 +9,15 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// client holds the capabilities of the client and the settings of the user. It is a value.
+// client holds the capabilities of the client and the settings of the user. It is passed by value.
 type client struct {
 	protocol.ClientCapabilities
 	encoding protocol.Encoding
 	language diag.Language
 	legend   legend
-	// pulls is true if the client requests the diagnostics of open documents, so they are not published.
+	// pullsDiagnostics is true if the client requests the diagnostics of open documents, so they are not published.
 	pulls bool
-	// stuck is true if the client announces that it can rename, but fails with folders.
+	// cannotRenameFolders is true if the client announces that it can rename files, but fails with folders.
 	stuck bool
 }
 
@@ -34,7 +34,7 @@ func newClient(c protocol.ClientCapabilities, lang diag.Language) client {
 // settings are the options of the user, from initializationOptions or from the section roboconf of the client's
 // settings.
 type settings struct {
-	// Language of messages: en, fr, or a locale.
+	// Language is the language of messages: en, fr, or a locale.
 	Language string `json:"language"`
 	// Diagnostics is push or pull; other values mean that the capabilities of the client decide.
 	Diagnostics string `json:"diagnostics"`
@@ -56,7 +56,7 @@ func readSettings(raw json.RawMessage) settings {
 	return around.settings
 }
 
-// with returns the client with new settings.
+// withSettings returns a copy of the client that uses new settings.
 func (c client) with(s settings) client {
 	if s.Language != "" {
 		c.language = diag.ParseLanguage(s.Language)
@@ -72,14 +72,15 @@ func (c client) with(s settings) client {
 	return c
 }
 
-// structured reports whether the client accepts a change as a list of document changes. Neovim announces this only by
-// its file operations.
+// supportsDocumentChanges reports whether the client accepts a change as a list of document changes. Neovim announces
+// this only through its file operations.
 func (c client) structured() bool {
 	e := c.Workspace.WorkspaceEdit
 	return e.DocumentChanges || len(e.ResourceOperations) > 0
 }
 
-// can reports whether the client can create or rename files while it applies a change.
+// supportsFileOperation reports whether the client can do an operation, "create" or "rename", while it applies a
+// change.
 func (c client) can(operation string) bool {
 	return slices.Contains(c.Workspace.WorkspaceEdit.ResourceOperations, operation)
 }
@@ -87,7 +88,8 @@ func (c client) can(operation string) bool {
 // movesFolders reports whether the client can rename a folder.
 func (c client) movesFolders() bool { return c.can("rename") && !c.stuck }
 
-// failsWithFolders reports whether the client writes a folder like a file before it renames it: Neovim before 0.10.
+// failsWithFolders reports whether the client tries to write a folder like a file before it renames it. Neovim does
+// this before version 0.10.
 func failsWithFolders(name, version string) bool {
 	var major, minor int
 
@@ -120,7 +122,8 @@ func markup(markdown string, formats []string) protocol.MarkupContent {
 	return protocol.MarkupContent{Kind: protocol.PlainText, Value: plain(markdown)}
 }
 
-// known reports whether the client supports a kind. A client that lists none supports the first ones of the protocol.
+// supportsKind reports whether the client supports a kind. A client that lists no kinds supports the kinds up to
+// lastBasicKind.
 func known(kind uint32, set protocol.KindSet, first uint32) bool {
 	if set.ValueSet == nil {
 		return kind <= first

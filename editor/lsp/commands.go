@@ -15,13 +15,13 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// The commands. The first argument of all but explain is the URI of a document or folder.
+// The commands, each with its arguments. The first argument of all but explain is the URI of a document or folder.
 const (
 	commandSimulate   = "roboconf.simulate"       // URI
 	commandReferences = "roboconf.showReferences" // URI, position: returns the locations
 	commandFixAll     = "roboconf.fixAll"         // URI, code or "": everything in the application
 	commandExplain    = "roboconf.explain"        // code
-	commandAct        = "roboconf.act"            // the data of an action, for clients without actions
+	commandAct        = "roboconf.act"            // the data of an action, for clients without code actions
 	commandExecutable = "roboconf.executable"     // paths of new files
 )
 
@@ -34,7 +34,7 @@ func commandNames(simulates bool) []string {
 	return list
 }
 
-// execute runs a command.
+// handleExecuteCommand runs the command that a request names.
 func (s *server) execute(m rpc.Message) *rpc.Error {
 	p, bad := decode[protocol.ExecuteCommandParams](m.Method, m.Params)
 	if bad != nil {
@@ -62,7 +62,7 @@ func (s *server) execute(m rpc.Message) *rpc.Error {
 	return rpc.Errorf(rpc.InvalidParams, "%s: no such command is known here", p.Command)
 }
 
-// argument reads one argument of a command.
+// decodeArgument decodes the i-th argument of a command.
 func argument[T any](args []json.RawMessage, i int) (v T, err error) {
 	if i >= len(args) {
 		return v, rpc.Errorf(rpc.InvalidParams, "argument %d is missing", i+1)
@@ -75,7 +75,7 @@ func argument[T any](args []json.RawMessage, i int) (v T, err error) {
 	return v, nil
 }
 
-// command answers a command about a document or a folder.
+// runDocumentCommand starts to answer a command whose first argument is a document or a folder.
 func (s *server) command(m rpc.Message, p protocol.ExecuteCommandParams, answer func(*query) (any, error)) *rpc.Error {
 	uri, err := argument[protocol.URI](p.Arguments, 0)
 	if err != nil {
@@ -95,8 +95,8 @@ func (s *server) command(m rpc.Message, p protocol.ExecuteCommandParams, answer 
 	return nil
 }
 
-// shown is the answer of a command that displays a text. It contains the text, because the client may not be able to
-// display documents.
+// shownText is the answer of a command that displays a text. It contains the text, because the client may not be able
+// to display documents.
 type shown struct {
 	URI  protocol.URI `json:"uri,omitempty"`
 	Text string       `json:"text"`
@@ -136,7 +136,7 @@ func (s *server) showDocument(uri protocol.URI) {
 	})
 }
 
-// referencesAt returns the locations of a lens.
+// referencesAt returns the references to the name at the position that a code lens has passed.
 func (q *query) referencesAt(args []json.RawMessage) (any, error) {
 	at, err := argument[protocol.Position](args, 1)
 	if err != nil {
@@ -194,7 +194,7 @@ func (q *query) apply(o offered, c source.Change) (any, error) {
 	return protocol.ApplyEditResult{Applied: true}, nil
 }
 
-// act applies an action for a client that only supports commands.
+// runActionCommand applies a code action for a client that only supports commands.
 func (s *server) act(m rpc.Message, p protocol.ExecuteCommandParams) *rpc.Error {
 	data, err := argument[protocol.ActionData](p.Arguments, 0)
 	if err != nil {
@@ -217,7 +217,7 @@ func (s *server) act(m rpc.Message, p protocol.ExecuteCommandParams) *rpc.Error 
 	return nil
 }
 
-// explain displays the page of a code.
+// runExplainCommand displays the documentation of a diagnostic code.
 func (s *server) explain(m rpc.Message, p protocol.ExecuteCommandParams) *rpc.Error {
 	code, err := argument[diag.Code](p.Arguments, 0)
 	if err != nil {
@@ -236,7 +236,7 @@ func (s *server) explain(m rpc.Message, p protocol.ExecuteCommandParams) *rpc.Er
 	return nil
 }
 
-// executable sets the permission to execute on new files, if they are in an open application.
+// runExecutableCommand makes new files executable, if they are in an open application.
 func (s *server) executable(m rpc.Message, p protocol.ExecuteCommandParams) *rpc.Error {
 	paths, err := argument[[]string](p.Arguments, 0)
 	if err != nil {

@@ -46,6 +46,7 @@ var (
 	}
 )
 
+// protocolKind returns the protocol's number for a kind, or 1 if the client does not support that number.
 func kindOf(k langquery.Kind, numbers []uint32, set protocol.KindSet, first uint32) uint32 {
 	if int(k) < len(numbers) && known(numbers[k], set, first) {
 		return numbers[k]
@@ -53,6 +54,7 @@ func kindOf(k langquery.Kind, numbers []uint32, set protocol.KindSet, first uint
 	return 1
 }
 
+// handleCompletion returns the completions at a position.
 func complete(q *query, p protocol.TextDocumentPositionParams) (protocol.CompletionList, error) {
 	list := protocol.CompletionList{Items: []protocol.CompletionItem{}}
 
@@ -71,6 +73,7 @@ func complete(q *query, p protocol.TextDocumentPositionParams) (protocol.Complet
 	return list, nil
 }
 
+// completionItem converts a completion for the protocol, leaving out what the client does not support.
 func (q *query) item(item langquery.Item, at int) protocol.CompletionItem {
 	can := q.client.TextDocument.Completion
 	out := protocol.CompletionItem{
@@ -108,6 +111,7 @@ func (q *query) item(item langquery.Item, at int) protocol.CompletionItem {
 	return out
 }
 
+// handleHover describes the text at a position. It returns nil if there is nothing to say.
 func hover(q *query, p protocol.TextDocumentPositionParams) (*protocol.Hover, error) {
 	l, ok := q.language()
 	if !ok {

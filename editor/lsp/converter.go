@@ -12,17 +12,18 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// site is the state of an application, or of a single file. It is immutable.
+// unit is an immutable snapshot of what the server analyses as a whole: an application, or a standalone file, which
+// belongs to no application.
 type site struct {
 	dir      string
 	snapshot langquery.Snapshot
-	// file is the single file; "" for an application.
+	// file is the name of the standalone file, or "" for an application.
 	file string
 	// version distinguishes snapshots of one folder.
 	version int
 }
 
-// descriptor returns the file for diagnostics without a place.
+// fallbackFile returns the file that gets the diagnostics that have no place: the descriptor, or the standalone file.
 func (s *site) descriptor() string {
 	if s.file != "" {
 		return s.file
@@ -37,7 +38,7 @@ func (s *site) descriptor() string {
 	return name
 }
 
-// isFolder reports whether a finding is about a folder.
+// isFolder reports whether name, the place of a finding, is a folder.
 func (s *site) isFolder(name string) bool {
 	if s.snapshot.Result.Files[name] != nil || path.Ext(name) != "" {
 		return false
@@ -68,7 +69,7 @@ func (d *converter) uri(path string) protocol.URI {
 	return protocol.FileURI(path)
 }
 
-// version returns the version of an open document; nil for a file on disk.
+// version returns the version of an open document, or nil for a file that is not open.
 func (d *converter) version(path string) *int32 {
 	if open, ok := d.docs[path]; ok {
 		return &open.version
@@ -76,7 +77,7 @@ func (d *converter) version(path string) *int32 {
 	return nil
 }
 
-// textOf returns the text of a file in a folder; an empty one if it cannot be read.
+// textOf returns the text of a file in a folder, or an empty text if the file cannot be read.
 func (d *converter) textOf(dir, file string) *protocol.Text {
 	where := pathOf(dir, file)
 	if open, ok := d.docs[where]; ok {
@@ -92,6 +93,7 @@ func (d *converter) textOf(dir, file string) *protocol.Text {
 	return t
 }
 
+// readFile returns the text of a file from the snapshot of its application, or else from the disk.
 func (d *converter) read(dir, file string) string {
 	if d.site != nil && dir == d.site.dir {
 		text, _ := d.site.snapshot.Text(file)
@@ -114,7 +116,7 @@ func (d *converter) read(dir, file string) string {
 	return string(text)
 }
 
-// location returns a place in a folder; "" is the folder of the site.
+// location converts a place in the folder dir for the protocol. An empty dir means the folder of the unit.
 func (d *converter) location(dir string, p source.Place) protocol.Location {
 	if dir == "" {
 		dir = d.site.dir

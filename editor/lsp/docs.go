@@ -8,14 +8,14 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// doc is a document that is open in the client. It is a value.
+// document is a document that is open in the client. It is passed by value.
 type doc struct {
 	uri     protocol.URI // as the client writes it
 	version int32
 	text    *protocol.Text
 }
 
-// docs are the open documents by path. Maps are not changed after another goroutine got them.
+// documents holds the open documents by path. It is copied for each change, because other goroutines may read it.
 type docs map[string]doc
 
 func (d docs) with(path string, one doc) docs {
@@ -72,14 +72,14 @@ func change(t *protocol.Text, changes []protocol.ContentChange, e protocol.Encod
 	return t
 }
 
-// didSave reads the disk again: the text of the client is now the content of the file.
+// didSave reads the disk again, because the text of the client is now the content of the file.
 func (s *server) didSave(p protocol.DocumentParams) {
 	if path, err := p.TextDocument.URI.Path(); err == nil {
 		s.reload(path)
 	}
 }
 
-// didClose uses the file on the disk again.
+// didClose drops the text of the client, so that the file on the disk is used again.
 func (s *server) didClose(p protocol.DocumentParams) {
 	path, err := p.TextDocument.URI.Path()
 	if err != nil {
@@ -105,11 +105,11 @@ func (s *server) didClose(p protocol.DocumentParams) {
 	s.retract(path)
 }
 
-// lay passes the changed texts to the workspaces.
+// syncDocuments passes the changed texts of documents to their workspaces.
 func (s *server) lay() {
 	for _, path := range slices.Sorted(maps.Keys(s.dirty)) {
 		if s.isOpening(path) {
-			continue // if it is open
+			continue // the application is still being opened
 		}
 
 		delete(s.dirty, path)

@@ -9,10 +9,11 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// inRecipes marks edits of recipes, which the user must confirm.
+// recipeAnnotation is the ID of the annotation for edits of recipes, which the user must confirm.
 const inRecipes = "recipes"
 
-// workspaceEdit converts a change for the client. It returns the parts that the client cannot apply: new files, moves.
+// workspaceEdit converts a change for the client. needConfirmation holds further edits that the user must confirm. It
+// also returns the parts that the client cannot apply, which are new files and moves.
 //
 // Edits come first, because they name files as they are before the moves.
 func (d *converter) workspaceEdit(
@@ -73,7 +74,7 @@ func (d *converter) workspaceEdit(
 	return e, left
 }
 
-// simpleEdit is for clients that only support text edits.
+// simpleEdit converts a change for clients that only support text edits.
 func (d *converter) simpleEdit(
 	c source.Change, main []protocol.TextDocumentEdit,
 ) (e protocol.WorkspaceEdit, left source.Change) {
@@ -84,8 +85,8 @@ func (d *converter) simpleEdit(
 	return e, source.Change{Files: c.Files, Moves: c.Moves}
 }
 
-// edits groups edits by file. An edit that overlaps an earlier one is left out, as in source.Apply, because clients
-// reject it.
+// documentEdits groups edits by file. An edit that overlaps an earlier edit is left out, as in source.Apply, because
+// clients reject it.
 func (d *converter) edits(list []source.Edit, annotation string) []protocol.TextDocumentEdit {
 	byFile := map[string][]source.Edit{}
 	for _, e := range list {
@@ -122,7 +123,7 @@ func (d *converter) edits(list []source.Edit, annotation string) []protocol.Text
 	return out
 }
 
-// programs returns the new files of a change that must be executable, because the protocol cannot express this.
+// executableFiles returns the new files of a change that must be executable. The protocol cannot express this.
 func programs(dir string, c source.Change) []string {
 	var paths []string
 	for _, f := range c.Files {

@@ -20,17 +20,18 @@ import (
 // slow with thousands.
 const maxDiagnostics = 200
 
-// board holds what was published for each file, by path.
+// publications holds what was last published for each file, by path.
 type board map[string]posting
 
+// publication is what the server has last published for one file.
 type posting struct {
-	dir      string // of its application
+	dir      string // the folder of its application
 	problems []diag.Problem
 	text     *protocol.Text // the text of the open document; nil for a file on the disk
-	digest   string         // of the published findings; "" if there are none
+	digest   string         // the hash of the published findings; "" if there are none
 }
 
-// settle applies pending changes and publishes the diagnostics that differ.
+// syncAndPublish applies pending changes of texts and moves of files, then publishes the diagnostics that have changed.
 func (s *server) settle() {
 	s.lay()
 	s.moveLater()
@@ -57,7 +58,7 @@ func (s *server) settle() {
 	s.refresh = false
 }
 
-// publishFindings publishes the findings of a site that differ from the published ones.
+// publishFindings publishes the findings of a unit for each file in which they have changed.
 func (s *server) publishFindings(at *site) {
 	now := byFile(at)
 	d := s.converter(at)
@@ -75,8 +76,8 @@ func (s *server) publishFindings(at *site) {
 	}
 }
 
-// byFile groups the findings of a site by file. Findings without a place, and those about folders, are assigned to the
-// descriptor.
+// findingsByFile groups the findings of a unit by file. Findings without a place, and findings about folders, are
+// assigned to the descriptor.
 func byFile(at *site) map[string][]diag.Problem {
 	files := map[string][]diag.Problem{}
 	list := at.snapshot.Problems
@@ -142,14 +143,14 @@ func (s *server) retract(path string) {
 	delete(s.board, path)
 }
 
-// pushes reports whether findings of a file are published. If the client requests them, those of open documents are
-// not.
+// shouldPush reports whether the server publishes the findings of a file. It does not for open documents if the client
+// requests their findings itself.
 func (s *server) pushes(path string) bool {
 	_, open := s.docs[path]
 	return !s.client.pulls || (!open && !s.pullsAll)
 }
 
-// push publishes findings that are already encoded; nil for none.
+// sendDiagnostics publishes findings that are already encoded. nil stands for no findings.
 func (s *server) push(path string, items json.RawMessage) {
 	d := s.converter(nil)
 	head, err := rpc.Value(d.uri(path))
@@ -158,7 +159,8 @@ func (s *server) push(path string, items json.RawMessage) {
 		return
 	}
 
-	// Built without the encoder, because encoding a long list again would take as long as everything else.
+	// The message is built without the encoder, because encoding a long list again would take as long as everything
+	// else.
 	var b bytes.Buffer
 	fmt.Fprintf(&b, `{"jsonrpc":"2.0","method":"textDocument/publishDiagnostics","params":{"uri":%s`, head)
 
@@ -218,7 +220,7 @@ func digest(items json.RawMessage) string {
 	return fmt.Sprintf("%x", h.Sum(nil))
 }
 
-// severities by level.
+// severities maps the level of a finding to its severity in the protocol.
 var severities = [...]protocol.Severity{
 	diag.Severe: protocol.SeverityError, diag.Warning: protocol.SeverityWarning, diag.Hint: protocol.SeverityHint,
 }
@@ -237,7 +239,7 @@ func (d *converter) diagnostics(text *protocol.Text, problems []diag.Problem) []
 	return list
 }
 
-// worst returns the findings to send, in their order.
+// mostSevere returns the maxDiagnostics most severe findings, in their original order.
 func worst(problems []diag.Problem) []diag.Problem {
 	if len(problems) <= maxDiagnostics {
 		return problems
@@ -265,7 +267,7 @@ func worst(problems []diag.Problem) []diag.Problem {
 	return list
 }
 
-// rest returns a diagnostic that replaces the n problems that are not sent.
+// overflowDiagnostic returns a diagnostic that stands for the n problems that are not sent.
 func (d *converter) rest(n int) protocol.Diagnostic {
 	message := locale.Count(d.client.language, n,
 		"%d more finding in this file is not shown. roboconf check lists them all.",
@@ -273,12 +275,13 @@ func (d *converter) rest(n int) protocol.Diagnostic {
 	return protocol.Diagnostic{Severity: protocol.SeverityInformation, Source: ourName, Message: message}
 }
 
-// ourName is the source of the findings in the client.
+// diagnosticSource is the source that the client displays with each finding.
 const ourName = "roboconf"
 
 // explanations is the address of the documentation of the codes.
 const explanations = "https://github.com/roboconf/workbench/blob/main/docs/diagnostics.md#"
 
+// diagnostic converts one finding for the protocol, with the details that the client supports.
 func (d *converter) diagnostic(text *protocol.Text, p diag.Problem) protocol.Diagnostic {
 	can := d.client.TextDocument.PublishDiagnostics
 	place, _ := p.Spot()

@@ -7,12 +7,13 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// format changes only the lines that differ, so that cursors, bookmarks and folds keep their positions.
+// handleFormat returns the edits that format a document. They change only the lines that differ, so that cursors,
+// bookmarks and folds keep their positions.
 func format(q *query, _ protocol.DocumentParams) ([]protocol.TextEdit, error) {
 	return q.layout(q.whole())
 }
 
-// formatRange returns the changes that are completely inside a range of lines.
+// handleFormatRange returns the formatting edits that are completely inside a range of lines.
 func formatRange(q *query, p protocol.RangeParams) ([]protocol.TextEdit, error) {
 	start := p.Range.Start
 	end := p.Range.End
@@ -24,7 +25,8 @@ func formatRange(q *query, p protocol.RangeParams) ([]protocol.TextEdit, error) 
 	return q.layout(q.text.Span(protocol.Range{Start: start, End: end}))
 }
 
-// layout returns an error if a file of a package would change.
+// formatEdits returns the formatting edits that are inside a span. It returns an error if a file of a package would
+// change.
 func (q *query) layout(in source.Span) ([]protocol.TextEdit, error) {
 	list := []protocol.TextEdit{}
 

@@ -8,20 +8,20 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// later holds file moves of a renaming that the client cannot make. The server makes them once the texts show that the
-// user has applied the renaming, and undoes them if the texts are changed back.
+// deferredMoves holds the file moves of a rename that the client cannot make. The server makes them once the texts show
+// that the user has applied the rename, and undoes them if the texts are changed back.
 type later struct {
 	dir   string
 	moves []source.Move
-	// before and after are the texts of the files that the renaming edits, by name.
+	// before and after are the texts of the files that the rename edits, by name.
 	before, after map[string]string
 	made          bool
 }
 
-// maxLater is the maximum number of renamings that are tracked for undo.
+// maxDeferredMoves is the maximum number of renames that are tracked for undo.
 const maxLater = 20
 
-// follow prepares the remaining moves of a change.
+// newDeferredMoves records moves with the texts before and after the edits. It returns nil if there are no moves.
 func (q *query) follow(moves []source.Move, edits []source.Edit) *later {
 	if len(moves) == 0 {
 		return nil
@@ -41,7 +41,7 @@ func (q *query) follow(moves []source.Move, edits []source.Edit) *later {
 	return l
 }
 
-// keep starts to track a renaming.
+// trackMoves starts to track the moves of a rename, and forgets the oldest rename if there are too many.
 func (s *server) keep(l *later) {
 	if l == nil {
 		return
@@ -53,7 +53,7 @@ func (s *server) keep(l *later) {
 	}
 }
 
-// moveLater makes or undoes the moves that match the current texts.
+// syncDeferredMoves makes or undoes moves, so that the files match the current texts.
 func (s *server) moveLater() {
 	for _, l := range s.later {
 		if applied, known := s.applied(l); known && applied != l.made {
@@ -62,7 +62,7 @@ func (s *server) moveLater() {
 	}
 }
 
-// next returns the moves to make now, or their inverse.
+// toggle switches between made and undone, and returns the moves that the caller must make for this.
 func (l *later) next() []source.Move {
 	l.made = !l.made
 	if l.made {
@@ -77,9 +77,9 @@ func (l *later) next() []source.Move {
 	return back
 }
 
-// applied reports whether the texts are those after a renaming. known is false if they are neither those before nor
-// those after it. Some clients change files without opening them, so the open documents decide, and the other files
-// follow when they are saved.
+// isRenameApplied reports whether the current texts are the texts after a rename. known is false if they match neither
+// the state before nor the state after it. Some clients change files without opening them, so the open documents
+// decide, and the other files follow when they are saved.
 func (s *server) applied(l *later) (applied, known bool) {
 	w, _, open := s.group.Find(pathOf(l.dir, "descriptor"))
 	if !open {
@@ -105,7 +105,7 @@ func (s *server) applied(l *later) (applied, known bool) {
 	return applied, before == len(l.before) || (applied && !waiting)
 }
 
-// takeBack undoes the moves of a renaming that was applied but never saved, when the connection ends.
+// undoUnsavedMoves undoes the moves of renames that were applied but never saved. It runs when the connection closes.
 func (s *server) takeBack() {
 	for _, l := range slices.Backward(s.later) {
 		unsaved := l.made

@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// initialize stores the capabilities of the client and returns those of the server.
+// initialize stores the capabilities of the client and returns the capabilities of the server.
 func (s *server) initialize(p protocol.InitializeParams) (protocol.InitializeResult, *rpc.Error) {
 	lang := s.Language
 	if lang == diag.English && p.Locale != "" {
@@ -37,7 +37,7 @@ func (s *server) initialize(p protocol.InitializeParams) (protocol.InitializeRes
 	}, nil
 }
 
-// roots returns the open folders of a client; older clients have one.
+// rootFolders returns the folders that are open in a client. Older clients have only one.
 func roots(p protocol.InitializeParams) []string {
 	uris := []protocol.URI{}
 	for _, f := range p.WorkspaceFolders {
@@ -81,6 +81,7 @@ func (s *server) initialized(struct{}) {
 	s.discover(s.roots)
 }
 
+// registerCapability asks the client to send the notifications of a method. A failure is only logged.
 func (s *server) register(id, method string, options any) {
 	s.call("client/registerCapability", protocol.RegistrationParams{
 		Registrations: []protocol.Registration{{ID: id, Method: method, RegisterOptions: options}},
@@ -115,6 +116,7 @@ func (s *server) didChangeConfiguration(p protocol.DidChangeConfigurationParams)
 	s.configure(readSettings(p.Settings))
 }
 
+// applySettings applies the settings of the user that can change while the server runs.
 func (s *server) configure(to settings) {
 	before := s.client.language
 	to.Diagnostics = "" // the capabilities were sent at the start and cannot change
@@ -122,7 +124,7 @@ func (s *server) configure(to settings) {
 	s.setLanguage(before)
 }
 
-// shutdown ends all work. Only exit may follow.
+// shutdown cancels all work. Only exit may follow.
 func (s *server) shutdown(struct{}) (any, *rpc.Error) {
 	s.phase = leaving
 	for _, id := range slices.Sorted(idsOf(s.running)) {
@@ -142,7 +144,7 @@ func idsOf(running map[rpc.ID]*running) func(func(rpc.ID) bool) {
 	}
 }
 
-// exit ends the server; the exit code is 0 only after shutdown.
+// exit stops the server. The exit code is 0 only after shutdown.
 func (s *server) exit(struct{}) {
 	if s.phase != leaving {
 		s.code = 1
@@ -150,7 +152,7 @@ func (s *server) exit(struct{}) {
 	s.phase = gone
 }
 
-// offer returns the capabilities of the server for this client.
+// serverCapabilities returns the capabilities that the server announces to this client.
 func (c client) offer(simulates bool) protocol.ServerCapabilities {
 	o := protocol.ServerCapabilities{
 		PositionEncoding: c.encoding,
@@ -211,7 +213,7 @@ func (c client) offer(simulates bool) protocol.ServerCapabilities {
 	return o
 }
 
-// progress displays the progress of a task.
+// progress displays the progress of a task in the client.
 type progress struct {
 	s     *server
 	token string
@@ -220,7 +222,7 @@ type progress struct {
 	over  bool
 }
 
-// progress starts to display a task. It does nothing without a title, or if the client does not support it.
+// startProgress starts to display a task. It displays nothing without a title, or if the client does not support it.
 func (s *server) progress(title string) *progress {
 	bar := &progress{s: s, title: title}
 

@@ -12,6 +12,7 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
+// handleDefinition returns the declarations of the name at a position, as links if the client supports them.
 func definition(q *query, p protocol.TextDocumentPositionParams) (any, error) {
 	at := q.text.Offset(p.Position)
 	found := assist.Definition(q.site.snapshot, q.file, at)
@@ -40,6 +41,7 @@ func definition(q *query, p protocol.TextDocumentPositionParams) (any, error) {
 	return links, nil
 }
 
+// handleReferences returns the references to the name at a position.
 func references(q *query, p protocol.ReferenceParams) ([]protocol.Location, error) {
 	return q.locations(assist.References(q.site.snapshot, q.file,
 		q.text.Offset(p.Position), p.Context.IncludeDeclaration)), nil
@@ -53,6 +55,7 @@ func (q *query) locations(found []assist.Spot) []protocol.Location {
 	return list
 }
 
+// handleHighlights returns the occurrences in the document of the name at a position.
 func highlights(q *query, p protocol.TextDocumentPositionParams) ([]protocol.DocumentHighlight, error) {
 	list := []protocol.DocumentHighlight{}
 	for _, use := range assist.Highlights(q.site.snapshot, q.file, q.text.Offset(p.Position)) {
@@ -69,6 +72,7 @@ func highlights(q *query, p protocol.TextDocumentPositionParams) ([]protocol.Doc
 	return list, nil
 }
 
+// handleDocumentSymbols returns the outline of a document, as a tree if the client supports trees.
 func outline(q *query, _ protocol.DocumentParams) (any, error) {
 	var symbols []langquery.Symbol
 	if l, ok := q.language(); ok {
@@ -111,7 +115,7 @@ func nameOf(s langquery.Symbol) string {
 	return s.Name
 }
 
-// inside limits a span to another one, because clients require it.
+// clampSpan limits a span to an enclosing span, because clients require it.
 func inside(s, in source.Span) source.Span {
 	if s.Start < in.Start || s.End > in.End || s.Len() < 0 {
 		return source.Span{Start: in.Start, End: in.Start}
@@ -119,7 +123,7 @@ func inside(s, in source.Span) source.Span {
 	return s
 }
 
-// flat returns an outline for clients that do not support trees.
+// flatSymbols appends an outline to a flat list, for clients that do not support trees.
 func (q *query) flat(
 	list []langquery.Symbol, container string, to []protocol.SymbolInformation,
 ) []protocol.SymbolInformation {
@@ -143,6 +147,7 @@ func (q *query) symbolKind(k langquery.Kind) uint32 {
 // maxSymbols limits the number of symbols in an answer.
 const maxSymbols = 200
 
+// handleWorkspaceSymbols searches all open applications for declarations that match a query.
 func search(q *query, p protocol.WorkspaceSymbolParams) ([]protocol.SymbolInformation, error) {
 	list := []protocol.SymbolInformation{}
 	for _, at := range q.sites {
@@ -165,6 +170,7 @@ func search(q *query, p protocol.WorkspaceSymbolParams) ([]protocol.SymbolInform
 	return list[:min(len(list), maxSymbols)], nil
 }
 
+// handleSelectionRanges returns the chain of growing selections around each position.
 func selections(q *query, p protocol.SelectionRangeParams) ([]protocol.SelectionRange, error) {
 	out := []protocol.SelectionRange{}
 	for _, position := range p.Positions {
@@ -188,6 +194,7 @@ func selections(q *query, p protocol.SelectionRangeParams) ([]protocol.Selection
 	return out, nil
 }
 
+// handlePrepareCallHierarchy returns the type at a position as the root of the hierarchy of imports.
 func prepareHierarchy(q *query, p protocol.TextDocumentPositionParams) ([]protocol.CallHierarchyItem, error) {
 	list := []protocol.CallHierarchyItem{}
 	for _, n := range assist.Hierarchy(q.site.snapshot, q.file, q.text.Offset(p.Position)) {
@@ -227,7 +234,7 @@ func (q *query) node(n assist.Node) protocol.CallHierarchyItem {
 	}
 }
 
-// itemName returns the type of an item.
+// itemName returns the name of the component or facet that an item of the hierarchy stands for.
 func itemName(i protocol.CallHierarchyItem) string {
 	var name string
 	if json.Unmarshal(i.Data, &name) != nil {
@@ -236,8 +243,8 @@ func itemName(i protocol.CallHierarchyItem) string {
 	return name
 }
 
-// incoming returns the types that import the exports of a type. The places are those of the imports, in the file of the
-// importer.
+// handleIncomingCalls returns the types that import the exports of a type. The ranges are the imports in the file of
+// each importer.
 func incoming(q *query, p protocol.CallHierarchyParams) ([]protocol.IncomingCall, error) {
 	list := []protocol.IncomingCall{}
 	for _, step := range assist.Importers(q.site.snapshot, itemName(p.Item)) {
@@ -250,7 +257,7 @@ func incoming(q *query, p protocol.CallHierarchyParams) ([]protocol.IncomingCall
 	return list, nil
 }
 
-// outgoing returns the types whose exports a type imports. The places are in the file of the type itself.
+// handleOutgoingCalls returns the types whose exports a type imports. The ranges are in the file of the type itself.
 func outgoing(q *query, p protocol.CallHierarchyParams) ([]protocol.OutgoingCall, error) {
 	list := []protocol.OutgoingCall{}
 	for _, step := range assist.Imported(q.site.snapshot, itemName(p.Item)) {

@@ -2,7 +2,7 @@ package lsp
 
 import "strings"
 
-// plain removes Markdown syntax for clients that would display it: fences, emphasis, code, headings.
+// stripMarkdown removes fences, emphasis, code marks and headings, for clients that do not render Markdown.
 func plain(markdown string) string {
 	var b strings.Builder
 	fenced := false
@@ -23,8 +23,8 @@ func plain(markdown string) string {
 	return strings.TrimSpace(b.String())
 }
 
-// withoutStops removes the tab stops of a snippet for clients that do not support them: ${1:name} becomes name, $0
-// nothing.
+// withoutTabStops removes the tab stops of a snippet for clients that do not support them. ${1:name} becomes name, and
+// $0 is deleted.
 func withoutStops(snippet string) string {
 	var b strings.Builder
 	for i := 0; i < len(snippet); i++ {
@@ -54,7 +54,7 @@ func withoutStops(snippet string) string {
 	return b.String()
 }
 
-// closing returns the offset of the closing bracket for the one before an offset.
+// closingBracket returns the offset of the bracket that closes the bracket before an offset.
 func closing(s string, at int) int {
 	depth := 1
 	for i := at; i < len(s); i++ {

@@ -19,8 +19,8 @@ func diagnose(q *query, p protocol.DocumentDiagnosticParams) (any, error) {
 	return protocol.FullDiagnostics{Kind: protocol.FullReport, ResultID: id, Items: items}, nil
 }
 
-// diagnoseAll returns the findings of all open applications. A file without findings is only included if the client
-// still has old ones.
+// handleWorkspaceDiagnostics returns the findings of all open applications. A file without findings is only included if
+// the client still has old findings for it.
 func diagnoseAll(q *query, p protocol.WorkspaceDiagnosticParams) (protocol.WorkspaceReport, error) {
 	q.after = (*server).stopPushing
 	known := map[string]protocol.PreviousResultID{} // by path, because clients write one URI in several ways
@@ -63,6 +63,7 @@ func diagnoseAll(q *query, p protocol.WorkspaceDiagnosticParams) (protocol.Works
 	return report, nil
 }
 
+// workspaceReport returns the report for one document, without the items if the client already has them.
 func reportOf(uri protocol.URI, version *int32, items json.RawMessage, previous string) any {
 	id := digest(items)
 	if id == previous {

@@ -16,29 +16,30 @@ import (
 type query struct {
 	converter
 	ctx context.Context
-	// file is the file of the request, relative to the folder of the site; "" for a request about everything.
+	// file is the file of the request, relative to the folder of the unit. It is "" for a request about the whole
+	// workspace.
 	file string
 	text *protocol.Text
-	// sites are all open applications and files, for requests about everything.
+	// units lists the open applications. It is only set for requests about the whole workspace.
 	sites []*site
-	// before is the last answer with tokens of the file.
+	// previousTokens is the last answer with the semantic tokens of the file.
 	before tokens
-	// left are the remaining edits of recipes after a renaming.
+	// recipeEdits holds the edits of recipes that remain after a rename.
 	left *leftover
-	// after runs on the main goroutine before the answer is sent.
+	// beforeReply runs on the main goroutine before a successful answer is sent.
 	after func(*server)
 	temp  func(name, text string) (protocol.URI, error)
 }
 
-// language returns the language of the file; false for other files.
+// language returns the language of the file, or false if the file has none.
 func (q *query) language() (langquery.Language, bool) {
 	l := assist.Of(q.file)
 	return l, l != nil
 }
 
-// running is a request in progress.
+// activeRequest is a request that is not answered yet.
 type running struct {
-	path   string // of its document; "" for none
+	path   string // the path of its document; "" for none
 	text   *protocol.Text
 	strict bool // an answer for an older text is useless
 	quick  bool // a late answer is useless
@@ -46,19 +47,20 @@ type running struct {
 	timer  *time.Timer
 }
 
-// about is the parameters of a request about one document.
+// documentParams is implemented by the parameters of requests about one document.
 type about interface{ Document() protocol.URI }
 
-// way is an option of a request.
+// requestOption is an option of documentHandler.
 type way func(*running)
 
-// whileUnchanged is for answers that are invalid after a change of the text.
+// failIfModified is the option for answers that are invalid after a change of the text.
 func whileUnchanged(r *running) { r.strict = true }
 
 // quickTimeout is the time limit of quick requests, for example when the user saves a file or opens a menu.
 const quickTimeout = 3 * time.Second
 
-// quick is for answers that the user waits for. After the time limit the request fails, and the client continues.
+// withTimeout is the option for answers that the user waits for. After quickTimeout the request fails, and the client
+// continues.
 func quick(r *running) { r.quick = true }
 
 // asked returns the handler of a request about one document.
@@ -84,7 +86,7 @@ func asked[P about, R any](answer func(*query, P) (R, error), ways ...way) func(
 	}
 }
 
-// everywhere returns the handler of a request about everything that is open.
+// workspaceHandler returns the handler of a request about all open applications.
 func everywhere[P, R any](answer func(*query, P) (R, error)) func(*server, rpc.Message) *rpc.Error {
 	return func(s *server, m rpc.Message) *rpc.Error {
 		p, bad := decode[P](m.Method, m.Params)
@@ -97,7 +99,7 @@ func everywhere[P, R any](answer func(*query, P) (R, error)) func(*server, rpc.M
 	}
 }
 
-// start answers a request on its own goroutine, as soon as its application is open.
+// startRequest answers a request on its own goroutine, as soon as its application is open.
 func (s *server) start(m rpc.Message, r *running, answer func(*query) (any, error)) {
 	ctx, cancel := context.WithCancel(s.ctx)
 	r.cancel = cancel
@@ -122,7 +124,7 @@ func (s *server) start(m rpc.Message, r *running, answer func(*query) (any, erro
 	})
 }
 
-// query collects the data for a request.
+// newQuery passes pending changes of texts to the workspaces, then collects the data for a request.
 func (s *server) query(ctx context.Context, r *running) (*query, *rpc.Error) {
 	s.lay()
 	q := &query{ctx: ctx, left: s.left, temp: s.tempFiles(), converter: s.converter(nil)}
@@ -146,7 +148,8 @@ func (s *server) query(ctx context.Context, r *running) (*query, *rpc.Error) {
 	return q, nil
 }
 
-// answer computes an answer on its own goroutine.
+// computeAnswer waits for a free slot, computes an answer and posts it to the main goroutine. It runs on a goroutine of
+// its own.
 func (s *server) answer(m rpc.Message, r *running, q *query, answer func(*query) (any, error)) {
 	select {
 	case s.slots <- struct{}{}:
@@ -180,7 +183,7 @@ func (s *server) answer(m rpc.Message, r *running, q *query, answer func(*query)
 	}
 }
 
-// finish sends an answer, if the request is still open.
+// finishRequest sends an answer, unless the request was already answered or canceled.
 func (s *server) finish(m rpc.Message, r *running, after func(*server), value json.RawMessage, bad *rpc.Error) {
 	if s.running[m.ID] != r {
 		return
@@ -198,6 +201,7 @@ func (s *server) finish(m rpc.Message, r *running, after func(*server), value js
 	s.respond(m.ID, value, bad)
 }
 
+// removeRequest removes a request from the active requests, and cancels its context and its timer.
 func (s *server) forget(id rpc.ID, r *running) {
 	delete(s.running, id)
 	r.cancel()
@@ -206,7 +210,7 @@ func (s *server) forget(id rpc.ID, r *running) {
 	}
 }
 
-// expire ends a request that has reached its time limit.
+// expireRequest fails a request that has reached its time limit.
 func (s *server) expire(m rpc.Message, r *running) {
 	if s.running[m.ID] == r {
 		s.forget(m.ID, r)
@@ -214,7 +218,7 @@ func (s *server) expire(m rpc.Message, r *running) {
 	}
 }
 
-// cancel ends a request that the client does not need any more. Its result is dropped.
+// cancelRequest cancels a request that the client no longer needs. Its result is dropped.
 func (s *server) cancel(p protocol.CancelParams) {
 	m, _ := rpc.Decode([]byte(`{"jsonrpc":"2.0","method":"-","id":` + string(p.ID) + `}`)) // to normalise the id
 	if r := s.running[m.ID]; r != nil {

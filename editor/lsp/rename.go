@@ -19,6 +19,7 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
+// handlePrepareRename returns the name at a position if it can be renamed.
 func prepareRename(q *query, p protocol.TextDocumentPositionParams) (*protocol.PrepareRenameResult, error) {
 	span, word, err := refactor.Renamable(q.site.snapshot, q.file, q.text.Offset(p.Position))
 	if err != nil {
@@ -31,8 +32,8 @@ func prepareRename(q *query, p protocol.TextDocumentPositionParams) (*protocol.P
 	return &protocol.PrepareRenameResult{Range: q.text.Range(span), Placeholder: word}, nil
 }
 
-// rename renames a name. Edits in recipes are separate: the client asks the user to confirm them, or else a code action
-// offers them afterwards.
+// handleRename returns the edits that rename the name at a position. Edits in recipes are separate: the client asks the
+// user to confirm them, or else a code action offers them afterwards.
 func rename(q *query, p protocol.RenameParams) (*protocol.WorkspaceEdit, error) {
 	r, err := refactor.Rename(q.site.snapshot, q.file, q.text.Offset(p.Position), p.NewName)
 	if err != nil {
@@ -67,7 +68,8 @@ func rename(q *query, p protocol.RenameParams) (*protocol.WorkspaceEdit, error) 
 	return &e, nil
 }
 
-// movable returns an error if the server cannot make the moves either: a file to move must not be open or edited.
+// checkServerCanMove returns an error if the server cannot make the moves that the client cannot make. A file to move
+// must be neither open nor edited.
 func (q *query) movable(c source.Change, edits []source.Edit) error {
 	for _, m := range c.Moves {
 		for _, path := range slices.Sorted(maps.Keys(q.docs)) {
@@ -88,7 +90,7 @@ func (q *query) movable(c source.Change, edits []source.Edit) error {
 	return nil
 }
 
-// move makes the moves that the client cannot make.
+// moveFiles makes moves on the disk for a client that cannot make them, and tells the user about each move.
 func (s *server) move(dir string, moves []source.Move) {
 	for _, m := range moves {
 		if err := moveFile(dir, m); err != nil {
@@ -104,7 +106,7 @@ func (s *server) move(dir string, moves []source.Move) {
 	}
 }
 
-// moveFile renames a file or a folder. It never overwrites one.
+// moveFile renames a file or a folder. It never overwrites an existing file or folder.
 func moveFile(dir string, m source.Move) error {
 	from := pathOf(dir, m.From)
 
@@ -125,7 +127,7 @@ func (s *server) showMessage(sentence string) {
 	s.notify("window/showMessage", protocol.MessageParams{Type: protocol.MessageInfo, Message: sentence})
 }
 
-// leftover holds the edits of recipes that remain after a renaming.
+// pendingRecipeEdits holds the edits of recipes that remain after a rename. A code action offers them.
 type leftover struct {
 	dir    string
 	edits  []source.Edit
@@ -134,7 +136,7 @@ type leftover struct {
 	title  string
 }
 
-// leaveOver stores the edits of recipes under the new names of the files.
+// newPendingRecipeEdits collects the edits of recipes of a rename, under the new names of the files.
 func (q *query) leaveOver(r refactor.Renaming, to string) *leftover {
 	rest := &leftover{dir: q.site.dir, texts: map[string]string{}}
 	for _, e := range r.Recipes {
@@ -182,7 +184,8 @@ func (l *leftover) change(q *query) (source.Change, bool) {
 	return source.Change{Edits: l.edits}, true
 }
 
-// renameFilters select the files and folders whose names have a meaning: files of the languages, folders of recipes.
+// renameFilters returns filters for the files and folders whose names have a meaning: files of the languages, and
+// folders of recipes.
 func renameFilters() *protocol.FileOperationFilters {
 	filter := func(glob, matches string) protocol.FileOperationFilter {
 		return protocol.FileOperationFilter{
@@ -217,7 +220,8 @@ func willRename(q *query, p protocol.RenameFilesParams) (*protocol.WorkspaceEdit
 			q.site = at
 
 			if e := q.accompany(from, to); e != nil {
-				return e, nil // several at once are rare, and each edit would refer to the text before the others
+				// renames of several files are rare, and each edit would refer to the text before the others
+				return e, nil
 			}
 		}
 	}
@@ -225,8 +229,8 @@ func willRename(q *query, p protocol.RenameFilesParams) (*protocol.WorkspaceEdit
 	return nil, nil
 }
 
-// accompany renames the object that a file or a folder stands for. The moves are left out, because the client makes
-// them.
+// editsForFileRename returns the edits that rename the object that a file or a folder stands for. The moves are left
+// out, because the client makes them.
 func (q *query) accompany(from, to string) *protocol.WorkspaceEdit {
 	file, name, ok := q.meant(from, to)
 	if !ok {
@@ -243,7 +247,7 @@ func (q *query) accompany(from, to string) *protocol.WorkspaceEdit {
 	return &e
 }
 
-// meant returns the object that a file or a folder stands for, and its new name.
+// renamedObject returns the object that a renamed file or folder stands for, and its new name.
 func (q *query) meant(from, to string) (names.Name, string, bool) {
 	relative := func(p string) string {
 		rel, err := filepath.Rel(q.site.dir, p)
@@ -274,7 +278,7 @@ func (q *query) meant(from, to string) (names.Name, string, bool) {
 	return names.Name{}, "", false
 }
 
-// prefix returns the path of the project in the folder of the application.
+// basePrefix returns the path of the project in the folder of the application, with a trailing slash, or "".
 func (q *query) prefix() string {
 	if base := q.site.snapshot.Result.Base; base != "" {
 		return base + "/"

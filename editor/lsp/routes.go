@@ -6,7 +6,7 @@ import (
 	"github.com/roboconf/workbench/editor/lsp/rpc"
 )
 
-// notifications are the handlers of notifications.
+// notifications maps each method of a notification to its handler.
 var notifications = map[string]func(*server, json.RawMessage) *rpc.Error{
 	"exit":            told("exit", (*server).exit),
 	"initialized":     told("initialized", (*server).initialized),
@@ -23,7 +23,7 @@ var notifications = map[string]func(*server, json.RawMessage) *rpc.Error{
 	"workspace/didChangeConfiguration": told("workspace/didChangeConfiguration", (*server).didChangeConfiguration),
 }
 
-// requests are the handlers of requests.
+// requests maps each method of a request to its handler.
 var requests = map[string]func(*server, rpc.Message) *rpc.Error{
 	"initialize": now((*server).initialize),
 	"shutdown":   now((*server).shutdown),
@@ -60,7 +60,7 @@ var requests = map[string]func(*server, rpc.Message) *rpc.Error{
 	"workspace/executeCommand":  (*server).execute,
 }
 
-// decode decodes parameters. Missing ones are the zero value.
+// decodeParams decodes the parameters of a message. Missing parameters give the zero value.
 func decode[P any](method string, raw json.RawMessage) (p P, bad *rpc.Error) {
 	if len(raw) == 0 {
 		return p, nil
@@ -84,7 +84,7 @@ func told[P any](method string, do func(*server, P)) func(*server, json.RawMessa
 	}
 }
 
-// now returns the handler of a request that is answered at once.
+// immediateHandler returns the handler of a request that is answered immediately, on the main goroutine.
 func now[P, R any](do func(*server, P) (R, *rpc.Error)) func(*server, rpc.Message) *rpc.Error {
 	return func(s *server, m rpc.Message) *rpc.Error {
 		p, bad := decode[P](m.Method, m.Params)

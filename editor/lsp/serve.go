@@ -19,27 +19,28 @@ import (
 	"github.com/roboconf/workbench/model/load"
 )
 
-// Options of a server. The zero value is valid.
+// Options configures a server. The zero value is valid.
 type Options struct {
 	// Version is sent to the client.
 	Version string
-	// Language is the language of sentences until the client sets another one.
+	// Language is the language of messages until the client sets another language.
 	Language diag.Language
-	// Log gets messages for developers; nil for none.
+	// Log receives messages for developers. It may be nil.
 	Log *slog.Logger
-	// Simulate runs a simulation; nil if that is not available.
+	// Simulate runs a simulation. It is nil if simulations are not available.
 	Simulate Simulation
-	// Parent is the id of the process with which the server ends, until the client sends one; 0 for none.
+	// Parent is the ID of the process whose exit stops the server, until the client sends its own process ID. 0 means
+	// none.
 	Parent int
-	// Alive reports whether a process runs; nil asks the operating system. The server ends when the process that
-	// started it ends.
+	// Alive reports whether a process is running. If it is nil, the operating system is asked. The server stops when
+	// the process that started it exits.
 	Alive func(pid int) bool
-	// Temp is the folder for texts that the client displays; "" for the temporary folder of the system.
+	// Temp is the folder for texts that the client displays. It defaults to the temporary folder of the system.
 	Temp string
 }
 
-// Simulation simulates an application and returns the events as text. dir is the folder of the application, r its
-// content including unsaved text, problems are its findings.
+// Simulation simulates an application and returns the events as text. dir is the folder of the application, r is its
+// content including unsaved text, and problems are its findings.
 type Simulation func(ctx context.Context, dir string, r *load.Result, problems []diag.Problem) (string, error)
 
 func (o Options) orDefaults() Options {
@@ -56,16 +57,16 @@ func (o Options) orDefaults() Options {
 	return o
 }
 
-// parentCheckInterval is the interval of the checks whether the parent process still runs.
+// parentCheckInterval is how often the server checks that the parent process is still running.
 const parentCheckInterval = 10 * time.Second
 
-// batch is the maximum number of messages that are processed before findings are published, if messages arrive
+// maxBatchSize is the maximum number of messages that are processed before findings are published, if messages arrive
 // without a pause.
 const batch = 256
 
-// Serve communicates with a client until the client sends exit, its stream ends, its process ends, or ctx is done. The
-// code is 0 if the client sent shutdown before, or if its stream ended; otherwise 1. Reading continues until the stream
-// ends or is closed.
+// Serve communicates with a client until the client sends exit, its stream closes, its process exits, or ctx is done.
+// The exit code is 0 if the client sent shutdown before, or if its stream closed, and 1 otherwise. Reading continues in
+// the background until the stream is closed.
 func Serve(ctx context.Context, in io.Reader, out io.Writer, o Options) (code int, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	s := newServer(ctx, rpc.NewOutbox(out), o.orDefaults())
@@ -84,14 +85,14 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, o Options) (code in
 	return code, nil
 }
 
-// arrival is a message from the reader, or the reason why there is none.
+// incomingMessage is a message from the reader, or the reason why the bytes were not a valid message.
 type arrival struct {
 	message rpc.Message
 	bad     *rpc.Error
 	skipped string
 }
 
-// read sends messages in order until the stream ends.
+// readMessages sends the messages of a stream to a channel, in order, until the stream is closed.
 func read(ctx context.Context, in io.Reader, to chan<- arrival) {
 	defer close(to)
 
@@ -114,7 +115,7 @@ func read(ctx context.Context, in io.Reader, to chan<- arrival) {
 	}
 }
 
-// loop runs the goroutine that owns the state. It returns the exit code.
+// loop is the main goroutine, which owns the state. It returns the exit code.
 func (s *server) loop(ctx context.Context, incoming <-chan arrival) int {
 	parent := time.NewTicker(parentCheckInterval)
 	defer parent.Stop()

@@ -16,7 +16,7 @@ import (
 type phase uint8
 
 const (
-	fresh   phase = iota // no message yet
+	fresh   phase = iota // initialize was not received yet
 	greeted              // initialize was answered
 	leaving              // shutdown was answered
 	gone                 // exit was received
@@ -43,7 +43,8 @@ type server struct {
 	sites   sites
 	board   board
 	refresh bool // the client should request diagnostics again
-	// pullsAll is true if the client requested the diagnostics of everything, so none are published.
+	// pullsAllDiagnostics is true if the client has requested the diagnostics of the whole workspace, so none are
+	// published.
 	pullsAll bool
 
 	running map[rpc.ID]*running
@@ -54,7 +55,7 @@ type server struct {
 	later   []*later
 
 	tempOnce sync.Once
-	temp     string // folder of displayed texts
+	temp     string // the folder of displayed texts
 	tempErr  error
 }
 
@@ -86,7 +87,7 @@ func (s *server) post(do func()) {
 	}
 }
 
-// begin starts work on another goroutine. The server waits for it before it ends.
+// spawn starts work on another goroutine. The server waits for the work before it exits.
 func (s *server) begin(do func(ctx context.Context)) {
 	s.work.Add(1)
 
@@ -101,7 +102,7 @@ func (s *server) begin(do func(ctx context.Context)) {
 	}()
 }
 
-// guard runs a function and recovers from a panic.
+// runRecovering runs a function and reports its panic, if any.
 func (s *server) guard(what string, do func()) {
 	defer func() {
 		if p := recover(); p != nil {
@@ -111,7 +112,7 @@ func (s *server) guard(what string, do func()) {
 	do()
 }
 
-// broken reports a panic. It is safe for concurrent use.
+// reportPanic reports a panic. It is safe for concurrent use.
 func (s *server) broken(what string, p any, stack []byte) {
 	s.Log.Error("panic", "in", what, "value", p, "stack", string(stack))
 	s.notify("window/logMessage", protocol.MessageParams{
@@ -169,7 +170,7 @@ func (s *server) request(m rpc.Message) (err *rpc.Error) {
 	return answer(s, m)
 }
 
-// notified processes a notification. Unknown ones are ignored, as the protocol requires.
+// handleNotification processes a notification. Unknown notifications are ignored, as the protocol requires.
 func (s *server) notified(m rpc.Message) {
 	if m.Method != "exit" && s.phase != greeted {
 		return
@@ -186,7 +187,7 @@ func (s *server) notified(m rpc.Message) {
 	}
 }
 
-// answered passes the answer to a request of the server to its callback.
+// handleResponse passes the client's response to the callback of the server's request.
 func (s *server) answered(m rpc.Message) {
 	then := s.calls[m.ID]
 	delete(s.calls, m.ID)
@@ -195,7 +196,7 @@ func (s *server) answered(m rpc.Message) {
 	}
 }
 
-// call sends a request to the client; then may be nil.
+// call sends a request to the client. The callback then gets the response, and may be nil.
 func (s *server) call(method string, params any, then func(result json.RawMessage, err *rpc.Error)) {
 	s.lastID++
 	id := rpc.NumberID(s.lastID)
@@ -213,6 +214,7 @@ func (s *server) notify(method string, params any) {
 	s.sendParams("", rpc.Message{Method: method}, params)
 }
 
+// sendParams encodes params into a message and sends it.
 func (s *server) sendParams(key string, m rpc.Message, params any) {
 	if params != nil { // JSON-RPC 2.0 allows an object, an array or no parameters, but not null
 		value, err := rpc.Value(params)
@@ -234,6 +236,7 @@ func (s *server) respond(id rpc.ID, result json.RawMessage, err *rpc.Error) {
 	s.send("", rpc.Message{ID: id, Result: result, Err: err})
 }
 
+// send queues a message. It replaces a queued message with the same key.
 func (s *server) send(key string, m rpc.Message) {
 	content, err := m.Encode()
 	if err != nil {

@@ -8,9 +8,10 @@ import (
 	"github.com/roboconf/workbench/editor/lsp/rpc"
 )
 
-// foldKinds are the kinds of folds in the protocol.
+// foldKinds maps the kinds of folds to their names in the protocol.
 var foldKinds = [...]string{langquery.FoldBlock: "", langquery.FoldComment: "comment", langquery.FoldImports: "imports"}
 
+// handleFoldingRanges returns the parts of a document that can be folded.
 func folds(q *query, _ protocol.DocumentParams) ([]protocol.FoldingRange, error) {
 	list := []protocol.FoldingRange{}
 
@@ -49,6 +50,7 @@ func folds(q *query, _ protocol.DocumentParams) ([]protocol.FoldingRange, error)
 	return list, nil
 }
 
+// handleInlayHints returns the hints that are displayed inside a range of the text.
 func hints(q *query, p protocol.RangeParams) ([]protocol.InlayHint, error) {
 	list := []protocol.InlayHint{}
 
@@ -76,6 +78,7 @@ func hints(q *query, p protocol.RangeParams) ([]protocol.InlayHint, error) {
 	return list, nil
 }
 
+// handleCodeLenses returns the lines that are displayed above declarations.
 func lenses(q *query, _ protocol.DocumentParams) ([]protocol.CodeLens, error) {
 	list := []protocol.CodeLens{}
 
@@ -109,7 +112,7 @@ func (q *query) lensCommand(lens langquery.Lens) *protocol.Command {
 	return &protocol.Command{Title: lens.Title, Command: lens.Command, Arguments: arguments(uri, lens.Arg)}
 }
 
-// arguments are values for a command.
+// encodeArguments encodes values as the arguments of a command.
 func arguments(values ...any) []json.RawMessage {
 	var list []json.RawMessage
 	for _, v := range values {
@@ -123,6 +126,7 @@ func arguments(values ...any) []json.RawMessage {
 	return list
 }
 
+// handleDocumentLinks returns the places of a document that refer to other files.
 func links(q *query, _ protocol.DocumentParams) ([]protocol.DocumentLink, error) {
 	list := []protocol.DocumentLink{}
 

@@ -16,12 +16,12 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// sites holds the state of open applications and files that the group of workspaces does not have.
+// unitState holds what the server knows about open applications and standalone files, beyond the group of workspaces.
 type sites struct {
 	touched map[string]bool               // folders whose findings may have changed
 	opening map[string][]func()           // folders that are being opened, with the functions to run afterwards
-	alone   map[string]*site              // single files by path; nil if the file must be read again
-	looking map[string]bool               // folders that are being read again; true if another reading must follow
+	alone   map[string]*site              // standalone files by path; nil if the file must be read again
+	looking map[string]bool               // folders that are being rescanned; true if another rescan must follow
 	watched map[string]context.CancelFunc // folders that the server watches itself
 }
 
@@ -35,7 +35,8 @@ func newSites() sites {
 	}
 }
 
-// siteOf returns the site of a file: its application, or the file itself if it is open.
+// unitOf returns the unit of a file and the name of the file in it. The unit is the file's application, or else the
+// file itself if it is open.
 func (s *server) siteOf(path string) (*site, string, bool) {
 	if w, file, ok := s.group.Find(path); ok {
 		return s.application(w), file, true
@@ -53,7 +54,7 @@ func (s *server) siteOf(path string) (*site, string, bool) {
 	return s.sites.alone[path], filepath.Base(path), true
 }
 
-// application returns the current state of a workspace.
+// applicationUnit returns the current state of a workspace.
 func (s *server) application(w *workspace.Workspace) *site {
 	snap := w.Snapshot()
 	return &site{dir: w.Dir(), snapshot: snap.QuerySnapshot(s.client.language), version: snap.Version}
@@ -68,7 +69,7 @@ func (s *server) allSites() []*site {
 	return all
 }
 
-// openAround opens the application of a file.
+// openApplicationOf starts to open the application that contains a file, unless it is already open.
 func (s *server) openAround(path string) {
 	if _, _, ok := s.group.Find(path); ok {
 		return
@@ -79,7 +80,8 @@ func (s *server) openAround(path string) {
 	}
 }
 
-// applicationOf returns the folder of the application around a file (MOD-11), or of the reusable recipe (MOD-18).
+// findApplicationDir returns the folder of the application (MOD-11) or of the reusable recipe (MOD-18) that contains a
+// file.
 func applicationOf(path string) (string, bool) {
 	if app, _, packaged := workspace.PackageAround(path); packaged {
 		return workspace.ProjectOf(app), true
@@ -111,7 +113,7 @@ func isFile(path string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// discover searches folders for applications and opens them.
+// discoverApplications searches folders for applications in the background, and opens them.
 func (s *server) discover(roots []string) {
 	if len(roots) == 0 {
 		return
@@ -120,7 +122,8 @@ func (s *server) discover(roots []string) {
 	s.begin(func(ctx context.Context) {
 		found := make(chan []string, 1)
 
-		// The search in a huge folder is not waited for when the server ends, because it holds no resources.
+		// The server does not wait for the search in a huge folder when it exits, because the search holds no
+		// resources.
 		go func() {
 			var dirs []string
 			for _, root := range roots {
@@ -142,8 +145,8 @@ func (s *server) discover(roots []string) {
 	})
 }
 
-// open opens applications one after the other, on its own goroutine. If it has a title, the client displays the
-// progress.
+// openApplications opens applications one after the other, on its own goroutine. If title is not empty, the client
+// displays the progress.
 func (s *server) open(title string, dirs []string) {
 	dirs = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(dirs))), func(dir string) bool {
 		_, already := s.sites.opening[dir]
@@ -173,7 +176,8 @@ func (s *server) open(title string, dirs []string) {
 	})
 }
 
-// opened adds an application and runs the functions that wait for it.
+// onOpened adopts an application that was opened, or reports the error. It then runs the functions that wait for the
+// application.
 func (s *server) opened(dir string, w *workspace.Workspace, err error) {
 	waiting := s.sites.opening[dir]
 	delete(s.sites.opening, dir)
@@ -190,8 +194,10 @@ func (s *server) opened(dir string, w *workspace.Workspace, err error) {
 	}
 }
 
+// adoptWorkspace assigns the open documents of a new workspace to it, marks its findings as stale and watches its
+// folder.
 func (s *server) takeIn(w *workspace.Workspace) {
-	for path := range s.docs { // the order does not matter: lay sorts
+	for path := range s.docs { // the order does not matter, because syncDocuments sorts
 		if holder, _, ok := s.group.Find(path); ok && holder == w {
 			s.dirty[path] = true
 			delete(s.sites.alone, path)
@@ -202,7 +208,7 @@ func (s *server) takeIn(w *workspace.Workspace) {
 	s.watch(w.Dir())
 }
 
-// touched marks the findings of a workspace, and of the applications that import from it, as possibly changed.
+// markStale marks the findings of a workspace, and of the applications that import from it, as possibly changed.
 func (s *server) touched(w *workspace.Workspace) {
 	s.sites.touched[w.Dir()] = true
 	for _, other := range s.group.Affected(w) {
@@ -210,7 +216,8 @@ func (s *server) touched(w *workspace.Workspace) {
 	}
 }
 
-// whenOpen runs a function when the application of a path is open; at once if it is not being opened.
+// whenOpen runs a function once the application of a path is open, or immediately if no such application is being
+// opened.
 func (s *server) whenOpen(path string, do func()) {
 	if dir, ok := s.openingAround(path); ok {
 		s.sites.opening[dir] = append(s.sites.opening[dir], func() { s.guard("waiting", do) })
@@ -224,6 +231,7 @@ func (s *server) isOpening(path string) bool {
 	return ok
 }
 
+// openingDirOf returns the folder of the application that contains path and is being opened, if there is one.
 func (s *server) openingAround(path string) (string, bool) {
 	if len(s.sites.opening) == 0 {
 		return "", false
@@ -240,7 +248,7 @@ func (s *server) openingAround(path string) (string, bool) {
 	}
 }
 
-// close closes the application of a folder.
+// closeApplication closes the application of a folder, stops watching it and retracts its findings.
 func (s *server) close(dir string) {
 	s.group.Remove(dir)
 
@@ -267,7 +275,7 @@ func isBelow(path, dir string) bool {
 		strings.HasPrefix(path, strings.TrimSuffix(dir, string(filepath.Separator))+string(filepath.Separator))
 }
 
-// reload reads the application of a path again, on its own goroutine.
+// reload rescans the application of a path on its own goroutine. It opens the application if it is not open yet.
 func (s *server) reload(path string) {
 	w, _, ok := s.group.Find(path)
 	if !ok {
@@ -289,6 +297,8 @@ func (s *server) reload(path string) {
 	})
 }
 
+// onRescanned handles the result of a rescan. It closes the application if its folder was deleted, and starts the next
+// rescan if one is due.
 func (s *server) looked(w *workspace.Workspace, changed bool, err error) {
 	dir := w.Dir()
 	again := s.sites.looking[dir]
@@ -338,7 +348,7 @@ func (s *server) watch(dir string) {
 	}
 }
 
-// didChangeWatchedFiles reads changed applications again.
+// didChangeWatchedFiles rescans the applications in which files have changed.
 func (s *server) didChangeWatchedFiles(p protocol.WatchedFilesParams) {
 	for _, c := range p.Changes {
 		if path, err := c.URI.Path(); err == nil {
@@ -375,7 +385,7 @@ func (s *server) didChangeWorkspaceFolders(p protocol.WorkspaceFoldersChangePara
 	s.discover(added)
 }
 
-// askAgain lets the client request the data of all documents again.
+// requestRefresh asks the client to request lenses, hints, tokens and diagnostics again.
 func (s *server) askAgain() {
 	w := s.client.Workspace
 	for _, r := range []struct {
@@ -394,7 +404,7 @@ func (s *server) askAgain() {
 	s.refresh = true
 }
 
-// setLanguage changes the language of all sentences.
+// onLanguageChanged publishes all findings again if the language of the client differs from before.
 func (s *server) setLanguage(before diag.Language) {
 	if s.client.language == before {
 		return
@@ -406,7 +416,7 @@ func (s *server) setLanguage(before diag.Language) {
 		s.sites.touched[w.Dir()] = true
 	}
 
-	for path := range s.sites.alone { // the order does not matter: settle sorts
+	for path := range s.sites.alone { // the order does not matter, because syncAndPublish sorts
 		s.sites.alone[path] = nil
 	}
 

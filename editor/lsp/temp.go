@@ -8,7 +8,8 @@ import (
 	"github.com/roboconf/workbench/editor/lsp/protocol"
 )
 
-// tempFiles returns a function that writes a text to a file for the client. The folder is deleted when the server ends.
+// tempFileWriter returns a function that writes a text to a file for the client. The folder is deleted when the server
+// exits.
 func (s *server) tempFiles() func(name, text string) (protocol.URI, error) {
 	return func(name, text string) (protocol.URI, error) {
 		dir, err := s.tempDir()
@@ -25,7 +26,7 @@ func (s *server) tempFiles() func(name, text string) (protocol.URI, error) {
 	}
 }
 
-// tempDir returns the folder of these files, and creates it on first use.
+// tempDir returns the folder of the temporary files, and creates it on first use.
 func (s *server) tempDir() (string, error) {
 	s.tempOnce.Do(func() { s.temp, s.tempErr = os.MkdirTemp(s.Temp, "roboconf-") })
 	return s.temp, s.tempErr

@@ -11,7 +11,8 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// tokenTypes are the types of tokens for a class, the best first. The first one that the client supports is used.
+// tokenTypes lists the token types for each syntax class in order of preference. The first type that the client
+// supports is used.
 var tokenTypes = map[syntax.Class][]string{
 	syntax.ClassComment:  {"comment"},
 	syntax.ClassKeyword:  {"keyword"},
@@ -24,7 +25,7 @@ var tokenTypes = map[syntax.Class][]string{
 	syntax.ClassPunct:    {"operator"},
 }
 
-// legend maps classes to the numbers that were sent to the client.
+// legend maps syntax classes to the numbers of the token types that were announced to the client.
 type legend struct {
 	types     []string
 	of        map[syntax.Class]uint32
@@ -63,6 +64,7 @@ func newLegend(c *protocol.SemanticTokensCapabilities) legend {
 	return l
 }
 
+// options returns what the server announces about semantic tokens, or nil if the client does not support them.
 func (l legend) options() *protocol.SemanticTokensOptions {
 	if !l.asked {
 		return nil
@@ -116,13 +118,13 @@ func (l legend) encode(t *protocol.Text, list []langquery.Token, in source.Span)
 	return data
 }
 
-// tokens is an earlier answer, to compute the difference.
+// tokenResult is an earlier answer with semantic tokens, from which a delta can be computed.
 type tokens struct {
 	id   int
 	data []uint32
 }
 
-// colours returns the tokens of the document.
+// semanticTokens returns the encoded tokens in a span of the document.
 func (q *query) colours(in source.Span) []uint32 {
 	l, ok := q.language()
 	if !ok {
@@ -131,7 +133,8 @@ func (q *query) colours(in source.Span) []uint32 {
 	return q.client.legend.encode(q.text, l.Colors(q.site.snapshot, q.file), in)
 }
 
-// keep stores the answer for all tokens of an open document.
+// rememberTokens returns the ID of an answer with all tokens of a document, and arranges for the answer to be stored if
+// the document is still open.
 func (q *query) keep(data []uint32) (id string) {
 	next := tokens{q.before.id + 1, data}
 	path := pathOf(q.site.dir, q.file)
@@ -166,7 +169,7 @@ func tokensDelta(q *query, p protocol.SemanticTokensDeltaParams) (any, error) {
 	return protocol.SemanticTokensDelta{ResultID: id, Edits: difference(q.before.data, data)}, nil
 }
 
-// difference returns the edit between two lists: the part between their common start and end.
+// tokenDelta returns the edit that changes a into b. It replaces the part between their common start and end.
 func difference(a, b []uint32) []protocol.SemanticTokensEdit {
 	start := 0
 	for start < len(a) && start < len(b) && a[start] == b[start] {

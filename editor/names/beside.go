@@ -2,7 +2,8 @@ package names
 
 import "github.com/roboconf/workbench/editor/langquery"
 
-// beside collects the occurrences in the other open applications: they import from this one, or the reverse (MOD-133).
+// visitNeighbours collects the occurrences in the other open applications, which import from this application or export
+// to it (MOD-133).
 func (b *book) beside() {
 	for _, other := range b.Beside {
 		if other.Result == nil || other.Result.App == nil || other.Dir == b.dir {

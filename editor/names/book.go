@@ -20,21 +20,22 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// book collects occurrences, of all names or of one.
+// collector collects the occurrences of all names, or of one name. Its visit methods walk a part of the application,
+// and its add methods record one occurrence.
 type book struct {
 	langquery.Snapshot
 	types *model.Graph
-	// only means that only name is searched. For a variable, owners are the types that declare it, heirs the types that
-	// export it.
+	// If restricted is set, the search is only for name. For a variable, owners are the types that declare it, and
+	// heirs are the types that export it.
 	only   bool
 	name   Name
 	owners []string
 	heirs  map[string]bool
-	// spot restricts the search to one place; nil for all.
+	// position restricts the search to one place. It is nil to search everywhere.
 	spot *source.Place
-	dir  string // folder of the other application that is being read
+	dir  string // the folder of the other application that is being read
 	out  []Use
-	// hidden are the places where a variable stands for the name.
+	// hidden lists the places where a script variable stands for the name.
 	hidden []source.Place
 
 	families map[[2]string]string
@@ -54,39 +55,39 @@ func (b *book) restrictTo(n Name) {
 	}
 }
 
-// may reports whether a word can be the searched name, before its meaning is known.
+// mayMatch reports whether a word can be the name that is searched for, before its meaning is known.
 func (b *book) may(k Kind, text string) bool {
 	return !b.only || (b.name.Kind == k && b.name.Text == text)
 }
 
-// mayBe is may for a variable that a type exports.
+// mayMatchVariable reports whether a variable that the type publisher exports can be the name that is searched for.
 func (b *book) mayBe(local, publisher string, at source.Place) bool {
 	return b.here(at) && b.may(Variable, local) && (!b.only || b.heirs[publisher])
 }
 
-// here reports whether a place is inside the search.
+// isInScope reports whether a place is covered by the search.
 func (b *book) here(at source.Place) bool {
 	return b.spot == nil || (at.File == b.spot.File && at.Span.Contains(b.spot.Span.Start))
 }
 
-// about reports whether names of one of the kinds are searched.
+// wantsKind reports whether the search is for names of one of the kinds.
 func (b *book) about(kinds ...Kind) bool { return !b.only || slices.Contains(kinds, b.name.Kind) }
 
-// note adds an occurrence.
+// addUse adds an occurrence if it matches the search.
 func (b *book) note(n Name, at source.Place, role Role) {
 	if at.File != "" && (!b.only || n == b.name) && b.here(at) {
 		b.out = append(b.out, Use{Name: n, Place: at, Role: role, Dir: b.dir})
 	}
 }
 
-// hide adds a place where something else stands for a name.
+// addHiddenUse adds a place where a script variable stands for the name that is searched for.
 func (b *book) hide(n Name, at source.Place) {
 	if b.only && n == b.name {
 		b.hidden = append(b.hidden, at)
 	}
 }
 
-// at collects the occurrences around an offset.
+// visitOffset collects the occurrences in the chunk at an offset, or in the whole file if it has no syntax tree.
 func (b *book) at(file string, at int) {
 	if f := b.Result.Files[file]; f != nil && f.Tree != nil {
 		if base, chunk := f.Tree.ChunkAt(min(max(at, 0), len(f.Text))); chunk != nil {
@@ -164,8 +165,8 @@ func (b *book) everywhere() {
 	}
 }
 
-// model collects the occurrences in graph and instances files: first the declarations of the model, then those that it
-// does not use.
+// visitModel collects the occurrences in graph and instances files: first in the declarations of the model, then in the
+// declarations that the model does not use.
 func (b *book) model() {
 	known := make(map[string]bool)
 	last := ""
@@ -191,8 +192,8 @@ func (b *book) model() {
 	b.writtenTwice()
 }
 
-// leftOut collects the occurrences in declarations that the model does not use: in files that are not imported, in
-// repeated types (MOD-36), in types without a name.
+// visitUnusedDeclarations collects the occurrences in declarations that the model does not use: in files that are not
+// imported, in repeated types (MOD-36), and in types without a name.
 func (b *book) leftOut(known map[string]bool) {
 	for _, name := range slices.Sorted(maps.Keys(b.Result.Files)) {
 		f := b.Result.Files[name]
@@ -338,7 +339,7 @@ func (b *book) sortOfResource(file string) sortOf {
 	return recipeFile
 }
 
-// inProject returns the path of a file of the project (MOD-11).
+// projectPath returns the path of a file of the project (MOD-11).
 func (b *book) inProject(elem ...string) string { return path.Join(b.Result.Base, path.Join(elem...)) }
 
 // bare returns the name of a file without folders and extension.

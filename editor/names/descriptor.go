@@ -17,8 +17,8 @@ func located(g langquery.Snapshot, file, location string) string {
 	return path.Join(Root(g, file), location)
 }
 
-// Root returns the folder to which the locations in a graph or instances file are relative: that of the language, or
-// the folder of the file if it is elsewhere.
+// Root returns the folder that the import locations in a graph or instances file are relative to. This is the folder of
+// the file's language, or the file's own folder if the file is elsewhere.
 func Root(g langquery.Snapshot, file string) string {
 	dir := path.Join(g.Result.Base, "graph")
 	if instancesFile(file) {
@@ -80,7 +80,7 @@ func (b *book) externalExport(prefix string, x model.Export) {
 	}
 }
 
-// literal returns the place of a value without escapes; false if it has any.
+// literalPlace returns the place of a value, or false if the value contains escapes.
 func (b *book) literal(e properties.Entry) (source.Place, bool) {
 	at := source.Place{File: b.descriptorName(), Span: e.ValueSpan}
 	raw, ok := b.raw(at)

@@ -63,7 +63,8 @@ func (b *book) job(file string) {
 	}
 }
 
-// probe collects the occurrences in a probe file: the component after which it is named (PRB-1), and its events.
+// visitProbeFile collects the occurrences in a probe file: the component after which the file is named (PRB-1), and its
+// events.
 func (b *book) probe(file string) {
 	if c := bare(file, probeExt); b.may(Component, c) {
 		b.note(Name{Kind: Component, Text: c}, source.Place{File: file}, Reference)
@@ -139,7 +140,7 @@ func (b *book) target(file string) {
 	}
 }
 
-// ofMachine reports whether a folder of resources is that of a machine.
+// isMachineFolder reports whether a folder of resources belongs to a component that is a machine.
 func (b *book) ofMachine(folder string) bool {
 	c := b.types.Component(folder)
 	return c != nil && b.types.IsMachine(c)

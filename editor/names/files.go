@@ -28,7 +28,7 @@ func (b *book) importLine(file, location string, at source.Span) {
 	b.note(Name{Kind: File, Text: located(b.Snapshot, file, location)}, source.Place{File: file, Span: at}, Reference)
 }
 
-// itself adds the searched file as its own declaration.
+// addFileDeclaration adds the file that is searched for as its own declaration.
 func (b *book) itself() {
 	if !b.only || b.Result.Files[b.name.Text] == nil {
 		return
@@ -36,7 +36,8 @@ func (b *book) itself() {
 	b.note(b.name, source.Place{File: b.name.Text}, Declaration)
 }
 
-// entry collects an entry file of the descriptor, relative to the folder of its language (MOD-13).
+// visitEntryPoint collects the file that a key of the descriptor names as an entry point, relative to the folder of its
+// language (MOD-13).
 func (b *book) entry(key, dir string) {
 	e, ok := b.Result.Descriptor.Find(key)
 	if !ok || e.Value == "" {

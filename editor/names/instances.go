@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// instances collects the occurrences below a path. Copies of one block have the same text, so only the first is read
-// (MOD-100).
+// visitInstances collects the occurrences in the instances below a path. The replicas of one block have the same text,
+// so only the first replica is read (MOD-100).
 func (b *book) instances(above string, list []*model.Instance, seen func(file string)) {
 	for k, i := range list {
 		if k > 0 && i.Count > 1 && sameBlock(i, list[k-1]) {
@@ -33,7 +33,7 @@ func sameBlock(a, b *model.Instance) bool {
 	return a.File == b.File && a.Base == b.Base && a.Header == b.Header
 }
 
-// declared collects the occurrences in a block that was read without making copies.
+// visitDeclaredInstance collects the occurrences in a block whose count was not expanded into replicas.
 func (b *book) declared(above, file string, base int, i *model.Instance) {
 	one := *i
 	one.File = file
@@ -50,7 +50,7 @@ func (b *book) declared(above, file string, base int, i *model.Instance) {
 	}
 }
 
-// firstIndex returns the index at the end of the name of the first copy.
+// firstIndex returns the index at the end of the name of the first replica.
 func firstIndex(count int) string { return fmt.Sprintf("%0*d", len(strconv.Itoa(count)), 1) }
 
 // instance collects the occurrences in one block, without the instances inside it.
@@ -98,8 +98,8 @@ func (b *book) override(i *model.Instance, v model.Override) {
 	}
 }
 
-// overridden returns the variable that an override by a local name changes. If there are several, it is the one under
-// the name of the component.
+// overriddenVariable returns the variable that an override by a local name changes. If several variables have that
+// local name, it returns the variable whose prefix is the name of the component.
 func (b *book) overridden(c *model.Component, exports []model.Variable, which []int) Name {
 	at := slices.IndexFunc(which, func(k int) bool {
 		prefix, _ := model.SplitName(exports[k].Name)
@@ -108,8 +108,9 @@ func (b *book) overridden(c *model.Component, exports []model.Variable, which []
 	return b.variable(c.Name, exports[which[max(at, 0)]].Name)
 }
 
-// canonicalPath returns the path under which an instance is searched: that of the first copies. stem is the length of
-// the last name without the index of a copy. ok is false if there is no such instance.
+// canonicalPath returns the path under which an instance is searched for, in which each replica is replaced by the
+// first replica of its block. stem is the length of the last name without the index of a replica. ok is false if there
+// is no such instance.
 func (b *book) canonicalPath(path string) (canonical string, stem int, ok bool) {
 	branch := model.Branch(b.Result.App.Instances, path)
 	for _, i := range branch {
@@ -125,7 +126,7 @@ func (b *book) canonicalPath(path string) (canonical string, stem int, ok bool) 
 	return canonical, stem, len(branch) > 0
 }
 
-// part returns a place inside another one.
+// subPlace returns the part of a place between two offsets, which are relative to its start.
 func part(p source.Place, start, end int) source.Place {
 	return source.Place{File: p.File, Span: source.Span{Start: p.Span.Start + start, End: p.Span.Start + end}}
 }

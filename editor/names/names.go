@@ -16,17 +16,17 @@ type Kind uint8
 const (
 	Component Kind = iota
 	Facet
-	Variable // Owner is the type that declares it; if a redeclaration joins several, the first by name
+	Variable // Owner is the declaring type; the first by name if a redeclaration joins several
 	// Text is the path; for several copies, that of the first. Owner is the command file that creates the instance
 	Instance
 	Command
 	Rule
-	Event    // of probes or rules
+	Event    // an event of probes or rules
 	Target   // the id of a target definition
 	Script   // a variable of a command file: Owner is the file
-	Alias    // of an external export: Owner is the prefix
+	Alias    // the alias of an external export: Owner is the prefix
 	File     // a graph or instances file that is imported: Text is its path
-	Prefix   // an external prefix: of this application's exports, or of another one's
+	Prefix   // the external prefix of this application's exports, or of another application's
 	Quantity // a value that probes measure
 )
 
@@ -55,12 +55,12 @@ type Use struct {
 	// the start of a file that has the same name.
 	Place source.Place
 	Role  Role
-	// Dir is the folder of another open application; "" for this one.
+	// Dir is the folder of the other open application that contains the occurrence, or "" for this application.
 	Dir string
 }
 
-// At returns the occurrence at an offset of a file; false if there is none. The offset after the last letter belongs to
-// the name.
+// At returns the occurrence at an offset of a file, or false if there is none. The offset after the last letter belongs
+// to the name.
 func At(g langquery.Snapshot, file string, at int) (Use, bool) {
 	if g.Result == nil || g.Result.App == nil {
 		return Use{}, false
@@ -90,7 +90,7 @@ func At(g langquery.Snapshot, file string, at int) (Use, bool) {
 }
 
 // Uses returns all occurrences of a name: declarations, references, then mentions in recipes, each sorted by file and
-// place. Those in other applications come last.
+// place. Occurrences in other applications come last.
 func Uses(g langquery.Snapshot, n Name) []Use {
 	if g.Result == nil || g.Result.App == nil {
 		return nil
@@ -104,8 +104,8 @@ func Uses(g langquery.Snapshot, n Name) []Use {
 	return slices.Compact(b.out)
 }
 
-// Hidden returns the places in command files where a variable stands for the instance. They cannot be replaced by
-// another name.
+// Hidden returns the places in command files where a variable stands for the instance n. A rename cannot change these
+// places.
 func Hidden(g langquery.Snapshot, n Name) []source.Place {
 	if g.Result == nil || g.Result.App == nil || n.Kind != Instance {
 		return nil

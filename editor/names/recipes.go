@@ -13,13 +13,13 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// recipes knows which components use which folder, and the variables that their recipes get.
+// recipeIndex records which components use which folder, and the variables that their recipes get.
 type recipes struct {
 	users map[string][]*model.Component
 	told  map[*model.Component]recipe.Names
 }
 
-// folders computes on first use which components use which folder.
+// indexRecipes returns the index of the recipes, which it builds on first use.
 func (b *book) folders() *recipes {
 	if b.recipes != nil {
 		return b.recipes
@@ -40,7 +40,7 @@ func (b *book) folders() *recipes {
 	return b.recipes
 }
 
-// inRecipes collects the mentions in all recipes that may use the searched name.
+// visitRecipes collects the mentions in all recipes that may use the name that is searched for.
 func (b *book) inRecipes() {
 	if len(b.Result.Resources) == 0 {
 		return
@@ -65,7 +65,7 @@ func (b *book) inRecipes() {
 	}
 }
 
-// tells reports whether the recipes of a component may use the searched name.
+// mayUseName reports whether the recipes of a component may use the name that is searched for.
 func (b *book) tells(c *model.Component) bool {
 	n := b.namesFor(c)
 	has := func(list []string) bool { return slices.Contains(list, b.name.Text) }
@@ -80,7 +80,7 @@ func (b *book) tells(c *model.Component) bool {
 			return true
 		}
 
-		for _, list := range n.Imports { // the order does not matter: one is enough
+		for _, list := range n.Imports { // the order does not matter, because one match is enough
 			if has(list) {
 				return true
 			}
@@ -171,7 +171,7 @@ func (b *book) recipe(file string) {
 	}
 }
 
-// mentions reads one file of a recipe.
+// recipeScanner collects the mentions of names in one file of a recipe.
 type mentions struct {
 	*book
 	file, text string
@@ -222,7 +222,7 @@ func (m mentions) config() {
 	}
 }
 
-// meaning returns the meaning of a name for the first component that knows it.
+// meaning returns the first component of the recipe that knows a name, with the meaning of the name for that component.
 func (m mentions) meaning(name string) (*model.Component, recipe.Meaning) {
 	var first *model.Component
 	var vague recipe.Meaning
@@ -269,7 +269,8 @@ func (m mentions) variable(u recipe.Use) {
 	}
 }
 
-// anyImport adds a local name that may belong to any import: for the first prefix that has it.
+// addImportedLocal adds a local name that may belong to any import. It is attributed to the first prefix that has such
+// a variable.
 func (m mentions) anyImport(local string, at source.Span) {
 	for _, c := range m.users {
 		for _, i := range m.types.Imports(c) {
@@ -288,6 +289,7 @@ func (m mentions) external(c *model.Component, prefix string) bool {
 	})
 }
 
+// prefixName returns the name that the prefix of an import stands for: an external prefix, a component or a facet.
 func (m mentions) prefix(c *model.Component, prefix string) Name {
 	if m.external(c, prefix) {
 		return Name{Kind: Prefix, Text: prefix}
@@ -295,6 +297,7 @@ func (m mentions) prefix(c *model.Component, prefix string) Name {
 	return Name{Kind: m.kindOf(prefix), Text: prefix}
 }
 
+// variableName returns the name of an imported variable, which is an alias if the import is external.
 func (m mentions) local(c *model.Component, prefix, local string) Name {
 	if m.external(c, prefix) {
 		return Name{Kind: Alias, Owner: prefix, Text: local}
@@ -302,7 +305,7 @@ func (m mentions) local(c *model.Component, prefix, local string) Name {
 	return m.book.variable(prefix, prefix+"."+local)
 }
 
-// mention adds a part of a name, if exactly this part is written there.
+// addMention adds a mention of a name, if the text at the span is exactly word.
 func (m mentions) mention(n Name, at source.Span, word string) {
 	if at.Of(m.text) == recipe.Mangle(word) {
 		m.note(n, source.Place{File: m.file, Span: at}, Recipe)

@@ -9,8 +9,8 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// hides reports whether a finding is about a repetition, so that the text has more occurrences than the model (DSL-41,
-// DSL-43, DSL-48).
+// isRepetition reports whether a finding is about a repetition, so that the text has more occurrences than the model
+// (DSL-41, DSL-43, DSL-48).
 func hides(p diag.Problem) bool {
 	switch p.Code {
 	case diag.XDuplicateImport, diag.XDuplicateExport, diag.XDuplicateReference, diag.PMDuplicateProperty:
@@ -19,7 +19,7 @@ func hides(p diag.Problem) bool {
 	return false
 }
 
-// written collects the occurrences in the text of a type, including repeated ones.
+// visitTypeSyntax collects the occurrences in the text of a type, including the repetitions that the model drops.
 func (b *book) written(file string, base int, chunk *syntax.Chunk) {
 	n := chunk.Item()
 	o := model.Origin{File: file, Base: base}
@@ -91,7 +91,7 @@ func (b *book) refs(k Kind, o model.Origin, list []model.Ref) {
 	}
 }
 
-// refs returns the valid names of a list that starts at an offset.
+// parseRefs returns the valid names of a list whose text starts at the offset at.
 func refs(text string, at int) (list []model.Ref) {
 	pieces, _ := syntax.SplitList(text)
 	for _, p := range pieces {
@@ -110,7 +110,7 @@ func (b *book) chunkAt(at source.Place) (base int, chunk *syntax.Chunk) {
 	return 0, nil
 }
 
-// writtenTwice collects the repeated occurrences that the model has only once.
+// visitRepetitions collects the repeated occurrences that the model has only once.
 func (b *book) writtenTwice() {
 	done := make(map[*syntax.Chunk]bool)
 	for _, p := range b.Result.Problems {

@@ -10,22 +10,23 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// script follows the changes that a command file makes to the instances.
+// scriptScanner collects the occurrences in a command file, and tracks how its instructions change the instances.
 type script struct {
 	*book
 	file, text string
-	// made are the instances that instructions created, renamed or copied, by their path in the script.
+	// created holds the instances that instructions have created, renamed or replicated, by their path in the script.
 	made map[string]made
-	// defined are the variables that the file defines.
+	// defined holds the variables that the file defines.
 	defined map[string]bool
-	// meant are the instructions with variables replaced, by their start; nil for a file without variables.
+	// expanded holds the instructions with their variables replaced, by start offset. It is nil for a file without
+	// variables.
 	meant map[int]*command.Instruction
 }
 
-// made is an instance with a path that an instruction gave it.
+// createdInstance is an instance that got its path from an instruction.
 type made struct {
 	name Name
-	// base is the original path of the instances below it.
+	// base is the original path under which its children are found.
 	base string
 }
 
@@ -53,8 +54,8 @@ func (b *book) command(file string) {
 	}
 }
 
-// cannotHold reports that a text does not contain the searched word. Continued lines are ignored, because their words
-// cannot be replaced one by one.
+// cannotContainName reports whether a text certainly does not contain the name that is searched for. Continued lines
+// are ignored, because their words cannot be replaced one by one.
 func (b *book) cannotHold(text string) bool {
 	if !b.only {
 		return false
@@ -64,7 +65,7 @@ func (b *book) cannotHold(text string) bool {
 
 	if b.name.Kind == Instance {
 		word = word[strings.LastIndexByte(word, '/')+1:]
-		word = strings.TrimRight(word, "0123456789") // the index of a copy
+		word = strings.TrimRight(word, "0123456789") // the index of a replica
 		return !strings.Contains(text, word) && !strings.Contains(text, "$(")
 	}
 
@@ -127,7 +128,7 @@ func (s *script) line(l command.Line) {
 	s.follow(in, meant)
 }
 
-// word adds a part of an instruction, if the name itself is written there.
+// addWord adds a part of an instruction as an occurrence, if it is written literally and not through a variable.
 func (s *script) word(n Name, p command.Part, role Role) {
 	n.Text = p.Text
 
@@ -141,7 +142,7 @@ func (s *script) word(n Name, p command.Part, role Role) {
 	}
 }
 
-// path adds the names in a path; meant is the path with its variables replaced.
+// addPath adds the names in a path. expanded is the path with its variables replaced.
 func (s *script) path(p command.Part, meant string) {
 	if p.Text == "" || p.Span.Of(s.text) != p.Text {
 		return
@@ -172,8 +173,8 @@ func (s *script) path(p command.Part, meant string) {
 	}
 }
 
-// step returns the instance for the next name of a path, the length of the name without the index of a copy, and the
-// original path.
+// resolveChild resolves the next name of a path. It returns the instance, the length of the name without the index of a
+// replica, and the original path of the instance.
 func (s *script) step(at, base, name string) (n Name, stem int, below string) {
 	if m, ok := s.made[at+"/"+name]; ok {
 		return m.name, len(name), m.base
@@ -187,7 +188,7 @@ func (s *script) step(at, base, name string) (n Name, stem int, below string) {
 	return Name{Kind: Instance, Text: below}, len(name), below
 }
 
-// origin returns the original path of an instance.
+// originalPath returns the path that an instance had before the script changed it.
 func (s *script) origin(path string) string {
 	at := ""
 	base := ""
@@ -199,7 +200,8 @@ func (s *script) origin(path string) string {
 	return base
 }
 
-// follow adds the new name of an instruction, and records its change.
+// trackInstruction records the instance that an instruction creates, replicates or renames, and adds its new name as a
+// declaration.
 func (s *script) follow(in, meant *command.Instruction) {
 	name := meant.Name.Text
 	path := meant.Path.Text
@@ -233,7 +235,8 @@ func (s *script) follow(in, meant *command.Instruction) {
 	}
 }
 
-// below records that the instances below a path were copied to another one, or moved if moved is set.
+// trackSubtree records that the instances at and below the path from were copied to the path to, or moved there if
+// moved is set.
 func (s *script) below(from, to string, moved bool) {
 	for _, path := range slices.Sorted(maps.Keys(s.made)) {
 		if strings.HasPrefix(path, from+"/") || path == from {

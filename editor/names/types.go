@@ -57,7 +57,7 @@ func (b *book) children(o model.Origin, list []model.Ref) {
 	}
 }
 
-// kindOf returns the kind of a type by its name, where both kinds are allowed (MOD-37).
+// kindOfType returns whether a name is a component or a facet, in places where both are allowed (MOD-37).
 func (b *book) kindOf(name string) Kind {
 	if b.types.Component(name) == nil && b.types.Facet(name) != nil {
 		return Facet
@@ -101,7 +101,8 @@ func (b *book) exports(owner string, o model.Origin, list []model.Variable, inhe
 	}
 }
 
-// export adds one exported variable: a new one, or an inherited one with another value.
+// addExport adds one exported variable. It is a declaration if the variable is new, and a reference if it gives an
+// inherited variable another value.
 func (b *book) export(owner, written, local string, at source.Place, from ancestry) {
 	n := Name{Kind: Variable, Owner: owner, Text: local}
 	role := Declaration
@@ -136,8 +137,8 @@ func (b *book) importEntry(o model.Origin, i model.Import) {
 	}
 }
 
-// before returns the place of the text before the first dot of a name, after the place of the text after it. They are
-// searched in the text, because it may contain carriage returns (DSL-3).
+// prefixPlace returns the place of the text before the first dot of a name. The dot is searched for in the source,
+// because the source may contain carriage returns (DSL-3).
 func (b *book) before(o model.Origin, s source.Span, prefix string) source.Place {
 	p := o.Place(s)
 	if raw, ok := b.raw(p); ok {
@@ -151,6 +152,7 @@ func (b *book) before(o model.Origin, s source.Span, prefix string) source.Place
 	return p
 }
 
+// localNamePlace returns the place of the text after the first dot of a name.
 func (b *book) after(o model.Origin, s source.Span) source.Place {
 	p := o.Place(s)
 	if raw, ok := b.raw(p); ok {

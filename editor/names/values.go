@@ -51,7 +51,7 @@ func (b *book) references(owner, value string, in source.Place) {
 	}
 }
 
-// reference adds what a reference means for a type, or else for the components that inherit its value.
+// addReference adds the variable that a reference means for a type, or else for the components that inherit its value.
 func (b *book) reference(owner, name string, at source.Place) {
 	c := b.types.Component(owner)
 	f := b.types.Facet(owner)
@@ -65,7 +65,8 @@ func (b *book) reference(owner, name string, at source.Place) {
 	}
 }
 
-// referenceOf adds a reference to a variable of a component or of one above it. It reports whether there is one.
+// addComponentReference adds a reference to a variable of a component or of a component above it. It returns false if
+// there is no such variable.
 func (b *book) referenceOf(c *model.Component, name string, at source.Place) bool {
 	if b.ownReference(c.Name, b.types.Exports(c), name, at) {
 		return true
@@ -83,7 +84,7 @@ func (b *book) referenceOf(c *model.Component, name string, at source.Place) boo
 	return len(targets) > 0
 }
 
-// ownReference adds a reference to one of the exports of a type. It reports whether there is one.
+// addOwnReference adds a reference to one of the exports of a type. It returns false if there is no such export.
 func (b *book) ownReference(owner string, exports []model.Variable, name string, at source.Place) bool {
 	k := model.Referred(owner, exports, name)
 	if k < 0 {

@@ -12,14 +12,15 @@ import (
 // ancestry is what a type inherits: the exports of its nearest ancestors, and the types that declare them.
 type ancestry struct {
 	from []ancestor
-	// order are prefixes. If several variables have the same local name, that of the first prefix is exported again
-	// (MOD-75).
+	// prefixOrder lists prefixes by priority. If several variables have the same local name, the variable with the
+	// first prefix is exported again (MOD-75).
 	order []string
 	// facet is true if the inheriting type is a facet, which does not override by local name (MOD-71).
 	facet bool
 }
 
-// ancestor is a type whose variables are inherited, by full name, sorted. roots are the types that declare them.
+// ancestor is a type whose variables are inherited. exports is sorted by full name, and declarers returns the types
+// that declare one of them.
 type ancestor struct {
 	exports []model.Variable
 	roots   func(full string) []string
@@ -37,7 +38,8 @@ func exported(sorted []model.Variable, full string) bool {
 	return found
 }
 
-// roots returns the types that declare an inherited variable, those of the super component before those of facets.
+// declarers returns the types that declare an inherited variable. Types from the super component come before types from
+// facets.
 func (a ancestry) roots(full string) []string {
 	for _, s := range a.from {
 		if exported(s.exports, full) {
@@ -47,8 +49,8 @@ func (a ancestry) roots(full string) []string {
 	return nil
 }
 
-// redeclared returns the types whose variables a declaration overrides, sorted: that of the full name, or all with the
-// local name (MOD-72). It returns none for a new variable.
+// redeclaredOwners returns the types whose variables a declaration overrides, sorted. These are the types that declare
+// the full name, or else all types that declare the local name (MOD-72). It returns none for a new variable.
 func (a ancestry) redeclared(written string) []string {
 	if len(a.from) == 0 {
 		return nil
@@ -67,7 +69,7 @@ func (a ancestry) redeclared(written string) []string {
 	return slices.Compact(all)
 }
 
-// called returns the inherited full names with a local name, in the order of priority (MOD-75).
+// fullNamesOf returns the inherited full names that have a local name, in order of priority (MOD-75).
 func (a ancestry) called(local string) (found []string) {
 	for _, s := range a.from {
 		for _, v := range s.exports {
@@ -109,8 +111,8 @@ func (b *book) inheritedBy(c *model.Component) ancestry {
 	return b.inheritedIn(chain)
 }
 
-// inheritedIn computes what a chain of components inherits, each extending the next. The chain is finite, even if there
-// are cycles (MOD-60).
+// ancestryOfChain computes what a chain of components inherits, in which each component extends the next. The chain is
+// finite, even if there are cycles (MOD-60).
 func (b *book) inheritedIn(chain []*model.Component) (a ancestry) {
 	above := chain[1:]
 	if len(above) > 0 {
@@ -149,8 +151,8 @@ func (b *book) inheritedByFacet(f *model.Facet) ancestry {
 	return a
 }
 
-// rootsIn returns the types that declare a variable which the first component of a chain exports, sorted; none if it
-// does not export it.
+// declarersInChain returns the types that declare a variable that the first component of a chain exports, sorted. It
+// returns none if the component does not export the variable.
 func (b *book) rootsIn(chain []*model.Component, full string) []string {
 	c, a := chain[0], b.inheritedIn(chain)
 	for _, v := range c.Exports {
@@ -175,7 +177,7 @@ func (b *book) rootsIn(chain []*model.Component, full string) []string {
 	return nil
 }
 
-// isFull reports whether a written name means a full name in the exports of a type (MOD-70).
+// meansFullName reports whether a name, as written in the exports of the type owner, stands for the full name (MOD-70).
 func isFull(full, owner, written string) bool {
 	if n := len(full) - len(written); n > 0 {
 		return n == len(owner)+1 && full[n-1] == '.' && full[:n-1] == owner &&
@@ -184,7 +186,8 @@ func isFull(full, owner, written string) bool {
 	return written == full && model.FullName(owner, written) == full
 }
 
-// rootsOfFacet returns the same for a facet. It terminates, because a facet in a cycle exports nothing (MOD-60).
+// declarersInFacet returns the types that declare a variable that a facet exports. It terminates, because a facet in a
+// cycle exports nothing (MOD-60).
 func (b *book) rootsOfFacet(f *model.Facet, full string) []string {
 	if !exported(b.types.FacetExports(f), full) {
 		return nil
@@ -219,8 +222,8 @@ func (b *book) variable(owner, full string) Name {
 	return Name{Kind: Variable, Owner: prefix, Text: local}
 }
 
-// canonical returns one name for all variables that a redeclaration joins: if a component overrides the a of two facets
-// at once, both are the same variable from then on.
+// canonicalVariable returns one name for all variables that a redeclaration joins. If a component overrides the
+// variable a of two facets at once, both are the same variable from then on.
 func (b *book) canonical(n Name) Name {
 	if b.only {
 		if n.Text == b.name.Text && slices.Contains(b.owners, n.Owner) {
@@ -241,8 +244,8 @@ func (b *book) canonical(n Name) Name {
 	return n
 }
 
-// family returns the types whose variables are joined with that of an owner, sorted, the owner included. heirs are all
-// types that export one of them.
+// joinedOwners returns the types whose variables a redeclaration joins with the variable of owner, sorted and including
+// owner. heirs holds all types that export one of these variables.
 func (b *book) family(owner, local string) (owners []string, heirs map[string]bool) {
 	heirs = map[string]bool{owner: true}
 	owners = []string{owner}
@@ -266,7 +269,8 @@ func (b *book) family(owner, local string) (owners []string, heirs map[string]bo
 	return owners, heirs
 }
 
-// heirsOf adds the types that export the variables of a type to a set, and returns the components that inherit them.
+// collectHeirs adds the types that export the variables of a type to a set, and returns the components that inherit
+// them.
 func (b *book) heirsOf(owner string, to map[string]bool) (heirs []*model.Component) {
 	to[owner] = true
 	if c := b.types.Component(owner); c != nil {

@@ -80,7 +80,7 @@ const (
 type FullDiagnostics struct {
 	Kind     string `json:"kind"`
 	ResultID string `json:"resultId"`
-	// Items are a list of Diagnostic.
+	// Items is the JSON of a list of Diagnostic.
 	Items json.RawMessage `json:"items"`
 }
 

@@ -1,6 +1,6 @@
 package protocol
 
-// The document of each kind of request.
+// The parameters of each request about one document have a method that returns its URI.
 
 // Document returns the document that is asked about.
 func (p DocumentParams) Document() URI { return p.TextDocument.URI }

@@ -2,10 +2,10 @@ package protocol
 
 import "encoding/json"
 
-// WorkspaceEdit is a change of several files: Changes for simple clients, else DocumentChanges.
+// WorkspaceEdit is a change of several files. Simple clients get Changes, and the others get DocumentChanges.
 type WorkspaceEdit struct {
 	Changes map[URI][]TextEdit `json:"changes,omitempty"`
-	// DocumentChanges are TextDocumentEdit, CreateFile, RenameFile, in order.
+	// DocumentChanges holds values of the types TextDocumentEdit, CreateFile and RenameFile, in order.
 	DocumentChanges   []any                       `json:"documentChanges,omitempty"`
 	ChangeAnnotations map[string]ChangeAnnotation `json:"changeAnnotations,omitempty"`
 }
@@ -44,7 +44,7 @@ type FileEditOptions struct {
 	IgnoreIfExists bool `json:"ignoreIfExists,omitempty"`
 }
 
-// RenameParams give a name.
+// RenameParams contain the position of a name and its new name.
 type RenameParams struct {
 	TextDocumentPositionParams
 	NewName string `json:"newName"`

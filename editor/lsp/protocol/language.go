@@ -42,7 +42,7 @@ type ReferenceParams struct {
 	} `json:"context"`
 }
 
-// DocumentHighlight is another occurrence: text (1), read (2) or write (3).
+// DocumentHighlight is an occurrence of a name. Its Kind is text (1), read (2) or write (3).
 type DocumentHighlight struct {
 	Range Range `json:"range"`
 	Kind  int   `json:"kind"`
@@ -66,7 +66,7 @@ type SymbolInformation struct {
 	ContainerName string   `json:"containerName,omitempty"`
 }
 
-// WorkspaceSymbolParams ask for declarations by some letters.
+// WorkspaceSymbolParams ask for the declarations that match a query.
 type WorkspaceSymbolParams struct {
 	Query string `json:"query"`
 }
@@ -110,7 +110,7 @@ type SemanticTokensDelta struct {
 	Edits    []SemanticTokensEdit `json:"edits"`
 }
 
-// SemanticTokensEdit replaces some numbers.
+// SemanticTokensEdit replaces a part of the data of an earlier answer.
 type SemanticTokensEdit struct {
 	Start       uint32   `json:"start"`
 	DeleteCount uint32   `json:"deleteCount"`

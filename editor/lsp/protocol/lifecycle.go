@@ -170,7 +170,7 @@ type SemanticTokensCapabilities struct {
 	MultilineTokenSupport bool     `json:"multilineTokenSupport"`
 }
 
-// RenameCapabilities report whether a client asks whether a name can be changed.
+// RenameCapabilities describe whether a client checks a name before a rename, and whether it honors annotations.
 type RenameCapabilities struct {
 	PrepareSupport          bool `json:"prepareSupport"`
 	HonorsChangeAnnotations bool `json:"honorsChangeAnnotations"`
@@ -289,7 +289,7 @@ type WorkspaceFoldersOptions struct {
 	ChangeNotifications bool `json:"changeNotifications"`
 }
 
-// FileOperations describe the renamings of files that the client must announce.
+// FileOperations describe the renames of files that the client must announce.
 type FileOperations struct {
 	WillRename *FileOperationFilters `json:"willRename,omitempty"`
 }
@@ -305,7 +305,7 @@ type FileOperationFilter struct {
 	Pattern FileOperationPattern `json:"pattern"`
 }
 
-// FileOperationPattern is a glob over files, folders or (with no word) both.
+// FileOperationPattern is a glob. Matches restricts it to files or to folders; if it is empty, both match.
 type FileOperationPattern struct {
 	Glob    string `json:"glob"`
 	Matches string `json:"matches,omitempty"`

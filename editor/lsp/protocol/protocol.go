@@ -1,7 +1,7 @@
 // Package protocol defines the messages of the Language Server Protocol 3.17 that the server uses.
 //
-// The names and numbers are those of the specification, which describes them in detail. Only Text contains logic: it
-// converts between byte offsets and the positions of a client.
+// Names and numbers follow the specification, which describes them in detail. Only Text contains logic: it converts
+// between byte offsets and the positions of a client.
 package protocol
 
 import "encoding/json"
@@ -57,18 +57,18 @@ type TextDocumentItem struct {
 	Text       string `json:"text"`
 }
 
-// TextDocumentPositionParams are a place in a document.
+// TextDocumentPositionParams are the parameters of a request about a position in a document.
 type TextDocumentPositionParams struct {
 	TextDocument TextDocumentIdentifier `json:"textDocument"`
 	Position     Position               `json:"position"`
 }
 
-// DocumentParams are the parameters of what asks about a whole document.
+// DocumentParams are the parameters of a request about a whole document.
 type DocumentParams struct {
 	TextDocument TextDocumentIdentifier `json:"textDocument"`
 }
 
-// RangeParams are a part of a document.
+// RangeParams are the parameters of a request about a part of a document.
 type RangeParams struct {
 	TextDocument TextDocumentIdentifier `json:"textDocument"`
 	Range        Range                  `json:"range"`

@@ -18,8 +18,8 @@ const (
 	UTF32 Encoding = "utf-32"
 )
 
-// Agree selects an encoding from those of the client, the preferred one first. UTF-8 wins, because it needs no
-// conversion.
+// Agree selects one of the encodings that the client offers in order of preference. UTF-8 always wins, because it needs
+// no conversion.
 func Agree(offered []Encoding) Encoding {
 	choice := UTF16
 	for i := len(offered) - 1; i >= 0; i-- {
@@ -48,7 +48,7 @@ func NewText(text string, e Encoding) *Text {
 	return &Text{text: text, starts: lineStarts(starts, text, 0), encoding: e}
 }
 
-// lineStarts appends the starts of the lines of a text that begins at an offset.
+// appendLineStarts appends the offsets at which the lines of a text start. The text itself begins at the offset at.
 func lineStarts(starts []int, text string, at int) []int {
 	for i := 0; ; {
 		n := strings.IndexByte(text[i:], '\n')
@@ -82,7 +82,7 @@ func lineStarts(starts []int, text string, at int) []int {
 // String returns the text.
 func (t *Text) String() string { return t.text }
 
-// Lines returns the number of lines; a text that ends with a line end has an empty last one.
+// Lines returns the number of lines. A text that ends with a line ending has an empty last line.
 func (t *Text) Lines() int { return len(t.starts) }
 
 // line returns the number, from 0, of the line that holds an offset.
@@ -106,8 +106,8 @@ func (t *Text) span(line int) source.Span {
 	return s
 }
 
-// Position returns the position of an offset. If it is inside a line end or a character, it returns the position before
-// that.
+// Position returns the position of an offset. For an offset inside a line ending or a character, it returns the
+// position before that line ending or character.
 func (t *Text) Position(offset int) Position {
 	offset = t.floor(max(0, min(offset, len(t.text))))
 	line := t.line(offset)
@@ -129,7 +129,7 @@ func (t *Text) floor(offset int) int {
 	return offset
 }
 
-// units returns the number of columns of a text.
+// countUnits returns the length of a text in the units of the encoding.
 func (t *Text) units(s string) uint32 {
 	switch t.encoding {
 	case UTF8:
@@ -221,7 +221,7 @@ func (t *Text) Replace(s source.Span, with string) *Text {
 	return &Text{text: text, starts: starts, encoding: t.encoding}
 }
 
-// Rows splits a span into one range for each line, without line ends. Empty lines are left out.
+// Rows splits a span into one range for each line, without line endings. Empty lines are left out.
 func (t *Text) Rows(s source.Span) []Range {
 	first := t.line(t.floor(s.Start))
 	last := t.line(max(s.Start, min(s.End, len(t.text))))
@@ -242,7 +242,7 @@ func (t *Text) Rows(s source.Span) []Range {
 	return rows
 }
 
-// EndOf returns the end of a line, counted from 0; the end of the text if there is no such line.
+// EndOf returns the end of a line, counted from 0, or the end of the text if there is no such line.
 func (t *Text) EndOf(line uint32) Position {
 	if int64(line) >= int64(len(t.starts)) {
 		return t.Position(len(t.text))

@@ -15,7 +15,7 @@ type URI string
 func FileURI(path string) URI {
 	path = filepath.ToSlash(path)
 	if !strings.HasPrefix(path, "/") {
-		path = "/" + path // a drive
+		path = "/" + path // the path starts with a drive letter
 	}
 
 	var b strings.Builder
@@ -32,7 +32,7 @@ func FileURI(path string) URI {
 	return URI(b.String())
 }
 
-// Path returns the absolute, cleaned path of a file; an error if the URI is not that of a file.
+// Path returns the absolute, cleaned path of a file. It returns an error if the URI does not refer to a file.
 func (u URI) Path() (string, error) {
 	parsed, err := url.Parse(string(u))
 	if err != nil {
@@ -56,7 +56,7 @@ func (u URI) Path() (string, error) {
 	return filepath.Clean(filepath.FromSlash(path)), nil
 }
 
-// isDrive reports whether a path is that of a drive: /c:/folder.
+// isDrive reports whether a path starts with a drive letter, as in /c:/folder.
 func isDrive(path string) bool {
 	return len(path) >= 3 && path[0] == '/' && path[2] == ':' && (path[1]|0x20) >= 'a' && (path[1]|0x20) <= 'z' &&
 		(len(path) == 3 || path[3] == '/')

@@ -25,23 +25,23 @@ type ShowDocumentParams struct {
 	Selection *Range `json:"selection,omitempty"`
 }
 
-// ShowDocumentResult reports whether it did.
+// ShowDocumentResult reports whether the client has shown the document.
 type ShowDocumentResult struct {
 	Success bool `json:"success"`
 }
 
-// ProgressTokenParams contain the token of a new progress.
+// ProgressTokenParams contain the token of a new progress indicator.
 type ProgressTokenParams struct {
 	Token string `json:"token"`
 }
 
-// ProgressParams report a progress.
+// ProgressParams report the progress of a task.
 type ProgressParams struct {
 	Token string   `json:"token"`
 	Value Progress `json:"value"`
 }
 
-// Progress is a "begin", a "report" or an "end".
+// Progress is one update of a progress indicator. Its Kind is "begin", "report" or "end".
 type Progress struct {
 	Kind       string  `json:"kind"`
 	Title      string  `json:"title,omitempty"`

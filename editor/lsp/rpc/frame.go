@@ -15,12 +15,12 @@ const Longest = 64 << 20
 
 // Reader reads frames.
 type Reader struct {
-	// Limit is the maximum size of a message; longer ones are skipped. 0 means Longest.
+	// Limit is the maximum size of a message. Longer messages are skipped. 0 means Longest.
 	Limit int
 	from  *bufio.Reader
 }
 
-// NewReader reads frames from a stream.
+// NewReader returns a Reader that reads frames from a stream.
 func NewReader(r io.Reader) *Reader { return &Reader{from: bufio.NewReaderSize(r, 64<<10)} }
 
 // BadFrame means that bytes were skipped because they are not a message. Reading can continue.
@@ -30,7 +30,7 @@ type BadFrame struct{ Reason string }
 func (e *BadFrame) Error() string { return e.Reason }
 
 // Read returns the content of the next frame. After a *BadFrame the caller can continue to read. Any other error is
-// final: io.EOF between two frames, io.ErrUnexpectedEOF inside one.
+// final: io.EOF between two frames, and io.ErrUnexpectedEOF inside a frame.
 func (r *Reader) Read() ([]byte, error) {
 	length, err := r.header()
 	if err != nil {
@@ -73,7 +73,7 @@ func ended(err error) error {
 // longestLine is the maximum length of a line of a header.
 const longestLine = 4 << 10
 
-// header reads the lines up to the empty one and returns the value of Content-Length.
+// readHeader reads the lines up to the first empty line and returns the value of Content-Length.
 func (r *Reader) header() (int64, error) {
 	length := int64(-1)
 	lines := 0
@@ -125,7 +125,7 @@ func (r *Reader) line() (string, error) {
 	}
 }
 
-// Frame puts the header before a message.
+// Frame returns a message with its header.
 func Frame(content []byte) []byte {
 	b := make([]byte, 0, len(content)+32)
 	b = append(b, "Content-Length: "...)

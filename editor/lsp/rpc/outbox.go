@@ -8,19 +8,20 @@ import (
 // Outbox sends frames in order from one goroutine, so that senders never wait until the other side reads.
 type Outbox struct {
 	mu     sync.Mutex
-	ready  sync.Cond // something is waiting, or it is closed
+	ready  sync.Cond // signals that a frame is queued, or that the outbox is closed
 	queue  []letter
 	closed bool
 	err    error
 	done   chan struct{}
 }
 
+// queuedFrame is a frame that waits to be written. A newer frame with the same key replaces it.
 type letter struct {
 	key   string
 	frame []byte
 }
 
-// NewOutbox returns an outbox for a stream. Its goroutine ends after Close, or when writing fails.
+// NewOutbox returns an outbox for a stream. Its goroutine exits after Close, or when writing fails.
 func NewOutbox(w io.Writer) *Outbox {
 	o := &Outbox{done: make(chan struct{})}
 	o.ready.L = &o.mu
@@ -44,6 +45,7 @@ func (o *Outbox) run(w io.Writer) {
 	}
 }
 
+// next waits for a frame and removes it from the queue. It returns false when the outbox is closed and empty.
 func (o *Outbox) next() (letter, bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -63,6 +65,7 @@ func (o *Outbox) next() (letter, bool) {
 	return l, true
 }
 
+// fail closes the outbox after a write error, and drops the queued frames.
 func (o *Outbox) fail(err error) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -94,7 +97,7 @@ func (o *Outbox) Send(key string, content []byte) {
 	o.ready.Signal()
 }
 
-// Close sends the waiting messages, then ends. It returns the error that ended the sending, if any.
+// Close sends the queued messages, then stops. It returns the write error, if there was one.
 func (o *Outbox) Close() error {
 	o.mu.Lock()
 	o.closed = true

@@ -1,7 +1,7 @@
 // Package rpc exchanges messages of JSON-RPC 2.0 over a pair of streams.
 //
 // Messages are framed as in the Language Server Protocol: a header with Content-Length, an empty line, then one JSON
-// object. Reading continues after invalid bytes: they are reported and skipped. Only the end of the stream ends it.
+// object. Invalid bytes are reported and skipped, so reading only stops at the end of the stream.
 package rpc
 
 import (
@@ -12,7 +12,7 @@ import (
 	"strconv"
 )
 
-// The codes of errors: those of JSON-RPC, then those of the Language Server Protocol.
+// The error codes of JSON-RPC, followed by the error codes of the Language Server Protocol.
 const (
 	ParseError           = -32700
 	InvalidRequest       = -32600
@@ -52,7 +52,7 @@ func AsError(err error) *Error {
 // ID is the id of a request: the JSON text of a number or a string, "" for none.
 type ID string
 
-// NumberID returns the id with a number.
+// NumberID converts a number to an ID.
 func NumberID(n int) ID { return ID(strconv.Itoa(n)) }
 
 // Message is a request (ID, Method), a notification (Method alone) or a response (ID with Result or Err).
@@ -60,7 +60,7 @@ type Message struct {
 	ID     ID
 	Method string
 	Params json.RawMessage
-	// Result is the result of a response without Err; it is never empty then.
+	// Result is the result of a successful response, in which it is never empty.
 	Result json.RawMessage
 	Err    *Error
 }
@@ -81,7 +81,7 @@ type wire struct {
 	Err     *Error          `json:"error,omitempty"`
 }
 
-// Decode decodes one message. If it returns an error, the message has the id, if that could be read.
+// Decode decodes one message. Even after an error, the message has its ID if the ID could be read.
 func Decode(data []byte) (Message, *Error) {
 	var w wire
 	if err := json.Unmarshal(data, &w); err != nil {
@@ -131,7 +131,7 @@ func readID(raw json.RawMessage) (ID, bool) {
 	return "", false
 }
 
-// Encode writes a message.
+// Encode returns the JSON of a message.
 func (m Message) Encode() ([]byte, error) {
 	w := wire{Version: "2.0", Method: m.Method, Params: m.Params, Result: m.Result, Err: m.Err}
 	if m.ID != "" {
