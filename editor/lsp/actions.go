@@ -27,13 +27,13 @@ const (
 )
 
 // resolvesActionsLazily reports whether the client requests the edit of an action after the user has chosen it.
-func (c client) resolves() bool {
+func (c client) resolvesActionsLazily() bool {
 	can := c.TextDocument.CodeAction
 	return can.DataSupport && can.ResolveSupport != nil && slices.Contains(can.ResolveSupport.Properties, "edit")
 }
 
 // offeredAction is a code action, with a function that computes its change.
-type offered struct {
+type offeredAction struct {
 	id, title, kind string
 	code            diag.Code
 	preferred       bool
@@ -41,9 +41,9 @@ type offered struct {
 }
 
 // offeredActions returns the actions for a part of the document. If only is not empty, it selects the kinds of actions.
-func (q *query) offered(in source.Span, only []string) []offered {
-	var list []offered
-	for _, a := range refactor.Actions(q.site.snapshot, q.file, in) {
+func (q *query) offeredActions(in source.Span, only []string) []offeredAction {
+	var list []offeredAction
+	for _, a := range refactor.Actions(q.unit.snapshot, q.file, in) {
 		if len(a.Change.UTF8) > 0 {
 			continue // the client controls the encoding of files
 		}
@@ -53,29 +53,29 @@ func (q *query) offered(in source.Span, only []string) []offered {
 			kind = actionKinds[a.Kind]
 		}
 
-		list = append(list, offered{
+		list = append(list, offeredAction{
 			a.ID, q.translate(a.Title), kind, a.Code, a.Preferred, func() source.Change { return a.Change },
 		})
 	}
 
-	if c, ok := q.left.change(q); ok {
-		list = append(list, offered{
-			idRecipes, q.left.title, protocol.QuickFix, "", false, func() source.Change { return c },
+	if c, ok := q.recipeEdits.change(q); ok {
+		list = append(list, offeredAction{
+			idRecipes, q.recipeEdits.title, protocol.QuickFix, "", false, func() source.Change { return c },
 		})
 	}
 
 	if wantsKind(only, protocol.SourceFixAll) && len(only) > 0 {
-		list = append(list, offered{
-			idFixFile, q.words("Fix all findings with a single fix"), protocol.SourceFixAll, "", false,
-			func() source.Change { return texts(refactor.ApplyFixes(q.site.snapshot, "", q.file)) },
+		list = append(list, offeredAction{
+			idFixFile, q.localize("Fix all findings with a single fix"), protocol.SourceFixAll, "", false,
+			func() source.Change { return withoutEncodingChanges(refactor.ApplyFixes(q.unit.snapshot, "", q.file)) },
 		})
 	}
 
-	return slices.DeleteFunc(list, func(o offered) bool { return !wantsKind(only, o.kind) })
+	return slices.DeleteFunc(list, func(o offeredAction) bool { return !wantsKind(only, o.kind) })
 }
 
 // withoutEncodingChanges removes changes of file encodings, which the protocol cannot express.
-func texts(c source.Change) source.Change {
+func withoutEncodingChanges(c source.Change) source.Change {
 	c.UTF8 = nil
 	return c
 }
@@ -89,10 +89,10 @@ func wantsKind(only []string, kind string) bool {
 }
 
 // handleCodeActions returns the code actions for a range. Clients that do not support code actions get commands.
-func actions(q *query, p protocol.CodeActionParams) (any, error) {
+func handleCodeActions(q *query, p protocol.CodeActionParams) (any, error) {
 	list := []any{}
 	literal := q.client.TextDocument.CodeAction.CodeActionLiteralSupport != nil
-	for _, o := range q.offered(q.text.Span(p.Range), p.Context.Only) {
+	for _, o := range q.offeredActions(q.text.Span(p.Range), p.Context.Only) {
 		if q.ctx.Err() != nil {
 			return nil, q.ctx.Err()
 		}
@@ -100,7 +100,7 @@ func actions(q *query, p protocol.CodeActionParams) (any, error) {
 		data := protocol.ActionData{URI: p.TextDocument.URI, Range: p.Range, ID: o.id, Title: o.title}
 
 		if !literal {
-			list = append(list, protocol.Command{Title: o.title, Command: commandAct, Arguments: arguments(data)})
+			list = append(list, protocol.Command{Title: o.title, Command: commandAct, Arguments: encodeArguments(data)})
 			continue
 		}
 
@@ -111,13 +111,13 @@ func actions(q *query, p protocol.CodeActionParams) (any, error) {
 			}
 		}
 
-		if q.client.resolves() {
+		if q.client.resolvesActionsLazily() {
 			a.Data = data
 			list = append(list, a)
 			continue
 		}
 
-		if filled, ok := q.fill(a, o.change()); ok {
+		if filled, ok := q.withEdit(a, o.change()); ok {
 			list = append(list, filled)
 		}
 	}
@@ -127,7 +127,7 @@ func actions(q *query, p protocol.CodeActionParams) (any, error) {
 
 // withEdit adds the edit for a change to an action. It returns false if the change is empty, or if the client cannot
 // apply it.
-func (q *query) fill(a protocol.CodeAction, c source.Change) (protocol.CodeAction, bool) {
+func (q *query) withEdit(a protocol.CodeAction, c source.Change) (protocol.CodeAction, bool) {
 	e, left := q.workspaceEdit(c, nil, "")
 	if c.Empty() || !left.Empty() {
 		return a, false
@@ -135,21 +135,21 @@ func (q *query) fill(a protocol.CodeAction, c source.Change) (protocol.CodeActio
 
 	a.Edit = &e
 
-	if paths := programs(q.site.dir, c); len(paths) > 0 {
-		a.Command = &protocol.Command{Title: a.Title, Command: commandExecutable, Arguments: arguments(paths)}
+	if paths := executableFiles(q.unit.dir, c); len(paths) > 0 {
+		a.Command = &protocol.Command{Title: a.Title, Command: commandExecutable, Arguments: encodeArguments(paths)}
 	}
 
 	return a, true
 }
 
 // handleResolveAction returns the action that the user has chosen, with its edit.
-func resolveAction(q *query, a protocol.CodeAction) (protocol.CodeAction, error) {
-	o, err := q.find(a.Data)
+func handleResolveAction(q *query, a protocol.CodeAction) (protocol.CodeAction, error) {
+	o, err := q.findAction(a.Data)
 	if err != nil {
 		return a, err
 	}
 
-	filled, ok := q.fill(a, o.change())
+	filled, ok := q.withEdit(a, o.change())
 	if !ok {
 		return a, rpc.Errorf(rpc.RequestFailed, "%s: this editor cannot do all that belongs to it", a.Title)
 	}
@@ -158,22 +158,22 @@ func resolveAction(q *query, a protocol.CodeAction) (protocol.CodeAction, error)
 }
 
 // findAction computes the actions for the current text again, and returns the action that data identifies.
-func (q *query) find(data protocol.ActionData) (offered, error) {
+func (q *query) findAction(data protocol.ActionData) (offeredAction, error) {
 	only := []string(nil)
 	if data.ID == idFixFile {
 		only = []string{protocol.SourceFixAll}
 	}
 
-	for _, o := range q.offered(q.text.Span(data.Range), only) {
+	for _, o := range q.offeredActions(q.text.Span(data.Range), only) {
 		if o.id == data.ID && o.title == data.Title {
 			return o, nil
 		}
 	}
 
-	return offered{}, rpc.Errorf(rpc.ContentModified, "%s: it is not offered any more", data.Title)
+	return offeredAction{}, rpc.Errorf(rpc.ContentModified, "%s: it is not offered any more", data.Title)
 }
 
 // localize formats a message of the server in the language of the client.
-func (d *converter) words(text i18n.Text, args ...any) string {
-	return locale.In(d.client.language, text, args...)
+func (conv *converter) localize(text i18n.Text, args ...any) string {
+	return locale.In(conv.client.language, text, args...)
 }

@@ -5,7 +5,7 @@ package lsp
 import "os"
 
 // isProcessRunning reports whether a process is running, by opening it.
-func alive(pid int) bool {
+func isProcessRunning(pid int) bool {
 	p, err := os.FindProcess(pid)
 	if err != nil {
 		return false

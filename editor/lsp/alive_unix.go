@@ -8,4 +8,4 @@ import (
 )
 
 // isProcessRunning reports whether a process is running. Signal 0 only checks that the process exists.
-func alive(pid int) bool { return !errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) }
+func isProcessRunning(pid int) bool { return !errors.Is(syscall.Kill(pid, 0), syscall.ESRCH) }

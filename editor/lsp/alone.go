@@ -12,14 +12,14 @@ import (
 	"github.com/roboconf/workbench/model/load"
 )
 
-// loadAlone reads a file that is not part of an application (DSL-71). Findings that depend on other files are left out.
-// Instances without a graph are only parsed.
-func loadAlone(path, text string, lang diag.Language) *site {
+// loadStandalone reads a file that is not part of an application (DSL-71). Findings that depend on other files are left
+// out. Instances without a graph are only parsed.
+func loadStandalone(path, text string, lang diag.Language) *unit {
 	dir := filepath.Dir(path)
 
 	file := filepath.Base(path)
 	fsys := overlay{os.DirFS(dir), file, text}
-	result := load.Dir(nothing{}, load.Options{}, nil)
+	result := load.Dir(emptyFS{}, load.Options{}, nil)
 	var problems []diag.Problem
 	switch filepath.Ext(file) {
 	case ".graph":
@@ -27,7 +27,7 @@ func loadAlone(path, text string, lang diag.Language) *site {
 		problems = result.Problems
 
 	case ".instances":
-		entry, found := graphBeside(dir)
+		entry, found := findGraphFile(dir)
 		if found {
 			result = load.Graph(fsys, entry, load.Options{})
 		}
@@ -41,15 +41,15 @@ func loadAlone(path, text string, lang diag.Language) *site {
 		}
 	}
 
-	return &site{
+	return &unit{
 		dir:      dir,
 		file:     file,
 		snapshot: langquery.Snapshot{Result: result, Problems: problems, FS: fsys, Language: lang},
 	}
 }
 
-// graphBeside returns the graph for a file of instances: main.graph, or the only graph file of the folder.
-func graphBeside(dir string) (string, bool) {
+// findGraphFile returns the graph for a file of instances: main.graph, or the only graph file of the folder.
+func findGraphFile(dir string) (string, bool) {
 	graphs, err := filepath.Glob(filepath.Join(dir, "*.graph"))
 	if err != nil || len(graphs) == 0 {
 		return "", false
@@ -63,11 +63,11 @@ func graphBeside(dir string) (string, bool) {
 	return filepath.Base(graphs[0]), len(graphs) == 1
 }
 
-// nothing is an empty file system.
-type nothing struct{}
+// emptyFS is an empty file system.
+type emptyFS struct{}
 
 // Open returns an error for every name.
-func (nothing) Open(name string) (fs.File, error) {
+func (emptyFS) Open(name string) (fs.File, error) {
 	return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 }
 
@@ -90,7 +90,7 @@ func (o overlay) Open(name string) (fs.File, error) {
 	if name != o.name {
 		return o.FS.Open(name)
 	}
-	return &opened{strings.NewReader(o.text), info{name, int64(len(o.text))}}, nil
+	return &memoryFile{strings.NewReader(o.text), memoryFileInfo{name, int64(len(o.text))}}, nil
 }
 
 // Stat describes the replacement text for the overlaid file, and any other file in the folder.
@@ -98,5 +98,5 @@ func (o overlay) Stat(name string) (fs.FileInfo, error) {
 	if name != o.name {
 		return fs.Stat(o.FS, name)
 	}
-	return info{name, int64(len(o.text))}, nil
+	return memoryFileInfo{name, int64(len(o.text))}, nil
 }

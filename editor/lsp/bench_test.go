@@ -86,9 +86,9 @@ func (w *wire) next() rpc.Message {
 		w.b.Fatal(err)
 	}
 
-	m, bad := rpc.Decode(content)
-	if bad != nil {
-		w.b.Fatal(bad)
+	m, rpcErr := rpc.Decode(content)
+	if rpcErr != nil {
+		w.b.Fatal(rpcErr)
 	}
 
 	if m.IsRequest() {

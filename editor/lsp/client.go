@@ -16,9 +16,9 @@ type client struct {
 	language diag.Language
 	legend   legend
 	// pullsDiagnostics is true if the client requests the diagnostics of open documents, so they are not published.
-	pulls bool
+	pullsDiagnostics bool
 	// cannotRenameFolders is true if the client announces that it can rename files, but fails with folders.
-	stuck bool
+	cannotRenameFolders bool
 }
 
 func newClient(c protocol.ClientCapabilities, lang diag.Language) client {
@@ -27,7 +27,7 @@ func newClient(c protocol.ClientCapabilities, lang diag.Language) client {
 		encoding:           protocol.Agree(c.General.PositionEncodings),
 		language:           lang,
 		legend:             newLegend(c.TextDocument.SemanticTokens),
-		pulls:              c.TextDocument.Diagnostic != nil,
+		pullsDiagnostics:   c.TextDocument.Diagnostic != nil,
 	}
 }
 
@@ -57,16 +57,16 @@ func readSettings(raw json.RawMessage) settings {
 }
 
 // withSettings returns a copy of the client that uses new settings.
-func (c client) with(s settings) client {
+func (c client) withSettings(s settings) client {
 	if s.Language != "" {
 		c.language = diag.ParseLanguage(s.Language)
 	}
 
 	switch s.Diagnostics {
 	case "push":
-		c.pulls = false
+		c.pullsDiagnostics = false
 	case "pull":
-		c.pulls = true
+		c.pullsDiagnostics = true
 	}
 
 	return c
@@ -74,19 +74,21 @@ func (c client) with(s settings) client {
 
 // supportsDocumentChanges reports whether the client accepts a change as a list of document changes. Neovim announces
 // this only through its file operations.
-func (c client) structured() bool {
+func (c client) supportsDocumentChanges() bool {
 	e := c.Workspace.WorkspaceEdit
 	return e.DocumentChanges || len(e.ResourceOperations) > 0
 }
 
 // supportsFileOperation reports whether the client can do an operation, "create" or "rename", while it applies a
 // change.
-func (c client) can(operation string) bool {
+func (c client) supportsFileOperation(operation string) bool {
 	return slices.Contains(c.Workspace.WorkspaceEdit.ResourceOperations, operation)
 }
 
-// movesFolders reports whether the client can rename a folder.
-func (c client) movesFolders() bool { return c.can("rename") && !c.stuck }
+// canMoveFolders reports whether the client can rename a folder.
+func (c client) canMoveFolders() bool {
+	return c.supportsFileOperation("rename") && !c.cannotRenameFolders
+}
 
 // failsWithFolders reports whether the client tries to write a folder like a file before it renames it. Neovim does
 // this before version 0.10.
@@ -104,13 +106,13 @@ func failsWithFolders(name, version string) bool {
 	return major == 0 && minor < 10
 }
 
-// annotates reports whether the client can ask the user to confirm edits.
-func (c client) annotates() bool {
-	return c.structured() && c.Workspace.WorkspaceEdit.ChangeAnnotationSupport != nil
+// supportsAnnotations reports whether the client can ask the user to confirm edits.
+func (c client) supportsAnnotations() bool {
+	return c.supportsDocumentChanges() && c.Workspace.WorkspaceEdit.ChangeAnnotationSupport != nil
 }
 
-// markup converts Markdown to the first format that the client prefers.
-func markup(markdown string, formats []string) protocol.MarkupContent {
+// markupContent converts Markdown to the first format that the client prefers.
+func markupContent(markdown string, formats []string) protocol.MarkupContent {
 	if i := slices.IndexFunc(formats, func(f string) bool {
 		return f == protocol.Markdown ||
 			f == protocol.PlainText
@@ -119,14 +121,14 @@ func markup(markdown string, formats []string) protocol.MarkupContent {
 		return protocol.MarkupContent{Kind: protocol.Markdown, Value: markdown}
 	}
 
-	return protocol.MarkupContent{Kind: protocol.PlainText, Value: plain(markdown)}
+	return protocol.MarkupContent{Kind: protocol.PlainText, Value: stripMarkdown(markdown)}
 }
 
 // supportsKind reports whether the client supports a kind. A client that lists no kinds supports the kinds up to
 // lastBasicKind.
-func known(kind uint32, set protocol.KindSet, first uint32) bool {
+func supportsKind(kind uint32, set protocol.KindSet, lastBasicKind uint32) bool {
 	if set.ValueSet == nil {
-		return kind <= first
+		return kind <= lastBasicKind
 	}
 	return slices.Contains(set.ValueSet, kind)
 }

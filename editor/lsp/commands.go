@@ -35,10 +35,10 @@ func commandNames(simulates bool) []string {
 }
 
 // handleExecuteCommand runs the command that a request names.
-func (s *server) execute(m rpc.Message) *rpc.Error {
-	p, bad := decode[protocol.ExecuteCommandParams](m.Method, m.Params)
-	if bad != nil {
-		return bad
+func (s *server) handleExecuteCommand(m rpc.Message) *rpc.Error {
+	p, rpcErr := decodeParams[protocol.ExecuteCommandParams](m.Method, m.Params)
+	if rpcErr != nil {
+		return rpcErr
 	}
 
 	switch p.Command {
@@ -46,24 +46,24 @@ func (s *server) execute(m rpc.Message) *rpc.Error {
 		if s.Simulate == nil {
 			return rpc.Errorf(rpc.InvalidParams, "%s: nothing can be simulated here", p.Command)
 		}
-		return s.command(m, p, func(q *query) (any, error) { return q.simulate(s.Simulate) })
+		return s.runDocumentCommand(m, p, func(q *query) (any, error) { return q.simulate(s.Simulate) })
 	case commandReferences:
-		return s.command(m, p, func(q *query) (any, error) { return q.referencesAt(p.Arguments) })
+		return s.runDocumentCommand(m, p, func(q *query) (any, error) { return q.referencesAt(p.Arguments) })
 	case commandFixAll:
-		return s.command(m, p, func(q *query) (any, error) { return q.fixAll(p.Arguments) })
+		return s.runDocumentCommand(m, p, func(q *query) (any, error) { return q.fixAll(p.Arguments) })
 	case commandAct:
-		return s.act(m, p)
+		return s.runActionCommand(m, p)
 	case commandExplain:
-		return s.explain(m, p)
+		return s.runExplainCommand(m, p)
 	case commandExecutable:
-		return s.executable(m, p)
+		return s.runExecutableCommand(m, p)
 	}
 
 	return rpc.Errorf(rpc.InvalidParams, "%s: no such command is known here", p.Command)
 }
 
 // decodeArgument decodes the i-th argument of a command.
-func argument[T any](args []json.RawMessage, i int) (v T, err error) {
+func decodeArgument[T any](args []json.RawMessage, i int) (v T, err error) {
 	if i >= len(args) {
 		return v, rpc.Errorf(rpc.InvalidParams, "argument %d is missing", i+1)
 	}
@@ -76,8 +76,10 @@ func argument[T any](args []json.RawMessage, i int) (v T, err error) {
 }
 
 // runDocumentCommand starts to answer a command whose first argument is a document or a folder.
-func (s *server) command(m rpc.Message, p protocol.ExecuteCommandParams, answer func(*query) (any, error)) *rpc.Error {
-	uri, err := argument[protocol.URI](p.Arguments, 0)
+func (s *server) runDocumentCommand(
+	m rpc.Message, p protocol.ExecuteCommandParams, answer func(*query) (any, error),
+) *rpc.Error {
+	uri, err := decodeArgument[protocol.URI](p.Arguments, 0)
 	if err != nil {
 		return rpc.AsError(err)
 	}
@@ -91,39 +93,39 @@ func (s *server) command(m rpc.Message, p protocol.ExecuteCommandParams, answer 
 		path = filepath.Join(path, "descriptor", "application.properties")
 	}
 
-	s.start(m, &running{path: path}, answer)
+	s.startRequest(m, &activeRequest{path: path}, answer)
 	return nil
 }
 
 // shownText is the answer of a command that displays a text. It contains the text, because the client may not be able
 // to display documents.
-type shown struct {
+type shownText struct {
 	URI  protocol.URI `json:"uri,omitempty"`
 	Text string       `json:"text"`
 }
 
 // simulate simulates the application and displays the result.
 func (q *query) simulate(run Simulation) (any, error) {
-	text, err := run(q.ctx, q.site.dir, q.site.snapshot.Result, q.site.snapshot.Problems)
+	text, err := run(q.ctx, q.unit.dir, q.unit.snapshot.Result, q.unit.snapshot.Problems)
 	if err != nil {
 		return nil, err
 	}
-	return q.show("simulation-"+filepath.Base(q.site.dir)+".txt", text)
+	return q.showText("simulation-"+filepath.Base(q.unit.dir)+".txt", text)
 }
 
-// show writes a text to a file and asks the client to display it.
-func (q *query) show(name, text string) (any, error) {
+// showText writes a text to a file and asks the client to display it.
+func (q *query) showText(name, text string) (any, error) {
 	if !q.client.Window.ShowDocument.Support {
-		return shown{Text: text}, nil
+		return shownText{Text: text}, nil
 	}
 
-	uri, err := q.temp(name, text)
+	uri, err := q.writeTempFile(name, text)
 	if err != nil {
 		return nil, err
 	}
 
-	q.after = func(s *server) { s.showDocument(uri) }
-	return shown{uri, text}, nil
+	q.beforeReply = func(s *server) { s.showDocument(uri) }
+	return shownText{uri, text}, nil
 }
 
 func (s *server) showDocument(uri protocol.URI) {
@@ -138,11 +140,11 @@ func (s *server) showDocument(uri protocol.URI) {
 
 // referencesAt returns the references to the name at the position that a code lens has passed.
 func (q *query) referencesAt(args []json.RawMessage) (any, error) {
-	at, err := argument[protocol.Position](args, 1)
+	at, err := decodeArgument[protocol.Position](args, 1)
 	if err != nil {
 		return nil, err
 	}
-	return q.locations(assist.References(q.site.snapshot, q.file, q.text.Offset(at), false)), nil
+	return q.locations(assist.References(q.unit.snapshot, q.file, q.text.Offset(at), false)), nil
 }
 
 // fixAll applies the fixes of all findings with a code, or of all findings with exactly one fix, in the whole
@@ -150,25 +152,25 @@ func (q *query) referencesAt(args []json.RawMessage) (any, error) {
 func (q *query) fixAll(args []json.RawMessage) (any, error) {
 	code := diag.Code("")
 	if len(args) > 1 {
-		c, err := argument[diag.Code](args, 1)
+		c, err := decodeArgument[diag.Code](args, 1)
 		if err != nil {
 			return nil, err
 		}
 		code = c
 	}
 
-	c := texts(refactor.ApplyFixes(q.site.snapshot, code, ""))
+	c := withoutEncodingChanges(refactor.ApplyFixes(q.unit.snapshot, code, ""))
 	if c.Empty() {
-		return protocol.ApplyEditResult{FailureReason: q.words("No finding has exactly one fix.")}, nil
+		return protocol.ApplyEditResult{FailureReason: q.localize("No finding has exactly one fix.")}, nil
 	}
 
-	return q.apply(offered{title: q.words("Fix everything")}, c)
+	return q.applyEdit(offeredAction{title: q.localize("Fix everything")}, c)
 }
 
-// apply asks the client to apply a change.
-func (q *query) apply(o offered, c source.Change) (any, error) {
+// applyEdit asks the client to apply a change.
+func (q *query) applyEdit(o offeredAction, c source.Change) (any, error) {
 	if !q.client.Workspace.ApplyEdit {
-		return nil, errors.New(q.words("This editor does not let the server change files."))
+		return nil, errors.New(q.localize("This editor does not let the server change files."))
 	}
 
 	e, left := q.workspaceEdit(c, nil, "")
@@ -176,8 +178,8 @@ func (q *query) apply(o offered, c source.Change) (any, error) {
 		return nil, rpc.Errorf(rpc.RequestFailed, "%s: this editor cannot do all that belongs to it", o.title)
 	}
 
-	paths := programs(q.site.dir, c)
-	q.after = func(s *server) {
+	paths := executableFiles(q.unit.dir, c)
+	q.beforeReply = func(s *server) {
 		s.call("workspace/applyEdit", protocol.ApplyEditParams{
 			Label: o.title,
 			Edit:  e,
@@ -195,8 +197,8 @@ func (q *query) apply(o offered, c source.Change) (any, error) {
 }
 
 // runActionCommand applies a code action for a client that only supports commands.
-func (s *server) act(m rpc.Message, p protocol.ExecuteCommandParams) *rpc.Error {
-	data, err := argument[protocol.ActionData](p.Arguments, 0)
+func (s *server) runActionCommand(m rpc.Message, p protocol.ExecuteCommandParams) *rpc.Error {
+	data, err := decodeArgument[protocol.ActionData](p.Arguments, 0)
 	if err != nil {
 		return rpc.AsError(err)
 	}
@@ -206,39 +208,39 @@ func (s *server) act(m rpc.Message, p protocol.ExecuteCommandParams) *rpc.Error 
 		return rpc.Errorf(rpc.InvalidParams, "%s: %v", p.Command, err)
 	}
 
-	s.start(m, &running{path: path, strict: true}, func(q *query) (any, error) {
-		o, err := q.find(data)
+	s.startRequest(m, &activeRequest{path: path, failIfModified: true}, func(q *query) (any, error) {
+		o, err := q.findAction(data)
 		if err != nil {
 			return nil, err
 		}
-		return q.apply(o, o.change())
+		return q.applyEdit(o, o.change())
 	})
 
 	return nil
 }
 
 // runExplainCommand displays the documentation of a diagnostic code.
-func (s *server) explain(m rpc.Message, p protocol.ExecuteCommandParams) *rpc.Error {
-	code, err := argument[diag.Code](p.Arguments, 0)
+func (s *server) runExplainCommand(m rpc.Message, p protocol.ExecuteCommandParams) *rpc.Error {
+	code, err := decodeArgument[diag.Code](p.Arguments, 0)
 	if err != nil {
 		return rpc.AsError(err)
 	}
 
-	s.start(m, &running{}, func(q *query) (any, error) {
+	s.startRequest(m, &activeRequest{}, func(q *query) (any, error) {
 		found, ok := page.Of(code)
 		if !ok {
 			return nil, rpc.Errorf(rpc.InvalidParams, "no finding has the code %s; docs/diagnostics.md lists them",
 				code)
 		}
-		return q.show(string(code)+".md", found.Markdown(q.client.language, 1))
+		return q.showText(string(code)+".md", found.Markdown(q.client.language, 1))
 	})
 
 	return nil
 }
 
 // runExecutableCommand makes new files executable, if they are in an open application.
-func (s *server) executable(m rpc.Message, p protocol.ExecuteCommandParams) *rpc.Error {
-	paths, err := argument[[]string](p.Arguments, 0)
+func (s *server) runExecutableCommand(m rpc.Message, p protocol.ExecuteCommandParams) *rpc.Error {
+	paths, err := decodeArgument[[]string](p.Arguments, 0)
 	if err != nil {
 		return rpc.AsError(err)
 	}

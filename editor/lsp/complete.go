@@ -47,15 +47,15 @@ var (
 )
 
 // protocolKind returns the protocol's number for a kind, or 1 if the client does not support that number.
-func kindOf(k langquery.Kind, numbers []uint32, set protocol.KindSet, first uint32) uint32 {
-	if int(k) < len(numbers) && known(numbers[k], set, first) {
+func protocolKind(k langquery.Kind, numbers []uint32, set protocol.KindSet, lastBasicKind uint32) uint32 {
+	if int(k) < len(numbers) && supportsKind(numbers[k], set, lastBasicKind) {
 		return numbers[k]
 	}
 	return 1
 }
 
 // handleCompletion returns the completions at a position.
-func complete(q *query, p protocol.TextDocumentPositionParams) (protocol.CompletionList, error) {
+func handleCompletion(q *query, p protocol.TextDocumentPositionParams) (protocol.CompletionList, error) {
 	list := protocol.CompletionList{Items: []protocol.CompletionItem{}}
 
 	l, ok := q.language()
@@ -64,31 +64,31 @@ func complete(q *query, p protocol.TextDocumentPositionParams) (protocol.Complet
 	}
 
 	at := q.text.Offset(p.Position)
-	found := l.Complete(q.site.snapshot, q.file, at)
+	found := l.Complete(q.unit.snapshot, q.file, at)
 	list.IsIncomplete = found.Incomplete
 	for _, item := range found.Items {
-		list.Items = append(list.Items, q.item(item, at))
+		list.Items = append(list.Items, q.completionItem(item, at))
 	}
 
 	return list, nil
 }
 
 // completionItem converts a completion for the protocol, leaving out what the client does not support.
-func (q *query) item(item langquery.Item, at int) protocol.CompletionItem {
+func (q *query) completionItem(item langquery.Item, at int) protocol.CompletionItem {
 	can := q.client.TextDocument.Completion
 	out := protocol.CompletionItem{
 		Label:      item.Label,
 		Detail:     item.Detail,
 		SortText:   item.Sort,
 		FilterText: item.Filter,
-		Kind:       kindOf(item.Kind, completionKinds[:], can.CompletionItemKind, 18),
+		Kind:       protocolKind(item.Kind, completionKinds[:], can.CompletionItemKind, 18),
 	}
 
 	text := item.Text
 	if item.Snippet && can.CompletionItem.SnippetSupport {
 		out.InsertTextFormat = protocol.FormatSnippet
 	} else if item.Snippet {
-		text = withoutStops(text)
+		text = withoutTabStops(text)
 	}
 
 	replace := item.Replace
@@ -96,15 +96,15 @@ func (q *query) item(item langquery.Item, at int) protocol.CompletionItem {
 		replace = source.Span{Start: at, End: at}
 	}
 
-	main := edit(q.text, replace, text)
+	main := textEdit(q.text, replace, text)
 	out.TextEdit = &main
 
 	for _, e := range item.Also {
-		out.AdditionalTextEdits = append(out.AdditionalTextEdits, edit(q.text, e.Place.Span, e.With))
+		out.AdditionalTextEdits = append(out.AdditionalTextEdits, textEdit(q.text, e.Place.Span, e.With))
 	}
 
 	if item.Doc != "" {
-		doc := markup(item.Doc, can.CompletionItem.DocumentationFormat)
+		doc := markupContent(item.Doc, can.CompletionItem.DocumentationFormat)
 		out.Documentation = &doc
 	}
 
@@ -112,17 +112,20 @@ func (q *query) item(item langquery.Item, at int) protocol.CompletionItem {
 }
 
 // handleHover describes the text at a position. It returns nil if there is nothing to say.
-func hover(q *query, p protocol.TextDocumentPositionParams) (*protocol.Hover, error) {
+func handleHover(q *query, p protocol.TextDocumentPositionParams) (*protocol.Hover, error) {
 	l, ok := q.language()
 	if !ok {
 		return nil, nil
 	}
 
-	h, ok := l.Hover(q.site.snapshot, q.file, q.text.Offset(p.Position))
+	h, ok := l.Hover(q.unit.snapshot, q.file, q.text.Offset(p.Position))
 	if !ok {
 		return nil, nil
 	}
 
 	r := q.text.Range(h.Span)
-	return &protocol.Hover{Contents: markup(h.Markdown, q.client.TextDocument.Hover.ContentFormat), Range: &r}, nil
+	return &protocol.Hover{
+		Contents: markupContent(h.Markdown, q.client.TextDocument.Hover.ContentFormat),
+		Range:    &r,
+	}, nil
 }

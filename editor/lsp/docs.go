@@ -8,23 +8,23 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// document is a document that is open in the client. It is passed by value.
-type doc struct {
+// openDocument is a document that is open in the client. It is passed by value.
+type openDocument struct {
 	uri     protocol.URI // as the client writes it
 	version int32
 	text    *protocol.Text
 }
 
 // documents holds the open documents by path. It is copied for each change, because other goroutines may read it.
-type docs map[string]doc
+type documents map[string]openDocument
 
-func (d docs) with(path string, one doc) docs {
+func (d documents) with(path string, one openDocument) documents {
 	next := maps.Clone(d)
 	next[path] = one
 	return next
 }
 
-func (d docs) without(path string) docs {
+func (d documents) without(path string) documents {
 	next := maps.Clone(d)
 	delete(next, path)
 	return next
@@ -39,9 +39,9 @@ func (s *server) didOpen(p protocol.DidOpenParams) {
 	}
 
 	text := protocol.NewText(p.TextDocument.Text, s.client.encoding)
-	s.docs = s.docs.with(path, doc{p.TextDocument.URI, p.TextDocument.Version, text})
+	s.docs = s.docs.with(path, openDocument{p.TextDocument.URI, p.TextDocument.Version, text})
 	s.dirty[path] = true
-	s.openAround(path)
+	s.openApplicationOf(path)
 }
 
 // didChange applies changes of a text in order.
@@ -53,14 +53,14 @@ func (s *server) didChange(p protocol.DidChangeParams) {
 		return
 	}
 
-	d.text = change(d.text, p.ContentChanges, s.client.encoding)
+	d.text = applyContentChanges(d.text, p.ContentChanges, s.client.encoding)
 	d.version = p.TextDocument.Version
 	s.docs = s.docs.with(path, d)
 	s.dirty[path] = true
 }
 
-// change applies changes to a text. Each change refers to the result of the previous one.
-func change(t *protocol.Text, changes []protocol.ContentChange, e protocol.Encoding) *protocol.Text {
+// applyContentChanges applies changes to a text. Each change refers to the result of the previous one.
+func applyContentChanges(t *protocol.Text, changes []protocol.ContentChange, e protocol.Encoding) *protocol.Text {
 	for _, c := range changes {
 		if c.Range == nil {
 			t = protocol.NewText(c.Text, e)
@@ -96,17 +96,17 @@ func (s *server) didClose(p protocol.DocumentParams) {
 
 	if w, file, ok := s.group.Find(path); ok {
 		w.Revert(file)
-		s.touched(w)
+		s.markStale(w)
 		s.reload(path) // the client may have saved it just before
 		return
 	}
 
-	delete(s.sites.alone, path)
+	delete(s.units.standalone, path)
 	s.retract(path)
 }
 
 // syncDocuments passes the changed texts of documents to their workspaces.
-func (s *server) lay() {
+func (s *server) syncDocuments() {
 	for _, path := range slices.Sorted(maps.Keys(s.dirty)) {
 		if s.isOpening(path) {
 			continue // the application is still being opened
@@ -117,16 +117,16 @@ func (s *server) lay() {
 
 		w, file, ok := s.group.Find(path)
 		if !ok {
-			s.sites.alone[path] = nil // read again on the next use
+			s.units.standalone[path] = nil // read again on the next use
 			continue
 		}
 
 		w.Edit(file, text)
-		s.touched(w)
+		s.markStale(w)
 	}
 }
 
-// edit returns a text edit of the protocol.
-func edit(t *protocol.Text, s source.Span, with string) protocol.TextEdit {
+// textEdit returns a text edit of the protocol.
+func textEdit(t *protocol.Text, s source.Span, with string) protocol.TextEdit {
 	return protocol.TextEdit{Range: t.Range(s), NewText: with}
 }

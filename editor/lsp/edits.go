@@ -10,19 +10,19 @@ import (
 )
 
 // recipeAnnotation is the ID of the annotation for edits of recipes, which the user must confirm.
-const inRecipes = "recipes"
+const recipeAnnotation = "recipes"
 
 // workspaceEdit converts a change for the client. needConfirmation holds further edits that the user must confirm. It
 // also returns the parts that the client cannot apply, which are new files and moves.
 //
 // Edits come first, because they name files as they are before the moves.
-func (d *converter) workspaceEdit(
-	c source.Change, apart []source.Edit, label string,
-) (e protocol.WorkspaceEdit, left source.Change) {
-	main := d.edits(c.Edits, "")
+func (conv *converter) workspaceEdit(
+	c source.Change, needConfirmation []source.Edit, label string,
+) (e protocol.WorkspaceEdit, unsupported source.Change) {
+	main := conv.documentEdits(c.Edits, "")
 
-	if !d.client.structured() {
-		return d.simpleEdit(c, main)
+	if !conv.client.supportsDocumentChanges() {
+		return conv.simpleEdit(c, main)
 	}
 
 	e.DocumentChanges = []any{}
@@ -30,20 +30,22 @@ func (d *converter) workspaceEdit(
 		e.DocumentChanges = append(e.DocumentChanges, one)
 	}
 
-	if len(apart) > 0 {
-		for _, one := range d.edits(apart, inRecipes) {
+	if len(needConfirmation) > 0 {
+		for _, one := range conv.documentEdits(needConfirmation, recipeAnnotation) {
 			e.DocumentChanges = append(e.DocumentChanges, one)
 		}
-		e.ChangeAnnotations = map[string]protocol.ChangeAnnotation{inRecipes: {Label: label, NeedsConfirmation: true}}
+		e.ChangeAnnotations = map[string]protocol.ChangeAnnotation{
+			recipeAnnotation: {Label: label, NeedsConfirmation: true},
+		}
 	}
 
 	for _, f := range c.Files {
-		if !d.client.can("create") {
-			left.Files = append(left.Files, f)
+		if !conv.client.supportsFileOperation("create") {
+			unsupported.Files = append(unsupported.Files, f)
 			continue
 		}
 
-		uri := protocol.FileURI(pathOf(d.site.dir, f.Name))
+		uri := protocol.FileURI(pathOf(conv.unit.dir, f.Name))
 		e.DocumentChanges = append(e.DocumentChanges, protocol.CreateFile{
 			Kind:    "create",
 			URI:     uri,
@@ -59,25 +61,26 @@ func (d *converter) workspaceEdit(
 	}
 
 	for _, m := range c.Moves {
-		if !d.client.can("rename") || (!d.client.movesFolders() && d.site.isFolder(m.From)) {
-			left.Moves = append(left.Moves, m)
+		if !conv.client.supportsFileOperation("rename") ||
+			(!conv.client.canMoveFolders() && conv.unit.isFolder(m.From)) {
+			unsupported.Moves = append(unsupported.Moves, m)
 			continue
 		}
 
 		e.DocumentChanges = append(e.DocumentChanges, protocol.RenameFile{
 			Kind:   "rename",
-			OldURI: d.uri(pathOf(d.site.dir, m.From)),
-			NewURI: protocol.FileURI(pathOf(d.site.dir, m.To)),
+			OldURI: conv.uri(pathOf(conv.unit.dir, m.From)),
+			NewURI: protocol.FileURI(pathOf(conv.unit.dir, m.To)),
 		})
 	}
 
-	return e, left
+	return e, unsupported
 }
 
 // simpleEdit converts a change for clients that only support text edits.
-func (d *converter) simpleEdit(
+func (conv *converter) simpleEdit(
 	c source.Change, main []protocol.TextDocumentEdit,
-) (e protocol.WorkspaceEdit, left source.Change) {
+) (e protocol.WorkspaceEdit, unsupported source.Change) {
 	e.Changes = map[protocol.URI][]protocol.TextEdit{}
 	for _, one := range main {
 		e.Changes[one.TextDocument.URI] = one.Edits
@@ -87,7 +90,7 @@ func (d *converter) simpleEdit(
 
 // documentEdits groups edits by file. An edit that overlaps an earlier edit is left out, as in source.Apply, because
 // clients reject it.
-func (d *converter) edits(list []source.Edit, annotation string) []protocol.TextDocumentEdit {
+func (conv *converter) documentEdits(list []source.Edit, annotation string) []protocol.TextDocumentEdit {
 	byFile := map[string][]source.Edit{}
 	for _, e := range list {
 		byFile[e.Place.File] = append(byFile[e.Place.File], e)
@@ -95,11 +98,14 @@ func (d *converter) edits(list []source.Edit, annotation string) []protocol.Text
 
 	var out []protocol.TextDocumentEdit
 	for _, file := range slices.Sorted(maps.Keys(byFile)) {
-		path := pathOf(d.site.dir, file)
-		text := d.textOf(d.site.dir, file)
+		path := pathOf(conv.unit.dir, file)
+		text := conv.textOf(conv.unit.dir, file)
 
 		one := protocol.TextDocumentEdit{
-			TextDocument: protocol.OptionalVersionedTextDocumentIdentifier{URI: d.uri(path), Version: d.version(path)},
+			TextDocument: protocol.OptionalVersionedTextDocumentIdentifier{
+				URI:     conv.uri(path),
+				Version: conv.version(path),
+			},
 		}
 		inOrder := byFile[file]
 		slices.SortStableFunc(inOrder, func(a, b source.Edit) int {
@@ -112,7 +118,7 @@ func (d *converter) edits(list []source.Edit, annotation string) []protocol.Text
 				continue
 			}
 			end = e.Place.Span.End
-			t := edit(text, e.Place.Span, e.With)
+			t := textEdit(text, e.Place.Span, e.With)
 			t.AnnotationID = annotation
 			one.Edits = append(one.Edits, t)
 		}
@@ -124,7 +130,7 @@ func (d *converter) edits(list []source.Edit, annotation string) []protocol.Text
 }
 
 // executableFiles returns the new files of a change that must be executable. The protocol cannot express this.
-func programs(dir string, c source.Change) []string {
+func executableFiles(dir string, c source.Change) []string {
 	var paths []string
 	for _, f := range c.Files {
 		if f.Executable {

@@ -141,13 +141,13 @@ func TestTooManyFindingsKeepTheSeriousOnes(t *testing.T) {
 	}
 
 	list = append(list, diag.Problem{Code: diag.PPropertyEndsWithSemiColon})
-	got := worst(list)
+	got := mostSevere(list)
 	if len(got) != maxDiagnostics || got[maxDiagnostics-1].Code != diag.PPropertyEndsWithSemiColon {
 		t.Errorf("%d findings, the last is %s", len(got), got[len(got)-1].Code)
 	}
 
-	d := converter{client: newClient(protocol.ClientCapabilities{}, diag.English)}
-	items := d.diagnostics(protocol.NewText("", protocol.UTF8), list)
+	conv := converter{client: newClient(protocol.ClientCapabilities{}, diag.English)}
+	items := conv.diagnostics(protocol.NewText("", protocol.UTF8), list)
 	if len(items) != maxDiagnostics+1 || !strings.HasPrefix(items[maxDiagnostics].Message, "51 more") {
 		t.Errorf("%d items: %s", len(items), items[len(items)-1].Message)
 	}
@@ -542,7 +542,7 @@ func TestExplainShowsThePage(t *testing.T) {
 
 			m, said := p.ask("workspace/executeCommand",
 				`{"command": "roboconf.explain", "arguments": ["P_EMPTY_FILE"]}`)
-			text := readAs[shown](t, m.Result)
+			text := readAs[shownText](t, m.Result)
 			if !strings.Contains(text.Text, "P_EMPTY_FILE") || (len(said) == 1) != shows {
 				t.Errorf("%+v, with %v", text, methods(said))
 			}
@@ -631,14 +631,14 @@ func TestWithoutStops(t *testing.T) {
 		"${1:open":             "open",
 		"plain {\n\t${0}\n}\n": "plain {\n\t\n}\n",
 	} {
-		if got := withoutStops(snippet); got != want {
+		if got := withoutTabStops(snippet); got != want {
 			t.Errorf("%q: %q, want %q", snippet, got, want)
 		}
 	}
 }
 
 func TestPlain(t *testing.T) {
-	got := plain("# Title\n\n**Bold** `code` a\\_b\n```\n**kept**\n```\n")
+	got := stripMarkdown("# Title\n\n**Bold** `code` a\\_b\n```\n**kept**\n```\n")
 	if want := "Title\n\nBold code a_b\n**kept**"; got != want {
 		t.Errorf("%q, want %q", got, want)
 	}
@@ -654,7 +654,7 @@ func TestDifferenceOfTokens(t *testing.T) {
 		{[]uint32{1}, nil},
 	} {
 		got := slices.Clone(c.a)
-		for _, e := range difference(c.a, c.b) {
+		for _, e := range tokenDelta(c.a, c.b) {
 			got = slices.Concat(got[:e.Start], e.Data, got[e.Start+e.DeleteCount:])
 		}
 

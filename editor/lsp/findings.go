@@ -21,10 +21,10 @@ import (
 const maxDiagnostics = 200
 
 // publications holds what was last published for each file, by path.
-type board map[string]posting
+type publications map[string]publication
 
 // publication is what the server has last published for one file.
-type posting struct {
+type publication struct {
 	dir      string // the folder of its application
 	problems []diag.Problem
 	text     *protocol.Text // the text of the open document; nil for a file on the disk
@@ -32,44 +32,44 @@ type posting struct {
 }
 
 // syncAndPublish applies pending changes of texts and moves of files, then publishes the diagnostics that have changed.
-func (s *server) settle() {
-	s.lay()
-	s.moveLater()
+func (s *server) syncAndPublish() {
+	s.syncDocuments()
+	s.syncDeferredMoves()
 
-	for _, dir := range slices.Sorted(maps.Keys(s.sites.touched)) {
-		delete(s.sites.touched, dir)
+	for _, dir := range slices.Sorted(maps.Keys(s.units.stale)) {
+		delete(s.units.stale, dir)
 		if w, _, ok := s.group.Find(pathOf(dir, "descriptor")); ok && w.Dir() == dir {
-			s.publishFindings(s.application(w))
+			s.publishFindings(s.applicationUnit(w))
 		}
 	}
 
-	for _, path := range slices.Sorted(maps.Keys(s.sites.alone)) {
-		if _, open := s.docs[path]; open && s.sites.alone[path] == nil {
-			if site, _, ok := s.siteOf(path); ok {
-				s.publishFindings(site)
+	for _, path := range slices.Sorted(maps.Keys(s.units.standalone)) {
+		if _, open := s.docs[path]; open && s.units.standalone[path] == nil {
+			if u, _, ok := s.unitOf(path); ok {
+				s.publishFindings(u)
 			}
 		}
 	}
 
-	if s.refresh && s.client.pulls && s.client.Workspace.Diagnostics.RefreshSupport {
+	if s.needsRefresh && s.client.pullsDiagnostics && s.client.Workspace.Diagnostics.RefreshSupport {
 		s.call("workspace/diagnostic/refresh", nil, nil)
 	}
 
-	s.refresh = false
+	s.needsRefresh = false
 }
 
 // publishFindings publishes the findings of a unit for each file in which they have changed.
-func (s *server) publishFindings(at *site) {
-	now := byFile(at)
-	d := s.converter(at)
+func (s *server) publishFindings(u *unit) {
+	now := findingsByFile(u)
+	conv := s.newConverter(u)
 	for _, file := range slices.Sorted(maps.Keys(now)) {
-		s.publish(&d, file, now[file])
+		s.publish(&conv, file, now[file])
 	}
 
-	for _, path := range slices.Sorted(maps.Keys(s.board)) {
-		was := s.board[path]
-		file, err := filepath.Rel(at.dir, path)
-		if err != nil || was.dir != at.dir || now[filepath.ToSlash(file)] != nil || (at.file != "" && file != at.file) {
+	for _, path := range slices.Sorted(maps.Keys(s.published)) {
+		was := s.published[path]
+		file, err := filepath.Rel(u.dir, path)
+		if err != nil || was.dir != u.dir || now[filepath.ToSlash(file)] != nil || (u.file != "" && file != u.file) {
 			continue
 		}
 		s.retract(path)
@@ -78,9 +78,9 @@ func (s *server) publishFindings(at *site) {
 
 // findingsByFile groups the findings of a unit by file. Findings without a place, and findings about folders, are
 // assigned to the descriptor.
-func byFile(at *site) map[string][]diag.Problem {
+func findingsByFile(u *unit) map[string][]diag.Problem {
 	files := map[string][]diag.Problem{}
-	list := at.snapshot.Problems
+	list := u.snapshot.Problems
 	for i := 0; i < len(list); {
 		file := list[i].Place.File
 		j := i + 1
@@ -89,8 +89,8 @@ func byFile(at *site) map[string][]diag.Problem {
 		}
 
 		name := file
-		if file == "" || at.isFolder(file) {
-			name = at.descriptor()
+		if file == "" || u.isFolder(file) {
+			name = u.fallbackFile()
 		}
 
 		if files[name] == nil {
@@ -106,54 +106,54 @@ func byFile(at *site) map[string][]diag.Problem {
 }
 
 // publish sends the findings of a file if they have changed.
-func (s *server) publish(d *converter, file string, problems []diag.Problem) {
-	path := pathOf(d.site.dir, file)
+func (s *server) publish(conv *converter, file string, problems []diag.Problem) {
+	path := pathOf(conv.unit.dir, file)
 
-	was := s.board[path]
+	was := s.published[path]
 	text := s.docs[path].text
-	pushes := s.pushes(path)
+	pushes := s.shouldPush(path)
 	same := sameProblems(was.problems, problems)
 	if same && was.text == text && (was.digest != "") == pushes {
 		return
 	}
 
-	s.refresh = s.refresh || !same
-	next := posting{dir: d.site.dir, problems: problems, text: text}
+	s.needsRefresh = s.needsRefresh || !same
+	next := publication{dir: conv.unit.dir, problems: problems, text: text}
 	if pushes {
-		items := encoded(d.diagnostics(d.textOf(d.site.dir, file), problems))
+		items := encodeDiagnostics(conv.diagnostics(conv.textOf(conv.unit.dir, file), problems))
 		next.digest = digest(items)
 		if next.digest != was.digest {
-			s.push(path, items)
+			s.sendDiagnostics(path, items)
 		}
 	} else if was.digest != "" {
-		s.push(path, nil)
+		s.sendDiagnostics(path, nil)
 	}
 
-	s.board[path] = next
+	s.published[path] = next
 }
 
 // retract removes the published findings of a file.
 func (s *server) retract(path string) {
-	was, told := s.board[path]
+	was, told := s.published[path]
 	if was.digest != "" {
-		s.push(path, nil)
+		s.sendDiagnostics(path, nil)
 	}
 
-	s.refresh = s.refresh || told
-	delete(s.board, path)
+	s.needsRefresh = s.needsRefresh || told
+	delete(s.published, path)
 }
 
 // shouldPush reports whether the server publishes the findings of a file. It does not for open documents if the client
 // requests their findings itself.
-func (s *server) pushes(path string) bool {
+func (s *server) shouldPush(path string) bool {
 	_, open := s.docs[path]
-	return !s.client.pulls || (!open && !s.pullsAll)
+	return !s.client.pullsDiagnostics || (!open && !s.pullsAllDiagnostics)
 }
 
 // sendDiagnostics publishes findings that are already encoded. nil stands for no findings.
-func (s *server) push(path string, items json.RawMessage) {
-	d := s.converter(nil)
-	head, err := rpc.Value(d.uri(path))
+func (s *server) sendDiagnostics(path string, items json.RawMessage) {
+	conv := s.newConverter(nil)
+	head, err := rpc.Value(conv.uri(path))
 	if err != nil {
 		s.Log.Error("encode", "file", path, "why", err)
 		return
@@ -164,7 +164,7 @@ func (s *server) push(path string, items json.RawMessage) {
 	var b bytes.Buffer
 	fmt.Fprintf(&b, `{"jsonrpc":"2.0","method":"textDocument/publishDiagnostics","params":{"uri":%s`, head)
 
-	if version := d.version(path); version != nil && s.client.TextDocument.PublishDiagnostics.VersionSupport {
+	if version := conv.version(path); version != nil && s.client.TextDocument.PublishDiagnostics.VersionSupport {
 		fmt.Fprintf(&b, `,"version":%d`, *version)
 	}
 
@@ -204,8 +204,8 @@ func samePlace(a, b *diag.Problem) bool {
 		})
 }
 
-// encoded returns the JSON of findings.
-func encoded(items []protocol.Diagnostic) json.RawMessage {
+// encodeDiagnostics returns the JSON of findings.
+func encodeDiagnostics(items []protocol.Diagnostic) json.RawMessage {
 	raw, err := rpc.Value(items)
 	if err != nil {
 		return json.RawMessage("[]")
@@ -226,21 +226,21 @@ var severities = [...]protocol.Severity{
 }
 
 // diagnostics converts the problems of one file for the protocol.
-func (d *converter) diagnostics(text *protocol.Text, problems []diag.Problem) []protocol.Diagnostic {
+func (conv *converter) diagnostics(text *protocol.Text, problems []diag.Problem) []protocol.Diagnostic {
 	list := make([]protocol.Diagnostic, 0, min(len(problems), maxDiagnostics+1))
-	for _, p := range worst(problems) {
-		list = append(list, d.diagnostic(text, p))
+	for _, p := range mostSevere(problems) {
+		list = append(list, conv.diagnostic(text, p))
 	}
 
 	if n := len(problems) - len(list); n > 0 {
-		list = append(list, d.rest(n))
+		list = append(list, conv.overflowDiagnostic(n))
 	}
 
 	return list
 }
 
 // mostSevere returns the maxDiagnostics most severe findings, in their original order.
-func worst(problems []diag.Problem) []diag.Problem {
+func mostSevere(problems []diag.Problem) []diag.Problem {
 	if len(problems) <= maxDiagnostics {
 		return problems
 	}
@@ -268,35 +268,35 @@ func worst(problems []diag.Problem) []diag.Problem {
 }
 
 // overflowDiagnostic returns a diagnostic that stands for the n problems that are not sent.
-func (d *converter) rest(n int) protocol.Diagnostic {
-	message := locale.Count(d.client.language, n,
+func (conv *converter) overflowDiagnostic(n int) protocol.Diagnostic {
+	message := locale.Count(conv.client.language, n,
 		"%d more finding in this file is not shown. roboconf check lists them all.",
 		"%d more findings in this file are not shown. roboconf check lists them all.")
-	return protocol.Diagnostic{Severity: protocol.SeverityInformation, Source: ourName, Message: message}
+	return protocol.Diagnostic{Severity: protocol.SeverityInformation, Source: diagnosticSource, Message: message}
 }
 
 // diagnosticSource is the source that the client displays with each finding.
-const ourName = "roboconf"
+const diagnosticSource = "roboconf"
 
-// explanations is the address of the documentation of the codes.
-const explanations = "https://github.com/roboconf/workbench/blob/main/docs/diagnostics.md#"
+// documentationURL is the address of the documentation of the codes.
+const documentationURL = "https://github.com/roboconf/workbench/blob/main/docs/diagnostics.md#"
 
 // diagnostic converts one finding for the protocol, with the details that the client supports.
-func (d *converter) diagnostic(text *protocol.Text, p diag.Problem) protocol.Diagnostic {
-	can := d.client.TextDocument.PublishDiagnostics
+func (conv *converter) diagnostic(text *protocol.Text, p diag.Problem) protocol.Diagnostic {
+	can := conv.client.TextDocument.PublishDiagnostics
 	place, _ := p.Spot()
 
 	one := protocol.Diagnostic{
 		Severity: severities[p.Level()],
 		Code:     string(p.Code),
-		Source:   ourName,
-		Message:  p.Message(d.client.language),
-		Tags:     d.tags(p.Code),
-		Data:     dataOf(p),
+		Source:   diagnosticSource,
+		Message:  p.Message(conv.client.language),
+		Tags:     conv.tags(p.Code),
+		Data:     diagnosticData(p),
 	}
 
 	switch {
-	case d.site != nil && !p.Place.IsZero() && d.site.isFolder(p.Place.File):
+	case conv.unit != nil && !p.Place.IsZero() && conv.unit.isFolder(p.Place.File):
 		one.Message = p.Place.File + ": " + one.Message
 	case place.File == p.Place.File:
 		one.Range = text.Range(place.Span)
@@ -305,14 +305,17 @@ func (d *converter) diagnostic(text *protocol.Text, p diag.Problem) protocol.Dia
 	}
 
 	if can.CodeDescriptionSupport {
-		one.CodeDescription = &protocol.CodeDescription{Href: explanations + strings.ToLower(string(p.Code))}
+		one.CodeDescription = &protocol.CodeDescription{Href: documentationURL + strings.ToLower(string(p.Code))}
 	}
 
 	if can.RelatedInformation {
 		for _, r := range p.Related {
-			if !r.Exact && !r.Place.IsZero() && d.site != nil {
+			if !r.Exact && !r.Place.IsZero() && conv.unit != nil {
 				one.RelatedInformation = append(one.RelatedInformation,
-					protocol.RelatedInformation{Location: d.location("", r.Place), Message: d.translate(r.Message)})
+					protocol.RelatedInformation{
+						Location: conv.location("", r.Place),
+						Message:  conv.translate(r.Message),
+					})
 			}
 		}
 	}
@@ -321,8 +324,8 @@ func (d *converter) diagnostic(text *protocol.Text, p diag.Problem) protocol.Dia
 }
 
 // tags returns how the client should display the text of a finding.
-func (d *converter) tags(code diag.Code) []protocol.DiagnosticTag {
-	support := d.client.TextDocument.PublishDiagnostics.TagSupport
+func (conv *converter) tags(code diag.Code) []protocol.DiagnosticTag {
+	support := conv.client.TextDocument.PublishDiagnostics.TagSupport
 	tag := protocol.DiagnosticTag(0)
 	switch {
 	case strings.HasPrefix(string(code), "X_UNUSED_") ||
@@ -340,8 +343,8 @@ func (d *converter) tags(code diag.Code) []protocol.DiagnosticTag {
 	return []protocol.DiagnosticTag{tag}
 }
 
-// dataOf returns additional data that a client can display or sort by.
-func dataOf(p diag.Problem) json.RawMessage {
+// diagnosticData returns additional data that a client can display or sort by.
+func diagnosticData(p diag.Problem) json.RawMessage {
 	data, err := rpc.Value(struct {
 		Category string `json:"category"`
 		Level    string `json:"level"`

@@ -9,12 +9,12 @@ import (
 
 // handleFormat returns the edits that format a document. They change only the lines that differ, so that cursors,
 // bookmarks and folds keep their positions.
-func format(q *query, _ protocol.DocumentParams) ([]protocol.TextEdit, error) {
-	return q.layout(q.whole())
+func handleFormat(q *query, _ protocol.DocumentParams) ([]protocol.TextEdit, error) {
+	return q.formatEdits(q.wholeDocument())
 }
 
 // handleFormatRange returns the formatting edits that are completely inside a range of lines.
-func formatRange(q *query, p protocol.RangeParams) ([]protocol.TextEdit, error) {
+func handleFormatRange(q *query, p protocol.RangeParams) ([]protocol.TextEdit, error) {
 	start := p.Range.Start
 	end := p.Range.End
 	start.Character = 0
@@ -22,12 +22,12 @@ func formatRange(q *query, p protocol.RangeParams) ([]protocol.TextEdit, error) 
 		end = q.text.EndOf(end.Line)
 	}
 
-	return q.layout(q.text.Span(protocol.Range{Start: start, End: end}))
+	return q.formatEdits(q.text.Span(protocol.Range{Start: start, End: end}))
 }
 
 // formatEdits returns the formatting edits that are inside a span. It returns an error if a file of a package would
 // change.
-func (q *query) layout(in source.Span) ([]protocol.TextEdit, error) {
+func (q *query) formatEdits(in source.Span) ([]protocol.TextEdit, error) {
 	list := []protocol.TextEdit{}
 
 	l, ok := q.language()
@@ -39,11 +39,11 @@ func (q *query) layout(in source.Span) ([]protocol.TextEdit, error) {
 	for _, e := range text.Difference(was, l.Format(was)) {
 		s := source.Span{Start: e.At, End: e.At + len(e.Old)}
 		if s.Start >= in.Start && s.End <= in.End {
-			list = append(list, edit(q.text, s, e.New))
+			list = append(list, textEdit(q.text, s, e.New))
 		}
 	}
 
-	if err := q.site.snapshot.Result.Editable(q.file); err != nil && len(list) > 0 {
+	if err := q.unit.snapshot.Result.Editable(q.file); err != nil && len(list) > 0 {
 		return nil, rpc.Errorf(rpc.RequestFailed, "not formatted: %v", err)
 	}
 

@@ -10,7 +10,7 @@ import (
 
 // deferredMoves holds the file moves of a rename that the client cannot make. The server makes them once the texts show
 // that the user has applied the rename, and undoes them if the texts are changed back.
-type later struct {
+type deferredMoves struct {
 	dir   string
 	moves []source.Move
 	// before and after are the texts of the files that the rename edits, by name.
@@ -19,15 +19,15 @@ type later struct {
 }
 
 // maxDeferredMoves is the maximum number of renames that are tracked for undo.
-const maxLater = 20
+const maxDeferredMoves = 20
 
 // newDeferredMoves records moves with the texts before and after the edits. It returns nil if there are no moves.
-func (q *query) follow(moves []source.Move, edits []source.Edit) *later {
+func (q *query) newDeferredMoves(moves []source.Move, edits []source.Edit) *deferredMoves {
 	if len(moves) == 0 {
 		return nil
 	}
 
-	l := &later{dir: q.site.dir, moves: moves, before: map[string]string{}, after: map[string]string{}}
+	l := &deferredMoves{dir: q.unit.dir, moves: moves, before: map[string]string{}, after: map[string]string{}}
 	byFile := map[string][]source.Edit{}
 	for _, e := range edits {
 		byFile[e.Place.File] = append(byFile[e.Place.File], e)
@@ -42,28 +42,28 @@ func (q *query) follow(moves []source.Move, edits []source.Edit) *later {
 }
 
 // trackMoves starts to track the moves of a rename, and forgets the oldest rename if there are too many.
-func (s *server) keep(l *later) {
+func (s *server) trackMoves(l *deferredMoves) {
 	if l == nil {
 		return
 	}
 
-	s.later = append(s.later, l)
-	if len(s.later) > maxLater {
-		s.later = s.later[1:]
+	s.deferredMoves = append(s.deferredMoves, l)
+	if len(s.deferredMoves) > maxDeferredMoves {
+		s.deferredMoves = s.deferredMoves[1:]
 	}
 }
 
 // syncDeferredMoves makes or undoes moves, so that the files match the current texts.
-func (s *server) moveLater() {
-	for _, l := range s.later {
-		if applied, known := s.applied(l); known && applied != l.made {
-			s.move(l.dir, l.next())
+func (s *server) syncDeferredMoves() {
+	for _, l := range s.deferredMoves {
+		if applied, known := s.isRenameApplied(l); known && applied != l.made {
+			s.moveFiles(l.dir, l.toggle())
 		}
 	}
 }
 
 // toggle switches between made and undone, and returns the moves that the caller must make for this.
-func (l *later) next() []source.Move {
+func (l *deferredMoves) toggle() []source.Move {
 	l.made = !l.made
 	if l.made {
 		return l.moves
@@ -80,18 +80,18 @@ func (l *later) next() []source.Move {
 // isRenameApplied reports whether the current texts are the texts after a rename. known is false if they match neither
 // the state before nor the state after it. Some clients change files without opening them, so the open documents
 // decide, and the other files follow when they are saved.
-func (s *server) applied(l *later) (applied, known bool) {
+func (s *server) isRenameApplied(l *deferredMoves) (applied, known bool) {
 	w, _, open := s.group.Find(pathOf(l.dir, "descriptor"))
 	if !open {
 		return false, false
 	}
 
-	d := s.converter(s.application(w))
+	conv := s.newConverter(s.applicationUnit(w))
 	before := 0
 	waiting := false
 	for _, file := range slices.Sorted(maps.Keys(l.before)) {
 		_, open := s.docs[pathOf(l.dir, file)]
-		switch d.textOf(l.dir, file).String() {
+		switch conv.textOf(l.dir, file).String() {
 		case l.after[file]:
 			applied = true
 		case l.before[file]:
@@ -106,8 +106,8 @@ func (s *server) applied(l *later) (applied, known bool) {
 }
 
 // undoUnsavedMoves undoes the moves of renames that were applied but never saved. It runs when the connection closes.
-func (s *server) takeBack() {
-	for _, l := range slices.Backward(s.later) {
+func (s *server) undoUnsavedMoves() {
+	for _, l := range slices.Backward(s.deferredMoves) {
 		unsaved := l.made
 		for file, text := range l.before {
 			data, err := os.ReadFile(pathOf(l.dir, file))
@@ -118,7 +118,7 @@ func (s *server) takeBack() {
 			continue
 		}
 
-		for _, m := range l.next() {
+		for _, m := range l.toggle() {
 			if err := moveFile(l.dir, m); err != nil {
 				s.Log.Warn("take a move back", "from", m.From, "to", m.To, "why", err)
 			}

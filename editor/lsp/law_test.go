@@ -60,7 +60,7 @@ func TestIncrementalEqualsWhole(t *testing.T) {
 		mine := protocol.NewText(string(text), protocol.UTF8)
 		for version := int32(2); version < 40; version++ {
 			c := randomChange(r, mine)
-			mine = change(mine, []protocol.ContentChange{c}, protocol.UTF8)
+			mine = applyContentChanges(mine, []protocol.ContentChange{c}, protocol.UTF8)
 
 			document := func(dir string) protocol.VersionedTextDocumentIdentifier {
 				return protocol.VersionedTextDocumentIdentifier{
@@ -148,7 +148,7 @@ func (p *peer) storm(r *rand.Rand, files []string, texts map[string]*protocol.Te
 		switch r.IntN(5) {
 		case 0:
 			c := randomChange(r, texts[file])
-			texts[file] = change(texts[file], []protocol.ContentChange{c}, protocol.UTF8)
+			texts[file] = applyContentChanges(texts[file], []protocol.ContentChange{c}, protocol.UTF8)
 			p.send(rpc.Message{Method: "textDocument/didChange", Params: value(p.t, protocol.DidChangeParams{
 				TextDocument:   protocol.VersionedTextDocumentIdentifier{URI: uri, Version: int32(i + 2)},
 				ContentChanges: []protocol.ContentChange{c},

@@ -17,28 +17,28 @@ func (s *server) initialize(p protocol.InitializeParams) (protocol.InitializeRes
 		lang = diag.ParseLanguage(p.Locale)
 	}
 
-	s.client = newClient(p.Capabilities, lang).with(readSettings(p.InitializationOptions))
+	s.client = newClient(p.Capabilities, lang).withSettings(readSettings(p.InitializationOptions))
 
 	if p.ProcessID != nil {
-		s.parent = *p.ProcessID
+		s.parentPID = *p.ProcessID
 	}
 
-	s.roots = roots(p)
-	s.phase = greeted
+	s.roots = rootFolders(p)
+	s.phase = phaseInitialized
 
 	if p.ClientInfo != nil {
-		s.client.stuck = failsWithFolders(p.ClientInfo.Name, p.ClientInfo.Version)
+		s.client.cannotRenameFolders = failsWithFolders(p.ClientInfo.Name, p.ClientInfo.Version)
 		s.Log.Info("client", "name", p.ClientInfo.Name, "version", p.ClientInfo.Version, "encoding", s.client.encoding)
 	}
 
 	return protocol.InitializeResult{
-		Capabilities: s.client.offer(s.Simulate != nil),
+		Capabilities: s.client.serverCapabilities(s.Simulate != nil),
 		ServerInfo:   protocol.ServerInfo{Name: "roboconf", Version: s.Version},
 	}, nil
 }
 
 // rootFolders returns the folders that are open in a client. Older clients have only one.
-func roots(p protocol.InitializeParams) []string {
+func rootFolders(p protocol.InitializeParams) []string {
 	uris := []protocol.URI{}
 	for _, f := range p.WorkspaceFolders {
 		uris = append(uris, f.URI)
@@ -69,20 +69,21 @@ func (s *server) initialized(struct{}) {
 		if w.DidChangeWatchedFiles.RelativePatternSupport {
 			pattern = "**/*.{properties,graph}" // to notice new applications; each application has its own watch
 		}
-		s.register("watch", "workspace/didChangeWatchedFiles",
+		s.registerCapability("watch", "workspace/didChangeWatchedFiles",
 			protocol.WatchersOptions{Watchers: []protocol.Watcher{{GlobPattern: pattern}}})
 	}
 
 	if w.DidChangeConfiguration.DynamicRegistration {
-		s.register("configuration", "workspace/didChangeConfiguration", map[string]string{"section": "roboconf"})
+		s.registerCapability("configuration", "workspace/didChangeConfiguration",
+			map[string]string{"section": "roboconf"})
 	}
 
-	s.askConfiguration()
-	s.discover(s.roots)
+	s.requestConfiguration()
+	s.discoverApplications(s.roots)
 }
 
 // registerCapability asks the client to send the notifications of a method. A failure is only logged.
-func (s *server) register(id, method string, options any) {
+func (s *server) registerCapability(id, method string, options any) {
 	s.call("client/registerCapability", protocol.RegistrationParams{
 		Registrations: []protocol.Registration{{ID: id, Method: method, RegisterOptions: options}},
 	}, func(_ json.RawMessage, err *rpc.Error) {
@@ -92,8 +93,8 @@ func (s *server) register(id, method string, options any) {
 	})
 }
 
-// askConfiguration requests the settings of the user, if the client supports this.
-func (s *server) askConfiguration() {
+// requestConfiguration requests the settings of the user, if the client supports this.
+func (s *server) requestConfiguration() {
 	if !s.client.Workspace.Configuration {
 		return
 	}
@@ -102,7 +103,7 @@ func (s *server) askConfiguration() {
 	s.call("workspace/configuration", p, func(result json.RawMessage, err *rpc.Error) {
 		var answers []json.RawMessage
 		if err == nil && json.Unmarshal(result, &answers) == nil && len(answers) > 0 {
-			s.configure(readSettings(answers[0]))
+			s.applySettings(readSettings(answers[0]))
 		}
 	})
 }
@@ -110,31 +111,31 @@ func (s *server) askConfiguration() {
 // didChangeConfiguration applies settings. If the client only announces a change, it requests them.
 func (s *server) didChangeConfiguration(p protocol.DidChangeConfigurationParams) {
 	if s.client.Workspace.Configuration {
-		s.askConfiguration()
+		s.requestConfiguration()
 		return
 	}
-	s.configure(readSettings(p.Settings))
+	s.applySettings(readSettings(p.Settings))
 }
 
 // applySettings applies the settings of the user that can change while the server runs.
-func (s *server) configure(to settings) {
+func (s *server) applySettings(to settings) {
 	before := s.client.language
 	to.Diagnostics = "" // the capabilities were sent at the start and cannot change
-	s.client = s.client.with(to)
-	s.setLanguage(before)
+	s.client = s.client.withSettings(to)
+	s.onLanguageChanged(before)
 }
 
 // shutdown cancels all work. Only exit may follow.
 func (s *server) shutdown(struct{}) (any, *rpc.Error) {
-	s.phase = leaving
-	for _, id := range slices.Sorted(idsOf(s.running)) {
-		s.forget(id, s.running[id])
+	s.phase = phaseShutDown
+	for _, id := range slices.Sorted(requestIDs(s.activeRequests)) {
+		s.removeRequest(id, s.activeRequests[id])
 		s.respond(id, nil, rpc.Errorf(rpc.RequestCancelled, "the server was shut down"))
 	}
 	return nil, nil
 }
 
-func idsOf(running map[rpc.ID]*running) func(func(rpc.ID) bool) {
+func requestIDs(running map[rpc.ID]*activeRequest) func(func(rpc.ID) bool) {
 	return func(yield func(rpc.ID) bool) {
 		for id := range running {
 			if !yield(id) {
@@ -146,14 +147,14 @@ func idsOf(running map[rpc.ID]*running) func(func(rpc.ID) bool) {
 
 // exit stops the server. The exit code is 0 only after shutdown.
 func (s *server) exit(struct{}) {
-	if s.phase != leaving {
-		s.code = 1
+	if s.phase != phaseShutDown {
+		s.exitCode = 1
 	}
-	s.phase = gone
+	s.phase = phaseExited
 }
 
 // serverCapabilities returns the capabilities that the server announces to this client.
-func (c client) offer(simulates bool) protocol.ServerCapabilities {
+func (c client) serverCapabilities(simulates bool) protocol.ServerCapabilities {
 	o := protocol.ServerCapabilities{
 		PositionEncoding: c.encoding,
 		TextDocumentSync: protocol.TextDocumentSyncOptions{OpenClose: true, Change: 2},
@@ -190,7 +191,7 @@ func (c client) offer(simulates bool) protocol.ServerCapabilities {
 				protocol.QuickFix, protocol.RefactorExtract, protocol.RefactorMove,
 				protocol.RefactorRewrite, protocol.SourceFixAll,
 			},
-			ResolveProvider: c.resolves(),
+			ResolveProvider: c.resolvesActionsLazily(),
 		}
 	}
 
@@ -198,9 +199,9 @@ func (c client) offer(simulates bool) protocol.ServerCapabilities {
 		o.RenameProvider = protocol.RenameOptions{PrepareProvider: true}
 	}
 
-	if c.pulls {
+	if c.pullsDiagnostics {
 		o.DiagnosticProvider = &protocol.DiagnosticOptions{
-			Identifier:            ourName,
+			Identifier:            diagnosticSource,
 			InterFileDependencies: true,
 			WorkspaceDiagnostics:  true,
 		}
@@ -219,15 +220,15 @@ type progress struct {
 	token string
 	title string
 	shown bool // the client displays it
-	over  bool
+	ended bool
 }
 
 // startProgress starts to display a task. It displays nothing without a title, or if the client does not support it.
-func (s *server) progress(title string) *progress {
+func (s *server) startProgress(title string) *progress {
 	bar := &progress{s: s, title: title}
 
 	if title == "" || !s.client.Window.WorkDoneProgress {
-		bar.over = true
+		bar.ended = true
 		return bar
 	}
 
@@ -236,7 +237,7 @@ func (s *server) progress(title string) *progress {
 	s.call("window/workDoneProgress/create", protocol.ProgressTokenParams{
 		Token: bar.token,
 	}, func(_ json.RawMessage, err *rpc.Error) {
-		if err == nil && !bar.over {
+		if err == nil && !bar.ended {
 			bar.shown = true
 			bar.send(protocol.Progress{Kind: "begin", Title: bar.title, Percentage: new(uint32)})
 		}
@@ -246,17 +247,17 @@ func (s *server) progress(title string) *progress {
 }
 
 func (p *progress) report(message string, percentage int) {
-	if p.shown && !p.over {
+	if p.shown && !p.ended {
 		n := uint32(percentage)
 		p.send(protocol.Progress{Kind: "report", Message: message, Percentage: &n})
 	}
 }
 
 func (p *progress) end() {
-	if p.shown && !p.over {
+	if p.shown && !p.ended {
 		p.send(protocol.Progress{Kind: "end"})
 	}
-	p.over = true
+	p.ended = true
 }
 
 func (p *progress) send(v protocol.Progress) {

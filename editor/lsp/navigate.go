@@ -13,9 +13,9 @@ import (
 )
 
 // handleDefinition returns the declarations of the name at a position, as links if the client supports them.
-func definition(q *query, p protocol.TextDocumentPositionParams) (any, error) {
+func handleDefinition(q *query, p protocol.TextDocumentPositionParams) (any, error) {
 	at := q.text.Offset(p.Position)
-	found := assist.Definition(q.site.snapshot, q.file, at)
+	found := assist.Definition(q.unit.snapshot, q.file, at)
 
 	if !q.client.TextDocument.Definition.LinkSupport {
 		return q.locations(found), nil
@@ -23,7 +23,7 @@ func definition(q *query, p protocol.TextDocumentPositionParams) (any, error) {
 
 	links := []protocol.LocationLink{}
 	var origin *protocol.Range
-	if use, ok := names.At(q.site.snapshot, q.file, at); ok {
+	if use, ok := names.At(q.unit.snapshot, q.file, at); ok {
 		r := q.text.Range(use.Place.Span)
 		origin = &r
 	}
@@ -42,8 +42,8 @@ func definition(q *query, p protocol.TextDocumentPositionParams) (any, error) {
 }
 
 // handleReferences returns the references to the name at a position.
-func references(q *query, p protocol.ReferenceParams) ([]protocol.Location, error) {
-	return q.locations(assist.References(q.site.snapshot, q.file,
+func handleReferences(q *query, p protocol.ReferenceParams) ([]protocol.Location, error) {
+	return q.locations(assist.References(q.unit.snapshot, q.file,
 		q.text.Offset(p.Position), p.Context.IncludeDeclaration)), nil
 }
 
@@ -56,9 +56,9 @@ func (q *query) locations(found []assist.Spot) []protocol.Location {
 }
 
 // handleHighlights returns the occurrences in the document of the name at a position.
-func highlights(q *query, p protocol.TextDocumentPositionParams) ([]protocol.DocumentHighlight, error) {
+func handleHighlights(q *query, p protocol.TextDocumentPositionParams) ([]protocol.DocumentHighlight, error) {
 	list := []protocol.DocumentHighlight{}
-	for _, use := range assist.Highlights(q.site.snapshot, q.file, q.text.Offset(p.Position)) {
+	for _, use := range assist.Highlights(q.unit.snapshot, q.file, q.text.Offset(p.Position)) {
 		h := protocol.DocumentHighlight{Range: q.text.Range(use.Place.Span), Kind: 2}
 		switch use.Role {
 		case names.Declaration:
@@ -73,32 +73,32 @@ func highlights(q *query, p protocol.TextDocumentPositionParams) ([]protocol.Doc
 }
 
 // handleDocumentSymbols returns the outline of a document, as a tree if the client supports trees.
-func outline(q *query, _ protocol.DocumentParams) (any, error) {
+func handleDocumentSymbols(q *query, _ protocol.DocumentParams) (any, error) {
 	var symbols []langquery.Symbol
 	if l, ok := q.language(); ok {
-		symbols = l.Outline(q.site.snapshot, q.file)
+		symbols = l.Outline(q.unit.snapshot, q.file)
 	}
 
 	if q.client.TextDocument.DocumentSymbol.HierarchicalDocumentSymbolSupport {
-		return q.symbols(symbols), nil
+		return q.documentSymbols(symbols), nil
 	}
 
-	return q.flat(symbols, "", []protocol.SymbolInformation{}), nil
+	return q.flatSymbols(symbols, "", []protocol.SymbolInformation{}), nil
 }
 
-func (q *query) symbols(list []langquery.Symbol) []protocol.DocumentSymbol {
+func (q *query) documentSymbols(list []langquery.Symbol) []protocol.DocumentSymbol {
 	out := []protocol.DocumentSymbol{}
 	for _, s := range list {
 		one := protocol.DocumentSymbol{
-			Name:           nameOf(s),
+			Name:           symbolName(s),
 			Detail:         s.Detail,
 			Kind:           q.symbolKind(s.Kind),
 			Range:          q.text.Range(s.Whole),
-			SelectionRange: q.text.Range(inside(s.Place, s.Whole)),
+			SelectionRange: q.text.Range(clampSpan(s.Place, s.Whole)),
 		}
 
 		if len(s.Children) > 0 {
-			one.Children = q.symbols(s.Children)
+			one.Children = q.documentSymbols(s.Children)
 		}
 
 		out = append(out, one)
@@ -107,8 +107,8 @@ func (q *query) symbols(list []langquery.Symbol) []protocol.DocumentSymbol {
 	return out
 }
 
-// nameOf returns a name that is never empty, because some clients reject empty names.
-func nameOf(s langquery.Symbol) string {
+// symbolName returns a name that is never empty, because some clients reject empty names.
+func symbolName(s langquery.Symbol) string {
 	if s.Name == "" {
 		return "?"
 	}
@@ -116,7 +116,7 @@ func nameOf(s langquery.Symbol) string {
 }
 
 // clampSpan limits a span to an enclosing span, because clients require it.
-func inside(s, in source.Span) source.Span {
+func clampSpan(s, in source.Span) source.Span {
 	if s.Start < in.Start || s.End > in.End || s.Len() < 0 {
 		return source.Span{Start: in.Start, End: in.Start}
 	}
@@ -124,45 +124,45 @@ func inside(s, in source.Span) source.Span {
 }
 
 // flatSymbols appends an outline to a flat list, for clients that do not support trees.
-func (q *query) flat(
+func (q *query) flatSymbols(
 	list []langquery.Symbol, container string, to []protocol.SymbolInformation,
 ) []protocol.SymbolInformation {
 	for _, s := range list {
 		to = append(to, protocol.SymbolInformation{
-			Name:          nameOf(s),
+			Name:          symbolName(s),
 			Kind:          q.symbolKind(s.Kind),
 			ContainerName: container,
 			Location:      q.location("", source.Place{File: q.file, Span: s.Whole}),
 		})
-		to = q.flat(s.Children, s.Name, to)
+		to = q.flatSymbols(s.Children, s.Name, to)
 	}
 
 	return to
 }
 
 func (q *query) symbolKind(k langquery.Kind) uint32 {
-	return kindOf(k, symbolKinds[:], q.client.Workspace.Symbol.SymbolKind, 18)
+	return protocolKind(k, symbolKinds[:], q.client.Workspace.Symbol.SymbolKind, 18)
 }
 
 // maxSymbols limits the number of symbols in an answer.
 const maxSymbols = 200
 
 // handleWorkspaceSymbols searches all open applications for declarations that match a query.
-func search(q *query, p protocol.WorkspaceSymbolParams) ([]protocol.SymbolInformation, error) {
+func handleWorkspaceSymbols(q *query, p protocol.WorkspaceSymbolParams) ([]protocol.SymbolInformation, error) {
 	list := []protocol.SymbolInformation{}
-	for _, at := range q.sites {
+	for _, u := range q.units {
 		if q.ctx.Err() != nil {
 			return nil, q.ctx.Err()
 		}
 
-		d := q.converter
-		d.site = at
-		for _, f := range assist.Search(at.snapshot, p.Query, maxSymbols) {
+		conv := q.converter
+		conv.unit = u
+		for _, f := range assist.Search(u.snapshot, p.Query, maxSymbols) {
 			list = append(list, protocol.SymbolInformation{
 				Name:          f.Name,
 				Kind:          q.symbolKind(f.Kind),
 				ContainerName: f.Container,
-				Location:      d.location("", f.Place),
+				Location:      conv.location("", f.Place),
 			})
 		}
 	}
@@ -171,11 +171,11 @@ func search(q *query, p protocol.WorkspaceSymbolParams) ([]protocol.SymbolInform
 }
 
 // handleSelectionRanges returns the chain of growing selections around each position.
-func selections(q *query, p protocol.SelectionRangeParams) ([]protocol.SelectionRange, error) {
+func handleSelectionRanges(q *query, p protocol.SelectionRangeParams) ([]protocol.SelectionRange, error) {
 	out := []protocol.SelectionRange{}
 	for _, position := range p.Positions {
 		at := q.text.Offset(position)
-		spans := assist.Selections(q.site.snapshot, q.file, at)
+		spans := assist.Selections(q.unit.snapshot, q.file, at)
 		var chain *protocol.SelectionRange
 		for _, s := range slices.Backward(spans) {
 			r := q.text.Range(s)
@@ -195,15 +195,15 @@ func selections(q *query, p protocol.SelectionRangeParams) ([]protocol.Selection
 }
 
 // handlePrepareCallHierarchy returns the type at a position as the root of the hierarchy of imports.
-func prepareHierarchy(q *query, p protocol.TextDocumentPositionParams) ([]protocol.CallHierarchyItem, error) {
+func handlePrepareCallHierarchy(q *query, p protocol.TextDocumentPositionParams) ([]protocol.CallHierarchyItem, error) {
 	list := []protocol.CallHierarchyItem{}
-	for _, n := range assist.Hierarchy(q.site.snapshot, q.file, q.text.Offset(p.Position)) {
-		list = append(list, q.node(n))
+	for _, n := range assist.Hierarchy(q.unit.snapshot, q.file, q.text.Offset(p.Position)) {
+		list = append(list, q.hierarchyItem(n))
 	}
 	return list, nil
 }
 
-func (q *query) node(n assist.Node) protocol.CallHierarchyItem {
+func (q *query) hierarchyItem(n assist.Node) protocol.CallHierarchyItem {
 	kind := langquery.KindComponent
 	if n.Facet {
 		kind = langquery.KindFacet
@@ -215,7 +215,7 @@ func (q *query) node(n assist.Node) protocol.CallHierarchyItem {
 	}
 
 	header := n.Header
-	header.Span = inside(header.Span, whole.Span)
+	header.Span = clampSpan(header.Span, whole.Span)
 	at := q.location("", whole)
 
 	data, err := rpc.Value(n.Name)
@@ -245,11 +245,11 @@ func itemName(i protocol.CallHierarchyItem) string {
 
 // handleIncomingCalls returns the types that import the exports of a type. The ranges are the imports in the file of
 // each importer.
-func incoming(q *query, p protocol.CallHierarchyParams) ([]protocol.IncomingCall, error) {
+func handleIncomingCalls(q *query, p protocol.CallHierarchyParams) ([]protocol.IncomingCall, error) {
 	list := []protocol.IncomingCall{}
-	for _, step := range assist.Importers(q.site.snapshot, itemName(p.Item)) {
+	for _, step := range assist.Importers(q.unit.snapshot, itemName(p.Item)) {
 		list = append(list, protocol.IncomingCall{
-			From:       q.node(step.Node),
+			From:       q.hierarchyItem(step.Node),
 			FromRanges: q.ranges(step.Node.Header.File, step.From),
 		})
 	}
@@ -258,10 +258,13 @@ func incoming(q *query, p protocol.CallHierarchyParams) ([]protocol.IncomingCall
 }
 
 // handleOutgoingCalls returns the types whose exports a type imports. The ranges are in the file of the type itself.
-func outgoing(q *query, p protocol.CallHierarchyParams) ([]protocol.OutgoingCall, error) {
+func handleOutgoingCalls(q *query, p protocol.CallHierarchyParams) ([]protocol.OutgoingCall, error) {
 	list := []protocol.OutgoingCall{}
-	for _, step := range assist.Imported(q.site.snapshot, itemName(p.Item)) {
-		list = append(list, protocol.OutgoingCall{To: q.node(step.Node), FromRanges: q.ranges(q.file, step.From)})
+	for _, step := range assist.Imported(q.unit.snapshot, itemName(p.Item)) {
+		list = append(list, protocol.OutgoingCall{
+			To:         q.hierarchyItem(step.Node),
+			FromRanges: q.ranges(q.file, step.From),
+		})
 	}
 	return list, nil
 }
@@ -269,7 +272,7 @@ func outgoing(q *query, p protocol.CallHierarchyParams) ([]protocol.OutgoingCall
 func (q *query) ranges(file string, spans []source.Span) []protocol.Range {
 	list := []protocol.Range{}
 	for _, s := range spans {
-		list = append(list, q.textOf(q.site.dir, file).Range(s))
+		list = append(list, q.textOf(q.unit.dir, file).Range(s))
 	}
 	return list
 }

@@ -6,27 +6,27 @@ import (
 	"time"
 )
 
-// opened is a text that can be read like a file.
-type opened struct {
+// memoryFile is a text that can be read like a file.
+type memoryFile struct {
 	*strings.Reader
-	info info
+	info memoryFileInfo
 }
 
 // Stat returns the name and size of the text.
-func (o *opened) Stat() (fs.FileInfo, error) { return o.info, nil }
+func (o *memoryFile) Stat() (fs.FileInfo, error) { return o.info, nil }
 
 // Close does nothing.
-func (o *opened) Close() error { return nil }
+func (o *memoryFile) Close() error { return nil }
 
-// info describes a text as a file.
-type info struct {
+// memoryFileInfo describes a text as a file.
+type memoryFileInfo struct {
 	name string
 	size int64
 }
 
-func (i info) Name() string     { return i.name }
-func (i info) Size() int64      { return i.size }
-func (info) Mode() fs.FileMode  { return 0o644 }
-func (info) ModTime() time.Time { return time.Time{} }
-func (info) IsDir() bool        { return false }
-func (info) Sys() any           { return nil }
+func (i memoryFileInfo) Name() string     { return i.name }
+func (i memoryFileInfo) Size() int64      { return i.size }
+func (memoryFileInfo) Mode() fs.FileMode  { return 0o644 }
+func (memoryFileInfo) ModTime() time.Time { return time.Time{} }
+func (memoryFileInfo) IsDir() bool        { return false }
+func (memoryFileInfo) Sys() any           { return nil }

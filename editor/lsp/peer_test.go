@@ -37,9 +37,9 @@ func (p *peer) Write(frame []byte) (int, error) {
 		return 0, err
 	}
 
-	m, bad := rpc.Decode(content)
-	if bad != nil {
-		return 0, bad
+	m, rpcErr := rpc.Decode(content)
+	if rpcErr != nil {
+		return 0, rpcErr
 	}
 
 	p.mu.Lock()

@@ -3,7 +3,7 @@ package lsp
 import "strings"
 
 // stripMarkdown removes fences, emphasis, code marks and headings, for clients that do not render Markdown.
-func plain(markdown string) string {
+func stripMarkdown(markdown string) string {
 	var b strings.Builder
 	fenced := false
 	for line := range strings.Lines(markdown) {
@@ -25,7 +25,7 @@ func plain(markdown string) string {
 
 // withoutTabStops removes the tab stops of a snippet for clients that do not support them. ${1:name} becomes name, and
 // $0 is deleted.
-func withoutStops(snippet string) string {
+func withoutTabStops(snippet string) string {
 	var b strings.Builder
 	for i := 0; i < len(snippet); i++ {
 		switch c := snippet[i]; {
@@ -37,10 +37,10 @@ func withoutStops(snippet string) string {
 				i++
 			}
 		case c == '$' && i+1 < len(snippet) && snippet[i+1] == '{':
-			end := closing(snippet, i+2)
+			end := closingBracket(snippet, i+2)
 			inside := snippet[i+2 : end]
 			if _, text, found := strings.Cut(inside, ":"); found {
-				b.WriteString(withoutStops(text))
+				b.WriteString(withoutTabStops(text))
 			} else if _, choices, found := strings.Cut(inside, "|"); found {
 				first, _, _ := strings.Cut(strings.TrimSuffix(choices, "|"), ",")
 				b.WriteString(first)
@@ -55,7 +55,7 @@ func withoutStops(snippet string) string {
 }
 
 // closingBracket returns the offset of the bracket that closes the bracket before an offset.
-func closing(s string, at int) int {
+func closingBracket(s string, at int) int {
 	depth := 1
 	for i := at; i < len(s); i++ {
 		switch s[i] {

@@ -16,7 +16,7 @@ func TestAFileOfAProjectLeadsToItsModel(t *testing.T) {
 	}
 
 	for _, file := range []string{file, filepath.Join(root, "graph", "code.go")} {
-		if got, found := applicationOf(file); !found || got != model {
+		if got, found := findApplicationDir(file); !found || got != model {
 			t.Errorf("%s: got %q", file, got)
 		}
 	}

@@ -21,14 +21,14 @@ type query struct {
 	file string
 	text *protocol.Text
 	// units lists the open applications. It is only set for requests about the whole workspace.
-	sites []*site
+	units []*unit
 	// previousTokens is the last answer with the semantic tokens of the file.
-	before tokens
+	previousTokens tokenResult
 	// recipeEdits holds the edits of recipes that remain after a rename.
-	left *leftover
+	recipeEdits *pendingRecipeEdits
 	// beforeReply runs on the main goroutine before a successful answer is sent.
-	after func(*server)
-	temp  func(name, text string) (protocol.URI, error)
+	beforeReply   func(*server)
+	writeTempFile func(name, text string) (protocol.URI, error)
 }
 
 // language returns the language of the file, or false if the file has none.
@@ -38,37 +38,39 @@ func (q *query) language() (langquery.Language, bool) {
 }
 
 // activeRequest is a request that is not answered yet.
-type running struct {
-	path   string // the path of its document; "" for none
-	text   *protocol.Text
-	strict bool // an answer for an older text is useless
-	quick  bool // a late answer is useless
-	cancel context.CancelFunc
-	timer  *time.Timer
+type activeRequest struct {
+	path           string // the path of its document; "" for none
+	text           *protocol.Text
+	failIfModified bool // an answer for an older text is useless
+	hasTimeout     bool // a late answer is useless
+	cancel         context.CancelFunc
+	timer          *time.Timer
 }
 
 // documentParams is implemented by the parameters of requests about one document.
-type about interface{ Document() protocol.URI }
+type documentParams interface{ Document() protocol.URI }
 
 // requestOption is an option of documentHandler.
-type way func(*running)
+type requestOption func(*activeRequest)
 
 // failIfModified is the option for answers that are invalid after a change of the text.
-func whileUnchanged(r *running) { r.strict = true }
+func failIfModified(r *activeRequest) { r.failIfModified = true }
 
 // quickTimeout is the time limit of quick requests, for example when the user saves a file or opens a menu.
 const quickTimeout = 3 * time.Second
 
 // withTimeout is the option for answers that the user waits for. After quickTimeout the request fails, and the client
 // continues.
-func quick(r *running) { r.quick = true }
+func withTimeout(r *activeRequest) { r.hasTimeout = true }
 
-// asked returns the handler of a request about one document.
-func asked[P about, R any](answer func(*query, P) (R, error), ways ...way) func(*server, rpc.Message) *rpc.Error {
+// documentHandler returns the handler of a request about one document.
+func documentHandler[P documentParams, R any](
+	answer func(*query, P) (R, error), options ...requestOption,
+) func(*server, rpc.Message) *rpc.Error {
 	return func(s *server, m rpc.Message) *rpc.Error {
-		p, bad := decode[P](m.Method, m.Params)
-		if bad != nil {
-			return bad
+		p, rpcErr := decodeParams[P](m.Method, m.Params)
+		if rpcErr != nil {
+			return rpcErr
 		}
 
 		path, err := p.Document().Path()
@@ -76,73 +78,73 @@ func asked[P about, R any](answer func(*query, P) (R, error), ways ...way) func(
 			return rpc.Errorf(rpc.InvalidParams, "%s: %v", m.Method, err)
 		}
 
-		r := &running{path: path}
-		for _, w := range ways {
+		r := &activeRequest{path: path}
+		for _, w := range options {
 			w(r)
 		}
 
-		s.start(m, r, func(q *query) (any, error) { return answer(q, p) })
+		s.startRequest(m, r, func(q *query) (any, error) { return answer(q, p) })
 		return nil
 	}
 }
 
 // workspaceHandler returns the handler of a request about all open applications.
-func everywhere[P, R any](answer func(*query, P) (R, error)) func(*server, rpc.Message) *rpc.Error {
+func workspaceHandler[P, R any](answer func(*query, P) (R, error)) func(*server, rpc.Message) *rpc.Error {
 	return func(s *server, m rpc.Message) *rpc.Error {
-		p, bad := decode[P](m.Method, m.Params)
-		if bad != nil {
-			return bad
+		p, rpcErr := decodeParams[P](m.Method, m.Params)
+		if rpcErr != nil {
+			return rpcErr
 		}
 
-		s.start(m, &running{}, func(q *query) (any, error) { return answer(q, p) })
+		s.startRequest(m, &activeRequest{}, func(q *query) (any, error) { return answer(q, p) })
 		return nil
 	}
 }
 
 // startRequest answers a request on its own goroutine, as soon as its application is open.
-func (s *server) start(m rpc.Message, r *running, answer func(*query) (any, error)) {
+func (s *server) startRequest(m rpc.Message, r *activeRequest, answer func(*query) (any, error)) {
 	ctx, cancel := context.WithCancel(s.ctx)
 	r.cancel = cancel
-	s.running[m.ID] = r
+	s.activeRequests[m.ID] = r
 
-	if r.quick {
-		r.timer = time.AfterFunc(quickTimeout, func() { s.post(func() { s.expire(m, r) }) })
+	if r.hasTimeout {
+		r.timer = time.AfterFunc(quickTimeout, func() { s.post(func() { s.expireRequest(m, r) }) })
 	}
 
 	s.whenOpen(r.path, func() {
-		if s.running[m.ID] != r {
+		if s.activeRequests[m.ID] != r {
 			return // it was cancelled before
 		}
 
-		q, bad := s.query(ctx, r)
-		if bad != nil {
-			s.finish(m, r, nil, nil, bad)
+		q, rpcErr := s.newQuery(ctx, r)
+		if rpcErr != nil {
+			s.finishRequest(m, r, nil, nil, rpcErr)
 			return
 		}
 
-		s.begin(func(context.Context) { s.answer(m, r, q, answer) })
+		s.spawn(func(context.Context) { s.computeAnswer(m, r, q, answer) })
 	})
 }
 
 // newQuery passes pending changes of texts to the workspaces, then collects the data for a request.
-func (s *server) query(ctx context.Context, r *running) (*query, *rpc.Error) {
-	s.lay()
-	q := &query{ctx: ctx, left: s.left, temp: s.tempFiles(), converter: s.converter(nil)}
+func (s *server) newQuery(ctx context.Context, r *activeRequest) (*query, *rpc.Error) {
+	s.syncDocuments()
+	q := &query{ctx: ctx, recipeEdits: s.recipeEdits, writeTempFile: s.tempFileWriter(), converter: s.newConverter(nil)}
 
 	if r.path == "" {
-		q.sites = s.allSites()
+		q.units = s.applicationUnits()
 		return q, nil
 	}
 
-	site, file, ok := s.siteOf(r.path)
+	u, file, ok := s.unitOf(r.path)
 	if !ok {
 		return nil, rpc.Errorf(rpc.InvalidParams, "%s: it is not open, and no application holds it", r.path)
 	}
 
-	q.converter = s.converter(site)
+	q.converter = s.newConverter(u)
 	q.file = file
-	q.before = s.tokens[r.path]
-	q.text = q.textOf(site.dir, file)
+	q.previousTokens = s.tokens[r.path]
+	q.text = q.textOf(u.dir, file)
 	r.text = s.docs[r.path].text
 
 	return q, nil
@@ -150,7 +152,7 @@ func (s *server) query(ctx context.Context, r *running) (*query, *rpc.Error) {
 
 // computeAnswer waits for a free slot, computes an answer and posts it to the main goroutine. It runs on a goroutine of
 // its own.
-func (s *server) answer(m rpc.Message, r *running, q *query, answer func(*query) (any, error)) {
+func (s *server) computeAnswer(m rpc.Message, r *activeRequest, q *query, answer func(*query) (any, error)) {
 	select {
 	case s.slots <- struct{}{}:
 		defer func() { <-s.slots }()
@@ -163,13 +165,13 @@ func (s *server) answer(m rpc.Message, r *running, q *query, answer func(*query)
 	}
 
 	var value json.RawMessage
-	bad := rpc.Errorf(rpc.InternalError, "%s: an error of the server itself; its log tells more", m.Method)
+	rpcErr := rpc.Errorf(rpc.InternalError, "%s: an error of the server itself; its log tells more", m.Method)
 	defer func() {
 		if p := recover(); p != nil {
-			s.broken(m.Method, p, debug.Stack())
-			q.after = nil
+			s.reportPanic(m.Method, p, debug.Stack())
+			q.beforeReply = nil
 		}
-		s.post(func() { s.finish(m, r, q.after, value, bad) })
+		s.post(func() { s.finishRequest(m, r, q.beforeReply, value, rpcErr) })
 	}()
 
 	result, err := answer(q)
@@ -177,33 +179,35 @@ func (s *server) answer(m rpc.Message, r *running, q *query, answer func(*query)
 		value, err = rpc.Value(result)
 	}
 
-	bad = nil
+	rpcErr = nil
 	if err != nil {
-		bad = rpc.AsError(err)
+		rpcErr = rpc.AsError(err)
 	}
 }
 
 // finishRequest sends an answer, unless the request was already answered or canceled.
-func (s *server) finish(m rpc.Message, r *running, after func(*server), value json.RawMessage, bad *rpc.Error) {
-	if s.running[m.ID] != r {
+func (s *server) finishRequest(
+	m rpc.Message, r *activeRequest, beforeReply func(*server), value json.RawMessage, rpcErr *rpc.Error,
+) {
+	if s.activeRequests[m.ID] != r {
 		return
 	}
 
-	s.forget(m.ID, r)
+	s.removeRequest(m.ID, r)
 
-	if bad == nil && r.strict && s.docs[r.path].text != r.text {
-		bad = rpc.Errorf(rpc.ContentModified, "%s: the text changed meanwhile", m.Method)
+	if rpcErr == nil && r.failIfModified && s.docs[r.path].text != r.text {
+		rpcErr = rpc.Errorf(rpc.ContentModified, "%s: the text changed meanwhile", m.Method)
 	}
-	if bad == nil && after != nil {
-		after(s)
+	if rpcErr == nil && beforeReply != nil {
+		beforeReply(s)
 	}
 
-	s.respond(m.ID, value, bad)
+	s.respond(m.ID, value, rpcErr)
 }
 
 // removeRequest removes a request from the active requests, and cancels its context and its timer.
-func (s *server) forget(id rpc.ID, r *running) {
-	delete(s.running, id)
+func (s *server) removeRequest(id rpc.ID, r *activeRequest) {
+	delete(s.activeRequests, id)
 	r.cancel()
 	if r.timer != nil {
 		r.timer.Stop()
@@ -211,18 +215,18 @@ func (s *server) forget(id rpc.ID, r *running) {
 }
 
 // expireRequest fails a request that has reached its time limit.
-func (s *server) expire(m rpc.Message, r *running) {
-	if s.running[m.ID] == r {
-		s.forget(m.ID, r)
+func (s *server) expireRequest(m rpc.Message, r *activeRequest) {
+	if s.activeRequests[m.ID] == r {
+		s.removeRequest(m.ID, r)
 		s.respond(m.ID, nil, rpc.Errorf(rpc.RequestFailed, "%s: it took longer than %s", m.Method, quickTimeout))
 	}
 }
 
 // cancelRequest cancels a request that the client no longer needs. Its result is dropped.
-func (s *server) cancel(p protocol.CancelParams) {
+func (s *server) cancelRequest(p protocol.CancelParams) {
 	m, _ := rpc.Decode([]byte(`{"jsonrpc":"2.0","method":"-","id":` + string(p.ID) + `}`)) // to normalise the id
-	if r := s.running[m.ID]; r != nil {
-		s.forget(m.ID, r)
+	if r := s.activeRequests[m.ID]; r != nil {
+		s.removeRequest(m.ID, r)
 		s.respond(m.ID, nil, rpc.Errorf(rpc.RequestCancelled, "cancelled"))
 	}
 }

@@ -20,8 +20,8 @@ import (
 )
 
 // handlePrepareRename returns the name at a position if it can be renamed.
-func prepareRename(q *query, p protocol.TextDocumentPositionParams) (*protocol.PrepareRenameResult, error) {
-	span, word, err := refactor.Renamable(q.site.snapshot, q.file, q.text.Offset(p.Position))
+func handlePrepareRename(q *query, p protocol.TextDocumentPositionParams) (*protocol.PrepareRenameResult, error) {
+	span, word, err := refactor.Renamable(q.unit.snapshot, q.file, q.text.Offset(p.Position))
 	if err != nil {
 		return nil, err
 	}
@@ -34,8 +34,8 @@ func prepareRename(q *query, p protocol.TextDocumentPositionParams) (*protocol.P
 
 // handleRename returns the edits that rename the name at a position. Edits in recipes are separate: the client asks the
 // user to confirm them, or else a code action offers them afterwards.
-func rename(q *query, p protocol.RenameParams) (*protocol.WorkspaceEdit, error) {
-	r, err := refactor.Rename(q.site.snapshot, q.file, q.text.Offset(p.Position), p.NewName)
+func handleRename(q *query, p protocol.RenameParams) (*protocol.WorkspaceEdit, error) {
+	r, err := refactor.Rename(q.unit.snapshot, q.file, q.text.Offset(p.Position), p.NewName)
 	if err != nil {
 		return nil, err
 	}
@@ -43,26 +43,26 @@ func rename(q *query, p protocol.RenameParams) (*protocol.WorkspaceEdit, error) 
 		return nil, rpc.Errorf(rpc.RequestFailed, "nothing here has a name that can be changed")
 	}
 
-	var apart []source.Edit
-	var rest *leftover
-	if q.client.annotates() {
-		apart = r.Recipes
+	var needConfirmation []source.Edit
+	var rest *pendingRecipeEdits
+	if q.client.supportsAnnotations() {
+		needConfirmation = r.Recipes
 	} else if len(r.Recipes) > 0 {
-		rest = q.leaveOver(r, p.NewName)
+		rest = q.newPendingRecipeEdits(r, p.NewName)
 	}
 
-	e, undone := q.workspaceEdit(r.Change, apart, q.words("Mentions in recipes"))
-	if err := q.movable(undone, r.Edits); err != nil {
+	e, unsupported := q.workspaceEdit(r.Change, needConfirmation, q.localize("Mentions in recipes"))
+	if err := q.checkServerCanMove(unsupported, r.Edits); err != nil {
 		return nil, err
 	}
 
-	moves := q.follow(undone.Moves, r.Edits)
-	q.after = func(s *server) {
+	moves := q.newDeferredMoves(unsupported.Moves, r.Edits)
+	q.beforeReply = func(s *server) {
 		if rest != nil {
-			s.left = rest
+			s.recipeEdits = rest
 			s.showMessage(rest.notice)
 		}
-		s.keep(moves)
+		s.trackMoves(moves)
 	}
 
 	return &e, nil
@@ -70,10 +70,10 @@ func rename(q *query, p protocol.RenameParams) (*protocol.WorkspaceEdit, error) 
 
 // checkServerCanMove returns an error if the server cannot make the moves that the client cannot make. A file to move
 // must be neither open nor edited.
-func (q *query) movable(c source.Change, edits []source.Edit) error {
+func (q *query) checkServerCanMove(c source.Change, edits []source.Edit) error {
 	for _, m := range c.Moves {
 		for _, path := range slices.Sorted(maps.Keys(q.docs)) {
-			if isBelow(path, pathOf(q.site.dir, m.From)) {
+			if isBelow(path, pathOf(q.unit.dir, m.From)) {
 				return rpc.Errorf(rpc.RequestFailed,
 					"%s has to become %s, which this editor cannot do while a file of it is open; close %s first",
 					m.From, m.To, filepath.Base(path))
@@ -81,7 +81,7 @@ func (q *query) movable(c source.Change, edits []source.Edit) error {
 		}
 
 		for _, e := range edits {
-			if after(e.Place.File, []source.Move{m}) != e.Place.File {
+			if nameAfterMoves(e.Place.File, []source.Move{m}) != e.Place.File {
 				return rpc.Errorf(rpc.RequestFailed, "%s has to become %s, which this editor cannot do", m.From, m.To)
 			}
 		}
@@ -91,7 +91,7 @@ func (q *query) movable(c source.Change, edits []source.Edit) error {
 }
 
 // moveFiles makes moves on the disk for a client that cannot make them, and tells the user about each move.
-func (s *server) move(dir string, moves []source.Move) {
+func (s *server) moveFiles(dir string, moves []source.Move) {
 	for _, m := range moves {
 		if err := moveFile(dir, m); err != nil {
 			s.notify("window/showMessage", protocol.MessageParams{
@@ -128,7 +128,7 @@ func (s *server) showMessage(sentence string) {
 }
 
 // pendingRecipeEdits holds the edits of recipes that remain after a rename. A code action offers them.
-type leftover struct {
+type pendingRecipeEdits struct {
 	dir    string
 	edits  []source.Edit
 	texts  map[string]string // the original texts of the recipes, by file
@@ -137,11 +137,11 @@ type leftover struct {
 }
 
 // newPendingRecipeEdits collects the edits of recipes of a rename, under the new names of the files.
-func (q *query) leaveOver(r refactor.Renaming, to string) *leftover {
-	rest := &leftover{dir: q.site.dir, texts: map[string]string{}}
+func (q *query) newPendingRecipeEdits(r refactor.Renaming, to string) *pendingRecipeEdits {
+	rest := &pendingRecipeEdits{dir: q.unit.dir, texts: map[string]string{}}
 	for _, e := range r.Recipes {
-		text := q.textOf(q.site.dir, e.Place.File).String()
-		e.Place.File = after(e.Place.File, r.Moves)
+		text := q.textOf(q.unit.dir, e.Place.File).String()
+		e.Place.File = nameAfterMoves(e.Place.File, r.Moves)
 		rest.edits = append(rest.edits, e)
 		rest.texts[e.Place.File] = text
 	}
@@ -156,8 +156,8 @@ func (q *query) leaveOver(r refactor.Renaming, to string) *leftover {
 	return rest
 }
 
-// after returns the name of a file after some moves.
-func after(file string, moves []source.Move) string {
+// nameAfterMoves returns the name of a file after some moves.
+func nameAfterMoves(file string, moves []source.Move) string {
 	for _, m := range moves {
 		if file == m.From {
 			file = m.To
@@ -170,8 +170,8 @@ func after(file string, moves []source.Move) string {
 }
 
 // change returns the remaining edits, if the recipes have not changed since.
-func (l *leftover) change(q *query) (source.Change, bool) {
-	if l == nil || l.dir != q.site.dir {
+func (l *pendingRecipeEdits) change(q *query) (source.Change, bool) {
+	if l == nil || l.dir != q.unit.dir {
 		return source.Change{}, false
 	}
 
@@ -199,8 +199,8 @@ func renameFilters() *protocol.FileOperationFilters {
 	}}
 }
 
-// willRename returns the edits for files or folders that the client is about to rename.
-func willRename(q *query, p protocol.RenameFilesParams) (*protocol.WorkspaceEdit, error) {
+// handleWillRenameFiles returns the edits for files or folders that the client is about to rename.
+func handleWillRenameFiles(q *query, p protocol.RenameFilesParams) (*protocol.WorkspaceEdit, error) {
 	for _, f := range p.Files {
 		from, err := f.OldURI.Path()
 		if err != nil {
@@ -212,14 +212,14 @@ func willRename(q *query, p protocol.RenameFilesParams) (*protocol.WorkspaceEdit
 			continue
 		}
 
-		for _, at := range q.sites {
-			if !isBelow(from, at.dir) || !isBelow(to, at.dir) {
+		for _, u := range q.units {
+			if !isBelow(from, u.dir) || !isBelow(to, u.dir) {
 				continue
 			}
 
-			q.site = at
+			q.unit = u
 
-			if e := q.accompany(from, to); e != nil {
+			if e := q.editsForFileRename(from, to); e != nil {
 				// renames of several files are rare, and each edit would refer to the text before the others
 				return e, nil
 			}
@@ -231,13 +231,13 @@ func willRename(q *query, p protocol.RenameFilesParams) (*protocol.WorkspaceEdit
 
 // editsForFileRename returns the edits that rename the object that a file or a folder stands for. The moves are left
 // out, because the client makes them.
-func (q *query) accompany(from, to string) *protocol.WorkspaceEdit {
-	file, name, ok := q.meant(from, to)
+func (q *query) editsForFileRename(from, to string) *protocol.WorkspaceEdit {
+	file, name, ok := q.renamedObject(from, to)
 	if !ok {
 		return nil
 	}
 
-	r, err := refactor.RenameName(q.site.snapshot, file, name)
+	r, err := refactor.RenameName(q.unit.snapshot, file, name)
 	if err != nil || len(r.Edits) == 0 {
 		return nil
 	}
@@ -248,13 +248,13 @@ func (q *query) accompany(from, to string) *protocol.WorkspaceEdit {
 }
 
 // renamedObject returns the object that a renamed file or folder stands for, and its new name.
-func (q *query) meant(from, to string) (names.Name, string, bool) {
+func (q *query) renamedObject(from, to string) (names.Name, string, bool) {
 	relative := func(p string) string {
-		rel, err := filepath.Rel(q.site.dir, p)
+		rel, err := filepath.Rel(q.unit.dir, p)
 		if err != nil {
 			return ""
 		}
-		return strings.TrimPrefix(filepath.ToSlash(rel), q.prefix())
+		return strings.TrimPrefix(filepath.ToSlash(rel), q.basePrefix())
 	}
 
 	old := relative(from)
@@ -262,7 +262,7 @@ func (q *query) meant(from, to string) (names.Name, string, bool) {
 	ext := path.Ext(old)
 	switch {
 	case path.Dir(old) == "graph" && path.Dir(next) == "graph" && ext == "":
-		known := q.site.snapshot.Result.App.Graph.Component(path.Base(old)) != nil
+		known := q.unit.snapshot.Result.App.Graph.Component(path.Base(old)) != nil
 		return names.Name{Kind: names.Component, Text: path.Base(old)}, path.Base(next), known
 	case ext != path.Ext(next):
 		return names.Name{}, "", false
@@ -272,15 +272,18 @@ func (q *query) meant(from, to string) (names.Name, string, bool) {
 			Text: strings.TrimSuffix(path.Base(old), ext),
 		}, strings.TrimSuffix(path.Base(next), ext), true
 	case ext == ".graph" || ext == ".instances":
-		return names.Name{Kind: names.File, Text: q.prefix() + old}, path.Base(next), path.Dir(old) == path.Dir(next)
+		return names.Name{
+			Kind: names.File,
+			Text: q.basePrefix() + old,
+		}, path.Base(next), path.Dir(old) == path.Dir(next)
 	}
 
 	return names.Name{}, "", false
 }
 
 // basePrefix returns the path of the project in the folder of the application, with a trailing slash, or "".
-func (q *query) prefix() string {
-	if base := q.site.snapshot.Result.Base; base != "" {
+func (q *query) basePrefix() string {
+	if base := q.unit.snapshot.Result.Base; base != "" {
 		return base + "/"
 	}
 	return ""

@@ -8,60 +8,62 @@ import (
 
 // notifications maps each method of a notification to its handler.
 var notifications = map[string]func(*server, json.RawMessage) *rpc.Error{
-	"exit":            told("exit", (*server).exit),
-	"initialized":     told("initialized", (*server).initialized),
-	"$/cancelRequest": told("$/cancelRequest", (*server).cancel),
+	"exit":            notificationHandler("exit", (*server).exit),
+	"initialized":     notificationHandler("initialized", (*server).initialized),
+	"$/cancelRequest": notificationHandler("$/cancelRequest", (*server).cancelRequest),
 
-	"textDocument/didOpen":   told("textDocument/didOpen", (*server).didOpen),
-	"textDocument/didChange": told("textDocument/didChange", (*server).didChange),
-	"textDocument/didSave":   told("textDocument/didSave", (*server).didSave),
-	"textDocument/didClose":  told("textDocument/didClose", (*server).didClose),
+	"textDocument/didOpen":   notificationHandler("textDocument/didOpen", (*server).didOpen),
+	"textDocument/didChange": notificationHandler("textDocument/didChange", (*server).didChange),
+	"textDocument/didSave":   notificationHandler("textDocument/didSave", (*server).didSave),
+	"textDocument/didClose":  notificationHandler("textDocument/didClose", (*server).didClose),
 
-	"workspace/didChangeWatchedFiles": told("workspace/didChangeWatchedFiles", (*server).didChangeWatchedFiles),
-	"workspace/didChangeWorkspaceFolders": told("workspace/didChangeWorkspaceFolders",
+	"workspace/didChangeWatchedFiles": notificationHandler("workspace/didChangeWatchedFiles",
+		(*server).didChangeWatchedFiles),
+	"workspace/didChangeWorkspaceFolders": notificationHandler("workspace/didChangeWorkspaceFolders",
 		(*server).didChangeWorkspaceFolders),
-	"workspace/didChangeConfiguration": told("workspace/didChangeConfiguration", (*server).didChangeConfiguration),
+	"workspace/didChangeConfiguration": notificationHandler("workspace/didChangeConfiguration",
+		(*server).didChangeConfiguration),
 }
 
 // requests maps each method of a request to its handler.
 var requests = map[string]func(*server, rpc.Message) *rpc.Error{
-	"initialize": now((*server).initialize),
-	"shutdown":   now((*server).shutdown),
+	"initialize": immediateHandler((*server).initialize),
+	"shutdown":   immediateHandler((*server).shutdown),
 
-	"textDocument/completion":                asked(complete),
-	"textDocument/hover":                     asked(hover),
-	"textDocument/definition":                asked(definition),
-	"textDocument/declaration":               asked(definition),
-	"textDocument/references":                asked(references),
-	"textDocument/documentHighlight":         asked(highlights, whileUnchanged),
-	"textDocument/documentSymbol":            asked(outline),
-	"textDocument/foldingRange":              asked(folds, whileUnchanged),
-	"textDocument/selectionRange":            asked(selections, whileUnchanged),
-	"textDocument/semanticTokens/full":       asked(tokensFull, whileUnchanged),
-	"textDocument/semanticTokens/full/delta": asked(tokensDelta, whileUnchanged),
-	"textDocument/semanticTokens/range":      asked(tokensRange, whileUnchanged),
-	"textDocument/inlayHint":                 asked(hints, whileUnchanged),
-	"textDocument/codeLens":                  asked(lenses, whileUnchanged),
-	"textDocument/documentLink":              asked(links, whileUnchanged),
-	"textDocument/diagnostic":                asked(diagnose, whileUnchanged),
-	"textDocument/formatting":                asked(format, whileUnchanged, quick),
-	"textDocument/rangeFormatting":           asked(formatRange, whileUnchanged, quick),
-	"textDocument/prepareRename":             asked(prepareRename, whileUnchanged),
-	"textDocument/rename":                    asked(rename, whileUnchanged),
-	"textDocument/codeAction":                asked(actions, whileUnchanged, quick),
-	"codeAction/resolve":                     asked(resolveAction, whileUnchanged),
-	"textDocument/prepareCallHierarchy":      asked(prepareHierarchy),
-	"callHierarchy/incomingCalls":            asked(incoming),
-	"callHierarchy/outgoingCalls":            asked(outgoing),
+	"textDocument/completion":                documentHandler(handleCompletion),
+	"textDocument/hover":                     documentHandler(handleHover),
+	"textDocument/definition":                documentHandler(handleDefinition),
+	"textDocument/declaration":               documentHandler(handleDefinition),
+	"textDocument/references":                documentHandler(handleReferences),
+	"textDocument/documentHighlight":         documentHandler(handleHighlights, failIfModified),
+	"textDocument/documentSymbol":            documentHandler(handleDocumentSymbols),
+	"textDocument/foldingRange":              documentHandler(handleFoldingRanges, failIfModified),
+	"textDocument/selectionRange":            documentHandler(handleSelectionRanges, failIfModified),
+	"textDocument/semanticTokens/full":       documentHandler(handleTokensFull, failIfModified),
+	"textDocument/semanticTokens/full/delta": documentHandler(handleTokensDelta, failIfModified),
+	"textDocument/semanticTokens/range":      documentHandler(handleTokensRange, failIfModified),
+	"textDocument/inlayHint":                 documentHandler(handleInlayHints, failIfModified),
+	"textDocument/codeLens":                  documentHandler(handleCodeLenses, failIfModified),
+	"textDocument/documentLink":              documentHandler(handleDocumentLinks, failIfModified),
+	"textDocument/diagnostic":                documentHandler(handleDocumentDiagnostics, failIfModified),
+	"textDocument/formatting":                documentHandler(handleFormat, failIfModified, withTimeout),
+	"textDocument/rangeFormatting":           documentHandler(handleFormatRange, failIfModified, withTimeout),
+	"textDocument/prepareRename":             documentHandler(handlePrepareRename, failIfModified),
+	"textDocument/rename":                    documentHandler(handleRename, failIfModified),
+	"textDocument/codeAction":                documentHandler(handleCodeActions, failIfModified, withTimeout),
+	"codeAction/resolve":                     documentHandler(handleResolveAction, failIfModified),
+	"textDocument/prepareCallHierarchy":      documentHandler(handlePrepareCallHierarchy),
+	"callHierarchy/incomingCalls":            documentHandler(handleIncomingCalls),
+	"callHierarchy/outgoingCalls":            documentHandler(handleOutgoingCalls),
 
-	"workspace/symbol":          everywhere(search),
-	"workspace/diagnostic":      everywhere(diagnoseAll),
-	"workspace/willRenameFiles": everywhere(willRename),
-	"workspace/executeCommand":  (*server).execute,
+	"workspace/symbol":          workspaceHandler(handleWorkspaceSymbols),
+	"workspace/diagnostic":      workspaceHandler(handleWorkspaceDiagnostics),
+	"workspace/willRenameFiles": workspaceHandler(handleWillRenameFiles),
+	"workspace/executeCommand":  (*server).handleExecuteCommand,
 }
 
 // decodeParams decodes the parameters of a message. Missing parameters give the zero value.
-func decode[P any](method string, raw json.RawMessage) (p P, bad *rpc.Error) {
+func decodeParams[P any](method string, raw json.RawMessage) (p P, rpcErr *rpc.Error) {
 	if len(raw) == 0 {
 		return p, nil
 	}
@@ -73,28 +75,28 @@ func decode[P any](method string, raw json.RawMessage) (p P, bad *rpc.Error) {
 	return p, nil
 }
 
-// told returns the handler of a notification with parameters.
-func told[P any](method string, do func(*server, P)) func(*server, json.RawMessage) *rpc.Error {
+// notificationHandler returns the handler of a notification with parameters.
+func notificationHandler[P any](method string, do func(*server, P)) func(*server, json.RawMessage) *rpc.Error {
 	return func(s *server, raw json.RawMessage) *rpc.Error {
-		p, bad := decode[P](method, raw)
-		if bad == nil {
+		p, rpcErr := decodeParams[P](method, raw)
+		if rpcErr == nil {
 			do(s, p)
 		}
-		return bad
+		return rpcErr
 	}
 }
 
 // immediateHandler returns the handler of a request that is answered immediately, on the main goroutine.
-func now[P, R any](do func(*server, P) (R, *rpc.Error)) func(*server, rpc.Message) *rpc.Error {
+func immediateHandler[P, R any](do func(*server, P) (R, *rpc.Error)) func(*server, rpc.Message) *rpc.Error {
 	return func(s *server, m rpc.Message) *rpc.Error {
-		p, bad := decode[P](m.Method, m.Params)
-		if bad != nil {
-			return bad
+		p, rpcErr := decodeParams[P](m.Method, m.Params)
+		if rpcErr != nil {
+			return rpcErr
 		}
 
-		r, bad := do(s, p)
-		if bad != nil {
-			return bad
+		r, rpcErr := do(s, p)
+		if rpcErr != nil {
+			return rpcErr
 		}
 
 		value, err := rpc.Value(r)

@@ -48,7 +48,7 @@ func (o Options) orDefaults() Options {
 		o.Log = slog.New(slog.DiscardHandler)
 	}
 	if o.Alive == nil {
-		o.Alive = alive
+		o.Alive = isProcessRunning
 	}
 	if o.Temp == "" {
 		o.Temp = os.TempDir()
@@ -62,7 +62,7 @@ const parentCheckInterval = 10 * time.Second
 
 // maxBatchSize is the maximum number of messages that are processed before findings are published, if messages arrive
 // without a pause.
-const batch = 256
+const maxBatchSize = 256
 
 // Serve communicates with a client until the client sends exit, its stream closes, its process exits, or ctx is done.
 // The exit code is 0 if the client sent shutdown before, or if its stream closed, and 1 otherwise. Reading continues in
@@ -70,13 +70,13 @@ const batch = 256
 func Serve(ctx context.Context, in io.Reader, out io.Writer, o Options) (code int, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	s := newServer(ctx, rpc.NewOutbox(out), o.orDefaults())
-	incoming := make(chan arrival, batch)
-	go read(ctx, in, incoming)
+	incoming := make(chan incomingMessage, maxBatchSize)
+	go readMessages(ctx, in, incoming)
 	code = s.loop(ctx, incoming)
 	cancel()
 	s.work.Wait()
-	s.takeBack()
-	s.cleanUp()
+	s.undoUnsavedMoves()
+	s.removeTempDir()
 
 	if err := s.out.Close(); err != nil && !errors.Is(err, io.ErrClosedPipe) {
 		return 1, err
@@ -86,25 +86,25 @@ func Serve(ctx context.Context, in io.Reader, out io.Writer, o Options) (code in
 }
 
 // incomingMessage is a message from the reader, or the reason why the bytes were not a valid message.
-type arrival struct {
+type incomingMessage struct {
 	message rpc.Message
-	bad     *rpc.Error
+	err     *rpc.Error
 	skipped string
 }
 
 // readMessages sends the messages of a stream to a channel, in order, until the stream is closed.
-func read(ctx context.Context, in io.Reader, to chan<- arrival) {
+func readMessages(ctx context.Context, in io.Reader, to chan<- incomingMessage) {
 	defer close(to)
 
 	for r := rpc.NewReader(in); ; {
 		content, err := r.Read()
-		var a arrival
+		var a incomingMessage
 		if skipped := (*rpc.BadFrame)(nil); errors.As(err, &skipped) {
 			a.skipped = skipped.Reason
 		} else if err != nil {
 			return
 		} else {
-			a.message, a.bad = rpc.Decode(content)
+			a.message, a.err = rpc.Decode(content)
 		}
 
 		select {
@@ -116,7 +116,7 @@ func read(ctx context.Context, in io.Reader, to chan<- arrival) {
 }
 
 // loop is the main goroutine, which owns the state. It returns the exit code.
-func (s *server) loop(ctx context.Context, incoming <-chan arrival) int {
+func (s *server) loop(ctx context.Context, incoming <-chan incomingMessage) int {
 	parent := time.NewTicker(parentCheckInterval)
 	defer parent.Stop()
 
@@ -126,44 +126,44 @@ func (s *server) loop(ctx context.Context, incoming <-chan arrival) int {
 			if !open {
 				return 0
 			}
-			s.take(a)
-			s.takeMore(incoming)
+			s.handleMessage(a)
+			s.handleQueuedMessages(incoming)
 		case do := <-s.events:
-			s.guard("event", do)
-			s.takeMore(incoming)
+			s.runRecovering("event", do)
+			s.handleQueuedMessages(incoming)
 		case <-parent.C:
-			if s.parent > 0 && !s.Alive(s.parent) {
-				s.Log.Info("the process that started the server is gone", "pid", s.parent)
+			if s.parentPID > 0 && !s.Alive(s.parentPID) {
+				s.Log.Info("the process that started the server is gone", "pid", s.parentPID)
 				return 1
 			}
 		case <-ctx.Done():
 			return 1
 		}
 
-		if s.phase == gone {
-			return s.code
+		if s.phase == phaseExited {
+			return s.exitCode
 		}
 
-		s.guard("findings", s.settle)
+		s.runRecovering("findings", s.syncAndPublish)
 	}
 }
 
-// takeMore processes the waiting messages, so that findings are computed once for several changes.
-func (s *server) takeMore(incoming <-chan arrival) {
-	for range batch {
+// handleQueuedMessages processes the waiting messages, so that findings are computed once for several changes.
+func (s *server) handleQueuedMessages(incoming <-chan incomingMessage) {
+	for range maxBatchSize {
 		select {
 		case a, open := <-incoming:
-			if !open || s.phase == gone {
+			if !open || s.phase == phaseExited {
 				return
 			}
-			s.take(a)
+			s.handleMessage(a)
 		case do := <-s.events:
-			s.guard("event", do)
+			s.runRecovering("event", do)
 		default:
 			return
 		}
 	}
 }
 
-// slots returns the number of requests that are answered in parallel.
-func slots() int { return max(2, runtime.GOMAXPROCS(0)) }
+// maxParallelRequests returns the number of requests that are answered in parallel.
+func maxParallelRequests() int { return max(2, runtime.GOMAXPROCS(0)) }

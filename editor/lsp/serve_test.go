@@ -128,7 +128,7 @@ func TestServerEndsWithItsParent(t *testing.T) {
 }
 
 func TestOwnProcessIsAlive(t *testing.T) {
-	if !alive(os.Getpid()) {
+	if !isProcessRunning(os.Getpid()) {
 		t.Error("this process is said to be gone")
 	}
 }
@@ -162,7 +162,7 @@ func TestBadFramesKillNothing(t *testing.T) {
 
 // A panic in a handler is logged and answered with an error, and the server continues.
 func TestPanicInAQuestionIsAnAnswer(t *testing.T) {
-	requests["test/panic"] = everywhere(func(*query, struct{}) (any, error) { panic("a bug") })
+	requests["test/panic"] = workspaceHandler(func(*query, struct{}) (any, error) { panic("a bug") })
 	requests["test/panicAtOnce"] = func(*server, rpc.Message) *rpc.Error { panic("a bug") }
 	notifications["test/panic"] = func(*server, json.RawMessage) *rpc.Error { panic("a bug") }
 	defer func() {
@@ -192,12 +192,12 @@ func TestPanicInAQuestionIsAnAnswer(t *testing.T) {
 // slowly adds the request test/slow, which is answered after let is closed.
 func slowly(t *testing.T, strict bool) (let chan struct{}) {
 	let = make(chan struct{})
-	ways := []way{}
+	ways := []requestOption{}
 	if strict {
-		ways = append(ways, whileUnchanged)
+		ways = append(ways, failIfModified)
 	}
 
-	requests["test/slow"] = asked(func(q *query, _ protocol.DocumentParams) (string, error) {
+	requests["test/slow"] = documentHandler(func(q *query, _ protocol.DocumentParams) (string, error) {
 		<-let
 		return "done", nil
 	}, ways...)
@@ -270,10 +270,10 @@ func TestAnswerAboutAnOlderTextIsContentModified(t *testing.T) {
 func TestQuickAnswersExpire(t *testing.T) {
 	inBubble(t, func(t *testing.T) {
 		let := make(chan struct{})
-		requests["test/slow"] = asked(func(*query, protocol.DocumentParams) (string, error) {
+		requests["test/slow"] = documentHandler(func(*query, protocol.DocumentParams) (string, error) {
 			<-let
 			return "", nil
-		}, quick)
+		}, withTimeout)
 
 		defer delete(requests, "test/slow")
 
@@ -477,10 +477,10 @@ func TestProgressIsShownOnceAgreed(t *testing.T) {
 			p := &peer{t: t}
 			s := newServer(t.Context(), rpc.NewOutbox(p), Options{}.orDefaults())
 			s.client.Window.WorkDoneProgress = true
-			bar := s.progress("Opening")
+			bar := s.startProgress("Opening")
 
 			if !c.late {
-				s.answered(c.agree)
+				s.handleResponse(c.agree)
 			}
 
 			bar.report("lamp", 50)
@@ -488,7 +488,7 @@ func TestProgressIsShownOnceAgreed(t *testing.T) {
 			bar.end()
 
 			if c.late {
-				s.answered(c.agree)
+				s.handleResponse(c.agree)
 			}
 
 			var kinds []string

@@ -16,10 +16,10 @@ import (
 type phase uint8
 
 const (
-	fresh   phase = iota // initialize was not received yet
-	greeted              // initialize was answered
-	leaving              // shutdown was answered
-	gone                 // exit was received
+	phaseNew         phase = iota // initialize was not received yet
+	phaseInitialized              // initialize was answered
+	phaseShutDown                 // shutdown was answered
+	phaseExited                   // exit was received
 )
 
 // server is the state of the connection. Only the main goroutine uses it.
@@ -31,51 +31,51 @@ type server struct {
 	work   sync.WaitGroup
 	slots  chan struct{}
 
-	phase  phase
-	code   int
-	parent int
-	client client
+	phase     phase
+	exitCode  int
+	parentPID int
+	client    client
 
-	docs    docs
-	dirty   map[string]bool // paths of documents whose text is not in the workspace yet
-	roots   []string
-	group   *workspace.Group
-	sites   sites
-	board   board
-	refresh bool // the client should request diagnostics again
+	docs         documents
+	dirty        map[string]bool // paths of documents whose text is not in the workspace yet
+	roots        []string
+	group        *workspace.Group
+	units        unitState
+	published    publications
+	needsRefresh bool // the client should request diagnostics again
 	// pullsAllDiagnostics is true if the client has requested the diagnostics of the whole workspace, so none are
 	// published.
-	pullsAll bool
+	pullsAllDiagnostics bool
 
-	running map[rpc.ID]*running
-	calls   map[rpc.ID]func(result json.RawMessage, err *rpc.Error)
-	lastID  int
-	tokens  map[string]tokens // the last answers, by path
-	left    *leftover
-	later   []*later
+	activeRequests map[rpc.ID]*activeRequest
+	callbacks      map[rpc.ID]func(result json.RawMessage, err *rpc.Error)
+	lastID         int
+	tokens         map[string]tokenResult // the last answers, by path
+	recipeEdits    *pendingRecipeEdits
+	deferredMoves  []*deferredMoves
 
 	tempOnce sync.Once
-	temp     string // the folder of displayed texts
+	tempPath string // the folder of displayed texts
 	tempErr  error
 }
 
 func newServer(ctx context.Context, out *rpc.Outbox, o Options) *server {
 	return &server{
-		Options: o,
-		ctx:     ctx,
-		out:     out,
-		events:  make(chan func(), batch),
-		slots:   make(chan struct{}, slots()),
-		client:  newClient(protocol.ClientCapabilities{}, o.Language),
-		docs:    docs{},
-		dirty:   map[string]bool{},
-		group:   &workspace.Group{},
-		sites:   newSites(),
-		board:   board{},
-		running: map[rpc.ID]*running{},
-		calls:   map[rpc.ID]func(json.RawMessage, *rpc.Error){},
-		tokens:  map[string]tokens{},
-		parent:  o.Parent,
+		Options:        o,
+		ctx:            ctx,
+		out:            out,
+		events:         make(chan func(), maxBatchSize),
+		slots:          make(chan struct{}, maxParallelRequests()),
+		client:         newClient(protocol.ClientCapabilities{}, o.Language),
+		docs:           documents{},
+		dirty:          map[string]bool{},
+		group:          &workspace.Group{},
+		units:          newUnitState(),
+		published:      publications{},
+		activeRequests: map[rpc.ID]*activeRequest{},
+		callbacks:      map[rpc.ID]func(json.RawMessage, *rpc.Error){},
+		tokens:         map[string]tokenResult{},
+		parentPID:      o.Parent,
 	}
 }
 
@@ -88,14 +88,14 @@ func (s *server) post(do func()) {
 }
 
 // spawn starts work on another goroutine. The server waits for the work before it exits.
-func (s *server) begin(do func(ctx context.Context)) {
+func (s *server) spawn(do func(ctx context.Context)) {
 	s.work.Add(1)
 
 	go func() {
 		defer s.work.Done()
 		defer func() {
 			if p := recover(); p != nil {
-				s.broken("work", p, debug.Stack())
+				s.reportPanic("work", p, debug.Stack())
 			}
 		}()
 		do(s.ctx)
@@ -103,17 +103,17 @@ func (s *server) begin(do func(ctx context.Context)) {
 }
 
 // runRecovering runs a function and reports its panic, if any.
-func (s *server) guard(what string, do func()) {
+func (s *server) runRecovering(what string, do func()) {
 	defer func() {
 		if p := recover(); p != nil {
-			s.broken(what, p, debug.Stack())
+			s.reportPanic(what, p, debug.Stack())
 		}
 	}()
 	do()
 }
 
 // reportPanic reports a panic. It is safe for concurrent use.
-func (s *server) broken(what string, p any, stack []byte) {
+func (s *server) reportPanic(what string, p any, stack []byte) {
 	s.Log.Error("panic", "in", what, "value", p, "stack", string(stack))
 	s.notify("window/logMessage", protocol.MessageParams{
 		Type:    protocol.MessageError,
@@ -121,44 +121,44 @@ func (s *server) broken(what string, p any, stack []byte) {
 	})
 }
 
-// take processes one message.
-func (s *server) take(a arrival) {
+// handleMessage processes one message.
+func (s *server) handleMessage(a incomingMessage) {
 	switch {
 	case a.skipped != "":
 		s.Log.Warn("skipped", "why", a.skipped)
 		s.notify("window/logMessage", protocol.MessageParams{Type: protocol.MessageWarning, Message: a.skipped})
-	case a.bad != nil && a.message.IsResponse() && a.bad.Code != rpc.ParseError && a.message.ID != "":
-		s.Log.Warn("a response that is none", "why", a.bad.Message)
-	case a.bad != nil:
-		s.send("", rpc.Message{ID: a.message.ID, Err: a.bad})
+	case a.err != nil && a.message.IsResponse() && a.err.Code != rpc.ParseError && a.message.ID != "":
+		s.Log.Warn("a response that is none", "why", a.err.Message)
+	case a.err != nil:
+		s.send("", rpc.Message{ID: a.message.ID, Err: a.err})
 	case a.message.IsResponse():
-		s.answered(a.message)
+		s.handleResponse(a.message)
 	case a.message.IsRequest():
-		if err := s.request(a.message); err != nil {
+		if err := s.handleRequest(a.message); err != nil {
 			s.respond(a.message.ID, nil, err)
 		}
 	default:
-		s.guard(a.message.Method, func() { s.notified(a.message) })
+		s.runRecovering(a.message.Method, func() { s.handleNotification(a.message) })
 	}
 }
 
-// request starts to answer a request. If it returns an error, that is the answer.
-func (s *server) request(m rpc.Message) (err *rpc.Error) {
+// handleRequest starts to answer a request. If it returns an error, that is the answer.
+func (s *server) handleRequest(m rpc.Message) (err *rpc.Error) {
 	defer func() {
 		if p := recover(); p != nil {
-			s.broken(m.Method, p, debug.Stack())
+			s.reportPanic(m.Method, p, debug.Stack())
 			err = rpc.Errorf(rpc.InternalError, "%s: an error of the server itself: %v", m.Method, p)
 		}
 	}()
 
 	switch {
-	case s.phase == fresh && m.Method != "initialize":
+	case s.phase == phaseNew && m.Method != "initialize":
 		return rpc.Errorf(rpc.ServerNotInitialized, "%s: initialize comes first", m.Method)
-	case s.phase != fresh && m.Method == "initialize":
+	case s.phase != phaseNew && m.Method == "initialize":
 		return rpc.Errorf(rpc.InvalidRequest, "initialize: it was said already")
-	case s.phase == leaving:
+	case s.phase == phaseShutDown:
 		return rpc.Errorf(rpc.InvalidRequest, "%s: the server was shut down", m.Method)
-	case s.running[m.ID] != nil:
+	case s.activeRequests[m.ID] != nil:
 		return rpc.Errorf(rpc.InvalidRequest, "%s: another request has the id %s", m.Method, m.ID)
 	}
 
@@ -171,8 +171,8 @@ func (s *server) request(m rpc.Message) (err *rpc.Error) {
 }
 
 // handleNotification processes a notification. Unknown notifications are ignored, as the protocol requires.
-func (s *server) notified(m rpc.Message) {
-	if m.Method != "exit" && s.phase != greeted {
+func (s *server) handleNotification(m rpc.Message) {
+	if m.Method != "exit" && s.phase != phaseInitialized {
 		return
 	}
 
@@ -188,11 +188,11 @@ func (s *server) notified(m rpc.Message) {
 }
 
 // handleResponse passes the client's response to the callback of the server's request.
-func (s *server) answered(m rpc.Message) {
-	then := s.calls[m.ID]
-	delete(s.calls, m.ID)
+func (s *server) handleResponse(m rpc.Message) {
+	then := s.callbacks[m.ID]
+	delete(s.callbacks, m.ID)
 	if then != nil {
-		s.guard("answer", func() { then(m.Result, m.Err) })
+		s.runRecovering("answer", func() { then(m.Result, m.Err) })
 	}
 }
 
@@ -205,7 +205,7 @@ func (s *server) call(method string, params any, then func(result json.RawMessag
 		then = func(json.RawMessage, *rpc.Error) {}
 	}
 
-	s.calls[id] = then
+	s.callbacks[id] = then
 	s.sendParams("", rpc.Message{ID: id, Method: method}, params)
 }
 

@@ -12,7 +12,7 @@ import (
 var foldKinds = [...]string{langquery.FoldBlock: "", langquery.FoldComment: "comment", langquery.FoldImports: "imports"}
 
 // handleFoldingRanges returns the parts of a document that can be folded.
-func folds(q *query, _ protocol.DocumentParams) ([]protocol.FoldingRange, error) {
+func handleFoldingRanges(q *query, _ protocol.DocumentParams) ([]protocol.FoldingRange, error) {
 	list := []protocol.FoldingRange{}
 
 	l, ok := q.language()
@@ -21,7 +21,7 @@ func folds(q *query, _ protocol.DocumentParams) ([]protocol.FoldingRange, error)
 	}
 
 	can := q.client.TextDocument.FoldingRange
-	for _, f := range l.Folds(q.site.snapshot, q.file) {
+	for _, f := range l.Folds(q.unit.snapshot, q.file) {
 		r := q.text.Range(f.Span)
 		if r.End.Character == 0 && r.End.Line > r.Start.Line {
 			r.End = q.text.EndOf(r.End.Line - 1) // a span that includes its last line end
@@ -51,7 +51,7 @@ func folds(q *query, _ protocol.DocumentParams) ([]protocol.FoldingRange, error)
 }
 
 // handleInlayHints returns the hints that are displayed inside a range of the text.
-func hints(q *query, p protocol.RangeParams) ([]protocol.InlayHint, error) {
+func handleInlayHints(q *query, p protocol.RangeParams) ([]protocol.InlayHint, error) {
 	list := []protocol.InlayHint{}
 
 	l, ok := q.language()
@@ -59,7 +59,7 @@ func hints(q *query, p protocol.RangeParams) ([]protocol.InlayHint, error) {
 		return list, nil
 	}
 
-	for _, h := range l.Hints(q.site.snapshot, q.file, q.text.Span(p.Range)) {
+	for _, h := range l.Hints(q.unit.snapshot, q.file, q.text.Span(p.Range)) {
 		one := protocol.InlayHint{
 			Position:     q.text.Position(h.At),
 			Label:        h.Text,
@@ -68,7 +68,7 @@ func hints(q *query, p protocol.RangeParams) ([]protocol.InlayHint, error) {
 		}
 
 		if h.Tooltip != "" {
-			tip := markup(h.Tooltip, []string{protocol.Markdown})
+			tip := markupContent(h.Tooltip, []string{protocol.Markdown})
 			one.Tooltip = &tip
 		}
 
@@ -79,7 +79,7 @@ func hints(q *query, p protocol.RangeParams) ([]protocol.InlayHint, error) {
 }
 
 // handleCodeLenses returns the lines that are displayed above declarations.
-func lenses(q *query, _ protocol.DocumentParams) ([]protocol.CodeLens, error) {
+func handleCodeLenses(q *query, _ protocol.DocumentParams) ([]protocol.CodeLens, error) {
 	list := []protocol.CodeLens{}
 
 	l, ok := q.language()
@@ -87,7 +87,7 @@ func lenses(q *query, _ protocol.DocumentParams) ([]protocol.CodeLens, error) {
 		return list, nil
 	}
 
-	for _, lens := range l.Lenses(q.site.snapshot, q.file) {
+	for _, lens := range l.Lenses(q.unit.snapshot, q.file) {
 		list = append(list, protocol.CodeLens{Range: q.text.Range(lens.Span), Command: q.lensCommand(lens)})
 	}
 
@@ -97,7 +97,7 @@ func lenses(q *query, _ protocol.DocumentParams) ([]protocol.CodeLens, error) {
 // lensCommand returns the command of a lens: references need the document and a position, a simulation needs the
 // document and the path or name.
 func (q *query) lensCommand(lens langquery.Lens) *protocol.Command {
-	uri := q.uri(pathOf(q.site.dir, q.file))
+	uri := q.uri(pathOf(q.unit.dir, q.file))
 	switch lens.Command {
 	case "":
 		return &protocol.Command{Title: lens.Title}
@@ -105,15 +105,15 @@ func (q *query) lensCommand(lens langquery.Lens) *protocol.Command {
 		return &protocol.Command{
 			Title:     lens.Title,
 			Command:   lens.Command,
-			Arguments: arguments(uri, q.text.Position(lens.At)),
+			Arguments: encodeArguments(uri, q.text.Position(lens.At)),
 		}
 	}
 
-	return &protocol.Command{Title: lens.Title, Command: lens.Command, Arguments: arguments(uri, lens.Arg)}
+	return &protocol.Command{Title: lens.Title, Command: lens.Command, Arguments: encodeArguments(uri, lens.Arg)}
 }
 
 // encodeArguments encodes values as the arguments of a command.
-func arguments(values ...any) []json.RawMessage {
+func encodeArguments(values ...any) []json.RawMessage {
 	var list []json.RawMessage
 	for _, v := range values {
 		raw, err := rpc.Value(v)
@@ -127,7 +127,7 @@ func arguments(values ...any) []json.RawMessage {
 }
 
 // handleDocumentLinks returns the places of a document that refer to other files.
-func links(q *query, _ protocol.DocumentParams) ([]protocol.DocumentLink, error) {
+func handleDocumentLinks(q *query, _ protocol.DocumentParams) ([]protocol.DocumentLink, error) {
 	list := []protocol.DocumentLink{}
 
 	l, ok := q.language()
@@ -135,10 +135,10 @@ func links(q *query, _ protocol.DocumentParams) ([]protocol.DocumentLink, error)
 		return list, nil
 	}
 
-	for _, link := range l.Links(q.site.snapshot, q.file) {
+	for _, link := range l.Links(q.unit.snapshot, q.file) {
 		list = append(list, protocol.DocumentLink{
 			Range:   q.text.Range(link.Span),
-			Target:  q.uri(pathOf(q.site.dir, link.Target)),
+			Target:  q.uri(pathOf(q.unit.dir, link.Target)),
 			Tooltip: link.Title,
 		})
 	}

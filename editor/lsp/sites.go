@@ -17,19 +17,19 @@ import (
 )
 
 // unitState holds what the server knows about open applications and standalone files, beyond the group of workspaces.
-type sites struct {
-	touched map[string]bool               // folders whose findings may have changed
-	opening map[string][]func()           // folders that are being opened, with the functions to run afterwards
-	alone   map[string]*site              // standalone files by path; nil if the file must be read again
-	looking map[string]bool               // folders that are being rescanned; true if another rescan must follow
-	watched map[string]context.CancelFunc // folders that the server watches itself
+type unitState struct {
+	stale      map[string]bool               // folders whose findings may have changed
+	opening    map[string][]func()           // folders that are being opened, with the functions to run afterwards
+	standalone map[string]*unit              // standalone files by path; nil if the file must be read again
+	rescanning map[string]bool               // folders that are being rescanned; true if another rescan must follow
+	watched    map[string]context.CancelFunc // folders that the server watches itself
 }
 
-func newSites() sites {
-	return sites{
+func newUnitState() unitState {
+	return unitState{
 		map[string]bool{},
 		map[string][]func(){},
-		map[string]*site{},
+		map[string]*unit{},
 		map[string]bool{},
 		map[string]context.CancelFunc{},
 	}
@@ -37,9 +37,9 @@ func newSites() sites {
 
 // unitOf returns the unit of a file and the name of the file in it. The unit is the file's application, or else the
 // file itself if it is open.
-func (s *server) siteOf(path string) (*site, string, bool) {
+func (s *server) unitOf(path string) (*unit, string, bool) {
 	if w, file, ok := s.group.Find(path); ok {
-		return s.application(w), file, true
+		return s.applicationUnit(w), file, true
 	}
 
 	d, open := s.docs[path]
@@ -47,42 +47,42 @@ func (s *server) siteOf(path string) (*site, string, bool) {
 		return nil, "", false
 	}
 
-	if s.sites.alone[path] == nil {
-		s.sites.alone[path] = loadAlone(path, d.text.String(), s.client.language)
+	if s.units.standalone[path] == nil {
+		s.units.standalone[path] = loadStandalone(path, d.text.String(), s.client.language)
 	}
 
-	return s.sites.alone[path], filepath.Base(path), true
+	return s.units.standalone[path], filepath.Base(path), true
 }
 
 // applicationUnit returns the current state of a workspace.
-func (s *server) application(w *workspace.Workspace) *site {
+func (s *server) applicationUnit(w *workspace.Workspace) *unit {
 	snap := w.Snapshot()
-	return &site{dir: w.Dir(), snapshot: snap.QuerySnapshot(s.client.language), version: snap.Version}
+	return &unit{dir: w.Dir(), snapshot: snap.QuerySnapshot(s.client.language), version: snap.Version}
 }
 
-// allSites returns the open applications, sorted by folder.
-func (s *server) allSites() []*site {
-	var all []*site
+// applicationUnits returns the open applications, sorted by folder.
+func (s *server) applicationUnits() []*unit {
+	var all []*unit
 	for _, w := range s.group.Workspaces() {
-		all = append(all, s.application(w))
+		all = append(all, s.applicationUnit(w))
 	}
 	return all
 }
 
 // openApplicationOf starts to open the application that contains a file, unless it is already open.
-func (s *server) openAround(path string) {
+func (s *server) openApplicationOf(path string) {
 	if _, _, ok := s.group.Find(path); ok {
 		return
 	}
 
-	if dir, ok := applicationOf(path); ok {
-		s.open("", []string{dir})
+	if dir, ok := findApplicationDir(path); ok {
+		s.openApplications("", []string{dir})
 	}
 }
 
 // findApplicationDir returns the folder of the application (MOD-11) or of the reusable recipe (MOD-18) that contains a
 // file.
-func applicationOf(path string) (string, bool) {
+func findApplicationDir(path string) (string, bool) {
 	if app, _, packaged := workspace.PackageAround(path); packaged {
 		return workspace.ProjectOf(app), true
 	}
@@ -114,12 +114,12 @@ func isFile(path string) bool {
 }
 
 // discoverApplications searches folders for applications in the background, and opens them.
-func (s *server) discover(roots []string) {
+func (s *server) discoverApplications(roots []string) {
 	if len(roots) == 0 {
 		return
 	}
 
-	s.begin(func(ctx context.Context) {
+	s.spawn(func(ctx context.Context) {
 		found := make(chan []string, 1)
 
 		// The server does not wait for the search in a huge folder when it exits, because the search holds no
@@ -139,7 +139,7 @@ func (s *server) discover(roots []string) {
 
 		select {
 		case dirs := <-found:
-			s.post(func() { s.open("Opening applications", dirs) })
+			s.post(func() { s.openApplications("Opening applications", dirs) })
 		case <-ctx.Done():
 		}
 	})
@@ -147,9 +147,9 @@ func (s *server) discover(roots []string) {
 
 // openApplications opens applications one after the other, on its own goroutine. If title is not empty, the client
 // displays the progress.
-func (s *server) open(title string, dirs []string) {
+func (s *server) openApplications(title string, dirs []string) {
 	dirs = slices.DeleteFunc(slices.Compact(slices.Sorted(slices.Values(dirs))), func(dir string) bool {
-		_, already := s.sites.opening[dir]
+		_, already := s.units.opening[dir]
 		w, _, open := s.group.Find(pathOf(dir, "descriptor"))
 		return already || (open && w.Dir() == dir)
 	})
@@ -158,18 +158,18 @@ func (s *server) open(title string, dirs []string) {
 	}
 
 	for _, dir := range dirs {
-		s.sites.opening[dir] = nil
+		s.units.opening[dir] = nil
 	}
 
-	bar := s.progress(title)
-	s.begin(func(ctx context.Context) {
+	bar := s.startProgress(title)
+	s.spawn(func(ctx context.Context) {
 		for i, dir := range dirs {
 			if ctx.Err() != nil {
 				return
 			}
 			s.post(func() { bar.report(filepath.Base(dir), i*100/len(dirs)) })
 			w, err := s.group.Add(dir)
-			s.post(func() { s.opened(dir, w, err) })
+			s.post(func() { s.onOpened(dir, w, err) })
 		}
 
 		s.post(bar.end)
@@ -178,15 +178,15 @@ func (s *server) open(title string, dirs []string) {
 
 // onOpened adopts an application that was opened, or reports the error. It then runs the functions that wait for the
 // application.
-func (s *server) opened(dir string, w *workspace.Workspace, err error) {
-	waiting := s.sites.opening[dir]
-	delete(s.sites.opening, dir)
+func (s *server) onOpened(dir string, w *workspace.Workspace, err error) {
+	waiting := s.units.opening[dir]
+	delete(s.units.opening, dir)
 
 	if err != nil {
 		s.Log.Warn("open", "app", dir, "why", err)
 		s.notify("window/showMessage", protocol.MessageParams{Type: protocol.MessageError, Message: err.Error()})
 	} else {
-		s.takeIn(w)
+		s.adoptWorkspace(w)
 	}
 
 	for _, do := range waiting {
@@ -196,49 +196,49 @@ func (s *server) opened(dir string, w *workspace.Workspace, err error) {
 
 // adoptWorkspace assigns the open documents of a new workspace to it, marks its findings as stale and watches its
 // folder.
-func (s *server) takeIn(w *workspace.Workspace) {
+func (s *server) adoptWorkspace(w *workspace.Workspace) {
 	for path := range s.docs { // the order does not matter, because syncDocuments sorts
 		if holder, _, ok := s.group.Find(path); ok && holder == w {
 			s.dirty[path] = true
-			delete(s.sites.alone, path)
+			delete(s.units.standalone, path)
 		}
 	}
 
-	s.touched(w)
-	s.watch(w.Dir())
+	s.markStale(w)
+	s.watchFolder(w.Dir())
 }
 
 // markStale marks the findings of a workspace, and of the applications that import from it, as possibly changed.
-func (s *server) touched(w *workspace.Workspace) {
-	s.sites.touched[w.Dir()] = true
+func (s *server) markStale(w *workspace.Workspace) {
+	s.units.stale[w.Dir()] = true
 	for _, other := range s.group.Affected(w) {
-		s.sites.touched[other.Dir()] = true
+		s.units.stale[other.Dir()] = true
 	}
 }
 
 // whenOpen runs a function once the application of a path is open, or immediately if no such application is being
 // opened.
 func (s *server) whenOpen(path string, do func()) {
-	if dir, ok := s.openingAround(path); ok {
-		s.sites.opening[dir] = append(s.sites.opening[dir], func() { s.guard("waiting", do) })
+	if dir, ok := s.openingDirOf(path); ok {
+		s.units.opening[dir] = append(s.units.opening[dir], func() { s.runRecovering("waiting", do) })
 		return
 	}
 	do()
 }
 
 func (s *server) isOpening(path string) bool {
-	_, ok := s.openingAround(path)
+	_, ok := s.openingDirOf(path)
 	return ok
 }
 
 // openingDirOf returns the folder of the application that contains path and is being opened, if there is one.
-func (s *server) openingAround(path string) (string, bool) {
-	if len(s.sites.opening) == 0 {
+func (s *server) openingDirOf(path string) (string, bool) {
+	if len(s.units.opening) == 0 {
 		return "", false
 	}
 
 	for dir := filepath.Dir(path); ; dir = filepath.Dir(dir) {
-		if _, opening := s.sites.opening[dir]; opening {
+		if _, opening := s.units.opening[dir]; opening {
 			return dir, true
 		}
 
@@ -249,24 +249,24 @@ func (s *server) openingAround(path string) (string, bool) {
 }
 
 // closeApplication closes the application of a folder, stops watching it and retracts its findings.
-func (s *server) close(dir string) {
+func (s *server) closeApplication(dir string) {
 	s.group.Remove(dir)
 
-	if stop := s.sites.watched[dir]; stop != nil {
+	if stop := s.units.watched[dir]; stop != nil {
 		stop()
-		delete(s.sites.watched, dir)
+		delete(s.units.watched, dir)
 	}
 
-	delete(s.sites.touched, dir)
+	delete(s.units.stale, dir)
 
-	for _, path := range slices.Sorted(maps.Keys(s.board)) {
-		if s.board[path].dir == dir {
+	for _, path := range slices.Sorted(maps.Keys(s.published)) {
+		if s.published[path].dir == dir {
 			s.retract(path)
 		}
 	}
 
 	for _, w := range s.group.Workspaces() {
-		s.sites.touched[w.Dir()] = true
+		s.units.stale[w.Dir()] = true
 	}
 }
 
@@ -279,33 +279,33 @@ func isBelow(path, dir string) bool {
 func (s *server) reload(path string) {
 	w, _, ok := s.group.Find(path)
 	if !ok {
-		s.openAround(path)
+		s.openApplicationOf(path)
 		return
 	}
 
 	dir := w.Dir()
-	if _, busy := s.sites.looking[dir]; busy {
-		s.sites.looking[dir] = true
+	if _, busy := s.units.rescanning[dir]; busy {
+		s.units.rescanning[dir] = true
 		return
 	}
 
-	s.sites.looking[dir] = false
+	s.units.rescanning[dir] = false
 
-	s.begin(func(context.Context) {
+	s.spawn(func(context.Context) {
 		_, changes, err := w.Rescan()
-		s.post(func() { s.looked(w, len(changes) > 0, err) })
+		s.post(func() { s.onRescanned(w, len(changes) > 0, err) })
 	})
 }
 
 // onRescanned handles the result of a rescan. It closes the application if its folder was deleted, and starts the next
 // rescan if one is due.
-func (s *server) looked(w *workspace.Workspace, changed bool, err error) {
+func (s *server) onRescanned(w *workspace.Workspace, changed bool, err error) {
 	dir := w.Dir()
-	again := s.sites.looking[dir]
-	delete(s.sites.looking, dir)
+	again := s.units.rescanning[dir]
+	delete(s.units.rescanning, dir)
 
 	if _, gone := os.Stat(dir); errors.Is(gone, fs.ErrNotExist) {
-		s.close(dir)
+		s.closeApplication(dir)
 		return
 	}
 
@@ -313,33 +313,34 @@ func (s *server) looked(w *workspace.Workspace, changed bool, err error) {
 		s.Log.Warn("look", "app", dir, "why", err)
 	}
 
-	s.touched(w)
+	s.markStale(w)
 
 	if changed {
-		s.askAgain()
+		s.requestRefresh()
 	}
 	if again {
 		s.reload(pathOf(dir, "descriptor"))
 	}
 }
 
-// watch makes sure that changes on the disk are noticed: by the client if it supports this, otherwise by the server.
-func (s *server) watch(dir string) {
+// watchFolder makes sure that changes on the disk are noticed: by the client if it supports this, otherwise by the
+// server.
+func (s *server) watchFolder(dir string) {
 	files := s.client.Workspace.DidChangeWatchedFiles
 	inRoots := slices.ContainsFunc(s.roots, func(root string) bool { return isBelow(dir, root) })
 	switch {
 	case files.DynamicRegistration && files.RelativePatternSupport:
-		s.register("watch:"+dir, "workspace/didChangeWatchedFiles", protocol.WatchersOptions{
+		s.registerCapability("watch:"+dir, "workspace/didChangeWatchedFiles", protocol.WatchersOptions{
 			Watchers: []protocol.Watcher{
 				{GlobPattern: protocol.RelativePattern{BaseURI: protocol.FileURI(dir), Pattern: "**/*"}},
 			},
 		})
 	case files.DynamicRegistration && inRoots:
 		// The client already watches all files of its root folders.
-	case s.sites.watched[dir] == nil:
+	case s.units.watched[dir] == nil:
 		ctx, stop := context.WithCancel(s.ctx)
-		s.sites.watched[dir] = stop
-		s.begin(func(context.Context) {
+		s.units.watched[dir] = stop
+		s.spawn(func(context.Context) {
 			err := watch.Dir(ctx, dir, func(watch.Rescan) { s.post(func() { s.reload(pathOf(dir, "descriptor")) }) })
 			if err != nil && ctx.Err() == nil {
 				s.Log.Warn("watch", "app", dir, "why", err)
@@ -369,7 +370,7 @@ func (s *server) didChangeWorkspaceFolders(p protocol.WorkspaceFoldersChangePara
 		for _, w := range s.group.Workspaces() {
 			kept := slices.ContainsFunc(s.roots, func(r string) bool { return isBelow(w.Dir(), r) })
 			if !kept && isBelow(w.Dir(), root) {
-				s.close(w.Dir())
+				s.closeApplication(w.Dir())
 			}
 		}
 	}
@@ -382,11 +383,11 @@ func (s *server) didChangeWorkspaceFolders(p protocol.WorkspaceFoldersChangePara
 	}
 
 	s.roots = append(s.roots, added...)
-	s.discover(added)
+	s.discoverApplications(added)
 }
 
 // requestRefresh asks the client to request lenses, hints, tokens and diagnostics again.
-func (s *server) askAgain() {
+func (s *server) requestRefresh() {
 	w := s.client.Workspace
 	for _, r := range []struct {
 		method string
@@ -401,24 +402,24 @@ func (s *server) askAgain() {
 		}
 	}
 
-	s.refresh = true
+	s.needsRefresh = true
 }
 
 // onLanguageChanged publishes all findings again if the language of the client differs from before.
-func (s *server) setLanguage(before diag.Language) {
+func (s *server) onLanguageChanged(before diag.Language) {
 	if s.client.language == before {
 		return
 	}
 
-	clear(s.board)
+	clear(s.published)
 
 	for _, w := range s.group.Workspaces() {
-		s.sites.touched[w.Dir()] = true
+		s.units.stale[w.Dir()] = true
 	}
 
-	for path := range s.sites.alone { // the order does not matter, because syncAndPublish sorts
-		s.sites.alone[path] = nil
+	for path := range s.units.standalone { // the order does not matter, because syncAndPublish sorts
+		s.units.standalone[path] = nil
 	}
 
-	s.askAgain()
+	s.requestRefresh()
 }

@@ -10,7 +10,7 @@ import (
 
 // tempFileWriter returns a function that writes a text to a file for the client. The folder is deleted when the server
 // exits.
-func (s *server) tempFiles() func(name, text string) (protocol.URI, error) {
+func (s *server) tempFileWriter() func(name, text string) (protocol.URI, error) {
 	return func(name, text string) (protocol.URI, error) {
 		dir, err := s.tempDir()
 		if err != nil {
@@ -28,17 +28,17 @@ func (s *server) tempFiles() func(name, text string) (protocol.URI, error) {
 
 // tempDir returns the folder of the temporary files, and creates it on first use.
 func (s *server) tempDir() (string, error) {
-	s.tempOnce.Do(func() { s.temp, s.tempErr = os.MkdirTemp(s.Temp, "roboconf-") })
-	return s.temp, s.tempErr
+	s.tempOnce.Do(func() { s.tempPath, s.tempErr = os.MkdirTemp(s.Temp, "roboconf-") })
+	return s.tempPath, s.tempErr
 }
 
-// cleanUp deletes the temporary folder.
-func (s *server) cleanUp() {
-	if s.temp == "" {
+// removeTempDir deletes the temporary folder.
+func (s *server) removeTempDir() {
+	if s.tempPath == "" {
 		return
 	}
 
-	if err := os.RemoveAll(s.temp); err != nil {
-		s.Log.Warn("clean up", "folder", s.temp, "why", err)
+	if err := os.RemoveAll(s.tempPath); err != nil {
+		s.Log.Warn("clean up", "folder", s.tempPath, "why", err)
 	}
 }

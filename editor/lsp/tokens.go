@@ -27,24 +27,24 @@ var tokenTypes = map[syntax.Class][]string{
 
 // legend maps syntax classes to the numbers of the token types that were announced to the client.
 type legend struct {
-	types     []string
-	of        map[syntax.Class]uint32
-	declares  bool
-	multiline bool
-	asked     bool
+	types             []string
+	typeIndex         map[syntax.Class]uint32
+	marksDeclarations bool
+	multiline         bool
+	supported         bool
 }
 
 // newLegend returns the legend for a client.
 func newLegend(c *protocol.SemanticTokensCapabilities) legend {
-	l := legend{of: map[syntax.Class]uint32{}, types: []string{}}
+	l := legend{typeIndex: map[syntax.Class]uint32{}, types: []string{}}
 
 	if c == nil {
 		return l
 	}
 
-	l.asked = true
+	l.supported = true
 	l.multiline = c.MultilineTokenSupport
-	l.declares = slices.Contains(c.TokenModifiers, "declaration")
+	l.marksDeclarations = slices.Contains(c.TokenModifiers, "declaration")
 
 	for class := syntax.ClassPlain; class <= syntax.ClassBad; class++ {
 		i := slices.IndexFunc(tokenTypes[class], func(t string) bool { return slices.Contains(c.TokenTypes, t) })
@@ -58,7 +58,7 @@ func newLegend(c *protocol.SemanticTokensCapabilities) legend {
 			l.types = append(l.types, tokenTypes[class][i])
 		}
 
-		l.of[class] = uint32(number)
+		l.typeIndex[class] = uint32(number)
 	}
 
 	return l
@@ -66,7 +66,7 @@ func newLegend(c *protocol.SemanticTokensCapabilities) legend {
 
 // options returns what the server announces about semantic tokens, or nil if the client does not support them.
 func (l legend) options() *protocol.SemanticTokensOptions {
-	if !l.asked {
+	if !l.supported {
 		return nil
 	}
 
@@ -75,7 +75,7 @@ func (l legend) options() *protocol.SemanticTokensOptions {
 		Range:  true,
 	}
 
-	if l.declares {
+	if l.marksDeclarations {
 		o.Legend.TokenModifiers = []string{"declaration"}
 	}
 
@@ -93,7 +93,7 @@ func (l legend) encode(t *protocol.Text, list []langquery.Token, in source.Span)
 	var last protocol.Position
 	end := 0
 	for _, token := range list {
-		number, known := l.of[token.Class]
+		number, known := l.typeIndex[token.Class]
 		if !known || token.Span.Start < end || token.Span.Len() <= 0 ||
 			token.Span.End <= in.Start || token.Span.Start >= in.End {
 			continue
@@ -101,7 +101,7 @@ func (l legend) encode(t *protocol.Text, list []langquery.Token, in source.Span)
 
 		end = token.Span.End
 		modifiers := uint32(0)
-		if token.Declaration && l.declares {
+		if token.Declaration && l.marksDeclarations {
 			modifiers = 1
 		}
 
@@ -119,26 +119,26 @@ func (l legend) encode(t *protocol.Text, list []langquery.Token, in source.Span)
 }
 
 // tokenResult is an earlier answer with semantic tokens, from which a delta can be computed.
-type tokens struct {
+type tokenResult struct {
 	id   int
 	data []uint32
 }
 
 // semanticTokens returns the encoded tokens in a span of the document.
-func (q *query) colours(in source.Span) []uint32 {
+func (q *query) semanticTokens(in source.Span) []uint32 {
 	l, ok := q.language()
 	if !ok {
 		return []uint32{}
 	}
-	return q.client.legend.encode(q.text, l.Colors(q.site.snapshot, q.file), in)
+	return q.client.legend.encode(q.text, l.Colors(q.unit.snapshot, q.file), in)
 }
 
 // rememberTokens returns the ID of an answer with all tokens of a document, and arranges for the answer to be stored if
 // the document is still open.
-func (q *query) keep(data []uint32) (id string) {
-	next := tokens{q.before.id + 1, data}
-	path := pathOf(q.site.dir, q.file)
-	q.after = func(s *server) {
+func (q *query) rememberTokens(data []uint32) (id string) {
+	next := tokenResult{q.previousTokens.id + 1, data}
+	path := pathOf(q.unit.dir, q.file)
+	q.beforeReply = func(s *server) {
 		if _, open := s.docs[path]; open {
 			s.tokens[path] = next
 		}
@@ -147,30 +147,30 @@ func (q *query) keep(data []uint32) (id string) {
 	return strconv.Itoa(next.id)
 }
 
-func (q *query) whole() source.Span { return source.Span{End: len(q.text.String())} }
+func (q *query) wholeDocument() source.Span { return source.Span{End: len(q.text.String())} }
 
-func tokensFull(q *query, _ protocol.DocumentParams) (protocol.SemanticTokens, error) {
-	data := q.colours(q.whole())
-	return protocol.SemanticTokens{ResultID: q.keep(data), Data: data}, nil
+func handleTokensFull(q *query, _ protocol.DocumentParams) (protocol.SemanticTokens, error) {
+	data := q.semanticTokens(q.wholeDocument())
+	return protocol.SemanticTokens{ResultID: q.rememberTokens(data), Data: data}, nil
 }
 
-func tokensRange(q *query, p protocol.RangeParams) (protocol.SemanticTokens, error) {
-	return protocol.SemanticTokens{Data: q.colours(q.text.Span(p.Range))}, nil
+func handleTokensRange(q *query, p protocol.RangeParams) (protocol.SemanticTokens, error) {
+	return protocol.SemanticTokens{Data: q.semanticTokens(q.text.Span(p.Range))}, nil
 }
 
-func tokensDelta(q *query, p protocol.SemanticTokensDeltaParams) (any, error) {
-	data := q.colours(q.whole())
-	id := q.keep(data)
+func handleTokensDelta(q *query, p protocol.SemanticTokensDeltaParams) (any, error) {
+	data := q.semanticTokens(q.wholeDocument())
+	id := q.rememberTokens(data)
 
-	if p.PreviousResultID != strconv.Itoa(q.before.id) || q.before.id == 0 {
+	if p.PreviousResultID != strconv.Itoa(q.previousTokens.id) || q.previousTokens.id == 0 {
 		return protocol.SemanticTokens{ResultID: id, Data: data}, nil
 	}
 
-	return protocol.SemanticTokensDelta{ResultID: id, Edits: difference(q.before.data, data)}, nil
+	return protocol.SemanticTokensDelta{ResultID: id, Edits: tokenDelta(q.previousTokens.data, data)}, nil
 }
 
 // tokenDelta returns the edit that changes a into b. It replaces the part between their common start and end.
-func difference(a, b []uint32) []protocol.SemanticTokensEdit {
+func tokenDelta(a, b []uint32) []protocol.SemanticTokensEdit {
 	start := 0
 	for start < len(a) && start < len(b) && a[start] == b[start] {
 		start++

@@ -23,7 +23,7 @@ func large(components, instances int) langquery.Snapshot {
 // Finding the name at a place, and all its occurrences, takes at most 10 ms with 10,000 components and 9,000
 // instances.
 func BenchmarkAtAndUses(b *testing.B) {
-	g := large(10_000, 9_000)
+	snap := large(10_000, 9_000)
 	const graph, instances = "graph/part25.graph", "instances/model.instances"
 	for _, c := range []struct{ name, file, word string }{
 		{"component", graph, "Software5003 {"},
@@ -32,11 +32,11 @@ func BenchmarkAtAndUses(b *testing.B) {
 		{"wide variable", graph, "zone = \"north, 501"},
 		{"instance", instances, "software 5003;"},
 	} {
-		at := strings.Index(g.Result.Files[c.file].Text, c.word)
+		at := strings.Index(snap.Result.Files[c.file].Text, c.word)
 		b.Run(c.name, func(b *testing.B) {
 			for b.Loop() {
-				u, ok := names.At(g, c.file, at)
-				if !ok || len(names.Uses(g, u.Name)) == 0 {
+				u, ok := names.At(snap, c.file, at)
+				if !ok || len(names.Uses(snap, u.Name)) == 0 {
 					b.Fatal("there is no name")
 				}
 			}

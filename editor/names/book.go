@@ -22,152 +22,154 @@ import (
 
 // collector collects the occurrences of all names, or of one name. Its visit methods walk a part of the application,
 // and its add methods record one occurrence.
-type book struct {
+type collector struct {
 	langquery.Snapshot
 	types *model.Graph
 	// If restricted is set, the search is only for name. For a variable, owners are the types that declare it, and
 	// heirs are the types that export it.
-	only   bool
-	name   Name
-	owners []string
-	heirs  map[string]bool
+	restricted bool
+	name       Name
+	owners     []string
+	heirs      map[string]bool
 	// position restricts the search to one place. It is nil to search everywhere.
-	spot *source.Place
-	dir  string // the folder of the other application that is being read
-	out  []Use
+	position *source.Place
+	dir      string // the folder of the other application that is being read
+	uses     []Use
 	// hidden lists the places where a script variable stands for the name.
 	hidden []source.Place
 
-	families map[[2]string]string
-	recipes  *recipes
+	canonicalOwners map[[2]string]string
+	recipes         *recipeIndex
 }
 
-func newBook(g langquery.Snapshot) *book {
-	return &book{Snapshot: g, types: g.Result.App.Graph, families: make(map[[2]string]string)}
+func newCollector(snap langquery.Snapshot) *collector {
+	return &collector{Snapshot: snap, types: snap.Result.App.Graph, canonicalOwners: make(map[[2]string]string)}
 }
 
 // restrictTo restricts the search to one name.
-func (b *book) restrictTo(n Name) {
-	b.only = true
-	b.name = n
+func (col *collector) restrictTo(n Name) {
+	col.restricted = true
+	col.name = n
 	if n.Kind == Variable {
-		b.owners, b.heirs = b.family(n.Owner, n.Text)
+		col.owners, col.heirs = col.joinedOwners(n.Owner, n.Text)
 	}
 }
 
 // mayMatch reports whether a word can be the name that is searched for, before its meaning is known.
-func (b *book) may(k Kind, text string) bool {
-	return !b.only || (b.name.Kind == k && b.name.Text == text)
+func (col *collector) mayMatch(k Kind, text string) bool {
+	return !col.restricted || (col.name.Kind == k && col.name.Text == text)
 }
 
 // mayMatchVariable reports whether a variable that the type publisher exports can be the name that is searched for.
-func (b *book) mayBe(local, publisher string, at source.Place) bool {
-	return b.here(at) && b.may(Variable, local) && (!b.only || b.heirs[publisher])
+func (col *collector) mayMatchVariable(local, publisher string, at source.Place) bool {
+	return col.isInScope(at) && col.mayMatch(Variable, local) && (!col.restricted || col.heirs[publisher])
 }
 
 // isInScope reports whether a place is covered by the search.
-func (b *book) here(at source.Place) bool {
-	return b.spot == nil || (at.File == b.spot.File && at.Span.Contains(b.spot.Span.Start))
+func (col *collector) isInScope(at source.Place) bool {
+	return col.position == nil || (at.File == col.position.File && at.Span.Contains(col.position.Span.Start))
 }
 
 // wantsKind reports whether the search is for names of one of the kinds.
-func (b *book) about(kinds ...Kind) bool { return !b.only || slices.Contains(kinds, b.name.Kind) }
+func (col *collector) wantsKind(kinds ...Kind) bool {
+	return !col.restricted || slices.Contains(kinds, col.name.Kind)
+}
 
 // addUse adds an occurrence if it matches the search.
-func (b *book) note(n Name, at source.Place, role Role) {
-	if at.File != "" && (!b.only || n == b.name) && b.here(at) {
-		b.out = append(b.out, Use{Name: n, Place: at, Role: role, Dir: b.dir})
+func (col *collector) addUse(n Name, at source.Place, role Role) {
+	if at.File != "" && (!col.restricted || n == col.name) && col.isInScope(at) {
+		col.uses = append(col.uses, Use{Name: n, Place: at, Role: role, Dir: col.dir})
 	}
 }
 
 // addHiddenUse adds a place where a script variable stands for the name that is searched for.
-func (b *book) hide(n Name, at source.Place) {
-	if b.only && n == b.name {
-		b.hidden = append(b.hidden, at)
+func (col *collector) addHiddenUse(n Name, at source.Place) {
+	if col.restricted && n == col.name {
+		col.hidden = append(col.hidden, at)
 	}
 }
 
 // visitOffset collects the occurrences in the chunk at an offset, or in the whole file if it has no syntax tree.
-func (b *book) at(file string, at int) {
-	if f := b.Result.Files[file]; f != nil && f.Tree != nil {
+func (col *collector) visitOffset(file string, at int) {
+	if f := col.Result.Files[file]; f != nil && f.Tree != nil {
 		if base, chunk := f.Tree.ChunkAt(min(max(at, 0), len(f.Text))); chunk != nil {
-			b.chunk(file, base, chunk)
+			col.visitChunk(file, base, chunk)
 		}
 		return
 	}
-	b.plain(file)
+	col.visitPlainFile(file)
 }
 
-// plain collects the occurrences in a file that is neither graph nor instances.
-func (b *book) plain(file string) {
-	switch b.sort(file) {
+// visitPlainFile collects the occurrences in a file that is neither graph nor instances.
+func (col *collector) visitPlainFile(file string) {
+	switch col.classifyFile(file) {
 	case descriptorFile:
-		b.descriptor()
+		col.visitDescriptor()
 	case commandFile:
-		b.command(file)
+		col.visitCommandFile(file)
 	case ruleFile:
-		b.rule(file)
+		col.visitRuleFile(file)
 	case jobFile:
-		b.job(file)
+		col.visitJobFile(file)
 	case probeFile:
-		b.probe(file)
+		col.visitProbeFile(file)
 	case targetFile:
-		b.target(file)
+		col.visitTargetFile(file)
 	case recipeFile:
-		b.recipe(file)
+		col.visitRecipeFile(file)
 	case rolloutFile:
-		b.rollout(file)
+		col.visitRolloutFile(file)
 	case profileFile:
-		b.profile()
+		col.visitProfile()
 	}
 }
 
-// everywhere collects the occurrences in all files.
-func (b *book) everywhere() {
-	if b.about(Component, Facet, Variable, Instance, Prefix, Alias) {
-		b.model()
+// visitAll collects the occurrences in all files.
+func (col *collector) visitAll() {
+	if col.wantsKind(Component, Facet, Variable, Instance, Prefix, Alias) {
+		col.visitModel()
 	}
 
-	if b.about(File) {
-		for _, name := range slices.Sorted(maps.Keys(b.Result.Files)) {
-			b.importLines(b.Result.Files[name])
+	if col.wantsKind(File) {
+		for _, name := range slices.Sorted(maps.Keys(col.Result.Files)) {
+			col.visitFileImports(col.Result.Files[name])
 		}
-		b.itself()
+		col.addFileDeclaration()
 	}
 
-	b.descriptor()
+	col.visitDescriptor()
 
-	for _, file := range b.Result.All {
-		switch s := b.sort(file); {
-		case s == commandFile && b.about(Component, Instance, Command, Target, Script),
-			s == ruleFile && b.about(Command, Component, Rule, Event, Quantity),
-			s == jobFile && b.about(Command),
-			s == probeFile && b.about(Component, Event, Quantity),
-			s == targetFile && b.about(Target):
-			b.plain(file)
-		}
-	}
-
-	if b.about(Component, Facet, Event) {
-		for _, file := range config.Rollouts(b.FS, b.Result.Base) {
-			b.rollout(file)
+	for _, file := range col.Result.All {
+		switch s := col.classifyFile(file); {
+		case s == commandFile && col.wantsKind(Component, Instance, Command, Target, Script),
+			s == ruleFile && col.wantsKind(Command, Component, Rule, Event, Quantity),
+			s == jobFile && col.wantsKind(Command),
+			s == probeFile && col.wantsKind(Component, Event, Quantity),
+			s == targetFile && col.wantsKind(Target):
+			col.visitPlainFile(file)
 		}
 	}
 
-	if b.about(Component, Instance) {
-		b.profile()
+	if col.wantsKind(Component, Facet, Event) {
+		for _, file := range config.Rollouts(col.FS, col.Result.Base) {
+			col.visitRolloutFile(file)
+		}
 	}
-	if b.about(Component, Facet, Variable, Prefix, Alias) {
-		b.inRecipes()
+
+	if col.wantsKind(Component, Instance) {
+		col.visitProfile()
 	}
-	if b.about(Prefix, Alias) {
-		b.beside()
+	if col.wantsKind(Component, Facet, Variable, Prefix, Alias) {
+		col.visitRecipes()
+	}
+	if col.wantsKind(Prefix, Alias) {
+		col.visitNeighbours()
 	}
 }
 
 // visitModel collects the occurrences in graph and instances files: first in the declarations of the model, then in the
 // declarations that the model does not use.
-func (b *book) model() {
+func (col *collector) visitModel() {
 	known := make(map[string]bool)
 	last := ""
 	mark := func(file string) {
@@ -177,61 +179,61 @@ func (b *book) model() {
 		}
 	}
 
-	for _, c := range b.types.Components() {
+	for _, c := range col.types.Components() {
 		mark(c.File)
-		b.component(c)
+		col.visitComponent(c)
 	}
 
-	for _, f := range b.types.Facets() {
+	for _, f := range col.types.Facets() {
 		mark(f.File)
-		b.facet(f)
+		col.visitFacet(f)
 	}
 
-	b.instances("", b.Result.App.Instances, mark)
-	b.leftOut(known)
-	b.writtenTwice()
+	col.visitInstances("", col.Result.App.Instances, mark)
+	col.visitUnusedDeclarations(known)
+	col.visitRepetitions()
 }
 
 // visitUnusedDeclarations collects the occurrences in declarations that the model does not use: in files that are not
 // imported, in repeated types (MOD-36), and in types without a name.
-func (b *book) leftOut(known map[string]bool) {
-	for _, name := range slices.Sorted(maps.Keys(b.Result.Files)) {
-		f := b.Result.Files[name]
+func (col *collector) visitUnusedDeclarations(known map[string]bool) {
+	for _, name := range slices.Sorted(maps.Keys(col.Result.Files)) {
+		f := col.Result.Files[name]
 		if f.Tree == nil || (known[name] && f.Tree.Kind() != syntax.Undetermined) {
 			continue
 		}
 
 		for base, chunk := range f.Tree.Chunks() {
-			if !known[name] || !b.modelled(chunk, name, base) {
-				b.chunk(f.Name, base, chunk)
+			if !known[name] || !col.isInModel(chunk, name, base) {
+				col.visitChunk(f.Name, base, chunk)
 			}
 		}
 	}
 
-	for _, p := range b.Result.Problems {
+	for _, p := range col.Result.Problems {
 		switch p.Code {
 		case diag.COAlreadyDefinedComponent, diag.COAlreadyDefinedFacet,
 			diag.PMEmptyComponentName, diag.PMEmptyFacetName:
-			if base, chunk := b.chunkAt(p.Place); chunk != nil && !b.modelled(chunk, p.Place.File, base) {
-				b.chunk(p.Place.File, base, chunk)
+			if base, chunk := col.chunkAt(p.Place); chunk != nil && !col.isInModel(chunk, p.Place.File, base) {
+				col.visitChunk(p.Place.File, base, chunk)
 			}
 		}
 	}
 }
 
-// modelled reports whether the model uses the declaration of a chunk.
-func (b *book) modelled(chunk *syntax.Chunk, file string, base int) bool {
+// isInModel reports whether the model uses the declaration of a chunk.
+func (col *collector) isInModel(chunk *syntax.Chunk, file string, base int) bool {
 	n := chunk.Item()
 	name := syntax.Clean(n.Name().Of(chunk.Text()))
 	switch n.Kind() {
 	case syntax.Component:
-		c := b.types.Component(name)
+		c := col.types.Component(name)
 		return c != nil && c.File == file && c.Base == base
 	case syntax.Facet:
-		f := b.types.Facet(name)
+		f := col.types.Facet(name)
 		return f != nil && f.File == file && f.Base == base
 	case syntax.Instance:
-		return slices.ContainsFunc(b.Result.App.Instances, func(i *model.Instance) bool {
+		return slices.ContainsFunc(col.Result.App.Instances, func(i *model.Instance) bool {
 			return i.File == file && i.Base == base
 		})
 	}
@@ -239,36 +241,36 @@ func (b *book) modelled(chunk *syntax.Chunk, file string, base int) bool {
 	return false
 }
 
-// chunk collects the occurrences in one top-level construct.
-func (b *book) chunk(file string, base int, chunk *syntax.Chunk) {
+// visitChunk collects the occurrences in one top-level construct.
+func (col *collector) visitChunk(file string, base int, chunk *syntax.Chunk) {
 	d := decl.Of(chunk, decl.Options{})
 	switch {
 	case d.Component != nil:
 		c := *d.Component
 		c.File = file
 		c.Base = base
-		b.component(&c)
+		col.visitComponent(&c)
 	case d.Facet != nil:
 		t := *d.Facet
 		t.File = file
 		t.Base = base
-		b.facet(&t)
+		col.visitFacet(&t)
 	case d.Instance != nil:
-		b.declared("", file, base, d.Instance)
+		col.visitDeclaredInstance("", file, base, d.Instance)
 	case d.Import != nil && d.Import.Location != "":
-		b.importLine(file, d.Import.Location, d.Import.Span.Shift(base))
+		col.addFileImport(file, d.Import.Location, d.Import.Span.Shift(base))
 	}
 
-	if hidesSome(d.Problems) {
-		b.written(file, base, chunk)
+	if hasRepetition(d.Problems) {
+		col.visitTypeSyntax(file, base, chunk)
 	}
 }
 
-// sortOf is the purpose of a file without a syntax tree.
-type sortOf uint8
+// fileKind is the purpose of a file without a syntax tree.
+type fileKind uint8
 
 const (
-	otherFile sortOf = iota
+	otherFile fileKind = iota
 	descriptorFile
 	commandFile
 	ruleFile
@@ -280,17 +282,17 @@ const (
 	rolloutFile
 )
 
-// sort returns the purpose of a file by its path.
-func (b *book) sort(file string) sortOf {
+// classifyFile returns the purpose of a file by its path.
+func (col *collector) classifyFile(file string) fileKind {
 	if file == profilePath {
 		return profileFile
 	}
-	if path.Ext(file) == rollout.Ext && slices.Contains(config.Rollouts(b.FS, b.Result.Base), file) {
+	if path.Ext(file) == rollout.Ext && slices.Contains(config.Rollouts(col.FS, col.Result.Base), file) {
 		return rolloutFile
 	}
 
 	rest := file
-	if base := b.Result.Base; base != "" {
+	if base := col.Result.Base; base != "" {
 		var inside bool
 		rest, inside = strings.CutPrefix(file, base+"/")
 		if !inside {
@@ -311,26 +313,26 @@ func (b *book) sort(file string) sortOf {
 	case dir == "probes" && strings.HasSuffix(rest, probeExt) && !strings.Contains(rest, "/"):
 		return probeFile
 	case dir == "graph", dir == packages.Dir:
-		return b.sortOfResource(file)
+		return col.classifyResource(file)
 	}
 
 	return otherFile
 }
 
-// sortOfResource returns the purpose of a file below graph/ or packages/.
-func (b *book) sortOfResource(file string) sortOf {
-	dir, rest := b.Result.SplitRecipePath(file)
+// classifyResource returns the purpose of a file below graph/ or packages/.
+func (col *collector) classifyResource(file string) fileKind {
+	dir, rest := col.Result.SplitRecipePath(file)
 	folder := path.Base(dir)
-	if _, known := b.Result.Resources[folder]; dir == "" || (!known && b.Result.PackageOf(file) == nil) {
+	if _, known := col.Result.Resources[folder]; dir == "" || (!known && col.Result.PackageOf(file) == nil) {
 		return otherFile
 	}
 
-	if (rest == load.RecipeFile && !b.ofMachine(folder)) || recipe.IsConfig(rest) {
+	if (rest == load.RecipeFile && !col.isMachineFolder(folder)) || recipe.IsConfig(rest) {
 		return recipeFile
 	}
 
 	if strings.EqualFold(path.Ext(rest), ".properties") {
-		if !strings.Contains(rest, "/") && b.ofMachine(folder) {
+		if !strings.Contains(rest, "/") && col.isMachineFolder(folder) {
 			return targetFile
 		}
 		return otherFile
@@ -340,7 +342,9 @@ func (b *book) sortOfResource(file string) sortOf {
 }
 
 // projectPath returns the path of a file of the project (MOD-11).
-func (b *book) inProject(elem ...string) string { return path.Join(b.Result.Base, path.Join(elem...)) }
+func (col *collector) projectPath(elem ...string) string {
+	return path.Join(col.Result.Base, path.Join(elem...))
+}
 
-// bare returns the name of a file without folders and extension.
-func bare(file, ext string) string { return strings.TrimSuffix(path.Base(file), ext) }
+// baseName returns the name of a file without folders and extension.
+func baseName(file, ext string) string { return strings.TrimSuffix(path.Base(file), ext) }

@@ -12,18 +12,18 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// rule collects the occurrences in a rule file: its name, its components, quantities, events and commands.
-func (b *book) rule(file string) {
-	text, ok := b.Text(file)
-	if !ok || (b.only && !strings.Contains(text, b.name.Text)) {
+// visitRuleFile collects the occurrences in a rule file: its name, its components, quantities, events and commands.
+func (col *collector) visitRuleFile(file string) {
+	text, ok := col.Text(file)
+	if !ok || (col.restricted && !strings.Contains(text, col.name.Text)) {
 		return
 	}
 
-	f := rule.ParseAmong(file, text, []string{b.name.Text})
+	f := rule.ParseAmong(file, text, []string{col.name.Text})
 	word := func(k Kind, name string, w rule.Word, role Role) {
 		s := source.Span{Start: w.Span.Start, End: w.Span.Start + len(name)}
 		if name != "" && s.End <= w.Span.End && s.Of(text) == name {
-			b.note(Name{Kind: k, Text: name}, f.Place(s), role)
+			col.addUse(Name{Kind: k, Text: name}, f.Place(s), role)
 		}
 	}
 
@@ -49,33 +49,33 @@ func (b *book) rule(file string) {
 	}
 }
 
-// job collects the command that a job runs.
-func (b *book) job(file string) {
-	text, ok := b.Text(file)
-	if !ok || (b.only && !strings.Contains(text, b.name.Text)) {
+// visitJobFile collects the command that a job runs.
+func (col *collector) visitJobFile(file string) {
+	text, ok := col.Text(file)
+	if !ok || (col.restricted && !strings.Contains(text, col.name.Text)) {
 		return
 	}
 
 	j := job.Parse("", text)
 	s := source.Span{Start: j.CommandAt.Start, End: j.CommandAt.Start + len(j.Command)}
 	if j.Command != "" && s.Of(text) == j.Command {
-		b.note(Name{Kind: Command, Text: j.Command}, source.Place{File: file, Span: s}, Reference)
+		col.addUse(Name{Kind: Command, Text: j.Command}, source.Place{File: file, Span: s}, Reference)
 	}
 }
 
 // visitProbeFile collects the occurrences in a probe file: the component after which the file is named (PRB-1), and its
 // events.
-func (b *book) probe(file string) {
-	if c := bare(file, probeExt); b.may(Component, c) {
-		b.note(Name{Kind: Component, Text: c}, source.Place{File: file}, Reference)
+func (col *collector) visitProbeFile(file string) {
+	if c := baseName(file, probeExt); col.mayMatch(Component, c) {
+		col.addUse(Name{Kind: Component, Text: c}, source.Place{File: file}, Reference)
 	}
 
-	text, ok := b.Text(file)
-	if ok && b.about(Quantity) {
-		b.quantities(file, text)
+	text, ok := col.Text(file)
+	if ok && col.wantsKind(Quantity) {
+		col.visitQuantities(file, text)
 	}
 
-	if !ok || !b.about(Event) {
+	if !ok || !col.wantsKind(Event) {
 		return
 	}
 
@@ -86,17 +86,17 @@ func (b *book) probe(file string) {
 
 		if e := row.Name; row.Kind == probe.Header && e.Text != "" &&
 			e.Span.Of(text) == e.Text && !strings.Contains(e.Text, "{{") {
-			b.note(Name{Kind: Event, Text: e.Text}, source.Place{File: file, Span: e.Span}, Declaration)
+			col.addUse(Name{Kind: Event, Text: e.Text}, source.Place{File: file, Span: e.Span}, Declaration)
 		}
 	}
 }
 
-// quantities collects the declarations of quantities in a probe file: the headers of VALUE sections, and for other
+// visitQuantities collects the declarations of quantities in a probe file: the headers of VALUE sections, and for other
 // names the word after THAT.
-func (b *book) quantities(file, text string) {
+func (col *collector) visitQuantities(file, text string) {
 	declare := func(s source.Span) {
 		if name := s.Of(text); name != "" && !strings.Contains(name, "{{") {
-			b.note(Name{Kind: Quantity, Text: name}, source.Place{File: file, Span: s}, Declaration)
+			col.addUse(Name{Kind: Quantity, Text: name}, source.Place{File: file, Span: s}, Declaration)
 		}
 	}
 
@@ -112,7 +112,7 @@ func (b *book) quantities(file, text string) {
 			}
 		}
 
-		if m := afterThat().FindStringSubmatchIndex(row.Whole.Of(text)); m != nil &&
+		if m := wordAfterThatPattern().FindStringSubmatchIndex(row.Whole.Of(text)); m != nil &&
 			!inGauge && row.Kind != probe.Comment {
 			compared = append(compared, source.Span{Start: m[2], End: m[3]}.Shift(row.Whole.Start))
 		}
@@ -125,23 +125,25 @@ func (b *book) quantities(file, text string) {
 	}
 }
 
-var afterThat = sync.OnceValue(func() *regexp.Regexp { return regexp.MustCompile(`(?i)\bthat\s+"?([^\s<>=!"]+)`) })
+var wordAfterThatPattern = sync.OnceValue(func() *regexp.Regexp {
+	return regexp.MustCompile(`(?i)\bthat\s+"?([^\s<>=!"]+)`)
+})
 
-// target collects the id of a target definition (MOD-56).
-func (b *book) target(file string) {
-	text, ok := b.Text(file)
+// visitTargetFile collects the id of a target definition (MOD-56).
+func (col *collector) visitTargetFile(file string) {
+	text, ok := col.Text(file)
 	if !ok {
 		return
 	}
 
 	p, _ := load.ParseProperties(text) // entries before an error are still valid
 	if e, ok := p.Find("id"); ok && e.Value != "" && e.ValueSpan.Of(text) == e.Value {
-		b.note(Name{Kind: Target, Text: e.Value}, source.Place{File: file, Span: e.ValueSpan}, Declaration)
+		col.addUse(Name{Kind: Target, Text: e.Value}, source.Place{File: file, Span: e.ValueSpan}, Declaration)
 	}
 }
 
 // isMachineFolder reports whether a folder of resources belongs to a component that is a machine.
-func (b *book) ofMachine(folder string) bool {
-	c := b.types.Component(folder)
-	return c != nil && b.types.IsMachine(c)
+func (col *collector) isMachineFolder(folder string) bool {
+	c := col.types.Component(folder)
+	return c != nil && col.types.IsMachine(c)
 }

@@ -108,13 +108,13 @@ func FuzzAt(f *testing.F) {
 			fsys[file.Name] = &fstest.MapFile{Data: file.Data}
 		}
 
-		g := langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}
-		u, ok := names.At(g, files[which].Name, at)
+		snap := langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}
+		u, ok := names.At(snap, files[which].Name, at)
 		if !ok {
 			return
 		}
 
-		uses := names.Uses(g, u.Name)
+		uses := names.Uses(snap, u.Name)
 		if !slices.Contains(uses, u) {
 			t.Errorf("%v is not among the occurrences %v", u, uses)
 		}

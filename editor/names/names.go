@@ -17,7 +17,8 @@ const (
 	Component Kind = iota
 	Facet
 	Variable // Owner is the declaring type; the first by name if a redeclaration joins several
-	// Text is the path; for several copies, that of the first. Owner is the command file that creates the instance
+	// Instance has its path as Text, which is the path of the first replica if there are several. If a command file
+	// creates the instance, that file is the Owner.
 	Instance
 	Command
 	Rule
@@ -61,18 +62,18 @@ type Use struct {
 
 // At returns the occurrence at an offset of a file, or false if there is none. The offset after the last letter belongs
 // to the name.
-func At(g langquery.Snapshot, file string, at int) (Use, bool) {
-	if g.Result == nil || g.Result.App == nil {
+func At(snap langquery.Snapshot, file string, at int) (Use, bool) {
+	if snap.Result == nil || snap.Result.App == nil {
 		return Use{}, false
 	}
 
-	b := newBook(g)
-	b.spot = &source.Place{File: file, Span: source.Span{Start: at, End: at}}
-	b.at(file, at)
+	col := newCollector(snap)
+	col.position = &source.Place{File: file, Span: source.Span{Start: at, End: at}}
+	col.visitOffset(file, at)
 
 	var touched *Use
-	for i := range b.out {
-		u := &b.out[i]
+	for i := range col.uses {
+		u := &col.uses[i]
 		switch s := u.Place.Span; {
 		case u.Dir != "" || u.Place.File != file || s.Len() == 0 || !s.Contains(at):
 		case at < s.End:
@@ -91,38 +92,38 @@ func At(g langquery.Snapshot, file string, at int) (Use, bool) {
 
 // Uses returns all occurrences of a name: declarations, references, then mentions in recipes, each sorted by file and
 // place. Occurrences in other applications come last.
-func Uses(g langquery.Snapshot, n Name) []Use {
-	if g.Result == nil || g.Result.App == nil {
+func Uses(snap langquery.Snapshot, n Name) []Use {
+	if snap.Result == nil || snap.Result.App == nil {
 		return nil
 	}
 
-	b := newBook(g)
-	b.restrictTo(n)
-	b.everywhere()
-	slices.SortFunc(b.out, compare)
+	col := newCollector(snap)
+	col.restrictTo(n)
+	col.visitAll()
+	slices.SortFunc(col.uses, compareUses)
 
-	return slices.Compact(b.out)
+	return slices.Compact(col.uses)
 }
 
 // Hidden returns the places in command files where a variable stands for the instance n. A rename cannot change these
 // places.
-func Hidden(g langquery.Snapshot, n Name) []source.Place {
-	if g.Result == nil || g.Result.App == nil || n.Kind != Instance {
+func Hidden(snap langquery.Snapshot, n Name) []source.Place {
+	if snap.Result == nil || snap.Result.App == nil || n.Kind != Instance {
 		return nil
 	}
 
-	b := newBook(g)
-	b.restrictTo(n)
-	for _, file := range g.Result.All {
-		if b.sort(file) == commandFile {
-			b.command(file)
+	col := newCollector(snap)
+	col.restrictTo(n)
+	for _, file := range snap.Result.All {
+		if col.classifyFile(file) == commandFile {
+			col.visitCommandFile(file)
 		}
 	}
 
-	return b.hidden
+	return col.hidden
 }
 
-func compare(a, b Use) int {
+func compareUses(a, b Use) int {
 	return cmp.Or(
 		cmp.Compare(a.Dir, b.Dir), cmp.Compare(a.Role, b.Role), cmp.Compare(a.Place.File, b.Place.File),
 		cmp.Compare(a.Place.Span.Start, b.Place.Span.Start), cmp.Compare(a.Place.Span.End, b.Place.Span.End),
@@ -131,19 +132,19 @@ func compare(a, b Use) int {
 
 // Apart returns the declarations outside of graph and instances files: commands, rules, events, targets, external
 // names, in the order of the files.
-func Apart(g langquery.Snapshot) []Use {
-	if g.Result == nil || g.Result.App == nil {
+func Apart(snap langquery.Snapshot) []Use {
+	if snap.Result == nil || snap.Result.App == nil {
 		return nil
 	}
 
-	b := newBook(g)
-	b.descriptor()
-	for _, file := range g.Result.All {
-		switch b.sort(file) {
+	col := newCollector(snap)
+	col.visitDescriptor()
+	for _, file := range snap.Result.All {
+		switch col.classifyFile(file) {
 		case commandFile, ruleFile, probeFile, targetFile:
-			b.plain(file)
+			col.visitPlainFile(file)
 		}
 	}
 
-	return slices.DeleteFunc(b.out, func(u Use) bool { return u.Role != Declaration })
+	return slices.DeleteFunc(col.uses, func(u Use) bool { return u.Role != Declaration })
 }

@@ -76,21 +76,22 @@ func unmark(t testing.TB, file, text string) (string, []source.Place) {
 func all(t *testing.T, archive string, want names.Name) {
 	t.Helper()
 
-	g, marks := read(t, archive)
+	snap, marks := read(t, archive)
 	var got []string
-	for _, u := range names.Uses(g, want) {
+	for _, u := range names.Uses(snap, want) {
 		if u.Place.Span.Len() > 0 {
-			got = append(got, show(g, u.Place))
+			got = append(got, show(snap, u.Place))
 		}
 	}
 
 	var wanted []string
 	for _, m := range marks {
-		wanted = append(wanted, show(g, m))
+		wanted = append(wanted, show(snap, m))
 		for _, at := range []int{m.Span.Start, m.Span.End} {
-			u, ok := names.At(g, m.File, at)
+			u, ok := names.At(snap, m.File, at)
 			if !ok || u.Name != want || u.Place != m {
-				t.Errorf("%s, offset %d: gives %v %v %s, want %v", show(g, m), at, ok, u.Name, show(g, u.Place), want)
+				t.Errorf("%s, offset %d: gives %v %v %s, want %v",
+					show(snap, m), at, ok, u.Name, show(snap, u.Place), want)
 			}
 		}
 	}
@@ -102,8 +103,8 @@ func all(t *testing.T, archive string, want names.Name) {
 	}
 }
 
-func show(g langquery.Snapshot, p source.Place) string {
-	text, _ := g.Text(p.File)
+func show(snap langquery.Snapshot, p source.Place) string {
+	text, _ := snap.Text(p.File)
 	line := strings.Count(text[:min(p.Span.Start, len(text))], "\n") + 1
 	whole := source.NewLines(text).Span(line).Of(text)
 	return strings.Join([]string{p.File, ":", source.NewLines(text).Span(line).Of("")}, "") +

@@ -98,7 +98,7 @@ Server {
 
 // CMD-16, CMD-30, MOD-100: paths of copies, of instances that instructions create, and paths with variables.
 func TestInstance(t *testing.T) {
-	g, _ := read(t, automated+`-- instances/main.instances --
+	snap, _ := read(t, automated+`-- instances/main.instances --
 instance of Host {
 	name: h ;
 	count: 12;
@@ -112,8 +112,8 @@ stop all /h 03/$(s)
 `)
 
 	n := names.Name{Kind: names.Instance, Text: "/h 01/srv"}
-	hidden := names.Hidden(g, n)
-	if len(hidden) != 1 || hidden[0].Span.Of(text(g, hidden[0].File)) != "$(s)" {
+	hidden := names.Hidden(snap, n)
+	if len(hidden) != 1 || hidden[0].Span.Of(text(snap, hidden[0].File)) != "$(s)" {
 		t.Errorf("hidden: %v", hidden)
 	}
 
@@ -288,7 +288,7 @@ echo $Bank_0_account
 	}
 }
 
-func text(g langquery.Snapshot, file string) string {
-	s, _ := g.Text(file)
+func text(snap langquery.Snapshot, file string) string {
+	s, _ := snap.Text(file)
 	return s
 }

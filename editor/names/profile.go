@@ -10,15 +10,15 @@ import (
 // profilePath is the file that configures simulated recipes (docs/guides/simulation.md).
 const profilePath = ".roboconf/profile"
 
-// profile collects the occurrences in the profile: the first word of a line is the path of an instance or a component,
-// in quotes if it contains blanks.
-func (b *book) profile() {
-	text, ok := b.Text(profilePath)
+// visitProfile collects the occurrences in the profile: the first word of a line is the path of an instance or a
+// component, in quotes if it contains blanks.
+func (col *collector) visitProfile() {
+	text, ok := col.Text(profilePath)
 	if !ok {
 		return
 	}
 
-	s := &script{book: b, file: profilePath, text: text}
+	s := &scriptScanner{collector: col, file: profilePath, text: text}
 	start := 0
 	for line := range strings.Lines(text) {
 		word := source.Span{Start: start + len(line) - len(strings.TrimLeft(line, " \t")), End: start + len(line)}
@@ -32,9 +32,9 @@ func (b *book) profile() {
 
 		switch what := word.Of(text); {
 		case strings.HasPrefix(what, "/"):
-			s.path(command.Part{Text: what, Span: word}, what)
-		case b.types.Component(what) != nil && b.may(Component, what):
-			b.note(Name{Kind: Component, Text: what}, source.Place{File: profilePath, Span: word}, Reference)
+			s.addPath(command.Part{Text: what, Span: word}, what)
+		case col.types.Component(what) != nil && col.mayMatch(Component, what):
+			col.addUse(Name{Kind: Component, Text: what}, source.Place{File: profilePath, Span: word}, Reference)
 		}
 	}
 }

@@ -5,9 +5,9 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// rollout collects the types and the events in a rollout file.
-func (b *book) rollout(file string) {
-	text, _ := b.Text(file) // a missing file has none
+// visitRolloutFile collects the types and the events in a rollout file.
+func (col *collector) visitRolloutFile(file string) {
+	text, _ := col.Text(file) // a missing file has none
 	for _, l := range rollout.Parse(file, text).Statements {
 		for _, w := range l.Words {
 			n := Name{Kind: Component, Text: w.Text}
@@ -16,11 +16,11 @@ func (b *book) rollout(file string) {
 				n.Kind = Event
 			case w.Role != rollout.TypeName:
 				continue
-			case b.types.Component(w.Text) == nil && b.types.Facet(w.Text) != nil:
+			case col.types.Component(w.Text) == nil && col.types.Facet(w.Text) != nil:
 				n.Kind = Facet
 			}
 
-			b.note(n, source.Place{File: file, Span: w.Span}, Reference)
+			col.addUse(n, source.Place{File: file, Span: w.Span}, Reference)
 		}
 	}
 }

@@ -11,59 +11,65 @@ import (
 )
 
 // scriptScanner collects the occurrences in a command file, and tracks how its instructions change the instances.
-type script struct {
-	*book
+type scriptScanner struct {
+	*collector
 	file, text string
 	// created holds the instances that instructions have created, renamed or replicated, by their path in the script.
-	made map[string]made
+	created map[string]createdInstance
 	// defined holds the variables that the file defines.
 	defined map[string]bool
 	// expanded holds the instructions with their variables replaced, by start offset. It is nil for a file without
 	// variables.
-	meant map[int]*command.Instruction
+	expanded map[int]*command.Instruction
 }
 
 // createdInstance is an instance that got its path from an instruction.
-type made struct {
+type createdInstance struct {
 	name Name
 	// base is the original path under which its children are found.
 	base string
 }
 
-// command collects the occurrences in a command file, which has the name of its command (MOD-15).
-func (b *book) command(file string) {
-	text, ok := b.Text(file)
+// visitCommandFile collects the occurrences in a command file, which has the name of its command (MOD-15).
+func (col *collector) visitCommandFile(file string) {
+	text, ok := col.Text(file)
 	if !ok {
 		return
 	}
 
-	called := bare(file, commandExt)
-	if b.may(Command, called) {
-		b.note(Name{Kind: Command, Text: called}, source.Place{File: file}, Declaration)
+	called := baseName(file, commandExt)
+	if col.mayMatch(Command, called) {
+		col.addUse(Name{Kind: Command, Text: called}, source.Place{File: file}, Declaration)
 	}
 
-	if b.cannotHold(text) {
+	if col.cannotContainName(text) {
 		return
 	}
 
 	f := command.Parse(file, called, text)
-	s := &script{book: b, file: file, text: text, made: make(map[string]made), defined: make(map[string]bool)}
-	s.resolve(f)
+	s := &scriptScanner{
+		collector: col,
+		file:      file,
+		text:      text,
+		created:   make(map[string]createdInstance),
+		defined:   make(map[string]bool),
+	}
+	s.expandVariables(f)
 	for _, l := range f.Lines() {
-		s.line(l)
+		s.visitLine(l)
 	}
 }
 
 // cannotContainName reports whether a text certainly does not contain the name that is searched for. Continued lines
 // are ignored, because their words cannot be replaced one by one.
-func (b *book) cannotHold(text string) bool {
-	if !b.only {
+func (col *collector) cannotContainName(text string) bool {
+	if !col.restricted {
 		return false
 	}
 
-	word := b.name.Text
+	word := col.name.Text
 
-	if b.name.Kind == Instance {
+	if col.name.Kind == Instance {
 		word = word[strings.LastIndexByte(word, '/')+1:]
 		word = strings.TrimRight(word, "0123456789") // the index of a replica
 		return !strings.Contains(text, word) && !strings.Contains(text, "$(")
@@ -72,29 +78,29 @@ func (b *book) cannotHold(text string) bool {
 	return !strings.Contains(text, word)
 }
 
-// resolve computes the values of the variables of the file.
-func (s *script) resolve(f *command.File) {
-	if !strings.Contains(s.text, "$(") || !s.about(Instance, Script) {
+// expandVariables computes the values of the variables of the file.
+func (s *scriptScanner) expandVariables(f *command.File) {
+	if !strings.Contains(s.text, "$(") || !s.wantsKind(Instance, Script) {
 		return
 	}
 
 	c := command.Context{Graph: s.types, Instances: command.Of(s.Result.App.Instances)}
-	s.meant = make(map[int]*command.Instruction)
+	s.expanded = make(map[int]*command.Instruction)
 	for _, in := range command.Run(f, c).Instructions {
-		s.meant[in.Line.Start] = in
+		s.expanded[in.Line.Start] = in
 		if in.Kind == command.Define {
 			s.defined[in.Variable.Text] = true
 		}
 	}
 }
 
-// line collects the occurrences in an instruction, then applies its changes.
-func (s *script) line(l command.Line) {
+// visitLine collects the occurrences in an instruction, then applies its changes.
+func (s *scriptScanner) visitLine(l command.Line) {
 	for _, v := range l.Variables {
 		raw := v.Of(s.text)
 		if name := strings.TrimSuffix(strings.TrimPrefix(raw, "$("), ")"); len(name) == len(raw)-3 && s.defined[name] {
 			at := source.Span{Start: v.Start + 2, End: v.End - 1}
-			s.note(Name{Kind: Script, Owner: s.file, Text: name}, source.Place{File: s.file, Span: at}, Reference)
+			s.addUse(Name{Kind: Script, Owner: s.file, Text: name}, source.Place{File: s.file, Span: at}, Reference)
 		}
 	}
 
@@ -103,33 +109,33 @@ func (s *script) line(l command.Line) {
 		return
 	}
 
-	s.word(Name{Kind: Script, Owner: s.file}, in.Variable, Declaration)
-	s.word(Name{Kind: Component}, in.Component, Reference)
-	s.word(Name{Kind: Target}, in.Target, Reference)
-	s.word(Name{Kind: Command}, in.Command, Reference)
+	s.addWord(Name{Kind: Script, Owner: s.file}, in.Variable, Declaration)
+	s.addWord(Name{Kind: Component}, in.Component, Reference)
+	s.addWord(Name{Kind: Target}, in.Target, Reference)
+	s.addWord(Name{Kind: Command}, in.Command, Reference)
 
-	if !s.about(Instance) {
+	if !s.wantsKind(Instance) {
 		return
 	}
 
-	meant := s.meant[in.Line.Start]
-	if meant == nil {
-		meant = in
+	expanded := s.expanded[in.Line.Start]
+	if expanded == nil {
+		expanded = in
 	}
 
 	for i, path := range in.Exists {
-		if i < len(meant.Exists) {
-			s.path(path, meant.Exists[i].Text)
+		if i < len(expanded.Exists) {
+			s.addPath(path, expanded.Exists[i].Text)
 		}
 	}
 
-	s.path(in.Path, meant.Path.Text)
-	s.path(in.Under, meant.Under.Text)
-	s.follow(in, meant)
+	s.addPath(in.Path, expanded.Path.Text)
+	s.addPath(in.Under, expanded.Under.Text)
+	s.trackInstruction(in, expanded)
 }
 
 // addWord adds a part of an instruction as an occurrence, if it is written literally and not through a variable.
-func (s *script) word(n Name, p command.Part, role Role) {
+func (s *scriptScanner) addWord(n Name, p command.Part, role Role) {
 	n.Text = p.Text
 
 	if p.Text == "" || strings.Contains(p.Text, "$(") {
@@ -138,45 +144,45 @@ func (s *script) word(n Name, p command.Part, role Role) {
 
 	at := source.Span{Start: p.Span.Start, End: p.Span.Start + len(p.Text)} // without the extension of a command
 	if at.Of(s.text) == p.Text {
-		s.note(n, source.Place{File: s.file, Span: at}, role)
+		s.addUse(n, source.Place{File: s.file, Span: at}, role)
 	}
 }
 
 // addPath adds the names in a path. expanded is the path with its variables replaced.
-func (s *script) path(p command.Part, meant string) {
+func (s *scriptScanner) addPath(p command.Part, expanded string) {
 	if p.Text == "" || p.Span.Of(s.text) != p.Text {
 		return
 	}
 
 	written := strings.Split(p.Text, "/")
 
-	means := strings.Split(meant, "/")
+	means := strings.Split(expanded, "/")
 	at := ""
 	base := ""
 	start := p.Span.Start
 	for k := 1; k < len(written) && k < len(means); k++ {
 		start += len(written[k-1]) + 1
-		name, stem, below := s.step(at, base, means[k])
+		name, stem, below := s.resolveChild(at, base, means[k])
 		at = at + "/" + means[k]
 		base = below
 
 		place := source.Place{File: s.file, Span: source.Span{Start: start, End: start + stem}}
 		switch {
 		case written[k] == means[k]:
-			s.note(name, place, Reference)
+			s.addUse(name, place, Reference)
 		case len(written) != len(means):
 			return // a variable that contains several names
 		default:
 			place.Span.End = start + len(written[k])
-			s.hide(name, place)
+			s.addHiddenUse(name, place)
 		}
 	}
 }
 
 // resolveChild resolves the next name of a path. It returns the instance, the length of the name without the index of a
 // replica, and the original path of the instance.
-func (s *script) step(at, base, name string) (n Name, stem int, below string) {
-	if m, ok := s.made[at+"/"+name]; ok {
+func (s *scriptScanner) resolveChild(at, base, name string) (n Name, stem int, below string) {
+	if m, ok := s.created[at+"/"+name]; ok {
 		return m.name, len(name), m.base
 	}
 
@@ -189,11 +195,11 @@ func (s *script) step(at, base, name string) (n Name, stem int, below string) {
 }
 
 // originalPath returns the path that an instance had before the script changed it.
-func (s *script) origin(path string) string {
+func (s *scriptScanner) originalPath(path string) string {
 	at := ""
 	base := ""
 	for name := range strings.SplitSeq(strings.TrimPrefix(path, "/"), "/") {
-		_, _, base = s.step(at, base, name)
+		_, _, base = s.resolveChild(at, base, name)
 		at += "/" + name
 	}
 
@@ -202,49 +208,49 @@ func (s *script) origin(path string) string {
 
 // trackInstruction records the instance that an instruction creates, replicates or renames, and adds its new name as a
 // declaration.
-func (s *script) follow(in, meant *command.Instruction) {
-	name := meant.Name.Text
-	path := meant.Path.Text
+func (s *scriptScanner) trackInstruction(in, expanded *command.Instruction) {
+	name := expanded.Name.Text
+	path := expanded.Path.Text
 	if name == "" || strings.Contains(name, "/") {
 		return
 	}
 
-	var now string
-	m := made{}
+	var newPath string
+	m := createdInstance{}
 	switch in.Kind {
 	case command.Create:
-		now = meant.Under.Text + "/" + name
-		m.base = now
+		newPath = expanded.Under.Text + "/" + name
+		m.base = newPath
 	case command.Replicate:
-		now = "/" + name
-		m.base = s.origin(path)
-		s.below(path, now, false)
+		newPath = "/" + name
+		m.base = s.originalPath(path)
+		s.trackSubtree(path, newPath, false)
 	case command.Rename:
-		now = model.Parent(path) + "/" + name
-		m.base = s.origin(path)
-		s.below(path, now, true)
+		newPath = model.Parent(path) + "/" + name
+		m.base = s.originalPath(path)
+		s.trackSubtree(path, newPath, true)
 	default:
 		return
 	}
 
-	m.name = Name{Kind: Instance, Owner: s.file, Text: now}
-	s.made[now] = m
+	m.name = Name{Kind: Instance, Owner: s.file, Text: newPath}
+	s.created[newPath] = m
 
 	if p := in.Name; p.Text == name && p.Span.Of(s.text) == name {
-		s.note(m.name, source.Place{File: s.file, Span: p.Span}, Declaration)
+		s.addUse(m.name, source.Place{File: s.file, Span: p.Span}, Declaration)
 	}
 }
 
 // trackSubtree records that the instances at and below the path from were copied to the path to, or moved there if
 // moved is set.
-func (s *script) below(from, to string, moved bool) {
-	for _, path := range slices.Sorted(maps.Keys(s.made)) {
+func (s *scriptScanner) trackSubtree(from, to string, moved bool) {
+	for _, path := range slices.Sorted(maps.Keys(s.created)) {
 		if strings.HasPrefix(path, from+"/") || path == from {
-			m := s.made[path]
+			m := s.created[path]
 			if moved {
-				delete(s.made, path)
+				delete(s.created, path)
 			}
-			s.made[to+path[len(from):]] = m
+			s.created[to+path[len(from):]] = m
 		}
 	}
 }

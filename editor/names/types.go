@@ -8,75 +8,75 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// component collects the occurrences in a component.
-func (b *book) component(c *model.Component) {
-	b.declaredType(Component, c.Name, c.Origin)
-	b.ref(Component, c.Origin, c.Extends)
+// visitComponent collects the occurrences in a component.
+func (col *collector) visitComponent(c *model.Component) {
+	col.addTypeDeclaration(Component, c.Name, c.Origin)
+	col.addRef(Component, c.Origin, c.Extends)
 
 	for _, f := range c.Facets {
-		b.ref(Facet, c.Origin, f)
+		col.addRef(Facet, c.Origin, f)
 	}
 
-	b.children(c.Origin, c.Children)
-	b.exports(c.Name, c.Origin, c.Exports, func() ancestry { return b.inheritedBy(c) })
-	b.defaults(c.Name, c.Origin, c.Exports)
+	col.visitChildren(c.Origin, c.Children)
+	col.visitExports(c.Name, c.Origin, c.Exports, func() ancestry { return col.ancestryOfComponent(c) })
+	col.visitDefaultValues(c.Name, c.Origin, c.Exports)
 
 	for _, i := range c.Imports {
-		b.importEntry(c.Origin, i)
+		col.visitImport(c.Origin, i)
 	}
 }
 
-// facet collects the occurrences in a facet.
-func (b *book) facet(f *model.Facet) {
-	b.declaredType(Facet, f.Name, f.Origin)
+// visitFacet collects the occurrences in a facet.
+func (col *collector) visitFacet(f *model.Facet) {
+	col.addTypeDeclaration(Facet, f.Name, f.Origin)
 
 	for _, up := range f.Extends {
-		b.ref(Facet, f.Origin, up)
+		col.addRef(Facet, f.Origin, up)
 	}
 
-	b.children(f.Origin, f.Children)
-	b.exports(f.Name, f.Origin, f.Exports, func() ancestry { return b.inheritedByFacet(f) })
-	b.defaults(f.Name, f.Origin, f.Exports)
+	col.visitChildren(f.Origin, f.Children)
+	col.visitExports(f.Name, f.Origin, f.Exports, func() ancestry { return col.ancestryOfFacet(f) })
+	col.visitDefaultValues(f.Name, f.Origin, f.Exports)
 }
 
-func (b *book) declaredType(k Kind, name string, o model.Origin) {
-	if name != "" && b.may(k, name) {
-		b.note(Name{Kind: k, Text: name}, o.Place(o.Name), Declaration)
-	}
-}
-
-func (b *book) ref(k Kind, o model.Origin, r model.Ref) {
-	if r.Name != "" && b.may(k, r.Name) {
-		b.note(Name{Kind: k, Text: r.Name}, o.Place(r.Span), Reference)
+func (col *collector) addTypeDeclaration(k Kind, name string, o model.Origin) {
+	if name != "" && col.mayMatch(k, name) {
+		col.addUse(Name{Kind: k, Text: name}, o.Place(o.Name), Declaration)
 	}
 }
 
-func (b *book) children(o model.Origin, list []model.Ref) {
+func (col *collector) addRef(k Kind, o model.Origin, r model.Ref) {
+	if r.Name != "" && col.mayMatch(k, r.Name) {
+		col.addUse(Name{Kind: k, Text: r.Name}, o.Place(r.Span), Reference)
+	}
+}
+
+func (col *collector) visitChildren(o model.Origin, list []model.Ref) {
 	for _, r := range list {
-		b.ref(b.kindOf(r.Name), o, r)
+		col.addRef(col.kindOfType(r.Name), o, r)
 	}
 }
 
 // kindOfType returns whether a name is a component or a facet, in places where both are allowed (MOD-37).
-func (b *book) kindOf(name string) Kind {
-	if b.types.Component(name) == nil && b.types.Facet(name) != nil {
+func (col *collector) kindOfType(name string) Kind {
+	if col.types.Component(name) == nil && col.types.Facet(name) != nil {
 		return Facet
 	}
 	return Component
 }
 
-// typeName adds the name of a component or facet.
-func (b *book) typeName(name string, at source.Place, role Role) {
-	if !b.only || b.name.Text == name {
-		b.note(Name{Kind: b.kindOf(name), Text: name}, at, role)
+// addTypeName adds the name of a component or facet.
+func (col *collector) addTypeName(name string, at source.Place, role Role) {
+	if !col.restricted || col.name.Text == name {
+		col.addUse(Name{Kind: col.kindOfType(name), Text: name}, at, role)
 	}
 }
 
-// exports collects the occurrences in the variables of a type. A name may have the prefix of the type itself, or of the
-// type that declares it (MOD-70 to MOD-72).
-func (b *book) exports(owner string, o model.Origin, list []model.Variable, inherited func() ancestry) {
+// visitExports collects the occurrences in the variables of a type. A name may have the prefix of the type itself, or
+// of the type that declares it (MOD-70 to MOD-72).
+func (col *collector) visitExports(owner string, o model.Origin, list []model.Variable, inherited func() ancestry) {
 	if owner == "" || !slices.ContainsFunc(list, func(v model.Variable) bool {
-		return strings.IndexByte(v.Name, '.') >= 0 || b.mayBe(v.Name, owner, o.Place(v.Span))
+		return strings.IndexByte(v.Name, '.') >= 0 || col.mayMatchVariable(v.Name, owner, o.Place(v.Span))
 	}) {
 		return
 	}
@@ -88,60 +88,60 @@ func (b *book) exports(owner string, o model.Origin, list []model.Variable, inhe
 		if p, l := model.SplitName(v.Name); p != "" && (p == owner || from.has(v.Name)) {
 			prefix = p
 			local = l
-			b.typeName(prefix, b.before(o, v.Span, prefix), Reference)
+			col.addTypeName(prefix, col.prefixPlace(o, v.Span, prefix), Reference)
 		}
 
 		at := o.Place(v.Span)
 		if prefix != "" {
-			at = b.after(o, v.Span)
+			at = col.localNamePlace(o, v.Span)
 		}
-		if b.mayBe(local, owner, at) {
-			b.export(owner, v.Name, local, at, from)
+		if col.mayMatchVariable(local, owner, at) {
+			col.addExport(owner, v.Name, local, at, from)
 		}
 	}
 }
 
 // addExport adds one exported variable. It is a declaration if the variable is new, and a reference if it gives an
 // inherited variable another value.
-func (b *book) export(owner, written, local string, at source.Place, from ancestry) {
+func (col *collector) addExport(owner, written, local string, at source.Place, from ancestry) {
 	n := Name{Kind: Variable, Owner: owner, Text: local}
 	role := Declaration
-	if roots := from.redeclared(written); len(roots) > 0 {
+	if roots := from.redeclaredOwners(written); len(roots) > 0 {
 		n.Owner = roots[0]
 		role = Reference
 	}
 
-	b.note(b.canonical(n), at, role)
+	col.addUse(col.canonicalVariable(n), at, role)
 }
 
-// importEntry collects the occurrences in one import: its prefix and, without a wildcard, its variable.
-func (b *book) importEntry(o model.Origin, i model.Import) {
+// visitImport collects the occurrences in one import: its prefix and, without a wildcard, its variable.
+func (col *collector) visitImport(o model.Origin, i model.Import) {
 	if i.External {
-		if b.may(Prefix, i.Prefix) {
-			b.note(Name{Kind: Prefix, Text: i.Prefix}, b.before(o, i.Span, i.Prefix), Reference)
+		if col.mayMatch(Prefix, i.Prefix) {
+			col.addUse(Name{Kind: Prefix, Text: i.Prefix}, col.prefixPlace(o, i.Span, i.Prefix), Reference)
 		}
-		if i.Name != "*" && b.may(Alias, i.Name) {
-			b.note(Name{Kind: Alias, Owner: i.Prefix, Text: i.Name}, b.after(o, i.Span), Reference)
+		if i.Name != "*" && col.mayMatch(Alias, i.Name) {
+			col.addUse(Name{Kind: Alias, Owner: i.Prefix, Text: i.Name}, col.localNamePlace(o, i.Span), Reference)
 		}
 		return
 	}
 
-	if !b.only || b.name.Text == i.Prefix {
-		b.typeName(i.Prefix, b.before(o, i.Span, i.Prefix), Reference)
+	if !col.restricted || col.name.Text == i.Prefix {
+		col.addTypeName(i.Prefix, col.prefixPlace(o, i.Span, i.Prefix), Reference)
 	}
 
-	if i.Name != "*" && b.mayBe(i.Name, i.Prefix, o.Place(i.Span)) {
-		if at := b.after(o, i.Span); b.here(at) {
-			b.note(b.variable(i.Prefix, i.Full()), at, Reference)
+	if i.Name != "*" && col.mayMatchVariable(i.Name, i.Prefix, o.Place(i.Span)) {
+		if at := col.localNamePlace(o, i.Span); col.isInScope(at) {
+			col.addUse(col.exportedVariable(i.Prefix, i.Full()), at, Reference)
 		}
 	}
 }
 
 // prefixPlace returns the place of the text before the first dot of a name. The dot is searched for in the source,
 // because the source may contain carriage returns (DSL-3).
-func (b *book) before(o model.Origin, s source.Span, prefix string) source.Place {
+func (col *collector) prefixPlace(o model.Origin, s source.Span, prefix string) source.Place {
 	p := o.Place(s)
-	if raw, ok := b.raw(p); ok {
+	if raw, ok := col.sourceText(p); ok {
 		if n := strings.IndexByte(raw, '.'); n >= 0 {
 			p.Span.End = p.Span.Start + n
 			return p
@@ -153,17 +153,17 @@ func (b *book) before(o model.Origin, s source.Span, prefix string) source.Place
 }
 
 // localNamePlace returns the place of the text after the first dot of a name.
-func (b *book) after(o model.Origin, s source.Span) source.Place {
+func (col *collector) localNamePlace(o model.Origin, s source.Span) source.Place {
 	p := o.Place(s)
-	if raw, ok := b.raw(p); ok {
+	if raw, ok := col.sourceText(p); ok {
 		p.Span.Start += strings.IndexByte(raw, '.') + 1
 	}
 	return p
 }
 
-// raw returns the text at a place of a graph or instances file.
-func (b *book) raw(p source.Place) (string, bool) {
-	f := b.Result.Files[p.File]
+// sourceText returns the text at a place of a graph or instances file.
+func (col *collector) sourceText(p source.Place) (string, bool) {
+	f := col.Result.Files[p.File]
 	if f == nil {
 		return "", false
 	}

@@ -45,11 +45,11 @@ type Text struct {
 // NewText indexes a text.
 func NewText(text string, e Encoding) *Text {
 	starts := make([]int, 1, strings.Count(text, "\n")+1)
-	return &Text{text: text, starts: lineStarts(starts, text, 0), encoding: e}
+	return &Text{text: text, starts: appendLineStarts(starts, text, 0), encoding: e}
 }
 
 // appendLineStarts appends the offsets at which the lines of a text start. The text itself begins at the offset at.
-func lineStarts(starts []int, text string, at int) []int {
+func appendLineStarts(starts []int, text string, at int) []int {
 	for i := 0; ; {
 		n := strings.IndexByte(text[i:], '\n')
 		line := text[i:]
@@ -85,13 +85,13 @@ func (t *Text) String() string { return t.text }
 // Lines returns the number of lines. A text that ends with a line ending has an empty last line.
 func (t *Text) Lines() int { return len(t.starts) }
 
-// line returns the number, from 0, of the line that holds an offset.
-func (t *Text) line(offset int) int {
+// lineOf returns the number, from 0, of the line that holds an offset.
+func (t *Text) lineOf(offset int) int {
 	return sort.Search(len(t.starts), func(i int) bool { return t.starts[i] > offset }) - 1
 }
 
-// span returns the span of a line without its end.
-func (t *Text) span(line int) source.Span {
+// lineSpan returns the span of a line without its end.
+func (t *Text) lineSpan(line int) source.Span {
 	s := source.Span{Start: t.starts[line], End: len(t.text)}
 
 	if line+1 == len(t.starts) {
@@ -109,14 +109,14 @@ func (t *Text) span(line int) source.Span {
 // Position returns the position of an offset. For an offset inside a line ending or a character, it returns the
 // position before that line ending or character.
 func (t *Text) Position(offset int) Position {
-	offset = t.floor(max(0, min(offset, len(t.text))))
-	line := t.line(offset)
-	s := t.span(line)
-	return Position{uint32(line), t.units(t.text[s.Start:min(offset, s.End)])}
+	offset = t.runeStart(max(0, min(offset, len(t.text))))
+	line := t.lineOf(offset)
+	s := t.lineSpan(line)
+	return Position{uint32(line), t.countUnits(t.text[s.Start:min(offset, s.End)])}
 }
 
-// floor returns the start of the character that contains an offset.
-func (t *Text) floor(offset int) int {
+// runeStart returns the start of the character that contains an offset.
+func (t *Text) runeStart(offset int) int {
 	for at := offset; at >= 0 && offset-at < utf8.UTFMax && at < len(t.text); at-- {
 		if utf8.RuneStart(t.text[at]) {
 			if _, size := utf8.DecodeRuneInString(t.text[at:]); at+size > offset {
@@ -130,7 +130,7 @@ func (t *Text) floor(offset int) int {
 }
 
 // countUnits returns the length of a text in the units of the encoding.
-func (t *Text) units(s string) uint32 {
+func (t *Text) countUnits(s string) uint32 {
 	switch t.encoding {
 	case UTF8:
 		return uint32(len(s))
@@ -140,13 +140,13 @@ func (t *Text) units(s string) uint32 {
 
 	n := uint32(0)
 	for _, r := range s { // an invalid byte counts as one
-		n += width(r)
+		n += utf16Length(r)
 	}
 
 	return n
 }
 
-func width(r rune) uint32 {
+func utf16Length(r rune) uint32 {
 	if r >= 0x10000 {
 		return 2
 	}
@@ -160,10 +160,10 @@ func (t *Text) Offset(p Position) int {
 		return len(t.text)
 	}
 
-	s := t.span(int(p.Line))
+	s := t.lineSpan(int(p.Line))
 
 	if t.encoding == UTF8 {
-		return t.floor(s.Start + int(min(int64(p.Character), int64(s.Len()))))
+		return t.runeStart(s.Start + int(min(int64(p.Character), int64(s.Len()))))
 	}
 
 	at := s.Start
@@ -172,7 +172,7 @@ func (t *Text) Offset(p Position) int {
 		r, size := utf8.DecodeRuneInString(t.text[at:s.End])
 		units := uint32(1)
 		if t.encoding == UTF16 {
-			units = width(r)
+			units = utf16Length(r)
 		}
 
 		if count+units > p.Character {
@@ -200,8 +200,8 @@ func (t *Text) Span(r Range) source.Span {
 
 // Replace returns the text with a span replaced. Only the lines around it are indexed again.
 func (t *Text) Replace(s source.Span, with string) *Text {
-	first := max(0, t.line(s.Start)-1)
-	last := t.line(s.End) + 2
+	first := max(0, t.lineOf(s.Start)-1)
+	last := t.lineOf(s.End) + 2
 	text := t.text[:s.Start] + with + t.text[s.End:]
 	shift := len(text) - len(t.text)
 	from := t.starts[first]
@@ -213,7 +213,7 @@ func (t *Text) Replace(s source.Span, with string) *Text {
 
 	starts := make([]int, first+1, len(t.starts)+strings.Count(with, "\n")+1)
 	copy(starts, t.starts)
-	starts = lineStarts(starts, text[from:to], from)
+	starts = appendLineStarts(starts, text[from:to], from)
 	for i := last + 1; i < len(t.starts); i++ {
 		starts = append(starts, t.starts[i]+shift)
 	}
@@ -223,15 +223,15 @@ func (t *Text) Replace(s source.Span, with string) *Text {
 
 // Rows splits a span into one range for each line, without line endings. Empty lines are left out.
 func (t *Text) Rows(s source.Span) []Range {
-	first := t.line(t.floor(s.Start))
-	last := t.line(max(s.Start, min(s.End, len(t.text))))
+	first := t.lineOf(t.runeStart(s.Start))
+	last := t.lineOf(max(s.Start, min(s.End, len(t.text))))
 	if first == last {
 		return []Range{t.Range(s)}
 	}
 
 	var rows []Range
 	for line := first; line <= last; line++ {
-		row := t.span(line)
+		row := t.lineSpan(line)
 		row.Start = max(row.Start, s.Start)
 		row.End = min(row.End, s.End)
 		if row.Len() > 0 {
@@ -247,5 +247,5 @@ func (t *Text) EndOf(line uint32) Position {
 	if int64(line) >= int64(len(t.starts)) {
 		return t.Position(len(t.text))
 	}
-	return t.Position(t.span(int(line)).End)
+	return t.Position(t.lineSpan(int(line)).End)
 }

@@ -17,11 +17,11 @@ const Longest = 64 << 20
 type Reader struct {
 	// Limit is the maximum size of a message. Longer messages are skipped. 0 means Longest.
 	Limit int
-	from  *bufio.Reader
+	in    *bufio.Reader
 }
 
 // NewReader returns a Reader that reads frames from a stream.
-func NewReader(r io.Reader) *Reader { return &Reader{from: bufio.NewReaderSize(r, 64<<10)} }
+func NewReader(r io.Reader) *Reader { return &Reader{in: bufio.NewReaderSize(r, 64<<10)} }
 
 // BadFrame means that bytes were skipped because they are not a message. Reading can continue.
 type BadFrame struct{ Reason string }
@@ -32,7 +32,7 @@ func (e *BadFrame) Error() string { return e.Reason }
 // Read returns the content of the next frame. After a *BadFrame the caller can continue to read. Any other error is
 // final: io.EOF between two frames, and io.ErrUnexpectedEOF inside a frame.
 func (r *Reader) Read() ([]byte, error) {
-	length, err := r.header()
+	length, err := r.readHeader()
 	if err != nil {
 		return nil, err
 	}
@@ -43,42 +43,42 @@ func (r *Reader) Read() ([]byte, error) {
 	}
 
 	if length > int64(limit) {
-		if _, err := io.CopyN(io.Discard, r.from, length); err != nil {
-			return nil, ended(err)
+		if _, err := io.CopyN(io.Discard, r.in, length); err != nil {
+			return nil, unexpectedEOF(err)
 		}
 		return nil, &BadFrame{fmt.Sprintf("a message of %d bytes was skipped: at most %d are taken", length, limit)}
 	}
 
-	return r.content(int(length))
+	return r.readContent(int(length))
 }
 
-// content reads length bytes. Memory is allocated only as they arrive, because the announced length may be wrong.
-func (r *Reader) content(length int) ([]byte, error) {
+// readContent reads length bytes. Memory is allocated only as they arrive, because the announced length may be wrong.
+func (r *Reader) readContent(length int) ([]byte, error) {
 	var b bytes.Buffer
 	b.Grow(min(length, 1<<20))
-	if _, err := io.CopyN(&b, r.from, int64(length)); err != nil {
-		return nil, ended(err)
+	if _, err := io.CopyN(&b, r.in, int64(length)); err != nil {
+		return nil, unexpectedEOF(err)
 	}
 
 	return b.Bytes(), nil
 }
 
-func ended(err error) error {
+func unexpectedEOF(err error) error {
 	if errors.Is(err, io.EOF) {
 		return io.ErrUnexpectedEOF
 	}
 	return err
 }
 
-// longestLine is the maximum length of a line of a header.
-const longestLine = 4 << 10
+// maxHeaderLineLength is the maximum length of a line of a header.
+const maxHeaderLineLength = 4 << 10
 
 // readHeader reads the lines up to the first empty line and returns the value of Content-Length.
-func (r *Reader) header() (int64, error) {
+func (r *Reader) readHeader() (int64, error) {
 	length := int64(-1)
 	lines := 0
 	for {
-		line, err := r.line()
+		line, err := r.readLine()
 		switch {
 		case err != nil && (lines > 0 || line != "") && errors.Is(err, io.EOF):
 			return 0, io.ErrUnexpectedEOF
@@ -108,18 +108,18 @@ func (r *Reader) header() (int64, error) {
 	}
 }
 
-// line reads one line without its end.
-func (r *Reader) line() (string, error) {
+// readLine reads one line without its end.
+func (r *Reader) readLine() (string, error) {
 	var b []byte
 	for {
-		part, err := r.from.ReadSlice('\n')
+		part, err := r.in.ReadSlice('\n')
 		b = append(b, part...)
 		switch {
 		case err == nil:
 			return strings.TrimRight(string(b), "\r\n"), nil
 		case !errors.Is(err, bufio.ErrBufferFull):
 			return string(b), err
-		case len(b) > longestLine:
+		case len(b) > maxHeaderLineLength:
 			return "", &BadFrame{"a line that is too long for a header was skipped"}
 		}
 	}

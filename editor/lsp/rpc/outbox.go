@@ -9,14 +9,14 @@ import (
 type Outbox struct {
 	mu     sync.Mutex
 	ready  sync.Cond // signals that a frame is queued, or that the outbox is closed
-	queue  []letter
+	queue  []queuedFrame
 	closed bool
 	err    error
 	done   chan struct{}
 }
 
 // queuedFrame is a frame that waits to be written. A newer frame with the same key replaces it.
-type letter struct {
+type queuedFrame struct {
 	key   string
 	frame []byte
 }
@@ -46,7 +46,7 @@ func (o *Outbox) run(w io.Writer) {
 }
 
 // next waits for a frame and removes it from the queue. It returns false when the outbox is closed and empty.
-func (o *Outbox) next() (letter, bool) {
+func (o *Outbox) next() (queuedFrame, bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 
@@ -55,11 +55,11 @@ func (o *Outbox) next() (letter, bool) {
 	}
 
 	if len(o.queue) == 0 {
-		return letter{}, false
+		return queuedFrame{}, false
 	}
 
 	l := o.queue[0]
-	o.queue[0] = letter{}
+	o.queue[0] = queuedFrame{}
 	o.queue = o.queue[1:]
 
 	return l, true
@@ -93,7 +93,7 @@ func (o *Outbox) Send(key string, content []byte) {
 		}
 	}
 
-	o.queue = append(o.queue, letter{key, Frame(content)})
+	o.queue = append(o.queue, queuedFrame{key, Frame(content)})
 	o.ready.Signal()
 }
 

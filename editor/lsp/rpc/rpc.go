@@ -71,8 +71,8 @@ func (m Message) IsRequest() bool { return m.Method != "" && m.ID != "" }
 // IsResponse reports whether the message answers a request.
 func (m Message) IsResponse() bool { return m.Method == "" }
 
-// wire is the JSON form of a message.
-type wire struct {
+// wireMessage is the JSON form of a message.
+type wireMessage struct {
 	Version string          `json:"jsonrpc"`
 	ID      json.RawMessage `json:"id,omitempty"`
 	Method  string          `json:"method,omitempty"`
@@ -83,7 +83,7 @@ type wire struct {
 
 // Decode decodes one message. Even after an error, the message has its ID if the ID could be read.
 func Decode(data []byte) (Message, *Error) {
-	var w wire
+	var w wireMessage
 	if err := json.Unmarshal(data, &w); err != nil {
 		if json.Valid(data) {
 			return Message{}, Errorf(InvalidRequest, "this is no message: %v", err)
@@ -133,7 +133,7 @@ func readID(raw json.RawMessage) (ID, bool) {
 
 // Encode returns the JSON of a message.
 func (m Message) Encode() ([]byte, error) {
-	w := wire{Version: "2.0", Method: m.Method, Params: m.Params, Result: m.Result, Err: m.Err}
+	w := wireMessage{Version: "2.0", Method: m.Method, Params: m.Params, Result: m.Result, Err: m.Err}
 	if m.ID != "" {
 		w.ID = json.RawMessage(m.ID)
 	} else if m.Method == "" {
