@@ -16,17 +16,17 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// Spot is a place in an application.
+// Spot is a place in this application or in another open application.
 type Spot struct {
-	// Dir is the absolute folder of the application; "" for the application of the question.
+	// Dir is the absolute folder of the other application, or "" for the application that the query is about.
 	Dir string
 	source.Place
 }
 
-// maven is where a build project keeps its application (MOD-11).
+// mavenModelDir is the folder in which a build project keeps its application (MOD-11).
 const maven = "src/main/model/"
 
-// Of returns the language of a file by its path in the application; nil for other files.
+// Of returns the language of a file by its path in the application, or nil if the file has no known language.
 func Of(file string) langquery.Language {
 	file = strings.TrimPrefix(file, maven)
 	if words := strings.SplitN(file, "/", 3); len(words) == 3 && words[0] == packages.Dir {
@@ -91,20 +91,20 @@ func properties(file string) langquery.Language {
 	case name == load.RecipeFile:
 		return recipe.Settings{}
 	case name == modules:
-		return nil // names of Puppet modules, which are not supported
+		return nil // this file lists Puppet modules, and has no editor support
 	}
 
 	return settings.Target{}
 }
 
-// Properties files of recipes that do not define a target.
+// The properties files of recipes that do not define a target.
 const (
 	instructions = "instructions.properties"
 	modules      = "modules.properties"
 )
 
-// script returns the language of a file in a recipe folder. below are the subfolders and the file name. A file without
-// extension is a script only in the folder scripts.
+// recipeFileLanguage returns the language of a file in a recipe folder. elements holds the subfolders and the file
+// name. A file without an extension is a script only in the folder scripts.
 func script(below []string) langquery.Language {
 	switch strings.ToLower(path.Ext(below[len(below)-1])) {
 	case ".sh", ".bash", ".ksh", ".dash", ".py", ".pl", ".pm", ".rb", ".pp", ".template", ".mustache", ".tpl":

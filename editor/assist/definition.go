@@ -47,8 +47,8 @@ func Definition(g langquery.Snapshot, file string, at int) []Spot {
 	return declared
 }
 
-// named returns the name at a place. If the place has no name of its own, it returns the related one: for a wildcard
-// its type, for a variable about imported instances their prefix.
+// nameAt returns the name at a place. If the place has no name of its own, it returns a related name: the type for a
+// wildcard, and the prefix for a variable about imported instances.
 func named(g langquery.Snapshot, file string, at int) (names.Use, bool) {
 	if use, ok := names.At(g, file, at); ok {
 		return use, true
@@ -81,7 +81,8 @@ func named(g langquery.Snapshot, file string, at int) (names.Use, bool) {
 	return use, ok && use.Role == names.Recipe && word.Len() > use.Place.Span.Len()
 }
 
-// nearest puts the effective value first: that of the type whose name is the prefix, if it sets one (MOD-72).
+// effectiveFirst puts the declaration with the effective value first. This is the declaration in the type that the
+// prefix names, if that type sets a value (MOD-72).
 func nearest(g langquery.Snapshot, use names.Use, declared []Spot) []Spot {
 	prefix, ok := names.At(g, use.Place.File, use.Place.Span.Start-1)
 	if !ok || prefix.Place.Span.End+1 != use.Place.Span.Start {
@@ -144,7 +145,7 @@ func isRecipe(file string) bool {
 	return inside && dir == "scripts"
 }
 
-// parameter returns the value of a parameter that a probe uses (PRB-15).
+// parameterDefinition returns the place that sets the parameter that a probe uses at an offset (PRB-15).
 func parameter(g langquery.Snapshot, file string, at int) []Spot {
 	const ext = ".measures"
 	text, ok := g.Text(file)
@@ -193,7 +194,8 @@ func References(g langquery.Snapshot, file string, at int, declarations bool) []
 	return list
 }
 
-// whole returns the command that a file defines, for the start of the file, where no other name is.
+// commandAtFileStart returns the command that a command file defines, if the offset is the start of the file, where
+// there is no other name.
 func whole(file string, at int) (names.Use, bool) {
 	called, ok := strings.CutSuffix(path.Base(file), ".commands")
 	if !ok || at != 0 {
@@ -202,7 +204,7 @@ func whole(file string, at int) (names.Use, bool) {
 	return names.Use{Name: names.Name{Kind: names.Command, Text: called}, Place: source.Place{File: file}}, true
 }
 
-// Highlights returns the occurrences of the name in the same file, including the one at the place.
+// Highlights returns the occurrences of the name in the same file, including the occurrence at the place.
 func Highlights(g langquery.Snapshot, file string, at int) []names.Use {
 	use, ok := names.At(g, file, at)
 	if !ok {
@@ -217,7 +219,7 @@ func Highlights(g langquery.Snapshot, file string, at int) []names.Use {
 	return list
 }
 
-// typeOf returns the component or the facet with a name; both nil if there is none.
+// findType returns the component or the facet with a name. Both are nil if there is none.
 func typeOf(g langquery.Snapshot, name string) (*model.Component, *model.Facet) {
 	return g.Result.App.Graph.Component(name), g.Result.App.Graph.Facet(name)
 }

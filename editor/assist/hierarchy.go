@@ -18,7 +18,7 @@ type Node struct {
 	Name   string
 	Facet  bool
 	Detail string
-	Header source.Place // of the name
+	Header source.Place // the place of the name
 	Whole  source.Place
 }
 
@@ -28,8 +28,8 @@ type Step struct {
 	From []source.Span // in the file of the importer
 }
 
-// Hierarchy returns the types at a place, as starting points: the type that is named there, the types that declare the
-// variable there, else the type whose block contains the place.
+// Hierarchy returns the starting points of the hierarchy for a place: the type that is named there, the types that
+// declare the variable there, or else the type whose block contains the place.
 func Hierarchy(g langquery.Snapshot, file string, at int) (list []Node) {
 	add := func(name string) {
 		if n, ok := node(g, name); ok {
@@ -54,7 +54,8 @@ func Hierarchy(g langquery.Snapshot, file string, at int) (list []Node) {
 	return list
 }
 
-// around returns the type whose block a place is in, or the component of the instance.
+// enclosingType returns the type whose block contains a place, or the component of the instance whose block contains
+// it.
 func around(g langquery.Snapshot, file string, at int) string {
 	f := g.Result.Files[file]
 	if f == nil || f.Tree == nil {
@@ -81,7 +82,7 @@ func around(g langquery.Snapshot, file string, at int) string {
 	return syntax.Clean(n.Name().Of(chunk.Text()))
 }
 
-// node describes a type; false if it does not exist.
+// typeNode returns the node for a type, or false if the type does not exist.
 func node(g langquery.Snapshot, name string) (Node, bool) {
 	var o model.Origin
 	n := Node{Name: name}
@@ -108,7 +109,7 @@ func node(g langquery.Snapshot, name string) (Node, bool) {
 }
 
 // Importers returns the types that import the exports of a type, sorted by name. A component also exports under the
-// names of the components that it extends, and of its facets (MOD-74).
+// names of the components that it extends, and under the names of its facets (MOD-74).
 func Importers(g langquery.Snapshot, name string) (list []Step) {
 	types := g.Result.App.Graph
 

@@ -20,9 +20,9 @@ type Found struct {
 	Place     source.Place
 }
 
-// Search finds declarations of the whole application by some letters of their names, the best match first, at most
-// limit. For an empty query it returns the first ones: types, then instances, then the rest. A variable is also found
-// by the name of its type: tom.po finds the port of Tomcat.
+// Search finds declarations of the whole application by some letters of their names. It returns at most limit
+// declarations, the best match first. For an empty query it returns types, then instances, then the rest. A variable is
+// also found by the name of its type: tom.po finds the port of Tomcat.
 func Search(g langquery.Snapshot, query string, limit int) []Found {
 	if g.Result == nil || limit <= 0 {
 		return nil
@@ -52,7 +52,7 @@ type index struct {
 	words []string
 }
 
-// String and Len implement fuzzy.Source.
+// String returns the search text of the i-th declaration, for fuzzy.Source.
 func (x *index) String(i int) string { return x.words[i] }
 
 // Len returns the number of declarations.
@@ -81,7 +81,7 @@ func declarations(g langquery.Snapshot) *index {
 	var last *model.Instance
 	for at, i := range model.Walk(g.Result.App.Instances) {
 		if last != nil && i.Count > 1 && last.File == i.File && last.Base == i.Base && last.Header == i.Header {
-			continue // copies of a block have the same text
+			continue // the replicas of a block have the same text
 		}
 		last = i
 		x.add(at, Found{at, langquery.KindInstance, i.File, i.Place(i.NameSpan)})
@@ -115,7 +115,7 @@ func (x *index) variables(owner string, o model.Origin, list []model.Variable) {
 	}
 }
 
-// kinds are the icons of names.
+// symbolKinds maps the kinds of names to the kinds that select an icon.
 var kinds = map[names.Kind]langquery.Kind{
 	names.Component: langquery.KindComponent,
 	names.Facet:     langquery.KindFacet,

@@ -56,7 +56,8 @@ func (s *selector) add(part source.Span) {
 	}
 }
 
-// chain removes parts that do not contain the part before them.
+// nestedParts returns the parts as a chain in which each part contains the previous part. Parts that do not fit are
+// left out.
 func (s *selector) chain() (list []source.Span) {
 	slices.SortFunc(s.parts, func(a, b source.Span) int { return cmp.Or(a.Len()-b.Len(), a.Start-b.Start) })
 	for _, p := range s.parts {
@@ -124,7 +125,7 @@ func (s *selector) block(base int, n syntax.Node) {
 	shut := n.Close().Shift(base)
 	if open.Len() > 0 && shut.Start > open.End {
 		inside := (source.Span{Start: open.End, End: shut.Start}).Trim(s.text)
-		// whole lines, so that the first one is a part of it
+		// Use whole lines, so that the first line is a part of the span.
 		inside.Start = max(lineStart(s.text, inside.Start), open.End)
 		s.add(inside)
 	}
@@ -163,7 +164,7 @@ func lineAround(text string, at int) source.Span {
 	return line
 }
 
-// paragraph extends a line to the lines around it, up to blank ones. It returns nothing for a blank line.
+// paragraphAround extends a line to the lines around it, up to blank lines. It returns nothing for a blank line.
 func paragraph(text string, line source.Span) source.Span {
 	if line.Trim(text).Len() == 0 {
 		return source.Span{}

@@ -17,7 +17,7 @@ type Commands struct{}
 
 var _ langquery.Language = Commands{}
 
-// scriptPage is a script with the application around it.
+// scriptDocument is the command file of a query, parsed, with the application around it.
 type scriptPage struct {
 	*project
 	text string
@@ -91,7 +91,7 @@ func (Commands) Outline(g langquery.Snapshot, file string) (out []langquery.Symb
 	return out
 }
 
-// joined returns an instruction on one line, with keywords in lower case.
+// oneLineText returns an instruction on one line, with its keywords in lower case.
 func joined(in *command.Instruction) string {
 	text := strings.Join(strings.Fields(in.Text), " ")
 	if len(text) > longestName {
@@ -100,7 +100,7 @@ func joined(in *command.Instruction) string {
 	return text
 }
 
-// longestName is the number of bytes of an instruction that an outline displays.
+// maxOutlineLength is the number of bytes of an instruction that an outline displays.
 const longestName = 60
 
 // Folds returns comments and instructions of several lines.
@@ -135,7 +135,8 @@ func (Commands) Hints(g langquery.Snapshot, file string, in source.Span) (hints 
 
 	last := -1
 	for _, did := range command.Run(p.File, p.context()).Instructions {
-		if did.Line.Start > in.End || did.Line.End < in.Start || did.Line.Start == last { // once for a repetition
+		// a repeated instruction gets only one hint
+		if did.Line.Start > in.End || did.Line.End < in.Start || did.Line.Start == last {
 			continue
 		}
 
@@ -194,7 +195,7 @@ func (p *scriptPage) hint(did *command.Instruction) (langquery.Hint, bool) {
 	}, true
 }
 
-// foreseen reports whether a value is the same for each run on the same application.
+// isPredictable reports whether a value is the same in each run on the same application.
 func foreseen(value string) bool {
 	return !strings.Contains(value, "_TIME") && !strings.Contains(value, "$(UUID)")
 }

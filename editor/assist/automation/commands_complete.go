@@ -14,17 +14,19 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// scriptWriter collects the completions in a script.
+// scriptCompleter collects the completions in a script. Its complete methods handle one instruction each: they get the
+// text between the verb and the cursor (rest), and the offset of that text in before.
 type scriptWriter struct {
 	*spot
 	*render.Items
 	graph *model.Graph
-	// firstOf maps components to their first instances; nil until first use.
+	// firstInstances maps each component to its first instance. It is nil until first use.
 	firstOf map[string]string
 	repeats bool // the instruction is repeated
 }
 
-// Complete returns the valid completions at a place of a script, in the application after the instructions above.
+// Complete returns the valid completions at a place of a script. They refer to the application as it is after the
+// instructions above.
 func (Commands) Complete(g langquery.Snapshot, file string, at int) langquery.Completion {
 	p, ok := openScript(g, file)
 	if !ok {
@@ -48,7 +50,7 @@ func (Commands) Complete(g langquery.Snapshot, file string, at int) langquery.Co
 	return w.Completion()
 }
 
-// sound returns a function that reports whether an item causes no new severe finding in the instruction.
+// validator returns a function that reports whether an item causes no new severe finding in the instruction.
 func (w *scriptWriter) sound() func(langquery.Item) bool {
 	line := w.line.Whole
 	if line.Start > w.at || line.End < w.at {
@@ -57,10 +59,10 @@ func (w *scriptWriter) sound() func(langquery.Item) bool {
 	return sound(w.text, line, func(text string) []diag.Code { return w.state.Allows(w.File, w.context(), text) })
 }
 
-// over sets the text that the next items replace: the text typed since an offset, and the rest of it.
+// replaceFrom makes the next items replace the text from an offset of before to the end of the word at the cursor.
 func (w *scriptWriter) over(offset int) { w.Over(w.text, w.from(offset), w.at) }
 
-// write adds the items for the place of the cursor.
+// collect adds the items for the place of the cursor.
 func (w *scriptWriter) write() {
 	if open := w.variable(); open >= 0 {
 		w.variables(open)
@@ -104,7 +106,8 @@ func (w *scriptWriter) write() {
 	w.verbs(start)
 }
 
-// verbs offers whole instructions from an offset on, or only their first words if text follows.
+// offerInstructions offers whole instructions that replace the text from an offset on, or only their verbs if text
+// follows.
 func (w *scriptWriter) verbs(start int) {
 	w.over(start)
 	bare := w.after != "" && w.Replace.End-w.Replace.Start < len(w.before)-start+len(w.after)
@@ -174,7 +177,8 @@ func (w *scriptWriter) samples() (out []sample) {
 
 func esc(s string) string { return render.Escape(s) }
 
-// first returns the first path that satisfies a condition; "" if there is none.
+// firstPath returns the first path of an instance that satisfies a condition, or "" if there is none. A nil condition
+// accepts all paths.
 func (w *scriptWriter) first(ok func(path string) bool) string {
 	for _, path := range w.state.Paths {
 		if ok == nil || ok(path) {
@@ -191,13 +195,13 @@ func (w *scriptWriter) isMachine(path string) bool {
 	return c != nil && w.graph.IsMachine(c)
 }
 
-// beside returns a free name for a sibling of an instance: the same name with another number.
+// freeSiblingName returns a free name for a sibling of an instance, which is the same name with another number.
 func (w *scriptWriter) beside(path string) string {
 	slash := strings.LastIndexByte(path, '/')
 	return w.free(path[:slash], path[slash+1:])
 }
 
-// free returns a free name below a path: a text with the smallest possible number.
+// freeName returns a name that is free below a path: the stem of name, followed by the smallest possible number.
 func (w *scriptWriter) free(under, name string) string {
 	stem := strings.TrimRight(name, "0123456789")
 	for n := 1; ; n++ {
@@ -207,7 +211,8 @@ func (w *scriptWriter) free(under, name string) string {
 	}
 }
 
-// creatable returns the rest of an instruction that creates an instance, as a snippet; "" if none can be created.
+// createSnippet returns the arguments of an instruction that creates an instance, as a snippet, or "" if no instance
+// can be created.
 func (w *scriptWriter) creatable() string {
 	for _, c := range w.graph.Roots() {
 		return "${1:" + c.Name + "} as ${2:" + w.free("", strings.ToLower(c.Name)) + "}"
@@ -215,7 +220,7 @@ func (w *scriptWriter) creatable() string {
 	return ""
 }
 
-// paths offers the instances that satisfy a condition, and replaces the text typed since an offset.
+// offerPaths offers the instances that satisfy a condition, to replace the text typed since an offset.
 func (w *scriptWriter) paths(at int, ok func(path string) bool) {
 	w.over(at)
 
@@ -236,7 +241,7 @@ func (w *scriptWriter) paths(at int, ok func(path string) bool) {
 	}
 }
 
-// then offers a keyword after a path, with a possible continuation; false if no path was typed.
+// offerKeywordAfterPath offers a keyword with a possible continuation, if rest starts with the path of an instance.
 func (w *scriptWriter) then(rest string, at int, word string, follow func(path string) string) {
 	path := w.path(rest)
 	if path == "" {
@@ -247,7 +252,7 @@ func (w *scriptWriter) then(rest string, at int, word string, follow func(path s
 	w.joint(word, follow(w.resolve(path)))
 }
 
-// joint offers a keyword between two parts. If text follows the cursor, it has no continuation.
+// offerKeyword offers a keyword that connects two parts, with its continuation unless text follows the cursor.
 func (w *scriptWriter) joint(word, follow string) {
 	if doc := locale.In(w.Language, connectives[word]); w.after != "" || follow == "" {
 		w.Word(0, langquery.KindKeyword, word, "", doc)
@@ -291,7 +296,7 @@ func (w *scriptWriter) replicate(rest string, at int) { w.copyAs(rest, at, w.isR
 
 func (w *scriptWriter) rename(rest string, at int) { w.copyAs(rest, at, nil) }
 
-// copyAs offers a path, the keyword as, and a free name.
+// completePathAsName offers a path, the keyword "as", and a free name.
 func (w *scriptWriter) copyAs(rest string, at int, ok func(string) bool) {
 	if left, right, divided := divide(rest, "as", true); divided {
 		if path := w.resolve(left); w.knows(path) {
@@ -340,7 +345,7 @@ func (w *scriptWriter) content(rest string, at int) {
 
 var temporary i18n.Text = "The folder for temporary files of the manager's machine."
 
-// email offers the addresses of other scripts, then the keyword before the message.
+// completeEmail offers the addresses that other scripts use, then the keyword before the message.
 func (w *scriptWriter) email(rest string, at int) {
 	if _, _, ok := divide(rest, "with", false); ok {
 		return
@@ -387,7 +392,7 @@ func (w *scriptWriter) addresses() []string {
 	return render.Sorted(all)
 }
 
-// bulk offers a path, or the instances of a component.
+// completeBulk offers a path, or "instances of" with a component.
 func (w *scriptWriter) bulk(rest string, at int) {
 	if component, ok := behind(rest, "instances of"); ok {
 		w.over(at + len(rest) - len(component))

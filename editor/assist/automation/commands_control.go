@@ -29,7 +29,8 @@ var eventVariables = map[string]i18n.Text{
 	"EVENT_VALUE":    "The value that the probe measured.",
 }
 
-// laterText describes a variable that exists before the first line, and has a value only when the command runs.
+// describeRuntimeVariable describes a variable that exists before the first line, but has a value only when the command
+// runs.
 func (p *project) laterText(name string) string {
 	if text, ok := eventVariables[name]; ok {
 		return locale.In(p.Language, text)
@@ -44,7 +45,7 @@ func (p *scriptPage) context() command.Context {
 	return c
 }
 
-// later returns the variables that each command gets only when it runs.
+// runtimeVariables returns, for each command, the variables that it gets only when it runs.
 func (p *project) later() map[string][]string {
 	if p.knownLater == nil {
 		var files []*command.File
@@ -57,8 +58,8 @@ func (p *project) later() map[string][]string {
 	return p.knownLater
 }
 
-// instruction completes the conditions and repetitions before an instruction. It returns where the instruction begins;
-// false if the cursor is still before it.
+// completePrefixes completes the conditions and repetitions before an instruction. It returns where the instruction
+// itself begins, or false if the cursor is still before it.
 func (w *scriptWriter) instruction() (start int, ok bool) {
 	for {
 		b := w.before[start:]
@@ -86,7 +87,7 @@ func (w *scriptWriter) instruction() (start int, ok bool) {
 	}
 }
 
-// repeated returns an example of an instruction that can be repeated, as a snippet; "" if there is none.
+// repeatableSnippet returns an example of an instruction that can be repeated, as a snippet, or "" if there is none.
 func (w *scriptWriter) repeated() string {
 	if names := w.commandsBut(); len(names) > 0 {
 		return "execute ${2:" + esc(names[0]) + "}"
@@ -118,7 +119,7 @@ func (w *scriptWriter) controlSamples() (out []sample) {
 	return out
 }
 
-// wait offers a path, the state to wait for, and the limit.
+// completeWait offers a path, the state to wait for, and the time limit.
 func (w *scriptWriter) wait(rest string, at int) {
 	until, ok := behind(rest, "until")
 	if !ok {
@@ -157,7 +158,8 @@ func (w *scriptWriter) wait(rest string, at int) {
 	}
 }
 
-// parameters offers values for the variables of an executed command; false if no command is complete before the cursor.
+// offerParameters offers values for the variables of an executed command. It returns false if there is no complete
+// command name before the cursor.
 func (w *scriptWriter) parameters(rest string, at int) bool {
 	name, right, with := divide(rest, "with", false)
 	if !with {
@@ -197,7 +199,7 @@ func (w *scriptWriter) parameters(rest string, at int) bool {
 	return true
 }
 
-// wanted returns the variables that a command uses and does not define, in the order of its text.
+// undefinedVariables returns the variables that a command uses but does not define, in the order of its text.
 func (p *project) wanted(s script) (names []string) {
 	defined := map[string]bool{}
 	for _, l := range s.Lines() {

@@ -64,7 +64,7 @@ func (Commands) Hover(g langquery.Snapshot, file string, at int) (langquery.Hove
 	return langquery.Hover{}, false
 }
 
-// scriptHover builds the description of a place.
+// scriptHover builds the description of a place in a script. Its describe methods add paragraphs to the Sheet.
 type scriptHover struct {
 	*scriptPage
 	render.Sheet
@@ -73,7 +73,7 @@ type scriptHover struct {
 	seen *command.State
 }
 
-// state returns the application before the instruction.
+// stateBefore returns the state of the application before the instruction.
 func (h *scriptHover) state() command.State {
 	if h.seen == nil {
 		s := command.Before(h.File, h.context(), h.at)
@@ -192,7 +192,7 @@ func (h *scriptHover) instance(text string) {
 	}
 
 	first, _ := slices.BinarySearch(s.Paths, path+"/")
-	end, _ := slices.BinarySearch(s.Paths, path+"0") // the character after the slash
+	end, _ := slices.BinarySearch(s.Paths, path+"0") // "0" is the character after the slash
 	if n := end - first; n > 0 {
 		h.Add(locale.Count(h.Language, n, below, belowN))
 	}
@@ -231,6 +231,7 @@ func componentText(p *project, name string) string {
 	return s.String()
 }
 
+// describeNewName shows the path that an instruction will give to an instance.
 func (h *scriptHover) newName(text string) {
 	in := h.line.Instruction
 	parent := h.resolve(in.Under.Text)
@@ -293,7 +294,7 @@ func (p *project) commandText(name string) string {
 	return sheet.String()
 }
 
-// summarised is the number of instructions of a command that are displayed.
+// maxSummaryLines is the number of instructions that the summary of a command displays.
 const summarised = 6
 
 // summary returns the first instructions of a command, with the comment above them.
@@ -343,7 +344,7 @@ func (h *scriptHover) variable(name string) {
 	}
 }
 
-// lastGiven returns the variable that the last line defines.
+// definedValue returns the variable that the line l, the last line of the script, defines in the result of a run.
 func lastGiven(r *command.Result, l command.Line) (v command.Variable) {
 	for _, in := range r.Instructions {
 		if in.Line.Start == l.Instruction.Line.Start {
@@ -356,7 +357,7 @@ func lastGiven(r *command.Result, l command.Line) (v command.Variable) {
 	return v
 }
 
-// worth displays the value of a variable; written is its definition, if it is known.
+// describeValue shows the value of a variable. written is the text of its definition, if it is known.
 func (h *scriptHover) worth(v command.Variable, written string) {
 	switch {
 	case v.Disabled:
@@ -370,7 +371,7 @@ func (h *scriptHover) worth(v command.Variable, written string) {
 	}
 }
 
-// mention describes $(name).
+// describeVariableUse describes a use of a variable, $(name).
 func (h *scriptHover) mention(text string) {
 	for _, g := range generators {
 		if word, _, _ := strings.Cut(strings.TrimSuffix(g.text, ")"), " "); strings.HasPrefix(text, word) {

@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// variables offers the possible texts between $( and ), from an offset on.
+// completeVariable offers the texts that can stand between "$(" and ")". open is the offset of "$(".
 func (w *scriptWriter) variables(open int) {
 	span := source.Span{Start: w.places[open], End: w.at}
 	for span.End < len(w.text) && isNameByte(w.text[span.End]) {
@@ -49,8 +49,8 @@ func (w *scriptWriter) variableItems() {
 	}
 }
 
-// generators offers the generators, whose values are only known at run time. define is true in a definition, empty if
-// its value is empty so far.
+// offerGenerators offers the generators, whose values are only known at run time. define is true in a definition, and
+// empty is true if the value of that definition is still empty.
 func (w *scriptWriter) generators(define, empty bool) {
 	for rank, g := range generators {
 		if (g.define && !define) || (g.whole && (!empty || (w.after != "" && w.after != ")"))) {
@@ -87,7 +87,7 @@ func (w *scriptWriter) define(rest string, at int) {
 	}
 }
 
-// create offers a component, the keyword as, a name, and optionally a parent.
+// completeCreate offers a component, the keyword "as", a name, and optionally a parent.
 func (w *scriptWriter) create(rest string, at int) {
 	name, right, ok := divide(rest, "as", false)
 	if !ok {
@@ -132,8 +132,8 @@ func (w *scriptWriter) mayHold(path string, c *model.Component) bool {
 	return parent != nil && w.graph.MayContain(parent, c)
 }
 
-// home returns the text after the keyword as: a free name, and a parent if necessary; "" if there is no possible
-// parent.
+// placementSnippet returns the text after the keyword "as": a free name, and a parent if necessary. It returns "" if
+// there is no possible parent.
 func (w *scriptWriter) home(c *model.Component) string {
 	if w.graph.IsRoot(c) {
 		return "${1:" + w.free("", strings.ToLower(c.Name)) + "}"
@@ -175,7 +175,7 @@ func (w *scriptWriter) components(at int) {
 	}
 }
 
-// parentOf returns the first possible parent for a component; "" if there is none.
+// firstParent returns the first instance that can be the parent of a component, or "" if there is none.
 func (w *scriptWriter) parentOf(c *model.Component) (parent string) {
 	if w.firstOf == nil {
 		w.firstOf = map[string]string{}

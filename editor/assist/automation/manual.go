@@ -82,7 +82,7 @@ var generators = []generator{
 	{"$(NANO_TIME)", `\$(NANO_TIME)`, false, false, "The current time in nanoseconds."},
 }
 
-// states are the states that can be requested (CMD-20), as written in a script.
+// requestableStates lists the states that can be requested (CMD-20), as written in a script.
 var states = []struct {
 	words, name string
 	means       i18n.Text
@@ -112,7 +112,7 @@ var connectives = map[string]i18n.Text{
 	"for at most": "What follows is how long to wait. If the state is not reached by then, the command fails.",
 }
 
-// platform describes the events of the platform, without their arguments.
+// platformEventDocs describes the events of the platform, by their names without arguments.
 var platform = map[string]i18n.Text{
 	"@problem":        "An instance has a problem.",
 	"@recovered":      "The problem of an instance is solved.",
@@ -166,7 +166,7 @@ var attributes = map[string]struct {
 	},
 }
 
-// handler describes a handler of probes.
+// handlerDoc describes a handler of probes.
 type handler struct {
 	content string // valid content as a snippet; "" if none is needed
 	ours    bool

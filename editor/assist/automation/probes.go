@@ -12,12 +12,12 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// Probes is the language of the measures that raise events.
+// Probes is the language of probe files, which define the checks that raise events.
 type Probes struct{}
 
 var _ langquery.Language = Probes{}
 
-// probePage is a probe file with the application around it.
+// probeDocument is the probe file of a query, parsed, with the application around it.
 type probePage struct {
 	*project
 	text string
@@ -35,13 +35,14 @@ func openProbe(g langquery.Snapshot, file string) (*probePage, bool) {
 	return &probePage{p, text, p.measures(file, text), probe.Rows(text)}, true
 }
 
-// rowAt returns the index of the line that contains an offset; the number of lines after the last one.
+// rowAt returns the index of the line that contains an offset, or the number of lines for an offset after the last
+// line.
 func (p *probePage) rowAt(at int) int {
 	n, _ := slices.BinarySearchFunc(p.rows, at, func(r probe.Row, at int) int { return r.Whole.End - at })
 	return n
 }
 
-// header returns the index of the nearest header at or above a line; -1 if there is none.
+// nearestHeader returns the index of the nearest header at or above a line, or -1 if there is none.
 func (p *probePage) header(row int) int {
 	for row = min(row, len(p.rows)-1); row >= 0; row-- {
 		switch p.rows[row].Kind {

@@ -43,7 +43,7 @@ func (Probes) Complete(g langquery.Snapshot, file string, at int) langquery.Comp
 	return w.Completion()
 }
 
-// sound returns a function that reports whether an item causes no new severe finding in the file.
+// validator returns a function that reports whether an item causes no new severe finding in the file.
 func (w *probeWriter) sound() func(langquery.Item) bool {
 	values := map[string]string{}
 	if w.parameters != nil {
@@ -83,7 +83,7 @@ func (w *probeWriter) write() {
 	w.below()
 	w.condition(typed)
 
-	// a new section cannot be between a header and its content
+	// A new section must not come between a header and its content.
 	if follows := w.contentFollows(); !follows || w.above() < 0 {
 		w.Over(w.text, w.line, w.at)
 		w.newSections(follows)
@@ -114,7 +114,7 @@ func (w *probeWriter) condition(typed string) {
 	}
 }
 
-// mention offers the parameters, from an offset on.
+// offerParameters offers the parameters of the probe, to replace the text from the opening braces at the offset open.
 func (w *probeWriter) mention(open int) {
 	span := source.Span{Start: open, End: w.at}
 	for span.End < len(w.text) && isNameByte(w.text[span.End]) {
@@ -175,7 +175,7 @@ var (
 	timeoutText i18n.Text = "How long the check may last. Other tools do not know this."
 )
 
-// rankOf puts the handlers that all tools support first.
+// handlerRank returns the rank of a handler. Handlers that all tools support come first.
 func rankOf(handler string) int {
 	if handlers[handler].ours {
 		return 1
@@ -183,7 +183,7 @@ func rankOf(handler string) int {
 	return 0
 }
 
-// events offers the events for which rules wait, first those that no probe raises yet.
+// offerEvents offers the events that rules wait for. Events that no probe raises yet come first.
 func (w *probeWriter) events() {
 	raised := w.raised()
 	for name, rules := range w.awaited() {
@@ -217,7 +217,7 @@ func (w *probeWriter) likelyEvent() string {
 	return slices.Min(names)
 }
 
-// contentFollows reports whether the lines below are the content of a section, or would become it.
+// contentFollows reports whether the lines below are the content of a section, or would become its content.
 func (w *probeWriter) contentFollows() bool {
 	for i := w.row + 1; i < len(w.rows); i++ {
 		if k := w.rows[i].Kind; k != probe.Blank && k != probe.Comment {
@@ -227,7 +227,7 @@ func (w *probeWriter) contentFollows() bool {
 	return false
 }
 
-// newSections offers whole sections, or only headers.
+// offerSections offers whole sections, or only their headers if headerOnly is set.
 func (w *probeWriter) newSections(bare bool) {
 	event := esc(w.likelyEvent())
 	for _, name := range slices.Concat(probe.Handlers(false), probe.Handlers(true)) {
@@ -242,7 +242,7 @@ func (w *probeWriter) newSections(bare bool) {
 	w.newGauges(bare)
 }
 
-// shifted returns a snippet whose tab stops are numbered after another one.
+// shiftTabStops increments the numbers of the tab stops of a snippet, so that another tab stop can come first.
 func shifted(snippet string) string {
 	return strings.NewReplacer("${3:", "${4:", "${2:", "${3:", "${1:", "${2:").Replace(snippet)
 }
@@ -277,7 +277,7 @@ func (w *probeWriter) below() {
 	}
 }
 
-// above returns the header above the line.
+// headerAbove returns the index of the header above the line, or -1 if there is none or the line itself is a header.
 func (w *probeWriter) above() int {
 	if w.row < len(w.rows) && w.rows[w.row].Kind == probe.Header {
 		return -1 // on the header itself
@@ -310,7 +310,7 @@ func contents(handler string) []content {
 	return nil
 }
 
-// metaNames are the variables that are replaced in docker sections (PRB-23).
+// metaVariables lists the variables that are replaced in docker sections (PRB-23).
 var metaNames = []struct {
 	name  string
 	means i18n.Text

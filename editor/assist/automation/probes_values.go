@@ -19,7 +19,8 @@ var (
 	gaugeUsedN  i18n.Text = "%d rules use it"
 )
 
-// gaugeContents are the snippets for the content of sections with VALUE, by handler.
+// gaugeContents holds the snippets for the content of gauges, by handler. A gauge is a section with VALUE, which
+// measures a quantity and raises no event.
 var gaugeContents = map[string]string{
 	"exec":       "Check ${1:./measure.sh} THAT ${2:output}",
 	"log":        "Check ${1:/var/log/app.log} THAT ${2:GET} within ${3:1m}",
@@ -50,7 +51,7 @@ func (p *probePage) rulesByQuantity() map[string][]string {
 	return users
 }
 
-// valueUsers says how many rules use a quantity.
+// describeQuantityUsers returns a text that says how many rules use a quantity.
 func (p *probePage) valueUsers(quantity string) string {
 	if n := len(p.rulesByQuantity()[quantity]); n > 0 {
 		return locale.Count(p.Language, n, gaugeUsed, gaugeUsedN)
@@ -65,7 +66,8 @@ func (w *probeWriter) valueNames() {
 	}
 }
 
-// newGauges offers whole sections with VALUE, or only headers. They are named after a quantity that is missing.
+// offerGauges offers whole sections with VALUE, or only their headers. They are named after a quantity that no probe
+// measures yet.
 func (w *probeWriter) newGauges(bare bool) {
 	missing := slices.DeleteFunc(slices.Sorted(maps.Keys(w.rulesByQuantity())), func(name string) bool {
 		return slices.ContainsFunc(w.Sections, func(s probe.Section) bool { return s.Check().Quantity() == name })

@@ -46,15 +46,15 @@ type script struct {
 	*command.File
 }
 
-// measures is a probe file with its parameters.
+// probeFile is a parsed probe file with its parameters.
 type measures struct {
 	component string
 	*probe.File
 	parameters *properties.File // nil if there is no file
-	beside     string           // name of the file with the parameters, which may not exist
+	beside     string           // the name of the file with the parameters, which may not exist
 }
 
-// named returns the files of a folder with an extension, and their names without it.
+// listFiles returns the files of a folder that have an extension, and their names without the extension.
 func (p *project) named(dir, ext string) (files, names []string) {
 	prefix := path.Join(p.Result.Base, dir) + "/"
 	for _, f := range p.Result.All {
@@ -68,6 +68,7 @@ func (p *project) named(dir, ext string) (files, names []string) {
 	return files, names
 }
 
+// commands returns the parsed command files of the application.
 func (p *project) commands() []script {
 	if !p.readCommands {
 		p.readCommands = true
@@ -82,7 +83,7 @@ func (p *project) commands() []script {
 	return p.scripts
 }
 
-// command returns a command by its name; false if it does not exist.
+// command returns a command by its name, or false if it does not exist.
 func (p *project) command(name string) (script, bool) {
 	for _, s := range p.commands() {
 		if s.name == name {
@@ -122,7 +123,7 @@ func (p *project) probes() []measures {
 	return p.probeFiles
 }
 
-// measures reads a probe file with the parameters beside it (PRB-15).
+// parseProbeFile parses a probe file with the parameters beside it (PRB-15).
 func (p *project) measures(file, text string) measures {
 	bare := file[:len(file)-len(measuresExt)]
 	m := measures{component: path.Base(bare), beside: bare + parametersExt}
@@ -170,7 +171,7 @@ func (p *project) targets() map[string]bool {
 // definition is a target definition of the project.
 type definition struct{ id, file, component, handler, name string }
 
-// definitions returns the target definitions of all machines that have an id, by file.
+// targetDefinitions returns the target definitions that have an ID, for all machines, sorted by file.
 func (p *project) definitions() (out []definition) {
 	graph := p.Result.App.Graph
 	for _, c := range graph.Components() {
@@ -198,7 +199,7 @@ func (p *project) definitions() (out []definition) {
 	return out
 }
 
-// raised returns the events of all probes, with the probe files.
+// probesByEvent returns the probe files that raise each event.
 func (p *project) raised() map[string][]measures {
 	out := map[string][]measures{}
 	for _, m := range p.probes() {
@@ -216,7 +217,7 @@ func (p *project) raised() map[string][]measures {
 	return out
 }
 
-// awaited returns the events for which rules wait, with the rules.
+// rulesByEvent returns the rules that wait for each event.
 func (p *project) awaited() map[string][]*rule.File {
 	out := map[string][]*rule.File{}
 	for _, r := range p.rules() {
@@ -231,7 +232,7 @@ func (p *project) awaited() map[string][]*rule.File {
 	return out
 }
 
-// runners returns the rules, the commands and the jobs that run a command, by name.
+// callersOf returns the names of the rules, commands and jobs that run a command.
 func (p *project) runners(name string) (rules, commands, jobs []string) {
 	for _, r := range p.rules() {
 		if slices.ContainsFunc(r.Rule.Commands, func(w rule.Word) bool { return w.Text == name }) {
@@ -264,7 +265,7 @@ func ruleName(f *rule.File) string {
 	return strings.TrimSuffix(path.Base(f.Name), rulesExt)
 }
 
-// executed returns the commands that a script executes, except those named by a variable.
+// executedCommands returns the commands that a script executes, except commands whose name is a variable.
 func executed(f *command.File) (names []string) {
 	for _, l := range f.Lines() {
 		if l.Instruction != nil && l.Instruction.Kind == command.Execute && l.Instruction.Command.Text != "" {
@@ -274,7 +275,7 @@ func executed(f *command.File) (names []string) {
 	return names
 }
 
-// leadsTo reports whether a command is another one, or executes it, directly or not.
+// leadsTo reports whether the command from is the command to, or executes it directly or indirectly.
 func (p *project) leadsTo(from, to string) bool {
 	seen := map[string]bool{}
 	for todo := []string{from}; len(todo) > 0; todo = todo[1:] {
@@ -304,7 +305,8 @@ func (p *project) countOf(component string) (n int) {
 	return n
 }
 
-// instancesOf returns the paths of the instances of exactly one component, in the order of the application.
+// instancesOf returns the paths of the instances of a component, in the order of the application. Components that
+// extend it do not count.
 func (p *project) instancesOf(component string) (paths []string) {
 	for at, i := range model.Walk(p.Result.App.Instances) {
 		if i.Component == component {

@@ -55,7 +55,7 @@ func statements(g langquery.Snapshot, file string) []rollout.Statement {
 	return rollout.Parse(file, text).Statements
 }
 
-// watchers returns the rollout files that name an event.
+// rolloutsNaming returns the rollout files that name an event.
 func (p *project) watchers(event string) []string {
 	return slices.DeleteFunc(config.Rollouts(p.FS, p.Result.Base), func(file string) bool {
 		names := func(l rollout.Statement) bool { return l.Event == event }
@@ -90,6 +90,7 @@ func (Rollout) Complete(g langquery.Snapshot, file string, at int) langquery.Com
 	return items.Completion()
 }
 
+// offerNextWords offers the words that can follow the text before the cursor on its line.
 func (p *project) continueLine(items *render.Items, before string) {
 	next, line := rollout.Next(before)
 	for _, keyword := range next.Keywords {
@@ -128,7 +129,7 @@ func (p *project) continueLine(items *render.Items, before string) {
 	}
 }
 
-// Hover describes a type, an event, or the line of another word.
+// Hover describes the type or the event at a place. For any other word it describes the whole line.
 func (Rollout) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
 	p := &project{Snapshot: g}
 	for _, l := range statements(g, file) {
@@ -215,7 +216,7 @@ func (Rollout) Format(text string) string { return rollout.Format(text) }
 // Folds returns nothing, because the language has no blocks.
 func (Rollout) Folds(langquery.Snapshot, string) []langquery.Fold { return nil }
 
-// Hints returns nothing.
+// Hints returns nothing, because rollout files have no hints.
 func (Rollout) Hints(langquery.Snapshot, string, source.Span) []langquery.Hint { return nil }
 
 // Lenses returns nothing, because lines declare no names.

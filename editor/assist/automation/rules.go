@@ -13,12 +13,12 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// Rules is the language of the rules that answer events.
+// Rules is the language of the rules that react to events.
 type Rules struct{}
 
 var _ langquery.Language = Rules{}
 
-// rulePage is a rule file with the application around it.
+// ruleDocument is the rule file of a query, parsed, with the application around it.
 type rulePage struct {
 	*project
 	text string
@@ -36,7 +36,7 @@ func openRule(g langquery.Snapshot, file string) (*rulePage, bool) {
 	return &rulePage{p, text, rule.ParseAmong(file, text, commands)}, true
 }
 
-// part returns the part that contains an offset, or ends there; false between parts.
+// partAt returns the part that contains an offset or ends there. It returns false between parts.
 func (p *rulePage) part(at int) (rule.Part, bool) {
 	var found rule.Part
 	ok := false
@@ -154,7 +154,7 @@ func (Rules) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 	return folds
 }
 
-// minute is the number of seconds from which on a period is displayed in minutes.
+// secondsPerMinute is also the shortest period that a hint displays in minutes.
 const minute = 60
 
 // Hints shows long periods in minutes and hours.
@@ -210,7 +210,7 @@ var (
 	raisedNever i18n.Text = "no probe raises the event"
 )
 
-// Lenses shows the number of commands of a rule, and of probes that raise its events.
+// Lenses shows how many commands a rule runs, and how many probes raise its events.
 func (Rules) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	p, ok := openRule(g, file)
 	if !ok {

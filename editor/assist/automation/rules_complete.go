@@ -19,7 +19,7 @@ type ruleWriter struct {
 	*rulePage
 	*render.Items
 	at int
-	// word is the start of the word at the cursor, line the start of its line.
+	// wordStart is the start of the word at the cursor, and lineStart is the start of its line.
 	word, line int
 }
 
@@ -65,7 +65,8 @@ func (Rules) Complete(g langquery.Snapshot, file string, at int) langquery.Compl
 	return w.Completion()
 }
 
-// section returns the last part before the cursor that starts a section of the rule; a comment if there is none.
+// currentSection returns the kind of the last part before the cursor that starts a section of the rule, or rule.Comment
+// if there is none.
 func (w *ruleWriter) section() rule.PartKind {
 	section := rule.Comment
 	for _, x := range w.Parts() {
@@ -82,7 +83,7 @@ func (w *ruleWriter) section() rule.PartKind {
 	return section
 }
 
-// sound returns a function that reports whether an item causes no new severe finding in the rule.
+// validator returns a function that reports whether an item causes no new severe finding in the rule.
 func (w *ruleWriter) sound() func(langquery.Item) bool {
 	commands := map[string]bool{rule.Repair: true}
 	for _, s := range w.commands() {
@@ -104,7 +105,7 @@ func (w *ruleWriter) sound() func(langquery.Item) bool {
 	return sound(w.text, source.Span{End: len(w.text)}, severe, langquery.KindCommand, langquery.KindEvent)
 }
 
-// start offers a whole rule with the name of its file.
+// offerWholeRule offers a whole rule that is named after its file.
 func (w *ruleWriter) start() {
 	name := bareName(w.Name, rulesExt)
 	if strings.Contains(name, "\"") {
@@ -162,7 +163,8 @@ func (w *ruleWriter) likelyCommand() string {
 	return first
 }
 
-// unnamed offers the name for a rule whose name has no quotes yet.
+// offerQuotedName offers the name in quotes, for a rule that has no quoted name yet. The name replaces the text from
+// the offset start on.
 func (w *ruleWriter) unnamed(behind int) {
 	for behind < w.word && render.IsBlank(w.text[behind]) {
 		behind++
@@ -192,7 +194,7 @@ var beforeComponent = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?i)\bat\s+(most|least)\s+\d+\s+`)
 })
 
-// manners offers the attributes that the rule does not have yet, then the next keyword. In a limit, it offers
+// offerAttributes offers the attributes that the rule does not have yet, then the next keyword. In a limit, it offers
 // components.
 func (w *ruleWriter) manners() {
 	graph := w.Result.App.Graph
@@ -233,7 +235,7 @@ func (w *ruleWriter) manners() {
 		"when\n\t${1:"+esc(w.likelyEvent())+"}\nthen\n\t${2:"+esc(w.likelyCommand())+"}\nend\n")
 }
 
-// lineStart returns the start of the unfinished text before the cursor on its line.
+// unfinishedStart returns the start of the unfinished text before the cursor on its line.
 func (w *ruleWriter) lineStart() int {
 	start := w.line
 	for _, x := range w.Parts() {
@@ -249,8 +251,8 @@ func (w *ruleWriter) lineStart() int {
 	return min(start, w.word)
 }
 
-// next offers the keyword of the next section, unless it exists. If the line has other text, only the keyword is
-// inserted.
+// offerSectionKeyword offers the keyword of the next section, unless that section exists. If the line has other text,
+// only the keyword is inserted.
 func (w *ruleWriter) next(kind rule.PartKind, word, text string) {
 	if _, there := w.Find(kind); there {
 		return
@@ -264,7 +266,7 @@ func (w *ruleWriter) next(kind rule.PartKind, word, text string) {
 	w.Snippet(0, langquery.KindKeyword, word, locale.In(w.Language, keywords[word]), text)
 }
 
-// waits offers events, the keywords between them, and the keyword after them.
+// completeWhen offers events, the keywords between them, and the keyword after them.
 func (w *ruleWriter) waits() {
 	here := map[string]bool{}
 	n := 0
@@ -309,7 +311,7 @@ func last(text string) string {
 	return words[len(words)-1]
 }
 
-// events returns the events of probes and of the platform, except those in a set.
+// eventItems returns items for the events of probes and of the platform, except the excluded events.
 func (w *ruleWriter) events(but map[string]bool) (items []langquery.Item) {
 	raised := w.raised()
 	var names []string
@@ -355,7 +357,7 @@ func (w *ruleWriter) events(but map[string]bool) (items []langquery.Item) {
 	return items
 }
 
-// runs offers commands, and the keyword that ends the rule.
+// completeThen offers commands, and the keyword that ends the rule.
 func (w *ruleWriter) runs() {
 	start := w.line
 	if n := strings.LastIndexByte(w.text[w.line:w.at], ';'); n >= 0 {

@@ -35,7 +35,7 @@ var (
 	withText      i18n.Text = "Passes variables to the command: `with NAME=VALUE, NAME=VALUE`."
 )
 
-// measured returns the quantities of all probes, with the components that measure them.
+// componentsByQuantity returns, for each quantity of the probes, the components that measure it.
 func (p *project) measured() map[string][]string {
 	by := map[string][]string{}
 	for _, m := range p.probes() {
@@ -50,7 +50,7 @@ func (p *project) measured() map[string][]string {
 	return by
 }
 
-// quantityText says which probes measure a quantity.
+// describeQuantity returns a text that says which probes measure a quantity.
 func (p *project) quantityText(name string) string {
 	if components := p.measured()[name]; len(components) > 0 {
 		return locale.In(p.Language, measuredIn, render.List(p.Language, components), render.Code(name))
@@ -86,7 +86,7 @@ func (p *project) conditionText(c rule.Condition) string {
 	return s.String()
 }
 
-// likelyReading returns a quantity with a component that measures it; false if no probe measures any.
+// likelyQuantity returns a quantity with a component that measures it, or false if no probe measures anything.
 func (w *ruleWriter) likelyReading() (quantity, component string, ok bool) {
 	by := w.measured()
 	if len(by) == 0 {
@@ -97,12 +97,12 @@ func (w *ruleWriter) likelyReading() (quantity, component string, ok bool) {
 	return quantity, by[quantity][0], true
 }
 
-// wordsBefore returns the words of the line before the one at the cursor, in lower case.
+// wordsBefore returns the words of the line that come before the word at the cursor, in lower case.
 func (w *ruleWriter) wordsBefore() []string {
 	return strings.Fields(strings.ToLower(w.text[w.line:w.word]))
 }
 
-// scaleRule offers a whole line scale, if a probe measures something and no other rule follows.
+// offerScaleRule offers a whole "scale" line, if a probe measures something and no other rule follows.
 func (w *ruleWriter) scaleRule() {
 	if quantity, component, ok := w.likelyReading(); ok && strings.TrimSpace(w.text[w.Replace.End:]) == "" {
 		minimum := max(1, w.countOf(component))
@@ -112,14 +112,15 @@ func (w *ruleWriter) scaleRule() {
 	}
 }
 
-// nextWords are the words that may follow in a line of a scale rule, by its first word and the number of its words.
+// nextWords lists the words that may follow in a line of a scale rule, by the first word of the line and the number of
+// its words.
 var nextWords = map[string]map[int][]string{
 	"scale":  {2: {"between"}, 4: {"and"}, 6: {"to keep"}, 7: {"keep"}, 9: {"at"}},
 	"at":     {1: {"least"}, 3: {"from"}, 4: {"08:00"}, 5: {"to"}, 6: {"18:00"}, 7: {"on Mon-Fri", "in UTC"}},
 	"shrink": {1: {"after"}, 2: {"10m"}},
 }
 
-// scales offers the lines of a scale rule, or the next word of one.
+// completeScale offers the lines of a scale rule, or the next word of such a line.
 func (w *ruleWriter) scales() {
 	before := w.wordsBefore()
 	s := w.Rule.Scale
@@ -188,7 +189,8 @@ func (w *ruleWriter) conditions() {
 	}
 }
 
-// inCondition offers the next word of an incomplete condition; false if the cursor is in none.
+// completeCondition offers the next word of an incomplete condition. It returns false if the cursor is not in a
+// condition.
 func (w *ruleWriter) inCondition() bool {
 	words := strings.Fields(w.text[w.line:w.word])
 	for i, word := range slices.Backward(w.wordsBefore()) {

@@ -9,8 +9,9 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// sound returns a function that reports whether an item causes no new severe finding in a part of the text. severe
-// returns the findings of such a part. Names of one of the kinds alike all have the same result.
+// newValidator returns a function that reports whether inserting an item causes no new severe finding in a part of the
+// text. severe returns the findings of such a part. For each of the uniformKinds, only the first plain item is checked,
+// because all names of that kind have the same result.
 func sound(
 	text string, part source.Span, severe func(part string) []diag.Code, alike ...langquery.Kind,
 ) func(langquery.Item) bool {

@@ -9,21 +9,21 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// spot is the position of the cursor in an instruction, which may be incomplete.
+// scriptCursor is the position of the cursor in an instruction, which may be incomplete.
 type spot struct {
 	*scriptPage
 	at    int
 	line  command.Line
 	state command.State
-	// before is the text of the instruction before the cursor, with lines joined. places are the offsets of its bytes,
-	// and of the cursor.
+	// before is the text of the instruction before the cursor, with its lines joined. offsets holds the file offset of
+	// each of its bytes, followed by the offset of the cursor.
 	before string
 	places []int
 	// after is the rest of the instruction, trimmed.
 	after string
 }
 
-// spotAt returns the position in the instruction around an offset; false inside a comment.
+// cursorAt returns the position in the instruction around an offset. It returns false inside a comment.
 func (p *scriptPage) spotAt(at int) (*spot, bool) {
 	s := &spot{scriptPage: p, at: at}
 	s.line, _ = p.LineAt(at)
@@ -77,8 +77,8 @@ func joinedText(text string, start, end int) (string, []int) {
 	return string(b), append(places, end)
 }
 
-// from returns the span from an offset of before to the end of the word, or of the part of the instruction, after the
-// cursor.
+// spanFrom returns the span in the file that starts at an offset of before. It ends after the cursor, at the end of the
+// word or of the part of the instruction.
 func (s *spot) from(offset int) source.Span {
 	span := source.Span{Start: s.places[offset], End: s.at}
 	if in := s.line.Instruction; in != nil && s.line.Formed {
@@ -96,10 +96,10 @@ func (s *spot) from(offset int) source.Span {
 	return span
 }
 
-// word returns the start of the last word before the cursor.
+// lastWordStart returns the offset in before at which the last word starts.
 func (s *spot) word() int { return strings.LastIndexAny(s.before, " \t\r\v\f") + 1 }
 
-// variable returns the start of the variable around the cursor; -1 if there is none.
+// openVariableStart returns the offset in before of a "$(" that is not closed yet, or -1 if there is none.
 func (s *spot) variable() int {
 	open := strings.LastIndex(s.before, "$(")
 	if open < 0 || strings.Contains(s.before[open:], ")") {
@@ -108,7 +108,7 @@ func (s *spot) variable() int {
 	return open
 }
 
-// behind removes keywords from the start of a text. ok is true if all of them are there, followed by a blank.
+// cutKeywords removes keywords from the start of a text. ok is true if all of them are there, each followed by a blank.
 func behind(text, words string) (rest string, ok bool) {
 	rest = text
 	for word := range strings.FieldsSeq(words) {
@@ -122,7 +122,8 @@ func behind(text, words string) (rest string, ok bool) {
 	return strings.TrimLeft(rest, " \t\r\v\f"), true
 }
 
-// divide splits a text at the first or last separator between blanks. right is the offset of the text after it.
+// splitAtKeyword splits a text at the first or last occurrence of a word between blanks. right is the offset of the
+// text after the word.
 func divide(text, word string, last bool) (left string, right int, ok bool) {
 	lower := strings.ToLower(text)
 	for at := 0; ; {
@@ -150,7 +151,8 @@ func divide(text, word string, last bool) (left string, right int, ok bool) {
 	}
 }
 
-// path returns the longest known path at the start of a text that is followed by a blank; "" if there is none.
+// leadingPath returns the longest path of an instance that starts a text and is followed by a blank, or "" if there is
+// none.
 func (s *spot) path(text string) string {
 	best := ""
 	for at := range len(text) {
@@ -176,7 +178,7 @@ func (s *spot) resolve(text string) string {
 	return replaced(text, s.state.Variables)
 }
 
-// replaced replaces variables by their values, except those that are known later.
+// substituteVariables replaces variables by their values, except variables whose values are only known at run time.
 func replaced(text string, variables []command.Variable) string {
 	for _, v := range variables {
 		if !v.Later {

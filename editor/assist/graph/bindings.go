@@ -10,12 +10,13 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// namesConsumers reports whether a property of an instance is "for", and not a variable with that name (MOD-117).
+// isConsumersProperty reports whether a property of an instance is "for", and not a variable with that name (MOD-117).
 func (p *page) namesConsumers(owner syntax.Node, property string) bool {
 	exports := p.types.Exports(p.types.Component(nameOf(owner)))
 	return property == model.ForProperty && len(model.Overridden(exports, property).Local) == 0
 }
 
+// explainFor describes the property "for".
 func (p *page) explainFor() string {
 	return p.translate("The types that may import from this instance, with commas between them. Those that extend them may too.")
 }
@@ -60,7 +61,8 @@ func (p *page) exportsOf(owner syntax.Node) []model.Variable {
 	return p.types.Exports(p.types.Component(nameOf(owner)))
 }
 
-// references offers the variables that a value can refer to (MOD-118): those of its owner, then those above it.
+// offerReferences offers the variables that a value can refer to (MOD-118): first the variables of its owner, then the
+// variables of the components above it.
 func (w *writer) references(owner syntax.Node, rank int) {
 	offered := map[string]bool{}
 	add := func(rank int, prefix string, exports []model.Variable) {
@@ -82,7 +84,7 @@ func (w *writer) references(owner syntax.Node, rank int) {
 	}
 }
 
-// reference describes the variable that $(name) refers to; "" if there is none.
+// describeReference describes the variable that $(name) refers to. It returns "" if there is no such variable.
 func (l *hoverQuery) reference(owner syntax.Node, name string) string {
 	exports := l.exportsOf(owner)
 	if k := model.Referred(nameOf(owner), exports, name); k >= 0 {

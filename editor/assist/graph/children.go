@@ -8,7 +8,8 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// children offers the types that can be added to children: those that are not listed yet and cause no new cycle.
+// offerChildren offers the types that can be added to the property children, which are not listed yet and cause no new
+// cycle.
 func (w *writer) children(owner syntax.Node, value source.Span) {
 	list, here, ok := w.entry(value, false)
 	if !ok {
@@ -34,7 +35,7 @@ func (w *writer) children(owner syntax.Node, value source.Span) {
 	}
 }
 
-// parentRank returns the rank of a component as a child: components without a parent first, machines last.
+// childRank returns the rank of a component as a child. Components without a parent come first, and machines come last.
 func (w *writer) parentRank(c *model.Component) int {
 	switch {
 	case w.types.IsMachine(c):
@@ -45,7 +46,7 @@ func (w *writer) parentRank(c *model.Component) int {
 	return 2
 }
 
-// withoutParent reports whether a component with the facet has no parent yet.
+// hasParentlessMember reports whether a component with the facet has no parent yet.
 func (w *writer) withoutParent(f *model.Facet) bool {
 	for _, c := range w.types.Members(f) {
 		if w.types.IsRoot(c) && !w.types.IsMachine(c) {
@@ -55,11 +56,11 @@ func (w *writer) withoutParent(f *model.Facet) bool {
 	return false
 }
 
-// circle holds the names of types that would cause a cycle as children.
+// forbiddenChildren holds the names of the types that would cause a cycle as children.
 type circle struct{ components, facets map[string]bool }
 
-// loops returns the types that must not become children of a type: the components that can contain one with these
-// children, and the types that include them. Existing children cause no new cycle.
+// cyclicChildren returns the types that must not become children of the type owner. These are the components that can
+// contain one of its holders, with their super components and facets. Existing children cause no new cycle.
 func (w *writer) loops(owner syntax.Node) circle {
 	out := circle{map[string]bool{}, map[string]bool{}}
 	holders := w.holders(owner)
@@ -85,8 +86,8 @@ func (w *writer) loops(owner syntax.Node) circle {
 	return out
 }
 
-// holders returns the components to which the children of the block apply: the component with those that extend it, or
-// the components with the facet (MOD-40).
+// holders returns the components to which the children of a block apply: the component with all components that extend
+// it, or the components that have the facet (MOD-40).
 func (w *writer) holders(owner syntax.Node) []*model.Component {
 	if owner.Kind() == syntax.Facet {
 		return w.types.Members(w.types.Facet(nameOf(owner)))
@@ -100,7 +101,7 @@ func (w *writer) holders(owner syntax.Node) []*model.Component {
 	return append(w.types.Subs(c), c)
 }
 
-// holdersOf returns components with all components that can contain them, at any depth.
+// withAncestors returns the components together with all components that can contain them, at any depth.
 func (w *writer) holdersOf(list []*model.Component) []*model.Component {
 	seen := map[*model.Component]bool{}
 	var out []*model.Component
@@ -115,11 +116,12 @@ func (w *writer) holdersOf(list []*model.Component) []*model.Component {
 	return out
 }
 
+// isHeldByAll reports whether each of the holders may already contain child.
 func heldByAll(g *model.Graph, holders []*model.Component, child *model.Component) bool {
 	return !slices.ContainsFunc(holders, func(h *model.Component) bool { return !g.MayContain(h, child) })
 }
 
-// facetsWithoutCircle returns a function that reports whether a type can get a facet: no component may then contain
+// acyclicFacetFilter returns a function that reports whether a type can get a facet without any component containing
 // itself. Existing facets cause no new cycle.
 func (w *writer) facetsWithoutCircle(owner syntax.Node) func(*model.Facet) bool {
 	holders := w.holders(owner)
@@ -157,7 +159,7 @@ func (w *writer) facetsWithoutCircle(owner syntax.Node) func(*model.Facet) bool 
 	}
 }
 
-// listedBelow returns the names that some components, or the components below them at any depth, list as children.
+// childNamesBelow returns the names that the components, or the components below them at any depth, list as children.
 func (w *writer) listedBelow(list []*model.Component) map[string]bool {
 	listed := map[string]bool{}
 	seen := map[*model.Component]bool{}

@@ -40,18 +40,20 @@ func (Language) ColorsIn(g langquery.Snapshot, file string, in source.Span) []la
 	return c.out
 }
 
-// colorist knows the tokens before the current one on its line.
+// highlighter converts the tokens of the syntax tree, and remembers the previous tokens of the line to recognize
+// declarations.
 type colorist struct {
 	text  string
 	out   []langquery.Token
 	at    int  // end of the previous token
 	any   bool // there was a previous token
 	first bool // the previous token was the first of its line
-	facet bool // and was the keyword facet
+	facet bool // the previous token was the keyword facet
 	named string
 }
 
-// take adds a token. Names are declared in a header of a type, in exports, and after the name of an instance.
+// addToken adds a token, and marks it if it declares a name. Names are declared in the header of a type, in exports,
+// and in the name of an instance.
 func (c *colorist) take(t syntax.Token) {
 	fresh := !c.any || strings.IndexByte(c.text[c.at:max(c.at, t.Span.Start)], '\n') >= 0
 	word := t.Span.Of(c.text)
@@ -78,7 +80,7 @@ func (c *colorist) take(t syntax.Token) {
 	c.put(t, declared)
 }
 
-// put adds a token. Meta-variables between $( and ) are keywords (MOD-115).
+// splitMetaVariables adds a token, splitting off the meta-variables between $( and ) as keywords (MOD-115).
 func (c *colorist) put(t syntax.Token, declared bool) {
 	if t.Class == syntax.ClassValue || t.Class == syntax.ClassString {
 		for {
@@ -101,7 +103,7 @@ func (c *colorist) add(s source.Span, class syntax.Class, declared bool) {
 	}
 }
 
-// metaIn returns the first meta-variable of a value; end is 0 if there is none.
+// findMetaVariable returns the offsets of the first meta-variable in a value. end is 0 if there is none.
 func metaIn(value string) (start, end int) {
 	for at := 0; ; {
 		open := strings.Index(value[at:], "$(")

@@ -13,7 +13,7 @@ import (
 )
 
 // Complete returns the valid completions at a place, the best first. The client must indent further lines of an
-// inserted text like the first one.
+// inserted text like its first line.
 func (Language) Complete(g langquery.Snapshot, file string, at int) langquery.Completion {
 	p, ok := open(g, file)
 	if !ok {
@@ -47,22 +47,22 @@ func (w *writer) bracket(owner syntax.Node) {
 	}
 }
 
-// maxItems is the maximal number of items in one answer. The client asks again after the next letter.
+// maxItems is the maximum number of items in one answer. The client asks again after the next letter.
 const maxItems = 250
 
 // writer collects the completions at a place.
 type writer struct {
 	*page
 	spot
-	// replace is the span that an item replaces; typed is its text before the cursor.
+	// replace is the span that an item replaces, and typed is the text of that span before the cursor.
 	replace source.Span
 	typed   string
 	// lead and tail are added around each item, for example a missing comma.
 	lead, tail string
 	list       []candidate
 	size       [render.Spread + 1][ranks]int // number of candidates by similarity and rank
-	more       bool                          // some were left out
-	taken      map[string]bool               // names of siblings, see siblings
+	more       bool                          // some candidates were left out
+	taken      map[string]bool               // caches the result of siblingNames
 }
 
 // candidate is a possible item. The item is built only if it is among the best.
@@ -70,7 +70,7 @@ type candidate struct {
 	rank  int // lower is better
 	label string
 	make  func(w *writer, c candidate) langquery.Item
-	of    any // the data for make
+	of    any // the data for build
 	score int
 }
 
@@ -90,8 +90,8 @@ func (w *writer) offer(rank int, label string, of any, make func(*writer, candid
 	}
 }
 
-// wants reports whether a candidate matches the typed text and can be among the returned items. Of equal ones, the
-// first are kept.
+// admits returns how well a label matches the typed text. ok is false if it does not match, or if there are already
+// maxItems equally good candidates, in which case admits marks the answer as truncated.
 func (w *writer) wants(rank int, label string) (score int, ok bool) {
 	score, ok = render.Resemble(label, w.typed)
 	if ok && w.size[score][rank] >= maxItems {
@@ -150,13 +150,13 @@ func choose(list []candidate) []candidate {
 	return list
 }
 
-// ranks is greater than any rank.
+// rankCount is greater than any rank.
 const ranks = 100
 
 // stop returns a tab stop with a default text.
 func stop(n int, text string) string { return fmt.Sprintf("${%d:%s}", n, render.Escape(text)) }
 
-// rest returns the text after a place on the line, without its comment.
+// restOfLine returns the text of the line after an offset, without its comment.
 func (w *writer) rest(from int) string {
 	line := w.text[min(from, w.line.End):w.line.End]
 	if hash := strings.IndexByte(line, '#'); hash >= 0 {

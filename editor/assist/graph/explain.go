@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// explain describes a property; "" for an unknown one.
+// explainProperty describes a property. It returns "" for an unknown property.
 func (p *page) explain(name string, owner syntax.Kind) string {
 	if owner == syntax.Instance {
 		return p.explainInInstance(name)
@@ -46,6 +46,7 @@ func (p *page) explain(name string, owner syntax.Kind) string {
 	return ""
 }
 
+// explainInstanceProperty describes a property of an instance.
 func (p *page) explainInInstance(name string) string {
 	switch name {
 	case "name":
@@ -74,7 +75,7 @@ func (p *page) explainInInstance(name string) string {
 	return ""
 }
 
-// explainInstaller describes an installer; "" for an unknown one.
+// explainInstaller describes an installer. It returns "" for an unknown installer.
 func (p *page) explainInstaller(name string) string {
 	switch strings.ToLower(name) {
 	case "script":
@@ -128,13 +129,13 @@ func (p *page) explainMeta(name string) string {
 	return ""
 }
 
-// states are the states of an instance, in the order of the life cycle.
+// instanceStates lists the states of an instance, in the order of the life cycle.
 var states = []string{
 	"not_deployed", "deploying", "deployed_stopped", "unresolved", "waiting_for_ancestor",
 	"starting", "deployed_started", "stopping", "undeploying", "problem",
 }
 
-// explainState describes a state; "" for an unknown one. Letter case does not matter (DSL-2.4).
+// explainState describes a state. It returns "" for an unknown state. Letter case does not matter (DSL-2.4).
 func (p *page) explainState(state string) string {
 	switch strings.ToLower(state) {
 	case "not_deployed":

@@ -60,7 +60,7 @@ func (w *writer) exported(owner syntax.Node, list []piece, here piece) map[strin
 	return out
 }
 
-// exportNames offers first the variables that other components import but no component exports, then inherited
+// offerExportNames offers first the variables that other components import but no component exports, then inherited
 // variables that can be overridden.
 func (w *writer) exportNames(owner syntax.Node, taken map[string]bool, valued bool) {
 	name := nameOf(owner)
@@ -124,7 +124,8 @@ func unused(taken map[string]bool, name string) string {
 	return name
 }
 
-// asked returns the variables of a type that are imported but not exported (MOD-140), with the importing components.
+// missingExports returns the variables of a type that are imported but not exported (MOD-140), with the importing
+// components.
 func (w *writer) asked(name string) map[string][]string {
 	out := map[string][]string{}
 	for _, a := range w.types.Unresolved() {
@@ -157,7 +158,8 @@ func (w *writer) inherited(owner syntax.Node) []model.Variable {
 	return slices.DeleteFunc(out, func(v model.Variable) bool { return !v.Value.Set && !v.Random })
 }
 
-// quoted returns a value with quotes if necessary. A value that contains a double quote cannot be written (DSL-102).
+// quoteIfNeeded returns a value with quotes if it needs them. A value that contains a double quote cannot be written
+// (DSL-102).
 func quoted(s string) string {
 	if strings.ContainsAny(s, "\"\r\n") {
 		return "value"
@@ -165,7 +167,7 @@ func quoted(s string) string {
 	return syntax.Quote(s)
 }
 
-// metaNames are the meta-variables (MOD-115).
+// metaNames lists the names of the meta-variables (MOD-115).
 var metaNames = []string{
 	"ROBOCONF_INSTANCE_NAME", "ROBOCONF_INSTANCE_PATH", "ROBOCONF_COMPONENT_NAME",
 	"ROBOCONF_CLEAN_INSTANCE_PATH", "ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH",

@@ -39,7 +39,7 @@ type folder struct {
 	start             int
 	out               []langquery.Fold
 	comments, imports source.Span // the current groups
-	lines, files      int         // number of lines in them
+	lines, files      int         // the number of lines in each group
 }
 
 func (f *folder) node(n syntax.Node) {

@@ -20,18 +20,18 @@ var _ langquery.Language = Language{}
 // Format formats a text.
 func (Language) Format(text string) string { return syntax.Format(text) }
 
-// page is the file of a query.
+// document is the graph or instances file of a query, parsed, with the application around it.
 type page struct {
 	langquery.Snapshot
 	file  string
 	text  string
 	tree  *syntax.Tree
 	types *model.Graph
-	// instances is true for a file of instances, by its name.
+	// isInstances is true if the name of the file says that it holds instances.
 	instances bool
 }
 
-// open reads the text of a file; false if it cannot be read.
+// openDocument returns the document for a file, or false if the file cannot be read.
 func open(g langquery.Snapshot, file string) (*page, bool) {
 	if g.Result == nil || g.Result.App == nil {
 		return nil, false
@@ -66,13 +66,13 @@ func (p *page) clamp(at int) int { return min(max(at, 0), len(p.text)) }
 // of returns the text of a span of a chunk, without CR (DSL-3).
 func of(c *syntax.Chunk, s source.Span) string { return syntax.Clean(s.Of(c.Text())) }
 
-// nameOf returns the name in a header, the name of a property, the location of an import.
+// nameOf returns the name in a header, the name of a property, or the location of an import.
 func nameOf(n syntax.Node) string { return of(n.Chunk(), n.Name()) }
 
 // valueOf returns the trimmed value of a property.
 func valueOf(n syntax.Node) string { return syntax.Trim(of(n.Chunk(), n.Value())) }
 
-// property returns a property of a block. If there are several, the first is used (DSL-41).
+// findProperty returns a property of a block. If it is repeated, the first occurrence is used (DSL-41).
 func property(block syntax.Node, name string) (syntax.Node, bool) {
 	for n := range block.Children() {
 		if n.Kind() == syntax.Property && nameOf(n) == name {
@@ -88,8 +88,8 @@ func has(block syntax.Node, name string) bool {
 	return found
 }
 
-// root returns the folder to which import locations are relative (DSL-71): that of the language, or that of the file if
-// it is elsewhere.
+// importRoot returns the folder that import locations are relative to (DSL-71). This is the folder of the language, or
+// the file's own folder if the file is elsewhere.
 func (p *page) root() string {
 	dir := path.Join(p.Result.Base, "graph")
 	if p.instances {
@@ -103,5 +103,5 @@ func (p *page) root() string {
 	return path.Dir(p.file)
 }
 
-// target returns the file that a location refers to.
+// resolveImport returns the file that the location of an import refers to.
 func (p *page) target(location string) string { return path.Join(p.root(), location) }

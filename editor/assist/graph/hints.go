@@ -11,8 +11,8 @@ import (
 )
 
 // Hints shows information that follows from other parts of the application: inherited installers and values, the number
-// of importers of a variable, the values that overrides replace, the paths of copies. It reads only the text in the
-// span.
+// of importers of a variable, the values that overrides replace, and the paths of replicas. It reads only the text in
+// the span.
 func (Language) Hints(g langquery.Snapshot, file string, in source.Span) []langquery.Hint {
 	p, ok := open(g, file)
 	if !ok {
@@ -44,16 +44,17 @@ func (Language) Hints(g langquery.Snapshot, file string, in source.Span) []langq
 	return h.out
 }
 
+// hintCollector collects the hints in a span of a document.
 type hinter struct {
 	*page
 	in     source.Span
-	start  int // of the chunk
+	start  int // the offset of the current chunk
 	owners []string
 	uses   map[string]map[string]int // number of importers of each variable, by prefix and local name
 	out    []langquery.Hint
 }
 
-// chunks calls do for the constructs that the span touches.
+// forEachChunk calls do for the top-level constructs that the span touches.
 func (h *hinter) chunks(do func(syntax.Node)) {
 	for at := h.in.Start; at <= h.in.End; {
 		start, c := h.tree.ChunkAt(at)
@@ -92,7 +93,7 @@ func (h *hinter) countImporters() {
 }
 
 // importsAll reports whether a component imports all variables of a prefix. It then counts once, even if it also names
-// single ones.
+// single variables.
 func importsAll(c *model.Component, prefix string) bool {
 	return slices.ContainsFunc(c.Imports, func(i model.Import) bool {
 		return i.Prefix == prefix &&
@@ -114,6 +115,7 @@ func (h *hinter) inside(n syntax.Node) bool {
 	return s.Start <= h.in.End && s.End >= h.in.Start
 }
 
+// visitType adds the hints of a component or a facet: its inherited installer, and the hints of its exports.
 func (h *hinter) typ(n syntax.Node) {
 	name := nameOf(n)
 	c := h.types.Component(name)
@@ -178,7 +180,7 @@ func (h *hinter) inheritedValue(c *model.Component, name string) (value, from st
 	return "", ""
 }
 
-// find returns a variable from a sorted list.
+// findVariable looks up a variable by its full name in a sorted list.
 func find(list []model.Variable, full string) (model.Variable, bool) {
 	at, ok := slices.BinarySearchFunc(list, full, func(v model.Variable, name string) int {
 		return strings.Compare(v.Name, name)
@@ -189,6 +191,7 @@ func find(list []model.Variable, full string) (model.Variable, bool) {
 	return list[at], true
 }
 
+// visitInstance adds the hints of the innermost of nested blocks and of its children: replicas and overridden defaults.
 func (h *hinter) instance(blocks []syntax.Node) {
 	n := blocks[len(blocks)-1]
 	exports := h.types.Exports(h.types.Component(nameOf(n)))

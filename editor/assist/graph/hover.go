@@ -36,10 +36,10 @@ type hoverQuery struct {
 	spot
 }
 
-// on reports whether the offset is in a span of the file that is not empty.
+// isOn reports whether a span of the file is not empty and contains the offset of the query.
 func (l *hoverQuery) on(s source.Span) bool { return s.Len() > 0 && s.Contains(l.at) }
 
-// word returns the description of the word at the offset, and its span; "" if there is none.
+// describeWord returns the description of the word at the offset, and its span. The description is "" if there is none.
 func (l *hoverQuery) word() (string, source.Span) {
 	name := l.abs(l.node.Name())
 	keyword := l.abs(l.node.Keyword())

@@ -12,14 +12,14 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// branch is the position of an instance in nested blocks. With copies, it has the first and the last one, and their
-// number.
+// pathRange holds the paths that the block of an instance stands for. If a count creates replicas, it has the first
+// path, the last path and their number.
 type branch struct {
 	first, last string
 	copies      int
 }
 
-// branchOf follows nested blocks from the outermost one (MOD-90, MOD-100).
+// pathRangeOf computes the paths of nested blocks, starting at the outermost block (MOD-90, MOD-100).
 func branchOf(blocks []syntax.Node) branch {
 	b := branch{copies: 1}
 	for _, n := range blocks {
@@ -41,7 +41,7 @@ func branchOf(blocks []syntax.Node) branch {
 	return b
 }
 
-// countOf returns the count of a block; 1 if it has none.
+// countOf returns the count of a block, or 1 if it has none.
 func countOf(n syntax.Node) int {
 	if p, there := property(n, "count"); there {
 		if k, err := strconv.Atoi(valueOf(p)); err == nil && k > 1 {
@@ -51,7 +51,7 @@ func countOf(n syntax.Node) int {
 	return 1
 }
 
-// instance describes the instance of nested blocks.
+// describeInstance describes the instance of the innermost of nested blocks.
 func (l *hoverQuery) instance(blocks []syntax.Node) string {
 	if len(blocks) == 0 {
 		return ""
@@ -92,6 +92,7 @@ func (p *page) pathOf(b branch) string {
 	return p.translate("%s to %s, %d copies", code(b.first), code(b.last), b.copies)
 }
 
+// componentLine returns the name of a component with the first line of its comment.
 func (l *hoverQuery) componentLine(c *model.Component) string {
 	text := code(c.Name)
 	if doc := l.doc(c.Name); doc != "" {
@@ -101,8 +102,8 @@ func (l *hoverQuery) componentLine(c *model.Component) string {
 	return text
 }
 
-// effective lists the variables that the instance publishes under the name of its component, and those that only its
-// recipes get (MOD-115).
+// listEffectiveVariables lists the variables that the instance publishes under the name of its component, and the
+// variables that only its recipes get (MOD-115).
 func (l *hoverQuery) effective(s *render.Sheet, path string, i *model.Instance) {
 	declared := l.types.Exports(l.types.Component(i.Component))
 	lines := 0
@@ -126,7 +127,8 @@ func (l *hoverQuery) effective(s *render.Sheet, path string, i *model.Instance) 
 	}
 }
 
-// instead returns the default of the graph that the instance overrides.
+// overrideNote returns a remark on a variable of an instance: the default of the graph that it overrides, or that only
+// its own recipes get it.
 func (l *hoverQuery) instead(declared []model.Variable, v model.Variable) string {
 	at := slices.IndexFunc(declared, func(d model.Variable) bool { return d.Name == v.Name })
 	switch {
@@ -167,6 +169,7 @@ func (l *hoverQuery) waits(s *render.Sheet, path string, c *model.Component) {
 	}
 }
 
+// describeNeed returns a line with an imported prefix and the other instances that export it.
 func (l *hoverQuery) need(c *model.Component, n bind.Need, path string) string {
 	paths, all := l.instancesOf(l.serving(bind.Providers(l.types, n.Prefix), c), render.Max+1)
 	if at := slices.Index(paths, path); at >= 0 {

@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/near"
 )
 
-// typ describes a component or a facet. If both have the name, facet selects one.
+// describeType describes a component or a facet. If both have the name, facet selects which.
 func (l *hoverQuery) typ(name string, facet bool) string {
 	c := l.types.Component(name)
 	f := l.types.Facet(name)
@@ -27,7 +27,7 @@ func (l *hoverQuery) typ(name string, facet bool) string {
 	return l.unknownType(name)
 }
 
-// unknownType reports that no type has the name, with similar names (DIA-45).
+// describeUnknownType returns a text that says that no type has the name, and suggests similar names (DIA-45).
 func (l *hoverQuery) unknownType(name string) string {
 	var known []string
 	for _, c := range l.types.Components() {
@@ -123,7 +123,7 @@ func (p *page) equation(v model.Variable) string {
 	return p.translate("%s: %s", code(v.Name), p.valueText(v))
 }
 
-// originOf returns the type from which a component inherits a variable; "" if it declares the variable itself.
+// originOf returns the type from which a component inherits a variable, or "" if it declares the variable itself.
 func (l *hoverQuery) originOf(c *model.Component, v model.Variable) string {
 	_, local := model.SplitName(v.Name)
 
@@ -234,7 +234,7 @@ func (l *hoverQuery) variable(owner, written string) string {
 	return s.String()
 }
 
-// nature explains values that are not written in the file.
+// explainRuntimeValue explains values that are not written in the file.
 func (l *hoverQuery) nature(s *render.Sheet, owner, full string) {
 	for _, v := range l.variables(owner) {
 		switch {
@@ -249,8 +249,8 @@ func (l *hoverQuery) nature(s *render.Sheet, owner, full string) {
 	}
 }
 
-// published lists the values of a variable under all names with which it is exported, its own name first, and the
-// exporting components if the name does not show them.
+// listPublishedValues lists the values of a variable under all names with which it is exported, its own name first. It
+// adds the exporting components if the name does not show them.
 func (l *hoverQuery) published(s *render.Sheet, exporters []*model.Component, owner, local string) {
 	var lines []string
 	by := map[string][]string{}

@@ -18,11 +18,11 @@ const (
 	external = "external"
 )
 
-// reference is an import that is being written, with the places of its parts.
+// importRef is an import that is being written, with the places of its parts.
 type reference struct {
 	external bool
 	name     source.Span // the variable
-	flag     source.Span // (optional), or its start
+	flag     source.Span // "(optional)", or what is typed of it
 }
 
 // referenceIn splits an import, which may be incomplete.
@@ -76,7 +76,7 @@ func (w *writer) imports(owner syntax.Node, value source.Span) {
 	}
 }
 
-// complete reports whether a reference can be followed by (optional).
+// isCompleteImport reports whether an import is complete, so that "(optional)" can follow.
 func (w *writer) complete(r reference) bool {
 	prefix, local, dot := strings.Cut(r.name.Of(w.text), ".")
 	return prefix != "" && dot && local != ""
@@ -97,7 +97,7 @@ func (w *writer) importWord(here piece, ref reference) {
 	}
 }
 
-// takenImports returns the other references of the list, without their flags.
+// takenImports returns the other imports of the list, without their flags.
 func takenImports(text string, list []piece, not piece) map[string]bool {
 	out := map[string]bool{}
 	for _, p := range list {
@@ -143,7 +143,7 @@ func (w *writer) importsOf(owner syntax.Node, taken map[string]bool, ref referen
 		s.beside[before] = true
 	}
 
-	// Types are sorted by name, so the last ones are left out if there are too many.
+	// Types are sorted by name, so the last types are left out if there are too many.
 	for c := range w.types.Installers() {
 		s.add(c.Name, func() []model.Variable { return under(w.types.Exports(c), c.Name) })
 	}
@@ -157,14 +157,14 @@ func (w *writer) importsOf(owner syntax.Node, taken map[string]bool, ref referen
 	}
 }
 
-// importScan iterates over the types with exports.
+// importScan goes through the types with exports, and offers their variables as imports.
 type importScan struct {
 	*writer
 	dotted  bool   // a dot was typed, so the type is known
-	prefix  string // the text before it
+	prefix  string // the text before the dot
 	taken   map[string]bool
 	flagged bool // (optional) is already there
-	puppet  bool // the installer is puppet, which needs single imports
+	puppet  bool // the installer is puppet, which needs imports of single variables
 	demand  map[string]int
 	beside  map[string]bool // prefixes that the block already imports
 	own     map[string]bool // prefixes that the component exports itself
@@ -179,6 +179,7 @@ type offered struct {
 	uses int
 }
 
+// offerType offers the wildcard and each variable of a type, if they can be among the returned items.
 func (s *importScan) add(name string, variables func() []model.Variable) {
 	if s.dotted && !strings.EqualFold(name, s.prefix) {
 		return
@@ -208,8 +209,8 @@ func (s *importScan) add(name string, variables func() []model.Variable) {
 	}
 }
 
-// rank puts types first from which the block already imports, then those that other components import, and the exports
-// of the component itself last.
+// rank returns the rank of a type. Types from which the block already imports come first, then types that other
+// components import, and the exports of the component itself come last.
 func (s *importScan) rank(name string) int {
 	switch {
 	case s.own[name]:
@@ -223,7 +224,8 @@ func (s *importScan) rank(name string) int {
 	return 4
 }
 
-// full reports whether no variable of a type can be among the returned items, because there are enough better ones.
+// isOutranked reports whether no variable of a type can be among the returned items, because there are enough better
+// candidates.
 func (s *importScan) full(name string, rank int) bool {
 	starts := len(s.typed) <= len(name) && strings.EqualFold(name[:len(s.typed)], s.typed)
 	return starts && s.size[render.Start][rank] >= maxItems && s.size[render.Start][rank+1] >= maxItems
@@ -258,7 +260,7 @@ func (s *importScan) item(w *writer, c candidate) langquery.Item {
 	return item
 }
 
-// importDoc describes an import: the variables, the exporters, other importers.
+// importDoc describes an import with its variables, its exporters and its other importers.
 func (p *page) importDoc(o *offered, all bool) string {
 	var s render.Sheet
 	s.Add(render.Prose(p.doc(o.name)))
@@ -310,6 +312,7 @@ func (w *writer) externals(ref reference, taken map[string]bool) {
 	}
 }
 
+// offerExternal offers one variable of another application. word is the keyword to insert before it, or "".
 func (w *writer) external(word, full, detail, doc string, taken map[string]bool) {
 	if taken[full] || !model.IsImportRef(full) {
 		return

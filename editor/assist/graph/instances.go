@@ -41,7 +41,7 @@ func (w *writer) inInstance(owner syntax.Node) {
 	}
 }
 
-// header offers components after "instance of": those that are allowed here (MOD-95).
+// completeInstanceHeader offers the components that are allowed here after "instance of" (MOD-95).
 func (w *writer) header(from int, parent *syntax.Node) {
 	end := w.line.End
 	if n := strings.IndexAny(w.text[from:end], "{#"); n >= 0 {
@@ -88,8 +88,8 @@ func (w *writer) blockOf(c *model.Component, parent *syntax.Node) string {
 	return w.block(render.Escape(c.Name), "", "name: "+stop(1, w.freshName(c.Name, parent))+";$0")
 }
 
-// placeable returns the components that are allowed below a block, or at the top, with their ranks: first those for
-// whose exports other instances wait, then those without an instance.
+// placeableComponents yields the components that are allowed below a block, or at the top level, with their ranks.
+// Components whose exports other instances wait for come first, then components without an instance.
 func (w *writer) placeable(parent *syntax.Node) iter.Seq2[int, *model.Component] {
 	list := w.types.Roots()
 	if parent != nil {
@@ -123,7 +123,8 @@ func (w *writer) placeable(parent *syntax.Node) iter.Seq2[int, *model.Component]
 	}
 }
 
-// waitedFor returns the prefixes of some components that instances need and no instance exports.
+// unsatisfiedPrefixes returns the prefixes that existing instances need, that no instance exports, and that one of the
+// listed components could export.
 func (w *writer) waitedFor(list []*model.Component, there map[string]bool) map[string]bool {
 	// Only imports that one of the components can satisfy are relevant.
 	could := map[string]bool{}
@@ -161,7 +162,7 @@ func (w *writer) waitedFor(list []*model.Component, there map[string]bool) map[s
 	return waited
 }
 
-// answers reports whether a component exports one of some prefixes.
+// exportsAny reports whether a component exports one of the prefixes.
 func (w *writer) answers(c *model.Component, waited map[string]bool) bool {
 	return len(waited) > 0 && slices.ContainsFunc(w.types.Exports(c), func(v model.Variable) bool {
 		prefix, _ := model.SplitName(v.Name)
@@ -175,7 +176,8 @@ func (w *writer) freshName(component string, parent *syntax.Node) string {
 	return model.FreeName(strings.ToLower(component), func(name string) bool { return taken[name] })
 }
 
-// siblings returns the names of the instances below a block, or of the roots. They are collected once for all items.
+// siblingNames returns the names of the instances below a block, or of the root instances. They are collected once for
+// all items.
 func (w *writer) siblings(parent *syntax.Node) map[string]bool {
 	if w.taken != nil {
 		return w.taken
@@ -255,7 +257,7 @@ func (w *writer) dataText(there map[string]bool) string {
 	return "data." + stop(1, key) + ": ${2:value};"
 }
 
-// above returns the block around the innermost one; nil at the top.
+// parentBlock returns the block around the innermost block, or nil at the top level.
 func (w *writer) above() *syntax.Node {
 	if len(w.around) < 2 {
 		return nil
@@ -292,7 +294,7 @@ func (w *writer) overrides(owner syntax.Node, there map[string]bool) {
 			continue
 		}
 
-		// The local name of an inherited variable comes first, because only that one reaches all importers.
+		// The local name of an inherited variable comes first, because only that name reaches all importers.
 		inherited := same[local] > 1 && w.types.OneVariable(exports, model.Overridden(exports, local).Local)
 		if same[local] > 1 {
 			rank := 3
@@ -341,7 +343,7 @@ func (w *writer) override(rank int, name string, v model.Variable, detail string
 	})
 }
 
-// overrideText returns an example value.
+// exampleOverride returns an example value for the override of a variable.
 func overrideText(v model.Variable) string {
 	switch {
 	case v.RandomPort() && !v.Value.Set:

@@ -11,7 +11,7 @@ const (
 	simulate       = "roboconf.simulate"
 )
 
-// Lenses shows above types the numbers of importers and instances, and offers a simulation above root instances.
+// Lenses shows the numbers of importers and instances above types, and offers a simulation above root instances.
 func (Language) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	p, ok := open(g, file)
 	if !ok {
@@ -24,6 +24,7 @@ func (Language) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	return p.counts()
 }
 
+// countLenses returns the lenses with the numbers of importers and instances of each type.
 func (p *page) counts() []langquery.Lens {
 	importers := p.demand()
 	instances := map[string]int{}
@@ -70,7 +71,8 @@ func (p *page) counts() []langquery.Lens {
 	return out
 }
 
-// simulations offers to simulate the whole application above the first instance, and each root separately.
+// simulationLenses returns lenses that simulate the whole application, above the first instance, and each root instance
+// separately.
 func (p *page) simulations() []langquery.Lens {
 	roots := map[string]bool{}
 	for _, i := range p.Result.App.Instances {

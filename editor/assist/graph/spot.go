@@ -8,13 +8,13 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// spot describes the position of an offset: the line, its construct, the open blocks.
+// cursor describes the position of an offset: its line, the construct on that line, and the open blocks.
 type spot struct {
-	at   int         // in the file
+	at   int         // the offset in the file
 	line source.Span // in the file, without its line end
 	base int         // where the chunk of the node starts
 	node syntax.Node // the node whose first line this is
-	// known is true if there is such a node. A line that closes a block has none.
+	// hasNode is true if there is such a node. A line that closes a block has none.
 	known   bool
 	closing bool
 	around  []syntax.Node // open blocks, the outermost first
@@ -22,7 +22,7 @@ type spot struct {
 
 const mark = "\uFEFF"
 
-// spotAt reads only the chunk that contains an offset.
+// cursorAt returns the position of an offset. It reads only the chunk that contains the offset.
 func (p *page) spotAt(at int) spot {
 	at = p.clamp(at)
 	s := spot{at: at, line: lineAround(p.text, at)}
@@ -57,7 +57,7 @@ func lineAround(text string, at int) source.Span {
 	return source.Span{Start: start, End: end}
 }
 
-// descend follows the line into the blocks of a chunk.
+// descend searches the nested blocks of a chunk for the line, and records its node and the open blocks.
 func (s *spot) descend(text string, nodes iter.Seq[syntax.Node]) {
 	for n := range nodes {
 		span := n.Span().Shift(s.base)
@@ -95,8 +95,8 @@ func unclosed(n syntax.Node) bool {
 	return !n.CutShort() || !strings.HasSuffix(n.Head().Of(n.Chunk().Text()), "}")
 }
 
-// leftOpen assigns a blank line above a header to the block before it, if that block was never closed. The parser
-// assigns such lines to the next construct, but new text there would become part of the block.
+// attachToUnclosedBlock assigns a blank line above a header to the block before it, if that block was never closed. The
+// parser assigns such lines to the next construct, but new text there would become part of the block.
 func (s *spot) leftOpen(tree *syntax.Tree, base int) {
 	_, before := tree.ChunkAt(base - 1)
 	if before == nil {
@@ -163,11 +163,11 @@ func (s *spot) value(text string) source.Span {
 
 // piece is one item of a list that is being written.
 type piece struct {
-	// whole is the span between the commas, word is the same without blanks at its ends.
+	// whole is the span between the commas, and word is that span without the blanks at its ends.
 	whole, word source.Span
 }
 
-// pieces splits a value at its commas. With quotes, commas in double quotes are text (DSL-18).
+// splitList splits a value at its commas. If quotes is set, commas in double quotes do not split (DSL-18).
 func pieces(text string, value source.Span, quotes bool) []piece {
 	var out []piece
 	start := value.Start

@@ -32,7 +32,8 @@ func (w *writer) atTop() {
 	}
 }
 
-// afterKeyword returns the keyword at the start of a line, and the offset after it; "" if there is no complete keyword.
+// leadingKeyword returns the keyword at the start of a line, and the offset after it. The keyword is "" if it is not
+// complete.
 func afterKeyword(line string) (after int, keyword string) {
 	for _, k := range []string{"import", "facet", "instance of"} {
 		n := 0
@@ -148,8 +149,8 @@ func (w *writer) block(header, after string, lines ...string) string {
 	return header + " {\n\t" + strings.Join(lines, "\n\t") + "\n}" + after
 }
 
-// begun reports whether the lines below belong to the block that is being written: they are indented more than it, or
-// close it. The parser assigns them to the next construct, because the header has no bracket (DSL-31).
+// blockBodyFollows reports whether the lines below belong to the block that is being written, because they are indented
+// more or close the block. The parser assigns them to the next construct, because the header has no bracket (DSL-31).
 func (w *writer) begun() bool {
 	if !w.known || !w.node.Opens() {
 		return false
@@ -185,6 +186,8 @@ func (w *writer) missingTypes(from int, want model.Want) {
 	}
 }
 
+// missingTypeBuilder returns the function that builds the item for an undeclared type, with a whole block if the line
+// has no other text.
 func makeMissing(want model.Want) func(*writer, candidate) langquery.Item {
 	return func(w *writer, c candidate) langquery.Item {
 		item := langquery.Item{
@@ -249,8 +252,8 @@ func (w *writer) fileItem(c candidate) langquery.Item {
 	return item
 }
 
-// importable returns the files of the same language below the root, relative to it. It leaves out this file, files that
-// are already imported, and names that cannot be written in an import.
+// importableFiles returns the files of the same language below the root, relative to the root. It leaves out this file,
+// files that are already imported, and names that cannot be written in an import.
 func (p *page) importable(but source.Span) []string {
 	root := p.root()
 	ext := ".graph"

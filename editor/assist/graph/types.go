@@ -49,7 +49,8 @@ func (w *writer) inType(owner syntax.Node) {
 	}
 }
 
-// startsLine sets the first word of the line as the span to replace; false if no property can start there.
+// replacePropertyName sets the first word of the line as the span to replace. It returns false if no property can start
+// there.
 func (w *writer) startsLine() bool {
 	s := w.wordAround()
 	if rest := w.rest(s.End); syntax.Trim(w.text[w.line.Start:s.Start]) != "" || (rest != "" && rest[0] != ':') {
@@ -60,7 +61,7 @@ func (w *writer) startsLine() bool {
 	return true
 }
 
-// propertyNames offers missing properties. Those that can be repeated come last.
+// offerPropertyNames offers the missing properties. Properties that can be repeated come last.
 func (w *writer) propertyNames(owner syntax.Node) {
 	if !w.startsLine() {
 		return
@@ -85,7 +86,7 @@ func (w *writer) propertyNames(owner syntax.Node) {
 	}
 }
 
-// usual returns the rank of a property: those that a component needs come first.
+// propertyRank returns the rank of a property. Properties that a component needs come first.
 func (w *writer) usual(owner syntax.Node, name string, place int) int {
 	c := w.types.Component(nameOf(owner))
 	if name == "installer" && (c == nil || w.types.Installer(c) == "") {
@@ -132,8 +133,8 @@ func (w *writer) example(owner syntax.Node, name string) string {
 	return stop(1, words[name])
 }
 
-// entry sets the item of a list at the cursor as the span to replace. If the cursor is after a complete item, a comma
-// is inserted too. ok is false if no item is possible.
+// replaceListItem sets the item of a list at the cursor as the span to replace. If the cursor is before an item, a
+// comma is inserted too. ok is false if no item is possible.
 func (w *writer) entry(value source.Span, quotes bool) (rest []piece, here piece, ok bool) {
 	list := pieces(w.text, value, quotes)
 	here = pieceAt(list, w.at)
@@ -169,10 +170,10 @@ func (w *writer) alone(value source.Span) {
 	}
 }
 
-// installers are those of the platform.
+// builtinInstallers lists the installers of the platform.
 var installers = []string{"script", "puppet", "file", "logger", model.MachineInstaller}
 
-// installers offers the known installers: script first, then those that the application uses.
+// offerInstallers offers the known installers: script first, then the installers that the application uses.
 func (w *writer) installers(owner syntax.Node, value source.Span) {
 	w.alone(value)
 	uses := map[string]int{}
@@ -213,7 +214,8 @@ func (w *writer) installers(owner syntax.Node, value source.Span) {
 	}
 }
 
-// valueOrNone returns the installer of the block. If no other block uses it, it is probably being typed.
+// installerOfBlock returns the installer that the block names, or "". If no other block uses that installer, it is
+// probably being typed.
 func valueOrNone(owner syntax.Node) string {
 	if n, there := property(owner, "installer"); there {
 		return valueOf(n)
@@ -252,7 +254,8 @@ func (w *writer) superComponents(owner syntax.Node, value source.Span) {
 	}
 }
 
-// facetList offers facets for a list. Those that no component has come first (MOD-65).
+// offerFacets offers facets for a list, which is the property extends of a facet if super is set. Facets that no
+// component has come first (MOD-65).
 func (w *writer) facetList(owner syntax.Node, value source.Span, super bool) {
 	list, here, ok := w.entry(value, false)
 	if !ok {
@@ -286,7 +289,7 @@ func (w *writer) facetList(owner syntax.Node, value source.Span, super bool) {
 	}
 }
 
-// inheritedFacets returns the facets that a component inherits from the one that it extends.
+// inheritedFacets returns the facets that a component inherits from the component that it extends.
 func (w *writer) inheritedFacets(owner syntax.Node) []string {
 	supers := w.types.Supers(w.types.Component(nameOf(owner)))
 	if owner.Kind() != syntax.Component || len(supers) < 2 {

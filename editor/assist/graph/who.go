@@ -9,13 +9,14 @@ import (
 	"github.com/roboconf/workbench/model/bind"
 )
 
-// asks reports whether an import includes a variable of a prefix; with the local name "", any variable of it.
+// importIncludes reports whether an import includes a variable of a prefix. An empty local name stands for any variable
+// of the prefix.
 func asks(i model.Import, prefix, local string) bool {
 	return !i.External && i.Prefix == prefix && (local == "" || i.Name == local || i.Name == "*")
 }
 
-// importers returns the components that import a variable, sorted by name; with the local name "", any variable of the
-// prefix.
+// importers returns the components that import a variable, sorted by name. An empty local name stands for any variable
+// of the prefix.
 func (p *page) importers(prefix, local string) []string {
 	var out []string
 	for _, c := range p.types.Components() {
@@ -74,8 +75,7 @@ func refNames(list []model.Ref) []string {
 	return out
 }
 
-// instancesOf returns the first paths of some instances, in the order of the files, and the number of
-// all.
+// instancesOf returns the first limit paths of the wanted instances, in the order of the files, and their total number.
 func (p *page) instancesOf(wanted func(*model.Instance) bool, limit int) (paths []string, all int) {
 	var names []string
 	var walk func(list []*model.Instance)
@@ -98,8 +98,8 @@ func (p *page) instancesOf(wanted func(*model.Instance) bool, limit int) (paths 
 	return paths, all
 }
 
-// serving returns a function that reports whether an instance is of one of some components, and exports for one of
-// the consumers (MOD-117).
+// providerFilter returns a function that reports whether an instance belongs to one of the listed components, and
+// exports for one of the consumers (MOD-117).
 func (p *page) serving(list []*model.Component, consumers ...*model.Component) func(*model.Instance) bool {
 	set := make(map[string]bool, len(list))
 	for _, c := range list {
@@ -112,7 +112,7 @@ func (p *page) serving(list []*model.Component, consumers ...*model.Component) f
 	}
 }
 
-// pathList formats the paths of instances, and the number of further ones.
+// pathList formats the paths of instances, and says how many more there are.
 func (p *page) pathList(paths []string, all int) string {
 	text := p.names(paths)
 	if all > len(paths) {
@@ -186,7 +186,7 @@ func (p *page) valueText(v model.Variable) string {
 	return p.translate("no value yet")
 }
 
-// fixed reports whether the graph sets the final value of the variable (MOD-77).
+// hasFixedValue reports whether the graph sets the final value of the variable (MOD-77).
 func fixed(v model.Variable) bool { return v.Value.Set && !model.IsNetworkName(v.Name) }
 
 // everyInstance yields the instances below roots, parents first, without their paths.

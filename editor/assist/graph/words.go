@@ -10,7 +10,7 @@ func (p *page) translate(text i18n.Text, args ...any) string {
 	return locale.In(p.Language, text, args...)
 }
 
-// count returns a text with a number: one is the singular, many contains %d.
+// pluralize returns a translated text with a number, in the singular (one) or the plural (many).
 func (p *page) count(n int, one, many i18n.Text) string {
 	return locale.Count(p.Language, n, one, many)
 }

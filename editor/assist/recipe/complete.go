@@ -31,10 +31,10 @@ func (Script) Complete(g langquery.Snapshot, file string, at int) langquery.Comp
 	return p.variables(at)
 }
 
-// mention is the syntax for an environment variable: the text before and after its name.
+// variableSyntax is a way to write an environment variable: the text before and after its name.
 type mention struct{ before, after string }
 
-// mentions are the forms in each language, the longest first.
+// variableSyntaxes lists the ways to write a variable in each language, the longest first.
 var mentions = map[recipe.Language][]mention{
 	recipe.Shell:    {{"${", "}"}, {"$", ""}},
 	recipe.Template: {{"${", "}"}, {"$", ""}},
@@ -168,7 +168,7 @@ func (p *page) parameters(at int) langquery.Completion {
 	return items.Completion()
 }
 
-// undefined returns the default for a new parameter, unless one follows.
+// defaultValueSuffix returns " = undef" for a new parameter, or "" if a default value already follows.
 func (p *page) undefined(word source.Span) string {
 	if rest := strings.TrimLeft(p.text[word.End:], " \t"); strings.HasPrefix(rest, "=") {
 		return ""
@@ -176,7 +176,7 @@ func (p *page) undefined(word source.Span) string {
 	return " = undef"
 }
 
-// inside are the names that are valid in each section of a template (PL-45); "" is the top.
+// namesBySection lists the names that are valid in each section of a template (PL-45). "" stands for the top level.
 var inside = map[string][]string{
 	"": {
 		"importLists", "instance.name", "instance.path", "instance.component", "exports", "ancestors", "update",
@@ -189,10 +189,10 @@ var inside = map[string][]string{
 	"update":       {"status", "prefix", "instancePath", "vars"},
 }
 
-// sections are the names that open a section.
+// sectionNames lists the names that open a section.
 var sections = []string{"importLists", "imports", "exportedVars", "exports", "ancestors", "update", "first", "last"}
 
-// inTag offers the content of the tag around a place; false outside of tags.
+// completeTag offers the content of the tag around a place. It returns false outside of tags.
 func (p *page) inTag(at int) (langquery.Completion, bool) {
 	open := strings.LastIndex(p.text[:at], "{{")
 	if open < 0 || strings.Contains(p.text[open:at], "}}") {
@@ -245,7 +245,8 @@ func (p *page) sectionsAt(at int) (open []string) {
 	return open
 }
 
-// namesIn offers the names in a section; after a sigil only those that open another section.
+// offerTagNames offers the names that are valid in a section. After a sigil, it offers only names that open another
+// section.
 func (p *page) namesIn(items *render.Items, scope, sigil string) {
 	list := inside[scope]
 	if list == nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/model/recipe"
 )
 
-// page is a file of a recipe with its component.
+// document is the recipe file of a query, with the component that it belongs to.
 type page struct {
 	langquery.Snapshot
 	file, text string
@@ -21,9 +21,10 @@ type page struct {
 	graph      *model.Graph
 	component  *model.Component // nil if the folder belongs to no component
 	names      recipe.Names
-	// action is the action of the file, "" if its name does not show it.
+	// action is the action that the file implements, or "" if its name does not show it.
 	action string
-	// own are the instances that run the recipe, answering the instances that export a prefix; nil until first use.
+	// instancePaths caches the instances that run the recipe, and exportersByPrefix the instances that export each
+	// prefix. Both are nil until first use.
 	own       []string
 	answering map[string][]string
 }
@@ -62,8 +63,8 @@ func open(g langquery.Snapshot, file string) (*page, bool) {
 	return p, true
 }
 
-// servedBy returns the component that uses a recipe folder: the one with that name, else the first that inherits it
-// (MOD-55) or has the facet with that name (MOD-58).
+// componentOfFolder returns the component that uses a recipe folder. This is the component with that name, or else the
+// first component that inherits the recipe (MOD-55) or has a facet with that name (MOD-58).
 func (p *page) servedBy(folder string) *model.Component {
 	if c := p.graph.Component(folder); c != nil {
 		return c
@@ -102,7 +103,7 @@ func (p *page) aliases(prefix string) (list []string) {
 	return slices.Compact(list)
 }
 
-// prefixes returns those of the imports, sorted.
+// importedPrefixes returns the prefixes of the imports, sorted.
 func (p *page) prefixes() (list []string) {
 	for prefix := range p.names.Imports {
 		list = append(list, prefix)
@@ -120,7 +121,7 @@ func (p *page) above() (list []string) {
 	return list
 }
 
-// answers returns the instances that export a prefix. The component itself is left out if it has only one instance.
+// exporters returns the paths of the instances that export a prefix.
 func (p *page) answers(prefix string) (paths []string) {
 	if paths, known := p.answering[prefix]; known {
 		return paths
@@ -163,7 +164,8 @@ func (p *page) instances() []string {
 	return p.own
 }
 
-// worth returns the value of a variable for an instance; false if it is only known at run time. prefix may be "".
+// staticValue returns the value of a variable for the instance at a path, or false if it is only known at run time.
+// prefix may be "".
 func (p *page) worth(at, prefix, local string) (string, bool) {
 	i := model.Find(p.Result.App.Instances, at)
 	if i == nil {
@@ -218,10 +220,11 @@ func (p *page) sample(m recipe.Meaning) string {
 	return ""
 }
 
-// address is an example for addresses, which are only known at run time.
+// exampleAddress stands for addresses, which are only known at run time.
 const address = "192.0.2.10"
 
-// of returns the value of a variable of an instance, with an example for an address.
+// valueOrExample returns the value of a variable of an instance. For a value that is only known at run time, it returns
+// exampleAddress if it is an address, and "" otherwise.
 func (p *page) of(at, prefix, local string) string {
 	if value, ok := p.worth(at, prefix, local); ok {
 		return value
@@ -267,7 +270,7 @@ func (p *page) constant(name string) string {
 	return ""
 }
 
-// clean converts a path for the use in file names (PL-37).
+// sanitizePath joins the segments of a path into a text that is safe in file names (PL-37).
 func clean(segments []string) string {
 	return strings.Map(func(c rune) rune {
 		if c == '_' || ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') {

@@ -107,7 +107,7 @@ func (p *page) answered(prefix string) string {
 	return locale.In(p.Language, answeredNone)
 }
 
-// doc returns a short description of a name for a list.
+// shortDoc returns a short description of a name, for a list of completions.
 func (p *page) doc(name string) string {
 	var s render.Sheet
 	p.describe(&s, p.names.Decode(name))
@@ -251,6 +251,8 @@ func (p *page) parameterText(name string) string {
 
 	return locale.In(p.Language, notByUs)
 }
+
+// parameterOf returns the name of the parameter for a prefix or a local name (PL-52, PL-53).
 
 // parameterOf returns the parameter for a prefix or a local name (PL-52, PL-53).
 func parameterOf(name string) string { return strings.ToLower(recipe.Mangle(name)) }

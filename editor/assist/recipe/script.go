@@ -24,7 +24,7 @@ var _ langquery.Language = Script{}
 // Format returns the text unchanged, because this tool does not define the format of these languages.
 func (Script) Format(text string) string { return text }
 
-// parsed returns the syntax tree of a shell script; nil if it cannot be parsed.
+// parseShell returns the syntax tree of a shell script, or nil if it cannot be parsed.
 func (p *page) parsed() *shell.File {
 	for _, variant := range []shell.LangVariant{shell.LangBash, shell.LangPOSIX} {
 		parser := shell.NewParser(shell.Variant(variant), shell.KeepComments(true))
@@ -115,7 +115,7 @@ func (p *page) paintShell(f *shell.File, add func(source.Span, syntax.Class, boo
 	})
 }
 
-// flat returns tokens that do not overlap: a later one replaces the covered part of an earlier one.
+// flattenTokens returns tokens that do not overlap. Where tokens overlap, the later token wins.
 func flat(painted []langquery.Token) []langquery.Token {
 	type edge struct {
 		at, layer int
@@ -260,7 +260,7 @@ func (Script) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 	return folds
 }
 
-// Hints returns none for recipes.
+// Hints returns nothing, because recipes have no hints.
 func (Script) Hints(langquery.Snapshot, string, source.Span) []langquery.Hint { return nil }
 
 var (

@@ -17,7 +17,7 @@ type Settings struct{ settings.Recipe }
 
 var _ langquery.Language = Settings{}
 
-// inCommand opens a recipe.properties as a shell script; false if the place is not in a command.
+// openCommandAt opens a recipe.properties as a shell script. It returns false if the place is not in a command.
 func inCommand(g langquery.Snapshot, file string, at int) (*page, load.Command, bool) {
 	if p, ok := open(g, file); ok && p.component != nil {
 		p.lang = recipe.Shell
@@ -31,7 +31,7 @@ func inCommand(g langquery.Snapshot, file string, at int) (*page, load.Command, 
 	return nil, load.Command{}, false
 }
 
-// Complete returns the variables after a dollar sign in a command, else keys or values.
+// Complete returns the variables after a dollar sign in a command, and otherwise keys or values.
 func (s Settings) Complete(g langquery.Snapshot, file string, at int) langquery.Completion {
 	if p, _, ok := inCommand(g, file, at); ok {
 		if c := p.variables(at); len(c.Items) > 0 {
@@ -41,7 +41,7 @@ func (s Settings) Complete(g langquery.Snapshot, file string, at int) langquery.
 	return s.Recipe.Complete(g, file, at)
 }
 
-// Hover describes a variable in a command, else the key.
+// Hover describes a variable in a command, and otherwise the key.
 func (s Settings) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
 	if p, c, ok := inCommand(g, file, at); ok {
 		for _, u := range recipe.Read(recipe.Shell, c.Text).Uses {
@@ -58,7 +58,8 @@ func (s Settings) Hover(g langquery.Snapshot, file string, at int) (langquery.Ho
 
 var sectionText i18n.Text = "The section is repeated for each instance that answers the import %s."
 
-// configNames offers the names in a file of templates/; after the sigil of a section only those that open one.
+// offerConfigNames offers the names that are valid in a file of templates/. After the sigil of a section, it offers
+// only names that open a section.
 func (p *page) configNames(items *render.Items, around []string, sigil string) {
 	for i, name := range p.names.TagNames(around) {
 		m := p.names.DecodeTag(name, around)

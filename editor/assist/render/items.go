@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// limit is the maximal number of items in one answer. The client asks again after the next letter.
+// maxItems is the maximum number of items in one answer. The client asks again after the next letter.
 const limit = 250
 
 // Items collects the completions at a place.
@@ -68,7 +68,8 @@ func (i *Items) Snippet(rank int, kind langquery.Kind, label, doc, text string) 
 	i.Add(rank, langquery.Item{Label: label, Kind: kind, Doc: doc, Text: text, Snippet: true})
 }
 
-// Keep removes items that accept rejects. It checks only as many as are returned, the best first.
+// Keep removes the items that accept rejects. It checks the best items first, and drops the rest once there are enough
+// for an answer.
 func (i *Items) Keep(accept func(langquery.Item) bool) {
 	i.sort()
 	kept := i.list[:0]
@@ -87,7 +88,7 @@ func (i *Items) Keep(accept func(langquery.Item) bool) {
 	i.list = kept
 }
 
-// sort sorts the items. If several items have the same label and span, only the first is kept.
+// sortAndDeduplicate sorts the items. If several items have the same label and span, only the first is kept.
 func (i *Items) sort() {
 	slices.SortStableFunc(i.list, func(a, b candidate) int {
 		switch {
@@ -130,14 +131,14 @@ func (i *Items) Completion() langquery.Completion {
 	return out
 }
 
-// How well a label matches the typed text, the best first.
+// The scores for how well a label matches the typed text, the best first.
 const (
 	Start  = iota // the label starts with it
 	Inside        // the label contains it
 	Spread        // the label contains its letters in order
 )
 
-// Resemble compares a label with typed letters, ignoring case.
+// Resemble returns the score of a label for typed letters, ignoring case. It returns false if the label does not match.
 func Resemble(label, typed string) (int, bool) {
 	switch {
 	case len(typed) <= len(label) && strings.EqualFold(label[:len(typed)], typed):

@@ -13,12 +13,12 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// Named returns a description of a word: the word, a colon, the description.
+// Named returns a word, followed by a colon and its description.
 func Named(lang diag.Language, word string, does i18n.Text) string {
 	return locale.In(lang, "%s: %s", Code(word), locale.In(lang, does))
 }
 
-// Code puts a name between back quotes, for Markdown.
+// Code formats a name as inline code in Markdown.
 func Code(s string) string {
 	switch {
 	case strings.TrimSpace(s) == "":
@@ -29,10 +29,10 @@ func Code(s string) string {
 	return "`" + strings.ReplaceAll(s, "\n", " ") + "`"
 }
 
-// Max is how many names of a list are written out.
+// Max is the number of names that List writes out.
 const Max = 8
 
-// List writes names between back quotes, the first ones of a long list.
+// List formats names as inline code. A long list is cut after Max names.
 func List(lang diag.Language, names []string) string {
 	var b strings.Builder
 	for i, name := range names {
@@ -53,16 +53,16 @@ func List(lang diag.Language, names []string) string {
 
 var prose = strings.NewReplacer("\\", "\\\\", "*", "\\*", "_", "\\_", "`", "\\`", "<", "\\<", "[", "\\[", "#", "\\#")
 
-// Prose makes what a person wrote stand for itself inside Markdown.
+// Prose escapes a text that a user wrote, so that Markdown displays it literally.
 func Prose(s string) string { return prose.Replace(s) }
 
-// Sheet is Markdown that grows by paragraphs.
+// Sheet builds a Markdown text paragraph by paragraph.
 type Sheet struct {
 	parts []string
 	list  bool // the last part is a list
 }
 
-// Add adds a paragraph; an empty one is left out.
+// Add adds a paragraph, unless it is empty.
 func (s *Sheet) Add(text string) {
 	if text != "" {
 		s.parts = append(s.parts, text)
@@ -70,7 +70,7 @@ func (s *Sheet) Add(text string) {
 	}
 }
 
-// Item adds a line of a list.
+// Item adds an item to a list.
 func (s *Sheet) Item(text string) {
 	if s.list {
 		s.parts[len(s.parts)-1] += "\n- " + text
@@ -80,7 +80,7 @@ func (s *Sheet) Item(text string) {
 	s.list = true
 }
 
-// Fact adds a paragraph that begins with a bold word, unless there is nothing to say.
+// Fact adds a paragraph that begins with a bold label, unless text is empty.
 func (s *Sheet) Fact(word, text string) {
 	if text != "" {
 		s.Add("**" + word + "** " + text)
@@ -90,7 +90,7 @@ func (s *Sheet) Fact(word, text string) {
 // String returns the Markdown.
 func (s *Sheet) String() string { return strings.Join(s.parts, "\n\n") }
 
-// Hover returns the sheet as an answer about a place; false when nothing is on it.
+// Hover returns the sheet as the hover for a span, or false if the sheet is empty.
 func (s *Sheet) Hover(at source.Span) (langquery.Hover, bool) {
 	if len(s.parts) == 0 {
 		return langquery.Hover{}, false
@@ -98,10 +98,10 @@ func (s *Sheet) Hover(at source.Span) (langquery.Hover, bool) {
 	return langquery.Hover{Markdown: s.String(), Span: at}, true
 }
 
-// Escape makes a text stand for itself inside a snippet.
+// Escape escapes a text so that a snippet inserts it literally.
 func Escape(s string) string { return strings.NewReplacer(`\`, `\\`, "$", `\$`, "}", `\}`).Replace(s) }
 
-// Plain fills the tab stops of a snippet with what they hold.
+// Plain replaces the tab stops of a snippet by their default texts.
 func Plain(snippet string) string {
 	var b strings.Builder
 	depth := 0
@@ -129,7 +129,7 @@ func Plain(snippet string) string {
 	return b.String()
 }
 
-// Clamp brings an offset into a text.
+// Clamp limits an offset to the bounds of a text.
 func Clamp(text string, at int) int { return min(max(at, 0), len(text)) }
 
 // Word returns the run of characters around an offset that satisfy a condition.
@@ -154,8 +154,8 @@ func Line(text string, at int) source.Span {
 // IsBlank reports whether a character separates words.
 func IsBlank(c byte) bool { return c == ' ' || ('\t' <= c && c <= '\r') }
 
-// Tokens returns the coloured pieces of a text, plain ones left out. declared says which of them declare what they
-// name.
+// Tokens converts the tokens of a text, leaving out plain tokens. declared reports whether the token at a span is a
+// declaration.
 func Tokens(tokens []syntax.Token, declared func(source.Span) bool) []langquery.Token {
 	out := make([]langquery.Token, 0, len(tokens)/2)
 	for _, t := range tokens {
@@ -171,8 +171,8 @@ func Tokens(tokens []syntax.Token, declared func(source.Span) bool) []langquery.
 	return out
 }
 
-// CommentFolds returns the runs of at least two comment lines. spans are those of comments that stand alone on their
-// line, in order.
+// CommentFolds returns a fold for each run of at least two comment lines. spans lists the comments that stand alone on
+// their line, in order.
 func CommentFolds(text string, spans []source.Span) (folds []langquery.Fold) {
 	for i := 0; i < len(spans); {
 		end := i + 1

@@ -19,7 +19,7 @@ type Check struct{ kept }
 
 var _ langquery.Language = Check{}
 
-// checkKeys are the keys that are not codes.
+// checkKeys lists the keys that are not diagnostic codes.
 var checkKeys = []key{
 	{
 		name:   "profile",
@@ -40,7 +40,7 @@ var checkKeys = []key{
 	},
 }
 
-// levels are the valid values of codes.
+// levels lists the valid values for a diagnostic code.
 var levels = []struct {
 	name  string
 	means i18n.Text
@@ -83,7 +83,7 @@ func (Check) Complete(g langquery.Snapshot, file string, at int) langquery.Compl
 	return items.Completion()
 }
 
-// codes offers the codes whose level can be set, those with findings first.
+// offerCodes offers the codes whose level can be set. Codes with findings come first.
 func (s spot) codes(items *render.Items) {
 	if s.there && !s.bare() && diag.Known(diag.Code(s.entry.Key)) {
 		return

@@ -19,7 +19,7 @@ type Descriptor struct{ kept }
 
 var _ langquery.Language = Descriptor{}
 
-// descriptorKeys are the keys of a template.
+// descriptorKeys describes the keys of the descriptor of a template.
 var descriptorKeys = []key{
 	{
 		name:     load.KeyName,
@@ -138,7 +138,7 @@ func (s *sheet) descriptorKeys() []key {
 	return list
 }
 
-// firstOf returns a tab stop with the first of some names.
+// tabStopWithFirst returns a tab stop with the first of the names, or otherwise if there are none.
 func firstOf(names []string, otherwise string) string {
 	if len(names) == 0 {
 		return otherwise
@@ -146,7 +146,7 @@ func firstOf(names []string, otherwise string) string {
 	return "${1:" + render.Escape(names[0]) + "}"
 }
 
-// prefix returns the name of the application as an ID.
+// suggestedPrefix returns the name of the application as an identifier.
 func (s *sheet) prefix() string {
 	var b strings.Builder
 	for _, c := range load.PlainName(s.Result.App.Descriptor.DisplayName) {
@@ -163,7 +163,8 @@ func (s *sheet) prefix() string {
 	return b.String()
 }
 
-// exported returns the variables that can be exported, each with a free alias, sorted. taken are the used aliases.
+// exportCandidates returns the variables that can be exported, each with a free alias, sorted. taken holds the aliases
+// in use.
 func (s *sheet) exported(taken map[string]bool) (list []string) {
 	graph := s.Result.App.Graph
 	for _, c := range graph.Components() {

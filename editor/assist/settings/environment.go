@@ -11,16 +11,16 @@ import (
 	"github.com/roboconf/workbench/model/external"
 )
 
-// Environment is the language of .roboconf/environments/NAME.properties, the places where the application can be pushed
-// to.
+// Environment is the language of .roboconf/environments/NAME.properties, which describes a place that the application
+// can be pushed to.
 type Environment struct{ kept }
 
 var _ langquery.Language = Environment{}
 
-// targetsFolder has the targets of environments.
+// targetsFolder is the folder that holds the targets of environments.
 const targetsFolder = ".roboconf/targets"
 
-// environmentKeys returns the valid keys, with those for the machines and the variables of the application.
+// environmentKeys returns the valid keys, including the keys for the machines and the variables of the application.
 func (s *sheet) environmentKeys() (list []key) {
 	for _, k := range keysFrom(targetkeys.Environment) {
 		names := []string{""}
@@ -117,7 +117,7 @@ func (Environment) Hover(g langquery.Snapshot, file string, at int) (langquery.H
 	return out.Hover(s.place())
 }
 
-// Links leads from the name of a target to its file.
+// Links returns links from the names of targets to their files.
 func (Environment) Links(g langquery.Snapshot, file string) []langquery.Link {
 	s, ok := open(g, file)
 	if !ok {
@@ -135,8 +135,9 @@ func (Environment) Links(g langquery.Snapshot, file string) []langquery.Link {
 	return links
 }
 
-// Hosts is the language of .roboconf/targets/NAME.properties, the targets of environments. No component has them.
+// Hosts is the language of .roboconf/targets/NAME.properties, the targets of environments. These targets belong to no
+// component.
 type Hosts struct{ Target }
 
-// Lenses returns nothing.
+// Lenses returns nothing, because these targets belong to no component.
 func (Hosts) Lenses(langquery.Snapshot, string) []langquery.Lens { return nil }

@@ -65,7 +65,8 @@ func imageTexts() map[string]i18n.Text {
 	}
 }
 
-// imageKeys returns the keys of an image. Unless the file names one, these are the two that do.
+// imageKeys returns the keys that describe an image. Until the file has an image, it returns only the two keys that
+// name or build an image.
 func imageKeys(named bool) (list []key) {
 	texts := imageTexts()
 	for _, k := range image.Keys() {

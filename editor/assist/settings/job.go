@@ -63,7 +63,7 @@ var jobKeys = []key{
 	},
 }
 
-// times are examples of expressions, with what they mean.
+// exampleSchedules lists examples of schedule expressions, with what they mean.
 var times = []struct {
 	cron  string
 	means i18n.Text
@@ -124,7 +124,7 @@ func (Job) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, bo
 	return hoverOver(g, file, at, jobKeys)
 }
 
-// Links leads from the command to its file.
+// Links returns a link from the command to its file.
 func (Job) Links(g langquery.Snapshot, file string) []langquery.Link {
 	s, ok := open(g, file)
 	if !ok {

@@ -19,7 +19,7 @@ var _ langquery.Language = Parameters{}
 
 const propertiesExt = ".properties"
 
-// instancesOf returns the paths of the instances of exactly one component.
+// instancesOf returns the paths of the instances of a component. Components that extend it do not count.
 func (s *sheet) instancesOf(component string) (paths []string) {
 	for at, i := range model.Walk(s.Result.App.Instances) {
 		if i.Component == component {
@@ -29,7 +29,7 @@ func (s *sheet) instancesOf(component string) (paths []string) {
 	return paths
 }
 
-// mentions returns the places where the probe uses each parameter.
+// parameterUses returns the name of the probe file, and the places where it uses each parameter.
 func (s *sheet) mentions() (measures string, found map[string][]probe.Word) {
 	measures = strings.TrimSuffix(s.file, propertiesExt)
 	found = map[string][]probe.Word{}

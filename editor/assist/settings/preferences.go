@@ -5,7 +5,7 @@ import (
 	"github.com/roboconf/workbench/internal/config/targetkeys"
 )
 
-// Preferences is the language of .roboconf/preferences.properties: e-mail, and limits of rules.
+// Preferences is the language of .roboconf/preferences.properties, which configures e-mail and the limits of rules.
 type Preferences struct{ kept }
 
 var _ langquery.Language = Preferences{}

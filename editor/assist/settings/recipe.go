@@ -98,7 +98,7 @@ func describedKeys() map[string]key {
 	}
 }
 
-// recipeKeys returns the keys of load.RecipeKeys in their order, then those of images.
+// recipeKeys returns the keys of load.RecipeKeys in their order, then the keys of images.
 func recipeKeys(ofImage bool) []key {
 	known := describedKeys()
 	known[load.KeyExecSetup] = key{

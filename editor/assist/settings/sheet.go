@@ -18,21 +18,21 @@ import (
 // key describes a key of a file.
 type key struct {
 	name string
-	// legacy is an older name of the key; "" if there is none.
+	// legacyName is an older name of the key, or "" if there is none.
 	legacy string
-	// does describes the key; arg is the argument of this text, if it has one.
+	// doc describes the key. docArg is the argument of this text, if it has one.
 	does i18n.Text
 	arg  string
-	// value is a valid value as a snippet; kind is the description in a list.
+	// snippet is a valid value with tab stops.
 	value string
-	// fallback is the default if the key is missing; "" if there is none.
+	// defaultValue applies if the key is missing. It is "" if there is none.
 	fallback string
 	required bool
 	// secret is true if the value must not be written in the file.
 	secret bool
-	// values are the valid values, if there is a fixed set.
+	// values lists the valid values, if there is a fixed set.
 	values []string
-	// offered are usual values, if others are valid too.
+	// suggestions lists common values, if other values are valid too.
 	offered []string
 }
 
@@ -44,7 +44,7 @@ func (k key) text(lang diag.Language) string {
 	return locale.In(lang, k.does, k.arg)
 }
 
-// sheet is a properties file with the application around it.
+// document is the properties file of a query, parsed, with the application around it.
 type sheet struct {
 	langquery.Snapshot
 	file, text string
@@ -72,15 +72,15 @@ func (s *sheet) beside(name string) string { return path.Join(path.Dir(s.file), 
 type spot struct {
 	*sheet
 	at int
-	// entry is the property of the line, if there is true.
+	// entry is the property on the line. It is only valid if hasEntry is true.
 	entry properties.Entry
 	there bool
-	// inKey is true in a key; replace is the span that a completion replaces.
+	// inKey is true if the cursor is in a key. replace is the span that a completion replaces.
 	inKey   bool
 	replace source.Span
 }
 
-// written returns the position for a completion; false if none is possible.
+// cursorForCompletion opens a file and returns the position for a completion, or false if no completion is possible.
 func written(g langquery.Snapshot, file string, at int) (spot, bool) {
 	s, ok := open(g, file)
 	if !ok {
@@ -89,7 +89,7 @@ func written(g langquery.Snapshot, file string, at int) (spot, bool) {
 	return s.spotAt(render.Clamp(s.text, at))
 }
 
-// looked returns the position for a hover; false if there is no property.
+// cursorForHover opens a file and returns the position for a hover, or false if there is no property.
 func looked(g langquery.Snapshot, file string, at int) (spot, bool) {
 	s, ok := open(g, file)
 	if !ok {
@@ -100,7 +100,7 @@ func looked(g langquery.Snapshot, file string, at int) (spot, bool) {
 	return found, found.there && found.place().Contains(found.at)
 }
 
-// place returns the span at the cursor: the key, the value, or both if it is between them.
+// spanAtCursor returns the span of the key or the value at the cursor, or of both if the cursor is between them.
 func (s spot) place() source.Span {
 	e := s.entry
 	switch {
@@ -113,7 +113,8 @@ func (s spot) place() source.Span {
 	return source.Span{Start: e.KeySpan.Start, End: max(e.KeySpan.End, e.ValueSpan.End)}
 }
 
-// spotAt returns the position in the line around an offset; false inside a comment, and between a key and its value.
+// cursorAt returns the position in the line around an offset. It returns false inside a comment, and between a key and
+// its value.
 func (s *sheet) spotAt(at int) (spot, bool) {
 	found := spot{sheet: s, at: at, inKey: true, replace: source.Span{Start: at, End: at}}
 
@@ -175,7 +176,7 @@ func (s spot) keyItem(items *render.Items, rank int, k key) {
 	items.Word(rank, langquery.KindProperty, k.name, detail, k.text(s.Language))
 }
 
-// keys offers the missing keys of a list, required ones first. A valid key is not replaced.
+// offerKeys offers the missing keys of a list, required keys first. A valid key is not replaced.
 func (s spot) keys(items *render.Items, list []key) {
 	if s.there && !s.bare() && slices.ContainsFunc(list, func(k key) bool {
 		return k.name == s.entry.Key ||
@@ -232,7 +233,7 @@ func (s spot) piece() source.Span {
 	return p
 }
 
-// files returns the files below a folder with one of some extensions, relative to the folder.
+// filesBelow returns the files below a folder that have one of the extensions, relative to the folder.
 func (s *sheet) files(dir string, ext ...string) (names []string) {
 	prefix := path.Join(s.Result.Base, dir) + "/"
 	for _, f := range s.Result.All {
@@ -304,13 +305,13 @@ func (kept) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 	return folds
 }
 
-// Hints returns none by default.
+// Hints returns nothing. Languages with hints override it.
 func (kept) Hints(langquery.Snapshot, string, source.Span) []langquery.Hint { return nil }
 
-// Lenses returns none by default.
+// Lenses returns nothing. Languages with lenses override it.
 func (kept) Lenses(langquery.Snapshot, string) []langquery.Lens { return nil }
 
-// Links returns none by default.
+// Links returns nothing. Languages with links override it.
 func (kept) Links(langquery.Snapshot, string) []langquery.Link { return nil }
 
 var (
@@ -322,7 +323,7 @@ var (
 	oneOf     i18n.Text = "One of %s."
 )
 
-// about describes a key.
+// describeKey adds the description of a key to out. written is the name of the key in the file.
 func (s *sheet) about(out *render.Sheet, k key, written string) {
 	out.Add(locale.In(s.Language, isKey, render.Code(written)))
 
@@ -346,7 +347,7 @@ func (s *sheet) about(out *render.Sheet, k key, written string) {
 	}
 }
 
-// hoverOver describes the key at a place, if it is one of a list.
+// hoverForKeys describes the key at a place, if it is in the list.
 func hoverOver(g langquery.Snapshot, file string, at int, list []key) (langquery.Hover, bool) {
 	s, ok := looked(g, file, at)
 	if !ok {
@@ -363,7 +364,7 @@ func hoverOver(g langquery.Snapshot, file string, at int, list []key) (langquery
 	return out.Hover(s.place())
 }
 
-// values offers the values of a key: references for a secret, else the valid ones and the default.
+// offerValues offers the values of a key: references for a secret, and otherwise the valid values and the default.
 func (s spot) values(items *render.Items, k key) {
 	if k.secret {
 		for rank, form := range []string{"secret:name", "env:NAME", "file:PATH"} {

@@ -24,7 +24,8 @@ var _ langquery.Language = Target{}
 // handler returns the handler of the definition, in lower case.
 func (s *sheet) handler() string { return strings.ToLower(s.Value("handler")) }
 
-// keysFrom converts the description of target keys. A key that ends with a dot is followed by a name.
+// convertTargetKeys converts the descriptions of package targetkeys. A key that ends with a dot is an open key, which a
+// name must follow.
 func keysFrom(described []targetkeys.Key) []key {
 	list := make([]key, len(described))
 	for i, k := range described {
@@ -64,10 +65,10 @@ func keysOf(handler string) []key {
 	return list
 }
 
-// targetKeys returns the valid keys: those of all definitions, and those of the handler with its volumes.
+// targetKeys returns the valid keys: the keys common to all definitions, and the keys of the handler with its volumes.
 func (s *sheet) targetKeys() []key {
 	list := keysFrom(targetkeys.Common)
-	if path.Dir(s.file) == targetsFolder { // its file has the name
+	if path.Dir(s.file) == targetsFolder { // here the name of the file identifies the target
 		list = slices.DeleteFunc(list, func(k key) bool { return k.name == "id" })
 	}
 
@@ -106,7 +107,7 @@ func (s *sheet) likelyID() string {
 	return model.TargetID(strings.ToLower(s.prefix() + "-" + name))
 }
 
-// continuations returns the possible ends of an open key of a handler.
+// openKeySuffixes returns the names that can follow an open key, which ends with a dot.
 func (s *sheet) continuations(start string) (ends []string) {
 	list := ""
 	switch {
@@ -168,7 +169,7 @@ func (Target) Complete(g langquery.Snapshot, file string, at int) langquery.Comp
 	return items.Completion()
 }
 
-// targetKey returns the key of a line: that of the handler, else that of any handler.
+// targetKey looks up a key among the keys of the definition's handler, and then among the keys of all handlers.
 func (s *sheet) targetKey(name string) (key, bool) {
 	if k, ok := find(s.targetKeys(), name); ok {
 		return k, true
@@ -222,7 +223,7 @@ func (Target) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover,
 	return out.Hover(s.place())
 }
 
-// continues reports whether an open key belongs to the handler.
+// isKeyOfHandler reports whether a key belongs to the handler of the definition.
 func (s *sheet) continues(k key) bool {
 	_, ok := find(keysOf(s.handler()), k.name)
 	return ok
@@ -272,7 +273,8 @@ func (Target) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	}
 }
 
-// idPlace returns the offset for references of a target: that of its id.
+// idOffset returns the offset at which references to a target are searched: the start of its id, or else the start of
+// the span otherwise.
 func idPlace(f *properties.File, otherwise source.Span) int {
 	if e, ok := f.Find("id"); ok {
 		return e.ValueSpan.Start
