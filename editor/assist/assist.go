@@ -24,11 +24,11 @@ type Spot struct {
 }
 
 // mavenModelDir is the folder in which a build project keeps its application (MOD-11).
-const maven = "src/main/model/"
+const mavenModelDir = "src/main/model/"
 
 // Of returns the language of a file by its path in the application, or nil if the file has no known language.
 func Of(file string) langquery.Language {
-	file = strings.TrimPrefix(file, maven)
+	file = strings.TrimPrefix(file, mavenModelDir)
 	if words := strings.SplitN(file, "/", 3); len(words) == 3 && words[0] == packages.Dir {
 		file = words[2] // a package has the folders of an application
 	}
@@ -53,18 +53,18 @@ func Of(file string) langquery.Language {
 	case ".rollout":
 		return automation.Rollout{}
 	case ".properties":
-		return properties(file)
+		return propertiesLanguage(file)
 	}
 
 	if words := strings.Split(file, "/"); words[0] == "graph" && len(words) > 2 {
-		return script(words[2:])
+		return recipeFileLanguage(words[2:])
 	}
 
 	return nil
 }
 
-// properties returns the language of a properties file, which depends on its folder.
-func properties(file string) langquery.Language {
+// propertiesLanguage returns the language of a properties file, which depends on its folder.
+func propertiesLanguage(file string) langquery.Language {
 	if file == ".roboconf/preferences.properties" {
 		return settings.Preferences{}
 	}
@@ -86,11 +86,11 @@ func properties(file string) langquery.Language {
 		return settings.Job{}
 	case folder != "graph" || component == "" || name == "" || strings.Contains(name, "/"):
 		return nil
-	case name == instructions:
+	case name == instructionsFile:
 		return settings.Instructions{}
 	case name == load.RecipeFile:
 		return recipe.Settings{}
-	case name == modules:
+	case name == modulesFile:
 		return nil // this file lists Puppet modules, and has no editor support
 	}
 
@@ -99,18 +99,18 @@ func properties(file string) langquery.Language {
 
 // The properties files of recipes that do not define a target.
 const (
-	instructions = "instructions.properties"
-	modules      = "modules.properties"
+	instructionsFile = "instructions.properties"
+	modulesFile      = "modules.properties"
 )
 
 // recipeFileLanguage returns the language of a file in a recipe folder. elements holds the subfolders and the file
 // name. A file without an extension is a script only in the folder scripts.
-func script(below []string) langquery.Language {
-	switch strings.ToLower(path.Ext(below[len(below)-1])) {
+func recipeFileLanguage(elements []string) langquery.Language {
+	switch strings.ToLower(path.Ext(elements[len(elements)-1])) {
 	case ".sh", ".bash", ".ksh", ".dash", ".py", ".pl", ".pm", ".rb", ".pp", ".template", ".mustache", ".tpl":
 		return recipe.Script{}
 	case "":
-		if below[0] == "scripts" {
+		if elements[0] == "scripts" {
 			return recipe.Script{}
 		}
 	}

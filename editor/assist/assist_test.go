@@ -103,12 +103,12 @@ func application(archive string) langquery.Snapshot {
 }
 
 // place finds "file: line with ¦".
-func place(t testing.TB, g langquery.Snapshot, where string) (string, int) {
+func place(t testing.TB, snap langquery.Snapshot, where string) (string, int) {
 	t.Helper()
 
 	file, line, _ := strings.Cut(where, ": ")
 	before, after, marked := strings.Cut(line, cursor)
-	text, _ := g.Text(file)
+	text, _ := snap.Text(file)
 	n := strings.Index(text, before+after)
 	if !marked || n < 0 {
 		t.Fatalf("no place %q", where)
@@ -118,13 +118,13 @@ func place(t testing.TB, g langquery.Snapshot, where string) (string, int) {
 }
 
 // shown writes places as "file:line word".
-func shown(g langquery.Snapshot, spots []assist.Spot) (list []string) {
+func shown(snap langquery.Snapshot, spots []assist.Spot) (list []string) {
 	for _, s := range spots {
 		if s.Dir != "" {
 			list = append(list, s.Dir+" "+s.File)
 			continue
 		}
-		text, _ := g.Text(s.File)
+		text, _ := snap.Text(s.File)
 		list = append(list, strings.TrimSpace(fmt.Sprintf("%s:%d %s",
 			s.File, strings.Count(text[:s.Span.Start], "\n")+1, s.Span.Of(text))))
 	}
@@ -133,10 +133,10 @@ func shown(g langquery.Snapshot, spots []assist.Spot) (list []string) {
 }
 
 func TestDefinition(t *testing.T) {
-	g := application(shop)
+	snap := application(shop)
 	bank := application("-- descriptor/application.properties --\nname = Bank\ngraph-entry-point = m.graph\n" +
 		"exports-prefix = Bank\nexports = V.a as account\n-- graph/m.graph --\nV {\n\tinstaller: target;\n\texports: a = 1;\n}\n")
-	g.Beside = []langquery.Neighbour{{Dir: "/bank", Result: bank.Result}}
+	snap.Beside = []langquery.Neighbour{{Dir: "/bank", Result: bank.Result}}
 
 	for _, c := range []struct {
 		where string
@@ -171,37 +171,37 @@ func TestDefinition(t *testing.T) {
 		{"graph/Tomcat/scripts/start.sh: ec¦ho", nil},
 		{"graph/Tomcat/scripts/start.sh: My¦SQL_0_port", []string{"graph/back.graph:1 MySQL"}},
 	} {
-		file, at := place(t, g, c.where)
-		if diff := cmp.Diff(c.want, shown(g, assist.Definition(g, file, at))); diff != "" {
+		file, at := place(t, snap, c.where)
+		if diff := cmp.Diff(c.want, shown(snap, assist.Definition(snap, file, at))); diff != "" {
 			t.Errorf("%s:\n%s", c.where, diff)
 		}
 	}
 }
 
 func TestReferences(t *testing.T) {
-	g := application(shop)
-	file, at := place(t, g, "graph/back.graph: exports: p¦ort")
+	snap := application(shop)
+	file, at := place(t, snap, "graph/back.graph: exports: p¦ort")
 	want := []string{"graph/Tomcat/scripts/start.sh:1 port", "graph/back.graph:4 port", "graph/main.graph:16 port"}
-	if diff := cmp.Diff(want, shown(g, assist.References(g, file, at, true))); diff != "" {
+	if diff := cmp.Diff(want, shown(snap, assist.References(snap, file, at, true))); diff != "" {
 		t.Error(diff)
 	}
 
 	want = slices.Delete(want, 1, 2)
-	if diff := cmp.Diff(want, shown(g, assist.References(g, file, at, false))); diff != "" {
+	if diff := cmp.Diff(want, shown(snap, assist.References(snap, file, at, false))); diff != "" {
 		t.Error(diff)
 	}
 
-	if got := assist.References(g, file, 7, true); got != nil {
+	if got := assist.References(snap, file, 7, true); got != nil {
 		t.Errorf("where no name stands: %v", got)
 	}
 }
 
 func TestHighlights(t *testing.T) {
-	g := application(shop)
-	file, at := place(t, g, "graph/main.graph: facet ser¦ver")
+	snap := application(shop)
+	file, at := place(t, snap, "graph/main.graph: facet ser¦ver")
 	var got []string
-	for _, u := range assist.Highlights(g, file, at) {
-		got = append(got, fmt.Sprint(u.Role == names.Declaration, " ", shown(g, []assist.Spot{{Place: u.Place}})[0]))
+	for _, u := range assist.Highlights(snap, file, at) {
+		got = append(got, fmt.Sprint(u.Role == names.Declaration, " ", shown(snap, []assist.Spot{{Place: u.Place}})[0]))
 	}
 
 	want := []string{
@@ -216,7 +216,7 @@ func TestHighlights(t *testing.T) {
 }
 
 func TestSelections(t *testing.T) {
-	g := application(shop)
+	snap := application(shop)
 	for _, c := range []struct {
 		where string
 		want  []string // each part, shortened to its ends
@@ -247,9 +247,9 @@ func TestSelections(t *testing.T) {
 			[]string{"too-busy", "when too-busy", "rule \"busy\"…end", "rule \"busy\"…\n"},
 		},
 	} {
-		file, at := place(t, g, c.where)
-		text, _ := g.Text(file)
-		parts := assist.Selections(g, file, at)
+		file, at := place(t, snap, c.where)
+		text, _ := snap.Text(file)
+		parts := assist.Selections(snap, file, at)
 		for i, p := range parts {
 			if !p.Contains(at) || (i > 0 && (p.Start > parts[i-1].Start || p.End < parts[i-1].End || p == parts[i-1])) {
 				t.Errorf("%s: %v does not hold what is before it", c.where, p)
@@ -274,7 +274,7 @@ func TestSelections(t *testing.T) {
 }
 
 func TestSearch(t *testing.T) {
-	g := application(shop)
+	snap := application(shop)
 	for _, c := range []struct {
 		query string
 		first []string
@@ -291,7 +291,7 @@ func TestSearch(t *testing.T) {
 		{"xyzzy", nil},
 		{"", []string{"VM", "Tomcat", "Big", "Apache"}},
 	} {
-		found := assist.Search(g, c.query, len(c.first))
+		found := assist.Search(snap, c.query, len(c.first))
 		var got []string
 		for _, f := range found {
 			if f.Kind == langquery.KindVariable && f.Container != f.Place.File {
@@ -300,7 +300,7 @@ func TestSearch(t *testing.T) {
 
 			got = append(got, f.Name)
 
-			if text, ok := g.Text(f.Place.File); !ok || f.Place.Span.End > len(text) {
+			if text, ok := snap.Text(f.Place.File); !ok || f.Place.Span.End > len(text) {
 				t.Errorf("%s stands nowhere: %v", f.Name, f.Place)
 			}
 		}
@@ -310,18 +310,18 @@ func TestSearch(t *testing.T) {
 		}
 	}
 
-	if got := assist.Search(g, "xyzzy", 5); len(got) > 0 {
+	if got := assist.Search(snap, "xyzzy", 5); len(got) > 0 {
 		t.Errorf("found %v", got)
 	}
 
-	if got := assist.Search(g, "o", 3); len(got) != 3 {
+	if got := assist.Search(snap, "o", 3); len(got) != 3 {
 		t.Errorf("%d of at most 3", len(got))
 	}
 }
 
 // MOD-74, MOD-150.
 func TestHierarchyOfImports(t *testing.T) {
-	g := application(shop)
+	snap := application(shop)
 	steps := func(list []assist.Step, in string) (out []string) {
 		for _, s := range list {
 			file := in
@@ -329,7 +329,7 @@ func TestHierarchyOfImports(t *testing.T) {
 				file = s.Node.Header.File
 			}
 
-			text, _ := g.Text(file)
+			text, _ := snap.Text(file)
 			words := []string{s.Node.Name}
 			for _, f := range s.From {
 				words = append(words, f.Of(text))
@@ -355,11 +355,11 @@ func TestHierarchyOfImports(t *testing.T) {
 		}},
 		{"nobody", nil, nil},
 	} {
-		if diff := cmp.Diff(c.importers, steps(assist.Importers(g, c.name), "")); diff != "" {
+		if diff := cmp.Diff(c.importers, steps(assist.Importers(snap, c.name), "")); diff != "" {
 			t.Errorf("importers of %s:\n%s", c.name, diff)
 		}
 
-		if diff := cmp.Diff(c.imports, steps(assist.Imported(g, c.name), "graph/main.graph")); diff != "" {
+		if diff := cmp.Diff(c.imports, steps(assist.Imported(snap, c.name), "graph/main.graph")); diff != "" {
 			t.Errorf("what %s imports:\n%s", c.name, diff)
 		}
 	}
@@ -371,15 +371,15 @@ func TestHierarchyOfImports(t *testing.T) {
 		"instances/main.instances: nam¦e: big":      "Big script",
 		"instances/main.instances: instance of V¦M": "VM target",
 	} {
-		file, at := place(t, g, where)
-		list := assist.Hierarchy(g, file, at)
+		file, at := place(t, snap, where)
+		list := assist.Hierarchy(snap, file, at)
 		if len(list) != 1 || list[0].Name+" "+list[0].Detail != want {
 			t.Errorf("%s: %v", where, list)
 			continue
 		}
 
 		n := list[0]
-		text, _ := g.Text(n.Header.File)
+		text, _ := snap.Text(n.Header.File)
 		if whole := n.Whole.Span.Of(text); n.Header.Span.Of(text) != n.Name ||
 			!strings.HasSuffix(whole, "}") || !strings.Contains(whole, n.Name+" {") {
 			t.Errorf("%s: stands at %q in %q", where, n.Header.Span.Of(text), whole)
@@ -394,14 +394,16 @@ func TestHierarchyIsSymmetrical(t *testing.T) {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
 
-	for _, g := range []langquery.Snapshot{application(shop), {Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}} {
+	for _, snap := range []langquery.Snapshot{
+		application(shop), {Result: load.Dir(fsys, load.Options{}, nil), FS: fsys},
+	} {
 		pairs := make(map[string]int)
-		for _, c := range g.Result.App.Graph.Components() {
-			for _, s := range assist.Importers(g, c.Name) {
+		for _, c := range snap.Result.App.Graph.Components() {
+			for _, s := range assist.Importers(snap, c.Name) {
 				pairs[s.Node.Name+">"+c.Name]++
 			}
 
-			for _, s := range assist.Imported(g, c.Name) {
+			for _, s := range assist.Imported(snap, c.Name) {
 				if !s.Node.Facet {
 					pairs[c.Name+">"+s.Node.Name]--
 				}
@@ -462,17 +464,17 @@ func TestEveryPlaceAnswers(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	g := langquery.Snapshot{Result: load.Dir(lamp.FS, load.Options{}, nil), FS: lamp.FS}
-	for _, file := range g.Result.All {
-		text, _ := g.Text(file)
+	snap := langquery.Snapshot{Result: load.Dir(lamp.FS, load.Options{}, nil), FS: lamp.FS}
+	for _, file := range snap.Result.All {
+		text, _ := snap.Text(file)
 		for at := -1; at <= len(text)+1; at += 3 {
-			for _, s := range append(assist.Definition(g, file, at), assist.References(g, file, at, true)...) {
-				if other, ok := g.Text(s.File); !ok || s.Span.End > len(other) {
+			for _, s := range append(assist.Definition(snap, file, at), assist.References(snap, file, at, true)...) {
+				if other, ok := snap.Text(s.File); !ok || s.Span.End > len(other) {
 					t.Fatalf("%s, offset %d: leads to %v", file, at, s)
 				}
 			}
-			assist.Selections(g, file, at)
-			assist.Hierarchy(g, file, at)
+			assist.Selections(snap, file, at)
+			assist.Hierarchy(snap, file, at)
 		}
 	}
 }
@@ -484,11 +486,11 @@ func BenchmarkSearch(b *testing.B) {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
 
-	g := langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}
+	snap := langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}
 	for _, query := range []string{"soft77", "machine 3", "po"} {
 		b.Run(query, func(b *testing.B) {
 			for b.Loop() {
-				if len(assist.Search(g, query, 100)) == 0 {
+				if len(assist.Search(snap, query, 100)) == 0 {
 					b.Fatal("nothing found")
 				}
 			}
@@ -503,10 +505,10 @@ func BenchmarkDefinition(b *testing.B) {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
 
-	g := langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}
-	at := strings.Index(g.Result.Files["graph/part25.graph"].Text, "Software5003.port") + len("Software5003.p")
+	snap := langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}
+	at := strings.Index(snap.Result.Files["graph/part25.graph"].Text, "Software5003.port") + len("Software5003.p")
 	for b.Loop() {
-		if len(assist.Definition(g, "graph/part25.graph", at)) == 0 {
+		if len(assist.Definition(snap, "graph/part25.graph", at)) == 0 {
 			b.Fatal("nothing found")
 		}
 	}

@@ -19,14 +19,14 @@ import (
 //
 // At the declaration itself it returns related places: for a component its recipes, for the section of a probe the
 // rules that wait for its event.
-func Definition(g langquery.Snapshot, file string, at int) []Spot {
-	use, ok := named(g, file, at)
+func Definition(snap langquery.Snapshot, file string, at int) []Spot {
+	use, ok := nameAt(snap, file, at)
 	if !ok {
-		return parameter(g, file, at)
+		return parameterDefinition(snap, file, at)
 	}
 
 	var declared, others []Spot
-	for _, u := range names.Uses(g, use.Name) {
+	for _, u := range names.Uses(snap, use.Name) {
 		spot := Spot{Dir: u.Dir, Place: u.Place}
 		if u.Role == names.Declaration {
 			declared = append(declared, spot)
@@ -39,9 +39,9 @@ func Definition(g langquery.Snapshot, file string, at int) []Spot {
 	case use.Role == names.Declaration && (use.Name.Kind == names.Event || use.Name.Kind == names.Quantity):
 		return others
 	case use.Role == names.Declaration && use.Name.Kind == names.Component:
-		return append(declared, recipes(g, use.Name.Text)...)
+		return append(declared, recipeFiles(snap, use.Name.Text)...)
 	case use.Name.Kind == names.Variable:
-		return nearest(g, use, declared)
+		return effectiveFirst(snap, use, declared)
 	}
 
 	return declared
@@ -49,17 +49,17 @@ func Definition(g langquery.Snapshot, file string, at int) []Spot {
 
 // nameAt returns the name at a place. If the place has no name of its own, it returns a related name: the type for a
 // wildcard, and the prefix for a variable about imported instances.
-func named(g langquery.Snapshot, file string, at int) (names.Use, bool) {
-	if use, ok := names.At(g, file, at); ok {
+func nameAt(snap langquery.Snapshot, file string, at int) (names.Use, bool) {
+	if use, ok := names.At(snap, file, at); ok {
 		return use, true
 	}
 
-	text, ok := g.Text(file)
+	text, ok := snap.Text(file)
 	if !ok || at < 0 || at > len(text) {
 		return names.Use{}, false
 	}
 
-	f := g.Result.Files[file]
+	f := snap.Result.Files[file]
 	if in := f != nil && f.Tree != nil; in {
 		star := at
 		if star > 0 && text[star-1] == '*' {
@@ -67,7 +67,7 @@ func named(g langquery.Snapshot, file string, at int) (names.Use, bool) {
 		}
 
 		if before, ok := strings.CutSuffix(text[:star], "."); ok && strings.HasPrefix(text[star:], "*") {
-			return names.At(g, file, len(before))
+			return names.At(snap, file, len(before))
 		}
 
 		return names.Use{}, false
@@ -76,26 +76,26 @@ func named(g langquery.Snapshot, file string, at int) (names.Use, bool) {
 	word := render.Word(text, at, func(c byte) bool {
 		return c == '_' || ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')
 	})
-	use, ok := names.At(g, file, word.Start)
+	use, ok := names.At(snap, file, word.Start)
 
 	return use, ok && use.Role == names.Recipe && word.Len() > use.Place.Span.Len()
 }
 
 // effectiveFirst puts the declaration with the effective value first. This is the declaration in the type that the
 // prefix names, if that type sets a value (MOD-72).
-func nearest(g langquery.Snapshot, use names.Use, declared []Spot) []Spot {
-	prefix, ok := names.At(g, use.Place.File, use.Place.Span.Start-1)
+func effectiveFirst(snap langquery.Snapshot, use names.Use, declared []Spot) []Spot {
+	prefix, ok := names.At(snap, use.Place.File, use.Place.Span.Start-1)
 	if !ok || prefix.Place.Span.End+1 != use.Place.Span.Start {
 		return declared
 	}
 
-	c := g.Result.App.Graph.Component(prefix.Name.Text)
+	c := snap.Result.App.Graph.Component(prefix.Name.Text)
 	if c == nil {
 		return declared
 	}
 
 	for _, v := range c.Exports {
-		at, own := names.At(g, c.File, c.Base+v.Span.End)
+		at, own := names.At(snap, c.File, c.Base+v.Span.End)
 		if own && at.Name == use.Name && at.Place != use.Place && v.Name == use.Name.Text {
 			spot := Spot{Place: at.Place}
 			return append([]Spot{spot}, slices.DeleteFunc(declared, func(s Spot) bool { return s == spot })...)
@@ -108,22 +108,22 @@ func nearest(g langquery.Snapshot, use names.Use, declared []Spot) []Spot {
 // maxRecipes limits the number of recipe files in an answer.
 const maxRecipes = 20
 
-// recipes returns the scripts, templates, manifests or target definitions of a component.
-func recipes(g langquery.Snapshot, component string) (list []Spot) {
-	c := g.Result.App.Graph.Component(component)
+// recipeFiles returns the scripts, templates, manifests or target definitions of a component.
+func recipeFiles(snap langquery.Snapshot, component string) (list []Spot) {
+	c := snap.Result.App.Graph.Component(component)
 	if c == nil {
 		return nil
 	}
 
-	for _, super := range g.Result.App.Graph.Supers(c) {
-		files, there := g.Result.Resources[super.Name]
+	for _, super := range snap.Result.App.Graph.Supers(c) {
+		files, there := snap.Result.Resources[super.Name]
 		if !there {
 			continue
 		}
 
 		for _, file := range slices.Sorted(slices.Values(files)) {
 			if isRecipe(file) && len(list) < maxRecipes {
-				list = append(list, Spot{Place: source.Place{File: g.Result.RecipePath(super.Name, file)}})
+				list = append(list, Spot{Place: source.Place{File: snap.Result.RecipePath(super.Name, file)}})
 			}
 		}
 
@@ -146,15 +146,15 @@ func isRecipe(file string) bool {
 }
 
 // parameterDefinition returns the place that sets the parameter that a probe uses at an offset (PRB-15).
-func parameter(g langquery.Snapshot, file string, at int) []Spot {
+func parameterDefinition(snap langquery.Snapshot, file string, at int) []Spot {
 	const ext = ".measures"
-	text, ok := g.Text(file)
+	text, ok := snap.Text(file)
 	if !ok || !strings.HasSuffix(file, ext) {
 		return nil
 	}
 
 	beside := file + ".properties"
-	values, ok := g.Text(beside)
+	values, ok := snap.Text(beside)
 	if !ok {
 		return nil
 	}
@@ -170,10 +170,10 @@ func parameter(g langquery.Snapshot, file string, at int) []Spot {
 }
 
 // References returns all places where the name at a place occurs, recipes included, sorted by file and place.
-func References(g langquery.Snapshot, file string, at int, declarations bool) []Spot {
-	use, ok := named(g, file, at)
+func References(snap langquery.Snapshot, file string, at int, declarations bool) []Spot {
+	use, ok := nameAt(snap, file, at)
 	if !ok {
-		use, ok = whole(file, at)
+		use, ok = commandAtFileStart(file, at)
 	}
 
 	if !ok {
@@ -181,7 +181,7 @@ func References(g langquery.Snapshot, file string, at int, declarations bool) []
 	}
 
 	var list []Spot
-	for _, u := range names.Uses(g, use.Name) {
+	for _, u := range names.Uses(snap, use.Name) {
 		if declarations || u.Role != names.Declaration {
 			list = append(list, Spot{Dir: u.Dir, Place: u.Place})
 		}
@@ -196,7 +196,7 @@ func References(g langquery.Snapshot, file string, at int, declarations bool) []
 
 // commandAtFileStart returns the command that a command file defines, if the offset is the start of the file, where
 // there is no other name.
-func whole(file string, at int) (names.Use, bool) {
+func commandAtFileStart(file string, at int) (names.Use, bool) {
 	called, ok := strings.CutSuffix(path.Base(file), ".commands")
 	if !ok || at != 0 {
 		return names.Use{}, false
@@ -205,13 +205,13 @@ func whole(file string, at int) (names.Use, bool) {
 }
 
 // Highlights returns the occurrences of the name in the same file, including the occurrence at the place.
-func Highlights(g langquery.Snapshot, file string, at int) []names.Use {
-	use, ok := names.At(g, file, at)
+func Highlights(snap langquery.Snapshot, file string, at int) []names.Use {
+	use, ok := names.At(snap, file, at)
 	if !ok {
 		return nil
 	}
 
-	list := slices.DeleteFunc(names.Uses(g, use.Name), func(u names.Use) bool {
+	list := slices.DeleteFunc(names.Uses(snap, use.Name), func(u names.Use) bool {
 		return u.Dir != "" || u.Place.File != file || u.Place.Span.Len() == 0
 	})
 	slices.SortFunc(list, func(a, b names.Use) int { return a.Place.Span.Start - b.Place.Span.Start })
@@ -220,6 +220,6 @@ func Highlights(g langquery.Snapshot, file string, at int) []names.Use {
 }
 
 // findType returns the component or the facet with a name. Both are nil if there is none.
-func typeOf(g langquery.Snapshot, name string) (*model.Component, *model.Facet) {
-	return g.Result.App.Graph.Component(name), g.Result.App.Graph.Facet(name)
+func findType(snap langquery.Snapshot, name string) (*model.Component, *model.Facet) {
+	return snap.Result.App.Graph.Component(name), snap.Result.App.Graph.Facet(name)
 }

@@ -30,34 +30,34 @@ type Step struct {
 
 // Hierarchy returns the starting points of the hierarchy for a place: the type that is named there, the types that
 // declare the variable there, or else the type whose block contains the place.
-func Hierarchy(g langquery.Snapshot, file string, at int) (list []Node) {
+func Hierarchy(snap langquery.Snapshot, file string, at int) (list []Node) {
 	add := func(name string) {
-		if n, ok := node(g, name); ok {
+		if n, ok := typeNode(snap, name); ok {
 			list = append(list, n)
 		}
 	}
 
-	if use, ok := names.At(g, file, at); ok {
+	if use, ok := names.At(snap, file, at); ok {
 		switch use.Name.Kind {
 		case names.Component, names.Facet:
 			add(use.Name.Text)
 			return list
 		case names.Variable:
-			for _, owner := range names.Owners(g, use.Name) {
+			for _, owner := range names.Owners(snap, use.Name) {
 				add(owner)
 			}
 			return list
 		}
 	}
 
-	add(around(g, file, at))
+	add(enclosingType(snap, file, at))
 	return list
 }
 
 // enclosingType returns the type whose block contains a place, or the component of the instance whose block contains
 // it.
-func around(g langquery.Snapshot, file string, at int) string {
-	f := g.Result.Files[file]
+func enclosingType(snap langquery.Snapshot, file string, at int) string {
+	f := snap.Result.Files[file]
 	if f == nil || f.Tree == nil {
 		return ""
 	}
@@ -83,12 +83,12 @@ func around(g langquery.Snapshot, file string, at int) string {
 }
 
 // typeNode returns the node for a type, or false if the type does not exist.
-func node(g langquery.Snapshot, name string) (Node, bool) {
+func typeNode(snap langquery.Snapshot, name string) (Node, bool) {
 	var o model.Origin
 	n := Node{Name: name}
-	if c, f := typeOf(g, name); c != nil {
+	if c, f := findType(snap, name); c != nil {
 		o = c.Origin
-		n.Detail = g.Result.App.Graph.Installer(c)
+		n.Detail = snap.Result.App.Graph.Installer(c)
 	} else if f != nil {
 		o = f.Origin
 		n.Facet = true
@@ -99,7 +99,7 @@ func node(g langquery.Snapshot, name string) (Node, bool) {
 	}
 
 	n.Header, n.Whole = o.Place(o.Name), o.Place(o.Header)
-	if f := g.Result.Files[o.File]; f != nil && f.Tree != nil {
+	if f := snap.Result.Files[o.File]; f != nil && f.Tree != nil {
 		if base, chunk := f.Tree.ChunkAt(o.Base + o.Header.Start); chunk != nil {
 			n.Whole.Span = graph.Extent(base, chunk.Item())
 		}
@@ -110,10 +110,10 @@ func node(g langquery.Snapshot, name string) (Node, bool) {
 
 // Importers returns the types that import the exports of a type, sorted by name. A component also exports under the
 // names of the components that it extends, and under the names of its facets (MOD-74).
-func Importers(g langquery.Snapshot, name string) (list []Step) {
-	types := g.Result.App.Graph
+func Importers(snap langquery.Snapshot, name string) (list []Step) {
+	types := snap.Result.App.Graph
 
-	c, f := typeOf(g, name)
+	c, f := findType(snap, name)
 	if c == nil && f == nil {
 		return nil
 	}
@@ -127,19 +127,19 @@ func Importers(g langquery.Snapshot, name string) (list []Step) {
 			}
 		}
 
-		if n, ok := node(g, other.Name); ok && len(from) > 0 {
+		if n, ok := typeNode(snap, other.Name); ok && len(from) > 0 {
 			list = append(list, Step{Node: n, From: from})
 		}
 	}
 
-	slices.SortFunc(list, byName)
+	slices.SortFunc(list, compareStepNames)
 	return list
 }
 
 // Imported returns the types whose exports a type imports, sorted by name: the named types, and the components that
 // export variables under these names.
-func Imported(g langquery.Snapshot, name string) (list []Step) {
-	types := g.Result.App.Graph
+func Imported(snap langquery.Snapshot, name string) (list []Step) {
+	types := snap.Result.App.Graph
 	c := types.Component(name)
 	if c == nil {
 		return nil
@@ -164,13 +164,13 @@ func Imported(g langquery.Snapshot, name string) (list []Step) {
 	}
 
 	for other, spans := range from { // sorted below
-		if n, ok := node(g, other); ok {
+		if n, ok := typeNode(snap, other); ok {
 			list = append(list, Step{Node: n, From: spans})
 		}
 	}
 
-	slices.SortFunc(list, byName)
+	slices.SortFunc(list, compareStepNames)
 	return list
 }
 
-func byName(a, b Step) int { return strings.Compare(a.Node.Name, b.Node.Name) }
+func compareStepNames(a, b Step) int { return strings.Compare(a.Node.Name, b.Node.Name) }

@@ -23,12 +23,12 @@ type Found struct {
 // Search finds declarations of the whole application by some letters of their names. It returns at most limit
 // declarations, the best match first. For an empty query it returns types, then instances, then the rest. A variable is
 // also found by the name of its type: tom.po finds the port of Tomcat.
-func Search(g langquery.Snapshot, query string, limit int) []Found {
-	if g.Result == nil || limit <= 0 {
+func Search(snap langquery.Snapshot, query string, limit int) []Found {
+	if snap.Result == nil || limit <= 0 {
 		return nil
 	}
 
-	all := declarations(g)
+	all := indexDeclarations(snap)
 
 	query = strings.TrimSpace(query)
 	if query == "" {
@@ -46,30 +46,30 @@ func Search(g langquery.Snapshot, query string, limit int) []Found {
 	return out
 }
 
-// index holds the declarations and their search texts.
-type index struct {
+// searchIndex holds the declarations and their search texts.
+type searchIndex struct {
 	found []Found
 	words []string
 }
 
 // String returns the search text of the i-th declaration, for fuzzy.Source.
-func (x *index) String(i int) string { return x.words[i] }
+func (x *searchIndex) String(i int) string { return x.words[i] }
 
 // Len returns the number of declarations.
-func (x *index) Len() int { return len(x.words) }
+func (x *searchIndex) Len() int { return len(x.words) }
 
-func (x *index) add(word string, f Found) {
+func (x *searchIndex) add(word string, f Found) {
 	if f.Name != "" {
 		x.found = append(x.found, f)
 		x.words = append(x.words, word)
 	}
 }
 
-// declarations returns the index of the whole application.
-func declarations(g langquery.Snapshot) *index {
-	types := g.Result.App.Graph
+// indexDeclarations returns the index of the whole application.
+func indexDeclarations(snap langquery.Snapshot) *searchIndex {
+	types := snap.Result.App.Graph
 	n := len(types.Components()) * 5 // an estimate, to avoid reallocations
-	x := &index{found: make([]Found, 0, n), words: make([]string, 0, n)}
+	x := &searchIndex{found: make([]Found, 0, n), words: make([]string, 0, n)}
 	for _, c := range types.Components() {
 		x.add(c.Name, Found{c.Name, langquery.KindComponent, c.File, c.Place(c.Origin.Name)})
 	}
@@ -79,7 +79,7 @@ func declarations(g langquery.Snapshot) *index {
 	}
 
 	var last *model.Instance
-	for at, i := range model.Walk(g.Result.App.Instances) {
+	for at, i := range model.Walk(snap.Result.App.Instances) {
 		if last != nil && i.Count > 1 && last.File == i.File && last.Base == i.Base && last.Header == i.Header {
 			continue // the replicas of a block have the same text
 		}
@@ -87,20 +87,20 @@ func declarations(g langquery.Snapshot) *index {
 		x.add(at, Found{at, langquery.KindInstance, i.File, i.Place(i.NameSpan)})
 	}
 
-	for _, u := range names.Apart(g) {
-		x.add(u.Name.Text, Found{u.Name.Text, kinds[u.Name.Kind], u.Place.File, u.Place})
+	for _, u := range names.Apart(snap) {
+		x.add(u.Name.Text, Found{u.Name.Text, symbolKinds[u.Name.Kind], u.Place.File, u.Place})
 	}
 
 	for _, c := range types.Components() {
-		x.variables(c.Name, c.Origin, c.Exports)
+		x.addVariables(c.Name, c.Origin, c.Exports)
 	}
 
 	for _, f := range types.Facets() {
-		x.variables(f.Name, f.Origin, f.Exports)
+		x.addVariables(f.Name, f.Origin, f.Exports)
 	}
 
-	for _, file := range g.Result.All {
-		if f := g.Result.Files[file]; f != nil && f.Tree != nil {
+	for _, file := range snap.Result.All {
+		if f := snap.Result.Files[file]; f != nil && f.Tree != nil {
 			x.add(path.Base(file), Found{path.Base(file), langquery.KindFile, file, source.Place{File: file}})
 		}
 	}
@@ -108,7 +108,7 @@ func declarations(g langquery.Snapshot) *index {
 	return x
 }
 
-func (x *index) variables(owner string, o model.Origin, list []model.Variable) {
+func (x *searchIndex) addVariables(owner string, o model.Origin, list []model.Variable) {
 	for _, v := range list {
 		full := model.FullName(owner, v.Name)
 		x.add(full, Found{strings.TrimPrefix(full, owner+"."), langquery.KindVariable, owner, o.Place(v.Span)})
@@ -116,7 +116,7 @@ func (x *index) variables(owner string, o model.Origin, list []model.Variable) {
 }
 
 // symbolKinds maps the kinds of names to the kinds that select an icon.
-var kinds = map[names.Kind]langquery.Kind{
+var symbolKinds = map[names.Kind]langquery.Kind{
 	names.Component: langquery.KindComponent,
 	names.Facet:     langquery.KindFacet,
 	names.Variable:  langquery.KindVariable,

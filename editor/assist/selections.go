@@ -14,17 +14,17 @@ import (
 )
 
 // Selections returns growing parts of the text around a place: word, entry, value, line, block, file.
-func Selections(g langquery.Snapshot, file string, at int) []source.Span {
-	text, ok := g.Text(file)
+func Selections(snap langquery.Snapshot, file string, at int) []source.Span {
+	text, ok := snap.Text(file)
 	if !ok || at < 0 || at > len(text) {
 		return nil
 	}
 
-	s := selector{text: text, at: at}
+	s := selectionCollector{text: text, at: at}
 	s.add(source.Span{End: len(text)})
-	s.add(s.word())
+	s.add(s.wordSpan())
 
-	if use, ok := names.At(g, file, at); ok {
+	if use, ok := names.At(snap, file, at); ok {
 		s.add(use.Place.Span)
 	}
 
@@ -32,25 +32,25 @@ func Selections(g langquery.Snapshot, file string, at int) []source.Span {
 	s.add(line)
 	s.add(line.Trim(text))
 
-	if f := g.Result.Files[file]; f != nil && f.Tree != nil {
+	if f := snap.Result.Files[file]; f != nil && f.Tree != nil {
 		if base, chunk := f.Tree.ChunkAt(at); chunk != nil {
-			s.nodes(base, chunk.Nodes())
+			s.addNodes(base, chunk.Nodes())
 		}
 	} else {
-		s.add(paragraph(text, line))
+		s.add(paragraphAround(text, line))
 	}
 
-	return s.chain()
+	return s.nestedParts()
 }
 
-// selector collects the parts that contain a place.
-type selector struct {
+// selectionCollector collects the parts that contain a place.
+type selectionCollector struct {
 	text  string
 	at    int
 	parts []source.Span
 }
 
-func (s *selector) add(part source.Span) {
+func (s *selectionCollector) add(part source.Span) {
 	if part.Len() > 0 && part.Contains(s.at) {
 		s.parts = append(s.parts, part)
 	}
@@ -58,7 +58,7 @@ func (s *selector) add(part source.Span) {
 
 // nestedParts returns the parts as a chain in which each part contains the previous part. Parts that do not fit are
 // left out.
-func (s *selector) chain() (list []source.Span) {
+func (s *selectionCollector) nestedParts() (list []source.Span) {
 	slices.SortFunc(s.parts, func(a, b source.Span) int { return cmp.Or(a.Len()-b.Len(), a.Start-b.Start) })
 	for _, p := range s.parts {
 		if n := len(list); n == 0 || (p.Start <= list[n-1].Start && p.End >= list[n-1].End && p != list[n-1]) {
@@ -68,8 +68,8 @@ func (s *selector) chain() (list []source.Span) {
 	return list
 }
 
-// word returns the run of letters around the place.
-func (s *selector) word() source.Span {
+// wordSpan returns the run of letters around the place.
+func (s *selectionCollector) wordSpan() source.Span {
 	w := source.Span{Start: s.at, End: s.at}
 	for w.Start > 0 && isLetter(s.text[w.Start-1]) {
 		w.Start--
@@ -87,8 +87,8 @@ func isLetter(c byte) bool {
 		('A' <= c && c <= 'Z') || ('0' <= c && c <= '9') || c >= 0x80
 }
 
-// nodes adds the constructs that contain the place, from the outside.
-func (s *selector) nodes(base int, nodes iter.Seq[syntax.Node]) {
+// addNodes adds the constructs that contain the place, from the outside.
+func (s *selectionCollector) addNodes(base int, nodes iter.Seq[syntax.Node]) {
 	for n := range nodes {
 		if !n.Span().Shift(base).Contains(s.at) {
 			continue
@@ -96,17 +96,17 @@ func (s *selector) nodes(base int, nodes iter.Seq[syntax.Node]) {
 
 		switch {
 		case n.Opens():
-			s.block(base, n)
+			s.addBlock(base, n)
 		case n.Kind() == syntax.Property:
-			s.property(base, n)
+			s.addProperty(base, n)
 		}
 
 		s.add(n.Head().Shift(base))
 	}
 }
 
-// block adds a block with the comments right above it, then the text between its brackets.
-func (s *selector) block(base int, n syntax.Node) {
+// addBlock adds a block with the comments right above it, then the text between its brackets.
+func (s *selectionCollector) addBlock(base int, n syntax.Node) {
 	whole := graph.Extent(base, n)
 	s.add(whole)
 
@@ -130,11 +130,11 @@ func (s *selector) block(base int, n syntax.Node) {
 		s.add(inside)
 	}
 
-	s.nodes(base, n.Children())
+	s.addNodes(base, n.Children())
 }
 
-// property adds the value of a property and, in a list, its entry.
-func (s *selector) property(base int, n syntax.Node) {
+// addProperty adds the value of a property and, in a list, its entry.
+func (s *selectionCollector) addProperty(base int, n syntax.Node) {
 	value := n.Value().Shift(base).Trim(s.text)
 	s.add(value)
 
@@ -165,7 +165,7 @@ func lineAround(text string, at int) source.Span {
 }
 
 // paragraphAround extends a line to the lines around it, up to blank lines. It returns nothing for a blank line.
-func paragraph(text string, line source.Span) source.Span {
+func paragraphAround(text string, line source.Span) source.Span {
 	if line.Trim(text).Len() == 0 {
 		return source.Span{}
 	}

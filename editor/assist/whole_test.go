@@ -15,15 +15,15 @@ import (
 // Every lens that shows references has some to show.
 func TestLensesLeadToReferences(t *testing.T) {
 	for _, s := range samples.All() {
-		g := langquery.Snapshot{Result: load.Dir(s.FS, load.Options{}, nil), FS: s.FS}
-		for _, file := range g.Result.All {
+		snap := langquery.Snapshot{Result: load.Dir(s.FS, load.Options{}, nil), FS: s.FS}
+		for _, file := range snap.Result.All {
 			lang := assist.Of(file)
 			if lang == nil {
 				continue
 			}
 
-			for _, l := range lang.Lenses(g, file) {
-				if l.Command == "roboconf.showReferences" && len(assist.References(g, file, l.At, true)) == 0 {
+			for _, l := range lang.Lenses(snap, file) {
+				if l.Command == "roboconf.showReferences" && len(assist.References(snap, file, l.At, true)) == 0 {
 					t.Errorf("%s: %s leads nowhere", file, l.Title)
 				}
 			}
@@ -35,18 +35,18 @@ func TestLensesLeadToReferences(t *testing.T) {
 // of the ranges of completions).
 func TestAnswersStayAtTheirPlace(t *testing.T) {
 	for _, s := range seed.Sample(samples.All(), 4) {
-		g := langquery.Snapshot{Result: load.Dir(s.FS, load.Options{}, nil), FS: s.FS}
-		french := g
+		snap := langquery.Snapshot{Result: load.Dir(s.FS, load.Options{}, nil), FS: s.FS}
+		french := snap
 		french.Language = diag.French
-		for _, file := range g.Result.All {
+		for _, file := range snap.Result.All {
 			lang := assist.Of(file)
 			if lang == nil {
 				continue
 			}
 
-			text, _ := g.Text(file)
+			text, _ := snap.Text(file)
 			for at := 0; at <= len(text); at += 2 {
-				h, ok := lang.Hover(g, file, at)
+				h, ok := lang.Hover(snap, file, at)
 				said, too := lang.Hover(french, file, at)
 				if ok != too || h.Span != said.Span || (ok && !h.Span.Contains(at)) {
 					t.Errorf("%s: at %d, hovers over %v, in French over %v", file, at, h.Span, said.Span)
@@ -59,7 +59,7 @@ func TestAnswersStayAtTheirPlace(t *testing.T) {
 					continue
 				}
 
-				offered := lang.Complete(g, file, at)
+				offered := lang.Complete(snap, file, at)
 				proposed := lang.Complete(french, file, at)
 				if len(offered.Items) != len(proposed.Items) {
 					t.Errorf("%s: at %d, %d items, in French %d", file, at, len(offered.Items), len(proposed.Items))

@@ -501,8 +501,8 @@ func TestComplete(t *testing.T) {
 		{"no section inside another one", probes, "[EVENT file busy]\n|\n/a\n", "", "[EVENT docker …]", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			g, at := marked(t, c.file, c.text)
-			got := languageOf(c.file).Complete(g, c.file, at)
+			snap, at := marked(t, c.file, c.text)
+			got := languageOf(c.file).Complete(snap, c.file, at)
 			for _, want := range strings.FieldsFunc(c.want, func(r rune) bool { return r == ',' }) {
 				if !slices.Contains(labels(got), want) {
 					t.Errorf("%s is missing among %q", want, labels(got))
@@ -521,7 +521,7 @@ func TestComplete(t *testing.T) {
 
 			first, _, _ := strings.Cut(c.want, ",")
 			item := got.Items[slices.Index(labels(got), first)]
-			text, _ := g.Text(c.file)
+			text, _ := snap.Text(c.file)
 			text = accept(text, item)
 			if line := render.Line(text, min(item.Replace.Start, len(text))).Of(text); line != c.become {
 				t.Errorf("got %q", line)
@@ -540,11 +540,11 @@ func TestAcceptedItemsAreSound(t *testing.T) {
 		whole := shop[file]
 		for at := range len(whole) + 1 {
 			if at == 0 || at == len(whole) || render.IsBlank(whole[at-1]) || render.IsBlank(whole[at]) {
-				offered += sound(t, file, whole, at)
+				offered += newValidator(t, file, whole, at)
 			}
 
 			if rest := render.Line(whole, at).End; rest > at {
-				offered += sound(t, file, whole[:at]+whole[rest:], at)
+				offered += newValidator(t, file, whole[:at]+whole[rest:], at)
 			}
 		}
 	}
@@ -554,13 +554,13 @@ func TestAcceptedItemsAreSound(t *testing.T) {
 	}
 }
 
-// sound accepts each item at one place of a text; it gives their number.
-func sound(t *testing.T, file, text string, at int) int {
+// newValidator accepts each item at one place of a text; it gives their number.
+func newValidator(t *testing.T, file, text string, at int) int {
 	t.Helper()
 
-	g := snapshotOf(map[string]string{file: text})
-	before := severe(g, file, at)
-	items := languageOf(file).Complete(g, file, at).Items
+	snap := snapshotOf(map[string]string{file: text})
+	before := severe(snap, file, at)
+	items := languageOf(file).Complete(snap, file, at).Items
 	for _, i := range items {
 		changed := accept(text, i)
 		for code, n := range severe(snapshotOf(map[string]string{file: changed}), file, i.Replace.Start) {
@@ -574,11 +574,11 @@ func sound(t *testing.T, file, text string, at int) int {
 }
 
 // severe counts severe findings of a file; of a script, those of one line, since later lines depend on it.
-func severe(g langquery.Snapshot, file string, at int) map[diag.Code]int {
+func severe(snap langquery.Snapshot, file string, at int) map[diag.Code]int {
 	out := map[diag.Code]int{}
-	text, _ := g.Text(file)
+	text, _ := snap.Text(file)
 	line := render.Line(text, at)
-	for _, p := range g.Problems {
+	for _, p := range snap.Problems {
 		if p.Place.File != file || p.Level() != diag.Severe {
 			continue
 		}
@@ -827,9 +827,9 @@ func TestHover(t *testing.T) {
 		{"content", probes, "[EVENT rest busy]\nCheck http://h th|at a = 1\n", "that", "condition", "condition"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			g, at := marked(t, c.file, c.text)
-			h, ok := languageOf(c.file).Hover(g, c.file, at)
-			text, _ := g.Text(c.file)
+			snap, at := marked(t, c.file, c.text)
+			h, ok := languageOf(c.file).Hover(snap, c.file, at)
+			text, _ := snap.Text(c.file)
 			if !ok || h.Span.Of(text) != c.on {
 				t.Fatalf("%v, over %q", ok, h.Span.Of(text))
 			}
@@ -840,9 +840,9 @@ func TestHover(t *testing.T) {
 				}
 			}
 
-			g.Language = diag.French
+			snap.Language = diag.French
 
-			if h, _ := languageOf(c.file).Hover(g, c.file, at); !strings.Contains(h.Markdown, c.french) {
+			if h, _ := languageOf(c.file).Hover(snap, c.file, at); !strings.Contains(h.Markdown, c.french) {
 				t.Errorf("%q is not in\n%s", c.french, h.Markdown)
 			}
 		})
@@ -876,12 +876,12 @@ func TestCompleteParameters(t *testing.T) {
 		"execute add with count=2, |": "execute add with count=2, name=value",
 	} {
 		at := strings.IndexByte(text, '|')
-		g := snapshotOf(map[string]string{
+		snap := snapshotOf(map[string]string{
 			script:                  text[:at],
 			"commands/add.commands": "define x = $(UUID)\nwrite $(count) $(x) $(name) $(NANO_TIME) into /f\n",
 		})
 
-		items := automation.Commands{}.Complete(g, script, at).Items
+		items := automation.Commands{}.Complete(snap, script, at).Items
 		if len(items) == 0 {
 			t.Errorf("%s: nothing", text)
 		} else if got := accept(text[:at], items[0]); got != want {
@@ -891,7 +891,7 @@ func TestCompleteParameters(t *testing.T) {
 }
 
 func TestOutlineFoldsHintsLensesLinks(t *testing.T) {
-	g := snapshotOf(map[string]string{"rules.autonomic/again.drl": "rule \"again\"\nsleep period is " +
+	snap := snapshotOf(map[string]string{"rules.autonomic/again.drl": "rule \"again\"\nsleep period is " +
 		"3661s\nwhen\n\tbusy\nthen\n\tgrow\nend\n"})
 	for _, c := range []struct{ file, outline, folds, hints, lenses, links string }{
 		{
@@ -923,27 +923,27 @@ func TestOutlineFoldsHintsLensesLinks(t *testing.T) {
 	} {
 		t.Run(c.file, func(t *testing.T) {
 			lang := languageOf(c.file)
-			text, _ := g.Text(c.file)
+			text, _ := snap.Text(c.file)
 			lines := source.NewLines(text)
 
-			if got := outlineText(lang.Outline(g, c.file)); got != c.outline {
+			if got := outlineText(lang.Outline(snap, c.file)); got != c.outline {
 				t.Errorf("outline: %s", got)
 			}
 
 			var folds, hints, lenses, links []string
-			for _, f := range lang.Folds(g, c.file) {
+			for _, f := range lang.Folds(snap, c.file) {
 				folds = append(folds, fmt.Sprintf("%d-%d", lines.Line(f.Span.Start), lines.Line(f.Span.End)))
 			}
 
-			for _, h := range lang.Hints(g, c.file, source.Span{End: len(text)}) {
+			for _, h := range lang.Hints(snap, c.file, source.Span{End: len(text)}) {
 				hints = append(hints, h.Text)
 			}
 
-			for _, l := range lang.Lenses(g, c.file) {
+			for _, l := range lang.Lenses(snap, c.file) {
 				lenses = append(lenses, l.Title)
 			}
 
-			for _, l := range lang.Links(g, c.file) {
+			for _, l := range lang.Links(snap, c.file) {
 				links = append(links, l.Span.Of(text)+" > "+l.Target)
 			}
 
@@ -963,7 +963,7 @@ func TestOutlineFoldsHintsLensesLinks(t *testing.T) {
 				t.Errorf("it is laid out as\n%s", laid)
 			}
 
-			if len(lang.Colors(g, c.file)) < 4 {
+			if len(lang.Colors(snap, c.file)) < 4 {
 				t.Error("hardly any colour")
 			}
 		})

@@ -18,26 +18,26 @@ type Commands struct{}
 var _ langquery.Language = Commands{}
 
 // scriptDocument is the command file of a query, parsed, with the application around it.
-type scriptPage struct {
+type scriptDocument struct {
 	*project
 	text string
 	*command.File
 }
 
-func openScript(g langquery.Snapshot, file string) (*scriptPage, bool) {
-	text, ok := g.Text(file)
+func openScript(snap langquery.Snapshot, file string) (*scriptDocument, bool) {
+	text, ok := snap.Text(file)
 	if !ok {
 		return nil, false
 	}
-	return &scriptPage{&project{Snapshot: g}, text, command.Parse(file, bareName(file, commandsExt), text)}, true
+	return &scriptDocument{&project{Snapshot: snap}, text, command.Parse(file, bareName(file, commandsExt), text)}, true
 }
 
 // Format formats a script.
 func (Commands) Format(text string) string { return command.Format(text) }
 
 // Colors returns the coloured pieces of a script.
-func (Commands) Colors(g langquery.Snapshot, file string) []langquery.Token {
-	p, ok := openScript(g, file)
+func (Commands) Colors(snap langquery.Snapshot, file string) []langquery.Token {
+	p, ok := openScript(snap, file)
 	if !ok {
 		return nil
 	}
@@ -54,8 +54,8 @@ func (Commands) Colors(g langquery.Snapshot, file string) []langquery.Token {
 }
 
 // Outline returns the instructions.
-func (Commands) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol) {
-	p, ok := openScript(g, file)
+func (Commands) Outline(snap langquery.Snapshot, file string) (out []langquery.Symbol) {
+	p, ok := openScript(snap, file)
 	if !ok {
 		return nil
 	}
@@ -82,7 +82,7 @@ func (Commands) Outline(g langquery.Snapshot, file string) (out []langquery.Symb
 			s.Kind = langquery.KindCommand
 			s.Place = in.Command.Span
 		default:
-			s.Name = joined(in)
+			s.Name = oneLineText(in)
 		}
 
 		out = append(out, s)
@@ -92,20 +92,20 @@ func (Commands) Outline(g langquery.Snapshot, file string) (out []langquery.Symb
 }
 
 // oneLineText returns an instruction on one line, with its keywords in lower case.
-func joined(in *command.Instruction) string {
+func oneLineText(in *command.Instruction) string {
 	text := strings.Join(strings.Fields(in.Text), " ")
-	if len(text) > longestName {
-		text = strings.ToValidUTF8(text[:longestName], "") + "…"
+	if len(text) > maxOutlineLength {
+		text = strings.ToValidUTF8(text[:maxOutlineLength], "") + "…"
 	}
 	return text
 }
 
 // maxOutlineLength is the number of bytes of an instruction that an outline displays.
-const longestName = 60
+const maxOutlineLength = 60
 
 // Folds returns comments and instructions of several lines.
-func (Commands) Folds(g langquery.Snapshot, file string) []langquery.Fold {
-	p, ok := openScript(g, file)
+func (Commands) Folds(snap langquery.Snapshot, file string) []langquery.Fold {
+	p, ok := openScript(snap, file)
 	if !ok {
 		return nil
 	}
@@ -127,22 +127,22 @@ func (Commands) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 }
 
 // Hints shows the values of definitions, and the resolved paths of instructions with variables.
-func (Commands) Hints(g langquery.Snapshot, file string, in source.Span) (hints []langquery.Hint) {
-	p, ok := openScript(g, file)
+func (Commands) Hints(snap langquery.Snapshot, file string, in source.Span) (hints []langquery.Hint) {
+	p, ok := openScript(snap, file)
 	if !ok {
 		return nil
 	}
 
 	last := -1
-	for _, did := range command.Run(p.File, p.context()).Instructions {
+	for _, executed := range command.Run(p.File, p.commandContext()).Instructions {
 		// a repeated instruction gets only one hint
-		if did.Line.Start > in.End || did.Line.End < in.Start || did.Line.Start == last {
+		if executed.Line.Start > in.End || executed.Line.End < in.Start || executed.Line.Start == last {
 			continue
 		}
 
-		last = did.Line.Start
+		last = executed.Line.Start
 
-		if h, ok := p.hint(did); ok {
+		if h, ok := p.hint(executed); ok {
 			hints = append(hints, h)
 		}
 	}
@@ -151,34 +151,40 @@ func (Commands) Hints(g langquery.Snapshot, file string, in source.Span) (hints 
 }
 
 var (
-	noValue i18n.Text = "no such instance, skipped"
-	worth   i18n.Text = "The value of the variable here."
-	leads   i18n.Text = "The path, once its variables are replaced."
+	msgSkipped       i18n.Text = "no such instance, skipped"
+	msgVariableValue i18n.Text = "The value of the variable here."
+	msgResolvedPath  i18n.Text = "The path, once its variables are replaced."
 )
 
 // hint returns the hint for one executed instruction.
-func (p *scriptPage) hint(did *command.Instruction) (langquery.Hint, bool) {
-	l, ok := p.LineAt(did.Line.Start)
-	if !ok || l.Instruction == nil || did.Later || (len(l.Variables) == 0 && !did.Disabled) {
+func (p *scriptDocument) hint(executed *command.Instruction) (langquery.Hint, bool) {
+	l, ok := p.LineAt(executed.Line.Start)
+	if !ok || l.Instruction == nil || executed.Later || (len(l.Variables) == 0 && !executed.Disabled) {
 		return langquery.Hint{}, false
 	}
 
 	at := l.Text.End
 	switch {
-	case did.Disabled:
-		return langquery.Hint{At: at, Text: "→ " + locale.In(p.Language, noValue), Left: true}, true
-	case did.Kind == command.Define:
-		if !foreseen(l.Instruction.Value.Text) || did.Given == l.Instruction.Value.Text || did.Given == "" {
+	case executed.Disabled:
+		return langquery.Hint{At: at, Text: "→ " + locale.In(p.Language, msgSkipped), Left: true}, true
+	case executed.Kind == command.Define:
+		if !isPredictable(l.Instruction.Value.Text) ||
+			executed.Given == l.Instruction.Value.Text || executed.Given == "" {
 			return langquery.Hint{}, false
 		}
-		return langquery.Hint{At: at, Text: "→ " + did.Given, Tooltip: locale.In(p.Language, worth), Left: true}, true
+		return langquery.Hint{
+			At:      at,
+			Text:    "→ " + executed.Given,
+			Tooltip: locale.In(p.Language, msgVariableValue),
+			Left:    true,
+		}, true
 	}
 
 	paths := []string{}
 	for _, part := range []struct{ written, resolved command.Part }{
-		{l.Instruction.Path, did.Path}, {l.Instruction.Under, did.Under}, {l.Instruction.Name, did.Name},
+		{l.Instruction.Path, executed.Path}, {l.Instruction.Under, executed.Under}, {l.Instruction.Name, executed.Name},
 	} {
-		if part.written.Text != part.resolved.Text && part.resolved.Text != "" && foreseen(part.resolved.Text) {
+		if part.written.Text != part.resolved.Text && part.resolved.Text != "" && isPredictable(part.resolved.Text) {
 			paths = append(paths, part.resolved.Text)
 		}
 	}
@@ -190,49 +196,49 @@ func (p *scriptPage) hint(did *command.Instruction) (langquery.Hint, bool) {
 	return langquery.Hint{
 		At:      at,
 		Text:    "→ " + strings.Join(paths, ", "),
-		Tooltip: locale.In(p.Language, leads),
+		Tooltip: locale.In(p.Language, msgResolvedPath),
 		Left:    true,
 	}, true
 }
 
 // isPredictable reports whether a value is the same in each run on the same application.
-func foreseen(value string) bool {
+func isPredictable(value string) bool {
 	return !strings.Contains(value, "_TIME") && !strings.Contains(value, "$(UUID)")
 }
 
 var (
-	usedBy   i18n.Text = "used by %d rule"
-	usedByN  i18n.Text = "used by %d rules"
-	alsoBy   i18n.Text = "run by %d command"
-	alsoByN  i18n.Text = "run by %d commands"
-	jobBy    i18n.Text = "run by %d job"
-	jobByN   i18n.Text = "run by %d jobs"
-	byNobody i18n.Text = "run by hand only"
+	msgUsedByRule         i18n.Text = "used by %d rule"
+	msgUsedByRules        i18n.Text = "used by %d rules"
+	msgRunByCommand       i18n.Text = "run by %d command"
+	msgRunByCommandsCount i18n.Text = "run by %d commands"
+	msgRunByJob           i18n.Text = "run by %d job"
+	msgRunByJobsCount     i18n.Text = "run by %d jobs"
+	msgRunByHandOnly      i18n.Text = "run by hand only"
 )
 
 // Lenses shows the rules, commands and jobs that run the script.
-func (Commands) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
-	p, ok := openScript(g, file)
+func (Commands) Lenses(snap langquery.Snapshot, file string) []langquery.Lens {
+	p, ok := openScript(snap, file)
 	if !ok {
 		return nil
 	}
 
-	rules, commands, jobs := p.runners(p.Command)
+	rules, commands, jobs := p.callersOf(p.Command)
 	top := source.Span{Start: 0, End: render.Line(p.text, 0).End}
 	if len(rules)+len(commands)+len(jobs) == 0 {
-		return []langquery.Lens{{Span: top, Title: locale.In(g.Language, byNobody)}}
+		return []langquery.Lens{{Span: top, Title: locale.In(snap.Language, msgRunByHandOnly)}}
 	}
 
 	var titles []string
 	if len(rules) > 0 {
-		titles = append(titles, locale.Count(g.Language, len(rules), usedBy, usedByN))
+		titles = append(titles, locale.Count(snap.Language, len(rules), msgUsedByRule, msgUsedByRules))
 	}
 
 	if len(commands) > 0 {
-		titles = append(titles, locale.Count(g.Language, len(commands), alsoBy, alsoByN))
+		titles = append(titles, locale.Count(snap.Language, len(commands), msgRunByCommand, msgRunByCommandsCount))
 	}
 	if len(jobs) > 0 {
-		titles = append(titles, locale.Count(g.Language, len(jobs), jobBy, jobByN))
+		titles = append(titles, locale.Count(snap.Language, len(jobs), msgRunByJob, msgRunByJobsCount))
 	}
 
 	return []langquery.Lens{
@@ -241,8 +247,8 @@ func (Commands) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 }
 
 // Links returns links from executed commands to their files.
-func (Commands) Links(g langquery.Snapshot, file string) (links []langquery.Link) {
-	p, ok := openScript(g, file)
+func (Commands) Links(snap langquery.Snapshot, file string) (links []langquery.Link) {
+	p, ok := openScript(snap, file)
 	if !ok {
 		return nil
 	}

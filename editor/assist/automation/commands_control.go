@@ -13,15 +13,15 @@ import (
 )
 
 var (
-	fromCaller  i18n.Text = "A command that executes this one gives its value."
-	asParameter i18n.Text = "Gives the command values for its variables: `NAME=VALUE, NAME=VALUE`."
-	skipsUnless i18n.Text = "`if exists PATH INSTRUCTION`: skips the instruction if there is no such instance at that line."
-	repeats     i18n.Text = "`repeat NUMBER times INSTRUCTION`: as if the instruction was written so many times. " +
+	msgFromCaller  i18n.Text = "A command that executes this one gives its value."
+	msgAsParameter i18n.Text = "Gives the command values for its variables: `NAME=VALUE, NAME=VALUE`."
+	msgIfExists    i18n.Text = "`if exists PATH INSTRUCTION`: skips the instruction if there is no such instance at that line."
+	msgRepeat      i18n.Text = "`repeat NUMBER times INSTRUCTION`: as if the instruction was written so many times. " +
 		"To use other names each time, execute a command that defines them."
 )
 
-// eventVariables describes what a command gets from the rule that runs it.
-var eventVariables = map[string]i18n.Text{
+// eventVariableDocs describes what a command gets from the rule that runs it.
+var eventVariableDocs = map[string]i18n.Text{
 	"EVENT_NAME":     "The name of the event for which the rule runs the command.",
 	"EVENT_INSTANCE": "The path of the instance of the event.",
 	"EVENT_SCOPE":    "The path of the machine of that instance.",
@@ -31,56 +31,56 @@ var eventVariables = map[string]i18n.Text{
 
 // describeRuntimeVariable describes a variable that exists before the first line, but has a value only when the command
 // runs.
-func (p *project) laterText(name string) string {
-	if text, ok := eventVariables[name]; ok {
+func (p *project) describeRuntimeVariable(name string) string {
+	if text, ok := eventVariableDocs[name]; ok {
 		return locale.In(p.Language, text)
 	}
-	return locale.In(p.Language, fromCaller)
+	return locale.In(p.Language, msgFromCaller)
 }
 
-// context returns the context in which the script is checked.
-func (p *scriptPage) context() command.Context {
-	c := p.project.context()
-	c.Later = p.later()[p.Command]
+// commandContext returns the context in which the script is checked.
+func (p *scriptDocument) commandContext() command.Context {
+	c := p.project.commandContext()
+	c.Later = p.runtimeVariables()[p.Command]
 	return c
 }
 
 // runtimeVariables returns, for each command, the variables that it gets only when it runs.
-func (p *project) later() map[string][]string {
-	if p.knownLater == nil {
+func (p *project) runtimeVariables() map[string][]string {
+	if p.cachedRuntimeVariables == nil {
 		var files []*command.File
 		for _, s := range p.commands() {
 			files = append(files, s.File)
 		}
-		p.knownLater = rule.KnownLater(files, p.rules())
+		p.cachedRuntimeVariables = rule.KnownLater(files, p.rules())
 	}
 
-	return p.knownLater
+	return p.cachedRuntimeVariables
 }
 
 // completePrefixes completes the conditions and repetitions before an instruction. It returns where the instruction
 // itself begins, or false if the cursor is still before it.
-func (w *scriptWriter) instruction() (start int, ok bool) {
+func (comp *scriptCompleter) completePrefixes() (start int, ok bool) {
 	for {
-		b := w.before[start:]
-		if rest, ok := behind(b, "if exists"); ok {
+		b := comp.before[start:]
+		if rest, ok := cutKeywords(b, "if exists"); ok {
 			at := start + len(b) - len(rest)
-			path := w.path(rest)
+			path := comp.leadingPath(rest)
 			if path == "" {
-				w.paths(at, nil)
+				comp.offerPaths(at, nil)
 				return 0, false
 			}
 			start = at + len(path) + 1
-		} else if rest, ok := behind(b, "repeat"); ok {
-			_, right, found := divide(rest, "times", false)
+		} else if rest, ok := cutKeywords(b, "repeat"); ok {
+			_, right, found := splitAtKeyword(rest, "times", false)
 			if !found {
-				w.over(w.word())
-				w.joint("times", w.repeated())
+				comp.replaceFrom(comp.lastWordStart())
+				comp.offerKeyword("times", comp.repeatableSnippet())
 				return 0, false
 			}
 
 			start += len(b) - len(rest) + right
-			w.repeats = true
+			comp.isRepeated = true
 		} else {
 			return start + len(b) - len(strings.TrimLeft(b, " \t\r\v\f")), true
 		}
@@ -88,111 +88,113 @@ func (w *scriptWriter) instruction() (start int, ok bool) {
 }
 
 // repeatableSnippet returns an example of an instruction that can be repeated, as a snippet, or "" if there is none.
-func (w *scriptWriter) repeated() string {
-	if names := w.commandsBut(); len(names) > 0 {
-		return "execute ${2:" + esc(names[0]) + "}"
+func (comp *scriptCompleter) repeatableSnippet() string {
+	if names := comp.executableCommands(); len(names) > 0 {
+		return "execute ${2:" + escapeSnippet(names[0]) + "}"
 	}
 	return ""
 }
 
 // controlSamples returns the examples of waits, conditions and repetitions.
-func (w *scriptWriter) controlSamples() (out []sample) {
-	waits := locale.In(w.Language, instructions[command.Wait])
+func (comp *scriptCompleter) controlSamples() (out []sample) {
+	waits := locale.In(comp.Language, instructionDocs[command.Wait])
 	out = append(out, sample{"wait", "wait ${1:30s}", waits})
-	if path := w.first(nil); path != "" {
-		path = "${1:" + esc(path) + "}"
+	if path := comp.firstPath(nil); path != "" {
+		path = "${1:" + escapeSnippet(path) + "}"
 		out = append(
 			out, sample{
 				"wait until", "wait until " + path + " is ${2:deployed and started} for at most ${3:5m}", waits,
 			},
 			sample{
-				"if exists", "if exists " + path + " ${2:stop all " + esc(w.first(nil)) + "}",
-				locale.In(w.Language, skipsUnless),
+				"if exists", "if exists " + path + " ${2:stop all " + escapeSnippet(comp.firstPath(nil)) + "}",
+				locale.In(comp.Language, msgIfExists),
 			},
 		)
 	}
 
-	if text := w.repeated(); text != "" {
-		out = append(out, sample{"repeat", "repeat ${1:2} times " + text, locale.In(w.Language, repeats)})
+	if text := comp.repeatableSnippet(); text != "" {
+		out = append(out, sample{"repeat", "repeat ${1:2} times " + text, locale.In(comp.Language, msgRepeat)})
 	}
 
 	return out
 }
 
 // completeWait offers a path, the state to wait for, and the time limit.
-func (w *scriptWriter) wait(rest string, at int) {
-	until, ok := behind(rest, "until")
+func (comp *scriptCompleter) completeWait(rest string, at int) {
+	until, ok := cutKeywords(rest, "until")
 	if !ok {
-		w.over(at)
-		if path := w.first(nil); path != "" {
-			w.joint("until", "${1:"+esc(path)+"} is ${2:deployed and started} for at most ${3:5m}")
+		comp.replaceFrom(at)
+		if path := comp.firstPath(nil); path != "" {
+			comp.offerKeyword("until", "${1:"+escapeSnippet(path)+"} is ${2:deployed and started} for at most ${3:5m}")
 		}
 		return
 	}
 
 	at += len(rest) - len(until)
 
-	_, right, ok := divide(until, "is", true)
+	_, right, ok := splitAtKeyword(until, "is", true)
 	if !ok {
-		w.paths(at, nil)
-		w.then(until, at, "is", func(string) string { return "${1:deployed and started} for at most ${2:5m}" })
+		comp.offerPaths(at, nil)
+		comp.offerKeywordAfterPath(until, at, "is", func(string) string {
+			return "${1:deployed and started} for at most ${2:5m}"
+		})
 		return
 	}
 
 	state := until[right:]
-	for rank, s := range states {
+	for rank, s := range requestableStates {
 		if tail, done := strings.CutPrefix(strings.ToLower(state), s.words+" "); done {
-			w.over(at + right + len(state) - len(tail))
-			w.joint("for at most", "${1:5m}")
+			comp.replaceFrom(at + right + len(state) - len(tail))
+			comp.offerKeyword("for at most", "${1:5m}")
 			return
 		}
 
-		w.over(at + right)
+		comp.replaceFrom(at + right)
 
-		if w.after == "" {
-			w.Snippet(rank, langquery.KindValue, s.words,
-				locale.In(w.Language, s.means), s.words+" for at most ${1:5m}")
+		if comp.after == "" {
+			comp.Snippet(rank, langquery.KindValue, s.words,
+				locale.In(comp.Language, s.means), s.words+" for at most ${1:5m}")
 		} else {
-			w.Word(rank, langquery.KindValue, s.words, s.name, locale.In(w.Language, s.means))
+			comp.Word(rank, langquery.KindValue, s.words, s.name, locale.In(comp.Language, s.means))
 		}
 	}
 }
 
 // offerParameters offers values for the variables of an executed command. It returns false if there is no complete
 // command name before the cursor.
-func (w *scriptWriter) parameters(rest string, at int) bool {
-	name, right, with := divide(rest, "with", false)
+func (comp *scriptCompleter) offerParameters(rest string, at int) bool {
+	name, right, with := splitAtKeyword(rest, "with", false)
 	if !with {
 		name = strings.TrimSpace(rest)
-		if name == "" || (!render.IsBlank(w.before[len(w.before)-1]) && w.word() == at) {
+		if name == "" || (!render.IsBlank(comp.before[len(comp.before)-1]) && comp.lastWordStart() == at) {
 			return false
 		}
 
-		if _, known := w.command(name); !known {
-			name = strings.TrimSpace(rest[:max(0, w.word()-at)])
+		if _, known := comp.command(name); !known {
+			name = strings.TrimSpace(rest[:max(0, comp.lastWordStart()-at)])
 		}
 	}
 
-	s, known := w.command(name)
+	s, known := comp.command(name)
 	if !known {
 		return false
 	}
 
-	wanted := w.wanted(s)
+	wanted := comp.undefinedVariables(s)
 
 	if !with {
 		if len(wanted) > 0 {
-			w.over(w.word())
-			w.joint("with", wanted[0]+"=${1:value}")
+			comp.replaceFrom(comp.lastWordStart())
+			comp.offerKeyword("with", wanted[0]+"=${1:value}")
 		}
 		return true
 	}
 
-	w.over(max(at+right, w.word(), strings.LastIndexByte(w.before, ',')+1))
+	comp.replaceFrom(max(at+right, comp.lastWordStart(), strings.LastIndexByte(comp.before, ',')+1))
 
 	for _, v := range wanted {
 		if !strings.Contains(rest[right:], v+"=") {
-			w.Snippet(0, langquery.KindVariable, v, locale.In(w.Language, asParameter), v+"=${1:value}")
+			comp.Snippet(0, langquery.KindVariable, v, locale.In(comp.Language, msgAsParameter), v+"=${1:value}")
 		}
 	}
 
@@ -200,7 +202,7 @@ func (w *scriptWriter) parameters(rest string, at int) bool {
 }
 
 // undefinedVariables returns the variables that a command uses but does not define, in the order of its text.
-func (p *project) wanted(s script) (names []string) {
+func (p *project) undefinedVariables(s script) (names []string) {
 	defined := map[string]bool{}
 	for _, l := range s.Lines() {
 		for _, v := range l.Variables {

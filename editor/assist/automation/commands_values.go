@@ -11,162 +11,163 @@ import (
 )
 
 // completeVariable offers the texts that can stand between "$(" and ")". open is the offset of "$(".
-func (w *scriptWriter) variables(open int) {
-	span := source.Span{Start: w.places[open], End: w.at}
-	for span.End < len(w.text) && isNameByte(w.text[span.End]) {
+func (comp *scriptCompleter) completeVariable(open int) {
+	span := source.Span{Start: comp.offsets[open], End: comp.at}
+	for span.End < len(comp.text) && isNameByte(comp.text[span.End]) {
 		span.End++
 	}
 
-	if span.End < len(w.text) && w.text[span.End] == ')' {
+	if span.End < len(comp.text) && comp.text[span.End] == ')' {
 		span.End++
 	}
 
-	w.Over(w.text, span, w.at)
-	w.variableItems()
-	_, defines := behind(w.before, "define")
-	value := strings.IndexByte(w.before, '=')
-	w.generators(defines && value >= 0, value >= 0 && strings.TrimSpace(w.before[value+1:open]) == "")
+	comp.Over(comp.text, span, comp.at)
+	comp.offerDefinedVariables()
+	_, defines := cutKeywords(comp.before, "define")
+	value := strings.IndexByte(comp.before, '=')
+	comp.offerGenerators(defines && value >= 0, value >= 0 && strings.TrimSpace(comp.before[value+1:open]) == "")
 }
 
 func isNameByte(c byte) bool {
 	return c == '_' || ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')
 }
 
-// variableItems offers the variables defined above.
-func (w *scriptWriter) variableItems() {
-	for _, v := range w.state.Variables {
+// offerDefinedVariables offers the variables defined above.
+func (comp *scriptCompleter) offerDefinedVariables() {
+	for _, v := range comp.state.Variables {
 		detail := v.Value
 		doc := ""
 		switch {
 		case v.Disabled:
-			detail = locale.In(w.Language, noValue)
+			detail = locale.In(comp.Language, msgSkipped)
 		case v.Later:
 			detail = ""
-			doc = w.laterText(v.Name)
+			doc = comp.describeRuntimeVariable(v.Name)
 		}
 
-		w.Word(0, langquery.KindVariable, "$("+v.Name+")", detail, doc)
+		comp.Word(0, langquery.KindVariable, "$("+v.Name+")", detail, doc)
 	}
 }
 
 // offerGenerators offers the generators, whose values are only known at run time. define is true in a definition, and
 // empty is true if the value of that definition is still empty.
-func (w *scriptWriter) generators(define, empty bool) {
+func (comp *scriptCompleter) offerGenerators(define, empty bool) {
 	for rank, g := range generators {
-		if (g.define && !define) || (g.whole && (!empty || (w.after != "" && w.after != ")"))) {
+		if (g.defineOnly && !define) || (g.wholeValue && (!empty || (comp.after != "" && comp.after != ")"))) {
 			continue
 		}
-		w.Snippet(rank+1, langquery.KindVariable, g.text, locale.In(w.Language, g.does), g.snippet)
+		comp.Snippet(rank+1, langquery.KindVariable, g.text, locale.In(comp.Language, g.doc), g.snippet)
 	}
 }
 
-// define offers a name, the equals sign, a value, and optionally a path.
-func (w *scriptWriter) define(rest string, at int) {
+// completeDefine offers a name, the equals sign, a value, and optionally a path.
+func (comp *scriptCompleter) completeDefine(rest string, at int) {
 	equals := strings.IndexByte(rest, '=')
 	if equals < 0 {
 		if rest != "" && strings.TrimRight(rest, " \t") != rest {
-			w.Word(0, langquery.KindKeyword, "=", "", locale.In(w.Language, connectives["="]))
+			comp.Word(0, langquery.KindKeyword, "=", "", locale.In(comp.Language, connectiveDocs["="]))
 		}
 		return
 	}
 
 	value := rest[equals+1:]
-	if _, right, ok := divide(value, "under", true); ok {
-		w.paths(at+equals+1+right, nil)
+	if _, right, ok := splitAtKeyword(value, "under", true); ok {
+		comp.offerPaths(at+equals+1+right, nil)
 		return
 	}
 
-	w.over(max(at+equals+1, w.word()))
-	w.variableItems()
-	w.generators(true, strings.TrimSpace(value) == "")
+	comp.replaceFrom(max(at+equals+1, comp.lastWordStart()))
+	comp.offerDefinedVariables()
+	comp.offerGenerators(true, strings.TrimSpace(value) == "")
 
-	if path := w.first(nil); path != "" && strings.Contains(value, "_INDEX") &&
-		w.word() > at+equals+1+strings.LastIndex(value, "_INDEX") {
-		w.over(w.word())
-		w.joint("under", "${1:"+esc(path)+"}")
+	if path := comp.firstPath(nil); path != "" && strings.Contains(value, "_INDEX") &&
+		comp.lastWordStart() > at+equals+1+strings.LastIndex(value, "_INDEX") {
+		comp.replaceFrom(comp.lastWordStart())
+		comp.offerKeyword("under", "${1:"+escapeSnippet(path)+"}")
 	}
 }
 
 // completeCreate offers a component, the keyword "as", a name, and optionally a parent.
-func (w *scriptWriter) create(rest string, at int) {
-	name, right, ok := divide(rest, "as", false)
+func (comp *scriptCompleter) completeCreate(rest string, at int) {
+	name, right, ok := splitAtKeyword(rest, "as", false)
 	if !ok {
 		if !strings.ContainsAny(rest, " \t") {
-			w.components(at)
-		} else if c := w.graph.Component(strings.TrimSpace(w.resolve(rest[:strings.IndexAny(rest, " \t")]))); c != nil {
-			w.over(w.word())
-			w.joint("as", w.home(c))
+			comp.offerComponents(at)
+		} else if c := comp.graph.Component(strings.TrimSpace(comp.resolveVariables(rest[:strings.IndexAny(rest,
+			" \t")]))); c != nil {
+			comp.replaceFrom(comp.lastWordStart())
+			comp.offerKeyword("as", comp.placementSnippet(c))
 		}
 		return
 	}
 
-	c := w.graph.Component(w.resolve(name))
+	c := comp.graph.Component(comp.resolveVariables(name))
 	if c == nil {
 		return
 	}
 
-	w.place(c, rest[right:], at+right)
+	comp.offerPlacement(c, rest[right:], at+right)
 }
 
-// place offers the name of a new instance and, if necessary, its parent.
-func (w *scriptWriter) place(c *model.Component, rest string, at int) {
-	if _, right, ok := divide(rest, "under", true); ok {
-		w.paths(at+right, func(path string) bool { return w.mayHold(path, c) })
+// offerPlacement offers the name of a new instance and, if necessary, its parent.
+func (comp *scriptCompleter) offerPlacement(c *model.Component, rest string, at int) {
+	if _, right, ok := splitAtKeyword(rest, "under", true); ok {
+		comp.offerPaths(at+right, func(path string) bool { return comp.mayContain(path, c) })
 		return
 	}
 
-	w.over(at)
-	parent := w.parentOf(c)
+	comp.replaceFrom(at)
+	parent := comp.firstParent(c)
 	if rest == "" || !strings.HasSuffix(rest, " ") {
-		w.names(at, w.free(parent, strings.ToLower(c.Name)))
+		comp.offerNames(at, comp.freeName(parent, strings.ToLower(c.Name)))
 	}
 
 	if parent != "" && strings.ContainsAny(rest, " \t") {
-		w.over(w.word())
-		w.joint("under", "${1:"+esc(parent)+"}")
+		comp.replaceFrom(comp.lastWordStart())
+		comp.offerKeyword("under", "${1:"+escapeSnippet(parent)+"}")
 	}
 }
 
-func (w *scriptWriter) mayHold(path string, c *model.Component) bool {
-	parent := w.graph.Component(w.state.Instances[path])
-	return parent != nil && w.graph.MayContain(parent, c)
+func (comp *scriptCompleter) mayContain(path string, c *model.Component) bool {
+	parent := comp.graph.Component(comp.state.Instances[path])
+	return parent != nil && comp.graph.MayContain(parent, c)
 }
 
 // placementSnippet returns the text after the keyword "as": a free name, and a parent if necessary. It returns "" if
 // there is no possible parent.
-func (w *scriptWriter) home(c *model.Component) string {
-	if w.graph.IsRoot(c) {
-		return "${1:" + w.free("", strings.ToLower(c.Name)) + "}"
+func (comp *scriptCompleter) placementSnippet(c *model.Component) string {
+	if comp.graph.IsRoot(c) {
+		return "${1:" + comp.freeName("", strings.ToLower(c.Name)) + "}"
 	}
 
-	parent := w.parentOf(c)
+	parent := comp.firstParent(c)
 	if parent == "" {
 		return ""
 	}
 
-	return "${1:" + w.free(parent, strings.ToLower(c.Name)) + "} under ${2:" + esc(parent) + "}"
+	return "${1:" + comp.freeName(parent, strings.ToLower(c.Name)) + "} under ${2:" + escapeSnippet(parent) + "}"
 }
 
-// components offers the components of which an instance can be created.
-func (w *scriptWriter) components(at int) {
-	w.over(at)
+// offerComponents offers the components of which an instance can be created.
+func (comp *scriptCompleter) offerComponents(at int) {
+	comp.replaceFrom(at)
 
-	for _, c := range w.graph.Components() {
+	for _, c := range comp.graph.Components() {
 		rank := 1
-		if w.graph.IsRoot(c) {
+		if comp.graph.IsRoot(c) {
 			rank = 0
 		}
 
-		home := w.home(c)
+		home := comp.placementSnippet(c)
 		switch {
 		case home == "":
-		case w.after != "":
-			w.Word(rank, langquery.KindComponent, c.Name, w.graph.Installer(c), render.Prose(c.Doc))
+		case comp.after != "":
+			comp.Word(rank, langquery.KindComponent, c.Name, comp.graph.Installer(c), render.Prose(c.Doc))
 		default:
-			w.Add(rank, langquery.Item{
+			comp.Add(rank, langquery.Item{
 				Label:   c.Name,
 				Kind:    langquery.KindComponent,
-				Detail:  w.graph.Installer(c),
+				Detail:  comp.graph.Installer(c),
 				Doc:     render.Prose(c.Doc),
 				Snippet: true,
 				Text:    c.Name + " as " + home,
@@ -176,18 +177,18 @@ func (w *scriptWriter) components(at int) {
 }
 
 // firstParent returns the first instance that can be the parent of a component, or "" if there is none.
-func (w *scriptWriter) parentOf(c *model.Component) (parent string) {
-	if w.firstOf == nil {
-		w.firstOf = map[string]string{}
-		for _, path := range w.state.Paths {
-			if kind := w.state.Instances[path]; w.firstOf[kind] == "" {
-				w.firstOf[kind] = path
+func (comp *scriptCompleter) firstParent(c *model.Component) (parent string) {
+	if comp.firstInstances == nil {
+		comp.firstInstances = map[string]string{}
+		for _, path := range comp.state.Paths {
+			if kind := comp.state.Instances[path]; comp.firstInstances[kind] == "" {
+				comp.firstInstances[kind] = path
 			}
 		}
 	}
 
-	for _, above := range w.graph.Ancestors(c) {
-		if path := w.firstOf[above.Name]; path != "" && (parent == "" || path < parent) {
+	for _, above := range comp.graph.Ancestors(c) {
+		if path := comp.firstInstances[above.Name]; path != "" && (parent == "" || path < parent) {
 			parent = path
 		}
 	}

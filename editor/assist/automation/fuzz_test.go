@@ -12,22 +12,22 @@ import (
 )
 
 // everything asks all there is to ask about a place, and holds the places of the answers.
-func everything(t *testing.T, g langquery.Snapshot, file string, at int) {
+func everything(t *testing.T, snap langquery.Snapshot, file string, at int) {
 	t.Helper()
 
 	lang := languageOf(file)
-	text, _ := g.Text(file)
+	text, _ := snap.Text(file)
 	in := func(what string, s source.Span) {
 		if s.Start < 0 || s.End < s.Start || s.End > len(text) {
 			t.Fatalf("%s stands at %v of %d bytes", what, s, len(text))
 		}
 	}
 
-	for _, i := range lang.Complete(g, file, at).Items {
+	for _, i := range lang.Complete(snap, file, at).Items {
 		in("the item "+i.Label, i.Replace)
 	}
 
-	if h, ok := lang.Hover(g, file, at); ok {
+	if h, ok := lang.Hover(snap, file, at); ok {
 		in("a hover", h.Span)
 		if h.Markdown == "" {
 			t.Fatal("an empty hover")
@@ -46,14 +46,14 @@ func everything(t *testing.T, g langquery.Snapshot, file string, at int) {
 		}
 	}
 
-	outline(lang.Outline(g, file))
+	outline(lang.Outline(snap, file))
 
-	for _, f := range lang.Folds(g, file) {
+	for _, f := range lang.Folds(snap, file) {
 		in("a fold", f.Span)
 	}
 
 	end := 0
-	for _, c := range lang.Colors(g, file) {
+	for _, c := range lang.Colors(snap, file) {
 		in("a colour", c.Span)
 		if c.Span.Start < end {
 			t.Fatalf("colours overlap at %d", c.Span.Start)
@@ -61,16 +61,16 @@ func everything(t *testing.T, g langquery.Snapshot, file string, at int) {
 		end = c.Span.End
 	}
 
-	for _, h := range lang.Hints(g, file, source.Span{End: len(text)}) {
+	for _, h := range lang.Hints(snap, file, source.Span{End: len(text)}) {
 		in("a hint", source.Span{Start: h.At, End: h.At})
 	}
 
-	for _, l := range lang.Lenses(g, file) {
+	for _, l := range lang.Lenses(snap, file) {
 		in("a lens", l.Span)
 		in("what a lens is about", source.Span{Start: l.At, End: l.At})
 	}
 
-	for _, l := range lang.Links(g, file) {
+	for _, l := range lang.Links(snap, file) {
 		in("a link", l.Span)
 	}
 }
@@ -93,7 +93,7 @@ func FuzzEverything(f *testing.F) {
 		f.Add(text, 3)
 	}
 
-	g := snapshotOf(nil)
+	snap := snapshotOf(nil)
 	f.Fuzz(func(t *testing.T, text string, at int) {
 		if len(text) > 2000 {
 			return
@@ -101,15 +101,15 @@ func FuzzEverything(f *testing.F) {
 
 		for _, file := range []string{script, drl, "probes/Server.measures"} {
 			fsys := fstest.MapFS{}
-			for name, content := range g.FS.(fstest.MapFS) {
+			for name, content := range snap.FS.(fstest.MapFS) {
 				fsys[name] = content
 			}
 
 			fsys[file] = &fstest.MapFile{Data: []byte(text)}
 
-			other := *g.Result
+			other := *snap.Result
 			other.Files = map[string]*load.File{}
-			for name, content := range g.Result.Files {
+			for name, content := range snap.Result.Files {
 				if name != file {
 					other.Files[name] = content
 				}
@@ -140,7 +140,7 @@ func large() (langquery.Snapshot, map[string]string) {
 }
 
 func BenchmarkLarge(b *testing.B) {
-	g, files := large()
+	snap, files := large()
 	for _, c := range []struct{ name, file, before string }{
 		{"commands", "commands/long.commands", "stop all /machine 1/"},
 		{"rules", "rules.autonomic/long.drl", "end\n"},
@@ -153,19 +153,19 @@ func BenchmarkLarge(b *testing.B) {
 
 		b.Run(c.name+"/complete", func(b *testing.B) {
 			for b.Loop() {
-				languageOf(c.file).Complete(g, c.file, at)
+				languageOf(c.file).Complete(snap, c.file, at)
 			}
 		})
 
 		b.Run(c.name+"/hover", func(b *testing.B) {
 			for b.Loop() {
-				languageOf(c.file).Hover(g, c.file, at-2)
+				languageOf(c.file).Hover(snap, c.file, at-2)
 			}
 		})
 
 		b.Run(c.name+"/hints", func(b *testing.B) {
 			for b.Loop() {
-				languageOf(c.file).Hints(g, c.file, source.Span{End: len(files[c.file])})
+				languageOf(c.file).Hints(snap, c.file, source.Span{End: len(files[c.file])})
 			}
 		})
 	}

@@ -5,8 +5,8 @@ import (
 	"github.com/roboconf/workbench/model/command"
 )
 
-// instructions describes each instruction.
-var instructions = map[command.Kind]i18n.Text{
+// instructionDocs describes each instruction.
+var instructionDocs = map[command.Kind]i18n.Text{
 	command.Associate: "`associate PATH with TARGET`: the machine will be made by that target. Only possible while it is not deployed.",
 	command.Change: "`change status of PATH to STATUS`: asks for a state: *not deployed*, *deployed and stopped* " +
 		"or *deployed and started*.",
@@ -24,8 +24,8 @@ var instructions = map[command.Kind]i18n.Text{
 		"or waits for a state. Other commands wait too, except repairs and scaling.",
 }
 
-// bulks describes the bulk instructions, in the order in which they are offered.
-var bulks = []struct {
+// bulkInstructions describes the bulk instructions, in the order in which they are offered.
+var bulkInstructions = []struct {
 	verb string
 	does i18n.Text
 }{
@@ -40,11 +40,11 @@ var bulks = []struct {
 
 // generator is a variable whose value is only known at run time.
 type generator struct {
-	text    string
-	snippet string
-	define  bool // valid only in define
-	whole   bool // must be the whole value
-	does    i18n.Text
+	text       string
+	snippet    string
+	defineOnly bool // valid only in define
+	wholeValue bool // must be the whole value
+	doc        i18n.Text
 }
 
 var generators = []generator{
@@ -83,7 +83,7 @@ var generators = []generator{
 }
 
 // requestableStates lists the states that can be requested (CMD-20), as written in a script.
-var states = []struct {
+var requestableStates = []struct {
 	words, name string
 	means       i18n.Text
 }{
@@ -92,8 +92,8 @@ var states = []struct {
 	{"not deployed", "NOT_DEPLOYED", "It is not installed on its machine."},
 }
 
-// connectives describes the keywords between the parts of instructions.
-var connectives = map[string]i18n.Text{
+// connectiveDocs describes the keywords between the parts of instructions.
+var connectiveDocs = map[string]i18n.Text{
 	"as":        "What follows is the name of the new instance.",
 	"under":     "What follows is the path of the parent.",
 	"with":      "What follows is the target, the text of the message, or values for variables of the command.",
@@ -102,9 +102,9 @@ var connectives = map[string]i18n.Text{
 	"of":        "What follows says which ones.",
 	"instances": "All the instances of exactly one component: those that extend it do not count.",
 	"=":         "What follows is the value.",
-	"if":        skipsUnless,
-	"if exists": skipsUnless,
-	"repeat":    repeats,
+	"if":        msgIfExists,
+	"if exists": msgIfExists,
+	"repeat":    msgRepeat,
 	"times":     "What follows is the instruction that is repeated.",
 	"until":     "What follows is the path of the instance that must reach a state.",
 	"is":        "What follows is the state to wait for.",
@@ -113,7 +113,7 @@ var connectives = map[string]i18n.Text{
 }
 
 // platformEventDocs describes the events of the platform, by their names without arguments.
-var platform = map[string]i18n.Text{
+var platformEventDocs = map[string]i18n.Text{
 	"@problem":        "An instance has a problem.",
 	"@recovered":      "The problem of an instance is solved.",
 	"@start-failed":   "The recipe that starts an instance failed.",
@@ -126,11 +126,11 @@ var platform = map[string]i18n.Text{
 	"@alarm":            "The manager has raised an alarm.",
 }
 
-// repair describes rule.Repair.
-var repair i18n.Text = "`@repair`: starts the instance of the event again. If that does not help, it is undeployed and deployed anew."
+// msgRepair describes rule.Repair.
+var msgRepair i18n.Text = "`@repair`: starts the instance of the event again. If that does not help, it is undeployed and deployed anew."
 
-// attributes describes each attribute of a rule.
-var attributes = map[string]struct {
+// attributeDocs describes each attribute of a rule.
+var attributeDocs = map[string]struct {
 	snippet string // a component follows if it ends with a blank
 	does    i18n.Text
 }{
@@ -167,13 +167,13 @@ var attributes = map[string]struct {
 }
 
 // handlerDoc describes a handler of probes.
-type handler struct {
-	content string // valid content as a snippet; "" if none is needed
-	ours    bool
-	does    i18n.Text
+type handlerDoc struct {
+	content     string // valid content as a snippet; "" if none is needed
+	isExtension bool
+	doc         i18n.Text
 }
 
-var handlers = map[string]handler{
+var handlerDocs = map[string]handlerDoc{
 	"file": {
 		"${1:/tmp/flag}", false,
 		"Raises the event when a file exists; `Delete if exists PATH` deletes it first, `Notify if not exists PATH` waits for its absence.",
@@ -209,5 +209,5 @@ var handlers = map[string]handler{
 	"rabbitmq":   {"Check ${1:queue} THAT ${2:depth > 1000}", true, "Looks at the depth of a queue."},
 }
 
-// unknownToOthers is appended to the description of features that only this tool supports.
-var unknownToOthers i18n.Text = "Other tools do not know it."
+// msgUnknownToOtherTools is appended to the description of features that only this tool supports.
+var msgUnknownToOtherTools i18n.Text = "Other tools do not know it."

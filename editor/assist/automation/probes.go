@@ -18,32 +18,32 @@ type Probes struct{}
 var _ langquery.Language = Probes{}
 
 // probeDocument is the probe file of a query, parsed, with the application around it.
-type probePage struct {
+type probeDocument struct {
 	*project
 	text string
-	measures
+	probeFile
 	rows []probe.Row
 }
 
-func openProbe(g langquery.Snapshot, file string) (*probePage, bool) {
-	text, ok := g.Text(file)
+func openProbe(snap langquery.Snapshot, file string) (*probeDocument, bool) {
+	text, ok := snap.Text(file)
 	if !ok || len(file) < len(measuresExt) {
 		return nil, false
 	}
 
-	p := &project{Snapshot: g}
-	return &probePage{p, text, p.measures(file, text), probe.Rows(text)}, true
+	p := &project{Snapshot: snap}
+	return &probeDocument{p, text, p.parseProbeFile(file, text), probe.Rows(text)}, true
 }
 
 // rowAt returns the index of the line that contains an offset, or the number of lines for an offset after the last
 // line.
-func (p *probePage) rowAt(at int) int {
+func (p *probeDocument) rowAt(at int) int {
 	n, _ := slices.BinarySearchFunc(p.rows, at, func(r probe.Row, at int) int { return r.Whole.End - at })
 	return n
 }
 
 // nearestHeader returns the index of the nearest header at or above a line, or -1 if there is none.
-func (p *probePage) header(row int) int {
+func (p *probeDocument) nearestHeader(row int) int {
 	for row = min(row, len(p.rows)-1); row >= 0; row-- {
 		switch p.rows[row].Kind {
 		case probe.Header:
@@ -60,8 +60,8 @@ func (p *probePage) header(row int) int {
 func (Probes) Format(text string) string { return probe.Format(text) }
 
 // Colors returns the coloured pieces of a probe file.
-func (Probes) Colors(g langquery.Snapshot, file string) []langquery.Token {
-	p, ok := openProbe(g, file)
+func (Probes) Colors(snap langquery.Snapshot, file string) []langquery.Token {
+	p, ok := openProbe(snap, file)
 	if !ok {
 		return nil
 	}
@@ -77,7 +77,7 @@ func (Probes) Colors(g langquery.Snapshot, file string) []langquery.Token {
 }
 
 // sections returns the headers with the spans of their sections, up to the last line that is not blank.
-func (p *probePage) sections() (headers []probe.Row, wholes []source.Span) {
+func (p *probeDocument) sections() (headers []probe.Row, wholes []source.Span) {
 	open := false
 	for _, r := range p.rows {
 		switch r.Kind {
@@ -98,8 +98,8 @@ func (p *probePage) sections() (headers []probe.Row, wholes []source.Span) {
 }
 
 // Outline returns the sections.
-func (Probes) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol) {
-	p, ok := openProbe(g, file)
+func (Probes) Outline(snap langquery.Snapshot, file string) (out []langquery.Symbol) {
+	p, ok := openProbe(snap, file)
 	if !ok {
 		return nil
 	}
@@ -124,8 +124,8 @@ func (Probes) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol
 }
 
 // Folds returns sections and comments of several lines.
-func (Probes) Folds(g langquery.Snapshot, file string) []langquery.Fold {
-	p, ok := openProbe(g, file)
+func (Probes) Folds(snap langquery.Snapshot, file string) []langquery.Fold {
+	p, ok := openProbe(snap, file)
 	if !ok {
 		return nil
 	}
@@ -151,8 +151,8 @@ func (Probes) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 }
 
 // Hints shows the values of parameters.
-func (Probes) Hints(g langquery.Snapshot, file string, in source.Span) (hints []langquery.Hint) {
-	p, ok := openProbe(g, file)
+func (Probes) Hints(snap langquery.Snapshot, file string, in source.Span) (hints []langquery.Hint) {
+	p, ok := openProbe(snap, file)
 	if !ok || p.parameters == nil {
 		return nil
 	}
@@ -160,7 +160,12 @@ func (Probes) Hints(g langquery.Snapshot, file string, in source.Span) (hints []
 	for _, m := range p.Mentions {
 		e, known := p.parameters.Find(m.Text)
 		if known && m.Span.End >= in.Start && m.Span.Start <= in.End && strings.HasSuffix(m.Span.Of(p.text), "}}") {
-			hints = append(hints, langquery.Hint{At: m.Span.End, Text: "= " + e.Value, Tooltip: p.beside, Left: true})
+			hints = append(hints, langquery.Hint{
+				At:      m.Span.End,
+				Text:    "= " + e.Value,
+				Tooltip: p.parametersFile,
+				Left:    true,
+			})
 		}
 	}
 
@@ -168,16 +173,16 @@ func (Probes) Hints(g langquery.Snapshot, file string, in source.Span) (hints []
 }
 
 var (
-	waitOne    i18n.Text = "%d rule waits for it"
-	waitMany   i18n.Text = "%d rules wait for it"
-	noneWaits  i18n.Text = "no rule waits for it"
-	checkedOn  i18n.Text = "checked on %d instance of %s"
-	checkedOnN i18n.Text = "checked on %d instances of %s"
+	msgRuleWaits       i18n.Text = "%d rule waits for it"
+	msgRulesWait       i18n.Text = "%d rules wait for it"
+	msgNoRuleWaits     i18n.Text = "no rule waits for it"
+	msgCheckedOn       i18n.Text = "checked on %d instance of %s"
+	msgCheckedOnPlural i18n.Text = "checked on %d instances of %s"
 )
 
 // Lenses shows the number of monitored instances, and the rules for each event.
-func (Probes) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
-	p, ok := openProbe(g, file)
+func (Probes) Lenses(snap langquery.Snapshot, file string) []langquery.Lens {
+	p, ok := openProbe(snap, file)
 	if !ok {
 		return nil
 	}
@@ -187,25 +192,25 @@ func (Probes) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 		return nil
 	}
 
-	n := p.countOf(p.component)
-	title := checkedOnN
+	n := p.countInstances(p.component)
+	title := msgCheckedOnPlural
 	if n == 1 {
-		title = checkedOn
+		title = msgCheckedOn
 	}
 
-	lenses := []langquery.Lens{{Span: headers[0].Text, Title: locale.In(g.Language, title, n, p.component)}}
-	awaited := p.awaited()
+	lenses := []langquery.Lens{{Span: headers[0].Text, Title: locale.In(snap.Language, title, n, p.component)}}
+	awaited := p.rulesByEvent()
 	for _, h := range headers {
-		l := langquery.Lens{Span: h.Text, Title: locale.In(g.Language, noneWaits)}
+		l := langquery.Lens{Span: h.Text, Title: locale.In(snap.Language, msgNoRuleWaits)}
 		if h.Gauge() {
-			l.Title = p.valueUsers(h.Name.Text)
+			l.Title = p.describeQuantityUsers(h.Name.Text)
 		} else if n := len(awaited[h.Name.Text]); n > 0 {
-			l.Title = locale.Count(g.Language, n, waitOne, waitMany)
+			l.Title = locale.Count(snap.Language, n, msgRuleWaits, msgRulesWait)
 			l.Command = "roboconf.showReferences"
 			l.At = h.Name.Span.Start
 			l.Arg = h.Name.Text
-		} else if len(p.watchers(h.Name.Text)) > 0 {
-			l.Title = locale.In(g.Language, watchedNow)
+		} else if len(p.rolloutsNaming(h.Name.Text)) > 0 {
+			l.Title = locale.In(snap.Language, msgAbortsRollouts)
 			l.Command = "roboconf.showReferences"
 			l.At = h.Name.Span.Start
 			l.Arg = h.Name.Text
@@ -218,15 +223,15 @@ func (Probes) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 }
 
 // Links returns links from parameters to the file with their values.
-func (Probes) Links(g langquery.Snapshot, file string) (links []langquery.Link) {
-	p, ok := openProbe(g, file)
+func (Probes) Links(snap langquery.Snapshot, file string) (links []langquery.Link) {
+	p, ok := openProbe(snap, file)
 	if !ok || p.parameters == nil {
 		return nil
 	}
 
 	for _, m := range p.Mentions {
 		if _, known := p.parameters.Find(m.Text); known {
-			links = append(links, langquery.Link{Span: m.Span, Target: p.beside, Title: m.Text})
+			links = append(links, langquery.Link{Span: m.Span, Target: p.parametersFile, Title: m.Text})
 		}
 	}
 

@@ -12,25 +12,25 @@ import (
 )
 
 var (
-	sectionText i18n.Text = "A section: a check made again and again for each started instance of %s; " +
+	msgSection i18n.Text = "A section: a check made again and again for each started instance of %s; " +
 		"`[EVENT HANDLER EVENT]`, then what is looked at."
-	unknownHandler i18n.Text = "No handler has this name, so the section is ignored."
-	isParameter    i18n.Text = "**parameter** %s = %s"
-	noParameter    i18n.Text = "%s has no value in %s: it stays as it is."
-	isHandler      i18n.Text = "**handler** %s"
-	thatText       i18n.Text = "The condition for the event follows."
-	holdsForText   i18n.Text = "How long the condition must hold before the event is raised."
-	onChangeText   i18n.Text = "The event is raised once, and `EVENT-cleared` when its condition ends."
+	msgUnknownHandler i18n.Text = "No handler has this name, so the section is ignored."
+	msgIsParameter    i18n.Text = "**parameter** %s = %s"
+	msgNoParameter    i18n.Text = "%s has no value in %s: it stays as it is."
+	msgIsHandler      i18n.Text = "**handler** %s"
+	msgKeywordThat    i18n.Text = "The condition for the event follows."
+	msgHoldsFor       i18n.Text = "How long the condition must hold before the event is raised."
+	msgOnChange       i18n.Text = "The event is raised once, and `EVENT-cleared` when its condition ends."
 )
 
-// probeAttributes describes the attributes of a header, by their first word.
-var probeAttributes = map[string]i18n.Text{
-	"every": everyText, "timeout": timeoutText, "for": holdsForText, "on": onChangeText,
+// probeAttributeDocs describes the attributes of a header, by their first word.
+var probeAttributeDocs = map[string]i18n.Text{
+	"every": msgAttributeEvery, "timeout": msgTimeout, "for": msgHoldsFor, "on": msgOnChange,
 }
 
 // Hover describes a place of a probe file: a handler, an event, a parameter, a keyword.
-func (Probes) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
-	p, ok := openProbe(g, file)
+func (Probes) Hover(snap langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
+	p, ok := openProbe(snap, file)
 	if !ok {
 		return langquery.Hover{}, false
 	}
@@ -56,7 +56,7 @@ func (Probes) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover,
 }
 
 // parameterAt returns the parameter in braces around an offset.
-func (p *probePage) parameterAt(at int) (source.Span, bool) {
+func (p *probeDocument) parameterAt(at int) (source.Span, bool) {
 	line := render.Line(p.text, at)
 	for from := line.Start; ; {
 		n := strings.Index(p.text[from:line.End], "{{")
@@ -78,22 +78,22 @@ func (p *probePage) parameterAt(at int) (source.Span, bool) {
 	}
 }
 
-func (p *probePage) parameterText(s source.Span) string {
+func (p *probeDocument) parameterText(s source.Span) string {
 	name := strings.TrimSpace(strings.TrimSuffix(strings.TrimPrefix(s.Of(p.text), "{{"), "}}"))
 	if p.parameters != nil {
 		if e, ok := p.parameters.Find(name); ok {
-			return locale.In(p.Language, isParameter, render.Code(name), render.Code(e.Value))
+			return locale.In(p.Language, msgIsParameter, render.Code(name), render.Code(e.Value))
 		}
 	}
-	return locale.In(p.Language, noParameter, render.Code(name), render.Code(p.beside))
+	return locale.In(p.Language, msgNoParameter, render.Code(name), render.Code(p.parametersFile))
 }
 
-func (p *probePage) headerHover(r probe.Row, at int) (langquery.Hover, bool) {
+func (p *probeDocument) headerHover(r probe.Row, at int) (langquery.Hover, bool) {
 	var s render.Sheet
 	switch {
 	case r.Gauge() && r.Name.Span.Contains(at):
-		s.Add(locale.In(p.Language, isGauge, render.Code(r.Name.Text), p.valueUsers(r.Name.Text)))
-		s.Add(locale.In(p.Language, gaugeText))
+		s.Add(locale.In(p.Language, msgIsGauge, render.Code(r.Name.Text), p.describeQuantityUsers(r.Name.Text)))
+		s.Add(locale.In(p.Language, msgGauge))
 		return s.Hover(r.Name.Span)
 	case r.Name.Span.Contains(at):
 		s.Add(p.eventText(r.Name.Text))
@@ -105,15 +105,15 @@ func (p *probePage) headerHover(r probe.Row, at int) (langquery.Hover, bool) {
 
 	for i, a := range r.Attributes {
 		if a.Span.Contains(at) {
-			s.Add(locale.In(p.Language, probeAttributes[r.Attributes[i-i%2].Text]))
+			s.Add(locale.In(p.Language, probeAttributeDocs[r.Attributes[i-i%2].Text]))
 			return s.Hover(a.Span)
 		}
 	}
 
 	if r.Gauge() {
-		s.Add(locale.In(p.Language, gaugeText))
+		s.Add(locale.In(p.Language, msgGauge))
 	} else {
-		s.Add(locale.In(p.Language, sectionText, render.Code(p.component)))
+		s.Add(locale.In(p.Language, msgSection, render.Code(p.component)))
 	}
 
 	if r.Event.Span.Contains(at) {
@@ -124,30 +124,30 @@ func (p *probePage) headerHover(r probe.Row, at int) (langquery.Hover, bool) {
 }
 
 // handlerText describes a handler.
-func (p *probePage) handlerText(name string) string {
-	h, ok := handlers[strings.ToLower(name)]
+func (p *probeDocument) handlerText(name string) string {
+	h, ok := handlerDocs[strings.ToLower(name)]
 	if !ok {
-		return locale.In(p.Language, unknownHandler)
+		return locale.In(p.Language, msgUnknownHandler)
 	}
 
-	text := locale.In(p.Language, isHandler, render.Code(strings.ToLower(name))) +
-		"\n\n" + locale.In(p.Language, h.does)
-	if h.ours {
-		text += " " + locale.In(p.Language, unknownToOthers)
+	text := locale.In(p.Language, msgIsHandler, render.Code(strings.ToLower(name))) +
+		"\n\n" + locale.In(p.Language, h.doc)
+	if h.isExtension {
+		text += " " + locale.In(p.Language, msgUnknownToOtherTools)
 	}
 
 	return text
 }
 
-func (p *probePage) contentHover(row, at int) (langquery.Hover, bool) {
-	header := p.header(row)
+func (p *probeDocument) contentHover(row, at int) (langquery.Hover, bool) {
+	header := p.nearestHeader(row)
 	if header < 0 {
 		return langquery.Hover{}, false
 	}
 
 	var s render.Sheet
 	word := render.Word(p.text, at, func(c byte) bool { return !render.IsBlank(c) })
-	for _, meta := range metaNames {
+	for _, meta := range metaVariables {
 		if strings.EqualFold(p.rows[header].Handler.Text, "docker") && word.Of(p.text) == meta.name {
 			s.Add(render.Named(p.Language, meta.name, meta.means))
 			return s.Hover(word)
@@ -155,9 +155,9 @@ func (p *probePage) contentHover(row, at int) (langquery.Hover, bool) {
 	}
 
 	if p.rows[header].Gauge() {
-		s.Add(locale.In(p.Language, gaugeText))
+		s.Add(locale.In(p.Language, msgGauge))
 	} else if strings.EqualFold(word.Of(p.text), "that") {
-		s.Add(render.Named(p.Language, "THAT", thatText))
+		s.Add(render.Named(p.Language, "THAT", msgKeywordThat))
 		return s.Hover(word)
 	}
 

@@ -12,11 +12,11 @@ import (
 )
 
 var (
-	isGauge     i18n.Text = "**measured value** %s: %s"
-	gaugeText   i18n.Text = "Measures a number for `scale`, `mean`, `max` and `min` in rules. It raises no event."
-	gaugeUnused i18n.Text = "no rule uses it"
-	gaugeUsed   i18n.Text = "%d rule uses it"
-	gaugeUsedN  i18n.Text = "%d rules use it"
+	msgIsGauge         i18n.Text = "**measured value** %s: %s"
+	msgGauge           i18n.Text = "Measures a number for `scale`, `mean`, `max` and `min` in rules. It raises no event."
+	msgGaugeUnused     i18n.Text = "no rule uses it"
+	msgGaugeUsed       i18n.Text = "%d rule uses it"
+	msgGaugeUsedPlural i18n.Text = "%d rules use it"
 )
 
 // gaugeContents holds the snippets for the content of gauges, by handler. A gauge is a section with VALUE, which
@@ -32,7 +32,7 @@ var gaugeContents = map[string]string{
 }
 
 // rulesByQuantity returns the quantities that rules use, with the names of the rules.
-func (p *probePage) rulesByQuantity() map[string][]string {
+func (p *probeDocument) rulesByQuantity() map[string][]string {
 	users := map[string][]string{}
 	for _, r := range p.rules() {
 		add := func(quantity string) { users[quantity] = slices.Compact(append(users[quantity], ruleName(r))) }
@@ -52,32 +52,32 @@ func (p *probePage) rulesByQuantity() map[string][]string {
 }
 
 // describeQuantityUsers returns a text that says how many rules use a quantity.
-func (p *probePage) valueUsers(quantity string) string {
+func (p *probeDocument) describeQuantityUsers(quantity string) string {
 	if n := len(p.rulesByQuantity()[quantity]); n > 0 {
-		return locale.Count(p.Language, n, gaugeUsed, gaugeUsedN)
+		return locale.Count(p.Language, n, msgGaugeUsed, msgGaugeUsedPlural)
 	}
-	return locale.In(p.Language, gaugeUnused)
+	return locale.In(p.Language, msgGaugeUnused)
 }
 
-// valueNames offers the quantities that rules use.
-func (w *probeWriter) valueNames() {
-	for name, rules := range w.rulesByQuantity() {
-		w.Word(0, langquery.KindVariable, name, rules[0], locale.In(w.Language, gaugeText))
+// offerQuantities offers the quantities that rules use.
+func (comp *probeCompleter) offerQuantities() {
+	for name, rules := range comp.rulesByQuantity() {
+		comp.Word(0, langquery.KindVariable, name, rules[0], locale.In(comp.Language, msgGauge))
 	}
 }
 
 // offerGauges offers whole sections with VALUE, or only their headers. They are named after a quantity that no probe
 // measures yet.
-func (w *probeWriter) newGauges(bare bool) {
-	missing := slices.DeleteFunc(slices.Sorted(maps.Keys(w.rulesByQuantity())), func(name string) bool {
-		return slices.ContainsFunc(w.Sections, func(s probe.Section) bool { return s.Check().Quantity() == name })
+func (comp *probeCompleter) offerGauges(headerOnly bool) {
+	missing := slices.DeleteFunc(slices.Sorted(maps.Keys(comp.rulesByQuantity())), func(name string) bool {
+		return slices.ContainsFunc(comp.Sections, func(s probe.Section) bool { return s.Check().Quantity() == name })
 	})
-	name := esc(append(missing, "name")[0])
+	name := escapeSnippet(append(missing, "name")[0])
 	for _, handler := range slices.Sorted(maps.Keys(gaugeContents)) {
 		text := "[VALUE " + handler + " ${1:" + name + "}]"
-		if !bare {
-			text += "\n" + shifted(gaugeContents[handler])
+		if !headerOnly {
+			text += "\n" + shiftTabStops(gaugeContents[handler])
 		}
-		w.Snippet(4, langquery.KindSection, "[VALUE "+handler+" …]", locale.In(w.Language, gaugeText), text)
+		comp.Snippet(4, langquery.KindSection, "[VALUE "+handler+" …]", locale.In(comp.Language, msgGauge), text)
 	}
 }

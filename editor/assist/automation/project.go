@@ -32,12 +32,12 @@ const (
 type project struct {
 	langquery.Snapshot
 
-	readCommands, readRules, readProbes bool
-	scripts                             []script
-	ruleFiles                           []*rule.File
-	probeFiles                          []measures
-	known                               *command.Context
-	knownLater                          map[string][]string
+	commandsLoaded, rulesLoaded, probesLoaded bool
+	scripts                                   []script
+	ruleFiles                                 []*rule.File
+	probeFiles                                []probeFile
+	cachedContext                             *command.Context
+	cachedRuntimeVariables                    map[string][]string
 }
 
 // script is a command with its text.
@@ -47,15 +47,15 @@ type script struct {
 }
 
 // probeFile is a parsed probe file with its parameters.
-type measures struct {
+type probeFile struct {
 	component string
 	*probe.File
-	parameters *properties.File // nil if there is no file
-	beside     string           // the name of the file with the parameters, which may not exist
+	parameters     *properties.File // nil if there is no file
+	parametersFile string           // the name of the file with the parameters, which may not exist
 }
 
 // listFiles returns the files of a folder that have an extension, and their names without the extension.
-func (p *project) named(dir, ext string) (files, names []string) {
+func (p *project) listFiles(dir, ext string) (files, names []string) {
 	prefix := path.Join(p.Result.Base, dir) + "/"
 	for _, f := range p.Result.All {
 		if strings.HasPrefix(f, prefix) && strings.HasSuffix(strings.ToLower(f), ext) {
@@ -70,9 +70,9 @@ func (p *project) named(dir, ext string) (files, names []string) {
 
 // commands returns the parsed command files of the application.
 func (p *project) commands() []script {
-	if !p.readCommands {
-		p.readCommands = true
-		files, names := p.named(commandsDir, commandsExt)
+	if !p.commandsLoaded {
+		p.commandsLoaded = true
+		files, names := p.listFiles(commandsDir, commandsExt)
 		for i, f := range files {
 			if text, ok := p.Text(f); ok {
 				p.scripts = append(p.scripts, script{names[i], f, command.Parse(f, names[i], text)})
@@ -94,11 +94,11 @@ func (p *project) command(name string) (script, bool) {
 }
 
 func (p *project) rules() []*rule.File {
-	if !p.readRules {
-		p.readRules = true
+	if !p.rulesLoaded {
+		p.rulesLoaded = true
 
-		files, _ := p.named(rulesDir, rulesExt)
-		_, commands := p.named(commandsDir, commandsExt)
+		files, _ := p.listFiles(rulesDir, rulesExt)
+		_, commands := p.listFiles(commandsDir, commandsExt)
 		for _, f := range files {
 			if text, ok := p.Text(f); ok {
 				p.ruleFiles = append(p.ruleFiles, rule.ParseAmong(f, text, commands))
@@ -109,13 +109,13 @@ func (p *project) rules() []*rule.File {
 	return p.ruleFiles
 }
 
-func (p *project) probes() []measures {
-	if !p.readProbes {
-		p.readProbes = true
-		files, _ := p.named(probesDir, measuresExt)
+func (p *project) probes() []probeFile {
+	if !p.probesLoaded {
+		p.probesLoaded = true
+		files, _ := p.listFiles(probesDir, measuresExt)
 		for _, f := range files {
 			if text, ok := p.Text(f); ok {
-				p.probeFiles = append(p.probeFiles, p.measures(f, text))
+				p.probeFiles = append(p.probeFiles, p.parseProbeFile(f, text))
 			}
 		}
 	}
@@ -124,11 +124,11 @@ func (p *project) probes() []measures {
 }
 
 // parseProbeFile parses a probe file with the parameters beside it (PRB-15).
-func (p *project) measures(file, text string) measures {
+func (p *project) parseProbeFile(file, text string) probeFile {
 	bare := file[:len(file)-len(measuresExt)]
-	m := measures{component: path.Base(bare), beside: bare + parametersExt}
+	m := probeFile{component: path.Base(bare), parametersFile: bare + parametersExt}
 	values := map[string]string{}
-	if beside, ok := p.Text(m.beside); ok {
+	if beside, ok := p.Text(m.parametersFile); ok {
 		m.parameters = properties.Parse(beside)
 		for _, e := range m.parameters.Entries {
 			values[e.Key] = e.Value
@@ -139,40 +139,40 @@ func (p *project) measures(file, text string) measures {
 	return m
 }
 
-// context returns the context in which scripts are checked (CMD-51).
-func (p *project) context() command.Context {
-	if p.known == nil {
-		_, names := p.named(commandsDir, commandsExt)
-		p.known = &command.Context{
+// commandContext returns the context in which scripts are checked (CMD-51).
+func (p *project) commandContext() command.Context {
+	if p.cachedContext == nil {
+		_, names := p.listFiles(commandsDir, commandsExt)
+		p.cachedContext = &command.Context{
 			Graph:     p.Result.App.Graph,
 			Instances: command.Of(p.Result.App.Instances),
 			Commands:  names,
-			Targets:   render.Sorted(p.targets()),
+			Targets:   render.Sorted(p.targetIDs()),
 			Scripts:   map[string]*command.File{},
 		}
 
 		for _, s := range p.commands() {
-			p.known.Scripts[s.name] = s.File
+			p.cachedContext.Scripts[s.name] = s.File
 		}
 	}
 
-	return *p.known
+	return *p.cachedContext
 }
 
-// targets returns the ids of target definitions (MOD-56).
-func (p *project) targets() map[string]bool {
+// targetIDs returns the ids of target definitions (MOD-56).
+func (p *project) targetIDs() map[string]bool {
 	ids := map[string]bool{}
-	for _, d := range p.definitions() {
+	for _, d := range p.targetDefinitions() {
 		ids[d.id] = true
 	}
 	return ids
 }
 
-// definition is a target definition of the project.
-type definition struct{ id, file, component, handler, name string }
+// targetDefinition is a target definition of the project.
+type targetDefinition struct{ id, file, component, handler, name string }
 
 // targetDefinitions returns the target definitions that have an ID, for all machines, sorted by file.
-func (p *project) definitions() (out []definition) {
+func (p *project) targetDefinitions() (out []targetDefinition) {
 	graph := p.Result.App.Graph
 	for _, c := range graph.Components() {
 		if !graph.IsMachine(c) {
@@ -187,7 +187,7 @@ func (p *project) definitions() (out []definition) {
 			file := path.Join(p.Result.Base, "graph", c.Name, f)
 			if text, ok := p.Text(file); ok {
 				if keys := properties.Parse(text); keys.Value("id") != "" {
-					out = append(out, definition{
+					out = append(out, targetDefinition{
 						keys.Value("id"), file, c.Name, keys.Value("handler"), keys.Value("name"),
 					})
 				}
@@ -195,13 +195,13 @@ func (p *project) definitions() (out []definition) {
 		}
 	}
 
-	slices.SortStableFunc(out, func(a, b definition) int { return strings.Compare(a.file, b.file) })
+	slices.SortStableFunc(out, func(a, b targetDefinition) int { return strings.Compare(a.file, b.file) })
 	return out
 }
 
 // probesByEvent returns the probe files that raise each event.
-func (p *project) raised() map[string][]measures {
-	out := map[string][]measures{}
+func (p *project) probesByEvent() map[string][]probeFile {
+	out := map[string][]probeFile{}
 	for _, m := range p.probes() {
 		for _, s := range m.Sections {
 			if s.Gauge {
@@ -218,7 +218,7 @@ func (p *project) raised() map[string][]measures {
 }
 
 // rulesByEvent returns the rules that wait for each event.
-func (p *project) awaited() map[string][]*rule.File {
+func (p *project) rulesByEvent() map[string][]*rule.File {
 	out := map[string][]*rule.File{}
 	for _, r := range p.rules() {
 		for _, e := range r.Awaited {
@@ -233,7 +233,7 @@ func (p *project) awaited() map[string][]*rule.File {
 }
 
 // callersOf returns the names of the rules, commands and jobs that run a command.
-func (p *project) runners(name string) (rules, commands, jobs []string) {
+func (p *project) callersOf(name string) (rules, commands, jobs []string) {
 	for _, r := range p.rules() {
 		if slices.ContainsFunc(r.Rule.Commands, func(w rule.Word) bool { return w.Text == name }) {
 			rules = append(rules, ruleName(r))
@@ -241,12 +241,12 @@ func (p *project) runners(name string) (rules, commands, jobs []string) {
 	}
 
 	for _, s := range p.commands() {
-		if s.name != name && slices.Contains(executed(s.File), name) {
+		if s.name != name && slices.Contains(executedCommands(s.File), name) {
 			commands = append(commands, s.name)
 		}
 	}
 
-	files, _ := p.named(job.Dir, job.Ext)
+	files, _ := p.listFiles(job.Dir, job.Ext)
 	for _, f := range files {
 		text, _ := p.Text(f)
 		if j := job.Parse("", text); j.Command == name {
@@ -266,7 +266,7 @@ func ruleName(f *rule.File) string {
 }
 
 // executedCommands returns the commands that a script executes, except commands whose name is a variable.
-func executed(f *command.File) (names []string) {
+func executedCommands(f *command.File) (names []string) {
 	for _, l := range f.Lines() {
 		if l.Instruction != nil && l.Instruction.Kind == command.Execute && l.Instruction.Command.Text != "" {
 			names = append(names, l.Instruction.Command.Text)
@@ -285,7 +285,7 @@ func (p *project) leadsTo(from, to string) bool {
 
 		if s, ok := p.command(todo[0]); ok && !seen[todo[0]] {
 			seen[todo[0]] = true
-			todo = append(todo, executed(s.File)...)
+			todo = append(todo, executedCommands(s.File)...)
 		}
 	}
 
@@ -297,8 +297,8 @@ func bareName(file, ext string) string {
 	return strings.TrimSuffix(path.Base(file), ext)
 }
 
-// countOf returns how many instances a component has.
-func (p *project) countOf(component string) (n int) {
+// countInstances returns how many instances a component has.
+func (p *project) countInstances(component string) (n int) {
 	for range p.instancesOf(component) {
 		n++
 	}

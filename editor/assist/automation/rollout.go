@@ -43,29 +43,29 @@ var rolloutForms = [...]struct {
 }
 
 var (
-	ageMeans   i18n.Text = "Only the instances with this version. The line is skipped when the type does not change."
-	isFacet    i18n.Text = "**facet** %s"
-	standsFor  i18n.Text = "Stands for %s."
-	watchedIn  i18n.Text = "It aborts rollouts: %s"
-	watchedNow i18n.Text = "aborts rollouts"
+	msgVersionFilter    i18n.Text = "Only the instances with this version. The line is skipped when the type does not change."
+	msgIsFacet          i18n.Text = "**facet** %s"
+	msgStandsFor        i18n.Text = "Stands for %s."
+	msgAbortsRolloutsIn i18n.Text = "It aborts rollouts: %s"
+	msgAbortsRollouts   i18n.Text = "aborts rollouts"
 )
 
-func statements(g langquery.Snapshot, file string) []rollout.Statement {
-	text, _ := g.Text(file) // a missing file has none
+func parseRollout(snap langquery.Snapshot, file string) []rollout.Statement {
+	text, _ := snap.Text(file) // a missing file has none
 	return rollout.Parse(file, text).Statements
 }
 
 // rolloutsNaming returns the rollout files that name an event.
-func (p *project) watchers(event string) []string {
+func (p *project) rolloutsNaming(event string) []string {
 	return slices.DeleteFunc(config.Rollouts(p.FS, p.Result.Base), func(file string) bool {
 		names := func(l rollout.Statement) bool { return l.Event == event }
-		return event == "" || !slices.ContainsFunc(statements(p.Snapshot, file), names)
+		return event == "" || !slices.ContainsFunc(parseRollout(p.Snapshot, file), names)
 	})
 }
 
 // Complete returns the words that can follow the start of a line.
-func (Rollout) Complete(g langquery.Snapshot, file string, at int) langquery.Completion {
-	text, ok := g.Text(file)
+func (Rollout) Complete(snap langquery.Snapshot, file string, at int) langquery.Completion {
+	text, ok := snap.Text(file)
 	at = render.Clamp(text, at)
 
 	word := render.Word(text, at, func(c byte) bool { return !render.IsBlank(c) && c != ',' && c != '#' })
@@ -77,13 +77,13 @@ func (Rollout) Complete(g langquery.Snapshot, file string, at int) langquery.Com
 	items := render.At(text, word, at)
 
 	if strings.TrimSpace(before) != "" {
-		(&project{Snapshot: g}).continueLine(items, before)
+		(&project{Snapshot: snap}).offerNextWords(items, before)
 		return items.Completion()
 	}
 
 	for rank, f := range rolloutForms {
 		if f.start != "" {
-			items.Word(rank, langquery.KindKeyword, f.start, f.form, locale.In(g.Language, f.does))
+			items.Word(rank, langquery.KindKeyword, f.start, f.form, locale.In(snap.Language, f.does))
 		}
 	}
 
@@ -91,7 +91,7 @@ func (Rollout) Complete(g langquery.Snapshot, file string, at int) langquery.Com
 }
 
 // offerNextWords offers the words that can follow the text before the cursor on its line.
-func (p *project) continueLine(items *render.Items, before string) {
+func (p *project) offerNextWords(items *render.Items, before string) {
 	next, line := rollout.Next(before)
 	for _, keyword := range next.Keywords {
 		if keyword != "," {
@@ -113,7 +113,7 @@ func (p *project) continueLine(items *render.Items, before string) {
 		}
 
 	case rollout.EventName:
-		raised := p.raised()
+		raised := p.probesByEvent()
 		for _, name := range slices.Sorted(maps.Keys(raised)) {
 			items.Word(1, langquery.KindEvent, name, raised[name][0].component, p.eventText(name))
 		}
@@ -130,9 +130,9 @@ func (p *project) continueLine(items *render.Items, before string) {
 }
 
 // Hover describes the type or the event at a place. For any other word it describes the whole line.
-func (Rollout) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
-	p := &project{Snapshot: g}
-	for _, l := range statements(g, file) {
+func (Rollout) Hover(snap langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
+	p := &project{Snapshot: snap}
+	for _, l := range parseRollout(snap, file) {
 		k := slices.IndexFunc(l.Words, func(w rollout.Word) bool { return w.Span.Contains(at) })
 		if k < 0 {
 			continue
@@ -147,9 +147,9 @@ func (Rollout) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover
 		case w.Role == rollout.EventName:
 			s.Add(p.eventText(w.Text))
 		case age == rollout.Old, age == rollout.New:
-			s.Add(render.Named(g.Language, string(age), ageMeans))
+			s.Add(render.Named(snap.Language, string(age), msgVersionFilter))
 		case l.Kind != 0:
-			s.Add(render.Named(g.Language, rolloutForms[l.Kind].form, rolloutForms[l.Kind].does))
+			s.Add(render.Named(snap.Language, rolloutForms[l.Kind].form, rolloutForms[l.Kind].does))
 		}
 
 		return s.Hover(w.Span)
@@ -166,13 +166,13 @@ func (p *project) typeText(name string) string {
 	f := graph.Facet(name)
 	switch {
 	case c != nil:
-		s.Add(locale.In(p.Language, isComponent, render.Code(name), render.Code(graph.Installer(c))))
+		s.Add(locale.In(p.Language, msgIsComponent, render.Code(name), render.Code(graph.Installer(c))))
 		s.Add(render.Prose(c.Doc))
 	case f != nil:
-		s.Add(locale.In(p.Language, isFacet, render.Code(name)))
+		s.Add(locale.In(p.Language, msgIsFacet, render.Code(name)))
 		s.Add(render.Prose(f.Doc))
 	default:
-		return locale.In(p.Language, nobodyNames, render.Code(name))
+		return locale.In(p.Language, msgNotDeclared, render.Code(name))
 	}
 
 	var members []string
@@ -181,16 +181,16 @@ func (p *project) typeText(name string) string {
 	}
 
 	if members != nil && !slices.Equal(members, []string{name}) {
-		s.Add(locale.In(p.Language, standsFor, render.List(p.Language, members)))
+		s.Add(locale.In(p.Language, msgStandsFor, render.List(p.Language, members)))
 	}
 
-	s.Add(locale.Count(p.Language, rollout.CensusOf(p.Result.App).Of(name), hasInstances, hasInstancesN))
+	s.Add(locale.Count(p.Language, rollout.CensusOf(p.Result.App).Of(name), msgInstanceCount, msgInstanceCountPlural))
 	return s.String()
 }
 
 // Outline returns the valid lines.
-func (Rollout) Outline(g langquery.Snapshot, file string) (symbols []langquery.Symbol) {
-	for _, l := range statements(g, file) {
+func (Rollout) Outline(snap langquery.Snapshot, file string) (symbols []langquery.Symbol) {
+	for _, l := range parseRollout(snap, file) {
 		if span := l.Place().Span; l.Valid {
 			symbols = append(symbols, langquery.Symbol{
 				Name:  l.String(),
@@ -205,8 +205,8 @@ func (Rollout) Outline(g langquery.Snapshot, file string) (symbols []langquery.S
 }
 
 // Colors returns the coloured pieces of a rollout file.
-func (Rollout) Colors(g langquery.Snapshot, file string) []langquery.Token {
-	text, _ := g.Text(file)
+func (Rollout) Colors(snap langquery.Snapshot, file string) []langquery.Token {
+	text, _ := snap.Text(file)
 	return render.Tokens(rollout.Tokens(text), func(source.Span) bool { return false })
 }
 

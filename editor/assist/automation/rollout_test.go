@@ -25,8 +25,8 @@ func TestRolloutCompletion(t *testing.T) {
 		"# surge |":                 "",
 		"wrong |":                   "",
 	} {
-		g, at := marked(t, model.RolloutFile, text)
-		if got := strings.Join(labels(automation.Rollout{}.Complete(g, model.RolloutFile, at)), ", "); got != want {
+		snap, at := marked(t, model.RolloutFile, text)
+		if got := strings.Join(labels(automation.Rollout{}.Complete(snap, model.RolloutFile, at)), ", "); got != want {
 			t.Errorf("%q: %s", text, got)
 		}
 	}
@@ -40,13 +40,13 @@ func TestRolloutHover(t *testing.T) {
 		"roll Ser|ver":                  "It answers people",
 		"watch App for 2m unless bu|sy": "It aborts rollouts: `" + file,
 	} {
-		g, at := marked(t, file, text)
-		if h, _ := (automation.Rollout{}).Hover(g, file, at); !strings.Contains(h.Markdown, want) {
+		snap, at := marked(t, file, text)
+		if h, _ := (automation.Rollout{}).Hover(snap, file, at); !strings.Contains(h.Markdown, want) {
 			t.Errorf("%q: %s", text, h.Markdown)
 		}
 
 		for at := range len(text) + 2 {
-			everything(t, g, file, at)
+			everything(t, snap, file, at)
 		}
 	}
 }

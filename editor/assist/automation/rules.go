@@ -19,25 +19,25 @@ type Rules struct{}
 var _ langquery.Language = Rules{}
 
 // ruleDocument is the rule file of a query, parsed, with the application around it.
-type rulePage struct {
+type ruleDocument struct {
 	*project
 	text string
 	*rule.File
 }
 
-func openRule(g langquery.Snapshot, file string) (*rulePage, bool) {
-	text, ok := g.Text(file)
+func openRule(snap langquery.Snapshot, file string) (*ruleDocument, bool) {
+	text, ok := snap.Text(file)
 	if !ok {
 		return nil, false
 	}
 
-	p := &project{Snapshot: g}
-	_, commands := p.named(commandsDir, commandsExt)
-	return &rulePage{p, text, rule.ParseAmong(file, text, commands)}, true
+	p := &project{Snapshot: snap}
+	_, commands := p.listFiles(commandsDir, commandsExt)
+	return &ruleDocument{p, text, rule.ParseAmong(file, text, commands)}, true
 }
 
 // partAt returns the part that contains an offset or ends there. It returns false between parts.
-func (p *rulePage) part(at int) (rule.Part, bool) {
+func (p *ruleDocument) partAt(at int) (rule.Part, bool) {
 	var found rule.Part
 	ok := false
 	for _, x := range p.Parts() {
@@ -54,8 +54,8 @@ func (p *rulePage) part(at int) (rule.Part, bool) {
 func (Rules) Format(text string) string { return rule.Format(text) }
 
 // Colors returns the coloured pieces of a rule.
-func (Rules) Colors(g langquery.Snapshot, file string) []langquery.Token {
-	p, ok := openRule(g, file)
+func (Rules) Colors(snap langquery.Snapshot, file string) []langquery.Token {
+	p, ok := openRule(snap, file)
 	if !ok {
 		return nil
 	}
@@ -67,8 +67,8 @@ func (Rules) Colors(g langquery.Snapshot, file string) []langquery.Token {
 }
 
 // Outline returns the rule with its events and its commands.
-func (Rules) Outline(g langquery.Snapshot, file string) []langquery.Symbol {
-	p, ok := openRule(g, file)
+func (Rules) Outline(snap langquery.Snapshot, file string) []langquery.Symbol {
+	p, ok := openRule(snap, file)
 	if !ok {
 		return nil
 	}
@@ -82,7 +82,7 @@ func (Rules) Outline(g langquery.Snapshot, file string) []langquery.Symbol {
 		return nil
 	}
 
-	s := langquery.Symbol{Name: ruleName(p.File), Kind: langquery.KindRule, Whole: p.whole(start), Place: p.Header}
+	s := langquery.Symbol{Name: ruleName(p.File), Kind: langquery.KindRule, Whole: p.ruleSpan(start), Place: p.Header}
 	for _, x := range p.Parts() {
 		switch x.Kind {
 		case rule.Event:
@@ -112,8 +112,8 @@ func (Rules) Outline(g langquery.Snapshot, file string) []langquery.Symbol {
 	return []langquery.Symbol{s}
 }
 
-// whole returns the span of the rule. An incomplete rule extends to the end of the text.
-func (p *rulePage) whole(start rule.Part) source.Span {
+// ruleSpan returns the span of the rule. An incomplete rule extends to the end of the text.
+func (p *ruleDocument) ruleSpan(start rule.Part) source.Span {
 	s := source.Span{Start: start.Span.Start, End: len(p.text)}
 	if end, ok := p.Find(rule.KeywordEnd); ok {
 		s.End = end.Span.End
@@ -122,8 +122,8 @@ func (p *rulePage) whole(start rule.Part) source.Span {
 }
 
 // Folds returns the rule, its events, its commands, and comments of several lines.
-func (Rules) Folds(g langquery.Snapshot, file string) []langquery.Fold {
-	p, ok := openRule(g, file)
+func (Rules) Folds(snap langquery.Snapshot, file string) []langquery.Fold {
+	p, ok := openRule(snap, file)
 	if !ok {
 		return nil
 	}
@@ -155,11 +155,11 @@ func (Rules) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 }
 
 // secondsPerMinute is also the shortest period that a hint displays in minutes.
-const minute = 60
+const secondsPerMinute = 60
 
 // Hints shows long periods in minutes and hours.
-func (Rules) Hints(g langquery.Snapshot, file string, in source.Span) (hints []langquery.Hint) {
-	p, ok := openRule(g, file)
+func (Rules) Hints(snap langquery.Snapshot, file string, in source.Span) (hints []langquery.Hint) {
+	p, ok := openRule(snap, file)
 	if !ok {
 		return nil
 	}
@@ -177,21 +177,21 @@ func (Rules) Hints(g langquery.Snapshot, file string, in source.Span) (hints []l
 			seconds = p.Rule.TimeWindow
 		}
 
-		if seconds > minute {
-			hints = append(hints, langquery.Hint{At: x.Span.End, Text: "= " + period(seconds), Left: true})
+		if seconds > secondsPerMinute {
+			hints = append(hints, langquery.Hint{At: x.Span.End, Text: "= " + formatPeriod(seconds), Left: true})
 		}
 	}
 
 	return hints
 }
 
-// period formats seconds as hours, minutes and seconds.
-func period(seconds int) string {
+// formatPeriod formats seconds as hours, minutes and seconds.
+func formatPeriod(seconds int) string {
 	var out []string
 	for _, unit := range []struct {
 		name    string
 		seconds int
-	}{{"h", 3600}, {"min", minute}, {"s", 1}} {
+	}{{"h", 3600}, {"min", secondsPerMinute}, {"s", 1}} {
 		if n := seconds / unit.seconds; n > 0 {
 			out = append(out, strconv.Itoa(n)+" "+unit.name)
 			seconds %= unit.seconds
@@ -202,17 +202,17 @@ func period(seconds int) string {
 }
 
 var (
-	runsOne     i18n.Text = "runs %d command"
-	runsMany    i18n.Text = "runs %d commands"
-	raisedBy    i18n.Text = "event raised by %d probe"
-	raisedByN   i18n.Text = "events raised by %d probes"
-	byPlatform  i18n.Text = "event of the platform"
-	raisedNever i18n.Text = "no probe raises the event"
+	msgRunsCommand        i18n.Text = "runs %d command"
+	msgRunsCommandsPlural i18n.Text = "runs %d commands"
+	msgRaisedBy           i18n.Text = "event raised by %d probe"
+	msgRaisedByPlural     i18n.Text = "events raised by %d probes"
+	msgPlatformEvent      i18n.Text = "event of the platform"
+	msgNoProbeRaises      i18n.Text = "no probe raises the event"
 )
 
 // Lenses shows how many commands a rule runs, and how many probes raise its events.
-func (Rules) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
-	p, ok := openRule(g, file)
+func (Rules) Lenses(snap langquery.Snapshot, file string) []langquery.Lens {
+	p, ok := openRule(snap, file)
 	if !ok {
 		return nil
 	}
@@ -223,14 +223,17 @@ func (Rules) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 	}
 
 	lenses := []langquery.Lens{
-		{Span: start.Span, Title: locale.Count(g.Language, len(p.Rule.Commands), runsOne, runsMany)},
+		{
+			Span:  start.Span,
+			Title: locale.Count(snap.Language, len(p.Rule.Commands), msgRunsCommand, msgRunsCommandsPlural),
+		},
 	}
 
 	if len(p.Awaited) == 0 {
 		return lenses
 	}
 
-	raised := p.raised()
+	raised := p.probesByEvent()
 	probes := 0
 	ours := 0
 	for _, e := range p.Awaited {
@@ -240,23 +243,23 @@ func (Rules) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
 		}
 	}
 
-	l := langquery.Lens{Span: start.Span, Title: locale.In(g.Language, raisedNever)}
+	l := langquery.Lens{Span: start.Span, Title: locale.In(snap.Language, msgNoProbeRaises)}
 	switch {
 	case probes > 0:
-		l.Title = locale.Count(g.Language, probes, raisedBy, raisedByN)
+		l.Title = locale.Count(snap.Language, probes, msgRaisedBy, msgRaisedByPlural)
 		l.Command = "roboconf.showReferences"
 		l.At = p.Awaited[0].Span.Start
 		l.Arg = p.Awaited[0].Text
 	case ours == len(p.Awaited):
-		l.Title = locale.In(g.Language, byPlatform)
+		l.Title = locale.In(snap.Language, msgPlatformEvent)
 	}
 
 	return append(lenses, l)
 }
 
 // Links returns links from commands to their files.
-func (Rules) Links(g langquery.Snapshot, file string) (links []langquery.Link) {
-	p, ok := openRule(g, file)
+func (Rules) Links(snap langquery.Snapshot, file string) (links []langquery.Link) {
+	p, ok := openRule(snap, file)
 	if !ok {
 		return nil
 	}

@@ -14,63 +14,63 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// ruleWriter collects the completions in a rule.
-type ruleWriter struct {
-	*rulePage
+// ruleCompleter collects the completions in a rule.
+type ruleCompleter struct {
+	*ruleDocument
 	*render.Items
 	at int
-	// wordStart is the start of the word at the cursor, and lineStart is the start of its line.
-	word, line int
+	// wordStart is the start of the word at the cursor, and unfinishedStart is the start of its line.
+	wordStart, lineStart int
 }
 
 // Complete returns the valid completions at a place of a rule: keywords in their order, events of probes, commands.
-func (Rules) Complete(g langquery.Snapshot, file string, at int) langquery.Completion {
-	p, ok := openRule(g, file)
+func (Rules) Complete(snap langquery.Snapshot, file string, at int) langquery.Completion {
+	p, ok := openRule(snap, file)
 	if !ok {
 		return langquery.Completion{}
 	}
 
 	at = render.Clamp(p.text, at)
-	x, inside := p.part(at)
+	x, inside := p.partAt(at)
 	if inside && x.Kind == rule.Comment && at > x.Span.Start {
 		return langquery.Completion{}
 	}
 
 	word := render.Word(p.text, at, func(c byte) bool { return !render.IsBlank(c) && c != ';' })
-	w := &ruleWriter{p, render.At(p.text, word, at), at, word.Start, render.Line(p.text, at).Start}
-	switch section := w.section(); {
+	comp := &ruleCompleter{p, render.At(p.text, word, at), at, word.Start, render.Line(p.text, at).Start}
+	switch section := comp.currentSection(); {
 	case inside && x.Kind == rule.Name:
-		w.name(x)
+		comp.offerName(x)
 	case section == rule.KeywordEnd:
-	case w.Rule.Scale != nil:
-		w.scales()
+	case comp.Rule.Scale != nil:
+		comp.completeScale()
 	case section == rule.KeywordThen:
-		w.runs()
+		comp.completeThen()
 	case section == rule.KeywordWhen:
-		if !w.inCondition() {
-			w.waits()
+		if !comp.completeCondition() {
+			comp.completeWhen()
 		}
 	case section == rule.Name:
-		w.manners()
+		comp.offerAttributes()
 	default:
-		if start, begun := w.Find(rule.KeywordRule); begun && start.Span.End < at {
-			w.unnamed(start.Span.End)
+		if start, begun := comp.Find(rule.KeywordRule); begun && start.Span.End < at {
+			comp.offerQuotedName(start.Span.End)
 		} else {
-			w.start()
-			w.scaleRule()
+			comp.offerWholeRule()
+			comp.offerScaleRule()
 		}
 	}
 
-	w.Keep(w.sound())
-	return w.Completion()
+	comp.Keep(comp.validator())
+	return comp.Completion()
 }
 
 // currentSection returns the kind of the last part before the cursor that starts a section of the rule, or rule.Comment
 // if there is none.
-func (w *ruleWriter) section() rule.PartKind {
+func (comp *ruleCompleter) currentSection() rule.PartKind {
 	section := rule.Comment
-	for _, x := range w.Parts() {
-		if x.Span.End > w.word {
+	for _, x := range comp.Parts() {
+		if x.Span.End > comp.wordStart {
 			break
 		}
 
@@ -84,14 +84,14 @@ func (w *ruleWriter) section() rule.PartKind {
 }
 
 // validator returns a function that reports whether an item causes no new severe finding in the rule.
-func (w *ruleWriter) sound() func(langquery.Item) bool {
+func (comp *ruleCompleter) validator() func(langquery.Item) bool {
 	commands := map[string]bool{rule.Repair: true}
-	for _, s := range w.commands() {
+	for _, s := range comp.commands() {
 		commands[s.name] = true
 	}
 
 	severe := func(text string) (codes []diag.Code) {
-		f := rule.Parse(w.Name, text)
+		f := rule.Parse(comp.Name, text)
 		codes = severeCodes(f.Problems)
 		for _, c := range f.Rule.Commands {
 			if !commands[c.Text] {
@@ -102,31 +102,31 @@ func (w *ruleWriter) sound() func(langquery.Item) bool {
 		return codes
 	}
 
-	return sound(w.text, source.Span{End: len(w.text)}, severe, langquery.KindCommand, langquery.KindEvent)
+	return newValidator(comp.text, source.Span{End: len(comp.text)}, severe, langquery.KindCommand, langquery.KindEvent)
 }
 
 // offerWholeRule offers a whole rule that is named after its file.
-func (w *ruleWriter) start() {
-	name := bareName(w.Name, rulesExt)
+func (comp *ruleCompleter) offerWholeRule() {
+	name := bareName(comp.Name, rulesExt)
 	if strings.Contains(name, "\"") {
 		return
 	}
 
-	text := "rule \"" + esc(name) + "\"\nwhen\n\t${1:" + esc(w.likelyEvent()) +
-		"}\nthen\n\t${2:" + esc(w.likelyCommand()) + "}\nend\n"
-	w.Snippet(0, langquery.KindRule, "rule", locale.In(w.Language, wholeRule), text)
+	text := "rule \"" + escapeSnippet(name) + "\"\nwhen\n\t${1:" + escapeSnippet(comp.likelyEvent()) +
+		"}\nthen\n\t${2:" + escapeSnippet(comp.likelyCommand()) + "}\nend\n"
+	comp.Snippet(0, langquery.KindRule, "rule", locale.In(comp.Language, msgWholeRule), text)
 
-	w.Add(1, langquery.Item{
+	comp.Add(1, langquery.Item{
 		Label: "rule \"" + name + "\"",
 		Kind:  langquery.KindKeyword,
-		Doc:   locale.In(w.Language, keywords["rule"]),
+		Doc:   locale.In(comp.Language, keywordDocs["rule"]),
 	})
 }
 
 // likelyEvent returns an event for which no rule waits yet, if there is one.
-func (w *ruleWriter) likelyEvent() string {
-	raised := w.raised()
-	awaited := w.awaited()
+func (comp *ruleCompleter) likelyEvent() string {
+	raised := comp.probesByEvent()
+	awaited := comp.rulesByEvent()
 
 	var names []string
 	for name := range raised {
@@ -148,10 +148,10 @@ func (w *ruleWriter) likelyEvent() string {
 }
 
 // likelyCommand returns a command that no rule runs yet, if there is one.
-func (w *ruleWriter) likelyCommand() string {
+func (comp *ruleCompleter) likelyCommand() string {
 	first := "command"
-	for i, s := range w.commands() {
-		if rules, commands, jobs := w.runners(s.name); len(rules)+len(commands)+len(jobs) == 0 {
+	for i, s := range comp.commands() {
+		if rules, commands, jobs := comp.callersOf(s.name); len(rules)+len(commands)+len(jobs) == 0 {
 			return s.name
 		}
 
@@ -165,155 +165,160 @@ func (w *ruleWriter) likelyCommand() string {
 
 // offerQuotedName offers the name in quotes, for a rule that has no quoted name yet. The name replaces the text from
 // the offset start on.
-func (w *ruleWriter) unnamed(behind int) {
-	for behind < w.word && render.IsBlank(w.text[behind]) {
-		behind++
+func (comp *ruleCompleter) offerQuotedName(start int) {
+	for start < comp.wordStart && render.IsBlank(comp.text[start]) {
+		start++
 	}
-	w.Over(w.text, source.Span{Start: behind, End: max(behind, w.Replace.End)}, w.at)
-	w.Word(0, langquery.KindRule, "\""+bareName(w.File.Name, rulesExt)+"\"", "", "")
+	comp.Over(comp.text, source.Span{Start: start, End: max(start, comp.Replace.End)}, comp.at)
+	comp.Word(0, langquery.KindRule, "\""+bareName(comp.File.Name, rulesExt)+"\"", "", "")
 }
 
-// name offers the name of the file, which must be the name of the rule.
-func (w *ruleWriter) name(x rule.Part) {
+// offerName offers the name of the file, which must be the name of the rule.
+func (comp *ruleCompleter) offerName(x rule.Part) {
 	inner := source.Span{Start: x.Span.Start + 1, End: x.Span.End}
-	if inner.Len() > 0 && w.text[inner.End-1] == '"' {
+	if inner.Len() > 0 && comp.text[inner.End-1] == '"' {
 		inner.End--
 	}
 
-	if !inner.Contains(w.at) {
+	if !inner.Contains(comp.at) {
 		return // outside of the quotes
 	}
 
-	w.Over(w.text, inner, w.at)
-	w.Typed = "" // the name is offered whatever was typed
-	w.Word(0, langquery.KindRule, bareName(w.File.Name, rulesExt), "", "")
+	comp.Over(comp.text, inner, comp.at)
+	comp.Typed = "" // the name is offered whatever was typed
+	comp.Word(0, langquery.KindRule, bareName(comp.File.Name, rulesExt), "", "")
 }
 
-// beforeComponent matches a limit up to the name of its component (RUL-23).
-var beforeComponent = sync.OnceValue(func() *regexp.Regexp {
+// limitPrefixPattern matches a limit up to the name of its component (RUL-23).
+var limitPrefixPattern = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`(?i)\bat\s+(most|least)\s+\d+\s+`)
 })
 
 // offerAttributes offers the attributes that the rule does not have yet, then the next keyword. In a limit, it offers
 // components.
-func (w *ruleWriter) manners() {
-	graph := w.Result.App.Graph
+func (comp *ruleCompleter) offerAttributes() {
+	graph := comp.Result.App.Graph
 
-	if limit := beforeComponent().FindStringIndex(w.text[w.line:w.at]); limit != nil {
-		w.Over(w.text, source.Span{Start: w.line + limit[1], End: w.Replace.End}, w.at)
-		w.components()
+	if limit := limitPrefixPattern().FindStringIndex(comp.text[comp.lineStart:comp.at]); limit != nil {
+		comp.Over(comp.text, source.Span{Start: comp.lineStart + limit[1], End: comp.Replace.End}, comp.at)
+		comp.offerComponents()
 		return
 	}
 
 	given := map[string]bool{}
-	for _, x := range w.Parts() {
-		if x.Kind == rule.Attribute && !x.Span.Contains(w.at) {
+	for _, x := range comp.Parts() {
+		if x.Kind == rule.Attribute && !x.Span.Contains(comp.at) {
 			key, _, _ := strings.Cut(x.Key, ":")
 			given[key] = true
 		}
 	}
 
-	start := w.lineStart()
-	w.Over(w.text, source.Span{Start: start, End: w.Replace.End}, w.at)
+	start := comp.unfinishedStart()
+	comp.Over(comp.text, source.Span{Start: start, End: comp.Replace.End}, comp.at)
 
 	for rank, name := range rule.Attributes() {
-		text := attributes[name].snippet
+		text := attributeDocs[name].snippet
 		if strings.HasSuffix(text, " ") {
-			if rest := w.text[w.Replace.End:render.Line(w.text, w.Replace.End).End]; len(graph.Components()) == 0 ||
+			if rest := comp.text[comp.Replace.End:render.Line(comp.text,
+				comp.Replace.End).End]; len(graph.Components()) == 0 ||
 				strings.TrimSpace(rest) != "" {
 				continue
 			}
-			text += "${2:" + esc(graph.Components()[0].Name) + "}"
+			text += "${2:" + escapeSnippet(graph.Components()[0].Name) + "}"
 		}
 
 		if key, _, _ := strings.Cut(name, ":"); !given[key] {
-			w.Snippet(rank+1, langquery.KindProperty, name, locale.In(w.Language, attributes[name].does), text)
+			comp.Snippet(rank+1, langquery.KindProperty, name, locale.In(comp.Language, attributeDocs[name].does), text)
 		}
 	}
 
-	w.next(rule.KeywordWhen, "when",
-		"when\n\t${1:"+esc(w.likelyEvent())+"}\nthen\n\t${2:"+esc(w.likelyCommand())+"}\nend\n")
+	comp.offerSectionKeyword(rule.KeywordWhen, "when",
+		"when\n\t${1:"+escapeSnippet(comp.likelyEvent())+
+			"}\nthen\n\t${2:"+escapeSnippet(comp.likelyCommand())+"}\nend\n")
 }
 
 // unfinishedStart returns the start of the unfinished text before the cursor on its line.
-func (w *ruleWriter) lineStart() int {
-	start := w.line
-	for _, x := range w.Parts() {
-		if x.Span.End <= w.at && x.Span.End > start && x.Kind != rule.Unrecognized && x.Kind != rule.Comment {
+func (comp *ruleCompleter) unfinishedStart() int {
+	start := comp.lineStart
+	for _, x := range comp.Parts() {
+		if x.Span.End <= comp.at && x.Span.End > start && x.Kind != rule.Unrecognized && x.Kind != rule.Comment {
 			start = x.Span.End
 		}
 	}
 
-	for start < w.word && render.IsBlank(w.text[start]) {
+	for start < comp.wordStart && render.IsBlank(comp.text[start]) {
 		start++
 	}
 
-	return min(start, w.word)
+	return min(start, comp.wordStart)
 }
 
 // offerSectionKeyword offers the keyword of the next section, unless that section exists. If the line has other text,
 // only the keyword is inserted.
-func (w *ruleWriter) next(kind rule.PartKind, word, text string) {
-	if _, there := w.Find(kind); there {
+func (comp *ruleCompleter) offerSectionKeyword(kind rule.PartKind, word, text string) {
+	if _, there := comp.Find(kind); there {
 		return
 	}
 
-	if strings.TrimSpace(w.text[w.Replace.End:]) != "" {
-		w.Word(0, langquery.KindKeyword, word, "", locale.In(w.Language, keywords[word]))
+	if strings.TrimSpace(comp.text[comp.Replace.End:]) != "" {
+		comp.Word(0, langquery.KindKeyword, word, "", locale.In(comp.Language, keywordDocs[word]))
 		return
 	}
 
-	w.Snippet(0, langquery.KindKeyword, word, locale.In(w.Language, keywords[word]), text)
+	comp.Snippet(0, langquery.KindKeyword, word, locale.In(comp.Language, keywordDocs[word]), text)
 }
 
 // completeWhen offers events, the keywords between them, and the keyword after them.
-func (w *ruleWriter) waits() {
+func (comp *ruleCompleter) completeWhen() {
 	here := map[string]bool{}
 	n := 0
-	for _, e := range w.Rule.Events {
-		if !e.Span.Contains(w.at) {
+	for _, e := range comp.Rule.Events {
+		if !e.Span.Contains(comp.at) {
 			here[e.Text] = true
 			n++
 		}
 	}
 
-	behind := strings.TrimSpace(w.text[w.line:w.word]) // on this line
-	events := w.events(here)
+	behind := strings.TrimSpace(comp.text[comp.lineStart:comp.wordStart]) // on this line
+	events := comp.eventItems(here)
 	switch {
-	case n > 0 && behind != "" && !strings.EqualFold(last(behind), "and") &&
-		!strings.EqualFold(last(behind), "or") && !strings.EqualFold(last(behind), "when") &&
-		!strings.EqualFold(last(behind), "instance"):
+	case n > 0 && behind != "" && !strings.EqualFold(lastWord(behind), "and") &&
+		!strings.EqualFold(lastWord(behind), "or") && !strings.EqualFold(lastWord(behind), "when") &&
+		!strings.EqualFold(lastWord(behind), "instance"):
 		for _, word := range []string{"and", "or"} {
 			if len(events) > 0 {
-				w.Snippet(0, langquery.KindKeyword, word,
-					locale.In(w.Language, keywords[word]), word+" ${1:"+esc(events[0].Label)+"}")
+				comp.Snippet(0, langquery.KindKeyword, word,
+					locale.In(comp.Language, keywordDocs[word]), word+" ${1:"+escapeSnippet(events[0].Label)+"}")
 			}
 		}
 	default:
 		for _, e := range events {
-			w.Add(1, e)
+			comp.Add(1, e)
 		}
-		w.conditions()
+		comp.offerConditions()
 	}
 
-	if n == 0 && !w.Rule.PerInstance && len(events) > 0 {
-		w.Snippet(2, langquery.KindKeyword, "for each instance", locale.In(w.Language, keywords["for each instance"]),
-			"for each instance ${1:"+esc(events[0].Label)+"}")
+	if n == 0 && !comp.Rule.PerInstance && len(events) > 0 {
+		comp.Snippet(2, langquery.KindKeyword, "for each instance",
+			locale.In(comp.Language, keywordDocs["for each instance"]),
+			"for each instance ${1:"+escapeSnippet(events[0].Label)+"}")
 	}
 
-	if when, _ := w.Find(rule.KeywordWhen); strings.TrimSpace(w.text[min(when.Span.End, w.word):w.word]) != "" {
-		w.next(rule.KeywordThen, "then", "then\n\t${1:"+esc(w.likelyCommand())+"}\nend\n")
+	if when, _ := comp.Find(rule.KeywordWhen); strings.TrimSpace(comp.text[min(when.Span.End,
+		comp.wordStart):comp.wordStart]) != "" {
+		comp.offerSectionKeyword(rule.KeywordThen, "then",
+			"then\n\t${1:"+escapeSnippet(comp.likelyCommand())+"}\nend\n")
 	}
 }
 
-func last(text string) string {
+func lastWord(text string) string {
 	words := strings.Fields(text)
 	return words[len(words)-1]
 }
 
 // eventItems returns items for the events of probes and of the platform, except the excluded events.
-func (w *ruleWriter) events(but map[string]bool) (items []langquery.Item) {
-	raised := w.raised()
+func (comp *ruleCompleter) eventItems(excluded map[string]bool) (items []langquery.Item) {
+	raised := comp.probesByEvent()
 	var names []string
 	for name := range raised {
 		names = append(names, name)
@@ -321,12 +326,12 @@ func (w *ruleWriter) events(but map[string]bool) (items []langquery.Item) {
 
 	slices.Sort(names)
 	for _, name := range names {
-		if !but[name] {
+		if !excluded[name] {
 			items = append(items, langquery.Item{
 				Label:  name,
 				Kind:   langquery.KindEvent,
 				Detail: raised[name][0].component,
-				Doc:    w.eventText(name),
+				Doc:    comp.eventText(name),
 			})
 		}
 	}
@@ -334,15 +339,15 @@ func (w *ruleWriter) events(but map[string]bool) (items []langquery.Item) {
 	for _, e := range rule.PlatformEvents {
 		name, argument, ok := strings.Cut(strings.TrimSuffix(e, ")"), "(")
 
-		if but[e] {
+		if excluded[e] {
 			continue
 		}
 
 		item := langquery.Item{
 			Label:  name,
 			Kind:   langquery.KindEvent,
-			Detail: locale.In(w.Language, byPlatform),
-			Doc:    locale.In(w.Language, platform[name]),
+			Detail: locale.In(comp.Language, msgPlatformEvent),
+			Doc:    locale.In(comp.Language, platformEventDocs[name]),
 			Text:   e,
 		}
 
@@ -358,37 +363,37 @@ func (w *ruleWriter) events(but map[string]bool) (items []langquery.Item) {
 }
 
 // completeThen offers commands, and the keyword that ends the rule.
-func (w *ruleWriter) runs() {
-	start := w.line
-	if n := strings.LastIndexByte(w.text[w.line:w.at], ';'); n >= 0 {
-		start = w.line + n + 1
+func (comp *ruleCompleter) completeThen() {
+	start := comp.lineStart
+	if n := strings.LastIndexByte(comp.text[comp.lineStart:comp.at], ';'); n >= 0 {
+		start = comp.lineStart + n + 1
 	}
 
 	here := map[string]bool{}
-	for _, x := range w.Parts() {
+	for _, x := range comp.Parts() {
 		if x.Kind == rule.KeywordThen {
 			start = max(start, x.Span.End)
 		}
-		if x.Kind == rule.Command && !x.Span.Contains(w.at) {
-			here[x.Span.Of(w.text)] = true
+		if x.Kind == rule.Command && !x.Span.Contains(comp.at) {
+			here[x.Span.Of(comp.text)] = true
 		}
 	}
 
-	for start < w.at && render.IsBlank(w.text[start]) {
+	for start < comp.at && render.IsBlank(comp.text[start]) {
 		start++
 	}
 
-	w.parameters(strings.TrimSpace(w.text[min(start, w.word):w.word]))
-	w.Over(w.text, source.Span{Start: min(start, w.word), End: w.Replace.End}, w.at)
+	comp.offerParameters(strings.TrimSpace(comp.text[min(start, comp.wordStart):comp.wordStart]))
+	comp.Over(comp.text, source.Span{Start: min(start, comp.wordStart), End: comp.Replace.End}, comp.at)
 
-	for _, s := range w.commands() {
+	for _, s := range comp.commands() {
 		rank := 1
 		if here[s.name] {
 			rank = 2
 		}
-		w.Word(rank, langquery.KindCommand, s.name, s.file, w.summary(s.name))
+		comp.Word(rank, langquery.KindCommand, s.name, s.file, comp.commandSummary(s.name))
 	}
 
-	w.Word(1, langquery.KindCommand, rule.Repair, "", locale.In(w.Language, repair))
-	w.next(rule.KeywordEnd, "end", "end\n")
+	comp.Word(1, langquery.KindCommand, rule.Repair, "", locale.In(comp.Language, msgRepair))
+	comp.offerSectionKeyword(rule.KeywordEnd, "end", "end\n")
 }

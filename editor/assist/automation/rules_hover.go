@@ -11,8 +11,8 @@ import (
 	"github.com/roboconf/workbench/model/rule"
 )
 
-// keywords describes the keywords of rules.
-var keywords = map[string]i18n.Text{
+// keywordDocs describes the keywords of rules.
+var keywordDocs = map[string]i18n.Text{
 	"rule": "A rule answers an event with commands. Its file is called after it; one file holds one rule.",
 	"when": "What follows are the events that the rule waits for.",
 	"then": "What follows are the commands that it runs, one after the other; one that fails stops the rule.",
@@ -24,27 +24,27 @@ var keywords = map[string]i18n.Text{
 }
 
 var (
-	wholeRule    i18n.Text = "A rule: what it waits for, what it runs."
-	isEvent      i18n.Text = "**event** %s"
-	raisedIn     i18n.Text = "Raised by the probes of %s."
-	raisedByUs   i18n.Text = "The platform raises it."
-	awaitedBy    i18n.Text = "Rules wait for it: %s"
-	awaitedNever i18n.Text = "No rule waits for it."
-	neverRaised  i18n.Text = "No probe raises it."
-	isRule       i18n.Text = "**rule** %s"
-	waitsFor     i18n.Text = "Waits for %s."
-	runsThese    i18n.Text = "Runs %s."
-	notAttribute i18n.Text = "This is not an attribute, so other tools ignore it."
+	msgWholeRule        i18n.Text = "A rule: what it waits for, what it runs."
+	msgIsEvent          i18n.Text = "**event** %s"
+	msgRaisedIn         i18n.Text = "Raised by the probes of %s."
+	msgRaisedByPlatform i18n.Text = "The platform raises it."
+	msgAwaitedBy        i18n.Text = "Rules wait for it: %s"
+	msgNotAwaited       i18n.Text = "No rule waits for it."
+	msgNeverRaised      i18n.Text = "No probe raises it."
+	msgIsRule           i18n.Text = "**rule** %s"
+	msgWaitsFor         i18n.Text = "Waits for %s."
+	msgRuns             i18n.Text = "Runs %s."
+	msgNotAttribute     i18n.Text = "This is not an attribute, so other tools ignore it."
 )
 
 // Hover describes the part of a rule at a place.
-func (Rules) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
-	p, ok := openRule(g, file)
+func (Rules) Hover(snap langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
+	p, ok := openRule(snap, file)
 	if !ok {
 		return langquery.Hover{}, false
 	}
 
-	x, ok := p.part(render.Clamp(p.text, at))
+	x, ok := p.partAt(render.Clamp(p.text, at))
 	if !ok {
 		return langquery.Hover{}, false
 	}
@@ -53,15 +53,15 @@ func (Rules) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, 
 	text := x.Span.Of(p.text)
 	switch x.Kind {
 	case rule.KeywordRule, rule.KeywordWhen, rule.KeywordThen, rule.KeywordEnd, rule.Joint:
-		s.Add(render.Named(g.Language, strings.ToLower(text), keywords[strings.ToLower(text)]))
+		s.Add(render.Named(snap.Language, strings.ToLower(text), keywordDocs[strings.ToLower(text)]))
 	case rule.PerInstance:
-		s.Add(locale.In(g.Language, keywords["for each instance"]))
+		s.Add(locale.In(snap.Language, keywordDocs["for each instance"]))
 	case rule.Name:
 		s.Add(p.ruleText(p.File))
 	case rule.Attribute:
-		s.Add(render.Named(g.Language, x.Key, attributes[x.Key].does))
+		s.Add(render.Named(snap.Language, x.Key, attributeDocs[x.Key].does))
 	case rule.Unrecognized:
-		s.Add(locale.In(g.Language, notAttribute))
+		s.Add(locale.In(snap.Language, msgNotAttribute))
 	case rule.Event:
 		s.Add(p.eventText(text))
 	case rule.Command:
@@ -74,18 +74,18 @@ func (Rules) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, 
 }
 
 // runText describes the command at an offset, or its parameters.
-func (p *rulePage) runText(at int) string {
+func (p *ruleDocument) runText(at int) string {
 	for _, c := range p.Rule.Commands {
 		switch {
 		case !c.Span.Contains(at):
 		case c.Text == rule.Repair:
-			return locale.In(p.Language, repair)
+			return locale.In(p.Language, msgRepair)
 		default:
 			return p.commandText(c.Text)
 		}
 	}
 
-	return locale.In(p.Language, withText)
+	return locale.In(p.Language, msgKeywordWith)
 }
 
 // eventText describes an event: the probes that raise it and the rules that wait for it.
@@ -96,37 +96,37 @@ func (p *project) eventText(event string) string {
 
 	name := rule.BareEvent(event)
 	var s render.Sheet
-	s.Add(locale.In(p.Language, isEvent, render.Code(event)))
+	s.Add(locale.In(p.Language, msgIsEvent, render.Code(event)))
 
-	if means, ok := platform[name]; ok {
-		s.Add(locale.In(p.Language, raisedByUs) + " " + locale.In(p.Language, means))
+	if means, ok := platformEventDocs[name]; ok {
+		s.Add(locale.In(p.Language, msgRaisedByPlatform) + " " + locale.In(p.Language, means))
 	}
 
 	var components []string
-	for _, m := range p.raised()[name] {
+	for _, m := range p.probesByEvent()[name] {
 		components = append(components, m.component)
 	}
 
 	switch {
 	case len(components) > 0:
-		s.Add(locale.In(p.Language, raisedIn, render.List(p.Language, components)))
+		s.Add(locale.In(p.Language, msgRaisedIn, render.List(p.Language, components)))
 	case !rule.Raised(event):
-		s.Add(locale.In(p.Language, neverRaised))
+		s.Add(locale.In(p.Language, msgNeverRaised))
 	}
 
 	var rules []string
-	for _, r := range p.awaited()[name] {
+	for _, r := range p.rulesByEvent()[name] {
 		rules = append(rules, ruleName(r))
 	}
 
 	if len(rules) > 0 {
-		s.Add(locale.In(p.Language, awaitedBy, render.List(p.Language, rules)))
+		s.Add(locale.In(p.Language, msgAwaitedBy, render.List(p.Language, rules)))
 	} else {
-		s.Add(locale.In(p.Language, awaitedNever))
+		s.Add(locale.In(p.Language, msgNotAwaited))
 	}
 
-	if files := p.watchers(name); len(files) > 0 {
-		s.Add(locale.In(p.Language, watchedIn, render.List(p.Language, files)))
+	if files := p.rolloutsNaming(name); len(files) > 0 {
+		s.Add(locale.In(p.Language, msgAbortsRolloutsIn, render.List(p.Language, files)))
 	}
 
 	return s.String()
@@ -135,7 +135,7 @@ func (p *project) eventText(event string) string {
 // ruleText describes a rule.
 func (p *project) ruleText(f *rule.File) string {
 	var s render.Sheet
-	s.Add(locale.In(p.Language, isRule, render.Code(ruleName(f))) + " (" + render.Code(path.Base(f.Name)) + ")")
+	s.Add(locale.In(p.Language, msgIsRule, render.Code(ruleName(f))) + " (" + render.Code(path.Base(f.Name)) + ")")
 
 	joint := ", "
 	if f.Rule.Any {
@@ -152,10 +152,10 @@ func (p *project) ruleText(f *rule.File) string {
 	}
 
 	if len(events) > 0 {
-		s.Add(locale.In(p.Language, waitsFor, strings.Join(events, joint)))
+		s.Add(locale.In(p.Language, msgWaitsFor, strings.Join(events, joint)))
 	}
 	if len(commands) > 0 {
-		s.Add(locale.In(p.Language, runsThese, strings.Join(commands, ", ")))
+		s.Add(locale.In(p.Language, msgRuns, strings.Join(commands, ", ")))
 	}
 
 	return s.String()

@@ -14,15 +14,15 @@ import (
 	"github.com/roboconf/workbench/model/rule"
 )
 
-// scaleLines describes the lines of a scale rule.
-var scaleLines = map[string]i18n.Text{
+// scaleLineDocs describes the lines of a scale rule.
+var scaleLineDocs = map[string]i18n.Text{
 	rule.KeyScale:   "Adds and removes machines, so that the mean over the serving instances stays near the target.",
 	rule.KeyMinimum: "A higher minimum at a time of day. The days after `on` and the zone after `in` are optional.",
 	rule.KeyShrink:  "How long fewer instances must be enough before a machine is removed.",
 }
 
-// aggregations describes the first words of conditions.
-var aggregations = map[rule.Aggregation]i18n.Text{
+// aggregationDocs describes the first words of conditions.
+var aggregationDocs = map[rule.Aggregation]i18n.Text{
 	rule.All:  "The event holds at every serving instance that checks it.",
 	rule.Mean: "Compares the mean over the serving instances.",
 	rule.Max:  "Compares the greatest value among the serving instances.",
@@ -30,13 +30,13 @@ var aggregations = map[rule.Aggregation]i18n.Text{
 }
 
 var (
-	measuredIn    i18n.Text = "The probes of %s measure %s."
-	neverMeasured i18n.Text = "No probe measures %s."
-	withText      i18n.Text = "Passes variables to the command: `with NAME=VALUE, NAME=VALUE`."
+	msgMeasuredIn    i18n.Text = "The probes of %s measure %s."
+	msgNeverMeasured i18n.Text = "No probe measures %s."
+	msgKeywordWith   i18n.Text = "Passes variables to the command: `with NAME=VALUE, NAME=VALUE`."
 )
 
 // componentsByQuantity returns, for each quantity of the probes, the components that measure it.
-func (p *project) measured() map[string][]string {
+func (p *project) componentsByQuantity() map[string][]string {
 	by := map[string][]string{}
 	for _, m := range p.probes() {
 		for _, s := range m.Sections {
@@ -51,22 +51,22 @@ func (p *project) measured() map[string][]string {
 }
 
 // describeQuantity returns a text that says which probes measure a quantity.
-func (p *project) quantityText(name string) string {
-	if components := p.measured()[name]; len(components) > 0 {
-		return locale.In(p.Language, measuredIn, render.List(p.Language, components), render.Code(name))
+func (p *project) describeQuantity(name string) string {
+	if components := p.componentsByQuantity()[name]; len(components) > 0 {
+		return locale.In(p.Language, msgMeasuredIn, render.List(p.Language, components), render.Code(name))
 	}
-	return locale.In(p.Language, neverMeasured, render.Code(name))
+	return locale.In(p.Language, msgNeverMeasured, render.Code(name))
 }
 
 // scaleText describes a line of a scale rule.
-func (p *rulePage) scaleText(key string) string {
+func (p *ruleDocument) scaleText(key string) string {
 	var s render.Sheet
-	if does, known := scaleLines[key]; known {
+	if does, known := scaleLineDocs[key]; known {
 		s.Add(render.Named(p.Language, key, does))
 	}
 
 	if name := p.Rule.Scale.Quantity.Text; key == rule.KeyScale && name != "" {
-		s.Add(p.quantityText(name))
+		s.Add(p.describeQuantity(name))
 	}
 
 	return s.String()
@@ -75,20 +75,20 @@ func (p *rulePage) scaleText(key string) string {
 // conditionText describes a condition.
 func (p *project) conditionText(c rule.Condition) string {
 	var s render.Sheet
-	s.Add(render.Named(p.Language, string(c.Aggregation), aggregations[c.Aggregation]))
+	s.Add(render.Named(p.Language, string(c.Aggregation), aggregationDocs[c.Aggregation]))
 
 	if c.Aggregation == rule.All {
 		s.Add(p.eventText(c.Event))
 	} else {
-		s.Add(p.quantityText(c.Quantity))
+		s.Add(p.describeQuantity(c.Quantity))
 	}
 
 	return s.String()
 }
 
 // likelyQuantity returns a quantity with a component that measures it, or false if no probe measures anything.
-func (w *ruleWriter) likelyReading() (quantity, component string, ok bool) {
-	by := w.measured()
+func (comp *ruleCompleter) likelyQuantity() (quantity, component string, ok bool) {
+	by := comp.componentsByQuantity()
 	if len(by) == 0 {
 		return "", "", false
 	}
@@ -98,17 +98,18 @@ func (w *ruleWriter) likelyReading() (quantity, component string, ok bool) {
 }
 
 // wordsBefore returns the words of the line that come before the word at the cursor, in lower case.
-func (w *ruleWriter) wordsBefore() []string {
-	return strings.Fields(strings.ToLower(w.text[w.line:w.word]))
+func (comp *ruleCompleter) wordsBefore() []string {
+	return strings.Fields(strings.ToLower(comp.text[comp.lineStart:comp.wordStart]))
 }
 
 // offerScaleRule offers a whole "scale" line, if a probe measures something and no other rule follows.
-func (w *ruleWriter) scaleRule() {
-	if quantity, component, ok := w.likelyReading(); ok && strings.TrimSpace(w.text[w.Replace.End:]) == "" {
-		minimum := max(1, w.countOf(component))
-		w.Snippet(2, langquery.KindRule, rule.KeyScale, locale.In(w.Language, scaleLines[rule.KeyScale]),
-			"scale ${1:"+esc(component)+"} between ${2:"+strconv.Itoa(minimum)+"} and ${3:"+strconv.Itoa(3*minimum)+
-				"} to keep ${4:"+esc(quantity)+"} at ${5:100}")
+func (comp *ruleCompleter) offerScaleRule() {
+	if quantity, component, ok := comp.likelyQuantity(); ok && strings.TrimSpace(comp.text[comp.Replace.End:]) == "" {
+		minimum := max(1, comp.countInstances(component))
+		comp.Snippet(2, langquery.KindRule, rule.KeyScale, locale.In(comp.Language, scaleLineDocs[rule.KeyScale]),
+			"scale ${1:"+escapeSnippet(component)+"} between ${2:"+
+				strconv.Itoa(minimum)+"} and ${3:"+strconv.Itoa(3*minimum)+
+				"} to keep ${4:"+escapeSnippet(quantity)+"} at ${5:100}")
 	}
 }
 
@@ -121,20 +122,22 @@ var nextWords = map[string]map[int][]string{
 }
 
 // completeScale offers the lines of a scale rule, or the next word of such a line.
-func (w *ruleWriter) scales() {
-	before := w.wordsBefore()
-	s := w.Rule.Scale
+func (comp *ruleCompleter) completeScale() {
+	before := comp.wordsBefore()
+	s := comp.Rule.Scale
 	if len(before) == 0 {
 		if s.Component.Text == "" {
-			w.scaleRule()
+			comp.offerScaleRule()
 			return
 		}
 
-		w.Snippet(0, langquery.KindProperty, rule.KeyMinimum, locale.In(w.Language, scaleLines[rule.KeyMinimum]),
+		comp.Snippet(0, langquery.KindProperty, rule.KeyMinimum,
+			locale.In(comp.Language, scaleLineDocs[rule.KeyMinimum]),
 			"at least ${1:"+strconv.Itoa(min(s.Min+1, s.Max))+"} from ${2:08:00} to ${3:18:00} on ${4:Mon-Fri}")
 
 		if s.ShrinkAfter == 0 {
-			w.Snippet(1, langquery.KindProperty, rule.KeyShrink, locale.In(w.Language, scaleLines[rule.KeyShrink]),
+			comp.Snippet(1, langquery.KindProperty, rule.KeyShrink,
+				locale.In(comp.Language, scaleLineDocs[rule.KeyShrink]),
 				"shrink after ${1:10m}")
 		}
 
@@ -144,9 +147,9 @@ func (w *ruleWriter) scales() {
 	words := nextWords[before[0]][len(before)]
 	switch last := before[len(before)-1]; {
 	case last == "scale":
-		w.components()
+		comp.offerComponents()
 	case last == "keep":
-		w.quantities()
+		comp.offerQuantities()
 	case last == "on":
 		words = []string{"Mon-Fri", "Sat-Sun"}
 	case slices.Contains(before, "on") && !slices.Contains(before, "in"):
@@ -154,46 +157,46 @@ func (w *ruleWriter) scales() {
 	}
 
 	for rank, word := range words {
-		w.Word(rank, langquery.KindKeyword, word, "", "")
+		comp.Word(rank, langquery.KindKeyword, word, "", "")
 	}
 }
 
-func (w *ruleWriter) components() {
-	graph := w.Result.App.Graph
+func (comp *ruleCompleter) offerComponents() {
+	graph := comp.Result.App.Graph
 	for _, c := range graph.Components() {
-		w.Word(0, langquery.KindComponent, c.Name, graph.Installer(c), render.Prose(c.Doc))
+		comp.Word(0, langquery.KindComponent, c.Name, graph.Installer(c), render.Prose(c.Doc))
 	}
 }
 
-func (w *ruleWriter) quantities() {
-	for name, components := range w.measured() {
-		w.Word(0, langquery.KindVariable, name, strings.Join(components, ", "), "")
+func (comp *ruleCompleter) offerQuantities() {
+	for name, components := range comp.componentsByQuantity() {
+		comp.Word(0, langquery.KindVariable, name, strings.Join(components, ", "), "")
 	}
 }
 
-// conditions offers the conditions that the probes allow.
-func (w *ruleWriter) conditions() {
-	quantity, component, measures := w.likelyReading()
-	event := w.likelyEvent()
-	for a, does := range aggregations {
-		text := string(a) + " ${1:" + esc(quantity) + "} of ${2:" + esc(component) + "} > ${3:100}"
+// offerConditions offers the conditions that the probes allow.
+func (comp *ruleCompleter) offerConditions() {
+	quantity, component, measures := comp.likelyQuantity()
+	event := comp.likelyEvent()
+	for a, does := range aggregationDocs {
+		text := string(a) + " ${1:" + escapeSnippet(quantity) + "} of ${2:" + escapeSnippet(component) + "} > ${3:100}"
 		possible := measures
 		if a == rule.All {
-			text = "all ${1:" + esc(event) + "}"
+			text = "all ${1:" + escapeSnippet(event) + "}"
 			possible = !rule.IsPlatform(event)
 		}
 
 		if possible {
-			w.Snippet(3, langquery.KindKeyword, string(a), locale.In(w.Language, does), text)
+			comp.Snippet(3, langquery.KindKeyword, string(a), locale.In(comp.Language, does), text)
 		}
 	}
 }
 
 // completeCondition offers the next word of an incomplete condition. It returns false if the cursor is not in a
 // condition.
-func (w *ruleWriter) inCondition() bool {
-	words := strings.Fields(w.text[w.line:w.word])
-	for i, word := range slices.Backward(w.wordsBefore()) {
+func (comp *ruleCompleter) completeCondition() bool {
+	words := strings.Fields(comp.text[comp.lineStart:comp.wordStart])
+	for i, word := range slices.Backward(comp.wordsBefore()) {
 		if word == "when" || word == "and" || word == "or" {
 			words = words[i+1:]
 			break
@@ -205,39 +208,40 @@ func (w *ruleWriter) inCondition() bool {
 	}
 
 	switch a := rule.Aggregation(strings.ToLower(words[0])); {
-	case aggregations[a] == "" || (a == rule.All && len(words) > 1) || len(words) > 5:
+	case aggregationDocs[a] == "" || (a == rule.All && len(words) > 1) || len(words) > 5:
 		return false
 	case a == rule.All:
-		for name, by := range w.raised() {
-			w.Word(0, langquery.KindEvent, name, by[0].component, w.eventText(name))
+		for name, by := range comp.probesByEvent() {
+			comp.Word(0, langquery.KindEvent, name, by[0].component, comp.eventText(name))
 		}
 	case len(words) == 1:
-		w.quantities()
+		comp.offerQuantities()
 	case len(words) == 2:
-		w.Word(0, langquery.KindKeyword, "of", "", "")
+		comp.Word(0, langquery.KindKeyword, "of", "", "")
 	case len(words) == 3:
-		for _, component := range w.measured()[words[1]] {
-			w.Word(0, langquery.KindComponent, component, "", "")
+		for _, component := range comp.componentsByQuantity()[words[1]] {
+			comp.Word(0, langquery.KindComponent, component, "", "")
 		}
 	case len(words) == 4:
 		for rank, operator := range rule.Operators {
-			w.Word(rank, langquery.KindKeyword, operator, "", "")
+			comp.Word(rank, langquery.KindKeyword, operator, "", "")
 		}
 	}
 
 	return true
 }
 
-// parameters offers the parameters that a command takes, after its name.
-func (w *ruleWriter) parameters(name string) {
+// offerParameters offers the parameters that a command takes, after its name.
+func (comp *ruleCompleter) offerParameters(name string) {
 	var list []string
-	for _, v := range w.later()[name] {
+	for _, v := range comp.runtimeVariables()[name] {
 		if !slices.Contains(command.EventVariables, v) {
-			list = append(list, esc(v)+"=${"+strconv.Itoa(len(list)+1)+":value}")
+			list = append(list, escapeSnippet(v)+"=${"+strconv.Itoa(len(list)+1)+":value}")
 		}
 	}
 
 	if len(list) > 0 {
-		w.Snippet(0, langquery.KindKeyword, "with", locale.In(w.Language, withText), "with "+strings.Join(list, ", "))
+		comp.Snippet(0, langquery.KindKeyword, "with",
+			locale.In(comp.Language, msgKeywordWith), "with "+strings.Join(list, ", "))
 	}
 }

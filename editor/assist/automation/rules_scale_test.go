@@ -34,8 +34,8 @@ func TestScaleCompletion(t *testing.T) {
 		beforeEvent + "min load of |":                          "of Server",
 		beforeEvent + "busy then\ntell with to=a\ntell |\nend": "\ntell with to=value\nend",
 	} {
-		g, at := marked(t, scaleFile, text)
-		c := automation.Rules{}.Complete(g, scaleFile, at)
+		snap, at := marked(t, scaleFile, text)
+		c := automation.Rules{}.Complete(snap, scaleFile, at)
 		if len(c.Items) == 0 || !strings.HasSuffix(accept(strings.Replace(text, "|", "", 1), c.Items[0]), want) {
 			t.Errorf("%q: got %q", text, labels(c))
 		}
@@ -51,8 +51,8 @@ func TestScaleHover(t *testing.T) {
 		beforeEvent + "busy then gr|ow with a=b end":       "**command** `grow`",
 		beforeEvent + "busy then grow with a|=b end":       "Passes variables",
 	} {
-		g, at := marked(t, scaleFile, text)
-		if h, _ := (automation.Rules{}).Hover(g, scaleFile, at); !strings.Contains(h.Markdown, want) {
+		snap, at := marked(t, scaleFile, text)
+		if h, _ := (automation.Rules{}).Hover(snap, scaleFile, at); !strings.Contains(h.Markdown, want) {
 			t.Errorf("%q: got %q", text, h.Markdown)
 		}
 	}

@@ -12,13 +12,13 @@ import (
 // newValidator returns a function that reports whether inserting an item causes no new severe finding in a part of the
 // text. severe returns the findings of such a part. For each of the uniformKinds, only the first plain item is checked,
 // because all names of that kind have the same result.
-func sound(
-	text string, part source.Span, severe func(part string) []diag.Code, alike ...langquery.Kind,
+func newValidator(
+	text string, part source.Span, severe func(part string) []diag.Code, uniformKinds ...langquery.Kind,
 ) func(langquery.Item) bool {
 	before := severe(part.Of(text))
 	known := map[langquery.Kind]bool{}
 	return func(i langquery.Item) bool {
-		isName := !i.Snippet && slices.Contains(alike, i.Kind)
+		isName := !i.Snippet && slices.Contains(uniformKinds, i.Kind)
 		if good, ok := known[i.Kind]; ok && isName {
 			return good
 		}

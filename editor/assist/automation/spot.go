@@ -10,31 +10,31 @@ import (
 )
 
 // scriptCursor is the position of the cursor in an instruction, which may be incomplete.
-type spot struct {
-	*scriptPage
+type scriptCursor struct {
+	*scriptDocument
 	at    int
 	line  command.Line
 	state command.State
 	// before is the text of the instruction before the cursor, with its lines joined. offsets holds the file offset of
 	// each of its bytes, followed by the offset of the cursor.
-	before string
-	places []int
+	before  string
+	offsets []int
 	// after is the rest of the instruction, trimmed.
 	after string
 }
 
 // cursorAt returns the position in the instruction around an offset. It returns false inside a comment.
-func (p *scriptPage) spotAt(at int) (*spot, bool) {
-	s := &spot{scriptPage: p, at: at}
+func (p *scriptDocument) cursorAt(at int) (*scriptCursor, bool) {
+	s := &scriptCursor{scriptDocument: p, at: at}
 	s.line, _ = p.LineAt(at)
 	if s.line.Comment.Len() > 0 && at > s.line.Comment.Start {
 		return nil, false
 	}
 
 	start := min(s.line.Whole.Start, at)
-	s.before, s.places = joinedText(p.text, start, at)
+	s.before, s.offsets = joinedText(p.text, start, at)
 	trimmed := strings.TrimLeft(s.before, " \t\r\v\f")
-	s.places = s.places[len(s.before)-len(trimmed):]
+	s.offsets = s.offsets[len(s.before)-len(trimmed):]
 	s.before = trimmed
 
 	end := s.line.Whole.End
@@ -44,7 +44,7 @@ func (p *scriptPage) spotAt(at int) (*spot, bool) {
 
 	rest, _ := joinedText(p.text, at, max(at, end))
 	s.after = strings.TrimSpace(rest)
-	s.state = command.Before(p.File, p.context(), at)
+	s.state = command.Before(p.File, p.commandContext(), at)
 
 	return s, true
 }
@@ -52,7 +52,7 @@ func (p *scriptPage) spotAt(at int) (*spot, bool) {
 // joinedText returns a part of a script with its lines joined (CMD-2), and the offset of each of its bytes.
 func joinedText(text string, start, end int) (string, []int) {
 	var b []byte
-	var places []int
+	var offsets []int
 	for at := start; at < end; {
 		if text[at] == '\\' {
 			next := at + 1
@@ -70,17 +70,17 @@ func joinedText(text string, start, end int) (string, []int) {
 		}
 
 		b = append(b, text[at])
-		places = append(places, at)
+		offsets = append(offsets, at)
 		at++
 	}
 
-	return string(b), append(places, end)
+	return string(b), append(offsets, end)
 }
 
 // spanFrom returns the span in the file that starts at an offset of before. It ends after the cursor, at the end of the
 // word or of the part of the instruction.
-func (s *spot) from(offset int) source.Span {
-	span := source.Span{Start: s.places[offset], End: s.at}
+func (s *scriptCursor) spanFrom(offset int) source.Span {
+	span := source.Span{Start: s.offsets[offset], End: s.at}
 	if in := s.line.Instruction; in != nil && s.line.Formed {
 		for _, part := range in.Parts() {
 			if part.Span.Start <= span.Start && s.at <= part.Span.End && part.Span.End > span.Start {
@@ -97,10 +97,10 @@ func (s *spot) from(offset int) source.Span {
 }
 
 // lastWordStart returns the offset in before at which the last word starts.
-func (s *spot) word() int { return strings.LastIndexAny(s.before, " \t\r\v\f") + 1 }
+func (s *scriptCursor) lastWordStart() int { return strings.LastIndexAny(s.before, " \t\r\v\f") + 1 }
 
 // openVariableStart returns the offset in before of a "$(" that is not closed yet, or -1 if there is none.
-func (s *spot) variable() int {
+func (s *scriptCursor) openVariableStart() int {
 	open := strings.LastIndex(s.before, "$(")
 	if open < 0 || strings.Contains(s.before[open:], ")") {
 		return -1
@@ -109,7 +109,7 @@ func (s *spot) variable() int {
 }
 
 // cutKeywords removes keywords from the start of a text. ok is true if all of them are there, each followed by a blank.
-func behind(text, words string) (rest string, ok bool) {
+func cutKeywords(text, words string) (rest string, ok bool) {
 	rest = text
 	for word := range strings.FieldsSeq(words) {
 		rest = strings.TrimLeft(rest, " \t\r\v\f")
@@ -124,7 +124,7 @@ func behind(text, words string) (rest string, ok bool) {
 
 // splitAtKeyword splits a text at the first or last occurrence of a word between blanks. right is the offset of the
 // text after the word.
-func divide(text, word string, last bool) (left string, right int, ok bool) {
+func splitAtKeyword(text, word string, last bool) (left string, right int, ok bool) {
 	lower := strings.ToLower(text)
 	for at := 0; ; {
 		n := strings.Index(lower[at:], word)
@@ -153,14 +153,14 @@ func divide(text, word string, last bool) (left string, right int, ok bool) {
 
 // leadingPath returns the longest path of an instance that starts a text and is followed by a blank, or "" if there is
 // none.
-func (s *spot) path(text string) string {
+func (s *scriptCursor) leadingPath(text string) string {
 	best := ""
 	for at := range len(text) {
 		if !render.IsBlank(text[at]) || at == 0 || render.IsBlank(text[at-1]) {
 			continue
 		}
 
-		if path := s.resolve(text[:at]); path != "" && s.knows(path) {
+		if path := s.resolveVariables(text[:at]); path != "" && s.hasInstance(path) {
 			best = text[:at]
 		}
 	}
@@ -168,18 +168,18 @@ func (s *spot) path(text string) string {
 	return best
 }
 
-func (s *spot) knows(path string) bool { return s.state.Instances[path] != "" }
+func (s *scriptCursor) hasInstance(path string) bool { return s.state.Instances[path] != "" }
 
-// resolve replaces the variables of a text by their current values.
-func (s *spot) resolve(text string) string {
+// resolveVariables replaces the variables of a text by their current values.
+func (s *scriptCursor) resolveVariables(text string) string {
 	if !strings.Contains(text, "$(") {
 		return text
 	}
-	return replaced(text, s.state.Variables)
+	return substituteVariables(text, s.state.Variables)
 }
 
 // substituteVariables replaces variables by their values, except variables whose values are only known at run time.
-func replaced(text string, variables []command.Variable) string {
+func substituteVariables(text string, variables []command.Variable) string {
 	for _, v := range variables {
 		if !v.Later {
 			text = strings.ReplaceAll(text, "$("+v.Name+")", v.Value)
@@ -188,9 +188,9 @@ func replaced(text string, variables []command.Variable) string {
 	return text
 }
 
-// commandsBut returns the commands that can be executed here without a cycle (CMD-25).
-func (s *spot) commandsBut() (names []string) {
-	for _, name := range s.context().Commands {
+// executableCommands returns the commands that can be executed here without a cycle (CMD-25).
+func (s *scriptCursor) executableCommands() (names []string) {
+	for _, name := range s.commandContext().Commands {
 		if name != s.Command && !s.leadsTo(name, s.Command) && !slices.Contains(names, name) {
 			names = append(names, name)
 		}

@@ -89,7 +89,7 @@ func TestAcceptedItemsAreSound(t *testing.T) {
 	all := applications(t)
 	for _, app := range slices.Sorted(maps.Keys(all)) {
 		files := all[app]
-		g := snapshotOf(files)
+		snap := snapshotOf(files)
 		for _, name := range slices.Sorted(maps.Keys(files)) {
 			text := files[name]
 
@@ -99,7 +99,7 @@ func TestAcceptedItemsAreSound(t *testing.T) {
 
 			for range places {
 				at := r.IntN(len(text) + 1)
-				asked += sound(t, app, g, name, at)
+				asked += sound(t, app, snap, name, at)
 				line := strings.IndexByte(text[at:]+"\n", '\n')
 				asked += soundTyped(t, app, files, name, text[:at]+text[at+line:], at)
 			}
@@ -123,12 +123,12 @@ func soundTyped(t *testing.T, app string, files map[string]string, name, text st
 }
 
 // sound holds every item at a place against the text without it.
-func sound(t *testing.T, app string, g langquery.Snapshot, name string, at int) int {
+func sound(t *testing.T, app string, snap langquery.Snapshot, name string, at int) int {
 	t.Helper()
 
-	text, _ := g.Text(name)
+	text, _ := snap.Text(name)
 	before := faults(text)
-	got := language.Complete(g, name, at)
+	got := language.Complete(snap, name, at)
 	for _, i := range got.Items {
 		if i.Replace.Start > at || i.Replace.End < at ||
 			i.Replace.End > len(text) || strings.Contains(i.Replace.Of(text), "\n") {

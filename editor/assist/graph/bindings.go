@@ -11,26 +11,26 @@ import (
 )
 
 // isConsumersProperty reports whether a property of an instance is "for", and not a variable with that name (MOD-117).
-func (p *page) namesConsumers(owner syntax.Node, property string) bool {
-	exports := p.types.Exports(p.types.Component(nameOf(owner)))
+func (d *document) isConsumersProperty(owner syntax.Node, property string) bool {
+	exports := d.types.Exports(d.types.Component(nameOf(owner)))
 	return property == model.ForProperty && len(model.Overridden(exports, property).Local) == 0
 }
 
 // explainFor describes the property "for".
-func (p *page) explainFor() string {
-	return p.translate("The types that may import from this instance, with commas between them. Those that extend them may too.")
+func (d *document) explainFor() string {
+	return d.translate("The types that may import from this instance, with commas between them. Those that extend them may too.")
 }
 
 // possibleConsumers returns the components that import something that the component of an instance exports.
-func (p *page) possibleConsumers(owner syntax.Node) (list []*model.Component) {
-	provider := p.types.Component(nameOf(owner))
+func (d *document) possibleConsumers(owner syntax.Node) (list []*model.Component) {
+	provider := d.types.Component(nameOf(owner))
 	if provider == nil {
 		return nil
 	}
 
-	served := func(i model.Import) bool { return !i.External && bind.Publishes(p.types, provider, i.Prefix) }
-	for _, c := range p.types.Components() {
-		if slices.ContainsFunc(p.types.Imports(c), served) {
+	served := func(i model.Import) bool { return !i.External && bind.Publishes(d.types, provider, i.Prefix) }
+	for _, c := range d.types.Components() {
+		if slices.ContainsFunc(d.types.Imports(c), served) {
 			list = append(list, c)
 		}
 	}
@@ -38,61 +38,61 @@ func (p *page) possibleConsumers(owner syntax.Node) (list []*model.Component) {
 	return list
 }
 
-// consumers offers the values of the property "for".
-func (w *writer) consumers(owner syntax.Node, value source.Span) {
-	list, here, ok := w.entry(value, false)
+// offerConsumers offers the values of the property "for".
+func (comp *completer) offerConsumers(owner syntax.Node, value source.Span) {
+	list, here, ok := comp.replaceListItem(value, false)
 	if !ok {
 		return
 	}
 
-	taken := others(w.text, list, here)
-	for _, c := range w.possibleConsumers(owner) {
+	taken := otherItems(comp.text, list, here)
+	for _, c := range comp.possibleConsumers(owner) {
 		if !slices.Contains(taken, c.Name) {
-			w.offer(0, c.Name, c, (*writer).componentItem)
+			comp.offer(0, c.Name, c, (*completer).componentItem)
 		}
 	}
 }
 
 // exportsOf returns the variables of a type, or of the component of an instance.
-func (p *page) exportsOf(owner syntax.Node) []model.Variable {
-	if f := p.types.Facet(nameOf(owner)); owner.Kind() == syntax.Facet && f != nil {
-		return p.types.FacetExports(f)
+func (d *document) exportsOf(owner syntax.Node) []model.Variable {
+	if f := d.types.Facet(nameOf(owner)); owner.Kind() == syntax.Facet && f != nil {
+		return d.types.FacetExports(f)
 	}
-	return p.types.Exports(p.types.Component(nameOf(owner)))
+	return d.types.Exports(d.types.Component(nameOf(owner)))
 }
 
 // offerReferences offers the variables that a value can refer to (MOD-118): first the variables of its owner, then the
 // variables of the components above it.
-func (w *writer) references(owner syntax.Node, rank int) {
+func (comp *completer) offerReferences(owner syntax.Node, rank int) {
 	offered := map[string]bool{}
 	add := func(rank int, prefix string, exports []model.Variable) {
 		for _, v := range exports {
 			_, local := model.SplitName(v.Name)
 			if name := prefix + local; !offered[name] && model.IsID(name) {
 				offered[name] = true
-				w.plainItem(rank, langquery.KindVariable, "$("+name+")", w.valueText(v), "")
+				comp.offerWord(rank, langquery.KindVariable, "$("+name+")", comp.valueText(v), "")
 			}
 		}
 	}
 
-	add(rank, "", w.exportsOf(owner))
+	add(rank, "", comp.exportsOf(owner))
 
-	if c := w.types.Component(nameOf(owner)); c != nil && owner.Kind() != syntax.Facet {
-		for _, above := range w.types.Above(c) {
-			add(rank+1, model.AncestorPrefix+above.Name+"_", w.types.Exports(above))
+	if c := comp.types.Component(nameOf(owner)); c != nil && owner.Kind() != syntax.Facet {
+		for _, above := range comp.types.Above(c) {
+			add(rank+1, model.AncestorPrefix+above.Name+"_", comp.types.Exports(above))
 		}
 	}
 }
 
 // describeReference describes the variable that $(name) refers to. It returns "" if there is no such variable.
-func (l *hoverQuery) reference(owner syntax.Node, name string) string {
-	exports := l.exportsOf(owner)
+func (q *hoverQuery) describeReference(owner syntax.Node, name string) string {
+	exports := q.exportsOf(owner)
 	if k := model.Referred(nameOf(owner), exports, name); k >= 0 {
-		return l.variable(model.SplitName(exports[k].Name))
+		return q.describeVariable(model.SplitName(exports[k].Name))
 	}
 
-	if targets := l.types.Targets(l.types.Component(nameOf(owner)), name); len(targets) > 0 {
-		return l.variable(targets[0].Component.Name, targets[0].Local)
+	if targets := q.types.Targets(q.types.Component(nameOf(owner)), name); len(targets) > 0 {
+		return q.describeVariable(targets[0].Component.Name, targets[0].Local)
 	}
 
 	return ""

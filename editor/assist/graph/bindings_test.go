@@ -10,7 +10,7 @@ import (
 )
 
 // withBinding returns an application in which a text is replaced by one with the marker |, and the marked place.
-func withBinding(old, marked string) (g langquery.Snapshot, file string, at int) {
+func withBinding(old, marked string) (snap langquery.Snapshot, file string, at int) {
 	files := map[string]string{
 		mainGraph: "VM {\n\tinstaller: target;\n\tchildren: Server, Shop, Other;\n}\n" +
 			"Server {\n\tinstaller: logger;\n\texports: port = 5432;\n\tchildren: Database;\n}\n" +

@@ -10,46 +10,46 @@ import (
 
 // offerChildren offers the types that can be added to the property children, which are not listed yet and cause no new
 // cycle.
-func (w *writer) children(owner syntax.Node, value source.Span) {
-	list, here, ok := w.entry(value, false)
+func (comp *completer) offerChildren(owner syntax.Node, value source.Span) {
+	list, here, ok := comp.replaceListItem(value, false)
 	if !ok {
 		return
 	}
 
-	taken := others(w.text, list, here)
-	loop := w.loops(owner)
-	for _, c := range w.types.Components() {
+	taken := otherItems(comp.text, list, here)
+	loop := comp.cyclicChildren(owner)
+	for _, c := range comp.types.Components() {
 		if !loop.components[c.Name] && !slices.Contains(taken, c.Name) {
-			w.offer(w.parentRank(c), c.Name, c, (*writer).componentItem)
+			comp.offer(comp.childRank(c), c.Name, c, (*completer).componentItem)
 		}
 	}
 
-	for _, f := range w.types.Facets() {
+	for _, f := range comp.types.Facets() {
 		if !loop.facets[f.Name] && !slices.Contains(taken, f.Name) && f.Name != nameOf(owner) {
 			rank := 1
-			if !w.types.IsOrphan(f) && w.withoutParent(f) {
+			if !comp.types.IsOrphan(f) && comp.hasParentlessMember(f) {
 				rank = 0
 			}
-			w.offer(rank, f.Name, f, (*writer).facetItem)
+			comp.offer(rank, f.Name, f, (*completer).facetItem)
 		}
 	}
 }
 
 // childRank returns the rank of a component as a child. Components without a parent come first, and machines come last.
-func (w *writer) parentRank(c *model.Component) int {
+func (comp *completer) childRank(c *model.Component) int {
 	switch {
-	case w.types.IsMachine(c):
+	case comp.types.IsMachine(c):
 		return 3
-	case w.types.IsRoot(c):
+	case comp.types.IsRoot(c):
 		return 0
 	}
 	return 2
 }
 
 // hasParentlessMember reports whether a component with the facet has no parent yet.
-func (w *writer) withoutParent(f *model.Facet) bool {
-	for _, c := range w.types.Members(f) {
-		if w.types.IsRoot(c) && !w.types.IsMachine(c) {
+func (comp *completer) hasParentlessMember(f *model.Facet) bool {
+	for _, c := range comp.types.Members(f) {
+		if comp.types.IsRoot(c) && !comp.types.IsMachine(c) {
 			return true
 		}
 	}
@@ -57,28 +57,28 @@ func (w *writer) withoutParent(f *model.Facet) bool {
 }
 
 // forbiddenChildren holds the names of the types that would cause a cycle as children.
-type circle struct{ components, facets map[string]bool }
+type forbiddenChildren struct{ components, facets map[string]bool }
 
 // cyclicChildren returns the types that must not become children of the type owner. These are the components that can
 // contain one of its holders, with their super components and facets. Existing children cause no new cycle.
-func (w *writer) loops(owner syntax.Node) circle {
-	out := circle{map[string]bool{}, map[string]bool{}}
-	holders := w.holders(owner)
+func (comp *completer) cyclicChildren(owner syntax.Node) forbiddenChildren {
+	out := forbiddenChildren{map[string]bool{}, map[string]bool{}}
+	holders := comp.holders(owner)
 
 	if owner.Kind() == syntax.Component {
 		out.components[nameOf(owner)] = true
 	}
 
-	for _, above := range w.holdersOf(holders) {
-		if heldByAll(w.types, holders, above) {
+	for _, above := range comp.withAncestors(holders) {
+		if isHeldByAll(comp.types, holders, above) {
 			continue
 		}
 
-		for _, s := range w.types.Supers(above) {
+		for _, s := range comp.types.Supers(above) {
 			out.components[s.Name] = true
 		}
 
-		for _, f := range w.types.FacetsOf(above) {
+		for _, f := range comp.types.FacetsOf(above) {
 			out.facets[f.Name] = true
 		}
 	}
@@ -88,28 +88,28 @@ func (w *writer) loops(owner syntax.Node) circle {
 
 // holders returns the components to which the children of a block apply: the component with all components that extend
 // it, or the components that have the facet (MOD-40).
-func (w *writer) holders(owner syntax.Node) []*model.Component {
+func (comp *completer) holders(owner syntax.Node) []*model.Component {
 	if owner.Kind() == syntax.Facet {
-		return w.types.Members(w.types.Facet(nameOf(owner)))
+		return comp.types.Members(comp.types.Facet(nameOf(owner)))
 	}
 
-	c := w.types.Component(nameOf(owner))
+	c := comp.types.Component(nameOf(owner))
 	if c == nil {
 		return nil
 	}
 
-	return append(w.types.Subs(c), c)
+	return append(comp.types.Subs(c), c)
 }
 
 // withAncestors returns the components together with all components that can contain them, at any depth.
-func (w *writer) holdersOf(list []*model.Component) []*model.Component {
+func (comp *completer) withAncestors(list []*model.Component) []*model.Component {
 	seen := map[*model.Component]bool{}
 	var out []*model.Component
 	for todo := slices.Clone(list); len(todo) > 0; todo = todo[1:] {
 		if !seen[todo[0]] {
 			seen[todo[0]] = true
 			out = append(out, todo[0])
-			todo = append(todo, w.types.Ancestors(todo[0])...)
+			todo = append(todo, comp.types.Ancestors(todo[0])...)
 		}
 	}
 
@@ -117,39 +117,39 @@ func (w *writer) holdersOf(list []*model.Component) []*model.Component {
 }
 
 // isHeldByAll reports whether each of the holders may already contain child.
-func heldByAll(g *model.Graph, holders []*model.Component, child *model.Component) bool {
+func isHeldByAll(g *model.Graph, holders []*model.Component, child *model.Component) bool {
 	return !slices.ContainsFunc(holders, func(h *model.Component) bool { return !g.MayContain(h, child) })
 }
 
 // acyclicFacetFilter returns a function that reports whether a type can get a facet without any component containing
 // itself. Existing facets cause no new cycle.
-func (w *writer) facetsWithoutCircle(owner syntax.Node) func(*model.Facet) bool {
-	holders := w.holders(owner)
-	listed := w.listedBelow(holders)
+func (comp *completer) acyclicFacetFilter(owner syntax.Node) func(*model.Facet) bool {
+	holders := comp.holders(owner)
+	listed := comp.childNamesBelow(holders)
 
 	above := map[*model.Component]bool{}
-	for _, c := range w.holdersOf(holders) {
+	for _, c := range comp.withAncestors(holders) {
 		above[c] = true
 	}
 
 	isAbove := func(c *model.Component) bool { return above[c] }
 	return func(f *model.Facet) bool {
 		if len(holders) > 0 &&
-			!slices.ContainsFunc(holders, func(c *model.Component) bool { return !w.types.HasFacet(c, f) }) {
+			!slices.ContainsFunc(holders, func(c *model.Component) bool { return !comp.types.HasFacet(c, f) }) {
 			return true
 		}
 
-		for _, role := range append([]*model.Facet{f}, w.types.SuperFacets(f)...) {
+		for _, role := range append([]*model.Facet{f}, comp.types.SuperFacets(f)...) {
 			if listed[role.Name] {
 				return false
 			}
 
 			for _, child := range role.Children {
-				c := w.types.Component(child.Name)
-				if c != nil && (above[c] || slices.ContainsFunc(w.types.Subs(c), isAbove)) {
+				c := comp.types.Component(child.Name)
+				if c != nil && (above[c] || slices.ContainsFunc(comp.types.Subs(c), isAbove)) {
 					return false
 				}
-				if c == nil && slices.ContainsFunc(w.types.Members(w.types.Facet(child.Name)), isAbove) {
+				if c == nil && slices.ContainsFunc(comp.types.Members(comp.types.Facet(child.Name)), isAbove) {
 					return false
 				}
 			}
@@ -160,7 +160,7 @@ func (w *writer) facetsWithoutCircle(owner syntax.Node) func(*model.Facet) bool 
 }
 
 // childNamesBelow returns the names that the components, or the components below them at any depth, list as children.
-func (w *writer) listedBelow(list []*model.Component) map[string]bool {
+func (comp *completer) childNamesBelow(list []*model.Component) map[string]bool {
 	listed := map[string]bool{}
 	seen := map[*model.Component]bool{}
 	for todo := slices.Clone(list); len(todo) > 0; todo = todo[1:] {
@@ -171,19 +171,19 @@ func (w *writer) listedBelow(list []*model.Component) map[string]bool {
 
 		seen[c] = true
 
-		for _, s := range w.types.Supers(c) {
+		for _, s := range comp.types.Supers(c) {
 			for _, r := range s.Children {
 				listed[r.Name] = true
 			}
 		}
 
-		for _, f := range w.types.FacetsOf(c) {
+		for _, f := range comp.types.FacetsOf(c) {
 			for _, r := range f.Children {
 				listed[r.Name] = true
 			}
 		}
 
-		todo = append(todo, w.types.Children(c)...)
+		todo = append(todo, comp.types.Children(c)...)
 	}
 
 	return listed

@@ -192,8 +192,8 @@ func TestComplete(t *testing.T) {
 		"behind a closing bracket": {mainGraph, "}\n\nfacet", "} |\n\nfacet", "", "import"},
 	} {
 		t.Run(name, func(t *testing.T) {
-			g, at := spliced(t, c.file, c.line, c.marked)
-			got := labels(language.Complete(g, c.file, at))
+			snap, at := spliced(t, c.file, c.line, c.marked)
+			got := labels(language.Complete(snap, c.file, at))
 			last := -1
 			for want := range strings.SplitSeq(c.want, ",") {
 				n := slices.Index(got, want)
@@ -203,9 +203,9 @@ func TestComplete(t *testing.T) {
 				last = max(last, n)
 			}
 
-			for not := range strings.SplitSeq(c.not, ",") {
-				if not != "" && slices.Contains(got, not) {
-					t.Errorf("%q must not be offered: %q", not, got)
+			for except := range strings.SplitSeq(c.not, ",") {
+				if except != "" && slices.Contains(got, except) {
+					t.Errorf("%q must not be offered: %q", except, got)
 				}
 			}
 
@@ -289,17 +289,17 @@ func TestAccepted(t *testing.T) {
 			"		instance of WebApp {\n		name: x;\n		}",
 		},
 	} {
-		g, at := spliced(t, c.file, c.line, c.marked)
-		got := language.Complete(g, c.file, at)
-		i, there := item(got, c.label)
-		if !there {
+		snap, at := spliced(t, c.file, c.line, c.marked)
+		got := language.Complete(snap, c.file, at)
+		i, present := item(got, c.label)
+		if !present {
 			if c.want != "" {
 				t.Errorf("%q: no %q among %q", c.marked, c.label, labels(got))
 			}
 			continue
 		}
 
-		text, _ := g.Text(c.file)
+		text, _ := snap.Text(c.file)
 		want := strings.Replace(shop[c.file], c.line, c.want, 1)
 		if after := accept(text, i); c.want != "" && after != want {
 			t.Errorf("%q, %q: got\n%s\nwant\n%s", c.marked, c.label, after, want)
@@ -310,7 +310,7 @@ func TestAccepted(t *testing.T) {
 // PL-66: external installers are offered, and their hover names the file.
 func TestExternalInstallers(t *testing.T) {
 	const text = "Web {\n\tinstaller: make;\n}\n"
-	g := snapshotOf(map[string]string{
+	snap := snapshotOf(map[string]string{
 		mainGraph:                          text,
 		"installers/make":                  "#!/bin/sh\n",
 		"installers/make.properties":       "",
@@ -320,13 +320,13 @@ func TestExternalInstallers(t *testing.T) {
 	})
 
 	at := strings.Index(text, "make")
-	got := labels(language.Complete(g, mainGraph, at))
+	got := labels(language.Complete(snap, mainGraph, at))
 	slices.Sort(got)
 	if !slices.Equal(got, []string{"file", "logger", "make", "puppet", "salt", "script", "target"}) {
 		t.Errorf("offered: %q", got)
 	}
 
-	if h, ok := language.Hover(g, mainGraph, at+1); !ok || !strings.Contains(h.Markdown, "`installers/make`") {
+	if h, ok := language.Hover(snap, mainGraph, at+1); !ok || !strings.Contains(h.Markdown, "`installers/make`") {
 		t.Errorf("hover: %+v", h)
 	}
 }

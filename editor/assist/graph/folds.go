@@ -10,17 +10,17 @@ import (
 )
 
 // Folds returns blocks, groups of comments and groups of imports with at least two lines, in order.
-func (Language) Folds(g langquery.Snapshot, file string) []langquery.Fold {
-	p, ok := open(g, file)
+func (Language) Folds(snap langquery.Snapshot, file string) []langquery.Fold {
+	d, ok := openDocument(snap, file)
 	if !ok {
 		return nil
 	}
 
-	f := folder{text: p.text}
-	for start, c := range p.tree.Chunks() {
+	f := foldCollector{text: d.text}
+	for start, c := range d.tree.Chunks() {
 		f.start = start
 		for n := range c.Nodes() {
-			f.node(n)
+			f.visitNode(n)
 		}
 	}
 
@@ -33,16 +33,16 @@ func (Language) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 	return f.out
 }
 
-// folder collects the folds of a text, node by node.
-type folder struct {
-	text              string
-	start             int
-	out               []langquery.Fold
-	comments, imports source.Span // the current groups
-	lines, files      int         // the number of lines in each group
+// foldCollector collects the folds of a text, node by node.
+type foldCollector struct {
+	text                      string
+	start                     int
+	out                       []langquery.Fold
+	comments, imports         source.Span // the current groups
+	commentLines, importLines int         // the number of lines in each group
 }
 
-func (f *folder) node(n syntax.Node) {
+func (f *foldCollector) visitNode(n syntax.Node) {
 	kind := n.Kind()
 	if kind != syntax.Comment {
 		f.endComments()
@@ -54,12 +54,12 @@ func (f *folder) node(n syntax.Node) {
 	line := n.Span().Shift(f.start).Trim(f.text)
 	switch {
 	case kind == syntax.Comment:
-		f.lines++
-		f.comments = join(f.comments, line, f.lines == 1)
+		f.commentLines++
+		f.comments = extendRun(f.comments, line, f.commentLines == 1)
 
 	case kind == syntax.Import:
-		f.files++
-		f.imports = join(f.imports, line, f.files == 1)
+		f.importLines++
+		f.imports = extendRun(f.imports, line, f.importLines == 1)
 
 	case n.Opens():
 		if n.Span().Len() > n.Head().Len()+1 {
@@ -67,36 +67,36 @@ func (f *folder) node(n syntax.Node) {
 		}
 
 		for child := range n.Children() {
-			f.node(child)
+			f.visitNode(child)
 		}
 
 		f.endComments()
 	}
 }
 
-func join(run, line source.Span, first bool) source.Span {
+func extendRun(run, line source.Span, first bool) source.Span {
 	if first {
 		return line
 	}
 	return source.Span{Start: run.Start, End: line.End}
 }
 
-func (f *folder) endComments() {
-	if f.lines > 1 {
+func (f *foldCollector) endComments() {
+	if f.commentLines > 1 {
 		f.add(f.comments, langquery.FoldComment)
 	}
-	f.lines = 0
+	f.commentLines = 0
 }
 
-func (f *folder) endImports() {
-	if f.files > 1 {
+func (f *foldCollector) endImports() {
+	if f.importLines > 1 {
 		f.add(f.imports, langquery.FoldImports)
 	}
-	f.files = 0
+	f.importLines = 0
 }
 
 // add adds a fold if it has several lines.
-func (f *folder) add(s source.Span, kind langquery.FoldKind) {
+func (f *foldCollector) add(s source.Span, kind langquery.FoldKind) {
 	for _, b := range []byte(s.Of(f.text)) {
 		if b == '\n' {
 			f.out = append(f.out, langquery.Fold{Span: s, Kind: kind})

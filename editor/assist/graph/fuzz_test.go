@@ -36,41 +36,41 @@ func FuzzAsk(f *testing.F) {
 		}
 
 		for _, file := range []string{mainGraph, instances} {
-			g := snapshotOf(map[string]string{
+			snap := snapshotOf(map[string]string{
 				mainGraph:            shop[software],
 				file:                 text,
 				instances:            text,
 				"graph/lonely.graph": text,
 			})
-			whole(t, g, file, text, at)
+			whole(t, snap, file, text, at)
 		}
 	})
 }
 
 // whole asks everything about a place.
-func whole(t *testing.T, g langquery.Snapshot, file, text string, at int) {
+func whole(t *testing.T, snap langquery.Snapshot, file, text string, at int) {
 	within := func(what string, s source.Span) {
 		if s.Start < 0 || s.End > len(text) || s.Start > s.End {
 			t.Fatalf("%s: %v is not in a text of %d", what, s, len(text))
 		}
 	}
 
-	for _, i := range language.Complete(g, file, at).Items {
+	for _, i := range language.Complete(snap, file, at).Items {
 		within("item "+i.Label, i.Replace)
 	}
 
-	if h, ok := language.Hover(g, file, at); ok {
+	if h, ok := language.Hover(snap, file, at); ok {
 		within("hover", h.Span)
 	}
 
-	symbolsWithin(within, language.Outline(g, file))
+	symbolsWithin(within, language.Outline(snap, file))
 
-	for _, f := range language.Folds(g, file) {
+	for _, f := range language.Folds(snap, file) {
 		within("fold", f.Span)
 	}
 
 	end := 0
-	for _, c := range language.Colors(g, file) {
+	for _, c := range language.Colors(snap, file) {
 		within("colour", c.Span)
 		if c.Span.Start < end {
 			t.Fatalf("colour at %v before %d", c.Span, end)
@@ -78,18 +78,18 @@ func whole(t *testing.T, g langquery.Snapshot, file, text string, at int) {
 		end = c.Span.End
 	}
 
-	language.ColorsIn(g, file, source.Span{Start: at, End: at + 50})
+	language.ColorsIn(snap, file, source.Span{Start: at, End: at + 50})
 
-	for _, h := range language.Hints(g, file, source.Span{Start: at, End: at + 100}) {
+	for _, h := range language.Hints(snap, file, source.Span{Start: at, End: at + 100}) {
 		within("hint", source.Span{Start: h.At, End: h.At})
 	}
 
-	for _, l := range language.Lenses(g, file) {
+	for _, l := range language.Lenses(snap, file) {
 		within("lens", l.Span)
 		within("lens", source.Span{Start: l.At, End: l.At})
 	}
 
-	for _, l := range language.Links(g, file) {
+	for _, l := range language.Links(snap, file) {
 		within("link", l.Span)
 	}
 }

@@ -21,59 +21,59 @@ var _ langquery.Language = Language{}
 func (Language) Format(text string) string { return syntax.Format(text) }
 
 // document is the graph or instances file of a query, parsed, with the application around it.
-type page struct {
+type document struct {
 	langquery.Snapshot
 	file  string
 	text  string
 	tree  *syntax.Tree
 	types *model.Graph
 	// isInstances is true if the name of the file says that it holds instances.
-	instances bool
+	isInstances bool
 }
 
 // openDocument returns the document for a file, or false if the file cannot be read.
-func open(g langquery.Snapshot, file string) (*page, bool) {
-	if g.Result == nil || g.Result.App == nil {
+func openDocument(snap langquery.Snapshot, file string) (*document, bool) {
+	if snap.Result == nil || snap.Result.App == nil {
 		return nil, false
 	}
 
-	p := &page{
-		Snapshot:  g,
-		file:      file,
-		types:     g.Result.App.Graph,
-		instances: strings.EqualFold(path.Ext(file), ".instances"),
+	d := &document{
+		Snapshot:    snap,
+		file:        file,
+		types:       snap.Result.App.Graph,
+		isInstances: strings.EqualFold(path.Ext(file), ".instances"),
 	}
 
-	if f := g.Result.Files[file]; f != nil && f.Tree != nil {
-		p.text = f.Text
-		p.tree = f.Tree
-		return p, true
+	if f := snap.Result.Files[file]; f != nil && f.Tree != nil {
+		d.text = f.Text
+		d.tree = f.Tree
+		return d, true
 	}
 
-	text, ok := g.Text(file)
+	text, ok := snap.Text(file)
 	if !ok {
 		return nil, false
 	}
 
-	p.text = text
-	p.tree = syntax.Parse(text)
-	return p, true
+	d.text = text
+	d.tree = syntax.Parse(text)
+	return d, true
 }
 
 // clamp limits an offset to the text.
-func (p *page) clamp(at int) int { return min(max(at, 0), len(p.text)) }
+func (d *document) clamp(at int) int { return min(max(at, 0), len(d.text)) }
 
-// of returns the text of a span of a chunk, without CR (DSL-3).
-func of(c *syntax.Chunk, s source.Span) string { return syntax.Clean(s.Of(c.Text())) }
+// chunkText returns the text of a span of a chunk, without CR (DSL-3).
+func chunkText(c *syntax.Chunk, s source.Span) string { return syntax.Clean(s.Of(c.Text())) }
 
 // nameOf returns the name in a header, the name of a property, or the location of an import.
-func nameOf(n syntax.Node) string { return of(n.Chunk(), n.Name()) }
+func nameOf(n syntax.Node) string { return chunkText(n.Chunk(), n.Name()) }
 
 // valueOf returns the trimmed value of a property.
-func valueOf(n syntax.Node) string { return syntax.Trim(of(n.Chunk(), n.Value())) }
+func valueOf(n syntax.Node) string { return syntax.Trim(chunkText(n.Chunk(), n.Value())) }
 
 // findProperty returns a property of a block. If it is repeated, the first occurrence is used (DSL-41).
-func property(block syntax.Node, name string) (syntax.Node, bool) {
+func findProperty(block syntax.Node, name string) (syntax.Node, bool) {
 	for n := range block.Children() {
 		if n.Kind() == syntax.Property && nameOf(n) == name {
 			return n, true
@@ -82,26 +82,26 @@ func property(block syntax.Node, name string) (syntax.Node, bool) {
 	return syntax.Node{}, false
 }
 
-// has reports whether a block has a property.
-func has(block syntax.Node, name string) bool {
-	_, found := property(block, name)
+// hasProperty reports whether a block has a property.
+func hasProperty(block syntax.Node, name string) bool {
+	_, found := findProperty(block, name)
 	return found
 }
 
 // importRoot returns the folder that import locations are relative to (DSL-71). This is the folder of the language, or
 // the file's own folder if the file is elsewhere.
-func (p *page) root() string {
-	dir := path.Join(p.Result.Base, "graph")
-	if p.instances {
-		dir = path.Join(p.Result.Base, "instances")
+func (d *document) importRoot() string {
+	dir := path.Join(d.Result.Base, "graph")
+	if d.isInstances {
+		dir = path.Join(d.Result.Base, "instances")
 	}
 
-	if strings.HasPrefix(p.file, dir+"/") {
+	if strings.HasPrefix(d.file, dir+"/") {
 		return dir
 	}
 
-	return path.Dir(p.file)
+	return path.Dir(d.file)
 }
 
 // resolveImport returns the file that the location of an import refers to.
-func (p *page) target(location string) string { return path.Join(p.root(), location) }
+func (d *document) resolveImport(location string) string { return path.Join(d.importRoot(), location) }

@@ -80,7 +80,7 @@ instance of VM {
 }
 
 // with gives the shop with one file replaced, its marker | taken out; at is where it stood.
-func with(t testing.TB, file, marked string) (g langquery.Snapshot, at int) {
+func with(t testing.TB, file, marked string) (snap langquery.Snapshot, at int) {
 	t.Helper()
 
 	at = strings.IndexByte(marked, '|')
@@ -116,7 +116,7 @@ func snapshotOf(files map[string]string) langquery.Snapshot {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
 
-	if _, there := files["descriptor/application.properties"]; !there {
+	if _, present := files["descriptor/application.properties"]; !present {
 		fsys["descriptor/application.properties"] = &fstest.MapFile{Data: []byte(descriptor)}
 	}
 

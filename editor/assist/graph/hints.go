@@ -13,17 +13,17 @@ import (
 // Hints shows information that follows from other parts of the application: inherited installers and values, the number
 // of importers of a variable, the values that overrides replace, and the paths of replicas. It reads only the text in
 // the span.
-func (Language) Hints(g langquery.Snapshot, file string, in source.Span) []langquery.Hint {
-	p, ok := open(g, file)
+func (Language) Hints(snap langquery.Snapshot, file string, in source.Span) []langquery.Hint {
+	d, ok := openDocument(snap, file)
 	if !ok {
 		return nil
 	}
 
-	in.Start = p.clamp(in.Start)
-	in.End = p.clamp(in.End)
+	in.Start = d.clamp(in.Start)
+	in.End = d.clamp(in.End)
 
-	h := hinter{page: p, in: in}
-	h.chunks(func(n syntax.Node) {
+	h := hintCollector{document: d, span: in}
+	h.forEachChunk(func(n syntax.Node) {
 		if n.Kind() == syntax.Component || n.Kind() == syntax.Facet {
 			h.owners = append(h.owners, nameOf(n))
 		}
@@ -31,12 +31,12 @@ func (Language) Hints(g langquery.Snapshot, file string, in source.Span) []langq
 
 	h.countImporters()
 
-	h.chunks(func(n syntax.Node) {
+	h.forEachChunk(func(n syntax.Node) {
 		switch n.Kind() {
 		case syntax.Component, syntax.Facet:
-			h.typ(n)
+			h.visitType(n)
 		case syntax.Instance:
-			h.instance([]syntax.Node{n})
+			h.visitInstance([]syntax.Node{n})
 		}
 	})
 
@@ -45,18 +45,18 @@ func (Language) Hints(g langquery.Snapshot, file string, in source.Span) []langq
 }
 
 // hintCollector collects the hints in a span of a document.
-type hinter struct {
-	*page
-	in     source.Span
-	start  int // the offset of the current chunk
-	owners []string
-	uses   map[string]map[string]int // number of importers of each variable, by prefix and local name
-	out    []langquery.Hint
+type hintCollector struct {
+	*document
+	span           source.Span
+	start          int // the offset of the current chunk
+	owners         []string
+	importerCounts map[string]map[string]int // number of importers of each variable, by prefix and local name
+	out            []langquery.Hint
 }
 
 // forEachChunk calls do for the top-level constructs that the span touches.
-func (h *hinter) chunks(do func(syntax.Node)) {
-	for at := h.in.Start; at <= h.in.End; {
+func (h *hintCollector) forEachChunk(do func(syntax.Node)) {
+	for at := h.span.Start; at <= h.span.End; {
 		start, c := h.tree.ChunkAt(at)
 		if c == nil {
 			return
@@ -73,10 +73,10 @@ func (h *hinter) chunks(do func(syntax.Node)) {
 }
 
 // countImporters counts the importers of the variables in the span, in one pass over all imports.
-func (h *hinter) countImporters() {
-	h.uses = make(map[string]map[string]int, len(h.owners))
+func (h *hintCollector) countImporters() {
+	h.importerCounts = make(map[string]map[string]int, len(h.owners))
 	for _, name := range h.owners {
-		h.uses[name] = map[string]int{}
+		h.importerCounts[name] = map[string]int{}
 	}
 
 	if len(h.owners) == 0 {
@@ -85,7 +85,8 @@ func (h *hinter) countImporters() {
 
 	for _, c := range h.types.Components() {
 		for _, i := range c.Imports {
-			if of := h.uses[i.Prefix]; of != nil && !i.External && !(i.Name != "*" && importsAll(c, i.Prefix)) {
+			if of := h.importerCounts[i.Prefix]; of != nil &&
+				!i.External && !(i.Name != "*" && importsAll(c, i.Prefix)) {
 				of[i.Name]++
 			}
 		}
@@ -101,39 +102,39 @@ func importsAll(c *model.Component, prefix string) bool {
 	})
 }
 
-// hint adds a hint if its place is in the span.
-func (h *hinter) hint(at int, text, tooltip string) {
+// addHint adds a hint if its place is in the span.
+func (h *hintCollector) addHint(at int, text, tooltip string) {
 	at += h.start
-	if at >= h.in.Start && at <= h.in.End {
+	if at >= h.span.Start && at <= h.span.End {
 		h.out = append(h.out, langquery.Hint{At: at, Text: text, Tooltip: tooltip, Left: true})
 	}
 }
 
-// inside reports whether a line of the chunk touches the span.
-func (h *hinter) inside(n syntax.Node) bool {
+// touchesSpan reports whether a line of the chunk touches the span.
+func (h *hintCollector) touchesSpan(n syntax.Node) bool {
 	s := n.Span().Shift(h.start)
-	return s.Start <= h.in.End && s.End >= h.in.Start
+	return s.Start <= h.span.End && s.End >= h.span.Start
 }
 
 // visitType adds the hints of a component or a facet: its inherited installer, and the hints of its exports.
-func (h *hinter) typ(n syntax.Node) {
+func (h *hintCollector) visitType(n syntax.Node) {
 	name := nameOf(n)
 	c := h.types.Component(name)
-	if n.Kind() == syntax.Component && c != nil && c.Installer.Name == "" && !has(n, "installer") {
+	if n.Kind() == syntax.Component && c != nil && c.Installer.Name == "" && !hasProperty(n, "installer") {
 		if effective := h.types.Installer(c); effective != "" {
-			h.hint(n.Head().End, "installer: "+effective, h.translate("inherited"))
+			h.addHint(n.Head().End, "installer: "+effective, h.translate("inherited"))
 		}
 	}
 
 	for child := range n.Children() {
-		if child.Kind() == syntax.Property && nameOf(child) == "exports" && h.inside(child) {
-			h.exports(n, child, c)
+		if child.Kind() == syntax.Property && nameOf(child) == "exports" && h.touchesSpan(child) {
+			h.visitExports(n, child, c)
 		}
 	}
 }
 
-// exports shows after each variable the inherited value that it overrides, and the number of importers.
-func (h *hinter) exports(owner, n syntax.Node, c *model.Component) {
+// visitExports shows after each variable the inherited value that it overrides, and the number of importers.
+func (h *hintCollector) visitExports(owner, n syntax.Node, c *model.Component) {
 	value := n.Value()
 	found, _ := syntax.ScanExports(value.Of(n.Chunk().Text()))
 	name := nameOf(owner)
@@ -149,30 +150,30 @@ func (h *hinter) exports(owner, n syntax.Node, c *model.Component) {
 		at := value.Start + end
 		if owner.Kind() == syntax.Component && e.HasValue {
 			if old, from := h.inheritedValue(c, e.Name); from != "" && old != e.Value {
-				h.hint(at, h.translate("instead of %s", old), h.translate("from %s", from))
+				h.addHint(at, h.translate("instead of %s", old), h.translate("from %s", from))
 			}
 		}
 
 		_, local := model.SplitName(model.FullName(name, e.Name))
-		if uses := h.uses[name][local] + h.uses[name]["*"]; uses > 0 {
-			h.hint(at, h.count(uses, "%d importer", "%d importers"), "")
+		if uses := h.importerCounts[name][local] + h.importerCounts[name]["*"]; uses > 0 {
+			h.addHint(at, h.pluralize(uses, "%d importer", "%d importers"), "")
 		}
 	}
 }
 
 // inheritedValue returns the value that a variable would have without the declaration in the component; from is the
 // type that declares it.
-func (h *hinter) inheritedValue(c *model.Component, name string) (value, from string) {
+func (h *hintCollector) inheritedValue(c *model.Component, name string) (value, from string) {
 	supers := h.types.Supers(c)
 	if len(supers) > 1 {
 		full := supers[1].Name + "." + name
-		if v, ok := find(h.types.Exports(supers[1]), full); ok && fixed(v) {
+		if v, ok := findVariable(h.types.Exports(supers[1]), full); ok && hasFixedValue(v) {
 			return v.Value.Text, supers[1].Name
 		}
 	}
 
 	for _, f := range h.types.FacetsOf(c) {
-		if v, ok := find(h.types.FacetExports(f), f.Name+"."+name); ok && fixed(v) {
+		if v, ok := findVariable(h.types.FacetExports(f), f.Name+"."+name); ok && hasFixedValue(v) {
 			return v.Value.Text, f.Name
 		}
 	}
@@ -181,7 +182,7 @@ func (h *hinter) inheritedValue(c *model.Component, name string) (value, from st
 }
 
 // findVariable looks up a variable by its full name in a sorted list.
-func find(list []model.Variable, full string) (model.Variable, bool) {
+func findVariable(list []model.Variable, full string) (model.Variable, bool) {
 	at, ok := slices.BinarySearchFunc(list, full, func(v model.Variable, name string) int {
 		return strings.Compare(v.Name, name)
 	})
@@ -192,30 +193,30 @@ func find(list []model.Variable, full string) (model.Variable, bool) {
 }
 
 // visitInstance adds the hints of the innermost of nested blocks and of its children: replicas and overridden defaults.
-func (h *hinter) instance(blocks []syntax.Node) {
+func (h *hintCollector) visitInstance(blocks []syntax.Node) {
 	n := blocks[len(blocks)-1]
 	exports := h.types.Exports(h.types.Component(nameOf(n)))
 	for child := range n.Children() {
-		if !h.inside(child) {
+		if !h.touchesSpan(child) {
 			continue
 		}
 
 		switch name := nameOf(child); {
 		case child.Kind() == syntax.Instance:
-			h.instance(append(slices.Clone(blocks), child))
+			h.visitInstance(append(slices.Clone(blocks), child))
 		case child.Kind() != syntax.Property:
 		case name == "count":
-			if b := branchOf(blocks); b.copies > 1 {
-				h.hint(child.Head().End, b.first+" … "+b.last, h.count(b.copies, "%d copy", "%d copies"))
+			if b := pathRangeOf(blocks); b.replicas > 1 {
+				h.addHint(child.Head().End, b.first+" … "+b.last, h.pluralize(b.replicas, "%d copy", "%d copies"))
 			}
 		case !syntax.IsInstanceProperty(name):
-			h.override(child, exports, name)
+			h.addOverrideHint(child, exports, name)
 		}
 	}
 }
 
-// override shows the default of the graph after the value that overrides it.
-func (h *hinter) override(n syntax.Node, exports []model.Variable, name string) {
+// addOverrideHint shows the default of the graph after the value that overrides it.
+func (h *hintCollector) addOverrideHint(n syntax.Node, exports []model.Variable, name string) {
 	m := model.Overridden(exports, name)
 	if m.Full < 0 && len(m.Local) == 0 {
 		return
@@ -231,7 +232,7 @@ func (h *hinter) override(n syntax.Node, exports []model.Variable, name string) 
 	if len(text) > 1 && text[0] == '"' && text[len(text)-1] == '"' {
 		text = text[1 : len(text)-1]
 	}
-	if fixed(v) && v.Value.Text != text {
-		h.hint(n.Head().End, h.translate("instead of %s", h.valueText(v)), v.Name)
+	if hasFixedValue(v) && v.Value.Text != text {
+		h.addHint(n.Head().End, h.translate("instead of %s", h.valueText(v)), v.Name)
 	}
 }

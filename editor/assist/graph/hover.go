@@ -12,180 +12,180 @@ import (
 )
 
 // Hover describes the word at a place.
-func (Language) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
-	p, ok := open(g, file)
+func (Language) Hover(snap langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
+	d, ok := openDocument(snap, file)
 	if !ok {
 		return langquery.Hover{}, false
 	}
 
-	l := &hoverQuery{page: p, spot: p.spotAt(at)}
-	if !l.known || l.inComment(p.text) {
+	q := &hoverQuery{document: d, cursor: d.cursorAt(at)}
+	if !q.hasNode || q.inComment(d.text) {
 		return langquery.Hover{}, false
 	}
 
-	text, span := l.word()
-	span.Start = p.clamp(span.Start)
-	span.End = p.clamp(span.End)
+	text, span := q.describeWord()
+	span.Start = d.clamp(span.Start)
+	span.End = d.clamp(span.End)
 
 	return langquery.Hover{Markdown: text, Span: span}, text != ""
 }
 
 // hoverQuery is the state of one hover query.
 type hoverQuery struct {
-	*page
-	spot
+	*document
+	cursor
 }
 
 // isOn reports whether a span of the file is not empty and contains the offset of the query.
-func (l *hoverQuery) on(s source.Span) bool { return s.Len() > 0 && s.Contains(l.at) }
+func (q *hoverQuery) isOn(s source.Span) bool { return s.Len() > 0 && s.Contains(q.at) }
 
 // describeWord returns the description of the word at the offset, and its span. The description is "" if there is none.
-func (l *hoverQuery) word() (string, source.Span) {
-	name := l.abs(l.node.Name())
-	keyword := l.abs(l.node.Keyword())
-	switch kind := l.node.Kind(); {
-	case kind == syntax.Property && l.on(name):
-		return l.propertyName(name)
+func (q *hoverQuery) describeWord() (string, source.Span) {
+	name := q.toFileSpan(q.node.Name())
+	keyword := q.toFileSpan(q.node.Keyword())
+	switch kind := q.node.Kind(); {
+	case kind == syntax.Property && q.isOn(name):
+		return q.describePropertyName(name)
 	case kind == syntax.Property:
-		return l.value()
-	case kind == syntax.Import && l.on(name):
-		return l.importedFile(nameOf(l.node)), name
-	case kind == syntax.Import && l.on(keyword):
-		return l.translate("Adds another file of the same kind. Its place is relative to the folder of the language, " +
+		return q.describeValue()
+	case kind == syntax.Import && q.isOn(name):
+		return q.describeImportedFile(nameOf(q.node)), name
+	case kind == syntax.Import && q.isOn(keyword):
+		return q.translate("Adds another file of the same kind. Its place is relative to the folder of the language, " +
 			"whichever file imports it."), keyword
-	case kind == syntax.Facet && l.on(keyword):
-		return l.translate("A facet is a role: where it is listed as a child, every component that has it is allowed."),
+	case kind == syntax.Facet && q.isOn(keyword):
+		return q.translate("A facet is a role: where it is listed as a child, every component that has it is allowed."),
 			keyword
-	case kind == syntax.Instance && l.on(keyword):
-		return l.instance(append(l.around, l.node)), keyword
-	case l.node.Opens() && l.on(name):
-		return l.typ(nameOf(l.node), kind == syntax.Facet), name
+	case kind == syntax.Instance && q.isOn(keyword):
+		return q.describeInstance(append(q.openBlocks, q.node)), keyword
+	case q.node.Opens() && q.isOn(name):
+		return q.describeType(nameOf(q.node), kind == syntax.Facet), name
 	}
 
 	return "", source.Span{}
 }
 
-func (l *hoverQuery) propertyName(span source.Span) (string, source.Span) {
-	owner, inside := l.owner()
+func (q *hoverQuery) describePropertyName(span source.Span) (string, source.Span) {
+	owner, inside := q.innermostBlock()
 	if !inside {
 		return "", span
 	}
 
-	name := nameOf(l.node)
-	if owner.Kind() == syntax.Instance && l.namesConsumers(owner, name) {
-		return l.explainFor(), span
+	name := nameOf(q.node)
+	if owner.Kind() == syntax.Instance && q.isConsumersProperty(owner, name) {
+		return q.explainFor(), span
 	}
 	if owner.Kind() == syntax.Instance && !syntax.IsInstanceProperty(name) {
-		return l.override(owner, name), span
+		return q.describeOverride(owner, name), span
 	}
 
-	return l.explain(name, owner.Kind()), span
+	return q.explainProperty(name, owner.Kind()), span
 }
 
-// value describes the value of a property.
-func (l *hoverQuery) value() (string, source.Span) {
-	owner, inside := l.owner()
-	value := l.filledValue()
-	if !inside || !l.on(value) {
+// describeValue describes the value of a property.
+func (q *hoverQuery) describeValue() (string, source.Span) {
+	owner, inside := q.innermostBlock()
+	value := q.trimmedValueSpan()
+	if !inside || !q.isOn(value) {
 		return "", value
 	}
 
-	if text, span := l.metaVariable(owner, value); text != "" {
+	if text, span := q.describeMetaVariable(owner, value); text != "" {
 		return text, span
 	}
 
-	name := nameOf(l.node)
+	name := nameOf(q.node)
 
 	if owner.Kind() == syntax.Instance {
-		return l.instanceValue(owner, name, value)
+		return q.describeInstanceValue(owner, name, value)
 	}
 
 	switch name {
 	case "installer":
-		return l.explainInstaller(valueOf(l.node)), value
+		return q.explainInstaller(valueOf(q.node)), value
 	case "children", "extends", "facets":
-		here := pieceAt(pieces(l.text, value, false), l.at)
-		if !l.on(here.word) {
+		here := listItemAt(splitList(q.text, value, false), q.at)
+		if !q.isOn(here.word) {
 			return "", here.word
 		}
 		facets := name == "facets" || (name == "extends" && owner.Kind() == syntax.Facet)
-		return l.typ(syntax.Clean(here.word.Of(l.text)), facets), here.word
+		return q.describeType(syntax.Clean(here.word.Of(q.text)), facets), here.word
 	case "exports":
-		return l.export(owner, value)
+		return q.describeExport(owner, value)
 	case "imports":
-		return l.imported(value)
+		return q.describeImport(value)
 	}
 
 	return "", value
 }
 
-// filledValue returns the value of the property without the blanks at its ends.
-func (l *hoverQuery) filledValue() source.Span { return l.spot.value(l.text).Trim(l.text) }
+// trimmedValueSpan returns the value of the property without the blanks at its ends.
+func (q *hoverQuery) trimmedValueSpan() source.Span { return q.cursor.valueSpan(q.text).Trim(q.text) }
 
-// metaVariable describes $(NAME) in a value (MOD-115, MOD-118).
-func (l *hoverQuery) metaVariable(owner syntax.Node, value source.Span) (string, source.Span) {
-	start := strings.LastIndex(l.text[value.Start:min(l.at+1, value.End)], "$(")
+// describeMetaVariable describes $(NAME) in a value (MOD-115, MOD-118).
+func (q *hoverQuery) describeMetaVariable(owner syntax.Node, value source.Span) (string, source.Span) {
+	start := strings.LastIndex(q.text[value.Start:min(q.at+1, value.End)], "$(")
 	if start < 0 {
 		return "", value
 	}
 
 	start += value.Start
-	end := strings.IndexByte(l.text[start:value.End], ')')
-	if end < 0 || l.at > start+end+1 {
+	end := strings.IndexByte(q.text[start:value.End], ')')
+	if end < 0 || q.at > start+end+1 {
 		return "", value
 	}
 
 	span := source.Span{Start: start, End: start + end + 1}
-	name := l.text[start+2 : start+end]
-	return cmp.Or(l.explainMeta(name), l.reference(owner, name)), span
+	name := q.text[start+2 : start+end]
+	return cmp.Or(q.explainMeta(name), q.describeReference(owner, name)), span
 }
 
-func (l *hoverQuery) instanceValue(owner syntax.Node, name string, value source.Span) (string, source.Span) {
+func (q *hoverQuery) describeInstanceValue(owner syntax.Node, name string, value source.Span) (string, source.Span) {
 	switch {
 	case name == "name":
-		return l.instance(l.around), value
+		return q.describeInstance(q.openBlocks), value
 	case name == "count":
-		return l.copies(), value
+		return q.describeReplicas(), value
 	case name == "instance-state":
-		return l.explainState(valueOf(l.node)), value
-	case l.namesConsumers(owner, name):
-		here := pieceAt(pieces(l.text, value, false), l.at)
-		if !l.on(here.word) {
-			return l.explainFor(), value
+		return q.explainState(valueOf(q.node)), value
+	case q.isConsumersProperty(owner, name):
+		here := listItemAt(splitList(q.text, value, false), q.at)
+		if !q.isOn(here.word) {
+			return q.explainFor(), value
 		}
-		return l.typ(syntax.Clean(here.word.Of(l.text)), false), here.word
+		return q.describeType(syntax.Clean(here.word.Of(q.text)), false), here.word
 	case syntax.IsInstanceProperty(name):
-		return l.explainInInstance(name), value
+		return q.explainInstanceProperty(name), value
 	}
 
-	return l.override(owner, name), value
+	return q.describeOverride(owner, name), value
 }
 
-// export describes an entry of exports.
-func (l *hoverQuery) export(owner syntax.Node, value source.Span) (string, source.Span) {
-	found, _ := syntax.ScanExports(value.Of(l.text))
+// describeExport describes an entry of exports.
+func (q *hoverQuery) describeExport(owner syntax.Node, value source.Span) (string, source.Span) {
+	found, _ := syntax.ScanExports(value.Of(q.text))
 	for _, e := range found {
 		random := e.Random.Shift(value.Start)
 		name := e.Span.Shift(value.Start)
 		worth := e.ValueSpan.Shift(value.Start)
 		switch {
-		case l.on(random):
-			return l.explainRandom(random.Of(l.text)), random
-		case l.on(name), e.HasValue && l.on(worth):
+		case q.isOn(random):
+			return q.explainRandom(random.Of(q.text)), random
+		case q.isOn(name), e.HasValue && q.isOn(worth):
 			span := name
-			if !l.on(name) {
+			if !q.isOn(name) {
 				span = worth
 			}
-			return l.variable(nameOf(owner), syntax.Clean(e.Name)), span
+			return q.describeVariable(nameOf(owner), syntax.Clean(e.Name)), span
 		}
 	}
 
 	return "", value
 }
 
-// imported describes an entry of imports: its type, or the variable with the components that export it.
-func (l *hoverQuery) imported(value source.Span) (string, source.Span) {
-	found, _, _ := syntax.ScanImports(value.Of(l.text))
+// describeImport describes an entry of imports: its type, or the variable with the components that export it.
+func (q *hoverQuery) describeImport(value source.Span) (string, source.Span) {
+	found, _, _ := syntax.ScanImports(value.Of(q.text))
 	for _, e := range found {
 		name := e.Span.Shift(value.Start)
 		prefix := source.Span{Start: name.Start, End: name.Start + len(e.Prefix)}
@@ -198,32 +198,32 @@ func (l *hoverQuery) imported(value source.Span) (string, source.Span) {
 		}
 
 		switch {
-		case l.on(e.Optional.Shift(value.Start)):
-			return l.translate("The instance starts without it, and is updated when it becomes available."),
+		case q.isOn(e.Optional.Shift(value.Start)):
+			return q.translate("The instance starts without it, and is updated when it becomes available."),
 				e.Optional.Shift(value.Start)
-		case l.on(e.External.Shift(value.Start)):
-			return l.external(i), e.External.Shift(value.Start)
-		case l.on(name) && i.External:
-			return l.external(i), name
-		case l.on(prefix):
-			return l.typ(i.Prefix, false), prefix
-		case l.on(name):
-			return l.importEntry(i), name
+		case q.isOn(e.External.Shift(value.Start)):
+			return q.describeExternalImport(i), e.External.Shift(value.Start)
+		case q.isOn(name) && i.External:
+			return q.describeExternalImport(i), name
+		case q.isOn(prefix):
+			return q.describeType(i.Prefix, false), prefix
+		case q.isOn(name):
+			return q.describeProviders(i), name
 		}
 	}
 
 	return "", value
 }
 
-// importedFile describes the file of an import line.
-func (l *hoverQuery) importedFile(location string) string {
+// describeImportedFile describes the file of an import line.
+func (q *hoverQuery) describeImportedFile(location string) string {
 	var s render.Sheet
-	file := l.target(location)
+	file := q.resolveImport(location)
 	s.Add(code(file))
-	if f := l.Result.Files[file]; f == nil {
-		s.Add(l.translate("There is no such file. A location is relative to %s.", code(l.root()+"/")))
+	if f := q.Result.Files[file]; f == nil {
+		s.Add(q.translate("There is no such file. A location is relative to %s.", code(q.importRoot()+"/")))
 	}
 
-	s.Add(l.holds(file))
+	s.Add(q.describeFileContent(file))
 	return s.String()
 }

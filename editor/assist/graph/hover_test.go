@@ -80,11 +80,11 @@ func hovers(t *testing.T, lang diag.Language) string {
 
 	var b strings.Builder
 	for _, p := range places {
-		g, at := spliced(t, p.file, p.line, p.marked)
-		g.Language = lang
-		text, _ := g.Text(p.file)
+		snap, at := spliced(t, p.file, p.line, p.marked)
+		snap.Language = lang
+		text, _ := snap.Text(p.file)
 
-		h, ok := language.Hover(g, p.file, at)
+		h, ok := language.Hover(snap, p.file, at)
 		fmt.Fprintf(&b, "=== %s\n", p.title)
 		if !ok {
 			b.WriteString("nothing\n\n")

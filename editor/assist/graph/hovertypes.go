@@ -12,119 +12,119 @@ import (
 )
 
 // describeType describes a component or a facet. If both have the name, facet selects which.
-func (l *hoverQuery) typ(name string, facet bool) string {
-	c := l.types.Component(name)
-	f := l.types.Facet(name)
+func (q *hoverQuery) describeType(name string, facet bool) string {
+	c := q.types.Component(name)
+	f := q.types.Facet(name)
 	switch {
 	case f != nil && (facet || c == nil):
-		return l.facet(f)
+		return q.describeFacet(f)
 	case c != nil:
-		return l.component(c)
+		return q.describeComponent(c)
 	case name == "":
 		return ""
 	}
 
-	return l.unknownType(name)
+	return q.describeUnknownType(name)
 }
 
 // describeUnknownType returns a text that says that no type has the name, and suggests similar names (DIA-45).
-func (l *hoverQuery) unknownType(name string) string {
+func (q *hoverQuery) describeUnknownType(name string) string {
 	var known []string
-	for _, c := range l.types.Components() {
+	for _, c := range q.types.Components() {
 		known = append(known, c.Name)
 	}
 
-	known = append(known, facetNames(l.types.Facets())...)
+	known = append(known, facetNames(q.types.Facets())...)
 	var s render.Sheet
-	s.Add(l.translate("Nothing declares %s.", code(name)))
-	s.Fact(l.translate("Near it"), l.names(near.Names(name, known)))
+	s.Add(q.translate("Nothing declares %s.", code(name)))
+	s.Fact(q.translate("Near it"), q.formatNames(near.Names(name, known)))
 
 	return s.String()
 }
 
-func (l *hoverQuery) component(c *model.Component) string {
+func (q *hoverQuery) describeComponent(c *model.Component) string {
 	var s render.Sheet
-	s.Add(fmt.Sprintf("**%s** %s — %s", l.translate("component"), code(c.Name), code(c.File)))
-	s.Add(render.Prose(l.doc(c.Name)))
-	s.Fact(l.translate("Installer"), l.installerOf(c))
+	s.Add(fmt.Sprintf("**%s** %s — %s", q.translate("component"), code(c.Name), code(c.File)))
+	s.Add(render.Prose(q.typeDoc(c.Name)))
+	s.Fact(q.translate("Installer"), q.installerOf(c))
 
-	if supers := l.types.Supers(c); len(supers) > 1 {
-		s.Fact(l.translate("Extends"), l.names(typeNames(supers[1:])))
+	if supers := q.types.Supers(c); len(supers) > 1 {
+		s.Fact(q.translate("Extends"), q.formatNames(typeNames(supers[1:])))
 	}
 
-	s.Fact(l.translate("Extended by"), l.names(typeNames(l.types.Subs(c))))
-	s.Fact(l.translate("Facets"), l.names(facetNames(l.types.FacetsOf(c))))
-	s.Fact(l.translate("Runs on"), l.names(typeNames(l.types.Ancestors(c))))
-	s.Fact(l.translate("May hold"), l.names(typeNames(l.types.Children(c))))
-	l.exportLines(&s, c)
-	l.importLines(&s, c)
-	s.Fact(l.translate("Imported by"), l.names(l.importers(c.Name, "")))
+	s.Fact(q.translate("Extended by"), q.formatNames(typeNames(q.types.Subs(c))))
+	s.Fact(q.translate("Facets"), q.formatNames(facetNames(q.types.FacetsOf(c))))
+	s.Fact(q.translate("Runs on"), q.formatNames(typeNames(q.types.Ancestors(c))))
+	s.Fact(q.translate("May hold"), q.formatNames(typeNames(q.types.Children(c))))
+	q.listExports(&s, c)
+	q.listImports(&s, c)
+	s.Fact(q.translate("Imported by"), q.formatNames(q.importers(c.Name, "")))
 
 	own := func(i *model.Instance) bool { return i.Component == c.Name }
-	s.Fact(l.translate("Instances"), l.pathList(l.instancesOf(own, render.Max)))
+	s.Fact(q.translate("Instances"), q.pathList(q.instancesOf(own, render.Max)))
 
 	return s.String()
 }
 
 // installerOf returns the effective installer and the type that sets it (MOD-50).
-func (l *hoverQuery) installerOf(c *model.Component) string {
-	name := l.types.Installer(c)
+func (q *hoverQuery) installerOf(c *model.Component) string {
+	name := q.types.Installer(c)
 	if name == "" {
-		return l.translate("none, so its recipe does not run")
+		return q.translate("none, so its recipe does not run")
 	}
 	if c.Installer.Name == name {
 		return code(name)
 	}
 
-	for _, super := range l.types.Supers(c) {
+	for _, super := range q.types.Supers(c) {
 		if super.Installer.Name != "" {
-			return l.translate("%s, from %s", code(name), code(super.Name))
+			return q.translate("%s, from %s", code(name), code(super.Name))
 		}
 	}
 
-	for _, f := range l.types.FacetsOf(c) {
+	for _, f := range q.types.FacetsOf(c) {
 		if f.Installer.Name == name {
-			return l.translate("%s, from %s", code(name), code(f.Name))
+			return q.translate("%s, from %s", code(name), code(f.Name))
 		}
 	}
 
 	return code(name)
 }
 
-// exportLines lists all variables that a component exports under its own name (MOD-72).
-func (l *hoverQuery) exportLines(s *render.Sheet, c *model.Component) {
-	list := under(l.types.Exports(c), c.Name)
+// listExports lists all variables that a component exports under its own name (MOD-72).
+func (q *hoverQuery) listExports(s *render.Sheet, c *model.Component) {
+	list := exportsWithPrefix(q.types.Exports(c), c.Name)
 	if len(list) == 0 {
 		return
 	}
 
-	s.Add("**" + l.translate("Exports") + "**")
+	s.Add("**" + q.translate("Exports") + "**")
 
 	for i, v := range list {
 		if i == render.Max {
-			s.Item(l.translate("and %d more", len(list)-i))
+			s.Item(q.translate("and %d more", len(list)-i))
 			return
 		}
 
-		line := l.equation(v)
-		if from := l.originOf(c, v); from != "" {
-			line += ", " + l.translate("from %s", code(from))
+		line := q.formatAssignment(v)
+		if from := q.originOf(c, v); from != "" {
+			line += ", " + q.translate("from %s", code(from))
 		}
 
 		s.Item(line)
 	}
 }
 
-// equation returns a variable with its value.
-func (p *page) equation(v model.Variable) string {
-	if fixed(v) {
-		return code(v.Name) + " = " + code(p.valueText(v))
+// formatAssignment returns a variable with its value.
+func (d *document) formatAssignment(v model.Variable) string {
+	if hasFixedValue(v) {
+		return code(v.Name) + " = " + code(d.valueText(v))
 	}
-	return p.translate("%s: %s", code(v.Name), p.valueText(v))
+	return d.translate("%s: %s", code(v.Name), d.valueText(v))
 }
 
 // originOf returns the type from which a component inherits a variable, or "" if it declares the variable itself.
-func (l *hoverQuery) originOf(c *model.Component, v model.Variable) string {
+func (q *hoverQuery) originOf(c *model.Component, v model.Variable) string {
 	_, local := model.SplitName(v.Name)
 
 	if slices.ContainsFunc(c.Exports,
@@ -132,7 +132,7 @@ func (l *hoverQuery) originOf(c *model.Component, v model.Variable) string {
 		return ""
 	}
 
-	for _, other := range l.types.Exports(c) {
+	for _, other := range q.types.Exports(c) {
 		prefix, name := model.SplitName(other.Name)
 		if name == local && prefix != c.Name && other.Value == v.Value {
 			return prefix
@@ -142,126 +142,127 @@ func (l *hoverQuery) originOf(c *model.Component, v model.Variable) string {
 	return ""
 }
 
-func (l *hoverQuery) importLines(s *render.Sheet, c *model.Component) {
-	list := l.types.Imports(c)
+func (q *hoverQuery) listImports(s *render.Sheet, c *model.Component) {
+	list := q.types.Imports(c)
 	if len(list) == 0 {
 		return
 	}
 
-	s.Add("**" + l.translate("Imports") + "**")
+	s.Add("**" + q.translate("Imports") + "**")
 
 	for i, imp := range list {
 		if i == render.Max {
-			s.Item(l.translate("and %d more", len(list)-i))
+			s.Item(q.translate("and %d more", len(list)-i))
 			return
 		}
 
 		line := code(imp.Full())
-		switch by := typeNames(l.exporters(imp)); {
+		switch by := typeNames(q.exporters(imp)); {
 		case imp.External:
-			line += ", " + l.translate("from another application")
+			line += ", " + q.translate("from another application")
 		case len(by) == 0:
-			line += ", " + l.translate("which no component exports")
+			line += ", " + q.translate("which no component exports")
 		default:
-			line += " ← " + l.names(by)
+			line += " ← " + q.formatNames(by)
 		}
 
 		if imp.Optional {
-			line += " " + optional
+			line += " " + keywordOptional
 		}
 
 		s.Item(line)
 	}
 }
 
-func (l *hoverQuery) facet(f *model.Facet) string {
+func (q *hoverQuery) describeFacet(f *model.Facet) string {
 	var s render.Sheet
-	s.Add(fmt.Sprintf("**%s** %s — %s", l.translate("facet"), code(f.Name), code(f.File)))
+	s.Add(fmt.Sprintf("**%s** %s — %s", q.translate("facet"), code(f.Name), code(f.File)))
 	s.Add(render.Prose(f.Doc))
-	s.Fact(l.translate("Extends"), l.names(facetNames(l.types.SuperFacets(f))))
+	s.Fact(q.translate("Extends"), q.formatNames(facetNames(q.types.SuperFacets(f))))
 
-	if members := typeNames(l.types.Members(f)); len(members) > 0 {
-		s.Fact(l.translate("Components"), l.names(members))
+	if members := typeNames(q.types.Members(f)); len(members) > 0 {
+		s.Fact(q.translate("Components"), q.formatNames(members))
 	} else {
-		s.Add(l.translate("No component has this facet."))
+		s.Add(q.translate("No component has this facet."))
 	}
 
-	s.Fact(l.translate("May hold"), l.names(refNames(f.Children)))
+	s.Fact(q.translate("May hold"), q.formatNames(refNames(f.Children)))
 
-	if list := l.types.FacetExports(f); len(list) > 0 {
-		s.Add("**" + l.translate("Exports") + "**")
+	if list := q.types.FacetExports(f); len(list) > 0 {
+		s.Add("**" + q.translate("Exports") + "**")
 
 		for i, v := range list {
 			if i == render.Max {
-				s.Item(l.translate("and %d more", len(list)-i))
+				s.Item(q.translate("and %d more", len(list)-i))
 				break
 			}
-			s.Item(l.equation(v))
+			s.Item(q.formatAssignment(v))
 		}
 	}
 
-	s.Fact(l.translate("Imported by"), l.names(l.importers(f.Name, "")))
+	s.Fact(q.translate("Imported by"), q.formatNames(q.importers(f.Name, "")))
 	return s.String()
 }
 
-// variable describes an exported variable: its value under each of its names, and the components that import it.
-func (l *hoverQuery) variable(owner, written string) string {
+// describeVariable describes an exported variable: its value under each of its names, and the components that import
+// it.
+func (q *hoverQuery) describeVariable(owner, written string) string {
 	full := model.FullName(owner, written)
 	_, local := model.SplitName(full)
-	exporters := bind.Providers(l.types, owner)
+	exporters := bind.Providers(q.types, owner)
 	var s render.Sheet
-	s.Add(fmt.Sprintf("**%s** %s", l.translate("variable"), code(full)))
-	l.nature(&s, owner, full)
-	l.published(&s, exporters, owner, local)
+	s.Add(fmt.Sprintf("**%s** %s", q.translate("variable"), code(full)))
+	q.explainRuntimeValue(&s, owner, full)
+	q.listPublishedValues(&s, exporters, owner, local)
 
 	if len(exporters) == 0 {
-		s.Add(l.translate("No component publishes it."))
+		s.Add(q.translate("No component publishes it."))
 	}
 
-	d := l.Result.App.Descriptor
+	d := q.Result.App.Descriptor
 	for _, e := range d.Exports {
 		if e.Variable == full {
-			s.Fact(l.translate("Other applications import it as"), code(d.ExportsPrefix+"."+e.Alias))
+			s.Fact(q.translate("Other applications import it as"), code(d.ExportsPrefix+"."+e.Alias))
 		}
 	}
 
-	by := l.importers(owner, local)
-	s.Fact(l.translate("Imported by"), l.names(by))
+	by := q.importers(owner, local)
+	s.Fact(q.translate("Imported by"), q.formatNames(by))
 	if len(by) == 0 {
-		s.Add(l.translate("No component imports it as %s.", code(full)))
+		s.Add(q.translate("No component imports it as %s.", code(full)))
 	}
 
 	return s.String()
 }
 
 // explainRuntimeValue explains values that are not written in the file.
-func (l *hoverQuery) nature(s *render.Sheet, owner, full string) {
-	for _, v := range l.variables(owner) {
+func (q *hoverQuery) explainRuntimeValue(s *render.Sheet, owner, full string) {
+	for _, v := range q.ownExports(owner) {
 		switch {
 		case v.Name != full:
 		case model.IsNetworkName(full):
-			s.Add(l.explainNetwork())
+			s.Add(q.explainNetwork())
 		case v.Random:
-			s.Add(l.explainRandom(v.Kind))
+			s.Add(q.explainRandom(v.Kind))
 		case !v.Value.Set:
-			s.Add(l.translate("It has no value in the graph: each instance must give it one."))
+			s.Add(q.translate("It has no value in the graph: each instance must give it one."))
 		}
 	}
 }
 
 // listPublishedValues lists the values of a variable under all names with which it is exported, its own name first. It
 // adds the exporting components if the name does not show them.
-func (l *hoverQuery) published(s *render.Sheet, exporters []*model.Component, owner, local string) {
+func (q *hoverQuery) listPublishedValues(s *render.Sheet, exporters []*model.Component, owner, local string) {
 	var lines []string
 	by := map[string][]string{}
 	for _, c := range exporters {
-		for _, v := range l.types.Exports(c) {
+		for _, v := range q.types.Exports(c) {
 			prefix, name := model.SplitName(v.Name)
 			if name != local || (model.IsNetworkName(v.Name) && prefix != owner) {
 				continue
 			}
 
-			line := l.equation(v)
+			line := q.formatAssignment(v)
 			if _, again := by[line]; !again {
 				lines = append(lines, line)
 			}
@@ -287,60 +288,60 @@ func (l *hoverQuery) published(s *render.Sheet, exporters []*model.Component, ow
 		}
 
 		if who := by[line]; len(who) > 1 || !strings.HasPrefix(line, code(who[0]+"."+local)) {
-			line += ", " + l.translate("published by %s", l.names(who))
+			line += ", " + q.translate("published by %s", q.formatNames(who))
 		}
 
 		s.Item(line)
 	}
 }
 
-// importEntry describes the types and instances that satisfy an import (MOD-140, MOD-147).
-func (l *hoverQuery) importEntry(i model.Import) string {
+// describeProviders describes the types and instances that satisfy an import (MOD-140, MOD-147).
+func (q *hoverQuery) describeProviders(i model.Import) string {
 	var s render.Sheet
-	s.Add(fmt.Sprintf("**%s** %s", l.translate("import"), code(i.Full())))
+	s.Add(fmt.Sprintf("**%s** %s", q.translate("import"), code(i.Full())))
 
-	by := l.exporters(i)
+	by := q.exporters(i)
 	if len(by) == 0 {
-		s.Add(l.translate("No component exports it, so components that need it can never start."))
+		s.Add(q.translate("No component exports it, so components that need it can never start."))
 		var known []string
-		for _, v := range l.variables(i.Prefix) {
+		for _, v := range q.ownExports(i.Prefix) {
 			known = append(known, v.Name)
 		}
 
-		s.Fact(l.translate("Near it"), l.names(near.Names(i.Full(), known)))
-		s.Fact(l.translate("%s exports", code(i.Prefix)), l.names(known))
+		s.Fact(q.translate("Near it"), q.formatNames(near.Names(i.Full(), known)))
+		s.Fact(q.translate("%s exports", code(i.Prefix)), q.formatNames(known))
 		return s.String()
 	}
 
 	if i.Optional {
-		s.Add(l.translate("The instance starts without it, and is updated when it becomes available."))
+		s.Add(q.translate("The instance starts without it, and is updated when it becomes available."))
 	} else {
-		s.Add(l.translate("The instance starts only when another one exports %s.", code(i.Prefix)))
+		s.Add(q.translate("The instance starts only when another one exports %s.", code(i.Prefix)))
 	}
 
-	l.answers(&s, i, by)
-	consumers := l.types.Components()
-	if owner, inside := l.owner(); inside && l.types.Component(nameOf(owner)) != nil {
-		c := l.types.Component(nameOf(owner))
-		consumers = append([]*model.Component{c}, l.types.Subs(c)...)
+	q.listImportedValues(&s, i, by)
+	consumers := q.types.Components()
+	if owner, inside := q.innermostBlock(); inside && q.types.Component(nameOf(owner)) != nil {
+		c := q.types.Component(nameOf(owner))
+		consumers = append([]*model.Component{c}, q.types.Subs(c)...)
 	}
 
-	paths, all := l.instancesOf(l.serving(by, consumers...), render.Max)
-	s.Fact(l.translate("Instances that answer"), l.pathList(paths, all))
+	paths, all := q.instancesOf(q.providerFilter(by, consumers...), render.Max)
+	s.Fact(q.translate("Instances that answer"), q.pathList(paths, all))
 	if all == 0 {
-		s.Add(l.translate("No instance answers yet."))
+		s.Add(q.translate("No instance answers yet."))
 	}
 
 	return s.String()
 }
 
-// answers lists the imported values.
-func (l *hoverQuery) answers(s *render.Sheet, i model.Import, by []*model.Component) {
+// listImportedValues lists the imported values.
+func (q *hoverQuery) listImportedValues(s *render.Sheet, i model.Import, by []*model.Component) {
 	told := map[string]bool{}
-	s.Fact(l.translate("Exported by"), l.names(typeNames(by)))
+	s.Fact(q.translate("Exported by"), q.formatNames(typeNames(by)))
 	for _, c := range by {
-		for _, v := range under(l.types.Exports(c), i.Prefix) {
-			line := l.equation(v)
+		for _, v := range exportsWithPrefix(q.types.Exports(c), i.Prefix) {
+			line := q.formatAssignment(v)
 			if (i.Name != "*" && v.Name != i.Full()) || told[line] {
 				continue
 			}
@@ -356,22 +357,22 @@ func (l *hoverQuery) answers(s *render.Sheet, i model.Import, by []*model.Compon
 	}
 }
 
-// external describes the open application that exports a prefix (MOD-133).
-func (l *hoverQuery) external(i model.Import) string {
+// describeExternalImport describes the open application that exports a prefix (MOD-133).
+func (q *hoverQuery) describeExternalImport(i model.Import) string {
 	var s render.Sheet
-	s.Add(fmt.Sprintf("**%s** %s", l.translate("external import"), code(i.Full())))
-	s.Add(l.translate("Another application answers it: the prefix %s must be bound to it when both run.",
+	s.Add(fmt.Sprintf("**%s** %s", q.translate("external import"), code(i.Full())))
+	s.Add(q.translate("Another application answers it: the prefix %s must be bound to it when both run.",
 		code(i.Prefix)))
 
 	found := false
-	for _, n := range l.Beside {
+	for _, n := range q.Beside {
 		if n.Result == nil || n.Result.App == nil || n.Result.App.Descriptor.ExportsPrefix != i.Prefix {
 			continue
 		}
 
 		d := n.Result.App.Descriptor
 		found = true
-		s.Fact(l.translate("Application"), render.Prose(d.DisplayName))
+		s.Fact(q.translate("Application"), render.Prose(d.DisplayName))
 
 		for _, e := range d.Exports {
 			if i.Name == "*" || e.Alias == i.Name {
@@ -381,7 +382,7 @@ func (l *hoverQuery) external(i model.Import) string {
 	}
 
 	if !found {
-		s.Add(l.translate("None of the open applications exports under this prefix."))
+		s.Add(q.translate("None of the open applications exports under this prefix."))
 	}
 
 	return strings.TrimSpace(s.String())

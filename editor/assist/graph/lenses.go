@@ -7,33 +7,33 @@ import (
 
 // The commands of lenses.
 const (
-	showReferences = "roboconf.showReferences"
-	simulate       = "roboconf.simulate"
+	commandShowReferences = "roboconf.showReferences"
+	commandSimulate       = "roboconf.simulate"
 )
 
 // Lenses shows the numbers of importers and instances above types, and offers a simulation above root instances.
-func (Language) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
-	p, ok := open(g, file)
+func (Language) Lenses(snap langquery.Snapshot, file string) []langquery.Lens {
+	d, ok := openDocument(snap, file)
 	if !ok {
 		return nil
 	}
-	if p.instances {
-		return p.simulations()
+	if d.isInstances {
+		return d.simulationLenses()
 	}
 
-	return p.counts()
+	return d.countLenses()
 }
 
 // countLenses returns the lenses with the numbers of importers and instances of each type.
-func (p *page) counts() []langquery.Lens {
-	importers := p.demand()
+func (d *document) countLenses() []langquery.Lens {
+	importers := d.importerCountsByPrefix()
 	instances := map[string]int{}
-	for i := range everyInstance(p.Result.App.Instances) {
+	for i := range everyInstance(d.Result.App.Instances) {
 		instances[i.Component]++
 	}
 
 	var out []langquery.Lens
-	for start, c := range p.tree.Chunks() {
+	for start, c := range d.tree.Chunks() {
 		n := c.Item()
 		if (n.Kind() != syntax.Component && n.Kind() != syntax.Facet) || n.Name().Len() == 0 {
 			continue
@@ -49,23 +49,23 @@ func (p *page) counts() []langquery.Lens {
 			}
 
 			if n > 0 {
-				lens.Command = showReferences
+				lens.Command = commandShowReferences
 			}
 
 			out = append(out, lens)
 		}
 
-		if k := importers[name]; k > 0 || has(n, "exports") {
-			add(k, p.count(k, "%d importer", "%d importers"))
+		if k := importers[name]; k > 0 || hasProperty(n, "exports") {
+			add(k, d.pluralize(k, "%d importer", "%d importers"))
 		}
 
 		if k := instances[name]; n.Kind() == syntax.Component {
-			add(k, p.count(k, "%d instance", "%d instances"))
+			add(k, d.pluralize(k, "%d instance", "%d instances"))
 			continue
 		}
 
-		k := len(p.types.Members(p.types.Facet(name)))
-		add(k, p.count(k, "%d component", "%d components"))
+		k := len(d.types.Members(d.types.Facet(name)))
+		add(k, d.pluralize(k, "%d component", "%d components"))
 	}
 
 	return out
@@ -73,27 +73,27 @@ func (p *page) counts() []langquery.Lens {
 
 // simulationLenses returns lenses that simulate the whole application, above the first instance, and each root instance
 // separately.
-func (p *page) simulations() []langquery.Lens {
+func (d *document) simulationLenses() []langquery.Lens {
 	roots := map[string]bool{}
-	for _, i := range p.Result.App.Instances {
+	for _, i := range d.Result.App.Instances {
 		roots["/"+i.Name] = true
 	}
 
 	var out []langquery.Lens
-	for start, c := range p.tree.Chunks() {
+	for start, c := range d.tree.Chunks() {
 		n := c.Item()
 		if n.Kind() != syntax.Instance {
 			continue
 		}
 
-		lens := langquery.Lens{Span: n.Head().Shift(start), At: n.Name().Start + start, Command: simulate}
+		lens := langquery.Lens{Span: n.Head().Shift(start), At: n.Name().Start + start, Command: commandSimulate}
 		if len(out) == 0 {
-			lens.Title = p.translate("Simulate the application")
+			lens.Title = d.translate("Simulate the application")
 			out = append(out, lens)
 		}
 
-		if path := branchOf([]syntax.Node{n}).first; roots[path] {
-			lens.Title = p.translate("Simulate from here")
+		if path := pathRangeOf([]syntax.Node{n}).first; roots[path] {
+			lens.Title = d.translate("Simulate from here")
 			lens.Arg = path
 			out = append(out, lens)
 		}

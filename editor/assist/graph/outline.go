@@ -10,14 +10,14 @@ import (
 )
 
 // Outline returns imports, types with their properties and variables, and the tree of instances.
-func (Language) Outline(g langquery.Snapshot, file string) []langquery.Symbol {
-	p, ok := open(g, file)
+func (Language) Outline(snap langquery.Snapshot, file string) []langquery.Symbol {
+	d, ok := openDocument(snap, file)
 	if !ok {
 		return nil
 	}
 
 	var out []langquery.Symbol
-	for start, c := range p.tree.Chunks() {
+	for start, c := range d.tree.Chunks() {
 		switch n := c.Item(); n.Kind() {
 		case syntax.Import:
 			out = append(out, langquery.Symbol{
@@ -28,9 +28,9 @@ func (Language) Outline(g langquery.Snapshot, file string) []langquery.Symbol {
 				Place:  n.Name().Shift(start),
 			})
 		case syntax.Component, syntax.Facet:
-			out = append(out, p.typeSymbol(start, n))
+			out = append(out, d.typeSymbol(start, n))
 		case syntax.Instance:
-			out = append(out, p.instanceSymbol(start, n))
+			out = append(out, d.instanceSymbol(start, n))
 		}
 	}
 
@@ -48,27 +48,27 @@ func Extent(start int, n syntax.Node) source.Span {
 	return s.Shift(start)
 }
 
-// nameless is displayed instead of a missing name.
-const nameless = "?"
+// namePlaceholder is displayed instead of a missing name.
+const namePlaceholder = "?"
 
-func named(name string) string {
+func nameOrPlaceholder(name string) string {
 	if strings.TrimSpace(name) == "" {
-		return nameless
+		return namePlaceholder
 	}
 	return name
 }
 
-func (p *page) typeSymbol(start int, n syntax.Node) langquery.Symbol {
+func (d *document) typeSymbol(start int, n syntax.Node) langquery.Symbol {
 	s := langquery.Symbol{
-		Name:   named(nameOf(n)),
+		Name:   nameOrPlaceholder(nameOf(n)),
 		Kind:   langquery.KindComponent,
-		Detail: p.translate("component"),
+		Detail: d.translate("component"),
 		Whole:  Extent(start, n),
 		Place:  n.Name().Shift(start),
 	}
 
 	if n.Kind() == syntax.Facet {
-		s.Detail = p.translate("facet")
+		s.Detail = d.translate("facet")
 		s.Kind = langquery.KindFacet
 	}
 
@@ -119,27 +119,27 @@ func propertySymbol(start int, n syntax.Node) langquery.Symbol {
 }
 
 // instanceSymbol returns an instance with its children and the variables that it sets.
-func (p *page) instanceSymbol(start int, n syntax.Node) langquery.Symbol {
+func (d *document) instanceSymbol(start int, n syntax.Node) langquery.Symbol {
 	s := langquery.Symbol{
-		Name:   named(nameProperty(n)),
+		Name:   nameOrPlaceholder(nameProperty(n)),
 		Detail: nameOf(n),
 		Kind:   langquery.KindInstance,
 		Whole:  Extent(start, n),
 		Place:  n.Name().Shift(start),
 	}
 
-	if at, there := property(n, "name"); there && at.Value().Len() > 0 {
+	if at, present := findProperty(n, "name"); present && at.Value().Len() > 0 {
 		s.Place = at.Value().Shift(start)
 	}
 
 	if k := countOf(n); k > 1 {
-		s.Detail += " " + p.translate("× %d", k)
+		s.Detail += " " + d.translate("× %d", k)
 	}
 
 	for child := range n.Children() {
 		switch name := nameOf(child); {
 		case child.Kind() == syntax.Instance:
-			s.Children = append(s.Children, p.instanceSymbol(start, child))
+			s.Children = append(s.Children, d.instanceSymbol(start, child))
 		case child.Kind() == syntax.Property && !syntax.IsInstanceProperty(name):
 			s.Children = append(s.Children, langquery.Symbol{
 				Name:   name,
@@ -155,30 +155,30 @@ func (p *page) instanceSymbol(start int, n syntax.Node) langquery.Symbol {
 }
 
 // Links returns links from import lines to existing files (DSL-71).
-func (Language) Links(g langquery.Snapshot, file string) []langquery.Link {
-	p, ok := open(g, file)
+func (Language) Links(snap langquery.Snapshot, file string) []langquery.Link {
+	d, ok := openDocument(snap, file)
 	if !ok {
 		return nil
 	}
 
-	there := make(map[string]bool, len(p.Result.All))
-	for _, name := range p.Result.All {
-		there[name] = true
+	present := make(map[string]bool, len(d.Result.All))
+	for _, name := range d.Result.All {
+		present[name] = true
 	}
 
 	var out []langquery.Link
-	for start, c := range p.tree.Chunks() {
+	for start, c := range d.tree.Chunks() {
 		n := c.Item()
 		if n.Kind() != syntax.Import || n.Name().Len() == 0 {
 			continue
 		}
 
-		target := p.target(nameOf(n))
-		if there[target] || p.Result.Files[target] != nil {
+		target := d.resolveImport(nameOf(n))
+		if present[target] || d.Result.Files[target] != nil {
 			out = append(out, langquery.Link{
 				Span:   n.Name().Shift(start),
 				Target: target,
-				Title:  p.translate("Open %s", path.Base(target)),
+				Title:  d.translate("Open %s", path.Base(target)),
 			})
 		}
 	}

@@ -21,10 +21,10 @@ func writeSymbols(b *strings.Builder, text, indent string, list []langquery.Symb
 // Outlines hold types with their variables, instances as a tree.
 func TestOutline(t *testing.T) {
 	var b strings.Builder
-	g := snapshotOf(shop)
+	snap := snapshotOf(shop)
 	for _, file := range []string{mainGraph, software, instances} {
 		fmt.Fprintf(&b, "=== %s\n", file)
-		writeSymbols(&b, shop[file], "", language.Outline(g, file))
+		writeSymbols(&b, shop[file], "", language.Outline(snap, file))
 	}
 
 	golden.Equal(t, "outline.txt", []byte(b.String()))
@@ -33,12 +33,12 @@ func TestOutline(t *testing.T) {
 // Each hint stands in the text where it is shown, between brackets.
 func TestHints(t *testing.T) {
 	var b strings.Builder
-	g := snapshotOf(shop)
+	snap := snapshotOf(shop)
 	for _, file := range []string{mainGraph, software, instances} {
 		text := shop[file]
 		at := 0
 		fmt.Fprintf(&b, "=== %s\n", file)
-		for _, h := range language.Hints(g, file, source.Span{End: len(text)}) {
+		for _, h := range language.Hints(snap, file, source.Span{End: len(text)}) {
 			fmt.Fprintf(&b, "%s[%s]", text[at:h.At], h.Text)
 			at = h.At
 		}
@@ -50,11 +50,11 @@ func TestHints(t *testing.T) {
 
 // Hints are those of the span alone.
 func TestHintsOfAPart(t *testing.T) {
-	g := snapshotOf(shop)
+	snap := snapshotOf(shop)
 	text := shop[software]
 	at := strings.Index(text, "BigSQL {")
 	var got []string
-	for _, h := range language.Hints(g, software, source.Span{Start: at, End: at + len("BigSQL {")}) {
+	for _, h := range language.Hints(snap, software, source.Span{Start: at, End: at + len("BigSQL {")}) {
 		got = append(got, h.Text)
 	}
 
@@ -65,10 +65,10 @@ func TestHintsOfAPart(t *testing.T) {
 
 func TestLenses(t *testing.T) {
 	var b strings.Builder
-	g := snapshotOf(shop)
+	snap := snapshotOf(shop)
 	for _, file := range []string{mainGraph, software, instances} {
 		fmt.Fprintf(&b, "=== %s\n", file)
-		for _, l := range language.Lenses(g, file) {
+		for _, l := range language.Lenses(snap, file) {
 			fmt.Fprintf(&b, "%q: %s (%s %s)\n", l.Span.Of(shop[file]), l.Title, l.Command, l.Arg)
 		}
 	}
@@ -78,11 +78,11 @@ func TestLenses(t *testing.T) {
 
 // DSL-71: a location is relative to the folder of the language, whichever file imports it.
 func TestLinks(t *testing.T) {
-	g, _ := spliced(t, mainGraph, "import types/software.graph;",
+	snap, _ := spliced(t, mainGraph, "import types/software.graph;",
 		"import types/software.graph;\nimport  ./lonely.graph ; # why\nimport nowhere.graph;|")
-	text, _ := g.Text(mainGraph)
+	text, _ := snap.Text(mainGraph)
 	var got []string
-	for _, l := range language.Links(g, mainGraph) {
+	for _, l := range language.Links(snap, mainGraph) {
 		got = append(got, l.Span.Of(text)+" → "+l.Target)
 	}
 
@@ -189,11 +189,11 @@ func TestColors(t *testing.T) {
 
 // The colours of a part are those of the whole.
 func TestColorsOfAPart(t *testing.T) {
-	g := snapshotOf(shop)
-	whole := language.Colors(g, software)
+	snap := snapshotOf(shop)
+	whole := language.Colors(snap, software)
 	for from := 0; from < len(shop[software]); from += 7 {
 		in := source.Span{Start: from, End: from + 40}
-		part := language.ColorsIn(g, software, in)
+		part := language.ColorsIn(snap, software, in)
 
 		all := map[langquery.Token]bool{}
 		for _, c := range whole {
@@ -216,12 +216,13 @@ func TestFormat(t *testing.T) {
 
 // A file that is not there has no answers; nothing is ever asked in vain.
 func TestNoFile(t *testing.T) {
-	g := snapshotOf(shop)
+	snap := snapshotOf(shop)
 	const file = "graph/none.graph"
-	_, known := language.Hover(g, file, 3)
-	all := len(language.Complete(g, file, 3).Items) + len(language.Outline(g, file)) +
-		len(language.Folds(g, file)) + len(language.Colors(g, file)) +
-		len(language.Hints(g, file, source.Span{End: 9})) + len(language.Lenses(g, file)) + len(language.Links(g, file))
+	_, known := language.Hover(snap, file, 3)
+	all := len(language.Complete(snap, file, 3).Items) + len(language.Outline(snap, file)) +
+		len(language.Folds(snap, file)) + len(language.Colors(snap, file)) +
+		len(language.Hints(snap, file, source.Span{End: 9})) +
+		len(language.Lenses(snap, file)) + len(language.Links(snap, file))
 	if known || all > 0 {
 		t.Errorf("%v, %d answers", known, all)
 	}

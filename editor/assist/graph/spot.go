@@ -9,39 +9,40 @@ import (
 )
 
 // cursor describes the position of an offset: its line, the construct on that line, and the open blocks.
-type spot struct {
+type cursor struct {
 	at   int         // the offset in the file
 	line source.Span // in the file, without its line end
 	base int         // where the chunk of the node starts
 	node syntax.Node // the node whose first line this is
 	// hasNode is true if there is such a node. A line that closes a block has none.
-	known   bool
-	closing bool
-	around  []syntax.Node // open blocks, the outermost first
+	hasNode     bool
+	closesBlock bool
+	openBlocks  []syntax.Node // open blocks, the outermost first
 }
 
-const mark = "\uFEFF"
+const byteOrderMark = "\uFEFF"
 
 // cursorAt returns the position of an offset. It reads only the chunk that contains the offset.
-func (p *page) spotAt(at int) spot {
-	at = p.clamp(at)
-	s := spot{at: at, line: lineAround(p.text, at)}
-	if s.line.Start == 0 && strings.HasPrefix(p.text, mark) {
-		s.line.Start = len(mark)
+func (d *document) cursorAt(at int) cursor {
+	at = d.clamp(at)
+	s := cursor{at: at, line: lineAround(d.text, at)}
+	if s.line.Start == 0 && strings.HasPrefix(d.text, byteOrderMark) {
+		s.line.Start = len(byteOrderMark)
 		s.at = max(at, s.line.Start)
 		s.line.End = max(s.line.End, s.at)
 	}
 
-	base, chunk := p.tree.ChunkAt(s.line.Start)
+	base, chunk := d.tree.ChunkAt(s.line.Start)
 	if chunk == nil {
 		return s
 	}
 
 	s.base = base
-	s.descend(p.text, chunk.Nodes())
+	s.descend(d.text, chunk.Nodes())
 
-	if s.known && len(s.around) == 0 && base > 0 && (s.node.Kind() == syntax.Blank || s.node.Kind() == syntax.Comment) {
-		s.leftOpen(p.tree, base)
+	if s.hasNode && len(s.openBlocks) == 0 && base > 0 &&
+		(s.node.Kind() == syntax.Blank || s.node.Kind() == syntax.Comment) {
+		s.attachToUnclosedBlock(d.tree, base)
 	}
 
 	return s
@@ -58,7 +59,7 @@ func lineAround(text string, at int) source.Span {
 }
 
 // descend searches the nested blocks of a chunk for the line, and records its node and the open blocks.
-func (s *spot) descend(text string, nodes iter.Seq[syntax.Node]) {
+func (s *cursor) descend(text string, nodes iter.Seq[syntax.Node]) {
 	for n := range nodes {
 		span := n.Span().Shift(s.base)
 		switch {
@@ -66,9 +67,9 @@ func (s *spot) descend(text string, nodes iter.Seq[syntax.Node]) {
 			return
 		case s.line.Start == span.Start && span.Len() > 0:
 			s.node = n
-			s.known = true
+			s.hasNode = true
 			return
-		case s.line.Start >= span.End && !(span.End == len(text) && s.line.Start == span.End && unclosed(n)):
+		case s.line.Start >= span.End && !(span.End == len(text) && s.line.Start == span.End && isUnclosed(n)):
 			continue
 		}
 
@@ -77,18 +78,18 @@ func (s *spot) descend(text string, nodes iter.Seq[syntax.Node]) {
 		}
 
 		if c := n.Close().Shift(s.base); c.Len() > 0 && c.Start >= s.line.Start && c.Start <= s.line.End {
-			s.closing = true
+			s.closesBlock = true
 			return
 		}
 
-		s.around = append(s.around, n)
+		s.openBlocks = append(s.openBlocks, n)
 		s.descend(text, n.Children())
 		return
 	}
 }
 
-// unclosed reports whether the closing bracket of a block is missing.
-func unclosed(n syntax.Node) bool {
+// isUnclosed reports whether the closing bracket of a block is missing.
+func isUnclosed(n syntax.Node) bool {
 	if !n.Opens() || n.Close().Len() > 0 {
 		return false
 	}
@@ -97,19 +98,19 @@ func unclosed(n syntax.Node) bool {
 
 // attachToUnclosedBlock assigns a blank line above a header to the block before it, if that block was never closed. The
 // parser assigns such lines to the next construct, but new text there would become part of the block.
-func (s *spot) leftOpen(tree *syntax.Tree, base int) {
+func (s *cursor) attachToUnclosedBlock(tree *syntax.Tree, base int) {
 	_, before := tree.ChunkAt(base - 1)
 	if before == nil {
 		return
 	}
 
 	n := before.Item()
-	open := unclosed(before.Item())
+	open := isUnclosed(before.Item())
 	for open {
-		s.around = append(s.around, n)
+		s.openBlocks = append(s.openBlocks, n)
 		open = false
 		for child := range n.Children() {
-			if unclosed(child) {
+			if isUnclosed(child) {
 				n = child
 				open = true
 			}
@@ -117,64 +118,64 @@ func (s *spot) leftOpen(tree *syntax.Tree, base int) {
 	}
 }
 
-// owner returns the innermost open block.
-func (s *spot) owner() (syntax.Node, bool) {
-	if len(s.around) == 0 {
+// innermostBlock returns the innermost open block.
+func (s *cursor) innermostBlock() (syntax.Node, bool) {
+	if len(s.openBlocks) == 0 {
 		return syntax.Node{}, false
 	}
-	return s.around[len(s.around)-1], true
+	return s.openBlocks[len(s.openBlocks)-1], true
 }
 
-// abs converts a span of the chunk to a span of the file.
-func (s *spot) abs(span source.Span) source.Span { return span.Shift(s.base) }
+// toFileSpan converts a span of the chunk to a span of the file.
+func (s *cursor) toFileSpan(span source.Span) source.Span { return span.Shift(s.base) }
 
 // inComment reports whether the offset is after the # of a comment.
-func (s *spot) inComment(text string) bool {
+func (s *cursor) inComment(text string) bool {
 	switch {
-	case s.closing:
+	case s.closesBlock:
 		hash := strings.IndexByte(text[s.line.Start:s.line.End], '#')
 		return hash >= 0 && s.at > s.line.Start+hash
-	case !s.known:
+	case !s.hasNode:
 		return false
 	case s.node.Kind() == syntax.Comment:
 		return true
 	}
 
-	c := s.abs(s.node.Comment())
+	c := s.toFileSpan(s.node.Comment())
 	return c.Len() > 0 && s.at > c.Start
 }
 
-// value returns the span of the value of a property in the file, with its blanks: from the colon to the semicolon, the
-// comment, or the end of the line.
-func (s *spot) value(text string) source.Span {
-	name := s.abs(s.node.Name())
+// valueSpan returns the span of the value of a property in the file, with its blanks: from the colon to the semicolon,
+// the comment, or the end of the line.
+func (s *cursor) valueSpan(text string) source.Span {
+	name := s.toFileSpan(s.node.Name())
 	start := name.End + strings.IndexByte(text[name.End:], ':') + 1
 	end := max(s.line.End, start)
-	if c := s.abs(s.node.Comment()); c.Len() > 0 {
+	if c := s.toFileSpan(s.node.Comment()); c.Len() > 0 {
 		end = c.Start
 	}
 
 	if s.node.HasSemicolon() {
-		end = s.abs(s.node.Value()).End
+		end = s.toFileSpan(s.node.Value()).End
 	}
 
 	return source.Span{Start: start, End: max(start, end)}
 }
 
-// piece is one item of a list that is being written.
-type piece struct {
+// listItem is one item of a list that is being written.
+type listItem struct {
 	// whole is the span between the commas, and word is that span without the blanks at its ends.
 	whole, word source.Span
 }
 
 // splitList splits a value at its commas. If quotes is set, commas in double quotes do not split (DSL-18).
-func pieces(text string, value source.Span, quotes bool) []piece {
-	var out []piece
+func splitList(text string, value source.Span, quotes bool) []listItem {
+	var out []listItem
 	start := value.Start
 	quoted := false
 	cut := func(end int) {
 		whole := source.Span{Start: start, End: end}
-		out = append(out, piece{whole, whole.Trim(text)})
+		out = append(out, listItem{whole, whole.Trim(text)})
 		start = end + 1
 	}
 
@@ -191,8 +192,8 @@ func pieces(text string, value source.Span, quotes bool) []piece {
 	return out
 }
 
-// pieceAt returns the item that contains an offset.
-func pieceAt(list []piece, at int) piece {
+// listItemAt returns the item that contains an offset.
+func listItemAt(list []listItem, at int) listItem {
 	for _, p := range list {
 		if at <= p.whole.End {
 			return p
@@ -201,11 +202,11 @@ func pieceAt(list []piece, at int) piece {
 	return list[len(list)-1]
 }
 
-// others returns the words of all other items.
-func others(text string, list []piece, not piece) []string {
+// otherItems returns the words of all other items.
+func otherItems(text string, list []listItem, except listItem) []string {
 	var out []string
 	for _, p := range list {
-		if p != not && p.word.Len() > 0 {
+		if p != except && p.word.Len() > 0 {
 			out = append(out, syntax.Clean(p.word.Of(text)))
 		}
 	}

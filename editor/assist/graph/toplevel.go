@@ -14,36 +14,36 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// atTop offers the text that is allowed outside of blocks.
-func (w *writer) atTop() {
-	before := w.text[w.line.Start:w.at]
+// completeAtTopLevel offers the text that is allowed outside of blocks.
+func (comp *completer) completeAtTopLevel() {
+	before := comp.text[comp.line.Start:comp.at]
 	first := strings.TrimLeft(before, " \t")
-	start := w.at - len(first)
-	switch after, word := afterKeyword(first); {
+	start := comp.at - len(first)
+	switch after, word := leadingKeyword(first); {
 	case word == "import":
-		w.locations(start + after)
-	case word == "facet" && !w.instances:
-		w.missingTypes(start+after, model.WantFacet)
-	case word == "instance of" && w.instances:
-		w.header(start+after, nil)
+		comp.offerImportLocations(start + after)
+	case word == "facet" && !comp.isInstances:
+		comp.offerMissingTypes(start+after, model.WantFacet)
+	case word == "instance of" && comp.isInstances:
+		comp.completeInstanceHeader(start+after, nil)
 	case word == "" && !strings.ContainsAny(first, " \t{;:}"):
-		w.word(source.Span{Start: start, End: w.wordAround().End})
-		w.openings()
+		comp.setReplaceSpan(source.Span{Start: start, End: comp.wordAround().End})
+		comp.offerLineOpenings()
 	}
 }
 
 // leadingKeyword returns the keyword at the start of a line, and the offset after it. The keyword is "" if it is not
 // complete.
-func afterKeyword(line string) (after int, keyword string) {
+func leadingKeyword(line string) (after int, keyword string) {
 	for _, k := range []string{"import", "facet", "instance of"} {
 		n := 0
 		for i, part := range strings.Fields(k) {
 			if i > 0 {
-				n += blanks(line[n:])
+				n += countLeadingBlanks(line[n:])
 			}
 
 			if len(line) < n+len(part) || !strings.EqualFold(line[n:n+len(part)], part) ||
-				blanks(line[n+len(part):]) == 0 {
+				countLeadingBlanks(line[n+len(part):]) == 0 {
 				n = -1
 				break
 			}
@@ -52,53 +52,53 @@ func afterKeyword(line string) (after int, keyword string) {
 		}
 
 		if n > 0 {
-			return n + blanks(line[n:]), k
+			return n + countLeadingBlanks(line[n:]), k
 		}
 	}
 
 	return 0, ""
 }
 
-func blanks(s string) int { return len(s) - len(strings.TrimLeft(s, " \t\r")) }
+func countLeadingBlanks(s string) int { return len(s) - len(strings.TrimLeft(s, " \t\r")) }
 
-// openings offers keywords and whole blocks at the start of a line. Text after the cursor stays, so blocks are offered
-// only if the line has no other text.
-func (w *writer) openings() {
-	if w.rest(w.replace.End) != "" {
+// offerLineOpenings offers keywords and whole blocks at the start of a line. Text after the cursor stays, so blocks are
+// offered only if the line has no other text.
+func (comp *completer) offerLineOpenings() {
+	if comp.restOfLine(comp.replace.End) != "" {
 		return
 	}
 
-	if files := w.importable(source.Span{}); len(files) > 0 && !w.begun() {
-		what := w.translate("the types of another file")
-		if w.instances {
-			what = w.translate("the instances of another file")
+	if files := comp.importableFiles(source.Span{}); len(files) > 0 && !comp.blockBodyFollows() {
+		what := comp.translate("the types of another file")
+		if comp.isInstances {
+			what = comp.translate("the instances of another file")
 		}
-		w.snippet(1, langquery.KindKeyword, "import", what, "", "import "+stop(1, files[0])+";")
+		comp.offerSnippet(1, langquery.KindKeyword, "import", what, "", "import "+tabStop(1, files[0])+";")
 	}
 
-	if w.instances {
-		w.instanceBlocks(nil)
+	if comp.isInstances {
+		comp.offerInstanceBlocks(nil)
 		return
 	}
 
-	w.missingTypes(w.replace.Start, model.WantComponent)
-	w.newTypes()
+	comp.offerMissingTypes(comp.replace.Start, model.WantComponent)
+	comp.offerNewTypes()
 }
 
-// newTypes offers new components and facets. A typed name becomes the name of the block.
-func (w *writer) newTypes() {
+// offerNewTypes offers new components and facets. A typed name becomes the name of the block.
+func (comp *completer) offerNewTypes() {
 	machine := "Machine"
 	component := "Component"
 	facet := "role"
 
-	if w.typed != "" && w.free(w.typed) {
-		machine = w.typed
-		component = w.typed
+	if comp.typed != "" && comp.isFreeTypeName(comp.typed) {
+		machine = comp.typed
+		component = comp.typed
 	}
 
 	block := func(rank int, name, header, detail, doc string, lines ...string) {
-		w.offer(rank, name, nil, func(*writer, candidate) langquery.Item {
-			text := w.block(header, "\n$0", lines...)
+		comp.offer(rank, name, nil, func(*completer, candidate) langquery.Item {
+			text := comp.blockSnippet(header, "\n$0", lines...)
 			return langquery.Item{
 				Label:   name + " {…}",
 				Kind:    langquery.KindComponent,
@@ -110,20 +110,21 @@ func (w *writer) newTypes() {
 		})
 	}
 
-	script := w.translate("A component is one kind of software: its recipe installs it, starts it, stops it.")
-	block(3, component, stop(1, component), w.translate("new component"), script,
+	script := comp.translate("A component is one kind of software: its recipe installs it, starts it, stops it.")
+	block(3, component, tabStop(1, component), comp.translate("new component"), script,
 		"installer: ${2:script};", "exports: ${3:ip, port = 8080};")
-	target := w.translate("A machine is a component whose installer is `target`. Everything else runs on one.")
-	block(4, machine, stop(1, machine), w.translate("new machine"), target, "installer: target;", "exports: ${2:ip};")
+	target := comp.translate("A machine is a component whose installer is `target`. Everything else runs on one.")
+	block(4, machine, tabStop(1, machine), comp.translate("new machine"),
+		target, "installer: target;", "exports: ${2:ip};")
 
-	if !w.begun() && (w.typed == "" || strings.HasPrefix("facet", strings.ToLower(w.typed))) {
-		role := w.translate("A facet is a role: where it is listed as a child, every component that has it is allowed.")
-		w.offer(5, "facet", nil, func(*writer, candidate) langquery.Item {
-			text := w.block("facet "+stop(1, facet), "\n$0", "exports: ${2:variable};")
+	if !comp.blockBodyFollows() && (comp.typed == "" || strings.HasPrefix("facet", strings.ToLower(comp.typed))) {
+		role := comp.translate("A facet is a role: where it is listed as a child, every component that has it is allowed.")
+		comp.offer(5, "facet", nil, func(*completer, candidate) langquery.Item {
+			text := comp.blockSnippet("facet "+tabStop(1, facet), "\n$0", "exports: ${2:variable};")
 			return langquery.Item{
 				Label:   "facet {…}",
 				Kind:    langquery.KindFacet,
-				Detail:  w.translate("new facet"),
+				Detail:  comp.translate("new facet"),
 				Doc:     role,
 				Text:    text,
 				Snippet: true,
@@ -132,18 +133,19 @@ func (w *writer) newTypes() {
 	}
 }
 
-// free reports whether a new type can have a name.
-func (w *writer) free(name string) bool {
+// isFreeTypeName reports whether a new type can have a name.
+func (comp *completer) isFreeTypeName(name string) bool {
 	switch strings.ToLower(name) {
 	case "import", "facet", "instance", "instanceof":
 		return false
 	}
-	return model.IsTypeName(name) && w.types.Component(name) == nil && w.types.Facet(name) == nil
+	return model.IsTypeName(name) && comp.types.Component(name) == nil && comp.types.Facet(name) == nil
 }
 
-// block returns a block with its lines. If the lines below already belong to the block, it returns only the header.
-func (w *writer) block(header, after string, lines ...string) string {
-	if w.begun() {
+// blockSnippet returns a block with its lines. If the lines below already belong to the block, it returns only the
+// header.
+func (comp *completer) blockSnippet(header, after string, lines ...string) string {
+	if comp.blockBodyFollows() {
 		return header + " {"
 	}
 	return header + " {\n\t" + strings.Join(lines, "\n\t") + "\n}" + after
@@ -151,30 +153,31 @@ func (w *writer) block(header, after string, lines ...string) string {
 
 // blockBodyFollows reports whether the lines below belong to the block that is being written, because they are indented
 // more or close the block. The parser assigns them to the next construct, because the header has no bracket (DSL-31).
-func (w *writer) begun() bool {
-	if !w.known || !w.node.Opens() {
+func (comp *completer) blockBodyFollows() bool {
+	if !comp.hasNode || !comp.node.Opens() {
 		return false
 	}
 
-	for child := range w.node.Children() {
+	for child := range comp.node.Children() {
 		if child.Kind() != syntax.Blank {
-			at := w.abs(child.Span()).Start
-			return blanks(w.text[at:]) > blanks(w.text[w.line.Start:])
+			at := comp.toFileSpan(child.Span()).Start
+			return countLeadingBlanks(comp.text[at:]) > countLeadingBlanks(comp.text[comp.line.Start:])
 		}
 	}
 
-	shut := w.abs(w.node.Close())
-	return shut.Len() > 0 && shut.Start-lineAround(w.text, shut.Start).Start >= blanks(w.text[w.line.Start:])
+	shut := comp.toFileSpan(comp.node.Close())
+	return shut.Len() > 0 &&
+		shut.Start-lineAround(comp.text, shut.Start).Start >= countLeadingBlanks(comp.text[comp.line.Start:])
 }
 
-// missingTypes offers undeclared types to which the application refers (MOD-37).
-func (w *writer) missingTypes(from int, want model.Want) {
+// offerMissingTypes offers undeclared types to which the application refers (MOD-37).
+func (comp *completer) offerMissingTypes(from int, want model.Want) {
 	if want == model.WantFacet {
-		w.word(source.Span{Start: from, End: max(from, w.wordAround().End)})
+		comp.setReplaceSpan(source.Span{Start: from, End: max(from, comp.wordAround().End)})
 	}
 
 	by := map[string][]string{}
-	for _, u := range w.types.Unknown() {
+	for _, u := range comp.types.Unknown() {
 		if (u.Wanted == want || u.Wanted == model.WantType) && model.IsTypeName(u.Ref.Name) {
 			by[u.Ref.Name] = append(by[u.Ref.Name], u.Owner)
 		}
@@ -182,33 +185,33 @@ func (w *writer) missingTypes(from int, want model.Want) {
 
 	for _, name := range sortedKeys(by) {
 		owners := slices.Compact(by[name])
-		w.offer(0, name, owners, makeMissing(want))
+		comp.offer(0, name, owners, missingTypeBuilder(want))
 	}
 }
 
 // missingTypeBuilder returns the function that builds the item for an undeclared type, with a whole block if the line
 // has no other text.
-func makeMissing(want model.Want) func(*writer, candidate) langquery.Item {
-	return func(w *writer, c candidate) langquery.Item {
+func missingTypeBuilder(want model.Want) func(*completer, candidate) langquery.Item {
+	return func(comp *completer, c candidate) langquery.Item {
 		item := langquery.Item{
 			Label:  c.label,
 			Kind:   langquery.KindComponent,
 			Text:   c.label,
-			Detail: w.translate("used, but not declared"),
+			Detail: comp.translate("used, but not declared"),
 		}
 
-		item.Doc = w.translate("Named by %s.", w.names(c.of.([]string)))
+		item.Doc = comp.translate("Named by %s.", comp.formatNames(c.data.([]string)))
 
 		if want == model.WantFacet {
 			item.Kind = langquery.KindFacet
 		}
 
-		if w.rest(w.replace.End) == "" {
+		if comp.restOfLine(comp.replace.End) == "" {
 			line := "installer: ${1:script};$0"
 			if want == model.WantFacet {
 				line = "exports: ${1:variable};$0"
 			}
-			item.Text = w.block(render.Escape(c.label), "\n", line)
+			item.Text = comp.blockSnippet(render.Escape(c.label), "\n", line)
 			item.Snippet = true
 		}
 
@@ -216,62 +219,70 @@ func makeMissing(want model.Want) func(*writer, candidate) langquery.Item {
 	}
 }
 
-// locations offers the files that can be imported (DSL-71).
-func (w *writer) locations(from int) {
-	end := w.line.End
+// offerImportLocations offers the files that can be imported (DSL-71).
+func (comp *completer) offerImportLocations(from int) {
+	end := comp.line.End
 	for _, stop := range ";#" {
-		if n := strings.IndexRune(w.text[from:end], stop); n >= 0 {
+		if n := strings.IndexRune(comp.text[from:end], stop); n >= 0 {
 			end = from + n
 		}
 	}
 
-	if w.at > end {
+	if comp.at > end {
 		return
 	}
 
-	w.word(source.Span{Start: from, End: max((source.Span{Start: from, End: end}).Trim(w.text).End, w.at)})
+	comp.setReplaceSpan(source.Span{
+		Start: from,
+		End:   max((source.Span{Start: from, End: end}).Trim(comp.text).End, comp.at),
+	})
 
-	if w.rest(w.replace.End) == "" {
-		w.tail = ";"
+	if comp.restOfLine(comp.replace.End) == "" {
+		comp.tail = ";"
 	}
 
-	for _, name := range w.importable(w.replace) {
+	for _, name := range comp.importableFiles(comp.replace) {
 		rank := 1
-		if _, reached := slices.BinarySearch(w.Result.Reached, path.Join(w.root(), name)); !reached {
+		if _, reached := slices.BinarySearch(comp.Result.Reached, path.Join(comp.importRoot(), name)); !reached {
 			rank = 0
 		}
-		w.offer(rank, name, rank == 0, (*writer).fileItem)
+		comp.offer(rank, name, rank == 0, (*completer).fileItem)
 	}
 }
 
-func (w *writer) fileItem(c candidate) langquery.Item {
-	item := langquery.Item{Label: c.label, Kind: langquery.KindFile, Text: c.label, Detail: w.holds(w.target(c.label))}
-	if c.of.(bool) {
-		item.Doc = w.translate("Nothing imports this file yet.")
+func (comp *completer) fileItem(c candidate) langquery.Item {
+	item := langquery.Item{
+		Label:  c.label,
+		Kind:   langquery.KindFile,
+		Text:   c.label,
+		Detail: comp.describeFileContent(comp.resolveImport(c.label)),
+	}
+	if c.data.(bool) {
+		item.Doc = comp.translate("Nothing imports this file yet.")
 	}
 	return item
 }
 
 // importableFiles returns the files of the same language below the root, relative to the root. It leaves out this file,
 // files that are already imported, and names that cannot be written in an import.
-func (p *page) importable(but source.Span) []string {
-	root := p.root()
+func (d *document) importableFiles(except source.Span) []string {
+	root := d.importRoot()
 	ext := ".graph"
-	if p.instances {
+	if d.isInstances {
 		ext = ".instances"
 	}
 
-	here := map[string]bool{p.file: true}
-	for start, c := range p.tree.Chunks() {
+	here := map[string]bool{d.file: true}
+	for start, c := range d.tree.Chunks() {
 		n := c.Item()
 		at := n.Name().Shift(start)
-		if n.Kind() == syntax.Import && (but.Len() == 0 || at.End <= but.Start || at.Start >= but.End) {
-			here[p.target(nameOf(n))] = true
+		if n.Kind() == syntax.Import && (except.Len() == 0 || at.End <= except.Start || at.Start >= except.End) {
+			here[d.resolveImport(nameOf(n))] = true
 		}
 	}
 
 	var out []string
-	for _, name := range p.Result.All {
+	for _, name := range d.Result.All {
 		below, inside := strings.CutPrefix(name, root+"/")
 		if root == "." {
 			below = name
@@ -288,9 +299,9 @@ func (p *page) importable(but source.Span) []string {
 	return out
 }
 
-// holds describes the declarations of a file.
-func (p *page) holds(file string) string {
-	f := p.Result.Files[file]
+// describeFileContent describes the declarations of a file.
+func (d *document) describeFileContent(file string) string {
+	f := d.Result.Files[file]
 	if f == nil || f.Tree == nil {
 		return ""
 	}
@@ -303,7 +314,7 @@ func (p *page) holds(file string) string {
 	var parts []string
 	add := func(k syntax.Kind, one, many i18n.Text) {
 		if n[k] > 0 {
-			parts = append(parts, p.count(n[k], one, many))
+			parts = append(parts, d.pluralize(n[k], one, many))
 		}
 	}
 

@@ -11,16 +11,16 @@ import (
 
 // importIncludes reports whether an import includes a variable of a prefix. An empty local name stands for any variable
 // of the prefix.
-func asks(i model.Import, prefix, local string) bool {
+func importIncludes(i model.Import, prefix, local string) bool {
 	return !i.External && i.Prefix == prefix && (local == "" || i.Name == local || i.Name == "*")
 }
 
 // importers returns the components that import a variable, sorted by name. An empty local name stands for any variable
 // of the prefix.
-func (p *page) importers(prefix, local string) []string {
+func (d *document) importers(prefix, local string) []string {
 	var out []string
-	for _, c := range p.types.Components() {
-		if slices.ContainsFunc(c.Imports, func(i model.Import) bool { return asks(i, prefix, local) }) {
+	for _, c := range d.types.Components() {
+		if slices.ContainsFunc(c.Imports, func(i model.Import) bool { return importIncludes(i, prefix, local) }) {
 			out = append(out, c.Name)
 		}
 	}
@@ -29,10 +29,10 @@ func (p *page) importers(prefix, local string) []string {
 	return out
 }
 
-// demand returns the number of importing components for each prefix.
-func (p *page) demand() map[string]int {
-	out := make(map[string]int, len(p.types.Components()))
-	for _, c := range p.types.Components() {
+// importerCountsByPrefix returns the number of importing components for each prefix.
+func (d *document) importerCountsByPrefix() map[string]int {
+	out := make(map[string]int, len(d.types.Components()))
+	for _, c := range d.types.Components() {
 		for k, i := range c.Imports {
 			again := slices.ContainsFunc(c.Imports[:k], func(o model.Import) bool { return o.Prefix == i.Prefix })
 			if !i.External && !again {
@@ -45,9 +45,9 @@ func (p *page) demand() map[string]int {
 }
 
 // exporters returns the components that satisfy an import, sorted by name (MOD-140).
-func (p *page) exporters(i model.Import) []*model.Component {
-	return slices.DeleteFunc(bind.Providers(p.types, i.Prefix), func(c *model.Component) bool {
-		return !model.Answered(p.types.Exports(c), i)
+func (d *document) exporters(i model.Import) []*model.Component {
+	return slices.DeleteFunc(bind.Providers(d.types, i.Prefix), func(c *model.Component) bool {
+		return !model.Answered(d.types.Exports(c), i)
 	})
 }
 
@@ -76,7 +76,7 @@ func refNames(list []model.Ref) []string {
 }
 
 // instancesOf returns the first limit paths of the wanted instances, in the order of the files, and their total number.
-func (p *page) instancesOf(wanted func(*model.Instance) bool, limit int) (paths []string, all int) {
+func (d *document) instancesOf(wanted func(*model.Instance) bool, limit int) (paths []string, all int) {
 	var names []string
 	var walk func(list []*model.Instance)
 	walk = func(list []*model.Instance) {
@@ -94,13 +94,13 @@ func (p *page) instancesOf(wanted func(*model.Instance) bool, limit int) (paths 
 		}
 	}
 
-	walk(p.Result.App.Instances)
+	walk(d.Result.App.Instances)
 	return paths, all
 }
 
 // providerFilter returns a function that reports whether an instance belongs to one of the listed components, and
 // exports for one of the consumers (MOD-117).
-func (p *page) serving(list []*model.Component, consumers ...*model.Component) func(*model.Instance) bool {
+func (d *document) providerFilter(list []*model.Component, consumers ...*model.Component) func(*model.Instance) bool {
 	set := make(map[string]bool, len(list))
 	for _, c := range list {
 		set[c.Name] = true
@@ -108,31 +108,31 @@ func (p *page) serving(list []*model.Component, consumers ...*model.Component) f
 
 	return func(i *model.Instance) bool {
 		return set[i.Component] &&
-			slices.ContainsFunc(consumers, func(c *model.Component) bool { return model.MayImport(p.types, c.Name, i) })
+			slices.ContainsFunc(consumers, func(c *model.Component) bool { return model.MayImport(d.types, c.Name, i) })
 	}
 }
 
 // pathList formats the paths of instances, and says how many more there are.
-func (p *page) pathList(paths []string, all int) string {
-	text := p.names(paths)
+func (d *document) pathList(paths []string, all int) string {
+	text := d.formatNames(paths)
 	if all > len(paths) {
-		text += " " + p.translate("and %d more", all-len(paths))
+		text += " " + d.translate("and %d more", all-len(paths))
 	}
 	return text
 }
 
-// variables returns the variables that a type exports under its own name.
-func (p *page) variables(name string) []model.Variable {
-	if f := p.types.Facet(name); f != nil {
-		return under(p.types.FacetExports(f), name)
+// ownExports returns the variables that a type exports under its own name.
+func (d *document) ownExports(name string) []model.Variable {
+	if f := d.types.Facet(name); f != nil {
+		return exportsWithPrefix(d.types.FacetExports(f), name)
 	}
-	return under(p.types.Exports(p.types.Component(name)), name)
+	return exportsWithPrefix(d.types.Exports(d.types.Component(name)), name)
 }
 
-// under returns the part of sorted exports with a prefix.
-func under(exports []model.Variable, prefix string) []model.Variable {
+// exportsWithPrefix returns the part of sorted exports with a prefix.
+func exportsWithPrefix(exports []model.Variable, prefix string) []model.Variable {
 	n := len(exports)
-	if n == 0 || (bears(exports[0].Name, prefix) && bears(exports[n-1].Name, prefix)) {
+	if n == 0 || (hasPrefix(exports[0].Name, prefix) && hasPrefix(exports[n-1].Name, prefix)) {
 		return exports
 	}
 
@@ -140,28 +140,28 @@ func under(exports []model.Variable, prefix string) []model.Variable {
 		return strings.Compare(v.Name, want)
 	})
 	end := start
-	for end < n && bears(exports[end].Name, prefix) {
+	for end < n && hasPrefix(exports[end].Name, prefix) {
 		end++
 	}
 
 	return exports[start:end]
 }
 
-// bears reports whether the full name of a variable has a prefix.
-func bears(full, prefix string) bool {
+// hasPrefix reports whether the full name of a variable has a prefix.
+func hasPrefix(full, prefix string) bool {
 	return len(full) > len(prefix) && full[len(prefix)] == '.' && full[:len(prefix)] == prefix
 }
 
-// doc returns the comment above a type (DSL-80).
-func (p *page) doc(name string) string {
-	if c := p.types.Component(name); c != nil {
+// typeDoc returns the comment above a type (DSL-80).
+func (d *document) typeDoc(name string) string {
+	if c := d.types.Component(name); c != nil {
 		if c.Doc == "" {
 			return c.Label
 		}
 		return c.Doc
 	}
 
-	if f := p.types.Facet(name); f != nil {
+	if f := d.types.Facet(name); f != nil {
 		return f.Doc
 	}
 
@@ -169,34 +169,34 @@ func (p *page) doc(name string) string {
 }
 
 // valueText describes the value of a variable.
-func (p *page) valueText(v model.Variable) string {
+func (d *document) valueText(v model.Variable) string {
 	switch {
 	case v.RandomSecret() && !v.Value.Set:
-		return p.translate("a generated password")
+		return d.translate("a generated password")
 	case v.Random && !v.Value.Set:
-		return p.translate("a random port")
+		return d.translate("a random port")
 	case model.IsNetworkName(v.Name):
-		return p.translate("set by the platform")
+		return d.translate("set by the platform")
 	case v.Value.Set && v.Value.Text == "":
 		return `""`
 	case v.Value.Set:
 		return v.Value.Text
 	}
 
-	return p.translate("no value yet")
+	return d.translate("no value yet")
 }
 
 // hasFixedValue reports whether the graph sets the final value of the variable (MOD-77).
-func fixed(v model.Variable) bool { return v.Value.Set && !model.IsNetworkName(v.Name) }
+func hasFixedValue(v model.Variable) bool { return v.Value.Set && !model.IsNetworkName(v.Name) }
 
 // everyInstance yields the instances below roots, parents first, without their paths.
 func everyInstance(roots []*model.Instance) iter.Seq[*model.Instance] {
-	return func(yield func(*model.Instance) bool) { descend(roots, yield) }
+	return func(yield func(*model.Instance) bool) { walkInstances(roots, yield) }
 }
 
-func descend(list []*model.Instance, yield func(*model.Instance) bool) bool {
+func walkInstances(list []*model.Instance, yield func(*model.Instance) bool) bool {
 	for _, i := range list {
-		if !yield(i) || !descend(i.Children, yield) {
+		if !yield(i) || !walkInstances(i.Children, yield) {
 			return false
 		}
 	}

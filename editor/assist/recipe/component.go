@@ -14,7 +14,7 @@ import (
 )
 
 // document is the recipe file of a query, with the component that it belongs to.
-type page struct {
+type document struct {
 	langquery.Snapshot
 	file, text string
 	lang       recipe.Language
@@ -25,61 +25,61 @@ type page struct {
 	action string
 	// instancePaths caches the instances that run the recipe, and exportersByPrefix the instances that export each
 	// prefix. Both are nil until first use.
-	own       []string
-	answering map[string][]string
+	instancePaths     []string
+	exportersByPrefix map[string][]string
 }
 
-func open(g langquery.Snapshot, file string) (*page, bool) {
-	text, ok := g.Text(file)
+func openDocument(snap langquery.Snapshot, file string) (*document, bool) {
+	text, ok := snap.Text(file)
 	if !ok {
 		return nil, false
 	}
 
-	p := &page{
-		Snapshot: g,
+	d := &document{
+		Snapshot: snap,
 		file:     file,
 		text:     text,
 		lang:     recipe.LanguageOf(path.Base(file), text),
-		graph:    g.Result.App.Graph,
+		graph:    snap.Result.App.Graph,
 	}
 
-	if folder, _ := g.Result.SplitRecipePath(file); folder != "" {
-		p.component = p.servedBy(path.Base(folder))
+	if folder, _ := snap.Result.SplitRecipePath(file); folder != "" {
+		d.component = d.componentOfFolder(path.Base(folder))
 	}
 
-	if recipe.IsConfig(p.relative()) {
-		p.lang = recipe.Config
+	if recipe.IsConfig(d.pathInRecipe()) {
+		d.lang = recipe.Config
 	}
-	if p.component != nil {
-		p.names = check.RecipeNames(p.graph, p.component, p.aliases)
+	if d.component != nil {
+		d.names = check.RecipeNames(d.graph, d.component, d.aliases)
 	}
 
 	for _, action := range recipe.Actions {
 		if strings.HasPrefix(path.Base(file), action) {
-			p.action = action
+			d.action = action
 		}
 	}
 
-	return p, true
+	return d, true
 }
 
 // componentOfFolder returns the component that uses a recipe folder. This is the component with that name, or else the
 // first component that inherits the recipe (MOD-55) or has a facet with that name (MOD-58).
-func (p *page) servedBy(folder string) *model.Component {
-	if c := p.graph.Component(folder); c != nil {
+func (d *document) componentOfFolder(folder string) *model.Component {
+	if c := d.graph.Component(folder); c != nil {
 		return c
 	}
 
-	for _, c := range p.graph.Components() {
-		for _, super := range p.graph.Supers(c) {
+	for _, c := range d.graph.Components() {
+		for _, super := range d.graph.Supers(c) {
 			if super.Name == folder {
 				return c
 			}
 		}
 	}
 
-	if f := p.graph.Facet(folder); f != nil && p.Result.PackageOf(p.file) != nil {
-		if members := p.graph.Members(f); len(members) > 0 {
+	if f := d.graph.Facet(folder); f != nil && d.Result.PackageOf(d.file) != nil {
+		if members := d.graph.Members(f); len(members) > 0 {
 			return members[0]
 		}
 	}
@@ -88,8 +88,8 @@ func (p *page) servedBy(folder string) *model.Component {
 }
 
 // aliases returns the names that other applications export under a prefix.
-func (p *page) aliases(prefix string) (list []string) {
-	for _, other := range p.Beside {
+func (d *document) aliases(prefix string) (list []string) {
+	for _, other := range d.Beside {
 		if other.Result == nil || other.Result.App.Descriptor.ExportsPrefix != prefix {
 			continue
 		}
@@ -104,17 +104,17 @@ func (p *page) aliases(prefix string) (list []string) {
 }
 
 // importedPrefixes returns the prefixes of the imports, sorted.
-func (p *page) prefixes() (list []string) {
-	for prefix := range p.names.Imports {
+func (d *document) importedPrefixes() (list []string) {
+	for prefix := range d.names.Imports {
 		list = append(list, prefix)
 	}
 	slices.Sort(list)
 	return list
 }
 
-// above returns the components on which the instances may run, sorted.
-func (p *page) above() (list []string) {
-	for name := range p.names.Ancestors {
+// ancestorComponents returns the components on which the instances may run, sorted.
+func (d *document) ancestorComponents() (list []string) {
+	for name := range d.names.Ancestors {
 		list = append(list, name)
 	}
 	slices.Sort(list)
@@ -122,16 +122,16 @@ func (p *page) above() (list []string) {
 }
 
 // exporters returns the paths of the instances that export a prefix.
-func (p *page) answers(prefix string) (paths []string) {
-	if paths, known := p.answering[prefix]; known {
+func (d *document) exporters(prefix string) (paths []string) {
+	if paths, known := d.exportersByPrefix[prefix]; known {
 		return paths
 	}
 
 	publishes := map[string]bool{}
-	for at, i := range model.Walk(p.Result.App.Instances) {
+	for at, i := range model.Walk(d.Result.App.Instances) {
 		yes, known := publishes[i.Component]
-		if c := p.graph.Component(i.Component); !known && c != nil {
-			yes = bind.Publishes(p.graph, c, prefix)
+		if c := d.graph.Component(i.Component); !known && c != nil {
+			yes = bind.Publishes(d.graph, c, prefix)
 			publishes[i.Component] = yes
 		}
 
@@ -140,40 +140,40 @@ func (p *page) answers(prefix string) (paths []string) {
 		}
 	}
 
-	if p.answering == nil {
-		p.answering = map[string][]string{}
+	if d.exportersByPrefix == nil {
+		d.exportersByPrefix = map[string][]string{}
 	}
 
-	p.answering[prefix] = paths
+	d.exportersByPrefix[prefix] = paths
 	return paths
 }
 
 // instances returns the paths of the instances that use the recipe.
-func (p *page) instances() []string {
-	if p.component == nil || p.own != nil {
-		return p.own
+func (d *document) instances() []string {
+	if d.component == nil || d.instancePaths != nil {
+		return d.instancePaths
 	}
 
-	p.own = []string{}
-	for at, i := range model.Walk(p.Result.App.Instances) {
-		if i.Component == p.component.Name {
-			p.own = append(p.own, at)
+	d.instancePaths = []string{}
+	for at, i := range model.Walk(d.Result.App.Instances) {
+		if i.Component == d.component.Name {
+			d.instancePaths = append(d.instancePaths, at)
 		}
 	}
 
-	return p.own
+	return d.instancePaths
 }
 
 // staticValue returns the value of a variable for the instance at a path, or false if it is only known at run time.
 // prefix may be "".
-func (p *page) worth(at, prefix, local string) (string, bool) {
-	i := model.Find(p.Result.App.Instances, at)
+func (d *document) staticValue(at, prefix, local string) (string, bool) {
+	i := model.Find(d.Result.App.Instances, at)
 	if i == nil {
 		return "", false
 	}
 
 	found := ""
-	for _, v := range model.ResolvedExports(p.graph, at, i, "", model.FinderOf(p.Result.App.Instances)) {
+	for _, v := range model.ResolvedExports(d.graph, at, i, "", model.FinderOf(d.Result.App.Instances)) {
 		owner, name := model.SplitName(v.Name)
 		if name != local || !v.Value.Set {
 			continue
@@ -190,65 +190,65 @@ func (p *page) worth(at, prefix, local string) (string, bool) {
 	return found, found != ""
 }
 
-// sample returns an example value for a name.
-func (p *page) sample(m recipe.Meaning) string {
+// exampleValue returns an example value for a name.
+func (d *document) exampleValue(m recipe.Meaning) string {
 	switch m.Role {
 	case recipe.Own:
-		for _, at := range p.instances() {
-			return p.of(at, "", m.Local)
+		for _, at := range d.instances() {
+			return d.valueOrExample(at, "", m.Local)
 		}
 	case recipe.Ancestor:
-		for _, at := range p.instances() {
+		for _, at := range d.instances() {
 			for up := at; up != ""; up = model.Parent(up) {
-				if i := model.Find(p.Result.App.Instances, up); i != nil && i.Component == m.Prefix {
-					return p.of(up, "", m.Local)
+				if i := model.Find(d.Result.App.Instances, up); i != nil && i.Component == m.Prefix {
+					return d.valueOrExample(up, "", m.Local)
 				}
 			}
 		}
 	case recipe.Imported:
-		for _, at := range p.answers(m.Prefix) {
-			return p.of(at, m.Prefix, m.Local)
+		for _, at := range d.exporters(m.Prefix) {
+			return d.valueOrExample(at, m.Prefix, m.Local)
 		}
 	case recipe.Path:
-		for _, at := range p.answers(m.Prefix) {
+		for _, at := range d.exporters(m.Prefix) {
 			return at
 		}
 	case recipe.Constant:
-		return p.constant(m.Local)
+		return d.exampleBuiltinValue(m.Local)
 	}
 
 	return ""
 }
 
 // exampleAddress stands for addresses, which are only known at run time.
-const address = "192.0.2.10"
+const exampleAddress = "192.0.2.10"
 
 // valueOrExample returns the value of a variable of an instance. For a value that is only known at run time, it returns
 // exampleAddress if it is an address, and "" otherwise.
-func (p *page) of(at, prefix, local string) string {
-	if value, ok := p.worth(at, prefix, local); ok {
+func (d *document) valueOrExample(at, prefix, local string) string {
+	if value, ok := d.staticValue(at, prefix, local); ok {
 		return value
 	}
 
 	if model.IsNetworkName(local) {
-		return address
+		return exampleAddress
 	}
 
 	return ""
 }
 
-// constant returns an example for a variable that every recipe gets.
-func (p *page) constant(name string) string {
+// exampleBuiltinValue returns an example for a variable that every recipe gets.
+func (d *document) exampleBuiltinValue(name string) string {
 	switch name {
 	case "ROBOCONF_ACTION":
-		return p.action
+		return d.action
 	case "ROBOCONF_APPLICATION_NAME":
-		return p.Result.App.Descriptor.Name
+		return d.Result.App.Descriptor.Name
 	case "ROBOCONF_UPDATE_STATUS":
 		return "DEPLOYED_STARTED"
 	}
 
-	for _, at := range p.instances() {
+	for _, at := range d.instances() {
 		segments := strings.Split(strings.TrimPrefix(at, "/"), "/")
 		switch name {
 		case "ROBOCONF_INSTANCE_NAME":
@@ -256,14 +256,14 @@ func (p *page) constant(name string) string {
 		case "ROBOCONF_INSTANCE_PATH":
 			return at
 		case "ROBOCONF_COMPONENT_NAME":
-			return p.component.Name
+			return d.component.Name
 		case "ROBOCONF_CLEAN_INSTANCE_PATH":
-			return clean(segments)
+			return sanitizePath(segments)
 		case "ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH":
 			slices.Reverse(segments)
-			return clean(segments)
+			return sanitizePath(segments)
 		case "ROBOCONF_SCOPED_INSTANCE_PATH":
-			return model.Scoped(p.graph, p.Result.App.Instances, at)
+			return model.Scoped(d.graph, d.Result.App.Instances, at)
 		}
 	}
 
@@ -271,7 +271,7 @@ func (p *page) constant(name string) string {
 }
 
 // sanitizePath joins the segments of a path into a text that is safe in file names (PL-37).
-func clean(segments []string) string {
+func sanitizePath(segments []string) string {
 	return strings.Map(func(c rune) rune {
 		if c == '_' || ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') {
 			return c

@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/model/recipe"
 )
 
-// constants describes the variables that every recipe gets (PL-35, PL-37, PL-41).
-var constants = map[string]i18n.Text{
+// builtinVariableDocs describes the variables that every recipe gets (PL-35, PL-37, PL-41).
+var builtinVariableDocs = map[string]i18n.Text{
 	"ROBOCONF_ACTION":                       "What is being done: deploy, start, update, stop, undeploy.",
 	"ROBOCONF_APPLICATION_NAME":             "The name of the application.",
 	"ROBOCONF_CLEAN_INSTANCE_PATH":          "The path of the instance as one word, from its root: for names of files.",
@@ -37,125 +37,125 @@ var constants = map[string]i18n.Text{
 }
 
 var (
-	ownText      i18n.Text = "**%s** is exported by %s itself."
-	aboveText    i18n.Text = "**%s** of the %s that the instance runs on."
-	sizeText     i18n.Text = "How many instances answer the import %s."
-	pathText     i18n.Text = "The path of %s that answers the import %s. Numbers start at 0 and shift when an instance goes."
-	importedText i18n.Text = "**%s** of %s that answers the import %s. Numbers start at 0 and shift when an instance goes."
-	changedText  i18n.Text = "In an update: **%s** of the instance that came or went."
-	anyText      i18n.Text = "any instance"
-	numberText   i18n.Text = "the instance number %s"
-	parameterIs  i18n.Text = "%s: %s"
-	answeredBy   i18n.Text = "Answered by %s."
-	answeredNone i18n.Text = "No predefined instance answers it."
-	exampleText  i18n.Text = "For instance: %s"
-	notExported  i18n.Text = "No component exports it, so the variable will be empty."
-	setHere      i18n.Text = "The script gives it a value itself."
+	msgOwnVariable      i18n.Text = "**%s** is exported by %s itself."
+	msgAncestorVariable i18n.Text = "**%s** of the %s that the instance runs on."
+	msgImportSize       i18n.Text = "How many instances answer the import %s."
+	msgImportPath       i18n.Text = "The path of %s that answers the import %s. Numbers start at 0 and shift when an instance goes."
+	msgImported         i18n.Text = "**%s** of %s that answers the import %s. Numbers start at 0 and shift when an instance goes."
+	msgChanged          i18n.Text = "In an update: **%s** of the instance that came or went."
+	msgAnyInstance      i18n.Text = "any instance"
+	msgInstanceNumber   i18n.Text = "the instance number %s"
+	msgParameterIs      i18n.Text = "%s: %s"
+	msgAnsweredBy       i18n.Text = "Answered by %s."
+	msgNotAnswered      i18n.Text = "No predefined instance answers it."
+	msgExample          i18n.Text = "For instance: %s"
+	msgNotExported      i18n.Text = "No component exports it, so the variable will be empty."
+	msgSetHere          i18n.Text = "The script gives it a value itself."
 )
 
 // describe describes the meaning of a name.
-func (p *page) describe(s *render.Sheet, m recipe.Meaning) {
-	lang := p.Language
-	instance := locale.In(lang, numberText, m.Index)
+func (d *document) describe(s *render.Sheet, m recipe.Meaning) {
+	lang := d.Language
+	instance := locale.In(lang, msgInstanceNumber, m.Index)
 	if m.Index == recipe.Any {
-		instance = locale.In(lang, anyText)
+		instance = locale.In(lang, msgAnyInstance)
 	}
 
 	switch m.Role {
 	case recipe.Own:
-		s.Add(locale.In(lang, ownText, m.Local, render.Code(p.component.Name)))
+		s.Add(locale.In(lang, msgOwnVariable, m.Local, render.Code(d.component.Name)))
 	case recipe.Ancestor:
-		s.Add(locale.In(lang, aboveText, m.Local, render.Code(m.Prefix)))
+		s.Add(locale.In(lang, msgAncestorVariable, m.Local, render.Code(m.Prefix)))
 	case recipe.Size:
-		s.Add(locale.In(lang, sizeText, render.Code(m.Prefix)))
+		s.Add(locale.In(lang, msgImportSize, render.Code(m.Prefix)))
 	case recipe.Path:
-		s.Add(locale.In(lang, pathText, instance, render.Code(m.Prefix)))
+		s.Add(locale.In(lang, msgImportPath, instance, render.Code(m.Prefix)))
 	case recipe.Imported:
-		s.Add(locale.In(lang, importedText, m.Local, instance, render.Code(m.Prefix)))
+		s.Add(locale.In(lang, msgImported, m.Local, instance, render.Code(m.Prefix)))
 	case recipe.Changed:
-		s.Add(locale.In(lang, changedText, m.Local))
+		s.Add(locale.In(lang, msgChanged, m.Local))
 	case recipe.Constant:
-		s.Add(render.Named(lang, m.Local, constants[m.Local]))
+		s.Add(render.Named(lang, m.Local, builtinVariableDocs[m.Local]))
 	case recipe.Section:
-		s.Add(locale.In(lang, sectionText, render.Code(m.Prefix)))
-		s.Add(p.answered(m.Prefix))
+		s.Add(locale.In(lang, msgSection, render.Code(m.Prefix)))
+		s.Add(d.describeExporters(m.Prefix))
 	case recipe.Context:
-		if name, _, _ := strings.Cut(m.Local, "."); tags[name] != "" {
-			s.Add(render.Named(lang, name, tags[name]))
+		if name, _, _ := strings.Cut(m.Local, "."); tagDocs[name] != "" {
+			s.Add(render.Named(lang, name, tagDocs[name]))
 		}
 	}
 
 	if !m.Known && (m.Role == recipe.Imported || m.Role == recipe.Ancestor) {
-		s.Add(locale.In(lang, notExported))
+		s.Add(locale.In(lang, msgNotExported))
 		return
 	}
 
 	if m.Role == recipe.Size || m.Role == recipe.Path || m.Role == recipe.Imported {
-		s.Add(p.answered(m.Prefix))
+		s.Add(d.describeExporters(m.Prefix))
 	}
 
-	if sample := p.sample(m); sample != "" {
-		s.Add(locale.In(lang, exampleText, render.Code(sample)))
+	if sample := d.exampleValue(m); sample != "" {
+		s.Add(locale.In(lang, msgExample, render.Code(sample)))
 	}
 }
 
-// answered lists the instances that satisfy an import.
-func (p *page) answered(prefix string) string {
-	if paths := p.answers(prefix); len(paths) > 0 {
-		return locale.In(p.Language, answeredBy, render.List(p.Language, paths))
+// describeExporters lists the instances that satisfy an import.
+func (d *document) describeExporters(prefix string) string {
+	if paths := d.exporters(prefix); len(paths) > 0 {
+		return locale.In(d.Language, msgAnsweredBy, render.List(d.Language, paths))
 	}
-	return locale.In(p.Language, answeredNone)
+	return locale.In(d.Language, msgNotAnswered)
 }
 
 // shortDoc returns a short description of a name, for a list of completions.
-func (p *page) doc(name string) string {
+func (d *document) shortDoc(name string) string {
 	var s render.Sheet
-	p.describe(&s, p.names.Decode(name))
+	d.describe(&s, d.names.Decode(name))
 	return s.String()
 }
 
 // Hover describes the variable, parameter or tag at a place.
-func (Script) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
-	p, ok := open(g, file)
-	if !ok || p.component == nil {
+func (Script) Hover(snap langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
+	d, ok := openDocument(snap, file)
+	if !ok || d.component == nil {
 		return langquery.Hover{}, false
 	}
 
-	at = render.Clamp(p.text, at)
+	at = render.Clamp(d.text, at)
 
-	if p.lang == recipe.Manifest {
-		return p.parameterHover(at)
+	if d.lang == recipe.Manifest {
+		return d.parameterHover(at)
 	}
-	if p.lang == recipe.Config {
-		return p.configHover(at)
+	if d.lang == recipe.Config {
+		return d.configHover(at)
 	}
 
-	read := recipe.Read(p.lang, p.text)
+	read := recipe.Read(d.lang, d.text)
 	for _, u := range read.Uses {
 		if !u.Span.Contains(at) {
 			continue
 		}
 
 		var s render.Sheet
-		p.describe(&s, p.names.Decode(u.Name))
+		d.describe(&s, d.names.Decode(u.Name))
 		for _, name := range read.Sets {
 			if name == u.Name {
-				s.Add(locale.In(g.Language, setHere))
+				s.Add(locale.In(snap.Language, msgSetHere))
 			}
 		}
 
 		return s.Hover(u.Span)
 	}
 
-	if p.lang == recipe.Template {
-		return p.tagHover(at)
+	if d.lang == recipe.Template {
+		return d.tagHover(at)
 	}
 
 	return langquery.Hover{}, false
 }
 
-// tags describes the names in the context of a template (PL-45).
-var tags = map[string]i18n.Text{
+// tagDocs describes the names in the context of a template (PL-45).
+var tagDocs = map[string]i18n.Text{
 	"importLists":  "One entry per prefix with at least one import.",
 	"imports":      "The instances that answer the prefix, in the order in which they came.",
 	"exportedVars": "The variables that the instance exports: `name`, `value`, `localName`.",
@@ -176,8 +176,8 @@ var tags = map[string]i18n.Text{
 	"update":       "During an update: `status`, `prefix`, `instancePath`, `vars`.",
 }
 
-func (p *page) tagHover(at int) (langquery.Hover, bool) {
-	found, _ := recipe.Tags(p.text)
+func (d *document) tagHover(at int) (langquery.Hover, bool) {
+	found, _ := recipe.Tags(d.text)
 	for _, t := range found {
 		if !t.Span.Contains(at) || t.Name == "" {
 			continue
@@ -185,12 +185,12 @@ func (p *page) tagHover(at int) (langquery.Hover, bool) {
 
 		var s render.Sheet
 		name, rest, _ := strings.Cut(t.Name, ".")
-		if does, ok := tags[name]; ok {
-			s.Add(render.Named(p.Language, name, does))
+		if does, ok := tagDocs[name]; ok {
+			s.Add(render.Named(d.Language, name, does))
 		}
 
-		if (name == "vars" && rest != "") || tags[name] == "" {
-			s.Add(p.importedBy(strings.TrimPrefix(t.Name, "vars.")))
+		if (name == "vars" && rest != "") || tagDocs[name] == "" {
+			s.Add(d.describeImportsWith(strings.TrimPrefix(t.Name, "vars.")))
 		}
 
 		return s.Hover(t.Span)
@@ -199,11 +199,11 @@ func (p *page) tagHover(at int) (langquery.Hover, bool) {
 	return langquery.Hover{}, false
 }
 
-// importedBy lists the imports that contain a local name.
-func (p *page) importedBy(local string) string {
+// describeImportsWith lists the imports that contain a local name.
+func (d *document) describeImportsWith(local string) string {
 	var prefixes []string
-	for _, prefix := range p.prefixes() {
-		for _, name := range p.names.Imports[prefix] {
+	for _, prefix := range d.importedPrefixes() {
+		for _, name := range d.names.Imports[prefix] {
 			if name == local {
 				prefixes = append(prefixes, prefix+"."+local)
 			}
@@ -214,60 +214,58 @@ func (p *page) importedBy(local string) string {
 		return ""
 	}
 
-	return render.List(p.Language, prefixes)
+	return render.List(d.Language, prefixes)
 }
 
 var (
-	stateText i18n.Text = "The requested state: `running`, `stopped`, or undefined."
-	diffText  i18n.Text = "In an update, the changed imports: `added`, `removed`, `component`."
-	hashText  i18n.Text = "The instances that answer the import %s: a hash of their paths, with the variables of " +
+	msgState i18n.Text = "The requested state: `running`, `stopped`, or undefined."
+	msgDiff  i18n.Text = "In an update, the changed imports: `added`, `removed`, `component`."
+	msgHash  i18n.Text = "The instances that answer the import %s: a hash of their paths, with the variables of " +
 		"each; undefined without any."
-	notByUs    i18n.Text = "Roboconf gives it no value."
-	stateParam           = "$runningState"
-	diffParam            = "$importDiff"
+	msgNotSetByRoboconf i18n.Text = "Roboconf gives it no value."
+	stateParam                    = "$runningState"
+	diffParam                     = "$importDiff"
 )
 
 // parameterText describes a parameter of a class (PL-52).
-func (p *page) parameterText(name string) string {
+func (d *document) parameterText(name string) string {
 	switch name {
 	case stateParam:
-		return locale.In(p.Language, stateText)
+		return locale.In(d.Language, msgState)
 	case diffParam:
-		return locale.In(p.Language, diffText)
+		return locale.In(d.Language, msgDiff)
 	}
 
 	bare := strings.TrimPrefix(name, "$")
-	for _, prefix := range p.prefixes() {
+	for _, prefix := range d.importedPrefixes() {
 		if parameterOf(prefix) == bare {
-			return locale.In(p.Language, hashText, render.Code(prefix)) + "\n\n" + p.answered(prefix)
+			return locale.In(d.Language, msgHash, render.Code(prefix)) + "\n\n" + d.describeExporters(prefix)
 		}
 	}
 
-	for _, local := range p.names.Own {
+	for _, local := range d.names.Own {
 		if parameterOf(local) == bare {
-			return p.doc(recipe.Mangle(local))
+			return d.shortDoc(recipe.Mangle(local))
 		}
 	}
 
-	return locale.In(p.Language, notByUs)
+	return locale.In(d.Language, msgNotSetByRoboconf)
 }
 
 // parameterOf returns the name of the parameter for a prefix or a local name (PL-52, PL-53).
-
-// parameterOf returns the parameter for a prefix or a local name (PL-52, PL-53).
 func parameterOf(name string) string { return strings.ToLower(recipe.Mangle(name)) }
 
-func (p *page) parameterHover(at int) (langquery.Hover, bool) {
-	class, ok := recipe.ReadClass(p.text)
+func (d *document) parameterHover(at int) (langquery.Hover, bool) {
+	class, ok := recipe.ReadClass(d.text)
 	if !ok {
 		return langquery.Hover{}, false
 	}
 
-	word := render.Word(p.text, at, func(c byte) bool { return isName(c) || c == '$' })
+	word := render.Word(d.text, at, func(c byte) bool { return isNameByte(c) || c == '$' })
 	for _, x := range class.Parameters {
-		if word.Of(p.text) == x.Name {
+		if word.Of(d.text) == x.Name {
 			var s render.Sheet
-			s.Add(locale.In(p.Language, parameterIs, render.Code(x.Name), p.parameterText(x.Name)))
+			s.Add(locale.In(d.Language, msgParameterIs, render.Code(x.Name), d.parameterText(x.Name)))
 			return s.Hover(word)
 		}
 	}
@@ -275,6 +273,6 @@ func (p *page) parameterHover(at int) (langquery.Hover, bool) {
 	return langquery.Hover{}, false
 }
 
-func isName(c byte) bool {
+func isNameByte(c byte) bool {
 	return c == '_' || ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')
 }

@@ -156,8 +156,8 @@ func TestComplete(t *testing.T) {
 		{"nothing outside of the class", manifest, "class a($b) {\n|}\n", "", "$runningState", ""},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			g, at := marked(t, c.file, c.text)
-			got := recipe.Script{}.Complete(g, c.file, at)
+			snap, at := marked(t, c.file, c.text)
+			got := recipe.Script{}.Complete(snap, c.file, at)
 			last := -1
 			for _, want := range strings.FieldsFunc(c.want, func(r rune) bool { return r == ',' }) {
 				n := slices.Index(labels(got), want)
@@ -179,7 +179,7 @@ func TestComplete(t *testing.T) {
 
 			first, _, _ := strings.Cut(c.want, ",")
 			i := got.Items[slices.Index(labels(got), first)]
-			text, _ := g.Text(c.file)
+			text, _ := snap.Text(c.file)
 			text = source.Apply(text, []source.Edit{{Place: source.Place{Span: i.Replace}, With: i.Text}})
 			if line := render.Line(text, i.Replace.Start).Of(text); line != c.become {
 				t.Errorf("got %q", line)
@@ -223,8 +223,8 @@ func TestHover(t *testing.T) {
 		{"the state", manifest, "class a($running|State) {\n}\n", "`running`", "état demandé"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			g, at := marked(t, c.file, c.text)
-			h, ok := recipe.Script{}.Hover(g, c.file, at)
+			snap, at := marked(t, c.file, c.text)
+			h, ok := recipe.Script{}.Hover(snap, c.file, at)
 			if !ok {
 				t.Fatal("nothing")
 			}
@@ -235,9 +235,9 @@ func TestHover(t *testing.T) {
 				}
 			}
 
-			g.Language = diag.French
+			snap.Language = diag.French
 
-			if h, _ := (recipe.Script{}).Hover(g, c.file, at); !strings.Contains(h.Markdown, c.french) {
+			if h, _ := (recipe.Script{}).Hover(snap, c.file, at); !strings.Contains(h.Markdown, c.french) {
 				t.Errorf("%q is not in\n%s", c.french, h.Markdown)
 			}
 		})
@@ -245,10 +245,10 @@ func TestHover(t *testing.T) {
 }
 
 func TestOutlineColorsLinks(t *testing.T) {
-	g := snapshotOf(nil)
+	snap := snapshotOf(nil)
 	text := shop[script]
 	var colors, links []string
-	for _, c := range (recipe.Script{}).Colors(g, script) {
+	for _, c := range (recipe.Script{}).Colors(snap, script) {
 		colors = append(colors, map[syntax.Class]string{
 			syntax.ClassComment:  "#",
 			syntax.ClassString:   "s",
@@ -262,7 +262,7 @@ func TestOutlineColorsLinks(t *testing.T) {
 		t.Errorf("got  %s\nwant %s", got, want)
 	}
 
-	for _, l := range (recipe.Script{}).Links(g, script) {
+	for _, l := range (recipe.Script{}).Links(snap, script) {
 		links = append(links, l.Span.Of(text)+" > "+l.Target)
 	}
 
@@ -271,15 +271,15 @@ func TestOutlineColorsLinks(t *testing.T) {
 		t.Errorf("got %s", got)
 	}
 
-	if o := (recipe.Script{}).Outline(g, script); len(o) != 1 || o[0].Name != "begin" {
+	if o := (recipe.Script{}).Outline(snap, script); len(o) != 1 || o[0].Name != "begin" {
 		t.Errorf("got %v", o)
 	}
 
-	if l := (recipe.Script{}).Lenses(g, script); len(l) != 1 || l[0].Title != "recipe of Balancer: 1 instance" {
+	if l := (recipe.Script{}).Lenses(snap, script); len(l) != 1 || l[0].Title != "recipe of Balancer: 1 instance" {
 		t.Errorf("got %v", l)
 	}
 
-	if f := (recipe.Script{}).Folds(g, script); len(f) != 2 {
+	if f := (recipe.Script{}).Folds(snap, script); len(f) != 2 {
 		t.Errorf("got %v", f)
 	}
 }
@@ -287,11 +287,11 @@ func TestOutlineColorsLinks(t *testing.T) {
 // Of every variable in the recipes of a sample there is something to tell.
 func TestSamplesAreExplained(t *testing.T) {
 	for _, s := range samples.All() {
-		g := langquery.Snapshot{Result: load.Dir(s.FS, load.Options{}, nil), FS: s.FS}
+		snap := langquery.Snapshot{Result: load.Dir(s.FS, load.Options{}, nil), FS: s.FS}
 		told := 0
-		for _, file := range g.Result.All {
-			if text, _ := g.Text(file); strings.HasSuffix(file, load.RecipeFile) && strings.Contains(text, "$port") {
-				h, _ := recipe.Settings{}.Hover(g, file, strings.Index(text, "$port")+2)
+		for _, file := range snap.Result.All {
+			if text, _ := snap.Text(file); strings.HasSuffix(file, load.RecipeFile) && strings.Contains(text, "$port") {
+				h, _ := recipe.Settings{}.Hover(snap, file, strings.Index(text, "$port")+2)
 				told++
 				if !strings.Contains(h.Markdown, "**port**") {
 					t.Errorf("%s: $port is %q", file, h.Markdown)
@@ -302,12 +302,12 @@ func TestSamplesAreExplained(t *testing.T) {
 				continue
 			}
 
-			for _, c := range (recipe.Script{}).Colors(g, file) {
+			for _, c := range (recipe.Script{}).Colors(snap, file) {
 				if c.Class != syntax.ClassVariable {
 					continue
 				}
 
-				if _, ok := (recipe.Script{}).Hover(g, file, c.Span.Start+1); !ok {
+				if _, ok := (recipe.Script{}).Hover(snap, file, c.Span.Start+1); !ok {
 					t.Errorf("%s: nothing at %d", file, c.Span.Start)
 				}
 
@@ -334,49 +334,49 @@ func FuzzEverything(f *testing.F) {
 		f.Add(text, len(text))
 	}
 
-	g := snapshotOf(nil)
+	snap := snapshotOf(nil)
 	f.Fuzz(func(t *testing.T, text string, at int) {
 		for _, file := range []string{script, python, template, manifest, "graph/Nobody/x.sh", "graph/Host/y"} {
 			fsys := fstest.MapFS{}
-			for name, content := range g.FS.(fstest.MapFS) {
+			for name, content := range snap.FS.(fstest.MapFS) {
 				fsys[name] = content
 			}
 			fsys[file] = &fstest.MapFile{Data: []byte(text)}
-			everything(t, langquery.Snapshot{Result: g.Result, FS: fsys}, file, at)
+			everything(t, langquery.Snapshot{Result: snap.Result, FS: fsys}, file, at)
 		}
 	})
 }
 
-func everything(t *testing.T, g langquery.Snapshot, file string, at int) {
+func everything(t *testing.T, snap langquery.Snapshot, file string, at int) {
 	t.Helper()
 
 	lang := recipe.Script{}
-	text, _ := g.Text(file)
+	text, _ := snap.Text(file)
 	in := func(what string, s source.Span) {
 		if s.Start < 0 || s.End < s.Start || s.End > len(text) {
 			t.Fatalf("%s of %s stands at %v of %d bytes", what, file, s, len(text))
 		}
 	}
 
-	for _, i := range lang.Complete(g, file, at).Items {
+	for _, i := range lang.Complete(snap, file, at).Items {
 		in("the item "+i.Label, i.Replace)
 	}
 
-	if h, ok := lang.Hover(g, file, at); ok {
+	if h, ok := lang.Hover(snap, file, at); ok {
 		in("a hover", h.Span)
 	}
 
-	for _, s := range lang.Outline(g, file) {
+	for _, s := range lang.Outline(snap, file) {
 		in("the symbol "+s.Name, s.Whole)
 		in("the place of "+s.Name, s.Place)
 	}
 
-	for _, x := range lang.Folds(g, file) {
+	for _, x := range lang.Folds(snap, file) {
 		in("a fold", x.Span)
 	}
 
 	end := 0
-	for _, x := range lang.Colors(g, file) {
+	for _, x := range lang.Colors(snap, file) {
 		in("a colour", x.Span)
 		if x.Span.Start < end {
 			t.Fatalf("colours of %s overlap at %d", file, x.Span.Start)
@@ -384,11 +384,11 @@ func everything(t *testing.T, g langquery.Snapshot, file string, at int) {
 		end = x.Span.End
 	}
 
-	for _, x := range lang.Lenses(g, file) {
+	for _, x := range lang.Lenses(snap, file) {
 		in("a lens", x.Span)
 	}
 
-	for _, x := range lang.Links(g, file) {
+	for _, x := range lang.Links(snap, file) {
 		in("a link", x.Span)
 	}
 }
@@ -405,23 +405,23 @@ func BenchmarkLarge(b *testing.B) {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
 
-	g := langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}
+	snap := langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}
 	at := strings.LastIndex(files[file], "_0_port") + 2
 	b.Run("complete", func(b *testing.B) {
 		for b.Loop() {
-			recipe.Script{}.Complete(g, file, at)
+			recipe.Script{}.Complete(snap, file, at)
 		}
 	})
 
 	b.Run("hover", func(b *testing.B) {
 		for b.Loop() {
-			recipe.Script{}.Hover(g, file, at)
+			recipe.Script{}.Hover(snap, file, at)
 		}
 	})
 
 	b.Run("colors", func(b *testing.B) {
 		for b.Loop() {
-			recipe.Script{}.Colors(g, file)
+			recipe.Script{}.Colors(snap, file)
 		}
 	})
 }

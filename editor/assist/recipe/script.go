@@ -25,10 +25,10 @@ var _ langquery.Language = Script{}
 func (Script) Format(text string) string { return text }
 
 // parseShell returns the syntax tree of a shell script, or nil if it cannot be parsed.
-func (p *page) parsed() *shell.File {
+func (d *document) parseShell() *shell.File {
 	for _, variant := range []shell.LangVariant{shell.LangBash, shell.LangPOSIX} {
 		parser := shell.NewParser(shell.Variant(variant), shell.KeepComments(true))
-		if f, err := parser.Parse(strings.NewReader(p.text), ""); err == nil {
+		if f, err := parser.Parse(strings.NewReader(d.text), ""); err == nil {
 			return f
 		}
 	}
@@ -36,10 +36,10 @@ func (p *page) parsed() *shell.File {
 }
 
 // span returns the span of a node.
-func (p *page) span(n shell.Node) source.Span {
+func (d *document) span(n shell.Node) source.Span {
 	s := source.Span{
-		Start: render.Clamp(p.text, int(n.Pos().Offset())),
-		End:   render.Clamp(p.text, int(n.End().Offset())),
+		Start: render.Clamp(d.text, int(n.Pos().Offset())),
+		End:   render.Clamp(d.text, int(n.End().Offset())),
 	}
 	s.End = max(s.Start, s.End)
 	return s
@@ -47,8 +47,8 @@ func (p *page) span(n shell.Node) source.Span {
 
 // Colors returns comments, strings and functions of shell scripts, and in every language the variables that the recipe
 // gets.
-func (Script) Colors(g langquery.Snapshot, file string) []langquery.Token {
-	p, ok := open(g, file)
+func (Script) Colors(snap langquery.Snapshot, file string) []langquery.Token {
+	d, ok := openDocument(snap, file)
 	if !ok {
 		return nil
 	}
@@ -60,14 +60,14 @@ func (Script) Colors(g langquery.Snapshot, file string) []langquery.Token {
 		}
 	}
 
-	if p.lang == recipe.Shell {
-		if f := p.parsed(); f != nil {
-			p.paintShell(f, add)
+	if d.lang == recipe.Shell {
+		if f := d.parseShell(); f != nil {
+			d.highlightShell(f, add)
 		}
 	}
 
-	if p.lang == recipe.Manifest {
-		if class, ok := recipe.ReadClass(p.text); ok {
+	if d.lang == recipe.Manifest {
+		if class, ok := recipe.ReadClass(d.text); ok {
 			add(class.NameSpan, syntax.ClassType, true)
 			for _, x := range class.Parameters {
 				add(x.Span, syntax.ClassVariable, true)
@@ -75,40 +75,40 @@ func (Script) Colors(g langquery.Snapshot, file string) []langquery.Token {
 		}
 	}
 
-	for _, u := range p.uses() {
+	for _, u := range d.variableUses() {
 		add(u.Span, syntax.ClassVariable, false)
 	}
 
-	if p.lang == recipe.Template || p.lang == recipe.Config {
-		found, _ := recipe.Tags(p.text)
+	if d.lang == recipe.Template || d.lang == recipe.Config {
+		found, _ := recipe.Tags(d.text)
 		for _, t := range found {
 			add(t.Span, syntax.ClassKeyword, false)
 		}
 	}
 
-	return flat(painted)
+	return flattenTokens(painted)
 }
 
-// uses returns the variables from the agent that a script uses, in order.
-func (p *page) uses() []recipe.Use {
-	if p.lang == recipe.Other || p.lang == recipe.Manifest || p.component == nil {
+// variableUses returns the variables from the agent that a script uses, in order.
+func (d *document) variableUses() []recipe.Use {
+	if d.lang == recipe.Other || d.lang == recipe.Manifest || d.component == nil {
 		return nil
 	}
-	return slices.DeleteFunc(recipe.Read(p.lang, p.text).Uses, func(u recipe.Use) bool {
-		return p.names.Decode(u.Name).Role == recipe.Foreign
+	return slices.DeleteFunc(recipe.Read(d.lang, d.text).Uses, func(u recipe.Use) bool {
+		return d.names.Decode(u.Name).Role == recipe.Foreign
 	})
 }
 
-// paintShell colours a shell script.
-func (p *page) paintShell(f *shell.File, add func(source.Span, syntax.Class, bool)) {
+// highlightShell colours a shell script.
+func (d *document) highlightShell(f *shell.File, add func(source.Span, syntax.Class, bool)) {
 	shell.Walk(f, func(n shell.Node) bool {
 		switch n := n.(type) {
 		case *shell.Comment:
-			add(p.span(n), syntax.ClassComment, false)
+			add(d.span(n), syntax.ClassComment, false)
 		case *shell.SglQuoted, *shell.DblQuoted:
-			add(p.span(n), syntax.ClassString, false)
+			add(d.span(n), syntax.ClassString, false)
 		case *shell.FuncDecl:
-			add(p.span(n.Name), syntax.ClassName, true)
+			add(d.span(n.Name), syntax.ClassName, true)
 		}
 
 		return true
@@ -116,7 +116,7 @@ func (p *page) paintShell(f *shell.File, add func(source.Span, syntax.Class, boo
 }
 
 // flattenTokens returns tokens that do not overlap. Where tokens overlap, the later token wins.
-func flat(painted []langquery.Token) []langquery.Token {
+func flattenTokens(painted []langquery.Token) []langquery.Token {
 	type edge struct {
 		at, layer int
 		opens     bool
@@ -160,22 +160,22 @@ func flat(painted []langquery.Token) []langquery.Token {
 }
 
 // Outline returns the functions of a script, the parameters of a class, or the sections of a template.
-func (Script) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol) {
-	p, ok := open(g, file)
+func (Script) Outline(snap langquery.Snapshot, file string) (out []langquery.Symbol) {
+	d, ok := openDocument(snap, file)
 	if !ok {
 		return nil
 	}
 
-	switch p.lang {
+	switch d.lang {
 	case recipe.Shell:
-		if f := p.parsed(); f != nil {
+		if f := d.parseShell(); f != nil {
 			shell.Walk(f, func(n shell.Node) bool {
 				if fn, ok := n.(*shell.FuncDecl); ok {
 					out = append(out, langquery.Symbol{
 						Name:  fn.Name.Value,
 						Kind:  langquery.KindCommand,
-						Whole: p.span(fn),
-						Place: p.span(fn.Name),
+						Whole: d.span(fn),
+						Place: d.span(fn.Name),
 					})
 				}
 
@@ -184,7 +184,7 @@ func (Script) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol
 		}
 
 	case recipe.Manifest:
-		class, ok := recipe.ReadClass(p.text)
+		class, ok := recipe.ReadClass(d.text)
 		if !ok {
 			return nil
 		}
@@ -208,7 +208,7 @@ func (Script) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol
 		return []langquery.Symbol{s}
 
 	case recipe.Template, recipe.Config:
-		found, _ := recipe.Tags(p.text)
+		found, _ := recipe.Tags(d.text)
 		for _, t := range found {
 			if t.Kind == recipe.TagSection || t.Kind == recipe.TagInverted {
 				out = append(out, langquery.Symbol{
@@ -225,13 +225,13 @@ func (Script) Outline(g langquery.Snapshot, file string) (out []langquery.Symbol
 }
 
 // Folds returns the blocks of a script, and comments of several lines.
-func (Script) Folds(g langquery.Snapshot, file string) []langquery.Fold {
-	p, ok := open(g, file)
-	if !ok || p.lang != recipe.Shell {
+func (Script) Folds(snap langquery.Snapshot, file string) []langquery.Fold {
+	d, ok := openDocument(snap, file)
+	if !ok || d.lang != recipe.Shell {
 		return nil
 	}
 
-	f := p.parsed()
+	f := d.parseShell()
 	if f == nil {
 		return nil
 	}
@@ -241,11 +241,11 @@ func (Script) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 	shell.Walk(f, func(n shell.Node) bool {
 		switch n := n.(type) {
 		case *shell.FuncDecl, *shell.IfClause, *shell.WhileClause, *shell.ForClause, *shell.CaseClause:
-			if s := p.span(n); strings.Contains(s.Of(p.text), "\n") {
+			if s := d.span(n); strings.Contains(s.Of(d.text), "\n") {
 				folds = append(folds, langquery.Fold{Span: s, Kind: langquery.FoldBlock})
 			}
 		case *shell.Comment:
-			if s := p.span(n); strings.TrimSpace(p.text[render.Line(p.text, s.Start).Start:s.Start]) == "" {
+			if s := d.span(n); strings.TrimSpace(d.text[render.Line(d.text, s.Start).Start:s.Start]) == "" {
 				comments = append(comments, s)
 			}
 		}
@@ -254,7 +254,7 @@ func (Script) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 	})
 
 	slices.SortFunc(comments, func(a, b source.Span) int { return a.Start - b.Start })
-	folds = append(folds, render.CommentFolds(p.text, comments)...)
+	folds = append(folds, render.CommentFolds(d.text, comments)...)
 	slices.SortStableFunc(folds, func(a, b langquery.Fold) int { return a.Span.Start - b.Span.Start })
 
 	return folds
@@ -264,49 +264,52 @@ func (Script) Folds(g langquery.Snapshot, file string) []langquery.Fold {
 func (Script) Hints(langquery.Snapshot, string, source.Span) []langquery.Hint { return nil }
 
 var (
-	runsOn  i18n.Text = "recipe of %[2]s: %[1]d instance"
-	runsOnN i18n.Text = "recipe of %[2]s: %[1]d instances"
+	msgRunsOn       i18n.Text = "recipe of %[2]s: %[1]d instance"
+	msgRunsOnPlural i18n.Text = "recipe of %[2]s: %[1]d instances"
 )
 
 // Lenses shows the component of the recipe, and its number of instances.
-func (Script) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
-	p, ok := open(g, file)
-	if !ok || p.component == nil || (!recipe.IsScript(p.relative()) && p.lang != recipe.Manifest) {
+func (Script) Lenses(snap langquery.Snapshot, file string) []langquery.Lens {
+	d, ok := openDocument(snap, file)
+	if !ok || d.component == nil || (!recipe.IsScript(d.pathInRecipe()) && d.lang != recipe.Manifest) {
 		return nil
 	}
 
-	n := len(p.instances())
+	n := len(d.instances())
 	return []langquery.Lens{
-		{Span: render.Line(p.text, 0), Title: locale.Count(g.Language, n, runsOn, runsOnN, p.component.Name)},
+		{
+			Span:  render.Line(d.text, 0),
+			Title: locale.Count(snap.Language, n, msgRunsOn, msgRunsOnPlural, d.component.Name),
+		},
 	}
 }
 
-// relative returns the path of the file in the folder of its recipe.
-func (p *page) relative() string {
-	_, inside := p.Result.SplitRecipePath(p.file)
+// pathInRecipe returns the path of the file in the folder of its recipe.
+func (d *document) pathInRecipe() string {
+	_, inside := d.Result.SplitRecipePath(d.file)
 	return inside
 }
 
-// filesDir is the variable with the folder of the recipe's files.
-const filesDir = "ROBOCONF_FILES_DIR"
+// filesDirVariable is the variable with the folder of the recipe's files.
+const filesDirVariable = "ROBOCONF_FILES_DIR"
 
 // Links returns links to the recipe files that a script sources or reads from the folder of files.
-func (Script) Links(g langquery.Snapshot, file string) (links []langquery.Link) {
-	p, ok := open(g, file)
-	if !ok || p.component == nil || p.lang != recipe.Shell {
+func (Script) Links(snap langquery.Snapshot, file string) (links []langquery.Link) {
+	d, ok := openDocument(snap, file)
+	if !ok || d.component == nil || d.lang != recipe.Shell {
 		return nil
 	}
 
 	add := func(s source.Span, target string) {
-		if _, there := g.Text(target); there && s.Len() > 0 {
+		if _, there := snap.Text(target); there && s.Len() > 0 {
 			links = append(links, langquery.Link{Span: s, Target: target, Title: path.Base(target)})
 		}
 	}
 
-	folder := strings.TrimSuffix(p.file, "/"+p.relative())
-	for at := 0; at < len(p.text); {
-		line := render.Line(p.text, at)
-		text := line.Of(p.text)
+	folder := strings.TrimSuffix(d.file, "/"+d.pathInRecipe())
+	for at := 0; at < len(d.text); {
+		line := render.Line(d.text, at)
+		text := line.Of(d.text)
 		for _, word := range []string{". ", "source "} {
 			trimmed := strings.TrimLeft(text, " \t")
 			if rest, ok := strings.CutPrefix(trimmed, word); ok {
@@ -315,12 +318,12 @@ func (Script) Links(g langquery.Snapshot, file string) (links []langquery.Link) 
 				add(source.Span{
 					Start: start,
 					End:   start + len(strings.TrimRight(rest, " \t\r")),
-				}, path.Join(path.Dir(p.file), name))
+				}, path.Join(path.Dir(d.file), name))
 			}
 		}
 
-		if n := strings.Index(text, filesDir); n >= 0 {
-			rest := text[n+len(filesDir):]
+		if n := strings.Index(text, filesDirVariable); n >= 0 {
+			rest := text[n+len(filesDirVariable):]
 			slash := strings.IndexByte(rest, '/')
 			if slash >= 0 && strings.Trim(rest[:slash], `"}'`) == "" {
 				name := rest[slash+1:]
@@ -328,7 +331,7 @@ func (Script) Links(g langquery.Snapshot, file string) (links []langquery.Link) 
 					func(c rune) bool { return strings.ContainsRune(" \t\r\"'`;|&<>()${}", c) }); end >= 0 {
 					name = name[:end]
 				}
-				start := line.Start + n + len(filesDir) + slash + 1
+				start := line.Start + n + len(filesDirVariable) + slash + 1
 				add(source.Span{Start: start, End: start + len(name)}, path.Join(folder, "files", name))
 			}
 		}

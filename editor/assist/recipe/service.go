@@ -18,12 +18,12 @@ type Settings struct{ settings.Recipe }
 var _ langquery.Language = Settings{}
 
 // openCommandAt opens a recipe.properties as a shell script. It returns false if the place is not in a command.
-func inCommand(g langquery.Snapshot, file string, at int) (*page, load.Command, bool) {
-	if p, ok := open(g, file); ok && p.component != nil {
-		p.lang = recipe.Shell
-		for _, c := range load.Commands(properties.Parse(p.text)) {
+func openCommandAt(snap langquery.Snapshot, file string, at int) (*document, load.Command, bool) {
+	if d, ok := openDocument(snap, file); ok && d.component != nil {
+		d.lang = recipe.Shell
+		for _, c := range load.Commands(properties.Parse(d.text)) {
 			if c.ValueSpan.Contains(at) {
-				return p, c, true
+				return d, c, true
 			}
 		}
 	}
@@ -32,55 +32,55 @@ func inCommand(g langquery.Snapshot, file string, at int) (*page, load.Command, 
 }
 
 // Complete returns the variables after a dollar sign in a command, and otherwise keys or values.
-func (s Settings) Complete(g langquery.Snapshot, file string, at int) langquery.Completion {
-	if p, _, ok := inCommand(g, file, at); ok {
-		if c := p.variables(at); len(c.Items) > 0 {
+func (s Settings) Complete(snap langquery.Snapshot, file string, at int) langquery.Completion {
+	if d, _, ok := openCommandAt(snap, file, at); ok {
+		if c := d.completeVariables(at); len(c.Items) > 0 {
 			return c
 		}
 	}
-	return s.Recipe.Complete(g, file, at)
+	return s.Recipe.Complete(snap, file, at)
 }
 
 // Hover describes a variable in a command, and otherwise the key.
-func (s Settings) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
-	if p, c, ok := inCommand(g, file, at); ok {
+func (s Settings) Hover(snap langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
+	if d, c, ok := openCommandAt(snap, file, at); ok {
 		for _, u := range recipe.Read(recipe.Shell, c.Text).Uses {
-			if m := p.names.Decode(u.Name); c.Place(u.Span).Contains(at) && m.Role != recipe.Foreign {
+			if m := d.names.Decode(u.Name); c.Place(u.Span).Contains(at) && m.Role != recipe.Foreign {
 				var sheet render.Sheet
-				p.describe(&sheet, m)
+				d.describe(&sheet, m)
 				return sheet.Hover(c.Place(u.Span))
 			}
 		}
 	}
 
-	return s.Recipe.Hover(g, file, at)
+	return s.Recipe.Hover(snap, file, at)
 }
 
-var sectionText i18n.Text = "The section is repeated for each instance that answers the import %s."
+var msgSection i18n.Text = "The section is repeated for each instance that answers the import %s."
 
 // offerConfigNames offers the names that are valid in a file of templates/. After the sigil of a section, it offers
 // only names that open a section.
-func (p *page) configNames(items *render.Items, around []string, sigil string) {
-	for i, name := range p.names.TagNames(around) {
-		m := p.names.DecodeTag(name, around)
-		opens := m.Role == recipe.Section || (m.Role == recipe.Context && slices.Contains(sections, name))
+func (d *document) offerConfigNames(items *render.Items, around []string, sigil string) {
+	for i, name := range d.names.TagNames(around) {
+		m := d.names.DecodeTag(name, around)
+		opens := m.Role == recipe.Section || (m.Role == recipe.Context && slices.Contains(sectionNames, name))
 		if opens != (sigil == "#" || sigil == "^") {
 			continue
 		}
 
 		var s render.Sheet
-		p.describe(&s, m)
+		d.describe(&s, m)
 		items.Word(min(i, 90), langquery.KindVariable, name, m.Prefix, s.String())
 	}
 }
 
 // configHover describes the tag at a place in a file of templates/.
-func (p *page) configHover(at int) (langquery.Hover, bool) {
-	found, _ := recipe.Tags(p.text)
+func (d *document) configHover(at int) (langquery.Hover, bool) {
+	found, _ := recipe.Tags(d.text)
 	for _, t := range found {
 		if t.Span.Contains(at) && (t.Reads() || t.Kind == recipe.TagClose) {
 			var s render.Sheet
-			p.describe(&s, p.names.DecodeTag(t.Name, t.Inside))
+			d.describe(&s, d.names.DecodeTag(t.Name, t.Inside))
 			return s.Hover(t.Span)
 		}
 	}

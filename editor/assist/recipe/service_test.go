@@ -28,15 +28,15 @@ func TestServices(t *testing.T) {
 			fsys[name] = &fstest.MapFile{Data: []byte(text)}
 		}
 
-		g := langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}
+		snap := langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}
 		lang := assist.Of(c.file)
 		at := strings.Index(c.text, "|")
-		items := lang.Complete(g, c.file, at).Items
+		items := lang.Complete(snap, c.file, at).Items
 		if !slices.ContainsFunc(items, func(i langquery.Item) bool { return i.Label == c.offered }) {
 			t.Errorf("%s: %s is not offered", c.text, c.offered)
 		}
 
-		if h, _ := lang.Hover(g, c.file, at); !strings.Contains(h.Markdown, c.hover) {
+		if h, _ := lang.Hover(snap, c.file, at); !strings.Contains(h.Markdown, c.hover) {
 			t.Errorf("%s: the hover is %q, want %q in it", c.text, h.Markdown, c.hover)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 )
 
 // maxItems is the maximum number of items in one answer. The client asks again after the next letter.
-const limit = 250
+const maxItems = 250
 
 // Items collects the completions at a place.
 type Items struct {
@@ -18,7 +18,7 @@ type Items struct {
 	Replace source.Span
 	Typed   string
 
-	list []candidate
+	candidates []candidate
 }
 
 type candidate struct {
@@ -55,7 +55,7 @@ func (i *Items) Add(rank int, item langquery.Item) {
 		item.Text = item.Label
 	}
 
-	i.list = append(i.list, candidate{rank, score, item, i.Replace})
+	i.candidates = append(i.candidates, candidate{rank, score, item, i.Replace})
 }
 
 // Word adds an item whose text is its label.
@@ -71,12 +71,12 @@ func (i *Items) Snippet(rank int, kind langquery.Kind, label, doc, text string) 
 // Keep removes the items that accept rejects. It checks the best items first, and drops the rest once there are enough
 // for an answer.
 func (i *Items) Keep(accept func(langquery.Item) bool) {
-	i.sort()
-	kept := i.list[:0]
-	for n, c := range i.list {
+	i.sortAndDeduplicate()
+	kept := i.candidates[:0]
+	for n, c := range i.candidates {
 		c.item.Replace = c.replace
 
-		if n >= 2*limit || len(kept) > limit {
+		if n >= 2*maxItems || len(kept) > maxItems {
 			break
 		}
 
@@ -85,12 +85,12 @@ func (i *Items) Keep(accept func(langquery.Item) bool) {
 		}
 	}
 
-	i.list = kept
+	i.candidates = kept
 }
 
 // sortAndDeduplicate sorts the items. If several items have the same label and span, only the first is kept.
-func (i *Items) sort() {
-	slices.SortStableFunc(i.list, func(a, b candidate) int {
+func (i *Items) sortAndDeduplicate() {
+	slices.SortStableFunc(i.candidates, func(a, b candidate) int {
 		switch {
 		case a.score != b.score:
 			return a.score - b.score
@@ -105,8 +105,8 @@ func (i *Items) sort() {
 		replace source.Span
 	}
 
-	seen := make(map[key]bool, len(i.list))
-	i.list = slices.DeleteFunc(i.list, func(c candidate) bool {
+	seen := make(map[key]bool, len(i.candidates))
+	i.candidates = slices.DeleteFunc(i.candidates, func(c candidate) bool {
 		k := key{c.item.Label, c.replace}
 		again := seen[k]
 		seen[k] = true
@@ -116,10 +116,10 @@ func (i *Items) sort() {
 
 // Completion returns the best items, in order.
 func (i *Items) Completion() langquery.Completion {
-	i.sort()
+	i.sortAndDeduplicate()
 	var out langquery.Completion
-	for n, c := range i.list {
-		if n == limit {
+	for n, c := range i.candidates {
+		if n == maxItems {
 			out.Incomplete = true
 			break
 		}
@@ -143,7 +143,7 @@ func Resemble(label, typed string) (int, bool) {
 	switch {
 	case len(typed) <= len(label) && strings.EqualFold(label[:len(typed)], typed):
 		return Start, true
-	case !spread(label, typed):
+	case !containsInOrder(label, typed):
 		return 0, false
 	case containsFold(label, typed):
 		return Inside, true
@@ -152,11 +152,11 @@ func Resemble(label, typed string) (int, bool) {
 	return Spread, true
 }
 
-// spread reports whether the label contains the letters in order.
-func spread(label, typed string) bool {
+// containsInOrder reports whether the label contains the letters in order.
+func containsInOrder(label, typed string) bool {
 	i := 0
 	for k := 0; k < len(label) && i < len(typed); k++ {
-		if lower(label[k]) == lower(typed[i]) {
+		if toLowerASCII(label[k]) == toLowerASCII(typed[i]) {
 			i++
 		}
 	}
@@ -172,7 +172,7 @@ func containsFold(s, word string) bool {
 	return false
 }
 
-func lower(b byte) byte {
+func toLowerASCII(b byte) byte {
 	if 'A' <= b && b <= 'Z' {
 		return b + 'a' - 'A'
 	}

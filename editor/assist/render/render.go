@@ -14,8 +14,8 @@ import (
 )
 
 // Named returns a word, followed by a colon and its description.
-func Named(lang diag.Language, word string, does i18n.Text) string {
-	return locale.In(lang, "%s: %s", Code(word), locale.In(lang, does))
+func Named(lang diag.Language, word string, description i18n.Text) string {
+	return locale.In(lang, "%s: %s", Code(word), locale.In(lang, description))
 }
 
 // Code formats a name as inline code in Markdown.
@@ -51,39 +51,40 @@ func List(lang diag.Language, names []string) string {
 	return b.String()
 }
 
-var prose = strings.NewReplacer("\\", "\\\\", "*", "\\*", "_", "\\_", "`", "\\`", "<", "\\<", "[", "\\[", "#", "\\#")
+var markdownEscaper = strings.NewReplacer("\\", "\\\\", "*",
+	"\\*", "_", "\\_", "`", "\\`", "<", "\\<", "[", "\\[", "#", "\\#")
 
 // Prose escapes a text that a user wrote, so that Markdown displays it literally.
-func Prose(s string) string { return prose.Replace(s) }
+func Prose(s string) string { return markdownEscaper.Replace(s) }
 
 // Sheet builds a Markdown text paragraph by paragraph.
 type Sheet struct {
-	parts []string
-	list  bool // the last part is a list
+	parts  []string
+	inList bool // the last part is a list
 }
 
 // Add adds a paragraph, unless it is empty.
 func (s *Sheet) Add(text string) {
 	if text != "" {
 		s.parts = append(s.parts, text)
-		s.list = false
+		s.inList = false
 	}
 }
 
 // Item adds an item to a list.
 func (s *Sheet) Item(text string) {
-	if s.list {
+	if s.inList {
 		s.parts[len(s.parts)-1] += "\n- " + text
 		return
 	}
 	s.parts = append(s.parts, "- "+text)
-	s.list = true
+	s.inList = true
 }
 
 // Fact adds a paragraph that begins with a bold label, unless text is empty.
-func (s *Sheet) Fact(word, text string) {
+func (s *Sheet) Fact(label, text string) {
 	if text != "" {
-		s.Add("**" + word + "** " + text)
+		s.Add("**" + label + "** " + text)
 	}
 }
 
@@ -133,13 +134,13 @@ func Plain(snippet string) string {
 func Clamp(text string, at int) int { return min(max(at, 0), len(text)) }
 
 // Word returns the run of characters around an offset that satisfy a condition.
-func Word(text string, at int, in func(byte) bool) source.Span {
+func Word(text string, at int, accept func(byte) bool) source.Span {
 	s := source.Span{Start: at, End: at}
-	for s.Start > 0 && in(text[s.Start-1]) {
+	for s.Start > 0 && accept(text[s.Start-1]) {
 		s.Start--
 	}
 
-	for s.End < len(text) && in(text[s.End]) {
+	for s.End < len(text) && accept(text[s.End]) {
 		s.End++
 	}
 

@@ -29,11 +29,11 @@ func TestItemsAreSortedByLikeness(t *testing.T) {
 
 func TestMoreItemsThanAreShown(t *testing.T) {
 	items := At("", source.Span{}, 0)
-	for n := range limit + 1 {
+	for n := range maxItems + 1 {
 		items.Word(0, langquery.KindText, fmt.Sprint(n), "", "")
 	}
 
-	if c := items.Completion(); len(c.Items) != limit || !c.Incomplete {
+	if c := items.Completion(); len(c.Items) != maxItems || !c.Incomplete {
 		t.Errorf("%d items, incomplete: %v", len(c.Items), c.Incomplete)
 	}
 }

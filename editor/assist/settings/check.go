@@ -15,28 +15,29 @@ import (
 )
 
 // Check is the language of .roboconf/check, which configures the checks of the application (DIA-41, DIA-42).
-type Check struct{ kept }
+type Check struct{ baseLanguage }
 
 var _ langquery.Language = Check{}
 
 // checkKeys lists the keys that are not diagnostic codes.
-var checkKeys = []key{
+var checkKeys = []keyDoc{
 	{
-		name:   "profile",
-		value:  "strict",
-		values: []string{"strict"},
-		does:   "`strict`: the model must also be read by other tools, so that hints about what they would not understand become warnings.",
+		name:    "profile",
+		snippet: "strict",
+		values:  []string{"strict"},
+		doc: "`strict`: the model must also be read by other tools, so that hints about what they would not " +
+			"understand become warnings.",
 	},
 	{
-		name:     "instances.max",
-		value:    "${1:" + strconv.Itoa(check.DefaultMaxInstances) + "}",
-		fallback: strconv.Itoa(check.DefaultMaxInstances),
-		does:     "From how many instances on the copies that a `count` asks for are warned about.",
+		name:         "instances.max",
+		snippet:      "${1:" + strconv.Itoa(check.DefaultMaxInstances) + "}",
+		defaultValue: strconv.Itoa(check.DefaultMaxInstances),
+		doc:          "From how many instances on the copies that a `count` asks for are warned about.",
 	},
 	{
-		name:  "installers",
-		value: "${1:chef}",
-		does:  "Names of installers that are known beside those of the platform, separated by commas.",
+		name:    "installers",
+		snippet: "${1:chef}",
+		doc:     "Names of installers that are known beside those of the platform, separated by commas.",
 	},
 }
 
@@ -52,28 +53,28 @@ var levels = []struct {
 }
 
 // Complete returns codes without a setting, levels, and the other keys.
-func (Check) Complete(g langquery.Snapshot, file string, at int) langquery.Completion {
-	s, ok := written(g, file, at)
+func (Check) Complete(snap langquery.Snapshot, file string, at int) langquery.Completion {
+	cur, ok := cursorForCompletion(snap, file, at)
 	if !ok {
 		return langquery.Completion{}
 	}
 
-	items := s.items()
+	items := cur.newItems()
 
-	if s.inKey {
-		s.keys(items, checkKeys)
-		s.codes(items)
+	if cur.inKey {
+		cur.offerKeys(items, checkKeys)
+		cur.offerCodes(items)
 		return items.Completion()
 	}
 
-	k, known := find(checkKeys, s.entry.Key)
+	k, known := findKey(checkKeys, cur.entry.Key)
 	switch {
 	case !known:
 		for rank, l := range levels {
-			items.Word(rank, langquery.KindValue, l.name, "", locale.In(g.Language, l.means))
+			items.Word(rank, langquery.KindValue, l.name, "", locale.In(snap.Language, l.means))
 		}
-	case k.fallback != "":
-		items.Word(0, langquery.KindValue, k.fallback, "", "")
+	case k.defaultValue != "":
+		items.Word(0, langquery.KindValue, k.defaultValue, "", "")
 	default:
 		for rank, v := range k.values {
 			items.Word(rank, langquery.KindValue, v, "", "")
@@ -84,14 +85,14 @@ func (Check) Complete(g langquery.Snapshot, file string, at int) langquery.Compl
 }
 
 // offerCodes offers the codes whose level can be set. Codes with findings come first.
-func (s spot) codes(items *render.Items) {
-	if s.there && !s.bare() && diag.Known(diag.Code(s.entry.Key)) {
+func (cur cursor) offerCodes(items *render.Items) {
+	if cur.hasEntry && !cur.isBareKey() && diag.Known(diag.Code(cur.entry.Key)) {
 		return
 	}
 
-	found := s.found()
+	found := cur.countFindings()
 	for c := range diag.Codes() {
-		if !c.Ours() || s.taken(string(c)) {
+		if !c.Ours() || cur.isKeyTaken(string(c)) {
 			continue
 		}
 
@@ -100,69 +101,69 @@ func (s spot) codes(items *render.Items) {
 			rank = 0
 		}
 
-		s.keyItem(items, rank, key{
-			name:     string(c),
-			value:    "${1:off}",
-			fallback: diag.Lookup(c).Level.String(),
-			does:     "%s",
-			arg:      diag.Problem{Code: c}.Message(s.Language),
+		cur.offerKey(items, rank, keyDoc{
+			name:         string(c),
+			snippet:      "${1:off}",
+			defaultValue: diag.Lookup(c).Level.String(),
+			doc:          "%s",
+			docArg:       diag.Problem{Code: c}.Message(cur.Language),
 		})
 	}
 }
 
-// found returns the number of findings by code.
-func (s *sheet) found() map[diag.Code]int {
+// countFindings returns the number of findings by code.
+func (d *document) countFindings() map[diag.Code]int {
 	n := map[diag.Code]int{}
-	for _, p := range s.Problems {
+	for _, p := range d.Problems {
 		n[p.Code]++
 	}
 	return n
 }
 
 var (
-	usualLevel i18n.Text = "Without a setting: %s."
-	foundNow   i18n.Text = "%d finding now"
-	foundNowN  i18n.Text = "%d findings now"
-	fixedLevel i18n.Text = "The level of this finding cannot be changed, so this line is ignored."
+	msgDefaultLevel       i18n.Text = "Without a setting: %s."
+	msgFindingCount       i18n.Text = "%d finding now"
+	msgFindingCountPlural i18n.Text = "%d findings now"
+	msgFixedLevel         i18n.Text = "The level of this finding cannot be changed, so this line is ignored."
 )
 
 // Hover describes a code or a key.
-func (Check) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
-	s, ok := looked(g, file, at)
+func (Check) Hover(snap langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
+	cur, ok := cursorForHover(snap, file, at)
 	if !ok {
 		return langquery.Hover{}, false
 	}
 
 	var out render.Sheet
 
-	if k, known := find(checkKeys, s.entry.Key); known {
-		s.about(&out, k, s.entry.Key)
-		return out.Hover(s.place())
+	if k, known := findKey(checkKeys, cur.entry.Key); known {
+		cur.describeKey(&out, k, cur.entry.Key)
+		return out.Hover(cur.spanAtCursor())
 	}
 
 	for _, l := range levels {
-		if !s.inKey && l.name == s.entry.Value {
-			out.Add(render.Named(g.Language, l.name, l.means))
-			return out.Hover(s.place())
+		if !cur.inKey && l.name == cur.entry.Value {
+			out.Add(render.Named(snap.Language, l.name, l.means))
+			return out.Hover(cur.spanAtCursor())
 		}
 	}
 
-	code := diag.Code(s.entry.Key)
+	code := diag.Code(cur.entry.Key)
 	if !diag.Known(code) {
 		return langquery.Hover{}, false
 	}
 
 	out.Add("**" + string(code) + "**")
-	out.Add(explanation(code, g.Language))
+	out.Add(explanation(code, snap.Language))
 
 	if code.Ours() {
-		out.Add(locale.In(g.Language, usualLevel, render.Code(diag.Lookup(code).Level.String())))
+		out.Add(locale.In(snap.Language, msgDefaultLevel, render.Code(diag.Lookup(code).Level.String())))
 	} else {
-		out.Add(locale.In(g.Language, fixedLevel))
+		out.Add(locale.In(snap.Language, msgFixedLevel))
 	}
 
-	out.Add(locale.Count(g.Language, s.found()[code], foundNow, foundNowN))
-	return out.Hover(s.place())
+	out.Add(locale.Count(snap.Language, cur.countFindings()[code], msgFindingCount, msgFindingCountPlural))
+	return out.Hover(cur.spanAtCursor())
 }
 
 // explanation returns the explanation of a code, without its examples.
@@ -179,14 +180,14 @@ func explanation(c diag.Code, lang diag.Language) string {
 }
 
 // Hints shows the number of findings of each code.
-func (Check) Hints(g langquery.Snapshot, file string, in source.Span) (hints []langquery.Hint) {
-	s, ok := open(g, file)
+func (Check) Hints(snap langquery.Snapshot, file string, in source.Span) (hints []langquery.Hint) {
+	d, ok := openDocument(snap, file)
 	if !ok {
 		return nil
 	}
 
-	found := s.found()
-	for _, e := range s.Entries {
+	found := d.countFindings()
+	for _, e := range d.Entries {
 		n := found[diag.Code(e.Key)]
 		if n == 0 || e.KeySpan.Start > in.End || e.ValueSpan.End < in.Start || !strings.HasPrefix(e.Key, "X_") {
 			continue
@@ -194,7 +195,7 @@ func (Check) Hints(g langquery.Snapshot, file string, in source.Span) (hints []l
 
 		hints = append(hints, langquery.Hint{
 			At:   max(e.KeySpan.End, e.ValueSpan.End),
-			Text: locale.Count(g.Language, n, foundNow, foundNowN),
+			Text: locale.Count(snap.Language, n, msgFindingCount, msgFindingCountPlural),
 			Left: true,
 		})
 	}

@@ -15,122 +15,122 @@ import (
 )
 
 // Descriptor is the language of descriptor/application.properties.
-type Descriptor struct{ kept }
+type Descriptor struct{ baseLanguage }
 
 var _ langquery.Language = Descriptor{}
 
 // descriptorKeys describes the keys of the descriptor of a template.
-var descriptorKeys = []key{
+var descriptorKeys = []keyDoc{
 	{
-		name:     load.KeyName,
-		legacy:   "application-name",
-		value:    "${1:My application}",
-		required: true,
-		does:     "What the application is called. Accents are displayed; without them the name is the identifier.",
+		name:       load.KeyName,
+		legacyName: "application-name",
+		snippet:    "${1:My application}",
+		required:   true,
+		doc:        "What the application is called. Accents are displayed; without them the name is the identifier.",
 	},
 	{
-		name:     load.KeyVersion,
-		legacy:   "application-version",
-		value:    "${1:1.0}",
-		required: true,
-		does:     "Its version: digits, a dot, digits, and perhaps more, such as `1.0`, `8.4-SNAPSHOT`.",
+		name:       load.KeyVersion,
+		legacyName: "application-version",
+		snippet:    "${1:1.0}",
+		required:   true,
+		doc:        "Its version: digits, a dot, digits, and perhaps more, such as `1.0`, `8.4-SNAPSHOT`.",
 	},
 	{
 		name:     load.KeyGraphEntry,
-		value:    "${1:main.graph}",
+		snippet:  "${1:main.graph}",
 		required: true,
-		does:     "The graph file that is read first, relative to `graph/`. Other files are read only if it imports them.",
+		doc:      "The graph file that is read first, relative to `graph/`. Other files are read only if it imports them.",
 	},
 	{
-		name:  load.KeyInstanceEntry,
-		value: "${1:model.instances}",
-		does:  "The instances file that is read first, relative to `instances/`. Without it the application starts empty.",
+		name:    load.KeyInstanceEntry,
+		snippet: "${1:model.instances}",
+		doc:     "The instances file that is read first, relative to `instances/`. Without it the application starts empty.",
 	},
 	{
-		name:   load.KeyDSL,
-		legacy: "application-dsl-id",
-		value:  dslID,
-		values: []string{dslID},
-		does:   "The language in which graph and instances are written.",
+		name:       load.KeyDSL,
+		legacyName: "application-dsl-id",
+		snippet:    dslID,
+		values:     []string{dslID},
+		doc:        "The language in which graph and instances are written.",
 	},
 	{
-		name:   load.KeyDescription,
-		legacy: "application-description",
-		value:  "${1:What it is for}",
-		does:   "What the application is for, in a few words.",
+		name:       load.KeyDescription,
+		legacyName: "application-description",
+		snippet:    "${1:What it is for}",
+		doc:        "What the application is for, in a few words.",
 	},
 	{
-		name:  load.KeyTags,
-		value: "${1:web}",
-		does:  "Search terms, separated by commas.",
+		name:    load.KeyTags,
+		snippet: "${1:web}",
+		doc:     "Search terms, separated by commas.",
 	},
 	{
-		name:  load.KeyExportsPrefix,
-		value: "${1:App}",
-		does:  "The prefix under which other applications import what this one exports.",
+		name:    load.KeyExportsPrefix,
+		snippet: "${1:App}",
+		doc:     "The prefix under which other applications import what this one exports.",
 	},
 	{
-		name:  load.KeyExports,
-		value: "${1:Component.variable as alias}",
-		does:  "What other applications may import: `Component.variable as alias`, separated by commas.",
+		name:    load.KeyExports,
+		snippet: "${1:Component.variable as alias}",
+		doc:     "What other applications may import: `Component.variable as alias`, separated by commas.",
 	},
 }
 
 const dslID = "roboconf-1.0"
 
 // Complete returns missing keys, files, or variables.
-func (Descriptor) Complete(g langquery.Snapshot, file string, at int) langquery.Completion {
-	s, ok := written(g, file, at)
+func (Descriptor) Complete(snap langquery.Snapshot, file string, at int) langquery.Completion {
+	cur, ok := cursorForCompletion(snap, file, at)
 	if !ok {
 		return langquery.Completion{}
 	}
 
-	items := s.items()
+	items := cur.newItems()
 
-	if s.inKey {
-		s.keys(items, s.descriptorKeys())
+	if cur.inKey {
+		cur.offerKeys(items, cur.descriptorKeys())
 		return items.Completion()
 	}
 
-	k, _ := find(descriptorKeys, s.entry.Key)
+	k, _ := findKey(descriptorKeys, cur.entry.Key)
 	switch k.name {
 	case load.KeyGraphEntry:
-		for _, f := range s.files("graph", ".graph") {
+		for _, f := range cur.filesBelow("graph", ".graph") {
 			items.Word(0, langquery.KindFile, f, "", "")
 		}
 	case load.KeyInstanceEntry:
-		for _, f := range s.files("instances", ".instances") {
+		for _, f := range cur.filesBelow("instances", ".instances") {
 			items.Word(0, langquery.KindFile, f, "", "")
 		}
 	case load.KeyDSL:
-		items.Word(0, langquery.KindValue, dslID, "", k.text(g.Language))
+		items.Word(0, langquery.KindValue, dslID, "", k.description(snap.Language))
 	case load.KeyVersion:
 		items.Word(0, langquery.KindValue, "1.0", "", "")
 	case load.KeyExportsPrefix:
-		items.Word(0, langquery.KindApplication, s.prefix(), "", "")
+		items.Word(0, langquery.KindApplication, cur.suggestedPrefix(), "", "")
 	case load.KeyExports:
-		s.exports(items)
+		cur.offerExports(items)
 	}
 
 	return items.Completion()
 }
 
 // descriptorKeys returns the keys with example values from this application.
-func (s *sheet) descriptorKeys() []key {
-	list := append([]key(nil), descriptorKeys...)
+func (d *document) descriptorKeys() []keyDoc {
+	list := append([]keyDoc(nil), descriptorKeys...)
 	for i := range list {
 		k := &list[i]
 		switch k.name {
 		case load.KeyGraphEntry:
-			k.value = firstOf(s.files("graph", ".graph"), k.value)
+			k.snippet = tabStopWithFirst(d.filesBelow("graph", ".graph"), k.snippet)
 		case load.KeyInstanceEntry:
-			k.value = firstOf(s.files("instances", ".instances"), k.value)
+			k.snippet = tabStopWithFirst(d.filesBelow("instances", ".instances"), k.snippet)
 		case load.KeyExportsPrefix:
-			k.value = "${1:" + s.prefix() + "}"
+			k.snippet = "${1:" + d.suggestedPrefix() + "}"
 		case load.KeyExports:
-			k.value = firstOf(s.exported(map[string]bool{}), k.value)
-			if !s.has(load.KeyExportsPrefix) {
-				k.value += "\n" + load.KeyExportsPrefix + " = ${2:" + s.prefix() + "}"
+			k.snippet = tabStopWithFirst(d.exportCandidates(map[string]bool{}), k.snippet)
+			if !d.hasValue(load.KeyExportsPrefix) {
+				k.snippet += "\n" + load.KeyExportsPrefix + " = ${2:" + d.suggestedPrefix() + "}"
 			}
 		}
 	}
@@ -139,7 +139,7 @@ func (s *sheet) descriptorKeys() []key {
 }
 
 // tabStopWithFirst returns a tab stop with the first of the names, or otherwise if there are none.
-func firstOf(names []string, otherwise string) string {
+func tabStopWithFirst(names []string, otherwise string) string {
 	if len(names) == 0 {
 		return otherwise
 	}
@@ -147,9 +147,9 @@ func firstOf(names []string, otherwise string) string {
 }
 
 // suggestedPrefix returns the name of the application as an identifier.
-func (s *sheet) prefix() string {
+func (d *document) suggestedPrefix() string {
 	var b strings.Builder
-	for _, c := range load.PlainName(s.Result.App.Descriptor.DisplayName) {
+	for _, c := range load.PlainName(d.Result.App.Descriptor.DisplayName) {
 		if c < 128 &&
 			(c == '_' || ('0' <= c && c <= '9' && b.Len() > 0) || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')) {
 			b.WriteRune(c)
@@ -165,8 +165,8 @@ func (s *sheet) prefix() string {
 
 // exportCandidates returns the variables that can be exported, each with a free alias, sorted. taken holds the aliases
 // in use.
-func (s *sheet) exported(taken map[string]bool) (list []string) {
-	graph := s.Result.App.Graph
+func (d *document) exportCandidates(taken map[string]bool) (list []string) {
+	graph := d.Result.App.Graph
 	for _, c := range graph.Components() {
 		for _, v := range graph.Exports(c) {
 			prefix, local := model.SplitName(v.Name)
@@ -187,21 +187,21 @@ func (s *sheet) exported(taken map[string]bool) (list []string) {
 	return list
 }
 
-// exports offers variables that are not exported yet, for the item around the cursor.
-func (s spot) exports(items *render.Items) {
-	piece := s.piece()
-	items.Over(s.text, piece, s.at)
+// offerExports offers variables that are not exported yet, for the item around the cursor.
+func (cur cursor) offerExports(items *render.Items) {
+	piece := cur.listItemSpan()
+	items.Over(cur.text, piece, cur.at)
 
 	taken := map[string]bool{}
 	here := map[string]bool{}
-	for _, e := range s.Result.App.Descriptor.Exports {
+	for _, e := range cur.Result.App.Descriptor.Exports {
 		if !piece.Contains(e.Span.Start) {
 			taken[e.Alias] = true
 			here[e.Variable] = true
 		}
 	}
 
-	for _, export := range s.exported(taken) {
+	for _, export := range cur.exportCandidates(taken) {
 		if variable, _, _ := strings.Cut(export, " as "); !here[variable] {
 			items.Word(0, langquery.KindVariable, export, "", "")
 		}
@@ -209,52 +209,52 @@ func (s spot) exports(items *render.Items) {
 }
 
 var (
-	exportText  i18n.Text = "%s is imported by other applications as %s."
-	exportValue i18n.Text = "Its default value is %s."
-	exportNone  i18n.Text = "It has no default value."
+	msgExport             i18n.Text = "%s is imported by other applications as %s."
+	msgExportValue        i18n.Text = "Its default value is %s."
+	msgExportWithoutValue i18n.Text = "It has no default value."
 )
 
 // Hover describes a key or an export.
-func (Descriptor) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
-	s, ok := looked(g, file, at)
+func (Descriptor) Hover(snap langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
+	cur, ok := cursorForHover(snap, file, at)
 	if !ok {
 		return langquery.Hover{}, false
 	}
 
 	var out render.Sheet
-	k, known := find(descriptorKeys, s.entry.Key)
+	k, known := findKey(descriptorKeys, cur.entry.Key)
 	switch {
 	case !known:
 		return langquery.Hover{}, false
-	case k.name == load.KeyExports && !s.inKey:
-		return s.exportHover()
+	case k.name == load.KeyExports && !cur.inKey:
+		return cur.exportHover()
 	}
 
-	s.about(&out, k, s.entry.Key)
-	return out.Hover(s.place())
+	cur.describeKey(&out, k, cur.entry.Key)
+	return out.Hover(cur.spanAtCursor())
 }
 
 // exportHover describes one entry of exports.
-func (s spot) exportHover() (langquery.Hover, bool) {
-	for _, e := range s.Result.App.Descriptor.Exports {
-		if !e.Span.Contains(s.at) {
+func (cur cursor) exportHover() (langquery.Hover, bool) {
+	for _, e := range cur.Result.App.Descriptor.Exports {
+		if !e.Span.Contains(cur.at) {
 			continue
 		}
 
 		var out render.Sheet
-		out.Add(locale.In(s.Language, exportText, render.Code(e.Variable),
-			render.Code(s.Value(load.KeyExportsPrefix)+"."+e.Alias)))
+		out.Add(locale.In(cur.Language, msgExport, render.Code(e.Variable),
+			render.Code(cur.Value(load.KeyExportsPrefix)+"."+e.Alias)))
 
 		prefix, _ := model.SplitName(e.Variable)
-		graph := s.Result.App.Graph
+		graph := cur.Result.App.Graph
 		if c := graph.Component(prefix); c != nil {
 			for _, v := range graph.Exports(c) {
 				switch {
 				case v.Name != e.Variable:
 				case v.Value.Set:
-					out.Add(locale.In(s.Language, exportValue, render.Code(v.Value.Text)))
+					out.Add(locale.In(cur.Language, msgExportValue, render.Code(v.Value.Text)))
 				default:
-					out.Add(locale.In(s.Language, exportNone))
+					out.Add(locale.In(cur.Language, msgExportWithoutValue))
 				}
 			}
 
@@ -268,15 +268,15 @@ func (s spot) exportHover() (langquery.Hover, bool) {
 }
 
 // Links returns links to the entry files.
-func (Descriptor) Links(g langquery.Snapshot, file string) (links []langquery.Link) {
-	s, ok := open(g, file)
+func (Descriptor) Links(snap langquery.Snapshot, file string) (links []langquery.Link) {
+	d, ok := openDocument(snap, file)
 	if !ok {
 		return nil
 	}
 
 	for key, dir := range map[string]string{load.KeyGraphEntry: "graph", load.KeyInstanceEntry: "instances"} {
-		if e, ok := s.Find(key); ok {
-			links = append(links, s.link(e, e.ValueSpan, path.Join(s.Result.Base, dir, e.Value))...)
+		if e, ok := d.Find(key); ok {
+			links = append(links, d.linkIfExists(e, e.ValueSpan, path.Join(d.Result.Base, dir, e.Value))...)
 		}
 	}
 
@@ -287,13 +287,13 @@ func (Descriptor) Links(g langquery.Snapshot, file string) (links []langquery.Li
 	return links
 }
 
-// link returns a link to a file if it exists.
-func (s *sheet) link(e properties.Entry, at source.Span, target string) []langquery.Link {
+// linkIfExists returns a link to a file if it exists.
+func (d *document) linkIfExists(e properties.Entry, at source.Span, target string) []langquery.Link {
 	if at.Len() == 0 {
 		return nil
 	}
 
-	if _, there := s.Snapshot.Text(target); !there {
+	if _, there := d.Snapshot.Text(target); !there {
 		return nil
 	}
 

@@ -13,7 +13,7 @@ import (
 
 // Environment is the language of .roboconf/environments/NAME.properties, which describes a place that the application
 // can be pushed to.
-type Environment struct{ kept }
+type Environment struct{ baseLanguage }
 
 var _ langquery.Language = Environment{}
 
@@ -21,30 +21,30 @@ var _ langquery.Language = Environment{}
 const targetsFolder = ".roboconf/targets"
 
 // environmentKeys returns the valid keys, including the keys for the machines and the variables of the application.
-func (s *sheet) environmentKeys() (list []key) {
-	for _, k := range keysFrom(targetkeys.Environment) {
+func (d *document) environmentKeys() (list []keyDoc) {
+	for _, k := range convertTargetKeys(targetkeys.Environment) {
 		names := []string{""}
 		switch k.name {
 		case "target.@":
 			names = nil
-			for _, c := range s.Result.App.Graph.Components() {
-				if s.Result.App.Graph.IsMachine(c) {
+			for _, c := range d.Result.App.Graph.Components() {
+				if d.Result.App.Graph.IsMachine(c) {
 					names = append(names, c.Name)
 				}
 			}
 		case "target./":
 			names = nil
-			for _, i := range s.Result.App.Instances {
+			for _, i := range d.Result.App.Instances {
 				names = append(names, i.Name)
 			}
 		case "export./":
 			names = nil
-			for _, name := range s.Result.App.Settable() {
+			for _, name := range d.Result.App.Settable() {
 				names = append(names, name[1:])
 			}
 		case "bind./":
 			names = nil
-			for _, path := range external.Bindings(s.Result.App) {
+			for _, path := range external.Bindings(d.Result.App) {
 				names = append(names, path[1:])
 			}
 		}
@@ -60,19 +60,19 @@ func (s *sheet) environmentKeys() (list []key) {
 }
 
 // Complete returns keys, or the names of targets.
-func (Environment) Complete(g langquery.Snapshot, file string, at int) langquery.Completion {
-	s, ok := written(g, file, at)
+func (Environment) Complete(snap langquery.Snapshot, file string, at int) langquery.Completion {
+	cur, ok := cursorForCompletion(snap, file, at)
 	if !ok {
 		return langquery.Completion{}
 	}
 
-	items := s.items()
-	list := s.environmentKeys()
-	switch k, _ := find(list, s.entry.Key); {
-	case s.inKey:
-		s.keys(items, list)
+	items := cur.newItems()
+	list := cur.environmentKeys()
+	switch k, _ := findKey(list, cur.entry.Key); {
+	case cur.inKey:
+		cur.offerKeys(items, list)
 	case strings.HasPrefix(k.name, "target"):
-		for rank, name := range placesIn(g.FS) {
+		for rank, name := range environmentTargets(snap.FS) {
 			items.Word(rank, langquery.KindTarget, name, "", "")
 		}
 	default:
@@ -84,8 +84,8 @@ func (Environment) Complete(g langquery.Snapshot, file string, at int) langquery
 	return items.Completion()
 }
 
-// placesIn returns the names of the targets of environments.
-func placesIn(files fs.FS) (names []string) {
+// environmentTargets returns the names of the targets of environments.
+func environmentTargets(files fs.FS) (names []string) {
 	if files == nil {
 		return nil
 	}
@@ -101,33 +101,33 @@ func placesIn(files fs.FS) (names []string) {
 }
 
 // Hover describes a key.
-func (Environment) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
-	s, ok := looked(g, file, at)
+func (Environment) Hover(snap langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
+	cur, ok := cursorForHover(snap, file, at)
 	if !ok {
 		return langquery.Hover{}, false
 	}
 
-	k, known := find(s.environmentKeys(), s.entry.Key)
+	k, known := findKey(cur.environmentKeys(), cur.entry.Key)
 	if !known {
 		return langquery.Hover{}, false
 	}
 
 	var out render.Sheet
-	s.about(&out, k, s.entry.Key)
-	return out.Hover(s.place())
+	cur.describeKey(&out, k, cur.entry.Key)
+	return out.Hover(cur.spanAtCursor())
 }
 
 // Links returns links from the names of targets to their files.
-func (Environment) Links(g langquery.Snapshot, file string) []langquery.Link {
-	s, ok := open(g, file)
+func (Environment) Links(snap langquery.Snapshot, file string) []langquery.Link {
+	d, ok := openDocument(snap, file)
 	if !ok {
 		return nil
 	}
 
 	var links []langquery.Link
-	for _, e := range s.Entries {
+	for _, e := range d.Entries {
 		to := path.Join(targetsFolder, e.Value+propertiesExt)
-		if _, there := g.Text(to); there && strings.HasPrefix(e.Key, "target") {
+		if _, there := snap.Text(to); there && strings.HasPrefix(e.Key, "target") {
 			links = append(links, langquery.Link{Span: e.ValueSpan, Target: to})
 		}
 	}

@@ -10,8 +10,8 @@ import (
 
 // An environment can set each variable that an instance exports.
 func TestExportsOfAnEnvironment(t *testing.T) {
-	g, at := marked(t, staging, "target = paris\nexport|")
-	got := labels(settings.Environment{}.Complete(g, staging, at))
+	snap, at := marked(t, staging, "target = paris\nexport|")
+	got := labels(settings.Environment{}.Complete(snap, staging, at))
 	if !slices.ContainsFunc(got, func(l string) bool {
 		return strings.HasPrefix(l, "export./") &&
 			strings.HasSuffix(l, ".Server.port")
@@ -23,7 +23,7 @@ func TestExportsOfAnEnvironment(t *testing.T) {
 // MOD-119: an environment can replace each binding that has a URL.
 func TestBindingsOfAnEnvironment(t *testing.T) {
 	const text = "target = paris\nbind"
-	g := snapshotOf(map[string]string{
+	snap := snapshotOf(map[string]string{
 		staging: text,
 		"graph/main.graph": strings.Replace(shop["graph/main.graph"],
 			"port = 8080", "port = 80, url = http://$(ip)", 1),
@@ -31,7 +31,7 @@ func TestBindingsOfAnEnvironment(t *testing.T) {
 			"name: s;", "name: s;\n\t\tfor: Files;", 1),
 	})
 
-	got := labels(settings.Environment{}.Complete(g, staging, len(text)))
+	got := labels(settings.Environment{}.Complete(snap, staging, len(text)))
 	if !slices.Contains(got, "bind./h/s") || slices.Contains(got, "bind./h/f") {
 		t.Errorf("%q", got)
 	}

@@ -67,11 +67,11 @@ func imageTexts() map[string]i18n.Text {
 
 // imageKeys returns the keys that describe an image. Until the file has an image, it returns only the two keys that
 // name or build an image.
-func imageKeys(named bool) (list []key) {
+func imageKeys(hasImage bool) (list []keyDoc) {
 	texts := imageTexts()
 	for _, k := range image.Keys() {
-		if name, _, _ := strings.Cut(k.Name, "<"); named || name == image.KeyImage || name == image.KeyBuild {
-			list = append(list, key{name: k.Name, value: "${1:value}", does: texts[name]})
+		if name, _, _ := strings.Cut(k.Name, "<"); hasImage || name == image.KeyImage || name == image.KeyBuild {
+			list = append(list, keyDoc{name: k.Name, snippet: "${1:value}", doc: texts[name]})
 		}
 	}
 	return list

@@ -14,14 +14,14 @@ import (
 )
 
 // Instructions is the language of instructions.properties, the recipe of the installer "file" (PL-60).
-type Instructions struct{ kept }
+type Instructions struct{ baseLanguage }
 
 var _ langquery.Language = Instructions{}
 
 // verb describes an operation of an instruction.
 type verb struct {
-	value string // a valid parameter as a snippet
-	does  i18n.Text
+	snippet string // a valid parameter as a snippet
+	doc     i18n.Text
 }
 
 var verbTexts = map[string]verb{
@@ -36,43 +36,43 @@ var verbTexts = map[string]verb{
 }
 
 var (
-	phaseText  i18n.Text = "Instruction %d of %s: instructions run by ascending position, the first failure stops them."
-	fileBeside i18n.Text = "a file of the recipe"
-	fetched    i18n.Text = "what was downloaded last"
+	msgPhase        i18n.Text = "Instruction %d of %s: instructions run by ascending position, the first failure stops them."
+	msgRecipeFile   i18n.Text = "a file of the recipe"
+	msgLastDownload i18n.Text = "what was downloaded last"
 )
 
 // Complete returns the next instruction of each action, or parameters.
-func (Instructions) Complete(g langquery.Snapshot, file string, at int) langquery.Completion {
-	s, ok := written(g, file, at)
+func (Instructions) Complete(snap langquery.Snapshot, file string, at int) langquery.Completion {
+	cur, ok := cursorForCompletion(snap, file, at)
 	if !ok {
 		return langquery.Completion{}
 	}
 
-	items := s.items()
+	items := cur.newItems()
 
-	if !s.inKey {
-		s.parameters(items)
+	if !cur.inKey {
+		cur.offerParameters(items)
 		return items.Completion()
 	}
 
-	if s.there && !s.bare() {
-		s.otherVerbs(items)
+	if cur.hasEntry && !cur.isBareKey() {
+		cur.offerOtherVerbs(items)
 		return items.Completion()
 	}
 
 	next := map[string]int{}
-	for _, i := range recipe.ReadInstructions(s.File) {
-		if i.KeySpan != s.entry.KeySpan {
+	for _, i := range recipe.ReadInstructions(cur.File) {
+		if i.KeySpan != cur.entry.KeySpan {
 			next[i.Action] = max(next[i.Action], i.Position)
 		}
 	}
 
 	for rank, action := range recipe.Actions {
 		for _, v := range recipe.Verbs {
-			s.keyItem(items, rank, key{
-				name:  fmt.Sprintf("%s.%d.%s", action, next[action]+1, v),
-				value: verbTexts[v].value,
-				does:  verbTexts[v].does,
+			cur.offerKey(items, rank, keyDoc{
+				name:    fmt.Sprintf("%s.%d.%s", action, next[action]+1, v),
+				snippet: verbTexts[v].snippet,
+				doc:     verbTexts[v].doc,
 			})
 		}
 	}
@@ -80,49 +80,49 @@ func (Instructions) Complete(g langquery.Snapshot, file string, at int) langquer
 	return items.Completion()
 }
 
-// otherVerbs offers other operations for a complete instruction.
-func (s spot) otherVerbs(items *render.Items) {
-	parts := strings.Split(s.entry.Key, ".")
+// offerOtherVerbs offers other operations for a complete instruction.
+func (cur cursor) offerOtherVerbs(items *render.Items) {
+	parts := strings.Split(cur.entry.Key, ".")
 	if len(parts) != 3 {
 		return
 	}
 
-	arrow := strings.Contains(s.entry.Value, "->")
+	arrow := strings.Contains(cur.entry.Value, "->")
 	for _, v := range []string{"move", "copy"} {
-		if arrow && s.entry.Key == strings.ToLower(s.entry.Key) {
+		if arrow && cur.entry.Key == strings.ToLower(cur.entry.Key) {
 			items.Word(0, langquery.KindProperty, parts[0]+"."+parts[1]+"."+v,
-				"", locale.In(s.Language, verbTexts[v].does))
+				"", locale.In(cur.Language, verbTexts[v].doc))
 		}
 	}
 }
 
-// parameters offers files of the recipe, downloaded files, and folders, for the part of the parameter around the
+// offerParameters offers files of the recipe, downloaded files, and folders, for the part of the parameter around the
 // cursor.
-func (s spot) parameters(items *render.Items) {
-	part := s.replace
-	arrow := strings.Index(part.Of(s.text), "->")
-	target := arrow >= 0 && s.at >= part.Start+arrow+2
+func (cur cursor) offerParameters(items *render.Items) {
+	part := cur.replace
+	arrow := strings.Index(part.Of(cur.text), "->")
+	target := arrow >= 0 && cur.at >= part.Start+arrow+2
 	switch {
 	case target:
 		part.Start += arrow + 2
-		for part.Start < s.at && render.IsBlank(s.text[part.Start]) {
+		for part.Start < cur.at && render.IsBlank(cur.text[part.Start]) {
 			part.Start++
 		}
 	case arrow >= 0:
-		part.End = part.Start + len(strings.TrimRight(part.Of(s.text)[:arrow], " \t"))
+		part.End = part.Start + len(strings.TrimRight(part.Of(cur.text)[:arrow], " \t"))
 	}
 
 	part.End = max(part.End, part.Start)
-	items.Over(s.text, part, s.at)
+	items.Over(cur.text, part, cur.at)
 
-	name := s.entry.Key[strings.LastIndexByte(s.entry.Key, '.')+1:]
+	name := cur.entry.Key[strings.LastIndexByte(cur.entry.Key, '.')+1:]
 	suffix := ""
 	if arrow < 0 && (strings.EqualFold(name, "move") || strings.EqualFold(name, "copy")) {
 		suffix = " -> ${1:target}"
 	}
 
 	if strings.EqualFold(name, "download") && !target {
-		items.Snippet(0, langquery.KindText, "https://", locale.In(s.Language, verbTexts["download"].does),
+		items.Snippet(0, langquery.KindText, "https://", locale.In(cur.Language, verbTexts["download"].doc),
 			"https://${1:example.org/file.zip}")
 		return
 	}
@@ -131,11 +131,11 @@ func (s spot) parameters(items *render.Items) {
 		return
 	}
 
-	for _, f := range s.siblings() {
+	for _, f := range cur.siblingFiles() {
 		items.Add(0, langquery.Item{
 			Label:   f,
 			Kind:    langquery.KindFile,
-			Detail:  locale.In(s.Language, fileBeside),
+			Detail:  locale.In(cur.Language, msgRecipeFile),
 			Text:    render.Escape(f) + suffix,
 			Snippet: true,
 		})
@@ -144,16 +144,16 @@ func (s spot) parameters(items *render.Items) {
 	items.Add(1, langquery.Item{
 		Label:   "roboconf_tmp_file",
 		Kind:    langquery.KindFile,
-		Detail:  locale.In(s.Language, fetched),
+		Detail:  locale.In(cur.Language, msgLastDownload),
 		Text:    "roboconf_tmp_file" + suffix,
 		Snippet: true,
 	})
 }
 
-// siblings returns the other files of the recipe, relative to its folder.
-func (s *sheet) siblings() (names []string) {
-	for _, f := range s.Result.Resources[path.Base(path.Dir(s.file))] {
-		if f != path.Base(s.file) {
+// siblingFiles returns the other files of the recipe, relative to its folder.
+func (d *document) siblingFiles() (names []string) {
+	for _, f := range d.Result.Resources[path.Base(path.Dir(d.file))] {
+		if f != path.Base(d.file) {
 			names = append(names, f)
 		}
 	}
@@ -162,44 +162,44 @@ func (s *sheet) siblings() (names []string) {
 }
 
 // Hover describes an instruction.
-func (Instructions) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
-	s, ok := looked(g, file, at)
+func (Instructions) Hover(snap langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
+	cur, ok := cursorForHover(snap, file, at)
 	if !ok {
 		return langquery.Hover{}, false
 	}
 
-	for _, i := range recipe.ReadInstructions(s.File) {
-		if i.KeySpan != s.entry.KeySpan {
+	for _, i := range recipe.ReadInstructions(cur.File) {
+		if i.KeySpan != cur.entry.KeySpan {
 			continue
 		}
 
 		var out render.Sheet
 		if v, known := verbTexts[i.Verb]; known {
-			out.Add(render.Named(g.Language, i.Verb, v.does))
+			out.Add(render.Named(snap.Language, i.Verb, v.doc))
 		}
 
 		if slices.Contains(recipe.Actions, i.Action) && i.Position > 0 {
-			out.Add(locale.In(g.Language, phaseText, i.Position, render.Code(i.Action)))
+			out.Add(locale.In(snap.Language, msgPhase, i.Position, render.Code(i.Action)))
 		}
 
-		return out.Hover(s.place())
+		return out.Hover(cur.spanAtCursor())
 	}
 
 	return langquery.Hover{}, false
 }
 
 // Links returns links to the files of the recipe that are moved or copied.
-func (Instructions) Links(g langquery.Snapshot, file string) (links []langquery.Link) {
-	s, ok := open(g, file)
+func (Instructions) Links(snap langquery.Snapshot, file string) (links []langquery.Link) {
+	d, ok := openDocument(snap, file)
 	if !ok {
 		return nil
 	}
 
-	for _, e := range s.Entries {
+	for _, e := range d.Entries {
 		from, _, _ := strings.Cut(e.Value, "->")
 		from = strings.TrimSpace(from)
-		if slices.Contains(s.siblings(), from) {
-			links = append(links, langquery.Link{Span: e.Span(0, len(from)), Target: s.beside(from), Title: from})
+		if slices.Contains(d.siblingFiles(), from) {
+			links = append(links, langquery.Link{Span: e.Span(0, len(from)), Target: d.siblingPath(from), Title: from})
 		}
 	}
 

@@ -12,59 +12,59 @@ import (
 )
 
 // Job is the language of scheduler/NAME.properties, which runs a command at certain times.
-type Job struct{ kept }
+type Job struct{ baseLanguage }
 
 var _ langquery.Language = Job{}
 
 // jobKeys describes the keys of job.Keys.
-var jobKeys = []key{
+var jobKeys = []keyDoc{
 	{
 		name:     job.KeyName,
-		value:    "${1:night}",
+		snippet:  "${1:night}",
 		required: true,
-		does:     "The name of the job, as the history and the notices show it.",
+		doc:      "The name of the job, as the history and the notices show it.",
 	},
 	{
 		name:     job.KeyCommand,
-		value:    "${1:command}",
+		snippet:  "${1:command}",
 		required: true,
-		does:     "The command that it runs: a file of `commands/`, with or without its extension.",
+		doc:      "The command that it runs: a file of `commands/`, with or without its extension.",
 	},
 	{
 		name:     job.KeyCron,
-		value:    "${1:0 0 20 ? * MON-FRI}",
+		snippet:  "${1:0 0 20 ? * MON-FRI}",
 		required: true,
-		does: "When it runs: second, minute, hour, day of the month, month, day of the week, perhaps a year. " +
+		doc: "When it runs: second, minute, hour, day of the month, month, day of the week, perhaps a year. " +
 			"One of the two days is `?`. An expression of 5 fields begins with the minute.",
 	},
 	{
-		name:  job.KeyZone,
-		value: "${1:Europe/Paris}",
-		does:  "The time zone whose clock counts. Without it, that of the manager.",
+		name:    job.KeyZone,
+		snippet: "${1:Europe/Paris}",
+		doc:     "The time zone whose clock counts. Without it, that of the manager.",
 	},
 	{
-		name:     job.KeyCatchUp,
-		value:    job.Once,
-		fallback: job.None,
-		values:   []string{job.None, job.Once},
-		does:     "What happens to runs that were missed while the manager was down: `none` drops them, `once` does one of them later.",
+		name:         job.KeyCatchUp,
+		snippet:      job.Once,
+		defaultValue: job.None,
+		values:       []string{job.None, job.Once},
+		doc:          "What happens to runs that were missed while the manager was down: `none` drops them, `once` does one of them later.",
 	},
 	{
-		name:     job.KeyEnabled,
-		value:    "false",
-		fallback: "true",
-		values:   []string{"true", "false"},
-		does:     "`false` suspends the job.",
+		name:         job.KeyEnabled,
+		snippet:      "false",
+		defaultValue: "true",
+		values:       []string{"true", "false"},
+		doc:          "`false` suspends the job.",
 	},
 	{
-		name:  job.KeyApplication,
-		value: "${1:application}",
-		does:  "The application of the job. It is ignored, because the folder says it.",
+		name:    job.KeyApplication,
+		snippet: "${1:application}",
+		doc:     "The application of the job. It is ignored, because the folder says it.",
 	},
 }
 
 // exampleSchedules lists examples of schedule expressions, with what they mean.
-var times = []struct {
+var exampleSchedules = []struct {
 	cron  string
 	means i18n.Text
 }{
@@ -76,29 +76,29 @@ var times = []struct {
 }
 
 // Complete returns missing keys, commands, examples of times, or other values.
-func (Job) Complete(g langquery.Snapshot, file string, at int) langquery.Completion {
-	s, ok := written(g, file, at)
+func (Job) Complete(snap langquery.Snapshot, file string, at int) langquery.Completion {
+	cur, ok := cursorForCompletion(snap, file, at)
 	if !ok {
 		return langquery.Completion{}
 	}
 
-	items := s.items()
+	items := cur.newItems()
 
-	if s.inKey {
+	if cur.inKey {
 		list := slices.Clone(jobKeys)
-		list[slices.Index(job.Keys, job.KeyCommand)].value = firstOf(s.commands(), "${1:command}")
-		s.keys(items, list)
+		list[slices.Index(job.Keys, job.KeyCommand)].snippet = tabStopWithFirst(cur.commandNames(), "${1:command}")
+		cur.offerKeys(items, list)
 		return items.Completion()
 	}
 
-	switch k, _ := find(jobKeys, s.entry.Key); k.name {
+	switch k, _ := findKey(jobKeys, cur.entry.Key); k.name {
 	case job.KeyCommand:
-		for _, name := range s.commands() {
+		for _, name := range cur.commandNames() {
 			items.Word(0, langquery.KindCommand, name, "", "")
 		}
 	case job.KeyCron:
-		for rank, t := range times {
-			items.Word(rank, langquery.KindValue, t.cron, locale.In(g.Language, t.means), "")
+		for rank, t := range exampleSchedules {
+			items.Word(rank, langquery.KindValue, t.cron, locale.In(snap.Language, t.means), "")
 		}
 	default:
 		for rank, v := range k.values {
@@ -111,32 +111,33 @@ func (Job) Complete(g langquery.Snapshot, file string, at int) langquery.Complet
 
 const commandsExt = ".commands"
 
-// commands returns the names of the commands of the application.
-func (s *sheet) commands() (names []string) {
-	for _, f := range s.files("commands", commandsExt) {
+// commandNames returns the names of the commands of the application.
+func (d *document) commandNames() (names []string) {
+	for _, f := range d.filesBelow("commands", commandsExt) {
 		names = append(names, strings.TrimSuffix(path.Base(f), commandsExt))
 	}
 	return names
 }
 
 // Hover describes a key.
-func (Job) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
-	return hoverOver(g, file, at, jobKeys)
+func (Job) Hover(snap langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
+	return hoverForKeys(snap, file, at, jobKeys)
 }
 
 // Links returns a link from the command to its file.
-func (Job) Links(g langquery.Snapshot, file string) []langquery.Link {
-	s, ok := open(g, file)
+func (Job) Links(snap langquery.Snapshot, file string) []langquery.Link {
+	d, ok := openDocument(snap, file)
 	if !ok {
 		return nil
 	}
 
-	e, _ := s.Find(job.KeyCommand)
+	e, _ := d.Find(job.KeyCommand)
 	name := strings.TrimSuffix(e.Value, commandsExt)
-	i := slices.Index(s.commands(), name)
+	i := slices.Index(d.commandNames(), name)
 	if i < 0 {
 		return nil
 	}
 
-	return s.link(e, e.ValueSpan, path.Join(s.Result.Base, "commands", s.files("commands", commandsExt)[i]))
+	return d.linkIfExists(e, e.ValueSpan,
+		path.Join(d.Result.Base, "commands", d.filesBelow("commands", commandsExt)[i]))
 }

@@ -13,15 +13,15 @@ import (
 )
 
 // Parameters is the language of Component.measures.properties, the parameters of a probe (PRB-15).
-type Parameters struct{ kept }
+type Parameters struct{ baseLanguage }
 
 var _ langquery.Language = Parameters{}
 
 const propertiesExt = ".properties"
 
 // instancesOf returns the paths of the instances of a component. Components that extend it do not count.
-func (s *sheet) instancesOf(component string) (paths []string) {
-	for at, i := range model.Walk(s.Result.App.Instances) {
+func (d *document) instancesOf(component string) (paths []string) {
+	for at, i := range model.Walk(d.Result.App.Instances) {
 		if i.Component == component {
 			paths = append(paths, at)
 		}
@@ -30,11 +30,11 @@ func (s *sheet) instancesOf(component string) (paths []string) {
 }
 
 // parameterUses returns the name of the probe file, and the places where it uses each parameter.
-func (s *sheet) mentions() (measures string, found map[string][]probe.Word) {
-	measures = strings.TrimSuffix(s.file, propertiesExt)
+func (d *document) parameterUses() (measures string, found map[string][]probe.Word) {
+	measures = strings.TrimSuffix(d.file, propertiesExt)
 	found = map[string][]probe.Word{}
 
-	text, ok := s.Snapshot.Text(measures)
+	text, ok := d.Snapshot.Text(measures)
 	if !ok {
 		return measures, found
 	}
@@ -47,91 +47,91 @@ func (s *sheet) mentions() (measures string, found map[string][]probe.Word) {
 }
 
 // Complete returns the parameters that the probe uses and that have no value yet.
-func (Parameters) Complete(g langquery.Snapshot, file string, at int) langquery.Completion {
-	s, ok := written(g, file, at)
-	if !ok || !s.inKey {
+func (Parameters) Complete(snap langquery.Snapshot, file string, at int) langquery.Completion {
+	cur, ok := cursorForCompletion(snap, file, at)
+	if !ok || !cur.inKey {
 		return langquery.Completion{}
 	}
 
-	items := s.items()
+	items := cur.newItems()
 
-	measures, mentions := s.mentions()
+	measures, mentions := cur.parameterUses()
 	var names []string
 	for name := range mentions {
 		names = append(names, name)
 	}
 
 	slices.Sort(names)
-	var list []key
+	var list []keyDoc
 	for _, name := range names {
-		list = append(list, key{
-			name:     name,
-			value:    "${1:value}",
-			fallback: lineOf(s.Snapshot, measures, mentions[name][0]),
+		list = append(list, keyDoc{
+			name:         name,
+			snippet:      "${1:value}",
+			defaultValue: lineOf(cur.Snapshot, measures, mentions[name][0]),
 		})
 	}
 
-	s.keys(items, list)
+	cur.offerKeys(items, list)
 	return items.Completion()
 }
 
 // lineOf returns the line in which the probe uses a parameter.
-func lineOf(g langquery.Snapshot, file string, m probe.Word) string {
-	text, _ := g.Text(file)
+func lineOf(snap langquery.Snapshot, file string, m probe.Word) string {
+	text, _ := snap.Text(file)
 	return strings.TrimSpace(render.Line(text, min(m.Span.Start, len(text))).Of(text))
 }
 
 var (
-	usedIn i18n.Text = "Used in %s:"
-	unused i18n.Text = "No section of %s uses it."
-	isOne  i18n.Text = "**parameter** %s = %s"
+	msgUsedIn      i18n.Text = "Used in %s:"
+	msgUnused      i18n.Text = "No section of %s uses it."
+	msgIsParameter i18n.Text = "**parameter** %s = %s"
 )
 
 // Hover shows where a parameter is used.
-func (Parameters) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
-	s, ok := looked(g, file, at)
+func (Parameters) Hover(snap langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
+	cur, ok := cursorForHover(snap, file, at)
 	if !ok {
 		return langquery.Hover{}, false
 	}
 
 	var out render.Sheet
-	out.Add(locale.In(g.Language, isOne, render.Code(s.entry.Key), render.Code(s.entry.Value)))
+	out.Add(locale.In(snap.Language, msgIsParameter, render.Code(cur.entry.Key), render.Code(cur.entry.Value)))
 
-	measures, mentions := s.mentions()
-	if len(mentions[s.entry.Key]) == 0 {
-		out.Add(locale.In(g.Language, unused, render.Code(measures)))
-		return out.Hover(s.place())
+	measures, mentions := cur.parameterUses()
+	if len(mentions[cur.entry.Key]) == 0 {
+		out.Add(locale.In(snap.Language, msgUnused, render.Code(measures)))
+		return out.Hover(cur.spanAtCursor())
 	}
 
 	var lines []string
-	for _, m := range mentions[s.entry.Key] {
-		if line := lineOf(g, measures, m); !slices.Contains(lines, line) {
+	for _, m := range mentions[cur.entry.Key] {
+		if line := lineOf(snap, measures, m); !slices.Contains(lines, line) {
 			lines = append(lines, line)
 		}
 	}
 
-	out.Add(locale.In(g.Language, usedIn, render.Code(measures)))
+	out.Add(locale.In(snap.Language, msgUsedIn, render.Code(measures)))
 	out.Add("```\n" + strings.Join(lines, "\n") + "\n```")
-	return out.Hover(s.place())
+	return out.Hover(cur.spanAtCursor())
 }
 
 var (
-	timesOne  i18n.Text = "used %d time"
-	timesMany i18n.Text = "used %d times"
+	msgUseCount       i18n.Text = "used %d time"
+	msgUseCountPlural i18n.Text = "used %d times"
 )
 
 // Lenses shows how often each parameter is used.
-func (Parameters) Lenses(g langquery.Snapshot, file string) (lenses []langquery.Lens) {
-	s, ok := open(g, file)
+func (Parameters) Lenses(snap langquery.Snapshot, file string) (lenses []langquery.Lens) {
+	d, ok := openDocument(snap, file)
 	if !ok {
 		return nil
 	}
 
-	_, mentions := s.mentions()
-	for _, e := range s.Entries {
+	_, mentions := d.parameterUses()
+	for _, e := range d.Entries {
 		lenses = append(lenses, langquery.Lens{
 			Span:  e.KeySpan,
-			Title: locale.Count(g.Language, len(mentions[e.Key]), timesOne, timesMany),
+			Title: locale.Count(snap.Language, len(mentions[e.Key]), msgUseCount, msgUseCountPlural),
 		})
 	}
 
@@ -139,14 +139,14 @@ func (Parameters) Lenses(g langquery.Snapshot, file string) (lenses []langquery.
 }
 
 // Links returns links from each parameter to the probe.
-func (Parameters) Links(g langquery.Snapshot, file string) (links []langquery.Link) {
-	s, ok := open(g, file)
+func (Parameters) Links(snap langquery.Snapshot, file string) (links []langquery.Link) {
+	d, ok := openDocument(snap, file)
 	if !ok {
 		return nil
 	}
 
-	measures, mentions := s.mentions()
-	for _, e := range s.Entries {
+	measures, mentions := d.parameterUses()
+	for _, e := range d.Entries {
 		if len(mentions[e.Key]) > 0 && e.KeySpan.Len() > 0 {
 			links = append(links, langquery.Link{Span: e.KeySpan, Target: measures, Title: e.Key})
 		}

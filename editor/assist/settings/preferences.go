@@ -6,29 +6,29 @@ import (
 )
 
 // Preferences is the language of .roboconf/preferences.properties, which configures e-mail and the limits of rules.
-type Preferences struct{ kept }
+type Preferences struct{ baseLanguage }
 
 var _ langquery.Language = Preferences{}
 
 // Complete returns missing keys, or values.
-func (Preferences) Complete(g langquery.Snapshot, file string, at int) langquery.Completion {
-	s, ok := written(g, file, at)
+func (Preferences) Complete(snap langquery.Snapshot, file string, at int) langquery.Completion {
+	cur, ok := cursorForCompletion(snap, file, at)
 	if !ok {
 		return langquery.Completion{}
 	}
 
-	items := s.items()
-	list := keysFrom(targetkeys.Preferences)
-	if s.inKey {
-		s.keys(items, list)
-	} else if k, known := find(list, s.entry.Key); known {
-		s.values(items, k)
+	items := cur.newItems()
+	list := convertTargetKeys(targetkeys.Preferences)
+	if cur.inKey {
+		cur.offerKeys(items, list)
+	} else if k, known := findKey(list, cur.entry.Key); known {
+		cur.offerValues(items, k)
 	}
 
 	return items.Completion()
 }
 
 // Hover describes a key.
-func (Preferences) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
-	return hoverOver(g, file, at, keysFrom(targetkeys.Preferences))
+func (Preferences) Hover(snap langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
+	return hoverForKeys(snap, file, at, convertTargetKeys(targetkeys.Preferences))
 }

@@ -290,8 +290,8 @@ func TestComplete(t *testing.T) {
 		{"its value", checks, "profile = |", "strict", "off", "profile = strict"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			g, at := marked(t, c.file, c.text)
-			got := languageOf(c.file).Complete(g, c.file, at)
+			snap, at := marked(t, c.file, c.text)
+			got := languageOf(c.file).Complete(snap, c.file, at)
 			for _, want := range strings.FieldsFunc(c.want, func(r rune) bool { return r == ',' }) {
 				if !slices.Contains(labels(got), want) {
 					t.Errorf("%s is missing among %q", want, labels(got))
@@ -314,7 +314,7 @@ func TestComplete(t *testing.T) {
 
 			first, _, _ := strings.Cut(c.want, ",")
 			i := got.Items[slices.Index(labels(got), first)]
-			text, _ := g.Text(c.file)
+			text, _ := snap.Text(c.file)
 			text = accept(text, i)
 			if line := render.Line(text, i.Replace.Start).Of(text); line != c.become {
 				t.Errorf("got %q", line)
@@ -332,9 +332,9 @@ func TestAcceptedItemsAreSound(t *testing.T) {
 		for at := range len(whole) + 1 {
 			rest := render.Line(whole, at).End
 			for _, text := range []string{whole, whole[:at] + whole[rest:]} {
-				g := snapshotOf(map[string]string{file: text})
-				before := severe(g, file)
-				for n, i := range languageOf(file).Complete(g, file, at).Items {
+				snap := snapshotOf(map[string]string{file: text})
+				before := severe(snap, file)
+				for n, i := range languageOf(file).Complete(snap, file, at).Items {
 					if n > 12 && file == checks {
 						break // a code is like the other
 					}
@@ -356,9 +356,9 @@ func TestAcceptedItemsAreSound(t *testing.T) {
 	}
 }
 
-func severe(g langquery.Snapshot, file string) map[diag.Code]int {
+func severe(snap langquery.Snapshot, file string) map[diag.Code]int {
 	out := map[diag.Code]int{}
-	for _, p := range g.Problems {
+	for _, p := range snap.Problems {
 		if p.Place.File == file && p.Level() == diag.Severe {
 			out[p.Code]++
 		}
@@ -454,9 +454,9 @@ func TestHover(t *testing.T) {
 		{"a profile", checks, "pro|file = strict\n", "profile", "become warnings", "deviennent des avertissements"},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			g, at := marked(t, c.file, c.text)
-			h, ok := languageOf(c.file).Hover(g, c.file, at)
-			text, _ := g.Text(c.file)
+			snap, at := marked(t, c.file, c.text)
+			h, ok := languageOf(c.file).Hover(snap, c.file, at)
+			text, _ := snap.Text(c.file)
 			if !ok || h.Span.Of(text) != c.on {
 				t.Fatalf("%v, over %q", ok, h.Span.Of(text))
 			}
@@ -467,9 +467,9 @@ func TestHover(t *testing.T) {
 				}
 			}
 
-			g.Language = diag.French
+			snap.Language = diag.French
 
-			if h, _ := languageOf(c.file).Hover(g, c.file, at); !strings.Contains(h.Markdown, c.french) {
+			if h, _ := languageOf(c.file).Hover(snap, c.file, at); !strings.Contains(h.Markdown, c.french) {
 				t.Errorf("%q is not in\n%s", c.french, h.Markdown)
 			}
 		})
@@ -477,7 +477,7 @@ func TestHover(t *testing.T) {
 }
 
 func TestOutlineLensesLinks(t *testing.T) {
-	g := snapshotOf(nil)
+	snap := snapshotOf(nil)
 	for _, c := range []struct{ file, outline, lenses, links string }{
 		{
 			descriptor,
@@ -492,18 +492,18 @@ func TestOutlineLensesLinks(t *testing.T) {
 		{checks, "X_UNUSED_EXPORT", "", ""},
 	} {
 		lang := languageOf(c.file)
-		text, _ := g.Text(c.file)
+		text, _ := snap.Text(c.file)
 
 		var outline, lenses, links []string
-		for _, s := range lang.Outline(g, c.file) {
+		for _, s := range lang.Outline(snap, c.file) {
 			outline = append(outline, s.Name)
 		}
 
-		for _, l := range lang.Lenses(g, c.file) {
+		for _, l := range lang.Lenses(snap, c.file) {
 			lenses = append(lenses, l.Title)
 		}
 
-		for _, l := range lang.Links(g, c.file) {
+		for _, l := range lang.Links(snap, c.file) {
 			links = append(links, l.Span.Of(text)+" > "+l.Target)
 		}
 
@@ -515,7 +515,7 @@ func TestOutlineLensesLinks(t *testing.T) {
 			}
 		}
 
-		if lang.Format(text) != text || len(lang.Colors(g, c.file)) < 2 {
+		if lang.Format(text) != text || len(lang.Colors(snap, c.file)) < 2 {
 			t.Errorf("%s: layout or colours", c.file)
 		}
 	}
@@ -534,11 +534,11 @@ func FuzzEverything(f *testing.F) {
 		f.Add(text, len(text))
 	}
 
-	g := snapshotOf(nil)
+	snap := snapshotOf(nil)
 	f.Fuzz(func(t *testing.T, text string, at int) {
 		for _, file := range []string{descriptor, target, parameters, instructions, recipes, night, checks} {
 			fsys := fstest.MapFS{}
-			for name, content := range g.FS.(fstest.MapFS) {
+			for name, content := range snap.FS.(fstest.MapFS) {
 				fsys[name] = content
 			}
 			fsys[file] = &fstest.MapFile{Data: []byte(text)}
@@ -547,48 +547,48 @@ func FuzzEverything(f *testing.F) {
 	})
 }
 
-func everything(t *testing.T, g langquery.Snapshot, file string, at int) {
+func everything(t *testing.T, snap langquery.Snapshot, file string, at int) {
 	t.Helper()
 
 	lang := languageOf(file)
-	text, _ := g.Text(file)
+	text, _ := snap.Text(file)
 	in := func(what string, s source.Span) {
 		if s.Start < 0 || s.End < s.Start || s.End > len(text) {
 			t.Fatalf("%s of %s stands at %v of %d bytes", what, file, s, len(text))
 		}
 	}
 
-	for _, i := range lang.Complete(g, file, at).Items {
+	for _, i := range lang.Complete(snap, file, at).Items {
 		in("the item "+i.Label, i.Replace)
 	}
 
-	if h, ok := lang.Hover(g, file, at); ok {
+	if h, ok := lang.Hover(snap, file, at); ok {
 		in("a hover", h.Span)
 	}
 
-	for _, s := range lang.Outline(g, file) {
+	for _, s := range lang.Outline(snap, file) {
 		in("the symbol "+s.Name, s.Whole)
 		in("the place of "+s.Name, s.Place)
 	}
 
-	for _, x := range lang.Folds(g, file) {
+	for _, x := range lang.Folds(snap, file) {
 		in("a fold", x.Span)
 	}
 
-	for _, x := range lang.Colors(g, file) {
+	for _, x := range lang.Colors(snap, file) {
 		in("a colour", x.Span)
 	}
 
-	for _, x := range lang.Hints(g, file, source.Span{End: len(text)}) {
+	for _, x := range lang.Hints(snap, file, source.Span{End: len(text)}) {
 		in("a hint", source.Span{Start: x.At, End: x.At})
 	}
 
-	for _, x := range lang.Lenses(g, file) {
+	for _, x := range lang.Lenses(snap, file) {
 		in("a lens", x.Span)
 		in("what a lens is about", source.Span{Start: x.At, End: x.At})
 	}
 
-	for _, x := range lang.Links(g, file) {
+	for _, x := range lang.Links(snap, file) {
 		in("a link", x.Span)
 	}
 }
@@ -605,18 +605,18 @@ func BenchmarkLarge(b *testing.B) {
 		fsys[name] = &fstest.MapFile{Data: []byte(text)}
 	}
 
-	g := langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}
+	snap := langquery.Snapshot{Result: load.Dir(fsys, load.Options{}, nil), FS: fsys}
 	for _, file := range []string{descriptor, checks} {
 		text := files[file]
 		b.Run(file+"/complete", func(b *testing.B) {
 			for b.Loop() {
-				languageOf(file).Complete(g, file, len(text))
+				languageOf(file).Complete(snap, file, len(text))
 			}
 		})
 
 		b.Run(file+"/hover", func(b *testing.B) {
 			for b.Loop() {
-				languageOf(file).Hover(g, file, len(text)-4)
+				languageOf(file).Hover(snap, file, len(text)-4)
 			}
 		})
 	}

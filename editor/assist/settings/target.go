@@ -17,17 +17,17 @@ import (
 )
 
 // Target is the language of target definitions, the properties in the folder of a machine.
-type Target struct{ kept }
+type Target struct{ baseLanguage }
 
 var _ langquery.Language = Target{}
 
 // handler returns the handler of the definition, in lower case.
-func (s *sheet) handler() string { return strings.ToLower(s.Value("handler")) }
+func (d *document) handler() string { return strings.ToLower(d.Value("handler")) }
 
 // convertTargetKeys converts the descriptions of package targetkeys. A key that ends with a dot is an open key, which a
 // name must follow.
-func keysFrom(described []targetkeys.Key) []key {
-	list := make([]key, len(described))
+func convertTargetKeys(described []targetkeys.Key) []keyDoc {
+	list := make([]keyDoc, len(described))
 	for i, k := range described {
 		name, _ := k.Prefix()
 		value := "${1:" +
@@ -36,59 +36,59 @@ func keysFrom(described []targetkeys.Key) []key {
 			value = "\\${secret:" + value + "\\}"
 		}
 
-		list[i] = key{
-			name:     name,
-			legacy:   k.Legacy,
-			does:     k.Does,
-			value:    value,
-			fallback: k.Default,
-			required: k.Required,
-			secret:   k.Secret,
-			values:   k.Values,
+		list[i] = keyDoc{
+			name:         name,
+			legacyName:   k.Legacy,
+			doc:          k.Does,
+			snippet:      value,
+			defaultValue: k.Default,
+			required:     k.Required,
+			secret:       k.Secret,
+			values:       k.Values,
 		}
 	}
 
 	return list
 }
 
-// keysOf returns the keys of a handler.
-func keysOf(handler string) []key {
+// handlerKeys returns the keys of a handler.
+func handlerKeys(handler string) []keyDoc {
 	h, _ := targetkeys.Find(handler)
-	list := keysFrom(slices.Concat(h.Keys, targetkeys.Waits))
+	list := convertTargetKeys(slices.Concat(h.Keys, targetkeys.Waits))
 	if handler != "docker" {
-		list = append(list, keysFrom(targetkeys.Elsewhere)...)
+		list = append(list, convertTargetKeys(targetkeys.Elsewhere)...)
 	}
 	if h.IsCloud() {
-		list = append(list, keysFrom(append(slices.Clip(targetkeys.Boot), targetkeys.VolumeSize))...)
+		list = append(list, convertTargetKeys(append(slices.Clip(targetkeys.Boot), targetkeys.VolumeSize))...)
 	}
 
 	return list
 }
 
 // targetKeys returns the valid keys: the keys common to all definitions, and the keys of the handler with its volumes.
-func (s *sheet) targetKeys() []key {
-	list := keysFrom(targetkeys.Common)
-	if path.Dir(s.file) == targetsFolder { // here the name of the file identifies the target
-		list = slices.DeleteFunc(list, func(k key) bool { return k.name == "id" })
+func (d *document) targetKeys() []keyDoc {
+	list := convertTargetKeys(targetkeys.Common)
+	if path.Dir(d.file) == targetsFolder { // here the name of the file identifies the target
+		list = slices.DeleteFunc(list, func(k keyDoc) bool { return k.name == "id" })
 	}
 
 	for i := range list {
 		if list[i].name == "id" {
-			list[i].value = "${1:" + render.Escape(s.likelyID()) + "}"
+			list[i].snippet = "${1:" + render.Escape(d.likelyID()) + "}"
 		}
 	}
 
-	if s.handler() == "" {
+	if d.handler() == "" {
 		return list
 	}
 
-	for _, k := range keysOf(s.handler()) {
+	for _, k := range handlerKeys(d.handler()) {
 		if !strings.HasSuffix(k.name, ".") {
 			list = append(list, k)
 			continue
 		}
 
-		for _, v := range s.continuations(k.name) {
+		for _, v := range d.openKeySuffixes(k.name) {
 			one := k
 			one.name += v
 			list = append(list, one)
@@ -99,26 +99,26 @@ func (s *sheet) targetKeys() []key {
 }
 
 // likelyID returns an id for the definition, from the names of the application and the machine.
-func (s *sheet) likelyID() string {
-	name := path.Base(path.Dir(s.file))
-	if id := strings.TrimSuffix(path.Base(s.file), path.Ext(s.file)); id != "target" {
+func (d *document) likelyID() string {
+	name := path.Base(path.Dir(d.file))
+	if id := strings.TrimSuffix(path.Base(d.file), path.Ext(d.file)); id != "target" {
 		name = id
 	}
-	return model.TargetID(strings.ToLower(s.prefix() + "-" + name))
+	return model.TargetID(strings.ToLower(d.suggestedPrefix() + "-" + name))
 }
 
 // openKeySuffixes returns the names that can follow an open key, which ends with a dot.
-func (s *sheet) continuations(start string) (ends []string) {
+func (d *document) openKeySuffixes(start string) (ends []string) {
 	list := ""
 	switch {
 	case strings.HasPrefix(start, "ec2.ebs-"):
-		list = s.Value("ec2.use-block-storage")
+		list = d.Value("ec2.use-block-storage")
 	case strings.HasPrefix(start, "openstack."):
-		list = s.Value("openstack.use-block-storage")
+		list = d.Value("openstack.use-block-storage")
 	case start == "machine.volume-size.":
-		return targetkeys.VolumeNames(s.Value("machine.volumes") + "," + s.Value(model.DockerVolumes))
+		return targetkeys.VolumeNames(d.Value("machine.volumes") + "," + d.Value(model.DockerVolumes))
 	case start == "hostkey.":
-		list = s.Value("embedded.ip")
+		list = d.Value("embedded.ip")
 	case start == "docker.option.env.":
 		return []string{"NAME"}
 	case start == "docker.option.run.":
@@ -136,146 +136,146 @@ func (s *sheet) continuations(start string) (ends []string) {
 }
 
 // Complete returns keys of the handler, handlers, or values.
-func (Target) Complete(g langquery.Snapshot, file string, at int) langquery.Completion {
-	s, ok := written(g, file, at)
+func (Target) Complete(snap langquery.Snapshot, file string, at int) langquery.Completion {
+	cur, ok := cursorForCompletion(snap, file, at)
 	if !ok {
 		return langquery.Completion{}
 	}
 
-	items := s.items()
+	items := cur.newItems()
 
-	if s.inKey {
-		s.keys(items, s.targetKeys())
+	if cur.inKey {
+		cur.offerKeys(items, cur.targetKeys())
 		return items.Completion()
 	}
 
-	k, known := s.targetKey(s.entry.Key)
+	k, known := cur.targetKey(cur.entry.Key)
 	switch {
 	case k.name == "handler":
 		for rank, h := range targetkeys.Handlers {
 			if !h.Refused {
-				items.Word(rank, langquery.KindValue, h.Name, "", locale.In(g.Language, h.Does))
+				items.Word(rank, langquery.KindValue, h.Name, "", locale.In(snap.Language, h.Does))
 			}
 			if h.Alias != "" {
-				items.Word(rank, langquery.KindValue, h.Alias, "", locale.In(g.Language, h.Does))
+				items.Word(rank, langquery.KindValue, h.Alias, "", locale.In(snap.Language, h.Does))
 			}
 		}
 	case k.name == "id":
-		items.Word(0, langquery.KindTarget, s.likelyID(), "", "")
+		items.Word(0, langquery.KindTarget, cur.likelyID(), "", "")
 	case known:
-		s.values(items, k)
+		cur.offerValues(items, k)
 	}
 
 	return items.Completion()
 }
 
 // targetKey looks up a key among the keys of the definition's handler, and then among the keys of all handlers.
-func (s *sheet) targetKey(name string) (key, bool) {
-	if k, ok := find(s.targetKeys(), name); ok {
+func (d *document) targetKey(name string) (keyDoc, bool) {
+	if k, ok := findKey(d.targetKeys(), name); ok {
 		return k, true
 	}
 
 	for _, h := range targetkeys.Handlers {
-		for _, k := range keysOf(h.Name) {
+		for _, k := range handlerKeys(h.Name) {
 			if k.name == name || (strings.HasSuffix(k.name, ".") && strings.HasPrefix(name, k.name)) {
 				return k, true
 			}
 		}
 	}
 
-	return key{}, false
+	return keyDoc{}, false
 }
 
 var (
-	isHandler   i18n.Text = "**handler** %s"
-	noHandler   i18n.Text = "No handler is called %s."
-	otherWay    i18n.Text = "The handler %s ignores it."
-	makesOne    i18n.Text = "makes %d machine of the application (%s)"
-	makesMany   i18n.Text = "makes %d machines of the application (%s)"
-	needsOthers i18n.Text = "Still missing: %s"
+	msgIsHandler          i18n.Text = "**handler** %s"
+	msgNoHandler          i18n.Text = "No handler is called %s."
+	msgIgnoredByHandler   i18n.Text = "The handler %s ignores it."
+	msgMachineCount       i18n.Text = "makes %d machine of the application (%s)"
+	msgMachineCountPlural i18n.Text = "makes %d machines of the application (%s)"
+	msgMissingKeys        i18n.Text = "Still missing: %s"
 )
 
 // Hover describes a key or a handler.
-func (Target) Hover(g langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
-	s, ok := looked(g, file, at)
+func (Target) Hover(snap langquery.Snapshot, file string, at int) (langquery.Hover, bool) {
+	cur, ok := cursorForHover(snap, file, at)
 	if !ok {
 		return langquery.Hover{}, false
 	}
 
 	var out render.Sheet
 
-	if s.entry.Key == "handler" && !s.inKey {
-		s.handlerText(&out)
-		return out.Hover(s.place())
+	if cur.entry.Key == "handler" && !cur.inKey {
+		cur.describeHandler(&out)
+		return out.Hover(cur.spanAtCursor())
 	}
 
-	k, known := s.targetKey(s.entry.Key)
+	k, known := cur.targetKey(cur.entry.Key)
 	if !known {
 		return langquery.Hover{}, false
 	}
 
-	s.about(&out, k, s.entry.Key)
+	cur.describeKey(&out, k, cur.entry.Key)
 
-	if _, counts := find(s.targetKeys(), s.entry.Key); !counts && s.handler() != "" && !s.continues(k) {
-		out.Add(locale.In(g.Language, otherWay, render.Code(s.handler())))
+	if _, counts := findKey(cur.targetKeys(), cur.entry.Key); !counts && cur.handler() != "" && !cur.isKeyOfHandler(k) {
+		out.Add(locale.In(snap.Language, msgIgnoredByHandler, render.Code(cur.handler())))
 	}
 
-	return out.Hover(s.place())
+	return out.Hover(cur.spanAtCursor())
 }
 
 // isKeyOfHandler reports whether a key belongs to the handler of the definition.
-func (s *sheet) continues(k key) bool {
-	_, ok := find(keysOf(s.handler()), k.name)
+func (d *document) isKeyOfHandler(k keyDoc) bool {
+	_, ok := findKey(handlerKeys(d.handler()), k.name)
 	return ok
 }
 
-// handlerText describes the handler, with its missing keys.
-func (s *sheet) handlerText(out *render.Sheet) {
-	h, known := targetkeys.Find(s.handler())
+// describeHandler describes the handler, with its missing keys.
+func (d *document) describeHandler(out *render.Sheet) {
+	h, known := targetkeys.Find(d.handler())
 	if !known {
-		out.Add(locale.In(s.Language, noHandler, render.Code(s.Value("handler"))))
+		out.Add(locale.In(d.Language, msgNoHandler, render.Code(d.Value("handler"))))
 		return
 	}
 
-	out.Add(locale.In(s.Language, isHandler, render.Code(s.handler())))
-	out.Add(locale.In(s.Language, h.Does))
+	out.Add(locale.In(d.Language, msgIsHandler, render.Code(d.handler())))
+	out.Add(locale.In(d.Language, h.Does))
 
 	var missing []string
-	for _, k := range s.targetKeys() {
-		if k.required && !s.has(k.name) && !s.has(k.legacy) {
+	for _, k := range d.targetKeys() {
+		if k.required && !d.hasValue(k.name) && !d.hasValue(k.legacyName) {
 			missing = append(missing, k.name)
 		}
 	}
 
 	if len(missing) > 0 {
-		out.Add(locale.In(s.Language, needsOthers, render.List(s.Language, missing)))
+		out.Add(locale.In(d.Language, msgMissingKeys, render.List(d.Language, missing)))
 	}
 }
 
 // Lenses shows the number of machines that use the definition.
-func (Target) Lenses(g langquery.Snapshot, file string) []langquery.Lens {
-	s, ok := open(g, file)
-	if !ok || len(s.Entries) == 0 {
+func (Target) Lenses(snap langquery.Snapshot, file string) []langquery.Lens {
+	d, ok := openDocument(snap, file)
+	if !ok || len(d.Entries) == 0 {
 		return nil
 	}
 
 	component := path.Base(path.Dir(file))
-	n := len(s.instancesOf(component))
-	title := locale.Count(g.Language, n, makesOne, makesMany, component)
+	n := len(d.instancesOf(component))
+	title := locale.Count(snap.Language, n, msgMachineCount, msgMachineCountPlural, component)
 
-	at := s.Entries[0].KeySpan
-	if e, ok := s.Find("id"); ok {
+	at := d.Entries[0].KeySpan
+	if e, ok := d.Find("id"); ok {
 		at = e.KeySpan
 	}
 
 	return []langquery.Lens{
-		{Span: at, Title: title, Command: "roboconf.showReferences", At: idPlace(s.File, at), Arg: s.Value("id")},
+		{Span: at, Title: title, Command: "roboconf.showReferences", At: idOffset(d.File, at), Arg: d.Value("id")},
 	}
 }
 
 // idOffset returns the offset at which references to a target are searched: the start of its id, or else the start of
 // the span otherwise.
-func idPlace(f *properties.File, otherwise source.Span) int {
+func idOffset(f *properties.File, otherwise source.Span) int {
 	if e, ok := f.Find("id"); ok {
 		return e.ValueSpan.Start
 	}
