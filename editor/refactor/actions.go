@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// selection is a part of a file, with the block around it.
+// selection is the part of a file for which actions are requested, with the block around it.
 type selection struct {
 	langquery.Snapshot
 	notes   *notes
@@ -47,7 +47,7 @@ func Actions(g langquery.Snapshot, file string, in source.Span) []Action {
 	})
 }
 
-// component returns the component around the place, if it is the declaration that the model uses.
+// enclosingComponent returns the component around the selection, if its block is the declaration that the model uses.
 func (p selection) component() *model.Component {
 	if !p.inBlock || p.body.node.Kind() != syntax.Component {
 		return nil
@@ -61,7 +61,7 @@ func (p selection) component() *model.Component {
 	return t
 }
 
-// fixes returns the fixes of the findings at the place.
+// fixActions returns the fixes of the findings in the selection.
 func (p selection) fixes() (list []Action) {
 	var codes []many
 	for _, problem := range p.Problems {
@@ -94,7 +94,7 @@ func (p selection) fixes() (list []Action) {
 	return list
 }
 
-// touches reports whether a finding is displayed at the place.
+// touchesProblem reports whether a finding is displayed in the selection.
 func (p selection) touches(problem diag.Problem) bool {
 	if p.meets(problem.Place) {
 		return true
@@ -106,14 +106,15 @@ func (p selection) meets(at source.Place) bool {
 	return at.File == p.file && at.Span.Start <= p.in.End && p.in.Start <= at.Span.End
 }
 
-// many is a code whose findings can be fixed together, up to a number.
+// bulkFixable is a code whose findings can be fixed together, if there are at most limit of them.
 type many struct {
 	code  diag.Code
 	limit int
 }
 
-// atOnce is the number of findings up to which a fix of all is computed before the user selects it, so that the list
-// appears without delay. The command line has no such limit. New files take longer than edits.
+// bulkFixLimit returns up to how many findings a fix for all of them is offered. Such a fix is computed before the user
+// selects it, and the list must appear without delay. The command line has no such limit. New files take longer than
+// edits.
 func atOnce(f diag.Fix) int {
 	if len(f.Files) > 0 {
 		return 40
@@ -121,7 +122,7 @@ func atOnce(f diag.Fix) int {
 	return 200
 }
 
-// everywhere returns the fixes for all findings of a code: in the file, and in the project.
+// bulkFixActions returns the actions that fix all findings of a code in the file, and in the project.
 func (p selection) everywhere(code diag.Code, limit int) (list []Action) {
 	here := 0
 	all := 0
@@ -176,8 +177,8 @@ func (p selection) skeletons() []Action {
 	return []Action{{ID: "skeleton.recipe", Kind: Insert, Title: title, Change: source.Change{Files: files}}}
 }
 
-// convert returns the actions that convert the syntax of version 0.1 to the current one: in the file, and in the
-// project.
+// modernizeActions returns the actions that convert the syntax of version 0.1 to the current syntax, in the file and in
+// the project.
 func (p selection) convert() (list []Action) {
 	here := false
 	elsewhere := false

@@ -68,10 +68,10 @@ func known(g *model.Graph, component string) error {
 	return i18n.Errorf("there is no component %q", component)
 }
 
-// inside returns the edit that adds a block before the closing bracket of this one.
+// appendInstance returns the edit that adds the block of a new instance before the closing bracket of b.
 func (b body) inside(component, name string) source.Edit { return b.put(instanceText(component, name)) }
 
-// put returns the edit that adds blocks before the closing bracket of this one.
+// appendBlocks returns the edit that adds blocks before the closing bracket of b.
 func (b body) put(text string) source.Edit {
 	shut := b.node.Close().Start + b.base
 	start := strings.LastIndexByte(b.text[:shut], '\n') + 1
@@ -120,7 +120,7 @@ func instanceText(component, name string) string {
 	return "instance of " + component + " {\n\tname: " + name + ";\n}\n"
 }
 
-// step returns the indentation of one level: that of the first indented line, else a tab.
+// indentUnit returns one level of indentation, which is the indentation of the first indented line, or else a tab.
 func step(text string) string {
 	for line := range strings.Lines(text) {
 		if indent := line[:len(line)-len(strings.TrimLeft(line, " \t"))]; indent != "" && !isBlank(line) {

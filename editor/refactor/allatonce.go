@@ -8,10 +8,11 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// open codes have a fix in the finding itself, but also equally good other ones.
+// ambiguousCodes holds the codes whose findings contain a fix, but for which other fixes are equally good.
 var open = map[diag.Code]bool{diag.RMRootInstallerMustBeTarget: true}
 
-// certain returns the only fix, or the one that the finding itself contains; false if the user must choose.
+// obviousFix returns the only fix, or the fix that the finding itself contains. It returns false if the user must
+// choose.
 func certain(p diag.Problem, fixes []diag.Fix) (diag.Fix, bool) {
 	if len(fixes) == 1 {
 		return fixes[0], true
@@ -28,9 +29,10 @@ func certain(p diag.Problem, fixes []diag.Fix) (diag.Fix, bool) {
 	return diag.Fix{}, false
 }
 
-// ApplyFixes applies all fixes without a choice for a code (for all codes if it is ""), to one file or, if file is "",
-// to the project. Overlapping fixes are applied in further rounds. Without a code, it neither removes nor creates
-// anything that may be intended. No round causes a new severe finding of the families P_ and PM_ (DIA-52).
+// ApplyFixes returns the change that applies all fixes that need no choice. It is limited to one code unless code is
+// "", and to one file unless file is "". Overlapping fixes are applied in further rounds. Without a code, it neither
+// removes nor creates anything that may be intended. No round causes a new severe finding of the families P_ and PM_
+// (DIA-52).
 func ApplyFixes(g langquery.Snapshot, code diag.Code, file string) source.Change {
 	n := newNotes()
 	m := &fixSet{edits: map[string][]source.Edit{}, files: map[string]bool{}, moved: map[string]bool{}}
@@ -55,9 +57,9 @@ func ApplyFixes(g langquery.Snapshot, code diag.Code, file string) source.Change
 	return c
 }
 
-// harmlessUnasked reports whether a fix may be applied without being selected: it creates no file, moves only files of
-// a name that it changes, and removes nothing that may be intended. A name that is similar to an existing one counts as
-// misspelt (DIA-47).
+// isSafeToAutoApply reports whether a fix may be applied without being selected. Such a fix creates no file, only moves
+// files that are named after something that it renames, and removes nothing that may be intended. A name that is
+// similar to an existing name counts as misspelt (DIA-47).
 func harmlessUnasked(p diag.Problem, f diag.Fix) bool {
 	if len(f.Files) > 0 || (len(f.Moves) > 0 && len(f.Edits) == 0) {
 		return false
@@ -82,7 +84,7 @@ type fixSet struct {
 	moved map[string]bool
 }
 
-// take adds a fix if it does not overlap an earlier one.
+// addIfDisjoint adds a fix if it does not overlap an earlier fix.
 func (m *fixSet) take(f diag.Fix) {
 	for _, e := range f.Edits {
 		if m.moved[e.Place.File] || m.meets(e) {
@@ -122,7 +124,7 @@ func (m *fixSet) take(f diag.Fix) {
 
 func byStart(a, b source.Edit) int { return a.Place.Span.Start - b.Place.Span.Start }
 
-// meets reports whether an edit touches an earlier one.
+// touchesEarlierEdit reports whether an edit touches an edit that is already in the set.
 func (m *fixSet) meets(e source.Edit) bool {
 	list := m.edits[e.Place.File]
 	at, _ := slices.BinarySearchFunc(list, e, byStart)
@@ -130,8 +132,8 @@ func (m *fixSet) meets(e source.Edit) bool {
 		(at > 0 && list[at-1].Place.Span.End >= e.Place.Span.Start)
 }
 
-// settle combines the fixes. If together they cause new errors, for example two in one block, only those that do not
-// are applied, in order.
+// combine merges the fixes into one change. Fixes can cause new errors together, for example two fixes in one block. It
+// then takes them in order, and skips each fix that would add an error.
 func (m *fixSet) settle(g langquery.Snapshot) (c source.Change) {
 	bad := map[string]bool{}
 	for file, edits := range m.edits {
@@ -162,7 +164,8 @@ func (m *fixSet) settle(g langquery.Snapshot) (c source.Change) {
 	return c
 }
 
-// fits tests a fix together with the accepted ones, in the files in which all fixes together cause errors.
+// isCompatible reports whether a fix causes no new error together with the accepted edits. It only checks the files in
+// which all fixes together cause errors.
 func (m *fixSet) fits(g langquery.Snapshot, f diag.Fix, bad map[string]bool, good map[string][]source.Edit) bool {
 	for _, e := range f.Edits {
 		if bad[e.Place.File] && harms(g.Result, slices.Concat(good[e.Place.File], f.Edits)) {

@@ -14,10 +14,10 @@ import (
 type block struct {
 	body
 	instance *model.Instance
-	branch   []*model.Instance // from the root down to the instance
+	branch   []*model.Instance // the instances from the root down to this instance
 }
 
-// blockOf returns the text of the instance at path.
+// blockOf returns the block that declares the instance at path.
 func blockOf(r *load.Result, path string) (*block, error) {
 	branch := model.Branch(r.App.Instances, path)
 	if len(branch) == 0 {
@@ -70,8 +70,8 @@ func nodeAt(n syntax.Node, header int) (syntax.Node, bool) {
 	return n, false
 }
 
-// properties returns the lines of the properties of the block for which want returns true. With deep, it includes the
-// blocks inside.
+// propertyLines returns the lines of the properties of the block for which want returns true. If deep is set, it
+// includes the nested blocks.
 func (b body) properties(n syntax.Node, deep bool, want func(name string) bool) (lines []source.Span) {
 	for child := range n.Children() {
 		switch {
@@ -85,12 +85,12 @@ func (b body) properties(n syntax.Node, deep bool, want func(name string) bool) 
 	return lines
 }
 
-// declared returns the name in the text, without the index of a copy.
+// declaredName returns the name in the text, without the index of a replica.
 func (b *block) declared() string {
 	return syntax.Clean(b.instance.NameSpan.Shift(b.instance.Base).Of(b.text))
 }
 
-// lineBefore returns the line that ends where another starts; false at the top of the file.
+// lineBefore returns the line that ends at an offset, or false at the top of the file.
 func lineBefore(text string, at int) (source.Span, bool) {
 	if at <= top(text) {
 		return source.Span{}, false
@@ -99,7 +99,7 @@ func lineBefore(text string, at int) (source.Span, bool) {
 	return source.Span{Start: max(start, top(text)), End: at}, true
 }
 
-// lineAt returns the line that starts at an offset, with its line end; false at the end of the file.
+// lineAt returns the line that starts at an offset, with its line ending, or false at the end of the file.
 func lineAt(text string, at int) (source.Span, bool) {
 	if at >= len(text) {
 		return source.Span{}, false
@@ -112,7 +112,7 @@ func lineAt(text string, at int) (source.Span, bool) {
 	return source.Span{Start: at, End: len(text)}, true
 }
 
-// top returns where the first line starts: after the byte-order mark (DSL-2).
+// firstLineStart returns the offset of the first line, which comes after the byte-order mark (DSL-2).
 func top(text string) int { return len(text) - len(strings.TrimPrefix(text, "\uFEFF")) }
 
 func isBlank(line string) bool { return syntax.Trim(line) == "" }

@@ -13,15 +13,15 @@ import (
 // body is the text of one block: a component, a facet or an instance.
 type body struct {
 	file string
-	text string // of the whole file
+	text string // the text of the whole file
 	base int    // where the chunk starts
 	node syntax.Node
 }
 
-// span covers the whole lines of the block, in the file.
+// span returns the span of the whole lines of the block in the file.
 func (b body) span() source.Span { return b.node.Span().Shift(b.base) }
 
-// edit replaces a span of the file.
+// edit returns the edit that replaces a span of the file.
 func (b body) edit(s source.Span, with string) source.Edit {
 	return source.Edit{Place: source.Place{File: b.file, Span: wholeSpan(b.text, s)}, With: with}
 }
@@ -29,12 +29,13 @@ func (b body) edit(s source.Span, with string) source.Edit {
 // word returns the text of a span of the chunk.
 func (b body) word(s source.Span) string { return syntax.Clean(s.Shift(b.base).Of(b.text)) }
 
-// sound reports whether text can be added to the block, because both of its brackets are in the right place.
+// isWellFormed reports whether both brackets of the block are in the right place, so that text can be added to it.
 func (b body) sound() bool {
 	return b.node.Opens() && b.node.Bracket().Len() > 0 && b.node.Close().Len() > 0 && !b.node.CutShort()
 }
 
-// bodyOf returns the block of a declaration; false if it is in no file, or if its brackets are uncertain.
+// bodyOf returns the block of a declaration. It returns false if the declaration is in no file, or if its brackets are
+// uncertain.
 func bodyOf(r *load.Result, o model.Origin) (body, bool) {
 	b, ok := bodyAt(r, o.File, o.Base+o.Header.Start)
 	return b, ok && b.base == o.Base && b.node.Head().Start == o.Header.Start && b.sound()
@@ -66,7 +67,7 @@ func bodyAt(r *load.Result, file string, at int) (body, bool) {
 	}
 }
 
-// inner returns the block inside this one that contains an offset.
+// childAt returns the block directly inside b that contains an offset.
 func (b body) inner(at int) (syntax.Node, bool) {
 	for child := range b.node.Children() {
 		if s := child.Span().Shift(b.base); child.Opens() && s.Start <= at && at < s.End {
@@ -116,7 +117,7 @@ func rank(name string) int {
 	return slices.Index(ranks, "")
 }
 
-// add adds a new property in the right order.
+// addProperty returns the edits that add a new property, in the order of propertyOrder.
 func (b body) add(name, value string) []source.Edit {
 	at := b.node.Head().Shift(b.base).Start
 	for child := range b.node.Children() {
@@ -136,7 +137,7 @@ func (b body) add(name, value string) []source.Edit {
 	return []source.Edit{b.edit(source.Span{Start: len(b.text), End: len(b.text)}, end+line)}
 }
 
-// set sets a property, whether it exists or not.
+// setProperty returns the edits that set a property, whether it exists or not.
 func (b body) set(name, value string) []source.Edit {
 	if p, ok := b.property(name); ok {
 		return []source.Edit{b.edit(b.value(p), value)}
@@ -149,7 +150,7 @@ func (b body) value(p syntax.Node) source.Span {
 	return wholeSpan(b.text, p.Value().Shift(b.base)).Trim(b.text)
 }
 
-// addTo adds an entry to a list, whether the property exists or not.
+// addListEntry returns the edits that add an entry to a list, whether the property exists or not.
 func (b body) addTo(name, entry string) []source.Edit {
 	all := b.all(name)
 	if len(all) == 0 {

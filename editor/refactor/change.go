@@ -7,8 +7,8 @@ import (
 
 // Action is a change that the user can choose at a place.
 type Action struct {
-	// ID is stable: "fix.P_…", "fix.all", "extract.facet", "move.component", "add.child", "add.import", "add.instance",
-	// "convert.legacy", "skeleton.recipe".
+	// ID is a stable identifier, such as "fix.P_…", "fix.all", "extract.facet", "move.component", "add.child",
+	// "add.import", "add.instance", "convert.legacy" or "skeleton.recipe".
 	ID    string
 	Title diag.Phrase
 	Kind  Kind

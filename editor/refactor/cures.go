@@ -5,7 +5,8 @@ import (
 	"github.com/roboconf/workbench/model/load"
 )
 
-// fixFinders are the functions that search fixes for each code.
+// fixFinders maps each code to the function that searches for its fixes. These functions change nothing: they offer
+// fixes, from which the user chooses.
 var fixFinders = map[diag.Code]func(*fixSearch){
 	diag.POneBlockPerLine:           textAfter,
 	diag.ProjNoResourceDirectory:    recipeFolder,
@@ -145,8 +146,8 @@ var fixFinders = map[diag.Code]func(*fixSearch){
 	diag.XProbeUnusedParameter:    unlessKnown(unusedLine),
 }
 
-// drastic codes are only fixed if the caller names them, because their fixes remove text that may be intended, or
-// create files.
+// destructiveCodes holds the codes that are only fixed if the caller names them, because their fixes remove text that
+// may be intended, or create files.
 var drastic = map[diag.Code]bool{
 	diag.CONotAGraph:                    true,
 	diag.CONotInstances:                 true,
@@ -221,7 +222,8 @@ var drastic = map[diag.Code]bool{
 	diag.XAmbiguousSource:               true,
 }
 
-// misspelt codes are about undeclared names. The finding itself contains the fix if exactly one name is similar.
+// misspellingCodes holds the codes about undeclared names. The finding itself contains the fix if exactly one name is
+// similar.
 var misspelt = map[diag.Code]bool{
 	diag.COUnreachableFile:       true,
 	diag.COInexistingChild:       true,

@@ -12,8 +12,9 @@ import (
 // Delete removes the instance at path and all instances below it: its block, the comments right above its header, and
 // one blank line.
 //
-// Of the copies that a count creates, only the last one can be removed: the count is decremented, and no other path
-// changes. An instance below such a copy is declared once for all copies, so it cannot be removed from a single one.
+// Of the replicas that a count creates, only the last can be removed: the count is decremented, and no other path
+// changes. An instance below a replica is declared once for all replicas, so it cannot be removed from a single
+// replica.
 func Delete(r *load.Result, path string) ([]source.Edit, error) {
 	b, err := blockOf(r, path)
 	if err == nil {
@@ -48,8 +49,8 @@ func (b *block) checkNotReplicated(path string) error {
 }
 
 // withSurroundings returns the span of the block, the comments right above it, and a blank line before or after it. If
-// the block ends the file without a line end, the line end before it is included, so that the file still ends without
-// one.
+// the block ends the file without a line ending, the line ending before the block is included, so that the file still
+// ends without a line ending.
 func (b body) withSurroundings() source.Span {
 	s := b.span()
 	line, ok := lineBefore(b.text, s.Start)
@@ -78,8 +79,8 @@ func lineEndBefore(text string, at int) string {
 	return "\n"
 }
 
-// oneLess removes the last copy of an instance with a count. The others keep their names: if the index would lose a
-// digit, the digit moves to the name in the text (MOD-100).
+// removeLastReplica removes the last replica of an instance with a count. The other replicas keep their names: if the
+// index would lose a digit, the digit moves to the name in the text (MOD-100).
 func (b *block) oneLess(r *load.Result, path string) ([]source.Edit, error) {
 	count := b.instance.Count
 	name := b.declared()
@@ -120,7 +121,7 @@ func (b *block) canBeCalled(r *load.Result, path, name string) error {
 	return nil
 }
 
-// recount writes the count, and the name if it changes. A count of one is removed.
+// setCount returns the edits that write the count, and the name if it changes. A count of one is removed.
 func (b *block) recount(count int, name string) (edits []source.Edit) {
 	if name != b.declared() {
 		edits = append(edits, b.edit(b.instance.NameSpan.Shift(b.base), name))

@@ -19,7 +19,8 @@ type extraction struct {
 	children []string
 }
 
-// extract offers to create a facet from the selected entries, or from the common entries of the selected components.
+// extractFacetActions offers to create a facet from the selected entries, or from the common entries of the selected
+// components.
 func (p selection) extract() []Action {
 	e := extraction{selection: p}
 	if !e.gather() {
@@ -44,7 +45,8 @@ func (e *extraction) preferredName() string {
 	return "Common"
 }
 
-// gather finds the selected components and the entries to move.
+// collectEntries stores the selected components and the entries to move. It returns false if there is nothing to
+// extract.
 func (e *extraction) gather() bool {
 	for _, t := range e.selected() {
 		b, ok := bodyOf(e.Result, t.Origin)
@@ -70,8 +72,8 @@ func (e *extraction) gather() bool {
 	return true
 }
 
-// selected returns the components of the file in the selection, in order; without a selection, the one around the
-// place.
+// selectedComponents returns the components in the selection, in order. For an empty selection it returns the component
+// around the cursor.
 func (e *extraction) selected() (list []*model.Component) {
 	f := e.Result.Files[e.file]
 	if f == nil || f.Tree == nil {
@@ -139,8 +141,8 @@ func (e *extraction) common(property string) (entries []string) {
 	return entries
 }
 
-// movable reports whether a variable has the same meaning in a facet: it has no prefix, overrides no inherited
-// variable, no instance sets it, and instances need not set it.
+// isMovable reports whether a variable has the same meaning in a facet. This is the case if it has no prefix, overrides
+// no inherited variable, no instance sets it, and instances need not set it.
 func (e *extraction) movable(entry string) bool {
 	name, _, hasValue := strings.Cut(entry, "=")
 	local := bareName(name)
@@ -213,7 +215,7 @@ func (e *extraction) edits(name string) (edits []source.Edit) {
 	return edits
 }
 
-// dropAll removes entries from all properties of a name.
+// removeEntries returns the edits that remove entries from all properties with a name.
 func (b body) dropAll(property string, entries []string) (edits []source.Edit) {
 	for _, p := range b.all(property) {
 		l := b.list(p)

@@ -21,7 +21,7 @@ import (
 )
 
 // RenameFile returns the change that moves a graph, instances, command, rule or target file and corrects the places
-// that name it. It is false if there is no such place, or if they cannot name the new path.
+// that name it. It returns false if there is no such place, or if they cannot name the new path.
 func RenameFile(g langquery.Snapshot, m source.Move) (source.Change, bool) {
 	if m.From == config.Path(config.Targets, stem(m.From)) {
 		c := source.Change{Edits: retarget(g.FS, stem(m.From), stem(m.To)), Moves: []source.Move{m}}
@@ -65,8 +65,8 @@ func retarget(fsys fs.FS, from, to string) (edits []source.Edit) {
 	return edits
 }
 
-// Unwritable returns what other files could not write in the name of a file that they refer to, such as a command; ""
-// if there is nothing.
+// Unwritable returns the first character of a file name that other files could not write in a reference to the file. It
+// returns "" if there is none, or if other files do not refer to files of this kind.
 func Unwritable(file string) string {
 	referred := []string{".graph", ".instances", commandExt, ruleExt}
 	if !slices.Contains(referred, strings.ToLower(path.Ext(file))) && !config.IsEnvironmental(file) {
@@ -88,7 +88,7 @@ func Unwritable(file string) string {
 // stem returns the name of a file without its folder and extension.
 func stem(file string) string { return strings.TrimSuffix(path.Base(file), path.Ext(file)) }
 
-// NewFile returns a new file with the first text for its kind, which follows from its path. The text runs nothing by
+// NewFile returns a new file with the initial text for its kind, which follows from its path. The text runs nothing by
 // itself. It is empty for unknown kinds.
 func NewFile(r *load.Result, name string) source.File {
 	inner := strings.TrimPrefix(name, r.Base+"/")
@@ -129,12 +129,13 @@ func NewFile(r *load.Result, name string) source.File {
 	return f
 }
 
-// TargetOf returns the file of the target that the first text of an environment names; false for other files.
+// TargetOf returns the target file that the initial text of an environment file names. It returns false for other
+// files.
 func TargetOf(name string) (string, bool) {
 	return config.Path(config.Targets, stem(name)), name == config.Path(config.Environments, stem(name))
 }
 
-// newRecipeFile returns the generated file of a recipe that has a path; false if there is none.
+// newRecipeFile returns the generated text for the file of a recipe at a path, or false if there is none.
 func newRecipeFile(r *load.Result, name string) (source.File, bool) {
 	parts := strings.SplitN(name, "/", 3)
 	if len(parts) < 3 || parts[0] != "graph" {
@@ -160,7 +161,8 @@ func newRecipeFile(r *load.Result, name string) (source.File, bool) {
 	return source.File{}, false
 }
 
-// plainCommand returns the name of the first command that no other one executes with parameters; "" if there is none.
+// firstParameterlessCommand returns the name of the first command that no other command executes with parameters, or ""
+// if there is none.
 func plainCommand(r *load.Result) string {
 	var files []*command.File
 	for _, s := range r.App.Scripts {
@@ -196,7 +198,7 @@ func firstMachine(r *load.Result) string {
 	return "VM"
 }
 
-// repairRule is the first text of a rule in an application without commands.
+// repairRule is the initial text of a rule in an application without commands.
 const repairRule = `# Replaces a dead machine. A new rule only observes, until you accept it.
 # After "when" can be an event of a probe, after "then" a file of commands/, without its extension.
 rule "{name}"
@@ -212,7 +214,7 @@ const scaleExample = `
 # scale Web between 2 and 6 to keep sessions at 150
 `
 
-// starters are the first texts of files: by path, by the folder of a properties file, or by extension.
+// initialTexts holds the initial texts of files by path, by the folder of a properties file, or by extension.
 var starters = map[string]string{
 	".graph": `# Components and facets. Another graph file reads them with:
 # import {import};

@@ -39,7 +39,7 @@ func (c *fixSearch) key(title diag.Phrase, key, value string) {
 	c.put(title, source.Place{File: c.descriptorFile(), Span: source.Span{Start: at, End: at}}, line)
 }
 
-// addKey offers a missing key, unless the finding has a fix.
+// addKey returns a finder that offers to add a missing key, unless the finding has a fix.
 func addKey(key string, value func(*fixSearch) string) func(*fixSearch) {
 	return func(c *fixSearch) {
 		if len(c.fixes) > 0 {
@@ -52,7 +52,7 @@ func addKey(key string, value func(*fixSearch) string) func(*fixSearch) {
 	}
 }
 
-// replaceKey offers another value for a key.
+// replaceKey returns a finder that offers another value for a key.
 func replaceKey(key string, value func(*fixSearch) string) func(*fixSearch) {
 	return func(c *fixSearch) {
 		if v := value(c); v != "" {
@@ -66,7 +66,7 @@ func always(value string) func(*fixSearch) string { return func(*fixSearch) stri
 // applicationName returns a default name, which the user can change later.
 func applicationName(c *fixSearch) string { return "application" }
 
-// ofBuild reports whether a build tool sets a value, so that it cannot be corrected here.
+// isSetByBuildTool reports whether a build tool sets a value, so that it cannot be corrected here.
 func ofBuild(value string) bool { return strings.Contains(value, "${") }
 
 // validName returns the name of the application without invalid characters.
@@ -83,7 +83,7 @@ func validName(c *fixSearch) string {
 	return name
 }
 
-// validVersion returns a valid version with the same numbers, else the default one.
+// validVersion returns a valid version with the same numbers, or else the default version.
 func validVersion(c *fixSearch) string {
 	if ofBuild(c.Result.App.Descriptor.Version) {
 		return ""
@@ -100,9 +100,10 @@ func validVersion(c *fixSearch) string {
 	return "1.0"
 }
 
-// graphEntry returns the probable entry file: main.graph, else the only graph file.
+// likelyGraphEntry returns the probable entry file: main.graph, or else the only graph file.
 func graphEntry(c *fixSearch) string { return c.entry("graph", ".graph", "main.graph") }
 
+// likelyEntryFile returns the only file of a language if there is exactly one, and otherwise the usual name.
 func (c *fixSearch) entry(dir, ext, usual string) string {
 	var found []string
 	for _, f := range c.filesOf(dir, ext) {
@@ -147,7 +148,7 @@ func validPrefix(c *fixSearch) string {
 	return exportsPrefix(c)
 }
 
-// externalForm adds an alias to an external export: its local name.
+// fixInvalidExternalExport offers to add an alias to an external export, which is its local name.
 func externalForm(c *fixSearch) {
 	word := syntax.Trim(c.word(c.p.Place))
 	if _, local := model.SplitName(word); model.IsID(word) && model.IsID(local) {
@@ -181,16 +182,16 @@ func (c *fixSearch) dropExternal() {
 	c.put(diag.Say("Remove the export"), source.Place{File: c.p.Place.File, Span: cut}, "")
 }
 
-// invalidVariable renames the type of an external export if its name is invalid.
+// fixInvalidVariableName offers to rename the type of an external export if its name is invalid.
 func invalidVariable(c *fixSearch) {
 	prefix, _ := model.SplitName(c.detail(diag.KindVariable))
 	c.renameType(prefix)
 }
 
-// unknownExternal removes an external export of an unknown variable.
+// fixUnknownExternalExport offers to remove an external export of an unknown variable.
 func unknownExternal(c *fixSearch) { c.dropExternal() }
 
-// takenAlias sets a unique alias for an external export.
+// fixDuplicateAlias offers a unique alias for an external export.
 func takenAlias(c *fixSearch) {
 	for _, e := range c.Result.App.Descriptor.Exports {
 		if e.Span != c.p.Place.Span {
@@ -222,7 +223,7 @@ var descriptorKeys = []string{
 	load.KeyExportsPrefix, load.KeyExports,
 }
 
-// unknownKey corrects a misspelt key, or removes it.
+// fixUnknownKey offers to correct a misspelt key, or to remove it.
 func unknownKey(c *fixSearch) {
 	var free []string
 	for _, key := range descriptorKeys {

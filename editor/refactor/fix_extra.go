@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// unlessKnown searches a fix only if the finding itself has none.
+// unlessAlreadyFixed returns a finder that only runs find if the finding itself has no fix.
 func unlessKnown(find func(*fixSearch)) func(*fixSearch) {
 	return func(c *fixSearch) {
 		if len(c.fixes) == 0 {
@@ -20,8 +20,8 @@ func unlessKnown(find func(*fixSearch)) func(*fixSearch) {
 	}
 }
 
-// legacy converts old syntax for which the finding itself has no fix: the installer of a facet, a channel beside
-// channels.
+// fixLegacySyntax offers to convert old syntax for which the finding itself has no fix: the installer of a facet, and
+// the property channel beside channels.
 func legacy(c *fixSearch) {
 	b, p, ok := c.property()
 	switch {
@@ -33,7 +33,7 @@ func legacy(c *fixSearch) {
 	}
 }
 
-// facetInstaller moves the installer of a facet to the components that use it.
+// offerMoveInstaller offers to move the installer of a facet to the components that use it.
 func (c *fixSearch) facetInstaller(b body, p syntax.Node) {
 	f := c.graph.Facet(b.word(b.node.Name()))
 	if f == nil {
@@ -57,8 +57,8 @@ func (c *fixSearch) facetInstaller(b body, p syntax.Node) {
 	c.offer(diag.Say("Set the installer in the components"), edits...)
 }
 
-// takesFrom reports whether a component needs its own installer when the facet loses it: no super component sets one,
-// and none of them has the facet.
+// needsOwnInstaller reports whether a component needs its own installer when the facet loses it. This is the case if
+// neither the component nor a super component sets an installer, and no super component has the facet.
 func (c *fixSearch) takesFrom(t *model.Component, f *model.Facet) bool {
 	for _, super := range c.graph.Supers(t) {
 		if super.Installer.Name != "" || (super != t && slices.Contains(c.graph.FacetsOf(super), f)) {
@@ -68,7 +68,7 @@ func (c *fixSearch) takesFrom(t *model.Component, f *model.Facet) bool {
 	return true
 }
 
-// channel writes the current name. If there are two lists, it merges them.
+// offerRenameChannel offers to rename the property channel to channels. If both exist, it merges their lists.
 func (c *fixSearch) channel(b body, p syntax.Node) {
 	modern, there := b.property("channels")
 	if !there {
@@ -79,7 +79,7 @@ func (c *fixSearch) channel(b body, p syntax.Node) {
 	c.offer(diag.Say("Merge both lists"), b.edit(b.value(modern), b.merged(modern, p)), b.remove(p))
 }
 
-// repeatedExport removes the unused declarations: all but the last (DSL-43).
+// fixRepeatedExport offers to remove the unused declarations, which are all but the last (DSL-43).
 func repeatedExport(c *fixSearch) {
 	b, _, ok := c.property()
 	if !ok {
@@ -112,8 +112,8 @@ func bareName(entry string) string {
 	return entry
 }
 
-// repeatedImport removes the first of two equal imports, because the last flags are used. An import that a wildcard
-// includes is removed itself.
+// fixRepeatedImport offers to remove the first of two equal imports, because the flags of the last import are used. If
+// a wildcard includes an import, that import is removed.
 func repeatedImport(c *fixSearch) {
 	b, _, ok := c.property()
 	if !ok {
@@ -151,9 +151,10 @@ func reference(entry string) string {
 	return list[0].Prefix + "." + list[0].Name
 }
 
+// fixByRemovingEntry offers to remove the entry of a list that the finding is about.
 func dropNamed(c *fixSearch) { c.dropEntry(diag.Say("Remove %s", c.word(c.p.Place)), c.p.Place) }
 
-// oneSuper keeps one of several extended components.
+// fixMultipleInheritance offers to keep only one of several extended components.
 func oneSuper(c *fixSearch) {
 	b, p, ok := c.property()
 	if !ok {
@@ -168,7 +169,7 @@ func oneSuper(c *fixSearch) {
 	}
 }
 
-// instanceInType moves an instance from a type to an instances file.
+// fixInstanceInType offers to move an instance from a type to an instances file.
 func instanceInType(c *fixSearch) {
 	b, ok := c.body()
 	entry := c.Result.App.Descriptor.InstanceEntry
@@ -198,7 +199,7 @@ var states = []string{
 	"undeploying", "problem",
 }
 
-// unknownState corrects a misspelt state, or removes it.
+// fixUnknownState offers to correct a misspelt state, or to remove it.
 func unknownState(c *fixSearch) {
 	c.replaceBy(c.p.Place, c.like(c.word(c.p.Place), states))
 	c.dropProperty(diag.Say("Remove the property"), c.p.Place)
@@ -210,7 +211,7 @@ var metaNames = []string{
 	"ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH",
 }
 
-// unknownMeta writes the correct meta-variable: one with the same ending, or a similar one.
+// fixUnknownMetaVariable offers a meta-variable with the same ending, or with a similar name.
 func unknownMeta(c *fixSearch) {
 	word := c.word(c.p.Place)
 	name := strings.ToUpper(strings.TrimSuffix(strings.TrimPrefix(word, "$("), ")"))
@@ -232,7 +233,7 @@ func unknownMeta(c *fixSearch) {
 	}
 }
 
-// freePort sets another value for the second of two equal ports.
+// fixPortConflict offers another value for the second of two equal ports.
 func freePort(c *fixSearch) {
 	at := c.exact()
 	used := map[int]bool{}
@@ -260,7 +261,7 @@ func freePort(c *fixSearch) {
 	c.offer(diag.Say("Use a random port"), b.remove(p))
 }
 
-// deadlock makes one of the imports of a cycle optional.
+// fixImportDeadlock offers to make one of the imports of a cycle optional.
 func deadlock(c *fixSearch) {
 	for _, r := range c.p.Related {
 		b, p, ok := c.propertyAt(r.Place)
@@ -276,27 +277,27 @@ func deadlock(c *fixSearch) {
 	}
 }
 
-// unusedFacet removes a facet without effect, with all references to it.
+// fixUnusedFacet offers to remove a facet without effect, with all references to it.
 func unusedFacet(c *fixSearch) {
 	if f := c.graph.Facet(c.p.On); f != nil {
 		c.removeFacet(f)
 	}
 }
 
-// unheld adds a component that no root can contain to the children of machines.
+// fixUnreachableComponent offers to add a component that no root can contain to the children of machines.
 func unheld(c *fixSearch) {
 	if t := c.component(); t != nil {
 		c.holders(t)
 	}
 }
 
-// shadowedVariable removes a variable that is already inherited with the same value.
+// fixShadowedVariable offers to remove a variable that is already inherited with the same value.
 func shadowedVariable(c *fixSearch) { c.dropExport(diag.Say("Remove the variable")) }
 
-// unusedExport removes a variable that no component imports.
+// fixUnusedExport offers to remove a variable that no component imports.
 func unusedExport(c *fixSearch) { c.dropExport(diag.Say("Stop exporting it")) }
 
-// dropExport removes a variable with all its declarations in the block.
+// offerRemoveExport offers to remove a variable with all its declarations in the block.
 func (c *fixSearch) dropExport(title diag.Phrase) {
 	b, _, ok := c.property()
 	if !ok {
@@ -322,7 +323,8 @@ func (c *fixSearch) dropExport(title diag.Phrase) {
 	c.offer(title, edits...)
 }
 
-// ownValue sets the variable in the component, so that it does not depend on the inherited values.
+// fixAmbiguousInheritedValue offers to set the variable in the component, so that it does not depend on the inherited
+// values.
 func ownValue(c *fixSearch) {
 	t := c.component()
 	_, local := model.SplitName(c.detail(diag.KindVariable))
@@ -349,7 +351,7 @@ func ownValue(c *fixSearch) {
 	}
 }
 
-// ownRandom declares an inherited random port again.
+// fixInheritedRandom offers to declare an inherited random port again.
 func ownRandom(c *fixSearch) {
 	t := c.component()
 	_, local := model.SplitName("." + c.detail(diag.KindVariable))
@@ -362,7 +364,7 @@ func ownRandom(c *fixSearch) {
 	}
 }
 
-// valuelessExport adds a default to a variable.
+// fixValuelessExport offers to add a default to a variable.
 func valuelessExport(c *fixSearch) {
 	if _, value, ok := c.exportAt(c.p.Place); ok && value.Len() == 0 {
 		end := source.Place{File: c.p.Place.File, Span: source.Span{Start: value.Start, End: value.Start}}
@@ -370,7 +372,7 @@ func valuelessExport(c *fixSearch) {
 	}
 }
 
-// emptyDefault removes an empty default, or sets one that other tools accept.
+// fixEmptyDefault offers to remove an empty default, or to set a default that other tools accept.
 func emptyDefault(c *fixSearch) {
 	entry, value, ok := c.exportAt(c.p.Place)
 	if !ok || value.Len() == 0 {
@@ -382,7 +384,7 @@ func emptyDefault(c *fixSearch) {
 	c.put(diag.Say("Write %s", placeholder), whole, " = "+placeholder)
 }
 
-// wrongPort removes the value of a random port.
+// fixInvalidPort offers to remove the value of a random port.
 func wrongPort(c *fixSearch) {
 	at := c.exact()
 	b, p, ok := c.propertyAt(at)
@@ -398,7 +400,7 @@ func wrongPort(c *fixSearch) {
 	c.dropEntry(diag.Say("Use a random port"), at)
 }
 
-// unboundPrefix writes a prefix that an open application exports, or removes the import.
+// fixUnboundPrefix offers a prefix that an open application exports, or to remove the import.
 func unboundPrefix(c *fixSearch) {
 	var known []string
 	for _, n := range c.Beside {
@@ -418,7 +420,7 @@ func unboundPrefix(c *fixSearch) {
 	}
 }
 
-// localPrefix sets a unique prefix for the exports.
+// fixLocalPrefix offers a unique prefix for the exports.
 func localPrefix(c *fixSearch) {
 	prefix := model.FreeName(exportsPrefix(c), func(name string) bool {
 		return c.graph.Component(name) != nil || c.graph.Facet(name) != nil
@@ -426,5 +428,5 @@ func localPrefix(c *fixSearch) {
 	c.put(diag.Say("Write %s", prefix), c.p.Place, prefix)
 }
 
-// unusedLine removes the line of the finding.
+// fixByRemovingLine offers to remove the line of the finding.
 func unusedLine(c *fixSearch) { c.dropLine(diag.Say("Remove the line"), c.p.Place) }

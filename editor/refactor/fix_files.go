@@ -21,7 +21,7 @@ func languageOf(r *load.Result, file string) (dir, ext string) {
 	return "graph", ".graph"
 }
 
-// unreachableFile corrects an import, creates the missing file, or removes the import.
+// fixUnreachableFile offers to correct an import, to create the missing file, or to remove the import.
 func unreachableFile(c *fixSearch) {
 	dir, ext := languageOf(c.Result, c.p.Place.File)
 	root := inProject(c.Result, dir)
@@ -66,7 +66,8 @@ func unreachableFile(c *fixSearch) {
 	c.offer(diag.Say("Remove the import"), lines...)
 }
 
-// imports returns the places where a file is imported. A missing file is reported only once.
+// importsOfFile returns all places where a file is imported. They must be searched for, because a missing file is
+// reported only once.
 func (c *fixSearch) imports(root, file string) (found []source.Place) {
 	for _, name := range slices.Sorted(maps.Keys(c.Result.Files)) {
 		f := c.Result.Files[name]
@@ -89,7 +90,7 @@ func (c *fixSearch) imports(root, file string) (found []source.Place) {
 	return found
 }
 
-// missingEntry names another entry file, or creates the missing one.
+// fixMissingEntryFile returns a finder that offers to name another entry file, or to create the missing file.
 func missingEntry(key, dir, ext string) func(*fixSearch) {
 	return func(c *fixSearch) {
 		e, ok := c.Result.Descriptor.Key(key)
@@ -113,7 +114,7 @@ func missingEntry(key, dir, ext string) func(*fixSearch) {
 	}
 }
 
-// firstFile returns a first graph with a machine, or a first instances file with an instance of each root.
+// initialModelFile returns a new graph file with a machine, or a new instances file with an instance of each root.
 func (c *fixSearch) firstFile(name, ext string) source.File {
 	if ext == ".graph" {
 		return source.File{
@@ -134,7 +135,7 @@ func (c *fixSearch) firstFile(name, ext string) source.File {
 	return source.File{Name: name, Text: text}
 }
 
-// noGraph creates the graph that the descriptor names.
+// fixMissingGraph offers to create the graph that the descriptor names.
 func noGraph(c *fixSearch) {
 	entry := c.Result.App.Descriptor.GraphEntry
 	if entry == "" || !strings.HasPrefix(inProject(c.Result, "graph", entry), inProject(c.Result, "graph")+"/") {
@@ -145,7 +146,7 @@ func noGraph(c *fixSearch) {
 	c.offerFiles(diag.Say("Create %s", name), []source.File{c.firstFile(name, ".graph")})
 }
 
-// noDescriptor creates a descriptor that names the existing files.
+// fixMissingDescriptor offers to create a descriptor that names the existing files.
 func noDescriptor(c *fixSearch) {
 	text := "name = application\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = " + graphEntry(c) + "\n"
 	if len(c.filesOf("instances", ".instances")) > 0 {
@@ -154,7 +155,7 @@ func noDescriptor(c *fixSearch) {
 	c.offerFiles(diag.Say("Create %s", c.descriptorFile()), []source.File{{Name: c.descriptorFile(), Text: text}})
 }
 
-// noInstances creates the missing folder of instances, or removes the key.
+// fixMissingInstances offers to create the missing folder of instances, or to remove the key.
 func noInstances(c *fixSearch) {
 	e, ok := c.Result.Descriptor.Key(load.KeyInstanceEntry)
 	if !ok {
@@ -169,7 +170,7 @@ func noInstances(c *fixSearch) {
 	c.dropKey(diag.Say("Remove the key"), e)
 }
 
-// strayFile moves a file to the folder of its language.
+// fixMisplacedFile offers to move a file to the folder of its language.
 func strayFile(c *fixSearch) {
 	dir := "graph"
 	if strings.EqualFold(path.Ext(c.p.Place.File), ".instances") {
@@ -180,7 +181,7 @@ func strayFile(c *fixSearch) {
 	c.offerMove(diag.Say("Move it to %s", to), c.p.Place.File, to)
 }
 
-// unimported makes an instances file the entry file, if the descriptor names none.
+// fixUnimportedFile offers to make an instances file the entry file, if the descriptor names none.
 func unimported(c *fixSearch) {
 	dir, _ := languageOf(c.Result, c.p.Place.File)
 	location := strings.TrimPrefix(c.p.Place.File, inProject(c.Result, dir)+"/")
@@ -194,7 +195,7 @@ func unimported(c *fixSearch) {
 	}
 }
 
-// extension changes the extension of a file to the one that its folder requires.
+// fixExtension returns a finder that offers to give a file the extension that its folder requires.
 func extension(ext string) func(*fixSearch) {
 	return func(c *fixSearch) {
 		file := c.p.Place.File
@@ -210,7 +211,7 @@ func extension(ext string) func(*fixSearch) {
 	}
 }
 
-// wrongKind removes the import of a file of the other language.
+// fixWrongFileKind offers to remove the import of a file of the other language.
 func wrongKind(c *fixSearch) {
 	for _, r := range c.p.Related {
 		if f := c.Result.Files[r.Place.File]; f != nil && f.Tree != nil && !r.Place.IsZero() {
@@ -219,7 +220,7 @@ func wrongKind(c *fixSearch) {
 	}
 }
 
-// outsideImport writes the normal path of a file inside the folder.
+// fixOutsideImport offers the normal path of a file that is inside the folder.
 func outsideImport(c *fixSearch) {
 	dir, ext := languageOf(c.Result, c.p.Place.File)
 	location := c.word(c.p.Place)
@@ -230,12 +231,12 @@ func outsideImport(c *fixSearch) {
 	}
 }
 
-// recipeEntry renames the entry file of a recipe to main.graph.
+// fixAmbiguousRecipeEntry offers to rename the entry file of a recipe to main.graph.
 func recipeEntry(c *fixSearch) {
 	c.offerMove(diag.Say("Call it %s", "main.graph"), c.p.Place.File, inProject(c.Result, "graph/main.graph"))
 }
 
-// missingCommand creates the missing command, or names an existing one.
+// fixMissingCommand offers to create the missing command, or to name an existing command.
 func missingCommand(c *fixSearch) {
 	name := c.detail(diag.KindName)
 	known := c.commandNames()
@@ -258,7 +259,7 @@ func (c *fixSearch) commandNames() (found []string) {
 	return found
 }
 
-// commandComponent names an existing component, or declares the missing one.
+// fixCommandComponent offers to name an existing component in a command, or to declare the missing component.
 func commandComponent(c *fixSearch) {
 	name := c.word(c.p.Place)
 	c.replaceBy(c.p.Place, c.like(name, componentNames(c.graph.Components())))
@@ -268,7 +269,7 @@ func commandComponent(c *fixSearch) {
 	}
 }
 
-// sameCommand renames the second of two commands with the same name.
+// fixDuplicateCommand offers to rename the second of two commands with the same name.
 func sameCommand(c *fixSearch) {
 	dir, name := path.Split(c.p.Place.File)
 	bare := strings.TrimSuffix(name, path.Ext(name))

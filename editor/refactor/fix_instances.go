@@ -10,7 +10,8 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// misplaced moves an instance to an allowed place: below an existing instance, or below a new one around it.
+// fixMisplacedInstance offers to move an instance to an allowed place: below an existing instance, or below a new
+// instance around it.
 func misplaced(c *fixSearch) {
 	i := c.instance()
 	if i == nil {
@@ -49,7 +50,7 @@ func misplaced(c *fixSearch) {
 	}
 }
 
-// wrap adds the missing parent instances around a block.
+// offerWrapInParents offers to add the missing parent instances around a block.
 func (c *fixSearch) wrap(b body, t *model.Component) {
 	n := 0
 	for _, over := range c.graph.Ancestors(t) {
@@ -87,7 +88,8 @@ func (c *fixSearch) wrap(b body, t *model.Component) {
 	}
 }
 
-// wayUp returns the components from one to a root, each allowed below the next. It is nil if there is no such root.
+// chainToRoot returns a chain of components that leads from a component to a root, each allowed below the next. It
+// returns nil if there is no such root.
 func wayUp(g *model.Graph, from *model.Component) []*model.Component {
 	before := map[*model.Component]*model.Component{from: nil}
 	for todo := []*model.Component{from}; len(todo) > 0; todo = todo[1:] {
@@ -185,7 +187,7 @@ func within(inner, outer source.Span) bool {
 // baseName returns the last name of a path.
 func baseName(path string) string { return path[strings.LastIndexByte(path, '/')+1:] }
 
-// insideText returns the edit that copies another block before the closing bracket of this one.
+// appendCopyOf returns the edit that copies another block before the closing bracket of b.
 func (b body) insideText(other body) source.Edit {
 	own := indentOf(other.text, other.span().Start)
 	indent := b.indentInside(indentOf(b.text, b.base+b.node.Head().Start))
@@ -217,7 +219,7 @@ func (c *fixSearch) moveOut(b body) {
 	c.offer(diag.Say("Make it a root"), b.edit(source.Span{Start: end, End: end}, nl+text), cut)
 }
 
-// repeatedInstance renames or removes one of several instances with the same path.
+// fixRepeatedInstance offers to rename or to remove one of several instances with the same path.
 func repeatedInstance(c *fixSearch) {
 	b, ok := c.body()
 	if !ok || b.node.Kind() != syntax.Instance {
@@ -231,7 +233,7 @@ func repeatedInstance(c *fixSearch) {
 
 	first := c.instance()
 	if first != nil && first.Place(first.Header).Span.Start == b.base+b.node.Head().Start && first.File == b.file {
-		return // the one that is used
+		return // this is the declaration that the model uses
 	}
 
 	name := c.freeInstance(b.word(p.Value()))
@@ -239,10 +241,10 @@ func repeatedInstance(c *fixSearch) {
 	c.offer(diag.Say("Remove this instance"), b.edit((&block{body: b}).withSurroundings(), ""))
 }
 
-// uselessProperty takes a property of an instance away.
+// fixUselessProperty offers to remove a property of an instance.
 func uselessProperty(c *fixSearch) { c.dropProperty(diag.Say("Remove the property"), c.exact()) }
 
-// neverInstantiated adds an instance where it can stand.
+// fixNeverInstantiated offers to add an instance where the graph allows it.
 func neverInstantiated(c *fixSearch) {
 	if t := c.component(); t != nil {
 		c.addInstances(t)
@@ -256,7 +258,7 @@ func (c *fixSearch) addInstances(t *model.Component) {
 	}
 }
 
-// unsatisfied adds an instance that exports the prefix, or makes the import optional.
+// fixUnsatisfiedImport offers to add an instance that exports the prefix, or to make the import optional.
 func unsatisfied(c *fixSearch) {
 	full := c.detail(diag.KindVariable)
 	prefix, _ := model.SplitName(full + ".")
@@ -276,7 +278,7 @@ func unsatisfied(c *fixSearch) {
 	c.offer(diag.Say("Mark the import optional"), loosen(c.graph, i.Component, prefix)...)
 }
 
-// optionalEdit makes the import at a place optional.
+// optionalEdit returns the edit that makes the import at a place optional.
 func optionalEdit(at source.Place) source.Edit {
 	return source.Edit{
 		Place: source.Place{File: at.File, Span: source.Span{Start: at.Span.End, End: at.Span.End}},

@@ -14,8 +14,8 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// isSoftware reports whether a root that is no machine is probably software that lacks a parent: its installer runs
-// recipes, and it is not used like a machine.
+// isSoftware reports whether a root that is not a machine is probably software that lacks a parent, because its
+// installer runs recipes and it is not used like a machine.
 func (c *fixSearch) isSoftware(t *model.Component) bool {
 	if installer := meantInstaller(c.graph, t); installer == model.MachineInstaller ||
 		!slices.Contains(installers, installer) {
@@ -29,7 +29,7 @@ func (c *fixSearch) isSoftware(t *model.Component) bool {
 	return !holdsOthers && !c.exists(inProject(c.Result, "graph", t.Name, "target.properties"))
 }
 
-// hosts returns the names of the components below whose instances those of t are written.
+// hostComponents returns the names of the components whose instances contain an instance of t.
 func (c *fixSearch) hosts(t *model.Component) map[string]bool {
 	found := map[string]bool{}
 	eachInstance(c.Result.App.Instances, func(branch []*model.Instance) bool {
@@ -42,7 +42,7 @@ func (c *fixSearch) hosts(t *model.Component) map[string]bool {
 	return found
 }
 
-// otherInstaller offers the installers that run recipes, in place of an unknown one.
+// fixUnknownInstaller offers the installers that run recipes, in place of an unknown installer.
 func otherInstaller(c *fixSearch) { c.replaceBy(c.p.Place, []string{"script", "puppet", "file"}) }
 
 // dependencies offers imports in place of a property such as depends_on, if all its entries are types.
@@ -73,7 +73,7 @@ func (c *fixSearch) dependencies(b body, p syntax.Node) {
 	}
 }
 
-// sharedPort gives an instance a port of its own, or lets the platform choose one for each instance.
+// fixSharedPort offers to give an instance a port of its own, or to let the platform choose a port for each instance.
 func sharedPort(c *fixSearch) {
 	i := c.instance()
 	if i == nil {
@@ -123,7 +123,8 @@ func sharedPort(c *fixSearch) {
 	}
 }
 
-// nextPort returns the next number after a port that no variable has. Within one run of fixes it returns each once.
+// reserveNextPort returns the next number after a port that no variable has. It reserves the number, so that one run of
+// fixes does not use it twice.
 func (c *fixSearch) nextPort(port int) int {
 	if c.notes.values == nil {
 		c.notes.values = map[string]bool{}

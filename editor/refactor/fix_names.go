@@ -12,8 +12,8 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// renameType renames a type with an invalid name, with all references and its recipe folder. It returns false if old is
-// not such a type. Other fixes would correct the name in one place only.
+// offerRenameType offers to rename a type with an invalid name, with all references and its recipe folder. It returns
+// false if old is not such a type. Other fixes would correct the name in one place only.
 func (c *fixSearch) renameType(old string) bool {
 	n := names.Name{Kind: names.Component, Text: old}
 	if c.graph.Component(old) == nil {
@@ -43,8 +43,9 @@ func (c *fixSearch) renameType(old string) bool {
 	return true
 }
 
-// renameVariable renames an exported variable with an invalid name where it is exported, imported and set. It returns
-// false if old is not such a variable. Other fixes would correct the name in one place only, or remove an import.
+// offerRenameVariable offers to rename an exported variable with an invalid name where it is exported, imported and
+// set. It returns false if old is not such a variable. Other fixes would correct the name in one place only, or remove
+// an import.
 func (c *fixSearch) renameVariable(old string) bool {
 	to := asID(load.PlainName(old))
 	if old == "" || model.IsID(old) || !model.IsID(to) {
@@ -87,7 +88,7 @@ func (c *fixSearch) renameVariable(old string) bool {
 	return true
 }
 
-// settings renames a variable where instances set it.
+// renameOverrides returns the edits that rename a variable where instances set it.
 func (c *fixSearch) settings(old, to string) (edits []source.Edit) {
 	c.bodies(old, func(b body) {
 		if b.node.Kind() != syntax.Instance {
@@ -138,8 +139,8 @@ func (c *fixSearch) entries(text string, do func(property string, l list, entry 
 	})
 }
 
-// unreadMentions returns the places in lists that name a type, including invalid names, which are not in the model: an
-// entry is the name, or starts with it and a dot.
+// mentionsInLists returns the places in lists that name a type, including invalid names, which are not in the model. An
+// entry names the type if it is the name, or starts with the name and a dot.
 func (c *fixSearch) unreadMentions(old string) (found []source.Place) {
 	c.entries(old, func(_ string, l list, s source.Span) {
 		if entry := s.Of(l.body.text); entry == old || strings.HasPrefix(entry, old+".") {

@@ -12,10 +12,10 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// emptyValue removes a property without a value.
+// fixEmptyValue offers to remove a property without a value.
 func emptyValue(c *fixSearch) { c.dropProperty(diag.Say("Remove the property"), c.p.Place) }
 
-// emptyEntry removes the extra comma of a list. An invalid item is removed if no name is similar.
+// fixEmptyEntry offers to remove the extra comma of a list, or an invalid item if no name is similar to it.
 func emptyEntry(c *fixSearch) {
 	b, p, ok := c.property()
 	if !ok {
@@ -30,7 +30,7 @@ func emptyEntry(c *fixSearch) {
 	c.offer(diag.Say("Remove the empty items of the list"), b.list(p).withoutEmpty()...)
 }
 
-// badName corrects an invalid name: to that of a similar type, or by removing invalid characters.
+// fixInvalidName offers to replace an invalid name by the name of a similar type, or to remove its invalid characters.
 func badName(c *fixSearch) {
 	word := c.word(c.p.Place)
 	if c.renameType(word) {
@@ -68,10 +68,10 @@ func (c *fixSearch) typeNames() (names []string) {
 	return names
 }
 
-// asID replaces the characters that a name of a type cannot contain; "" if nothing is left.
+// toTypeName replaces the characters that the name of a type cannot contain. It returns "" if nothing is left.
 func asID(word string) string { return cleaned(word, "-_") }
 
-// cleaned keeps letters, digits and the given characters. Each run of others becomes an underscore.
+// sanitize keeps letters, digits and the characters in allowed. Each run of other characters becomes an underscore.
 func cleaned(word, others string) string {
 	var b strings.Builder
 	for _, r := range syntax.Trim(word) {
@@ -87,7 +87,7 @@ func cleaned(word, others string) string {
 	return strings.TrimRight(b.String(), "_- ")
 }
 
-// quotedInstaller removes the quotes of an installer.
+// fixQuotedInstaller offers to remove the quotes of an installer.
 func quotedInstaller(c *fixSearch) {
 	word := c.word(c.p.Place)
 	if bare := syntax.Trim(strings.Trim(word, `"'`)); bare != word && model.IsFlexID(bare) {
@@ -97,15 +97,15 @@ func quotedInstaller(c *fixSearch) {
 	c.replaceBy(c.p.Place, c.like(word, installers))
 }
 
-// installers are those of the platform.
+// builtinInstallers lists the installers of the platform.
 var installers = []string{"script", "puppet", "file", "logger", model.MachineInstaller}
 
-// badExport corrects "port: 80" and "port 80" (missing equals sign), "ip port" (missing comma), and quotes around a
-// name.
+// fixInvalidExport offers to correct "port: 80" and "port 80" (missing equals sign), "ip port" (missing comma), and
+// quotes around a name.
 func badExport(c *fixSearch) {
 	word := c.word(c.p.Place)
 
-	// one quote: it is a part of a value
+	// A single quotation mark is a part of a value.
 	if _, local := model.SplitName(word); c.renameVariable(local) || strings.Count(word, `"`)%2 == 1 {
 		return
 	}
@@ -127,14 +127,14 @@ func badExport(c *fixSearch) {
 	}
 }
 
-// externalExport removes the keyword external, which is only valid in imports.
+// fixExternalKeyword offers to remove the keyword external from an export, because it is only valid in imports.
 func externalExport(c *fixSearch) {
 	if fields := strings.Fields(c.word(c.p.Place)); len(fields) == 2 && model.IsID(fields[1]) {
 		c.put(diag.Say("Write %s", fields[1]), c.p.Place, fields[1])
 	}
 }
 
-// invalidImport corrects Type* (missing dot).
+// fixInvalidImport offers to correct Type* (missing dot).
 func invalidImport(c *fixSearch) {
 	word := c.word(c.p.Place)
 	if prefix, local := model.SplitName(word); c.renameType(prefix) || c.renameVariable(local) {
@@ -148,8 +148,8 @@ func invalidImport(c *fixSearch) {
 	c.dropEntry(diag.Say("Remove the import"), c.p.Place)
 }
 
-// incompleteImport adds the type of an imported variable: a type with that name and a wildcard, or each type that
-// exports the variable.
+// fixIncompleteImport offers to complete an import without a dot: with a wildcard if a type has that name, or with each
+// type that exports such a variable.
 func incompleteImport(c *fixSearch) {
 	word := strings.TrimSuffix(c.word(c.p.Place), ".")
 	var exporters []string
@@ -186,7 +186,7 @@ func has(exports []model.Variable, full string) bool {
 	return found
 }
 
-// unknownProperty corrects a misspelt property, or removes it.
+// fixUnknownProperty offers to correct a misspelt property, or to remove it.
 func unknownProperty(c *fixSearch) {
 	b, p, ok := c.property()
 	if !ok {
@@ -207,8 +207,8 @@ func unknownProperty(c *fixSearch) {
 	c.offer(diag.Say("Remove the property"), b.remove(p))
 }
 
-// repeatedProperty combines two properties with the same name: lists are merged, one of two equal values is removed,
-// and for different values the user chooses one.
+// fixRepeatedProperty offers to combine two properties with the same name. Lists are merged, one of two equal values is
+// removed, and the user chooses between different values.
 func repeatedProperty(c *fixSearch) {
 	b, again, ok := c.property()
 	if !ok {
@@ -263,7 +263,7 @@ func (b body) merged(first, again syntax.Node) string {
 	return strings.Join(entries, ", ")
 }
 
-// missingName gives an instance a free name.
+// fixMissingInstanceName offers a free name for an instance.
 func missingName(c *fixSearch) {
 	b, ok := c.body()
 	if !ok || b.node.Kind() != syntax.Instance {
@@ -274,7 +274,7 @@ func missingName(c *fixSearch) {
 	c.offer(diag.Say("Call it %s", name), b.set("name", name)...)
 }
 
-// invalidName corrects the name of an instance.
+// fixInvalidInstanceName offers to correct the name of an instance.
 func invalidName(c *fixSearch) {
 	b, ok := c.body()
 	if !ok {
@@ -297,13 +297,13 @@ func invalidName(c *fixSearch) {
 		Kind: names.Instance,
 		Text: c.pathAt(c.p.Place),
 	}, name); err == nil && len(r.Edits) > 0 {
-		edits = r.Edits // also in commands
+		edits = r.Edits // these edits also rename it in commands
 	}
 
 	c.offer(diag.Say("Call it %s", name), edits...)
 }
 
-// pathAt returns the path of the instance whose header begins at a place; "" if there is none.
+// pathAt returns the path of the instance whose header begins at a place, or "" if there is none.
 func (c *fixSearch) pathAt(at source.Place) (found string) {
 	eachInstance(c.Result.App.Instances, func(branch []*model.Instance) bool {
 		i := branch[len(branch)-1]
@@ -316,7 +316,8 @@ func (c *fixSearch) pathAt(at source.Place) (found string) {
 	return found
 }
 
-// freeInstance returns a free name for an instance, similar to wish. Within one run of fixes it returns each name once.
+// reserveInstanceName returns a free name for an instance that is similar to request. It reserves the name, so that one
+// run of fixes does not use it twice.
 func (c *fixSearch) freeInstance(request string) string {
 	request = strings.ToLower(asID(request))
 	if request == "" {
@@ -367,7 +368,7 @@ func pathOf(branch []*model.Instance) string {
 	return b.String()
 }
 
-// dottedName replaces the dots in the name of a type, and in all references.
+// fixDottedName offers to replace the dots in the name of a type, and in all references.
 func dottedName(c *fixSearch) {
 	if b, ok := bodyAt(c.Result, c.p.Place.File, c.p.Place.Span.Start); ok && b.node.Kind() != syntax.Instance {
 		c.renameType(c.word(c.p.Place))

@@ -13,14 +13,15 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// recipeFiles creates the missing files that the installer of the component needs.
+// fixMissingRecipeFiles offers to create the missing files that the installer of the component needs.
 func recipeFiles(c *fixSearch) {
 	if t := c.component(); t != nil {
 		c.offerFiles(diag.Say("Create the recipe of %s", t.Name), c.notes.skeleton(c.Result, t))
 	}
 }
 
-// noScripts gives a recipe a service, or a start script if it has settings already. Other files stay where they are.
+// fixMissingScripts offers to give a recipe a service, or a start script if it already has settings. Other files stay
+// where they are.
 func noScripts(c *fixSearch) {
 	t := c.component()
 	if t == nil {
@@ -38,7 +39,7 @@ func noScripts(c *fixSearch) {
 	c.offerFiles(diag.Say("Create the recipe of %s", t.Name), files)
 }
 
-// targetKey adds a key to a target definition.
+// addTargetKey returns a finder that offers to add a key to a target definition.
 func targetKey(key string) func(*fixSearch) {
 	return func(c *fixSearch) {
 		t := c.component()
@@ -55,7 +56,7 @@ func targetKey(key string) func(*fixSearch) {
 	}
 }
 
-// setKey sets a key of a properties file, whether it exists or not.
+// offerSetKey offers to set a key of a properties file, whether it exists or not.
 func (c *fixSearch) setKey(file, text, key, value string) {
 	title := diag.Say("Set %s to %s", key, value)
 
@@ -93,7 +94,7 @@ func (c *fixSearch) freeTarget(dir, file, component string) string {
 	return model.FreeName(model.TargetID(request), func(id string) bool { return taken[id] })
 }
 
-// sameTarget sets a unique id for all but the first of several definitions.
+// fixDuplicateTargetID offers a unique ID for all but the first of several definitions.
 func sameTarget(c *fixSearch) {
 	t := c.component()
 	if t == nil {
@@ -118,7 +119,7 @@ func sameTarget(c *fixSearch) {
 	}
 }
 
-// allByName replaces a wildcard by single variables.
+// fixWildcardImports offers to replace wildcards by imports of single variables.
 func allByName(c *fixSearch) {
 	t := c.component()
 	if t == nil {
@@ -144,7 +145,7 @@ func allByName(c *fixSearch) {
 	c.offer(diag.Say("Import each variable by its name"), edits...)
 }
 
-// byName replaces one import with a wildcard by single imports with the same flags.
+// expandWildcard returns the edit that replaces one import with a wildcard by single imports with the same flags.
 func (c *fixSearch) byName(at source.Place, i model.Import) (source.Edit, bool) {
 	b, p, ok := c.propertyAt(at)
 	if !ok {
@@ -166,7 +167,7 @@ func (c *fixSearch) byName(at source.Place, i model.Import) (source.Edit, bool) 
 	return b.edit(l.entries[n], strings.Join(entries, ", ")), true
 }
 
-// fileInstruction writes a valid action, or removes the line.
+// fixFileInstruction offers a valid action for an instruction, or to remove the line.
 func fileInstruction(c *fixSearch) {
 	if word := c.word(c.p.Place); !slices.Contains(recipe.Verbs, strings.ToLower(word)) {
 		c.replaceBy(c.p.Place, c.like(strings.ToLower(word), recipe.Verbs))
@@ -174,8 +175,8 @@ func fileInstruction(c *fixSearch) {
 	c.dropLine(diag.Say("Remove the line"), c.p.Place)
 }
 
-// recipeFolder creates the folder of a component with the files that its installer needs. If a folder differs only in
-// letter case, it offers to rename that one.
+// fixMissingRecipeFolder offers to create the folder of a component with the files that its installer needs. If a
+// folder differs only in letter case, it offers to rename that folder.
 func recipeFolder(c *fixSearch) {
 	t := c.graph.Component(c.p.On)
 	other := func(p diag.Problem) bool { return p.Code == diag.XPathCase && p.On == c.p.On }

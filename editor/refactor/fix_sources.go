@@ -5,7 +5,8 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// secondSource leaves a consumer with one server: it removes the count that makes copies, or the second instance.
+// fixSecondSource offers to leave a consumer with one server, by removing the count that creates replicas, or the
+// second instance.
 func secondSource(c *fixSearch) {
 	second := c.instance()
 	if second == nil {
@@ -17,7 +18,7 @@ func secondSource(c *fixSearch) {
 		return
 	}
 
-	// A machine or a server that carries nothing else goes with it.
+	// A parent that contains nothing else is removed too.
 	top := c.p.On
 	for {
 		parent := model.Find(c.Result.App.Instances, model.Parent(top))

@@ -10,15 +10,15 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// fromTree uses the fixes of the parser for a syntax error, if the loader did not.
+// fixFromParser offers the fixes of the parser for a syntax error, if the loader has not already done so.
 func fromTree(c *fixSearch) {
 	if f := c.Result.Files[c.p.Place.File]; len(c.fixes) == 0 && f != nil && f.Tree != nil {
 		c.fixes = f.CuresOf(syntax.Error{Code: c.p.Code, Span: c.p.Place.Span})
 	}
 }
 
-// textAfter fixes text after a bracket or a semicolon that cannot be on its own line: it becomes a comment, or is
-// removed.
+// fixTrailingText handles text after a bracket or a semicolon that cannot move to its own line. It offers to turn the
+// text into a comment, or to remove it.
 func textAfter(c *fixSearch) {
 	fromTree(c)
 
@@ -47,7 +47,8 @@ func textAfter(c *fixSearch) {
 	c.put(diag.Say("Remove the rest of the line"), rest, "")
 }
 
-// unknownLine fixes an invalid line: a typing error is corrected, otherwise the line becomes a comment, or is removed.
+// fixUnrecognizedLine offers to correct a typing error in an invalid line, or else to turn the line into a comment or
+// to remove it.
 func unknownLine(c *fixSearch) {
 	fromTree(c)
 
@@ -72,7 +73,7 @@ func unknownLine(c *fixSearch) {
 	c.dropLine(diag.Say("Remove the line"), c.p.Place)
 }
 
-// colon corrects "name = value;" or "name value;" inside a block.
+// offerMissingColon offers to correct "name = value;" or "name value;" inside a block.
 func (c *fixSearch) colon(line string) {
 	if c.p.Code == diag.PUnrecognizedBlock {
 		return
@@ -89,7 +90,7 @@ func (c *fixSearch) colon(line string) {
 
 	name := line[:n]
 	if plain && knownProperty(name+"s") {
-		name += "s" // import Type.variable;
+		name += "s" // the user wrote "import Type.variable;"
 	}
 
 	if !strings.HasSuffix(value, ";") || strings.Contains(value, "{") || (plain && !knownProperty(name)) {
@@ -125,7 +126,7 @@ var propertyNames = map[syntax.Kind][]string{
 	syntax.Instance:  {"name", "count", "channels", "instance-data", "instance-state"},
 }
 
-// mixedFile moves the instances of a file that mixes both languages to another file.
+// fixMixedFile offers to move the instances of a file that mixes both languages to another file.
 func mixedFile(c *fixSearch) {
 	f := c.Result.Files[c.p.Place.File]
 	if f == nil || f.Tree == nil || !strings.HasPrefix(f.Name, inProject(c.Result, "graph")+"/") {
@@ -159,8 +160,8 @@ func mixedFile(c *fixSearch) {
 	}
 }
 
-// appendTo adds text at the end of a file, which is created if it is missing; false if the last block of the file is
-// not closed.
+// appendToFile returns the new file or the edits that add text at the end of a file. It returns false if the last block
+// of the file is not closed.
 func (c *fixSearch) appendTo(name, text string) ([]source.File, []source.Edit, bool) {
 	f := c.Result.Files[name]
 	if f == nil {
@@ -178,7 +179,8 @@ func (c *fixSearch) appendTo(name, text string) ([]source.File, []source.Edit, b
 	return nil, []source.Edit{{Place: end, With: gap(f.Text) + strings.TrimLeft(text, "\r\n")}}, true
 }
 
-// gap returns the separator between the end of a text and a new block: a line end if necessary, then a blank line.
+// blockSeparator returns the text between the end of a text and a new block: a line ending if necessary, then a blank
+// line.
 func gap(text string) string {
 	last, some := lineBefore(text, len(text))
 	end := syntax.LineEnd(text)

@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// inexistingChild declares the missing type, or removes the name. The finding itself suggests similar names.
+// fixUnknownChild offers to declare the missing type, or to remove the name. The finding itself suggests similar names.
 func inexistingChild(c *fixSearch) {
 	at := c.exact()
 	name := c.detail(diag.KindName)
@@ -20,7 +20,7 @@ func inexistingChild(c *fixSearch) {
 	c.dropEntry(diag.Say("Remove it from the children"), at)
 }
 
-// inexistingComponent does the same for an extended component, and for the component of an instance.
+// fixUnknownComponent offers to declare the missing component of an instance or of extends, or to remove extends.
 func inexistingComponent(c *fixSearch) {
 	at := c.exact()
 	name := c.detail(diag.KindComponent)
@@ -39,7 +39,7 @@ func inexistingComponent(c *fixSearch) {
 	c.dropProperty(diag.Say("Extend nothing"), at)
 }
 
-// inexistingFacet does the same for facets.
+// fixUnknownFacet offers to declare the missing facet, or to remove the name.
 func inexistingFacet(c *fixSearch) {
 	at := c.exact()
 	name := c.detail(diag.KindFacet)
@@ -54,7 +54,7 @@ func componentNames(list []*model.Component) (out []string) {
 	return out
 }
 
-// after returns the end of the construct with a declaration.
+// spanAfterBlock returns the block of a declaration, and the empty span at its end.
 func (c *fixSearch) after(o model.Origin) (body, source.Span, bool) {
 	b, ok := bodyOf(c.Result, o)
 	end := b.node
@@ -130,8 +130,8 @@ func blockAfter(text string, at int, header string, properties ...string) string
 	return out
 }
 
-// declareFor offers to declare the component of an instance: a machine for a root, else a child of the component of its
-// parent.
+// offerDeclareForInstance offers to declare the component of an instance: as a machine for a root instance, and
+// otherwise as a child of the component of its parent.
 func (c *fixSearch) declareFor(name string) {
 	if !declarable(name) {
 		return
@@ -158,7 +158,7 @@ func (c *fixSearch) declareFor(name string) {
 	}
 }
 
-// lastComponent returns the place for new components: after the last one of the entry file.
+// lastComponent returns the last component of the entry file, after which new components are added.
 func (c *fixSearch) lastComponent() (model.Origin, bool) {
 	all := c.graph.Components()
 	for _, t := range slices.Backward(all) {
@@ -177,7 +177,7 @@ func (c *fixSearch) lastComponent() (model.Origin, bool) {
 // instance returns the instance that the finding is about.
 func (c *fixSearch) instance() *model.Instance { return model.Find(c.Result.App.Instances, c.p.On) }
 
-// noInstaller sets an installer: target for a root; for others the user chooses.
+// fixMissingInstaller offers the installer target for a root, and a choice of installers for other components.
 func noInstaller(c *fixSearch) {
 	t := c.component()
 	if t == nil {
@@ -199,7 +199,7 @@ func noInstaller(c *fixSearch) {
 	}
 }
 
-// rootInstaller makes a root component a machine, or a child of one.
+// fixRootInstaller offers to make a root component a machine, or a child of a machine.
 func rootInstaller(c *fixSearch) {
 	t := c.component()
 	if t == nil {
@@ -218,7 +218,8 @@ func rootInstaller(c *fixSearch) {
 	}
 }
 
-// holders offers to make a component a child of those in whose instances it is written, then of machines.
+// offerParents offers to make a component a child of the components whose instances already contain it, then of
+// machines.
 func (c *fixSearch) holders(t *model.Component) {
 	if !model.IsTypeName(t.Name) {
 		return
@@ -244,7 +245,7 @@ func (c *fixSearch) holders(t *model.Component) {
 	}
 }
 
-// below returns the components that can be inside another one, at any depth, with that one and the components that
+// descendantsOf returns the components that can be inside t at any depth, together with t and the components that
 // extend it.
 func below(g *model.Graph, t *model.Component) map[*model.Component]bool {
 	seen := map[*model.Component]bool{}
@@ -261,7 +262,7 @@ func below(g *model.Graph, t *model.Component) map[*model.Component]bool {
 	return seen
 }
 
-// orphanFacet removes a facet that no component has, or adds it to a component.
+// fixOrphanFacet offers to remove a facet that no component has, or to add it to a component.
 func orphanFacet(c *fixSearch) {
 	f := c.graph.Facet(c.p.On)
 	if f == nil || !model.IsTypeName(f.Name) {
@@ -278,8 +279,8 @@ func orphanFacet(c *fixSearch) {
 	}
 }
 
-// candidates returns the components to which a facet can be added, those of its file first. It leaves out components
-// that would then contain themselves, lose their place, or have instances without a value.
+// facetCandidates returns the components to which a facet can be added, components of the same file first. It leaves
+// out components that would then contain themselves, lose their place, or have instances without a value.
 func (c *fixSearch) candidates(f *model.Facet) (out []*model.Component) {
 	holding := c.heldBy(f)
 	over := c.holdersOf(f)
@@ -314,7 +315,7 @@ func (c *fixSearch) heldBy(f *model.Facet) map[*model.Component]bool {
 	return all
 }
 
-// holdersOf returns the components that have a facet, or one that it extends, among their children.
+// holdersOf returns the components that have a facet, or a facet that it extends, among their children.
 func (c *fixSearch) holdersOf(f *model.Facet) (list []*model.Component) {
 	names := map[string]bool{f.Name: true}
 	for _, super := range c.graph.SuperFacets(f) {
@@ -343,7 +344,7 @@ func overlap(set map[*model.Component]bool, list []*model.Component) bool {
 	return slices.ContainsFunc(list, func(t *model.Component) bool { return set[t] })
 }
 
-// instantiated reports whether there is an instance of a component, or of one that extends it.
+// isInstantiated reports whether there is an instance of a component, or of a component that extends it.
 func (c *fixSearch) instantiated(t *model.Component) bool {
 	for _, i := range model.Walk(c.Result.App.Instances) {
 		if of := c.graph.Component(i.Component); of != nil && c.graph.Extends(of, t) {
@@ -353,7 +354,7 @@ func (c *fixSearch) instantiated(t *model.Component) bool {
 	return false
 }
 
-// removeFacet removes the block of a facet and all references to it.
+// offerRemoveFacet offers to remove the block of a facet and all references to it.
 func (c *fixSearch) removeFacet(f *model.Facet) {
 	twice := slices.ContainsFunc(c.Problems, func(p diag.Problem) bool {
 		return p.Code == diag.COAlreadyDefinedFacet && p.On == f.Name
@@ -367,7 +368,7 @@ func (c *fixSearch) removeFacet(f *model.Facet) {
 	c.offer(diag.Say("Remove the facet"), edits...)
 }
 
-// unreferred removes a name from all lists.
+// removeReferences returns the edits that remove a name from all lists.
 func (c *fixSearch) unreferred(name string) (edits []source.Edit) {
 	for _, at := range c.references(name) {
 		b, p, ok := c.propertyAt(at)
@@ -383,7 +384,8 @@ func (c *fixSearch) unreferred(name string) (edits []source.Edit) {
 	return edits
 }
 
-// withoutType removes the block of a type with its comments; nil if its brackets are uncertain.
+// removeTypeBlock returns the edits that remove the block of a type with its comments, or nil if its brackets are
+// uncertain.
 func (c *fixSearch) withoutType(o model.Origin) []source.Edit {
 	b, ok := bodyOf(c.Result, o)
 	if !ok {
@@ -392,7 +394,7 @@ func (c *fixSearch) withoutType(o model.Origin) []source.Edit {
 	return []source.Edit{b.edit((&block{body: b}).withSurroundings(), "")}
 }
 
-// repeatedType removes an unused declaration.
+// fixRepeatedType offers to remove a declaration that the model does not use.
 func repeatedType(c *fixSearch) {
 	b, ok := c.body()
 	if !ok {
@@ -407,7 +409,7 @@ func repeatedType(c *fixSearch) {
 	c.offer(diag.Say("Remove this declaration"), b.edit((&block{body: b}).withSurroundings(), ""))
 }
 
-// cycle removes one step of a cycle: an extended type, or a child.
+// fixCycle offers to remove one step of a cycle, which is an extended type or a child.
 func cycle(c *fixSearch) {
 	if t := c.graph.Component(c.p.On); t != nil && c.p.Code == diag.RMCycleInComponents {
 		way := strings.Split(c.detail(diag.KindCycle), " -> ")

@@ -13,7 +13,8 @@ import (
 // placeholder is a value that the user must replace. It is easy to find.
 const placeholder = "change-me"
 
-// unresolvable corrects an import, exports the variable, declares an exporter, or removes the import.
+// fixUnresolvableImport offers to correct an import, to export the variable, to declare an exporter, or to remove the
+// import.
 func unresolvable(c *fixSearch) {
 	full := c.detail(diag.KindVariable)
 	prefix, local := model.SplitName(full)
@@ -51,7 +52,7 @@ func (c *fixSearch) export(o model.Origin, local string) {
 	c.offer(diag.Say("Export %s from %s", local, b.word(o.Name)), b.addTo("exports", exported(local))...)
 }
 
-// exported returns the entry of a new variable.
+// exportEntry returns the entry of exports for a new variable.
 func exported(local string) string {
 	if model.IsNetworkName(local) {
 		return local
@@ -59,7 +60,7 @@ func exported(local string) string {
 	return local + " = " + placeholder
 }
 
-// declareExporter offers to declare a component that exports the variable, beside the importing one.
+// offerDeclareExporter offers to declare a component that exports the variable, beside the importing component.
 func (c *fixSearch) declareExporter(prefix, local string) {
 	t := c.graph.Component(c.p.On)
 	if t == nil || !declarable(prefix) || (local != "*" && !model.IsID(local)) {
@@ -88,7 +89,7 @@ func (c *fixSearch) declareExporter(prefix, local string) {
 	c.offer(diag.Say("Declare the component %s", prefix), append(edits, b.edit(at, text))...)
 }
 
-// facetVariable adds the facet that declares a variable to a component.
+// fixUnresolvableFacetVariable offers to add the facet that declares a variable to a component.
 func facetVariable(c *fixSearch) {
 	prefix, _ := model.SplitName(c.detail(diag.KindVariable))
 	f := c.graph.Facet(prefix)
@@ -109,10 +110,11 @@ func facetVariable(c *fixSearch) {
 	c.dropEntry(diag.Say("Remove the import"), c.exact())
 }
 
-// markOptional offers to remove the import. The finding itself has the fix that makes it optional.
+// fixSelfImport offers to remove the import of a component's own export. The finding itself has the fix that makes the
+// import optional.
 func markOptional(c *fixSearch) { c.dropEntry(diag.Say("Remove the import"), c.exact()) }
 
-// randomKind writes the only valid kind, or makes the variable a normal one.
+// fixInvalidRandomKind offers the only valid kind, or to make the variable a normal variable.
 func randomKind(c *fixSearch) {
 	random, _, ok := c.export1()
 	if !ok || random.Span.Len() == 0 {
@@ -121,7 +123,7 @@ func randomKind(c *fixSearch) {
 	c.put(diag.Say("Write random[port]"), random, "random[port]")
 }
 
-// randomValue removes the default of a random variable, or its random kind.
+// fixRandomWithValue offers to remove the default of a random variable, or its random kind.
 func randomValue(c *fixSearch) {
 	random, value, ok := c.export1()
 	if !ok {
@@ -168,7 +170,7 @@ func (c *fixSearch) export1() (random, value source.Place, ok bool) {
 	return random, value, false
 }
 
-// missingValue sets the variable on the instance, or adds a default.
+// fixMissingValue offers to set the variable on the instance, or to add a default.
 func missingValue(c *fixSearch) {
 	full := c.detail(diag.KindVariable)
 	_, local := model.SplitName(full)
@@ -194,7 +196,7 @@ func missingValue(c *fixSearch) {
 	c.giveDefault(c.exact())
 }
 
-// alone reports whether only one variable of a component has a local name, under whatever prefixes.
+// isUniqueLocalName reports whether only one variable of a component has a local name, under whatever prefixes.
 func alone(g *model.Graph, t *model.Component, local string) bool {
 	exports := g.Exports(t)
 	return g.OneVariable(exports, model.Overridden(exports, local).Local)
@@ -221,7 +223,8 @@ func (c *fixSearch) valuesElsewhere(component, name, local string) (values []str
 	return values
 }
 
-// written returns a value as an override, with quotes if it would otherwise be read differently (DSL-64).
+// quoteOverride returns a value as it must be written in an override, with quotes if it would otherwise be read
+// differently (DSL-64).
 func written(value string) string {
 	if strings.ContainsAny(value, ";#") || value != syntax.Trim(value) {
 		return `"` + value + `"`
@@ -258,7 +261,7 @@ func (c *fixSearch) exportAt(at source.Place) (entry, value source.Span, ok bool
 	return entry, source.Span{Start: at.Span.End, End: max(entry.End, at.Span.End)}, true
 }
 
-// magicVariable corrects the name of an override, exports the variable, or removes the override.
+// fixUnknownOverride offers to correct the name of an override, to export the variable, or to remove the override.
 func magicVariable(c *fixSearch) {
 	at := c.exact()
 	name := c.detail(diag.KindVariable)

@@ -14,20 +14,21 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// Fixes returns all fixes for a finding, the most probable first: those of the finding itself, and those that need the
-// whole model (DIA-51). None causes a new severe finding of the families P_ and PM_ (DIA-52).
+// Fixes returns all fixes for a finding, the most probable first. They include the fixes in the finding itself, and
+// fixes that need the whole model (DIA-51). None causes a new severe finding of the families P_ and PM_ (DIA-52).
 func Fixes(g langquery.Snapshot, p diag.Problem) []diag.Fix { return newNotes().fixes(g, p) }
 
-// notes is data that the fixes of several findings share.
+// fixCache holds data that the fixes of several findings share.
 type notes struct {
-	names map[string]bool // used names of instances; nil until first use
+	names map[string]bool // the names of instances in use; nil until first use
 	files map[string]bool // existing files and folders; nil until first use
-	// values are those of all variables, and the ports that fixes gave; nil until first use.
+	// values holds the values of all variables, and the ports that fixes have reserved. It is nil until first use.
 	values map[string]bool
 }
 
 func newNotes() *notes { return &notes{} }
 
+// findFixes implements Fixes.
 func (n *notes) fixes(g langquery.Snapshot, p diag.Problem) []diag.Fix {
 	c := &fixSearch{Snapshot: g, notes: n, graph: g.Result.App.Graph, p: p, fixes: slices.Clone(p.Fixes)}
 	if find := fixFinders[p.Code]; find != nil {
@@ -39,10 +40,10 @@ func (n *notes) fixes(g langquery.Snapshot, p diag.Problem) []diag.Fix {
 	return c.harmless()
 }
 
-// atMost is the maximal number of similar fixes, because a longer list does not help the user.
+// maxSimilarFixes limits the number of similar fixes, because a longer list does not help the user.
 const atMost = 5
 
-// fixSearch searches the fixes for one finding.
+// fixSearch collects the fixes for one finding.
 type fixSearch struct {
 	langquery.Snapshot
 	notes *notes
@@ -124,10 +125,10 @@ func sameChange(a, b diag.Fix) bool {
 		slices.Equal(a.Moves, b.Moves) && slices.Equal(a.UTF8, b.UTF8)
 }
 
-// like returns the names that a word may stand for.
+// similarNames returns the known names of which a word may be a misspelling.
 func (c *fixSearch) like(word string, known []string) []string { return near.Names(word, known) }
 
-// text returns the text of a file; "" if it cannot be read.
+// fileText returns the text of a file, or "" if it cannot be read.
 func (c *fixSearch) text(file string) string {
 	text, _ := c.Text(file)
 	return text
@@ -136,7 +137,7 @@ func (c *fixSearch) text(file string) string {
 // word returns the text at a place.
 func (c *fixSearch) word(at source.Place) string { return syntax.Clean(at.Span.Of(c.text(at.File))) }
 
-// detail returns the first detail of a kind; "" if there is none.
+// detail returns the finding's first detail of a kind, or "" if there is none.
 func (c *fixSearch) detail(kind diag.DetailKind) string {
 	for _, d := range c.p.Details {
 		if d.Kind == kind {
@@ -146,7 +147,7 @@ func (c *fixSearch) detail(kind diag.DetailKind) string {
 	return ""
 }
 
-// exact returns the exact word that the finding is about.
+// exactPlace returns the place of the exact word that the finding is about.
 func (c *fixSearch) exact() source.Place {
 	for _, r := range c.p.Related {
 		if r.Exact {
@@ -156,7 +157,7 @@ func (c *fixSearch) exact() source.Place {
 	return c.p.Place
 }
 
-// body returns the block that contains the finding; false if its brackets are uncertain.
+// findingBody returns the block that contains the finding, or false if its brackets are uncertain.
 func (c *fixSearch) body() (body, bool) {
 	b, ok := bodyAt(c.Result, c.p.Place.File, c.p.Place.Span.Start)
 	return b, ok && b.sound()
@@ -219,7 +220,7 @@ func (c *fixSearch) component() *model.Component {
 	return nil
 }
 
-// exists reports whether a file, or a folder with files, has a name.
+// exists reports whether there is a file, or a folder with files, that has the name.
 func (c *fixSearch) exists(name string) bool { return c.notes.exists(c.Result, name) }
 
 func (n *notes) exists(r *load.Result, name string) bool {

@@ -26,8 +26,8 @@ func (c *fixSearch) harmless() []diag.Fix {
 	})
 }
 
-// helps reports whether edits reduce the number of errors in the file of the finding. A fix of one line may only move
-// the error to the next.
+// reducesErrors reports whether edits reduce the number of errors in the file of the finding. A fix of one line may
+// only move the error to the next line.
 func (c *fixSearch) helps(edits []source.Edit) bool {
 	f := c.Result.Files[c.p.Place.File]
 	if f == nil || f.Tree == nil || len(edits) == 0 {
@@ -55,8 +55,8 @@ func (c *fixSearch) helps(edits []source.Edit) bool {
 	return errors(source.Apply(before, local)) < errors(before)
 }
 
-// possible reports whether the new and moved files of a change have valid names that are not used yet, and
-// whether it leaves packages as they are.
+// isApplicable reports whether the new and moved files of a change have valid names that are not used yet, and whether
+// the change leaves packages as they are.
 func possible(n *notes, r *load.Result, c source.Change) bool {
 	if changesPackage(r, c) {
 		return false
@@ -95,7 +95,7 @@ func soundText(f source.File) bool {
 	return true
 }
 
-// possibleName reports whether a name of a file is valid on all systems, and inside the folder.
+// isValidFileName reports whether the name of a file is valid on all systems, and inside the folder.
 func possibleName(name string) bool {
 	return fs.ValidPath(name) &&
 		!strings.ContainsFunc(name, func(r rune) bool { return r < ' ' || strings.ContainsRune(`\:*?"<>|`, r) })
@@ -129,7 +129,8 @@ func harms(r *load.Result, edits []source.Edit) bool {
 	return false
 }
 
-// worse compares each run of changed chunks before and after the edits.
+// worsensFile reports whether edits add severe findings to a file. It compares each run of changed chunks before and
+// after the edits.
 func worse(t *syntax.Tree, edits []source.Edit) bool {
 	edits = slices.Clone(edits)
 	slices.SortStableFunc(edits, func(a, b source.Edit) int { return a.Place.Span.Start - b.Place.Span.Start })
@@ -156,8 +157,8 @@ func worse(t *syntax.Tree, edits []source.Edit) bool {
 	return strange && mixed(t, edits)
 }
 
-// around returns the chunks that a span touches, with the one before and some after it, because the ends of a block may
-// depend on them.
+// surroundingChunks returns the chunks that a span touches, with one chunk before and some chunks after them, because
+// the ends of a block may depend on them.
 func around(t *syntax.Tree, s source.Span) source.Span {
 	start, chunk := t.ChunkAt(max(0, s.Start-1))
 	if chunk == nil {
@@ -172,7 +173,8 @@ func around(t *syntax.Tree, s source.Span) source.Span {
 	return source.Span{Start: start, End: t.Settled(last + len(chunk.Text()))}
 }
 
-// worsePart tests edits on a part of a text. It returns the kind of constructs in the part afterwards.
+// worsensPart applies edits to a part of a text, and reports whether this adds severe findings. It also returns the
+// kind of the constructs in the edited part.
 func worsePart(t *syntax.Tree, part source.Span, edits []source.Edit) (kind syntax.FileKind, bad bool) {
 	before := part.Of(t.Text())
 	local := make([]source.Edit, len(edits))
@@ -206,11 +208,11 @@ func mixed(t *syntax.Tree, edits []source.Edit) bool {
 		slices.ContainsFunc(t.Reparse(source.Apply(t.Text(), edits)).Errors(), mixture)
 }
 
-// faults are the offsets of the severe findings of a text, by code.
+// severeOffsets holds the offsets of the severe findings of a text, by code.
 type faults map[diag.Code][]int
 
-// stoodOn reports whether each of these lines already had a severe finding before the edits. Another one on the same
-// line is the same mistake.
+// coversLinesOf reports whether the line of each offset in places already had a severe finding before the edits.
+// Another finding on the same line is the same mistake.
 func (f faults) stoodOn(before string, edits []source.Edit, places []int) bool {
 	bad := map[int]bool{}
 	for _, had := range f {
@@ -225,7 +227,8 @@ func lineStart(text string, at int) int {
 	return strings.LastIndexByte(text[:min(at, len(text))], '\n') + 1
 }
 
-// original returns the offset before the edits for one after them. Inserted text has the offset of its insertion.
+// offsetBeforeEdits converts an offset in the edited text to an offset in the original text. Inserted text has the
+// offset of its insertion.
 func original(edits []source.Edit, at int) int {
 	shift := 0
 	for _, e := range ordered(edits) {
@@ -242,7 +245,7 @@ func original(edits []source.Edit, at int) int {
 	return at - shift
 }
 
-// severeOf returns the severe findings of a text that the historical platform also has.
+// findSevere returns the severe findings of a text that the historical platform also reports.
 func severeOf(tree *syntax.Tree) faults {
 	found := faults{}
 	for at, chunk := range tree.Chunks() {

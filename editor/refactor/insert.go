@@ -28,7 +28,7 @@ func Instantiate(r *load.Result, parent, component, name string) (source.Change,
 	return made(r, edits), nil
 }
 
-// made converts an edit of a missing file to a new file.
+// editsToChange wraps edits in a change, in which an edit of a missing file becomes a new file.
 func made(r *load.Result, edits []source.Edit) (c source.Change) {
 	for _, e := range edits {
 		if r.Files[e.Place.File] == nil && !slices.Contains(r.All, e.Place.File) {
@@ -41,7 +41,8 @@ func made(r *load.Result, edits []source.Edit) (c source.Change) {
 	return c
 }
 
-// fill adds placeholders below the name of a new instance.
+// addPlaceholders changes edits in place, so that they set each variable to a placeholder below the name of the new
+// instance.
 func fill(edits []source.Edit, name string, variables []string) {
 	for i, e := range edits {
 		at := strings.Index(e.With, "name: "+name+";")
@@ -62,7 +63,8 @@ func fill(edits []source.Edit, name string, variables []string) {
 	}
 }
 
-// atLimit reports whether one more instance of a component would break a line "at most" of the rollout file.
+// isAtInstanceLimit reports whether one more instance of a component would violate an "at most" line of the rollout
+// file.
 func atLimit(app *model.Application, component string) bool {
 	return slices.ContainsFunc(rollout.Of(app.Scripts), func(l rollout.Line) bool {
 		if l.Kind != rollout.AtMost || l.Amount.Percent || l.Subject.Age != rollout.AnyAge ||
@@ -81,7 +83,8 @@ func atLimit(app *model.Application, component string) bool {
 	})
 }
 
-// hasOtherImage reports whether the machine of an instance has another image than a component. A container has one.
+// hasOtherImage reports whether the machine of the instance at path already runs an image that differs from the image
+// of a component. A container can only have one image.
 func hasOtherImage(r *load.Result, path, component string) bool {
 	name, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
 	spec := r.Images[component]
@@ -99,8 +102,8 @@ func hasOtherImage(r *load.Result, path, component string) bool {
 	return false
 }
 
-// ownExports returns what a component and those that extend it export. They inherit its imports, and none may import
-// its own variables.
+// ownExports returns the variables that a component and the components that extend it export. These components inherit
+// its imports, and none of them may import its own variables.
 func ownExports(g *model.Graph, t *model.Component) []model.Variable {
 	list := slices.Clone(g.Exports(t))
 	for _, sub := range g.Subs(t) {
@@ -149,7 +152,7 @@ func additions(g langquery.Snapshot, n *notes, t *model.Component) (list []Actio
 	return list
 }
 
-// inserts returns what can be added at a place: children, imports, instances.
+// insertActions returns the actions that add something at the selection: children, imports or instances.
 func (p selection) inserts() (list []Action) {
 	switch t := p.component(); {
 	case t != nil:
@@ -201,8 +204,8 @@ func oneByOne(g *model.Graph, t *model.Component) bool {
 	return strings.EqualFold(g.Installer(t), "puppet")
 }
 
-// over returns the components that can contain one, at any depth, with it, the components that it extends, and those
-// that extend any of them.
+// ancestorsOf returns the components that can contain t at any depth, together with t, the components that it extends,
+// and the components that extend any of them.
 func over(g *model.Graph, t *model.Component) map[*model.Component]bool {
 	seen := map[*model.Component]bool{}
 	for todo := slices.Clone(g.Supers(t)); len(todo) > 0; {
@@ -218,8 +221,8 @@ func over(g *model.Graph, t *model.Component) map[*model.Component]bool {
 	return seen
 }
 
-// imports returns the actions that add an import to a component: all variables of a type, or single ones if its
-// installer needs that.
+// addImportActions returns the actions that add an import to a component: all variables of a type, or single variables
+// if its installer needs that.
 func (p selection) imports(t *model.Component) (list []Action) {
 	b, ok := bodyOf(p.Result, t.Origin)
 	if !ok {
@@ -269,7 +272,7 @@ func (p selection) imports(t *model.Component) (list []Action) {
 	return list
 }
 
-// below returns the instances that may be added to the one around the place.
+// addChildInstanceActions returns the actions that add a child to the instance around the selection.
 func (p selection) below() (list []Action) {
 	path := p.instancePath()
 	i := model.Find(p.Result.App.Instances, path)
@@ -314,7 +317,7 @@ func (p selection) instancePath() string {
 
 func (p selection) inInstance() bool { return p.inBlock && p.body.node.Kind() == syntax.Instance }
 
-// instancesTop reports whether the place is in a file of instances, outside of all blocks.
+// isAtInstancesTopLevel reports whether the selection is in a file of instances, outside of all blocks.
 func (p selection) instancesTop() bool {
 	f := p.Result.Files[p.file]
 	return !p.inBlock && f != nil && f.Tree != nil &&

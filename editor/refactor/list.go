@@ -43,7 +43,7 @@ func (b body) list(p syntax.Node) list {
 	return l
 }
 
-// at returns the index of the entry at an offset; -1 if there is none.
+// indexAt returns the index of the entry at an offset, or -1 if there is none.
 func (l list) at(offset int) int {
 	return slices.IndexFunc(l.entries, func(s source.Span) bool { return s.Contains(offset) })
 }
@@ -51,7 +51,8 @@ func (l list) at(offset int) int {
 // text returns the text of an entry.
 func (l list) text(i int) string { return syntax.Clean(l.entries[i].Of(l.body.text)) }
 
-// without removes entries. If none is left, it removes the whole line.
+// without returns the edits that remove the entries with the given indexes. If no entry is left, they remove the whole
+// line.
 func (l list) without(drop ...int) (edits []source.Edit) {
 	if len(drop) >= len(l.entries) {
 		return []source.Edit{l.remove(l.property)}
@@ -75,7 +76,7 @@ func (l list) without(drop ...int) (edits []source.Edit) {
 	return edits
 }
 
-// keptAfter returns the index of the next entry that is kept; -1 if there is none.
+// keptAfter returns the index of the next entry that is kept, or -1 if there is none.
 func (l list) keptAfter(i int, drop []int) int {
 	for k := i + 1; k < len(l.entries); k++ {
 		if !slices.Contains(drop, k) {
@@ -85,7 +86,7 @@ func (l list) keptAfter(i int, drop []int) int {
 	return -1
 }
 
-// withoutEmpty removes all empty items, each with one of the commas beside it.
+// withoutEmpty returns the edits that remove all empty items, each with one of the commas beside it.
 func (l list) withoutEmpty() (edits []source.Edit) {
 	if len(l.entries) == 0 {
 		return []source.Edit{l.remove(l.property)}

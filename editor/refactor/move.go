@@ -73,7 +73,7 @@ func (p selection) originOf(name string) model.Origin {
 	return model.Origin{}
 }
 
-// moveToNew creates a file with the type, and imports it in the old file.
+// moveToNewFile returns the action that creates a file with the type, and imports it in the old file.
 func (p selection) moveToNew(root, name, text string, cut source.Edit) []Action {
 	location := strings.ToLower(name) + ".graph"
 	file := path.Join(root, location)
@@ -91,7 +91,7 @@ func (p selection) moveToNew(root, name, text string, cut source.Edit) []Action 
 	}}
 }
 
-// importing removes a block from the file and imports the file to which it moves.
+// replaceByImport returns the edits that remove a block from the file and import the file to which it moves.
 func (p selection) importing(location string, cut source.Edit) []source.Edit {
 	text := p.body.text
 	end := syntax.LineEnd(p.body.text)
@@ -119,7 +119,8 @@ func (p selection) importing(location string, cut source.Edit) []source.Edit {
 	return []source.Edit{p.body.edit(source.Span{Start: at, End: at}, line), cut}
 }
 
-// importSpot returns the offset for a new import: below existing imports, else above the first block with its comment.
+// importOffset returns the offset for a new import: below the existing imports, or else above the first block and its
+// comment. below is true if there are imports.
 func (p selection) importSpot() (at int, below bool) {
 	block := block{body: p.body}
 	at = top(p.body.text)

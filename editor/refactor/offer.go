@@ -10,11 +10,11 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// Taken reports whether a new instance below a parent ("" for none) cannot have a name.
+// Taken reports whether a name is invalid or already used for a new instance below a parent ("" for a root).
 func Taken(r *load.Result, parent, name string) bool { return free(r, parent, name) != nil }
 
-// Guests returns the components that can become children of t: those that already run on others, so that no instance
-// loses its place, and that cannot contain t themselves. They are in declaration order.
+// Guests returns the components that can become children of t, in declaration order. They must already run on other
+// components, so that no instance loses its place, and must not be able to contain t themselves.
 func Guests(g *model.Graph, t *model.Component) (list []*model.Component) {
 	holders := over(g, t)
 	for _, child := range g.Components() {
@@ -81,7 +81,8 @@ func exporters(g *model.Graph) (names []string) {
 	return slices.Compact(slices.DeleteFunc(names, func(name string) bool { return !model.IsTypeName(name) }))
 }
 
-// Enlist adds an entry to a list of a component: "Tomcat.ip" to its imports, "Tomcat" to its children.
+// Enlist returns the edits that add an entry to a list of a component, such as "Tomcat.ip" to its imports or "Tomcat"
+// to its children.
 func Enlist(r *load.Result, component, list, entry string) ([]source.Edit, error) {
 	t := r.App.Graph.Component(component)
 	if t == nil {
@@ -97,7 +98,7 @@ func Enlist(r *load.Result, component, list, entry string) ([]source.Edit, error
 	return b.addTo(list, entry), nil
 }
 
-// Loosen makes the imports of a prefix optional for a component, including inherited ones.
+// Loosen returns the edits that make a component's imports of a prefix optional, including inherited imports.
 func Loosen(r *load.Result, component, prefix string) ([]source.Edit, error) {
 	edits := loosen(r.App.Graph, component, prefix)
 	if len(edits) == 0 {

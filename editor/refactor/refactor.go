@@ -1,8 +1,8 @@
 // Package refactor computes the file changes for a requested change of an application.
 //
 // All functions are pure: they take a loaded application and return edits, new files and moves. A fix is tested before
-// it is offered (DIA-52). An instance below one with a count is declared once for all copies, so a new instance there
-// appears in each copy.
+// it is offered (DIA-52). An instance below an instance with a count is declared once for all replicas, so a new
+// instance there appears in each replica.
 package refactor
 
 import (
@@ -66,7 +66,7 @@ func isPrivate(name string) bool {
 	return name == "instance-data" || name == "instance-state" || syntax.IsData(name)
 }
 
-// free returns the reason why a new instance below a parent cannot have a name; nil if it can.
+// checkInstanceName returns an error if a new instance below a parent cannot have a name.
 func free(r *load.Result, parent, name string) error {
 	if !model.IsFlexID(name) {
 		return i18n.Errorf("%q is not a valid name: it starts with a letter or _, then has letters, digits, spaces, _, - or dots",
@@ -91,7 +91,7 @@ func free(r *load.Result, parent, name string) error {
 	return nil
 }
 
-// declaredName returns the name in the text, without the index of a copy.
+// declaredName returns the name in the text, without the index of a replica.
 func declaredName(r *load.Result, i *model.Instance) string {
 	f := r.Files[i.File]
 	if f == nil || i.Count < 2 {

@@ -19,23 +19,23 @@ import (
 type Renaming struct {
 	Name names.Name
 	source.Change
-	// Recipes are edits of scripts, templates and manifests. They are separate, because the meaning of a word in a
-	// program is not certain.
+	// Recipes holds the edits of scripts, templates and manifests. They are separate, because the meaning of a word in
+	// a program is not certain.
 	Recipes []source.Edit
-	// Beside are the edits in other open applications, sorted by folder, because they use external prefixes and aliases
-	// too.
+	// Beside holds the edits in other open applications, sorted by folder, because they use external prefixes and
+	// aliases too.
 	Beside []Beside
 }
 
 // Beside is a list of edits of another open application.
 type Beside struct {
-	// Dir is its absolute folder; the files of the edits are relative to it.
+	// Dir is the absolute folder of the application. The files of the edits are relative to it.
 	Dir   string
 	Edits []source.Edit
 }
 
-// Renamable returns the name at a place if it can be changed; the error says why not. Without a name there, the span is
-// empty.
+// Renamable returns the span and the text of the name at a place, or an error that says why the name cannot be changed.
+// The span is empty if there is no name.
 func Renamable(g langquery.Snapshot, file string, at int) (source.Span, string, error) {
 	use, ok := names.At(g, file, at)
 	if !ok {
@@ -53,7 +53,7 @@ func Renamable(g langquery.Snapshot, file string, at int) (source.Span, string, 
 
 // Rename renames the object at a place everywhere: in graph, instances, descriptor, commands, rules, probes, recipe
 // folders and file names. The error says why the new name is not possible: it is invalid, already used, or would hide
-// another one.
+// another name.
 //
 // If the new name of a file has no folder, the file stays in its folder. Otherwise it moves to that folder, relative to
 // the folder of its language.
@@ -65,7 +65,7 @@ func Rename(g langquery.Snapshot, file string, at int, to string) (Renaming, err
 	return RenameName(g, use.Name, to)
 }
 
-// RenameName is Rename for a known name instead of a place.
+// RenameName works like Rename, but takes a known name instead of a place.
 func RenameName(g langquery.Snapshot, n names.Name, to string) (Renaming, error) {
 	r := &renamer{Snapshot: g, name: n, to: to, uses: names.Uses(g, n)}
 	r.out.Name = n
@@ -102,8 +102,9 @@ func (r *renamer) old() string {
 	return r.name.Text
 }
 
+// rename checks that the name can be changed, then collects all edits and moves in r.out.
 func (r *renamer) rename() error {
-	if r.name.Kind != names.Instance { // there, the index of a copy follows the blank
+	if r.name.Kind != names.Instance { // in the name of an instance, the index of a replica may follow a blank
 		r.to = strings.TrimSpace(r.to)
 	}
 
@@ -140,7 +141,7 @@ func (r *renamer) rename() error {
 	return nil
 }
 
-// acceptable returns why the new name is not possible.
+// checkNewName returns an error if the new name is not possible.
 func (r *renamer) acceptable() error {
 	switch r.name.Kind {
 	case names.Component, names.Facet:
@@ -160,7 +161,7 @@ func (r *renamer) acceptable() error {
 	return r.acceptableWord()
 }
 
-// put writes the new name at an occurrence.
+// renameUse adds the edit that writes the new name at an occurrence.
 func (r *renamer) put(u names.Use) {
 	if u.Place.Span.Len() == 0 {
 		return // the file itself has the name
@@ -185,7 +186,7 @@ func (r *renamer) put(u names.Use) {
 	r.out.Edits = append(r.out.Edits, wholeEdit(r.Result, e))
 }
 
-// putBeside writes the new name in another application. Occurrences are sorted by folder.
+// addNeighbourEdit adds an edit for another application. It relies on occurrences being sorted by folder.
 func (r *renamer) putBeside(dir string, e source.Edit) {
 	if n := len(r.out.Beside); n == 0 || r.out.Beside[n-1].Dir != dir {
 		r.out.Beside = append(r.out.Beside, Beside{Dir: dir})
@@ -200,8 +201,8 @@ func sortEdits(edits []source.Edit) {
 	})
 }
 
-// known returns an error for an undeclared name, because only its mentions could be corrected, and for a name that a
-// package has.
+// checkRenamable returns an error if the name must not be changed. This is the case if it occurs in a package, if it is
+// not declared, so that only its mentions could be corrected, or if the platform, a rollout or a check depends on it.
 func (r *renamer) known() error {
 	if err := r.unpackaged(); err != nil {
 		return err
@@ -235,7 +236,7 @@ func (r *renamer) known() error {
 	return nil
 }
 
-// readByCheck returns where a quantity is named by the condition of a check. The measured program chooses that name.
+// placeInCheck returns where the condition of a check names the quantity. The measured program chooses that name.
 func (r *renamer) readByCheck() (source.Place, bool) {
 	for _, u := range r.uses {
 		if r.name.Kind != names.Quantity || u.Role != names.Declaration {
@@ -251,7 +252,8 @@ func (r *renamer) readByCheck() (source.Place, bool) {
 	return source.Place{}, false
 }
 
-// unpackaged returns an error if the name occurs in a package. It names the declaration, if that is there.
+// checkNotInPackage returns an error if the name occurs in a package. The error names the declaration, if that is in
+// the package.
 func (r *renamer) unpackaged() (err error) {
 	for _, u := range r.uses {
 		p := r.Result.PackageOf(u.Place.File)
@@ -267,7 +269,7 @@ func (r *renamer) unpackaged() (err error) {
 	return err
 }
 
-// readable returns an error if a file cannot be read completely, because occurrences in it would be missed.
+// checkFilesReadable returns an error if a file cannot be read completely, because occurrences in it would be missed.
 func (r *renamer) readable() error {
 	word := r.old()
 	for _, name := range r.files() {

@@ -21,7 +21,7 @@ const (
 	parametersExt = ".measures.properties"
 )
 
-// move renames the files and folders that have the old name.
+// addMoves adds the moves of the files and folders that have the old name.
 func (r *renamer) move() error {
 	switch r.name.Kind {
 	case names.Component:
@@ -62,7 +62,7 @@ func (r *renamer) moveComponent() error {
 	return r.moveTo(from, to)
 }
 
-// follow corrects the locations of graph files in a folder that moves.
+// updateImportLocations corrects the references to the graph files in a folder that moves.
 func (r *renamer) follow(from, to string) {
 	for _, file := range r.files() {
 		if r.Result.Files[file].Tree == nil || !strings.HasPrefix(file, from+"/") {
@@ -91,7 +91,7 @@ func (r *renamer) moveFiles(folder, ext string) error {
 	return nil
 }
 
-// bears reports whether the file of the rule has its name.
+// hasRuleFile reports whether a rule file has the name.
 func (r *renamer) bears(name string) bool {
 	for _, file := range r.Result.All {
 		if path.Base(file) == name+ruleExt {
@@ -124,8 +124,8 @@ func (r *renamer) exists(name string) bool {
 	return false
 }
 
-// scripts returns an error if a command file would not work with the new name, because it builds the name from
-// variables and indexes.
+// checkCommandsStillRun returns an error if a command file would not work with the new name, because it builds the name
+// from variables and indexes.
 func (r *renamer) scripts() error {
 	if r.name.Kind != names.Instance && r.name.Kind != names.Script {
 		return nil

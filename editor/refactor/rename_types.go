@@ -45,8 +45,8 @@ func (r *renamer) stagesUsingIt() (rollout.Line, bool) {
 	return rollout.Line{}, false
 }
 
-// free returns an error if a name is already used, or mentioned without a declaration, because the renamed object would
-// be confused with it.
+// checkUnused returns an error if a name is already used, or mentioned without a declaration, because the renamed
+// object would be confused with it.
 func (r *renamer) free(n names.Name) error {
 	uses := names.Uses(r.Snapshot, n)
 	if len(uses) == 0 {
@@ -162,14 +162,14 @@ func (r *renamer) acceptableVariable() error {
 	return r.unmentioned(p)
 }
 
-// publishers are the types that export the variable.
+// publishers holds the types that export the variable that is renamed.
 type publishers struct {
 	components []*model.Component
 	facets     []*model.Facet
 	named      map[string]bool
 }
 
-// publishers collects the types that declare the variable, and those that inherit it.
+// findPublishers collects the types that declare the variable, and the types that inherit it.
 func (r *renamer) publishers() *publishers {
 	p := &publishers{named: make(map[string]bool)}
 	g := r.Result.App.Graph
@@ -212,8 +212,8 @@ func (p *publishers) add(components []*model.Component, facets []*model.Facet) {
 	}
 }
 
-// freeIn returns an error if an exporting type already has the local name, or if its recipes could not distinguish it
-// from another one (PL-38).
+// checkFreeInPublishers returns an error if an exporting type already has the local name, or if its recipes could not
+// distinguish it from another name (PL-38).
 func (r *renamer) freeIn(p *publishers) error {
 	taken := func(owner string, exports []model.Variable) error {
 		for _, v := range exports {

@@ -59,7 +59,7 @@ func (r *renamer) acceptableInstance() error {
 	return nil
 }
 
-// unquoted returns the place of a path without quotes in the profile of the application.
+// unquotedProfilePlace returns the first occurrence in the application's profile whose path is not in quotes.
 func (r *renamer) unquoted() (source.Place, bool) {
 	for _, u := range r.uses {
 		if u.Place.File != ".roboconf/profile" {
@@ -76,7 +76,7 @@ func (r *renamer) unquoted() (source.Place, bool) {
 	return source.Place{}, false
 }
 
-// freePath returns an error if a command file creates the path, or mentions it although it does not exist.
+// checkFreePath returns an error if a command file creates the path, or mentions it although it does not exist.
 func (r *renamer) freePath(at, owner string) error {
 	if owner != "" && model.Find(r.Result.App.Instances, at) != nil {
 		return i18n.Errorf("the instance %s already exists", at)
@@ -103,11 +103,11 @@ func (r *renamer) counted() bool {
 	return i != nil && i.Count > 1
 }
 
-// level is a place in the tree where the block of the instance creates instances. There are several if an ancestor has
-// a count.
+// placement is a place in the tree where the block of the instance creates instances. There are several if an ancestor
+// has a count.
 type level struct {
 	above    string
-	renamed  []string // their new names
+	renamed  []string // the new names of the instances
 	siblings []*model.Instance
 }
 
@@ -139,7 +139,7 @@ func (r *renamer) levels() (found []level) {
 	return found
 }
 
-// indexOf returns the index in the name of a copy.
+// replicaIndex returns the index in the name of a replica.
 func indexOf(i *model.Instance) string {
 	if i.Count < 2 {
 		return ""
@@ -271,8 +271,8 @@ func (r *renamer) acceptableFile() error {
 	return r.free(names.Name{Kind: names.File, Text: to})
 }
 
-// entryAfter returns the entry file of a recipe without descriptor (MOD-18) after a file is renamed; with "", the
-// current one. The renamed file is returned with its old name.
+// entryFileAfterRename returns the entry file that a recipe without a descriptor (MOD-18) has after the file is renamed
+// to the path to. If to is "", it returns the current entry file. The renamed file is returned under its old name.
 func (r *renamer) entryAfter(to string) string {
 	root := inProject(r.Result, "graph")
 	entries := map[string]string{}
@@ -305,8 +305,8 @@ func (r *renamer) target() string {
 	return path.Join(path.Dir(r.name.Text), r.to)
 }
 
-// relocate writes the new location of a file in an import or an entry of the descriptor. If the folder does not change,
-// it stays as written.
+// relocate returns the edit that writes the new location of a file in an import or an entry of the descriptor. If the
+// folder does not change, it stays as written.
 func (r *renamer) relocate(at source.Place, from, to string) source.Edit {
 	text, _ := r.Text(at.File)
 	written := at.Span.Of(text)

@@ -14,8 +14,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// resourceDir returns the recipe folder of a component: its own, else that of the nearest extended component (MOD-55).
-// If there is none, it returns the path for a new one.
+// resourceDir returns the recipe folder of a component: its own folder, or else the folder of the nearest extended
+// component (MOD-55). If there is none, it returns the path for a new folder.
 func resourceDir(r *load.Result, t *model.Component) (dir string, there bool) {
 	for _, super := range r.App.Graph.Supers(t) {
 		if _, ok := r.Resources[super.Name]; ok {
@@ -49,7 +49,8 @@ func (n *notes) skeleton(r *load.Result, t *model.Component) (files []source.Fil
 	return files
 }
 
-// meantInstaller returns the installer of a component in lower case, or the built-in one that it is a mistake for.
+// intendedInstaller returns the installer of a component in lower case, or the built-in installer of which it is a
+// misspelling.
 func meantInstaller(g *model.Graph, t *model.Component) string {
 	name := strings.ToLower(g.Installer(t))
 	if alike := near.Names(name, installers); len(alike) > 0 && !slices.Contains(installers, name) {
@@ -58,7 +59,7 @@ func meantInstaller(g *model.Graph, t *model.Component) string {
 	return cmp.Or(check.UsualInstaller(name), name)
 }
 
-// served reports whether a recipe already has a file with the same purpose.
+// hasEquivalentFile reports whether the existing files of a recipe include a file with the same purpose.
 func served(inside []string, file string) bool {
 	name := path.Base(file)
 	switch {

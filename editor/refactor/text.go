@@ -11,8 +11,8 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// The functions of this file move whole blocks between files. Their texts have tabs and LF, and no indentation of their
-// own. In a file, they get its indentation and its line ends.
+// The functions of this file move whole blocks between files. Their texts use tabs and LF, and have no indentation of
+// their own. When a text is inserted in a file, it gets the indentation and the line endings of that file.
 
 // Text returns the block of an instance, with the comments right above it.
 func Text(r *load.Result, path string) (string, error) {
@@ -35,7 +35,8 @@ func Text(r *load.Result, path string) (string, error) {
 	return out.String(), nil
 }
 
-// fitted returns a text with other line ends, an indentation before each line, and a step for each tab there.
+// reindent returns a text with the line ending end, with indent before each line, and with step in place of each
+// leading tab.
 func fitted(text, end, indent, step string) string {
 	var out strings.Builder
 	for line := range strings.Lines(text) {
@@ -80,7 +81,7 @@ func Put(r *load.Result, parent, text string) ([]source.Edit, error) {
 	return []source.Edit{b.put(text)}, nil
 }
 
-// Property returns the value of a property in the block of an instance; "" if it has none.
+// Property returns the value of a property in the block of an instance, or "" if the block does not have it.
 func Property(r *load.Result, path, name string) string {
 	if b, err := blockOf(r, path); err == nil {
 		if p, ok := b.property(name); ok {
@@ -113,7 +114,7 @@ func RemoveProperty(r *load.Result, path, name string) (edits []source.Edit, err
 	return edits, nil
 }
 
-// DeleteBlock is Delete for all the instances that one block declares.
+// DeleteBlock works like Delete, but removes all instances that the block declares.
 func DeleteBlock(r *load.Result, path string) ([]source.Edit, error) {
 	b, err := blockOf(r, path)
 	if err != nil {
@@ -144,7 +145,7 @@ func RemoveEntries(r *load.Result, c *model.Component, property string, entries 
 	return RemoveEntriesFunc(r, c, property, func(entry string) bool { return slices.Contains(entries, entry) })
 }
 
-// RemoveEntriesFunc removes the entries for which goes returns true from a list of a component.
+// RemoveEntriesFunc removes the entries for which shouldRemove returns true from a list of a component.
 func RemoveEntriesFunc(
 	r *load.Result, c *model.Component, property string, goes func(entry string) bool,
 ) (edits []source.Edit, err error) {

@@ -10,8 +10,9 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// The parser reads a typographic quote or blank as one plain byte (textfile.Level), so a span of the syntax tree may
-// begin or end inside of such a character. An edit must replace it whole, or it leaves invalid UTF-8 behind.
+// The parser reads a typographic quote or blank, an "odd" character, as one plain byte (textfile.Level), so a span of
+// the syntax tree may begin or end inside of such a character. An edit must replace the whole character, or it leaves
+// invalid UTF-8 behind.
 
 // wholeSpan returns a span that splits no odd character of a text.
 func wholeSpan(text string, s source.Span) source.Span {
@@ -50,7 +51,7 @@ func wholeEdit(r *load.Result, e source.Edit) source.Edit {
 	return e
 }
 
-// wholeFixes changes the edits of fixes so that they split no odd character.
+// alignFixes changes the edits of fixes in place, so that they split no odd character.
 func wholeFixes(r *load.Result, fixes []diag.Fix) {
 	for i := range fixes {
 		edits := slices.Clone(fixes[i].Edits) // the finding may own them
