@@ -13,48 +13,48 @@ import (
 // selection is the part of a file for which actions are requested, with the block around it.
 type selection struct {
 	langquery.Snapshot
-	notes   *notes
+	cache   *fixCache
 	graph   *model.Graph
 	file    string
-	in      source.Span
+	span    source.Span
 	body    body
 	inBlock bool
 }
 
 // Actions returns the changes that are offered for a part of a file: fixes of its findings, the same fixes for the
 // whole file and project, then refactorings.
-func Actions(g langquery.Snapshot, file string, in source.Span) []Action {
-	if g.Result == nil {
+func Actions(snap langquery.Snapshot, file string, in source.Span) []Action {
+	if snap.Result == nil {
 		return nil
 	}
 
-	p := selection{Snapshot: g, notes: newNotes(), graph: g.Result.App.Graph, file: file, in: in}
-	p.body, p.inBlock = bodyAt(g.Result, file, in.Start)
-	list := p.fixes()
-	list = append(list, p.inserts()...)
+	sel := selection{Snapshot: snap, cache: newFixCache(), graph: snap.Result.App.Graph, file: file, span: in}
+	sel.body, sel.inBlock = bodyAt(snap.Result, file, in.Start)
+	list := sel.fixActions()
+	list = append(list, sel.insertActions()...)
 
-	list = append(list, p.extract()...)
-	list = append(list, p.moves()...)
-	list = append(list, p.skeletons()...)
-	list = append(list, p.convert()...)
+	list = append(list, sel.extractFacetActions()...)
+	list = append(list, sel.moveTypeActions()...)
+	list = append(list, sel.skeletonActions()...)
+	list = append(list, sel.modernizeActions()...)
 	for i := range list {
-		list[i].Edits = ordered(list[i].Edits)
+		list[i].Edits = sortedEdits(list[i].Edits)
 	}
 
 	return slices.DeleteFunc(list, func(a Action) bool {
 		fixes := a.Kind == QuickFix || a.Kind == FixFile || a.Kind == FixAll
-		return !fixes && (harms(g.Result, a.Edits) || !possible(p.notes, g.Result, a.Change))
+		return !fixes && (addsSevereFindings(snap.Result, a.Edits) || !isApplicable(sel.cache, snap.Result, a.Change))
 	})
 }
 
 // enclosingComponent returns the component around the selection, if its block is the declaration that the model uses.
-func (p selection) component() *model.Component {
-	if !p.inBlock || p.body.node.Kind() != syntax.Component {
+func (sel selection) enclosingComponent() *model.Component {
+	if !sel.inBlock || sel.body.node.Kind() != syntax.Component {
 		return nil
 	}
 
-	t := p.graph.Component(p.body.word(p.body.node.Name()))
-	if t == nil || t.File != p.file || t.Base != p.body.base {
+	t := sel.graph.Component(sel.body.chunkText(sel.body.node.Name()))
+	if t == nil || t.File != sel.file || t.Base != sel.body.base {
 		return nil
 	}
 
@@ -62,15 +62,15 @@ func (p selection) component() *model.Component {
 }
 
 // fixActions returns the fixes of the findings in the selection.
-func (p selection) fixes() (list []Action) {
-	var codes []many
-	for _, problem := range p.Problems {
-		if !p.touches(problem) {
+func (sel selection) fixActions() (list []Action) {
+	var codes []bulkFixable
+	for _, problem := range sel.Problems {
+		if !sel.touchesProblem(problem) {
 			continue
 		}
 
-		fixes := p.notes.fixes(p.Snapshot, problem)
-		sure, one := certain(problem, fixes)
+		fixes := sel.cache.findFixes(sel.Snapshot, problem)
+		sure, one := obviousFix(problem, fixes)
 		for _, f := range fixes {
 			list = append(list, Action{
 				ID:        "fix." + string(problem.Code),
@@ -82,32 +82,35 @@ func (p selection) fixes() (list []Action) {
 			})
 		}
 
-		if one && !slices.ContainsFunc(codes, func(m many) bool { return m.code == problem.Code }) {
-			codes = append(codes, many{problem.Code, atOnce(sure)})
+		if one && !slices.ContainsFunc(codes, func(m bulkFixable) bool { return m.code == problem.Code }) {
+			codes = append(codes, bulkFixable{problem.Code, bulkFixLimit(sure)})
 		}
 	}
 
 	for _, m := range codes {
-		list = append(list, p.everywhere(m.code, m.limit)...)
+		list = append(list, sel.bulkFixActions(m.code, m.limit)...)
 	}
 
 	return list
 }
 
 // touchesProblem reports whether a finding is displayed in the selection.
-func (p selection) touches(problem diag.Problem) bool {
-	if p.meets(problem.Place) {
+func (sel selection) touchesProblem(problem diag.Problem) bool {
+	if sel.touchesPlace(problem.Place) {
 		return true
 	}
-	return slices.ContainsFunc(problem.Related, func(r diag.Related) bool { return r.Exact && p.meets(r.Place) })
+	return slices.ContainsFunc(problem.Related, func(r diag.Related) bool {
+		return r.Exact &&
+			sel.touchesPlace(r.Place)
+	})
 }
 
-func (p selection) meets(at source.Place) bool {
-	return at.File == p.file && at.Span.Start <= p.in.End && p.in.Start <= at.Span.End
+func (sel selection) touchesPlace(at source.Place) bool {
+	return at.File == sel.file && at.Span.Start <= sel.span.End && sel.span.Start <= at.Span.End
 }
 
 // bulkFixable is a code whose findings can be fixed together, if there are at most limit of them.
-type many struct {
+type bulkFixable struct {
 	code  diag.Code
 	limit int
 }
@@ -115,7 +118,7 @@ type many struct {
 // bulkFixLimit returns up to how many findings a fix for all of them is offered. Such a fix is computed before the user
 // selects it, and the list must appear without delay. The command line has no such limit. New files take longer than
 // edits.
-func atOnce(f diag.Fix) int {
+func bulkFixLimit(f diag.Fix) int {
 	if len(f.Files) > 0 {
 		return 40
 	}
@@ -123,17 +126,17 @@ func atOnce(f diag.Fix) int {
 }
 
 // bulkFixActions returns the actions that fix all findings of a code in the file, and in the project.
-func (p selection) everywhere(code diag.Code, limit int) (list []Action) {
+func (sel selection) bulkFixActions(code diag.Code, limit int) (list []Action) {
 	here := 0
 	all := 0
-	for _, problem := range p.Problems {
+	for _, problem := range sel.Problems {
 		if problem.Code != code {
 			continue
 		}
 
 		all++
 
-		if problem.Place.File == p.file {
+		if problem.Place.File == sel.file {
 			here++
 		}
 	}
@@ -144,7 +147,7 @@ func (p selection) everywhere(code diag.Code, limit int) (list []Action) {
 			Kind:   FixFile,
 			Code:   code,
 			Title:  diag.Say("Fix all findings of this kind in the file"),
-			Change: ApplyFixes(p.Snapshot, code, p.file),
+			Change: ApplyFixes(sel.Snapshot, code, sel.file),
 		})
 	}
 
@@ -154,21 +157,21 @@ func (p selection) everywhere(code diag.Code, limit int) (list []Action) {
 			Kind:   FixAll,
 			Code:   code,
 			Title:  diag.Say("Fix all findings of this kind in the project"),
-			Change: ApplyFixes(p.Snapshot, code, ""),
+			Change: ApplyFixes(sel.Snapshot, code, ""),
 		})
 	}
 
 	return slices.DeleteFunc(list, func(a Action) bool { return a.Empty() })
 }
 
-// skeletons returns the action that creates missing files of the recipe.
-func (p selection) skeletons() []Action {
-	t := p.component()
-	if t == nil || p.graph.Installer(t) == "" || !model.IsTypeName(t.Name) {
+// skeletonActions returns the action that creates missing files of the recipe.
+func (sel selection) skeletonActions() []Action {
+	t := sel.enclosingComponent()
+	if t == nil || sel.graph.Installer(t) == "" || !model.IsTypeName(t.Name) {
 		return nil
 	}
 
-	files := p.notes.skeleton(p.Result, t)
+	files := sel.cache.missingRecipeFiles(sel.Result, t)
 	if len(files) == 0 {
 		return nil
 	}
@@ -179,13 +182,13 @@ func (p selection) skeletons() []Action {
 
 // modernizeActions returns the actions that convert the syntax of version 0.1 to the current syntax, in the file and in
 // the project.
-func (p selection) convert() (list []Action) {
+func (sel selection) modernizeActions() (list []Action) {
 	here := false
 	elsewhere := false
-	for _, problem := range p.Problems {
+	for _, problem := range sel.Problems {
 		if problem.Code == diag.XLegacySyntax {
-			here = here || problem.Place.File == p.file
-			elsewhere = elsewhere || problem.Place.File != p.file
+			here = here || problem.Place.File == sel.file
+			elsewhere = elsewhere || problem.Place.File != sel.file
 		}
 	}
 
@@ -194,12 +197,12 @@ func (p selection) convert() (list []Action) {
 	}
 
 	add := func(title diag.Phrase, file string) {
-		if c := modernize(p.Snapshot, file); !c.Empty() {
+		if c := modernize(sel.Snapshot, file); !c.Empty() {
 			list = append(list, Action{ID: "convert.legacy", Kind: Rewrite, Title: title, Change: c})
 		}
 	}
 
-	add(diag.Say("Convert the file to the current syntax"), p.file)
+	add(diag.Say("Convert the file to the current syntax"), sel.file)
 
 	if elsewhere {
 		add(diag.Say("Convert the project to the current syntax"), "")
@@ -209,6 +212,6 @@ func (p selection) convert() (list []Action) {
 }
 
 // modernize converts the syntax of version 0.1 in a file, or in the whole project if file is "".
-func modernize(g langquery.Snapshot, file string) source.Change {
-	return ApplyFixes(g, diag.XLegacySyntax, file)
+func modernize(snap langquery.Snapshot, file string) source.Change {
+	return ApplyFixes(snap, diag.XLegacySyntax, file)
 }

@@ -31,21 +31,22 @@ func severes(list []diag.Problem) (found []string) {
 func offered(t *testing.T, name string, files folder, by int) map[string]int {
 	t.Helper()
 
-	g := snapshotOf(files, load.Options{})
-	sound := len(severes(g.Problems)) == 0
+	snap := snapshotOf(files, load.Options{})
+	sound := len(severes(snap.Problems)) == 0
 	ids := map[string]int{}
 	tried := map[string]bool{}
 	for _, file := range slices.Sorted(maps.Keys(files)) {
 		for at := 0; at <= len(files[file]); at += by {
 			for _, span := range []source.Span{{Start: at, End: at}, {Start: at, End: min(at+9*by, len(files[file]))}} {
-				for _, a := range refactor.Actions(g, file, span) {
+				for _, a := range refactor.Actions(snap, file, span) {
 					ids[a.ID]++
 					if once := fmt.Sprint(a); tried[once] {
 						continue
 					} else {
 						tried[once] = true
 					}
-					try(t, fmt.Sprintf("%s: %s:%d %s %q", name, file, at, a.ID, a.Title.String()), files, g, a, sound)
+					try(t, fmt.Sprintf("%s: %s:%d %s %q", name, file, at, a.ID, a.Title.String()),
+						files, snap, a, sound)
 				}
 			}
 		}
@@ -54,7 +55,7 @@ func offered(t *testing.T, name string, files folder, by int) map[string]int {
 	return ids
 }
 
-func try(t *testing.T, what string, files folder, g langquery.Snapshot, a refactor.Action, sound bool) {
+func try(t *testing.T, what string, files folder, snap langquery.Snapshot, a refactor.Action, sound bool) {
 	t.Helper()
 
 	if a.Empty() || a.Title.Text == "" {
@@ -63,7 +64,7 @@ func try(t *testing.T, what string, files folder, g langquery.Snapshot, a refact
 
 	after := done(t, files, a.Change)
 	now := snapshotOf(after, load.Options{}).Problems
-	unharmed(t, what, files, a.Change, g.Problems, now)
+	unharmed(t, what, files, a.Change, snap.Problems, now)
 	if left := severes(now); sound && len(left) > 0 {
 		t.Errorf("%s makes\n%s\n%s", what, strings.Join(left, "\n"), excerpt(changed(files, after)))
 	}
@@ -159,9 +160,9 @@ func pick(t *testing.T, files folder, file, marked, title string) (refactor.Acti
 		span.End += len(selected)
 	}
 
-	g := snapshotOf(files, load.Options{})
+	snap := snapshotOf(files, load.Options{})
 	var titles []string
-	for _, a := range refactor.Actions(g, file, span) {
+	for _, a := range refactor.Actions(snap, file, span) {
 		if a.Title.String() == title {
 			return a, done(t, files, a.Change)
 		}
@@ -312,10 +313,10 @@ func TestExtractKeepsValues(t *testing.T) {
 
 func TestFixesOfOneFindingAreListedWithThoseOfAll(t *testing.T) {
 	files := messy("A {\n\tinstaller: target\n\texports: ip\n}\n", "instance of A {\n\tname: a\n}\n")
-	g := snapshotOf(files, load.Options{})
+	snap := snapshotOf(files, load.Options{})
 	at := strings.Index(files["graph/main.graph"], "target")
 	var got []string
-	for _, a := range refactor.Actions(g, "graph/main.graph", source.Span{Start: at, End: at}) {
+	for _, a := range refactor.Actions(snap, "graph/main.graph", source.Span{Start: at, End: at}) {
 		if a.Code == diag.PPropertyEndsWithSemiColon {
 			got = append(got, fmt.Sprintf("%s %v %d", a.ID, a.Preferred, len(a.Edits)))
 		}
@@ -368,14 +369,14 @@ func FuzzActions(f *testing.F) {
 
 	f.Fuzz(func(t *testing.T, graph, instances string, start, end int) {
 		files := messy(graph, instances)
-		g := snapshotOf(files, load.Options{})
+		snap := snapshotOf(files, load.Options{})
 		for file, text := range map[string]string{"graph/main.graph": graph, "instances/main.instances": instances} {
 			from := min(max(0, start), len(text))
 			span := source.Span{Start: from, End: min(max(from, end), len(text))}
-			for _, a := range refactor.Actions(g, file, span) {
+			for _, a := range refactor.Actions(snap, file, span) {
 				after := done(t, files, a.Change)
 				unharmed(t, a.ID+" "+a.Title.String(), files, a.Change,
-					g.Problems, snapshotOf(after, load.Options{}).Problems)
+					snap.Problems, snapshotOf(after, load.Options{}).Problems)
 			}
 		}
 	})

@@ -18,7 +18,7 @@ import (
 // It does not check whether the component is allowed there, because a finding reports that (DIA-1).
 func Add(r *load.Result, parent, component, name string) ([]source.Edit, error) {
 	parent = strings.TrimSuffix(parent, "/")
-	edits, err := add(r, parent, component, name)
+	edits, err := addInstance(r, parent, component, name)
 	if err != nil {
 		return nil, i18n.Errorf("add %s/%s: %w", parent, name, err)
 	}
@@ -26,13 +26,13 @@ func Add(r *load.Result, parent, component, name string) ([]source.Edit, error) 
 	return edits, nil
 }
 
-func add(r *load.Result, parent, component, name string) ([]source.Edit, error) {
-	if err := known(r.App.Graph, component); err != nil {
+func addInstance(r *load.Result, parent, component, name string) ([]source.Edit, error) {
+	if err := checkComponentExists(r.App.Graph, component); err != nil {
 		return nil, err
 	}
 
 	if parent == "" {
-		if err := free(r, parent, name); err != nil {
+		if err := checkInstanceName(r, parent, name); err != nil {
 			return nil, err
 		}
 		return addRoot(r, component, name)
@@ -43,15 +43,15 @@ func add(r *load.Result, parent, component, name string) ([]source.Edit, error) 
 		return nil, i18n.Errorf("below %s: %w", parent, err)
 	}
 
-	if err := free(r, parent, name); err != nil {
+	if err := checkInstanceName(r, parent, name); err != nil {
 		return nil, err
 	}
 
-	return []source.Edit{b.inside(component, name)}, nil
+	return []source.Edit{b.appendInstance(component, name)}, nil
 }
 
-// known returns an error for a component that the graph does not have.
-func known(g *model.Graph, component string) error {
+// checkComponentExists returns an error for a component that the graph does not have.
+func checkComponentExists(g *model.Graph, component string) error {
 	if g.Component(component) != nil {
 		return nil
 	}
@@ -69,14 +69,16 @@ func known(g *model.Graph, component string) error {
 }
 
 // appendInstance returns the edit that adds the block of a new instance before the closing bracket of b.
-func (b body) inside(component, name string) source.Edit { return b.put(instanceText(component, name)) }
+func (b body) appendInstance(component, name string) source.Edit {
+	return b.appendBlocks(instanceText(component, name))
+}
 
 // appendBlocks returns the edit that adds blocks before the closing bracket of b.
-func (b body) put(text string) source.Edit {
+func (b body) appendBlocks(text string) source.Edit {
 	shut := b.node.Close().Start + b.base
 	start := strings.LastIndexByte(b.text[:shut], '\n') + 1
 	own := indentOf(b.text, b.base+b.node.Head().Start)
-	text = fitted(text, syntax.LineEnd(b.text[b.span().Start:]), b.indentInside(own), step(b.text))
+	text = reindent(text, syntax.LineEnd(b.text[b.span().Start:]), b.indentInside(own), indentUnit(b.text))
 	if line, ok := lineBefore(b.text, start); ok && !isBlank(line.Of(b.text)) && line.End > b.base+b.node.Head().End {
 		text = syntax.LineEnd(b.text[b.span().Start:]) + text
 	}
@@ -91,7 +93,7 @@ func (b body) indentInside(own string) string {
 			return indentOf(b.text, b.base+child.Head().Start)
 		}
 	}
-	return own + step(b.text)
+	return own + indentUnit(b.text)
 }
 
 // addRoot adds a block at the end of the entry file.
@@ -121,7 +123,7 @@ func instanceText(component, name string) string {
 }
 
 // indentUnit returns one level of indentation, which is the indentation of the first indented line, or else a tab.
-func step(text string) string {
+func indentUnit(text string) string {
 	for line := range strings.Lines(text) {
 		if indent := line[:len(line)-len(strings.TrimLeft(line, " \t"))]; indent != "" && !isBlank(line) {
 			return indent

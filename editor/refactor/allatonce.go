@@ -9,16 +9,16 @@ import (
 )
 
 // ambiguousCodes holds the codes whose findings contain a fix, but for which other fixes are equally good.
-var open = map[diag.Code]bool{diag.RMRootInstallerMustBeTarget: true}
+var ambiguousCodes = map[diag.Code]bool{diag.RMRootInstallerMustBeTarget: true}
 
 // obviousFix returns the only fix, or the fix that the finding itself contains. It returns false if the user must
 // choose.
-func certain(p diag.Problem, fixes []diag.Fix) (diag.Fix, bool) {
+func obviousFix(p diag.Problem, fixes []diag.Fix) (diag.Fix, bool) {
 	if len(fixes) == 1 {
 		return fixes[0], true
 	}
 
-	if len(p.Fixes) == 1 && !open[p.Code] {
+	if len(p.Fixes) == 1 && !ambiguousCodes[p.Code] {
 		for _, f := range fixes {
 			if sameChange(f, p.Fixes[0]) {
 				return f, true
@@ -33,116 +33,117 @@ func certain(p diag.Problem, fixes []diag.Fix) (diag.Fix, bool) {
 // "", and to one file unless file is "". Overlapping fixes are applied in further rounds. Without a code, it neither
 // removes nor creates anything that may be intended. No round causes a new severe finding of the families P_ and PM_
 // (DIA-52).
-func ApplyFixes(g langquery.Snapshot, code diag.Code, file string) source.Change {
-	n := newNotes()
-	m := &fixSet{edits: map[string][]source.Edit{}, files: map[string]bool{}, moved: map[string]bool{}}
-	for _, p := range g.Problems {
+func ApplyFixes(snap langquery.Snapshot, code diag.Code, file string) source.Change {
+	cache := newFixCache()
+	set := &fixSet{edits: map[string][]source.Edit{}, files: map[string]bool{}, moved: map[string]bool{}}
+	for _, p := range snap.Problems {
 		if (code != "" && p.Code != code) || (file != "" && p.Place.File != file) ||
 			(fixFinders[p.Code] == nil && len(p.Fixes) == 0) {
 			continue
 		}
 
-		fix, ok := certain(p, n.fixes(g, p))
-		if !ok || (code == "" && !harmlessUnasked(p, fix)) {
+		fix, ok := obviousFix(p, cache.findFixes(snap, p))
+		if !ok || (code == "" && !isSafeToAutoApply(p, fix)) {
 			continue
 		}
 
-		if readable(g, fix) {
-			m.take(fix)
+		if canReadChangedFiles(snap, fix) {
+			set.addIfDisjoint(fix)
 		}
 	}
 
-	c := m.settle(g)
-	c.Edits = ordered(c.Edits)
+	c := set.combine(snap)
+	c.Edits = sortedEdits(c.Edits)
 	return c
 }
 
 // isSafeToAutoApply reports whether a fix may be applied without being selected. Such a fix creates no file, only moves
 // files that are named after something that it renames, and removes nothing that may be intended. A name that is
 // similar to an existing name counts as misspelt (DIA-47).
-func harmlessUnasked(p diag.Problem, f diag.Fix) bool {
+func isSafeToAutoApply(p diag.Problem, f diag.Fix) bool {
 	if len(f.Files) > 0 || (len(f.Moves) > 0 && len(f.Edits) == 0) {
 		return false
 	}
-	return !drastic[p.Code] ||
-		(misspelt[p.Code] && slices.ContainsFunc(p.Fixes, func(own diag.Fix) bool { return sameChange(own, f) }))
+	return !destructiveCodes[p.Code] ||
+		(misspellingCodes[p.Code] &&
+			slices.ContainsFunc(p.Fixes, func(own diag.Fix) bool { return sameChange(own, f) }))
 }
 
-// readable reports whether all files that a fix changes can be read.
-func readable(g langquery.Snapshot, f diag.Fix) bool {
+// canReadChangedFiles reports whether all files that a fix changes can be read.
+func canReadChangedFiles(snap langquery.Snapshot, f diag.Fix) bool {
 	return !slices.ContainsFunc(f.Edits, func(e source.Edit) bool {
-		text, ok := g.Text(e.Place.File)
+		text, ok := snap.Text(e.Place.File)
 		return !ok || e.Place.Span.End > len(text)
 	})
 }
 
 // fixSet is a set of fixes that do not overlap.
 type fixSet struct {
-	taken []diag.Fix
+	fixes []diag.Fix
 	edits map[string][]source.Edit // by file, sorted
 	files map[string]bool
 	moved map[string]bool
 }
 
 // addIfDisjoint adds a fix if it does not overlap an earlier fix.
-func (m *fixSet) take(f diag.Fix) {
+func (set *fixSet) addIfDisjoint(f diag.Fix) {
 	for _, e := range f.Edits {
-		if m.moved[e.Place.File] || m.meets(e) {
+		if set.moved[e.Place.File] || set.touchesEarlierEdit(e) {
 			return
 		}
 	}
 
 	for _, file := range f.Files {
-		if m.files[file.Name] {
+		if set.files[file.Name] {
 			return
 		}
 	}
 
 	for _, move := range f.Moves {
-		if m.files[move.To] || m.moved[move.From] || len(m.edits[move.From]) > 0 {
+		if set.files[move.To] || set.moved[move.From] || len(set.edits[move.From]) > 0 {
 			return
 		}
 	}
 
 	for _, e := range f.Edits {
-		list := m.edits[e.Place.File]
-		at, _ := slices.BinarySearchFunc(list, e, byStart)
-		m.edits[e.Place.File] = slices.Insert(list, at, e)
+		list := set.edits[e.Place.File]
+		at, _ := slices.BinarySearchFunc(list, e, compareStarts)
+		set.edits[e.Place.File] = slices.Insert(list, at, e)
 	}
 
 	for _, file := range f.Files {
-		m.files[file.Name] = true
+		set.files[file.Name] = true
 	}
 
 	for _, move := range f.Moves {
-		m.files[move.To] = true
-		m.moved[move.From] = true
+		set.files[move.To] = true
+		set.moved[move.From] = true
 	}
 
-	m.taken = append(m.taken, f)
+	set.fixes = append(set.fixes, f)
 }
 
-func byStart(a, b source.Edit) int { return a.Place.Span.Start - b.Place.Span.Start }
+func compareStarts(a, b source.Edit) int { return a.Place.Span.Start - b.Place.Span.Start }
 
 // touchesEarlierEdit reports whether an edit touches an edit that is already in the set.
-func (m *fixSet) meets(e source.Edit) bool {
-	list := m.edits[e.Place.File]
-	at, _ := slices.BinarySearchFunc(list, e, byStart)
+func (set *fixSet) touchesEarlierEdit(e source.Edit) bool {
+	list := set.edits[e.Place.File]
+	at, _ := slices.BinarySearchFunc(list, e, compareStarts)
 	return (at < len(list) && list[at].Place.Span.Start <= e.Place.Span.End) ||
 		(at > 0 && list[at-1].Place.Span.End >= e.Place.Span.Start)
 }
 
 // combine merges the fixes into one change. Fixes can cause new errors together, for example two fixes in one block. It
 // then takes them in order, and skips each fix that would add an error.
-func (m *fixSet) settle(g langquery.Snapshot) (c source.Change) {
+func (set *fixSet) combine(snap langquery.Snapshot) (c source.Change) {
 	bad := map[string]bool{}
-	for file, edits := range m.edits {
-		bad[file] = harms(g.Result, edits)
+	for file, edits := range set.edits {
+		bad[file] = addsSevereFindings(snap.Result, edits)
 	}
 
 	good := map[string][]source.Edit{}
-	for _, f := range m.taken {
-		if !m.fits(g, f, bad, good) {
+	for _, f := range set.fixes {
+		if !set.isCompatible(snap, f, bad, good) {
 			continue
 		}
 
@@ -166,9 +167,11 @@ func (m *fixSet) settle(g langquery.Snapshot) (c source.Change) {
 
 // isCompatible reports whether a fix causes no new error together with the accepted edits. It only checks the files in
 // which all fixes together cause errors.
-func (m *fixSet) fits(g langquery.Snapshot, f diag.Fix, bad map[string]bool, good map[string][]source.Edit) bool {
+func (set *fixSet) isCompatible(
+	snap langquery.Snapshot, f diag.Fix, bad map[string]bool, accepted map[string][]source.Edit,
+) bool {
 	for _, e := range f.Edits {
-		if bad[e.Place.File] && harms(g.Result, slices.Concat(good[e.Place.File], f.Edits)) {
+		if bad[e.Place.File] && addsSevereFindings(snap.Result, slices.Concat(accepted[e.Place.File], f.Edits)) {
 			return false
 		}
 	}

@@ -19,7 +19,7 @@ func BenchmarkActions(b *testing.B) {
 	part := "graph/part25.graph"
 	files[part] = strings.Replace(files[part], "Software5002.port", "Software5020.prot", 1)
 
-	g := snapshotOf(files, load.Options{})
+	snap := snapshotOf(files, load.Options{})
 	for _, c := range []struct{ name, file, at string }{
 		{"mistake", part, "Software5020.prot"},
 		{"header", part, "Software5007 {"},
@@ -35,7 +35,7 @@ func BenchmarkActions(b *testing.B) {
 			b.ReportAllocs()
 			n := 0
 			for b.Loop() {
-				n = len(refactor.Actions(g, c.file, source.Span{Start: at, End: at}))
+				n = len(refactor.Actions(snap, c.file, source.Span{Start: at, End: at}))
 			}
 
 			if n == 0 {
@@ -65,12 +65,12 @@ func BenchmarkCure(b *testing.B) {
 		files folder
 	}{{"semicolons", messy(one.String(), "")}, {"mixture", files}} {
 		b.Run(c.name, func(b *testing.B) {
-			g := snapshotOf(c.files, load.Options{})
+			snap := snapshotOf(c.files, load.Options{})
 			b.ReportAllocs()
 
 			n := 0
 			for b.Loop() {
-				n = len(refactor.ApplyFixes(g, "", "").Edits)
+				n = len(refactor.ApplyFixes(snap, "", "").Edits)
 			}
 
 			if n == 0 {
@@ -78,14 +78,14 @@ func BenchmarkCure(b *testing.B) {
 			}
 
 			b.ReportMetric(float64(n), "edits")
-			b.ReportMetric(float64(len(g.Problems)), "findings")
+			b.ReportMetric(float64(len(snap.Problems)), "findings")
 		})
 	}
 
 	b.Run("recipes", func(b *testing.B) {
-		g := snapshotOf(folder(gen.Application(2_000, 1_800)), load.Options{})
+		snap := snapshotOf(folder(gen.Application(2_000, 1_800)), load.Options{})
 		for b.Loop() {
-			if len(refactor.ApplyFixes(g, diag.ProjNoResourceDirectory, "").Files) == 0 {
+			if len(refactor.ApplyFixes(snap, diag.ProjNoResourceDirectory, "").Files) == 0 {
 				b.Fatal("nothing was made")
 			}
 		}

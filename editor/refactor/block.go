@@ -72,13 +72,13 @@ func nodeAt(n syntax.Node, header int) (syntax.Node, bool) {
 
 // propertyLines returns the lines of the properties of the block for which want returns true. If deep is set, it
 // includes the nested blocks.
-func (b body) properties(n syntax.Node, deep bool, want func(name string) bool) (lines []source.Span) {
+func (b body) propertyLines(n syntax.Node, deep bool, want func(name string) bool) (lines []source.Span) {
 	for child := range n.Children() {
 		switch {
 		case child.Kind() == syntax.Property && want(syntax.Clean(child.Name().Shift(b.base).Of(b.text))):
 			lines = append(lines, child.Span().Shift(b.base))
 		case child.Kind() == syntax.Instance && deep:
-			lines = append(lines, b.properties(child, deep, want)...)
+			lines = append(lines, b.propertyLines(child, deep, want)...)
 		}
 	}
 
@@ -86,17 +86,17 @@ func (b body) properties(n syntax.Node, deep bool, want func(name string) bool) 
 }
 
 // declaredName returns the name in the text, without the index of a replica.
-func (b *block) declared() string {
+func (b *block) declaredName() string {
 	return syntax.Clean(b.instance.NameSpan.Shift(b.instance.Base).Of(b.text))
 }
 
 // lineBefore returns the line that ends at an offset, or false at the top of the file.
 func lineBefore(text string, at int) (source.Span, bool) {
-	if at <= top(text) {
+	if at <= firstLineStart(text) {
 		return source.Span{}, false
 	}
 	start := strings.LastIndexByte(text[:at-1], '\n') + 1
-	return source.Span{Start: max(start, top(text)), End: at}, true
+	return source.Span{Start: max(start, firstLineStart(text)), End: at}, true
 }
 
 // lineAt returns the line that starts at an offset, with its line ending, or false at the end of the file.
@@ -113,7 +113,7 @@ func lineAt(text string, at int) (source.Span, bool) {
 }
 
 // firstLineStart returns the offset of the first line, which comes after the byte-order mark (DSL-2).
-func top(text string) int { return len(text) - len(strings.TrimPrefix(text, "\uFEFF")) }
+func firstLineStart(text string) int { return len(text) - len(strings.TrimPrefix(text, "\uFEFF")) }
 
 func isBlank(line string) bool { return syntax.Trim(line) == "" }
 
@@ -121,7 +121,7 @@ func isComment(line string) bool { return strings.HasPrefix(syntax.Trim(line), "
 
 // indentOf returns the white space in front of the line that holds an offset.
 func indentOf(text string, at int) string {
-	start := max(strings.LastIndexByte(text[:at], '\n')+1, top(text))
+	start := max(strings.LastIndexByte(text[:at], '\n')+1, firstLineStart(text))
 	end := start
 	for end < len(text) && (text[end] == ' ' || text[end] == '\t') {
 		end++

@@ -23,14 +23,14 @@ func (b body) span() source.Span { return b.node.Span().Shift(b.base) }
 
 // edit returns the edit that replaces a span of the file.
 func (b body) edit(s source.Span, with string) source.Edit {
-	return source.Edit{Place: source.Place{File: b.file, Span: wholeSpan(b.text, s)}, With: with}
+	return source.Edit{Place: source.Place{File: b.file, Span: alignSpan(b.text, s)}, With: with}
 }
 
-// word returns the text of a span of the chunk.
-func (b body) word(s source.Span) string { return syntax.Clean(s.Shift(b.base).Of(b.text)) }
+// chunkText returns the text of a span of the chunk.
+func (b body) chunkText(s source.Span) string { return syntax.Clean(s.Shift(b.base).Of(b.text)) }
 
 // isWellFormed reports whether both brackets of the block are in the right place, so that text can be added to it.
-func (b body) sound() bool {
+func (b body) isWellFormed() bool {
 	return b.node.Opens() && b.node.Bracket().Len() > 0 && b.node.Close().Len() > 0 && !b.node.CutShort()
 }
 
@@ -38,7 +38,7 @@ func (b body) sound() bool {
 // uncertain.
 func bodyOf(r *load.Result, o model.Origin) (body, bool) {
 	b, ok := bodyAt(r, o.File, o.Base+o.Header.Start)
-	return b, ok && b.base == o.Base && b.node.Head().Start == o.Header.Start && b.sound()
+	return b, ok && b.base == o.Base && b.node.Head().Start == o.Header.Start && b.isWellFormed()
 }
 
 // bodyAt returns the innermost block around an offset of a graph or instances file.
@@ -59,7 +59,7 @@ func bodyAt(r *load.Result, file string, at int) (body, bool) {
 	}
 
 	for {
-		inner, ok := b.inner(at)
+		inner, ok := b.childAt(at)
 		if !ok {
 			return b, true
 		}
@@ -68,7 +68,7 @@ func bodyAt(r *load.Result, file string, at int) (body, bool) {
 }
 
 // childAt returns the block directly inside b that contains an offset.
-func (b body) inner(at int) (syntax.Node, bool) {
+func (b body) childAt(at int) (syntax.Node, bool) {
 	for child := range b.node.Children() {
 		if s := child.Span().Shift(b.base); child.Opens() && s.Start <= at && at < s.End {
 			return child, true
@@ -77,10 +77,10 @@ func (b body) inner(at int) (syntax.Node, bool) {
 	return b.node, false
 }
 
-// all returns the properties with a name, in order.
-func (b body) all(name string) (found []syntax.Node) {
+// propertiesNamed returns the properties with a name, in order.
+func (b body) propertiesNamed(name string) (found []syntax.Node) {
 	for child := range b.node.Children() {
-		if child.Kind() == syntax.Property && b.word(child.Name()) == name {
+		if child.Kind() == syntax.Property && b.chunkText(child.Name()) == name {
 			found = append(found, child)
 		}
 	}
@@ -89,7 +89,7 @@ func (b body) all(name string) (found []syntax.Node) {
 
 // property returns the first property with a name.
 func (b body) property(name string) (syntax.Node, bool) {
-	if all := b.all(name); len(all) > 0 {
+	if all := b.propertiesNamed(name); len(all) > 0 {
 		return all[0], true
 	}
 	return b.node, false
@@ -105,23 +105,23 @@ func (b body) propertyAt(at int) (syntax.Node, bool) {
 	return b.node, false
 }
 
-// ranks is the order of properties in generated text. Unknown properties come after channels.
-var ranks = []string{
+// propertyOrder is the order of properties in generated text. Unknown properties come after channels.
+var propertyOrder = []string{
 	"name", "count", "channels", "", "extends", "installer", "facets", "imports", "exports", "children",
 }
 
-func rank(name string) int {
-	if i := slices.Index(ranks, name); i >= 0 {
+func propertyRank(name string) int {
+	if i := slices.Index(propertyOrder, name); i >= 0 {
 		return i
 	}
-	return slices.Index(ranks, "")
+	return slices.Index(propertyOrder, "")
 }
 
 // addProperty returns the edits that add a new property, in the order of propertyOrder.
-func (b body) add(name, value string) []source.Edit {
+func (b body) addProperty(name, value string) []source.Edit {
 	at := b.node.Head().Shift(b.base).Start
 	for child := range b.node.Children() {
-		if child.Kind() == syntax.Property && rank(b.word(child.Name())) <= rank(name) {
+		if child.Kind() == syntax.Property && propertyRank(b.chunkText(child.Name())) <= propertyRank(name) {
 			at = child.Head().Shift(b.base).Start
 		}
 	}
@@ -138,23 +138,23 @@ func (b body) add(name, value string) []source.Edit {
 }
 
 // setProperty returns the edits that set a property, whether it exists or not.
-func (b body) set(name, value string) []source.Edit {
+func (b body) setProperty(name, value string) []source.Edit {
 	if p, ok := b.property(name); ok {
-		return []source.Edit{b.edit(b.value(p), value)}
+		return []source.Edit{b.edit(b.valueSpan(p), value)}
 	}
-	return b.add(name, value)
+	return b.addProperty(name, value)
 }
 
-// value returns the span of the value of a property, without surrounding blanks.
-func (b body) value(p syntax.Node) source.Span {
-	return wholeSpan(b.text, p.Value().Shift(b.base)).Trim(b.text)
+// valueSpan returns the span of the value of a property, without surrounding blanks.
+func (b body) valueSpan(p syntax.Node) source.Span {
+	return alignSpan(b.text, p.Value().Shift(b.base)).Trim(b.text)
 }
 
 // addListEntry returns the edits that add an entry to a list, whether the property exists or not.
-func (b body) addTo(name, entry string) []source.Edit {
-	all := b.all(name)
+func (b body) addListEntry(name, entry string) []source.Edit {
+	all := b.propertiesNamed(name)
 	if len(all) == 0 {
-		return b.add(name, entry)
+		return b.addProperty(name, entry)
 	}
 
 	p := all[len(all)-1]
@@ -162,9 +162,9 @@ func (b body) addTo(name, entry string) []source.Edit {
 		p = all[0] // repeated properties are mistakes
 	}
 
-	l := b.list(p)
+	l := b.parseList(p)
 	if len(l.entries) == 0 {
-		return []source.Edit{b.edit(b.value(p), entry)}
+		return []source.Edit{b.edit(b.valueSpan(p), entry)}
 	}
 
 	end := l.entries[len(l.entries)-1].End
@@ -173,5 +173,5 @@ func (b body) addTo(name, entry string) []source.Edit {
 
 func mayRepeat(name string) bool { return name == "exports" || name == "imports" }
 
-// remove returns the edit that deletes the lines of a node.
-func (b body) remove(n syntax.Node) source.Edit { return b.edit(n.Span().Shift(b.base), "") }
+// removeNode returns the edit that deletes the lines of a node.
+func (b body) removeNode(n syntax.Node) source.Edit { return b.edit(n.Span().Shift(b.base), "") }

@@ -23,7 +23,7 @@ func TestFixesThatMeetWait(t *testing.T) {
 		return source.Edit{Place: source.Place{File: "a.graph", Span: source.Span{Start: start, End: end}}, With: with}
 	}
 	fix := func(edits ...source.Edit) diag.Problem { return diag.Problem{Fixes: []diag.Fix{{Edits: edits}}} }
-	g := langquery.Snapshot{
+	snap := langquery.Snapshot{
 		Result: &load.Result{
 			App:   &model.Application{Graph: model.NewGraph(nil, nil)},
 			Files: map[string]*load.File{"a.graph": {Text: "0123456789"}},
@@ -38,7 +38,7 @@ func TestFixesThatMeetWait(t *testing.T) {
 		},
 	}
 
-	c := refactor.ApplyFixes(g, "", "")
+	c := refactor.ApplyFixes(snap, "", "")
 	if got := source.Apply("0123456789", c.Edits); got != "012;345six789" {
 		t.Errorf("got %q", got)
 	}
@@ -54,14 +54,14 @@ func settled(t testing.TB, name string, files folder, o load.Options, code diag.
 
 	const limit = 60
 	for range limit {
-		g := snapshotOf(files, o)
-		c := refactor.ApplyFixes(g, code, "")
+		snap := snapshotOf(files, o)
+		c := refactor.ApplyFixes(snap, code, "")
 		if c.Empty() {
 			return files
 		}
 
 		after := done(t, files, c)
-		unharmed(t, name, files, c, g.Problems, snapshotOf(after, o).Problems)
+		unharmed(t, name, files, c, snap.Problems, snapshotOf(after, o).Problems)
 		if t.Failed() {
 			t.Fatal(changed(files, after))
 		}
@@ -144,8 +144,8 @@ func TestMissingFolders(t *testing.T) {
 // TestCureOneFile leaves the other files as they are.
 func TestCureOneFile(t *testing.T) {
 	files := messy("A {\n\tinstaller: target\n\texports: ip\n}\n", "instance of A {\n\tname: a\n}\n")
-	g := snapshotOf(files, load.Options{})
-	c := refactor.ApplyFixes(g, diag.PPropertyEndsWithSemiColon, "graph/main.graph")
+	snap := snapshotOf(files, load.Options{})
+	c := refactor.ApplyFixes(snap, diag.PPropertyEndsWithSemiColon, "graph/main.graph")
 	after := done(t, files, c)
 	if len(c.Edits) != 2 || after["instances/main.instances"] != files["instances/main.instances"] {
 		t.Errorf("edits %v", c.Edits)
@@ -247,7 +247,7 @@ func values(list []model.Variable) (out []string) {
 // A name that cannot be one is corrected wherever it stands: in lists that could not be read, in other languages, in
 // the recipe folder.
 func TestImpossibleNamesAreCorrectedEverywhere(t *testing.T) {
-	files := over(map[string]string{
+	files := ancestorsOf(map[string]string{
 		descriptor: "name = a\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n" +
 			"instance-entry-point = main.instances\nexports-prefix = A\nexports = Café.ip as ip\n",
 		graphFile: strings.ReplaceAll(hostGraph, "Web", "Café") +
@@ -279,7 +279,7 @@ func TestImpossibleNamesAreCorrectedEverywhere(t *testing.T) {
 // A variable with an impossible name is renamed where it is exported, imported and set, an instance also in commands.
 // No import is removed.
 func TestImpossibleVariablesAndInstancesAreCorrectedEverywhere(t *testing.T) {
-	files := over(map[string]string{
+	files := ancestorsOf(map[string]string{
 		graphFile: strings.Replace(hostGraph, "exports: ip, port = 80;",
 			"exports: ip, débit = 80, Web.n°port = 1;", 1) +
 			"\nBar {\n\textends: Web;\n\timports: Web.débit (optional), Web.n°port (optional);\n}\n",
@@ -308,7 +308,7 @@ func TestImpossibleVariablesAndInstancesAreCorrectedEverywhere(t *testing.T) {
 // A part of a text in quotes is no name, so nothing is written into it.
 func TestTextsThatWereCutAreLeftAlone(t *testing.T) {
 	const line = `exports: =motd = "two words";`
-	files := over(map[string]string{graphFile: strings.Replace(hostGraph, "exports: ip, port = 80;", line, 1)})
+	files := ancestorsOf(map[string]string{graphFile: strings.Replace(hostGraph, "exports: ip, port = 80;", line, 1)})
 	if after := settled(t, "", files, load.Options{}, ""); !strings.Contains(after[graphFile], line) {
 		t.Errorf("becomes\n%s", after[graphFile])
 	}
@@ -328,7 +328,7 @@ func TestHabitsOfOtherLanguagesAreCured(t *testing.T) {
 		{"children: Db Cache;", "children: Db, Cache;"},
 	} {
 		others := "\nDb {\n\tinstaller: script;\n}\n\nCache {\n\tinstaller: script;\n}\n"
-		files := over(map[string]string{
+		files := ancestorsOf(map[string]string{
 			graphFile: strings.Replace(hostGraph, "exports: ip, port = 80;", c[0], 1) + others,
 		})
 		after := settled(t, c[0], files, load.Options{}, "")

@@ -27,7 +27,7 @@ func Delete(r *load.Result, path string) ([]source.Edit, error) {
 	case b.instance.Count < 2:
 		edits = []source.Edit{b.edit(b.withSurroundings(), "")}
 	default:
-		edits, err = b.oneLess(r, path)
+		edits, err = b.removeLastReplica(r, path)
 	}
 
 	if err != nil {
@@ -64,7 +64,7 @@ func (b body) withSurroundings() source.Span {
 		s.End = line.End
 	}
 
-	if s.End == len(b.text) && b.text[s.End-1] != '\n' && s.Start > top(b.text) {
+	if s.End == len(b.text) && b.text[s.End-1] != '\n' && s.Start > firstLineStart(b.text) {
 		s.Start -= len(lineEndBefore(b.text, s.Start))
 	}
 
@@ -81,9 +81,9 @@ func lineEndBefore(text string, at int) string {
 
 // removeLastReplica removes the last replica of an instance with a count. The other replicas keep their names: if the
 // index would lose a digit, the digit moves to the name in the text (MOD-100).
-func (b *block) oneLess(r *load.Result, path string) ([]source.Edit, error) {
+func (b *block) removeLastReplica(r *load.Result, path string) ([]source.Edit, error) {
 	count := b.instance.Count
-	name := b.declared()
+	name := b.declaredName()
 	width := len(strconv.Itoa(count))
 	if last := name + strconv.Itoa(count); b.instance.Name != last {
 		return nil, i18n.Errorf("it is one of the %d instances that the count of one block makes in %s, and only the last can go alone; "+
@@ -100,16 +100,16 @@ func (b *block) oneLess(r *load.Result, path string) ([]source.Edit, error) {
 	}
 
 	if kept != name {
-		if err := b.canBeCalled(r, path, kept); err != nil {
+		if err := b.checkNameFree(r, path, kept); err != nil {
 			return nil, err
 		}
 	}
 
-	return b.recount(left, kept), nil
+	return b.setCount(left, kept), nil
 }
 
-// canBeCalled returns an error if another instance already has the name.
-func (b *block) canBeCalled(r *load.Result, path, name string) error {
+// checkNameFree returns an error if another instance already has the name.
+func (b *block) checkNameFree(r *load.Result, path, name string) error {
 	for other, i := range model.Walk(r.App.Instances) {
 		same := i.File == b.instance.File && i.Base == b.instance.Base && i.Header == b.instance.Header
 		if model.Parent(other) == model.Parent(path) && !same && declaredName(r, i) == name {
@@ -122,8 +122,8 @@ func (b *block) canBeCalled(r *load.Result, path, name string) error {
 }
 
 // setCount returns the edits that write the count, and the name if it changes. A count of one is removed.
-func (b *block) recount(count int, name string) (edits []source.Edit) {
-	if name != b.declared() {
+func (b *block) setCount(count int, name string) (edits []source.Edit) {
+	if name != b.declaredName() {
 		edits = append(edits, b.edit(b.instance.NameSpan.Shift(b.base), name))
 	}
 
@@ -131,7 +131,7 @@ func (b *block) recount(count int, name string) (edits []source.Edit) {
 		return append(edits, b.edit(b.instance.CountSpan.Shift(b.base), strconv.Itoa(count)))
 	}
 
-	for _, line := range b.properties(b.node, false, isCount) {
+	for _, line := range b.propertyLines(b.node, false, isCount) {
 		edits = append(edits, b.edit(line, ""))
 	}
 

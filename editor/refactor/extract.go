@@ -21,9 +21,9 @@ type extraction struct {
 
 // extractFacetActions offers to create a facet from the selected entries, or from the common entries of the selected
 // components.
-func (p selection) extract() []Action {
-	e := extraction{selection: p}
-	if !e.gather() {
+func (sel selection) extractFacetActions() []Action {
+	e := extraction{selection: sel}
+	if !e.collectEntries() {
 		return nil
 	}
 	if len(e.exports) == 0 && len(e.children) == 0 {
@@ -31,7 +31,7 @@ func (p selection) extract() []Action {
 	}
 
 	name := model.FreeName(e.preferredName(), func(name string) bool {
-		return p.graph.Component(name) != nil || p.graph.Facet(name) != nil
+		return sel.graph.Component(name) != nil || sel.graph.Facet(name) != nil
 	})
 	title := diag.Say("Extract the facet %s", name)
 
@@ -47,8 +47,8 @@ func (e *extraction) preferredName() string {
 
 // collectEntries stores the selected components and the entries to move. It returns false if there is nothing to
 // extract.
-func (e *extraction) gather() bool {
-	for _, t := range e.selected() {
+func (e *extraction) collectEntries() bool {
+	for _, t := range e.selectedComponents() {
 		b, ok := bodyOf(e.Result, t.Origin)
 		if !ok {
 			return false
@@ -61,38 +61,38 @@ func (e *extraction) gather() bool {
 	case 0:
 		return false
 	case 1:
-		e.exports = e.chosen("exports")
-		e.children = e.chosen("children")
+		e.exports = e.selectedEntries("exports")
+		e.children = e.selectedEntries("children")
 	default:
-		e.exports = e.common("exports")
-		e.children = e.common("children")
+		e.exports = e.commonEntries("exports")
+		e.children = e.commonEntries("children")
 	}
 
-	e.exports = slices.DeleteFunc(e.exports, func(entry string) bool { return !e.movable(entry) })
+	e.exports = slices.DeleteFunc(e.exports, func(entry string) bool { return !e.isMovable(entry) })
 	return true
 }
 
 // selectedComponents returns the components in the selection, in order. For an empty selection it returns the component
 // around the cursor.
-func (e *extraction) selected() (list []*model.Component) {
+func (e *extraction) selectedComponents() (list []*model.Component) {
 	f := e.Result.Files[e.file]
 	if f == nil || f.Tree == nil {
 		return nil
 	}
 
-	start, _ := f.Tree.ChunkAt(e.in.Start)
-	for at := start; at <= e.in.End && at < len(f.Text); {
+	start, _ := f.Tree.ChunkAt(e.span.Start)
+	for at := start; at <= e.span.End && at < len(f.Text); {
 		base, chunk := f.Tree.ChunkAt(at)
 		at = base + len(chunk.Text())
 
 		item := body{file: e.file, text: f.Text, base: base, node: chunk.Item()}
 		s := item.span()
-		if item.node.Kind() != syntax.Component || s.Start > e.in.End ||
-			(s.End <= e.in.Start && s.Len() > 0 && e.in.Len() > 0) {
+		if item.node.Kind() != syntax.Component || s.Start > e.span.End ||
+			(s.End <= e.span.Start && s.Len() > 0 && e.span.Len() > 0) {
 			continue
 		}
 
-		if t := e.graph.Component(item.word(item.node.Name())); t != nil && t.File == e.file && t.Base == base {
+		if t := e.graph.Component(item.chunkText(item.node.Name())); t != nil && t.File == e.file && t.Base == base {
 			list = append(list, t)
 		}
 	}
@@ -100,19 +100,19 @@ func (e *extraction) selected() (list []*model.Component) {
 	return list
 }
 
-// chosen returns the selected entries of one component. An empty selection means the whole line.
-func (e *extraction) chosen(property string) (entries []string) {
+// selectedEntries returns the selected entries of one component. An empty selection means the whole line.
+func (e *extraction) selectedEntries(property string) (entries []string) {
 	b := e.bodies[0]
-	for _, p := range b.all(property) {
+	for _, p := range b.propertiesNamed(property) {
 		line := p.Span().Shift(b.base)
-		if e.in.Start >= line.End || e.in.End < line.Start {
+		if e.span.Start >= line.End || e.span.End < line.Start {
 			continue
 		}
 
-		l := b.list(p)
+		l := b.parseList(p)
 		for i, s := range l.entries {
-			if e.in.Len() == 0 || (s.Start < e.in.End && e.in.Start < s.End) {
-				entries = append(entries, l.text(i))
+			if e.span.Len() == 0 || (s.Start < e.span.End && e.span.Start < s.End) {
+				entries = append(entries, l.entryText(i))
 			}
 		}
 	}
@@ -120,14 +120,14 @@ func (e *extraction) chosen(property string) (entries []string) {
 	return entries
 }
 
-// common returns the entries that all components have with the same text.
-func (e *extraction) common(property string) (entries []string) {
+// commonEntries returns the entries that all components have with the same text.
+func (e *extraction) commonEntries(property string) (entries []string) {
 	for k, b := range e.bodies {
 		var own []string
-		for _, p := range b.all(property) {
-			l := b.list(p)
+		for _, p := range b.propertiesNamed(property) {
+			l := b.parseList(p)
 			for i := range l.entries {
-				own = append(own, l.text(i))
+				own = append(own, l.entryText(i))
 			}
 		}
 
@@ -143,9 +143,9 @@ func (e *extraction) common(property string) (entries []string) {
 
 // isMovable reports whether a variable has the same meaning in a facet. This is the case if it has no prefix, overrides
 // no inherited variable, no instance sets it, and instances need not set it.
-func (e *extraction) movable(entry string) bool {
+func (e *extraction) isMovable(entry string) bool {
 	name, _, hasValue := strings.Cut(entry, "=")
-	local := bareName(name)
+	local := exportName(name)
 	if !model.IsID(local) || strings.Contains(local, ".") {
 		return false
 	}
@@ -193,9 +193,9 @@ func declaresLocal(t *model.Component, local string) bool {
 func (e *extraction) edits(name string) (edits []source.Edit) {
 	first := e.bodies[0]
 
-	at := (&block{body: first}).comments()
+	at := (&block{body: first}).commentsStart()
 	end := syntax.LineEnd(first.text[at:])
-	by := step(first.text)
+	by := indentUnit(first.text)
 	text := "facet " + name + " {" + end
 	if len(e.exports) > 0 {
 		text += by + "exports: " + strings.Join(e.exports, ", ") + ";" + end
@@ -207,21 +207,21 @@ func (e *extraction) edits(name string) (edits []source.Edit) {
 
 	edits = append(edits, first.edit(source.Span{Start: at, End: at}, text+"}"+end+end))
 	for _, b := range e.bodies {
-		edits = append(edits, b.dropAll("exports", e.exports)...)
-		edits = append(edits, b.dropAll("children", e.children)...)
-		edits = append(edits, b.addTo("facets", name)...)
+		edits = append(edits, b.removeEntries("exports", e.exports)...)
+		edits = append(edits, b.removeEntries("children", e.children)...)
+		edits = append(edits, b.addListEntry("facets", name)...)
 	}
 
 	return edits
 }
 
 // removeEntries returns the edits that remove entries from all properties with a name.
-func (b body) dropAll(property string, entries []string) (edits []source.Edit) {
-	for _, p := range b.all(property) {
-		l := b.list(p)
+func (b body) removeEntries(property string, entries []string) (edits []source.Edit) {
+	for _, p := range b.propertiesNamed(property) {
+		l := b.parseList(p)
 		var drop []int
 		for i := range l.entries {
-			if slices.Contains(entries, l.text(i)) {
+			if slices.Contains(entries, l.entryText(i)) {
 				drop = append(drop, i)
 			}
 		}
@@ -234,8 +234,8 @@ func (b body) dropAll(property string, entries []string) (edits []source.Edit) {
 	return edits
 }
 
-// comments returns the start of the comments right above the header.
-func (b *block) comments() int {
+// commentsStart returns the start of the comments right above the header.
+func (b *block) commentsStart() int {
 	start := b.span().Start
 	for line, ok := lineBefore(b.text, start); ok && isComment(line.Of(b.text)); line, ok = lineBefore(b.text, start) {
 		start = line.Start

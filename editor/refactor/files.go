@@ -22,9 +22,12 @@ import (
 
 // RenameFile returns the change that moves a graph, instances, command, rule or target file and corrects the places
 // that name it. It returns false if there is no such place, or if they cannot name the new path.
-func RenameFile(g langquery.Snapshot, m source.Move) (source.Change, bool) {
+func RenameFile(snap langquery.Snapshot, m source.Move) (source.Change, bool) {
 	if m.From == config.Path(config.Targets, stem(m.From)) {
-		c := source.Change{Edits: retarget(g.FS, stem(m.From), stem(m.To)), Moves: []source.Move{m}}
+		c := source.Change{
+			Edits: renameTargetInEnvironments(snap.FS, stem(m.From), stem(m.To)),
+			Moves: []source.Move{m},
+		}
 		return c, len(c.Edits) > 0 && m.To == config.Path(config.Targets, stem(m.To))
 	}
 
@@ -39,16 +42,16 @@ func RenameFile(g langquery.Snapshot, m source.Move) (source.Change, bool) {
 		to = stem(m.To)
 	default:
 		if path.Dir(m.From) != path.Dir(m.To) {
-			to = "./" + strings.TrimPrefix(m.To, names.Root(g, m.From)+"/")
+			to = "./" + strings.TrimPrefix(m.To, names.Root(snap, m.From)+"/")
 		}
 	}
 
-	r, err := RenameName(g, n, to)
+	r, err := RenameName(snap, n, to)
 	return r.Change, err == nil && len(r.Edits) > 0 && slices.Equal(r.Moves, []source.Move{m})
 }
 
-// retarget writes the new name of a target in the environments that use it.
-func retarget(fsys fs.FS, from, to string) (edits []source.Edit) {
+// renameTargetInEnvironments writes the new name of a target in the environments that use it.
+func renameTargetInEnvironments(fsys fs.FS, from, to string) (edits []source.Edit) {
 	for _, name := range config.Names(fsys, config.Environments) {
 		e, err := config.ReadEnvironment(fsys, name)
 		if err != nil {
@@ -96,22 +99,22 @@ func NewFile(r *load.Result, name string) source.File {
 		return source.File{Name: name, Text: f.Text, Executable: f.Executable}
 	}
 
-	f := source.File{Name: name, Text: starters[inner]}
+	f := source.File{Name: name, Text: initialTexts[inner]}
 	switch ext := strings.ToLower(path.Ext(name)); {
 	case f.Text != "":
 	case strings.HasSuffix(name, parametersExt):
-		f.Text = starters[parametersExt]
+		f.Text = initialTexts[parametersExt]
 	case ext == ".properties" && strings.HasPrefix(inner, "scheduler/"):
-		f.Text = starters["scheduler/"]
+		f.Text = initialTexts["scheduler/"]
 	case ext == ".properties":
-		f.Text = starters[path.Dir(inner)+"/"]
+		f.Text = initialTexts[path.Dir(inner)+"/"]
 	default:
-		f.Text = starters[ext]
+		f.Text = initialTexts[ext]
 		f.Executable = ext == ".sh"
 	}
 
-	first := plainCommand(r)
-	if first == "" && f.Text == starters[ruleExt] {
+	first := firstParameterlessCommand(r)
+	if first == "" && f.Text == initialTexts[ruleExt] {
 		f.Text = repairRule
 	}
 
@@ -144,7 +147,7 @@ func newRecipeFile(r *load.Result, name string) (source.File, bool) {
 
 	s := recipe.Sketch{Component: parts[1]}
 	if t := r.App.Graph.Component(parts[1]); t != nil {
-		s = sketch(r.App.Graph, t)
+		s = recipeSketch(r.App.Graph, t)
 	}
 
 	if action := stem(name); parts[2] == fmt.Sprintf("%s/%s.sh", recipe.Scripts, action) &&
@@ -163,7 +166,7 @@ func newRecipeFile(r *load.Result, name string) (source.File, bool) {
 
 // firstParameterlessCommand returns the name of the first command that no other command executes with parameters, or ""
 // if there is none.
-func plainCommand(r *load.Result) string {
+func firstParameterlessCommand(r *load.Result) string {
 	var files []*command.File
 	for _, s := range r.App.Scripts {
 		if strings.HasPrefix(s.Name, "commands/") && path.Ext(s.Name) == commandExt && Unwritable(s.Name) == "" {
@@ -215,7 +218,7 @@ const scaleExample = `
 `
 
 // initialTexts holds the initial texts of files by path, by the folder of a properties file, or by extension.
-var starters = map[string]string{
+var initialTexts = map[string]string{
 	".graph": `# Components and facets. Another graph file reads them with:
 # import {import};
 #

@@ -11,18 +11,18 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-func (c *fixSearch) descriptorFile() string {
-	return inProject(c.Result, "descriptor/application.properties")
+func (s *fixSearch) descriptorFile() string {
+	return projectPath(s.Result, "descriptor/application.properties")
 }
 
-// key offers to set a key of the descriptor, whether it exists or not.
-func (c *fixSearch) key(title diag.Phrase, key, value string) {
-	text, ok := c.Text(c.descriptorFile())
-	if !ok || c.Result.Descriptor == nil {
+// offerDescriptorKey offers to set a key of the descriptor, whether it exists or not.
+func (s *fixSearch) offerDescriptorKey(title diag.Phrase, key, value string) {
+	text, ok := s.Text(s.descriptorFile())
+	if !ok || s.Result.Descriptor == nil {
 		return
 	}
 
-	if e, there := c.Result.Descriptor.Key(key); there {
+	if e, there := s.Result.Descriptor.Key(key); there {
 		sep := ""
 		if e.ValueSpan.Len() == 0 {
 			sep = " "
@@ -31,51 +31,53 @@ func (c *fixSearch) key(title diag.Phrase, key, value string) {
 			}
 		}
 
-		c.put(title, source.Place{File: c.descriptorFile(), Span: e.ValueSpan}, sep+value)
+		s.offerReplace(title, source.Place{File: s.descriptorFile(), Span: e.ValueSpan}, sep+value)
 		return
 	}
 
-	at, line := c.Result.Descriptor.Room(key, value)
-	c.put(title, source.Place{File: c.descriptorFile(), Span: source.Span{Start: at, End: at}}, line)
+	at, line := s.Result.Descriptor.Room(key, value)
+	s.offerReplace(title, source.Place{File: s.descriptorFile(), Span: source.Span{Start: at, End: at}}, line)
 }
 
 // addKey returns a finder that offers to add a missing key, unless the finding has a fix.
 func addKey(key string, value func(*fixSearch) string) func(*fixSearch) {
-	return func(c *fixSearch) {
-		if len(c.fixes) > 0 {
+	return func(s *fixSearch) {
+		if len(s.fixes) > 0 {
 			return
 		}
 
-		if v := value(c); v != "" {
-			c.key(diag.Say("Set %s to %s", key, v), key, v)
+		if v := value(s); v != "" {
+			s.offerDescriptorKey(diag.Say("Set %s to %s", key, v), key, v)
 		}
 	}
 }
 
 // replaceKey returns a finder that offers another value for a key.
 func replaceKey(key string, value func(*fixSearch) string) func(*fixSearch) {
-	return func(c *fixSearch) {
-		if v := value(c); v != "" {
-			c.key(diag.Say("Set %s to %s", key, v), key, v)
+	return func(s *fixSearch) {
+		if v := value(s); v != "" {
+			s.offerDescriptorKey(diag.Say("Set %s to %s", key, v), key, v)
 		}
 	}
 }
 
-func always(value string) func(*fixSearch) string { return func(*fixSearch) string { return value } }
+func constantValue(value string) func(*fixSearch) string {
+	return func(*fixSearch) string { return value }
+}
 
-// applicationName returns a default name, which the user can change later.
-func applicationName(c *fixSearch) string { return "application" }
+// defaultApplicationName returns a default name, which the user can change later.
+func defaultApplicationName(s *fixSearch) string { return "application" }
 
 // isSetByBuildTool reports whether a build tool sets a value, so that it cannot be corrected here.
-func ofBuild(value string) bool { return strings.Contains(value, "${") }
+func isSetByBuildTool(value string) bool { return strings.Contains(value, "${") }
 
 // validName returns the name of the application without invalid characters.
-func validName(c *fixSearch) string {
-	if ofBuild(c.Result.App.Descriptor.DisplayName) {
+func validName(s *fixSearch) string {
+	if isSetByBuildTool(s.Result.App.Descriptor.DisplayName) {
 		return ""
 	}
 
-	name := cleaned(load.PlainName(c.Result.App.Descriptor.DisplayName), "-_.() ")
+	name := sanitize(load.PlainName(s.Result.App.Descriptor.DisplayName), "-_.() ")
 	if !model.IsAppName(name) {
 		return ""
 	}
@@ -84,12 +86,12 @@ func validName(c *fixSearch) string {
 }
 
 // validVersion returns a valid version with the same numbers, or else the default version.
-func validVersion(c *fixSearch) string {
-	if ofBuild(c.Result.App.Descriptor.Version) {
+func validVersion(s *fixSearch) string {
+	if isSetByBuildTool(s.Result.App.Descriptor.Version) {
 		return ""
 	}
 
-	word := strings.TrimLeft(c.Result.App.Descriptor.Version, "vV ")
+	word := strings.TrimLeft(s.Result.App.Descriptor.Version, "vV ")
 	dotted := strings.NewReplacer("-", ".", "_", ".", ",", ".").Replace(word)
 	for _, v := range []string{word, dotted, strings.TrimRight(word, ".-"), strings.TrimRight(word, ".") + ".0"} {
 		if check.IsVersion(v) && !strings.ContainsAny(v, " =\\") {
@@ -101,12 +103,12 @@ func validVersion(c *fixSearch) string {
 }
 
 // likelyGraphEntry returns the probable entry file: main.graph, or else the only graph file.
-func graphEntry(c *fixSearch) string { return c.entry("graph", ".graph", "main.graph") }
+func likelyGraphEntry(s *fixSearch) string { return s.likelyEntryFile("graph", ".graph", "main.graph") }
 
 // likelyEntryFile returns the only file of a language if there is exactly one, and otherwise the usual name.
-func (c *fixSearch) entry(dir, ext, usual string) string {
+func (s *fixSearch) likelyEntryFile(dir, ext, usual string) string {
 	var found []string
-	for _, f := range c.filesOf(dir, ext) {
+	for _, f := range s.filesOf(dir, ext) {
 		if f == usual {
 			return f
 		}
@@ -121,9 +123,9 @@ func (c *fixSearch) entry(dir, ext, usual string) string {
 }
 
 // filesOf returns the files of a language, relative to its folder.
-func (c *fixSearch) filesOf(dir, ext string) (found []string) {
-	root := inProject(c.Result, dir) + "/"
-	for _, f := range c.Result.All {
+func (s *fixSearch) filesOf(dir, ext string) (found []string) {
+	root := projectPath(s.Result, dir) + "/"
+	for _, f := range s.Result.All {
 		if inside, ok := strings.CutPrefix(f, root); ok && strings.HasSuffix(strings.ToLower(f), ext) {
 			found = append(found, inside)
 		}
@@ -132,8 +134,8 @@ func (c *fixSearch) filesOf(dir, ext string) (found []string) {
 }
 
 // exportsPrefix returns a prefix derived from the name of the application.
-func exportsPrefix(c *fixSearch) string {
-	prefix := asID(load.PlainName(c.Result.App.Descriptor.DisplayName))
+func exportsPrefix(s *fixSearch) string {
+	prefix := toTypeName(load.PlainName(s.Result.App.Descriptor.DisplayName))
 	if prefix == "" {
 		return "Application"
 	}
@@ -141,31 +143,31 @@ func exportsPrefix(c *fixSearch) string {
 }
 
 // validPrefix returns the prefix without invalid characters.
-func validPrefix(c *fixSearch) string {
-	if prefix := asID(c.Result.App.Descriptor.ExportsPrefix); prefix != "" {
+func validPrefix(s *fixSearch) string {
+	if prefix := toTypeName(s.Result.App.Descriptor.ExportsPrefix); prefix != "" {
 		return prefix
 	}
-	return exportsPrefix(c)
+	return exportsPrefix(s)
 }
 
 // fixInvalidExternalExport offers to add an alias to an external export, which is its local name.
-func externalForm(c *fixSearch) {
-	word := syntax.Trim(c.word(c.p.Place))
+func fixInvalidExternalExport(s *fixSearch) {
+	word := syntax.Trim(s.textAt(s.problem.Place))
 	if _, local := model.SplitName(word); model.IsID(word) && model.IsID(local) {
-		c.put(diag.Say("Write %s", word+" as "+local), c.p.Place, word+" as "+local)
+		s.offerReplace(diag.Say("Write %s", word+" as "+local), s.problem.Place, word+" as "+local)
 	}
-	c.dropExternal()
+	s.offerRemoveExternalExport()
 }
 
-// dropExternal offers to remove an external export.
-func (c *fixSearch) dropExternal() {
-	e, ok := c.Result.Descriptor.Key(load.KeyExports)
-	text, read := c.Text(c.p.Place.File)
-	if !ok || !read || c.p.Place.Span.Len() == 0 || !within(c.p.Place.Span, e.ValueSpan) {
+// offerRemoveExternalExport offers to remove an external export.
+func (s *fixSearch) offerRemoveExternalExport() {
+	e, ok := s.Result.Descriptor.Key(load.KeyExports)
+	text, read := s.Text(s.problem.Place.File)
+	if !ok || !read || s.problem.Place.Span.Len() == 0 || !isWithin(s.problem.Place.Span, e.ValueSpan) {
 		return
 	}
 
-	cut := c.p.Place.Span
+	cut := s.problem.Place.Span
 	if n := strings.IndexByte(text[cut.End:e.ValueSpan.End], ','); n >= 0 {
 		cut.End += n + 1
 		for cut.End < e.ValueSpan.End && text[cut.End] == ' ' {
@@ -175,33 +177,33 @@ func (c *fixSearch) dropExternal() {
 		cut.Start = e.ValueSpan.Start + n
 	} else {
 		whole := source.Span{Start: e.KeySpan.Start, End: e.ValueSpan.End}
-		c.dropLine(diag.Say("Export nothing"), source.Place{File: c.p.Place.File, Span: whole})
+		s.offerRemoveLines(diag.Say("Export nothing"), source.Place{File: s.problem.Place.File, Span: whole})
 		return
 	}
 
-	c.put(diag.Say("Remove the export"), source.Place{File: c.p.Place.File, Span: cut}, "")
+	s.offerReplace(diag.Say("Remove the export"), source.Place{File: s.problem.Place.File, Span: cut}, "")
 }
 
 // fixInvalidVariableName offers to rename the type of an external export if its name is invalid.
-func invalidVariable(c *fixSearch) {
-	prefix, _ := model.SplitName(c.detail(diag.KindVariable))
-	c.renameType(prefix)
+func fixInvalidVariableName(s *fixSearch) {
+	prefix, _ := model.SplitName(s.detail(diag.KindVariable))
+	s.offerRenameType(prefix)
 }
 
 // fixUnknownExternalExport offers to remove an external export of an unknown variable.
-func unknownExternal(c *fixSearch) { c.dropExternal() }
+func fixUnknownExternalExport(s *fixSearch) { s.offerRemoveExternalExport() }
 
 // fixDuplicateAlias offers a unique alias for an external export.
-func takenAlias(c *fixSearch) {
-	for _, e := range c.Result.App.Descriptor.Exports {
-		if e.Span != c.p.Place.Span {
+func fixDuplicateAlias(s *fixSearch) {
+	for _, e := range s.Result.App.Descriptor.Exports {
+		if e.Span != s.problem.Place.Span {
 			continue
 		}
 
 		alias := strings.ReplaceAll(e.Variable, ".", "_")
 
 		taken := func(name string) bool {
-			for _, other := range c.Result.App.Descriptor.Exports {
+			for _, other := range s.Result.App.Descriptor.Exports {
 				if other.Alias == name {
 					return true
 				}
@@ -210,10 +212,10 @@ func takenAlias(c *fixSearch) {
 		}
 
 		alias = model.FreeName(alias, taken)
-		c.put(diag.Say("Write %s", e.Variable+" as "+alias), c.p.Place, e.Variable+" as "+alias)
+		s.offerReplace(diag.Say("Write %s", e.Variable+" as "+alias), s.problem.Place, e.Variable+" as "+alias)
 	}
 
-	c.dropExternal()
+	s.offerRemoveExternalExport()
 }
 
 // descriptorKeys are the valid keys.
@@ -224,35 +226,35 @@ var descriptorKeys = []string{
 }
 
 // fixUnknownKey offers to correct a misspelt key, or to remove it.
-func unknownKey(c *fixSearch) {
+func fixUnknownKey(s *fixSearch) {
 	var free []string
 	for _, key := range descriptorKeys {
-		if _, there := c.Result.Descriptor.Key(key); !there {
+		if _, there := s.Result.Descriptor.Key(key); !there {
 			free = append(free, key)
 		}
 	}
 
-	e, ok := c.entryAt(c.p.Place)
+	e, ok := s.entryAt(s.problem.Place)
 	if !ok {
 		return
 	}
 
-	c.replaceBy(source.Place{File: c.p.Place.File, Span: e.KeySpan}, c.like(e.Key, free))
-	c.dropKey(diag.Say("Remove the key"), e)
+	s.offerNames(source.Place{File: s.problem.Place.File, Span: e.KeySpan}, s.similarNames(e.Key, free))
+	s.offerRemoveKey(diag.Say("Remove the key"), e)
 }
 
-func (c *fixSearch) dropKey(title diag.Phrase, e load.Entry) {
+func (s *fixSearch) offerRemoveKey(title diag.Phrase, e load.Entry) {
 	whole := source.Span{Start: e.KeySpan.Start, End: max(e.KeySpan.End, e.ValueSpan.End)}
-	c.dropLine(title, source.Place{File: c.p.Place.File, Span: whole})
+	s.offerRemoveLines(title, source.Place{File: s.problem.Place.File, Span: whole})
 }
 
 // entryAt returns the key of the descriptor whose lines contain a place.
-func (c *fixSearch) entryAt(at source.Place) (load.Entry, bool) {
-	if c.Result.Descriptor == nil || at.File != c.descriptorFile() {
+func (s *fixSearch) entryAt(at source.Place) (load.Entry, bool) {
+	if s.Result.Descriptor == nil || at.File != s.descriptorFile() {
 		return load.Entry{}, false
 	}
 
-	for _, e := range c.Result.Descriptor.Entries {
+	for _, e := range s.Result.Descriptor.Entries {
 		whole := source.Span{Start: e.KeySpan.Start, End: max(e.KeySpan.End, e.ValueSpan.End)}
 		if whole.Contains(at.Span.Start) {
 			return e, true

@@ -12,56 +12,57 @@ import (
 )
 
 // unlessAlreadyFixed returns a finder that only runs find if the finding itself has no fix.
-func unlessKnown(find func(*fixSearch)) func(*fixSearch) {
-	return func(c *fixSearch) {
-		if len(c.fixes) == 0 {
-			find(c)
+func unlessAlreadyFixed(find func(*fixSearch)) func(*fixSearch) {
+	return func(s *fixSearch) {
+		if len(s.fixes) == 0 {
+			find(s)
 		}
 	}
 }
 
 // fixLegacySyntax offers to convert old syntax for which the finding itself has no fix: the installer of a facet, and
 // the property channel beside channels.
-func legacy(c *fixSearch) {
-	b, p, ok := c.property()
+func fixLegacySyntax(s *fixSearch) {
+	b, p, ok := s.findingProperty()
 	switch {
 	case !ok:
-	case b.node.Kind() == syntax.Facet && b.word(p.Name()) == "installer" && c.p.Place.Span == p.Name().Shift(b.base):
-		c.facetInstaller(b, p)
-	case b.node.Kind() == syntax.Instance && b.word(p.Name()) == "channel":
-		c.channel(b, p)
+	case b.node.Kind() == syntax.Facet && b.chunkText(p.Name()) == "installer" &&
+		s.problem.Place.Span == p.Name().Shift(b.base):
+		s.offerMoveInstaller(b, p)
+	case b.node.Kind() == syntax.Instance && b.chunkText(p.Name()) == "channel":
+		s.offerRenameChannel(b, p)
 	}
 }
 
 // offerMoveInstaller offers to move the installer of a facet to the components that use it.
-func (c *fixSearch) facetInstaller(b body, p syntax.Node) {
-	f := c.graph.Facet(b.word(b.node.Name()))
+func (s *fixSearch) offerMoveInstaller(b body, p syntax.Node) {
+	f := s.graph.Facet(b.chunkText(b.node.Name()))
 	if f == nil {
 		return
 	}
 
-	edits := []source.Edit{b.remove(p)}
-	for _, t := range c.graph.Members(f) {
-		if !c.takesFrom(t, f) {
+	edits := []source.Edit{b.removeNode(p)}
+	for _, t := range s.graph.Members(f) {
+		if !s.needsOwnInstaller(t, f) {
 			continue
 		}
 
-		own, ok := bodyOf(c.Result, t.Origin)
+		own, ok := bodyOf(s.Result, t.Origin)
 		if !ok {
 			return
 		}
 
-		edits = append(edits, own.add("installer", c.graph.Installer(t))...)
+		edits = append(edits, own.addProperty("installer", s.graph.Installer(t))...)
 	}
 
-	c.offer(diag.Say("Set the installer in the components"), edits...)
+	s.offer(diag.Say("Set the installer in the components"), edits...)
 }
 
 // needsOwnInstaller reports whether a component needs its own installer when the facet loses it. This is the case if
 // neither the component nor a super component sets an installer, and no super component has the facet.
-func (c *fixSearch) takesFrom(t *model.Component, f *model.Facet) bool {
-	for _, super := range c.graph.Supers(t) {
-		if super.Installer.Name != "" || (super != t && slices.Contains(c.graph.FacetsOf(super), f)) {
+func (s *fixSearch) needsOwnInstaller(t *model.Component, f *model.Facet) bool {
+	for _, super := range s.graph.Supers(t) {
+		if super.Installer.Name != "" || (super != t && slices.Contains(s.graph.FacetsOf(super), f)) {
 			return false
 		}
 	}
@@ -69,40 +70,41 @@ func (c *fixSearch) takesFrom(t *model.Component, f *model.Facet) bool {
 }
 
 // offerRenameChannel offers to rename the property channel to channels. If both exist, it merges their lists.
-func (c *fixSearch) channel(b body, p syntax.Node) {
+func (s *fixSearch) offerRenameChannel(b body, p syntax.Node) {
 	modern, there := b.property("channels")
 	if !there {
 		return
 	}
 
-	c.fixes = nil
-	c.offer(diag.Say("Merge both lists"), b.edit(b.value(modern), b.merged(modern, p)), b.remove(p))
+	s.fixes = nil
+	s.offer(diag.Say("Merge both lists"), b.edit(b.valueSpan(modern), b.mergeEntries(modern, p)), b.removeNode(p))
 }
 
 // fixRepeatedExport offers to remove the unused declarations, which are all but the last (DSL-43).
-func repeatedExport(c *fixSearch) {
-	b, _, ok := c.property()
+func fixRepeatedExport(s *fixSearch) {
+	b, _, ok := s.findingProperty()
 	if !ok {
 		return
 	}
 
-	owner := b.word(b.node.Name())
-	name := model.FullName(owner, c.word(c.p.Place))
-	for _, prop := range b.all("exports") {
-		l := b.list(prop)
+	owner := b.chunkText(b.node.Name())
+	name := model.FullName(owner, s.textAt(s.problem.Place))
+	for _, prop := range b.propertiesNamed("exports") {
+		l := b.parseList(prop)
 		for i := range l.entries {
-			own, _, _ := strings.Cut(l.text(i), "=")
-			earlier := l.entries[i].Start < c.p.Place.Span.Start && !l.entries[i].Contains(c.p.Place.Span.Start)
-			if earlier && model.FullName(owner, bareName(own)) == name {
-				c.offer(diag.Say("Remove the unused declaration"), l.without(i)...)
+			own, _, _ := strings.Cut(l.entryText(i), "=")
+			earlier := l.entries[i].Start < s.problem.Place.Span.Start &&
+				!l.entries[i].Contains(s.problem.Place.Span.Start)
+			if earlier && model.FullName(owner, exportName(own)) == name {
+				s.offer(diag.Say("Remove the unused declaration"), l.without(i)...)
 				return
 			}
 		}
 	}
 }
 
-// bareName returns the name of an exported variable without random[...].
-func bareName(entry string) string {
+// exportName returns the name of an exported variable without random[...].
+func exportName(entry string) string {
 	entry = syntax.Trim(entry)
 	if strings.HasPrefix(strings.ToLower(entry), "random[") {
 		if _, rest, ok := strings.Cut(entry, "]"); ok {
@@ -114,22 +116,22 @@ func bareName(entry string) string {
 
 // fixRepeatedImport offers to remove the first of two equal imports, because the flags of the last import are used. If
 // a wildcard includes an import, that import is removed.
-func repeatedImport(c *fixSearch) {
-	b, _, ok := c.property()
+func fixRepeatedImport(s *fixSearch) {
+	b, _, ok := s.findingProperty()
 	if !ok {
 		return
 	}
 
-	word := c.word(c.p.Place)
-	for _, prop := range b.all("imports") {
-		l := b.list(prop)
+	word := s.textAt(s.problem.Place)
+	for _, prop := range b.propertiesNamed("imports") {
+		l := b.parseList(prop)
 		for i := range l.entries {
-			if l.entries[i].Contains(c.p.Place.Span.Start) {
+			if l.entries[i].Contains(s.problem.Place.Span.Start) {
 				break
 			}
 
-			if l.entries[i].Start < c.p.Place.Span.Start && reference(l.text(i)) == word {
-				c.offer(diag.Say("Remove the unused import"), l.without(i)...)
+			if l.entries[i].Start < s.problem.Place.Span.Start && importWithoutFlags(l.entryText(i)) == word {
+				s.offer(diag.Say("Remove the unused import"), l.without(i)...)
 				return
 			}
 		}
@@ -139,11 +141,11 @@ func repeatedImport(c *fixSearch) {
 		return
 	}
 
-	c.dropEntry(diag.Say("Remove %s", word), c.p.Place)
+	s.offerRemoveEntry(diag.Say("Remove %s", word), s.problem.Place)
 }
 
-// reference returns an import without its flags.
-func reference(entry string) string {
+// importWithoutFlags returns an import without its flags.
+func importWithoutFlags(entry string) string {
 	list, _, _ := syntax.ScanImports(entry)
 	if len(list) != 1 {
 		return ""
@@ -152,36 +154,38 @@ func reference(entry string) string {
 }
 
 // fixByRemovingEntry offers to remove the entry of a list that the finding is about.
-func dropNamed(c *fixSearch) { c.dropEntry(diag.Say("Remove %s", c.word(c.p.Place)), c.p.Place) }
+func fixByRemovingEntry(s *fixSearch) {
+	s.offerRemoveEntry(diag.Say("Remove %s", s.textAt(s.problem.Place)), s.problem.Place)
+}
 
 // fixMultipleInheritance offers to keep only one of several extended components.
-func oneSuper(c *fixSearch) {
-	b, p, ok := c.property()
+func fixMultipleInheritance(s *fixSearch) {
+	b, p, ok := s.findingProperty()
 	if !ok {
 		return
 	}
 
-	l := b.list(p)
+	l := b.parseList(p)
 	for i := range l.entries {
-		if model.IsID(l.text(i)) {
-			c.offer(diag.Say("Extend only %s", l.text(i)), b.edit(b.value(p), l.text(i)))
+		if model.IsID(l.entryText(i)) {
+			s.offer(diag.Say("Extend only %s", l.entryText(i)), b.edit(b.valueSpan(p), l.entryText(i)))
 		}
 	}
 }
 
 // fixInstanceInType offers to move an instance from a type to an instances file.
-func instanceInType(c *fixSearch) {
-	b, ok := c.body()
-	entry := c.Result.App.Descriptor.InstanceEntry
+func fixInstanceInType(s *fixSearch) {
+	b, ok := s.findingBody()
+	entry := s.Result.App.Descriptor.InstanceEntry
 	if !ok || b.node.Kind() != syntax.Instance {
 		return
 	}
 
 	cut := b.edit((&block{body: b}).withSurroundings(), "")
 	if entry != "" {
-		text := unindented(b.span().Of(b.text), indentOf(b.text, b.span().Start))
-		if files, edits, ok := c.appendTo(inProject(c.Result, "instances", entry), text); ok {
-			c.fixes = append(c.fixes, diag.Fix{
+		text := unindentLines(b.span().Of(b.text), indentOf(b.text, b.span().Start))
+		if files, edits, ok := s.appendToFile(projectPath(s.Result, "instances", entry), text); ok {
+			s.fixes = append(s.fixes, diag.Fix{
 				Title: diag.Say("Move it to %s", entry),
 				Edits: append(edits, cut),
 				Files: files,
@@ -189,20 +193,20 @@ func instanceInType(c *fixSearch) {
 		}
 	}
 
-	c.offer(diag.Say("Remove the instance"), cut)
+	s.offer(diag.Say("Remove the instance"), cut)
 }
 
-// states are the valid states of a saved instance.
-var states = []string{
+// instanceStates are the valid states of a saved instance.
+var instanceStates = []string{
 	"not_deployed", "deploying", "deployed_stopped", "unresolved",
 	"waiting_for_ancestor", "starting", "deployed_started", "stopping",
 	"undeploying", "problem",
 }
 
 // fixUnknownState offers to correct a misspelt state, or to remove it.
-func unknownState(c *fixSearch) {
-	c.replaceBy(c.p.Place, c.like(c.word(c.p.Place), states))
-	c.dropProperty(diag.Say("Remove the property"), c.p.Place)
+func fixUnknownState(s *fixSearch) {
+	s.offerNames(s.problem.Place, s.similarNames(s.textAt(s.problem.Place), instanceStates))
+	s.offerRemoveProperty(diag.Say("Remove the property"), s.problem.Place)
 }
 
 // metaNames are the meta-variables, which are replaced in values (MOD-115).
@@ -212,8 +216,8 @@ var metaNames = []string{
 }
 
 // fixUnknownMetaVariable offers a meta-variable with the same ending, or with a similar name.
-func unknownMeta(c *fixSearch) {
-	word := c.word(c.p.Place)
+func fixUnknownMetaVariable(s *fixSearch) {
+	word := s.textAt(s.problem.Place)
 	name := strings.ToUpper(strings.TrimSuffix(strings.TrimPrefix(word, "$("), ")"))
 	var near []string
 	for _, known := range metaNames {
@@ -223,21 +227,21 @@ func unknownMeta(c *fixSearch) {
 	}
 
 	if len(near) == 0 {
-		for _, known := range c.like("ROBOCONF_"+strings.TrimPrefix(name, "ROBOCONF_"), metaNames) {
+		for _, known := range s.similarNames("ROBOCONF_"+strings.TrimPrefix(name, "ROBOCONF_"), metaNames) {
 			near = append(near, "$("+known+")")
 		}
 	}
 
 	if strings.HasPrefix(word, "$(") {
-		c.replaceBy(c.p.Place, near)
+		s.offerNames(s.problem.Place, near)
 	}
 }
 
 // fixPortConflict offers another value for the second of two equal ports.
-func freePort(c *fixSearch) {
-	at := c.exact()
+func fixPortConflict(s *fixSearch) {
+	at := s.exactPlace()
 	used := map[int]bool{}
-	for _, i := range model.Walk(c.Result.App.Instances) {
+	for _, i := range model.Walk(s.Result.App.Instances) {
 		for _, o := range i.Overrides {
 			if n, err := strconv.Atoi(syntax.Trim(o.Value)); err == nil {
 				used[n] = true
@@ -249,68 +253,69 @@ func freePort(c *fixSearch) {
 		used[n] = true
 	}
 
-	b, p, ok := c.propertyAt(at)
+	b, p, ok := s.propertyAt(at)
 	if !ok {
 		return
 	}
 
 	if port, ok := model.FreePort(used); ok {
-		c.offer(diag.Say("Use port %s", strconv.Itoa(port)), b.edit(b.value(p), strconv.Itoa(port)))
+		s.offer(diag.Say("Use port %s", strconv.Itoa(port)), b.edit(b.valueSpan(p), strconv.Itoa(port)))
 	}
 
-	c.offer(diag.Say("Use a random port"), b.remove(p))
+	s.offer(diag.Say("Use a random port"), b.removeNode(p))
 }
 
 // fixImportDeadlock offers to make one of the imports of a cycle optional.
-func deadlock(c *fixSearch) {
-	for _, r := range c.p.Related {
-		b, p, ok := c.propertyAt(r.Place)
-		if !ok || b.word(p.Name()) != "imports" {
+func fixImportDeadlock(s *fixSearch) {
+	for _, r := range s.problem.Related {
+		b, p, ok := s.propertyAt(r.Place)
+		if !ok || b.chunkText(p.Name()) != "imports" {
 			continue
 		}
 
-		l := b.list(p)
-		if n := l.at(r.Place.Span.Start); n >= 0 && !strings.HasSuffix(strings.ToLower(l.text(n)), "(optional)") {
+		l := b.parseList(p)
+		if n := l.indexAt(r.Place.Span.Start); n >= 0 &&
+			!strings.HasSuffix(strings.ToLower(l.entryText(n)), "(optional)") {
 			edit := optionalEdit(source.Place{File: b.file, Span: l.entries[n]})
-			c.offer(diag.Say("Mark the import of %s optional", reference(l.text(n))), edit)
+			s.offer(diag.Say("Mark the import of %s optional", importWithoutFlags(l.entryText(n))), edit)
 		}
 	}
 }
 
 // fixUnusedFacet offers to remove a facet without effect, with all references to it.
-func unusedFacet(c *fixSearch) {
-	if f := c.graph.Facet(c.p.On); f != nil {
-		c.removeFacet(f)
+func fixUnusedFacet(s *fixSearch) {
+	if f := s.graph.Facet(s.problem.On); f != nil {
+		s.offerRemoveFacet(f)
 	}
 }
 
 // fixUnreachableComponent offers to add a component that no root can contain to the children of machines.
-func unheld(c *fixSearch) {
-	if t := c.component(); t != nil {
-		c.holders(t)
+func fixUnreachableComponent(s *fixSearch) {
+	if t := s.findingComponent(); t != nil {
+		s.offerParents(t)
 	}
 }
 
 // fixShadowedVariable offers to remove a variable that is already inherited with the same value.
-func shadowedVariable(c *fixSearch) { c.dropExport(diag.Say("Remove the variable")) }
+func fixShadowedVariable(s *fixSearch) { s.offerRemoveExport(diag.Say("Remove the variable")) }
 
 // fixUnusedExport offers to remove a variable that no component imports.
-func unusedExport(c *fixSearch) { c.dropExport(diag.Say("Stop exporting it")) }
+func fixUnusedExport(s *fixSearch) { s.offerRemoveExport(diag.Say("Stop exporting it")) }
 
 // offerRemoveExport offers to remove a variable with all its declarations in the block.
-func (c *fixSearch) dropExport(title diag.Phrase) {
-	b, _, ok := c.property()
+func (s *fixSearch) offerRemoveExport(title diag.Phrase) {
+	b, _, ok := s.findingProperty()
 	if !ok {
 		return
 	}
 
-	name := c.word(c.p.Place)
+	name := s.textAt(s.problem.Place)
 	var edits []source.Edit
-	for _, p := range b.all("exports") {
-		l := b.list(p)
+	for _, p := range b.propertiesNamed("exports") {
+		l := b.parseList(p)
 		var drop []int
 		for i := range l.entries {
-			if own, _, _ := strings.Cut(l.text(i), "="); bareName(own) == name {
+			if own, _, _ := strings.Cut(l.entryText(i), "="); exportName(own) == name {
 				drop = append(drop, i)
 			}
 		}
@@ -320,90 +325,91 @@ func (c *fixSearch) dropExport(title diag.Phrase) {
 		}
 	}
 
-	c.offer(title, edits...)
+	s.offer(title, edits...)
 }
 
 // fixAmbiguousInheritedValue offers to set the variable in the component, so that it does not depend on the inherited
 // values.
-func ownValue(c *fixSearch) {
-	t := c.component()
-	_, local := model.SplitName(c.detail(diag.KindVariable))
+func fixAmbiguousInheritedValue(s *fixSearch) {
+	t := s.findingComponent()
+	_, local := model.SplitName(s.detail(diag.KindVariable))
 	if t == nil || local == "" {
 		return
 	}
 
-	b, ok := bodyOf(c.Result, t.Origin)
+	b, ok := bodyOf(s.Result, t.Origin)
 	if !ok {
 		return
 	}
 
 	var values []string
-	for _, v := range c.graph.Exports(t) {
+	for _, v := range s.graph.Exports(t) {
 		prefix, name := model.SplitName(v.Name)
 		if name == local && prefix != t.Name && v.Value.Set &&
-			!slices.Contains(values, v.Value.Text) && len(values) < atMost {
+			!slices.Contains(values, v.Value.Text) && len(values) < maxSimilarFixes {
 			values = append(values, v.Value.Text)
 		}
 	}
 
 	for _, value := range values {
-		c.offer(diag.Say("Set %s to %s here", local, value), b.addTo("exports", local+" = "+syntax.Quote(value))...)
+		s.offer(diag.Say("Set %s to %s here", local, value),
+			b.addListEntry("exports", local+" = "+syntax.Quote(value))...)
 	}
 }
 
 // fixInheritedRandom offers to declare an inherited random port again.
-func ownRandom(c *fixSearch) {
-	t := c.component()
-	_, local := model.SplitName("." + c.detail(diag.KindVariable))
+func fixInheritedRandom(s *fixSearch) {
+	t := s.findingComponent()
+	_, local := model.SplitName("." + s.detail(diag.KindVariable))
 	if t == nil || !model.IsID(local) {
 		return
 	}
 
-	if b, ok := bodyOf(c.Result, t.Origin); ok {
-		c.offer(diag.Say("Declare it here as well"), b.addTo("exports", "random[port] "+local)...)
+	if b, ok := bodyOf(s.Result, t.Origin); ok {
+		s.offer(diag.Say("Declare it here as well"), b.addListEntry("exports", "random[port] "+local)...)
 	}
 }
 
 // fixValuelessExport offers to add a default to a variable.
-func valuelessExport(c *fixSearch) {
-	if _, value, ok := c.exportAt(c.p.Place); ok && value.Len() == 0 {
-		end := source.Place{File: c.p.Place.File, Span: source.Span{Start: value.Start, End: value.Start}}
-		c.put(diag.Say("Give it a default"), end, " = "+placeholder)
+func fixValuelessExport(s *fixSearch) {
+	if _, value, ok := s.exportAt(s.problem.Place); ok && value.Len() == 0 {
+		end := source.Place{File: s.problem.Place.File, Span: source.Span{Start: value.Start, End: value.Start}}
+		s.offerReplace(diag.Say("Give it a default"), end, " = "+placeholder)
 	}
 }
 
 // fixEmptyDefault offers to remove an empty default, or to set a default that other tools accept.
-func emptyDefault(c *fixSearch) {
-	entry, value, ok := c.exportAt(c.p.Place)
+func fixEmptyDefault(s *fixSearch) {
+	entry, value, ok := s.exportAt(s.problem.Place)
 	if !ok || value.Len() == 0 {
 		return
 	}
 
-	c.put(diag.Say("Remove the default"), source.Place{File: c.p.Place.File, Span: value}, "")
-	whole := source.Place{File: c.p.Place.File, Span: source.Span{Start: value.Start, End: entry.End}}
-	c.put(diag.Say("Write %s", placeholder), whole, " = "+placeholder)
+	s.offerReplace(diag.Say("Remove the default"), source.Place{File: s.problem.Place.File, Span: value}, "")
+	whole := source.Place{File: s.problem.Place.File, Span: source.Span{Start: value.Start, End: entry.End}}
+	s.offerReplace(diag.Say("Write %s", placeholder), whole, " = "+placeholder)
 }
 
 // fixInvalidPort offers to remove the value of a random port.
-func wrongPort(c *fixSearch) {
-	at := c.exact()
-	b, p, ok := c.propertyAt(at)
+func fixInvalidPort(s *fixSearch) {
+	at := s.exactPlace()
+	b, p, ok := s.propertyAt(at)
 	if !ok {
 		return
 	}
 
 	if b.node.Kind() == syntax.Instance {
-		c.offer(diag.Say("Use a random port"), b.remove(p))
+		s.offer(diag.Say("Use a random port"), b.removeNode(p))
 		return
 	}
 
-	c.dropEntry(diag.Say("Use a random port"), at)
+	s.offerRemoveEntry(diag.Say("Use a random port"), at)
 }
 
 // fixUnboundPrefix offers a prefix that an open application exports, or to remove the import.
-func unboundPrefix(c *fixSearch) {
+func fixUnboundPrefix(s *fixSearch) {
 	var known []string
-	for _, n := range c.Beside {
+	for _, n := range s.Beside {
 		if n.Result == nil {
 			continue
 		}
@@ -413,20 +419,22 @@ func unboundPrefix(c *fixSearch) {
 		}
 	}
 
-	word := c.word(c.p.Place)
+	word := s.textAt(s.problem.Place)
 	prefix, local := model.SplitName(word)
-	for _, name := range c.like(prefix, known) {
-		c.replaceBy(c.p.Place, []string{name + "." + local})
+	for _, name := range s.similarNames(prefix, known) {
+		s.offerNames(s.problem.Place, []string{name + "." + local})
 	}
 }
 
 // fixLocalPrefix offers a unique prefix for the exports.
-func localPrefix(c *fixSearch) {
-	prefix := model.FreeName(exportsPrefix(c), func(name string) bool {
-		return c.graph.Component(name) != nil || c.graph.Facet(name) != nil
+func fixLocalPrefix(s *fixSearch) {
+	prefix := model.FreeName(exportsPrefix(s), func(name string) bool {
+		return s.graph.Component(name) != nil || s.graph.Facet(name) != nil
 	})
-	c.put(diag.Say("Write %s", prefix), c.p.Place, prefix)
+	s.offerReplace(diag.Say("Write %s", prefix), s.problem.Place, prefix)
 }
 
 // fixByRemovingLine offers to remove the line of the finding.
-func unusedLine(c *fixSearch) { c.dropLine(diag.Say("Remove the line"), c.p.Place) }
+func fixByRemovingLine(s *fixSearch) {
+	s.offerRemoveLines(diag.Say("Remove the line"), s.problem.Place)
+}

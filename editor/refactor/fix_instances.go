@@ -12,63 +12,63 @@ import (
 
 // fixMisplacedInstance offers to move an instance to an allowed place: below an existing instance, or below a new
 // instance around it.
-func misplaced(c *fixSearch) {
-	i := c.instance()
+func fixMisplacedInstance(s *fixSearch) {
+	i := s.findingInstance()
 	if i == nil {
 		return
 	}
 
-	t := c.graph.Component(i.Component)
-	b, ok := bodyOf(c.Result, i.Origin)
+	t := s.graph.Component(i.Component)
+	b, ok := bodyOf(s.Result, i.Origin)
 	if t == nil || !ok {
 		return
 	}
 
-	if c.p.Code == diag.RMMissingInstanceParent {
-		c.wrap(b, t)
+	if s.problem.Code == diag.RMMissingInstanceParent {
+		s.offerWrapInParents(b, t)
 	}
 
-	c.moveBelow(b, t)
+	s.offerMoveBelowParents(b, t)
 
-	if c.p.Code != diag.RMInvalidInstanceParent {
+	if s.problem.Code != diag.RMInvalidInstanceParent {
 		return
 	}
 
-	if c.graph.IsRoot(t) {
-		c.moveOut(b)
+	if s.graph.IsRoot(t) {
+		s.offerMoveToRoot(b)
 	}
 
-	if over := model.Find(c.Result.App.Instances, model.Parent(c.p.On)); over != nil {
-		holder := c.graph.Component(over.Component)
-		if holder == nil || below(c.graph, t)[holder] || c.graph.IsRoot(t) {
+	if over := model.Find(s.Result.App.Instances, model.Parent(s.problem.On)); over != nil {
+		holder := s.graph.Component(over.Component)
+		if holder == nil || descendantsOf(s.graph, t)[holder] || s.graph.IsRoot(t) {
 			return
 		}
 
-		if h, ok := bodyOf(c.Result, holder.Origin); ok {
-			c.offer(diag.Say("Let %s run on %s", t.Name, holder.Name), h.addTo("children", t.Name)...)
+		if h, ok := bodyOf(s.Result, holder.Origin); ok {
+			s.offer(diag.Say("Let %s run on %s", t.Name, holder.Name), h.addListEntry("children", t.Name)...)
 		}
 	}
 }
 
 // offerWrapInParents offers to add the missing parent instances around a block.
-func (c *fixSearch) wrap(b body, t *model.Component) {
+func (s *fixSearch) offerWrapInParents(b body, t *model.Component) {
 	n := 0
-	for _, over := range c.graph.Ancestors(t) {
-		way := wayUp(c.graph, over)
-		if way == nil || n == atMost {
+	for _, over := range s.graph.Ancestors(t) {
+		way := chainToRoot(s.graph, over)
+		if way == nil || n == maxSimilarFixes {
 			continue
 		}
 
 		n++
 
 		end := syntax.LineEnd(b.text[b.span().Start:])
-		by := step(b.text)
+		by := indentUnit(b.text)
 		var head, tail strings.Builder
 		for depth, holder := range slices.Backward(way) {
 			indent := strings.Repeat(by, len(way)-1-depth)
 			head.WriteString(indent + "instance of " + holder.Name + " {" + end)
-			head.WriteString(indent + by + "name: " + c.freeInstance(holder.Name) + ";" + end)
-			for _, v := range valueless(c.graph, holder) {
+			head.WriteString(indent + by + "name: " + s.reserveInstanceName(holder.Name) + ";" + end)
+			for _, v := range requiredVariables(s.graph, holder) {
 				head.WriteString(indent + by + v + ": " + placeholder + ";" + end)
 			}
 			head.WriteString(end)
@@ -79,18 +79,18 @@ func (c *fixSearch) wrap(b body, t *model.Component) {
 		}
 
 		span := b.span()
-		inner := indented(span.Of(b.text), strings.Repeat(by, len(way)))
+		inner := indentLines(span.Of(b.text), strings.Repeat(by, len(way)))
 		if !strings.HasSuffix(inner, "\n") {
 			inner += end
 		}
 
-		c.offer(diag.Say("Put it on a new instance of %s", over.Name), b.edit(span, head.String()+inner+tail.String()))
+		s.offer(diag.Say("Put it on a new instance of %s", over.Name), b.edit(span, head.String()+inner+tail.String()))
 	}
 }
 
 // chainToRoot returns a chain of components that leads from a component to a root, each allowed below the next. It
 // returns nil if there is no such root.
-func wayUp(g *model.Graph, from *model.Component) []*model.Component {
+func chainToRoot(g *model.Graph, from *model.Component) []*model.Component {
 	before := map[*model.Component]*model.Component{from: nil}
 	for todo := []*model.Component{from}; len(todo) > 0; todo = todo[1:] {
 		one := todo[0]
@@ -114,14 +114,14 @@ func wayUp(g *model.Graph, from *model.Component) []*model.Component {
 	return nil
 }
 
-// valueless returns the local names of the variables that each instance of a component must set (MOD-116).
-func valueless(g *model.Graph, t *model.Component) (list []string) {
+// requiredVariables returns the local names of the variables that each instance of a component must set (MOD-116).
+func requiredVariables(g *model.Graph, t *model.Component) (list []string) {
 	for _, v := range g.Exports(t) {
 		if v.Value.Set || v.Random || model.IsNetworkName(v.Name) {
 			continue
 		}
 
-		if _, local := model.SplitName(v.Name); alone(g, t, local) {
+		if _, local := model.SplitName(v.Name); isUniqueLocalName(g, t, local) {
 			list = append(list, local)
 		} else {
 			list = append(list, v.Name)
@@ -131,8 +131,8 @@ func valueless(g *model.Graph, t *model.Component) (list []string) {
 	return list
 }
 
-// indented adds indentation to each line that is not blank.
-func indented(text, by string) string {
+// indentLines adds indentation to each line that is not blank.
+func indentLines(text, by string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
 		if !isBlank(line) {
@@ -144,8 +144,8 @@ func indented(text, by string) string {
 	return b.String()
 }
 
-// unindented removes indentation from the start of lines.
-func unindented(text, by string) string {
+// unindentLines removes indentation from the start of lines.
+func unindentLines(text, by string) string {
 	var b strings.Builder
 	for line := range strings.Lines(text) {
 		b.WriteString(strings.TrimPrefix(line, by))
@@ -153,34 +153,34 @@ func unindented(text, by string) string {
 	return b.String()
 }
 
-// moveBelow offers to move a block below instances that can contain it.
-func (c *fixSearch) moveBelow(b body, t *model.Component) {
+// offerMoveBelowParents offers to move a block below instances that can contain it.
+func (s *fixSearch) offerMoveBelowParents(b body, t *model.Component) {
 	n := 0
 	done := map[source.Place]bool{}
-	eachInstance(c.Result.App.Instances, func(branch []*model.Instance) bool {
+	eachInstance(s.Result.App.Instances, func(branch []*model.Instance) bool {
 		i := branch[len(branch)-1]
-		holder := c.graph.Component(i.Component)
-		if holder == nil || !c.graph.MayContain(holder, t) || done[i.Place(i.Header)] {
+		holder := s.graph.Component(i.Component)
+		if holder == nil || !s.graph.MayContain(holder, t) || done[i.Place(i.Header)] {
 			return true
 		}
 
 		done[i.Place(i.Header)] = true
 
-		into, ok := bodyOf(c.Result, i.Origin)
-		inside := into.file == b.file && into.base == b.base && within(into.node.Span(), b.node.Span())
-		if !ok || inside || model.Find(i.Children, "/"+baseName(c.p.On)) != nil {
+		into, ok := bodyOf(s.Result, i.Origin)
+		inside := into.file == b.file && into.base == b.base && isWithin(into.node.Span(), b.node.Span())
+		if !ok || inside || model.Find(i.Children, "/"+baseName(s.problem.On)) != nil {
 			return true
 		}
 
 		n++
-		c.offer(diag.Say("Move it to %s", pathOf(branch)), into.insideText(b),
+		s.offer(diag.Say("Move it to %s", pathOf(branch)), into.appendCopyOf(b),
 			b.edit((&block{body: b}).withSurroundings(), ""))
 
-		return n < atMost
+		return n < maxSimilarFixes
 	})
 }
 
-func within(inner, outer source.Span) bool {
+func isWithin(inner, outer source.Span) bool {
 	return outer.Start <= inner.Start && inner.End <= outer.End
 }
 
@@ -188,26 +188,26 @@ func within(inner, outer source.Span) bool {
 func baseName(path string) string { return path[strings.LastIndexByte(path, '/')+1:] }
 
 // appendCopyOf returns the edit that copies another block before the closing bracket of b.
-func (b body) insideText(other body) source.Edit {
+func (b body) appendCopyOf(other body) source.Edit {
 	own := indentOf(other.text, other.span().Start)
 	indent := b.indentInside(indentOf(b.text, b.base+b.node.Head().Start))
 
 	end := syntax.LineEnd(b.text[b.span().Start:])
-	text := unindented(other.span().Of(other.text), own)
+	text := unindentLines(other.span().Of(other.text), own)
 	if !strings.HasSuffix(text, "\n") {
 		text += end
 	}
 
 	shut := b.node.Close().Start + b.base
 	start := strings.LastIndexByte(b.text[:shut], '\n') + 1
-	return b.edit(source.Span{Start: start, End: start}, end+indented(text, indent))
+	return b.edit(source.Span{Start: start, End: start}, end+indentLines(text, indent))
 }
 
-// moveOut offers to make a block a root instance.
-func (c *fixSearch) moveOut(b body) {
-	text := unindented(b.span().Of(b.text), indentOf(b.text, b.span().Start))
+// offerMoveToRoot offers to make a block a root instance.
+func (s *fixSearch) offerMoveToRoot(b body) {
+	text := unindentLines(b.span().Of(b.text), indentOf(b.text, b.span().Start))
 
-	f := c.Result.Files[b.file]
+	f := s.Result.Files[b.file]
 	start, chunk := f.Tree.ChunkAt(b.base)
 	end := start + len(chunk.Text())
 	nl := syntax.LineEnd(b.text[start:])
@@ -216,12 +216,12 @@ func (c *fixSearch) moveOut(b body) {
 	}
 
 	cut := b.edit((&block{body: b}).withSurroundings(), "")
-	c.offer(diag.Say("Make it a root"), b.edit(source.Span{Start: end, End: end}, nl+text), cut)
+	s.offer(diag.Say("Make it a root"), b.edit(source.Span{Start: end, End: end}, nl+text), cut)
 }
 
 // fixRepeatedInstance offers to rename or to remove one of several instances with the same path.
-func repeatedInstance(c *fixSearch) {
-	b, ok := c.body()
+func fixRepeatedInstance(s *fixSearch) {
+	b, ok := s.findingBody()
 	if !ok || b.node.Kind() != syntax.Instance {
 		return
 	}
@@ -231,51 +231,53 @@ func repeatedInstance(c *fixSearch) {
 		return
 	}
 
-	first := c.instance()
+	first := s.findingInstance()
 	if first != nil && first.Place(first.Header).Span.Start == b.base+b.node.Head().Start && first.File == b.file {
 		return // this is the declaration that the model uses
 	}
 
-	name := c.freeInstance(b.word(p.Value()))
-	c.offer(diag.Say("Call it %s", name), b.edit(b.value(p), name))
-	c.offer(diag.Say("Remove this instance"), b.edit((&block{body: b}).withSurroundings(), ""))
+	name := s.reserveInstanceName(b.chunkText(p.Value()))
+	s.offer(diag.Say("Call it %s", name), b.edit(b.valueSpan(p), name))
+	s.offer(diag.Say("Remove this instance"), b.edit((&block{body: b}).withSurroundings(), ""))
 }
 
 // fixUselessProperty offers to remove a property of an instance.
-func uselessProperty(c *fixSearch) { c.dropProperty(diag.Say("Remove the property"), c.exact()) }
+func fixUselessProperty(s *fixSearch) {
+	s.offerRemoveProperty(diag.Say("Remove the property"), s.exactPlace())
+}
 
 // fixNeverInstantiated offers to add an instance where the graph allows it.
-func neverInstantiated(c *fixSearch) {
-	if t := c.component(); t != nil {
-		c.addInstances(t)
+func fixNeverInstantiated(s *fixSearch) {
+	if t := s.findingComponent(); t != nil {
+		s.offerAddInstance(t)
 	}
 }
 
-// addInstances offers to add an instance of a component: as a root, or below existing instances.
-func (c *fixSearch) addInstances(t *model.Component) {
-	for _, a := range additions(c.Snapshot, c.notes, t) {
-		c.fixes = append(c.fixes, diag.Fix{Title: a.Title, Edits: a.Edits, Files: a.Files})
+// offerAddInstance offers to add an instance of a component: as a root, or below existing instances.
+func (s *fixSearch) offerAddInstance(t *model.Component) {
+	for _, a := range addInstanceActions(s.Snapshot, s.cache, t) {
+		s.fixes = append(s.fixes, diag.Fix{Title: a.Title, Edits: a.Edits, Files: a.Files})
 	}
 }
 
 // fixUnsatisfiedImport offers to add an instance that exports the prefix, or to make the import optional.
-func unsatisfied(c *fixSearch) {
-	full := c.detail(diag.KindVariable)
+func fixUnsatisfiedImport(s *fixSearch) {
+	full := s.detail(diag.KindVariable)
 	prefix, _ := model.SplitName(full + ".")
-	if t := c.graph.Component(prefix); t != nil {
-		c.addInstances(t)
-	} else if f := c.graph.Facet(prefix); f != nil {
-		for _, t := range firstOf(c.graph.Members(f), 2) {
-			c.addInstances(t)
+	if t := s.graph.Component(prefix); t != nil {
+		s.offerAddInstance(t)
+	} else if f := s.graph.Facet(prefix); f != nil {
+		for _, t := range firstN(s.graph.Members(f), 2) {
+			s.offerAddInstance(t)
 		}
 	}
 
-	i := c.instance()
+	i := s.findingInstance()
 	if i == nil {
 		return
 	}
 
-	c.offer(diag.Say("Mark the import optional"), loosen(c.graph, i.Component, prefix)...)
+	s.offer(diag.Say("Mark the import optional"), optionalImportEdits(s.graph, i.Component, prefix)...)
 }
 
 // optionalEdit returns the edit that makes the import at a place optional.
@@ -286,4 +288,4 @@ func optionalEdit(at source.Place) source.Edit {
 	}
 }
 
-func firstOf[T any](list []T, n int) []T { return list[:min(n, len(list))] }
+func firstN[T any](list []T, n int) []T { return list[:min(n, len(list))] }

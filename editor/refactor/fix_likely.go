@@ -16,23 +16,23 @@ import (
 
 // isSoftware reports whether a root that is not a machine is probably software that lacks a parent, because its
 // installer runs recipes and it is not used like a machine.
-func (c *fixSearch) isSoftware(t *model.Component) bool {
-	if installer := meantInstaller(c.graph, t); installer == model.MachineInstaller ||
-		!slices.Contains(installers, installer) {
+func (s *fixSearch) isSoftware(t *model.Component) bool {
+	if installer := intendedInstaller(s.graph, t); installer == model.MachineInstaller ||
+		!slices.Contains(builtinInstallers, installer) {
 		return false
 	}
 
-	holdsOthers := slices.ContainsFunc(c.Result.App.Instances, func(i *model.Instance) bool {
+	holdsOthers := slices.ContainsFunc(s.Result.App.Instances, func(i *model.Instance) bool {
 		return i.Component == t.Name && len(i.Children) > 0
 	})
 
-	return !holdsOthers && !c.exists(inProject(c.Result, "graph", t.Name, "target.properties"))
+	return !holdsOthers && !s.exists(projectPath(s.Result, "graph", t.Name, "target.properties"))
 }
 
 // hostComponents returns the names of the components whose instances contain an instance of t.
-func (c *fixSearch) hosts(t *model.Component) map[string]bool {
+func (s *fixSearch) hostComponents(t *model.Component) map[string]bool {
 	found := map[string]bool{}
-	eachInstance(c.Result.App.Instances, func(branch []*model.Instance) bool {
+	eachInstance(s.Result.App.Instances, func(branch []*model.Instance) bool {
 		if n := len(branch); n > 1 && branch[n-1].Component == t.Name {
 			found[branch[n-2].Component] = true
 		}
@@ -43,21 +43,23 @@ func (c *fixSearch) hosts(t *model.Component) map[string]bool {
 }
 
 // fixUnknownInstaller offers the installers that run recipes, in place of an unknown installer.
-func otherInstaller(c *fixSearch) { c.replaceBy(c.p.Place, []string{"script", "puppet", "file"}) }
+func fixUnknownInstaller(s *fixSearch) {
+	s.offerNames(s.problem.Place, []string{"script", "puppet", "file"})
+}
 
-// dependencies offers imports in place of a property such as depends_on, if all its entries are types.
-func (c *fixSearch) dependencies(b body, p syntax.Node) {
-	if b.node.Kind() != syntax.Component || !decl.MeansImports(b.word(p.Name())) {
+// offerImportsForDependencies offers imports in place of a property such as depends_on, if all its entries are types.
+func (s *fixSearch) offerImportsForDependencies(b body, p syntax.Node) {
+	if b.node.Kind() != syntax.Component || !decl.MeansImports(b.chunkText(p.Name())) {
 		return
 	}
 
-	types := c.typeNames()
+	types := s.typeNames()
 	var imports []string
 	separates := func(r rune) bool { return strings.ContainsRune(`, []"'`, r) }
-	for word := range strings.FieldsFuncSeq(b.word(p.Value()), separates) {
+	for word := range strings.FieldsFuncSeq(b.chunkText(p.Value()), separates) {
 		name, variable, _ := strings.Cut(word, ".")
 		if !slices.Contains(types, name) {
-			names := c.like(name, types)
+			names := s.similarNames(name, types)
 			if len(names) == 0 {
 				return
 			}
@@ -68,30 +70,30 @@ func (c *fixSearch) dependencies(b body, p syntax.Node) {
 
 	if len(imports) > 0 {
 		list := strings.Join(imports, ", ")
-		c.offer(diag.Say("Write %s", "imports: "+list+";"),
-			b.edit(p.Name().Shift(b.base), "imports"), b.edit(b.value(p), list))
+		s.offer(diag.Say("Write %s", "imports: "+list+";"),
+			b.edit(p.Name().Shift(b.base), "imports"), b.edit(b.valueSpan(p), list))
 	}
 }
 
 // fixSharedPort offers to give an instance a port of its own, or to let the platform choose a port for each instance.
-func sharedPort(c *fixSearch) {
-	i := c.instance()
+func fixSharedPort(s *fixSearch) {
+	i := s.findingInstance()
 	if i == nil {
 		return
 	}
 
-	t := c.graph.Component(i.Component)
-	port, err := strconv.Atoi(syntax.Trim(c.detail(diag.KindValue)))
+	t := s.graph.Component(i.Component)
+	port, err := strconv.Atoi(syntax.Trim(s.detail(diag.KindValue)))
 	if t == nil || err != nil {
 		return
 	}
 
-	full := check.PortVariable(c.graph, i, port)
+	full := check.PortVariable(s.graph, i, port)
 	_, local := model.SplitName(full)
 	name := local
 	overridden := false
 
-	if !alone(c.graph, t, local) {
+	if !isUniqueLocalName(s.graph, t, local) {
 		name = full
 	}
 
@@ -102,22 +104,22 @@ func sharedPort(c *fixSearch) {
 		}
 	}
 
-	if b, ok := bodyOf(c.Result, i.Origin); ok && full != "" && i.Count < 2 {
-		free := strconv.Itoa(c.nextPort(port))
-		c.offer(diag.Say("Set %s to %s on this instance", name, free), b.set(name, free)...)
+	if b, ok := bodyOf(s.Result, i.Origin); ok && full != "" && i.Count < 2 {
+		free := strconv.Itoa(s.reserveNextPort(port))
+		s.offer(diag.Say("Set %s to %s on this instance", name, free), b.setProperty(name, free)...)
 	}
 
 	var edits []source.Edit
-	if b, ok := bodyOf(c.Result, i.Origin); ok && overridden {
+	if b, ok := bodyOf(s.Result, i.Origin); ok && overridden {
 		if p, ok := b.property(name); ok {
-			edits = append(edits, b.remove(p))
+			edits = append(edits, b.removeNode(p))
 		}
 	}
 
 	for _, v := range t.Exports {
-		if entry, _, ok := c.exportAt(t.Place(v.Span)); ok && model.FullName(t.Name, v.Name) == full {
+		if entry, _, ok := s.exportAt(t.Place(v.Span)); ok && model.FullName(t.Name, v.Name) == full {
 			at := source.Place{File: t.File, Span: entry}
-			c.offer(diag.Say("Use a random port"),
+			s.offer(diag.Say("Use a random port"),
 				append(edits, source.Edit{Place: at, With: "random[port] " + v.Name})...)
 		}
 	}
@@ -125,18 +127,18 @@ func sharedPort(c *fixSearch) {
 
 // reserveNextPort returns the next number after a port that no variable has. It reserves the number, so that one run of
 // fixes does not use it twice.
-func (c *fixSearch) nextPort(port int) int {
-	if c.notes.values == nil {
-		c.notes.values = map[string]bool{}
-		for _, t := range c.graph.Components() {
-			for _, v := range c.graph.Exports(t) {
-				c.notes.values[v.Value.Text] = true
+func (s *fixSearch) reserveNextPort(port int) int {
+	if s.cache.values == nil {
+		s.cache.values = map[string]bool{}
+		for _, t := range s.graph.Components() {
+			for _, v := range s.graph.Exports(t) {
+				s.cache.values[v.Value.Text] = true
 			}
 		}
 
-		eachInstance(c.Result.App.Instances, func(branch []*model.Instance) bool {
+		eachInstance(s.Result.App.Instances, func(branch []*model.Instance) bool {
 			for _, o := range branch[len(branch)-1].Overrides {
-				c.notes.values[syntax.Trim(o.Value)] = true
+				s.cache.values[syntax.Trim(o.Value)] = true
 			}
 			return true
 		})
@@ -145,11 +147,11 @@ func (c *fixSearch) nextPort(port int) int {
 	const last = 65535
 	for range last {
 		port = port%last + 1
-		if !c.notes.values[strconv.Itoa(port)] {
+		if !s.cache.values[strconv.Itoa(port)] {
 			break
 		}
 	}
 
-	c.notes.values[strconv.Itoa(port)] = true
+	s.cache.values[strconv.Itoa(port)] = true
 	return port
 }

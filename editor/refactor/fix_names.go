@@ -14,40 +14,40 @@ import (
 
 // offerRenameType offers to rename a type with an invalid name, with all references and its recipe folder. It returns
 // false if old is not such a type. Other fixes would correct the name in one place only.
-func (c *fixSearch) renameType(old string) bool {
+func (s *fixSearch) offerRenameType(old string) bool {
 	n := names.Name{Kind: names.Component, Text: old}
-	if c.graph.Component(old) == nil {
+	if s.graph.Component(old) == nil {
 		n.Kind = names.Facet
 	}
 
-	if old == "" || model.IsTypeName(old) || (n.Kind == names.Facet && c.graph.Facet(old) == nil) {
+	if old == "" || model.IsTypeName(old) || (n.Kind == names.Facet && s.graph.Facet(old) == nil) {
 		return false
 	}
 
-	c.fixes = nil
+	s.fixes = nil
 
-	to := asID(load.PlainName(old))
-	r, err := RenameName(c.Snapshot, n, to)
+	to := toTypeName(load.PlainName(old))
+	r, err := RenameName(s.Snapshot, n, to)
 	if err != nil {
 		return true
 	}
 
 	edits := slices.Concat(r.Edits, r.Recipes)
-	for _, at := range c.unreadMentions(old) {
+	for _, at := range s.mentionsInLists(old) {
 		if !slices.ContainsFunc(edits, func(e source.Edit) bool { return e.Place == at }) {
 			edits = append(edits, source.Edit{Place: at, With: to})
 		}
 	}
 
-	c.fixes = []diag.Fix{{Title: diag.Say("Rename %s to %s everywhere", old, to), Edits: edits, Moves: r.Moves}}
+	s.fixes = []diag.Fix{{Title: diag.Say("Rename %s to %s everywhere", old, to), Edits: edits, Moves: r.Moves}}
 	return true
 }
 
 // offerRenameVariable offers to rename an exported variable with an invalid name where it is exported, imported and
 // set. It returns false if old is not such a variable. Other fixes would correct the name in one place only, or remove
 // an import.
-func (c *fixSearch) renameVariable(old string) bool {
-	to := asID(load.PlainName(old))
+func (s *fixSearch) offerRenameVariable(old string) bool {
+	to := toTypeName(load.PlainName(old))
 	if old == "" || model.IsID(old) || !model.IsID(to) {
 		return false
 	}
@@ -55,7 +55,7 @@ func (c *fixSearch) renameVariable(old string) bool {
 	exported := false
 	taken := false
 	var edits []source.Edit
-	c.entries(old, func(property string, l list, s source.Span) {
+	s.forEachListEntry(old, func(property string, l listValue, s source.Span) {
 		name := s.Of(l.body.text)
 		if end := strings.IndexAny(name, " \t=("); end >= 0 {
 			name = name[:end]
@@ -79,23 +79,23 @@ func (c *fixSearch) renameVariable(old string) bool {
 		return false
 	}
 
-	c.fixes = nil
+	s.fixes = nil
 
 	if !taken {
-		c.offer(diag.Say("Rename %s to %s everywhere", old, to), append(edits, c.settings(old, to)...)...)
+		s.offer(diag.Say("Rename %s to %s everywhere", old, to), append(edits, s.renameOverrides(old, to)...)...)
 	}
 
 	return true
 }
 
 // renameOverrides returns the edits that rename a variable where instances set it.
-func (c *fixSearch) settings(old, to string) (edits []source.Edit) {
-	c.bodies(old, func(b body) {
+func (s *fixSearch) renameOverrides(old, to string) (edits []source.Edit) {
+	s.forEachBody(old, func(b body) {
 		if b.node.Kind() != syntax.Instance {
 			return
 		}
 
-		for _, line := range b.properties(b.node, true, func(name string) bool {
+		for _, line := range b.propertyLines(b.node, true, func(name string) bool {
 			return name == old ||
 				strings.HasSuffix(name, "."+old)
 		}) {
@@ -107,10 +107,10 @@ func (c *fixSearch) settings(old, to string) (edits []source.Edit) {
 	return edits
 }
 
-// bodies calls do for the top-level blocks of all files that contain a text.
-func (c *fixSearch) bodies(text string, do func(body)) {
-	for _, file := range (&renamer{Snapshot: c.Snapshot}).files() {
-		f := c.Result.Files[file]
+// forEachBody calls do for the top-level blocks of all files that contain a text.
+func (s *fixSearch) forEachBody(text string, do func(body)) {
+	for _, file := range (&renamer{Snapshot: s.Snapshot}).loadedFiles() {
+		f := s.Result.Files[file]
 		if f.Tree == nil || !strings.Contains(f.Text, text) {
 			continue
 		}
@@ -121,16 +121,16 @@ func (c *fixSearch) bodies(text string, do func(body)) {
 	}
 }
 
-// entries calls do for the entries of all lists of types, in the files that contain a text.
-func (c *fixSearch) entries(text string, do func(property string, l list, entry source.Span)) {
-	c.bodies(text, func(b body) {
+// forEachListEntry calls do for the entries of all lists of types, in the files that contain a text.
+func (s *fixSearch) forEachListEntry(text string, do func(property string, l listValue, entry source.Span)) {
+	s.forEachBody(text, func(b body) {
 		if k := b.node.Kind(); k != syntax.Component && k != syntax.Facet {
 			return
 		}
 
 		for _, property := range []string{"children", "facets", "extends", "imports", "exports"} {
-			for _, p := range b.all(property) {
-				l := b.list(p)
+			for _, p := range b.propertiesNamed(property) {
+				l := b.parseList(p)
 				for _, entry := range l.entries {
 					do(property, l, entry)
 				}
@@ -141,8 +141,8 @@ func (c *fixSearch) entries(text string, do func(property string, l list, entry 
 
 // mentionsInLists returns the places in lists that name a type, including invalid names, which are not in the model. An
 // entry names the type if it is the name, or starts with the name and a dot.
-func (c *fixSearch) unreadMentions(old string) (found []source.Place) {
-	c.entries(old, func(_ string, l list, s source.Span) {
+func (s *fixSearch) mentionsInLists(old string) (found []source.Place) {
+	s.forEachListEntry(old, func(_ string, l listValue, s source.Span) {
 		if entry := s.Of(l.body.text); entry == old || strings.HasPrefix(entry, old+".") {
 			found = append(found, source.Place{
 				File: l.file,

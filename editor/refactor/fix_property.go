@@ -13,55 +13,57 @@ import (
 )
 
 // fixEmptyValue offers to remove a property without a value.
-func emptyValue(c *fixSearch) { c.dropProperty(diag.Say("Remove the property"), c.p.Place) }
+func fixEmptyValue(s *fixSearch) {
+	s.offerRemoveProperty(diag.Say("Remove the property"), s.problem.Place)
+}
 
 // fixEmptyEntry offers to remove the extra comma of a list, or an invalid item if no name is similar to it.
-func emptyEntry(c *fixSearch) {
-	b, p, ok := c.property()
+func fixEmptyEntry(s *fixSearch) {
+	b, p, ok := s.findingProperty()
 	if !ok {
 		return
 	}
 
-	if c.word(c.p.Place) != "," {
-		badName(c)
+	if s.textAt(s.problem.Place) != "," {
+		fixInvalidName(s)
 		return
 	}
 
-	c.offer(diag.Say("Remove the empty items of the list"), b.list(p).withoutEmpty()...)
+	s.offer(diag.Say("Remove the empty items of the list"), b.parseList(p).withoutEmpty()...)
 }
 
 // fixInvalidName offers to replace an invalid name by the name of a similar type, or to remove its invalid characters.
-func badName(c *fixSearch) {
-	word := c.word(c.p.Place)
-	if c.renameType(word) {
+func fixInvalidName(s *fixSearch) {
+	word := s.textAt(s.problem.Place)
+	if s.offerRenameType(word) {
 		return
 	}
 
 	if names := strings.Fields(word); len(names) > 1 &&
-		!slices.ContainsFunc(names, func(n string) bool { return !slices.Contains(c.typeNames(), n) }) {
-		c.put(diag.Say("Write %s", strings.Join(names, ", ")), c.p.Place, strings.Join(names, ", "))
+		!slices.ContainsFunc(names, func(n string) bool { return !slices.Contains(s.typeNames(), n) }) {
+		s.offerReplace(diag.Say("Write %s", strings.Join(names, ", ")), s.problem.Place, strings.Join(names, ", "))
 		return
 	}
 
-	if c.detail(diag.KindName) != "" {
-		c.replaceBy(c.p.Place, c.like(word, c.typeNames()))
+	if s.detail(diag.KindName) != "" {
+		s.offerNames(s.problem.Place, s.similarNames(word, s.typeNames()))
 	}
 
-	if name := asID(word); name != word && model.IsTypeName(name) && word != "" {
-		c.put(diag.Say("Write %s", name), c.p.Place, name)
+	if name := toTypeName(word); name != word && model.IsTypeName(name) && word != "" {
+		s.offerReplace(diag.Say("Write %s", name), s.problem.Place, name)
 	}
 
-	if c.detail(diag.KindName) != "" {
-		c.dropEntry(diag.Say("Remove it"), c.p.Place)
+	if s.detail(diag.KindName) != "" {
+		s.offerRemoveEntry(diag.Say("Remove it"), s.problem.Place)
 	}
 }
 
-func (c *fixSearch) typeNames() (names []string) {
-	for _, t := range c.graph.Components() {
+func (s *fixSearch) typeNames() (names []string) {
+	for _, t := range s.graph.Components() {
 		names = append(names, t.Name)
 	}
 
-	for _, f := range c.graph.Facets() {
+	for _, f := range s.graph.Facets() {
 		names = append(names, f.Name)
 	}
 
@@ -69,15 +71,15 @@ func (c *fixSearch) typeNames() (names []string) {
 }
 
 // toTypeName replaces the characters that the name of a type cannot contain. It returns "" if nothing is left.
-func asID(word string) string { return cleaned(word, "-_") }
+func toTypeName(word string) string { return sanitize(word, "-_") }
 
 // sanitize keeps letters, digits and the characters in allowed. Each run of other characters becomes an underscore.
-func cleaned(word, others string) string {
+func sanitize(word, allowed string) string {
 	var b strings.Builder
 	for _, r := range syntax.Trim(word) {
 		switch {
 		case 'a' <= r && r <= 'z', 'A' <= r && r <= 'Z',
-			b.Len() > 0 && (('0' <= r && r <= '9') || strings.ContainsRune(others, r)):
+			b.Len() > 0 && (('0' <= r && r <= '9') || strings.ContainsRune(allowed, r)):
 			b.WriteRune(r)
 		case b.Len() > 0 && !strings.HasSuffix(b.String(), "_"):
 			b.WriteByte('_')
@@ -88,25 +90,25 @@ func cleaned(word, others string) string {
 }
 
 // fixQuotedInstaller offers to remove the quotes of an installer.
-func quotedInstaller(c *fixSearch) {
-	word := c.word(c.p.Place)
+func fixQuotedInstaller(s *fixSearch) {
+	word := s.textAt(s.problem.Place)
 	if bare := syntax.Trim(strings.Trim(word, `"'`)); bare != word && model.IsFlexID(bare) {
-		c.put(diag.Say("Write %s", bare), c.p.Place, bare)
+		s.offerReplace(diag.Say("Write %s", bare), s.problem.Place, bare)
 		return
 	}
-	c.replaceBy(c.p.Place, c.like(word, installers))
+	s.offerNames(s.problem.Place, s.similarNames(word, builtinInstallers))
 }
 
 // builtinInstallers lists the installers of the platform.
-var installers = []string{"script", "puppet", "file", "logger", model.MachineInstaller}
+var builtinInstallers = []string{"script", "puppet", "file", "logger", model.MachineInstaller}
 
 // fixInvalidExport offers to correct "port: 80" and "port 80" (missing equals sign), "ip port" (missing comma), and
 // quotes around a name.
-func badExport(c *fixSearch) {
-	word := c.word(c.p.Place)
+func fixInvalidExport(s *fixSearch) {
+	word := s.textAt(s.problem.Place)
 
 	// A single quotation mark is a part of a value.
-	if _, local := model.SplitName(word); c.renameVariable(local) || strings.Count(word, `"`)%2 == 1 {
+	if _, local := model.SplitName(word); s.offerRenameVariable(local) || strings.Count(word, `"`)%2 == 1 {
 		return
 	}
 
@@ -123,63 +125,64 @@ func badExport(c *fixSearch) {
 	}
 
 	if first, _, _ := strings.Cut(right, " "); right != word && model.IsID(strings.TrimSuffix(first, ",")) {
-		c.put(diag.Say("Write %s", right), c.p.Place, right)
+		s.offerReplace(diag.Say("Write %s", right), s.problem.Place, right)
 	}
 }
 
 // fixExternalKeyword offers to remove the keyword external from an export, because it is only valid in imports.
-func externalExport(c *fixSearch) {
-	if fields := strings.Fields(c.word(c.p.Place)); len(fields) == 2 && model.IsID(fields[1]) {
-		c.put(diag.Say("Write %s", fields[1]), c.p.Place, fields[1])
+func fixExternalKeyword(s *fixSearch) {
+	if fields := strings.Fields(s.textAt(s.problem.Place)); len(fields) == 2 && model.IsID(fields[1]) {
+		s.offerReplace(diag.Say("Write %s", fields[1]), s.problem.Place, fields[1])
 	}
 }
 
 // fixInvalidImport offers to correct Type* (missing dot).
-func invalidImport(c *fixSearch) {
-	word := c.word(c.p.Place)
-	if prefix, local := model.SplitName(word); c.renameType(prefix) || c.renameVariable(local) {
+func fixInvalidImport(s *fixSearch) {
+	word := s.textAt(s.problem.Place)
+	if prefix, local := model.SplitName(word); s.offerRenameType(prefix) || s.offerRenameVariable(local) {
 		return
 	}
 
 	if bare, star := strings.CutSuffix(word, "*"); star && model.IsTypeName(bare) {
-		c.put(diag.Say("Write %s", bare+".*"), c.p.Place, bare+".*")
+		s.offerReplace(diag.Say("Write %s", bare+".*"), s.problem.Place, bare+".*")
 	}
 
-	c.dropEntry(diag.Say("Remove the import"), c.p.Place)
+	s.offerRemoveEntry(diag.Say("Remove the import"), s.problem.Place)
 }
 
 // fixIncompleteImport offers to complete an import without a dot: with a wildcard if a type has that name, or with each
 // type that exports such a variable.
-func incompleteImport(c *fixSearch) {
-	word := strings.TrimSuffix(c.word(c.p.Place), ".")
+func fixIncompleteImport(s *fixSearch) {
+	word := strings.TrimSuffix(s.textAt(s.problem.Place), ".")
 	var exporters []string
-	for _, t := range c.graph.Components() {
-		if full := t.Name + "." + word; t.Name != c.p.On && has(c.graph.Exports(t), full) && c.ownerAt() != t.Name {
+	for _, t := range s.graph.Components() {
+		if full := t.Name + "." + word; t.Name != s.problem.On &&
+			containsVariable(s.graph.Exports(t), full) && s.enclosingTypeName() != t.Name {
 			exporters = append(exporters, full)
 		}
 	}
 
-	if c.graph.Component(word) == nil && c.graph.Facet(word) == nil && len(exporters) > 0 {
-		c.fixes = nil
+	if s.graph.Component(word) == nil && s.graph.Facet(word) == nil && len(exporters) > 0 {
+		s.fixes = nil
 	}
 
 	slices.Sort(exporters)
-	for _, full := range exporters[:min(len(exporters), atMost)] {
-		c.put(diag.Say("Import %s", full), c.p.Place, full)
+	for _, full := range exporters[:min(len(exporters), maxSimilarFixes)] {
+		s.offerReplace(diag.Say("Import %s", full), s.problem.Place, full)
 	}
 }
 
-// ownerAt returns the name of the type that contains the finding.
-func (c *fixSearch) ownerAt() string {
-	b, ok := bodyAt(c.Result, c.p.Place.File, c.p.Place.Span.Start)
+// enclosingTypeName returns the name of the type that contains the finding.
+func (s *fixSearch) enclosingTypeName() string {
+	b, ok := bodyAt(s.Result, s.problem.Place.File, s.problem.Place.Span.Start)
 	if !ok {
 		return ""
 	}
-	return b.word(b.node.Name())
+	return b.chunkText(b.node.Name())
 }
 
-// has reports whether a variable is among exports, which are sorted.
-func has(exports []model.Variable, full string) bool {
+// containsVariable reports whether a variable is among exports, which are sorted.
+func containsVariable(exports []model.Variable, full string) bool {
 	_, found := slices.BinarySearchFunc(exports, full, func(v model.Variable, name string) int {
 		return strings.Compare(v.Name, name)
 	})
@@ -187,8 +190,8 @@ func has(exports []model.Variable, full string) bool {
 }
 
 // fixUnknownProperty offers to correct a misspelt property, or to remove it.
-func unknownProperty(c *fixSearch) {
-	b, p, ok := c.property()
+func fixUnknownProperty(s *fixSearch) {
+	b, p, ok := s.findingProperty()
 	if !ok {
 		return
 	}
@@ -200,37 +203,38 @@ func unknownProperty(c *fixSearch) {
 		}
 	}
 
-	c.dependencies(b, p)
-	c.replaceBy(c.p.Place, c.like(b.word(p.Name()), free))
+	s.offerImportsForDependencies(b, p)
+	s.offerNames(s.problem.Place, s.similarNames(b.chunkText(p.Name()), free))
 	start := p.Head().Shift(b.base).Start
-	c.offer(diag.Say("Make the line a comment"), b.edit(source.Span{Start: start, End: start}, "# "))
-	c.offer(diag.Say("Remove the property"), b.remove(p))
+	s.offer(diag.Say("Make the line a comment"), b.edit(source.Span{Start: start, End: start}, "# "))
+	s.offer(diag.Say("Remove the property"), b.removeNode(p))
 }
 
 // fixRepeatedProperty offers to combine two properties with the same name. Lists are merged, one of two equal values is
 // removed, and the user chooses between different values.
-func repeatedProperty(c *fixSearch) {
-	b, again, ok := c.property()
+func fixRepeatedProperty(s *fixSearch) {
+	b, again, ok := s.findingProperty()
 	if !ok {
 		return
 	}
 
-	name := b.word(again.Name())
+	name := b.chunkText(again.Name())
 	first, ok := b.property(name)
 	if !ok || first == again {
 		return
 	}
 
-	was := b.value(first).Of(b.text)
-	now := b.value(again).Of(b.text)
+	was := b.valueSpan(first).Of(b.text)
+	now := b.valueSpan(again).Of(b.text)
 	switch {
 	case was == now:
-		c.offer(diag.Say("Remove the repetition"), b.remove(again))
+		s.offer(diag.Say("Remove the repetition"), b.removeNode(again))
 	case isList(b.node.Kind(), name):
-		c.offer(diag.Say("Merge both lists"), b.edit(b.value(first), b.merged(first, again)), b.remove(again))
+		s.offer(diag.Say("Merge both lists"),
+			b.edit(b.valueSpan(first), b.mergeEntries(first, again)), b.removeNode(again))
 	default:
-		c.offer(diag.Say("Keep %s", was), b.remove(again))
-		c.offer(diag.Say("Keep %s", now), b.remove(first))
+		s.offer(diag.Say("Keep %s", was), b.removeNode(again))
+		s.offer(diag.Say("Keep %s", now), b.removeNode(first))
 	}
 }
 
@@ -248,13 +252,13 @@ func isList(k syntax.Kind, name string) bool {
 	return false
 }
 
-// merged returns the entries of both properties without duplicates.
-func (b body) merged(first, again syntax.Node) string {
+// mergeEntries returns the entries of both properties without duplicates.
+func (b body) mergeEntries(first, again syntax.Node) string {
 	var entries []string
 	for _, p := range []syntax.Node{first, again} {
-		l := b.list(p)
+		l := b.parseList(p)
 		for i := range l.entries {
-			if entry := l.text(i); !slices.Contains(entries, entry) {
+			if entry := l.entryText(i); !slices.Contains(entries, entry) {
 				entries = append(entries, entry)
 			}
 		}
@@ -264,19 +268,19 @@ func (b body) merged(first, again syntax.Node) string {
 }
 
 // fixMissingInstanceName offers a free name for an instance.
-func missingName(c *fixSearch) {
-	b, ok := c.body()
+func fixMissingInstanceName(s *fixSearch) {
+	b, ok := s.findingBody()
 	if !ok || b.node.Kind() != syntax.Instance {
 		return
 	}
 
-	name := c.freeInstance(b.word(b.node.Name()))
-	c.offer(diag.Say("Call it %s", name), b.set("name", name)...)
+	name := s.reserveInstanceName(b.chunkText(b.node.Name()))
+	s.offer(diag.Say("Call it %s", name), b.setProperty("name", name)...)
 }
 
 // fixInvalidInstanceName offers to correct the name of an instance.
-func invalidName(c *fixSearch) {
-	b, ok := c.body()
+func fixInvalidInstanceName(s *fixSearch) {
+	b, ok := s.findingBody()
 	if !ok {
 		return
 	}
@@ -286,26 +290,26 @@ func invalidName(c *fixSearch) {
 		return
 	}
 
-	name := cleaned(load.PlainName(b.word(p.Value())), "-_. ")
+	name := sanitize(load.PlainName(b.chunkText(p.Value())), "-_. ")
 	if !model.IsFlexID(name) {
-		name = b.word(b.node.Name())
+		name = b.chunkText(b.node.Name())
 	}
 
-	name = c.freeInstance(name)
-	edits := []source.Edit{b.edit(b.value(p), name)}
-	if r, err := RenameName(c.Snapshot, names.Name{
+	name = s.reserveInstanceName(name)
+	edits := []source.Edit{b.edit(b.valueSpan(p), name)}
+	if r, err := RenameName(s.Snapshot, names.Name{
 		Kind: names.Instance,
-		Text: c.pathAt(c.p.Place),
+		Text: s.pathAt(s.problem.Place),
 	}, name); err == nil && len(r.Edits) > 0 {
 		edits = r.Edits // these edits also rename it in commands
 	}
 
-	c.offer(diag.Say("Call it %s", name), edits...)
+	s.offer(diag.Say("Call it %s", name), edits...)
 }
 
 // pathAt returns the path of the instance whose header begins at a place, or "" if there is none.
-func (c *fixSearch) pathAt(at source.Place) (found string) {
-	eachInstance(c.Result.App.Instances, func(branch []*model.Instance) bool {
+func (s *fixSearch) pathAt(at source.Place) (found string) {
+	eachInstance(s.Result.App.Instances, func(branch []*model.Instance) bool {
 		i := branch[len(branch)-1]
 		if header := i.Place(i.Header); header.File == at.File && header.Span.Start == at.Span.Start {
 			found = pathOf(branch)
@@ -318,27 +322,27 @@ func (c *fixSearch) pathAt(at source.Place) (found string) {
 
 // reserveInstanceName returns a free name for an instance that is similar to request. It reserves the name, so that one
 // run of fixes does not use it twice.
-func (c *fixSearch) freeInstance(request string) string {
-	request = strings.ToLower(asID(request))
+func (s *fixSearch) reserveInstanceName(request string) string {
+	request = strings.ToLower(toTypeName(request))
 	if request == "" {
 		request = "instance"
 	}
 
-	if c.notes.names == nil {
-		c.notes.names = map[string]bool{}
-		eachInstance(c.Result.App.Instances, func(branch []*model.Instance) bool {
+	if s.cache.names == nil {
+		s.cache.names = map[string]bool{}
+		eachInstance(s.Result.App.Instances, func(branch []*model.Instance) bool {
 			i := branch[len(branch)-1]
-			c.notes.names[i.Name] = true
+			s.cache.names[i.Name] = true
 			if i.Count > 1 {
-				c.notes.names[declaredName(c.Result, i)] = true
+				s.cache.names[declaredName(s.Result, i)] = true
 			}
 
 			return true
 		})
 	}
 
-	name := model.FreeName(request, func(name string) bool { return c.notes.names[name] })
-	c.notes.names[name] = true
+	name := model.FreeName(request, func(name string) bool { return s.cache.names[name] })
+	s.cache.names[name] = true
 	return name
 }
 
@@ -369,14 +373,15 @@ func pathOf(branch []*model.Instance) string {
 }
 
 // fixDottedName offers to replace the dots in the name of a type, and in all references.
-func dottedName(c *fixSearch) {
-	if b, ok := bodyAt(c.Result, c.p.Place.File, c.p.Place.Span.Start); ok && b.node.Kind() != syntax.Instance {
-		c.renameType(c.word(c.p.Place))
+func fixDottedName(s *fixSearch) {
+	if b, ok := bodyAt(s.Result, s.problem.Place.File, s.problem.Place.Span.Start); ok &&
+		b.node.Kind() != syntax.Instance {
+		s.offerRenameType(s.textAt(s.problem.Place))
 	}
 }
 
-// references returns the places where types and instances name a type, without its declaration.
-func (c *fixSearch) references(name string) (found []source.Place) {
+// typeReferences returns the places where types and instances name a type, without its declaration.
+func (s *fixSearch) typeReferences(name string) (found []source.Place) {
 	add := func(o model.Origin, refs ...model.Ref) {
 		for _, ref := range refs {
 			if ref.Name == name && o.File != "" {
@@ -385,19 +390,19 @@ func (c *fixSearch) references(name string) (found []source.Place) {
 		}
 	}
 
-	for _, t := range c.graph.Components() {
+	for _, t := range s.graph.Components() {
 		add(t.Origin, t.Extends)
 		add(t.Origin, t.Facets...)
 		add(t.Origin, t.Children...)
 	}
 
-	for _, f := range c.graph.Facets() {
+	for _, f := range s.graph.Facets() {
 		add(f.Origin, f.Extends...)
 		add(f.Origin, f.Children...)
 	}
 
 	seen := map[source.Place]bool{}
-	for _, i := range model.Walk(c.Result.App.Instances) {
+	for _, i := range model.Walk(s.Result.App.Instances) {
 		if at := i.Place(i.Origin.Name); i.Component == name && !at.IsZero() && !seen[at] {
 			seen[at] = true
 			found = append(found, at)

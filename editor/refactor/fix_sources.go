@@ -7,28 +7,28 @@ import (
 
 // fixSecondSource offers to leave a consumer with one server, by removing the count that creates replicas, or the
 // second instance.
-func secondSource(c *fixSearch) {
-	second := c.instance()
+func fixSecondSource(s *fixSearch) {
+	second := s.findingInstance()
 	if second == nil {
 		return
 	}
 
-	if b, p, ok := c.property(); ok && b.word(p.Name()) == "count" {
-		c.offer(diag.Say("Remove the count, to keep one instance"), b.remove(p))
+	if b, p, ok := s.findingProperty(); ok && b.chunkText(p.Name()) == "count" {
+		s.offer(diag.Say("Remove the count, to keep one instance"), b.removeNode(p))
 		return
 	}
 
 	// A parent that contains nothing else is removed too.
-	top := c.p.On
+	top := s.problem.On
 	for {
-		parent := model.Find(c.Result.App.Instances, model.Parent(top))
+		parent := model.Find(s.Result.App.Instances, model.Parent(top))
 		if parent == nil || len(parent.Children) > 1 {
 			break
 		}
 		top = model.Parent(top)
 	}
 
-	if edits, err := DeleteBlock(c.Result, top); err == nil {
-		c.offer(diag.Say("Remove %s", top), edits...)
+	if edits, err := DeleteBlock(s.Result, top); err == nil {
+		s.offer(diag.Say("Remove %s", top), edits...)
 	}
 }

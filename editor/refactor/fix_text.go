@@ -11,71 +11,71 @@ import (
 )
 
 // fixFromParser offers the fixes of the parser for a syntax error, if the loader has not already done so.
-func fromTree(c *fixSearch) {
-	if f := c.Result.Files[c.p.Place.File]; len(c.fixes) == 0 && f != nil && f.Tree != nil {
-		c.fixes = f.CuresOf(syntax.Error{Code: c.p.Code, Span: c.p.Place.Span})
+func fixFromParser(s *fixSearch) {
+	if f := s.Result.Files[s.problem.Place.File]; len(s.fixes) == 0 && f != nil && f.Tree != nil {
+		s.fixes = f.CuresOf(syntax.Error{Code: s.problem.Code, Span: s.problem.Place.Span})
 	}
 }
 
 // fixTrailingText handles text after a bracket or a semicolon that cannot move to its own line. It offers to turn the
 // text into a comment, or to remove it.
-func textAfter(c *fixSearch) {
-	fromTree(c)
+func fixTrailingText(s *fixSearch) {
+	fixFromParser(s)
 
-	if len(c.fixes) > 0 {
+	if len(s.fixes) > 0 {
 		return
 	}
 
-	line := c.word(c.p.Place)
+	line := s.textAt(s.problem.Place)
 	at := strings.IndexByte(line, ';')
-	switch c.p.Code {
+	switch s.problem.Code {
 	case diag.POCBracketExtraCharacters:
 		at = strings.IndexByte(line, '{')
 	case diag.PCCBracketExtraCharacters:
 		at = strings.IndexByte(line, '}')
 	}
 
-	raw := c.p.Place.Span.Of(c.text(c.p.Place.File))
+	raw := s.problem.Place.Span.Of(s.fileText(s.problem.Place.File))
 	if at < 0 || len(raw) != len(line) {
 		return
 	}
 
-	rest := source.Place{File: c.p.Place.File, Span: c.p.Place.Span}
+	rest := source.Place{File: s.problem.Place.File, Span: s.problem.Place.Span}
 	rest.Span.Start += at + 1
-	text := syntax.Trim(c.word(rest))
-	c.put(diag.Say("Make the rest of the line a comment"), rest, " # "+text)
-	c.put(diag.Say("Remove the rest of the line"), rest, "")
+	text := syntax.Trim(s.textAt(rest))
+	s.offerReplace(diag.Say("Make the rest of the line a comment"), rest, " # "+text)
+	s.offerReplace(diag.Say("Remove the rest of the line"), rest, "")
 }
 
 // fixUnrecognizedLine offers to correct a typing error in an invalid line, or else to turn the line into a comment or
 // to remove it.
-func unknownLine(c *fixSearch) {
-	fromTree(c)
+func fixUnrecognizedLine(s *fixSearch) {
+	fixFromParser(s)
 
-	if len(c.fixes) > 0 || c.p.Place.IsZero() {
+	if len(s.fixes) > 0 || s.problem.Place.IsZero() {
 		return
 	}
 
-	line := syntax.Trim(c.word(c.p.Place))
+	line := syntax.Trim(s.textAt(s.problem.Place))
 	if strings.Trim(line, "}; ") == "" {
-		c.dropLine(diag.Say("Remove the bracket"), c.p.Place)
+		s.offerRemoveLines(diag.Say("Remove the bracket"), s.problem.Place)
 		return
 	}
 
-	c.colon(line)
+	s.offerMissingColon(line)
 
 	start := source.Place{
-		File: c.p.Place.File,
-		Span: source.Span{Start: c.p.Place.Span.Start, End: c.p.Place.Span.Start},
+		File: s.problem.Place.File,
+		Span: source.Span{Start: s.problem.Place.Span.Start, End: s.problem.Place.Span.Start},
 	}
 
-	c.put(diag.Say("Make the line a comment"), start, "# ")
-	c.dropLine(diag.Say("Remove the line"), c.p.Place)
+	s.offerReplace(diag.Say("Make the line a comment"), start, "# ")
+	s.offerRemoveLines(diag.Say("Remove the line"), s.problem.Place)
 }
 
 // offerMissingColon offers to correct "name = value;" or "name value;" inside a block.
-func (c *fixSearch) colon(line string) {
-	if c.p.Code == diag.PUnrecognizedBlock {
+func (s *fixSearch) offerMissingColon(line string) {
+	if s.problem.Code == diag.PUnrecognizedBlock {
 		return
 	}
 
@@ -89,25 +89,25 @@ func (c *fixSearch) colon(line string) {
 	value = strings.TrimLeft(strings.TrimPrefix(value, "="), " \t")
 
 	name := line[:n]
-	if plain && knownProperty(name+"s") {
+	if plain && isKnownProperty(name+"s") {
 		name += "s" // the user wrote "import Type.variable;"
 	}
 
-	if !strings.HasSuffix(value, ";") || strings.Contains(value, "{") || (plain && !knownProperty(name)) {
+	if !strings.HasSuffix(value, ";") || strings.Contains(value, "{") || (plain && !isKnownProperty(name)) {
 		return
 	}
 
-	if c.p.Code == diag.PInvalidProperty && !knownProperty(name) && model.IsID(name) {
+	if s.problem.Code == diag.PInvalidProperty && !isKnownProperty(name) && model.IsID(name) {
 		export := "exports: " + name + " = " + value
-		c.put(diag.Say("Write %s", export), c.p.Place, export)
+		s.offerReplace(diag.Say("Write %s", export), s.problem.Place, export)
 		return
 	}
 
-	c.put(diag.Say("Write it as a property"), c.p.Place, name+": "+value)
+	s.offerReplace(diag.Say("Write it as a property"), s.problem.Place, name+": "+value)
 }
 
-// knownProperty reports whether a word names a property of some block.
-func knownProperty(word string) bool {
+// isKnownProperty reports whether a word names a property of some block.
+func isKnownProperty(word string) bool {
 	for _, names := range propertyNames {
 		for _, name := range names {
 			if name == word {
@@ -127,17 +127,17 @@ var propertyNames = map[syntax.Kind][]string{
 }
 
 // fixMixedFile offers to move the instances of a file that mixes both languages to another file.
-func mixedFile(c *fixSearch) {
-	f := c.Result.Files[c.p.Place.File]
-	if f == nil || f.Tree == nil || !strings.HasPrefix(f.Name, inProject(c.Result, "graph")+"/") {
+func fixMixedFile(s *fixSearch) {
+	f := s.Result.Files[s.problem.Place.File]
+	if f == nil || f.Tree == nil || !strings.HasPrefix(f.Name, projectPath(s.Result, "graph")+"/") {
 		return
 	}
 
-	entry := c.Result.App.Descriptor.InstanceEntry
+	entry := s.Result.App.Descriptor.InstanceEntry
 	var edits []source.Edit
-	if entry == "" && c.Result.Descriptor != nil {
+	if entry == "" && s.Result.Descriptor != nil {
 		entry = "model.instances"
-		at := source.Place{File: c.descriptorFile()}
+		at := source.Place{File: s.descriptorFile()}
 		edits = append(edits, source.Edit{Place: at, With: load.KeyInstanceEntry + " = " + entry + "\n"})
 	}
 
@@ -154,18 +154,18 @@ func mixedFile(c *fixSearch) {
 		}
 	}
 
-	if file, more, ok := c.appendTo(inProject(c.Result, "instances", entry), moved.String()); ok {
+	if file, more, ok := s.appendToFile(projectPath(s.Result, "instances", entry), moved.String()); ok {
 		title := diag.Say("Move the instances to %s", entry)
-		c.fixes = append(c.fixes, diag.Fix{Title: title, Edits: append(edits, more...), Files: file})
+		s.fixes = append(s.fixes, diag.Fix{Title: title, Edits: append(edits, more...), Files: file})
 	}
 }
 
 // appendToFile returns the new file or the edits that add text at the end of a file. It returns false if the last block
 // of the file is not closed.
-func (c *fixSearch) appendTo(name, text string) ([]source.File, []source.Edit, bool) {
-	f := c.Result.Files[name]
+func (s *fixSearch) appendToFile(name, text string) ([]source.File, []source.Edit, bool) {
+	f := s.Result.Files[name]
 	if f == nil {
-		return []source.File{{Name: name, Text: text}}, nil, !c.exists(name)
+		return []source.File{{Name: name, Text: text}}, nil, !s.exists(name)
 	}
 	if f.Tree == nil {
 		return nil, nil, false
@@ -176,12 +176,12 @@ func (c *fixSearch) appendTo(name, text string) ([]source.File, []source.Edit, b
 	}
 
 	end := source.Place{File: name, Span: source.Span{Start: len(f.Text), End: len(f.Text)}}
-	return nil, []source.Edit{{Place: end, With: gap(f.Text) + strings.TrimLeft(text, "\r\n")}}, true
+	return nil, []source.Edit{{Place: end, With: blockSeparator(f.Text) + strings.TrimLeft(text, "\r\n")}}, true
 }
 
 // blockSeparator returns the text between the end of a text and a new block: a line ending if necessary, then a blank
 // line.
-func gap(text string) string {
+func blockSeparator(text string) string {
 	last, some := lineBefore(text, len(text))
 	end := syntax.LineEnd(text)
 	with := ""

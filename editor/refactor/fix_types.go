@@ -12,39 +12,39 @@ import (
 )
 
 // fixUnknownChild offers to declare the missing type, or to remove the name. The finding itself suggests similar names.
-func inexistingChild(c *fixSearch) {
-	at := c.exact()
-	name := c.detail(diag.KindName)
-	c.declare(diag.Say("Declare the component %s", name), name, "script")
-	c.declareFacet(name)
-	c.dropEntry(diag.Say("Remove it from the children"), at)
+func fixUnknownChild(s *fixSearch) {
+	at := s.exactPlace()
+	name := s.detail(diag.KindName)
+	s.offerDeclareComponent(diag.Say("Declare the component %s", name), name, "script")
+	s.offerDeclareFacet(name)
+	s.offerRemoveEntry(diag.Say("Remove it from the children"), at)
 }
 
 // fixUnknownComponent offers to declare the missing component of an instance or of extends, or to remove extends.
-func inexistingComponent(c *fixSearch) {
-	at := c.exact()
-	name := c.detail(diag.KindComponent)
+func fixUnknownComponent(s *fixSearch) {
+	at := s.exactPlace()
+	name := s.detail(diag.KindComponent)
 
-	if i := c.instance(); i != nil {
-		c.declareFor(name)
+	if i := s.findingInstance(); i != nil {
+		s.offerDeclareForInstance(name)
 		return
 	}
 
 	installer := model.MachineInstaller
-	if owner := c.graph.Component(c.p.On); owner != nil && owner.Installer.Name != "" {
+	if owner := s.graph.Component(s.problem.On); owner != nil && owner.Installer.Name != "" {
 		installer = owner.Installer.Name
 	}
 
-	c.declare(diag.Say("Declare the component %s", name), name, installer)
-	c.dropProperty(diag.Say("Extend nothing"), at)
+	s.offerDeclareComponent(diag.Say("Declare the component %s", name), name, installer)
+	s.offerRemoveProperty(diag.Say("Extend nothing"), at)
 }
 
 // fixUnknownFacet offers to declare the missing facet, or to remove the name.
-func inexistingFacet(c *fixSearch) {
-	at := c.exact()
-	name := c.detail(diag.KindFacet)
-	c.declareFacet(name)
-	c.dropEntry(diag.Say("Remove it"), at)
+func fixUnknownFacet(s *fixSearch) {
+	at := s.exactPlace()
+	name := s.detail(diag.KindFacet)
+	s.offerDeclareFacet(name)
+	s.offerRemoveEntry(diag.Say("Remove it"), at)
 }
 
 func componentNames(list []*model.Component) (out []string) {
@@ -55,8 +55,8 @@ func componentNames(list []*model.Component) (out []string) {
 }
 
 // spanAfterBlock returns the block of a declaration, and the empty span at its end.
-func (c *fixSearch) after(o model.Origin) (body, source.Span, bool) {
-	b, ok := bodyOf(c.Result, o)
+func (s *fixSearch) spanAfterBlock(o model.Origin) (body, source.Span, bool) {
+	b, ok := bodyOf(s.Result, o)
 	end := b.node
 	if !ok {
 		return b, source.Span{}, false
@@ -66,21 +66,21 @@ func (c *fixSearch) after(o model.Origin) (body, source.Span, bool) {
 	return b, source.Span{Start: at, End: at}, true
 }
 
-// origin returns the place of the type that the finding is about.
-func (c *fixSearch) origin() model.Origin {
-	if t := c.graph.Component(c.p.On); t != nil {
+// findingOrigin returns the place of the type that the finding is about.
+func (s *fixSearch) findingOrigin() model.Origin {
+	if t := s.graph.Component(s.problem.On); t != nil {
 		return t.Origin
 	}
 
-	if f := c.graph.Facet(c.p.On); f != nil {
+	if f := s.graph.Facet(s.problem.On); f != nil {
 		return f.Origin
 	}
 
 	return model.Origin{}
 }
 
-// declarable reports whether a type can have a name. Keywords cannot be alone in a header (DSL-23).
-func declarable(name string) bool {
+// isDeclarable reports whether a type can have a name. Keywords cannot be alone in a header (DSL-23).
+func isDeclarable(name string) bool {
 	switch strings.ToLower(name) {
 	case "import", "facet", "instance", "instanceof":
 		return false
@@ -88,25 +88,25 @@ func declarable(name string) bool {
 	return model.IsTypeName(name)
 }
 
-// declare offers a new component after the type that the finding is about.
-func (c *fixSearch) declare(title diag.Phrase, name, installer string) {
-	if !declarable(name) {
+// offerDeclareComponent offers a new component after the type that the finding is about.
+func (s *fixSearch) offerDeclareComponent(title diag.Phrase, name, installer string) {
+	if !isDeclarable(name) {
 		return
 	}
-	c.insertAfter(title, c.origin(), name+" {", "installer: "+installer+";")
+	s.offerBlockAfter(title, s.findingOrigin(), name+" {", "installer: "+installer+";")
 }
 
-// declareFacet offers a new facet after the type that the finding is about.
-func (c *fixSearch) declareFacet(name string) {
-	if declarable(name) {
-		c.insertAfter(diag.Say("Declare the facet %s", name), c.origin(), "facet "+name+" {")
+// offerDeclareFacet offers a new facet after the type that the finding is about.
+func (s *fixSearch) offerDeclareFacet(name string) {
+	if isDeclarable(name) {
+		s.offerBlockAfter(diag.Say("Declare the facet %s", name), s.findingOrigin(), "facet "+name+" {")
 	}
 }
 
-// insertAfter offers a new block after a declaration.
-func (c *fixSearch) insertAfter(title diag.Phrase, o model.Origin, header string, properties ...string) {
-	if b, at, ok := c.after(o); ok {
-		c.offer(title, b.edit(at, blockAfter(b.text, at.Start, header, properties...)))
+// offerBlockAfter offers a new block after a declaration.
+func (s *fixSearch) offerBlockAfter(title diag.Phrase, o model.Origin, header string, properties ...string) {
+	if b, at, ok := s.spanAfterBlock(o); ok {
+		s.offer(title, b.edit(at, blockAfter(b.text, at.Start, header, properties...)))
 	}
 }
 
@@ -119,7 +119,7 @@ func blockAfter(text string, at int, header string, properties ...string) string
 	}
 
 	for _, p := range properties {
-		out += step(text) + p + end
+		out += indentUnit(text) + p + end
 	}
 
 	out += "}" + end
@@ -132,37 +132,38 @@ func blockAfter(text string, at int, header string, properties ...string) string
 
 // offerDeclareForInstance offers to declare the component of an instance: as a machine for a root instance, and
 // otherwise as a child of the component of its parent.
-func (c *fixSearch) declareFor(name string) {
-	if !declarable(name) {
+func (s *fixSearch) offerDeclareForInstance(name string) {
+	if !isDeclarable(name) {
 		return
 	}
 
-	above := model.Find(c.Result.App.Instances, model.Parent(c.p.On))
+	above := model.Find(s.Result.App.Instances, model.Parent(s.problem.On))
 	if above == nil {
-		if at, ok := c.lastComponent(); ok {
-			c.insertAfter(diag.Say("Declare the component %s", name),
+		if at, ok := s.lastComponent(); ok {
+			s.offerBlockAfter(diag.Say("Declare the component %s", name),
 				at, name+" {", "installer: "+model.MachineInstaller+";")
 		}
 		return
 	}
 
-	holder := c.graph.Component(above.Component)
+	holder := s.graph.Component(above.Component)
 	if holder == nil {
 		return
 	}
 
-	b, at, ok := c.after(holder.Origin)
+	b, at, ok := s.spanAfterBlock(holder.Origin)
 	if ok {
 		text := blockAfter(b.text, at.Start, name+" {", "installer: script;")
-		c.offer(diag.Say("Declare the component %s", name), append(b.addTo("children", name), b.edit(at, text))...)
+		s.offer(diag.Say("Declare the component %s", name),
+			append(b.addListEntry("children", name), b.edit(at, text))...)
 	}
 }
 
 // lastComponent returns the last component of the entry file, after which new components are added.
-func (c *fixSearch) lastComponent() (model.Origin, bool) {
-	all := c.graph.Components()
+func (s *fixSearch) lastComponent() (model.Origin, bool) {
+	all := s.graph.Components()
 	for _, t := range slices.Backward(all) {
-		if t.File == c.Result.GraphFile {
+		if t.File == s.Result.GraphFile {
 			return t.Origin, true
 		}
 	}
@@ -174,72 +175,74 @@ func (c *fixSearch) lastComponent() (model.Origin, bool) {
 	return all[len(all)-1].Origin, true
 }
 
-// instance returns the instance that the finding is about.
-func (c *fixSearch) instance() *model.Instance { return model.Find(c.Result.App.Instances, c.p.On) }
+// findingInstance returns the instance that the finding is about.
+func (s *fixSearch) findingInstance() *model.Instance {
+	return model.Find(s.Result.App.Instances, s.problem.On)
+}
 
 // fixMissingInstaller offers the installer target for a root, and a choice of installers for other components.
-func noInstaller(c *fixSearch) {
-	t := c.component()
+func fixMissingInstaller(s *fixSearch) {
+	t := s.findingComponent()
 	if t == nil {
 		return
 	}
 
-	b, ok := bodyOf(c.Result, t.Origin)
+	b, ok := bodyOf(s.Result, t.Origin)
 	if !ok {
 		return
 	}
 
 	choices := []string{"script", "puppet", "file"}
-	if c.graph.IsRoot(t) {
+	if s.graph.IsRoot(t) {
 		choices = []string{model.MachineInstaller}
 	}
 
 	for _, name := range choices {
-		c.offer(diag.Say("Set the installer to %s", name), b.set("installer", name)...)
+		s.offer(diag.Say("Set the installer to %s", name), b.setProperty("installer", name)...)
 	}
 }
 
 // fixRootInstaller offers to make a root component a machine, or a child of a machine.
-func rootInstaller(c *fixSearch) {
-	t := c.component()
+func fixRootInstaller(s *fixSearch) {
+	t := s.findingComponent()
 	if t == nil {
 		return
 	}
 
-	if b, ok := bodyOf(c.Result, t.Origin); ok && len(c.fixes) == 0 {
-		c.offer(diag.Say("Make it a machine"), b.set("installer", model.MachineInstaller)...)
+	if b, ok := bodyOf(s.Result, t.Origin); ok && len(s.fixes) == 0 {
+		s.offer(diag.Say("Make it a machine"), b.setProperty("installer", model.MachineInstaller)...)
 	}
 
-	asMachine := len(c.fixes)
-	c.holders(t)
+	asMachine := len(s.fixes)
+	s.offerParents(t)
 
-	if c.isSoftware(t) {
-		c.fixes = slices.Concat(c.fixes[asMachine:], c.fixes[:asMachine])
+	if s.isSoftware(t) {
+		s.fixes = slices.Concat(s.fixes[asMachine:], s.fixes[:asMachine])
 	}
 }
 
 // offerParents offers to make a component a child of the components whose instances already contain it, then of
 // machines.
-func (c *fixSearch) holders(t *model.Component) {
+func (s *fixSearch) offerParents(t *model.Component) {
 	if !model.IsTypeName(t.Name) {
 		return
 	}
 
-	below := below(c.graph, t)
-	hosts := c.hosts(t)
+	below := descendantsOf(s.graph, t)
+	hosts := s.hostComponents(t)
 	n := 0
 	for _, hosting := range []bool{true, false} {
-		for m, installer := range c.graph.Installers() {
+		for m, installer := range s.graph.Installers() {
 			if hosts[m.Name] != hosting || (!hosting && installer != model.MachineInstaller) {
 				continue
 			}
-			if n == atMost || below[m] || c.graph.MayContain(m, t) || m == t {
+			if n == maxSimilarFixes || below[m] || s.graph.MayContain(m, t) || m == t {
 				continue
 			}
 
-			if b, ok := bodyOf(c.Result, m.Origin); ok {
+			if b, ok := bodyOf(s.Result, m.Origin); ok {
 				n++
-				c.offer(diag.Say("Let it run on %s", m.Name), b.addTo("children", t.Name)...)
+				s.offer(diag.Say("Let it run on %s", m.Name), b.addListEntry("children", t.Name)...)
 			}
 		}
 	}
@@ -247,7 +250,7 @@ func (c *fixSearch) holders(t *model.Component) {
 
 // descendantsOf returns the components that can be inside t at any depth, together with t and the components that
 // extend it.
-func below(g *model.Graph, t *model.Component) map[*model.Component]bool {
+func descendantsOf(g *model.Graph, t *model.Component) map[*model.Component]bool {
 	seen := map[*model.Component]bool{}
 	todo := append([]*model.Component{t}, g.Subs(t)...)
 	for len(todo) > 0 {
@@ -263,38 +266,38 @@ func below(g *model.Graph, t *model.Component) map[*model.Component]bool {
 }
 
 // fixOrphanFacet offers to remove a facet that no component has, or to add it to a component.
-func orphanFacet(c *fixSearch) {
-	f := c.graph.Facet(c.p.On)
+func fixOrphanFacet(s *fixSearch) {
+	f := s.graph.Facet(s.problem.On)
 	if f == nil || !model.IsTypeName(f.Name) {
 		return
 	}
 
-	c.removeFacet(f)
+	s.offerRemoveFacet(f)
 	n := 0
-	for _, t := range c.candidates(f) {
-		if b, ok := bodyOf(c.Result, t.Origin); ok && n < atMost {
+	for _, t := range s.facetCandidates(f) {
+		if b, ok := bodyOf(s.Result, t.Origin); ok && n < maxSimilarFixes {
 			n++
-			c.offer(diag.Say("Give it to %s", t.Name), b.addTo("facets", f.Name)...)
+			s.offer(diag.Say("Give it to %s", t.Name), b.addListEntry("facets", f.Name)...)
 		}
 	}
 }
 
 // facetCandidates returns the components to which a facet can be added, components of the same file first. It leaves
 // out components that would then contain themselves, lose their place, or have instances without a value.
-func (c *fixSearch) candidates(f *model.Facet) (out []*model.Component) {
-	holding := c.heldBy(f)
-	over := c.holdersOf(f)
-	open := slices.ContainsFunc(c.graph.FacetExports(f), func(v model.Variable) bool {
+func (s *fixSearch) facetCandidates(f *model.Facet) (out []*model.Component) {
+	holding := s.heldBy(f)
+	over := s.holdersOf(f)
+	open := slices.ContainsFunc(s.graph.FacetExports(f), func(v model.Variable) bool {
 		return !v.Value.Set && !v.Random && !model.IsNetworkName(v.Name)
 	})
 	for _, near := range []bool{true, false} {
-		for _, t := range c.graph.Components() {
+		for _, t := range s.graph.Components() {
 			switch {
-			case len(out) == atMost:
+			case len(out) == maxSimilarFixes:
 				return out
-			case (t.File == f.File) != near, holding[t], len(f.Children) > 0 && !c.graph.IsMachine(t):
-			case len(over) > 0 && (c.graph.IsRoot(t) || overlap(below(c.graph, t), over)):
-			case open && c.instantiated(t):
+			case (t.File == f.File) != near, holding[t], len(f.Children) > 0 && !s.graph.IsMachine(t):
+			case len(over) > 0 && (s.graph.IsRoot(t) || containsAny(descendantsOf(s.graph, t), over)):
+			case open && s.isInstantiated(t):
 			default:
 				out = append(out, t)
 			}
@@ -305,49 +308,49 @@ func (c *fixSearch) candidates(f *model.Facet) (out []*model.Component) {
 }
 
 // heldBy returns the components that the children of a facet can contain, at any depth.
-func (c *fixSearch) heldBy(f *model.Facet) map[*model.Component]bool {
+func (s *fixSearch) heldBy(f *model.Facet) map[*model.Component]bool {
 	all := map[*model.Component]bool{}
 	for _, ref := range f.Children {
-		if t := c.graph.Component(ref.Name); t != nil {
-			maps.Copy(all, below(c.graph, t))
+		if t := s.graph.Component(ref.Name); t != nil {
+			maps.Copy(all, descendantsOf(s.graph, t))
 		}
 	}
 	return all
 }
 
 // holdersOf returns the components that have a facet, or a facet that it extends, among their children.
-func (c *fixSearch) holdersOf(f *model.Facet) (list []*model.Component) {
+func (s *fixSearch) holdersOf(f *model.Facet) (list []*model.Component) {
 	names := map[string]bool{f.Name: true}
-	for _, super := range c.graph.SuperFacets(f) {
+	for _, super := range s.graph.SuperFacets(f) {
 		names[super.Name] = true
 	}
 
 	lists := func(refs []model.Ref) bool {
 		return slices.ContainsFunc(refs, func(r model.Ref) bool { return names[r.Name] })
 	}
-	for _, t := range c.graph.Components() {
+	for _, t := range s.graph.Components() {
 		if lists(t.Children) {
 			list = append(list, t)
 		}
 	}
 
-	for _, other := range c.graph.Facets() {
+	for _, other := range s.graph.Facets() {
 		if lists(other.Children) {
-			list = append(list, c.graph.Members(other)...)
+			list = append(list, s.graph.Members(other)...)
 		}
 	}
 
 	return list
 }
 
-func overlap(set map[*model.Component]bool, list []*model.Component) bool {
+func containsAny(set map[*model.Component]bool, list []*model.Component) bool {
 	return slices.ContainsFunc(list, func(t *model.Component) bool { return set[t] })
 }
 
 // isInstantiated reports whether there is an instance of a component, or of a component that extends it.
-func (c *fixSearch) instantiated(t *model.Component) bool {
-	for _, i := range model.Walk(c.Result.App.Instances) {
-		if of := c.graph.Component(i.Component); of != nil && c.graph.Extends(of, t) {
+func (s *fixSearch) isInstantiated(t *model.Component) bool {
+	for _, i := range model.Walk(s.Result.App.Instances) {
+		if of := s.graph.Component(i.Component); of != nil && s.graph.Extends(of, t) {
 			return true
 		}
 	}
@@ -355,29 +358,29 @@ func (c *fixSearch) instantiated(t *model.Component) bool {
 }
 
 // offerRemoveFacet offers to remove the block of a facet and all references to it.
-func (c *fixSearch) removeFacet(f *model.Facet) {
-	twice := slices.ContainsFunc(c.Problems, func(p diag.Problem) bool {
+func (s *fixSearch) offerRemoveFacet(f *model.Facet) {
+	twice := slices.ContainsFunc(s.Problems, func(p diag.Problem) bool {
 		return p.Code == diag.COAlreadyDefinedFacet && p.On == f.Name
 	})
-	edits := c.withoutType(f.Origin)
+	edits := s.removeTypeBlock(f.Origin)
 	if edits == nil || twice {
 		return // otherwise another declaration would be used
 	}
 
-	edits = append(edits, c.unreferred(f.Name)...)
-	c.offer(diag.Say("Remove the facet"), edits...)
+	edits = append(edits, s.removeReferences(f.Name)...)
+	s.offer(diag.Say("Remove the facet"), edits...)
 }
 
 // removeReferences returns the edits that remove a name from all lists.
-func (c *fixSearch) unreferred(name string) (edits []source.Edit) {
-	for _, at := range c.references(name) {
-		b, p, ok := c.propertyAt(at)
+func (s *fixSearch) removeReferences(name string) (edits []source.Edit) {
+	for _, at := range s.typeReferences(name) {
+		b, p, ok := s.propertyAt(at)
 		if !ok {
 			continue
 		}
 
-		if l := b.list(p); l.at(at.Span.Start) >= 0 {
-			edits = append(edits, l.without(l.at(at.Span.Start))...)
+		if l := b.parseList(p); l.indexAt(at.Span.Start) >= 0 {
+			edits = append(edits, l.without(l.indexAt(at.Span.Start))...)
 		}
 	}
 
@@ -386,8 +389,8 @@ func (c *fixSearch) unreferred(name string) (edits []source.Edit) {
 
 // removeTypeBlock returns the edits that remove the block of a type with its comments, or nil if its brackets are
 // uncertain.
-func (c *fixSearch) withoutType(o model.Origin) []source.Edit {
-	b, ok := bodyOf(c.Result, o)
+func (s *fixSearch) removeTypeBlock(o model.Origin) []source.Edit {
+	b, ok := bodyOf(s.Result, o)
 	if !ok {
 		return nil
 	}
@@ -395,43 +398,43 @@ func (c *fixSearch) withoutType(o model.Origin) []source.Edit {
 }
 
 // fixRepeatedType offers to remove a declaration that the model does not use.
-func repeatedType(c *fixSearch) {
-	b, ok := c.body()
+func fixRepeatedType(s *fixSearch) {
+	b, ok := s.findingBody()
 	if !ok {
 		return
 	}
 
-	first := c.origin()
-	if first.File == c.p.Place.File && first.Base == b.base {
+	first := s.findingOrigin()
+	if first.File == s.problem.Place.File && first.Base == b.base {
 		return
 	}
 
-	c.offer(diag.Say("Remove this declaration"), b.edit((&block{body: b}).withSurroundings(), ""))
+	s.offer(diag.Say("Remove this declaration"), b.edit((&block{body: b}).withSurroundings(), ""))
 }
 
 // fixCycle offers to remove one step of a cycle, which is an extended type or a child.
-func cycle(c *fixSearch) {
-	if t := c.graph.Component(c.p.On); t != nil && c.p.Code == diag.RMCycleInComponents {
-		way := strings.Split(c.detail(diag.KindCycle), " -> ")
+func fixCycle(s *fixSearch) {
+	if t := s.graph.Component(s.problem.On); t != nil && s.problem.Code == diag.RMCycleInComponents {
+		way := strings.Split(s.detail(diag.KindCycle), " -> ")
 		for _, ref := range t.Children {
 			if len(way) > 1 && ref.Name == way[1] {
-				c.dropEntry(diag.Say("Remove %s from the children", ref.Name), t.Place(ref.Span))
+				s.offerRemoveEntry(diag.Say("Remove %s from the children", ref.Name), t.Place(ref.Span))
 			}
 		}
 
-		if len(c.fixes) > 0 {
+		if len(s.fixes) > 0 {
 			return
 		}
 	}
 
-	if t := c.graph.Component(c.p.On); t != nil && t.Extends.Span.Len() > 0 {
-		c.dropProperty(diag.Say("Extend nothing"), t.Place(t.Extends.Span))
+	if t := s.graph.Component(s.problem.On); t != nil && t.Extends.Span.Len() > 0 {
+		s.offerRemoveProperty(diag.Say("Extend nothing"), t.Place(t.Extends.Span))
 	}
 
-	if f := c.graph.Facet(c.p.On); f != nil {
+	if f := s.graph.Facet(s.problem.On); f != nil {
 		for _, ref := range f.Extends {
-			if up := c.graph.Facet(ref.Name); up == f || (up != nil && slices.Contains(c.graph.SuperFacets(up), f)) {
-				c.dropEntry(diag.Say("Stop extending %s", ref.Name), f.Place(ref.Span))
+			if up := s.graph.Facet(ref.Name); up == f || (up != nil && slices.Contains(s.graph.SuperFacets(up), f)) {
+				s.offerRemoveEntry(diag.Say("Stop extending %s", ref.Name), f.Place(ref.Span))
 			}
 		}
 	}

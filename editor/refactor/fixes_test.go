@@ -31,7 +31,7 @@ type fixable struct {
 const hostGraph = "Host {\n\tinstaller: target;\n\texports: ip;\n\tchildren: Web;\n}\n\nWeb {\n\tinstaller: script;\n" +
 	"\texports: ip, port = 80;\n}\n"
 
-func over(files map[string]string) folder {
+func ancestorsOf(files map[string]string) folder {
 	all := folder{
 		descriptor: "name = a\nversion = 1.0\ndsl-id = roboconf-1.0\ngraph-entry-point = main.graph\n" +
 			"instance-entry-point = main.instances\n",
@@ -273,14 +273,14 @@ func TestDIA51Fixes(t *testing.T) {
 }
 
 func (c fixable) run(t *testing.T) {
-	files := over(c.files)
-	g := snapshotOf(files, load.Options{})
-	at := slices.IndexFunc(g.Problems, func(p diag.Problem) bool { return p.Code == c.code })
+	files := ancestorsOf(c.files)
+	snap := snapshotOf(files, load.Options{})
+	at := slices.IndexFunc(snap.Problems, func(p diag.Problem) bool { return p.Code == c.code })
 	if at < 0 {
-		t.Fatalf("%s is not found among %q", c.code, g.Problems)
+		t.Fatalf("%s is not found among %q", c.code, snap.Problems)
 	}
 
-	fixes := refactor.Fixes(g, g.Problems[at])
+	fixes := refactor.Fixes(snap, snap.Problems[at])
 	var titles []string
 	for _, f := range fixes {
 		titles = append(titles, f.Title.String())

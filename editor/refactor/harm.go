@@ -14,31 +14,31 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// harmless returns the fixes that cause no new severe finding in the text (DIA-52).
-func (c *fixSearch) harmless() []diag.Fix {
-	for i := range c.fixes {
-		c.fixes[i].Edits = ordered(c.fixes[i].Edits)
+// harmlessFixes returns the fixes that cause no new severe finding in the text (DIA-52).
+func (s *fixSearch) harmlessFixes() []diag.Fix {
+	for i := range s.fixes {
+		s.fixes[i].Edits = sortedEdits(s.fixes[i].Edits)
 	}
 
-	return slices.DeleteFunc(c.fixes, func(f diag.Fix) bool {
-		return !possible(c.notes, c.Result, f.Change()) || harms(c.Result, f.Edits) ||
-			(c.p.Category() == diag.Parsing && !c.helps(f.Edits))
+	return slices.DeleteFunc(s.fixes, func(f diag.Fix) bool {
+		return !isApplicable(s.cache, s.Result, f.Change()) || addsSevereFindings(s.Result, f.Edits) ||
+			(s.problem.Category() == diag.Parsing && !s.reducesErrors(f.Edits))
 	})
 }
 
 // reducesErrors reports whether edits reduce the number of errors in the file of the finding. A fix of one line may
 // only move the error to the next line.
-func (c *fixSearch) helps(edits []source.Edit) bool {
-	f := c.Result.Files[c.p.Place.File]
+func (s *fixSearch) reducesErrors(edits []source.Edit) bool {
+	f := s.Result.Files[s.problem.Place.File]
 	if f == nil || f.Tree == nil || len(edits) == 0 {
 		return true
 	}
 
-	part := around(f.Tree, c.p.Place.Span)
+	part := surroundingChunks(f.Tree, s.problem.Place.Span)
 	var local []source.Edit
 	for _, e := range edits {
 		if e.Place.File == f.Name {
-			more := around(f.Tree, e.Place.Span)
+			more := surroundingChunks(f.Tree, e.Place.Span)
 			part.Start = min(part.Start, more.Start)
 			part.End = max(part.End, more.End)
 		}
@@ -57,19 +57,19 @@ func (c *fixSearch) helps(edits []source.Edit) bool {
 
 // isApplicable reports whether the new and moved files of a change have valid names that are not used yet, and whether
 // the change leaves packages as they are.
-func possible(n *notes, r *load.Result, c source.Change) bool {
+func isApplicable(cache *fixCache, r *load.Result, c source.Change) bool {
 	if changesPackage(r, c) {
 		return false
 	}
 
 	for _, file := range c.Files {
-		if !possibleName(file.Name) || n.exists(r, file.Name) || !soundText(file) {
+		if !isValidFileName(file.Name) || cache.exists(r, file.Name) || !isValidNewFile(file) {
 			return false
 		}
 	}
 
 	for _, m := range c.Moves {
-		if !possibleName(m.To) || n.exists(r, m.To) {
+		if !isValidFileName(m.To) || cache.exists(r, m.To) {
 			return false
 		}
 	}
@@ -85,24 +85,24 @@ func changesPackage(r *load.Result, c source.Change) bool {
 		slices.ContainsFunc(c.UTF8, packaged)
 }
 
-// soundText reports whether a new graph or instances file has no severe finding in its text. Other files are not
+// isValidNewFile reports whether a new graph or instances file has no severe finding in its text. Other files are not
 // checked.
-func soundText(f source.File) bool {
+func isValidNewFile(f source.File) bool {
 	switch strings.ToLower(path.Ext(f.Name)) {
 	case ".graph", ".instances":
-		return len(severeOf(syntax.Parse(f.Text))) == 0
+		return len(findSevere(syntax.Parse(f.Text))) == 0
 	}
 	return true
 }
 
 // isValidFileName reports whether the name of a file is valid on all systems, and inside the folder.
-func possibleName(name string) bool {
+func isValidFileName(name string) bool {
 	return fs.ValidPath(name) &&
 		!strings.ContainsFunc(name, func(r rune) bool { return r < ' ' || strings.ContainsRune(`\:*?"<>|`, r) })
 }
 
-// ordered sorts edits by file, then by place. At the same place, insertions come before deletions.
-func ordered(edits []source.Edit) []source.Edit {
+// sortedEdits sorts edits by file, then by place. At the same place, insertions come before deletions.
+func sortedEdits(edits []source.Edit) []source.Edit {
 	edits = slices.Clone(edits)
 	slices.SortStableFunc(edits, func(a, b source.Edit) int {
 		x := a.Place
@@ -112,16 +112,16 @@ func ordered(edits []source.Edit) []source.Edit {
 	return edits
 }
 
-// harms reports whether edits cause more severe findings of the families P_ and PM_. Only the changed constructs and
-// their neighbours are parsed again.
-func harms(r *load.Result, edits []source.Edit) bool {
+// addsSevereFindings reports whether edits cause more severe findings of the families P_ and PM_. Only the changed
+// constructs and their neighbours are parsed again.
+func addsSevereFindings(r *load.Result, edits []source.Edit) bool {
 	byFile := map[string][]source.Edit{}
 	for _, e := range edits {
 		byFile[e.Place.File] = append(byFile[e.Place.File], e)
 	}
 
 	for file, list := range byFile {
-		if f := r.Files[file]; f != nil && f.Tree != nil && worse(f.Tree, list) {
+		if f := r.Files[file]; f != nil && f.Tree != nil && worsensFile(f.Tree, list) {
 			return true
 		}
 	}
@@ -131,21 +131,21 @@ func harms(r *load.Result, edits []source.Edit) bool {
 
 // worsensFile reports whether edits add severe findings to a file. It compares each run of changed chunks before and
 // after the edits.
-func worse(t *syntax.Tree, edits []source.Edit) bool {
+func worsensFile(t *syntax.Tree, edits []source.Edit) bool {
 	edits = slices.Clone(edits)
 	slices.SortStableFunc(edits, func(a, b source.Edit) int { return a.Place.Span.Start - b.Place.Span.Start })
 
 	whole := t.Kind()
 	strange := whole == syntax.Undetermined
 	for rest := edits; len(rest) > 0; {
-		part := around(t, rest[0].Place.Span)
+		part := surroundingChunks(t, rest[0].Place.Span)
 		n := 1
 		for n < len(rest) && rest[n].Place.Span.Start <= part.End {
-			part.End = max(part.End, around(t, rest[n].Place.Span).End)
+			part.End = max(part.End, surroundingChunks(t, rest[n].Place.Span).End)
 			n++
 		}
 
-		kind, bad := worsePart(t, part, rest[:n])
+		kind, bad := worsensPart(t, part, rest[:n])
 		if bad {
 			return true
 		}
@@ -154,12 +154,12 @@ func worse(t *syntax.Tree, edits []source.Edit) bool {
 		rest = rest[n:]
 	}
 
-	return strange && mixed(t, edits)
+	return strange && mixesLanguages(t, edits)
 }
 
 // surroundingChunks returns the chunks that a span touches, with one chunk before and some chunks after them, because
 // the ends of a block may depend on them.
-func around(t *syntax.Tree, s source.Span) source.Span {
+func surroundingChunks(t *syntax.Tree, s source.Span) source.Span {
 	start, chunk := t.ChunkAt(max(0, s.Start-1))
 	if chunk == nil {
 		return source.Span{End: len(t.Text())}
@@ -175,7 +175,7 @@ func around(t *syntax.Tree, s source.Span) source.Span {
 
 // worsensPart applies edits to a part of a text, and reports whether this adds severe findings. It also returns the
 // kind of the constructs in the edited part.
-func worsePart(t *syntax.Tree, part source.Span, edits []source.Edit) (kind syntax.FileKind, bad bool) {
+func worsensPart(t *syntax.Tree, part source.Span, edits []source.Edit) (kind syntax.FileKind, bad bool) {
 	before := part.Of(t.Text())
 	local := make([]source.Edit, len(edits))
 	for i, e := range edits {
@@ -190,10 +190,10 @@ func worsePart(t *syntax.Tree, part source.Span, edits []source.Edit) (kind synt
 	}
 
 	tree := syntax.Parse(after)
-	was := severeOf(syntax.Parse(before))
-	now := severeOf(tree)
+	was := findSevere(syntax.Parse(before))
+	now := findSevere(tree)
 	for code, places := range now {
-		if len(places) > len(was[code]) && !was.stoodOn(before, local, places) {
+		if len(places) > len(was[code]) && !was.coversLinesOf(before, local, places) {
 			return kind, true
 		}
 	}
@@ -201,26 +201,28 @@ func worsePart(t *syntax.Tree, part source.Span, edits []source.Edit) (kind synt
 	return tree.Kind(), false
 }
 
-// mixed reports whether edits turn the file into a mixture of both languages.
-func mixed(t *syntax.Tree, edits []source.Edit) bool {
+// mixesLanguages reports whether edits turn the file into a mixture of both languages.
+func mixesLanguages(t *syntax.Tree, edits []source.Edit) bool {
 	mixture := func(e syntax.Error) bool { return e.Code == diag.PInvalidFileType }
 	return !slices.ContainsFunc(t.Errors(), mixture) &&
 		slices.ContainsFunc(t.Reparse(source.Apply(t.Text(), edits)).Errors(), mixture)
 }
 
 // severeOffsets holds the offsets of the severe findings of a text, by code.
-type faults map[diag.Code][]int
+type severeOffsets map[diag.Code][]int
 
 // coversLinesOf reports whether the line of each offset in places already had a severe finding before the edits.
 // Another finding on the same line is the same mistake.
-func (f faults) stoodOn(before string, edits []source.Edit, places []int) bool {
+func (f severeOffsets) coversLinesOf(before string, edits []source.Edit, places []int) bool {
 	bad := map[int]bool{}
 	for _, had := range f {
 		for _, at := range had {
 			bad[lineStart(before, at)] = true
 		}
 	}
-	return !slices.ContainsFunc(places, func(at int) bool { return !bad[lineStart(before, original(edits, at))] })
+	return !slices.ContainsFunc(places, func(at int) bool {
+		return !bad[lineStart(before, offsetBeforeEdits(edits, at))]
+	})
 }
 
 func lineStart(text string, at int) int {
@@ -229,9 +231,9 @@ func lineStart(text string, at int) int {
 
 // offsetBeforeEdits converts an offset in the edited text to an offset in the original text. Inserted text has the
 // offset of its insertion.
-func original(edits []source.Edit, at int) int {
+func offsetBeforeEdits(edits []source.Edit, at int) int {
 	shift := 0
-	for _, e := range ordered(edits) {
+	for _, e := range sortedEdits(edits) {
 		start := e.Place.Span.Start + shift
 		if at < start {
 			break
@@ -246,8 +248,8 @@ func original(edits []source.Edit, at int) int {
 }
 
 // findSevere returns the severe findings of a text that the historical platform also reports.
-func severeOf(tree *syntax.Tree) faults {
-	found := faults{}
+func findSevere(tree *syntax.Tree) severeOffsets {
+	found := severeOffsets{}
 	for at, chunk := range tree.Chunks() {
 		for _, e := range chunk.Errors() {
 			if diag.Lookup(e.Code).Level == diag.Severe {

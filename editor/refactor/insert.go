@@ -22,14 +22,14 @@ func Instantiate(r *load.Result, parent, component, name string) (source.Change,
 	}
 
 	if t := r.App.Graph.Component(component); t != nil {
-		fill(edits, name, valueless(r.App.Graph, t))
+		addPlaceholders(edits, name, requiredVariables(r.App.Graph, t))
 	}
 
-	return made(r, edits), nil
+	return editsToChange(r, edits), nil
 }
 
 // editsToChange wraps edits in a change, in which an edit of a missing file becomes a new file.
-func made(r *load.Result, edits []source.Edit) (c source.Change) {
+func editsToChange(r *load.Result, edits []source.Edit) (c source.Change) {
 	for _, e := range edits {
 		if r.Files[e.Place.File] == nil && !slices.Contains(r.All, e.Place.File) {
 			c.Files = append(c.Files, source.File{Name: e.Place.File, Text: e.With})
@@ -43,7 +43,7 @@ func made(r *load.Result, edits []source.Edit) (c source.Change) {
 
 // addPlaceholders changes edits in place, so that they set each variable to a placeholder below the name of the new
 // instance.
-func fill(edits []source.Edit, name string, variables []string) {
+func addPlaceholders(edits []source.Edit, name string, variables []string) {
 	for i, e := range edits {
 		at := strings.Index(e.With, "name: "+name+";")
 		if at < 0 {
@@ -65,7 +65,7 @@ func fill(edits []source.Edit, name string, variables []string) {
 
 // isAtInstanceLimit reports whether one more instance of a component would violate an "at most" line of the rollout
 // file.
-func atLimit(app *model.Application, component string) bool {
+func isAtInstanceLimit(app *model.Application, component string) bool {
 	return slices.ContainsFunc(rollout.Of(app.Scripts), func(l rollout.Line) bool {
 		if l.Kind != rollout.AtMost || l.Amount.Percent || l.Subject.Age != rollout.AnyAge ||
 			!rollout.Is(app.Graph, component, l.Subject.Type) {
@@ -112,13 +112,13 @@ func ownExports(g *model.Graph, t *model.Component) []model.Variable {
 	return list
 }
 
-// additions returns the actions that add an instance of a component: as a root, or below each possible parent.
-func additions(g langquery.Snapshot, n *notes, t *model.Component) (list []Action) {
-	c := &fixSearch{Snapshot: g, notes: n, graph: g.Result.App.Graph}
+// addInstanceActions returns the actions that add an instance of a component: as a root, or below each possible parent.
+func addInstanceActions(snap langquery.Snapshot, cache *fixCache, t *model.Component) (list []Action) {
+	s := &fixSearch{Snapshot: snap, cache: cache, graph: snap.Result.App.Graph}
 	add := func(parent string, title diag.Phrase) {
-		name := c.freeInstance(t.Name)
-		change, err := Instantiate(g.Result, parent, t.Name, name)
-		if err == nil && !atLimit(g.Result.App, t.Name) && !hasOtherImage(g.Result, parent, t.Name) {
+		name := s.reserveInstanceName(t.Name)
+		change, err := Instantiate(snap.Result, parent, t.Name, name)
+		if err == nil && !isAtInstanceLimit(snap.Result.App, t.Name) && !hasOtherImage(snap.Result, parent, t.Name) {
 			list = append(list, Action{ID: "add.instance", Title: title, Kind: Insert, Change: change})
 		}
 	}
@@ -127,60 +127,60 @@ func additions(g langquery.Snapshot, n *notes, t *model.Component) (list []Actio
 		return nil
 	}
 
-	if c.graph.IsRoot(t) {
-		if strings.EqualFold(c.graph.Installer(t), model.MachineInstaller) {
+	if s.graph.IsRoot(t) {
+		if strings.EqualFold(s.graph.Installer(t), model.MachineInstaller) {
 			add("", diag.Say("Add an instance of %s", t.Name))
 		}
 		return list
 	}
 
 	holders := map[string]bool{}
-	for _, over := range c.graph.Ancestors(t) {
+	for _, over := range s.graph.Ancestors(t) {
 		holders[over.Name] = true
 	}
 
 	seen := map[source.Place]bool{}
-	eachInstance(g.Result.App.Instances, func(branch []*model.Instance) bool {
+	eachInstance(snap.Result.App.Instances, func(branch []*model.Instance) bool {
 		if i := branch[len(branch)-1]; holders[i.Component] && !seen[i.Place(i.Header)] {
 			seen[i.Place(i.Header)] = true
 			path := pathOf(branch)
 			add(path, diag.Say("Add an instance of %s to %s", t.Name, path))
 		}
-		return len(list) < atMost
+		return len(list) < maxSimilarFixes
 	})
 
 	return list
 }
 
 // insertActions returns the actions that add something at the selection: children, imports or instances.
-func (p selection) inserts() (list []Action) {
-	switch t := p.component(); {
+func (sel selection) insertActions() (list []Action) {
+	switch t := sel.enclosingComponent(); {
 	case t != nil:
-		list = append(list, p.children(t)...)
-		list = append(list, p.imports(t)...)
-		list = append(list, additions(p.Snapshot, p.notes, t)...)
-	case p.inInstance():
-		list = append(list, p.below()...)
-	case p.instancesTop():
-		for _, root := range firstOf(p.graph.Roots(), atMost) {
-			list = append(list, additions(p.Snapshot, p.notes, root)...)
+		list = append(list, sel.addChildActions(t)...)
+		list = append(list, sel.addImportActions(t)...)
+		list = append(list, addInstanceActions(sel.Snapshot, sel.cache, t)...)
+	case sel.inInstance():
+		list = append(list, sel.addChildInstanceActions()...)
+	case sel.isAtInstancesTopLevel():
+		for _, root := range firstN(sel.graph.Roots(), maxSimilarFixes) {
+			list = append(list, addInstanceActions(sel.Snapshot, sel.cache, root)...)
 		}
 	}
 
 	return list
 }
 
-// children returns the actions that add a child to a component, types of the same file first.
-func (p selection) children(t *model.Component) (list []Action) {
-	b, ok := bodyOf(p.Result, t.Origin)
+// addChildActions returns the actions that add a child to a component, types of the same file first.
+func (sel selection) addChildActions(t *model.Component) (list []Action) {
+	b, ok := bodyOf(sel.Result, t.Origin)
 	if !ok {
 		return nil
 	}
 
-	guests := Guests(p.graph, t)
+	guests := Guests(sel.graph, t)
 	for _, near := range []bool{true, false} {
 		for _, child := range guests {
-			if len(list) == atMost {
+			if len(list) == maxSimilarFixes {
 				return list
 			}
 			if (child.File == t.File) != near {
@@ -191,7 +191,7 @@ func (p selection) children(t *model.Component) (list []Action) {
 				ID:     "add.child",
 				Kind:   Insert,
 				Title:  diag.Say("Let %s run on %s", child.Name, t.Name),
-				Change: source.Change{Edits: b.addTo("children", child.Name)},
+				Change: source.Change{Edits: b.addListEntry("children", child.Name)},
 			})
 		}
 	}
@@ -199,14 +199,14 @@ func (p selection) children(t *model.Component) (list []Action) {
 	return list
 }
 
-// oneByOne reports whether the installer of a component needs single imports instead of wildcards.
-func oneByOne(g *model.Graph, t *model.Component) bool {
+// needsSingleImports reports whether the installer of a component needs single imports instead of wildcards.
+func needsSingleImports(g *model.Graph, t *model.Component) bool {
 	return strings.EqualFold(g.Installer(t), "puppet")
 }
 
 // ancestorsOf returns the components that can contain t at any depth, together with t, the components that it extends,
 // and the components that extend any of them.
-func over(g *model.Graph, t *model.Component) map[*model.Component]bool {
+func ancestorsOf(g *model.Graph, t *model.Component) map[*model.Component]bool {
 	seen := map[*model.Component]bool{}
 	for todo := slices.Clone(g.Supers(t)); len(todo) > 0; {
 		one := todo[0]
@@ -223,40 +223,40 @@ func over(g *model.Graph, t *model.Component) map[*model.Component]bool {
 
 // addImportActions returns the actions that add an import to a component: all variables of a type, or single variables
 // if its installer needs that.
-func (p selection) imports(t *model.Component) (list []Action) {
-	b, ok := bodyOf(p.Result, t.Origin)
+func (sel selection) addImportActions(t *model.Component) (list []Action) {
+	b, ok := bodyOf(sel.Result, t.Origin)
 	if !ok {
 		return nil
 	}
 
 	known := map[string]bool{t.Name: true}
-	for _, i := range p.graph.Imports(t) {
+	for _, i := range sel.graph.Imports(t) {
 		known[i.Prefix] = true
 	}
 
-	for _, v := range ownExports(p.graph, t) {
+	for _, v := range ownExports(sel.graph, t) {
 		prefix, _ := model.SplitName(v.Name)
 		known[prefix] = true
 	}
 
 	for _, near := range []bool{true, false} {
-		for _, other := range p.graph.Components() {
-			if len(list) == atMost {
+		for _, other := range sel.graph.Components() {
+			if len(list) == maxSimilarFixes {
 				return list
 			}
 
 			if (other.File == t.File) != near || known[other.Name] ||
-				!model.IsTypeName(other.Name) || p.graph.IsMachine(other) {
+				!model.IsTypeName(other.Name) || sel.graph.IsMachine(other) {
 				continue
 			}
 
-			locals := exportsUnder(p.graph, other.Name)
+			locals := exportedLocalNames(sel.graph, other.Name)
 			if len(locals) == 0 {
 				continue
 			}
 
 			entry := other.Name + ".*"
-			if oneByOne(p.graph, t) {
+			if needsSingleImports(sel.graph, t) {
 				entry = other.Name + "." + strings.Join(locals, ", "+other.Name+".")
 			}
 
@@ -264,7 +264,7 @@ func (p selection) imports(t *model.Component) (list []Action) {
 				ID:     "add.import",
 				Kind:   Insert,
 				Title:  diag.Say("Import the variables of %s", other.Name),
-				Change: source.Change{Edits: b.addTo("imports", entry)},
+				Change: source.Change{Edits: b.addListEntry("imports", entry)},
 			})
 		}
 	}
@@ -273,22 +273,23 @@ func (p selection) imports(t *model.Component) (list []Action) {
 }
 
 // addChildInstanceActions returns the actions that add a child to the instance around the selection.
-func (p selection) below() (list []Action) {
-	path := p.instancePath()
-	i := model.Find(p.Result.App.Instances, path)
+func (sel selection) addChildInstanceActions() (list []Action) {
+	path := sel.instancePath()
+	i := model.Find(sel.Result.App.Instances, path)
 	if i == nil {
 		return nil
 	}
 
-	holder := p.graph.Component(i.Component)
+	holder := sel.graph.Component(i.Component)
 	if holder == nil {
 		return nil
 	}
 
-	c := &fixSearch{Snapshot: p.Snapshot, notes: p.notes, graph: p.graph}
-	for _, child := range firstOf(p.graph.Children(holder), 2*atMost) {
-		change, err := Instantiate(p.Result, path, child.Name, c.freeInstance(child.Name))
-		if err == nil && !atLimit(p.Result.App, child.Name) && !hasOtherImage(p.Result, path, child.Name) {
+	s := &fixSearch{Snapshot: sel.Snapshot, cache: sel.cache, graph: sel.graph}
+	for _, child := range firstN(sel.graph.Children(holder), 2*maxSimilarFixes) {
+		change, err := Instantiate(sel.Result, path, child.Name, s.reserveInstanceName(child.Name))
+		if err == nil && !isAtInstanceLimit(sel.Result.App, child.Name) &&
+			!hasOtherImage(sel.Result, path, child.Name) {
 			list = append(list, Action{
 				ID:     "add.instance",
 				Kind:   Insert,
@@ -302,11 +303,11 @@ func (p selection) below() (list []Action) {
 }
 
 // instancePath returns the path of the innermost instance around the place.
-func (p selection) instancePath() string {
-	at := p.body.base + p.body.node.Head().Start
+func (sel selection) instancePath() string {
+	at := sel.body.base + sel.body.node.Head().Start
 	path := ""
-	eachInstance(p.Result.App.Instances, func(branch []*model.Instance) bool {
-		if i := branch[len(branch)-1]; i.File == p.file && i.Base+i.Header.Start == at {
+	eachInstance(sel.Result.App.Instances, func(branch []*model.Instance) bool {
+		if i := branch[len(branch)-1]; i.File == sel.file && i.Base+i.Header.Start == at {
 			path = pathOf(branch)
 		}
 		return path == ""
@@ -315,11 +316,11 @@ func (p selection) instancePath() string {
 	return path
 }
 
-func (p selection) inInstance() bool { return p.inBlock && p.body.node.Kind() == syntax.Instance }
+func (sel selection) inInstance() bool { return sel.inBlock && sel.body.node.Kind() == syntax.Instance }
 
 // isAtInstancesTopLevel reports whether the selection is in a file of instances, outside of all blocks.
-func (p selection) instancesTop() bool {
-	f := p.Result.Files[p.file]
-	return !p.inBlock && f != nil && f.Tree != nil &&
-		p.file == inProject(p.Result, "instances", p.Result.App.Descriptor.InstanceEntry)
+func (sel selection) isAtInstancesTopLevel() bool {
+	f := sel.Result.Files[sel.file]
+	return !sel.inBlock && f != nil && f.Tree != nil &&
+		sel.file == projectPath(sel.Result, "instances", sel.Result.App.Descriptor.InstanceEntry)
 }

@@ -144,15 +144,15 @@ func unharmed(t testing.TB, what string, files folder, c source.Change, before, 
 	}
 
 	for _, p := range severeText(now) {
-		was := lineNumber(files, p.Place.File, original(c.Edits, p.Place))
+		was := lineNumber(files, p.Place.File, offsetBeforeEdits(c.Edits, p.Place))
 		if times[p.Place.File+string(p.Code)] < 0 && !bad[was] {
 			t.Errorf("%s: new is %s", what, p)
 		}
 	}
 }
 
-// original is where a place stood before edits; what they inserted counts for where they did.
-func original(edits []source.Edit, at source.Place) int {
+// offsetBeforeEdits is where a place stood before edits; what they inserted counts for where they did.
+func offsetBeforeEdits(edits []source.Edit, at source.Place) int {
 	list := slices.DeleteFunc(slices.Clone(edits), func(e source.Edit) bool { return e.Place.File != at.File })
 	slices.SortStableFunc(list, func(a, b source.Edit) int {
 		return cmp.Or(a.Place.Span.Start-b.Place.Span.Start, a.Place.Span.End-b.Place.Span.End)
@@ -197,16 +197,16 @@ func line(files folder, p diag.Problem) string {
 func cured(t testing.TB, name string, files folder, o load.Options, limit int) map[diag.Code]int {
 	t.Helper()
 
-	g := snapshotOf(files, o)
+	snap := snapshotOf(files, o)
 	fixed := map[diag.Code]int{}
 	tried := map[diag.Code]int{}
-	for _, p := range g.Problems {
+	for _, p := range snap.Problems {
 		tried[p.Code]++
 		if tried[p.Code] > limit {
 			continue
 		}
 
-		for _, f := range refactor.Fixes(g, p) {
+		for _, f := range refactor.Fixes(snap, p) {
 			what := fmt.Sprintf("%s: %s by %q", name, p, f.Title.String())
 			fixed[p.Code]++
 
@@ -216,12 +216,12 @@ func cured(t testing.TB, name string, files folder, o load.Options, limit int) m
 
 			after := done(t, files, f.Change())
 			now := snapshotOf(after, o).Problems
-			if count(now, key(p)) >= count(g.Problems, key(p)) &&
-				!fewerErrors(p, g.Problems, now) && !lineMended(p, files, after, g.Problems, now) {
+			if count(now, key(p)) >= count(snap.Problems, key(p)) &&
+				!fewerErrors(p, snap.Problems, now) && !lineMended(p, files, after, snap.Problems, now) {
 				t.Errorf("%s: it is still there\n%s", what, changed(files, after))
 			}
 
-			unharmed(t, what, files, f.Change(), g.Problems, now)
+			unharmed(t, what, files, f.Change(), snap.Problems, now)
 			if t.Failed() && testing.Verbose() {
 				t.Log(changed(files, after))
 			}

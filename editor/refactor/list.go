@@ -7,20 +7,20 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// list is the value of a property that holds a list.
-type list struct {
+// listValue is the value of a property that holds a list.
+type listValue struct {
 	body
 	property syntax.Node
 	entries  []source.Span // spans in the file, trimmed, without empty items
 	raw      []source.Span // the text between the commas, including empty items
 }
 
-// list splits the value of a property at its commas. Commas in quotes of exports are text (DSL-20).
-func (b body) list(p syntax.Node) list {
-	l := list{body: b, property: p}
+// parseList splits the value of a property at its commas. Commas in quotes of exports are text (DSL-20).
+func (b body) parseList(p syntax.Node) listValue {
+	l := listValue{body: b, property: p}
 
 	value := p.Value().Shift(b.base)
-	quotes := b.word(p.Name()) == "exports"
+	quotes := b.chunkText(p.Name()) == "exports"
 	start := value.Start
 	quoted := false
 	for at := value.Start; at <= value.End; at++ {
@@ -44,18 +44,18 @@ func (b body) list(p syntax.Node) list {
 }
 
 // indexAt returns the index of the entry at an offset, or -1 if there is none.
-func (l list) at(offset int) int {
+func (l listValue) indexAt(offset int) int {
 	return slices.IndexFunc(l.entries, func(s source.Span) bool { return s.Contains(offset) })
 }
 
-// text returns the text of an entry.
-func (l list) text(i int) string { return syntax.Clean(l.entries[i].Of(l.body.text)) }
+// entryText returns the text of an entry.
+func (l listValue) entryText(i int) string { return syntax.Clean(l.entries[i].Of(l.body.text)) }
 
 // without returns the edits that remove the entries with the given indexes. If no entry is left, they remove the whole
 // line.
-func (l list) without(drop ...int) (edits []source.Edit) {
+func (l listValue) without(drop ...int) (edits []source.Edit) {
 	if len(drop) >= len(l.entries) {
-		return []source.Edit{l.remove(l.property)}
+		return []source.Edit{l.removeNode(l.property)}
 	}
 
 	for i := range l.entries {
@@ -77,7 +77,7 @@ func (l list) without(drop ...int) (edits []source.Edit) {
 }
 
 // keptAfter returns the index of the next entry that is kept, or -1 if there is none.
-func (l list) keptAfter(i int, drop []int) int {
+func (l listValue) keptAfter(i int, drop []int) int {
 	for k := i + 1; k < len(l.entries); k++ {
 		if !slices.Contains(drop, k) {
 			return k
@@ -87,9 +87,9 @@ func (l list) keptAfter(i int, drop []int) int {
 }
 
 // withoutEmpty returns the edits that remove all empty items, each with one of the commas beside it.
-func (l list) withoutEmpty() (edits []source.Edit) {
+func (l listValue) withoutEmpty() (edits []source.Edit) {
 	if len(l.entries) == 0 {
-		return []source.Edit{l.remove(l.property)}
+		return []source.Edit{l.removeNode(l.property)}
 	}
 
 	last := len(l.raw) - 1

@@ -11,23 +11,24 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// moves offers to move the component or facet to another file of the graph, existing or new, with the necessary import.
-func (p selection) moves() (list []Action) {
-	if !p.inBlock || !p.body.sound() || p.body.node.Kind() == syntax.Instance {
+// moveTypeActions offers to move the component or facet to another file of the graph, existing or new, with the
+// necessary import.
+func (sel selection) moveTypeActions() (list []Action) {
+	if !sel.inBlock || !sel.body.isWellFormed() || sel.body.node.Kind() == syntax.Instance {
 		return nil
 	}
 
-	name := p.body.word(p.body.node.Name())
-	if !model.IsTypeName(name) || len(severeOf(syntax.Parse(p.body.span().Of(p.body.text)))) > 0 {
+	name := sel.body.chunkText(sel.body.node.Name())
+	if !model.IsTypeName(name) || len(findSevere(syntax.Parse(sel.body.span().Of(sel.body.text)))) > 0 {
 		return nil // a type with errors is not moved
 	}
 
-	if o := p.originOf(name); o.File != p.file || o.Base != p.body.base {
+	if o := sel.originOf(name); o.File != sel.file || o.Base != sel.body.base {
 		return nil
 	}
 
-	b := &block{body: p.body}
-	whole := source.Span{Start: b.comments(), End: b.span().End}
+	b := &block{body: sel.body}
+	whole := source.Span{Start: b.commentsStart(), End: b.span().End}
 	cut := b.edit(b.withSurroundings(), "")
 
 	text := whole.Of(b.text)
@@ -35,19 +36,19 @@ func (p selection) moves() (list []Action) {
 		text += syntax.LineEnd(b.text[whole.Start:])
 	}
 
-	c := &fixSearch{Snapshot: p.Snapshot, notes: p.notes, graph: p.graph}
-	root := inProject(p.Result, "graph")
-	if !p.onlyConstruct() {
-		for _, file := range p.Result.Reached {
-			if file == p.file || !strings.HasPrefix(file, root+"/") || len(list) == atMost {
+	s := &fixSearch{Snapshot: sel.Snapshot, cache: sel.cache, graph: sel.graph}
+	root := projectPath(sel.Result, "graph")
+	if !sel.isOnlyDeclaration() {
+		for _, file := range sel.Result.Reached {
+			if file == sel.file || !strings.HasPrefix(file, root+"/") || len(list) == maxSimilarFixes {
 				continue
 			}
 
-			if f := p.Result.Files[file]; f == nil || f.Tree == nil || f.Tree.Kind() == syntax.InstancesFile {
+			if f := sel.Result.Files[file]; f == nil || f.Tree == nil || f.Tree.Kind() == syntax.InstancesFile {
 				continue
 			}
 
-			if _, edits, ok := c.appendTo(file, text); ok {
+			if _, edits, ok := s.appendToFile(file, text); ok {
 				list = append(list, Action{
 					ID:     "move.component",
 					Kind:   MoveTo,
@@ -58,15 +59,15 @@ func (p selection) moves() (list []Action) {
 		}
 	}
 
-	return append(list, p.moveToNew(root, name, text, cut)...)
+	return append(list, sel.moveToNewFile(root, name, text, cut)...)
 }
 
-func (p selection) originOf(name string) model.Origin {
-	if t := p.graph.Component(name); t != nil {
+func (sel selection) originOf(name string) model.Origin {
+	if t := sel.graph.Component(name); t != nil {
 		return t.Origin
 	}
 
-	if f := p.graph.Facet(name); f != nil {
+	if f := sel.graph.Facet(name); f != nil {
 		return f.Origin
 	}
 
@@ -74,15 +75,15 @@ func (p selection) originOf(name string) model.Origin {
 }
 
 // moveToNewFile returns the action that creates a file with the type, and imports it in the old file.
-func (p selection) moveToNew(root, name, text string, cut source.Edit) []Action {
+func (sel selection) moveToNewFile(root, name, text string, cut source.Edit) []Action {
 	location := strings.ToLower(name) + ".graph"
 	file := path.Join(root, location)
-	if p.notes.exists(p.Result, file) || !strings.HasPrefix(p.file, root+"/") ||
-		!slices.Contains(p.Result.Reached, p.file) {
+	if sel.cache.exists(sel.Result, file) || !strings.HasPrefix(sel.file, root+"/") ||
+		!slices.Contains(sel.Result.Reached, sel.file) {
 		return nil
 	}
 
-	edits := p.importing(location, cut)
+	edits := sel.replaceByImport(location, cut)
 	return []Action{{
 		ID:     "move.component",
 		Kind:   MoveTo,
@@ -92,14 +93,14 @@ func (p selection) moveToNew(root, name, text string, cut source.Edit) []Action 
 }
 
 // replaceByImport returns the edits that remove a block from the file and import the file to which it moves.
-func (p selection) importing(location string, cut source.Edit) []source.Edit {
-	text := p.body.text
-	end := syntax.LineEnd(p.body.text)
-	at, below := p.importSpot()
+func (sel selection) replaceByImport(location string, cut source.Edit) []source.Edit {
+	text := sel.body.text
+	end := syntax.LineEnd(sel.body.text)
+	at, below := sel.importOffset()
 	line := "import " + location + ";" + end
 	s := cut.Place.Span
 
-	if at > top(text) && text[at-1] != '\n' {
+	if at > firstLineStart(text) && text[at-1] != '\n' {
 		line = end + strings.TrimSuffix(line, end)
 	}
 
@@ -116,17 +117,17 @@ func (p selection) importing(location string, cut source.Edit) []source.Edit {
 		line += end
 	}
 
-	return []source.Edit{p.body.edit(source.Span{Start: at, End: at}, line), cut}
+	return []source.Edit{sel.body.edit(source.Span{Start: at, End: at}, line), cut}
 }
 
 // importOffset returns the offset for a new import: below the existing imports, or else above the first block and its
 // comment. below is true if there are imports.
-func (p selection) importSpot() (at int, below bool) {
-	block := block{body: p.body}
-	at = top(p.body.text)
+func (sel selection) importOffset() (at int, below bool) {
+	block := block{body: sel.body}
+	at = firstLineStart(sel.body.text)
 
 	found := false
-	for base, chunk := range p.Result.Files[p.file].Tree.Chunks() {
+	for base, chunk := range sel.Result.Files[sel.file].Tree.Chunks() {
 		switch item := chunk.Item(); {
 		case item.Kind() == syntax.Import:
 			at = base + len(chunk.Text())
@@ -134,7 +135,7 @@ func (p selection) importSpot() (at int, below bool) {
 		case !found && !below && item.Opens():
 			block.base = base
 			block.node = item
-			at = block.comments()
+			at = block.commentsStart()
 			found = true
 		}
 	}
@@ -142,10 +143,10 @@ func (p selection) importSpot() (at int, below bool) {
 	return at, below
 }
 
-// onlyConstruct reports whether the type is the only declaration of the file, which would be empty without it.
-func (p selection) onlyConstruct() bool {
-	for at, chunk := range p.Result.Files[p.file].Tree.Chunks() {
-		if k := chunk.Item().Kind(); at != p.body.base && k != syntax.Blank && k != syntax.Comment {
+// isOnlyDeclaration reports whether the type is the only declaration of the file, which would be empty without it.
+func (sel selection) isOnlyDeclaration() bool {
+	for at, chunk := range sel.Result.Files[sel.file].Tree.Chunks() {
+		if k := chunk.Item().Kind(); at != sel.body.base && k != syntax.Blank && k != syntax.Comment {
 			return false
 		}
 	}

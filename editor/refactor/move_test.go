@@ -48,9 +48,9 @@ func TestWhereTheImportOfAMovedTypeStands(t *testing.T) {
 			files := messy(c.text, "")
 			files["graph/x.graph"] = "facet x {\n}\n"
 
-			g := snapshotOf(files, load.Options{})
+			snap := snapshotOf(files, load.Options{})
 			at := strings.Index(c.text, "App {")
-			for _, a := range refactor.Actions(g, "graph/main.graph", source.Span{Start: at, End: at}) {
+			for _, a := range refactor.Actions(snap, "graph/main.graph", source.Span{Start: at, End: at}) {
 				if a.Title.String() != "Move App to the new file app.graph" {
 					continue
 				}

@@ -11,12 +11,14 @@ import (
 )
 
 // Taken reports whether a name is invalid or already used for a new instance below a parent ("" for a root).
-func Taken(r *load.Result, parent, name string) bool { return free(r, parent, name) != nil }
+func Taken(r *load.Result, parent, name string) bool {
+	return checkInstanceName(r, parent, name) != nil
+}
 
 // Guests returns the components that can become children of t, in declaration order. They must already run on other
 // components, so that no instance loses its place, and must not be able to contain t themselves.
 func Guests(g *model.Graph, t *model.Component) (list []*model.Component) {
-	holders := over(g, t)
+	holders := ancestorsOf(g, t)
 	for _, child := range g.Components() {
 		if !holders[child] && model.IsTypeName(child.Name) && !g.IsRoot(child) && !g.MayContain(t, child) {
 			list = append(list, child)
@@ -50,8 +52,9 @@ func Importables(g *model.Graph, t *model.Component) (list []Importable) {
 			continue
 		}
 
-		if !slices.ContainsFunc(exports, func(v model.Variable) bool { return known[v.Name] }) && !oneByOne(g, t) {
-			list = append(list, Importable{prefix + ".*", strings.Join(exportsUnder(g, prefix), ", ")})
+		if !slices.ContainsFunc(exports, func(v model.Variable) bool { return known[v.Name] }) &&
+			!needsSingleImports(g, t) {
+			list = append(list, Importable{prefix + ".*", strings.Join(exportedLocalNames(g, prefix), ", ")})
 		}
 
 		for _, v := range exports {
@@ -86,7 +89,8 @@ func exporters(g *model.Graph) (names []string) {
 func Enlist(r *load.Result, component, list, entry string) ([]source.Edit, error) {
 	t := r.App.Graph.Component(component)
 	if t == nil {
-		return nil, i18n.Errorf("add %s to the %s of %s: %w", entry, list, component, known(r.App.Graph, component))
+		return nil, i18n.Errorf("add %s to the %s of %s: %w",
+			entry, list, component, checkComponentExists(r.App.Graph, component))
 	}
 
 	b, ok := bodyOf(r, t.Origin)
@@ -95,19 +99,19 @@ func Enlist(r *load.Result, component, list, entry string) ([]source.Edit, error
 			"correct its text first", entry, list, component)
 	}
 
-	return b.addTo(list, entry), nil
+	return b.addListEntry(list, entry), nil
 }
 
 // Loosen returns the edits that make a component's imports of a prefix optional, including inherited imports.
 func Loosen(r *load.Result, component, prefix string) ([]source.Edit, error) {
-	edits := loosen(r.App.Graph, component, prefix)
+	edits := optionalImportEdits(r.App.Graph, component, prefix)
 	if len(edits) == 0 {
 		return nil, i18n.Errorf("make the import of %s by %s optional: no file has such an import", prefix, component)
 	}
 	return edits, nil
 }
 
-func loosen(g *model.Graph, component, prefix string) (edits []source.Edit) {
+func optionalImportEdits(g *model.Graph, component, prefix string) (edits []source.Edit) {
 	for _, super := range g.Supers(g.Component(component)) {
 		for _, im := range super.Imports {
 			if im.Prefix == prefix && !im.Optional && !im.External && super.File != "" {

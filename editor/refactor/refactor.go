@@ -23,7 +23,7 @@ import (
 func Copy(r *load.Result, path, name string) ([]source.Edit, error) {
 	b, err := blockOf(r, path)
 	if err == nil {
-		err = free(r, model.Parent(path), name)
+		err = checkInstanceName(r, model.Parent(path), name)
 	}
 
 	if err != nil {
@@ -32,7 +32,7 @@ func Copy(r *load.Result, path, name string) ([]source.Edit, error) {
 
 	span := b.span()
 	end := syntax.LineEnd(b.text[b.span().Start:])
-	text := end + b.renamed(name)
+	text := end + b.textWithName(name)
 	if !strings.HasSuffix(b.text[:span.End], "\n") {
 		text = end + text
 	}
@@ -40,14 +40,14 @@ func Copy(r *load.Result, path, name string) ([]source.Edit, error) {
 	return []source.Edit{b.edit(source.Span{Start: span.End, End: span.End}, text)}, nil
 }
 
-// renamed returns the text of the block with another name.
-func (b *block) renamed(name string) string {
+// textWithName returns the text of the block with another name.
+func (b *block) textWithName(name string) string {
 	edits := []source.Edit{b.edit(b.instance.NameSpan.Shift(b.base), name)}
-	for _, line := range b.properties(b.node, false, isCount) {
+	for _, line := range b.propertyLines(b.node, false, isCount) {
 		edits = append(edits, b.edit(line, ""))
 	}
 
-	for _, line := range b.properties(b.node, true, isPrivate) {
+	for _, line := range b.propertyLines(b.node, true, isPrivate) {
 		edits = append(edits, b.edit(line, ""))
 	}
 
@@ -67,7 +67,7 @@ func isPrivate(name string) bool {
 }
 
 // checkInstanceName returns an error if a new instance below a parent cannot have a name.
-func free(r *load.Result, parent, name string) error {
+func checkInstanceName(r *load.Result, parent, name string) error {
 	if !model.IsFlexID(name) {
 		return i18n.Errorf("%q is not a valid name: it starts with a letter or _, then has letters, digits, spaces, _, - or dots",
 			name)

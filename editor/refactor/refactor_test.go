@@ -366,8 +366,8 @@ func TestNoFile(t *testing.T) {
 	}
 }
 
-// below are the paths of an instance and of all under it, with another name for it.
-func below(list []string, path, name string) (out []string) {
+// descendantsOf are the paths of an instance and of all under it, with another name for it.
+func descendantsOf(list []string, path, name string) (out []string) {
 	for _, p := range list {
 		if rest, ok := strings.CutPrefix(p, path); ok && (rest == "" || rest[0] == '/') {
 			out = append(out, path[:strings.LastIndexByte(path, '/')+1]+name+rest)
@@ -402,7 +402,7 @@ func copyThenDelete(t *testing.T, load func(text string) *load.Result, text stri
 		copied := source.Apply(text, edits)
 
 		after := load(copied)
-		want := append(below(was, path, "the_copy"), was...)
+		want := append(descendantsOf(was, path, "the_copy"), was...)
 		slices.Sort(want)
 		if got := paths(after); !slices.Equal(got, want) {
 			t.Fatalf("copy of %s in %q\ngives %q\nwant  %q", path, text, got, want)

@@ -36,18 +36,18 @@ type Beside struct {
 
 // Renamable returns the span and the text of the name at a place, or an error that says why the name cannot be changed.
 // The span is empty if there is no name.
-func Renamable(g langquery.Snapshot, file string, at int) (source.Span, string, error) {
-	use, ok := names.At(g, file, at)
+func Renamable(snap langquery.Snapshot, file string, at int) (source.Span, string, error) {
+	use, ok := names.At(snap, file, at)
 	if !ok {
 		return source.Span{}, "", nil
 	}
 
-	r := &renamer{Snapshot: g, name: use.Name, uses: names.Uses(g, use.Name)}
-	if err := r.known(); err != nil {
-		return source.Span{}, "", i18n.Errorf("rename %s: %w", r.old(), err)
+	r := &renamer{Snapshot: snap, name: use.Name, uses: names.Uses(snap, use.Name)}
+	if err := r.checkRenamable(); err != nil {
+		return source.Span{}, "", i18n.Errorf("rename %s: %w", r.oldName(), err)
 	}
 
-	text, _ := g.Text(use.Place.File)
+	text, _ := snap.Text(use.Place.File)
 	return use.Place.Span, use.Place.Span.Of(text), nil
 }
 
@@ -57,20 +57,20 @@ func Renamable(g langquery.Snapshot, file string, at int) (source.Span, string, 
 //
 // If the new name of a file has no folder, the file stays in its folder. Otherwise it moves to that folder, relative to
 // the folder of its language.
-func Rename(g langquery.Snapshot, file string, at int, to string) (Renaming, error) {
-	use, ok := names.At(g, file, at)
+func Rename(snap langquery.Snapshot, file string, at int, to string) (Renaming, error) {
+	use, ok := names.At(snap, file, at)
 	if !ok {
 		return Renaming{}, nil
 	}
-	return RenameName(g, use.Name, to)
+	return RenameName(snap, use.Name, to)
 }
 
 // RenameName works like Rename, but takes a known name instead of a place.
-func RenameName(g langquery.Snapshot, n names.Name, to string) (Renaming, error) {
-	r := &renamer{Snapshot: g, name: n, to: to, uses: names.Uses(g, n)}
+func RenameName(snap langquery.Snapshot, n names.Name, to string) (Renaming, error) {
+	r := &renamer{Snapshot: snap, name: n, newName: to, uses: names.Uses(snap, n)}
 	r.out.Name = n
 	if err := r.rename(); err != nil {
-		return Renaming{}, i18n.Errorf("rename %s to %s: %w", r.old(), to, err)
+		return Renaming{}, i18n.Errorf("rename %s to %s: %w", r.oldName(), to, err)
 	}
 
 	return r.out, nil
@@ -79,14 +79,14 @@ func RenameName(g langquery.Snapshot, n names.Name, to string) (Renaming, error)
 // renamer computes the consequences of a new name.
 type renamer struct {
 	langquery.Snapshot
-	name names.Name
-	to   string
-	uses []names.Use
-	out  Renaming
+	name    names.Name
+	newName string
+	uses    []names.Use
+	out     Renaming
 }
 
-// old returns the name as written in the files.
-func (r *renamer) old() string {
+// oldName returns the name as written in the files.
+func (r *renamer) oldName() string {
 	switch r.name.Kind {
 	case names.Instance:
 		for _, u := range r.uses {
@@ -105,34 +105,34 @@ func (r *renamer) old() string {
 // rename checks that the name can be changed, then collects all edits and moves in r.out.
 func (r *renamer) rename() error {
 	if r.name.Kind != names.Instance { // in the name of an instance, the index of a replica may follow a blank
-		r.to = strings.TrimSpace(r.to)
+		r.newName = strings.TrimSpace(r.newName)
 	}
 
-	if err := r.known(); err != nil {
+	if err := r.checkRenamable(); err != nil {
 		return err
 	}
 
-	if err := r.readable(); err != nil {
+	if err := r.checkFilesReadable(); err != nil {
 		return err
 	}
 
-	if r.old() == r.to {
+	if r.oldName() == r.newName {
 		return nil
 	}
 
-	if err := r.acceptable(); err != nil {
+	if err := r.checkNewName(); err != nil {
 		return err
 	}
 
 	for _, u := range r.uses {
-		r.put(u)
+		r.renameUse(u)
 	}
 
-	if err := r.move(); err != nil {
+	if err := r.addMoves(); err != nil {
 		return err
 	}
 
-	if err := r.scripts(); err != nil {
+	if err := r.checkCommandsStillRun(); err != nil {
 		return err
 	}
 
@@ -142,52 +142,52 @@ func (r *renamer) rename() error {
 }
 
 // checkNewName returns an error if the new name is not possible.
-func (r *renamer) acceptable() error {
+func (r *renamer) checkNewName() error {
 	switch r.name.Kind {
 	case names.Component, names.Facet:
-		return r.acceptableType()
+		return r.checkTypeName()
 	case names.Variable:
-		return r.acceptableVariable()
+		return r.checkVariableName()
 	case names.Instance:
-		return r.acceptableInstance()
+		return r.checkNewInstanceName()
 	case names.File:
-		return r.acceptableFile()
+		return r.checkFileName()
 	case names.Prefix:
-		return r.acceptablePrefix()
+		return r.checkPrefixName()
 	case names.Alias:
-		return r.acceptableAlias()
+		return r.checkAliasName()
 	}
 
-	return r.acceptableWord()
+	return r.checkSimpleName()
 }
 
 // renameUse adds the edit that writes the new name at an occurrence.
-func (r *renamer) put(u names.Use) {
+func (r *renamer) renameUse(u names.Use) {
 	if u.Place.Span.Len() == 0 {
 		return // the file itself has the name
 	}
 
-	e := source.Edit{Place: u.Place, With: r.to}
+	e := source.Edit{Place: u.Place, With: r.newName}
 	switch {
 	case u.Role == names.Recipe:
-		e.With = recipes.Mangle(r.to)
+		e.With = recipes.Mangle(r.newName)
 		if recipes.LanguageOf(path.Base(u.Place.File), "") == recipes.Manifest {
 			e.With = strings.ToLower(e.With)
 		}
 		r.out.Recipes = append(r.out.Recipes, e)
 		return
 	case u.Dir != "":
-		r.putBeside(u.Dir, e)
+		r.addNeighbourEdit(u.Dir, e)
 		return
 	case r.name.Kind == names.File:
-		e = r.relocate(u.Place, r.name.Text, r.target())
+		e = r.relocate(u.Place, r.name.Text, r.newFilePath())
 	}
 
-	r.out.Edits = append(r.out.Edits, wholeEdit(r.Result, e))
+	r.out.Edits = append(r.out.Edits, alignEdit(r.Result, e))
 }
 
 // addNeighbourEdit adds an edit for another application. It relies on occurrences being sorted by folder.
-func (r *renamer) putBeside(dir string, e source.Edit) {
+func (r *renamer) addNeighbourEdit(dir string, e source.Edit) {
 	if n := len(r.out.Beside); n == 0 || r.out.Beside[n-1].Dir != dir {
 		r.out.Beside = append(r.out.Beside, Beside{Dir: dir})
 	}
@@ -203,8 +203,8 @@ func sortEdits(edits []source.Edit) {
 
 // checkRenamable returns an error if the name must not be changed. This is the case if it occurs in a package, if it is
 // not declared, so that only its mentions could be corrected, or if the platform, a rollout or a check depends on it.
-func (r *renamer) known() error {
-	if err := r.unpackaged(); err != nil {
+func (r *renamer) checkRenamable() error {
+	if err := r.checkNotInPackage(); err != nil {
 		return err
 	}
 
@@ -217,7 +217,7 @@ func (r *renamer) known() error {
 		case names.Prefix, names.Alias:
 			return i18n.Errorf("no application that is open exports it; open the one that does")
 		}
-		return i18n.Errorf("it is declared nowhere; correct it where it stands, at %s", r.where(r.uses[0].Place))
+		return i18n.Errorf("it is declared nowhere; correct it where it stands, at %s", r.formatPlace(r.uses[0].Place))
 	}
 
 	if r.name.Kind == names.Variable && isNetwork(r.name.Text) {
@@ -228,16 +228,16 @@ func (r *renamer) known() error {
 		return i18n.Errorf("%s sets the variable of this name; remove that line first", l.Cite())
 	}
 
-	if at, found := r.readByCheck(); found {
+	if at, found := r.placeInCheck(); found {
 		return i18n.Errorf("%s reads the value by this name; a section [VALUE HANDLER NAME] can give it another",
-			r.where(at))
+			r.formatPlace(at))
 	}
 
 	return nil
 }
 
 // placeInCheck returns where the condition of a check names the quantity. The measured program chooses that name.
-func (r *renamer) readByCheck() (source.Place, bool) {
+func (r *renamer) placeInCheck() (source.Place, bool) {
 	for _, u := range r.uses {
 		if r.name.Kind != names.Quantity || u.Role != names.Declaration {
 			continue
@@ -254,7 +254,7 @@ func (r *renamer) readByCheck() (source.Place, bool) {
 
 // checkNotInPackage returns an error if the name occurs in a package. The error names the declaration, if that is in
 // the package.
-func (r *renamer) unpackaged() (err error) {
+func (r *renamer) checkNotInPackage() (err error) {
 	for _, u := range r.uses {
 		p := r.Result.PackageOf(u.Place.File)
 		switch {
@@ -262,7 +262,7 @@ func (r *renamer) unpackaged() (err error) {
 		case u.Role == names.Declaration:
 			return i18n.Errorf("the package %s declares it, and packages cannot be edited", p.Name)
 		case err == nil:
-			err = i18n.Errorf("%s uses it, and packages cannot be edited", r.where(u.Place))
+			err = i18n.Errorf("%s uses it, and packages cannot be edited", r.formatPlace(u.Place))
 		}
 	}
 
@@ -270,18 +270,19 @@ func (r *renamer) unpackaged() (err error) {
 }
 
 // checkFilesReadable returns an error if a file cannot be read completely, because occurrences in it would be missed.
-func (r *renamer) readable() error {
-	word := r.old()
-	for _, name := range r.files() {
+func (r *renamer) checkFilesReadable() error {
+	word := r.oldName()
+	for _, name := range r.loadedFiles() {
 		f := r.Result.Files[name]
 		if f.Tree == nil || !strings.Contains(f.Text, word) {
 			continue
 		}
 
 		for base, chunk := range f.Tree.Chunks() {
-			if errs := chunk.Errors(); len(errs) > 0 && strings.Contains(chunk.Text(), word) && severe(errs) {
+			if errs := chunk.Errors(); len(errs) > 0 && strings.Contains(chunk.Text(), word) && hasSevereError(errs) {
 				at := source.Place{File: name, Span: errs[0].Span.Shift(base)}
-				return i18n.Errorf("%s cannot be read, and it may mention the name; correct it first", r.where(at))
+				return i18n.Errorf("%s cannot be read, and it may mention the name; correct it first",
+					r.formatPlace(at))
 			}
 		}
 	}
@@ -289,8 +290,8 @@ func (r *renamer) readable() error {
 	return nil
 }
 
-// where describes a place for users.
-func (r *renamer) where(at source.Place) string {
+// formatPlace describes a place for users.
+func (r *renamer) formatPlace(at source.Place) string {
 	text, ok := r.Text(at.File)
 	if !ok || at.Span.Len() == 0 {
 		return at.File

@@ -46,14 +46,14 @@ func wide(files, uses int) folder {
 // a variable with 5,000 uses over 1,000 files; a script beside each of them.
 func BenchmarkRename(b *testing.B) {
 	files := wide(1000, 5)
-	g := langquery.Snapshot{Result: load.Dir(files, load.Options{}, nil), FS: files}
-	if got := len(names.Uses(g, names.Name{Kind: names.Variable, Owner: "Base", Text: "port"})); got != 6002 {
+	snap := langquery.Snapshot{Result: load.Dir(files, load.Options{}, nil), FS: files}
+	if got := len(names.Uses(snap, names.Name{Kind: names.Variable, Owner: "Base", Text: "port"})); got != 6002 {
 		b.Fatalf("%d uses", got)
 	}
 
 	at := strings.Index(files["graph/main.graph"], "port = 80")
 	for b.Loop() {
-		r, err := refactor.Rename(g, "graph/main.graph", at, "tcp")
+		r, err := refactor.Rename(snap, "graph/main.graph", at, "tcp")
 		if err != nil || len(r.Edits) != 5002 || len(r.Recipes) != 1000 {
 			b.Fatalf("%d edits, %d in recipes, %v", len(r.Edits), len(r.Recipes), err)
 		}
@@ -63,10 +63,10 @@ func BenchmarkRename(b *testing.B) {
 // The same for a component: its prefix is everywhere.
 func BenchmarkRenameComponent(b *testing.B) {
 	files := wide(1000, 5)
-	g := langquery.Snapshot{Result: load.Dir(files, load.Options{}, nil), FS: files}
+	snap := langquery.Snapshot{Result: load.Dir(files, load.Options{}, nil), FS: files}
 	at := strings.Index(files["graph/main.graph"], "Base {")
 	for b.Loop() {
-		r, err := refactor.Rename(g, "graph/main.graph", at, "Ground")
+		r, err := refactor.Rename(snap, "graph/main.graph", at, "Ground")
 		if err != nil || len(r.Edits) != 10002 {
 			b.Fatalf("%d edits, %v", len(r.Edits), err)
 		}

@@ -21,11 +21,11 @@ import (
 
 // allNames are the names of an application, in the order of their kinds; those that occur in a file are found at each
 // of its letters.
-func allNames(g langquery.Snapshot, files folder) []names.Name {
+func allNames(snap langquery.Snapshot, files folder) []names.Name {
 	found := make(map[names.Name]bool)
 	for _, file := range slices.Sorted(maps.Keys(files)) {
 		for at := 0; at <= len(files[file]); at++ {
-			if u, ok := names.At(g, file, at); ok {
+			if u, ok := names.At(snap, file, at); ok {
 				found[u.Name] = true
 				at = max(at, u.Place.Span.End-1)
 			}
@@ -46,14 +46,14 @@ func fresh(n names.Name) string {
 }
 
 // renamedAs is the name of what had a name, after a renaming.
-func renamedAs(g langquery.Snapshot, n names.Name, to string) names.Name {
+func renamedAs(snap langquery.Snapshot, n names.Name, to string) names.Name {
 	switch n.Kind {
 	case names.File:
 		n.Text = path.Join(path.Dir(n.Text), to)
 	case names.Instance:
 		old := path.Base(n.Text)
-		for _, u := range names.Uses(g, n) {
-			if text, _ := g.Text(u.Place.File); u.Role == names.Declaration {
+		for _, u := range names.Uses(snap, n) {
+			if text, _ := snap.Text(u.Place.File); u.Role == names.Declaration {
 				to += strings.TrimPrefix(old, u.Place.Span.Of(text)) // the index of a copy
 				break
 			}
@@ -71,9 +71,9 @@ func renamedAs(g langquery.Snapshot, n names.Name, to string) names.Name {
 func lawful(t *testing.T, files folder, o load.Options, n names.Name) (done bool) {
 	t.Helper()
 
-	g := snapshotOf(files, o)
+	snap := snapshotOf(files, o)
 	to := fresh(n)
-	r, err := refactor.RenameName(g, n, to)
+	r, err := refactor.RenameName(snap, n, to)
 	if err != nil {
 		return false
 	}
@@ -81,20 +81,20 @@ func lawful(t *testing.T, files folder, o load.Options, n names.Name) (done bool
 	after := applied(t, files, r)
 
 	h := snapshotOf(after, o)
-	now := renamedAs(g, n, to)
-	was := len(names.Uses(g, n))
+	now := renamedAs(snap, n, to)
+	was := len(names.Uses(snap, n))
 	is := len(names.Uses(h, now))
 	if was != is {
 		t.Errorf("%v: %d occurrences, then %d of %v\n%s", n, was, is, now, strings.Join(differing(files, after), "\n"))
 	}
 
-	newFindings(t, n, g, h)
+	newFindings(t, n, snap, h)
 
-	if len(h.Problems) < len(g.Problems) {
+	if len(h.Problems) < len(snap.Problems) {
 		return true // it cured something: nobody wants the old name back
 	}
 
-	old := oldWord(g, n)
+	old := oldWord(snap, n)
 	back, err := refactor.RenameName(h, now, old)
 	if err != nil {
 		t.Errorf("%v: not back again: %v", n, err)
@@ -114,9 +114,9 @@ func applied(t *testing.T, files folder, r refactor.Renaming) folder {
 }
 
 // oldWord is what a name is given back as.
-func oldWord(g langquery.Snapshot, n names.Name) string {
-	for _, u := range names.Uses(g, n) {
-		if text, _ := g.Text(u.Place.File); n.Kind != names.File &&
+func oldWord(snap langquery.Snapshot, n names.Name) string {
+	for _, u := range names.Uses(snap, n) {
+		if text, _ := snap.Text(u.Place.File); n.Kind != names.File &&
 			u.Role == names.Declaration && u.Place.Span.Len() > 0 && u.Dir == "" {
 			return u.Place.Span.Of(text)
 		}
@@ -127,12 +127,12 @@ func oldWord(g langquery.Snapshot, n names.Name) string {
 // newFindings compares how often each code is found. Findings about an unknown name may change their advice, but not
 // their number. Findings that only follow from an unknown name are suppressed while it resembles another name, so they
 // may appear afterwards.
-func newFindings(t *testing.T, n names.Name, g, h langquery.Snapshot) {
+func newFindings(t *testing.T, n names.Name, snap, h langquery.Snapshot) {
 	t.Helper()
 
 	times := make(map[diag.Code]int)
 	unknown := false
-	for _, p := range g.Problems {
+	for _, p := range snap.Problems {
 		times[p.Code]++
 		unknown = unknown || p.Level() == diag.Severe
 	}
@@ -160,8 +160,8 @@ func TestRenamingIsLawful(t *testing.T) {
 		"hello": readFolder(t, "../../samples/hello"), "generated": gen.Application(60, 40),
 	} {
 		t.Run(name, func(t *testing.T) {
-			g := snapshotOf(files, load.Options{})
-			all := allNames(g, files)
+			snap := snapshotOf(files, load.Options{})
+			all := allNames(snap, files)
 			did := 0
 			for _, n := range all {
 				if lawful(t, files, load.Options{}, n) {

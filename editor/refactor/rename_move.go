@@ -22,7 +22,7 @@ const (
 )
 
 // addMoves adds the moves of the files and folders that have the old name.
-func (r *renamer) move() error {
+func (r *renamer) addMoves() error {
 	switch r.name.Kind {
 	case names.Component:
 		return r.moveComponent()
@@ -31,7 +31,7 @@ func (r *renamer) move() error {
 	case names.Rule:
 		return r.moveFiles("rules.autonomic", ruleExt)
 	case names.File:
-		return r.moveTo(r.name.Text, r.target())
+		return r.addMove(r.name.Text, r.newFilePath())
 	}
 
 	return nil
@@ -40,16 +40,16 @@ func (r *renamer) move() error {
 // moveComponent moves the recipe folder of a component and its probe files (MOD-55, PRB-1).
 func (r *renamer) moveComponent() error {
 	for _, ext := range []string{measuresExt, parametersExt} {
-		if from := inProject(r.Result, "probes", r.name.Text+ext); r.exists(from) {
-			if err := r.moveTo(from, inProject(r.Result, "probes", r.to+ext)); err != nil {
+		if from := projectPath(r.Result, "probes", r.name.Text+ext); r.exists(from) {
+			if err := r.addMove(from, projectPath(r.Result, "probes", r.newName+ext)); err != nil {
 				return err
 			}
 		}
 	}
 
-	from := inProject(r.Result, "graph", r.name.Text)
+	from := projectPath(r.Result, "graph", r.name.Text)
 
-	to := inProject(r.Result, "graph", r.to)
+	to := projectPath(r.Result, "graph", r.newName)
 	if r.exists(to) {
 		return i18n.Errorf("there is a folder %s already: it would become the recipe of this", to)
 	}
@@ -58,13 +58,13 @@ func (r *renamer) moveComponent() error {
 		return nil
 	}
 
-	r.follow(from, to)
-	return r.moveTo(from, to)
+	r.updateImportLocations(from, to)
+	return r.addMove(from, to)
 }
 
 // updateImportLocations corrects the references to the graph files in a folder that moves.
-func (r *renamer) follow(from, to string) {
-	for _, file := range r.files() {
+func (r *renamer) updateImportLocations(from, to string) {
+	for _, file := range r.loadedFiles() {
 		if r.Result.Files[file].Tree == nil || !strings.HasPrefix(file, from+"/") {
 			continue
 		}
@@ -79,10 +79,10 @@ func (r *renamer) follow(from, to string) {
 
 // moveFiles renames the files of a command or a rule in a folder.
 func (r *renamer) moveFiles(folder, ext string) error {
-	below := inProject(r.Result, folder) + "/"
+	below := projectPath(r.Result, folder) + "/"
 	for _, file := range r.Result.All {
 		if strings.HasPrefix(file, below) && path.Base(file) == r.name.Text+ext {
-			if err := r.moveTo(file, path.Join(path.Dir(file), r.to+ext)); err != nil {
+			if err := r.addMove(file, path.Join(path.Dir(file), r.newName+ext)); err != nil {
 				return err
 			}
 		}
@@ -92,7 +92,7 @@ func (r *renamer) moveFiles(folder, ext string) error {
 }
 
 // hasRuleFile reports whether a rule file has the name.
-func (r *renamer) bears(name string) bool {
+func (r *renamer) hasRuleFile(name string) bool {
 	for _, file := range r.Result.All {
 		if path.Base(file) == name+ruleExt {
 			return true
@@ -101,7 +101,7 @@ func (r *renamer) bears(name string) bool {
 	return false
 }
 
-func (r *renamer) moveTo(from, to string) error {
+func (r *renamer) addMove(from, to string) error {
 	if r.exists(to) {
 		return i18n.Errorf("there is a file %s already", to)
 	}
@@ -126,7 +126,7 @@ func (r *renamer) exists(name string) bool {
 
 // checkCommandsStillRun returns an error if a command file would not work with the new name, because it builds the name
 // from variables and indexes.
-func (r *renamer) scripts() error {
+func (r *renamer) checkCommandsStillRun() error {
 	if r.name.Kind != names.Instance && r.name.Kind != names.Script {
 		return nil
 	}
@@ -139,7 +139,7 @@ func (r *renamer) scripts() error {
 	before := command.Context{
 		Graph:     r.Result.App.Graph,
 		Instances: command.Of(r.Result.App.Instances),
-		Commands:  r.commands(),
+		Commands:  r.commandNames(),
 	}
 
 	after := before
@@ -151,17 +151,18 @@ func (r *renamer) scripts() error {
 
 		text, _ := r.Text(file)
 		called := strings.TrimSuffix(path.Base(file), commandExt)
-		was := severeIn(command.Run(command.Parse(file, called, text), before).Problems)
-		now := severeIn(command.Run(command.Parse(file, called, source.Apply(text, byFile[file])), after).Problems)
+		was := severeProblems(command.Run(command.Parse(file, called, text), before).Problems)
+		now := severeProblems(command.Run(command.Parse(file, called, source.Apply(text, byFile[file])),
+			after).Problems)
 		if len(now) > len(was) {
-			return i18n.Errorf("%s would no longer run: %s", r.where(now[0].Place), now[0].Message(r.Language))
+			return i18n.Errorf("%s would no longer run: %s", r.formatPlace(now[0].Place), now[0].Message(r.Language))
 		}
 	}
 
 	return nil
 }
 
-func (r *renamer) commands() (list []string) {
+func (r *renamer) commandNames() (list []string) {
 	for _, file := range r.Result.All {
 		if strings.HasSuffix(file, commandExt) {
 			list = append(list, strings.TrimSuffix(path.Base(file), commandExt))
@@ -170,7 +171,7 @@ func (r *renamer) commands() (list []string) {
 	return list
 }
 
-func severeIn(found []diag.Problem) (list []diag.Problem) {
+func severeProblems(found []diag.Problem) (list []diag.Problem) {
 	for _, p := range found {
 		if p.Level() == diag.Severe {
 			list = append(list, p)
@@ -192,7 +193,7 @@ func (r *renamer) renamedInstances() command.Instances {
 		for _, i := range instances {
 			name := i.Name
 			if first != nil && i.File == first.File && i.Base == first.Base && i.Header == first.Header {
-				name = r.to + indexOf(i)
+				name = r.newName + replicaIndex(i)
 			}
 			all[above+"/"+name] = i.Component
 			list(above+"/"+name, i.Children)

@@ -269,13 +269,13 @@ func TestRenameRefuses(t *testing.T) {
 // Where no name stands, there is nothing to rename and nothing to say.
 func TestNothingToRename(t *testing.T) {
 	fsys := filesOf(busyShop)
-	g := snapshotOf(fsys, load.Options{})
+	snap := snapshotOf(fsys, load.Options{})
 	file, offset := at(t, fsys, "graph/main.graph: # The mach¦ines")
-	if span, word, err := refactor.Renamable(g, file, offset); span.Len() != 0 || word != "" || err != nil {
+	if span, word, err := refactor.Renamable(snap, file, offset); span.Len() != 0 || word != "" || err != nil {
 		t.Errorf("renamable: %v %q %v", span, word, err)
 	}
 
-	if r, err := refactor.Rename(g, file, offset, "x"); err != nil || !r.Empty() {
+	if r, err := refactor.Rename(snap, file, offset, "x"); err != nil || !r.Empty() {
 		t.Errorf("rename: %v %v", r, err)
 	}
 }

@@ -22,11 +22,11 @@ func TestRenameInRolloutFiles(t *testing.T) {
 		prod:                  lines,
 	}
 
-	g := snapshotOf(files, load.Options{})
+	snap := snapshotOf(files, load.Options{})
 	for _, word := range []string{"Web", "served", "slow"} {
-		use, _ := names.At(g, prod, strings.Index(lines, word))
-		r, err := refactor.RenameName(g, use.Name, "other")
-		if err != nil || names.Uses(g, use.Name)[0].Role != names.Declaration {
+		use, _ := names.At(snap, prod, strings.Index(lines, word))
+		r, err := refactor.RenameName(snap, use.Name, "other")
+		if err != nil || names.Uses(snap, use.Name)[0].Role != names.Declaration {
 			t.Fatalf("%s is %v: %v", word, use, err)
 		}
 
@@ -36,7 +36,7 @@ func TestRenameInRolloutFiles(t *testing.T) {
 			t.Errorf("%s: %v", word, differing(files, after))
 		}
 
-		if _, err := refactor.RenameName(g, use.Name, "5%"); err == nil {
+		if _, err := refactor.RenameName(snap, use.Name, "5%"); err == nil {
 			t.Errorf("%s gets a name that no line can have", word)
 		}
 	}

@@ -21,9 +21,9 @@ func TestRenameInScaleRulesAndConditions(t *testing.T) {
 		when:   "rule \"w\" when all idle or mean users of Web < 1 or max jobs of Web < 1 then note with a=b end\n",
 	}
 
-	g := snapshotOf(files, load.Options{})
+	snap := snapshotOf(files, load.Options{})
 	rename := func(word, to string) (refactor.Renaming, error) {
-		return refactor.Rename(g, when, strings.Index(files[when], word), to)
+		return refactor.Rename(snap, when, strings.Index(files[when], word), to)
 	}
 	for _, word := range []string{"Web", "users", "idle", "note"} {
 		r, err := rename(word, "other")

@@ -288,13 +288,13 @@ func TestRename(t *testing.T) {
 		t.Run(c.name, func(t *testing.T) {
 			fsys := filesOf(busyShop)
 			file, offset := at(t, fsys, c.where)
-			g := snapshotOf(fsys, load.Options{})
-			span, word, err := refactor.Renamable(g, file, offset)
+			snap := snapshotOf(fsys, load.Options{})
+			span, word, err := refactor.Renamable(snap, file, offset)
 			if err != nil || !span.Contains(offset) || word != span.Of(fsys[file]) {
 				t.Errorf("renamable: %v %q %v", span, word, err)
 			}
 
-			r, err := refactor.Rename(g, file, offset, c.to)
+			r, err := refactor.Rename(snap, file, offset, c.to)
 			if err != nil {
 				t.Fatal(err)
 			}

@@ -15,10 +15,10 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// files returns the names of the files that were read, sorted.
-func (r *renamer) files() []string { return slices.Sorted(maps.Keys(r.Result.Files)) }
+// loadedFiles returns the names of the files that were read, sorted.
+func (r *renamer) loadedFiles() []string { return slices.Sorted(maps.Keys(r.Result.Files)) }
 
-func severe(errs []syntax.Error) bool {
+func hasSevereError(errs []syntax.Error) bool {
 	return slices.ContainsFunc(errs, func(e syntax.Error) bool { return diag.Lookup(e.Code).Level == diag.Severe })
 }
 
@@ -47,7 +47,7 @@ func (r *renamer) stagesUsingIt() (rollout.Line, bool) {
 
 // checkUnused returns an error if a name is already used, or mentioned without a declaration, because the renamed
 // object would be confused with it.
-func (r *renamer) free(n names.Name) error {
+func (r *renamer) checkUnused(n names.Name) error {
 	uses := names.Uses(r.Snapshot, n)
 	if len(uses) == 0 {
 		return nil
@@ -55,34 +55,35 @@ func (r *renamer) free(n names.Name) error {
 
 	u := uses[0]
 	if u.Role == names.Declaration {
-		return i18n.Errorf("the name is taken: see %s", r.where(u.Place))
+		return i18n.Errorf("the name is taken: see %s", r.formatPlace(u.Place))
 	}
 
-	return i18n.Errorf("%s mentions that name already and would come to mean this; correct it first", r.where(u.Place))
+	return i18n.Errorf("%s mentions that name already and would come to mean this; correct it first",
+		r.formatPlace(u.Place))
 }
 
-// acceptableType checks the new name of a component or a facet.
-func (r *renamer) acceptableType() error {
+// checkTypeName checks the new name of a component or a facet.
+func (r *renamer) checkTypeName() error {
 	switch {
-	case !model.IsTypeName(r.to):
+	case !model.IsTypeName(r.newName):
 		return i18n.Errorf("this is not a valid name of a type: it starts with a letter or _, then has letters, digits, _ or -")
-	case !namesType(r.to):
+	case !declaresType(r.newName):
 		return i18n.Errorf("this is a keyword: the block would be read as something else")
-	case r.Result.App.Descriptor.ExportsPrefix == r.to:
+	case r.Result.App.Descriptor.ExportsPrefix == r.newName:
 		return i18n.Errorf("the descriptor exports variables under this prefix; others could not tell them apart")
 	}
 
 	for _, k := range []names.Kind{names.Component, names.Facet, names.Prefix} {
-		if err := r.free(names.Name{Kind: k, Text: r.to}); err != nil {
+		if err := r.checkUnused(names.Name{Kind: k, Text: r.newName}); err != nil {
 			return err
 		}
 	}
 
-	return r.noVariableUnder(r.to)
+	return r.checkNoVariableWithPrefix(r.newName)
 }
 
-// namesType reports whether a block with this name in its header declares a type with the name.
-func namesType(name string) bool {
+// declaresType reports whether a block with this name in its header declares a type with the name.
+func declaresType(name string) bool {
 	for _, header := range []string{name + " {\n}\n", "facet " + name + " {\n}\n"} {
 		tree := syntax.Parse(header)
 		_, chunk := tree.ChunkAt(0)
@@ -95,15 +96,15 @@ func namesType(name string) bool {
 	return true
 }
 
-// noVariableUnder returns an error if the name of a variable or an override starts with the new name and a dot, because
-// that part would become a prefix.
-func (r *renamer) noVariableUnder(prefix string) error {
+// checkNoVariableWithPrefix returns an error if the name of a variable or an override starts with the new name and a
+// dot, because that part would become a prefix.
+func (r *renamer) checkNoVariableWithPrefix(prefix string) error {
 	starts := func(name string) bool { return strings.HasPrefix(name, prefix+".") }
 	found := func(o model.Origin, list []model.Variable) error {
 		for _, v := range list {
 			if starts(v.Name) {
 				return i18n.Errorf("%s is a variable at %s; it would become one of this type",
-					v.Name, r.where(o.Place(v.Span)))
+					v.Name, r.formatPlace(o.Place(v.Span)))
 			}
 		}
 		return nil
@@ -125,7 +126,7 @@ func (r *renamer) noVariableUnder(prefix string) error {
 		for _, o := range i.Overrides {
 			if starts(o.Name) {
 				return i18n.Errorf("%s is set at %s; it would become a variable of this type",
-					o.Name, r.where(i.Place(o.Span)))
+					o.Name, r.formatPlace(i.Place(o.Span)))
 			}
 		}
 	}
@@ -136,42 +137,43 @@ func (r *renamer) noVariableUnder(prefix string) error {
 // graphProperties are properties of types, so an override cannot have these names (DSL-60).
 var graphProperties = []string{"installer", "children", "exports", "imports", "facets", "extends"}
 
-// acceptableVariable checks the new name of a variable.
-func (r *renamer) acceptableVariable() error {
+// checkVariableName checks the new name of a variable.
+func (r *renamer) checkVariableName() error {
 	switch {
-	case !model.IsID(r.to):
+	case !model.IsID(r.newName):
 		return i18n.Errorf("this is not a valid name of a variable: it starts with a letter or _, then has letters, digits, _, - or dots")
-	case syntax.IsInstanceProperty(r.to) || syntax.IsData(r.to) || slices.Contains(graphProperties, r.to):
+	case syntax.IsInstanceProperty(r.newName) || syntax.IsData(r.newName) ||
+		slices.Contains(graphProperties, r.newName):
 		return i18n.Errorf("this is a property of the language: no instance could give the variable a value")
-	case r.to == model.ForProperty:
+	case r.newName == model.ForProperty:
 		return i18n.Errorf("this is a property of instances: with such a variable, they could not name their consumers")
-	case isNetwork(r.to):
+	case isNetwork(r.newName):
 		return i18n.Errorf("the platform gives its value to a variable of that name: the address of the machine")
 	}
 
 	g := r.Result.App.Graph
-	if prefix, _ := model.SplitName(r.to); prefix != "" && (g.Component(prefix) != nil || g.Facet(prefix) != nil) {
+	if prefix, _ := model.SplitName(r.newName); prefix != "" && (g.Component(prefix) != nil || g.Facet(prefix) != nil) {
 		return i18n.Errorf("what stands before the dot is a type: the name would mean a variable of it")
 	}
 
-	p := r.publishers()
-	if err := r.freeIn(p); err != nil {
+	p := r.findPublishers()
+	if err := r.checkFreeInPublishers(p); err != nil {
 		return err
 	}
 
-	return r.unmentioned(p)
+	return r.checkNotMentioned(p)
 }
 
 // publishers holds the types that export the variable that is renamed.
 type publishers struct {
 	components []*model.Component
 	facets     []*model.Facet
-	named      map[string]bool
+	seen       map[string]bool
 }
 
 // findPublishers collects the types that declare the variable, and the types that inherit it.
-func (r *renamer) publishers() *publishers {
-	p := &publishers{named: make(map[string]bool)}
+func (r *renamer) findPublishers() *publishers {
+	p := &publishers{seen: make(map[string]bool)}
 	g := r.Result.App.Graph
 	for _, owner := range names.Owners(r.Snapshot, r.name) {
 		if c := g.Component(owner); c != nil {
@@ -198,15 +200,15 @@ func (r *renamer) publishers() *publishers {
 
 func (p *publishers) add(components []*model.Component, facets []*model.Facet) {
 	for _, c := range components {
-		if !p.named[c.Name] {
-			p.named[c.Name] = true
+		if !p.seen[c.Name] {
+			p.seen[c.Name] = true
 			p.components = append(p.components, c)
 		}
 	}
 
 	for _, f := range facets {
-		if !p.named[f.Name] {
-			p.named[f.Name] = true
+		if !p.seen[f.Name] {
+			p.seen[f.Name] = true
 			p.facets = append(p.facets, f)
 		}
 	}
@@ -214,14 +216,14 @@ func (p *publishers) add(components []*model.Component, facets []*model.Facet) {
 
 // checkFreeInPublishers returns an error if an exporting type already has the local name, or if its recipes could not
 // distinguish it from another name (PL-38).
-func (r *renamer) freeIn(p *publishers) error {
+func (r *renamer) checkFreeInPublishers(p *publishers) error {
 	taken := func(owner string, exports []model.Variable) error {
 		for _, v := range exports {
 			switch _, local := model.SplitName(v.Name); {
 			case local == r.name.Text:
-			case local == r.to:
+			case local == r.newName:
 				return i18n.Errorf("%s exports a variable of that name already", owner)
-			case recipes.Mangle(local) == recipes.Mangle(r.to):
+			case recipes.Mangle(local) == recipes.Mangle(r.newName):
 				return i18n.Errorf("%s exports %s, which is called the same in scripts", owner, local)
 			}
 		}
@@ -245,36 +247,36 @@ func (r *renamer) freeIn(p *publishers) error {
 	return nil
 }
 
-// unmentioned returns an error if the name is already used for a missing variable of an exporting type.
-func (r *renamer) unmentioned(p *publishers) error {
+// checkNotMentioned returns an error if the name is already used for a missing variable of an exporting type.
+func (r *renamer) checkNotMentioned(p *publishers) error {
 	for _, c := range r.Result.App.Graph.Components() {
 		for _, i := range c.Imports {
-			if !i.External && i.Name == r.to && p.named[i.Prefix] {
-				return i18n.Errorf("%s imports %s already; correct it first", r.where(c.Place(i.Span)), i.Full())
+			if !i.External && i.Name == r.newName && p.seen[i.Prefix] {
+				return i18n.Errorf("%s imports %s already; correct it first", r.formatPlace(c.Place(i.Span)), i.Full())
 			}
 		}
 	}
 
 	for _, x := range r.Result.App.Descriptor.Exports {
-		if prefix, local := model.SplitName(x.Variable); local == r.to && p.named[prefix] {
+		if prefix, local := model.SplitName(x.Variable); local == r.newName && p.seen[prefix] {
 			return i18n.Errorf("the descriptor exports %s already; correct it first", x.Variable)
 		}
 	}
 
 	for path, i := range model.Walk(r.Result.App.Instances) {
-		if !p.named[i.Component] {
+		if !p.seen[i.Component] {
 			continue
 		}
 
 		for _, o := range i.Overrides {
 			prefix, local := model.SplitName(o.Name)
 			switch {
-			case o.Name == r.to, local == r.to && p.named[prefix]:
+			case o.Name == r.newName, local == r.newName && p.seen[prefix]:
 				return i18n.Errorf("%s sets %s of its own at %s; it would override this",
-					path, o.Name, r.where(i.Place(o.Span)))
-			case o.Name == r.name.Text && r.shared(i.Component):
+					path, o.Name, r.formatPlace(i.Place(o.Span)))
+			case o.Name == r.name.Text && r.sharesLocalName(i.Component):
 				return i18n.Errorf("%s sets several variables at once by %s, at %s; write the full name of each",
-					path, o.Name, r.where(i.Place(o.Span)))
+					path, o.Name, r.formatPlace(i.Place(o.Span)))
 			}
 		}
 	}
@@ -282,8 +284,8 @@ func (r *renamer) unmentioned(p *publishers) error {
 	return nil
 }
 
-// shared reports whether a component exports other variables with the same local name, which are not renamed.
-func (r *renamer) shared(component string) bool {
+// sharesLocalName reports whether a component exports other variables with the same local name, which are not renamed.
+func (r *renamer) sharesLocalName(component string) bool {
 	owners := names.Owners(r.Snapshot, r.name)
 	g := r.Result.App.Graph
 	for _, v := range g.Exports(g.Component(component)) {

@@ -15,42 +15,42 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// acceptableInstance checks the new name of an instance, declared or created by a command file.
-func (r *renamer) acceptableInstance() error {
-	if r.name.Owner != "" || !r.counted() {
-		r.to = strings.TrimSpace(r.to)
+// checkNewInstanceName checks the new name of an instance, declared or created by a command file.
+func (r *renamer) checkNewInstanceName() error {
+	if r.name.Owner != "" || !r.hasCount() {
+		r.newName = strings.TrimSpace(r.newName)
 	}
 
-	if !model.IsFlexID(r.to) {
+	if !model.IsFlexID(r.newName) {
 		return i18n.Errorf("this is not a valid name of an instance: it starts with a letter or _, " +
 			"then has letters, digits, spaces, _, - or dots")
 	}
 
 	if hidden := names.Hidden(r.Snapshot, r.name); len(hidden) > 0 {
 		return i18n.Errorf("%s leads to it by a variable, which would lead nowhere; write the name there first",
-			r.where(hidden[0]))
+			r.formatPlace(hidden[0]))
 	}
 
-	if at, bare := r.unquoted(); bare && strings.Contains(r.to, " ") {
+	if at, bare := r.unquotedProfilePlace(); bare && strings.Contains(r.newName, " ") {
 		return i18n.Errorf("%s writes its path without quotes, which a name with a blank needs; add them first",
-			r.where(at))
+			r.formatPlace(at))
 	}
 
 	above := path.Dir(r.name.Text)
 
 	if r.name.Owner != "" {
-		return r.freePath(path.Join(above, r.to), r.name.Owner)
+		return r.checkFreePath(path.Join(above, r.newName), r.name.Owner)
 	}
 
-	for _, level := range r.levels() {
-		for _, name := range level.renamed {
+	for _, level := range r.placements() {
+		for _, name := range level.newNames {
 			for _, i := range level.siblings {
 				if i.Name == name {
-					return i18n.Errorf("the instance %s already exists", level.above+"/"+name)
+					return i18n.Errorf("the instance %s already exists", level.parentPath+"/"+name)
 				}
 			}
 
-			if err := r.freePath(level.above+"/"+name, ""); err != nil {
+			if err := r.checkFreePath(level.parentPath+"/"+name, ""); err != nil {
 				return err
 			}
 		}
@@ -60,7 +60,7 @@ func (r *renamer) acceptableInstance() error {
 }
 
 // unquotedProfilePlace returns the first occurrence in the application's profile whose path is not in quotes.
-func (r *renamer) unquoted() (source.Place, bool) {
+func (r *renamer) unquotedProfilePlace() (source.Place, bool) {
 	for _, u := range r.uses {
 		if u.Place.File != ".roboconf/profile" {
 			continue
@@ -77,18 +77,18 @@ func (r *renamer) unquoted() (source.Place, bool) {
 }
 
 // checkFreePath returns an error if a command file creates the path, or mentions it although it does not exist.
-func (r *renamer) freePath(at, owner string) error {
+func (r *renamer) checkFreePath(at, owner string) error {
 	if owner != "" && model.Find(r.Result.App.Instances, at) != nil {
 		return i18n.Errorf("the instance %s already exists", at)
 	}
 
-	if err := r.free(names.Name{Kind: names.Instance, Text: at}); err != nil {
+	if err := r.checkUnused(names.Name{Kind: names.Instance, Text: at}); err != nil {
 		return err
 	}
 
 	for _, file := range r.Result.All {
 		if strings.HasSuffix(file, ".commands") && (owner == "" || file == owner) {
-			if err := r.free(names.Name{Kind: names.Instance, Owner: file, Text: at}); err != nil {
+			if err := r.checkUnused(names.Name{Kind: names.Instance, Owner: file, Text: at}); err != nil {
 				return err
 			}
 		}
@@ -97,22 +97,22 @@ func (r *renamer) freePath(at, owner string) error {
 	return nil
 }
 
-// counted reports whether the block of the instance has a count.
-func (r *renamer) counted() bool {
+// hasCount reports whether the block of the instance has a count.
+func (r *renamer) hasCount() bool {
 	i := model.Find(r.Result.App.Instances, r.name.Text)
 	return i != nil && i.Count > 1
 }
 
 // placement is a place in the tree where the block of the instance creates instances. There are several if an ancestor
 // has a count.
-type level struct {
-	above    string
-	renamed  []string // the new names of the instances
-	siblings []*model.Instance
+type placement struct {
+	parentPath string
+	newNames   []string // the new names of the instances
+	siblings   []*model.Instance
 }
 
-// levels returns all places where the block creates instances.
-func (r *renamer) levels() (found []level) {
+// placements returns all places where the block creates instances.
+func (r *renamer) placements() (found []placement) {
 	first := model.Find(r.Result.App.Instances, r.name.Text)
 	if first == nil {
 		return nil
@@ -120,17 +120,17 @@ func (r *renamer) levels() (found []level) {
 
 	var scan func(above string, list []*model.Instance)
 	scan = func(above string, list []*model.Instance) {
-		l := level{above: above}
+		l := placement{parentPath: above}
 		for _, i := range list {
 			if i.File == first.File && i.Base == first.Base && i.Header == first.Header {
-				l.renamed = append(l.renamed, r.to+indexOf(i))
+				l.newNames = append(l.newNames, r.newName+replicaIndex(i))
 			} else {
 				l.siblings = append(l.siblings, i)
 			}
 			scan(above+"/"+i.Name, i.Children)
 		}
 
-		if len(l.renamed) > 0 {
+		if len(l.newNames) > 0 {
 			found = append(found, l)
 		}
 	}
@@ -140,16 +140,16 @@ func (r *renamer) levels() (found []level) {
 }
 
 // replicaIndex returns the index in the name of a replica.
-func indexOf(i *model.Instance) string {
+func replicaIndex(i *model.Instance) string {
 	if i.Count < 2 {
 		return ""
 	}
 	return i.Name[len(i.Name)-len(strconv.Itoa(i.Count)):]
 }
 
-// acceptableWord checks the names of commands, rules, events, targets and variables of commands.
-func (r *renamer) acceptableWord() error {
-	if r.to == "" {
+// checkSimpleName checks the names of commands, rules, events, targets and variables of commands.
+func (r *renamer) checkSimpleName() error {
+	if r.newName == "" {
 		return i18n.Errorf("the name is empty")
 	}
 
@@ -162,7 +162,7 @@ func (r *renamer) acceptableWord() error {
 
 	case names.Rule:
 		bad = "\""
-		if r.bears(r.name.Text) {
+		if r.hasRuleFile(r.name.Text) {
 			bad = "\"/\\<>:|?*"
 		}
 
@@ -170,7 +170,7 @@ func (r *renamer) acceptableWord() error {
 		bad = " []()@#\"{}"
 		words = []string{"and", "or", "when", "then", "end", "rule"}
 
-		if strings.Contains(r.to, "//") || strings.Contains(r.to, "/*") {
+		if strings.Contains(r.newName, "//") || strings.Contains(r.newName, "/*") {
 			bad += "/"
 		}
 		if slices.ContainsFunc(r.uses, func(u names.Use) bool { return path.Ext(u.Place.File) == rollout.Ext }) {
@@ -184,59 +184,59 @@ func (r *renamer) acceptableWord() error {
 		bad = "=()#$\\"
 	}
 
-	if i := strings.IndexFunc(r.to, func(c rune) bool { return c < ' ' || strings.ContainsRune(bad, c) }); i >= 0 {
-		return i18n.Errorf("%q cannot stand in such a name", r.to[i:i+1])
+	if i := strings.IndexFunc(r.newName, func(c rune) bool { return c < ' ' || strings.ContainsRune(bad, c) }); i >= 0 {
+		return i18n.Errorf("%q cannot stand in such a name", r.newName[i:i+1])
 	}
 
-	if slices.ContainsFunc(words, func(w string) bool { return strings.EqualFold(w, r.to) }) {
+	if slices.ContainsFunc(words, func(w string) bool { return strings.EqualFold(w, r.newName) }) {
 		return i18n.Errorf("this is a keyword")
 	}
-	if r.name.Kind == names.Command && strings.EqualFold(path.Ext(r.to), ".commands") {
+	if r.name.Kind == names.Command && strings.EqualFold(path.Ext(r.newName), ".commands") {
 		return i18n.Errorf("a command is called without the extension of its file")
 	}
 	if r.name.Kind == names.Script {
-		return r.acceptableScript()
+		return r.checkScriptVariableName()
 	}
 
-	return r.free(names.Name{Kind: r.name.Kind, Owner: r.name.Owner, Text: r.to})
+	return r.checkUnused(names.Name{Kind: r.name.Kind, Owner: r.name.Owner, Text: r.newName})
 }
 
-// generators are the names with a fixed meaning in commands.
-var generators = []string{
+// reservedVariables are the names with a fixed meaning in commands.
+var reservedVariables = []string{
 	"UUID", "MILLI_TIME", "NANO_TIME", "SMART_INDEX", "EXISTING_INDEX", "FORMATTED_TIME", "PARAMETER",
 }
 
-func (r *renamer) acceptableScript() error {
-	word, _, _ := strings.Cut(r.to, " ")
-	if slices.Contains(generators, word) {
+func (r *renamer) checkScriptVariableName() error {
+	word, _, _ := strings.Cut(r.newName, " ")
+	if slices.Contains(reservedVariables, word) {
 		return i18n.Errorf("the platform gives a value to this variable")
 	}
 
-	if err := r.free(names.Name{Kind: names.Script, Owner: r.name.Owner, Text: r.to}); err != nil {
+	if err := r.checkUnused(names.Name{Kind: names.Script, Owner: r.name.Owner, Text: r.newName}); err != nil {
 		return err
 	}
 
-	if text, _ := r.Text(r.name.Owner); strings.Contains(text, "$("+r.to+")") {
+	if text, _ := r.Text(r.name.Owner); strings.Contains(text, "$("+r.newName+")") {
 		return i18n.Errorf("%s mentions a variable of that name already; correct it first", r.name.Owner)
 	}
 
 	return nil
 }
 
-// acceptablePrefix checks the new name of an external prefix.
-func (r *renamer) acceptablePrefix() error {
-	if !model.IsTypeName(r.to) {
+// checkPrefixName checks the new name of an external prefix.
+func (r *renamer) checkPrefixName() error {
+	if !model.IsTypeName(r.newName) {
 		return i18n.Errorf("this is not a valid prefix: it starts with a letter or _, then has letters, digits, _ or -")
 	}
 
 	for _, k := range []names.Kind{names.Prefix, names.Component, names.Facet} {
-		if err := r.free(names.Name{Kind: k, Text: r.to}); err != nil {
+		if err := r.checkUnused(names.Name{Kind: k, Text: r.newName}); err != nil {
 			return err
 		}
 	}
 
 	for _, other := range r.Snapshot.Beside {
-		if g := other.Result.App.Graph; g.Component(r.to) != nil || g.Facet(r.to) != nil {
+		if g := other.Result.App.Graph; g.Component(r.newName) != nil || g.Facet(r.newName) != nil {
 			return i18n.Errorf("%s has a type of that name", other.Result.App.Descriptor.Name)
 		}
 	}
@@ -244,37 +244,37 @@ func (r *renamer) acceptablePrefix() error {
 	return nil
 }
 
-// acceptableAlias checks the new name of an external export.
-func (r *renamer) acceptableAlias() error {
-	if !model.IsID(r.to) {
+// checkAliasName checks the new name of an external export.
+func (r *renamer) checkAliasName() error {
+	if !model.IsID(r.newName) {
 		return i18n.Errorf("this is not a valid name of a variable: it starts with a letter or _, then has letters, digits, _, - or dots")
 	}
-	return r.free(names.Name{Kind: names.Alias, Owner: r.name.Owner, Text: r.to})
+	return r.checkUnused(names.Name{Kind: names.Alias, Owner: r.name.Owner, Text: r.newName})
 }
 
-// acceptableFile checks the new name of a graph or instances file.
-func (r *renamer) acceptableFile() error {
-	to := r.target()
+// checkFileName checks the new name of a graph or instances file.
+func (r *renamer) checkFileName() error {
+	to := r.newFilePath()
 	switch {
 	case !strings.EqualFold(path.Ext(to), path.Ext(r.name.Text)):
 		return i18n.Errorf("the extension %s says what the file holds; keep it", path.Ext(r.name.Text))
-	case strings.ContainsAny(r.to, ";#\\\r\n"):
+	case strings.ContainsAny(r.newName, ";#\\\r\n"):
 		return i18n.Errorf("an import could not name the file: ; # and \\ have a meaning there")
 	case !strings.HasPrefix(to, names.Root(r.Snapshot, r.name.Text)+"/"):
 		return i18n.Errorf("the file must stay below %s", names.Root(r.Snapshot, r.name.Text))
 	case textfile.IsHidden(path.Base(to)) || strings.Contains(to, "/."):
 		return i18n.Errorf("hidden files are ignored")
-	case r.Result.Recipe && r.entryAfter(to) != r.entryAfter(""):
+	case r.Result.Recipe && r.entryFileAfterRename(to) != r.entryFileAfterRename(""):
 		return i18n.Errorf("a recipe without descriptor begins with main.graph, else with its first file: it would begin with another one")
 	}
 
-	return r.free(names.Name{Kind: names.File, Text: to})
+	return r.checkUnused(names.Name{Kind: names.File, Text: to})
 }
 
 // entryFileAfterRename returns the entry file that a recipe without a descriptor (MOD-18) has after the file is renamed
 // to the path to. If to is "", it returns the current entry file. The renamed file is returned under its old name.
-func (r *renamer) entryAfter(to string) string {
-	root := inProject(r.Result, "graph")
+func (r *renamer) entryFileAfterRename(to string) string {
+	root := projectPath(r.Result, "graph")
 	entries := map[string]string{}
 	for _, file := range r.Result.All {
 		now := file
@@ -297,12 +297,12 @@ func (r *renamer) entryAfter(to string) string {
 	return ""
 }
 
-// target returns the new path of a file.
-func (r *renamer) target() string {
-	if strings.Contains(r.to, "/") {
-		return path.Join(names.Root(r.Snapshot, r.name.Text), r.to)
+// newFilePath returns the new path of a file.
+func (r *renamer) newFilePath() string {
+	if strings.Contains(r.newName, "/") {
+		return path.Join(names.Root(r.Snapshot, r.name.Text), r.newName)
 	}
-	return path.Join(path.Dir(r.name.Text), r.to)
+	return path.Join(path.Dir(r.name.Text), r.newName)
 }
 
 // relocate returns the edit that writes the new location of a file in an import or an entry of the descriptor. If the

@@ -16,32 +16,32 @@ import (
 
 // resourceDir returns the recipe folder of a component: its own folder, or else the folder of the nearest extended
 // component (MOD-55). If there is none, it returns the path for a new folder.
-func resourceDir(r *load.Result, t *model.Component) (dir string, there bool) {
+func resourceDir(r *load.Result, t *model.Component) (dir string, exists bool) {
 	for _, super := range r.App.Graph.Supers(t) {
 		if _, ok := r.Resources[super.Name]; ok {
-			return inProject(r, "graph", super.Name), true
+			return projectPath(r, "graph", super.Name), true
 		}
 	}
-	return inProject(r, "graph", t.Name), false
+	return projectPath(r, "graph", t.Name), false
 }
 
-// skeleton returns the missing files of the recipe of a component, with the variables that they will get.
-func (n *notes) skeleton(r *load.Result, t *model.Component) (files []source.File) {
+// missingRecipeFiles returns the missing files of the recipe of a component, with the variables that they will get.
+func (cache *fixCache) missingRecipeFiles(r *load.Result, t *model.Component) (files []source.File) {
 	dir, there := resourceDir(r, t)
 	inside := r.Resources[path.Base(dir)]
 
-	s := sketch(r.App.Graph, t)
+	s := recipeSketch(r.App.Graph, t)
 	if r.Installers[strings.ToLower(s.Installer)] == "" {
-		s.Installer = meantInstaller(r.App.Graph, t)
+		s.Installer = intendedInstaller(r.App.Graph, t)
 	}
 
 	for _, f := range recipe.Skeleton(s) {
-		if there && served(inside, f.Name) {
+		if there && hasEquivalentFile(inside, f.Name) {
 			continue
 		}
 
 		f.Name = path.Join(dir, f.Name)
-		if !n.exists(r, f.Name) {
+		if !cache.exists(r, f.Name) {
 			files = append(files, f)
 		}
 	}
@@ -51,27 +51,27 @@ func (n *notes) skeleton(r *load.Result, t *model.Component) (files []source.Fil
 
 // intendedInstaller returns the installer of a component in lower case, or the built-in installer of which it is a
 // misspelling.
-func meantInstaller(g *model.Graph, t *model.Component) string {
+func intendedInstaller(g *model.Graph, t *model.Component) string {
 	name := strings.ToLower(g.Installer(t))
-	if alike := near.Names(name, installers); len(alike) > 0 && !slices.Contains(installers, name) {
+	if alike := near.Names(name, builtinInstallers); len(alike) > 0 && !slices.Contains(builtinInstallers, name) {
 		return cmp.Or(check.UsualInstaller(name), alike[0])
 	}
 	return cmp.Or(check.UsualInstaller(name), name)
 }
 
 // hasEquivalentFile reports whether the existing files of a recipe include a file with the same purpose.
-func served(inside []string, file string) bool {
+func hasEquivalentFile(existing []string, file string) bool {
 	name := path.Base(file)
 	switch {
 	case name == load.RecipeFile:
-		return slices.Contains(inside, name) || slices.ContainsFunc(inside, recipe.IsScript)
+		return slices.Contains(existing, name) || slices.ContainsFunc(existing, recipe.IsScript)
 	case path.Ext(name) == ".pp":
-		return len(recipe.Modules(inside)) > 0 &&
-			slices.ContainsFunc(inside, func(f string) bool { return path.Ext(f) == ".pp" })
+		return len(recipe.Modules(existing)) > 0 &&
+			slices.ContainsFunc(existing, func(f string) bool { return path.Ext(f) == ".pp" })
 	case name == targetFile:
-		return slices.ContainsFunc(inside, isTargetDefinition)
+		return slices.ContainsFunc(existing, isTargetDefinition)
 	case name == recipe.Instructions:
-		return slices.Contains(inside, name)
+		return slices.Contains(existing, name)
 	}
 
 	return true // a note is not needed beside other files
@@ -83,8 +83,8 @@ func isTargetDefinition(file string) bool {
 	return !strings.Contains(file, "/") && strings.EqualFold(path.Ext(file), ".properties")
 }
 
-// sketch returns the data to generate a recipe for a component.
-func sketch(g *model.Graph, t *model.Component) recipe.Sketch {
+// recipeSketch returns the data to generate a recipe for a component.
+func recipeSketch(g *model.Graph, t *model.Component) recipe.Sketch {
 	s := recipe.Sketch{Component: t.Name, Installer: g.Installer(t)}
 	for _, v := range g.Exports(t) {
 		_, local := model.SplitName(v.Name)
@@ -102,8 +102,8 @@ func sketch(g *model.Graph, t *model.Component) recipe.Sketch {
 	return s
 }
 
-// exportsUnder returns the local names that a type exports under its own name.
-func exportsUnder(g *model.Graph, prefix string) (list []string) {
+// exportedLocalNames returns the local names that a type exports under its own name.
+func exportedLocalNames(g *model.Graph, prefix string) (list []string) {
 	for _, v := range exportsOf(g, prefix) {
 		_, local := model.SplitName(v.Name)
 		list = append(list, local)

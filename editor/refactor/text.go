@@ -22,7 +22,7 @@ func Text(r *load.Result, path string) (string, error) {
 	}
 
 	own := indentOf(b.text, b.base+b.node.Head().Start)
-	one := step(b.text)
+	one := indentUnit(b.text)
 	var out strings.Builder
 	for line := range strings.Lines(strings.Trim(b.withSurroundings().Of(b.text), "\r\n")) {
 		line = strings.TrimPrefix(strings.TrimRight(line, "\r\n"), own)
@@ -37,7 +37,7 @@ func Text(r *load.Result, path string) (string, error) {
 
 // reindent returns a text with the line ending end, with indent before each line, and with step in place of each
 // leading tab.
-func fitted(text, end, indent, step string) string {
+func reindent(text, end, indent, step string) string {
 	var out strings.Builder
 	for line := range strings.Lines(text) {
 		if words := strings.Trim(line, "\t\n"); words != "" {
@@ -57,7 +57,7 @@ func Append(r *load.Result, file, text string) []source.Edit {
 	}
 
 	end := syntax.LineEnd(old)
-	with := fitted(text, end, "", step(old))
+	with := reindent(text, end, "", indentUnit(old))
 	if last, some := lineBefore(old, len(old)); some {
 		if !isBlank(last.Of(old)) {
 			with = end + with
@@ -78,14 +78,14 @@ func Put(r *load.Result, parent, text string) ([]source.Edit, error) {
 	if err != nil {
 		return nil, err
 	}
-	return []source.Edit{b.put(text)}, nil
+	return []source.Edit{b.appendBlocks(text)}, nil
 }
 
 // Property returns the value of a property in the block of an instance, or "" if the block does not have it.
 func Property(r *load.Result, path, name string) string {
 	if b, err := blockOf(r, path); err == nil {
 		if p, ok := b.property(name); ok {
-			return syntax.Clean(b.value(p).Of(b.text))
+			return syntax.Clean(b.valueSpan(p).Of(b.text))
 		}
 	}
 	return ""
@@ -97,7 +97,7 @@ func SetProperty(r *load.Result, path, name, value string) ([]source.Edit, error
 	if err != nil {
 		return nil, err
 	}
-	return b.set(name, value), nil
+	return b.setProperty(name, value), nil
 }
 
 // RemoveProperty removes a property from the block of an instance.
@@ -107,8 +107,8 @@ func RemoveProperty(r *load.Result, path, name string) (edits []source.Edit, err
 		return nil, err
 	}
 
-	for _, p := range b.all(name) {
-		edits = append(edits, b.remove(p))
+	for _, p := range b.propertiesNamed(name) {
+		edits = append(edits, b.removeNode(p))
 	}
 
 	return edits, nil
@@ -137,7 +137,7 @@ func AddEntry(r *load.Result, c *model.Component, property, entry string) ([]sou
 	if err != nil {
 		return nil, err
 	}
-	return b.addTo(property, entry), nil
+	return b.addListEntry(property, entry), nil
 }
 
 // RemoveEntries removes entries from a list of a component.
@@ -147,18 +147,18 @@ func RemoveEntries(r *load.Result, c *model.Component, property string, entries 
 
 // RemoveEntriesFunc removes the entries for which shouldRemove returns true from a list of a component.
 func RemoveEntriesFunc(
-	r *load.Result, c *model.Component, property string, goes func(entry string) bool,
+	r *load.Result, c *model.Component, property string, shouldRemove func(entry string) bool,
 ) (edits []source.Edit, err error) {
 	b, err := typeBody(r, c)
 	if err != nil {
 		return nil, err
 	}
 
-	for _, p := range b.all(property) {
-		l := b.list(p)
+	for _, p := range b.propertiesNamed(property) {
+		l := b.parseList(p)
 		var drop []int
 		for i := range l.entries {
-			if goes(l.text(i)) {
+			if shouldRemove(l.entryText(i)) {
 				drop = append(drop, i)
 			}
 		}

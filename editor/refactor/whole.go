@@ -14,13 +14,13 @@ import (
 // the syntax tree may begin or end inside of such a character. An edit must replace the whole character, or it leaves
 // invalid UTF-8 behind.
 
-// wholeSpan returns a span that splits no odd character of a text.
-func wholeSpan(text string, s source.Span) source.Span {
-	return source.Span{Start: outsideOfOdds(text, s.Start), End: outsideOfOdds(text, s.End)}
+// alignSpan returns a span that splits no odd character of a text.
+func alignSpan(text string, s source.Span) source.Span {
+	return source.Span{Start: alignOffset(text, s.Start), End: alignOffset(text, s.End)}
 }
 
-// outsideOfOdds moves an offset out of an odd character, to the same side of the plain byte that stands for it.
-func outsideOfOdds(text string, at int) int {
+// alignOffset moves an offset out of an odd character, to the same side of the plain byte that stands for it.
+func alignOffset(text string, at int) int {
 	if at <= 0 || at >= len(text) {
 		return at
 	}
@@ -42,21 +42,21 @@ func outsideOfOdds(text string, at int) int {
 	return at
 }
 
-// wholeEdit returns an edit that splits no odd character.
-func wholeEdit(r *load.Result, e source.Edit) source.Edit {
+// alignEdit returns an edit that splits no odd character.
+func alignEdit(r *load.Result, e source.Edit) source.Edit {
 	if f := r.Files[e.Place.File]; f != nil && f.Tree != nil {
-		e.Place.Span = wholeSpan(f.Text, e.Place.Span)
+		e.Place.Span = alignSpan(f.Text, e.Place.Span)
 	}
 
 	return e
 }
 
 // alignFixes changes the edits of fixes in place, so that they split no odd character.
-func wholeFixes(r *load.Result, fixes []diag.Fix) {
+func alignFixes(r *load.Result, fixes []diag.Fix) {
 	for i := range fixes {
 		edits := slices.Clone(fixes[i].Edits) // the finding may own them
 		for k, e := range edits {
-			edits[k] = wholeEdit(r, e)
+			edits[k] = alignEdit(r, e)
 		}
 
 		fixes[i].Edits = edits

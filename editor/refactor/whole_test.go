@@ -30,9 +30,9 @@ func TestFixesDoNotSplitTypographicQuotes(t *testing.T) {
 			project("target", quotes[0]+"vm"+quotes[1]),
 			project(quotes[0]+"target"+quotes[1], "vm"),
 		} {
-			g := snapshotOf(files, load.Options{})
-			for _, p := range g.Problems {
-				for _, fix := range refactor.Fixes(g, p) {
+			snap := snapshotOf(files, load.Options{})
+			for _, p := range snap.Problems {
+				for _, fix := range refactor.Fixes(snap, p) {
 					if text := source.Apply(files[p.Place.File], fix.Edits); !utf8.ValidString(text) {
 						t.Errorf("%q: the fix of %v gives %q", quotes, p.Code, text)
 					}
