@@ -125,30 +125,27 @@ func cutKeywords(text, words string) (rest string, ok bool) {
 // splitAtKeyword splits a text at the first or last occurrence of a word between blanks. right is the offset of the
 // text after the word.
 func splitAtKeyword(text, word string, last bool) (left string, right int, ok bool) {
-	lower := strings.ToLower(text)
-	for at := 0; ; {
-		n := strings.Index(lower[at:], word)
-		if n < 0 {
-			return left, right, ok
+	// The offsets are those of text. Its lower-case form may have another length.
+	for start := 0; start+len(word) < len(text); start++ {
+		end := start + len(word)
+		standsAlone := (start == 0 || render.IsBlank(text[start-1])) && render.IsBlank(text[end])
+		if !standsAlone || !strings.EqualFold(text[start:end], word) {
+			continue
 		}
 
-		start := at + n
-		end := at + n + len(word)
-		if (start == 0 || render.IsBlank(text[start-1])) && end < len(text) && render.IsBlank(text[end]) {
-			left = strings.TrimSpace(text[:start])
-			right = end
-			ok = true
-			for right < len(text) && render.IsBlank(text[right]) {
-				right++
-			}
-
-			if !last {
-				return left, right, ok
-			}
+		left = strings.TrimSpace(text[:start])
+		right = end
+		ok = true
+		for right < len(text) && render.IsBlank(text[right]) {
+			right++
 		}
 
-		at = end
+		if !last {
+			break
+		}
 	}
+
+	return left, right, ok
 }
 
 // leadingPath returns the longest path of an instance that starts a text and is followed by a blank, or "" if there is
