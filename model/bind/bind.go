@@ -47,14 +47,15 @@ func Prefixes(g *model.Graph, c *model.Component) []string {
 		}
 	}
 
-	slices.Sort(out) // sort again, because names may contain characters that precede the dot
+	slices.Sort(out) // Sort again, because names may contain characters that sort before the dot.
 	return slices.Compact(out)
 }
 
 // Need is a prefix that a component imports from its own application (MOD-147).
 type Need struct {
-	Prefix   string
-	Optional bool // all the imports with this prefix are optional
+	Prefix string
+	// Optional is true if all imports with this prefix are optional.
+	Optional bool
 }
 
 // Needs returns the prefixes of the internal imports of c, sorted.
@@ -106,13 +107,14 @@ func Dependencies(g *model.Graph) []Dependency {
 
 // Link means that one instance may import from another.
 type Link struct {
-	From, To string // paths: From imports what To exports
+	// From and To are instance paths. From imports what To exports.
+	From, To string
 	Prefix   string
 	Optional bool
 }
 
 // Links returns the import links between declared instances, sorted by From, To, Prefix. An instance never imports from
-// itself (MOD-145), nor from one that is for other types (MOD-117).
+// itself (MOD-145), nor from an instance whose property "for" names only other types (MOD-117).
 func Links(app *model.Application) []Link {
 	places := occurrences(app)
 	publishers := make(map[string][]*occurrence)
@@ -141,17 +143,18 @@ func Links(app *model.Application) []Link {
 	return out
 }
 
-// occurrence is an instance with the prefixes that its component imports and exports.
+// instanceInfo describes an instance, with the prefixes that its component imports and exports.
 type occurrence struct {
 	path, parent string
 	component    string
-	known        bool // its component exists
+	known        bool
 	needs        []Need
 	prefixes     []string
 	consumers    []string // see model.Consumers
 }
 
-// occurrences lists the instances of an application, parents first. If two have the same path, the first counts.
+// listInstances lists the instances of an application, parents first. If two instances have the same path, only the
+// first is listed.
 func occurrences(app *model.Application) []occurrence {
 	type facts struct {
 		needs    []Need

@@ -27,14 +27,18 @@ func Order(app *model.Application) (waves [][]string, never []string) {
 	return waves, never
 }
 
-// queue counts the conditions that each instance still waits for.
+// startQueue computes the start order by counting the conditions that each instance still waits for. Instances are
+// identified by their index in the field instances.
 type queue struct {
-	graph    *model.Graph
-	all      []occurrence
-	missing  []int            // number of conditions that are not met yet
-	started  []bool           // by position in all
-	ready    []int            // instances whose conditions are met
-	waiting  map[string][]int // by prefix: the instances that still wait for it
+	graph *model.Graph
+	all   []occurrence
+	// unmetConditions holds, for each instance, the number of conditions that are not met yet.
+	missing []int
+	started []bool
+	// ready lists the instances whose conditions are all met.
+	ready []int
+	// waitingByPrefix maps a prefix to the instances that still wait for an exporter of it.
+	waiting  map[string][]int
 	children map[string][]int
 }
 
@@ -72,7 +76,7 @@ func newQueue(g *model.Graph, all []occurrence) *queue {
 	return q
 }
 
-// start starts the ready instances, then marks the conditions that this meets.
+// startWave starts the ready instances and returns their paths. It then marks the conditions that these instances meet.
 func (q *queue) start() (wave []string) {
 	now := q.ready
 	q.ready = nil
@@ -92,7 +96,7 @@ func (q *queue) start() (wave []string) {
 	return wave
 }
 
-// publish releases the instances that wait for a prefix and are among some consumers.
+// publish marks a prefix as available to the waiting instances that the list of consumers allows.
 func (q *queue) publish(prefix string, consumers []string) {
 	var served, left []int
 	for _, k := range q.waiting[prefix] {
@@ -107,6 +111,8 @@ func (q *queue) publish(prefix string, consumers []string) {
 	q.release(served)
 }
 
+// meetCondition marks one condition of each listed instance as met. An instance becomes ready when its last condition
+// is met.
 func (q *queue) release(list []int) {
 	for _, k := range list {
 		q.missing[k]--

@@ -17,20 +17,20 @@ type Options struct {
 	Strict bool
 	// Beside are the other known applications, whose exports satisfy external imports.
 	Beside []*model.Application
-	// Memo stores results between two checks of a folder; nil for none.
+	// Memo caches results between two checks of a folder. It may be nil.
 	Memo *Memo
 	// Puppet runs Puppet's own parser on a manifest and returns its message. With a Memo it is called once for each
 	// text. It is nil if Puppet is not installed; manifests are then not checked for syntax errors.
 	Puppet func(manifest string) (message string, ok bool)
-	// Disk is nil if the files of source folders are not checked.
+	// Disk gives access to the source folders. If it is nil, their files are not checked.
 	Disk Disk
 }
 
-// All returns the problems of a loaded application, sorted (DIA-3) and without duplicates (DIA-2): those of the
-// loader and of all rules.
+// All returns the problems that the loader and all rules find in a loaded application, sorted (DIA-3) and without
+// duplicates (DIA-2).
 func All(r *load.Result, fsys fs.FS) []diag.Problem { return With(r, fsys, Options{}) }
 
-// With is All with options.
+// With is like All, but takes options.
 func With(r *load.Result, fsys fs.FS, o Options) []diag.Problem {
 	settings, mistakes := ReadSettings(fsys)
 	s := newSubject(r, fsys)
@@ -76,7 +76,7 @@ func Dir(fsys fs.FS, o load.Options) (*load.Result, []diag.Problem) {
 	return r, All(r, fsys)
 }
 
-// Model checks an application without a folder that was built by a program, as in MOD-31.
+// Model checks an application that a program has built in memory, as in MOD-31. Such an application has no folder.
 func Model(app *model.Application) []diag.Problem {
 	r := &load.Result{App: app, HasGraph: app.Graph != nil}
 	if !r.HasGraph {
@@ -96,7 +96,7 @@ func Model(app *model.Application) []diag.Problem {
 	return r.Locate(found)
 }
 
-// question is a rule that checks the application.
+// ruleFunc is a rule that checks the application and returns its findings.
 type question func(*subject) []diag.Problem
 
 // descriptorRules check the descriptor alone.
@@ -128,8 +128,8 @@ var modelRules = []question{
 	opposites, closeThresholds, probeComponents, profileNames, deployable,
 }
 
-// componentRules check one component: its properties, its inheritance, its relations, its recipes. A rule that uses
-// other data must set subject.again.
+// componentRules check one component: its properties, inheritance, relations and recipes. A rule that uses other data
+// must set checker.mustRecheck.
 var componentRules = []func(*subject, *model.Component) []diag.Problem{
 	componentName, variableNames, componentVariables, installer, installerSpelling,
 	fixedPorts, valueless, shadowed, ambiguousValues, randomInherited,
@@ -137,7 +137,7 @@ var componentRules = []func(*subject, *model.Component) []diag.Problem{
 	unusedExports, unusedImports, resources,
 }
 
-// facetRules check one facet in the same way.
+// facetRules check one facet, as componentRules check a component.
 var facetRules = []func(*subject, *model.Facet) []diag.Problem{
 	facetName, facetVariableNames, facetVariables, facetInstallerSpelling,
 	facetValueless, facetShadowed, redundantSuperFacets, redundantFacetChildren, facetUnusedExports,

@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/model/rule"
 )
 
-// commandFiles checks every script with the declared instances (CMD-51). It needs a graph (MOD-15).
+// checkCommandFiles checks every command script against the declared instances (CMD-51). It needs a graph (MOD-15).
 func commandFiles(s *subject) (found []diag.Problem) {
 	files := s.scripts("commands", commandsExt)
 	if len(files) == 0 {
@@ -29,14 +29,15 @@ func commandFiles(s *subject) (found []diag.Problem) {
 	return slices.Concat(found, acrossScripts(results))
 }
 
-// acrossScripts returns the findings that command.Run leaves to its caller.
+// checkAcrossScripts returns the findings that command.Run leaves to its caller: cycles, missing parameters, oversized
+// runs and forbidden files.
 func acrossScripts(results []*command.Result) []diag.Problem {
 	return slices.Concat(command.Circles(results), command.Unpassed(results), command.Oversized(results),
 		command.Forbidden(results))
 }
 
-// withoutHoles removes findings of a script that missing graph files may cause: unknown components, and instances that
-// could not be created because of them.
+// dropMissingGraphFindings removes the findings of a script that missing graph files may have caused: unknown
+// components, and instances that could not be created because of them.
 func (s *subject) withoutHoles(found []diag.Problem) []diag.Problem {
 	if !s.result.Holes {
 		return found
@@ -58,8 +59,8 @@ func (s *subject) withoutHoles(found []diag.Problem) []diag.Problem {
 	})
 }
 
-// followsFromModel reports whether a finding of a script follows from a mistake of the model that is reported there:
-// the possible parents or the instances are not known.
+// isCausedByModel reports whether a finding in a script results from a mistake that is already reported in the model,
+// and that leaves the possible parents or the instances unknown.
 func (s *subject) followsFromModel(p diag.Problem) bool {
 	switch p.Code {
 	case diag.CmdCannotHaveAnyParent, diag.CmdNotAnAcceptableParent:
@@ -70,7 +71,8 @@ func (s *subject) followsFromModel(p diag.Problem) bool {
 	return false
 }
 
-// runScripts runs every command on the declared instances, once.
+// commandResults returns the results of simulating every command on the declared instances. They are computed on first
+// use.
 func (s *subject) runScripts() []*command.Result {
 	if s.scripted == nil {
 		if files := s.scripts("commands", commandsExt); len(files) > 0 {
@@ -80,6 +82,7 @@ func (s *subject) runScripts() []*command.Result {
 	return s.scripted
 }
 
+// simulateCommands parses the command files, and simulates each of them on the declared instances.
 func (s *subject) runAll(files []*load.File) (results []*command.Result) {
 	c := command.Context{
 		Graph:     s.graph,
@@ -143,7 +146,7 @@ func (s *subject) targetIDs() (ids []string) {
 	return ids
 }
 
-// commandTwins reports commands with several files, because only one of them can be run.
+// checkDuplicateCommands reports commands that are defined in several files, because only one of the files can be run.
 func commandTwins(s *subject) (found []diag.Problem) {
 	first := make(map[string]*load.File)
 	for _, f := range s.scripts("commands", commandsExt) {
@@ -166,7 +169,7 @@ func commandTwins(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// Command checks one command of a loaded application before it runs, by its name (CMD-15, CMD-51).
+// Command checks the named command of a loaded application before it runs (CMD-15, CMD-51).
 func Command(r *load.Result, fsys fs.FS, name string) []diag.Problem {
 	s := newSubject(r, fsys)
 	if !slices.Contains(s.commandNames(), name) {

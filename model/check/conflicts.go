@@ -66,7 +66,8 @@ func contains(events []rule.Word, e rule.Word) bool {
 	return slices.ContainsFunc(events, func(other rule.Word) bool { return other.Text == e.Text })
 }
 
-// together reports whether whatever starts one of two rules with a common event also starts the other.
+// triggerTogether reports whether the events that trigger one of two rules always trigger the other rule too. The rules
+// must have an event in common.
 func together(a, b *rule.Rule) bool {
 	implies := func(a, b *rule.Rule) bool {
 		return b.Any || !slices.ContainsFunc(b.Events, func(e rule.Word) bool { return !contains(a.Events, e) })
@@ -74,8 +75,9 @@ func together(a, b *rule.Rule) bool {
 	return implies(a, b) || implies(b, a)
 }
 
-// closest is the greatest ratio of two thresholds at which rules add and remove instances. Twice as many instances have
-// half of the load each, which must not be below the lower threshold.
+// maxThresholdRatio is the largest allowed ratio between the threshold that removes instances and the threshold that
+// adds them. When the number of instances doubles, each has half of the load, which must not be below the lower
+// threshold.
 const closest = 0.6
 
 // threshold is the value at which the event of a probe starts a rule.
@@ -87,8 +89,8 @@ type threshold struct {
 	value   float64
 }
 
-// closeThresholds reports two thresholds of one measured value between which rules would add and remove instances all
-// the time.
+// checkCloseThresholds reports two thresholds on the same measured value that are so close that rules would keep adding
+// and removing instances.
 func closeThresholds(s *subject) (found []diag.Problem) {
 	var list []threshold
 	for _, r := range s.scalings() {
@@ -138,14 +140,15 @@ func (t threshold) sameValue(other threshold) bool {
 		a.Source == b.Source && a.Query == b.Query && a.Name == b.Name
 }
 
-// thresholdOf returns the value at which a section raises an event; false if it does not compare a number.
+// thresholdOf returns the value at which a probe section raises an event. It returns false if the section does not
+// compare a number.
 func thresholdOf(s *probe.Section, event string) (t threshold, ok bool) {
 	c := s.Measure.Comparison
 	above := strings.HasPrefix(c.Operator, ">")
 	switch {
 	case !s.Valid || len(s.Content) == 0 || !slices.Contains(s.Events(), event):
 		return t, false
-	case event != s.Event.Text: // the end of the condition
+	case event != s.Event.Text: // The event is raised when the condition clears.
 		above = !above
 		if s.Measure.Clear.Operator != "" {
 			c = s.Measure.Clear

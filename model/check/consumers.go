@@ -11,14 +11,15 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// consumers checks the property "for" of instances, and what it leaves to importers (MOD-117).
+// checkConsumers checks the property "for" of instances, and that each importer still has an exporter despite it
+// (MOD-117).
 func consumers(s *subject) (found []diag.Problem) {
 	if s.result.Holes || s.result.Unsettled {
 		return nil
 	}
 
 	var guesses load.Guesses
-	seen := map[source.Place]bool{} // copies share their text
+	seen := map[source.Place]bool{} // The replicas of an instance share one declaration.
 	for k := range s.instances {
 		l := &s.instances[k]
 		if o := model.ForOverride(s.graph, l.Instance); o != nil && l.component != nil {
@@ -37,7 +38,8 @@ func consumers(s *subject) (found []diag.Problem) {
 	return append(found, s.unserved()...)
 }
 
-// forTypes checks that each type in the property "for" of an instance exists, and imports something of it.
+// checkForTypes checks that each type in the property "for" of an instance exists and imports something from that
+// instance.
 func (s *subject) forTypes(k int, o *model.Override, guesses *load.Guesses) (found []diag.Problem) {
 	l := &s.instances[k]
 
@@ -74,9 +76,10 @@ func (s *subject) importsFrom(name string, exporter *model.Component) bool {
 	})
 }
 
-// unserved reports instances that would wait forever, because all exporters of a mandatory import are for other types.
+// checkUnservedImports reports instances that would wait forever, because all exporters of a mandatory import are
+// reserved for other types.
 func (s *subject) unserved() (found []diag.Problem) {
-	exporters := map[string][]int{} // by prefix
+	exporters := map[string][]int{} // The key is the exported prefix.
 	for k := range s.instances {
 		for _, prefix := range bind.Prefixes(s.graph, s.instances[k].component) {
 			exporters[prefix] = append(exporters[prefix], k)
@@ -111,6 +114,8 @@ func (s *subject) unserved() (found []diag.Problem) {
 // maxExporters is the number of exporters that a finding points to.
 const maxExporters = 3
 
+// unservedImportProblem returns the finding for an import of the instance at index k whose exporters are all reserved
+// for other types.
 func (s *subject) unservedImport(k int, i model.Import, exporters []int) diag.Problem {
 	l := &s.instances[k]
 	p := onInstance(diag.XUnsatisfiedImport, s.path(k), l.Instance, detail(diag.KindVariable, i.Full()))

@@ -14,12 +14,12 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// datum warns of an invalid value for a key of a target in the data of the instance at a position.
+// checkTargetDatum warns of an invalid value for a target key in the data of the instance at index k.
 func (s *subject) datum(k int, key string, at source.Place) []diag.Problem {
 	data := s.instances[k].Data
 	other := model.DockerName(key)
 	invalid := config.CheckDatum(key, data[key])
-	if other == model.DockerPorts { // keptData reports each port
+	if other == model.DockerPorts { // checkSavedData reports each invalid port.
 		invalid = nil
 	}
 
@@ -39,8 +39,9 @@ func (s *subject) datum(k int, key string, at source.Place) []diag.Problem {
 	return []diag.Problem{p}
 }
 
-// keptData reports saved states and data of instances: they are lost when an application is created (MOD-160), and only
-// the first of several copies has them (MOD-101). It also checks the ports in such data, as for targets.
+// checkSavedData reports saved states and data of instances, because they are lost when an application is created
+// (MOD-160), and only the first of several replicas has them (MOD-101). It also checks the ports in such data, as it is
+// done for targets.
 func keptData(s *subject) (found []diag.Problem) {
 	for k := range s.instances {
 		l := &s.instances[k]
@@ -85,7 +86,7 @@ func keptData(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// hasData reports whether the instance has data other than those that the loader adds (MOD-105).
+// hasData reports whether the instance has data besides the data that the loader adds (MOD-105).
 func (s *subject) hasData(l *located) bool {
 	if l.parent < 0 && len(l.Data) == 1 {
 		_, named := l.Data["application.name"]
@@ -94,7 +95,7 @@ func (s *subject) hasData(l *located) bool {
 	return len(l.Data) > 0
 }
 
-// properties yields the names and places of the properties of an instance, as its file has them.
+// instanceProperties yields the name and place of each property of an instance, as written in its file.
 func (s *subject) properties(i *model.Instance) func(yield func(string, source.Place) bool) {
 	return func(yield func(string, source.Place) bool) {
 		f := s.result.Files[i.File]
@@ -125,7 +126,7 @@ func (s *subject) properties(i *model.Instance) func(yield func(string, source.P
 	}
 }
 
-// headed finds the block with a header: a node or a block inside it.
+// findBlockByHeader returns the block that has the given header, which is either n or a block nested in n.
 func headed(n syntax.Node, header source.Span) (syntax.Node, bool) {
 	if n.Opens() && n.Head() == header {
 		return n, true
@@ -142,18 +143,18 @@ func headed(n syntax.Node, header source.Span) (syntax.Node, bool) {
 	return syntax.Node{}, false
 }
 
-// explosion reports counts that create too many instances, on the count that exceeds the limit. The finding is severe
-// if copies are left out, because the deployment would differ from the files.
+// checkInstanceLimit reports counts that create too many instances. The finding is placed on the count that exceeds the
+// limit. It is severe if the loader has left out replicas, because the deployment would differ from the files.
 func explosion(s *subject) (found []diag.Problem) {
 	limit := s.settings.MaxInstances
 	if limit == 0 {
 		limit = DefaultMaxInstances
 	}
 
-	maximum := s.result.MaxInstances() // copies above this number do not exist
+	maximum := s.result.MaxInstances() // The loader creates no replicas above this number.
 	limit = min(limit, maximum)
 
-	times := make([]int, len(s.instances)) // number of copies of each instance
+	times := make([]int, len(s.instances)) // This is the number of replicas of each instance.
 	total := 0
 	for k := range s.instances {
 		l := &s.instances[k]
@@ -186,7 +187,7 @@ func explosion(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// multiply multiplies without overflow.
+// saturatingMultiply returns the product of a and b, capped so that it does not overflow.
 func multiply(a, b int) int {
 	if a > math.MaxInt32/b {
 		return math.MaxInt32
@@ -194,13 +195,15 @@ func multiply(a, b int) int {
 	return a * b
 }
 
-// portClash identifies a random port with a fixed value on a machine.
+// machinePort identifies a port of a machine that an instance assigns to a random port variable.
 type portClash struct {
-	machine int // index of the machine's instance
+	// machine is the index of the machine in checker.instances.
+	machine int
 	port    string
 }
 
-// portConflict reports equal ports on one machine, because the platform would change one of them (MOD-122).
+// checkPortConflict reports instances that set the same port on one machine, because the platform would change one of
+// the ports (MOD-122).
 func (s *subject) portConflict(taken map[portClash]givenPort, k int, o *model.Override) []diag.Problem {
 	l := &s.instances[k]
 	key := portClash{s.machine(k), strings.TrimLeft(strings.TrimSpace(o.Value), "0+")}
@@ -211,9 +214,9 @@ func (s *subject) portConflict(taken map[portClash]givenPort, k int, o *model.Ov
 		if !s.copiedOn(k, key.machine) {
 			return nil
 		}
-		first.at = l.copied.Place(l.copied.CountSpan) // each copy has the same port
+		first.at = l.copied.Place(l.copied.CountSpan) // Each replica has the same port.
 	} else if first.instance == k {
-		return nil // two names of one variable
+		return nil // These are two names of the same variable.
 	}
 
 	p := onInstance(diag.XPortConflict, s.path(k), l.Instance, detail(diag.KindValue, o.Value))
@@ -223,12 +226,13 @@ func (s *subject) portConflict(taken map[portClash]givenPort, k int, o *model.Ov
 	return []diag.Problem{p}
 }
 
+// portAssignment records which instance has set a port, and where.
 type givenPort struct {
 	instance int
 	at       source.Place
 }
 
-// machine returns the position of the machine of an instance (MOD-92).
+// machineIndex returns the index of the machine that hosts the instance at index k (MOD-92).
 func (s *subject) machine(k int) int {
 	for {
 		l := &s.instances[k]
@@ -239,7 +243,7 @@ func (s *subject) machine(k int) int {
 	}
 }
 
-// copiedOn reports whether a count creates several copies of an instance on one machine.
+// isReplicatedOn reports whether a count creates several replicas of an instance on one machine.
 func (s *subject) copiedOn(k, machine int) bool {
 	for ; k != machine; k = s.instances[k].parent {
 		if s.instances[k].Count >= 2 {

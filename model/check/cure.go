@@ -63,10 +63,12 @@ func (s *subject) dropEntry(title diag.Phrase, at source.Place) []diag.Fix {
 	return []diag.Fix{load.Replacement(title, source.Place{File: at.File, Span: cut}, "")}
 }
 
-// lead returns the length of the text before a name in its entry: the word external.
+// qualifierLength returns the length of the text that precedes a name in its list entry, such as the word "external".
+// Leading blanks do not count.
 func lead(before string) int { return len(strings.TrimLeft(before, " \t")) }
 
-// onlyOne removes the fixes of findings that change the same list, because their edits would overlap.
+// dropOverlappingFixes removes all fixes if there are several findings. The findings are about the same list, so their
+// edits would overlap.
 func onlyOne(found []diag.Problem) []diag.Problem {
 	if len(found) > 1 {
 		for k := range found {

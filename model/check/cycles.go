@@ -8,7 +8,8 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// containmentCycles reports components that can contain themselves (MOD-61). The detail is A -> B -> A (MOD-62).
+// checkContainmentCycles reports components that can contain themselves (MOD-61). The detail has the form A -> B -> A
+// (MOD-62).
 func containmentCycles(s *subject) (found []diag.Problem) {
 	for _, cycle := range s.graph.ContainmentCycles() {
 		names := make([]string, len(cycle))
@@ -71,7 +72,7 @@ func facetCycles(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// facetCircle collects the steps of the cycles through a facet, for all facets in them.
+// collectFacetCycleSteps adds the steps of the inheritance cycles through f to steps, for every facet in those cycles.
 func (s *subject) facetCircle(f *model.Facet, steps map[*model.Facet][]diag.Related) {
 	members := slices.DeleteFunc(slices.Clone(s.graph.SuperFacets(f)), func(up *model.Facet) bool {
 		return !s.graph.FacetExtends(up, f)
@@ -93,7 +94,7 @@ func (s *subject) facetCircle(f *model.Facet, steps map[*model.Facet][]diag.Rela
 // maxSteps is the maximum number of steps of a cycle that are shown for each member.
 const maxSteps = 24
 
-// circle returns A -> B -> A (MOD-62). A long cycle is shortened in the middle.
+// formatCycle formats a cycle as A -> B -> A (MOD-62). A long cycle is shortened in the middle.
 func circle(names []string) string {
 	if len(names) > maxSteps {
 		names = slices.Concat(names[:maxSteps-2], []string{"..."}, names[len(names)-2:])

@@ -12,8 +12,8 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// unnamedDebian reports the targets of an application with packages that have Debian 12 because they name no release.
-// It has no fix, because data may have to be moved first.
+// checkUnnamedDebianRelease reports the targets that default to Debian 12 because they name no release, in an
+// application with packages. It offers no fix, because data may have to be moved first.
 func unnamedDebian(s *subject) (found []diag.Problem) {
 	installs := func(c *model.Component) bool { return s.graph.Policy(c.Name).Packages != "" }
 	if s.fsys == nil || len(s.result.Packages) == 0 || !slices.ContainsFunc(s.graph.Components(), installs) {

@@ -20,19 +20,21 @@ const maxRefused = 20
 
 // inventory describes the files that a manager would store. It does not depend on the graph.
 type inventory struct {
-	found   []diag.Problem
-	recipes map[string]*recipeSize // by folder below graph/
+	found []diag.Problem
+	// recipes is keyed by the name of the folder below graph/.
+	recipes map[string]*recipeSize
 }
 
 // recipeSize describes the files of one recipe folder.
 type recipeSize struct {
 	files int
 	bytes int64
-	// odd are the names that cannot be sent, probes those that a probe file may have too.
+	// unsendableNames are the file names that cannot be sent to an agent. probeNames are the file names that a probe
+	// file may have too.
 	odd, probes []string
 }
 
-// deployable reports the files that a manager refuses to store or to send.
+// checkDeployable reports the files that a manager refuses to store or to send.
 func deployable(s *subject) []diag.Problem {
 	if s.fsys == nil || s.result.Recipe {
 		return nil
@@ -64,7 +66,7 @@ func deployable(s *subject) []diag.Problem {
 	return found
 }
 
-// unsendable reports why the recipe of a component cannot be sent.
+// checkSendable reports the reasons why the recipe of a component cannot be sent to an agent.
 func (r *recipes) unsendable(c *model.Component, dir string, size *recipeSize) (found []diag.Problem) {
 	names := slices.Clone(size.odd)
 	if measures := c.Name + ".measures"; r.result.Has(path.Join(r.result.Base, "probes", measures)) {
@@ -88,7 +90,7 @@ func (r *recipes) unsendable(c *model.Component, dir string, size *recipeSize) (
 }
 
 func onFile(code diag.Code, name string) diag.Problem {
-	quoted := strconv.Quote(name) // it may contain control characters
+	quoted := strconv.Quote(name) // The name may contain control characters.
 	return diag.Problem{
 		Code:    code,
 		Place:   source.Place{File: name},
@@ -103,7 +105,7 @@ func tooLarge(dir string, files, bytes int) diag.Problem {
 	}}
 }
 
-// takeInventory walks the files that a manager stores. It keeps only the recipe folders that may be refused.
+// takeInventory walks the files that a manager stores. The inventory lists only the recipe folders that may be refused.
 func takeInventory(project fs.FS, base string, stored func(name string, folder bool) bool) *inventory {
 	inv := &inventory{recipes: map[string]*recipeSize{}}
 
@@ -148,7 +150,7 @@ func takeInventory(project fs.FS, base string, stored func(name string, folder b
 		return nil
 	})
 
-	for dir, size := range inv.recipes { // any order: it only deletes
+	for dir, size := range inv.recipes { // The order does not matter, because the loop only deletes.
 		if len(size.odd)+len(size.probes) == 0 && size.files <= recipe.MaxFiles && size.bytes <= recipe.MaxBytes {
 			delete(inv.recipes, dir)
 		}
@@ -174,7 +176,7 @@ func (inv *inventory) add(base, name string, d fs.DirEntry) int64 {
 
 	info, err := d.Info()
 	if err != nil {
-		return 0 // it was just deleted
+		return 0 // The file has just been deleted.
 	}
 
 	inside, inGraph := strings.CutPrefix(name, "graph/")

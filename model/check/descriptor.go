@@ -12,7 +12,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// described reports whether the descriptor can be checked: it is not generated for a recipe, and could be read.
+// hasDescriptor reports whether there is a descriptor to check: it could be read, and was not generated for a reusable
+// recipe.
 func (s *subject) described() bool {
 	return s.result.Descriptor != nil || s.program
 }
@@ -38,7 +39,8 @@ func (s *subject) onKey(key string) source.Place {
 	return source.Place{File: s.descriptorFile(), Span: e.ValueSpan}
 }
 
-// continued reports whether a value starts on the line after its key. The finding belongs to the line of the key.
+// startsOnNextLine reports whether a value starts on the line after its key. A finding about such a value belongs on
+// the line of the key.
 func (s *subject) continued(e load.Entry) bool {
 	lines := s.result.Files[s.descriptorFile()].Lines
 	return lines.Line(e.KeySpan.Start) != lines.Line(e.ValueSpan.Start)
@@ -116,18 +118,19 @@ func IsVersion(s string) bool {
 	return isTail(rest)
 }
 
-// number removes the digits at the start of s.
+// cutNumber removes the digits at the start of s, and reports whether there were any.
 func number(s string) (rest string, ok bool) {
 	rest = strings.TrimLeft(s, "0123456789")
 	return rest, len(rest) < len(s)
 }
 
-// isTail accepts an empty text, or a separator followed by any text that does not start like another number.
+// isVersionSuffix reports whether s is empty, or is a separator followed by text that does not start like another
+// number.
 func isTail(s string) bool {
 	return s == "" || (len(s) > 1 && (s[0] == '.' || s[0] == '-'))
 }
 
-// filledByBuild reports whether the version is a placeholder of a build tool, in a project with a build (MOD-23).
+// isBuildPlaceholder reports whether the version is a placeholder that the build tool of the project fills in (MOD-23).
 func (s *subject) filledByBuild(version string) bool {
 	if s.fsys == nil || !strings.HasPrefix(version, "${") || !strings.Contains(version, "}") {
 		return false

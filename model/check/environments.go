@@ -15,8 +15,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// Blocks reports whether a finding prevents every run of the application. A severe finding in an environment, in one of
-// their targets, in prices or in the profile only prevents the runs that use this file.
+// Blocks reports whether a finding prevents every run of the application. A severe finding in an environment, a target
+// of an environment, a price list or the profile only prevents the runs that use that file.
 func Blocks(p diag.Problem) bool {
 	return p.Level() == diag.Severe && !config.IsEnvironmental(p.Place.File) && p.Code != diag.XProfileLine
 }
@@ -24,7 +24,7 @@ func Blocks(p diag.Problem) bool {
 // Blocked reports whether one of the findings prevents every run of the application.
 func Blocked(problems []diag.Problem) bool { return slices.ContainsFunc(problems, Blocks) }
 
-// configuration reports the findings of the properties files in .roboconf, and files that nothing reads.
+// checkConfigFiles checks the properties files in .roboconf, and reports the files in that folder that nothing reads.
 func configuration(s *subject) []diag.Problem {
 	if s.fsys == nil || s.result.Recipe {
 		return nil
@@ -84,7 +84,7 @@ func configuration(s *subject) []diag.Problem {
 	return found
 }
 
-// variableOwners reports the variables for a component that does not exist, or is a machine.
+// checkVariableOwners reports variables that are set for a component that does not exist or that is a machine.
 func (s *subject) variableOwners(values *properties.Values) {
 	g := s.app.Graph
 	for _, entry := range values.File.Entries {
@@ -108,8 +108,8 @@ func (s *subject) variableOwners(values *properties.Values) {
 	}
 }
 
-// modelKeys are the keys of one kind that the model allows in an environment. They are listed on first use, because
-// most environments have none.
+// modelKeys is the set of keys of one kind that the model allows in an environment. The keys are listed on first use,
+// because most environments have no such key.
 type modelKeys struct {
 	list  func() []string
 	set   map[string]bool
@@ -130,8 +130,8 @@ func (k *modelKeys) has(key string) bool {
 	return k.set[key]
 }
 
-// unknown reports a key that is not in the set. Only the first ones get suggestions, because each is compared
-// with all keys.
+// reportUnknown reports a key that is not in the set. Only the first few unknown keys get suggestions, because each one
+// has to be compared with all valid keys.
 func (k *modelKeys) unknown(e config.Environment, entry properties.Entry) *diag.Problem {
 	p := e.Add(diag.XEnvironmentName, entry.KeySpan, detail(diag.KindName, entry.Key))
 	k.asked++
@@ -146,10 +146,10 @@ func (k *modelKeys) unknown(e config.Environment, entry properties.Entry) *diag.
 	return p
 }
 
-// maxSuggestions is the number of wrong keys that get a suggestion, where there are many valid ones.
+// maxSuggestions is the number of wrong keys that get a suggestion when there are many valid keys.
 const maxSuggestions = 20
 
-// modelNames reports the keys of an environment that name no variable or no machine.
+// checkModelKeys reports the keys of an environment that name an unknown variable or machine.
 func modelNames(e config.Environment, exports, machines *modelKeys) {
 	for _, entry := range e.File.Entries {
 		switch key := entry.Key; {
@@ -161,7 +161,8 @@ func modelNames(e config.Environment, exports, machines *modelKeys) {
 	}
 }
 
-// externalServices reports the keys of an environment that name no binding, and URLs that do not fit theirs.
+// checkExternalServices reports the keys of an environment that name an unknown binding, and URLs that do not fit their
+// binding.
 func (s *subject) externalServices(e config.Environment, bindings *modelKeys) {
 	for _, entry := range e.File.Entries {
 		path, ok := strings.CutPrefix(entry.Key, config.BindPrefix)
@@ -180,7 +181,7 @@ func (s *subject) externalServices(e config.Environment, bindings *modelKeys) {
 	}
 }
 
-// bindKeys returns the keys of an environment that replace a binding.
+// bindKeys returns the keys with which an environment can replace a binding.
 func (s *subject) bindKeys() (keys []string) {
 	for _, path := range external.Bindings(s.app) {
 		keys = append(keys, config.BindPrefix+path)
@@ -188,7 +189,7 @@ func (s *subject) bindKeys() (keys []string) {
 	return keys
 }
 
-// exportKeys returns the keys of an environment that set a variable.
+// exportKeys returns the keys with which an environment can set a variable.
 func (s *subject) exportKeys() (keys []string) {
 	for _, name := range s.app.Settable() {
 		keys = append(keys, config.ExportPrefix+name)
@@ -196,7 +197,7 @@ func (s *subject) exportKeys() (keys []string) {
 	return keys
 }
 
-// machineKeys returns the keys of an environment that set the target of some machines.
+// machineKeys returns the keys with which an environment can set the target of machines.
 func (s *subject) machineKeys() (keys []string) {
 	for _, c := range s.graph.Components() {
 		if s.graph.IsMachine(c) {

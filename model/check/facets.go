@@ -26,7 +26,8 @@ func orphanFacets(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// orphan reports whether no component has a facet. It is false if an unknown name may be a misspelling of the facet.
+// isOrphanFacet reports whether no component has the facet. It returns false if an unknown name may be a misspelling of
+// the facet.
 func (s *subject) orphan(f *model.Facet) bool {
 	return s.graph.IsOrphan(f) && !s.result.Holes && !s.meant(f.Name)
 }
@@ -49,7 +50,7 @@ func unreachableComponents(s *subject) (found []diag.Problem) {
 	for c, f := range held {
 		listed := slices.ContainsFunc(f.Children, func(r model.Ref) bool { return r.Name == c.Name })
 		if super := s.super(c); !listed && super != nil && held[super] != nil {
-			continue // the facet lists a component that this one extends, which is reported itself
+			continue // The facet lists a super component of this component, and that super component is reported.
 		}
 		p := onType(diag.RMUnreachableComponent, c.Name, c.Origin, detail(diag.KindComponent, c.Name))
 		p.Related = related(header(f.Origin), diag.Say("no component has this facet"))
@@ -60,7 +61,8 @@ func unreachableComponents(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// listedBy returns the components that a facet lists, by name or by facet, with those that extend them.
+// componentsListedBy returns the components that a facet lists as children, by name or through a facet, and the
+// components that extend them.
 func listedBy(g *model.Graph, f *model.Facet) (out []*model.Component) {
 	for _, ref := range f.Children {
 		if c := g.Component(ref.Name); c != nil {

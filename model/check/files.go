@@ -13,13 +13,13 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// importedFiles checks the locations of imports.
+// checkFileImports checks the locations that the import statements of files name.
 func importedFiles(s *subject) (found []diag.Problem) {
 	if s.fsys == nil {
 		return nil
 	}
 
-	seen := make(map[[2]string]load.Import) // key: the importing and the imported file
+	seen := make(map[[2]string]load.Import) // The key is the pair of the importing and the imported file.
 	for _, i := range s.result.Imports() {
 		target := path.Clean(i.Target)
 		first, again := seen[[2]string{i.Place.File, target}]
@@ -45,7 +45,8 @@ func importedFiles(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// importedTwice reports a repeated import, because each file is read only once (DSL-73).
+// duplicateImportProblem returns the finding for a repeated import, which has no effect because each file is read only
+// once (DSL-73).
 func (s *subject) importedTwice(i load.Import) diag.Problem {
 	p := diag.Problem{
 		Code:    diag.XRedundantImport,
@@ -56,10 +57,10 @@ func (s *subject) importedTwice(i load.Import) diag.Problem {
 	return p
 }
 
-// address is the start of a URL.
+// urlPattern matches the start of a URL.
 var address = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]+:/`)
 
-// importElsewhere reports a location that is an address (DSL-72), or that is outside of the folder of its language
+// checkImportLocation reports an import whose location is a URL (DSL-72), or is outside the folder of its language
 // (DSL-71).
 func importElsewhere(i load.Import) (diag.Problem, bool) {
 	clean := path.Clean(strings.ReplaceAll(i.Location, `\`, "/"))
@@ -76,7 +77,8 @@ func importElsewhere(i load.Import) (diag.Problem, bool) {
 	return p, true
 }
 
-// pathCase reports a name that exists only in another letter case, because some systems would not find it.
+// pathCaseProblem returns the finding for a path that exists only in another letter case, because some systems would
+// not find the file.
 func pathCase(at source.Place, location, right, file string) diag.Problem {
 	p := diag.Problem{Code: diag.XPathCase, Place: at, Details: []diag.Detail{detail(diag.KindFile, file)}}
 	p.Fixes = replace(diag.Say("Replace %s by %s", location, right), at, right)
@@ -142,7 +144,7 @@ func (r *recipes) serves(name string) bool {
 	return strings.HasPrefix(name, ".") || r.graph.Component(name) != nil || slices.ContainsFunc(r.files[name], isGraph)
 }
 
-// wanted returns the folders that were reported because of their letter case.
+// miscasedFolders returns the folders that are already reported because they match a component except for letter case.
 func (r *recipes) wanted() map[string]bool {
 	out := make(map[string]bool)
 	for _, c := range r.graph.Components() {
@@ -163,7 +165,8 @@ func (r *recipes) bare() (names []string) {
 	return names
 }
 
-// proposeOwner names the components without a folder whose names are similar; bare is nil to make no suggestions.
+// proposeOwner suggests components that have no folder and whose names are similar to the name of an unused folder. It
+// suggests nothing if bare is nil.
 func (r *recipes) proposeOwner(folder string, bare *near.Known) ([]diag.Related, []diag.Fix) {
 	if bare == nil {
 		return nil, nil
@@ -209,7 +212,7 @@ func recipeFolder(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// hasReadme looks for readme, or readme.anything, in any letter case, where the build starts.
+// hasReadme reports whether the folder where the build starts has a file called readme or readme.*, in any letter case.
 func hasReadme(fsys fs.FS) bool {
 	entries, _ := fs.ReadDir(fsys, ".") // a folder that cannot be read was already reported
 	return slices.ContainsFunc(entries, func(e fs.DirEntry) bool {

@@ -20,7 +20,7 @@ var modernKeys = []string{
 // applicationKeys are keys of an application that was made from a template.
 var applicationKeys = []string{"template-name", "template-version"}
 
-// modernForms maps old keys to the current ones; "" if there is none.
+// modernKeyByLegacyKey maps each legacy key to its current form, or to "" if it has none.
 var modernForms = map[string]string{
 	"application-name": load.KeyName, "application-version": load.KeyVersion, "application-qualifier": load.KeyVersion,
 	"application-description": load.KeyDescription, "application-dsl-id": load.KeyDSL, "application-namespace": "",
@@ -28,14 +28,14 @@ var modernForms = map[string]string{
 
 var nearbyKeys = near.Among(modernKeys, nil)
 
-// descriptorKeys reports unknown keys, old keys and repeated keys (MOD-20, MOD-22).
+// checkDescriptorKeys reports unknown, legacy and repeated keys in the descriptor (MOD-20, MOD-22).
 func descriptorKeys(s *subject) (found []diag.Problem) {
 	d := s.result.Descriptor
 	if d == nil {
 		return nil
 	}
 
-	// In an application, the key of the name is one that is old in a template.
+	// An application stores its name under a key that is a legacy key in a template.
 	_, isApplication := d.Find("template-name")
 	last := make(map[string]load.Entry, len(d.Entries))
 	for _, e := range d.Entries {
@@ -83,7 +83,8 @@ func descriptorKeys(s *subject) (found []diag.Problem) {
 	return append(found, report.Problems...)
 }
 
-// winnerOver returns the entry that overrides one: the last one with the same key, or the current key for an old one.
+// overridingEntry returns the entry that overrides e: the last entry with the same key or, if e has a legacy key, the
+// entry with the current key.
 func winnerOver(last map[string]load.Entry, e load.Entry) (load.Entry, bool) {
 	if winner := last[e.Key]; winner.KeySpan != e.KeySpan {
 		return winner, true
@@ -94,7 +95,7 @@ func winnerOver(last map[string]load.Entry, e load.Entry) (load.Entry, bool) {
 	return winner, ok && modern != ""
 }
 
-// legacyKey reports an old key, with its current form.
+// legacyKeyProblem returns the finding for a legacy key, which names the current form of the key.
 func (s *subject) legacyKey(e load.Entry, modern string, at source.Place) diag.Problem {
 	p := diag.Problem{Code: diag.XLegacySyntax, Place: at}
 	if modern == "" {

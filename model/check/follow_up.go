@@ -12,8 +12,8 @@ import (
 // This file suppresses findings that only follow from another mistake. An unknown name is reported once, where it is
 // used. The type that it was probably meant for is then not reported as unused, without parent or without members.
 
-// meant reports whether an unknown name, or a word in an unreadable line, is probably a misspelling of this type or
-// variable.
+// isProbablyIntended reports whether an unknown name, or a word in an unreadable line, is probably a misspelling of the
+// named type or variable.
 func (s *subject) meant(name string) bool { return s.result.Unread(name) || s.misspeltTypes()[name] }
 
 // mayBeImage reports whether a component could be an image once its unreadable block or installer is corrected.
@@ -61,7 +61,7 @@ func (s *subject) misspeltTypes() map[string]bool {
 
 		for _, f := range s.graph.Facets() {
 			if s.graph.IsOrphan(f) && (s.shared.misspelt[f.Name] || s.result.Unread(f.Name)) {
-				for _, c := range listedBy(s.graph, f) { // components with the facet contain them
+				for _, c := range listedBy(s.graph, f) { // The components that have the facet contain these components.
 					s.shared.misspelt[c.Name] = true
 				}
 			}
@@ -71,8 +71,9 @@ func (s *subject) misspeltTypes() map[string]bool {
 	return s.shared.misspelt
 }
 
-// unclaimed adds the types to which nothing refers, if there are unknown references or unreadable lines. Even if the
-// names are not similar, such a type may be the one that was meant, for instance after a renaming.
+// markUnreferencedTypes adds the types that nothing refers to to the misspelt types, if there are unknown references or
+// unreadable lines. Even if the names are not similar, the user may have meant such a type, for instance after renaming
+// it.
 func (s *subject) unclaimed() {
 	facet := s.result.UnreadLines()
 	child := s.result.UnreadLines()
@@ -98,7 +99,7 @@ func (s *subject) unclaimed() {
 	}
 }
 
-// unknown returns the undeclared names to which the graph refers. Each is reported where it is used.
+// undeclaredNames returns the undeclared names that the graph refers to. Each is reported where it is used.
 func (s *subject) unknown() map[string]bool {
 	if s.shared.unknown == nil {
 		s.shared.unknown = make(map[string]bool)
@@ -109,7 +110,8 @@ func (s *subject) unknown() map[string]bool {
 	return s.shared.unknown
 }
 
-// mayHold reports whether a component lists or inherits an undeclared child. It may stand for any component.
+// hasUndeclaredChild reports whether a component lists or inherits an undeclared child, which may stand for any
+// component.
 func (s *subject) mayHold(holder *model.Component) bool {
 	for _, u := range s.graph.Unknown() {
 		if u.Wanted != model.WantType {
@@ -125,19 +127,20 @@ func (s *subject) mayHold(holder *model.Component) bool {
 	return false
 }
 
+// markSimilarTypes marks the types whose names are similar to word as misspelt, if word is not a type itself.
 func (s *subject) guess(word string, guesses *load.Guesses) {
 	if s.graph.Component(word) != nil || s.graph.Facet(word) != nil || s.shared.misspelt[word] || !guesses.Left() {
 		return
 	}
 
-	s.shared.misspelt[word] = true // so that it is searched only once
+	s.shared.misspelt[word] = true // This prevents a second search for the same word.
 	for _, name := range guesses.Among(s.typeNames()).Names(word) {
 		s.shared.misspelt[name] = true
 	}
 }
 
-// countMeant counts instances of unknown components for the components that were probably meant. It also counts
-// components whose names are in unreadable lines of instances.
+// countIntendedInstances counts each instance of an unknown component as an instance of the components that the user
+// probably meant. It also counts the components whose names appear in unreadable lines of instance files.
 func (s *subject) countMeant() {
 	var guesses load.Guesses
 	for k := range s.instances {
@@ -175,8 +178,8 @@ func (s *subject) meantFor(name string, guesses *load.Guesses) (list []*model.Co
 	return list
 }
 
-// exportedOutside reports whether the descriptor exports a variable, or probably should: it has a similar name, or an
-// item that could not be read.
+// isExportedExternally reports whether the descriptor exports a variable, or was probably meant to because it has a
+// similar name or an item that could not be read.
 func (s *subject) exportedOutside(prefix, local string) bool {
 	for _, e := range s.app.Descriptor.Exports {
 		p, l := model.SplitName(e.Variable)

@@ -65,7 +65,8 @@ func (r *recipes) imageKeys(c *model.Component, dir string, f *recipeFile) (foun
 	return append(found, r.namedComponents(c, f)...)
 }
 
-// namedComponents reports the names in the keys of an image that stand for no other image.
+// checkImageReferences reports the names in the start and build order keys of an image that are not another component
+// with an image.
 func (r *recipes) namedComponents(c *model.Component, f *recipeFile) (found []diag.Problem) {
 	var images []string
 	for _, other := range r.graph.Components() {
@@ -98,13 +99,14 @@ func (r *recipes) namedComponents(c *model.Component, f *recipeFile) (found []di
 	return found
 }
 
-// twoImages reports machines with instances of different images, because a container has one.
+// checkOneImagePerMachine reports machines that host instances of different images, because a container has only one
+// image.
 func twoImages(s *subject) (found []diag.Problem) {
 	if len(s.result.Images) < 2 {
 		return nil
 	}
 
-	first := map[string]*model.Instance{} // by the path of the machine
+	first := map[string]*model.Instance{} // The key is the path of the machine.
 	for k := range s.instances {
 		i := s.instances[k].Instance
 		spec := s.result.Images[i.Component]
@@ -146,7 +148,8 @@ func replicatedImages(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// copyWithoutImage reports a machine whose image is in its data, which no copy gets: see Template.WithImages.
+// checkCopyWithoutImage reports a replicated machine whose image is chosen by its instance data, because replicas do
+// not get that data. See Template.WithImages.
 func (s *subject) copyWithoutImage(machine *model.Instance, at source.Place) []diag.Problem {
 	kind := s.graph.Component(machine.Component)
 	if kind == nil || !s.graph.IsMachine(kind) {
@@ -174,7 +177,8 @@ func (s *subject) copyWithoutImage(machine *model.Instance, at source.Place) []d
 	}}
 }
 
-// onlyGroupsImages reports whether a component is extended by images alone. These take nothing from its recipe.
+// isOnlyExtendedByImages reports whether all components that extend c are images. Images use nothing from the recipe of
+// c.
 func (s *subject) onlyGroupsImages(c *model.Component) bool {
 	if len(s.result.Images) == 0 {
 		return false

@@ -26,8 +26,8 @@ func importsOwnExports(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// unresolvableImports reports imports that no component exports (MOD-140), optional ones included. If only a facet
-// without components exports the variable, the code is another one (MOD-141).
+// checkUnresolvableImports reports imports that no component exports (MOD-140), including optional ones. If only a
+// facet without components exports the variable, the finding has a different code (MOD-141).
 func unresolvableImports(s *subject) (found []diag.Problem) {
 	if s.result.Holes {
 		return nil
@@ -46,12 +46,13 @@ func unresolvableImports(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// doubtfulPrefix reports whether the exports of the type called prefix are not completely known.
+// hasIncompleteExports reports whether the exports of the type called prefix are not completely known.
 func (s *subject) doubtfulPrefix(prefix string) bool {
 	c := s.graph.Component(prefix)
 	return (c != nil && s.unsure(c)) || (s.graph.Facet(prefix) != nil && (s.doubtful[prefix] || s.result.Torn(prefix)))
 }
 
+// unresolvableImportProblem returns the finding for an import that no component exports, with suggestions.
 func (s *subject) unresolvable(c *model.Component, i model.Import, guesses *load.Guesses) diag.Problem {
 	f := s.graph.Facet(i.Prefix)
 	if f != nil && len(s.graph.Members(f)) == 0 && model.Answered(s.graph.FacetExports(f), i) {
@@ -73,8 +74,8 @@ func (s *subject) unresolvable(c *model.Component, i model.Import, guesses *load
 	return p
 }
 
-// exportersLike returns the references that may have been meant: the variables of a known prefix; otherwise the same
-// variable, or all variables, of types with similar names (DIA-45).
+// importCandidates returns the imports that the user may have meant (DIA-45). For a known prefix, these are its
+// variables. Otherwise they are the same variable, or all variables, of the types with similar names.
 func (s *subject) exportersLike(i model.Import) *near.Known {
 	if s.graph.Component(i.Prefix) != nil || s.graph.Facet(i.Prefix) != nil {
 		return near.Among(s.variablesOf(i.Prefix), nil)
@@ -141,7 +142,7 @@ func (s *subject) onImport(code diag.Code, c *model.Component, i model.Import) d
 	return p
 }
 
-// declaration returns the place of an import: that in the nearest super component that declares it.
+// importPlace returns the place where the nearest super component of c declares the import.
 func (s *subject) declaration(c *model.Component, i model.Import) source.Place {
 	for _, super := range s.graph.Supers(c) {
 		for _, own := range super.Imports {

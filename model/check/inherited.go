@@ -36,8 +36,8 @@ func shadowed(s *subject, c *model.Component) (found []diag.Problem) {
 	return found
 }
 
-// sameLocal returns the inherited variable with the same full name, else one with the same local name; nil if there is
-// none.
+// findInheritedVariable returns the inherited variable with the same full name as v, or else an inherited variable with
+// the same local name. It returns nil if there is none.
 func sameLocal(above [][]model.Variable, owner string, v *model.Variable) (like *model.Variable) {
 	local := localName(owner, v.Name)
 	for _, list := range above {
@@ -60,6 +60,7 @@ func sameLocal(above [][]model.Variable, owner string, v *model.Variable) (like 
 
 func sameValue(a, b *model.Variable) bool { return a.Value == b.Value && a.Random == b.Random }
 
+// shadowProblem returns the finding for a variable that repeats an inherited variable.
 func (s *subject) shadow(owner string, at source.Place, inherited, name string) diag.Problem {
 	p := onWord(diag.XShadowedVariable, owner, at, detail(diag.KindVariable, name))
 	p.Related = related(s.exported(inherited), diag.Say("%s is already exported", inherited))
@@ -144,7 +145,7 @@ func ambiguousValues(s *subject, c *model.Component) (found []diag.Problem) {
 	return found
 }
 
-// manyFacets reports whether the only facet of a component extends others.
+// inheritsSeveralFacets reports whether the only facet of a component extends other facets.
 func (s *subject) manyFacets(c *model.Component) bool {
 	if len(c.Facets) != 1 {
 		return false
@@ -153,6 +154,7 @@ func (s *subject) manyFacets(c *model.Component) bool {
 	return f != nil && len(f.Extends) > 0
 }
 
+// describeCandidate returns a phrase that states the value of one of several competing inherited variables.
 func candidate(v model.Variable) diag.Phrase {
 	switch {
 	case v.Value.Set:
@@ -163,7 +165,7 @@ func candidate(v model.Variable) diag.Phrase {
 	return diag.Say("%s has no value", v.Name)
 }
 
-// competition is a local name with the inherited variables that have it.
+// valueConflict is a local name together with the inherited variables that compete for it.
 type competition struct {
 	local      string
 	candidates []model.Variable
@@ -196,6 +198,7 @@ func competing(exports []model.Variable, c *model.Component) (out []competition)
 	return out
 }
 
+// hasValueConflict reports whether a component inherits several values for a local name.
 func competes(exports []model.Variable, c *model.Component, local string) bool {
 	return slices.ContainsFunc(competing(exports, c), func(g competition) bool { return g.local == local })
 }

@@ -15,12 +15,12 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// KnownInstallers returns the installers of the platform: the plug-ins, and the one that marks a machine (PL-4).
+// KnownInstallers returns the installers of the platform: the plug-ins, and the installer that marks a machine (PL-4).
 func KnownInstallers() []string {
 	return model.BuiltinInstallers()
 }
 
-// UsualInstaller returns the installer that does what a word such as bash stands for; "" if there is none.
+// UsualInstaller returns the installer that a user probably means by a word such as "bash", or "" if there is none.
 func UsualInstaller(word string) string {
 	switch strings.ToLower(word) {
 	case "bash", "sh", "shell", "zsh", "dash", "python", "python3", "perl", "ruby", "exec", "command":
@@ -51,6 +51,8 @@ func facetInstallerSpelling(s *subject, f *model.Facet) []diag.Problem {
 	return s.installer(f.Name, f.Installer.Name, f.Place(f.Installer.Span))
 }
 
+// checkInstallerName reports an installer name that is unknown, or that names the machine installer in the wrong letter
+// case.
 func (s *subject) installer(owner, name string, at source.Place) []diag.Problem {
 	switch {
 	case name == "" || name == "script" || name == model.MachineInstaller:
@@ -127,7 +129,8 @@ func externalInstallers(s *subject) (found []diag.Problem) {
 // isProgram reports whether a file is compiled for Linux, so that it needs no interpreter (elf(5)).
 func isProgram(fsys fs.FS, name string) bool { return beginsWith(fsys, name, "\x7fELF") }
 
-// beginsWith compares the first bytes of a file, as the system does: a byte order mark counts.
+// fileStartsWith reports whether the first bytes of a file are prefix. As for the operating system, a byte order mark
+// counts as content.
 func beginsWith(fsys fs.FS, name, prefix string) bool {
 	f, err := fsys.Open(name)
 	if err != nil {

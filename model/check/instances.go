@@ -69,6 +69,7 @@ func instanceParents(s *subject) (found []diag.Problem) {
 	return found
 }
 
+// checkChildInstances reports the instances below parent that the component of their parent cannot contain.
 func (s *subject) children(path string, parent *model.Instance) (found []diag.Problem) {
 	holder := s.graph.Component(parent.Component)
 	for _, i := range parent.Children {
@@ -120,8 +121,8 @@ func instanceValues(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// changedExports returns the components whose instances may have new findings since a check without findings. It is
-// false if this is not known, or if two instances may now share a port.
+// componentsWithChangedExports returns the components whose instances may have new findings since the previous check,
+// which had none. It returns false if this is not known, or if two instances may now share a port.
 func (s *subject) changedExports() (map[*model.Component]bool, bool) {
 	if !s.sameInstances(func(m *Memo) bool { return m.odd }) {
 		return nil, false
@@ -138,18 +139,20 @@ func (s *subject) changedExports() (map[*model.Component]bool, bool) {
 	return changed, true
 }
 
-// valueCheck holds the instance that is being checked.
+// valueChecker checks the variable values of one instance at a time.
 type valueCheck struct {
 	*subject
 	*located
 	at      int
 	exports []model.Variable
-	matches []model.Match // the exports that each override changes
-	open    []openList    // by rank of the component
-	taken   map[portClash]givenPort
+	// matches holds, for each override, the exports that it changes.
+	matches []model.Match
+	// unsetByRank is indexed by the rank of the component.
+	open  []openList
+	taken map[portClash]givenPort
 }
 
-// openList holds the positions of the exports of a component without a value.
+// unsetExports holds the indexes of the exports of a component that have no value.
 type openList struct {
 	known bool
 	list  []int
@@ -163,7 +166,7 @@ func (v *valueCheck) overrides() (found []diag.Problem) {
 		m := model.Overridden(v.exports, o.Name)
 		v.matches = append(v.matches, m)
 		switch {
-		case o.Name == model.ForProperty && len(m.Local) == 0: // see consumers
+		case o.Name == model.ForProperty && len(m.Local) == 0: // checkConsumers checks this property.
 			continue
 		case m.Full >= 0:
 			found = append(found, v.value(o, m.Full)...)
@@ -195,7 +198,7 @@ func (v *valueCheck) overrides() (found []diag.Problem) {
 	return found
 }
 
-// value checks an override of one export.
+// checkOverrideValue checks an override of the export at index k.
 func (v *valueCheck) value(o *model.Override, k int) []diag.Problem {
 	export := &v.exports[k]
 	switch {
@@ -226,8 +229,8 @@ func (v *valueCheck) setTwice(o *model.Override, k int) bool {
 	return false
 }
 
-// port checks that the value of a random port is a port (MOD-113), and that no other instance of the machine has it
-// (MOD-122).
+// checkPortOverride checks that the value given to a random port is a port number (MOD-113), and that no other instance
+// on the machine has the same port (MOD-122).
 func (v *valueCheck) port(o *model.Override, changed []int) []diag.Problem {
 	if !slices.ContainsFunc(changed, func(k int) bool { return v.exports[k].RandomPort() }) {
 		return nil
@@ -242,7 +245,8 @@ func (v *valueCheck) port(o *model.Override, changed []int) []diag.Problem {
 	return v.portConflict(v.taken, v.at, o)
 }
 
-// missing reports published variables without a value (MOD-116). Addresses and random ports get theirs later.
+// checkMissingValues reports published variables without a value (MOD-116). Addresses and random ports are exempt,
+// because they get their values later.
 func (v *valueCheck) missing() (found []diag.Problem) {
 	open := &v.open[v.rank]
 	if !open.known {
@@ -277,8 +281,8 @@ func (v *valueCheck) sets(k int) bool {
 	})
 }
 
-// ambiguous reports a local name that sets several exports. The fix writes an override for each full name, because
-// other components may import any of them.
+// ambiguousOverrideProblem returns the finding for a local name that sets several exports. The fix writes an override
+// for each full name, because other components may import any of them.
 func (v *valueCheck) ambiguous(o *model.Override, local []int) diag.Problem {
 	p := onInstance(diag.RMAmbiguousOverriding, v.path(v.at), v.Instance, detail(diag.KindVariable, o.Name))
 	p.Related = exact(v.Place(o.Span), diag.Say("set here"))
@@ -295,7 +299,7 @@ func (v *valueCheck) ambiguous(o *model.Override, local []int) diag.Problem {
 	}
 
 	p.Fixes = v.fullNames(o, open)
-	if !alike { // different variables, of which probably one is meant
+	if !alike { // The variables are unrelated, and the user probably means only one of them.
 		for _, full := range open {
 			p.Fixes = append(p.Fixes, replace(diag.Say("Write %s", full), v.Place(o.Span), full)...)
 		}
@@ -319,7 +323,7 @@ func (v *valueCheck) fullNames(o *model.Override, names []string) []diag.Fix {
 	}
 
 	end += value.Span.End + 1
-	said := text[at.Span.End:end] // the colon, the value, the semicolon
+	said := text[at.Span.End:end] // This text consists of the colon, the value and the semicolon.
 	indent := text[strings.LastIndexByte(text[:at.Span.Start], '\n')+1 : at.Span.Start]
 
 	next := "\n"
@@ -332,6 +336,8 @@ func (v *valueCheck) fullNames(o *model.Override, names []string) []diag.Fix {
 	return []diag.Fix{load.Replacement(diag.Say("Write the full names: %s", strings.Join(names, ", ")), all, with)}
 }
 
+// undeclaredVariableProblem returns the finding for an override of a variable that the component does not export, with
+// advice.
 func (v *valueCheck) magic(o *model.Override) diag.Problem {
 	p := onInstance(diag.RMMagicInstanceVariable, v.path(v.at), v.Instance, detail(diag.KindVariable, o.Name))
 	advice, found := decl.Habit(o.Name)
@@ -348,7 +354,7 @@ func (v *valueCheck) magic(o *model.Override) diag.Problem {
 	return p
 }
 
-// isGraphProperty reports whether a word is a property of types, not of instances (DSL-60).
+// isGraphProperty reports whether name is a property of types rather than of instances (DSL-60).
 func isGraphProperty(name string) bool {
 	switch strings.ToLower(name) {
 	case "exports", "imports", "children", "installer", "facets", "extends":
@@ -384,7 +390,8 @@ func (s *subject) variable(c *model.Component, full string) source.Place {
 	return source.Place{}
 }
 
-// declared returns the place of the last declaration, which is the one that is used.
+// lastDeclarationPlace returns the place of the last declaration of a variable in a list, because the last declaration
+// takes effect.
 func declared(owner string, o model.Origin, list []model.Variable, full string) source.Place {
 	for _, v := range slices.Backward(list) {
 		if model.FullName(owner, v.Name) == full {

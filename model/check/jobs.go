@@ -26,7 +26,7 @@ func (s *subject) readJobs() (list []jobFile) {
 	return list
 }
 
-// scheduled reports the findings of each job file, and jobs whose command does not exist.
+// checkJobs reports the findings of each job file, and jobs whose command does not exist.
 func scheduled(s *subject) (found []diag.Problem) {
 	for _, j := range s.readJobs() {
 		found = append(found, j.Problems...)
@@ -43,7 +43,7 @@ func scheduled(s *subject) (found []diag.Problem) {
 				Details: []diag.Detail{detail(diag.KindName, j.Command)},
 			}
 
-			if !j.Enabled { // it does not run, so its command can be written later
+			if !j.Enabled { // A disabled job does not run, so its command can be written later.
 				properties.Soften(&p)
 			}
 
@@ -81,7 +81,8 @@ func (s *subject) jobFault(j jobFile, f job.Fault) diag.Problem {
 	return p
 }
 
-// suggest names the words that a wrong one at the place of a finding probably stands for, or all of them.
+// addSuggestions adds to a finding the valid words that are similar to the wrong word, or all valid words if none is
+// similar.
 func suggest(p *diag.Problem, word string, words []string) {
 	if len(words) > 0 {
 		load.Suggest(p, word, near.Among(words, nil), p.Place)

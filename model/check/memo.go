@@ -24,27 +24,30 @@ type Memo struct {
 	// sums are the checksums of the packages, by folder.
 	sums map[string]string
 
-	result *load.Result // nil before the first check
+	// result is the load result of the previous check. It is nil before the first check.
+	result *load.Result
 	fsys   fs.FS
 	around surroundings
-	// loud and loudFacets are the types that had findings, or whose findings depend on other data.
+	// componentsToRecheck and facetsToRecheck are the types that had findings, or whose findings depend on other data.
 	loud, loudFacets []voice
 	// folders are the names of the recipe folders, sorted.
 	folders []string
-	// names are the rules about names that had findings.
+	// nameRulesToRerun is the set of name rules that had findings.
 	names ruleSet
-	// stuck is true if there were deadlocks, open if instances wait for an import.
+	// hadDeadlocks is true if there were deadlocks. hadUnsatisfiedImports is true if instances were waiting for an
+	// import.
 	stuck, open bool
-	// misplaced is true if the parents of instances had findings, odd if their values had, or may have later.
+	// hadParentFindings is true if the parents of instances had findings. hadValueFindings is true if the values of
+	// instances had findings, or may have some later.
 	misplaced, odd bool
-	// ports is true if instances share a port.
+	// hadSharedPorts is true if instances shared a port.
 	ports  bool
 	counts []int32
 	// types are the names of all types, prepared for comparison.
 	types *near.Known
 }
 
-// surroundings is the data that the rules about single declarations use in addition to the graph.
+// ruleInputs is the data, besides the graph, that the rules for single declarations depend on.
 type surroundings struct {
 	recipe, holes, loose, beside, files bool
 	base, exports, installers           string
@@ -71,7 +74,8 @@ func (s *subject) surroundings() surroundings {
 	}
 }
 
-// remember decides whether the results of the last check can be used.
+// compareWithMemo determines what has changed since the previous check, and whether the results of that check can be
+// reused.
 func (s *subject) remember() {
 	m := s.options.Memo
 	if m == nil || m.result == nil {
@@ -88,7 +92,7 @@ func (s *subject) remember() {
 	}
 }
 
-// keep stores the results for the next check.
+// saveMemo stores the results for the next check.
 func (s *subject) keep() {
 	if m := s.options.Memo; m != nil {
 		m.result = s.result
@@ -99,27 +103,29 @@ func (s *subject) keep() {
 	}
 }
 
-// unchanged reports whether the rules about dependencies and numbers of instances can have no new finding: they had
-// none, and nothing relevant changed.
+// canSkipDependencyRule reports whether a rule about dependencies and numbers of instances cannot have a new finding,
+// because it had none in the previous check and nothing relevant has changed.
 func (s *subject) unchanged(found func(*Memo) bool) bool {
 	m := s.options.Memo
 	return s.known && !found(m) && s.graph.Alike(m.result.App.Graph) && slices.Equal(s.counts, m.counts)
 }
 
-// sameInstances reports whether the instances and their relations are the same, and had no findings.
+// canSkipInstanceRule reports whether a rule about instances cannot have a new finding, because it had none in the
+// previous check and the instances and their relations are unchanged.
 func (s *subject) sameInstances(found func(*Memo) bool) bool {
 	m := s.options.Memo
 	return s.known && !s.since.Shape && !found(m) && s.result.SameInstances(m.result)
 }
 
-// voice is a type with findings, and the rules that found them.
+// recheckEntry is a type together with the rules that must run for it again in the next check.
 type voice struct {
-	name  string
-	rank  int // of a component; valid while the shape of the graph is the same
+	name string
+	// rank is the rank of a component. It is valid as long as the shape of the graph is unchanged.
+	rank  int
 	rules ruleSet
 }
 
-// ruleSet is a set of rules, by their position in the list.
+// ruleSet is a bit set of rules. Each bit stands for an index in a list of rules.
 type ruleSet uint32
 
 const everyRule = ^ruleSet(0)
@@ -131,7 +137,7 @@ type task[T any] struct {
 	rules ruleSet
 }
 
-// names runs the rules about names.
+// runNameRules runs nameRules. If no name has changed, it runs only the rules that had findings in the previous check.
 func (s *subject) names() (found []diag.Problem) {
 	m := s.options.Memo
 	asked := everyRule
@@ -171,7 +177,8 @@ func (s *subject) declarations() []diag.Problem {
 	return found
 }
 
-// ask runs rules for types, and returns which rules had findings.
+// runTasks runs the rules of each task and appends their findings to found. It also returns the types and rules that
+// must run again in the next check.
 func ask[T any](
 	s *subject, found []diag.Problem, tasks []task[T], rules []func(*subject, T) []diag.Problem, name func(T) string,
 ) ([]diag.Problem, []voice) {
@@ -245,6 +252,7 @@ func (s *subject) worklist() (components []task[*model.Component], facets []task
 	return once(components, changed), once(facets, changedFacets)
 }
 
+// tasksWithAllRules returns a task that runs all rules for each type in the list.
 func everything[T any](list []T) []task[T] {
 	tasks := make([]task[T], len(list))
 	for k, about := range list {
@@ -253,7 +261,7 @@ func everything[T any](list []T) []task[T] {
 	return tasks
 }
 
-// once removes tasks whose type is among the first n, because those run all rules.
+// dedupeTasks removes the later tasks for the types of the first n tasks, because those n tasks already run all rules.
 func once[T comparable](tasks []task[T], n int) []task[T] {
 	if n == 0 {
 		return tasks
@@ -291,8 +299,8 @@ func (s *subject) changedRecipes(m *Memo) ([]string, bool) {
 	return next.Changed(m.fsys)
 }
 
-// readersOf returns the components whose findings depend on a recipe file: the owner of its folder, the components that
-// extend it, and those that it extends.
+// componentsAffectedBy returns the components whose findings depend on a recipe file: the owner of the folder, the
+// components that extend the owner, and the components that the owner extends.
 func (s *subject) readersOf(file string) []*model.Component {
 	if s.result.PackageOf(file) != nil || len(s.result.Installers) > 0 {
 		return s.graph.Components()

@@ -13,9 +13,9 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// droppedForPackages reports whether a finding is left out for an application with packages. In a package, these are
-// hints, which its user cannot follow, and what only means that the application does not use all of it. Elsewhere they
-// are the hints about other tools, because those cannot read packages at all.
+// isDroppedForPackages reports whether a finding is omitted for an application that uses packages. Inside a package, it
+// omits hints, which the user cannot act on, and findings that only mean that the application does not use the whole
+// package. Elsewhere it omits the hints about other tools, because those tools cannot read packages at all.
 func (s *subject) droppedForPackages(p diag.Problem) bool {
 	if s.result.PackageOf(p.Place.File) == nil {
 		return p.Level() == diag.Hint && (p.Code == diag.XCmdExtension || p.Code == diag.XRuleExtension ||
@@ -32,8 +32,9 @@ func (s *subject) droppedForPackages(p diag.Problem) bool {
 	return p.Level() == diag.Hint || droppedForRecipes(p)
 }
 
-// waitsInVain reports whether a component needs what no type declares. A facet that no component has is different:
-// the application may add a provider, and until then its instances have the finding.
+// importsUndeclaredVariable reports whether a component imports a variable that no type declares. An import from a
+// facet that no component has does not count: the application may add a provider, and until then the finding is
+// reported on the instances.
 func (s *subject) waitsInVain(component string) bool {
 	c := s.graph.Component(component)
 	if c == nil {
@@ -66,14 +67,14 @@ func (s *subject) adviseAdding(c *model.Component, i model.Import) []diag.Relate
 	return related(s.declaration(c, i), diag.Say("to get it, run roboconf add %s; in the workbench, ^K C", i.Prefix))
 }
 
-// lockedPackages compares the packages with the lock file.
+// checkPackageLock compares the packages with the lock file.
 func lockedPackages(s *subject) (found []diag.Problem) {
 	file := path.Join(s.result.Base, packages.LockFile)
 	if s.fsys == nil || (len(s.result.Packages) == 0 && !s.result.Has(file)) {
 		return nil
 	}
 
-	text, _, _ := textfile.Read(s.fsys, file) // without a text, no package is locked
+	text, _, _ := textfile.Read(s.fsys, file) // If the file cannot be read, no package is locked.
 	lock, err := packages.ParseLock(text)
 	if invalid, ok := errors.AsType[*packages.LockError](err); ok {
 		lines := source.NewLines(text)
@@ -100,7 +101,7 @@ func lockedPackages(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// packageSums returns the checksums of the packages by folder. It reads only those that have changed.
+// packageSums returns the checksums of the packages by folder. It reads only the packages that have changed.
 func (s *subject) packageSums() map[string]string {
 	sums := map[string]string{}
 	if m := s.options.Memo; m != nil {
@@ -120,7 +121,7 @@ func (s *subject) packageSums() map[string]string {
 
 	for _, p := range s.result.Packages {
 		if _, known := sums[p.Dir]; !known {
-			sums[p.Dir], _ = packages.Sum(s.fsys, p.Dir) // after an error it differs from the locked one
+			sums[p.Dir], _ = packages.Sum(s.fsys, p.Dir) // After an error, the sum differs from the locked sum.
 		}
 	}
 

@@ -10,15 +10,18 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// partialOverride is a value for one full name of an inherited variable (MOD-111).
+// partialOverride is an override that sets only one of the full names of an inherited variable (MOD-111).
 type partialOverride struct {
 	full, local, value string
-	unset              []model.Variable // the other names of the variable that get no value at the same place
-	alone              bool             // no other name gets one
+	// unset holds the other names of the variable that get no value at the same place.
+	unset []model.Variable
+	// isOnlyNameSet is true if none of the other names gets a value.
+	alone bool
 }
 
-// partialOf returns what a full name leaves out. isSet reports whether the same place gives a value to a name. ok is
-// false if all names are set, or if the variable is not inherited.
+// findPartialOverride returns the names of a variable that an override of the name full leaves unset. isSet reports
+// whether the same place gives a value to a name. ok is false if all names are set, or if the variable is not
+// inherited.
 func (s *subject) partialOf(exports []model.Variable, full, value string, isSet func(string) bool) (
 	o partialOverride, ok bool,
 ) {
@@ -39,8 +42,8 @@ func (s *subject) partialOf(exports []model.Variable, full, value string, isSet 
 	return o, len(o.unset) > 0
 }
 
-// differing returns the details of a finding if the recipes of an instance or its importers get another value; nil
-// otherwise. Variables without a value have a finding of their own.
+// differingValueDetails returns the details of a finding if the recipes of an instance or its importers get a value
+// other than the override. Otherwise it returns nil. Variables without a value have a finding of their own.
 func (s *subject) differing(o partialOverride, component string) (details []diag.Detail) {
 	for _, v := range o.unset {
 		prefix, _ := model.SplitName(v.Name)
@@ -60,7 +63,8 @@ func (s *subject) differing(o partialOverride, component string) (details []diag
 	return append([]diag.Detail{detail(diag.KindVariable, o.full), detail(diag.KindName, o.local)}, details...)
 }
 
-// partial reports a full name in an instance that does not reach both its recipes and its importers.
+// checkPartialOverride reports an override by full name that does not reach both the recipes of the instance and its
+// importers.
 func (v *valueCheck) partial(o *model.Override) []diag.Problem {
 	part, ok := v.partialOf(v.exports, o.Name, o.Value, func(name string) bool {
 		return slices.ContainsFunc(v.Overrides, func(other model.Override) bool { return other.Name == name })
@@ -85,7 +89,8 @@ func (v *valueCheck) partial(o *model.Override) []diag.Problem {
 	return []diag.Problem{p}
 }
 
-// partialExports reports the same for the keys of an environment.
+// checkPartialExportKeys reports the keys of an environment that set a variable by a full name which does not reach
+// both the recipes of the instance and its importers.
 func (s *subject) partialExports(e config.Environment) {
 	keys := map[string]int{}
 	for n, entry := range e.File.Entries {

@@ -20,22 +20,23 @@ const (
 	parametersExt = ".measures.properties"
 )
 
-// measured is a probe file with its parameters, nil if there are none.
+// probeFile is a parsed probe file with its parameter file. The field parameters is nil if there is no parameter file.
 type measured struct {
 	*probe.File
 	parameters *load.File
 	entries    []load.Entry
-	mistakes   []diag.Problem // in the form of the parameters
+	// mistakes are the syntax problems of the parameter file.
+	mistakes []diag.Problem
 }
 
-// probeFiles returns the files directly in probes/ that have an extension: sub-folders are not searched (PRB-1).
+// probeFiles returns the files directly in probes/ that have the extension ext. Subfolders are not searched (PRB-1).
 func (s *subject) probeFiles(ext string) []*load.File {
 	return slices.DeleteFunc(s.scripts("probes", ext), func(f *load.File) bool {
 		return path.Dir(f.Name) != path.Join(s.result.Base, "probes")
 	})
 }
 
-// readProbes reads the probes of the application, once.
+// readProbes returns the probes of the application. They are parsed on first use.
 func (s *subject) readProbes() []measured {
 	if s.probes == nil {
 		s.probes = s.parseProbes()
@@ -124,8 +125,8 @@ func probeComponents(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// timedEvent returns an example of the event of the platform that has the name of an event and takes a time; "" if
-// there is none.
+// timedEventExample returns an example of how to write a platform event that takes a time, if event is the name of such
+// an event. Otherwise it returns "".
 func timedEvent(event string) string {
 	switch rule.BareEvent(event) {
 	case rule.BareEvent(rule.UnresolvedFor):
@@ -136,7 +137,8 @@ func timedEvent(event string) string {
 	return ""
 }
 
-// events reports events that a probe raises and no rule or rollout waits for, and the reverse.
+// checkEvents reports events that a probe raises but no rule or rollout waits for, and events that are waited for but
+// never raised.
 func events(s *subject) (found []diag.Problem) {
 	probes := s.readProbes()
 	rules := s.readRules()
@@ -149,7 +151,7 @@ func events(s *subject) (found []diag.Problem) {
 		}
 	}
 
-	used := map[string]bool{} // quantities
+	used := map[string]bool{} // The keys are the names of quantities.
 	for _, f := range rules {
 		for _, r := range f.Readings {
 			used[r.Quantity.Text] = true

@@ -51,6 +51,7 @@ type runner struct {
 	process model.Variable
 }
 
+// processComponentsOf returns the components that run a line of the Procfile in a source folder.
 func (s *subject) runnersOf(dir string) (list []runner) {
 	for _, c := range s.graph.Components() {
 		if o := s.result.Overlays[c.Name]; o == nil || o.Source != dir || c.Extends.Name == "" {
@@ -65,6 +66,8 @@ func (s *subject) runnersOf(dir string) (list []runner) {
 	return list
 }
 
+// compareProcesses reports the lines of a Procfile that no component runs, and the components whose line no longer
+// exists.
 func (s *subject) compareProcesses(f *recipeFile, runners []runner) (found []diag.Problem) {
 	lines := packages.ParseProcfile(f.text)
 	for _, e := range lines {
@@ -89,11 +92,13 @@ func (s *subject) compareProcesses(f *recipeFile, runners []runner) (found []dia
 	return found
 }
 
+// sourceFileProblem returns a finding that is placed in a file of a source folder.
 func inSource(code diag.Code, f *recipeFile, at source.Span, name string, r runner) diag.Problem {
 	return diag.Problem{Code: code, Place: f.place(at), Range: f.rangeOf(at), Details: sourceDetails(name, r)}
 }
 
-// sourceDetails returns a name, and the component that all processes of its application extend.
+// sourceDetails returns the details of a finding: the given name, and the component that all processes of the
+// application extend.
 func sourceDetails(name string, r runner) []diag.Detail {
 	return []diag.Detail{detail(diag.KindName, name), detail(diag.KindComponent, r.Extends.Name)}
 }

@@ -14,10 +14,10 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// ProfileFile sets the durations of simulated recipes (docs/guides/simulation.md).
+// ProfileFile is the file that sets the durations of simulated recipes (docs/guides/simulation.md).
 const ProfileFile = ".roboconf/profile"
 
-// profileLines reports the lines of the profile for which a simulation is refused.
+// checkProfileSyntax reports the invalid lines of the profile, which make a simulation refuse to run.
 func profileLines(s *subject) (found []diag.Problem) {
 	if s.fsys == nil || s.result.Recipe {
 		return nil
@@ -25,7 +25,7 @@ func profileLines(s *subject) (found []diag.Problem) {
 
 	text, _, err := textfile.Read(s.fsys, ProfileFile)
 	if err != nil {
-		return nil // it does not exist, or a simulation reports the error
+		return nil // Either the file does not exist, or a simulation reports the error.
 	}
 
 	lines := source.NewLines(textfile.EndLines(text))
@@ -57,7 +57,7 @@ func profileNames(s *subject) (found []diag.Problem) {
 
 	text, _, err := textfile.Read(s.fsys, ProfileFile)
 	if err != nil {
-		return nil // it does not exist, or a simulation reports the error
+		return nil // Either the file does not exist, or a simulation reports the error.
 	}
 
 	lines := source.NewLines(text)
@@ -89,7 +89,8 @@ func profileNames(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// subjectOf returns the first word of a line without quotes; "" for an empty line or a comment.
+// profileLineSubject returns the span of the first word of a line, and that word without quotes. The word is "" for an
+// empty line or a comment.
 func subjectOf(text string, line source.Span) (source.Span, string) {
 	blank := func(r rune) bool {
 		r = textfile.PlainRune(r)

@@ -13,7 +13,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// puppet checks a Puppet recipe: single imports, exactly one module, its manifests, the parameters of their classes.
+// checkPuppetRecipe checks a Puppet recipe: its imports of single variables, that it has exactly one module, the
+// manifests of the module, and the parameters of their classes.
 func (r *recipes) puppet(c *model.Component, dir string) (found []diag.Problem) {
 	wildcard := func(i model.Import) bool { return i.Name == "*" }
 	if slices.ContainsFunc(r.graph.Imports(c), wildcard) {
@@ -36,7 +37,7 @@ func (r *recipes) puppet(c *model.Component, dir string) (found []diag.Problem) 
 	}
 }
 
-// manifests checks each *.pp directly in the module's folder manifests, and reports missing ones.
+// checkManifests checks each *.pp file directly in the folder manifests of a module, and reports missing manifests.
 func (r *recipes) manifests(c *model.Component, dir, module string) (found []diag.Problem) {
 	files := recipe.Manifests(r.files[dir], module)
 	init := module + "/manifests/init.pp"
@@ -75,7 +76,8 @@ func (r *recipes) manifests(c *model.Component, dir, module string) (found []dia
 	return found
 }
 
-// addInit returns the fix that adds the manifest for all actions without one of their own.
+// addInitManifestFix returns the fix that adds the default manifest, which serves all actions without a manifest of
+// their own.
 func (r *recipes) addInit(c *model.Component, dir, module string) []diag.Fix {
 	sketch := r.sketch(c, "puppet")
 	init := recipe.Skeleton(sketch)[0]
@@ -86,6 +88,7 @@ func (r *recipes) addInit(c *model.Component, dir, module string) []diag.Fix {
 	return r.create(diag.Say("Add %s", init.Name), dir, []source.File{init})
 }
 
+// checkManifest checks the syntax of a Puppet manifest and the parameters of its class.
 func (r *recipes) manifest(c *model.Component, dir, file string, update bool) (found []diag.Problem) {
 	f := r.open(dir, file)
 	if f.err != nil {
@@ -129,7 +132,7 @@ func (r *recipes) manifest(c *model.Component, dir, file string, update bool) (f
 	return append(found, m.found...)
 }
 
-// verdict runs Puppet's parser, once for each text.
+// parseWithPuppet runs Puppet's parser on a manifest. The result is cached for each text.
 func (r *recipes) verdict(text string) verdict {
 	if r.options.Puppet == nil {
 		return verdict{ok: true}
@@ -145,7 +148,7 @@ func (r *recipes) verdict(text string) verdict {
 	return v
 }
 
-// manifest is a manifest that is being checked for a component.
+// manifestChecker checks one Puppet manifest for a component.
 type manifest struct {
 	*recipes
 	component *model.Component
@@ -154,7 +157,7 @@ type manifest struct {
 	found     []diag.Problem
 }
 
-// want reports a missing parameter of the class, on the component.
+// requireParameter reports a finding on the component if the class lacks the parameter.
 func (m *manifest) want(parameter string, code diag.Code, details ...diag.Detail) {
 	if m.class.Has(parameter) {
 		return
@@ -166,7 +169,7 @@ func (m *manifest) want(parameter string, code diag.Code, details ...diag.Detail
 	m.found = append(m.found, p)
 }
 
-// wantExport reports a missing parameter for an exported variable, on the class.
+// requireExportParameter reports a finding on the class if it lacks the parameter for an exported variable.
 func (m *manifest) wantExport(parameter, local, file string) {
 	if m.class.Has(parameter) {
 		return

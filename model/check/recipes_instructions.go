@@ -42,7 +42,7 @@ func (r *recipes) instructions(c *model.Component, dir string) (found []diag.Pro
 	return found
 }
 
-// instruction reports the mistake in an instruction, with suggestions.
+// instructionProblem returns the finding for the mistake in an instruction, with suggestions.
 func (r *recipes) instruction(
 	c *model.Component, f *recipeFile, i recipe.Instruction, list []recipe.Instruction,
 ) diag.Problem {

@@ -14,8 +14,10 @@ import (
 
 // recipeMemo caches the contents of an application's recipes.
 type recipeMemo struct {
-	files  map[string]*recipeFile // by name
-	puppet map[string]verdict     // results of Puppet's parser, by text
+	// files is keyed by file name.
+	files map[string]*recipeFile
+	// puppet maps the text of a manifest to the result of Puppet's parser.
+	puppet map[string]verdict
 }
 
 // verdict is the result of Puppet's parser for a manifest.
@@ -31,15 +33,17 @@ type recipeFile struct {
 	err        error
 	scanned    bool
 	// names are possible names of imported variables; see recipe.Scan.
-	names      []recipe.Use
-	script     *recipe.Script
-	required   func() []recipe.Use     // see recipe.Required
-	commands   func() []recipe.Command // of a shell script
+	names  []recipe.Use
+	script *recipe.Script
+	// required returns the result of recipe.Required.
+	required func() []recipe.Use
+	// commands returns the commands of a shell script.
+	commands   func() []recipe.Command
 	lines      *source.Lines
 	properties *properties.File
 }
 
-// file reads a file, or returns the stored one if the text is the same.
+// readFile reads a file. If its text is unchanged, it returns the cached recipeFile.
 func (m *recipeMemo) file(fsys fs.FS, name string) *recipeFile {
 	text, form, err := textfile.Read(fsys, name)
 	if f := m.files[name]; f != nil && f.text == text && f.form == form && (f.err == nil) == (err == nil) {
@@ -61,7 +65,7 @@ func (m *recipeMemo) file(fsys fs.FS, name string) *recipeFile {
 
 func (f *recipeFile) language() recipe.Language { return recipe.LanguageOf(f.name, f.text) }
 
-// used returns the possible names of imported variables.
+// variableUses returns the names in the file that may be imported variables.
 func (f *recipeFile) used() []recipe.Use {
 	if !f.scanned {
 		f.scanned = true
@@ -105,6 +109,7 @@ func (f *recipeFile) parsed() *recipe.Script {
 	return f.script
 }
 
+// parsedProperties returns the file parsed as a properties file.
 func (f *recipeFile) keys() *properties.File {
 	if f.properties == nil {
 		f.properties = properties.Parse(f.text)

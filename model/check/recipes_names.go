@@ -48,7 +48,8 @@ func RecipeNames(g *model.Graph, c *model.Component, aliases func(prefix string)
 	return n
 }
 
-// locals returns the local names of variables, sorted, without duplicates; with a prefix, only of those under it.
+// localNames returns the local names of variables, sorted and without duplicates. If prefix is not empty, only the
+// variables with that prefix count.
 func locals(exports []model.Variable, prefix string) (list []string) {
 	for _, v := range exports {
 		if p, local := model.SplitName(v.Name); prefix == "" || p == prefix {
@@ -59,8 +60,9 @@ func locals(exports []model.Variable, prefix string) (list []string) {
 	return slices.Compact(list)
 }
 
-// variablesOf returns the names of a recipe. It returns false if the names that its files use cannot be judged: the
-// graph has errors, or other components extend this one and may be those that run the recipe.
+// recipeVariables returns the names of the variables that the recipe of c gets. It returns false if the names in the
+// recipe files cannot be checked, because the graph has errors or because other components extend c and may be the ones
+// that run the recipe.
 func (r *recipes) variablesOf(c *model.Component) (recipe.Names, bool) {
 	r.again = true // the names depend on other components
 
@@ -73,7 +75,7 @@ func (r *recipes) variablesOf(c *model.Component) (recipe.Names, bool) {
 	return RecipeNames(r.graph, c, func(string) []string { return nil }), true
 }
 
-// unknownName returns the finding for a name without a value, if it is one. valid are the names to suggest.
+// checkVariableName returns a finding if a name that a recipe uses gets no value. valid lists the names to suggest.
 func (r *recipes) unknownName(
 	code diag.Code, c *model.Component, name string, m recipe.Meaning, valid []string, at source.Place,
 ) []diag.Problem {
@@ -105,5 +107,5 @@ func (r *recipes) unknownName(
 	return []diag.Problem{p}
 }
 
-// usualVariables are set for every process, and may also be names of exports.
+// standardEnvVariables are set for every process, but may also be the names of exports.
 var usualVariables = []string{"HOME", "HOSTNAME", "LANG", "PATH", "PWD", "SHELL", "UID", "USER"}

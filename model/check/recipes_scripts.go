@@ -54,8 +54,8 @@ func (r *recipes) scripts(c *model.Component, dir string) (found []diag.Problem)
 	return append(found, r.templates(c, dir)...)
 }
 
-// toldAbove reports whether a super component with the same recipe and installer exists. A missing file is then only
-// reported there, not for each component that uses the recipe.
+// isReportedOnSuper reports whether a super component has the same recipe and installer as c. A missing file is then
+// reported only there, not for each component that uses the recipe.
 func (r *recipes) toldAbove(c *model.Component, dir string) bool {
 	super := r.super(c)
 	if super == nil {
@@ -80,8 +80,9 @@ func (r *recipes) addScript(c *model.Component, dir, action string) []diag.Fix {
 	return r.create(diag.Say("Add %s", script.Name), dir, []source.File{script})
 }
 
-// missingUpdate reports a component with imports but without an update script, because it would not notice changes.
-// Jobs and services do not need one. If the recipe belongs to a super component, the fix adds the script there.
+// checkMissingUpdateScript reports a component with imports but without an update script, because it would not notice
+// changes. Jobs and services do not need the script. If the recipe belongs to a super component, the fix adds the
+// script there.
 func (r *recipes) missingUpdate(c *model.Component, dir string) []diag.Problem {
 	if policy := r.graph.Policy(c.Name); len(r.graph.Imports(c)) == 0 || policy.Job || policy.Service() ||
 		(r.toldAbove(c, dir) && len(r.graph.Imports(r.super(c))) > 0) {
@@ -100,8 +101,8 @@ func (r *recipes) missingUpdate(c *model.Component, dir string) []diag.Problem {
 	return []diag.Problem{p}
 }
 
-// ambiguous reports an action for which several files match, because it is not obvious which one runs, and other tools
-// may choose another (PL-30).
+// ambiguousScriptProblem returns the finding for an action that several files match. It is not obvious which file runs,
+// and other tools may choose a different one (PL-30).
 func (r *recipes) ambiguous(c *model.Component, dir, action string, rivals []string) diag.Problem {
 	p := onType(diag.XAmbiguousScript, c.Name, c.Origin, detail(diag.KindName, action))
 	for i, file := range rivals {
@@ -158,8 +159,8 @@ func lineEnds(c *model.Component, f *recipeFile) []diag.Problem {
 	return []diag.Problem{p}
 }
 
-// scriptSeparators reports the line ends of Unicode in the first line of a script, which then is its only one. Later
-// ones may be data.
+// checkScriptSeparators reports Unicode line separators in the first line of a script, which is then its only line.
+// Separators in later lines may be data.
 func scriptSeparators(f *recipeFile) []diag.Problem {
 	if first := f.firstLine().Of(f.text); !f.form.Readable() || (f.form.Separator == 0 && plain(first)) {
 		return nil
@@ -220,8 +221,8 @@ func (r *recipes) unknownVariables(c *model.Component, dir string, f *recipeFile
 	return found
 }
 
-// typeOf splits a name such as Tomcat_0_ip if its prefix is a type of the graph. It does not while an import is
-// misspelt, which is reported there.
+// splitTypePrefix splits a name such as Tomcat_0_ip into prefix and local name, if the prefix is a type of the graph.
+// It does not split the name while an import is misspelt, because that mistake is reported on the import.
 func (r *recipes) typeOf(imports []model.Import, name string) (prefix, local string) {
 	r.again = true // the result depends on types that the component does not refer to
 
@@ -238,9 +239,9 @@ func (r *recipes) typeOf(imports []model.Import, name string) (prefix, local str
 	return prefix, local
 }
 
-// fails reports whether an action of a component certainly fails at the use of a variable without a value. It is not
-// certain for a component that others extend, because they may be the ones that run the script, with more imports,
-// nor while imports may be unread.
+// failsOnUnsetVariable reports whether an action of a component is certain to fail when it uses a variable without a
+// value. This is not certain if other components extend c, because they may run the script with more imports, nor if
+// some imports may not have been read.
 func (r *recipes) fails(c *model.Component, dir string, f *recipeFile, u recipe.Use) bool {
 	runs := func(action string) bool { return r.path(dir, recipe.Choose(r.files[dir], action).File) == f.name }
 	return f.language() == recipe.Shell && len(r.graph.Subs(c)) == 0 &&
@@ -268,7 +269,8 @@ func importedName(imports []model.Import, name string) (prefix, local string, ok
 	return prefix, local, ok
 }
 
-// given reports whether a recipe gets a variable, by its name in the environment.
+// receivesVariable reports whether a recipe gets an imported variable. local is the name as it appears in the
+// environment.
 func (r *recipes) given(imports []model.Import, prefix, local string) bool {
 	if local == "name" {
 		return true
@@ -309,8 +311,8 @@ func (r *recipes) exported(prefix string) (names []string) {
 	return slices.Compact(names)
 }
 
-// meant reports whether a name that the search found is really used in the parsed script, and is not set by a script of
-// the recipe.
+// isRealUse reports whether a name that the text search found is really used as a variable in the parsed script, and is
+// not set by a script of the recipe.
 func (r *recipes) meant(dir string, f *recipeFile, u recipe.Use) bool {
 	return slices.Contains(f.parsed().Uses, u) && !r.setByScript(dir, u.Name)
 }
@@ -322,7 +324,8 @@ func (r *recipes) setByScript(dir, name string) bool {
 	})
 }
 
-// unknownVariable reports a variable, with similar names or a fix that imports it.
+// unknownVariableProblem returns the finding for a variable that a script never gets, with similar names or a fix that
+// imports the variable.
 func (r *recipes) unknownVariable(c *model.Component, f *recipeFile, u recipe.Use, prefix, local string) diag.Problem {
 	p := diag.Problem{Code: diag.XScriptUnknownVariable, Place: f.place(u.Span), On: c.Name}
 	p.Details = []diag.Detail{detail(diag.KindVariable, u.Name)}

@@ -28,7 +28,8 @@ func (r *recipes) serviceKeys(c *model.Component, dir string, f *recipeFile) (fo
 	switch installer := r.graph.Installer(c); {
 	case c.Name != dir, f.name != r.root+"/"+dir+"/"+load.RecipeFile:
 		// A component that extends another may switch the service off, with its installer or as a job.
-	case !slices.Contains(KnownInstallers(), strings.ToLower(installer)): // it is reported, or an extension
+	case !slices.Contains(KnownInstallers(), strings.ToLower(installer)):
+		// The installer is reported elsewhere, or is an extension.
 	case run.Value != "" && policy.Job:
 		reason := diag.Say("a job has no service; write its command into scripts/start.sh, or remove job")
 		report(diag.XRunIgnored, run.KeySpan, run.Key, reason).Set = diag.SetTo(diag.Severe)
@@ -78,7 +79,7 @@ func (r *recipes) callsRunScript(dir string) bool {
 	})
 }
 
-// serviceVariables reports a check without a port, and unknown variables in the commands of a service.
+// checkServiceVariables reports a readiness check without a port, and unknown variables in the commands of a service.
 func (r *recipes) serviceVariables(c *model.Component, dir string, f *recipeFile) (found []diag.Problem) {
 	policy := r.graph.Policy(c.Name)
 	if !policy.Service() {
@@ -113,7 +114,8 @@ func (r *recipes) serviceVariables(c *model.Component, dir string, f *recipeFile
 	return found
 }
 
-// hasDefault matches the end of an expansion that is meant for a variable without a value, such as ${name:-default}.
+// defaultExpansionPattern matches the part after the dollar sign of an expansion that handles an unset variable, such
+// as ${name:-default}.
 var hasDefault = regexp.MustCompile(`^\{\w+:?[-=+]`)
 
 var (
@@ -121,7 +123,8 @@ var (
 	daemonizeYes = regexp.MustCompile(`--daemonize[ =]yes\b`)
 )
 
-// background reports a service whose last command leaves its server behind, so that it seems to crash at once.
+// checkBackgroundServer reports a service whose last command leaves its server running in the background, so that the
+// service seems to crash immediately.
 func (r *recipes) background(
 	c *model.Component, dir, text string, place func(source.Span) source.Place,
 ) []diag.Problem {
@@ -161,7 +164,7 @@ func (r *recipes) background(
 	return []diag.Problem{p}
 }
 
-// processes reports a run script that does not stay in the foreground, and a start script that does.
+// checkForegroundScripts reports a run script that does not stay in the foreground, and a start script that does.
 func (r *recipes) processes(c *model.Component, dir string) (found []diag.Problem) {
 	policy := r.graph.Policy(c.Name)
 	if policy.Run == model.RunScript {
@@ -196,7 +199,8 @@ func (r *recipes) hasServer(dir, name string) bool {
 	})
 }
 
-// needsScript matches what a command may get from the lines above it, or from the folder of its script.
+// scriptContextPattern matches the constructs that make a command depend on earlier lines or on the folder of its
+// script.
 var needsScript = regexp.MustCompile(`(?m)^\s*(?:cd|\.|source|export|ulimit|umask)\s|\./|\$\{?0`)
 
 // makeService returns the fix that moves the server of a start script to the key run, if it can run there unchanged.

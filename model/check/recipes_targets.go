@@ -26,7 +26,7 @@ func handlerNames() (names []string) {
 
 var knownHandlers = near.Among(Handlers, nil)
 
-// Special names of target definitions.
+// These are the special file names of target definitions.
 const (
 	targetFile       = "target.properties"
 	legacyTargetFile = "iaas.properties"
@@ -77,7 +77,7 @@ func isTargetScript(name string) bool {
 		strings.Contains(name, "dm.unconfigure.script.")
 }
 
-// legacyTarget reports a target definition with the name of the first version.
+// legacyTargetProblem returns the finding for a target definition that has the file name of the first Roboconf version.
 func (r *recipes) legacyTarget(dir string) diag.Problem {
 	f := r.open(dir, legacyTargetFile)
 	p := diag.Problem{Code: diag.XLegacySyntax, Place: f.place(f.firstLine())}
@@ -86,7 +86,7 @@ func (r *recipes) legacyTarget(dir string) diag.Problem {
 	return p
 }
 
-// target checks one definition; ids are those of the definitions before it.
+// checkTarget checks one target definition. ids holds the ids of the definitions that were checked before it.
 func (r *recipes) target(c *model.Component, dir, file string, ids map[string]source.Place) (found []diag.Problem) {
 	f := r.open(dir, file)
 	report := func(code diag.Code, d diag.Detail, at source.Span, text diag.Phrase) *diag.Problem {
@@ -145,7 +145,7 @@ func (r *recipes) target(c *model.Component, dir, file string, ids map[string]so
 	return found
 }
 
-// invalidTargetID reports an id that the manager refuses.
+// invalidTargetIDProblem returns the finding for an id that the manager refuses.
 func invalidTargetID(f *recipeFile, id load.Entry) diag.Problem {
 	p := onWord(diag.XTargetID, "", f.place(id.ValueSpan), detail(diag.KindName, id.Value))
 	p.Reason = diag.Say(
@@ -159,8 +159,8 @@ func invalidTargetID(f *recipeFile, id load.Entry) diag.Problem {
 	return p
 }
 
-// sharedTargetIDs reports ids that the folders of several machines define. It runs after the rules of components, which
-// have read the files that changed.
+// checkSharedTargetIDs reports ids that are defined in the folders of several machines. It runs after the component
+// rules, which have read the files that changed.
 func sharedTargetIDs(s *subject) (found []diag.Problem) {
 	if s.fsys == nil || s.result.GraphFile == "" {
 		return nil
@@ -201,7 +201,7 @@ func publishedPorts(f *recipeFile, ports load.Entry) (found []diag.Problem) {
 	for _, problem := range unreadPorts(ports.Value) {
 		at := whole
 
-		// not possible if it is written with escapes
+		// This is not possible if the value is written with escapes.
 		if i := strings.Index(f.text[whole.Start:whole.End], problem); i >= 0 {
 			at = source.Span{Start: whole.Start + i, End: whole.Start + i + len(problem)}
 		}
@@ -234,7 +234,7 @@ func isHandler(name string) bool {
 	return known
 }
 
-// unknownHandler reports a handler that does not exist (TG-1).
+// unknownHandlerProblem returns the finding for a handler that does not exist (TG-1).
 func unknownHandler(f *recipeFile, handler load.Entry) diag.Problem {
 	at := f.place(handler.ValueSpan)
 	p := diag.Problem{

@@ -63,7 +63,7 @@ func (r *recipes) templates(c *model.Component, dir string) (found []diag.Proble
 	return found
 }
 
-// unknownTags reports the names that are rendered as an empty text.
+// checkTemplateTags reports the unknown names in a template, which would be rendered as empty text.
 func (r *recipes) unknownTags(c *model.Component, f *recipeFile) (found []diag.Problem) {
 	names, ok := r.variablesOf(c)
 	tags, fault := recipe.ParseTemplate(f.text)
@@ -71,7 +71,7 @@ func (r *recipes) unknownTags(c *model.Component, f *recipeFile) (found []diag.P
 		return nil
 	}
 
-	var unknown []string // sections; their content is not judged
+	var unknown []string // These are the unknown sections, whose content is not checked.
 	for _, t := range tags {
 		if !t.Reads() || slices.ContainsFunc(t.Inside, func(s string) bool { return slices.Contains(unknown, s) }) {
 			continue
@@ -97,7 +97,7 @@ func (r *recipes) unknownTags(c *model.Component, f *recipeFile) (found []diag.P
 	return found
 }
 
-// closeToo extends the fix that renames a section to its closing tag.
+// extendFixToClosingTag extends the fix that renames a section, so that it also renames the closing tag.
 func closeToo(p *diag.Problem, f *recipeFile, open recipe.Tag, tags []recipe.Tag) {
 	end := slices.IndexFunc(tags, func(t recipe.Tag) bool {
 		return t.Kind == recipe.TagClose && t.Span.Start > open.Span.Start && len(t.Inside) == len(open.Inside)

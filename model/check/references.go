@@ -18,13 +18,14 @@ var metaNames = []string{
 	"$(ROBOCONF_CLEAN_INSTANCE_PATH)", "$(ROBOCONF_CLEAN_REVERSED_INSTANCE_PATH)",
 }
 
-// holder is a component, or an instance of it, with the variables that a reference can name.
+// variableOwner is a component, or an instance of it, with the variables that a reference can name.
 type holder struct {
 	component *model.Component
 	exports   []model.Variable
 }
 
-// visible is what a value can refer to (MOD-118).
+// referenceScope holds the variables that a value can refer to (MOD-118): the variables of its own type or instance,
+// and the variables of its ancestors.
 type visible struct{ own, above []holder }
 
 // has reports whether a name refers to a variable.
@@ -37,7 +38,7 @@ func (v visible) has(g *model.Graph, name string) bool {
 	return slices.ContainsFunc(v.own, own) || slices.ContainsFunc(v.above, above)
 }
 
-// words returns the meta-variables and the references that exist.
+// validNames returns the names that a reference can use: the meta-variables and the variables in the scope.
 func (v visible) words() []string {
 	var words []string
 	for k, h := range slices.Concat(v.own, v.above) {
@@ -54,7 +55,7 @@ func (v visible) words() []string {
 	return slices.Concat(metaNames, slices.Compact(words))
 }
 
-// visibleInType returns what a default of a type can refer to in some instance.
+// scopeOfType returns the variables that a default value of a type can refer to in at least one instance.
 func (s *subject) visibleInType(owner string) (v visible) {
 	g := s.graph
 	f := g.Facet(owner)
@@ -76,7 +77,7 @@ func (s *subject) visibleInType(owner string) (v visible) {
 	return v
 }
 
-// visibleInInstance returns what a value of the instance at a position of the list can refer to.
+// scopeOfInstance returns the variables that a value of the instance at index k can refer to.
 func (s *subject) visibleInInstance(k int) (v visible) {
 	for at := k; at >= 0 && s.instances[at].component != nil; at = s.instances[at].parent {
 		l := &s.instances[at]
@@ -115,7 +116,7 @@ func (s *subject) unknownReferences(value, owner string, at source.Place, see fu
 
 		end = from + start + end + 1
 		from += start
-		start = from + strings.LastIndex(value[from:end], "$(") // the innermost one
+		start = from + strings.LastIndex(value[from:end], "$(") // Take the innermost reference.
 
 		word := value[start:end]
 		from = end
@@ -140,7 +141,8 @@ func (s *subject) unknownReferences(value, owner string, at source.Place, see fu
 	}
 }
 
-// within returns the place of a part of a value; that of the whole value if the place contains ignored characters.
+// placeInValue returns the place of a part of a value. If the place of the value contains ignored characters, it
+// returns that whole place.
 func within(at source.Place, value string, part source.Span) source.Place {
 	if at.Span.Len() == len(value) {
 		at.Span = part.Shift(at.Span.Start)
@@ -152,9 +154,10 @@ func refers(v model.Variable) bool { return strings.Contains(v.Value.Text, "$(")
 
 func overrideRefers(o model.Override) bool { return strings.Contains(o.Value, "$(") }
 
-// unresolvedValues reports references that form a cycle, or make a value too long: in defaults, then in instances.
+// checkUnresolvedValues reports references that form a cycle or make a value too long. It checks the defaults first,
+// then the instances.
 func unresolvedValues(s *subject) (found []diag.Problem) {
-	reported := map[source.Place]bool{} // other types inherit a default, and copies share their text
+	reported := map[source.Place]bool{} // Other types inherit a default, and replicas share one declaration.
 	check := func(on, path string, c *model.Component, i *model.Instance) {
 		for _, u := range model.UnresolvedExports(s.graph, path, i, model.FinderOf(s.app.Instances)) {
 			if p := s.unresolvedValue(on, c, i, u); !reported[p.Place] {
@@ -188,7 +191,8 @@ func unresolvedValues(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// unresolvedValue returns the finding for a variable, at an override that takes part if there is one.
+// unresolvedValueProblem returns the finding for a variable that cannot be resolved. If an override is involved, the
+// finding is placed there.
 func (s *subject) unresolvedValue(on string, c *model.Component, i *model.Instance, u model.Unresolved) diag.Problem {
 	_, local := model.SplitName(u.Name)
 	p := onWord(diag.XValueTooLong, on, s.localVariable(c, local),
@@ -261,6 +265,7 @@ func (t *tables) referred(s *subject) map[reference]bool {
 	return t.references
 }
 
+// addReferences records the variables that a value of component c refers to.
 func (t *tables) addReferences(g *model.Graph, c *model.Component, value string) {
 	for ref := range model.References(value) {
 		for _, target := range g.Targets(c, ref.Name) {

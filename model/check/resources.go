@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// resources checks the recipe folder of a component: that it exists, then the files that the installer needs.
+// checkRecipe checks that the recipe folder of a component exists, and that it has the files that the installer needs.
 func resources(s *subject, c *model.Component) []diag.Problem {
 	if s.fsys == nil || s.result.GraphFile == "" || c.Name == "" {
 		return nil
@@ -20,15 +20,18 @@ func resources(s *subject, c *model.Component) []diag.Problem {
 	return r.locate(r.component(c, s.graph.Installer(c)))
 }
 
-// recipes holds the recipe folders, so that the disk is not read for each component.
+// recipeChecker checks recipes. It holds the listing of the recipe folders, so that the disk is not read for each
+// component.
 type recipes struct {
 	*subject
-	root  string
-	files map[string][]string // by folder, relative to it
+	root string
+	// files maps each recipe folder to its files, whose paths are relative to that folder.
+	files map[string][]string
 	memo  *recipeMemo
-	// folded maps lower-case names to the folders without a component, the first of each; nil until first use.
+	// unownedByLowerName maps a lower-case name to the first folder with that name that belongs to no component. It is
+	// nil until first use.
 	folded map[string]string
-	// layered has the files of overlays that this check has read, because many components share one.
+	// overlayFiles caches the overlay files that this check has read, because many components share an overlay.
 	layered map[string]*recipeFile
 }
 
@@ -52,7 +55,7 @@ func openRecipes(s *subject) *recipes {
 	return r
 }
 
-// component checks one component. Without a folder nothing else is checked.
+// checkComponent checks the recipe of one component. If the recipe folder is missing, nothing else is checked.
 func (r *recipes) component(c *model.Component, installer string) []diag.Problem {
 	dir, ok := r.folderOf(c)
 
@@ -77,7 +80,8 @@ func (r *recipes) component(c *model.Component, installer string) []diag.Problem
 	return []diag.Problem{p, r.wrongCase(c, other)}
 }
 
-// renamed reports whether a folder has the name of an undeclared type. It may belong to any component.
+// hasFolderOfUndeclaredType reports whether a folder has the name of an undeclared type. Such a folder may belong to
+// any component.
 func (r *recipes) renamed() bool {
 	for name := range r.unknown() { // the order does not matter, because one match is enough
 		if _, there := r.files[name]; there {
@@ -87,7 +91,7 @@ func (r *recipes) renamed() bool {
 	return false
 }
 
-// folderLike returns a folder whose name differs from that of a super component only in letter case.
+// findMiscasedFolder returns a folder whose name differs from the name of a super component only in letter case.
 func (r *recipes) folderLike(c *model.Component) string {
 	if r.folded == nil {
 		r.folded = make(map[string]string)
@@ -120,7 +124,8 @@ func (r *recipes) folders() []string {
 	return r.shared.folders
 }
 
-// wrongCase reports a folder that only some systems find for the component, because its letter case differs.
+// wrongCaseProblem returns the finding for a folder that only some systems find for the component, because its letter
+// case differs.
 func (r *recipes) wrongCase(c *model.Component, folder string) diag.Problem {
 	p := onType(diag.XPathCase, c.Name, c.Origin, detail(diag.KindDirectory, path.Join(r.root, folder)))
 	owner := c.Name
@@ -145,7 +150,7 @@ func (r *recipes) create(title diag.Phrase, dir string, files []source.File) []d
 	return []diag.Fix{{Title: title, Files: made}}
 }
 
-// sketch returns the data to generate a recipe for a component.
+// sketch returns the data from which a recipe for a component is generated.
 func (r *recipes) sketch(c *model.Component, installer string) recipe.Sketch {
 	s := recipe.Sketch{Component: c.Name, Installer: installer, Exports: r.localExports(c)}
 	for _, i := range r.graph.Imports(c) {
@@ -185,6 +190,8 @@ func (r *recipes) folderOf(c *model.Component) (string, bool) {
 	return "", false
 }
 
+// checkFolder checks the files of a recipe folder: the target definitions of a machine, or else the files of the
+// installer and the recipe settings.
 func (r *recipes) check(c *model.Component, installer, dir string) []diag.Problem {
 	if strings.EqualFold(installer, model.MachineInstaller) {
 		return r.targets(c, dir)

@@ -21,7 +21,7 @@ type rolloutFile struct {
 	text *load.File
 }
 
-// readRollouts reads the rollout files, once.
+// readRollouts returns the rollout files. They are read on first use.
 func (s *subject) readRollouts() []rolloutFile {
 	if s.rollouts != nil || s.result.Recipe {
 		return s.rollouts
@@ -39,7 +39,8 @@ func (s *subject) readRollouts() []rolloutFile {
 	return s.rollouts
 }
 
-// readEnvironmentRollout reads a file that the loader does not know, so it also checks its bytes.
+// readEnvironmentRollout reads the rollout file of an environment. The loader does not read that file, so this function
+// also checks its bytes.
 func (s *subject) readEnvironmentRollout(name string) rolloutFile {
 	text, form, err := textfile.Read(s.fsys, name)
 	f := rolloutFile{

@@ -22,10 +22,12 @@ import (
 // for some changes are left to the planner.
 type rolloutChecker struct {
 	*subject
-	members map[string][]*model.Component // of the types that the lines name
+	// members maps each type that the lines name to its components.
+	members map[string][]*model.Component
 	census  rollout.Census
-	types   *near.Known // nil until first use
-	found   []diag.Problem
+	// types is nil until first use.
+	types *near.Known
+	found []diag.Problem
 }
 
 func checkRollout(s *subject, all []rollout.Statement) []diag.Problem {
@@ -34,7 +36,7 @@ func checkRollout(s *subject, all []rollout.Statement) []diag.Problem {
 	conflicting := c.conflicts(lines)
 	for k, l := range lines {
 		switch {
-		case conflicting[k] || len(s.doubtful) > 0: // one mistake gives one finding
+		case conflicting[k] || len(s.doubtful) > 0: // One mistake must give only one finding.
 		case l.Kind.Invariant():
 			c.invariant(l)
 		default:
@@ -55,7 +57,8 @@ func (c *rolloutChecker) report(code diag.Code, at source.Place, details ...diag
 	return &c.found[len(c.found)-1]
 }
 
-// resolve finds the components of the types of a line; false if it has reported an unknown type.
+// resolveTypes looks up the components of the types that a line names. It returns false if it has reported an unknown
+// type.
 func (c *rolloutChecker) resolve(l rollout.Statement) bool {
 	known := true
 	for _, w := range l.With(rollout.TypeName) {
@@ -88,7 +91,8 @@ func (c *rolloutChecker) typeNames() *near.Known {
 	return c.types
 }
 
-// conflicts reports each line that contradicts itself or an earlier one. It returns the positions of all these lines.
+// checkConflicts reports each line that contradicts itself or an earlier line. It returns the indexes of all lines
+// involved.
 func (c *rolloutChecker) conflicts(lines []rollout.Statement) map[int]bool {
 	involved := map[int]bool{}
 	for k, l := range lines {
@@ -119,7 +123,8 @@ func (c *rolloutChecker) conflicts(lines []rollout.Statement) map[int]bool {
 	return involved
 }
 
-// selfContradiction returns why a line cannot hold while its type runs; the zero value if it can.
+// selfContradiction returns the reason why a line cannot hold while its type runs, or the zero value if the line can
+// hold.
 func selfContradiction(l rollout.Line) diag.Phrase {
 	t := l.Subject.Type
 	switch {
@@ -140,7 +145,8 @@ func separatesAges(l *rollout.Line) bool {
 		a.Age != rollout.AnyAge && b.Age != rollout.AnyAge
 }
 
-// contradiction returns why two lines exclude each other; the zero value if they do not. Callers try both orders.
+// contradiction returns the reason why two lines exclude each other, or the zero value if they do not. Callers try both
+// orders.
 func (c *rolloutChecker) contradiction(a, b *rollout.Line) diag.Phrase {
 	t := a.Subject.Type
 	u := b.Subject.Type
@@ -168,7 +174,7 @@ func (c *rolloutChecker) contradiction(a, b *rollout.Line) diag.Phrase {
 	return diag.Phrase{}
 }
 
-// within reports whether a type has components, and all of them are of another type too.
+// isSubtypeOf reports whether the type inner has components, and all of them are also of the type outer.
 func (c *rolloutChecker) within(inner, outer string) bool {
 	outside := func(m *model.Component) bool { return !rollout.Is(c.graph, m.Name, outer) }
 	return len(c.members[inner]) > 0 && !slices.ContainsFunc(c.members[inner], outside)
@@ -224,9 +230,10 @@ func (c *rolloutChecker) growsLater() bool {
 	return len(c.app.Instances) == 0 || slices.ContainsFunc(c.readRules(), scales)
 }
 
-// amounts reports numbers of a strategy that exceed its instances, because they were probably meant as percentages.
+// checkAmounts reports numbers in a strategy that exceed the number of its instances, because they were probably meant
+// as percentages.
 func (c *rolloutChecker) amounts(l rollout.Statement) {
-	const smallestShare = 5 // a smaller number is hardly meant as one
+	const smallestShare = 5 // A smaller number is unlikely to be meant as a percentage.
 	largest := 0
 	declared := c.census.Of(l.Subject.Type)
 	for _, a := range append([]rollout.Amount{l.Amount}, l.Stages...) {
@@ -243,7 +250,8 @@ func (c *rolloutChecker) amounts(l rollout.Statement) {
 		detail(diag.KindExpected, strconv.Itoa(declared)), detail(diag.KindName, l.Subject.Type))
 }
 
-// strategy reports a line whose type is not upgraded in turn, or lacks the weight that the line needs.
+// checkStrategy reports a strategy whose type is not upgraded instance by instance, or lacks the weight that the
+// strategy needs.
 func (c *rolloutChecker) strategy(l rollout.Statement) {
 	members := c.members[l.Subject.Type]
 	services := slices.DeleteFunc(slices.Clone(members), func(m *model.Component) bool {
@@ -264,7 +272,8 @@ func (c *rolloutChecker) strategy(l rollout.Statement) {
 	needed := l.Kind == rollout.BlueGreen || l.Stages[0].N == 0
 	for _, m := range services {
 		switch weighted := rollout.Weighted(c.graph, m); {
-		case c.census.Exactly(m.Name) == 0 && c.census.Of(l.Subject.Type) > 0: // such as a base of other components
+		case c.census.Exactly(m.Name) == 0 && c.census.Of(l.Subject.Type) > 0:
+			// The component has no instance of its own, as when it is a base of other components.
 		case !weighted && needed:
 			c.report(diag.XRolloutNoWeight, l.Place(), detail(diag.KindComponent, m.Name))
 			return
@@ -287,7 +296,7 @@ func (c *rolloutChecker) weightImported(m *model.Component) bool {
 	})
 }
 
-// event reports an event that no probe checks, or checks less often than the watch lasts.
+// checkWatchedEvent reports a watched event that no probe checks, or whose probe interval is longer than the watch.
 func (c *rolloutChecker) event(l rollout.Statement, longest time.Duration) {
 	intervals := map[string]time.Duration{}
 	for _, m := range c.readProbes() {

@@ -18,7 +18,7 @@ const (
 	rulesExt    = ".drl"
 )
 
-// scripts returns the files of a folder with an extension, in this letter case (MOD-12).
+// filesWithExt returns the files in a folder that have the extension ext, in exactly that letter case (MOD-12).
 func (s *subject) scripts(dir, ext string) (files []*load.File) {
 	prefix := path.Join(s.result.Base, dir) + "/"
 	for _, name := range s.result.Scripts {
@@ -48,7 +48,7 @@ func (s *subject) commandNames() (names []string) {
 	return names
 }
 
-// readRules reads the rules of the application, once.
+// readRules returns the rules of the application. They are parsed on first use.
 func (s *subject) readRules() []*rule.File {
 	if s.rules == nil {
 		s.rules = []*rule.File{}
@@ -126,7 +126,8 @@ func wrongParameters(f *rule.File, c rule.Word, known map[string]bool) (diag.Pro
 	return diag.Problem{}, false
 }
 
-// ruleParameters reports commands of rules that need other variables than their parameters and those of the event.
+// checkRuleParameters reports commands of rules that need variables which are neither their parameters nor variables of
+// the event.
 func ruleParameters(s *subject) (found []diag.Problem) {
 	commands := make(map[string]*command.Result)
 	for _, r := range s.runScripts() {
@@ -148,7 +149,7 @@ func ruleParameters(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// ruleComponents reports components of limits (RUL-23), conditions and scale rules that do not exist.
+// checkRuleComponents reports unknown components in limits (RUL-23), conditions and scale rules.
 func ruleComponents(s *subject) (found []diag.Problem) {
 	if s.result.Holes {
 		return nil
@@ -196,7 +197,7 @@ func asKnownCommands(c rule.Word, at source.Place, known map[string]bool) []diag
 	return []diag.Fix{load.Replacement(diag.Say("Write the names of commands"), at, strings.Join(names, "; "))}
 }
 
-// ruleNames reports rules whose name differs from that of their file, or is used twice.
+// checkRuleNames reports rules whose name differs from the name of their file, or is used twice.
 func ruleNames(s *subject) (found []diag.Problem) {
 	first := make(map[string]*rule.File)
 	for _, f := range s.readRules() {

@@ -18,7 +18,7 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// readings returns the quantities that a rule uses; none if one of its lines has a mistake.
+// usedQuantities returns the quantities that a rule uses. It returns none if a line of the rule has a mistake.
 func readings(f *rule.File) []rule.Reading {
 	wrong := func(p diag.Problem) bool { return p.Code == diag.XRuleScaleLine || p.Code == diag.XRuleCondition }
 	if slices.ContainsFunc(f.Problems, wrong) {
@@ -27,7 +27,8 @@ func readings(f *rule.File) []rule.Reading {
 	return f.Readings
 }
 
-// quantities returns the components whose probes measure each quantity; false if a mistake in a probe may hide one.
+// measuredQuantities maps each quantity to the components whose probes measure it. complete is false if a mistake in a
+// probe may hide a quantity.
 func (s *subject) quantities() (by map[string][]string, complete bool) {
 	by = map[string][]string{}
 	complete = true
@@ -44,7 +45,8 @@ func (s *subject) quantities() (by map[string][]string, complete bool) {
 	return by, complete
 }
 
-// ruleQuantities reports quantities of rules that no probe measures, or not those of the right component.
+// checkRuleQuantities reports quantities in rules that no probe measures, or that only the probes of other components
+// measure.
 func ruleQuantities(s *subject) (found []diag.Problem) {
 	by, complete := s.quantities()
 	for _, f := range s.readRules() {
@@ -79,7 +81,8 @@ func ruleQuantities(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// allOnChange reports conditions "all EVENT" whose event is raised only on change, because that never lasts.
+// checkAllConditions reports conditions "all EVENT" whose event is raised only on change, because such an event never
+// lasts.
 func allOnChange(s *subject) (found []diag.Problem) {
 	repeats := map[string]bool{}
 	for _, m := range s.readProbes() {
@@ -104,12 +107,14 @@ func allOnChange(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// scaler is a valid scale rule with what the files declare for it.
+// scaleRule is a valid scale rule together with the instances that the files declare for it.
 type scaler struct {
 	*rule.File
 	*rule.Scale
-	machines []*model.Instance // the root instances that carry the component, or are of it
-	declared int               // instances of the component
+	// machines are the root instances that contain an instance of the component, or are one themselves.
+	machines []*model.Instance
+	// declared is the number of declared instances of the component.
+	declared int
 }
 
 func (r scaler) problem(code diag.Code, at source.Span, reason diag.Phrase) diag.Problem {
@@ -166,7 +171,7 @@ func (s *subject) knowsInstances() bool {
 		!slices.ContainsFunc(s.instances, func(i located) bool { return i.component == nil })
 }
 
-// copiedMachine reports what should not be copied with the machine of a scale rule.
+// checkScaledMachine reports what should not be replicated along with the machine of a scale rule.
 func (s *subject) copiedMachine(r scaler) (found []diag.Problem) {
 	machine := r.machines[0]
 	found = s.copyWithoutImage(machine, r.File.Place(r.Component.Span))
@@ -194,7 +199,8 @@ func (s *subject) copiedMachine(r scaler) (found []diag.Problem) {
 	return found
 }
 
-// bystander returns an instance in a tree that is neither above nor below one of a component; nil if there is none.
+// findUnrelatedInstance returns an instance in the tree of i that is neither above nor below an instance of the
+// component, or nil if there is none.
 func bystander(i *model.Instance, component string) *model.Instance {
 	if i.Component == component {
 		return nil
@@ -230,7 +236,8 @@ func (s *subject) publishedPorts(machine *model.Instance) string {
 	return ""
 }
 
-// declaredBounds reports bounds below the number of declared instances, because a rule never removes those.
+// checkDeclaredBounds reports bounds below the number of declared instances, because a rule never removes declared
+// instances.
 func (r scaler) declaredBounds() []diag.Problem {
 	if r.declared <= r.Min {
 		return nil
@@ -247,7 +254,8 @@ func (r scaler) declaredBounds() []diag.Problem {
 	return []diag.Problem{r.bounds(reason, r.declared, r.Max)}
 }
 
-// bounds returns a finding about the bounds, with a fix that writes other ones if the rule is valid with them.
+// boundsProblem returns a finding about the bounds of the rule. Its fix writes the given bounds, if the rule is valid
+// with them.
 func (r scaler) bounds(reason diag.Phrase, minimum, limit int) diag.Problem {
 	p := r.problem(diag.XRuleScaleBounds, r.Bounds, reason)
 	outside := func(m rule.Minimum) bool { return m.Count < minimum || m.Count > limit }
@@ -259,8 +267,8 @@ func (r scaler) bounds(reason diag.Phrase, minimum, limit int) diag.Problem {
 	return p
 }
 
-// invariantBounds reports bounds that a line of a rollout file does not let the rule reach. The line may be about
-// anything on the copied machine.
+// checkBoundsAgainstInvariants reports bounds that the rule cannot reach because of a line in a rollout file. The line
+// may be about anything on the replicated machine.
 func (s *subject) invariantBounds(r scaler) (found []diag.Problem) {
 	census := rollout.CensusOf(s.app)
 	step := carried(r.machines[0], r.Component.Text)
@@ -270,7 +278,7 @@ func (s *subject) invariantBounds(r scaler) (found []diag.Problem) {
 				continue
 			}
 
-			each := 0 // what one copy adds to the subject of the line
+			each := 0 // This is the number of instances that one replica adds to the subject of the line.
 			for _, c := range rollout.Members(s.graph, l.Subject.Type) {
 				each += carried(r.machines[0], c.Name)
 			}
@@ -305,7 +313,7 @@ func (s *subject) invariantBounds(r scaler) (found []diag.Problem) {
 	return found
 }
 
-// rivals reports an earlier rule that scales one of the same machines.
+// checkCompetingRules reports an earlier rule that scales one of the same machines.
 func (r scaler) rivals(earlier []scaler) []diag.Problem {
 	for _, other := range earlier {
 		if slices.Contains(other.machines, r.machines[0]) || slices.Contains(r.machines, other.machines[0]) {

@@ -79,7 +79,8 @@ func (s *subject) importsPackageFacet(c *model.Component, name string) bool {
 	return slices.ContainsFunc(s.graph.Imports(c), func(i model.Import) bool { return !i.External && i.Prefix == name })
 }
 
-// secondSource returns a finding on the second of several sources, or on the count that makes it.
+// secondSourceProblem returns a finding that is placed on the second of several sources, or on the count that creates
+// it.
 func secondSource(code diag.Code, consumer, variable string, sources []*services.Source) diag.Problem {
 	var paths []string
 	for _, source := range sources[:min(len(sources), maxExporters)] {

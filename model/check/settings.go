@@ -14,11 +14,11 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// SettingsFile configures the checks of an application (DIA-41, DIA-42): a properties file with a level or off for each
-// code, and some other keys. Its name is relative to the application's folder.
+// SettingsFile is the file that configures the checks of an application (DIA-41, DIA-42). It is a properties file with
+// a level or "off" for each code, and some other keys. Its name is relative to the application's folder.
 const SettingsFile = ".roboconf/check"
 
-// DefaultMaxInstances is the number of instances above which copies cause a warning.
+// DefaultMaxInstances is the number of instances above which replicas cause a warning.
 const DefaultMaxInstances = 10_000
 
 // The keys of the settings that are not codes.
@@ -39,7 +39,7 @@ const (
 type Settings struct {
 	// Strict selects the profile for models that the historical platform must read too (DIA-42).
 	Strict bool
-	// MaxInstances is the number of instances above which copies cause a warning; 0 for DefaultMaxInstances.
+	// MaxInstances is the number of instances above which replicas cause a warning. Zero means DefaultMaxInstances.
 	MaxInstances int
 	// Installers are valid in addition to those of the platform.
 	Installers []string
@@ -70,7 +70,7 @@ func ReadSettings(fsys fs.FS) (Settings, []diag.Problem) {
 	return parseSettings(text)
 }
 
-// Loading adds the settings of the folder to the options of the loader, such as a higher limit of instances.
+// Loading returns the loader options o, adjusted to the settings of the folder, such as a higher limit of instances.
 func Loading(fsys fs.FS, o load.Options) load.Options {
 	if s, _ := ReadSettings(fsys); o.MaxInstances == 0 && s.MaxInstances > load.DefaultMaxInstances {
 		o.MaxInstances = s.MaxInstances
@@ -191,7 +191,8 @@ func (r *settingsReader) level(e load.Entry) {
 	}
 }
 
-// nearKeys returns keys with a similar name, otherwise the keys that are not codes.
+// similarKeys returns the keys whose names are similar to word. If there are none, it returns the keys that are not
+// codes.
 func nearKeys(word string) []string {
 	known := []string{keyProfile, keyMaxInstances, keyInstallers}
 	for code := range diag.Codes() {
@@ -235,7 +236,8 @@ func (s Settings) apply(found []diag.Problem, strict bool) []diag.Problem {
 	return out
 }
 
-// portability are the hints about text that the historical platform reads differently, or rejects (DIA-42).
+// portabilityCodes are the codes of the hints about text that the historical platform reads differently or rejects
+// (DIA-42).
 var portability = map[diag.Code]bool{
 	diag.XByteOrderMark:             true,
 	diag.XHashInQuotes:              true,

@@ -10,7 +10,8 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// portName matches names of ports: port, httpPort, port_admin; but not support or transport.
+// portNamePattern matches variable names that denote ports, such as port, httpPort and port_admin, but not support or
+// transport.
 var portName = regexp.MustCompile(`(?:^|[^A-Za-z])(?i:port)(?:[^a-z]|$)|[a-z0-9]Port(?:[^a-z]|$)`)
 
 // sharedPorts reports instances directly on one machine that export the same port, because only one of them can listen
@@ -76,13 +77,15 @@ func sharedPorts(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// quietPorts reports whether the last check found nothing, and no component exports another port since.
+// canSkipSharedPorts reports whether the previous check found no shared port, and the ports of no component have
+// changed since.
 func (s *subject) quietPorts() bool {
 	return s.sameInstances(func(m *Memo) bool { return m.ports }) &&
 		!slices.ContainsFunc(s.since.Components, s.hasOtherPorts)
 }
 
-// hasOtherPorts reports whether a component exports other ports, or other values of them, than at the last check.
+// havePortsChanged reports whether the names or values of the ports that a component exports have changed since the
+// previous check.
 func (s *subject) hasOtherPorts(c *model.Component) bool {
 	before := s.options.Memo.result.App.Graph
 	was := before.Component(c.Name)
@@ -98,7 +101,7 @@ func portsOf(g *model.Graph, c *model.Component) (list []string) {
 	return list
 }
 
-// portExports returns the positions of the ports among the exports of a component, under its own name, that are not
+// portExportIndexes returns the indexes of the exports of a component that are ports under its own prefix and are not
 // random.
 func portExports(g *model.Graph, c *model.Component) (list []int) {
 	for k, v := range g.Exports(c) {
@@ -125,7 +128,7 @@ func PortVariable(g *model.Graph, i *model.Instance, port int) string {
 	return ""
 }
 
-// valueOf returns the value of an export for an instance: the override, else the default of the component.
+// exportValue returns the value of an export for an instance: its override, or else the default of the component.
 func valueOf(exports []model.Variable, i *model.Instance, at int) string {
 	value := exports[at].Value.Text
 	full := false

@@ -45,7 +45,8 @@ func similarTypes(s *subject) (found []diag.Problem) {
 // after reports whether b is declared after a. For different files, the order of reading counts.
 func after(a, b *model.Origin) bool { return a.File != b.File || a.Base <= b.Base }
 
-// alike returns the finding on the second of two names.
+// similarNameProblem returns the finding for two names that differ only in letter case. It is placed on the second
+// name.
 func alike(name string, at source.Place, other string, first source.Place) diag.Problem {
 	p := onWord(diag.XSimilarNames, name, at, detail(diag.KindName, name), detail(diag.KindConflicting, other))
 	p.Related = related(first, diag.Say("%s is declared here", other))
@@ -129,9 +130,10 @@ func (s *subject) alikeInstances(first, second int) diag.Problem {
 	return p
 }
 
-// folding finds names that differ only in letter case, without allocating converted strings.
+// caseFoldSet is a hash set that finds names which differ only in letter case, without allocating converted strings.
 type folding struct {
-	slots []int32 // position + 1; 0 for a free slot
+	// slots holds the index of a name plus one, or 0 for a free slot.
+	slots []int32
 }
 
 func newFolding(n int) *folding {
@@ -154,7 +156,7 @@ func (f *folding) add(name string, at int, nameAt func(int) string) int {
 
 		if other := nameAt(k); len(other) == len(name) && strings.EqualFold(other, name) {
 			if other == name {
-				return -1 // reported elsewhere
+				return -1 // An exact duplicate is reported elsewhere.
 			}
 			return k
 		}

@@ -13,15 +13,16 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// Disk tells what the file system of an application cannot tell about its source folders.
+// Disk gives access to source folders, which the file system of the application may not reach.
 type Disk interface {
 	// StatFS is the folder of the application, but names may begin with "..".
 	fs.StatFS
-	// Problems returns the findings about the files of a source, without a place. git is load.Overlay.Git.
+	// Problems returns the findings about the files of a source folder. The findings have no place. git is the value of
+	// load.Overlay.Git.
 	Problems(r *load.Result, dir string, git bool) []diag.Problem
 }
 
-// filesOf returns the file system that has a source folder; nil if it is out of reach.
+// sourceFS returns the file system that contains a source folder, or nil if the folder cannot be reached.
 func (s *subject) filesOf(dir string) fs.FS {
 	if fs.ValidPath(path.Join(s.result.Base, dir)) {
 		return s.fsys
@@ -51,6 +52,7 @@ func sourceFolders(s *subject) (found []diag.Problem) {
 	return found
 }
 
+// sourceProblems returns the findings about the source folder of an overlay, without a place.
 func (s *subject) sourceProblems(o *load.Overlay) (found []diag.Problem) {
 	files := s.filesOf(o.Source)
 	if _, err := fs.Stat(s.fsys, path.Join(s.result.Base, load.StoredSources)); files == nil || (o.Git && err == nil) {
@@ -71,10 +73,11 @@ func (s *subject) sourceProblems(o *load.Overlay) (found []diag.Problem) {
 	return found
 }
 
-// droppedFiles reports the files of a project that the source "." leaves out with the folders of the model.
+// checkDroppedFiles reports the project files that the source "." leaves out because they are in the folders of the
+// model.
 func (s *subject) droppedFiles() []diag.Problem {
-	fsys, _ := load.Model(s.fsys)       // the loader has read it
-	rules, _ := recipe.ReadIgnore(fsys) // deployable reports it
+	fsys, _ := load.Model(s.fsys)       // The loader has already read the folder.
+	rules, _ := recipe.ReadIgnore(fsys) // checkDeployable reports the error.
 	skipped := func(name string) bool {
 		for dir := path.Dir(name); dir != "."; dir = path.Dir(dir) {
 			if rules.Skips(dir, true) {
@@ -103,7 +106,8 @@ func (s *subject) droppedFiles() []diag.Problem {
 	}}}
 }
 
-// onSourceLine puts findings on the line that names a source, and adds the fix for those that git would solve.
+// placeOnSourceLine places findings on the line that names a source folder, and adds a fix to the findings that using
+// git would solve.
 func (s *subject) onSourceLine(o *load.Overlay, found []diag.Problem) []diag.Problem {
 	if len(found) == 0 {
 		return nil

@@ -12,36 +12,37 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// subject is the data that the rules check, with intermediate results that several rules use.
+// checker holds the application that the rules check, and intermediate results that several rules use.
 type subject struct {
 	result *load.Result
 	app    *model.Application
 	graph  *model.Graph
-	fsys   fs.FS // nil for an application without a folder
-	// since is the difference from the last check, if it is known.
+	// fsys is nil for an application without a folder.
+	fsys fs.FS
+	// changes is the difference from the graph of the previous check. It is valid if changesKnown is true.
 	since model.Difference
 	known bool
-	// options and settings come from the caller and from the application.
+	// options come from the caller, and settings come from the application.
 	options  Options
 	settings Settings
-	// program is true if a program built the application, so there are no files.
+	// isProgrammatic is true if a program built the application, so there are no files.
 	program bool
-	// doubtful are the types that refer to an unknown type. Their inherited properties are not known, so rules about
-	// them are skipped: one mistake must give one finding.
+	// incompleteTypes are the types that refer to an unknown type. Their inherited properties are not known, so the
+	// rules about them are skipped, because one mistake must give only one finding.
 	doubtful map[string]bool
-	// instances are the declared instances, parents first. Of several copies it contains the first.
+	// instances are the declared instances, parents first. Only the first of several replicas is listed.
 	instances []located
-	// counts are the numbers of instances by rank of their components. Copies count as two, because no rule needs the
-	// exact number.
+	// instanceCounts holds the number of instances of each component, indexed by rank. A replicated instance counts as
+	// two, because no rule needs the exact number.
 	counts []int32
-	// rules and probes are those of the application; nil until first use.
+	// rules and probes are the parsed rule and probe files of the application. They are nil until first use.
 	rules  []*rule.File
 	probes []measured
 	// rollouts are the rollout files; nil until first use.
 	rollouts []rolloutFile
-	// scripted are the results of all commands; nil until first use.
+	// scriptResults are the results of simulating all commands. They are nil until first use.
 	scripted []*command.Result
-	// shared are tables that are built on first use.
+	// cache holds the tables that are built on first use.
 	shared tables
 	// again is set by a rule if its result for the current declaration depends on other data than the declaration and
 	// the types that it refers to. The declaration is then checked again next time.
@@ -50,15 +51,19 @@ type subject struct {
 	wrongPrefixes map[string]bool
 }
 
-// located is a declared instance with its position in the tree.
+// instanceNode is a declared instance with its position in the tree.
 type located struct {
 	*model.Instance
-	component *model.Component // nil if there is no such component
-	rank      int              // of the component, -1 when there is none
-	parent    int              // position in the list, -1 for a root
-	// copied is the instance with a count: this one or its nearest ancestor; nil if there is none.
+	// component is nil if the component of the instance does not exist.
+	component *model.Component
+	// rank is the rank of the component, or -1 if the component does not exist.
+	rank int
+	// parent is the index of the parent in checker.instances, or -1 for a root instance.
+	parent int
+	// countOwner is the instance whose count replicates this instance: the instance itself or its nearest ancestor with
+	// a count. It is nil if there is none.
 	copied *model.Instance
-	// meant are the components that an unknown name probably stands for.
+	// intendedComponents are the components that the user probably meant by an unknown component name.
 	meant []*model.Component
 }
 
@@ -79,8 +84,8 @@ func newSubject(r *load.Result, fsys fs.FS) *subject {
 	return s
 }
 
-// list adds the instances of one level and below. Of several copies only the first is added, because they have the same
-// findings.
+// addInstances adds the instances of one level and their descendants. Only the first of several replicas is added,
+// because all replicas have the same findings.
 func (s *subject) list(parent int, above *model.Instance, level []*model.Instance) {
 	var last *model.Instance
 	for _, i := range level {
@@ -117,7 +122,7 @@ func (s *subject) list(parent int, above *model.Instance, level []*model.Instanc
 	}
 }
 
-// path returns the path of the instance at a position.
+// instancePath returns the path of the instance at index k.
 func (s *subject) path(k int) string {
 	l := &s.instances[k]
 	if l.parent < 0 {
@@ -181,7 +186,7 @@ func detail(kind diag.DetailKind, text string) diag.Detail {
 	return diag.Detail{Kind: kind, Text: text}
 }
 
-// related returns a related place; none for an object without a file.
+// relatedPlace returns a list with one related place, or nil for an object without a file.
 func related(place source.Place, message diag.Phrase) []diag.Related {
 	if place.IsZero() {
 		return nil
@@ -189,7 +194,7 @@ func related(place source.Place, message diag.Phrase) []diag.Related {
 	return []diag.Related{{Place: place, Message: message}}
 }
 
-// exact returns the related place with the exact word of a finding that is on a header.
+// exactPlace returns the related place that points to the exact word of a finding whose main place is a header.
 func exact(place source.Place, message diag.Phrase) []diag.Related {
 	if place.IsZero() {
 		return nil

@@ -17,7 +17,8 @@ func suspiciousDefault(s *subject, v *model.Variable, owner string, o *model.Ori
 	return nil
 }
 
-// suspiciousOverride reports a value of an instance that has foreign punctuation, or that the address replaces.
+// checkSuspiciousOverride reports a value of an instance that has the punctuation of another language, or that the
+// address of the machine will replace.
 func (v *valueCheck) suspiciousOverride(o *model.Override, m model.Match) []diag.Problem {
 	reason, ok := v.suspicious(o.Value, &v.Origin, o.ValueSpan)
 	if (m.Full >= 0 || len(m.Local) > 0) && model.IsAddress(o.Name) && v.Origin.File != "" {
@@ -49,8 +50,8 @@ func ignoredAddress() diag.Phrase {
 	return diag.Say("it is ignored, because ip is always the address of the machine; use a variable with another name")
 }
 
-// suspicious finds the punctuation of other languages in a value of a graph or instances file. Between double quotes,
-// all text is meant.
+// findForeignPunctuation looks for the punctuation of other languages in a value of a graph or instances file. Text in
+// double quotes is always accepted as intended.
 func (s *subject) suspicious(value string, o *model.Origin, span source.Span) (reason diag.Phrase, ok bool) {
 	switch {
 	case inSingleQuotes(value):
@@ -81,7 +82,7 @@ func inSingleQuotes(value string) bool {
 
 // ignoredExports reports the keys of an environment that set a variable which the address of the machine replaces.
 func (s *subject) ignoredExports(e config.Environment) {
-	var addresses map[string]bool // listed on first use
+	var addresses map[string]bool // The keys are listed on first use.
 	for _, entry := range e.File.Entries {
 		if !strings.HasPrefix(entry.Key, config.ExportPrefix) || !model.IsNetworkName(entry.Key) {
 			continue
@@ -96,6 +97,7 @@ func (s *subject) ignoredExports(e config.Environment) {
 	}
 }
 
+// addressKeys maps each environment key that sets an exported variable to whether that variable is an address.
 func (s *subject) addressKeys() map[string]bool {
 	keys := map[string]bool{}
 	for at, i := range model.Walk(s.app.Instances) {

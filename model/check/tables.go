@@ -7,28 +7,29 @@ import (
 	"github.com/roboconf/workbench/model/near"
 )
 
-// tables are intermediate results that only some applications need. Each is built on first use.
+// lazyTables holds intermediate results that only some applications need. Each table is built on first use.
 type tables struct {
 	set    map[string][]*model.Component
 	listed map[string]bool
-	texts  map[string]string // of recipe files, by name
+	// texts maps the name of a recipe file to its text.
+	texts  map[string]string
 	types  *near.Known
 	family []*model.Component
-	// references are the variables that values refer to; see referred.
+	// references are the variables that values refer to. See referencedVariables.
 	references map[reference]bool
-	// misspelt are the types that unknown names were probably meant for; see meant.
+	// misspelt are the types that the user probably meant by unknown names. See isProbablyIntended.
 	misspelt map[string]bool
-	// unknown are the undeclared names to which the graph refers; see unknown.
+	// undeclared are the undeclared names that the graph refers to. See undeclaredNames.
 	unknown map[string]bool
-	// inside are the texts of the recipe folder that was opened last.
+	// lastFolder is the recipe folder that was opened last, and lastFolderTexts are the texts of its files.
 	opened string
 	inside []recipeText
-	// recipes holds the recipe folders, folders their sorted names.
+	// recipes holds the recipe folders, and folders holds their sorted names.
 	recipes *recipes
 	folders []string
 }
 
-// setters returns the components whose instances set a variable, by its local name.
+// setters maps the local name of a variable to the components whose instances set it.
 func (t *tables) setters(s *subject) map[string][]*model.Component {
 	if t.set == nil {
 		t.set = make(map[string][]*model.Component)

@@ -13,7 +13,7 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// textMemo holds the findings in the bytes of files, by name.
+// textMemo caches the findings about the bytes of files, by file name.
 type textMemo map[string]textFindings
 
 // textFindings are the findings for one version of a file.
@@ -58,8 +58,8 @@ func texts(s *subject) (found []diag.Problem) {
 // block is the number of bytes that are compared at once.
 const block = 1 << 14
 
-// difference returns the part of a text that differs from an older one, extended to full blocks and characters. An
-// editor changes only a small part of a long text at each keystroke.
+// changedPart returns the part of a text that differs from an older version, extended to whole blocks and characters.
+// An editor changes only a small part of a long text at each keystroke.
 func difference(older, text string) string {
 	for len(older) > block && len(text) > block && older[:block] == text[:block] && text[block-1] < utf8.RuneSelf {
 		older = older[block:]
@@ -182,7 +182,7 @@ func separators(f *load.File) []diag.Problem {
 	p.Fixes = []diag.Fix{fix}
 
 	if len(odds) == 1 {
-		// One of them is mostly a part of a text that was pasted into a comment or a value.
+		// A single separator is usually part of a text that was pasted into a comment or a value.
 		if rest, _, _ := strings.Cut(f.Text[odds[0].End:], "\n"); !strings.ContainsAny(rest, "{}=:/") {
 			p.Set = diag.SetTo(diag.Hint)
 		}
@@ -206,8 +206,8 @@ func asUTF8(file string) []diag.Fix {
 	return []diag.Fix{{Title: diag.Say("Save it as UTF-8"), UTF8: []string{file}}}
 }
 
-// firstForeign returns the first non-ASCII character, which other encodings represent differently, or the start of
-// the text.
+// firstNonASCII returns the span of the first non-ASCII character, which other encodings represent differently. If
+// there is none, it returns the start of the text.
 func firstForeign(text string) source.Span {
 	for at, r := range text {
 		if r >= utf8.RuneSelf {
@@ -242,7 +242,7 @@ func badByte(text string) (at int, found bool) {
 	return 0, false
 }
 
-// nextEnd returns the next line end after an offset, including all CR before the LF; kind is "" if there is none.
+// nextLineEnd returns the next line end after an offset, including every CR before the LF. kind is "" if there is none.
 func nextEnd(text string, at int) (start int, kind string) {
 	n := strings.IndexAny(text[at:], "\r\n")
 	if n < 0 {
@@ -262,14 +262,15 @@ func nextEnd(text string, at int) (start int, kind string) {
 	return start, cr
 }
 
-// The line ends that current editors write, and the one of old Macs.
+// These are the line ends that current editors write, and the line end of old Macs.
 const (
 	lf   = "\n"
 	crlf = "\r\n"
 	cr   = "\r"
 )
 
-// otherLineEnd returns the first line with another line end than the first line, or with a lone carriage return.
+// findInconsistentLineEnd returns the first line that ends differently from the first line of the text, or that has a
+// lone carriage return.
 func otherLineEnd(text string) (line source.Span, found bool) {
 	first := ""
 	for at := 0; at < len(text); {

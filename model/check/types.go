@@ -44,6 +44,8 @@ func facetName(_ *subject, f *model.Facet) []diag.Problem {
 	return typeName(f.Name, f.Origin, diag.KindFacet, diag.RMEmptyFacetName, diag.RMInvalidFacetName)
 }
 
+// checkTypeName checks the name of a component or facet. empty and invalid are the codes to report for an empty and an
+// invalid name.
 func typeName(name string, o model.Origin, kind diag.DetailKind, empty, invalid diag.Code) []diag.Problem {
 	switch {
 	case name == "":
@@ -120,6 +122,8 @@ func installer(s *subject, c *model.Component) []diag.Problem {
 	return rootInstaller(s, c)
 }
 
+// checkRootInstaller reports a root component that is not a machine. The caller has found that its installer is not the
+// machine installer.
 func rootInstaller(s *subject, c *model.Component) []diag.Problem {
 	if !s.graph.IsRoot(c) {
 		return nil
@@ -206,8 +210,8 @@ func (s *subject) declaredTwice(
 	return found
 }
 
-// twin returns the position of the same variable in the other form, with or without the prefix of its type; -1 if there
-// is none.
+// findOtherForm returns the index of the declaration of list[k] in its other form, with or without the prefix of its
+// type. It returns -1 if there is none.
 func twin(owner string, list []model.Variable, k int) int {
 	local := localName(owner, list[k].Name)
 	return slices.IndexFunc(list, func(v model.Variable) bool {

@@ -27,7 +27,7 @@ func facetUnusedExports(s *subject, f *model.Facet) []diag.Problem {
 	return s.unusedVariables(f.Name, &f.Origin, f.Exports, f)
 }
 
-// unusedVariables checks the variables of a type; f is the facet if it is one.
+// checkUnusedVariables reports the unused variables of a type. f is the type if it is a facet, and nil otherwise.
 func (s *subject) unusedVariables(
 	owner string, o *model.Origin, list []model.Variable, f *model.Facet,
 ) (found []diag.Problem) {
@@ -92,8 +92,8 @@ func (s *subject) imported(prefix, local string) bool {
 	return s.misspelt(prefix)
 }
 
-// misspelt reports whether there is an unknown import with this prefix, or with a similar word. That import is
-// reported, and it may have meant any variable, so none is reported as unused.
+// hasMisspeltImport reports whether an unknown import has this prefix or a similar one. That import is reported, and it
+// may have meant any variable, so no variable is reported as unused.
 func (s *subject) misspelt(prefix string) bool {
 	if s.wrongPrefixes == nil {
 		s.wrongPrefixes = map[string]bool{}
@@ -125,7 +125,8 @@ func (s *subject) importedFrom(family []*model.Component, local string) bool {
 	return false
 }
 
-// usedByRecipes reports whether a recipe uses a variable: one of the family, or of a component that may run below it.
+// isUsedByRecipes reports whether a variable is used by the recipe of a member of the family, or of a component that
+// may run below a member.
 func (s *subject) usedByRecipes(family []*model.Component, local string) bool {
 	r := openRecipes(s)
 	for _, c := range family {
@@ -135,7 +136,8 @@ func (s *subject) usedByRecipes(family []*model.Component, local string) bool {
 		}
 
 		policy := s.graph.Policy(c.Name)
-		checked := (local == "ip" || local == "port") && (policy.Service() || policy.Image) // by the check of readiness
+		// The readiness check uses these variables.
+		checked := (local == "ip" || local == "port") && (policy.Service() || policy.Image)
 		if checked || s.speaksOf(r, dir, s.graph.Installer(c), local, false) {
 			return true
 		}
@@ -152,7 +154,8 @@ func (s *subject) usedByRecipes(family []*model.Component, local string) bool {
 	return false
 }
 
-// below reports whether the recipe of a component that may be deployed on c, directly or not, contains a word.
+// descendantRecipeMentions reports whether the recipe of a component that may be deployed on c, directly or indirectly,
+// contains a word.
 func (s *subject) below(r *recipes, c *model.Component, word string) bool {
 	seen := map[*model.Component]bool{c: true}
 	for todo := s.graph.Children(c); len(todo) > 0; {
@@ -184,7 +187,7 @@ func unusedImports(s *subject, c *model.Component) (found []diag.Problem) {
 	var answers []prefixAnswer
 	for _, i := range c.Imports {
 		if !i.External && !s.graph.Exported(i) {
-			s.again = true // it is misspelt, which is reported
+			s.again = true // The import is misspelt, which is reported elsewhere.
 			continue
 		}
 
@@ -253,8 +256,8 @@ func (s *subject) speaksOf(r *recipes, dir, installer, name string, start bool) 
 	return s.mentions(r, dir, mention{word, start}) || (word != name && s.mentions(r, dir, mention{name, start}))
 }
 
-// mention is a word to search in recipes. With start, the identifier may continue with "_", because a prefix is
-// followed by an index and a variable (PL-35). Without start, an identifier may end with the word after "_".
+// searchWord is a word to search for in recipes. If isPrefix is true, the identifier may continue with "_", because a
+// prefix is followed by an index and a variable (PL-35). Otherwise the word may end an identifier after "_".
 type mention struct {
 	word  string
 	start bool
@@ -278,8 +281,8 @@ func (s *subject) mentions(r *recipes, dir string, m mention) bool {
 	return false
 }
 
-// opened returns the text of a file in a recipe folder; false if it cannot be read. The texts of the last folder are
-// kept, because several rules need them.
+// folderFileText returns the text of the nth file in a recipe folder, or false if the file cannot be read. The texts of
+// the last folder are cached, because several rules need them.
 func (s *subject) opened(r *recipes, dir string, n int) (text string, ok bool) {
 	t := &s.shared
 	if t.opened != dir {
@@ -343,6 +346,7 @@ func (m mention) in(text string) bool {
 	}
 }
 
+// fitsBetween reports whether the bytes before and after an occurrence of the word make it a match.
 func (m mention) fits(before, after byte) bool {
 	if m.start {
 		return !isWordByte(before) && (!isWordByte(after) || after == '_')

@@ -77,7 +77,8 @@ func facetValueless(s *subject, f *model.Facet) []diag.Problem {
 	return s.unset(f.Name, &f.Origin, f.Exports, f)
 }
 
-// unset checks the variables of a type without a value; f is the facet if it is one.
+// checkUnsetVariables reports the variables of a type that have no default and that no instance sets. f is the type if
+// it is a facet, and nil otherwise.
 func (s *subject) unset(owner string, o *model.Origin, list []model.Variable, f *model.Facet) (found []diag.Problem) {
 	if s.result.Loose {
 		return nil
@@ -103,7 +104,7 @@ func (s *subject) unset(owner string, o *model.Origin, list []model.Variable, f 
 	return found
 }
 
-// openInMembers reports whether a component with the facet has no value for the variable.
+// isUnsetInMember reports whether a component with the facet has no value for the variable.
 func (s *subject) openInMembers(f *model.Facet, full string) bool {
 	for _, c := range s.graph.Members(f) {
 		if m := model.Overridden(s.graph.Exports(c), full); m.Full >= 0 && !s.graph.Exports(c)[m.Full].Value.Set {
@@ -113,7 +114,8 @@ func (s *subject) openInMembers(f *model.Facet, full string) bool {
 	return false
 }
 
-// toldMissing reports whether an instance has no value for the variable, which is then reported there.
+// isReportedOnInstance reports whether an instance has no value for the variable, in which case the finding is reported
+// on that instance.
 func (s *subject) toldMissing(owner, full string, f *model.Facet) bool {
 	if len(s.instances) == 0 {
 		return false

@@ -10,14 +10,15 @@ import (
 // multiply them.
 const maxNested = 1000
 
-// calls is the chain of commands that execute each other, the first one being checked.
+// callStack is the chain of commands that execute each other. The first command is the one being checked.
 type calls struct {
-	names  []string
-	nested *int // instructions of executed commands so far
+	names []string
+	// nestedCount is the number of instructions of executed commands that have been simulated so far.
+	nested *int
 }
 
-// call makes the changes of an executed command, so that the instructions below see what it creates and deletes. If
-// they cannot be computed, paths are no longer checked.
+// simulateCall applies the changes of an executed command, so that later instructions see what it creates and deletes.
+// If the changes cannot be computed, paths are no longer checked.
 func (r *runner) call(in *Instruction) {
 	f := r.Scripts[in.Command.Text]
 	if f == nil {
@@ -47,7 +48,8 @@ func (r *runner) call(in *Instruction) {
 	r.vague = inner.vague || diag.Has(inner.Problems, diag.Severe)
 }
 
-// exhausted counts an instruction, and reports whether no more of executed commands are followed.
+// exceedsNestedLimit counts one instruction of an executed command, and reports whether the limit maxNested has been
+// passed. Instructions of the checked command itself do not count.
 func (r *runner) exhausted() bool {
 	if len(r.calls.names) == 1 {
 		return false

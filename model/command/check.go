@@ -9,7 +9,7 @@ import (
 	"github.com/roboconf/workbench/model/near"
 )
 
-// check checks an instruction with a valid form in the simulated application.
+// checkInstruction checks a syntactically valid instruction against the simulated application.
 func (r *runner) check(in *Instruction) {
 	switch in.Kind {
 	case Associate:
@@ -37,7 +37,8 @@ func (r *runner) check(in *Instruction) {
 	}
 }
 
-// known reports whether an instance exists. details is false if the historical platform gives none.
+// requireInstance returns true if the instance exists. Otherwise it adds a finding, unless the instances are uncertain.
+// details is false where the historical platform gives no details with that finding.
 func (r *runner) known(path Part, details bool) bool {
 	if r.model.has(path.Text) {
 		return true
@@ -84,7 +85,8 @@ func (r *runner) associate(in *Instruction) {
 	}
 }
 
-// The states of instances: those that can be requested, those that cannot, and transitional ones.
+// These are the states of instances: the states that a script can request, the stable states that it cannot request,
+// and the transitional states.
 var (
 	requestable = []string{"NOT_DEPLOYED", "DEPLOYED_STOPPED", "DEPLOYED_STARTED"}
 	reached     = []string{"UNRESOLVED", "WAITING_FOR_ANCESTOR"}
@@ -102,7 +104,7 @@ func (r *runner) changeStatus(in *Instruction) {
 	r.known(in.Path, false)
 }
 
-// state checks the state that an instruction names, and writes it as its formal name.
+// checkStatus checks that the state that an instruction names is allowed, and replaces it by its formal name.
 func (r *runner) state(in *Instruction, allowed []string) {
 	wanted := status(in.Status.Text)
 	switch {
@@ -119,6 +121,7 @@ func (r *runner) state(in *Instruction, allowed []string) {
 	in.Status.Text = wanted
 }
 
+// checkBulk checks the path or component of a bulk instruction, and whether a deletion has to wait.
 func (r *runner) bulk(in *Instruction) {
 	switch {
 	case in.Component.Text == "":
@@ -136,7 +139,8 @@ func (r *runner) bulk(in *Instruction) {
 	}
 }
 
-// deferred reports a deletion that must wait, because an earlier instruction deploys the instance (CMD-50).
+// checkDeferredDelete adds a finding and returns true if a deletion must wait, because an earlier instruction deploys
+// one of the instances (CMD-50).
 func (r *runner) deferred(at Part, paths []string) bool {
 	for _, p := range paths {
 		if r.model.deployed[p] {
@@ -159,7 +163,8 @@ func (r *runner) unknownComponent(name Part, d diag.Detail) {
 	r.suggest(p, name, all)
 }
 
-// message checks a message: the list of addresses may be empty, the text may not (CMD-23).
+// checkMessage checks an instruction that sends a message. The list of addresses may be empty, but the text may not
+// (CMD-23).
 func (r *runner) message(in *Instruction) {
 	if in.Message.Text == "" && !in.emptyValue {
 		r.report(diag.CmdEmailNoMessage, in.Message)
@@ -226,7 +231,7 @@ func (r *runner) create(in *Instruction) {
 	}
 }
 
-// named reports whether the name of a new instance is valid.
+// checkInstanceName returns true if the name of a new instance is valid, and adds a finding otherwise.
 func (r *runner) named(name Part, details ...diag.Detail) bool {
 	switch {
 	case name.Text == "":
@@ -263,7 +268,8 @@ func (r *runner) rename(in *Instruction) {
 	}
 }
 
-// execute checks the command to execute. Longer cycles are found by Circles, when all scripts are known.
+// checkExecute checks the command that an instruction executes. Longer cycles are found by Circles, when all scripts
+// are known.
 func (r *runner) execute(in *Instruction) {
 	name := in.Command.Text
 	switch {

@@ -37,8 +37,8 @@ func Circles(results []*Result) (found []diag.Problem) {
 	return found
 }
 
-// endless follows the executions from the last script of a path until one repeats; nil if all of them end. done are
-// scripts without cycles.
+// findCycle follows the executions from the last script of a chain, and returns the chain up to the first script that
+// repeats. It returns nil if there is no cycle. done holds the scripts that are known to have no cycle.
 func endless(next map[string][]string, way []string, done map[string]bool) []string {
 	last := way[len(way)-1]
 	for _, name := range next[last] {

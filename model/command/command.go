@@ -15,21 +15,26 @@ import (
 type File struct {
 	// Name is the name of the file; Command is the name with which it is run (MOD-15).
 	Name, Command string
-	// Problems are the problems of the text alone; Run finds the others.
+	// Problems are the problems that can be found in the text alone. Run finds the others.
 	Problems []diag.Problem
 
 	written string
-	source  string // the original text; the offsets are the same
-	lines   []line
-	joints  []source.Span // the backslashes that continue a line
+	// source is the original text, with the same offsets as written.
+	source string
+	lines  []line
+	// continuations are the spans of the backslashes that continue a line.
+	joints []source.Span
 }
 
-// line is a logical line: a line with its continuations, without comment, trimmed (CMD-2, CMD-3, CMD-4).
+// logicalLine is a line joined with its continuation lines, trimmed and without its comment (CMD-2, CMD-3, CMD-4).
 type line struct {
 	text
-	first   source.Span // the first physical line, trimmed (CMD-5)
-	whole   source.Span // all physical lines, without the last line end
-	comment source.Span // starting with its #; empty if there is none
+	// first is the first physical line, trimmed (CMD-5).
+	first source.Span
+	// whole covers all physical lines, without the last line end.
+	whole source.Span
+	// comment starts at the # sign. It is empty if the line has no comment.
+	comment source.Span
 }
 
 // Tokens returns the coloured pieces of the script. Joined, they are its text.
@@ -124,8 +129,8 @@ func (f *File) cut(start int) int {
 	return min(at+1, len(f.source))
 }
 
-// joint returns where the text continues after a backslash at the end of its line (CMD-2); the same offset if there is
-// none. Blanks after the backslash are tolerated (DEV-29).
+// skipContinuation records a backslash at the end of a line and returns the offset where the text continues (CMD-2). It
+// returns at if there is no such backslash. Blanks after the backslash are tolerated (DEV-29).
 func (f *File) joint(at int) int {
 	if f.source[at] != '\\' {
 		return at
@@ -153,7 +158,8 @@ func (f *File) joint(at int) int {
 	return next
 }
 
-// after returns where the text continues after a backslash; the same offset if it does not end a line.
+// offsetAfterBackslash returns the offset where the text continues after the backslash at the given offset. It returns
+// at if the backslash does not end a line.
 func (f *File) after(at int) int {
 	end := at + 1
 	for end < len(f.source) && f.source[end] != '\n' && isBlank(f.source[end]) {
@@ -189,7 +195,7 @@ func (f *File) physical(start int) source.Span {
 	return source.Span{Start: start, End: end}
 }
 
-// colour colours a line as written, with variables not replaced.
+// colourLine colours a line as it is written, without replacing its variables.
 func (f *File) colour(c *tint.Canvas, l line) {
 	in, _, known := read(l.text)
 	if !known {

@@ -11,8 +11,8 @@ import (
 // maxTimes limits how often an instruction is repeated.
 const maxTimes = 100
 
-// read parses an instruction with its conditions and repetitions. known reports whether its first word is valid, ok
-// whether its form is.
+// parseInstruction parses an instruction with its conditions and repetitions. known reports whether its first word is
+// valid, and ok reports whether its whole syntax is valid.
 func read(t text) (in *Instruction, ok, known bool) {
 	if first, _, found := t.word("repeat"); found {
 		r, found := readRepetition(t)
@@ -43,7 +43,7 @@ func incomplete(first source.Span) *Instruction {
 	return &Instruction{words: []source.Span{first}, extension: first}
 }
 
-// precede adds keywords before those of the instruction. Other tools do not know them.
+// prependKeywords adds keywords before the keywords of the instruction. Other tools do not know these keywords.
 func (in *Instruction) precede(words ...source.Span) {
 	in.words = slices.Concat(words, in.words)
 	in.extension = words[0]
@@ -72,8 +72,8 @@ func readRepetition(t text) (r repetition, ok bool) {
 	return r, r.number.Text != "" && r.rest.s != ""
 }
 
-// readCondition parses the text after "if". Because a path can contain blanks, the instruction begins where the text
-// has the form of one for the first time. Because each of its words is tried, the text has a limit.
+// readCondition parses the text after "if". Because a path can contain blanks, the instruction begins at the first word
+// from which the text parses as an instruction. Because each word is tried, the length of the text is limited.
 func readCondition(first source.Span, rest text) (in *Instruction, ok bool) {
 	exists, rest, found := rest.word("exists")
 	if !found || len(rest.s) > longest {
@@ -96,7 +96,7 @@ func readCondition(first source.Span, rest text) (in *Instruction, ok bool) {
 		}
 
 		if here.controls() {
-			break // otherwise the time would double with each of them
+			break // Otherwise the time would double with each nested condition.
 		}
 	}
 
@@ -119,7 +119,7 @@ func (t text) controls() bool {
 	return conditional || repeats
 }
 
-// absent reports whether an instance of the conditions of an instruction does not exist.
+// hasUnmetCondition reports whether a condition of the instruction names an instance that does not exist.
 func (r *runner) absent(in *Instruction) bool {
 	return !r.vague && !in.Later && slices.ContainsFunc(in.Exists, func(p Part) bool { return !r.model.has(p.Text) })
 }
@@ -139,8 +139,8 @@ func (r *runner) often(in *Instruction) int {
 	return n
 }
 
-// carry checks an instruction and makes its change, as often as it says. A repetition has the same effect as several
-// lines, but each finding is reported once.
+// runRepeated checks and applies an instruction as many times as it is repeated. A repetition has the same effect as
+// several lines, but each finding is reported once.
 func (r *runner) carry(in *Instruction) {
 	times := r.often(in)
 	first := len(r.Problems)
@@ -178,12 +178,12 @@ func (r *runner) carry(in *Instruction) {
 	}
 }
 
-// once checks an instruction and makes its change.
+// runOnce checks an instruction and applies it to the simulated application.
 func (r *runner) once(in *Instruction) {
 	if !in.Disabled && r.absent(in) {
 		in.Disabled = true
 		if in.Kind == Define && r.variables[in.Variable.Text] != nil {
-			return // it keeps its value
+			return // The variable keeps its value.
 		}
 	}
 

@@ -9,7 +9,8 @@ import (
 // letters are the letters with a meaning in a date pattern (CMD-41).
 const letters = "GyMwWDdFEuaHkKhmsSzZX"
 
-// pieces splits a date pattern into runs of one letter and literal text; ok is false if the pattern is invalid.
+// scanDatePattern splits a date pattern, and calls letter for each run of one letter and plain for each piece of
+// literal text. ok is false if the pattern is invalid.
 func pieces(pattern string, letter func(c byte, count int), plain func(s string)) (ok bool) {
 	for i := 0; i < len(pattern); {
 		c := pattern[i]
@@ -101,7 +102,8 @@ func field(c byte, count int, t time.Time) string {
 	return fmt.Sprintf("%0*d", count, number(c, t))
 }
 
-// named returns a month or a day: three letters, or the full name if the pattern has at least four.
+// formatName formats the name of a month or a day. It returns three letters, or the full name if the pattern has at
+// least four letters.
 func named(name string, count int) string {
 	if count < 4 {
 		return name[:3]

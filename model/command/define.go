@@ -11,12 +11,15 @@ import (
 
 // variable is the value of a name after its definition.
 type variable struct {
-	name     string
-	value    value
-	disabled bool // no instance gives it a value (CMD-43)
-	later    bool // its value is known when the command runs
-	used     bool
-	place    source.Place // empty if it exists before the first line
+	name  string
+	value value
+	// disabled is true if no instance gives the variable a value (CMD-43).
+	disabled bool
+	// isDeferred is true if the value is known only when the command runs.
+	later bool
+	used  bool
+	// place is empty if the variable exists before the first line.
+	place source.Place
 }
 
 // add adds a variable with a new name.
@@ -26,14 +29,15 @@ func (r *runner) add(v *variable) {
 	r.longestName = max(r.longestName, len(v.name))
 }
 
-// The generators that define supports. Those that end with a blank have arguments.
+// These are the generators that define supports. A generator that ends with a blank takes arguments.
 const (
 	smartIndex    = "$(SMART_INDEX)"
 	existingIndex = "$(EXISTING_INDEX "
 	formattedTime = "$(FORMATTED_TIME "
-	// stand replaces a variable without a value, so that the form of an instruction can be checked.
+	// disabledPlaceholder replaces a variable without a value, so that the syntax of an instruction can be checked.
 	stand = "fake"
-	// unknown replaces a variable whose value is known later. It can stand for a path and for a part of one.
+	// deferredPlaceholder replaces a variable whose value is known only when the command runs. It can stand for a path
+	// or for a part of a path.
 	unknown = "/fake"
 )
 
@@ -51,10 +55,11 @@ func understood(s string) bool {
 // lines could produce a text that exceeds the memory.
 const longest = 16 << 10
 
-// needs says whether an instruction uses variables that have no value, or none yet.
+// variableUsage records whether an instruction uses variables that have no value, or that have no value yet.
 type needs struct {
 	disabled, later bool
-	empty           bool // it uses an empty parameter or event
+	// usesEmpty is true if the instruction uses an empty parameter or event variable.
+	empty bool
 }
 
 // substitute replaces the variables in a line (CMD-30). ok is false if the line would be too long.
@@ -90,7 +95,8 @@ func (r *runner) substitute(t text) (out text, n needs, ok bool) {
 	return out, n, !full
 }
 
-// generate replaces the three generators that need no model. Other tools do not accept them outside of define (DEV-22).
+// expandGenerators replaces the three generators that need no model. Other tools do not accept them outside of define
+// (DEV-22).
 func (r *runner) generate(t text, outside bool) text {
 	return t.replace(len("MILLI_TIME"), func(name string, at source.Span) (value, bool) {
 		var generated string
@@ -113,7 +119,7 @@ func (r *runner) generate(t text, outside bool) text {
 	})
 }
 
-// suggestVariable adds the variables with similar names.
+// suggestVariable adds the variables with similar names to a finding.
 func (r *runner) suggestVariable(p *diag.Problem, name text) {
 	known := []string{"UUID", "MILLI_TIME", "NANO_TIME"}
 	for _, v := range r.defined {
@@ -168,7 +174,7 @@ func (r *runner) define(in *Instruction) {
 	r.set(in, v)
 }
 
-// set sets the value of a variable; a later one replaces it (CMD-31, CMD-44).
+// setVariable sets the value of a variable. A later definition replaces that value (CMD-31, CMD-44).
 func (r *runner) set(in *Instruction, value value) {
 	name := in.Variable.Text
 	in.Given = value.raw
@@ -197,8 +203,8 @@ func (r *runner) set(in *Instruction, value value) {
 	v.later = in.Later
 }
 
-// value returns the value of the text after the equals sign; found is false if it refers to an instance that does not
-// exist.
+// evaluateDefinition returns the value of the text after the equals sign. found is false if the text refers to an
+// instance that does not exist.
 func (r *runner) value(in *Instruction) (v value, found bool) {
 	t := in.value
 	if strings.HasPrefix(t.s, formattedTime) && strings.HasSuffix(t.s, ")") {
@@ -229,7 +235,7 @@ func (r *runner) mixed(in *Instruction, what string) (v value, found bool) {
 	return v, false
 }
 
-// time returns the time of the run in the form of a pattern.
+// evaluateFormattedTime returns the time of the run, formatted with a date pattern.
 func (r *runner) time(in *Instruction, pattern text) (v value, found bool) {
 	switch {
 	case strings.Contains(pattern.s, "$("):
@@ -270,11 +276,12 @@ func (r *runner) existing(in *Instruction, at int) (v value, found bool) {
 	return value{prefix.s + n + suffix.s, prefix.raw + n + suffix.raw}, found
 }
 
-// query is a parsed EXISTING_INDEX.
+// indexQuery is a parsed EXISTING_INDEX generator.
 type query struct {
 	greatest bool
-	bound    byte // '<', '>', or 0
-	limit    int
+	// bound is '<' or '>', or 0 if there is no limit.
+	bound byte
+	limit int
 }
 
 // parseIndex parses "$(EXISTING_INDEX MAX > 3)".
@@ -301,7 +308,7 @@ func parseIndex(s string) (q query, ok bool) {
 	return q, err == nil
 }
 
-// choose returns one of the sorted numbers. The bound itself is excluded.
+// choose returns the smallest or greatest of the sorted numbers that satisfies the bound. The limit itself is excluded.
 func (q query) choose(sorted []int) (index int, found bool) {
 	for _, i := range sorted {
 		if (q.bound == '<' && i >= q.limit) || (q.bound == '>' && i <= q.limit) {

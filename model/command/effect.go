@@ -29,7 +29,8 @@ func Starts(f *File, commands map[string]*File) (starts bool) {
 	return starts
 }
 
-// visit calls each for the instructions of a script and of the commands that it executes, as they are written.
+// visitInstructions calls each for every instruction of a script and of the commands that it executes, as they are
+// written.
 func visit(f *File, commands map[string]*File, done map[*File]bool, each func(*Instruction)) {
 	if f == nil || done[f] {
 		return

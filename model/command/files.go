@@ -15,7 +15,7 @@ const Temporary = "%TMP%"
 // ErrForbiddenFile says that commands may not write a file.
 var ErrForbiddenFile = errors.New("commands write below " + Temporary + " or output/ only")
 
-// Written is a file, with the instruction that writes it or executes the command that does.
+// Written is a file that a script writes, with the instruction that writes it directly or through another command.
 type Written struct {
 	File string
 	By   *Instruction
@@ -30,7 +30,8 @@ func Writable(file string) bool {
 	return strings.HasPrefix(file, "/tmp/") || strings.HasPrefix(file, "output/")
 }
 
-// Forbidden returns the instructions that write a file that commands may not write, repeated ones once.
+// Forbidden returns a finding for each instruction that writes a file that commands may not write. A repeated
+// instruction is reported once.
 func Forbidden(results []*Result) (found []diag.Problem) {
 	for _, r := range results {
 		last := -1
@@ -57,8 +58,8 @@ func (in *Instruction) writes() bool {
 	return (in.Kind == Write || in.Kind == Append) && in.File.Text != ""
 }
 
-// writable reports whether the file of an instruction may be allowed. Of a name with a variable that has no value yet,
-// only the folder before it is known.
+// mayBeWritable reports whether the file of an instruction may be allowed. If the name contains a variable that has no
+// value yet, only the folder before that variable is known.
 func (in *Instruction) writable() bool {
 	before := in.File.Text
 	open := false
@@ -86,7 +87,7 @@ func allowedAnywhere(file string) bool {
 	return Writable(file) && !path.IsAbs(file) && !strings.Contains(file, "..")
 }
 
-// doubt records a file that the host must allow, once.
+// recordDoubtfulFile adds a file that needs the permission of the host to Result.Doubtful, unless it is already listed.
 func (r *runner) doubt(file string, by *Instruction) {
 	if !slices.ContainsFunc(r.Doubtful, func(w Written) bool { return w.File == file }) {
 		r.Doubtful = append(r.Doubtful, Written{file, by})

@@ -11,7 +11,7 @@ import (
 // Kind is the kind of an instruction.
 type Kind string
 
-// The instructions.
+// These are the kinds of instructions.
 const (
 	Associate Kind = "associate"
 	Change    Kind = "change"
@@ -36,40 +36,46 @@ type Instruction struct {
 	Text string
 	// Disabled means that it uses a variable without a value and is skipped (CMD-43).
 	Disabled bool
-	// Later means that it uses a variable whose value is known when the command runs. Its parts are not those of that
-	// run.
+	// Later means that the instruction uses a variable whose value is known only when the command runs. Its parts then
+	// differ from the parts in that run.
 	Later bool
 
-	Path, Under                             Part
-	Verb                                    string // of a bulk instruction; "delete" for both of its forms
+	Path, Under Part
+	// Verb is the verb of a bulk instruction. It is "delete" for both forms of deletion.
+	Verb                                    string
 	Target, Status, Component, Name         Part
 	Variable, Value, Content, File, Message Part
 	Command                                 Part
 	To                                      []Part
 	// Given is the value of a definition; "" if it has a finding or is disabled.
 	Given string
-	// For is how long a Wait lasts; with a Path, how long it lasts at most until the instance has the Status.
+	// For is the duration of a Wait. With a Path, it is the longest time to wait for the instance to reach the Status.
 	For time.Duration
-	// Exists are the paths without which the instruction is skipped.
+	// Exists are the paths that must exist. Otherwise the instruction is skipped.
 	Exists []Part
 
 	length, times Part
-	value         text // of a definition
-	emptyValue    bool // it uses an empty parameter or event
-	with          []parameter
-	words         []source.Span // keywords
-	separator     source.Span
-	ambiguous     bool        // other tools would split it elsewhere (CMD-16)
-	extension     source.Span // syntax that other tools do not accept; empty if there is none
-	slashless     text        // a path without its first slash
+	// value is the value of a definition.
+	value text
+	// usesEmptyValue is true if the instruction uses an empty parameter or event variable.
+	emptyValue bool
+	with       []parameter
+	words      []source.Span
+	separator  source.Span
+	// ambiguous is true if other tools would split the instruction elsewhere (CMD-16).
+	ambiguous bool
+	// extension is the span of syntax that other tools do not accept. It is empty if there is none.
+	extension source.Span
+	// pathWithoutSlash is a path that lacks its first slash.
+	slashless text
 }
 
-// kinds are in the order in which they are recognised (CMD-10).
+// kinds lists the kinds of instructions in the order in which they are recognised (CMD-10).
 var kinds = []Kind{
 	Associate, Change, Bulk, Email, Define, Create, Replicate, Rename, Write, Append, Execute, Wait, Webhook,
 }
 
-// verbs of bulk instructions, the longer ones first, with their meanings.
+// bulkVerbs lists the verbs of bulk instructions with their meanings, the longer verbs first.
 var verbs = []struct{ words, means string }{
 	{"deploy and start all", "deploy and start all"},
 	{"undeploy all", "undeploy all"},
@@ -212,8 +218,8 @@ func (in *Instruction) read(rest text) bool {
 	return ok && in.path(left, &in.Path)
 }
 
-// split splits a text at a separator (CMD-16). loose is true for instructions in which other tools need no blank before
-// it.
+// splitAtKeyword splits a text at the first or last occurrence of a separator word (CMD-16). loose is true for
+// instructions in which other tools need no blank before that word.
 func (in *Instruction) split(t text, word string, last, loose bool) (left, right text, ok bool) {
 	i := t.separator(word, last)
 	if i < 0 {
@@ -281,7 +287,8 @@ func (in *Instruction) readEmail(rest text) bool {
 	return true
 }
 
-// readWebhook reads an optional name and a message. A URL is no name, because instructions are shown in the history.
+// readWebhook reads an optional name and a message. A URL is not accepted as a name, because instructions are shown in
+// the history.
 func (in *Instruction) readWebhook(rest text) bool {
 	left, right, ok := in.split(rest, "with", false, false)
 	if !ok || right.s == "" {
@@ -298,7 +305,7 @@ func (in *Instruction) readWebhook(rest text) bool {
 	return !strings.ContainsAny(left.trim().s, ":/,;")
 }
 
-// subject begins a first line that is the subject of a message.
+// subjectPrefix marks the first line of a message as its subject.
 const subject = "Subject:"
 
 // message returns the text of an email. Only the script can begin and end the subject, not a value (CMD-23, CMD-30).
@@ -314,7 +321,7 @@ func message(t text) string {
 	return strings.ToValidUTF8(strings.Join(lines, "\n"), "?")
 }
 
-// readDefine splits at the first equals sign, then at the last under that a path follows.
+// readDefine splits a definition at the first equals sign, then at the last "under" that is followed by a path.
 func (in *Instruction) readDefine(rest text) bool {
 	equals := strings.IndexByte(rest.s, '=')
 	if equals < 0 {
@@ -343,7 +350,8 @@ func (in *Instruction) readDefine(rest text) bool {
 	return !strings.Contains(in.Variable.Text, ")")
 }
 
-// readCreate splits at the first as, because the name of a component has no blank, then at the last under.
+// readCreate splits the text at the first "as", because the name of a component has no blank, and then at the last
+// "under".
 func (in *Instruction) readCreate(rest text) bool {
 	left, right, ok := in.split(rest, "as", false, true)
 	if !ok {

@@ -31,22 +31,26 @@ func Format(src string) string {
 // printer writes a script.
 type printer struct {
 	*File
-	eol   string
-	out   []byte
-	blank bool // an empty line must precede the next line
-	// plain tells of each variable in which lines its value cannot change the structure; hidden is true if a line may
-	// define others.
+	eol string
+	out []byte
+	// needsBlankLine is true if an empty line must precede the next line.
+	blank bool
+	// safetyByVariable tells for each variable in which lines its value cannot change the structure. hasComputedNames
+	// is true if a line may define other variables, because the name that it defines contains a variable.
 	plain  map[string]plainness
 	hidden bool
 }
 
-// plainness says in which lines the value of a variable cannot change the structure.
+// valueSafety says in which lines the value of a variable cannot change the structure of the instruction.
 type plainness uint8
 
 const (
-	structured  plainness = iota // in none
-	plain                        // in those without conditions, repetitions, waits and parameters
-	plainAlways                  // in all
+	// safeNowhere means that the value may change the structure of any line.
+	structured plainness = iota
+	// safeInSimpleLines means that the value is safe in lines without conditions, repetitions, waits and parameters.
+	plain
+	// safeEverywhere means that the value is safe in all lines.
+	plainAlways
 )
 
 func (p *printer) line(l *line) {
@@ -89,7 +93,7 @@ type atom struct {
 	keyword bool
 }
 
-// atoms splits an instruction into keywords and parts; false if the line must not change.
+// splitIntoAtoms splits an instruction into keywords and other parts. It returns false if the line must not change.
 func (p *printer) atoms(l *line) (atoms []atom, ok bool) {
 	if l.s == "" {
 		return nil, true
@@ -134,14 +138,15 @@ func (p *printer) atoms(l *line) (atoms []atom, ok bool) {
 // variables are replaced.
 var separators = []string{"=", "as", "instances", "into", "of", "status", "to", "under", "with"}
 
-// moreSeparators are those of conditions, repetitions, waits and parameters. An instruction begins after a condition.
+// controlSeparators are the separators of conditions, repetitions, waits and parameters. They include the first words
+// of instructions, because an instruction begins after a condition.
 var moreSeparators = slices.Concat(firstWords, []string{",", "for", "is", "times", "until"})
 
 // tightUnder matches a value that starts with "under" directly after the equals sign. With a blank between them it
 // would be the keyword.
 var tightUnder = regexp.MustCompile(`(?i)(^|\s)define\s[^=]*=under\s`)
 
-// learn records whether the value of a defined variable is plain.
+// recordSafety records in which lines the value of a defined variable cannot change the structure.
 func (p *printer) learn(in *Instruction) {
 	if in.Kind != Define {
 		return
@@ -222,7 +227,7 @@ func (p *printer) joint() {
 	p.out = append(p.out, '\t')
 }
 
-// words writes one piece. Blanks without a meaning around its line continuations are removed.
+// writeAtom writes one atom. It removes insignificant blanks around the line continuations in it.
 func (p *printer) words(a atom) {
 	for at := a.Start; at < a.End; {
 		next := at

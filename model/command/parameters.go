@@ -41,8 +41,8 @@ func ParseParameters(list string) map[string]string {
 	return nil
 }
 
-// readParameters parses the text after the name of an executed command: with NAME=VALUE, NAME=VALUE. The word with
-// belongs to the name if no parameter follows it. It returns the name.
+// readParameters parses the text after the name of an executed command, which has the form "with NAME=VALUE,
+// NAME=VALUE". The word "with" belongs to the name if no parameter follows it. It returns the name.
 func (in *Instruction) readParameters(rest text) (name text) {
 	for at := 0; ; {
 		i := rest.from(at).separator("with", false)
@@ -109,7 +109,7 @@ func splitParameters(t text) (list []parameter) {
 	return list
 }
 
-// declared is the value with which a define declares a parameter.
+// parameterMarker is the value with which a define instruction declares a parameter.
 const declared = "$(PARAMETER)"
 
 // declares reports whether an instruction declares a parameter.
@@ -136,8 +136,8 @@ func (r *runner) declare(in *Instruction) {
 	}
 }
 
-// KnownLater returns the variables that each command gets only when it runs: the parameters that it declares, those
-// from the commands that execute it, and those of the event if a rule runs it.
+// KnownLater returns the variables that each command gets only when it runs: the parameters that it declares, the
+// parameters that other commands pass to it, and the event variables if a rule runs it.
 func KnownLater(files []*File, runByRules []string) map[string][]string {
 	later := make(map[string][]string)
 	for _, name := range runByRules {
@@ -151,7 +151,7 @@ func KnownLater(files []*File, runByRules []string) map[string][]string {
 	}
 
 	for _, f := range files {
-		own := false // the file has a variable of its own with the name PARAMETER
+		own := false // This becomes true if the file defines a variable of its own called PARAMETER.
 		for i := range f.lines {
 			switch in, _, _ := read(f.lines[i].text); {
 			case in == nil:
@@ -218,14 +218,14 @@ type mention struct {
 	place source.Place
 }
 
-// need records that a script uses a variable that it does not define.
+// recordNeed records that a script uses a variable that it does not define.
 func (r *runner) need(name string, at source.Span) {
 	if !slices.ContainsFunc(r.needs, func(m mention) bool { return m.name == name }) {
 		r.needs = append(r.needs, mention{name, r.File.place(at)})
 	}
 }
 
-// executions yields the instructions that execute another command, repeated ones once.
+// executions yields the instructions that execute another command. A repeated instruction is yielded once.
 func (r *Result) executions() iter.Seq[*Instruction] {
 	return func(yield func(*Instruction) bool) {
 		last := -1

@@ -28,8 +28,8 @@ type Context struct {
 	UUID string
 	// Given are the variables that exist before the first line: parameters, and EventVariables for a command of a rule.
 	Given map[string]string
-	// Later are the names of variables that exist too, but have no value before the command runs. Of an instruction
-	// that uses one, only the form is checked.
+	// Later are the names of further variables that exist, but have no value before the command runs. If an instruction
+	// uses such a variable, only its syntax is checked.
 	Later []string
 }
 
@@ -43,13 +43,14 @@ type Result struct {
 	Instructions []*Instruction
 	// Problems are all findings of this file, including those of its text, in no order.
 	Problems []diag.Problem
-	// Doubtful are the files that it writes, also through other commands, for which only the host can say whether that
-	// is allowed.
+	// Doubtful are the files that the script writes, directly or through other commands, for which only the host can
+	// say whether writing is allowed.
 	Doubtful []Written
-	// Ungiven are the parameters that it declares and did not get.
+	// Ungiven are the parameters that the script declares and did not get.
 	Ungiven []string
 
-	needs []mention // variables of Context.Later that it uses
+	// needs are the variables of Context.Later that the script uses.
+	needs []mention
 }
 
 // runner executes the instructions of a script once, in the simulated application.
@@ -58,16 +59,20 @@ type runner struct {
 	*Result
 	model     simulated
 	variables map[string]*variable
-	defined   []*variable // the first definition of each name
+	// defined holds the first definition of each name.
+	defined []*variable
 	// longestName is the length of the longest name of a variable.
 	longestName int
-	// still means that only the codes of findings are needed, without suggestions and without the effects of the
+	// codesOnly means that only the codes of findings are needed, without suggestions and without the effects of the
 	// instruction.
-	still  bool
-	paths  *near.Known // paths of the instances; nil until one is not found
-	line   line
-	severe bool // the current instruction has a problem
-	// vague means that an instruction whose names are known later has changed the instances.
+	still bool
+	// paths holds the instance paths for suggestions. It is nil until a path is not found.
+	paths *near.Known
+	line  line
+	// hasSevereProblem is true if the current instruction has a problem.
+	severe bool
+	// instancesUncertain means that the instances are no longer known exactly, because an instruction with names that
+	// are known only at run time has changed them.
 	vague bool
 	calls calls
 }
@@ -132,7 +137,7 @@ func newRunner(f *File, c Context) *runner {
 	return r
 }
 
-// follow executes the lines that end before an offset.
+// runLines simulates the lines that end before the offset end.
 func (r *runner) follow(end int) {
 	for _, l := range r.File.lines {
 		if l.whole.End > end {
@@ -183,6 +188,8 @@ func (r *runner) suggest(p *diag.Problem, word Part, known []string) {
 	}
 }
 
+// addSuggestion adds the similar names to a finding, or else the known words. If exactly one name is similar, it also
+// adds a fix that uses that name.
 func (r *runner) propose(p *diag.Problem, word Part, names, known []string) {
 	if len(names)+len(known) == 0 {
 		return
@@ -288,7 +295,7 @@ func (r *runner) missingSlash(t text) {
 	p.Fixes = []diag.Fix{{Title: diag.Say("Add the slash"), Edits: []source.Edit{{Place: start, With: "/"}}}}
 }
 
-// manners reports hints about the syntax of an instruction.
+// reportSyntaxHints reports ambiguous separators, and syntax that other tools do not accept.
 func (r *runner) manners(in *Instruction) {
 	if in.ambiguous {
 		r.report(diag.XCmdAmbiguousSeparator, Part{Span: in.separator})

@@ -23,18 +23,19 @@ func Of(roots []*model.Instance) Instances {
 	return all
 }
 
-// simulated is the application after the earlier instructions of a script.
+// simulatedApp is the state of the application after the earlier instructions of a script.
 type simulated struct {
-	of    Instances
-	owned bool // the map is a copy that may be changed
-	// start are the original paths, sorted; nil until first use. An application has many paths, and a script changes
-	// few: added has the new ones, sorted, and gone has the removed ones.
+	of Instances
+	// ownsMap is true once the map componentByPath is a copy that may be changed.
+	owned bool
+	// originalPaths are the sorted paths before the script, or nil until first use. An application has many paths and a
+	// script changes few, so added holds the new paths, sorted, and removed holds the removed paths.
 	start, added []string
 	gone         map[string]bool
 	// deployed are the paths that an earlier instruction deploys (CMD-50).
 	deployed map[string]bool
-	// taken stores for a text with an index up to which number the indexes are used. It is cleared when an instance is
-	// removed.
+	// lastUsedIndex maps a name pattern with an index to the number up to which all indexes are in use. It is cleared
+	// when an instance is removed.
 	taken map[string]int
 }
 
@@ -43,7 +44,7 @@ func (s *simulated) has(path string) bool {
 	return ok
 }
 
-// list makes sure that start is set.
+// listOriginalPaths computes originalPaths if that has not been done yet.
 func (s *simulated) list() {
 	if s.start == nil && len(s.of) > 0 && !s.owned {
 		s.start = slices.Sorted(maps.Keys(s.of))
@@ -112,7 +113,7 @@ func (s *simulated) instancesOf(component string) (paths []string) {
 	return paths
 }
 
-// own makes sure that the map is a copy that may be changed.
+// copyOnWrite makes sure that the map is a copy that may be changed.
 func (s *simulated) own() {
 	s.list()
 
@@ -202,8 +203,9 @@ func (s *simulated) deploy(paths []string, deployed bool) {
 	}
 }
 
-// free returns the smallest number from 1 on for which no instance below a path, or at the root, has the name that
-// results from the number between the pieces.
+// firstFreeIndex returns the smallest index, starting at 1, that gives an unused instance name when it is inserted
+// between the pieces. It considers the instances directly below the path under, or the root instances if under is
+// empty.
 func (s *simulated) free(under string, pieces []string) string {
 	key := under + "/" + strings.Join(pieces, "\x00")
 	path := []byte(under + "/")

@@ -6,7 +6,8 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// MaxInstructions limits the instructions of one run, with repetitions and with those of the commands that it executes.
+// MaxInstructions limits the instructions of one run, including repetitions and the instructions of the commands that
+// it executes.
 const MaxInstructions = 100_000
 
 // Oversized returns for each script the instruction with which its run would have more than MaxInstructions.
@@ -33,13 +34,14 @@ type sizes struct {
 	known   map[*Result]int
 }
 
-// count adds up the instructions of a script until they pass the limit. It returns the one that does; nil for none.
+// count adds up the instructions of a script until they pass the limit. It also returns the instruction that passes the
+// limit, or nil if none does.
 func (s sizes) count(r *Result) (sum int, excess *Instruction) {
 	for _, in := range r.Instructions {
 		sum++
 		if called := s.results[in.Command.Text]; called != nil && !in.Disabled {
 			if _, counted := s.known[called]; !counted {
-				s.known[called] = 0 // ends a cycle, which Circles reports
+				s.known[called] = 0 // This ends a cycle, which Circles reports.
 				s.known[called], _ = s.count(called)
 			}
 			sum += s.known[called]

@@ -6,17 +6,19 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// text is a part of a line with the position of each of its bytes, after lines were joined and variables replaced.
+// mappedText is a part of a line after lines were joined and variables replaced, with the position in the file of each
+// of its bytes.
 type text struct {
 	// s is what the parser reads. The bytes of parameters and events are masked in it, so that they are never taken for
 	// syntax. raw is the real text, with the same offsets.
 	s, raw string
-	at     []source.Span // of each byte
-	// here is the position of an empty text.
+	// spans holds the position in the file of each byte.
+	at []source.Span
+	// emptyOffset is the position in the file of an empty text.
 	here int
 }
 
-// value is the text of a variable, in the two forms that a text has.
+// value is the text of a variable, in the masked and the raw form of a mappedText.
 type value struct{ s, raw string }
 
 // masked stands for a byte that has no meaning for the parser.
@@ -25,7 +27,7 @@ const masked = '\x01'
 // literal returns a value that is read like the text of a script.
 func literal(s string) value { return value{s, s} }
 
-// opaque returns a value that is only text. Its slashes stay visible, because it may be a path.
+// opaqueValue returns a value that is never read as syntax. Its slashes stay visible, because it may be a path.
 func opaque(raw string) value {
 	s := []byte(raw)
 	for i, c := range s {
@@ -138,7 +140,8 @@ func (t text) separator(name string, last bool) int {
 	return found
 }
 
-// loose returns the last offset of a keyword that needs no blank before it.
+// lastLooseKeyword returns the last offset of a keyword, which need not be preceded by a blank. It returns -1 if there
+// is none.
 func (t text) loose(name string) int {
 	for i := len(t.s) - len(name); i >= 0; i-- {
 		end := i + len(name)
@@ -149,9 +152,9 @@ func (t text) loose(name string) int {
 	return -1
 }
 
-// variables returns the spans of $(...), including outer ones.
+// variableSpans returns the spans of all $(...) in the text, both nested and enclosing ones.
 func (t text) variables() (found []source.Span) {
-	end := 0 // end of the previous variable; one that starts inside it ends there too
+	end := 0 // This is the end of the previous variable. A variable that starts inside it ends there too.
 	for at := 0; ; {
 		n := strings.Index(t.s[at:], "$(")
 		if n < 0 {
@@ -185,8 +188,8 @@ func outermost(variables []source.Span) (kept []source.Span) {
 	return kept
 }
 
-// replace replaces variables by their values. lookup returns false for an unknown name; names are at most most bytes
-// long. Values are not searched for variables again (CMD-30).
+// replaceVariables replaces variables by their values. lookup returns false for an unknown name, and names are at most
+// limit bytes long. Values are not searched for variables again (CMD-30).
 func (t text) replace(limit int, lookup func(name string, at source.Span) (value, bool)) text {
 	var out text
 	var b, raw strings.Builder
