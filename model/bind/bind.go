@@ -11,11 +11,14 @@ import (
 
 // Providers returns the components that export a variable with this prefix, sorted by name (MOD-74, MOD-140).
 func Providers(g *model.Graph, prefix string) []*model.Component {
-	return slices.DeleteFunc(bearers(g, prefix), func(c *model.Component) bool { return !Publishes(g, c, prefix) })
+	return slices.DeleteFunc(componentsOfType(g, prefix), func(c *model.Component) bool {
+		return !Publishes(g, c, prefix)
+	})
 }
 
-// bearers returns the components that are, or extend, the component called prefix, or that have the facet of that name.
-func bearers(g *model.Graph, prefix string) []*model.Component {
+// componentsOfType returns the components that are, or extend, the component called prefix, or that have the facet of
+// that name.
+func componentsOfType(g *model.Graph, prefix string) []*model.Component {
 	var out []*model.Component
 	if c := g.Component(prefix); c != nil {
 		out = append(g.Subs(c), c)
@@ -91,7 +94,7 @@ func Dependencies(g *model.Graph) []Dependency {
 	var out []Dependency
 	for _, c := range g.Components() {
 		for _, need := range Needs(g, c) {
-			for _, to := range bearers(g, need.Prefix) {
+			for _, to := range componentsOfType(g, need.Prefix) {
 				out = append(out, Dependency{From: c, To: to, Prefix: need.Prefix, Optional: need.Optional})
 			}
 		}
@@ -116,8 +119,8 @@ type Link struct {
 // Links returns the import links between declared instances, sorted by From, To, Prefix. An instance never imports from
 // itself (MOD-145), nor from an instance whose property "for" names only other types (MOD-117).
 func Links(app *model.Application) []Link {
-	places := occurrences(app)
-	publishers := make(map[string][]*occurrence)
+	places := listInstances(app)
+	publishers := make(map[string][]*instanceInfo)
 	for k, o := range places {
 		for _, prefix := range o.prefixes {
 			publishers[prefix] = append(publishers[prefix], &places[k])
@@ -144,18 +147,18 @@ func Links(app *model.Application) []Link {
 }
 
 // instanceInfo describes an instance, with the prefixes that its component imports and exports.
-type occurrence struct {
-	path, parent string
-	component    string
-	known        bool
-	needs        []Need
-	prefixes     []string
-	consumers    []string // see model.Consumers
+type instanceInfo struct {
+	path, parent    string
+	component       string
+	componentExists bool
+	needs           []Need
+	prefixes        []string
+	consumers       []string // see model.Consumers
 }
 
 // listInstances lists the instances of an application, parents first. If two instances have the same path, only the
 // first is listed.
-func occurrences(app *model.Application) []occurrence {
+func listInstances(app *model.Application) []instanceInfo {
 	type facts struct {
 		needs    []Need
 		prefixes []string
@@ -163,7 +166,7 @@ func occurrences(app *model.Application) []occurrence {
 
 	of := make(map[string]facts)
 	seen := make(map[string]bool)
-	var out []occurrence
+	var out []instanceInfo
 	for path, i := range model.Walk(app.Instances) {
 		if seen[path] {
 			continue
@@ -179,14 +182,14 @@ func occurrences(app *model.Application) []occurrence {
 		}
 
 		parent := path[:len(path)-len(i.Name)-1]
-		out = append(out, occurrence{
-			path:      path,
-			parent:    parent,
-			component: i.Component,
-			known:     c != nil,
-			needs:     f.needs,
-			prefixes:  f.prefixes,
-			consumers: model.Consumers(app.Graph, i),
+		out = append(out, instanceInfo{
+			path:            path,
+			parent:          parent,
+			component:       i.Component,
+			componentExists: c != nil,
+			needs:           f.needs,
+			prefixes:        f.prefixes,
+			consumers:       model.Consumers(app.Graph, i),
 		})
 	}
 

@@ -33,11 +33,11 @@ func All(r *load.Result, fsys fs.FS) []diag.Problem { return With(r, fsys, Optio
 // With is like All, but takes options.
 func With(r *load.Result, fsys fs.FS, o Options) []diag.Problem {
 	settings, mistakes := ReadSettings(fsys)
-	s := newSubject(r, fsys)
+	s := newChecker(r, fsys)
 	s.options = o
 	s.settings = settings
-	s.countMeant()
-	s.remember()
+	s.countIntendedInstances()
+	s.compareWithMemo()
 
 	found := append(slices.Clone(r.Problems), mistakes...)
 	for _, rule := range projectRules {
@@ -49,25 +49,25 @@ func With(r *load.Result, fsys fs.FS, o Options) []diag.Problem {
 			found = append(found, rule(s)...)
 		}
 
-		found = append(found, s.names()...)
-		found = append(found, s.declarations()...)
-		found = append(found, sharedTargetIDs(s)...)
-		if settings.wants(diag.XCmdNeverUsed) {
-			found = append(found, neverUsed(s)...)
+		found = append(found, s.runNameRules()...)
+		found = append(found, s.runDeclarationRules()...)
+		found = append(found, checkSharedTargetIDs(s)...)
+		if settings.isEnabled(diag.XCmdNeverUsed) {
+			found = append(found, checkUnusedCommands(s)...)
 		}
 	}
 
-	s.keep()
-	found = withoutWrongNesting(found, r.Problems)
+	s.saveMemo()
+	found = dropNestingFindings(found, r.Problems)
 	if r.Recipe {
-		found = slices.DeleteFunc(found, droppedForRecipes)
+		found = slices.DeleteFunc(found, isDroppedForRecipes)
 	}
 
 	if len(r.Packages) > 0 {
-		found = slices.DeleteFunc(found, s.droppedForPackages)
+		found = slices.DeleteFunc(found, s.isDroppedForPackages)
 	}
 
-	return r.Locate(settings.apply(found, o.Strict || settings.Strict))
+	return r.Locate(settings.applyLevels(found, o.Strict || settings.Strict))
 }
 
 // Dir loads and checks a folder.
@@ -83,69 +83,77 @@ func Model(app *model.Application) []diag.Problem {
 		return []diag.Problem{{Code: diag.RMMissingApplicationGraphs}}
 	}
 
-	s := newSubject(r, nil)
-	s.program = true
+	s := newChecker(r, nil)
+	s.isProgrammatic = true
 
 	var found []diag.Problem
 	for _, rule := range slices.Concat(descriptorRules, modelRules) {
 		found = append(found, rule(s)...)
 	}
 
-	found = append(found, s.names()...)
-	found = append(found, s.declarations()...)
+	found = append(found, s.runNameRules()...)
+	found = append(found, s.runDeclarationRules()...)
 	return r.Locate(found)
 }
 
 // ruleFunc is a rule that checks the application and returns its findings.
-type question func(*subject) []diag.Problem
+type ruleFunc func(*checker) []diag.Problem
 
 // descriptorRules check the descriptor alone.
-var descriptorRules = []question{
-	applicationName, applicationVersion, applicationDSL, applicationGraph,
-	exportsPrefix, externalNames, externalAliases, externalVariables,
+var descriptorRules = []ruleFunc{
+	checkApplicationName, checkApplicationVersion, checkApplicationDSL, checkApplicationGraph,
+	checkExportsPrefix, checkExternalNames, checkExternalAliases, checkExternalVariables,
 }
 
 // projectRules check the folder, with or without a graph.
-var projectRules = slices.Concat(descriptorRules, []question{
-	descriptorKeys, unknownDSL, entryFiles, importedFiles, recipeFolder, texts, configuration, profileLines,
-	rulesAlone, ruleCommands, ruleNames, scheduled, commandTwins, probesAlone, probeExtensions, events, rolloutLines,
-	unnamedDebian,
-	lockedPackages, sourceFolders, procfiles, externalInstallers, misplacedRollouts, rolloutEnvironments,
+var projectRules = slices.Concat(descriptorRules, []ruleFunc{
+	checkDescriptorKeys, checkUnknownDSL, checkEntryFiles, checkFileImports,
+	checkReusableRecipe, checkFileBytes, checkConfigFiles, checkProfileSyntax,
+	checkRuleFiles, checkRuleCommands, checkRuleNames, checkJobs, checkDuplicateCommands,
+	checkProbeFiles, checkProbeExtensions, checkEvents, checkRolloutFiles,
+	checkUnnamedDebianRelease,
+	checkPackageLock, checkSourceFolders, checkProcfiles,
+	checkExternalInstallers, checkMisplacedRollouts, checkRolloutEnvironments,
 })
 
 // nameRules check only the names of types and files. If no name changed, only the rules with findings run again.
-var nameRules = []question{unusedFolders, similarTypes}
+var nameRules = []ruleFunc{checkUnusedFolders, checkSimilarTypes}
 
 // modelRules check the graph and the instances as a whole.
-var modelRules = []question{
-	noRoot, importsOwnExports, unresolvableImports,
-	containmentCycles, componentCycles, facetCycles, deadlocks,
-	orphanFacets, unreachableComponents, unreachable, unusedFacets, neverInstantiated,
-	similarSiblings, prefixIsLocal,
-	instanceNames, instanceParents, instanceValues, sharedPorts, unsatisfied, keptData, explosion,
-	unresolvedValues, consumers, secondSources, twoImages, replicatedImages,
-	commandFiles, ruleParameters, ruleComponents, ruleQuantities, scaleRules, unbounded, allOnChange,
-	opposites, closeThresholds, probeComponents, profileNames, deployable,
+var modelRules = []ruleFunc{
+	checkHasRoot, checkSelfImports, checkUnresolvableImports,
+	checkContainmentCycles, checkComponentCycles, checkFacetCycles, checkDeadlocks,
+	checkOrphanFacets, checkChildrenOfOrphanFacets,
+	checkUnreachableComponents, checkUnusedFacets, checkNeverInstantiated,
+	checkSimilarSiblings, checkPrefixIsNotType,
+	checkInstanceNames, checkInstanceParents, checkInstanceValues,
+	checkSharedPorts, checkUnsatisfiedImports, checkSavedData, checkInstanceLimit,
+	checkUnresolvedValues, checkConsumers, checkSecondSources, checkOneImagePerMachine, checkReplicatedImages,
+	checkCommandFiles, checkRuleParameters, checkRuleComponents,
+	checkRuleQuantities, checkScaleRules, checkUnboundedRules, checkAllConditions,
+	checkOppositeRules, checkCloseThresholds, checkProbeComponents, checkProfileNames, checkDeployable,
 }
 
 // componentRules check one component: its properties, inheritance, relations and recipes. A rule that uses other data
 // must set checker.mustRecheck.
-var componentRules = []func(*subject, *model.Component) []diag.Problem{
-	componentName, variableNames, componentVariables, installer, installerSpelling,
-	fixedPorts, valueless, shadowed, ambiguousValues, randomInherited,
-	redundantFacets, redundantChildren, redundantImports, importsBesideAll, unboundPrefixes,
-	unusedExports, unusedImports, resources,
+var componentRules = []func(*checker, *model.Component) []diag.Problem{
+	checkComponentName, checkVariableNames, checkComponentVariables, checkInstaller, checkInstallerSpelling,
+	checkFixedPorts, checkValuelessExports, checkShadowedVariables, checkAmbiguousValues, checkInheritedRandomPorts,
+	checkRedundantFacets, checkRedundantChildren, checkRedundantImports,
+	checkImportsBesideWildcard, checkUnboundPrefixes,
+	checkUnusedExports, checkUnusedImports, checkRecipe,
 }
 
 // facetRules check one facet, as componentRules check a component.
-var facetRules = []func(*subject, *model.Facet) []diag.Problem{
-	facetName, facetVariableNames, facetVariables, facetInstallerSpelling,
-	facetValueless, facetShadowed, redundantSuperFacets, redundantFacetChildren, facetUnusedExports,
+var facetRules = []func(*checker, *model.Facet) []diag.Problem{
+	checkFacetName, checkFacetVariableNames, checkFacetVariables, checkFacetInstallerSpelling,
+	checkFacetValuelessExports, checkFacetShadowedVariables,
+	checkRedundantSuperFacets, checkRedundantFacetChildren, checkFacetUnusedExports,
 }
 
-// droppedForRecipes reports whether a finding is left out for reusable recipes, because only a whole application can
+// isDroppedForRecipes reports whether a finding is left out for reusable recipes, because only a whole application can
 // satisfy it (MOD-18, DIA-32).
-func droppedForRecipes(p diag.Problem) bool {
+func isDroppedForRecipes(p diag.Problem) bool {
 	switch p.Code {
 	case diag.RMRootInstallerMustBeTarget, diag.RMUnresolvableFacetVariable, diag.RMUnreachableComponent,
 		diag.RMOrphanFacet, diag.RMOrphanFacetWithChildren, diag.XUnreachableComponent:

@@ -14,31 +14,31 @@ import (
 )
 
 // checkCommandFiles checks every command script against the declared instances (CMD-51). It needs a graph (MOD-15).
-func commandFiles(s *subject) (found []diag.Problem) {
-	files := s.scripts("commands", commandsExt)
+func checkCommandFiles(s *checker) (found []diag.Problem) {
+	files := s.filesWithExt("commands", commandsExt)
 	if len(files) == 0 {
 		return nil
 	}
 
-	results := s.runScripts()
+	results := s.commandResults()
 	for _, r := range results {
-		found = append(found, s.withoutHoles(r.Problems)...)
+		found = append(found, s.dropMissingGraphFindings(r.Problems)...)
 	}
 
-	found = slices.DeleteFunc(found, s.followsFromModel)
-	return slices.Concat(found, acrossScripts(results))
+	found = slices.DeleteFunc(found, s.isCausedByModel)
+	return slices.Concat(found, checkAcrossScripts(results))
 }
 
 // checkAcrossScripts returns the findings that command.Run leaves to its caller: cycles, missing parameters, oversized
 // runs and forbidden files.
-func acrossScripts(results []*command.Result) []diag.Problem {
+func checkAcrossScripts(results []*command.Result) []diag.Problem {
 	return slices.Concat(command.Circles(results), command.Unpassed(results), command.Oversized(results),
 		command.Forbidden(results))
 }
 
 // dropMissingGraphFindings removes the findings of a script that missing graph files may have caused: unknown
 // components, and instances that could not be created because of them.
-func (s *subject) withoutHoles(found []diag.Problem) []diag.Problem {
+func (s *checker) dropMissingGraphFindings(found []diag.Problem) []diag.Problem {
 	if !s.result.Holes {
 		return found
 	}
@@ -61,10 +61,10 @@ func (s *subject) withoutHoles(found []diag.Problem) []diag.Problem {
 
 // isCausedByModel reports whether a finding in a script results from a mistake that is already reported in the model,
 // and that leaves the possible parents or the instances unknown.
-func (s *subject) followsFromModel(p diag.Problem) bool {
+func (s *checker) isCausedByModel(p diag.Problem) bool {
 	switch p.Code {
 	case diag.CmdCannotHaveAnyParent, diag.CmdNotAnAcceptableParent:
-		return len(p.Details) > 0 && s.meant(p.Details[0].Text)
+		return len(p.Details) > 0 && s.isProbablyIntended(p.Details[0].Text)
 	case diag.CmdNoMatchingInstance:
 		return s.result.Loose || (len(p.Details) > 0 && s.result.UnreadOfInstances(path.Base(p.Details[0].Text)))
 	}
@@ -73,17 +73,17 @@ func (s *subject) followsFromModel(p diag.Problem) bool {
 
 // commandResults returns the results of simulating every command on the declared instances. They are computed on first
 // use.
-func (s *subject) runScripts() []*command.Result {
-	if s.scripted == nil {
-		if files := s.scripts("commands", commandsExt); len(files) > 0 {
-			s.scripted = s.runAll(files)
+func (s *checker) commandResults() []*command.Result {
+	if s.scriptResults == nil {
+		if files := s.filesWithExt("commands", commandsExt); len(files) > 0 {
+			s.scriptResults = s.simulateCommands(files)
 		}
 	}
-	return s.scripted
+	return s.scriptResults
 }
 
 // simulateCommands parses the command files, and simulates each of them on the declared instances.
-func (s *subject) runAll(files []*load.File) (results []*command.Result) {
+func (s *checker) simulateCommands(files []*load.File) (results []*command.Result) {
 	c := command.Context{
 		Graph:     s.graph,
 		Instances: command.Of(s.app.Instances),
@@ -107,8 +107,8 @@ func (s *subject) runAll(files []*load.File) (results []*command.Result) {
 	return results
 }
 
-// runByRules returns the names of the commands that rules run.
-func (s *subject) runByRules() (names []string) {
+// commandsRunByRules returns the names of the commands that rules run.
+func (s *checker) commandsRunByRules() (names []string) {
 	for _, f := range s.readRules() {
 		for _, c := range f.Rule.Commands {
 			names = append(names, c.Text)
@@ -118,12 +118,12 @@ func (s *subject) runByRules() (names []string) {
 }
 
 // targetIDs returns the ids of the target definitions of all machines (MOD-56).
-func (s *subject) targetIDs() (ids []string) {
+func (s *checker) targetIDs() (ids []string) {
 	if s.fsys == nil {
 		return nil
 	}
 
-	r := openRecipes(s)
+	r := getRecipeChecker(s)
 	for c, installer := range s.graph.Installers() {
 		dir, ok := r.folderOf(c)
 		if !ok || !strings.EqualFold(installer, model.MachineInstaller) {
@@ -136,7 +136,7 @@ func (s *subject) targetIDs() (ids []string) {
 			}
 
 			if f := r.open(dir, file); f.err == nil {
-				if id := f.keys().Value("id"); id != "" && !slices.Contains(ids, id) {
+				if id := f.parsedProperties().Value("id"); id != "" && !slices.Contains(ids, id) {
 					ids = append(ids, id)
 				}
 			}
@@ -147,9 +147,9 @@ func (s *subject) targetIDs() (ids []string) {
 }
 
 // checkDuplicateCommands reports commands that are defined in several files, because only one of the files can be run.
-func commandTwins(s *subject) (found []diag.Problem) {
+func checkDuplicateCommands(s *checker) (found []diag.Problem) {
 	first := make(map[string]*load.File)
-	for _, f := range s.scripts("commands", commandsExt) {
+	for _, f := range s.filesWithExt("commands", commandsExt) {
 		name := bareName(f.Name, commandsExt)
 		other := first[name]
 		if other == nil {
@@ -162,7 +162,7 @@ func commandTwins(s *subject) (found []diag.Problem) {
 			Place:   s.result.FirstLine(f.Name),
 			On:      name,
 			Details: []diag.Detail{detail(diag.KindName, name)},
-			Related: related(s.result.FirstLine(other.Name), diag.Say("the other file")),
+			Related: relatedPlace(s.result.FirstLine(other.Name), diag.Say("the other file")),
 		})
 	}
 
@@ -171,13 +171,13 @@ func commandTwins(s *subject) (found []diag.Problem) {
 
 // Command checks the named command of a loaded application before it runs (CMD-15, CMD-51).
 func Command(r *load.Result, fsys fs.FS, name string) []diag.Problem {
-	s := newSubject(r, fsys)
+	s := newChecker(r, fsys)
 	if !slices.Contains(s.commandNames(), name) {
 		return []diag.Problem{command.Missing(name)}
 	}
 
-	results := s.runScripts()
-	found := acrossScripts(results)
+	results := s.commandResults()
+	found := checkAcrossScripts(results)
 	for _, one := range results {
 		found = append(found, one.Problems...)
 	}

@@ -11,16 +11,16 @@ import (
 	"github.com/roboconf/workbench/model/rule"
 )
 
-// scaling is a rule that changes the number of instances in one direction.
-type scaling struct {
+// oneWayRule is a rule that changes the number of instances in one direction.
+type oneWayRule struct {
 	*rule.File
 	adds, machines bool
 }
 
-// scalings returns the rules that only add instances, or only remove some.
-func (s *subject) scalings() (list []scaling) {
+// oneWayRules returns the rules that only add instances, or only remove some.
+func (s *checker) oneWayRules() (list []oneWayRule) {
 	commands := make(map[string]*command.File)
-	for _, r := range s.runScripts() {
+	for _, r := range s.commandResults() {
 		commands[r.File.Command] = r.File
 	}
 
@@ -34,26 +34,26 @@ func (s *subject) scalings() (list []scaling) {
 		}
 
 		if adds != removes {
-			list = append(list, scaling{f, adds, machines})
+			list = append(list, oneWayRule{f, adds, machines})
 		}
 	}
 
 	return list
 }
 
-// opposites reports two rules that react to one event, where one adds instances and the other removes them.
-func opposites(s *subject) (found []diag.Problem) {
-	list := s.scalings()
+// checkOppositeRules reports two rules that react to one event, where one adds instances and the other removes them.
+func checkOppositeRules(s *checker) (found []diag.Problem) {
+	list := s.oneWayRules()
 	for i, r := range list {
 		for _, other := range list[:i] {
-			at := slices.IndexFunc(r.Rule.Events, func(e rule.Word) bool { return contains(other.Rule.Events, e) })
-			if r.adds == other.adds || at < 0 || !together(&r.Rule, &other.Rule) {
+			at := slices.IndexFunc(r.Rule.Events, func(e rule.Word) bool { return containsEvent(other.Rule.Events, e) })
+			if r.adds == other.adds || at < 0 || !triggerTogether(&r.Rule, &other.Rule) {
 				continue
 			}
 
-			p := onRule(diag.XRuleOppositeEffects, r.File, r.Rule.Events[at].Span,
+			p := problemOnRule(diag.XRuleOppositeEffects, r.File, r.Rule.Events[at].Span,
 				detail(diag.KindName, other.Rule.Name.Text))
-			p.Related = related(other.Place(other.Header), diag.Say("the other rule"))
+			p.Related = relatedPlace(other.Place(other.Header), diag.Say("the other rule"))
 			found = append(found, p)
 			break
 		}
@@ -62,15 +62,15 @@ func opposites(s *subject) (found []diag.Problem) {
 	return found
 }
 
-func contains(events []rule.Word, e rule.Word) bool {
+func containsEvent(events []rule.Word, e rule.Word) bool {
 	return slices.ContainsFunc(events, func(other rule.Word) bool { return other.Text == e.Text })
 }
 
 // triggerTogether reports whether the events that trigger one of two rules always trigger the other rule too. The rules
 // must have an event in common.
-func together(a, b *rule.Rule) bool {
+func triggerTogether(a, b *rule.Rule) bool {
 	implies := func(a, b *rule.Rule) bool {
-		return b.Any || !slices.ContainsFunc(b.Events, func(e rule.Word) bool { return !contains(a.Events, e) })
+		return b.Any || !slices.ContainsFunc(b.Events, func(e rule.Word) bool { return !containsEvent(a.Events, e) })
 	}
 	return implies(a, b) || implies(b, a)
 }
@@ -78,12 +78,12 @@ func together(a, b *rule.Rule) bool {
 // maxThresholdRatio is the largest allowed ratio between the threshold that removes instances and the threshold that
 // adds them. When the number of instances doubles, each has half of the load, which must not be below the lower
 // threshold.
-const closest = 0.6
+const maxThresholdRatio = 0.6
 
 // threshold is the value at which the event of a probe starts a rule.
 type threshold struct {
-	scaling
-	probes  measured
+	oneWayRule
+	probes  probeFile
 	section *probe.Section
 	above   bool
 	value   float64
@@ -91,14 +91,14 @@ type threshold struct {
 
 // checkCloseThresholds reports two thresholds on the same measured value that are so close that rules would keep adding
 // and removing instances.
-func closeThresholds(s *subject) (found []diag.Problem) {
+func checkCloseThresholds(s *checker) (found []diag.Problem) {
 	var list []threshold
-	for _, r := range s.scalings() {
+	for _, r := range s.oneWayRules() {
 		for _, m := range s.readProbes() {
 			for i := range m.Sections {
 				for _, e := range r.Awaited {
 					if t, ok := thresholdOf(&m.Sections[i], e.Text); ok {
-						t.scaling = r
+						t.oneWayRule = r
 						t.probes = m
 						list = append(list, t)
 					}
@@ -110,7 +110,7 @@ func closeThresholds(s *subject) (found []diag.Problem) {
 	for _, low := range list {
 		for _, high := range list {
 			if low.above || !high.above || low.adds == high.adds ||
-				!low.sameValue(high) || low.value <= closest*high.value {
+				!low.sameMeasuredValue(high) || low.value <= maxThresholdRatio*high.value {
 				continue
 			}
 
@@ -120,9 +120,9 @@ func closeThresholds(s *subject) (found []diag.Problem) {
 				Place: low.probes.Place(low.section.Content[0].Span),
 				Details: []diag.Detail{
 					detail(diag.KindValue, number(low.value)), detail(diag.KindConflicting, number(high.value)),
-					detail(diag.KindExpected, number(closest*high.value)),
+					detail(diag.KindExpected, number(maxThresholdRatio*high.value)),
 				},
-				Related: related(high.probes.Place(high.section.Content[0].Span), diag.Say("the other threshold")),
+				Related: relatedPlace(high.probes.Place(high.section.Content[0].Span), diag.Say("the other threshold")),
 			}
 
 			found = append(found, p)
@@ -132,8 +132,8 @@ func closeThresholds(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// sameValue reports whether two thresholds belong to one measured value.
-func (t threshold) sameValue(other threshold) bool {
+// sameMeasuredValue reports whether two thresholds belong to one measured value.
+func (t threshold) sameMeasuredValue(other threshold) bool {
 	a := t.section.Measure
 	b := other.section.Measure
 	return t.probes.Name == other.probes.Name && t.section.Handler.Text == other.section.Handler.Text &&

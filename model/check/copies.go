@@ -15,7 +15,7 @@ import (
 )
 
 // checkTargetDatum warns of an invalid value for a target key in the data of the instance at index k.
-func (s *subject) datum(k int, key string, at source.Place) []diag.Problem {
+func (s *checker) checkTargetDatum(k int, key string, at source.Place) []diag.Problem {
 	data := s.instances[k].Data
 	other := model.DockerName(key)
 	invalid := config.CheckDatum(key, data[key])
@@ -31,7 +31,7 @@ func (s *subject) datum(k int, key string, at source.Place) []diag.Problem {
 		return nil
 	}
 
-	p := onInstance(diag.XPropertyValue, s.path(k), s.instances[k].Instance, detail(diag.KindName, key))
+	p := problemOnInstance(diag.XPropertyValue, s.instancePath(k), s.instances[k].Instance, detail(diag.KindName, key))
 	p.Place = at
 	p.Reason = invalid.Reason
 	properties.Soften(&p)
@@ -42,42 +42,45 @@ func (s *subject) datum(k int, key string, at source.Place) []diag.Problem {
 // checkSavedData reports saved states and data of instances, because they are lost when an application is created
 // (MOD-160), and only the first of several replicas has them (MOD-101). It also checks the ports in such data, as it is
 // done for targets.
-func keptData(s *subject) (found []diag.Problem) {
+func checkSavedData(s *checker) (found []diag.Problem) {
 	for k := range s.instances {
 		l := &s.instances[k]
 		if l.State == "" && !s.hasData(l) {
 			continue
 		}
 
-		for name, at := range s.properties(l.Instance) {
+		for name, at := range s.instanceProperties(l.Instance) {
 			private := syntax.IsData(name)
 			if !private && name != "instance-data" && name != "instance-state" {
 				continue
 			}
 
 			if key := strings.TrimPrefix(name, "data."); private && model.DockerName(key) == model.DockerPorts {
-				for _, problem := range unreadPorts(l.Data[key]) {
-					p := onInstance(diag.XPublishedPort, s.path(k), l.Instance, detail(diag.KindValue, problem))
+				for _, problem := range invalidPortItems(l.Data[key]) {
+					p := problemOnInstance(diag.XPublishedPort, s.instancePath(k),
+						l.Instance, detail(diag.KindValue, problem))
 					p.Place = at
 					found = append(found, p)
 				}
 			}
 
 			if private {
-				found = append(found, s.datum(k, name[len("data."):], at)...)
+				found = append(found, s.checkTargetDatum(k, name[len("data."):], at)...)
 			}
 
-			if l.copied != nil {
-				p := onInstance(diag.XDataNotReplicated, s.path(k), l.Instance, detail(diag.KindName, name))
+			if l.countOwner != nil {
+				p := problemOnInstance(diag.XDataNotReplicated,
+					s.instancePath(k), l.Instance, detail(diag.KindName, name))
 				p.Place = at
-				p.Related = related(l.copied.Place(l.copied.CountSpan), diag.Say("copied by this count"))
+				p.Related = relatedPlace(l.countOwner.Place(l.countOwner.CountSpan), diag.Say("copied by this count"))
 				found = append(found, p)
 			}
 
 			if !private && !s.result.Recipe {
-				p := onInstance(diag.XStateInTemplate, s.path(k), l.Instance, detail(diag.KindName, name))
+				p := problemOnInstance(diag.XStateInTemplate,
+					s.instancePath(k), l.Instance, detail(diag.KindName, name))
 				p.Place = at
-				p.Fixes = s.dropLine(diag.Say("Remove the line"), at)
+				p.Fixes = s.removeLineFix(diag.Say("Remove the line"), at)
 				found = append(found, p)
 			}
 		}
@@ -87,7 +90,7 @@ func keptData(s *subject) (found []diag.Problem) {
 }
 
 // hasData reports whether the instance has data besides the data that the loader adds (MOD-105).
-func (s *subject) hasData(l *located) bool {
+func (s *checker) hasData(l *instanceNode) bool {
 	if l.parent < 0 && len(l.Data) == 1 {
 		_, named := l.Data["application.name"]
 		return !named
@@ -96,7 +99,7 @@ func (s *subject) hasData(l *located) bool {
 }
 
 // instanceProperties yields the name and place of each property of an instance, as written in its file.
-func (s *subject) properties(i *model.Instance) func(yield func(string, source.Place) bool) {
+func (s *checker) instanceProperties(i *model.Instance) func(yield func(string, source.Place) bool) {
 	return func(yield func(string, source.Place) bool) {
 		f := s.result.Files[i.File]
 		if f == nil || f.Tree == nil {
@@ -108,7 +111,7 @@ func (s *subject) properties(i *model.Instance) func(yield func(string, source.P
 			return
 		}
 
-		node, found := headed(chunk.Item(), i.Header)
+		node, found := findBlockByHeader(chunk.Item(), i.Header)
 		if !found {
 			return
 		}
@@ -127,14 +130,14 @@ func (s *subject) properties(i *model.Instance) func(yield func(string, source.P
 }
 
 // findBlockByHeader returns the block that has the given header, which is either n or a block nested in n.
-func headed(n syntax.Node, header source.Span) (syntax.Node, bool) {
+func findBlockByHeader(n syntax.Node, header source.Span) (syntax.Node, bool) {
 	if n.Opens() && n.Head() == header {
 		return n, true
 	}
 
 	for child := range n.Children() {
 		if child.Opens() && child.Span().Contains(header.Start) {
-			if found, ok := headed(child, header); ok {
+			if found, ok := findBlockByHeader(child, header); ok {
 				return found, true
 			}
 		}
@@ -145,7 +148,7 @@ func headed(n syntax.Node, header source.Span) (syntax.Node, bool) {
 
 // checkInstanceLimit reports counts that create too many instances. The finding is placed on the count that exceeds the
 // limit. It is severe if the loader has left out replicas, because the deployment would differ from the files.
-func explosion(s *subject) (found []diag.Problem) {
+func checkInstanceLimit(s *checker) (found []diag.Problem) {
 	limit := s.settings.MaxInstances
 	if limit == 0 {
 		limit = DefaultMaxInstances
@@ -160,12 +163,12 @@ func explosion(s *subject) (found []diag.Problem) {
 		l := &s.instances[k]
 		times[k] = max(1, l.Count)
 		if l.parent >= 0 {
-			times[k] = multiply(times[k], times[l.parent])
+			times[k] = saturatingMultiply(times[k], times[l.parent])
 		}
 
 		total = min(total+times[k], math.MaxInt32)
 		cut := total > maximum
-		if l.copied == nil || (!cut && (total <= limit || found != nil)) {
+		if l.countOwner == nil || (!cut && (total <= limit || found != nil)) {
 			continue
 		}
 
@@ -173,9 +176,9 @@ func explosion(s *subject) (found []diag.Problem) {
 			limit = maximum
 		}
 
-		p := onInstance(diag.XCountExplosion, s.path(k), l.copied,
+		p := problemOnInstance(diag.XCountExplosion, s.instancePath(k), l.countOwner,
 			detail(diag.KindValue, strconv.Itoa(total)), detail(diag.KindExpected, strconv.Itoa(limit)))
-		p.Place = l.copied.Place(l.copied.CountSpan)
+		p.Place = l.countOwner.Place(l.countOwner.CountSpan)
 		found = []diag.Problem{p}
 
 		if cut {
@@ -188,7 +191,7 @@ func explosion(s *subject) (found []diag.Problem) {
 }
 
 // saturatingMultiply returns the product of a and b, capped so that it does not overflow.
-func multiply(a, b int) int {
+func saturatingMultiply(a, b int) int {
 	if a > math.MaxInt32/b {
 		return math.MaxInt32
 	}
@@ -196,7 +199,7 @@ func multiply(a, b int) int {
 }
 
 // machinePort identifies a port of a machine that an instance assigns to a random port variable.
-type portClash struct {
+type machinePort struct {
 	// machine is the index of the machine in checker.instances.
 	machine int
 	port    string
@@ -204,36 +207,36 @@ type portClash struct {
 
 // checkPortConflict reports instances that set the same port on one machine, because the platform would change one of
 // the ports (MOD-122).
-func (s *subject) portConflict(taken map[portClash]givenPort, k int, o *model.Override) []diag.Problem {
+func (s *checker) checkPortConflict(taken map[machinePort]portAssignment, k int, o *model.Override) []diag.Problem {
 	l := &s.instances[k]
-	key := portClash{s.machine(k), strings.TrimLeft(strings.TrimSpace(o.Value), "0+")}
+	key := machinePort{s.machineIndex(k), strings.TrimLeft(strings.TrimSpace(o.Value), "0+")}
 	at := l.Place(o.ValueSpan)
 	first, again := taken[key]
 	if !again {
-		taken[key] = givenPort{k, at}
-		if !s.copiedOn(k, key.machine) {
+		taken[key] = portAssignment{k, at}
+		if !s.isReplicatedOn(k, key.machine) {
 			return nil
 		}
-		first.at = l.copied.Place(l.copied.CountSpan) // Each replica has the same port.
+		first.at = l.countOwner.Place(l.countOwner.CountSpan) // Each replica has the same port.
 	} else if first.instance == k {
 		return nil // These are two names of the same variable.
 	}
 
-	p := onInstance(diag.XPortConflict, s.path(k), l.Instance, detail(diag.KindValue, o.Value))
+	p := problemOnInstance(diag.XPortConflict, s.instancePath(k), l.Instance, detail(diag.KindValue, o.Value))
 	p.Place = at
-	p.Related = related(first.at, diag.Say("first set here"))
+	p.Related = relatedPlace(first.at, diag.Say("first set here"))
 
 	return []diag.Problem{p}
 }
 
 // portAssignment records which instance has set a port, and where.
-type givenPort struct {
+type portAssignment struct {
 	instance int
 	at       source.Place
 }
 
 // machineIndex returns the index of the machine that hosts the instance at index k (MOD-92).
-func (s *subject) machine(k int) int {
+func (s *checker) machineIndex(k int) int {
 	for {
 		l := &s.instances[k]
 		if l.parent < 0 || (l.component != nil && s.graph.IsMachine(l.component)) {
@@ -244,7 +247,7 @@ func (s *subject) machine(k int) int {
 }
 
 // isReplicatedOn reports whether a count creates several replicas of an instance on one machine.
-func (s *subject) copiedOn(k, machine int) bool {
+func (s *checker) isReplicatedOn(k, machine int) bool {
 	for ; k != machine; k = s.instances[k].parent {
 		if s.instances[k].Count >= 2 {
 			return true

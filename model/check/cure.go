@@ -8,17 +8,17 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// text returns the text of a file; "" if it was not read.
-func (s *subject) text(file string) string {
+// fileText returns the text of a file; "" if it was not read.
+func (s *checker) fileText(file string) string {
 	if f := s.result.Files[file]; f != nil {
 		return f.Text
 	}
 	return ""
 }
 
-// dropLine returns the fix that removes the line of a property, line end included.
-func (s *subject) dropLine(title diag.Phrase, at source.Place) []diag.Fix {
-	text := s.text(at.File)
+// removeLineFix returns the fix that removes the line of a property, line end included.
+func (s *checker) removeLineFix(title diag.Phrase, at source.Place) []diag.Fix {
+	text := s.fileText(at.File)
 	if at.IsZero() || at.Span.End > len(text) {
 		return nil
 	}
@@ -34,10 +34,10 @@ func (s *subject) dropLine(title diag.Phrase, at source.Place) []diag.Fix {
 	}
 }
 
-// dropEntry returns the fix that removes a name from a list, with one of the commas around it. There is no fix for the
-// only name, because the property would be empty.
-func (s *subject) dropEntry(title diag.Phrase, at source.Place) []diag.Fix {
-	text := s.text(at.File)
+// removeListEntryFix returns the fix that removes a name from a list, with one of the commas around it. There is no fix
+// for the only name, because the property would be empty.
+func (s *checker) removeListEntryFix(title diag.Phrase, at source.Place) []diag.Fix {
+	text := s.fileText(at.File)
 	if at.IsZero() || at.Span.End > len(text) {
 		return nil
 	}
@@ -55,7 +55,7 @@ func (s *subject) dropEntry(title diag.Phrase, at source.Place) []diag.Fix {
 		cut = source.Span{Start: before, End: after}
 	case text[after] == ',':
 		blanks := len(text[after+1:]) - len(strings.TrimLeft(text[after+1:], " \t"))
-		cut = source.Span{Start: at.Span.Start - lead(text[before+1:at.Span.Start]), End: after + 1 + blanks}
+		cut = source.Span{Start: at.Span.Start - qualifierLength(text[before+1:at.Span.Start]), End: after + 1 + blanks}
 	default:
 		return nil
 	}
@@ -65,11 +65,11 @@ func (s *subject) dropEntry(title diag.Phrase, at source.Place) []diag.Fix {
 
 // qualifierLength returns the length of the text that precedes a name in its list entry, such as the word "external".
 // Leading blanks do not count.
-func lead(before string) int { return len(strings.TrimLeft(before, " \t")) }
+func qualifierLength(before string) int { return len(strings.TrimLeft(before, " \t")) }
 
 // dropOverlappingFixes removes all fixes if there are several findings. The findings are about the same list, so their
 // edits would overlap.
-func onlyOne(found []diag.Problem) []diag.Problem {
+func dropOverlappingFixes(found []diag.Problem) []diag.Problem {
 	if len(found) > 1 {
 		for k := range found {
 			found[k].Fixes = nil

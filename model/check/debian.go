@@ -14,7 +14,7 @@ import (
 
 // checkUnnamedDebianRelease reports the targets that default to Debian 12 because they name no release, in an
 // application with packages. It offers no fix, because data may have to be moved first.
-func unnamedDebian(s *subject) (found []diag.Problem) {
+func checkUnnamedDebianRelease(s *checker) (found []diag.Problem) {
 	installs := func(c *model.Component) bool { return s.graph.Policy(c.Name).Packages != "" }
 	if s.fsys == nil || len(s.result.Packages) == 0 || !slices.ContainsFunc(s.graph.Components(), installs) {
 		return nil

@@ -22,20 +22,20 @@ const maxRefused = 20
 type inventory struct {
 	found []diag.Problem
 	// recipes is keyed by the name of the folder below graph/.
-	recipes map[string]*recipeSize
+	recipes map[string]*recipeInventory
 }
 
-// recipeSize describes the files of one recipe folder.
-type recipeSize struct {
+// recipeInventory describes the files of one recipe folder.
+type recipeInventory struct {
 	files int
 	bytes int64
 	// unsendableNames are the file names that cannot be sent to an agent. probeNames are the file names that a probe
 	// file may have too.
-	odd, probes []string
+	unsendableNames, probeNames []string
 }
 
 // checkDeployable reports the files that a manager refuses to store or to send.
-func deployable(s *subject) []diag.Problem {
+func checkDeployable(s *checker) []diag.Problem {
 	if s.fsys == nil || s.result.Recipe {
 		return nil
 	}
@@ -56,10 +56,10 @@ func deployable(s *subject) []diag.Problem {
 		return found
 	}
 
-	r := openRecipes(s)
+	r := getRecipeChecker(s)
 	for _, c := range s.graph.Components() {
 		if dir, _ := r.folderOf(c); m.inventory.recipes[dir] != nil && !s.graph.IsMachine(c) {
-			found = append(found, r.unsendable(c, dir, m.inventory.recipes[dir])...)
+			found = append(found, r.checkSendable(c, dir, m.inventory.recipes[dir])...)
 		}
 	}
 
@@ -67,10 +67,10 @@ func deployable(s *subject) []diag.Problem {
 }
 
 // checkSendable reports the reasons why the recipe of a component cannot be sent to an agent.
-func (r *recipes) unsendable(c *model.Component, dir string, size *recipeSize) (found []diag.Problem) {
-	names := slices.Clone(size.odd)
+func (r *recipeChecker) checkSendable(c *model.Component, dir string, size *recipeInventory) (found []diag.Problem) {
+	names := slices.Clone(size.unsendableNames)
 	if measures := c.Name + ".measures"; r.result.Has(path.Join(r.result.Base, "probes", measures)) {
-		for _, name := range size.probes {
+		for _, name := range size.probeNames {
 			if name == measures || name == measures+".json" ||
 				(name == measures+".properties" && r.result.Has(path.Join(r.result.Base, "probes", name))) {
 				names = append(names, name)
@@ -79,17 +79,17 @@ func (r *recipes) unsendable(c *model.Component, dir string, size *recipeSize) (
 	}
 
 	for _, name := range names {
-		found = append(found, onFile(diag.XRecipeFileName, r.path(dir, name)))
+		found = append(found, problemOnFile(diag.XRecipeFileName, r.path(dir, name)))
 	}
 
 	if size.files > recipe.MaxFiles || size.bytes > recipe.MaxBytes {
-		found = append(found, tooLarge(path.Join(r.root, dir), recipe.MaxFiles, recipe.MaxBytes))
+		found = append(found, tooLargeProblem(path.Join(r.root, dir), recipe.MaxFiles, recipe.MaxBytes))
 	}
 
 	return found
 }
 
-func onFile(code diag.Code, name string) diag.Problem {
+func problemOnFile(code diag.Code, name string) diag.Problem {
 	quoted := strconv.Quote(name) // The name may contain control characters.
 	return diag.Problem{
 		Code:    code,
@@ -98,7 +98,7 @@ func onFile(code diag.Code, name string) diag.Problem {
 	}
 }
 
-func tooLarge(dir string, files, bytes int) diag.Problem {
+func tooLargeProblem(dir string, files, bytes int) diag.Problem {
 	return diag.Problem{Code: diag.XTooLarge, Place: source.Place{File: dir}, Details: []diag.Detail{
 		detail(diag.KindDirectory, dir), detail(diag.KindExpected, strconv.Itoa(files)),
 		detail(diag.KindValue, strconv.Itoa(bytes>>20)),
@@ -107,7 +107,7 @@ func tooLarge(dir string, files, bytes int) diag.Problem {
 
 // takeInventory walks the files that a manager stores. The inventory lists only the recipe folders that may be refused.
 func takeInventory(project fs.FS, base string, stored func(name string, folder bool) bool) *inventory {
-	inv := &inventory{recipes: map[string]*recipeSize{}}
+	inv := &inventory{recipes: map[string]*recipeInventory{}}
 
 	fsys, err := load.Model(project)
 	if err != nil {
@@ -143,7 +143,7 @@ func takeInventory(project fs.FS, base string, stored func(name string, folder b
 
 		if entries > recipe.MaxApplicationEntries || bytes > recipe.MaxApplicationBytes {
 			inv.found = append(inv.found,
-				tooLarge(path.Clean(base), recipe.MaxApplicationEntries, recipe.MaxApplicationBytes))
+				tooLargeProblem(path.Clean(base), recipe.MaxApplicationEntries, recipe.MaxApplicationBytes))
 			return fs.SkipAll
 		}
 
@@ -151,7 +151,8 @@ func takeInventory(project fs.FS, base string, stored func(name string, folder b
 	})
 
 	for dir, size := range inv.recipes { // The order does not matter, because the loop only deletes.
-		if len(size.odd)+len(size.probes) == 0 && size.files <= recipe.MaxFiles && size.bytes <= recipe.MaxBytes {
+		if len(size.unsendableNames)+len(size.probeNames) == 0 &&
+			size.files <= recipe.MaxFiles && size.bytes <= recipe.MaxBytes {
 			delete(inv.recipes, dir)
 		}
 	}
@@ -168,7 +169,7 @@ func (inv *inventory) add(base, name string, d fs.DirEntry) int64 {
 		}
 
 		if len(inv.found) < maxRefused {
-			inv.found = append(inv.found, onFile(code, path.Join(base, name)))
+			inv.found = append(inv.found, problemOnFile(code, path.Join(base, name)))
 		}
 
 		return 0
@@ -187,17 +188,17 @@ func (inv *inventory) add(base, name string, d fs.DirEntry) int64 {
 
 	size := inv.recipes[dir]
 	if size == nil {
-		size = &recipeSize{}
+		size = &recipeInventory{}
 		inv.recipes[dir] = size
 	}
 
 	size.files, size.bytes = size.files+1, size.bytes+info.Size()
 
-	if !recipe.ValidName(file) && len(size.odd) < maxRefused {
-		size.odd = append(size.odd, file)
+	if !recipe.ValidName(file) && len(size.unsendableNames) < maxRefused {
+		size.unsendableNames = append(size.unsendableNames, file)
 	}
 	if strings.Contains(file, ".measures") {
-		size.probes = append(size.probes, file)
+		size.probeNames = append(size.probeNames, file)
 	}
 
 	return info.Size()

@@ -14,16 +14,17 @@ import (
 
 // hasDescriptor reports whether there is a descriptor to check: it could be read, and was not generated for a reusable
 // recipe.
-func (s *subject) described() bool {
-	return s.result.Descriptor != nil || s.program
+func (s *checker) hasDescriptor() bool {
+	return s.result.Descriptor != nil || s.isProgrammatic
 }
 
-func (s *subject) descriptorFile() string {
+func (s *checker) descriptorFile() string {
 	return path.Join(s.result.Base, "descriptor/application.properties")
 }
 
-// onKey returns the place of the value of a key of the descriptor, or line 1 if the key is missing (DIA-12).
-func (s *subject) onKey(key string) source.Place {
+// descriptorKeyPlace returns the place of the value of a key of the descriptor, or line 1 if the key is missing
+// (DIA-12).
+func (s *checker) descriptorKeyPlace(key string) source.Place {
 	if s.result.Descriptor == nil {
 		return source.Place{}
 	}
@@ -32,7 +33,7 @@ func (s *subject) onKey(key string) source.Place {
 	if !ok {
 		return s.result.FirstLine(s.descriptorFile())
 	}
-	if e.ValueSpan.Len() == 0 || s.continued(e) {
+	if e.ValueSpan.Len() == 0 || s.startsOnNextLine(e) {
 		return source.Place{File: s.descriptorFile(), Span: e.KeySpan}
 	}
 
@@ -41,17 +42,17 @@ func (s *subject) onKey(key string) source.Place {
 
 // startsOnNextLine reports whether a value starts on the line after its key. A finding about such a value belongs on
 // the line of the key.
-func (s *subject) continued(e load.Entry) bool {
+func (s *checker) startsOnNextLine(e load.Entry) bool {
 	lines := s.result.Files[s.descriptorFile()].Lines
 	return lines.Line(e.KeySpan.Start) != lines.Line(e.ValueSpan.Start)
 }
 
-// missingKey returns a finding about a missing key, with a fix that adds it.
-func (s *subject) missingKey(code diag.Code, key, value string) []diag.Problem {
-	p := diag.Problem{Code: code, Place: s.onKey(key)}
+// missingKeyProblem returns a finding about a missing key, with a fix that adds it.
+func (s *checker) missingKeyProblem(code diag.Code, key, value string) []diag.Problem {
+	p := diag.Problem{Code: code, Place: s.descriptorKeyPlace(key)}
 	if _, there := s.result.Descriptor.Key(key); !there && !p.Place.IsZero() && value != "" {
 		at, text := s.result.Descriptor.Room(key, value)
-		p.Fixes = replace(diag.Say("Add %s", key), source.Place{
+		p.Fixes = replaceFix(diag.Say("Add %s", key), source.Place{
 			File: p.Place.File,
 			Span: source.Span{Start: at, End: at},
 		}, text)
@@ -60,18 +61,18 @@ func (s *subject) missingKey(code diag.Code, key, value string) []diag.Problem {
 	return []diag.Problem{p}
 }
 
-// applicationName checks that the application has a name, which must be an APP-NAME after its accents are removed
+// checkApplicationName checks that the application has a name, which must be an APP-NAME after its accents are removed
 // (MOD-24).
-func applicationName(s *subject) []diag.Problem {
+func checkApplicationName(s *checker) []diag.Problem {
 	switch name := s.app.Descriptor.Name; {
-	case !s.described():
+	case !s.hasDescriptor():
 		return nil
 	case name == "":
-		return s.missingKey(diag.RMMissingApplicationName, load.KeyName, "")
+		return s.missingKeyProblem(diag.RMMissingApplicationName, load.KeyName, "")
 	case !model.IsAppName(name):
 		return []diag.Problem{{
 			Code:    diag.RMInvalidApplicationName,
-			Place:   s.onKey(load.KeyName),
+			Place:   s.descriptorKeyPlace(load.KeyName),
 			Details: []diag.Detail{detail(diag.KindExpected, "APP-NAME")},
 		}}
 	}
@@ -79,17 +80,17 @@ func applicationName(s *subject) []diag.Problem {
 	return nil
 }
 
-// applicationVersion checks that the application has a version in the form of MOD-23.
-func applicationVersion(s *subject) []diag.Problem {
+// checkApplicationVersion checks that the application has a version in the form of MOD-23.
+func checkApplicationVersion(s *checker) []diag.Problem {
 	switch version := s.app.Descriptor.Version; {
-	case !s.described():
+	case !s.hasDescriptor():
 		return nil
 	case version == "":
-		return s.missingKey(diag.RMMissingApplicationVersion, load.KeyVersion, "1.0")
-	case !IsVersion(version) && !s.filledByBuild(version):
+		return s.missingKeyProblem(diag.RMMissingApplicationVersion, load.KeyVersion, "1.0")
+	case !IsVersion(version) && !s.isBuildPlaceholder(version):
 		return []diag.Problem{{
 			Code:    diag.RMInvalidApplicationVersion,
-			Place:   s.onKey(load.KeyVersion),
+			Place:   s.descriptorKeyPlace(load.KeyVersion),
 			Details: []diag.Detail{detail(diag.KindUnexpected, version)},
 		}}
 	}
@@ -100,9 +101,9 @@ func applicationVersion(s *subject) []diag.Problem {
 // IsVersion reports whether s has the form of MOD-23: two or three numbers separated by dots, then optionally a dot or
 // hyphen with any text.
 func IsVersion(s string) bool {
-	rest, ok := number(s)
+	rest, ok := cutNumber(s)
 	if ok && strings.HasPrefix(rest, ".") {
-		rest, ok = number(rest[1:])
+		rest, ok = cutNumber(rest[1:])
 	} else {
 		return false
 	}
@@ -111,27 +112,28 @@ func IsVersion(s string) bool {
 		return false
 	}
 
-	if after, third := number(strings.TrimPrefix(rest, ".")); third && strings.HasPrefix(rest, ".") && isTail(after) {
+	if after, third := cutNumber(strings.TrimPrefix(rest, ".")); third &&
+		strings.HasPrefix(rest, ".") && isVersionSuffix(after) {
 		return true
 	}
 
-	return isTail(rest)
+	return isVersionSuffix(rest)
 }
 
 // cutNumber removes the digits at the start of s, and reports whether there were any.
-func number(s string) (rest string, ok bool) {
+func cutNumber(s string) (rest string, ok bool) {
 	rest = strings.TrimLeft(s, "0123456789")
 	return rest, len(rest) < len(s)
 }
 
 // isVersionSuffix reports whether s is empty, or is a separator followed by text that does not start like another
 // number.
-func isTail(s string) bool {
+func isVersionSuffix(s string) bool {
 	return s == "" || (len(s) > 1 && (s[0] == '.' || s[0] == '-'))
 }
 
 // isBuildPlaceholder reports whether the version is a placeholder that the build tool of the project fills in (MOD-23).
-func (s *subject) filledByBuild(version string) bool {
+func (s *checker) isBuildPlaceholder(version string) bool {
 	if s.fsys == nil || !strings.HasPrefix(version, "${") || !strings.Contains(version, "}") {
 		return false
 	}
@@ -139,46 +141,48 @@ func (s *subject) filledByBuild(version string) bool {
 	return err == nil
 }
 
-// applicationDSL checks that the descriptor names the language of the model.
-func applicationDSL(s *subject) []diag.Problem {
-	if !s.described() || s.app.Descriptor.DSL != "" {
+// checkApplicationDSL checks that the descriptor names the language of the model.
+func checkApplicationDSL(s *checker) []diag.Problem {
+	if !s.hasDescriptor() || s.app.Descriptor.DSL != "" {
 		return nil
 	}
-	return s.missingKey(diag.RMMissingApplicationDSLID, load.KeyDSL, "roboconf-1.0")
+	return s.missingKeyProblem(diag.RMMissingApplicationDSLID, load.KeyDSL, "roboconf-1.0")
 }
 
-// applicationGraph checks that the descriptor names the graph (MOD-13). Models built by a program have no files to
+// checkApplicationGraph checks that the descriptor names the graph (MOD-13). Models built by a program have no files to
 // name.
-func applicationGraph(s *subject) []diag.Problem {
+func checkApplicationGraph(s *checker) []diag.Problem {
 	if s.result.Descriptor == nil || s.app.Descriptor.GraphEntry != "" {
 		return nil
 	}
-	return s.missingKey(diag.RMMissingApplicationGEP, load.KeyGraphEntry, "main.graph")
+	return s.missingKeyProblem(diag.RMMissingApplicationGEP, load.KeyGraphEntry, "main.graph")
 }
 
-// exportsPrefix checks that an application with external exports has a prefix, which must be an ID.
-func exportsPrefix(s *subject) []diag.Problem {
+// checkExportsPrefix checks that an application with external exports has a prefix, which must be an ID.
+func checkExportsPrefix(s *checker) []diag.Problem {
 	d := s.app.Descriptor
 	switch {
-	case !s.described():
+	case !s.hasDescriptor():
 		return nil
-	case d.ExportsPrefix == "" && s.exports():
-		return s.missingKey(diag.RMMissingApplicationExportPrefix, load.KeyExportsPrefix, "")
+	case d.ExportsPrefix == "" && s.hasExternalExports():
+		return s.missingKeyProblem(diag.RMMissingApplicationExportPrefix, load.KeyExportsPrefix, "")
 	case d.ExportsPrefix != "" && !model.IsID(d.ExportsPrefix):
-		return []diag.Problem{{Code: diag.RMInvalidApplicationExportPrefix, Place: s.onKey(load.KeyExportsPrefix)}}
+		return []diag.Problem{
+			{Code: diag.RMInvalidApplicationExportPrefix, Place: s.descriptorKeyPlace(load.KeyExportsPrefix)},
+		}
 	}
 
 	return nil
 }
 
-// exports reports whether the descriptor has external exports, valid or not.
-func (s *subject) exports() bool {
+// hasExternalExports reports whether the descriptor has external exports, valid or not.
+func (s *checker) hasExternalExports() bool {
 	e, _ := s.result.Descriptor.Key(load.KeyExports)
 	return len(s.app.Descriptor.Exports) > 0 || e.Value != ""
 }
 
-// onExport returns a finding about one external export.
-func (s *subject) onExport(code diag.Code, e model.Export, name string) diag.Problem {
+// problemOnExport returns a finding about one external export.
+func (s *checker) problemOnExport(code diag.Code, e model.Export, name string) diag.Problem {
 	p := diag.Problem{Code: code, Details: []diag.Detail{detail(diag.KindVariable, name)}}
 	if s.result.Descriptor != nil {
 		p.Place = source.Place{File: s.descriptorFile(), Span: e.Span}
@@ -186,12 +190,12 @@ func (s *subject) onExport(code diag.Code, e model.Export, name string) diag.Pro
 	return p
 }
 
-// externalNames checks that both names of each external export are IDs (MOD-132).
-func externalNames(s *subject) (found []diag.Problem) {
+// checkExternalNames checks that both names of each external export are IDs (MOD-132).
+func checkExternalNames(s *checker) (found []diag.Problem) {
 	for _, e := range s.app.Descriptor.Exports {
 		for _, name := range []string{e.Variable, e.Alias} {
 			if !model.IsID(name) {
-				found = append(found, s.onExport(diag.RMInvalidVariableName, e, name))
+				found = append(found, s.problemOnExport(diag.RMInvalidVariableName, e, name))
 			}
 		}
 	}
@@ -199,8 +203,8 @@ func externalNames(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// externalAliases checks that each alias is used once (MOD-132).
-func externalAliases(s *subject) (found []diag.Problem) {
+// checkExternalAliases checks that each alias is used once (MOD-132).
+func checkExternalAliases(s *checker) (found []diag.Problem) {
 	first := make(map[string]model.Export)
 	for _, e := range s.app.Descriptor.Exports {
 		other, taken := first[e.Alias]
@@ -209,9 +213,9 @@ func externalAliases(s *subject) (found []diag.Problem) {
 			continue
 		}
 
-		p := s.onExport(diag.RMAlreadyDefinedExternalExport, e, e.Alias)
+		p := s.problemOnExport(diag.RMAlreadyDefinedExternalExport, e, e.Alias)
 		if !p.Place.IsZero() {
-			p.Related = related(source.Place{File: p.Place.File, Span: other.Span}, diag.Say("first used here"))
+			p.Related = relatedPlace(source.Place{File: p.Place.File, Span: other.Span}, diag.Say("first used here"))
 		}
 
 		found = append(found, p)
@@ -220,8 +224,8 @@ func externalAliases(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// externalVariables checks that a component exports each externally exported variable (MOD-132).
-func externalVariables(s *subject) (found []diag.Problem) {
+// checkExternalVariables checks that a component exports each externally exported variable (MOD-132).
+func checkExternalVariables(s *checker) (found []diag.Problem) {
 	if !s.result.HasGraph || s.result.Holes {
 		return nil
 	}
@@ -230,11 +234,11 @@ func externalVariables(s *subject) (found []diag.Problem) {
 	for _, e := range s.app.Descriptor.Exports {
 		prefix, local := model.SplitName(e.Variable)
 		if !model.IsID(e.Variable) || s.graph.Exported(model.Import{Prefix: prefix, Name: local}) ||
-			s.doubtfulPrefix(prefix) || s.unknown()[prefix] {
+			s.hasIncompleteExports(prefix) || s.undeclaredNames()[prefix] {
 			continue
 		}
 
-		p := s.onExport(diag.RMInvalidExternalExport, e, e.Variable)
+		p := s.problemOnExport(diag.RMInvalidExternalExport, e, e.Variable)
 		if !p.Place.IsZero() {
 			at := source.Place{
 				File: p.Place.File,
@@ -243,7 +247,7 @@ func externalVariables(s *subject) (found []diag.Problem) {
 
 			var known *near.Known
 			if guesses.Left() {
-				known = guesses.Among(s.exportersLike(model.Import{Prefix: prefix, Name: local}))
+				known = guesses.Among(s.importCandidates(model.Import{Prefix: prefix, Name: local}))
 			}
 
 			load.Suggest(&p, e.Variable, known, at)

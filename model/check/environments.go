@@ -25,7 +25,7 @@ func Blocks(p diag.Problem) bool {
 func Blocked(problems []diag.Problem) bool { return slices.ContainsFunc(problems, Blocks) }
 
 // checkConfigFiles checks the properties files in .roboconf, and reports the files in that folder that nothing reads.
-func configuration(s *subject) []diag.Problem {
+func checkConfigFiles(s *checker) []diag.Problem {
 	if s.fsys == nil || s.result.Recipe {
 		return nil
 	}
@@ -49,7 +49,7 @@ func configuration(s *subject) []diag.Problem {
 
 	complete := s.result.HasGraph && !s.result.Holes && !s.result.Broken
 	if v, err = config.ReadLab(s.fsys); err == nil && complete {
-		s.variableOwners(v)
+		s.checkVariableOwners(v)
 	}
 
 	add(config.LabFile, v, err)
@@ -72,11 +72,11 @@ func configuration(s *subject) []diag.Problem {
 	for _, name := range config.Names(s.fsys, config.Environments) {
 		e, err := config.ReadEnvironment(s.fsys, name)
 		if err == nil && complete {
-			s.variableOwners(e.Values)
-			modelNames(e, exports, machines)
-			s.externalServices(e, bindings)
-			s.ignoredExports(e)
-			s.partialExports(e)
+			s.checkVariableOwners(e.Values)
+			checkModelKeys(e, exports, machines)
+			s.checkExternalServices(e, bindings)
+			s.checkIgnoredExportKeys(e)
+			s.checkPartialExportKeys(e)
 		}
 		add(config.Path(config.Environments, name), e.Values, err)
 	}
@@ -85,7 +85,7 @@ func configuration(s *subject) []diag.Problem {
 }
 
 // checkVariableOwners reports variables that are set for a component that does not exist or that is a machine.
-func (s *subject) variableOwners(values *properties.Values) {
+func (s *checker) checkVariableOwners(values *properties.Values) {
 	g := s.app.Graph
 	for _, entry := range values.File.Entries {
 		v, ok := config.VariableOf(entry.Key)
@@ -103,7 +103,7 @@ func (s *subject) variableOwners(values *properties.Values) {
 		}}
 
 		if !keys.has(entry.Key) {
-			keys.unknown(config.Environment{Values: values}, entry)
+			keys.reportUnknown(config.Environment{Values: values}, entry)
 		}
 	}
 }
@@ -111,10 +111,10 @@ func (s *subject) variableOwners(values *properties.Values) {
 // modelKeys is the set of keys of one kind that the model allows in an environment. The keys are listed on first use,
 // because most environments have no such key.
 type modelKeys struct {
-	list  func() []string
-	set   map[string]bool
-	known *near.Known
-	asked int
+	list         func() []string
+	set          map[string]bool
+	known        *near.Known
+	unknownCount int
 }
 
 func (k *modelKeys) has(key string) bool {
@@ -132,10 +132,10 @@ func (k *modelKeys) has(key string) bool {
 
 // reportUnknown reports a key that is not in the set. Only the first few unknown keys get suggestions, because each one
 // has to be compared with all valid keys.
-func (k *modelKeys) unknown(e config.Environment, entry properties.Entry) *diag.Problem {
+func (k *modelKeys) reportUnknown(e config.Environment, entry properties.Entry) *diag.Problem {
 	p := e.Add(diag.XEnvironmentName, entry.KeySpan, detail(diag.KindName, entry.Key))
-	k.asked++
-	if k.asked <= maxSuggestions {
+	k.unknownCount++
+	if k.unknownCount <= maxSuggestions {
 		names := k.known.Names(entry.Key)
 		e.Suggest(p, entry.Key, names)
 		if len(names) == 0 {
@@ -150,20 +150,20 @@ func (k *modelKeys) unknown(e config.Environment, entry properties.Entry) *diag.
 const maxSuggestions = 20
 
 // checkModelKeys reports the keys of an environment that name an unknown variable or machine.
-func modelNames(e config.Environment, exports, machines *modelKeys) {
+func checkModelKeys(e config.Environment, exports, machines *modelKeys) {
 	for _, entry := range e.File.Entries {
 		switch key := entry.Key; {
 		case strings.HasPrefix(key, config.ExportPrefix+"/") && !exports.has(key):
-			exports.unknown(e, entry)
+			exports.reportUnknown(e, entry)
 		case (strings.HasPrefix(key, "target.@") || strings.HasPrefix(key, "target./")) && !machines.has(key):
-			properties.Soften(machines.unknown(e, entry)) // a command can create that machine later
+			properties.Soften(machines.reportUnknown(e, entry)) // a command can create that machine later
 		}
 	}
 }
 
 // checkExternalServices reports the keys of an environment that name an unknown binding, and URLs that do not fit their
 // binding.
-func (s *subject) externalServices(e config.Environment, bindings *modelKeys) {
+func (s *checker) checkExternalServices(e config.Environment, bindings *modelKeys) {
 	for _, entry := range e.File.Entries {
 		path, ok := strings.CutPrefix(entry.Key, config.BindPrefix)
 		switch {
@@ -173,16 +173,16 @@ func (s *subject) externalServices(e config.Environment, bindings *modelKeys) {
 				e.Refuse(entry, reason)
 			}
 		case model.Find(s.app.Instances, path) != nil:
-			e.Note(bindings.unknown(e, entry),
+			e.Note(bindings.reportUnknown(e, entry),
 				diag.Say("%s is no binding: it needs the property for, a url, and no children", path))
 		default:
-			bindings.unknown(e, entry)
+			bindings.reportUnknown(e, entry)
 		}
 	}
 }
 
 // bindKeys returns the keys with which an environment can replace a binding.
-func (s *subject) bindKeys() (keys []string) {
+func (s *checker) bindKeys() (keys []string) {
 	for _, path := range external.Bindings(s.app) {
 		keys = append(keys, config.BindPrefix+path)
 	}
@@ -190,7 +190,7 @@ func (s *subject) bindKeys() (keys []string) {
 }
 
 // exportKeys returns the keys with which an environment can set a variable.
-func (s *subject) exportKeys() (keys []string) {
+func (s *checker) exportKeys() (keys []string) {
 	for _, name := range s.app.Settable() {
 		keys = append(keys, config.ExportPrefix+name)
 	}
@@ -198,7 +198,7 @@ func (s *subject) exportKeys() (keys []string) {
 }
 
 // machineKeys returns the keys with which an environment can set the target of machines.
-func (s *subject) machineKeys() (keys []string) {
+func (s *checker) machineKeys() (keys []string) {
 	for _, c := range s.graph.Components() {
 		if s.graph.IsMachine(c) {
 			keys = append(keys, "target.@"+c.Name)

@@ -8,10 +8,10 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// orphanFacets reports facets that no component has (MOD-66).
-func orphanFacets(s *subject) (found []diag.Problem) {
+// checkOrphanFacets reports facets that no component has (MOD-66).
+func checkOrphanFacets(s *checker) (found []diag.Problem) {
 	for _, f := range s.graph.Facets() {
-		if !s.orphan(f) {
+		if !s.isOrphanFacet(f) {
 			continue
 		}
 
@@ -20,7 +20,7 @@ func orphanFacets(s *subject) (found []diag.Problem) {
 			code = diag.RMOrphanFacetWithChildren
 		}
 
-		found = append(found, onType(code, f.Name, f.Origin, detail(diag.KindFacet, f.Name)))
+		found = append(found, problemOnType(code, f.Name, f.Origin, detail(diag.KindFacet, f.Name)))
 	}
 
 	return found
@@ -28,19 +28,19 @@ func orphanFacets(s *subject) (found []diag.Problem) {
 
 // isOrphanFacet reports whether no component has the facet. It returns false if an unknown name may be a misspelling of
 // the facet.
-func (s *subject) orphan(f *model.Facet) bool {
-	return s.graph.IsOrphan(f) && !s.result.Holes && !s.meant(f.Name)
+func (s *checker) isOrphanFacet(f *model.Facet) bool {
+	return s.graph.IsOrphan(f) && !s.result.Holes && !s.isProbablyIntended(f.Name)
 }
 
-// unreachableComponents reports components that only facets without components can contain (MOD-65, MOD-66).
-func unreachableComponents(s *subject) (found []diag.Problem) {
+// checkChildrenOfOrphanFacets reports components that only facets without components can contain (MOD-65, MOD-66).
+func checkChildrenOfOrphanFacets(s *checker) (found []diag.Problem) {
 	held := make(map[*model.Component]*model.Facet)
 	for _, f := range s.graph.Facets() {
-		if !s.orphan(f) {
+		if !s.isOrphanFacet(f) {
 			continue
 		}
 
-		for _, c := range listedBy(s.graph, f) {
+		for _, c := range componentsListedBy(s.graph, f) {
 			if s.graph.IsRoot(c) && held[c] == nil {
 				held[c] = f
 			}
@@ -49,11 +49,11 @@ func unreachableComponents(s *subject) (found []diag.Problem) {
 
 	for c, f := range held {
 		listed := slices.ContainsFunc(f.Children, func(r model.Ref) bool { return r.Name == c.Name })
-		if super := s.super(c); !listed && super != nil && held[super] != nil {
+		if super := s.superComponent(c); !listed && super != nil && held[super] != nil {
 			continue // The facet lists a super component of this component, and that super component is reported.
 		}
-		p := onType(diag.RMUnreachableComponent, c.Name, c.Origin, detail(diag.KindComponent, c.Name))
-		p.Related = related(header(f.Origin), diag.Say("no component has this facet"))
+		p := problemOnType(diag.RMUnreachableComponent, c.Name, c.Origin, detail(diag.KindComponent, c.Name))
+		p.Related = relatedPlace(headerPlace(f.Origin), diag.Say("no component has this facet"))
 		found = append(found, p)
 	}
 
@@ -63,7 +63,7 @@ func unreachableComponents(s *subject) (found []diag.Problem) {
 
 // componentsListedBy returns the components that a facet lists as children, by name or through a facet, and the
 // components that extend them.
-func listedBy(g *model.Graph, f *model.Facet) (out []*model.Component) {
+func componentsListedBy(g *model.Graph, f *model.Facet) (out []*model.Component) {
 	for _, ref := range f.Children {
 		if c := g.Component(ref.Name); c != nil {
 			out = append(append(out, c), g.Subs(c)...)

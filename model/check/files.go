@@ -14,7 +14,7 @@ import (
 )
 
 // checkFileImports checks the locations that the import statements of files name.
-func importedFiles(s *subject) (found []diag.Problem) {
+func checkFileImports(s *checker) (found []diag.Problem) {
 	if s.fsys == nil {
 		return nil
 	}
@@ -26,19 +26,19 @@ func importedFiles(s *subject) (found []diag.Problem) {
 		seen[[2]string{i.Place.File, target}] = i
 		switch {
 		case again:
-			p := s.importedTwice(i)
-			p.Related = related(first.Place, diag.Say("already imported here"))
+			p := s.duplicateImportProblem(i)
+			p.Related = relatedPlace(first.Place, diag.Say("already imported here"))
 			found = append(found, p)
 		case target == i.Place.File:
-			found = append(found, s.importedTwice(i))
+			found = append(found, s.duplicateImportProblem(i))
 		}
 
-		if p, ok := importElsewhere(i); ok {
+		if p, ok := checkImportLocation(i); ok {
 			found = append(found, p)
 		}
 
 		if other := s.result.InAnotherCase(target); other != "" && strings.HasPrefix(other, i.Root+"/") {
-			found = append(found, pathCase(i.Place, i.Location, strings.TrimPrefix(other, i.Root+"/"), other))
+			found = append(found, pathCaseProblem(i.Place, i.Location, strings.TrimPrefix(other, i.Root+"/"), other))
 		}
 	}
 
@@ -47,26 +47,26 @@ func importedFiles(s *subject) (found []diag.Problem) {
 
 // duplicateImportProblem returns the finding for a repeated import, which has no effect because each file is read only
 // once (DSL-73).
-func (s *subject) importedTwice(i load.Import) diag.Problem {
+func (s *checker) duplicateImportProblem(i load.Import) diag.Problem {
 	p := diag.Problem{
 		Code:    diag.XRedundantImport,
 		Place:   i.Place,
 		Details: []diag.Detail{detail(diag.KindFile, i.Location)},
 	}
-	p.Fixes = s.dropLine(diag.Say("Remove the import"), i.Place)
+	p.Fixes = s.removeLineFix(diag.Say("Remove the import"), i.Place)
 	return p
 }
 
 // urlPattern matches the start of a URL.
-var address = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]+:/`)
+var urlPattern = regexp.MustCompile(`^[A-Za-z][A-Za-z0-9+.-]+:/`)
 
 // checkImportLocation reports an import whose location is a URL (DSL-72), or is outside the folder of its language
 // (DSL-71).
-func importElsewhere(i load.Import) (diag.Problem, bool) {
+func checkImportLocation(i load.Import) (diag.Problem, bool) {
 	clean := path.Clean(strings.ReplaceAll(i.Location, `\`, "/"))
 	p := diag.Problem{Place: i.Place, Details: []diag.Detail{detail(diag.KindFile, i.Location)}}
 	switch {
-	case address.MatchString(i.Location):
+	case urlPattern.MatchString(i.Location):
 		p.Code = diag.XRemoteImport
 	case path.IsAbs(clean), clean == "..", strings.HasPrefix(clean, "../"), len(clean) > 1 && clean[1] == ':':
 		p.Code = diag.XImportOutside
@@ -79,14 +79,14 @@ func importElsewhere(i load.Import) (diag.Problem, bool) {
 
 // pathCaseProblem returns the finding for a path that exists only in another letter case, because some systems would
 // not find the file.
-func pathCase(at source.Place, location, right, file string) diag.Problem {
+func pathCaseProblem(at source.Place, location, right, file string) diag.Problem {
 	p := diag.Problem{Code: diag.XPathCase, Place: at, Details: []diag.Detail{detail(diag.KindFile, file)}}
-	p.Fixes = replace(diag.Say("Replace %s by %s", location, right), at, right)
+	p.Fixes = replaceFix(diag.Say("Replace %s by %s", location, right), at, right)
 	return p
 }
 
-// entryFiles checks the letter case of the entry files (MOD-13).
-func entryFiles(s *subject) (found []diag.Problem) {
+// checkEntryFiles checks the letter case of the entry files (MOD-13).
+func checkEntryFiles(s *checker) (found []diag.Problem) {
 	if s.result.Descriptor == nil || s.fsys == nil {
 		return nil
 	}
@@ -102,31 +102,31 @@ func entryFiles(s *subject) (found []diag.Problem) {
 
 		if other := s.result.InAnotherCase(path.Join(root, e.Value)); strings.HasPrefix(other, root+"/") {
 			at := source.Place{File: s.descriptorFile(), Span: e.ValueSpan}
-			found = append(found, pathCase(at, e.Value, strings.TrimPrefix(other, root+"/"), other))
+			found = append(found, pathCaseProblem(at, e.Value, strings.TrimPrefix(other, root+"/"), other))
 		}
 	}
 
 	return found
 }
 
-// unusedFolders reports folders beside the graph that are neither the recipe of a component nor contain graph files. It
-// reports nothing if types may be missing from the graph.
-func unusedFolders(s *subject) (found []diag.Problem) {
+// checkUnusedFolders reports folders beside the graph that are neither the recipe of a component nor contain graph
+// files. It reports nothing if types may be missing from the graph.
+func checkUnusedFolders(s *checker) (found []diag.Problem) {
 	if s.fsys == nil || !s.result.HasGraph || s.result.Holes || s.result.Broken || s.result.GraphFile == "" {
 		return nil
 	}
 
-	r := openRecipes(s)
+	r := getRecipeChecker(s)
 	var owners *near.Known
 	var guesses load.Guesses
-	wanted := r.wanted()
+	wanted := r.miscasedFolders()
 	for _, name := range r.folders() {
-		if r.serves(name) || wanted[name] {
+		if r.isFolderUsed(name) || wanted[name] {
 			continue
 		}
 
 		if owners == nil {
-			owners = near.Among(r.bare(), nil)
+			owners = near.Among(r.componentsWithoutFolder(), nil)
 		}
 
 		p := diag.Problem{Code: diag.XUnusedResourceDirectory, Place: source.Place{File: path.Join(r.root, name)}}
@@ -138,25 +138,25 @@ func unusedFolders(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// serves reports whether a folder below graph/ is used.
-func (r *recipes) serves(name string) bool {
+// isFolderUsed reports whether a folder below graph/ is used.
+func (r *recipeChecker) isFolderUsed(name string) bool {
 	isGraph := func(file string) bool { return strings.EqualFold(path.Ext(file), ".graph") }
 	return strings.HasPrefix(name, ".") || r.graph.Component(name) != nil || slices.ContainsFunc(r.files[name], isGraph)
 }
 
 // miscasedFolders returns the folders that are already reported because they match a component except for letter case.
-func (r *recipes) wanted() map[string]bool {
+func (r *recipeChecker) miscasedFolders() map[string]bool {
 	out := make(map[string]bool)
 	for _, c := range r.graph.Components() {
 		if _, ok := r.folderOf(c); !ok {
-			out[r.folderLike(c)] = true
+			out[r.findMiscasedFolder(c)] = true
 		}
 	}
 	return out
 }
 
-// bare returns the components without a folder of their own.
-func (r *recipes) bare() (names []string) {
+// componentsWithoutFolder returns the components without a folder of their own.
+func (r *recipeChecker) componentsWithoutFolder() (names []string) {
 	for _, c := range r.graph.Components() {
 		if _, ok := r.files[c.Name]; !ok && c.Name != "" {
 			names = append(names, c.Name)
@@ -167,7 +167,7 @@ func (r *recipes) bare() (names []string) {
 
 // proposeOwner suggests components that have no folder and whose names are similar to the name of an unused folder. It
 // suggests nothing if bare is nil.
-func (r *recipes) proposeOwner(folder string, bare *near.Known) ([]diag.Related, []diag.Fix) {
+func (r *recipeChecker) proposeOwner(folder string, bare *near.Known) ([]diag.Related, []diag.Fix) {
 	if bare == nil {
 		return nil, nil
 	}
@@ -177,7 +177,7 @@ func (r *recipes) proposeOwner(folder string, bare *near.Known) ([]diag.Related,
 		return nil, nil
 	}
 
-	beside := related(header(r.graph.Component(names[0]).Origin), diag.DidYouMean(names))
+	beside := relatedPlace(headerPlace(r.graph.Component(names[0]).Origin), diag.DidYouMean(names))
 
 	if len(names) > 1 {
 		return beside, nil
@@ -187,8 +187,8 @@ func (r *recipes) proposeOwner(folder string, bare *near.Known) ([]diag.Related,
 	return beside, []diag.Fix{{Title: diag.Say("Rename the folder to %s", names[0]), Moves: []source.Move{move}}}
 }
 
-// recipeFolder checks a folder that is meant as a reusable recipe: it must have a readme file and no instances.
-func recipeFolder(s *subject) (found []diag.Problem) {
+// checkReusableRecipe checks a folder that is meant as a reusable recipe: it must have a readme file and no instances.
+func checkReusableRecipe(s *checker) (found []diag.Problem) {
 	if s.fsys == nil || !s.result.AskedAsRecipe() {
 		return nil
 	}

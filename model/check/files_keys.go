@@ -21,15 +21,15 @@ var modernKeys = []string{
 var applicationKeys = []string{"template-name", "template-version"}
 
 // modernKeyByLegacyKey maps each legacy key to its current form, or to "" if it has none.
-var modernForms = map[string]string{
+var modernKeyByLegacyKey = map[string]string{
 	"application-name": load.KeyName, "application-version": load.KeyVersion, "application-qualifier": load.KeyVersion,
 	"application-description": load.KeyDescription, "application-dsl-id": load.KeyDSL, "application-namespace": "",
 }
 
-var nearbyKeys = near.Among(modernKeys, nil)
+var modernKeyIndex = near.Among(modernKeys, nil)
 
 // checkDescriptorKeys reports unknown, legacy and repeated keys in the descriptor (MOD-20, MOD-22).
-func descriptorKeys(s *subject) (found []diag.Problem) {
+func checkDescriptorKeys(s *checker) (found []diag.Problem) {
 	d := s.result.Descriptor
 	if d == nil {
 		return nil
@@ -45,17 +45,17 @@ func descriptorKeys(s *subject) (found []diag.Problem) {
 	report := properties.NewReport(s.descriptorFile(), d.File)
 	for _, e := range d.Entries {
 		at := source.Place{File: s.descriptorFile(), Span: e.KeySpan}
-		modern, legacy := modernForms[e.Key]
+		modern, legacy := modernKeyByLegacyKey[e.Key]
 
-		if winner, loses := winnerOver(last, e); loses {
+		if winner, loses := overridingEntry(last, e); loses {
 			p := diag.Problem{
 				Code:    diag.XDuplicateDescriptorKey,
 				Place:   at,
 				Details: []diag.Detail{detail(diag.KindName, e.Key)},
 			}
 
-			p.Related = related(source.Place{File: at.File, Span: winner.KeySpan}, diag.Say("this one is used"))
-			p.Fixes = replace(diag.Say("Remove this line"), source.Place{File: at.File, Span: d.LineOf(e)}, "")
+			p.Related = relatedPlace(source.Place{File: at.File, Span: winner.KeySpan}, diag.Say("this one is used"))
+			p.Fixes = replaceFix(diag.Say("Remove this line"), source.Place{File: at.File, Span: d.LineOf(e)}, "")
 			found = append(found, p)
 			continue
 		}
@@ -68,14 +68,14 @@ func descriptorKeys(s *subject) (found []diag.Problem) {
 		switch {
 		case slices.Contains(modernKeys, e.Key), slices.Contains(applicationKeys, e.Key), legacy && isApplication:
 		case legacy:
-			found = append(found, s.legacyKey(e, modern, at))
+			found = append(found, s.legacyKeyProblem(e, modern, at))
 		default:
 			p := diag.Problem{
 				Code:    diag.XUnknownDescriptorKey,
 				Place:   at,
 				Details: []diag.Detail{detail(diag.KindName, e.Key)},
 			}
-			load.Suggest(&p, e.Key, nearbyKeys, at)
+			load.Suggest(&p, e.Key, modernKeyIndex, at)
 			found = append(found, p)
 		}
 	}
@@ -85,49 +85,49 @@ func descriptorKeys(s *subject) (found []diag.Problem) {
 
 // overridingEntry returns the entry that overrides e: the last entry with the same key or, if e has a legacy key, the
 // entry with the current key.
-func winnerOver(last map[string]load.Entry, e load.Entry) (load.Entry, bool) {
+func overridingEntry(last map[string]load.Entry, e load.Entry) (load.Entry, bool) {
 	if winner := last[e.Key]; winner.KeySpan != e.KeySpan {
 		return winner, true
 	}
 
-	modern := modernForms[e.Key]
+	modern := modernKeyByLegacyKey[e.Key]
 	winner, ok := last[modern]
 	return winner, ok && modern != ""
 }
 
 // legacyKeyProblem returns the finding for a legacy key, which names the current form of the key.
-func (s *subject) legacyKey(e load.Entry, modern string, at source.Place) diag.Problem {
+func (s *checker) legacyKeyProblem(e load.Entry, modern string, at source.Place) diag.Problem {
 	p := diag.Problem{Code: diag.XLegacySyntax, Place: at}
 	if modern == "" {
-		p.Fixes = replace(diag.Say("Remove this line"), source.Place{
+		p.Fixes = replaceFix(diag.Say("Remove this line"), source.Place{
 			File: at.File,
 			Span: s.result.Descriptor.LineOf(e),
 		}, "")
 	} else {
-		p.Fixes = replace(diag.Say("Replace %s by %s", e.Key, modern), at, modern)
+		p.Fixes = replaceFix(diag.Say("Replace %s by %s", e.Key, modern), at, modern)
 	}
 
 	return p
 }
 
-// dsl is the only supported language version.
-const dsl = "roboconf-1.0"
+// supportedDSL is the only supported language version.
+const supportedDSL = "roboconf-1.0"
 
-// unknownDSL reports a descriptor with another language version.
-func unknownDSL(s *subject) []diag.Problem {
+// checkUnknownDSL reports a descriptor with another language version.
+func checkUnknownDSL(s *checker) []diag.Problem {
 	d := s.app.Descriptor
-	if s.result.Descriptor == nil || d.DSL == "" || d.DSL == dsl {
+	if s.result.Descriptor == nil || d.DSL == "" || d.DSL == supportedDSL {
 		return nil
 	}
 
 	p := diag.Problem{
 		Code:    diag.XUnknownDSL,
-		Place:   s.onKey(load.KeyDSL),
+		Place:   s.descriptorKeyPlace(load.KeyDSL),
 		Details: []diag.Detail{detail(diag.KindValue, d.DSL)},
 	}
 
 	if e, _ := s.result.Descriptor.Key(load.KeyDSL); p.Place.Span == e.ValueSpan {
-		p.Fixes = replace(diag.Say("Replace %s by %s", d.DSL, dsl), p.Place, dsl)
+		p.Fixes = replaceFix(diag.Say("Replace %s by %s", d.DSL, supportedDSL), p.Place, supportedDSL)
 	}
 
 	return []diag.Problem{p}

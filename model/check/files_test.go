@@ -33,7 +33,7 @@ func folderOf(texts ...map[string]string) fstest.MapFS {
 	return files
 }
 
-var plain = map[string]string{
+var isPlainASCII = map[string]string{
 	"descriptor/application.properties": descriptor,
 	"graph/main.graph":                  "vm {\n\tinstaller: target;\n}\n",
 	"instances/model.instances":         "# none\n",
@@ -182,7 +182,7 @@ func TestFiles(t *testing.T) {
 		},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			_, found := check.Dir(folderOf(plain, c.files), load.Options{})
+			_, found := check.Dir(folderOf(isPlainASCII, c.files), load.Options{})
 			same(t, only(found, fileCodes...), "", c.want)
 		})
 	}
@@ -308,7 +308,7 @@ func TestFileFixes(t *testing.T) {
 		},
 	} {
 		t.Run(string(c.code), func(t *testing.T) {
-			files := fix(t, folderOf(plain, c.files), c.code)
+			files := fix(t, folderOf(isPlainASCII, c.files), c.code)
 			if f := files[c.holds]; f == nil || string(f.Data) != c.text {
 				t.Errorf("%s holds %v, want %q", c.holds, f, c.text)
 			}
@@ -353,7 +353,7 @@ func TestBesideFiles(t *testing.T) {
 			[]string{"graph/main.graph:1:8 did you mean a2.graph or a3.graph?"},
 		},
 	} {
-		_, found := check.Dir(folderOf(plain, c.files), load.Options{})
+		_, found := check.Dir(folderOf(isPlainASCII, c.files), load.Options{})
 		if got := beside(find(t, found, c.code)); !slices.Equal(got, c.want) {
 			t.Errorf("%s: got %q, want %q", c.code, got, c.want)
 		}

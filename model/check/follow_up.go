@@ -14,10 +14,12 @@ import (
 
 // isProbablyIntended reports whether an unknown name, or a word in an unreadable line, is probably a misspelling of the
 // named type or variable.
-func (s *subject) meant(name string) bool { return s.result.Unread(name) || s.misspeltTypes()[name] }
+func (s *checker) isProbablyIntended(name string) bool {
+	return s.result.Unread(name) || s.misspeltTypes()[name]
+}
 
 // mayBeImage reports whether a component could be an image once its unreadable block or installer is corrected.
-func (s *subject) mayBeImage(name string) bool {
+func (s *checker) mayBeImage(name string) bool {
 	c := s.graph.Component(name)
 	if c == nil {
 		return s.result.Unread(name) || s.result.UnreadLines()
@@ -27,54 +29,55 @@ func (s *subject) mayBeImage(name string) bool {
 	return installer == "" || !model.IsTypeName(installer)
 }
 
-// withoutWrongNesting drops the findings about the parents of instances in a file that lacks a closing bracket.
-func withoutWrongNesting(found, ofLoading []diag.Problem) []diag.Problem {
+// dropNestingFindings drops the findings about the parents of instances in a file that lacks a closing bracket.
+func dropNestingFindings(found, loadProblems []diag.Problem) []diag.Problem {
 	return slices.DeleteFunc(found, func(p diag.Problem) bool {
 		unclosed := func(q diag.Problem) bool {
 			return q.Code == diag.PCCBracketMissing &&
 				q.Place.File == p.Place.File
 		}
 		return (p.Code == diag.XTwoImages || p.Code == diag.XDataNotReplicated) &&
-			slices.ContainsFunc(ofLoading, unclosed)
+			slices.ContainsFunc(loadProblems, unclosed)
 	})
 }
 
 // misspeltTypes returns the types whose names are similar to unknown names of the graph, including prefixes of imports.
-func (s *subject) misspeltTypes() map[string]bool {
-	if s.shared.misspelt == nil {
-		s.shared.misspelt = make(map[string]bool)
+func (s *checker) misspeltTypes() map[string]bool {
+	if s.cache.misspelt == nil {
+		s.cache.misspelt = make(map[string]bool)
 		var guesses load.Guesses
 		for _, u := range s.graph.Unknown() {
-			s.guess(u.Ref.Name, &guesses)
+			s.markSimilarTypes(u.Ref.Name, &guesses)
 		}
 
 		for _, a := range s.graph.Unresolved() {
-			s.guess(a.Import.Prefix, &guesses)
+			s.markSimilarTypes(a.Import.Prefix, &guesses)
 		}
 
 		for _, e := range s.app.Descriptor.Exports {
 			prefix, _ := model.SplitName(e.Variable)
-			s.guess(prefix, &guesses)
+			s.markSimilarTypes(prefix, &guesses)
 		}
 
-		s.unclaimed()
+		s.markUnreferencedTypes()
 
 		for _, f := range s.graph.Facets() {
-			if s.graph.IsOrphan(f) && (s.shared.misspelt[f.Name] || s.result.Unread(f.Name)) {
-				for _, c := range listedBy(s.graph, f) { // The components that have the facet contain these components.
-					s.shared.misspelt[c.Name] = true
+			if s.graph.IsOrphan(f) && (s.cache.misspelt[f.Name] || s.result.Unread(f.Name)) {
+				// The components that have the facet contain these components.
+				for _, c := range componentsListedBy(s.graph, f) {
+					s.cache.misspelt[c.Name] = true
 				}
 			}
 		}
 	}
 
-	return s.shared.misspelt
+	return s.cache.misspelt
 }
 
 // markUnreferencedTypes adds the types that nothing refers to to the misspelt types, if there are unknown references or
 // unreadable lines. Even if the names are not similar, the user may have meant such a type, for instance after renaming
 // it.
-func (s *subject) unclaimed() {
+func (s *checker) markUnreferencedTypes() {
 	facet := s.result.UnreadLines()
 	child := s.result.UnreadLines()
 	for _, u := range s.graph.Unknown() {
@@ -85,7 +88,7 @@ func (s *subject) unclaimed() {
 	if facet {
 		for _, f := range s.graph.Facets() {
 			if s.graph.IsOrphan(f) {
-				s.shared.misspelt[f.Name] = true
+				s.cache.misspelt[f.Name] = true
 			}
 		}
 	}
@@ -93,26 +96,26 @@ func (s *subject) unclaimed() {
 	if child {
 		for _, c := range s.graph.Roots() {
 			if s.graph.Installer(c) != model.MachineInstaller {
-				s.shared.misspelt[c.Name] = true
+				s.cache.misspelt[c.Name] = true
 			}
 		}
 	}
 }
 
 // undeclaredNames returns the undeclared names that the graph refers to. Each is reported where it is used.
-func (s *subject) unknown() map[string]bool {
-	if s.shared.unknown == nil {
-		s.shared.unknown = make(map[string]bool)
+func (s *checker) undeclaredNames() map[string]bool {
+	if s.cache.undeclared == nil {
+		s.cache.undeclared = make(map[string]bool)
 		for _, u := range s.graph.Unknown() {
-			s.shared.unknown[u.Ref.Name] = true
+			s.cache.undeclared[u.Ref.Name] = true
 		}
 	}
-	return s.shared.unknown
+	return s.cache.undeclared
 }
 
 // hasUndeclaredChild reports whether a component lists or inherits an undeclared child, which may stand for any
 // component.
-func (s *subject) mayHold(holder *model.Component) bool {
+func (s *checker) hasUndeclaredChild(holder *model.Component) bool {
 	for _, u := range s.graph.Unknown() {
 		if u.Wanted != model.WantType {
 			continue
@@ -128,26 +131,26 @@ func (s *subject) mayHold(holder *model.Component) bool {
 }
 
 // markSimilarTypes marks the types whose names are similar to word as misspelt, if word is not a type itself.
-func (s *subject) guess(word string, guesses *load.Guesses) {
-	if s.graph.Component(word) != nil || s.graph.Facet(word) != nil || s.shared.misspelt[word] || !guesses.Left() {
+func (s *checker) markSimilarTypes(word string, guesses *load.Guesses) {
+	if s.graph.Component(word) != nil || s.graph.Facet(word) != nil || s.cache.misspelt[word] || !guesses.Left() {
 		return
 	}
 
-	s.shared.misspelt[word] = true // This prevents a second search for the same word.
+	s.cache.misspelt[word] = true // This prevents a second search for the same word.
 	for _, name := range guesses.Among(s.typeNames()).Names(word) {
-		s.shared.misspelt[name] = true
+		s.cache.misspelt[name] = true
 	}
 }
 
 // countIntendedInstances counts each instance of an unknown component as an instance of the components that the user
 // probably meant. It also counts the components whose names appear in unreadable lines of instance files.
-func (s *subject) countMeant() {
+func (s *checker) countIntendedInstances() {
 	var guesses load.Guesses
 	for k := range s.instances {
 		if l := &s.instances[k]; l.component == nil {
-			l.meant = s.meantFor(l.Instance.Component, &guesses)
-			for _, c := range l.meant {
-				s.counts[s.graph.Rank(c.Name)]++
+			l.intendedComponents = s.guessComponents(l.Instance.Component, &guesses)
+			for _, c := range l.intendedComponents {
+				s.instanceCounts[s.graph.Rank(c.Name)]++
 			}
 		}
 	}
@@ -158,13 +161,13 @@ func (s *subject) countMeant() {
 
 	for _, c := range s.graph.Components() {
 		if s.result.UnreadOfInstances(c.Name) {
-			s.counts[s.graph.Rank(c.Name)]++
+			s.instanceCounts[s.graph.Rank(c.Name)]++
 		}
 	}
 }
 
-// meantFor returns the components that an unknown name probably stands for.
-func (s *subject) meantFor(name string, guesses *load.Guesses) (list []*model.Component) {
+// guessComponents returns the components that an unknown name probably stands for.
+func (s *checker) guessComponents(name string, guesses *load.Guesses) (list []*model.Component) {
 	if !model.IsTypeName(name) || !guesses.Left() {
 		return nil
 	}
@@ -180,7 +183,7 @@ func (s *subject) meantFor(name string, guesses *load.Guesses) (list []*model.Co
 
 // isExportedExternally reports whether the descriptor exports a variable, or was probably meant to because it has a
 // similar name or an item that could not be read.
-func (s *subject) exportedOutside(prefix, local string) bool {
+func (s *checker) isExportedExternally(prefix, local string) bool {
 	for _, e := range s.app.Descriptor.Exports {
 		p, l := model.SplitName(e.Variable)
 		if p != prefix {
@@ -191,21 +194,21 @@ func (s *subject) exportedOutside(prefix, local string) bool {
 		}
 
 		if !s.graph.Exported(model.Import{Prefix: p, Name: l}) {
-			s.again = true
+			s.mustRecheck = true
 			return true
 		}
 	}
 
-	meant := slices.ContainsFunc(s.unreadExports(), func(word string) bool {
+	meant := slices.ContainsFunc(s.wordsOfInvalidExports(), func(word string) bool {
 		return word == prefix+"."+local || word == prefix
 	})
-	s.again = s.again || meant
+	s.mustRecheck = s.mustRecheck || meant
 
 	return meant
 }
 
-// unreadExports returns the words of the external exports, if some items are invalid (MOD-130).
-func (s *subject) unreadExports() []string {
+// wordsOfInvalidExports returns the words of the external exports, if some items are invalid (MOD-130).
+func (s *checker) wordsOfInvalidExports() []string {
 	if s.result.Descriptor == nil {
 		return nil
 	}

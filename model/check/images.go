@@ -13,9 +13,9 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// imageKeys checks the keys of an image against each other, the installer and the graph.
-func (r *recipes) imageKeys(c *model.Component, dir string, f *recipeFile) (found []diag.Problem) {
-	keys := f.keys()
+// checkImageKeys checks the keys of an image against each other, the installer and the graph.
+func (r *recipeChecker) checkImageKeys(c *model.Component, dir string, f *recipeFile) (found []diag.Problem) {
+	keys := f.parsedProperties()
 	if c.Name != dir || (keys.Value(image.KeyImage) == "" && keys.Value(image.KeyBuild) == "") {
 		return nil
 	}
@@ -62,12 +62,12 @@ func (r *recipes) imageKeys(c *model.Component, dir string, f *recipeFile) (foun
 		}
 	}
 
-	return append(found, r.namedComponents(c, f)...)
+	return append(found, r.checkImageReferences(c, f)...)
 }
 
 // checkImageReferences reports the names in the start and build order keys of an image that are not another component
 // with an image.
-func (r *recipes) namedComponents(c *model.Component, f *recipeFile) (found []diag.Problem) {
+func (r *recipeChecker) checkImageReferences(c *model.Component, f *recipeFile) (found []diag.Problem) {
 	var images []string
 	for _, other := range r.graph.Components() {
 		if other != c && r.graph.Policy(other.Name).Image {
@@ -76,13 +76,13 @@ func (r *recipes) namedComponents(c *model.Component, f *recipeFile) (found []di
 	}
 
 	for _, key := range []string{image.KeyStartAfter, image.KeyBuildAfter} {
-		e, _ := f.keys().Find(key)
+		e, _ := f.parsedProperties().Find(key)
 		for _, name := range image.Items(e.Value) {
 			if slices.Contains(images, name) {
 				continue
 			}
 
-			r.again = true // the result depends on the recipes of other components
+			r.mustRecheck = true // the result depends on the recipes of other components
 
 			if r.mayBeImage(name) {
 				continue
@@ -91,7 +91,7 @@ func (r *recipes) namedComponents(c *model.Component, f *recipeFile) (found []di
 			p := diag.Problem{Code: diag.XSuspiciousValue, Place: f.place(e.ValueSpan), On: c.Name}
 			p.Details = []diag.Detail{detail(diag.KindName, key)}
 			p.Reason = diag.Say("%s is no other component with an image", name)
-			p.Related = related(p.Place, diag.Suggestion(near.Names(name, images), images))
+			p.Related = relatedPlace(p.Place, diag.Suggestion(near.Names(name, images), images))
 			found = append(found, p)
 		}
 	}
@@ -101,7 +101,7 @@ func (r *recipes) namedComponents(c *model.Component, f *recipeFile) (found []di
 
 // checkOneImagePerMachine reports machines that host instances of different images, because a container has only one
 // image.
-func twoImages(s *subject) (found []diag.Problem) {
+func checkOneImagePerMachine(s *checker) (found []diag.Problem) {
 	if len(s.result.Images) < 2 {
 		return nil
 	}
@@ -114,25 +114,25 @@ func twoImages(s *subject) (found []diag.Problem) {
 			continue
 		}
 
-		machine, _, _ := strings.Cut(s.path(k)[1:], "/")
+		machine, _, _ := strings.Cut(s.instancePath(k)[1:], "/")
 		if other := first[machine]; other == nil {
 			first[machine] = i
 		} else if !spec.SameImage(s.result.Images[other.Component]) {
 			found = append(found,
-				onInstance(diag.XTwoImages, s.path(k), i, detail(diag.KindComponent, other.Component)))
+				problemOnInstance(diag.XTwoImages, s.instancePath(k), i, detail(diag.KindComponent, other.Component)))
 		}
 	}
 
 	return found
 }
 
-// replicatedImages reports the instructions that copy a declared machine without its image.
-func replicatedImages(s *subject) (found []diag.Problem) {
+// checkReplicatedImages reports the instructions that copy a declared machine without its image.
+func checkReplicatedImages(s *checker) (found []diag.Problem) {
 	if len(s.result.Images) < 2 {
 		return nil
 	}
 
-	for _, r := range s.runScripts() {
+	for _, r := range s.commandResults() {
 		for _, in := range r.Instructions {
 			if in.Kind != command.Replicate {
 				continue
@@ -140,7 +140,7 @@ func replicatedImages(s *subject) (found []diag.Problem) {
 
 			if machine := model.Find(s.app.Instances, in.Path.Text); machine != nil {
 				at := source.Place{File: r.File.Name, Span: in.Path.Span}
-				found = append(found, s.copyWithoutImage(machine, at)...)
+				found = append(found, s.checkCopyWithoutImage(machine, at)...)
 			}
 		}
 	}
@@ -150,7 +150,7 @@ func replicatedImages(s *subject) (found []diag.Problem) {
 
 // checkCopyWithoutImage reports a replicated machine whose image is chosen by its instance data, because replicas do
 // not get that data. See Template.WithImages.
-func (s *subject) copyWithoutImage(machine *model.Instance, at source.Place) []diag.Problem {
+func (s *checker) checkCopyWithoutImage(machine *model.Instance, at source.Place) []diag.Problem {
 	kind := s.graph.Component(machine.Component)
 	if kind == nil || !s.graph.IsMachine(kind) {
 		return nil
@@ -161,7 +161,7 @@ func (s *subject) copyWithoutImage(machine *model.Instance, at source.Place) []d
 	for _, c := range s.graph.Software(kind) {
 		if s.graph.Policy(c.Name).Image {
 			allowed++
-			held += carried(machine, c.Name)
+			held += countInstancesInTree(machine, c.Name)
 		}
 	}
 
@@ -173,13 +173,13 @@ func (s *subject) copyWithoutImage(machine *model.Instance, at source.Place) []d
 		Code:    diag.XCopyWithoutImage,
 		Place:   at,
 		Details: []diag.Detail{detail(diag.KindName, "/"+machine.Name), detail(diag.KindComponent, kind.Name)},
-		Related: related(header(machine.Origin), diag.Say("declared here")),
+		Related: relatedPlace(headerPlace(machine.Origin), diag.Say("declared here")),
 	}}
 }
 
 // isOnlyExtendedByImages reports whether all components that extend c are images. Images use nothing from the recipe of
 // c.
-func (s *subject) onlyGroupsImages(c *model.Component) bool {
+func (s *checker) isOnlyExtendedByImages(c *model.Component) bool {
 	if len(s.result.Images) == 0 {
 		return false
 	}

@@ -11,14 +11,14 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// importsOwnExports reports a component that must import what it exports itself, because its first instance would wait
+// checkSelfImports reports a component that must import what it exports itself, because its first instance would wait
 // forever (MOD-142). Inherited imports count too (DIA-31).
-func importsOwnExports(s *subject) (found []diag.Problem) {
+func checkSelfImports(s *checker) (found []diag.Problem) {
 	for _, a := range s.graph.SelfImports() {
-		p := s.onImport(diag.RMComponentImportsExports, a.Component, a.Import)
-		if at := s.declaration(a.Component, a.Import); !at.IsZero() {
+		p := s.problemOnImport(diag.RMComponentImportsExports, a.Component, a.Import)
+		if at := s.importPlace(a.Component, a.Import); !at.IsZero() {
 			end := source.Place{File: at.File, Span: source.Span{Start: at.Span.End, End: at.Span.End}}
-			p.Fixes = replace(diag.Say("Mark the import optional"), end, " (optional)")
+			p.Fixes = replaceFix(diag.Say("Mark the import optional"), end, " (optional)")
 		}
 		found = append(found, p)
 	}
@@ -28,17 +28,17 @@ func importsOwnExports(s *subject) (found []diag.Problem) {
 
 // checkUnresolvableImports reports imports that no component exports (MOD-140), including optional ones. If only a
 // facet without components exports the variable, the finding has a different code (MOD-141).
-func unresolvableImports(s *subject) (found []diag.Problem) {
+func checkUnresolvableImports(s *checker) (found []diag.Problem) {
 	if s.result.Holes {
 		return nil
 	}
 
 	var guesses load.Guesses
 	for _, a := range s.graph.Unresolved() {
-		if !s.unknown()[a.Import.Prefix] && !s.doubtfulPrefix(a.Import.Prefix) &&
-			(s.graph.Facet(a.Import.Prefix) == nil || !s.meant(a.Import.Prefix)) {
-			p := s.unresolvable(a.Component, a.Import, &guesses)
-			p.Related = append(p.Related, s.adviseAdding(a.Component, a.Import)...)
+		if !s.undeclaredNames()[a.Import.Prefix] && !s.hasIncompleteExports(a.Import.Prefix) &&
+			(s.graph.Facet(a.Import.Prefix) == nil || !s.isProbablyIntended(a.Import.Prefix)) {
+			p := s.unresolvableImportProblem(a.Component, a.Import, &guesses)
+			p.Related = append(p.Related, s.suggestProviderPackage(a.Component, a.Import)...)
 			found = append(found, p)
 		}
 	}
@@ -47,25 +47,26 @@ func unresolvableImports(s *subject) (found []diag.Problem) {
 }
 
 // hasIncompleteExports reports whether the exports of the type called prefix are not completely known.
-func (s *subject) doubtfulPrefix(prefix string) bool {
+func (s *checker) hasIncompleteExports(prefix string) bool {
 	c := s.graph.Component(prefix)
-	return (c != nil && s.unsure(c)) || (s.graph.Facet(prefix) != nil && (s.doubtful[prefix] || s.result.Torn(prefix)))
+	return (c != nil && s.hasUnknownProperties(c)) ||
+		(s.graph.Facet(prefix) != nil && (s.incompleteTypes[prefix] || s.result.Torn(prefix)))
 }
 
 // unresolvableImportProblem returns the finding for an import that no component exports, with suggestions.
-func (s *subject) unresolvable(c *model.Component, i model.Import, guesses *load.Guesses) diag.Problem {
+func (s *checker) unresolvableImportProblem(c *model.Component, i model.Import, guesses *load.Guesses) diag.Problem {
 	f := s.graph.Facet(i.Prefix)
 	if f != nil && len(s.graph.Members(f)) == 0 && model.Answered(s.graph.FacetExports(f), i) {
-		p := s.onImport(diag.RMUnresolvableFacetVariable, c, i)
-		p.Related = append(p.Related, related(header(f.Origin), diag.Say("no component has this facet"))...)
+		p := s.problemOnImport(diag.RMUnresolvableFacetVariable, c, i)
+		p.Related = append(p.Related, relatedPlace(headerPlace(f.Origin), diag.Say("no component has this facet"))...)
 		return p
 	}
 
-	p := s.onImport(diag.RMUnresolvableVariable, c, i)
-	if at := s.declaration(c, i); !at.IsZero() {
+	p := s.problemOnImport(diag.RMUnresolvableVariable, c, i)
+	if at := s.importPlace(c, i); !at.IsZero() {
 		var known *near.Known
 		if guesses.Left() {
-			known = guesses.Among(s.exportersLike(i))
+			known = guesses.Among(s.importCandidates(i))
 		}
 		p.Related = nil
 		load.Suggest(&p, i.Full(), known, at)
@@ -76,14 +77,14 @@ func (s *subject) unresolvable(c *model.Component, i model.Import, guesses *load
 
 // importCandidates returns the imports that the user may have meant (DIA-45). For a known prefix, these are its
 // variables. Otherwise they are the same variable, or all variables, of the types with similar names.
-func (s *subject) exportersLike(i model.Import) *near.Known {
+func (s *checker) importCandidates(i model.Import) *near.Known {
 	if s.graph.Component(i.Prefix) != nil || s.graph.Facet(i.Prefix) != nil {
-		return near.Among(s.variablesOf(i.Prefix), nil)
+		return near.Among(s.exportedNamesOf(i.Prefix), nil)
 	}
 
 	var references []string
 	for _, name := range s.typeNames().Names(i.Prefix) {
-		switch variables := s.variablesOf(name); {
+		switch variables := s.exportedNamesOf(name); {
 		case len(variables) == 0:
 		case i.Name == "*":
 			references = append(references, name+".*")
@@ -96,8 +97,8 @@ func (s *subject) exportersLike(i model.Import) *near.Known {
 }
 
 // typeNames returns the names of all types, prepared for comparison. A Memo keeps them for the next check.
-func (s *subject) typeNames() *near.Known {
-	if s.shared.types == nil {
+func (s *checker) typeNames() *near.Known {
+	if s.cache.types == nil {
 		var names []string
 		for _, c := range s.graph.Components() {
 			names = append(names, c.Name)
@@ -112,17 +113,17 @@ func (s *subject) typeNames() *near.Known {
 			before = m.types
 		}
 
-		s.shared.types = near.Among(names, before)
+		s.cache.types = near.Among(names, before)
 		if m := s.options.Memo; m != nil {
-			m.types = s.shared.types
+			m.types = s.cache.types
 		}
 	}
 
-	return s.shared.types
+	return s.cache.types
 }
 
-// variablesOf returns the full names of what the type called prefix exports.
-func (s *subject) variablesOf(prefix string) (names []string) {
+// exportedNamesOf returns the full names of what the type called prefix exports.
+func (s *checker) exportedNamesOf(prefix string) (names []string) {
 	for _, c := range bind.Providers(s.graph, prefix) {
 		for _, v := range s.graph.Exports(c) {
 			if strings.HasPrefix(v.Name, prefix+".") {
@@ -134,16 +135,16 @@ func (s *subject) variablesOf(prefix string) (names []string) {
 	return names
 }
 
-// onImport returns a finding about an import, on the header of its component. The import itself, which may be
+// problemOnImport returns a finding about an import, on the header of its component. The import itself, which may be
 // inherited, is a related place (DIA-16).
-func (s *subject) onImport(code diag.Code, c *model.Component, i model.Import) diag.Problem {
-	p := onType(code, c.Name, c.Origin, detail(diag.KindVariable, i.Full()))
-	p.Related = exact(s.declaration(c, i), diag.Say("imported here"))
+func (s *checker) problemOnImport(code diag.Code, c *model.Component, i model.Import) diag.Problem {
+	p := problemOnType(code, c.Name, c.Origin, detail(diag.KindVariable, i.Full()))
+	p.Related = exactPlace(s.importPlace(c, i), diag.Say("imported here"))
 	return p
 }
 
 // importPlace returns the place where the nearest super component of c declares the import.
-func (s *subject) declaration(c *model.Component, i model.Import) source.Place {
+func (s *checker) importPlace(c *model.Component, i model.Import) source.Place {
 	for _, super := range s.graph.Supers(c) {
 		for _, own := range super.Imports {
 			if own.Prefix == i.Prefix && own.Name == i.Name {

@@ -8,15 +8,15 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// shadowed reports variables that a component declares although it inherits them with the same value. With another
-// value, the declaration overrides the inherited one (MOD-72).
-func shadowed(s *subject, c *model.Component) (found []diag.Problem) {
+// checkShadowedVariables reports variables that a component declares although it inherits them with the same value.
+// With another value, the declaration overrides the inherited one (MOD-72).
+func checkShadowedVariables(s *checker, c *model.Component) (found []diag.Problem) {
 	if (c.Extends.Name == "" && len(c.Facets) == 0) || len(c.Exports) == 0 {
 		return nil
 	}
 
 	above := make([][]model.Variable, 0, 4)
-	if super := s.super(c); super != nil {
+	if super := s.superComponent(c); super != nil {
 		above = append(above, s.graph.Exports(super))
 	}
 
@@ -26,11 +26,11 @@ func shadowed(s *subject, c *model.Component) (found []diag.Problem) {
 
 	for k := range c.Exports {
 		v := &c.Exports[k]
-		inherited := sameLocal(above, c.Name, v)
+		inherited := findInheritedVariable(above, c.Name, v)
 		if inherited == nil || !sameValue(inherited, v) || model.IsNetworkName(v.Name) {
 			continue
 		}
-		found = append(found, s.shadow(c.Name, c.Place(v.Span), inherited.Name, v.Name))
+		found = append(found, s.shadowProblem(c.Name, c.Place(v.Span), inherited.Name, v.Name))
 	}
 
 	return found
@@ -38,7 +38,7 @@ func shadowed(s *subject, c *model.Component) (found []diag.Problem) {
 
 // findInheritedVariable returns the inherited variable with the same full name as v, or else an inherited variable with
 // the same local name. It returns nil if there is none.
-func sameLocal(above [][]model.Variable, owner string, v *model.Variable) (like *model.Variable) {
+func findInheritedVariable(above [][]model.Variable, owner string, v *model.Variable) (like *model.Variable) {
 	local := localName(owner, v.Name)
 	for _, list := range above {
 		for k := range list {
@@ -61,32 +61,32 @@ func sameLocal(above [][]model.Variable, owner string, v *model.Variable) (like 
 func sameValue(a, b *model.Variable) bool { return a.Value == b.Value && a.Random == b.Random }
 
 // shadowProblem returns the finding for a variable that repeats an inherited variable.
-func (s *subject) shadow(owner string, at source.Place, inherited, name string) diag.Problem {
-	p := onWord(diag.XShadowedVariable, owner, at, detail(diag.KindVariable, name))
-	p.Related = related(s.exported(inherited), diag.Say("%s is already exported", inherited))
+func (s *checker) shadowProblem(owner string, at source.Place, inherited, name string) diag.Problem {
+	p := problemOnWord(diag.XShadowedVariable, owner, at, detail(diag.KindVariable, name))
+	p.Related = relatedPlace(s.exportPlace(inherited), diag.Say("%s is already exported", inherited))
 	return p
 }
 
-// exported returns the place where the variable with a full name is declared by the type that its prefix names.
-func (s *subject) exported(full string) source.Place {
+// exportPlace returns the place where the variable with a full name is declared by the type that its prefix names.
+func (s *checker) exportPlace(full string) source.Place {
 	prefix, _ := model.SplitName(full)
 	if c := s.graph.Component(prefix); c != nil {
-		if at := s.variable(c, full); !at.IsZero() {
+		if at := s.variablePlace(c, full); !at.IsZero() {
 			return at
 		}
-		return header(c.Origin)
+		return headerPlace(c.Origin)
 	}
 
 	if f := s.graph.Facet(prefix); f != nil {
-		return declared(f.Name, f.Origin, f.Exports, full)
+		return lastDeclarationPlace(f.Name, f.Origin, f.Exports, full)
 	}
 
 	return source.Place{}
 }
 
-// facetShadowed reports variables of a facet with the local name of an inherited one. A facet does not override by
-// local name (MOD-71), so both exist, which users do not expect.
-func facetShadowed(s *subject, f *model.Facet) (found []diag.Problem) {
+// checkFacetShadowedVariables reports variables of a facet with the local name of an inherited one. A facet does not
+// override by local name (MOD-71), so both exist, which users do not expect.
+func checkFacetShadowedVariables(s *checker, f *model.Facet) (found []diag.Problem) {
 	if len(f.Extends) == 0 || len(f.Exports) == 0 {
 		return nil
 	}
@@ -100,7 +100,7 @@ func facetShadowed(s *subject, f *model.Facet) (found []diag.Problem) {
 
 	for k := range f.Exports {
 		v := &f.Exports[k]
-		inherited := sameLocal(above, f.Name, v)
+		inherited := findInheritedVariable(above, f.Name, v)
 		if inherited == nil {
 			continue
 		}
@@ -110,7 +110,7 @@ func facetShadowed(s *subject, f *model.Facet) (found []diag.Problem) {
 			continue
 		}
 
-		p := s.shadow(f.Name, f.Place(v.Span), inherited.Name, v.Name)
+		p := s.shadowProblem(f.Name, f.Place(v.Span), inherited.Name, v.Name)
 		if !same {
 			p.Set = diag.SetTo(diag.Warning)
 		}
@@ -121,22 +121,23 @@ func facetShadowed(s *subject, f *model.Facet) (found []diag.Problem) {
 	return found
 }
 
-// ambiguousValues reports variables for which a component inherits several values under its own prefix (MOD-75).
-func ambiguousValues(s *subject, c *model.Component) (found []diag.Problem) {
-	if (c.Extends.Name == "" && len(c.Facets) < 2 && !s.manyFacets(c)) || s.adrift(c) {
+// checkAmbiguousValues reports variables for which a component inherits several values under its own prefix (MOD-75).
+func checkAmbiguousValues(s *checker, c *model.Component) (found []diag.Problem) {
+	if (c.Extends.Name == "" && len(c.Facets) < 2 && !s.inheritsSeveralFacets(c)) || s.hasUnknownAncestors(c) {
 		return nil
 	}
 
-	super := s.super(c)
-	for _, group := range competing(s.graph.Exports(c), c) {
+	super := s.superComponent(c)
+	for _, group := range findValueConflicts(s.graph.Exports(c), c) {
 		// If the super component inherits the same values, it is reported there.
-		if super != nil && len(c.Facets) == 0 && competes(s.graph.Exports(super), super, group.local) {
+		if super != nil && len(c.Facets) == 0 && hasValueConflict(s.graph.Exports(super), super, group.local) {
 			continue
 		}
 
-		p := onType(diag.XAmbiguousInheritedValue, c.Name, c.Origin, detail(diag.KindVariable, c.Name+"."+group.local))
+		p := problemOnType(diag.XAmbiguousInheritedValue, c.Name,
+			c.Origin, detail(diag.KindVariable, c.Name+"."+group.local))
 		for _, v := range group.candidates {
-			p.Related = append(p.Related, related(s.exported(v.Name), candidate(v))...)
+			p.Related = append(p.Related, relatedPlace(s.exportPlace(v.Name), describeCandidate(v))...)
 		}
 
 		found = append(found, p)
@@ -146,7 +147,7 @@ func ambiguousValues(s *subject, c *model.Component) (found []diag.Problem) {
 }
 
 // inheritsSeveralFacets reports whether the only facet of a component extends other facets.
-func (s *subject) manyFacets(c *model.Component) bool {
+func (s *checker) inheritsSeveralFacets(c *model.Component) bool {
 	if len(c.Facets) != 1 {
 		return false
 	}
@@ -155,7 +156,7 @@ func (s *subject) manyFacets(c *model.Component) bool {
 }
 
 // describeCandidate returns a phrase that states the value of one of several competing inherited variables.
-func candidate(v model.Variable) diag.Phrase {
+func describeCandidate(v model.Variable) diag.Phrase {
 	switch {
 	case v.Value.Set:
 		return diag.Say("%s is %s", v.Name, v.Value.Text)
@@ -166,18 +167,18 @@ func candidate(v model.Variable) diag.Phrase {
 }
 
 // valueConflict is a local name together with the inherited variables that compete for it.
-type competition struct {
+type valueConflict struct {
 	local      string
 	candidates []model.Variable
 }
 
-// competing returns the local names for which a component inherits several values. If the component declares the
-// variable itself, its value is used.
-func competing(exports []model.Variable, c *model.Component) (out []competition) {
+// findValueConflicts returns the local names for which a component inherits several values. If the component declares
+// the variable itself, its value is used.
+func findValueConflicts(exports []model.Variable, c *model.Component) (out []valueConflict) {
 	for k, v := range exports {
 		prefix, local := model.SplitName(v.Name)
-		if prefix == c.Name || slices.ContainsFunc(out, func(o competition) bool { return o.local == local }) ||
-			declares(c, local) {
+		if prefix == c.Name || slices.ContainsFunc(out, func(o valueConflict) bool { return o.local == local }) ||
+			declaresVariable(c, local) {
 			continue
 		}
 
@@ -191,7 +192,7 @@ func competing(exports []model.Variable, c *model.Component) (out []competition)
 		}
 
 		if differ {
-			out = append(out, competition{local, group})
+			out = append(out, valueConflict{local, group})
 		}
 	}
 
@@ -199,19 +200,21 @@ func competing(exports []model.Variable, c *model.Component) (out []competition)
 }
 
 // hasValueConflict reports whether a component inherits several values for a local name.
-func competes(exports []model.Variable, c *model.Component, local string) bool {
-	return slices.ContainsFunc(competing(exports, c), func(g competition) bool { return g.local == local })
+func hasValueConflict(exports []model.Variable, c *model.Component, local string) bool {
+	return slices.ContainsFunc(findValueConflicts(exports, c), func(g valueConflict) bool { return g.local == local })
 }
 
-// declares reports whether a component declares a variable by its local name, with its own prefix or without one.
-func declares(c *model.Component, local string) bool {
+// declaresVariable reports whether a component declares a variable by its local name, with its own prefix or without
+// one.
+func declaresVariable(c *model.Component, local string) bool {
 	return slices.ContainsFunc(c.Exports, func(v model.Variable) bool {
 		return v.Name == local || v.Name == c.Name+"."+local
 	})
 }
 
-// randomInherited reports inherited random ports, because the historical platform gives them no value (DEV-13).
-func randomInherited(s *subject, c *model.Component) (found []diag.Problem) {
+// checkInheritedRandomPorts reports inherited random ports, because the historical platform gives them no value
+// (DEV-13).
+func checkInheritedRandomPorts(s *checker, c *model.Component) (found []diag.Problem) {
 	if c.Extends.Name == "" && len(c.Facets) == 0 {
 		return nil
 	}
@@ -219,13 +222,14 @@ func randomInherited(s *subject, c *model.Component) (found []diag.Problem) {
 	var told []string
 	for _, v := range s.graph.Exports(c) {
 		prefix, local := model.SplitName(v.Name)
-		if !v.RandomPort() || v.Value.Set || prefix == c.Name || declares(c, local) || slices.Contains(told, local) {
+		if !v.RandomPort() || v.Value.Set || prefix == c.Name ||
+			declaresVariable(c, local) || slices.Contains(told, local) {
 			continue
 		}
 
 		told = append(told, local)
-		p := onType(diag.XRandomInherited, c.Name, c.Origin, detail(diag.KindVariable, local))
-		p.Related = related(s.variable(c, v.Name), diag.Say("declared here"))
+		p := problemOnType(diag.XRandomInherited, c.Name, c.Origin, detail(diag.KindVariable, local))
+		p.Related = relatedPlace(s.variablePlace(c, v.Name), diag.Say("declared here"))
 		found = append(found, p)
 	}
 

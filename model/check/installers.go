@@ -34,12 +34,12 @@ func UsualInstaller(word string) string {
 	return ""
 }
 
-// installerSpelling checks the installer that a component sets itself.
-func installerSpelling(s *subject, c *model.Component) []diag.Problem {
-	found := s.installer(c.Name, c.Installer.Name, c.Place(c.Installer.Span))
+// checkInstallerSpelling checks the installer that a component sets itself.
+func checkInstallerSpelling(s *checker, c *model.Component) []diag.Problem {
+	found := s.checkInstallerName(c.Name, c.Installer.Name, c.Place(c.Installer.Span))
 	if len(found) > 0 && !s.result.Recipe {
-		s.again = true
-		if len(rootInstaller(s, c)) > 0 {
+		s.mustRecheck = true
+		if len(checkRootInstaller(s, c)) > 0 {
 			return nil // a root that is not a machine is reported elsewhere
 		}
 	}
@@ -47,19 +47,19 @@ func installerSpelling(s *subject, c *model.Component) []diag.Problem {
 	return found
 }
 
-func facetInstallerSpelling(s *subject, f *model.Facet) []diag.Problem {
-	return s.installer(f.Name, f.Installer.Name, f.Place(f.Installer.Span))
+func checkFacetInstallerSpelling(s *checker, f *model.Facet) []diag.Problem {
+	return s.checkInstallerName(f.Name, f.Installer.Name, f.Place(f.Installer.Span))
 }
 
 // checkInstallerName reports an installer name that is unknown, or that names the machine installer in the wrong letter
 // case.
-func (s *subject) installer(owner, name string, at source.Place) []diag.Problem {
+func (s *checker) checkInstallerName(owner, name string, at source.Place) []diag.Problem {
 	switch {
 	case name == "" || name == "script" || name == model.MachineInstaller:
 		return nil
 	case strings.EqualFold(name, model.MachineInstaller):
-		p := onWord(diag.XTargetLetterCase, owner, at, detail(diag.KindValue, name))
-		p.Fixes = replace(diag.Say("Replace %s by %s", name, model.MachineInstaller), at, model.MachineInstaller)
+		p := problemOnWord(diag.XTargetLetterCase, owner, at, detail(diag.KindValue, name))
+		p.Fixes = replaceFix(diag.Say("Replace %s by %s", name, model.MachineInstaller), at, model.MachineInstaller)
 		return []diag.Problem{p}
 	}
 
@@ -68,12 +68,12 @@ func (s *subject) installer(owner, name string, at source.Place) []diag.Problem 
 		return nil
 	}
 
-	p := onWord(diag.XUnknownInstaller, owner, at, detail(diag.KindName, name))
+	p := problemOnWord(diag.XUnknownInstaller, owner, at, detail(diag.KindName, name))
 	if file := s.installerWithSuffix(name); file != "" {
 		move := source.Move{From: file, To: path.Join(path.Dir(file), name)}
 		p.Fixes = []diag.Fix{{Title: diag.Say("Rename it to %s", name), Moves: []source.Move{move}}}
 	} else if usual := UsualInstaller(name); usual != "" {
-		p.Fixes = replace(diag.Say("Replace %s by %s", name, usual), at, usual)
+		p.Fixes = replaceFix(diag.Say("Replace %s by %s", name, usual), at, usual)
 	} else if !at.IsZero() {
 		load.Suggest(&p, name, near.Among(known, nil), at)
 	}
@@ -82,8 +82,8 @@ func (s *subject) installer(owner, name string, at source.Place) []diag.Problem 
 }
 
 // installerWithSuffix returns a file of the application such as installers/NAME.sh; "" if there is none.
-func (s *subject) installerWithSuffix(name string) string {
-	s.again = true
+func (s *checker) installerWithSuffix(name string) string {
+	s.mustRecheck = true
 	prefix := path.Join(s.result.Base, model.InstallerFile(name)) + "."
 	for _, file := range s.result.All {
 		if suffix, ok := strings.CutPrefix(file, prefix); ok &&
@@ -95,8 +95,9 @@ func (s *subject) installerWithSuffix(name string) string {
 	return ""
 }
 
-// externalInstallers checks the files of external installers (PL-66). A file that no component names may be a README.
-func externalInstallers(s *subject) (found []diag.Problem) {
+// checkExternalInstallers checks the files of external installers (PL-66). A file that no component names may be a
+// README.
+func checkExternalInstallers(s *checker) (found []diag.Problem) {
 	if s.fsys == nil || len(s.result.Installers) == 0 {
 		return nil
 	}
@@ -107,31 +108,31 @@ func externalInstallers(s *subject) (found []diag.Problem) {
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(s.result.Installers)) {
-		f := openRecipes(s).memo.file(s.fsys, s.result.Installers[name])
+		f := getRecipeChecker(s).memo.readFile(s.fsys, s.result.Installers[name])
 		p := diag.Problem{Place: f.place(f.firstLine()), Range: f.rangeOf(f.firstLine())}
 		p.Details = []diag.Detail{detail(diag.KindName, name)}
 		switch {
 		case slices.Contains(KnownInstallers(), name):
 			p.Code = diag.XInstallerBuiltIn
 			found = append(found, p)
-		case users[name] == nil || f.err != nil || isProgram(s.fsys, f.name):
-		case !beginsWith(s.fsys, f.name, "#!"):
+		case users[name] == nil || f.err != nil || isELFBinary(s.fsys, f.name):
+		case !fileStartsWith(s.fsys, f.name, "#!"):
 			p.Code = diag.XInstallerInterpreter
 			found = append(found, p)
 		default:
-			found = append(found, openRecipes(s).locate(lineEnds(users[name], f))...)
+			found = append(found, getRecipeChecker(s).setRanges(checkShebangLineEnd(users[name], f))...)
 		}
 	}
 
 	return found
 }
 
-// isProgram reports whether a file is compiled for Linux, so that it needs no interpreter (elf(5)).
-func isProgram(fsys fs.FS, name string) bool { return beginsWith(fsys, name, "\x7fELF") }
+// isELFBinary reports whether a file is compiled for Linux, so that it needs no interpreter (elf(5)).
+func isELFBinary(fsys fs.FS, name string) bool { return fileStartsWith(fsys, name, "\x7fELF") }
 
 // fileStartsWith reports whether the first bytes of a file are prefix. As for the operating system, a byte order mark
 // counts as content.
-func beginsWith(fsys fs.FS, name, prefix string) bool {
+func fileStartsWith(fsys fs.FS, name, prefix string) bool {
 	f, err := fsys.Open(name)
 	if err != nil {
 		return false

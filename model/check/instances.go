@@ -11,42 +11,43 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// onInstance returns a finding about an instance, on the header of its declaration (DIA-11).
-func onInstance(code diag.Code, path string, i *model.Instance, details ...diag.Detail) diag.Problem {
+// problemOnInstance returns a finding about an instance, on the header of its declaration (DIA-11).
+func problemOnInstance(code diag.Code, path string, i *model.Instance, details ...diag.Detail) diag.Problem {
 	return diag.Problem{Code: code, Place: i.Place(i.Header), On: path, Details: details}
 }
 
-// instanceNames checks the names of instances that a program built.
-func instanceNames(s *subject) (found []diag.Problem) {
+// checkInstanceNames checks the names of instances that a program built.
+func checkInstanceNames(s *checker) (found []diag.Problem) {
 	for k := range s.instances {
 		i := s.instances[k].Instance
-		if !programBuilt(i.Origin) {
+		if !isBuiltByProgram(i.Origin) {
 			continue
 		}
 
-		path := s.path(k)
+		path := s.instancePath(k)
 		switch {
 		case i.Name == "":
-			found = append(found, onInstance(diag.RMEmptyInstanceName, path, i))
+			found = append(found, problemOnInstance(diag.RMEmptyInstanceName, path, i))
 		case !model.IsFlexID(i.Name):
-			found = append(found, onInstance(diag.RMInvalidInstanceName, path, i, detail(diag.KindInstance, path)))
+			found = append(found,
+				problemOnInstance(diag.RMInvalidInstanceName, path, i, detail(diag.KindInstance, path)))
 		}
 
 		if i.Component == "" {
-			found = append(found, onInstance(diag.RMEmptyInstanceComponent, path, i))
+			found = append(found, problemOnInstance(diag.RMEmptyInstanceComponent, path, i))
 		}
 	}
 
 	return found
 }
 
-// instanceParents checks that the component of the parent allows each instance (MOD-95, MOD-96).
-func instanceParents(s *subject) (found []diag.Problem) {
-	if s.sameInstances(func(m *Memo) bool { return m.misplaced }) {
+// checkInstanceParents checks that the component of the parent allows each instance (MOD-95, MOD-96).
+func checkInstanceParents(s *checker) (found []diag.Problem) {
+	if s.canSkipInstanceRule(func(m *Memo) bool { return m.hadParentFindings }) {
 		return nil
 	}
 
-	s.again = s.result.Unsettled
+	s.mustRecheck = s.result.Unsettled
 
 	for _, root := range s.app.Instances {
 		if s.result.Unsettled {
@@ -56,66 +57,72 @@ func instanceParents(s *subject) (found []diag.Problem) {
 		c := s.graph.Component(root.Component)
 		if c != nil && !s.graph.IsRoot(c) {
 			found = append(found,
-				onInstance(diag.RMMissingInstanceParent, "/"+root.Name, root, acceptable(s.graph, c)...))
+				problemOnInstance(diag.RMMissingInstanceParent,
+					"/"+root.Name, root, possibleParentDetails(s.graph, c)...))
 		}
 
-		found = append(found, s.children("/"+root.Name, root)...)
+		found = append(found, s.checkChildInstances("/"+root.Name, root)...)
 	}
 
 	if m := s.options.Memo; m != nil {
-		m.misplaced = s.again || len(found) > 0
+		m.hadParentFindings = s.mustRecheck || len(found) > 0
 	}
 
 	return found
 }
 
 // checkChildInstances reports the instances below parent that the component of their parent cannot contain.
-func (s *subject) children(path string, parent *model.Instance) (found []diag.Problem) {
+func (s *checker) checkChildInstances(path string, parent *model.Instance) (found []diag.Problem) {
 	holder := s.graph.Component(parent.Component)
 	for _, i := range parent.Children {
 		at := path + "/" + i.Name
 		c := s.graph.Component(i.Component)
 		switch {
 		case holder == nil || c == nil || s.graph.MayContain(holder, c):
-		case s.unsure(holder) || s.unsure(c) || s.meant(c.Name) || s.meant(holder.Name) || s.mayHold(holder):
-			s.again = true
+		case s.hasUnknownProperties(holder) || s.hasUnknownProperties(c) || s.isProbablyIntended(c.Name) ||
+			s.isProbablyIntended(holder.Name) || s.hasUndeclaredChild(holder):
+			s.mustRecheck = true
 		default:
-			p := onInstance(diag.RMInvalidInstanceParent, at, i, acceptable(s.graph, c)...)
-			p.Related = related(parent.Place(parent.Header), diag.Say("inside this one"))
+			p := problemOnInstance(diag.RMInvalidInstanceParent, at, i, possibleParentDetails(s.graph, c)...)
+			p.Related = relatedPlace(parent.Place(parent.Header), diag.Say("inside this one"))
 			found = append(found, p)
 		}
 
-		found = append(found, s.children(at, i)...)
+		found = append(found, s.checkChildInstances(at, i)...)
 	}
 
 	return found
 }
 
-// acceptable returns the possible parents of c as details, sorted by name (DIA-30).
-func acceptable(g *model.Graph, c *model.Component) (out []diag.Detail) {
+// possibleParentDetails returns the possible parents of c as details, sorted by name (DIA-30).
+func possibleParentDetails(g *model.Graph, c *model.Component) (out []diag.Detail) {
 	for _, a := range g.Ancestors(c) {
 		out = append(out, detail(diag.KindExpected, a.Name))
 	}
 	return out
 }
 
-// instanceValues checks the variables that each instance sets, and those without a value.
-func instanceValues(s *subject) (found []diag.Problem) {
-	v := valueCheck{subject: s, open: make([]openList, s.graph.Len()), taken: make(map[portClash]givenPort)}
-	changed, known := s.changedExports()
-	s.again = false
+// checkInstanceValues checks the variables that each instance sets, and those without a value.
+func checkInstanceValues(s *checker) (found []diag.Problem) {
+	v := valueChecker{
+		checker:     s,
+		unsetByRank: make([]unsetExports, s.graph.Len()),
+		takenPorts:  make(map[machinePort]portAssignment),
+	}
+	changed, known := s.componentsWithChangedExports()
+	s.mustRecheck = false
 	for k := range s.instances {
 		if l := &s.instances[k]; l.component != nil && (!known || changed[l.component]) {
-			v.at = k
-			v.located = l
+			v.index = k
+			v.instanceNode = l
 			v.exports = s.graph.Exports(l.component)
-			found = append(found, v.overrides()...)
-			found = append(found, v.missing()...)
+			found = append(found, v.checkOverrides()...)
+			found = append(found, v.checkMissingValues()...)
 		}
 	}
 
 	if m := s.options.Memo; m != nil {
-		m.odd = s.again || len(found) > 0
+		m.hadValueFindings = s.mustRecheck || len(found) > 0
 	}
 
 	return found
@@ -123,13 +130,13 @@ func instanceValues(s *subject) (found []diag.Problem) {
 
 // componentsWithChangedExports returns the components whose instances may have new findings since the previous check,
 // which had none. It returns false if this is not known, or if two instances may now share a port.
-func (s *subject) changedExports() (map[*model.Component]bool, bool) {
-	if !s.sameInstances(func(m *Memo) bool { return m.odd }) {
+func (s *checker) componentsWithChangedExports() (map[*model.Component]bool, bool) {
+	if !s.canSkipInstanceRule(func(m *Memo) bool { return m.hadValueFindings }) {
 		return nil, false
 	}
 
-	changed := make(map[*model.Component]bool, len(s.since.Components))
-	for _, c := range s.since.Components {
+	changed := make(map[*model.Component]bool, len(s.changes.Components))
+	for _, c := range s.changes.Components {
 		if slices.ContainsFunc(s.graph.Exports(c), model.Variable.RandomPort) {
 			return nil, false
 		}
@@ -140,26 +147,27 @@ func (s *subject) changedExports() (map[*model.Component]bool, bool) {
 }
 
 // valueChecker checks the variable values of one instance at a time.
-type valueCheck struct {
-	*subject
-	*located
-	at      int
+type valueChecker struct {
+	*checker
+	*instanceNode
+	index   int
 	exports []model.Variable
 	// matches holds, for each override, the exports that it changes.
 	matches []model.Match
 	// unsetByRank is indexed by the rank of the component.
-	open  []openList
-	taken map[portClash]givenPort
+	unsetByRank []unsetExports
+	takenPorts  map[machinePort]portAssignment
 }
 
 // unsetExports holds the indexes of the exports of a component that have no value.
-type openList struct {
-	known bool
-	list  []int
+type unsetExports struct {
+	computed bool
+	indexes  []int
 }
 
-// overrides checks that each override matches exactly one exported variable (MOD-110) and changes its value (MOD-114).
-func (v *valueCheck) overrides() (found []diag.Problem) {
+// checkOverrides checks that each override matches exactly one exported variable (MOD-110) and changes its value
+// (MOD-114).
+func (v *valueChecker) checkOverrides() (found []diag.Problem) {
 	v.matches = v.matches[:0]
 	for n := range v.Overrides {
 		o := &v.Overrides[n]
@@ -169,29 +177,32 @@ func (v *valueCheck) overrides() (found []diag.Problem) {
 		case o.Name == model.ForProperty && len(m.Local) == 0: // checkConsumers checks this property.
 			continue
 		case m.Full >= 0:
-			found = append(found, v.value(o, m.Full)...)
-			found = append(found, v.partial(o)...)
+			found = append(found, v.checkOverrideValue(o, m.Full)...)
+			found = append(found, v.checkPartialOverride(o)...)
 		case len(m.Local) == 1:
-			found = append(found, v.value(o, m.Local[0])...)
+			found = append(found, v.checkOverrideValue(o, m.Local[0])...)
 		case len(m.Local) > 1:
 			if !v.graph.OneVariable(v.exports, m.Local) {
-				found = append(found, v.ambiguous(o, m.Local))
+				found = append(found, v.ambiguousOverrideProblem(o, m.Local))
 			}
-			found = append(found, v.port(o, m.Local)...)
+			found = append(found, v.checkPortOverride(o, m.Local)...)
 		case isGraphProperty(o.Name):
-			p := onInstance(diag.XGraphPropertyInInstance, v.path(v.at), v.Instance, detail(diag.KindName, o.Name))
+			p := problemOnInstance(diag.XGraphPropertyInInstance,
+				v.instancePath(v.index), v.Instance, detail(diag.KindName, o.Name))
 			p.Place = v.Place(o.Span)
 			found = append(found, p)
-		case v.unsure(v.component) || v.result.Unsettled: // the variable may be declared in an unreadable part
-			v.again = true
+		case v.hasUnknownProperties(v.component) || v.result.Unsettled:
+			// the variable may be declared in an unreadable part
+			v.mustRecheck = true
 		default:
-			found = append(found, v.magic(o))
+			found = append(found, v.undeclaredVariableProblem(o))
 		}
 
-		found = append(found, v.suspiciousOverride(o, m)...)
+		found = append(found, v.checkSuspiciousOverride(o, m)...)
 		if strings.Contains(o.Value, "$(") {
-			see := func() visible { return v.visibleInInstance(v.at) }
-			found = append(found, v.unknownReferences(o.Value, v.path(v.at), v.Place(o.ValueSpan), see)...)
+			see := func() referenceScope { return v.scopeOfInstance(v.index) }
+			found = append(found,
+				v.checkUnknownReferences(o.Value, v.instancePath(v.index), v.Place(o.ValueSpan), see)...)
 		}
 	}
 
@@ -199,25 +210,26 @@ func (v *valueCheck) overrides() (found []diag.Problem) {
 }
 
 // checkOverrideValue checks an override of the export at index k.
-func (v *valueCheck) value(o *model.Override, k int) []diag.Problem {
+func (v *valueChecker) checkOverrideValue(o *model.Override, k int) []diag.Problem {
 	export := &v.exports[k]
 	switch {
 	case export.Random:
-		return v.port(o, []int{k})
-	case !export.Value.Set || export.Value.Text != o.Value || v.setTwice(o, k):
+		return v.checkPortOverride(o, []int{k})
+	case !export.Value.Set || export.Value.Text != o.Value || v.isSetTwice(o, k):
 		return nil
 	}
 
-	p := onInstance(diag.XUselessOverride, v.path(v.at), v.Instance, detail(diag.KindVariable, o.Name))
+	p := problemOnInstance(diag.XUselessOverride, v.instancePath(v.index),
+		v.Instance, detail(diag.KindVariable, o.Name))
 	p.Place = v.Place(source.Span{Start: o.Span.Start, End: max(o.Span.End, o.ValueSpan.End)})
-	p.Related = related(v.variable(v.component, export.Name), diag.Say("it has this value here"))
-	p.Fixes = v.dropLine(diag.Say("Remove the line"), p.Place)
+	p.Related = relatedPlace(v.variablePlace(v.component, export.Name), diag.Say("it has this value here"))
+	p.Fixes = v.removeLineFix(diag.Say("Remove the line"), p.Place)
 
 	return []diag.Problem{p}
 }
 
-// setTwice reports whether another override changes the same export, by its local or full name (MOD-112).
-func (v *valueCheck) setTwice(o *model.Override, k int) bool {
+// isSetTwice reports whether another override changes the same export, by its local or full name (MOD-112).
+func (v *valueChecker) isSetTwice(o *model.Override, k int) bool {
 	for n := range v.Overrides {
 		if other := &v.Overrides[n]; other != o {
 			if m := model.Overridden(v.exports, other.Name); m.Full == k || slices.Contains(m.Local, k) {
@@ -231,50 +243,51 @@ func (v *valueCheck) setTwice(o *model.Override, k int) bool {
 
 // checkPortOverride checks that the value given to a random port is a port number (MOD-113), and that no other instance
 // on the machine has the same port (MOD-122).
-func (v *valueCheck) port(o *model.Override, changed []int) []diag.Problem {
+func (v *valueChecker) checkPortOverride(o *model.Override, changed []int) []diag.Problem {
 	if !slices.ContainsFunc(changed, func(k int) bool { return v.exports[k].RandomPort() }) {
 		return nil
 	}
 
 	if !isPortNumber(o.Value) {
-		p := onInstance(diag.XInvalidPort, v.path(v.at), v.Instance, detail(diag.KindValue, o.Value))
+		p := problemOnInstance(diag.XInvalidPort, v.instancePath(v.index), v.Instance, detail(diag.KindValue, o.Value))
 		p.Place = valuePlace(&v.Origin, o.Span, o.ValueSpan)
 		return []diag.Problem{p}
 	}
 
-	return v.portConflict(v.taken, v.at, o)
+	return v.checkPortConflict(v.takenPorts, v.index, o)
 }
 
 // checkMissingValues reports published variables without a value (MOD-116). Addresses and random ports are exempt,
 // because they get their values later.
-func (v *valueCheck) missing() (found []diag.Problem) {
-	open := &v.open[v.rank]
-	if !open.known {
-		open.known = true
-		open.list = withoutValue(v.exports)
+func (v *valueChecker) checkMissingValues() (found []diag.Problem) {
+	open := &v.unsetByRank[v.rank]
+	if !open.computed {
+		open.computed = true
+		open.indexes = indexesWithoutValue(v.exports)
 	}
 
-	for _, k := range open.list {
-		if _, local := model.SplitName(v.exports[k].Name); v.sets(k) || v.result.UnreadOfInstances(local) {
+	for _, k := range open.indexes {
+		if _, local := model.SplitName(v.exports[k].Name); v.overridesExport(k) || v.result.UnreadOfInstances(local) {
 			continue
 		}
 
-		if v.unsure(v.component) { // its value may be in an unreadable part
-			v.again = true
+		if v.hasUnknownProperties(v.component) { // its value may be in an unreadable part
+			v.mustRecheck = true
 			return nil
 		}
 
-		p := onInstance(diag.RMMissingVariableValue, v.path(v.at),
+		p := problemOnInstance(diag.RMMissingVariableValue, v.instancePath(v.index),
 			v.Instance, detail(diag.KindVariable, v.exports[k].Name))
-		p.Related = exact(v.variable(v.component, v.exports[k].Name), diag.Say("declared here without a value"))
+		p.Related = exactPlace(v.variablePlace(v.component, v.exports[k].Name),
+			diag.Say("declared here without a value"))
 		found = append(found, p)
 	}
 
 	return found
 }
 
-// sets reports whether an override of the instance changes the export at a position.
-func (v *valueCheck) sets(k int) bool {
+// overridesExport reports whether an override of the instance changes the export at a position.
+func (v *valueChecker) overridesExport(k int) bool {
 	return slices.ContainsFunc(v.matches, func(m model.Match) bool {
 		return m.Full == k ||
 			slices.Contains(m.Local, k)
@@ -283,9 +296,10 @@ func (v *valueCheck) sets(k int) bool {
 
 // ambiguousOverrideProblem returns the finding for a local name that sets several exports. The fix writes an override
 // for each full name, because other components may import any of them.
-func (v *valueCheck) ambiguous(o *model.Override, local []int) diag.Problem {
-	p := onInstance(diag.RMAmbiguousOverriding, v.path(v.at), v.Instance, detail(diag.KindVariable, o.Name))
-	p.Related = exact(v.Place(o.Span), diag.Say("set here"))
+func (v *valueChecker) ambiguousOverrideProblem(o *model.Override, local []int) diag.Problem {
+	p := problemOnInstance(diag.RMAmbiguousOverriding,
+		v.instancePath(v.index), v.Instance, detail(diag.KindVariable, o.Name))
+	p.Related = exactPlace(v.Place(o.Span), diag.Say("set here"))
 
 	var open []string
 	alike := true
@@ -298,21 +312,21 @@ func (v *valueCheck) ambiguous(o *model.Override, local []int) diag.Problem {
 		}
 	}
 
-	p.Fixes = v.fullNames(o, open)
+	p.Fixes = v.expandToFullNamesFix(o, open)
 	if !alike { // The variables are unrelated, and the user probably means only one of them.
 		for _, full := range open {
-			p.Fixes = append(p.Fixes, replace(diag.Say("Write %s", full), v.Place(o.Span), full)...)
+			p.Fixes = append(p.Fixes, replaceFix(diag.Say("Write %s", full), v.Place(o.Span), full)...)
 		}
 	}
 
 	return p
 }
 
-// fullNames returns the fix that replaces an override by one for each full name.
-func (v *valueCheck) fullNames(o *model.Override, names []string) []diag.Fix {
+// expandToFullNamesFix returns the fix that replaces an override by one for each full name.
+func (v *valueChecker) expandToFullNamesFix(o *model.Override, names []string) []diag.Fix {
 	at := v.Place(o.Span)
 	value := v.Place(o.ValueSpan)
-	text := v.text(at.File)
+	text := v.fileText(at.File)
 	if len(names) == 0 || at.IsZero() || value.Span.End > len(text) {
 		return nil
 	}
@@ -338,8 +352,9 @@ func (v *valueCheck) fullNames(o *model.Override, names []string) []diag.Fix {
 
 // undeclaredVariableProblem returns the finding for an override of a variable that the component does not export, with
 // advice.
-func (v *valueCheck) magic(o *model.Override) diag.Problem {
-	p := onInstance(diag.RMMagicInstanceVariable, v.path(v.at), v.Instance, detail(diag.KindVariable, o.Name))
+func (v *valueChecker) undeclaredVariableProblem(o *model.Override) diag.Problem {
+	p := problemOnInstance(diag.RMMagicInstanceVariable,
+		v.instancePath(v.index), v.Instance, detail(diag.KindVariable, o.Name))
 	advice, found := decl.Habit(o.Name)
 	if !found {
 		known := []string{"name", "count", "channels"}
@@ -350,7 +365,7 @@ func (v *valueCheck) magic(o *model.Override) diag.Problem {
 		advice = diag.Suggestion(nil, known)
 	}
 
-	p.Related = exact(v.Place(o.Span), advice)
+	p.Related = exactPlace(v.Place(o.Span), advice)
 	return p
 }
 
@@ -363,8 +378,8 @@ func isGraphProperty(name string) bool {
 	return false
 }
 
-// withoutValue returns the positions of exports without a value.
-func withoutValue(exports []model.Variable) (list []int) {
+// indexesWithoutValue returns the positions of exports without a value.
+func indexesWithoutValue(exports []model.Variable) (list []int) {
 	for k, v := range exports {
 		if !v.Value.Set && !v.Random && !model.IsNetworkName(v.Name) {
 			list = append(list, k)
@@ -373,16 +388,16 @@ func withoutValue(exports []model.Variable) (list []int) {
 	return list
 }
 
-// variable returns the place where a variable of c is declared: by c, by a super component, or by a facet.
-func (s *subject) variable(c *model.Component, full string) source.Place {
+// variablePlace returns the place where a variable of c is declared: by c, by a super component, or by a facet.
+func (s *checker) variablePlace(c *model.Component, full string) source.Place {
 	for _, super := range s.graph.Supers(c) {
-		if at := declared(super.Name, super.Origin, super.Exports, full); !at.IsZero() {
+		if at := lastDeclarationPlace(super.Name, super.Origin, super.Exports, full); !at.IsZero() {
 			return at
 		}
 	}
 
 	for _, f := range s.graph.FacetsOf(c) {
-		if at := declared(f.Name, f.Origin, f.Exports, full); !at.IsZero() {
+		if at := lastDeclarationPlace(f.Name, f.Origin, f.Exports, full); !at.IsZero() {
 			return at
 		}
 	}
@@ -392,7 +407,7 @@ func (s *subject) variable(c *model.Component, full string) source.Place {
 
 // lastDeclarationPlace returns the place of the last declaration of a variable in a list, because the last declaration
 // takes effect.
-func declared(owner string, o model.Origin, list []model.Variable, full string) source.Place {
+func lastDeclarationPlace(owner string, o model.Origin, list []model.Variable, full string) source.Place {
 	for _, v := range slices.Backward(list) {
 		if model.FullName(owner, v.Name) == full {
 			return o.Place(v.Span)

@@ -19,19 +19,19 @@ type jobFile struct {
 }
 
 // readJobs reads the jobs of the application.
-func (s *subject) readJobs() (list []jobFile) {
-	for _, f := range s.scripts(job.Dir, job.Ext) {
+func (s *checker) readJobs() (list []jobFile) {
+	for _, f := range s.filesWithExt(job.Dir, job.Ext) {
 		list = append(list, jobFile{job.ParseFile(f.Name, bareName(f.Name, job.Ext), f.Text), f.Name})
 	}
 	return list
 }
 
 // checkJobs reports the findings of each job file, and jobs whose command does not exist.
-func scheduled(s *subject) (found []diag.Problem) {
+func checkJobs(s *checker) (found []diag.Problem) {
 	for _, j := range s.readJobs() {
 		found = append(found, j.Problems...)
 		for _, fault := range j.Faults[len(j.Problems):] {
-			found = append(found, s.jobFault(j, fault))
+			found = append(found, s.jobFaultToProblem(j, fault))
 		}
 
 		if names := s.commandNames(); j.Command != "" && !slices.Contains(names, j.Command) {
@@ -47,7 +47,7 @@ func scheduled(s *subject) (found []diag.Problem) {
 				properties.Soften(&p)
 			}
 
-			suggest(&p, j.Command, names)
+			addSuggestions(&p, j.Command, names)
 			found = append(found, p)
 		}
 	}
@@ -55,7 +55,7 @@ func scheduled(s *subject) (found []diag.Problem) {
 	return found
 }
 
-func (s *subject) jobFault(j jobFile, f job.Fault) diag.Problem {
+func (s *checker) jobFaultToProblem(j jobFile, f job.Fault) diag.Problem {
 	p := diag.Problem{Code: f.Code, Place: source.Place{File: j.file, Span: f.At}, On: j.Name}
 	switch f.Code {
 	case diag.XJobIncomplete:
@@ -67,7 +67,7 @@ func (s *subject) jobFault(j jobFile, f job.Fault) diag.Problem {
 
 		if f.Word == job.KeyName && f.At.Len() == 0 {
 			at, text := j.Keys.Room(f.Word, path.Base(j.ID))
-			p.Fixes = replace(diag.Say("Add %s", f.Word), source.Place{
+			p.Fixes = replaceFix(diag.Say("Add %s", f.Word), source.Place{
 				File: j.file,
 				Span: source.Span{Start: at, End: at},
 			}, text)
@@ -75,7 +75,7 @@ func (s *subject) jobFault(j jobFile, f job.Fault) diag.Problem {
 
 	case diag.XJobTime:
 		p.Details = []diag.Detail{detail(diag.KindUnrecognized, f.Word)}
-		p.Related = related(p.Place, f.Reason)
+		p.Related = relatedPlace(p.Place, f.Reason)
 	}
 
 	return p
@@ -83,7 +83,7 @@ func (s *subject) jobFault(j jobFile, f job.Fault) diag.Problem {
 
 // addSuggestions adds to a finding the valid words that are similar to the wrong word, or all valid words if none is
 // similar.
-func suggest(p *diag.Problem, word string, words []string) {
+func addSuggestions(p *diag.Problem, word string, words []string) {
 	if len(words) > 0 {
 		load.Suggest(p, word, near.Among(words, nil), p.Place)
 	}

@@ -27,48 +27,48 @@ type Memo struct {
 	// result is the load result of the previous check. It is nil before the first check.
 	result *load.Result
 	fsys   fs.FS
-	around surroundings
+	inputs ruleInputs
 	// componentsToRecheck and facetsToRecheck are the types that had findings, or whose findings depend on other data.
-	loud, loudFacets []voice
+	componentsToRecheck, facetsToRecheck []recheckEntry
 	// folders are the names of the recipe folders, sorted.
 	folders []string
 	// nameRulesToRerun is the set of name rules that had findings.
-	names ruleSet
+	nameRulesToRerun ruleSet
 	// hadDeadlocks is true if there were deadlocks. hadUnsatisfiedImports is true if instances were waiting for an
 	// import.
-	stuck, open bool
+	hadDeadlocks, hadUnsatisfiedImports bool
 	// hadParentFindings is true if the parents of instances had findings. hadValueFindings is true if the values of
 	// instances had findings, or may have some later.
-	misplaced, odd bool
+	hadParentFindings, hadValueFindings bool
 	// hadSharedPorts is true if instances shared a port.
-	ports  bool
-	counts []int32
+	hadSharedPorts bool
+	instanceCounts []int32
 	// types are the names of all types, prepared for comparison.
 	types *near.Known
 }
 
 // ruleInputs is the data, besides the graph, that the rules for single declarations depend on.
-type surroundings struct {
-	recipe, holes, loose, beside, files bool
-	base, exports, installers           string
-	graph                               string
+type ruleInputs struct {
+	isRecipe, hasHoles, isLoose, hasOtherApps, hasFiles bool
+	base, exports, installers                           string
+	graphFile                                           string
 }
 
-func (s *subject) surroundings() surroundings {
+func (s *checker) currentInputs() ruleInputs {
 	var exports strings.Builder
 	for _, e := range s.app.Descriptor.Exports {
 		exports.WriteString(e.Variable + "\n")
 	}
 
-	return surroundings{
-		recipe:  s.result.Recipe,
-		holes:   s.result.Holes,
-		loose:   s.result.Loose,
-		beside:  len(s.options.Beside) > 0,
-		files:   s.fsys != nil,
-		base:    s.result.Base,
-		graph:   s.result.GraphFile,
-		exports: exports.String(),
+	return ruleInputs{
+		isRecipe:     s.result.Recipe,
+		hasHoles:     s.result.Holes,
+		isLoose:      s.result.Loose,
+		hasOtherApps: len(s.options.Beside) > 0,
+		hasFiles:     s.fsys != nil,
+		base:         s.result.Base,
+		graphFile:    s.result.GraphFile,
+		exports:      exports.String(),
 		installers: strings.Join(slices.Concat(s.settings.Installers, slices.Sorted(maps.Keys(s.result.Installers))),
 			"\n"),
 	}
@@ -76,49 +76,50 @@ func (s *subject) surroundings() surroundings {
 
 // compareWithMemo determines what has changed since the previous check, and whether the results of that check can be
 // reused.
-func (s *subject) remember() {
+func (s *checker) compareWithMemo() {
 	m := s.options.Memo
 	if m == nil || m.result == nil {
 		return
 	}
 
 	if s.result.SameFiles(m.result) {
-		s.shared.folders = m.folders
+		s.cache.folders = m.folders
 	}
 
-	s.since, s.known = s.graph.Since(m.result.App.Graph)
-	if s.known {
-		s.known = m.around == s.surroundings()
+	s.changes, s.changesKnown = s.graph.Since(m.result.App.Graph)
+	if s.changesKnown {
+		s.changesKnown = m.inputs == s.currentInputs()
 	}
 }
 
 // saveMemo stores the results for the next check.
-func (s *subject) keep() {
+func (s *checker) saveMemo() {
 	if m := s.options.Memo; m != nil {
 		m.result = s.result
 		m.fsys = s.fsys
-		m.around = s.surroundings()
-		m.counts = s.counts
-		m.folders = s.shared.folders
+		m.inputs = s.currentInputs()
+		m.instanceCounts = s.instanceCounts
+		m.folders = s.cache.folders
 	}
 }
 
 // canSkipDependencyRule reports whether a rule about dependencies and numbers of instances cannot have a new finding,
 // because it had none in the previous check and nothing relevant has changed.
-func (s *subject) unchanged(found func(*Memo) bool) bool {
+func (s *checker) canSkipDependencyRule(hadFindings func(*Memo) bool) bool {
 	m := s.options.Memo
-	return s.known && !found(m) && s.graph.Alike(m.result.App.Graph) && slices.Equal(s.counts, m.counts)
+	return s.changesKnown && !hadFindings(m) && s.graph.Alike(m.result.App.Graph) &&
+		slices.Equal(s.instanceCounts, m.instanceCounts)
 }
 
 // canSkipInstanceRule reports whether a rule about instances cannot have a new finding, because it had none in the
 // previous check and the instances and their relations are unchanged.
-func (s *subject) sameInstances(found func(*Memo) bool) bool {
+func (s *checker) canSkipInstanceRule(hadFindings func(*Memo) bool) bool {
 	m := s.options.Memo
-	return s.known && !s.since.Shape && !found(m) && s.result.SameInstances(m.result)
+	return s.changesKnown && !s.changes.Shape && !hadFindings(m) && s.result.SameInstances(m.result)
 }
 
 // recheckEntry is a type together with the rules that must run for it again in the next check.
-type voice struct {
+type recheckEntry struct {
 	name string
 	// rank is the rank of a component. It is valid as long as the shape of the graph is unchanged.
 	rank  int
@@ -132,17 +133,17 @@ const everyRule = ^ruleSet(0)
 
 // task is a type and the rules to run for it.
 type task[T any] struct {
-	about T
-	rank  int
-	rules ruleSet
+	declaration T
+	rank        int
+	rules       ruleSet
 }
 
 // runNameRules runs nameRules. If no name has changed, it runs only the rules that had findings in the previous check.
-func (s *subject) names() (found []diag.Problem) {
+func (s *checker) runNameRules() (found []diag.Problem) {
 	m := s.options.Memo
 	asked := everyRule
-	if s.known && !s.since.Shape && s.result.SameFiles(m.result) {
-		asked = m.names
+	if s.changesKnown && !s.changes.Shape && s.result.SameFiles(m.result) {
+		asked = m.nameRulesToRerun
 	}
 
 	var had ruleSet
@@ -158,20 +159,21 @@ func (s *subject) names() (found []diag.Problem) {
 	}
 
 	if m != nil {
-		m.names = had
+		m.nameRulesToRerun = had
 	}
 
 	return found
 }
 
-// declarations runs the rules for each component and facet, except for those that cannot have new findings.
-func (s *subject) declarations() []diag.Problem {
+// runDeclarationRules runs the rules for each component and facet, except for those that cannot have new findings.
+func (s *checker) runDeclarationRules() []diag.Problem {
 	components, facets := s.worklist()
-	found, loud := ask(s, nil, components, componentRules, func(c *model.Component) string { return c.Name })
-	found, loudFacets := ask(s, found, facets, facetRules, func(f *model.Facet) string { return f.Name })
+	found, componentsToRecheck := runTasks(s, nil, components,
+		componentRules, func(c *model.Component) string { return c.Name })
+	found, facetsToRecheck := runTasks(s, found, facets, facetRules, func(f *model.Facet) string { return f.Name })
 	if m := s.options.Memo; m != nil {
-		m.loud = loud
-		m.loudFacets = loudFacets
+		m.componentsToRecheck = componentsToRecheck
+		m.facetsToRecheck = facetsToRecheck
 	}
 
 	return found
@@ -179,10 +181,10 @@ func (s *subject) declarations() []diag.Problem {
 
 // runTasks runs the rules of each task and appends their findings to found. It also returns the types and rules that
 // must run again in the next check.
-func ask[T any](
-	s *subject, found []diag.Problem, tasks []task[T], rules []func(*subject, T) []diag.Problem, name func(T) string,
-) ([]diag.Problem, []voice) {
-	var loud []voice
+func runTasks[T any](
+	s *checker, found []diag.Problem, tasks []task[T], rules []func(*checker, T) []diag.Problem, name func(T) string,
+) ([]diag.Problem, []recheckEntry) {
+	var toRecheck []recheckEntry
 	for _, j := range tasks {
 		var had ruleSet
 		for k, rule := range rules {
@@ -190,52 +192,52 @@ func ask[T any](
 				continue
 			}
 
-			s.again = false
-			list := rule(s, j.about)
+			s.mustRecheck = false
+			list := rule(s, j.declaration)
 			if len(list) > 0 {
 				found = append(found, list...)
 			}
-			if s.again || len(list) > 0 {
+			if s.mustRecheck || len(list) > 0 {
 				had |= 1 << k
 			}
 		}
 
 		if had != 0 {
-			loud = append(loud, voice{name(j.about), j.rank, had})
+			toRecheck = append(toRecheck, recheckEntry{name(j.declaration), j.rank, had})
 		}
 	}
 
-	return found, loud
+	return found, toRecheck
 }
 
 // worklist returns the rules to run for each declaration: all rules for changed declarations, and for others only those
 // that had findings last time.
-func (s *subject) worklist() (components []task[*model.Component], facets []task[*model.Facet]) {
+func (s *checker) worklist() (components []task[*model.Component], facets []task[*model.Facet]) {
 	m := s.options.Memo
 	names := []string(nil)
 	known := false
-	if s.known {
+	if s.changesKnown {
 		names, known = s.changedRecipes(m)
 	}
 
 	if !known {
-		return everything(s.graph.Components()), everything(s.graph.Facets())
+		return tasksWithAllRules(s.graph.Components()), tasksWithAllRules(s.graph.Facets())
 	}
 
-	components = everything(s.since.Components)
-	facets = everything(s.since.Facets)
+	components = tasksWithAllRules(s.changes.Components)
+	facets = tasksWithAllRules(s.changes.Facets)
 	for _, name := range names {
-		for _, c := range s.readersOf(name) {
+		for _, c := range s.componentsAffectedBy(name) {
 			components = append(components, task[*model.Component]{c, -1, everyRule})
-			facets = append(facets, everything(s.graph.FacetsOf(c))...)
+			facets = append(facets, tasksWithAllRules(s.graph.FacetsOf(c))...)
 		}
 	}
 
 	changed := len(components)
 	changedFacets := len(facets)
 
-	for _, v := range m.loud {
-		if s.since.Shape || v.rank < 0 {
+	for _, v := range m.componentsToRecheck {
+		if s.changes.Shape || v.rank < 0 {
 			v.rank = s.graph.Rank(v.name)
 		}
 		if v.rank >= 0 {
@@ -243,17 +245,17 @@ func (s *subject) worklist() (components []task[*model.Component], facets []task
 		}
 	}
 
-	for _, v := range m.loudFacets {
+	for _, v := range m.facetsToRecheck {
 		if f := s.graph.Facet(v.name); f != nil {
 			facets = append(facets, task[*model.Facet]{f, -1, v.rules})
 		}
 	}
 
-	return once(components, changed), once(facets, changedFacets)
+	return dedupeTasks(components, changed), dedupeTasks(facets, changedFacets)
 }
 
 // tasksWithAllRules returns a task that runs all rules for each type in the list.
-func everything[T any](list []T) []task[T] {
+func tasksWithAllRules[T any](list []T) []task[T] {
 	tasks := make([]task[T], len(list))
 	for k, about := range list {
 		tasks[k] = task[T]{about, -1, everyRule}
@@ -262,7 +264,7 @@ func everything[T any](list []T) []task[T] {
 }
 
 // dedupeTasks removes the later tasks for the types of the first n tasks, because those n tasks already run all rules.
-func once[T comparable](tasks []task[T], n int) []task[T] {
+func dedupeTasks[T comparable](tasks []task[T], n int) []task[T] {
 	if n == 0 {
 		return tasks
 	}
@@ -270,12 +272,12 @@ func once[T comparable](tasks []task[T], n int) []task[T] {
 	seen := make(map[T]bool, n)
 	kept := tasks[:0]
 	for k, j := range tasks {
-		if seen[j.about] {
+		if seen[j.declaration] {
 			continue
 		}
 
 		if k < n {
-			seen[j.about] = true
+			seen[j.declaration] = true
 		}
 
 		kept = append(kept, j)
@@ -286,7 +288,7 @@ func once[T comparable](tasks []task[T], n int) []task[T] {
 
 // changedRecipes returns the recipe files that changed since the last check; false if this is not known, or if files
 // were added or removed.
-func (s *subject) changedRecipes(m *Memo) ([]string, bool) {
+func (s *checker) changedRecipes(m *Memo) ([]string, bool) {
 	if s.fsys == nil {
 		return nil, true
 	}
@@ -301,12 +303,12 @@ func (s *subject) changedRecipes(m *Memo) ([]string, bool) {
 
 // componentsAffectedBy returns the components whose findings depend on a recipe file: the owner of the folder, the
 // components that extend the owner, and the components that the owner extends.
-func (s *subject) readersOf(file string) []*model.Component {
+func (s *checker) componentsAffectedBy(file string) []*model.Component {
 	if s.result.PackageOf(file) != nil || len(s.result.Installers) > 0 {
 		return s.graph.Components()
 	}
 
-	inside, ok := strings.CutPrefix(file, openRecipes(s).root+"/")
+	inside, ok := strings.CutPrefix(file, getRecipeChecker(s).root+"/")
 	if !ok {
 		return nil
 	}

@@ -31,8 +31,8 @@ func TestMemoChangesNothing(t *testing.T) {
 				}
 
 				result := load.Dir(next, load.Options{}, prev)
-				got := texts(check.With(result, next, o))
-				want := texts(check.All(load.Dir(next, load.Options{}, nil), next))
+				got := checkFileBytes(check.With(result, next, o))
+				want := checkFileBytes(check.All(load.Dir(next, load.Options{}, nil), next))
 				if !slices.Equal(got, want) {
 					t.Fatalf("step %d: with a memo\n%s\nwithout\n%s", step, onlyIn(got, want), onlyIn(want, got))
 				}
@@ -47,7 +47,7 @@ func TestMemoChangesNothing(t *testing.T) {
 	}
 }
 
-func texts[T fmt.Stringer](list []T) (out []string) {
+func checkFileBytes[T fmt.Stringer](list []T) (out []string) {
 	for _, p := range list {
 		out = append(out, p.String())
 	}
@@ -116,19 +116,19 @@ func TestMemoOfInstances(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			o := check.Options{Memo: new(check.Memo)}
 			sound := load.Dir(files, load.Options{}, nil)
-			before := texts(check.With(sound, files, o))
+			before := checkFileBytes(check.With(sound, files, o))
 
 			next := files.with(graph, strings.Replace(files.files[graph], change[0], change[1], 1))
 			changed := load.Dir(next, load.Options{}, sound)
-			got := texts(check.With(changed, next, o))
-			want := texts(check.All(load.Dir(next, load.Options{}, nil), next))
+			got := checkFileBytes(check.With(changed, next, o))
+			want := checkFileBytes(check.All(load.Dir(next, load.Options{}, nil), next))
 			if !slices.Equal(got, want) || !slices.ContainsFunc(want,
 				func(p string) bool { return !slices.Contains(before, p) && strings.Contains(p, instances) }) {
 				t.Errorf("with a memo\n%s\nwithout\n%s", strings.Join(got, "\n"), strings.Join(want, "\n"))
 			}
 
 			back := load.Dir(files, load.Options{}, changed)
-			if again := texts(check.With(back, files, o)); !slices.Equal(again, before) {
+			if again := checkFileBytes(check.With(back, files, o)); !slices.Equal(again, before) {
 				t.Errorf("back again\n%s\nat first\n%s", strings.Join(again, "\n"), strings.Join(before, "\n"))
 			}
 		})

@@ -5,12 +5,12 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// neverUsed reports commands that no rule, no job and no other command runs. The rule is off by default, because users
-// may run them manually (DIA-41).
-func neverUsed(s *subject) (found []diag.Problem) {
-	files := s.scripts("commands", commandsExt)
+// checkUnusedCommands reports commands that no rule, no job and no other command runs. The rule is off by default,
+// because users may run them manually (DIA-41).
+func checkUnusedCommands(s *checker) (found []diag.Problem) {
+	files := s.filesWithExt("commands", commandsExt)
 	used := make(map[string]bool)
-	for _, r := range s.runScripts() {
+	for _, r := range s.commandResults() {
 		for _, in := range r.Instructions {
 			if in.Kind == command.Execute && in.Command.Text != r.File.Command {
 				used[in.Command.Text] = true
@@ -18,7 +18,7 @@ func neverUsed(s *subject) (found []diag.Problem) {
 		}
 	}
 
-	for _, name := range s.runByRules() {
+	for _, name := range s.commandsRunByRules() {
 		used[name] = true
 	}
 

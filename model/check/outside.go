@@ -9,22 +9,22 @@ import (
 	"github.com/roboconf/workbench/model/near"
 )
 
-// unboundPrefixes reports external imports that no known application satisfies (MOD-133, MOD-134). It reports nothing
-// if no other application is known.
-func unboundPrefixes(s *subject, c *model.Component) (found []diag.Problem) {
+// checkUnboundPrefixes reports external imports that no known application satisfies (MOD-133, MOD-134). It reports
+// nothing if no other application is known.
+func checkUnboundPrefixes(s *checker, c *model.Component) (found []diag.Problem) {
 	if len(s.options.Beside) == 0 || !slices.ContainsFunc(c.Imports, func(i model.Import) bool { return i.External }) {
 		return nil
 	}
 
-	known := s.outsidePrefixes()
-	s.again = true
+	known := s.externalPrefixes()
+	s.mustRecheck = true
 	for _, i := range c.Imports {
 		if !i.External || slices.Contains(known, i.Prefix) {
 			continue
 		}
 
 		at := c.Place(i.Span)
-		p := onWord(diag.XUnboundExternalPrefix, c.Name, at, detail(diag.KindName, i.Prefix))
+		p := problemOnWord(diag.XUnboundExternalPrefix, c.Name, at, detail(diag.KindName, i.Prefix))
 		at.Span.End = at.Span.Start + len(i.Prefix)
 		load.Suggest(&p, i.Prefix, near.Among(known, nil), at)
 		found = append(found, p)
@@ -33,8 +33,8 @@ func unboundPrefixes(s *subject, c *model.Component) (found []diag.Problem) {
 	return found
 }
 
-// outsidePrefixes returns the prefixes that the known applications export externally, this one included, sorted.
-func (s *subject) outsidePrefixes() (known []string) {
+// externalPrefixes returns the prefixes that the known applications export externally, this one included, sorted.
+func (s *checker) externalPrefixes() (known []string) {
 	for _, app := range append([]*model.Application{s.app}, s.options.Beside...) {
 		if prefix := app.Descriptor.ExportsPrefix; prefix != "" {
 			known = append(known, prefix)
@@ -44,10 +44,11 @@ func (s *subject) outsidePrefixes() (known []string) {
 	return slices.Compact(known)
 }
 
-// prefixIsLocal reports an external prefix that is also the name of a type, because both are easily confused (MOD-131).
-func prefixIsLocal(s *subject) []diag.Problem {
+// checkPrefixIsNotType reports an external prefix that is also the name of a type, because both are easily confused
+// (MOD-131).
+func checkPrefixIsNotType(s *checker) []diag.Problem {
 	prefix := s.app.Descriptor.ExportsPrefix
-	if prefix == "" || !s.described() {
+	if prefix == "" || !s.hasDescriptor() {
 		return nil
 	}
 
@@ -60,9 +61,9 @@ func prefixIsLocal(s *subject) []diag.Problem {
 		return nil
 	}
 
-	p := diag.Problem{Code: diag.XPrefixIsLocal, Place: s.onKey(load.KeyExportsPrefix)}
+	p := diag.Problem{Code: diag.XPrefixIsLocal, Place: s.descriptorKeyPlace(load.KeyExportsPrefix)}
 	p.Details = []diag.Detail{detail(diag.KindName, prefix)}
-	p.Related = related(header(*o), diag.Say("a type of that name"))
+	p.Related = relatedPlace(headerPlace(*o), diag.Say("a type of that name"))
 
 	return []diag.Problem{p}
 }

@@ -16,7 +16,7 @@ import (
 // isDroppedForPackages reports whether a finding is omitted for an application that uses packages. Inside a package, it
 // omits hints, which the user cannot act on, and findings that only mean that the application does not use the whole
 // package. Elsewhere it omits the hints about other tools, because those tools cannot read packages at all.
-func (s *subject) droppedForPackages(p diag.Problem) bool {
+func (s *checker) isDroppedForPackages(p diag.Problem) bool {
 	if s.result.PackageOf(p.Place.File) == nil {
 		return p.Level() == diag.Hint && (p.Code == diag.XCmdExtension || p.Code == diag.XRuleExtension ||
 			p.Code == diag.XRandomInherited)
@@ -26,16 +26,16 @@ func (s *subject) droppedForPackages(p diag.Problem) bool {
 	case diag.XUnusedExport, diag.XUnusedFacet, diag.XNeverInstantiated, diag.XValuelessExport, diag.XSimilarNames:
 		return true
 	case diag.RMUnresolvableVariable, diag.RMUnresolvableFacetVariable:
-		return !s.waitsInVain(p.On)
+		return !s.importsUndeclaredVariable(p.On)
 	}
 
-	return p.Level() == diag.Hint || droppedForRecipes(p)
+	return p.Level() == diag.Hint || isDroppedForRecipes(p)
 }
 
 // importsUndeclaredVariable reports whether a component imports a variable that no type declares. An import from a
 // facet that no component has does not count: the application may add a provider, and until then the finding is
 // reported on the instances.
-func (s *subject) waitsInVain(component string) bool {
+func (s *checker) importsUndeclaredVariable(component string) bool {
 	c := s.graph.Component(component)
 	if c == nil {
 		return true
@@ -50,9 +50,10 @@ func (s *subject) waitsInVain(component string) bool {
 	return false
 }
 
-// adviseAdding returns the command that adds a provider of an import, as a related place. It returns nil unless the
-// prefix is a facet that a built-in package provides, and the application has no type of its own with such a name.
-func (s *subject) adviseAdding(c *model.Component, i model.Import) []diag.Related {
+// suggestProviderPackage returns the command that adds a provider of an import, as a related place. It returns nil
+// unless the prefix is a facet that a built-in package provides, and the application has no type of its own with such a
+// name.
+func (s *checker) suggestProviderPackage(c *model.Component, i model.Import) []diag.Related {
 	if i.External || !slices.Contains(packages.ServiceFacets, i.Prefix) {
 		return nil
 	}
@@ -64,11 +65,12 @@ func (s *subject) adviseAdding(c *model.Component, i model.Import) []diag.Relate
 		return nil
 	}
 
-	return related(s.declaration(c, i), diag.Say("to get it, run roboconf add %s; in the workbench, ^K C", i.Prefix))
+	return relatedPlace(s.importPlace(c, i),
+		diag.Say("to get it, run roboconf add %s; in the workbench, ^K C", i.Prefix))
 }
 
 // checkPackageLock compares the packages with the lock file.
-func lockedPackages(s *subject) (found []diag.Problem) {
+func checkPackageLock(s *checker) (found []diag.Problem) {
 	file := path.Join(s.result.Base, packages.LockFile)
 	if s.fsys == nil || (len(s.result.Packages) == 0 && !s.result.Has(file)) {
 		return nil
@@ -102,7 +104,7 @@ func lockedPackages(s *subject) (found []diag.Problem) {
 }
 
 // packageSums returns the checksums of the packages by folder. It reads only the packages that have changed.
-func (s *subject) packageSums() map[string]string {
+func (s *checker) packageSums() map[string]string {
 	sums := map[string]string{}
 	if m := s.options.Memo; m != nil {
 		if m.result != nil {

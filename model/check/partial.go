@@ -16,13 +16,13 @@ type partialOverride struct {
 	// unset holds the other names of the variable that get no value at the same place.
 	unset []model.Variable
 	// isOnlyNameSet is true if none of the other names gets a value.
-	alone bool
+	isOnlyNameSet bool
 }
 
 // findPartialOverride returns the names of a variable that an override of the name full leaves unset. isSet reports
 // whether the same place gives a value to a name. ok is false if all names are set, or if the variable is not
 // inherited.
-func (s *subject) partialOf(exports []model.Variable, full, value string, isSet func(string) bool) (
+func (s *checker) findPartialOverride(exports []model.Variable, full, value string, isSet func(string) bool) (
 	o partialOverride, ok bool,
 ) {
 	_, local := model.SplitName(full)
@@ -38,13 +38,13 @@ func (s *subject) partialOf(exports []model.Variable, full, value string, isSet 
 		}
 	}
 
-	o.alone = len(o.unset) == len(names)-1
+	o.isOnlyNameSet = len(o.unset) == len(names)-1
 	return o, len(o.unset) > 0
 }
 
 // differingValueDetails returns the details of a finding if the recipes of an instance or its importers get a value
 // other than the override. Otherwise it returns nil. Variables without a value have a finding of their own.
-func (s *subject) differing(o partialOverride, component string) (details []diag.Detail) {
+func (s *checker) differingValueDetails(o partialOverride, component string) (details []diag.Detail) {
 	for _, v := range o.unset {
 		prefix, _ := model.SplitName(v.Name)
 		external := slices.ContainsFunc(s.app.Descriptor.Exports, func(e model.Export) bool {
@@ -65,25 +65,25 @@ func (s *subject) differing(o partialOverride, component string) (details []diag
 
 // checkPartialOverride reports an override by full name that does not reach both the recipes of the instance and its
 // importers.
-func (v *valueCheck) partial(o *model.Override) []diag.Problem {
-	part, ok := v.partialOf(v.exports, o.Name, o.Value, func(name string) bool {
+func (v *valueChecker) checkPartialOverride(o *model.Override) []diag.Problem {
+	part, ok := v.findPartialOverride(v.exports, o.Name, o.Value, func(name string) bool {
 		return slices.ContainsFunc(v.Overrides, func(other model.Override) bool { return other.Name == name })
 	})
 	if !ok || syntax.IsInstanceProperty(part.local) { // "name" or "count" would not set the variable
 		return nil
 	}
 
-	v.again = true // the result depends on the imports of other components
+	v.mustRecheck = true // the result depends on the imports of other components
 
-	details := v.differing(part, v.component.Name)
+	details := v.differingValueDetails(part, v.component.Name)
 	if details == nil {
 		return nil
 	}
 
-	p := onInstance(diag.XPartialOverride, v.path(v.at), v.Instance, details...)
+	p := problemOnInstance(diag.XPartialOverride, v.instancePath(v.index), v.Instance, details...)
 	p.Place = v.Place(o.Span)
-	if part.alone {
-		p.Fixes = replace(diag.Say("Write %s", part.local), p.Place, part.local)
+	if part.isOnlyNameSet {
+		p.Fixes = replaceFix(diag.Say("Write %s", part.local), p.Place, part.local)
 	}
 
 	return []diag.Problem{p}
@@ -91,7 +91,7 @@ func (v *valueCheck) partial(o *model.Override) []diag.Problem {
 
 // checkPartialExportKeys reports the keys of an environment that set a variable by a full name which does not reach
 // both the recipes of the instance and its importers.
-func (s *subject) partialExports(e config.Environment) {
+func (s *checker) checkPartialExportKeys(e config.Environment) {
 	keys := map[string]int{}
 	for n, entry := range e.File.Entries {
 		if strings.HasPrefix(entry.Key, config.ExportPrefix) {
@@ -112,16 +112,16 @@ func (s *subject) partialExports(e config.Environment) {
 			}
 
 			entry := e.File.Entries[keys[start+v.Name]-1]
-			part, _ := s.partialOf(model.EffectiveExports(s.graph, at, i, ""), v.Name, entry.Value, isSet)
-			details := s.differing(part, i.Component)
+			part, _ := s.findPartialOverride(model.EffectiveExports(s.graph, at, i, ""), v.Name, entry.Value, isSet)
+			details := s.differingValueDetails(part, i.Component)
 			if details == nil {
 				continue
 			}
 
 			p := e.Add(diag.XPartialOverride, entry.KeySpan, details...)
-			if part.alone {
+			if part.isOnlyNameSet {
 				key := strings.ReplaceAll(start+part.local, " ", `\ `)
-				p.Fixes = replace(diag.Say("Write %s", part.local), p.Place, key)
+				p.Fixes = replaceFix(diag.Say("Write %s", part.local), p.Place, key)
 			}
 		}
 	}

@@ -21,7 +21,7 @@ const (
 )
 
 // probeFile is a parsed probe file with its parameter file. The field parameters is nil if there is no parameter file.
-type measured struct {
+type probeFile struct {
 	*probe.File
 	parameters *load.File
 	entries    []load.Entry
@@ -30,24 +30,24 @@ type measured struct {
 }
 
 // probeFiles returns the files directly in probes/ that have the extension ext. Subfolders are not searched (PRB-1).
-func (s *subject) probeFiles(ext string) []*load.File {
-	return slices.DeleteFunc(s.scripts("probes", ext), func(f *load.File) bool {
+func (s *checker) probeFiles(ext string) []*load.File {
+	return slices.DeleteFunc(s.filesWithExt("probes", ext), func(f *load.File) bool {
 		return path.Dir(f.Name) != path.Join(s.result.Base, "probes")
 	})
 }
 
 // readProbes returns the probes of the application. They are parsed on first use.
-func (s *subject) readProbes() []measured {
+func (s *checker) readProbes() []probeFile {
 	if s.probes == nil {
 		s.probes = s.parseProbes()
 	}
 	return s.probes
 }
 
-func (s *subject) parseProbes() []measured {
-	out := []measured{}
+func (s *checker) parseProbes() []probeFile {
+	out := []probeFile{}
 	for _, f := range s.probeFiles(measuresExt) {
-		m := measured{parameters: s.result.Files[bareFile(f.Name, measuresExt)+parametersExt]}
+		m := probeFile{parameters: s.result.Files[trimExt(f.Name, measuresExt)+parametersExt]}
 		values := make(map[string]string)
 		if m.parameters != nil {
 			p, _ := load.ParseProperties(m.parameters.Text) // entries before an error are still valid
@@ -72,11 +72,11 @@ func (s *subject) parseProbes() []measured {
 	return out
 }
 
-// bareFile returns the path of a file without its extension.
-func bareFile(file, ext string) string { return file[:len(file)-len(ext)] }
+// trimExt returns the path of a file without its extension.
+func trimExt(file, ext string) string { return file[:len(file)-len(ext)] }
 
-// probesAlone reports the findings of each probe file, and unused parameters.
-func probesAlone(s *subject) (found []diag.Problem) {
+// checkProbeFiles reports the findings of each probe file, and unused parameters.
+func checkProbeFiles(s *checker) (found []diag.Problem) {
 	for _, m := range s.readProbes() {
 		found = append(append(found, m.Problems...), m.mistakes...)
 		for _, e := range m.entries {
@@ -93,8 +93,8 @@ func probesAlone(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// probeExtensions reports other files in the folder of probes.
-func probeExtensions(s *subject) (found []diag.Problem) {
+// checkProbeExtensions reports other files in the folder of probes.
+func checkProbeExtensions(s *checker) (found []diag.Problem) {
 	dir := path.Join(s.result.Base, "probes")
 	for _, name := range s.result.Scripts {
 		if path.Dir(name) == dir && !strings.HasSuffix(name, measuresExt) && !strings.HasSuffix(name, parametersExt) {
@@ -104,15 +104,15 @@ func probeExtensions(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// probeComponents reports probe files without a component of the same name.
-func probeComponents(s *subject) (found []diag.Problem) {
+// checkProbeComponents reports probe files without a component of the same name.
+func checkProbeComponents(s *checker) (found []diag.Problem) {
 	if s.result.Holes {
 		return nil
 	}
 
 	for _, f := range s.probeFiles(measuresExt) {
 		name := bareName(f.Name, measuresExt)
-		if s.graph.Component(name) == nil && !s.unknown()[name] {
+		if s.graph.Component(name) == nil && !s.undeclaredNames()[name] {
 			found = append(found, diag.Problem{
 				Code:    diag.XProbeUnknownComponent,
 				Place:   s.result.FirstLine(f.Name),
@@ -127,7 +127,7 @@ func probeComponents(s *subject) (found []diag.Problem) {
 
 // timedEventExample returns an example of how to write a platform event that takes a time, if event is the name of such
 // an event. Otherwise it returns "".
-func timedEvent(event string) string {
+func timedEventExample(event string) string {
 	switch rule.BareEvent(event) {
 	case rule.BareEvent(rule.UnresolvedFor):
 		return rule.UnresolvedFor
@@ -139,7 +139,7 @@ func timedEvent(event string) string {
 
 // checkEvents reports events that a probe raises but no rule or rollout waits for, and events that are waited for but
 // never raised.
-func events(s *subject) (found []diag.Problem) {
+func checkEvents(s *checker) (found []diag.Problem) {
 	probes := s.readProbes()
 	rules := s.readRules()
 
@@ -165,8 +165,8 @@ func events(s *subject) (found []diag.Problem) {
 				continue
 			}
 
-			p := onRule(diag.XRuleEventWithoutProbe, f, e.Span, detail(diag.KindValue, e.Text))
-			if example := timedEvent(e.Text); example != "" {
+			p := problemOnRule(diag.XRuleEventWithoutProbe, f, e.Span, detail(diag.KindValue, e.Text))
+			if example := timedEventExample(e.Text); example != "" {
 				p.Fixes = []diag.Fix{load.Replacement(diag.Say("Replace %s by %s", e.Text, example), f.Place(e.Span),
 					example)}
 			} else {

@@ -11,22 +11,22 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// procfiles compares the Procfile and the Aptfile of each source folder with the components that run its lines.
-func procfiles(s *subject) (found []diag.Problem) {
+// checkProcfiles compares the Procfile and the Aptfile of each source folder with the components that run its lines.
+func checkProcfiles(s *checker) (found []diag.Problem) {
 	if s.fsys == nil || len(s.result.Overlays) == 0 {
 		return nil
 	}
 
 	for _, dir := range s.result.Sources() {
-		files := s.filesOf(dir)
+		files := s.sourceFS(dir)
 		if files == nil {
 			continue
 		}
 
 		read := func(name string) *recipeFile {
-			return openRecipes(s).memo.file(files, path.Join(s.result.Base, dir, name))
+			return getRecipeChecker(s).memo.readFile(files, path.Join(s.result.Base, dir, name))
 		}
-		runners := s.runnersOf(dir)
+		runners := s.processComponentsOf(dir)
 		procfile := read(packages.Procfile)
 		if len(runners) == 0 || procfile.err != nil {
 			continue
@@ -37,7 +37,7 @@ func procfiles(s *subject) (found []diag.Problem) {
 		installed := strings.Fields(s.graph.Policy(runners[0].Name).Packages)
 		for _, e := range packages.ParseAptfile(aptfile.text) {
 			if !slices.Contains(installed, e.Name) {
-				found = append(found, inSource(diag.XAptfileNew, aptfile, e.Span, e.Name, runners[0]))
+				found = append(found, sourceFileProblem(diag.XAptfileNew, aptfile, e.Span, e.Name, runners[0]))
 			}
 		}
 	}
@@ -45,21 +45,21 @@ func procfiles(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// runner is a component that runs a line of a Procfile.
-type runner struct {
+// processComponent is a component that runs a line of a Procfile.
+type processComponent struct {
 	*model.Component
 	process model.Variable
 }
 
 // processComponentsOf returns the components that run a line of the Procfile in a source folder.
-func (s *subject) runnersOf(dir string) (list []runner) {
+func (s *checker) processComponentsOf(dir string) (list []processComponent) {
 	for _, c := range s.graph.Components() {
 		if o := s.result.Overlays[c.Name]; o == nil || o.Source != dir || c.Extends.Name == "" {
 			continue
 		}
 
 		if v, ok := packages.ProcessOf(c); ok {
-			list = append(list, runner{c, v})
+			list = append(list, processComponent{c, v})
 		}
 	}
 
@@ -68,12 +68,12 @@ func (s *subject) runnersOf(dir string) (list []runner) {
 
 // compareProcesses reports the lines of a Procfile that no component runs, and the components whose line no longer
 // exists.
-func (s *subject) compareProcesses(f *recipeFile, runners []runner) (found []diag.Problem) {
+func (s *checker) compareProcesses(f *recipeFile, runners []processComponent) (found []diag.Problem) {
 	lines := packages.ParseProcfile(f.text)
 	for _, e := range lines {
-		runs := func(r runner) bool { return r.process.Value.Text == e.Name }
+		runs := func(r processComponent) bool { return r.process.Value.Text == e.Name }
 		if e.Name != "" && !slices.ContainsFunc(runners, runs) {
-			found = append(found, inSource(diag.XProcfileNew, f, e.Span, e.Name, runners[0]))
+			found = append(found, sourceFileProblem(diag.XProcfileNew, f, e.Span, e.Name, runners[0]))
 		}
 	}
 
@@ -93,12 +93,12 @@ func (s *subject) compareProcesses(f *recipeFile, runners []runner) (found []dia
 }
 
 // sourceFileProblem returns a finding that is placed in a file of a source folder.
-func inSource(code diag.Code, f *recipeFile, at source.Span, name string, r runner) diag.Problem {
+func sourceFileProblem(code diag.Code, f *recipeFile, at source.Span, name string, r processComponent) diag.Problem {
 	return diag.Problem{Code: code, Place: f.place(at), Range: f.rangeOf(at), Details: sourceDetails(name, r)}
 }
 
 // sourceDetails returns the details of a finding: the given name, and the component that all processes of the
 // application extend.
-func sourceDetails(name string, r runner) []diag.Detail {
+func sourceDetails(name string, r processComponent) []diag.Detail {
 	return []diag.Detail{detail(diag.KindName, name), detail(diag.KindComponent, r.Extends.Name)}
 }

@@ -18,7 +18,7 @@ import (
 const ProfileFile = ".roboconf/profile"
 
 // checkProfileSyntax reports the invalid lines of the profile, which make a simulation refuse to run.
-func profileLines(s *subject) (found []diag.Problem) {
+func checkProfileSyntax(s *checker) (found []diag.Problem) {
 	if s.fsys == nil || s.result.Recipe {
 		return nil
 	}
@@ -49,8 +49,9 @@ func profileLines(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// profileNames reports lines of the profile whose component or instance does not exist, because they have no effect.
-func profileNames(s *subject) (found []diag.Problem) {
+// checkProfileNames reports lines of the profile whose component or instance does not exist, because they have no
+// effect.
+func checkProfileNames(s *checker) (found []diag.Problem) {
 	if s.fsys == nil || s.result.Recipe || s.result.Holes || s.result.Broken {
 		return nil
 	}
@@ -64,8 +65,8 @@ func profileNames(s *subject) (found []diag.Problem) {
 	var subjects *near.Known
 	var guesses load.Guesses
 	for n := range lines.Count() {
-		at, name := subjectOf(text, lines.Span(n+1))
-		if name == "" || s.inProfile(name) {
+		at, name := profileLineSubject(text, lines.Span(n+1))
+		if name == "" || s.isValidProfileSubject(name) {
 			continue
 		}
 
@@ -91,7 +92,7 @@ func profileNames(s *subject) (found []diag.Problem) {
 
 // profileLineSubject returns the span of the first word of a line, and that word without quotes. The word is "" for an
 // empty line or a comment.
-func subjectOf(text string, line source.Span) (source.Span, string) {
+func profileLineSubject(text string, line source.Span) (source.Span, string) {
 	blank := func(r rune) bool {
 		r = textfile.PlainRune(r)
 		return r <= ' '
@@ -113,9 +114,9 @@ func subjectOf(text string, line source.Span) (source.Span, string) {
 	return source.Span{Start: start, End: start + end}, textfile.Plain(rest[:end])
 }
 
-// inProfile reports whether a name can be the subject of a line. Commands may create instances that the model does not
-// have.
-func (s *subject) inProfile(name string) bool {
+// isValidProfileSubject reports whether a name can be the subject of a line. Commands may create instances that the
+// model does not have.
+func (s *checker) isValidProfileSubject(name string) bool {
 	if strings.HasPrefix(name, "/") {
 		return len(s.result.Scripts) > 0 || model.Find(s.app.Instances, name) != nil
 	}
@@ -123,7 +124,7 @@ func (s *subject) inProfile(name string) bool {
 }
 
 // profileSubjects returns the possible subjects of a line.
-func (s *subject) profileSubjects() []string {
+func (s *checker) profileSubjects() []string {
 	names := []string{"machine", "network"}
 	for _, c := range s.graph.Components() {
 		names = append(names, c.Name)

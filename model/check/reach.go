@@ -9,18 +9,18 @@ import (
 	"github.com/roboconf/workbench/model/load"
 )
 
-// unreachable reports components that no root can contain. Components in cycles or below orphan facets have other
-// codes.
-func unreachable(s *subject) (found []diag.Problem) {
+// checkUnreachableComponents reports components that no root can contain. Components in cycles or below orphan facets
+// have other codes.
+func checkUnreachableComponents(s *checker) (found []diag.Problem) {
 	for _, c := range s.graph.Unreachable() {
-		if s.result.Holes || s.meant(c.Name) {
+		if s.result.Holes || s.isProbablyIntended(c.Name) {
 			continue
 		}
 
-		p := onType(diag.XUnreachableComponent, c.Name, c.Origin, detail(diag.KindComponent, c.Name))
+		p := problemOnType(diag.XUnreachableComponent, c.Name, c.Origin, detail(diag.KindComponent, c.Name))
 		for _, a := range s.graph.Ancestors(c) {
 			p.Related = append(p.Related,
-				related(header(a.Origin), diag.Say("could contain it, but cannot be deployed either"))...)
+				relatedPlace(headerPlace(a.Origin), diag.Say("could contain it, but cannot be deployed either"))...)
 		}
 
 		found = append(found, p)
@@ -29,19 +29,19 @@ func unreachable(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// neverInstantiated reports components without an instance, if no command creates one and no instance has a component
-// that extends it.
-func neverInstantiated(s *subject) (found []diag.Problem) {
+// checkNeverInstantiated reports components without an instance, if no command creates one and no instance has a
+// component that extends it.
+func checkNeverInstantiated(s *checker) (found []diag.Problem) {
 	if len(s.instances) == 0 || s.result.Loose {
 		return nil
 	}
 
-	never := s.graph.Uncounted(s.counts)
+	never := s.graph.Uncounted(s.instanceCounts)
 	if len(never) == 0 {
 		return nil
 	}
 
-	counts := slices.Clone(s.counts)
+	counts := slices.Clone(s.instanceCounts)
 	var guesses load.Guesses
 	for _, name := range s.createdByCommands() {
 		if r := s.graph.Rank(name); r >= 0 {
@@ -49,7 +49,7 @@ func neverInstantiated(s *subject) (found []diag.Problem) {
 			continue
 		}
 
-		for _, c := range s.meantFor(name, &guesses) {
+		for _, c := range s.guessComponents(name, &guesses) {
 			counts[s.graph.Rank(c.Name)]++
 		}
 	}
@@ -58,15 +58,16 @@ func neverInstantiated(s *subject) (found []diag.Problem) {
 		if s.result.Images[c.Name] != nil && image.IsInteractive(c.Name) {
 			continue // an instance would fail without a terminal
 		}
-		found = append(found, onType(diag.XNeverInstantiated, c.Name, c.Origin, detail(diag.KindComponent, c.Name)))
+		found = append(found,
+			problemOnType(diag.XNeverInstantiated, c.Name, c.Origin, detail(diag.KindComponent, c.Name)))
 	}
 
 	return found
 }
 
 // createdByCommands returns the components of which a command creates an instance.
-func (s *subject) createdByCommands() (names []string) {
-	for _, r := range s.runScripts() {
+func (s *checker) createdByCommands() (names []string) {
+	for _, r := range s.commandResults() {
 		for _, in := range r.Instructions {
 			if in.Kind == command.Create {
 				names = append(names, in.Component.Text)
@@ -77,29 +78,29 @@ func (s *subject) createdByCommands() (names []string) {
 	return names
 }
 
-// unusedFacets reports facets without exports and children to which nothing refers.
-func unusedFacets(s *subject) (found []diag.Problem) {
+// checkUnusedFacets reports facets without exports and children to which nothing refers.
+func checkUnusedFacets(s *checker) (found []diag.Problem) {
 	if s.result.Recipe || s.result.Holes {
 		return nil
 	}
 
 	for _, f := range s.graph.Facets() {
 		if len(f.Exports)+len(f.Children) > 0 || f.Installer.Name != "" ||
-			s.graph.IsOrphan(f) || s.doubtful[f.Name] || s.meant(f.Name) {
+			s.graph.IsOrphan(f) || s.incompleteTypes[f.Name] || s.isProbablyIntended(f.Name) {
 			continue
 		}
 
-		if len(s.graph.FacetExports(f)) > 0 || s.shared.named(s)[f.Name] {
+		if len(s.graph.FacetExports(f)) > 0 || s.cache.referencedTypes(s)[f.Name] {
 			continue
 		}
 
 		useful := false
 		for _, up := range s.graph.SuperFacets(f) {
-			useful = useful || len(up.Children) > 0 || up.Installer.Name != "" || s.shared.named(s)[up.Name]
+			useful = useful || len(up.Children) > 0 || up.Installer.Name != "" || s.cache.referencedTypes(s)[up.Name]
 		}
 
 		if !useful {
-			found = append(found, onType(diag.XUnusedFacet, f.Name, f.Origin, detail(diag.KindFacet, f.Name)))
+			found = append(found, problemOnType(diag.XUnusedFacet, f.Name, f.Origin, detail(diag.KindFacet, f.Name)))
 		}
 	}
 

@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/model/recipe"
 )
 
-// instructions checks a recipe of the installer "file" (PL-60). The file is optional.
-func (r *recipes) instructions(c *model.Component, dir string) (found []diag.Problem) {
+// checkFileInstructions checks a recipe of the installer "file" (PL-60). The file is optional.
+func (r *recipeChecker) checkFileInstructions(c *model.Component, dir string) (found []diag.Problem) {
 	if !slices.Contains(r.files[dir], recipe.Instructions) {
 		return nil
 	}
@@ -21,10 +21,10 @@ func (r *recipes) instructions(c *model.Component, dir string) (found []diag.Pro
 		return nil // the file was just deleted: the next load reports it
 	}
 
-	found = r.texts(f)
-	for _, fault := range f.keys().Faults {
+	found = r.checkRecipeFileBytes(f)
+	for _, fault := range f.parsedProperties().Faults {
 		p := diag.Problem{Code: diag.XFileInstruction, Place: f.place(fault.Span), On: c.Name}
-		line, _ := f.keys().At(fault.Span.Start)
+		line, _ := f.parsedProperties().At(fault.Span.Start)
 		p.Details = []diag.Detail{
 			detail(diag.KindInstruction, line.Entry.Key),
 			detail(diag.KindMalformed, fault.Span.Of(f.text)),
@@ -32,10 +32,10 @@ func (r *recipes) instructions(c *model.Component, dir string) (found []diag.Pro
 		found = append(found, p)
 	}
 
-	list := recipe.ReadInstructions(f.keys())
+	list := recipe.ReadInstructions(f.parsedProperties())
 	for _, i := range list {
 		if i.Flaw != recipe.Sound {
-			found = append(found, r.instruction(c, f, i, list))
+			found = append(found, r.instructionProblem(c, f, i, list))
 		}
 	}
 
@@ -43,7 +43,7 @@ func (r *recipes) instructions(c *model.Component, dir string) (found []diag.Pro
 }
 
 // instructionProblem returns the finding for the mistake in an instruction, with suggestions.
-func (r *recipes) instruction(
+func (r *recipeChecker) instructionProblem(
 	c *model.Component, f *recipeFile, i recipe.Instruction, list []recipe.Instruction,
 ) diag.Problem {
 	p := diag.Problem{Code: diag.XFileInstruction, Place: f.place(i.At), On: c.Name}
@@ -60,18 +60,19 @@ func (r *recipes) instruction(
 	case recipe.NoPosition, recipe.NotThree:
 		p.Details = append(p.Details, detail(diag.KindMalformed, word))
 	case recipe.BadParameter:
-		p.Details = append(p.Details, detail(diag.KindMalformed, i.Value), detail(diag.KindExpected, forms[i.Verb]))
+		p.Details = append(p.Details, detail(diag.KindMalformed, i.Value),
+			detail(diag.KindExpected, parametersByVerb[i.Verb]))
 	case recipe.SamePosition:
 		other := list[i.Other]
 		p.Details = append(p.Details, detail(diag.KindConflicting, other.Key))
-		p.Related = related(f.place(other.KeySpan), diag.Say("this one has the same position"))
+		p.Related = relatedPlace(f.place(other.KeySpan), diag.Say("this one has the same position"))
 	}
 
 	return p
 }
 
-// forms are the parameters that each verb of the installer "file" needs.
-var forms = map[string]string{
+// parametersByVerb are the parameters that each verb of the installer "file" needs.
+var parametersByVerb = map[string]string{
 	"download": "an address: http://host/file, file:/path, perhaps followed by -> target",
 	"move":     "source -> target",
 	"copy":     "source -> target",

@@ -17,11 +17,11 @@ type recipeMemo struct {
 	// files is keyed by file name.
 	files map[string]*recipeFile
 	// puppet maps the text of a manifest to the result of Puppet's parser.
-	puppet map[string]verdict
+	puppet map[string]puppetResult
 }
 
-// verdict is the result of Puppet's parser for a manifest.
-type verdict struct {
+// puppetResult is the result of Puppet's parser for a manifest.
+type puppetResult struct {
 	message string
 	ok      bool
 }
@@ -44,7 +44,7 @@ type recipeFile struct {
 }
 
 // readFile reads a file. If its text is unchanged, it returns the cached recipeFile.
-func (m *recipeMemo) file(fsys fs.FS, name string) *recipeFile {
+func (m *recipeMemo) readFile(fsys fs.FS, name string) *recipeFile {
 	text, form, err := textfile.Read(fsys, name)
 	if f := m.files[name]; f != nil && f.text == text && f.form == form && (f.err == nil) == (err == nil) {
 		return f
@@ -66,11 +66,11 @@ func (m *recipeMemo) file(fsys fs.FS, name string) *recipeFile {
 func (f *recipeFile) language() recipe.Language { return recipe.LanguageOf(f.name, f.text) }
 
 // variableUses returns the names in the file that may be imported variables.
-func (f *recipeFile) used() []recipe.Use {
+func (f *recipeFile) variableUses() []recipe.Use {
 	if !f.scanned {
 		f.scanned = true
 		for u := range recipe.Scan(f.language(), f.text) {
-			if indexed(u.Name) {
+			if containsIndex(u.Name) {
 				f.names = append(f.names, u)
 			}
 		}
@@ -79,8 +79,8 @@ func (f *recipeFile) used() []recipe.Use {
 	return f.names
 }
 
-// indexed reports whether a name contains an index: _0_ or _*_.
-func indexed(name string) bool {
+// containsIndex reports whether a name contains an index: _0_ or _*_.
+func containsIndex(name string) bool {
 	for at := 0; ; {
 		n := strings.IndexByte(name[at:], '_')
 		if n < 0 {
@@ -101,8 +101,8 @@ func indexed(name string) bool {
 	}
 }
 
-// parsed returns the completely parsed file.
-func (f *recipeFile) parsed() *recipe.Script {
+// parsedScript returns the completely parsed file.
+func (f *recipeFile) parsedScript() *recipe.Script {
 	if f.script == nil {
 		f.script = recipe.Read(f.language(), f.text)
 	}
@@ -110,7 +110,7 @@ func (f *recipeFile) parsed() *recipe.Script {
 }
 
 // parsedProperties returns the file parsed as a properties file.
-func (f *recipeFile) keys() *properties.File {
+func (f *recipeFile) parsedProperties() *properties.File {
 	if f.properties == nil {
 		f.properties = properties.Parse(f.text)
 	}
@@ -134,8 +134,8 @@ func (f *recipeFile) firstLine() source.Span {
 	return source.Span{End: len(strings.TrimSuffix(line, "\r"))}
 }
 
-// locate sets the ranges of findings in recipes, because the loader does not read those files.
-func (r *recipes) locate(found []diag.Problem) []diag.Problem {
+// setRanges sets the ranges of findings in recipes, because the loader does not read those files.
+func (r *recipeChecker) setRanges(found []diag.Problem) []diag.Problem {
 	for i := range found {
 		p := &found[i]
 		p.Range = r.rangeOf(p.Place)
@@ -147,7 +147,7 @@ func (r *recipes) locate(found []diag.Problem) []diag.Problem {
 	return found
 }
 
-func (r *recipes) rangeOf(at source.Place) source.Range {
+func (r *recipeChecker) rangeOf(at source.Place) source.Range {
 	if f := r.memo.files[at.File]; f != nil && f.err == nil {
 		return f.rangeOf(at.Span)
 	}

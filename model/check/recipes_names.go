@@ -15,7 +15,11 @@ import (
 // RecipeNames returns the variables that the recipe of a component gets (PL-35). aliases returns the names that other
 // applications export under a prefix.
 func RecipeNames(g *model.Graph, c *model.Component, aliases func(prefix string) []string) recipe.Names {
-	n := recipe.Names{Own: locals(g.Exports(c), ""), Imports: map[string][]string{}, Ancestors: map[string][]string{}}
+	n := recipe.Names{
+		Own:       localNames(g.Exports(c), ""),
+		Imports:   map[string][]string{},
+		Ancestors: map[string][]string{},
+	}
 	for _, v := range g.Exports(c) {
 		if prefix, _ := model.SplitName(v.Name); !slices.Contains(n.Prefixes, prefix) {
 			n.Prefixes = append(n.Prefixes, prefix)
@@ -30,9 +34,9 @@ func RecipeNames(g *model.Graph, c *model.Component, aliases func(prefix string)
 		case i.External:
 			names = aliases(i.Prefix)
 		case g.Component(i.Prefix) != nil:
-			names = locals(g.Exports(g.Component(i.Prefix)), i.Prefix)
+			names = localNames(g.Exports(g.Component(i.Prefix)), i.Prefix)
 		case g.Facet(i.Prefix) != nil:
-			names = locals(g.FacetExports(g.Facet(i.Prefix)), i.Prefix)
+			names = localNames(g.FacetExports(g.Facet(i.Prefix)), i.Prefix)
 		}
 
 		n.Imports[i.Prefix] = append(n.Imports[i.Prefix], names...)
@@ -40,7 +44,7 @@ func RecipeNames(g *model.Graph, c *model.Component, aliases func(prefix string)
 
 	for todo := slices.Clone(g.Ancestors(c)); len(todo) > 0; todo = todo[1:] {
 		if _, known := n.Ancestors[todo[0].Name]; !known {
-			n.Ancestors[todo[0].Name] = locals(g.Exports(todo[0]), "")
+			n.Ancestors[todo[0].Name] = localNames(g.Exports(todo[0]), "")
 			todo = append(todo, g.Ancestors(todo[0])...)
 		}
 	}
@@ -50,7 +54,7 @@ func RecipeNames(g *model.Graph, c *model.Component, aliases func(prefix string)
 
 // localNames returns the local names of variables, sorted and without duplicates. If prefix is not empty, only the
 // variables with that prefix count.
-func locals(exports []model.Variable, prefix string) (list []string) {
+func localNames(exports []model.Variable, prefix string) (list []string) {
 	for _, v := range exports {
 		if p, local := model.SplitName(v.Name); prefix == "" || p == prefix {
 			list = append(list, local)
@@ -63,8 +67,8 @@ func locals(exports []model.Variable, prefix string) (list []string) {
 // recipeVariables returns the names of the variables that the recipe of c gets. It returns false if the names in the
 // recipe files cannot be checked, because the graph has errors or because other components extend c and may be the ones
 // that run the recipe.
-func (r *recipes) variablesOf(c *model.Component) (recipe.Names, bool) {
-	r.again = true // the names depend on other components
+func (r *recipeChecker) recipeVariables(c *model.Component) (recipe.Names, bool) {
+	r.mustRecheck = true // the names depend on other components
 
 	unresolved := func(i model.Import) bool { return !i.External && !r.graph.Exported(i) }
 	if r.result.Holes || diag.Has(r.result.Problems, diag.Severe) || len(r.graph.Subs(c)) > 0 ||
@@ -76,7 +80,7 @@ func (r *recipes) variablesOf(c *model.Component) (recipe.Names, bool) {
 }
 
 // checkVariableName returns a finding if a name that a recipe uses gets no value. valid lists the names to suggest.
-func (r *recipes) unknownName(
+func (r *recipeChecker) checkVariableName(
 	code diag.Code, c *model.Component, name string, m recipe.Meaning, valid []string, at source.Place,
 ) []diag.Problem {
 	anyExternal := func(i model.Import) bool { return i.External && i.Name == "*" && i.Prefix == m.Prefix }
@@ -87,8 +91,8 @@ func (r *recipes) unknownName(
 	p := diag.Problem{Code: code, Place: at, On: c.Name, Set: diag.SetTo(diag.Warning)}
 	p.Details = []diag.Detail{detail(diag.KindVariable, name)}
 
-	if m.Role == recipe.Imported && slices.Contains(r.exported(m.Prefix), m.Local) {
-		p.Related, p.Fixes = importIt(c, m.Prefix, m.Local)
+	if m.Role == recipe.Imported && slices.Contains(r.localNamesUnderPrefix(m.Prefix), m.Local) {
+		p.Related, p.Fixes = addImportFix(c, m.Prefix, m.Local)
 		return []diag.Problem{p}
 	}
 
@@ -96,7 +100,7 @@ func (r *recipes) unknownName(
 		// The machine may have such a variable, as it has PATH or http_proxy.
 		sameLetters := func(v string) bool { return strings.EqualFold(v, name) }
 		switch upper := name == strings.ToUpper(name); {
-		case upper && (slices.Contains(usualVariables, name) || !slices.ContainsFunc(valid, sameLetters)):
+		case upper && (slices.Contains(standardEnvVariables, name) || !slices.ContainsFunc(valid, sameLetters)):
 			return nil
 		case code == diag.XScriptUnknownVariable && len(near.Names(name, valid)) == 0:
 			p.Set = 0
@@ -108,4 +112,4 @@ func (r *recipes) unknownName(
 }
 
 // standardEnvVariables are set for every process, but may also be the names of exports.
-var usualVariables = []string{"HOME", "HOSTNAME", "LANG", "PATH", "PWD", "SHELL", "UID", "USER"}
+var standardEnvVariables = []string{"HOME", "HOSTNAME", "LANG", "PATH", "PWD", "SHELL", "UID", "USER"}

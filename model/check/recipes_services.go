@@ -14,8 +14,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// serviceKeys checks the keys of a service against each other, the installer and the other files of the recipe.
-func (r *recipes) serviceKeys(c *model.Component, dir string, f *recipeFile) (found []diag.Problem) {
+// checkServiceKeys checks the keys of a service against each other, the installer and the other files of the recipe.
+func (r *recipeChecker) checkServiceKeys(c *model.Component, dir string, f *recipeFile) (found []diag.Problem) {
 	report := func(code diag.Code, at source.Span, key string, reason diag.Phrase) *diag.Problem {
 		p := diag.Problem{Code: code, Place: f.place(at), On: c.Name, Reason: reason}
 		p.Details = []diag.Detail{detail(diag.KindName, key)}
@@ -24,7 +24,7 @@ func (r *recipes) serviceKeys(c *model.Component, dir string, f *recipeFile) (fo
 	}
 
 	policy := r.graph.Policy(c.Name)
-	run, _ := f.keys().Find(load.KeyRun)
+	run, _ := f.parsedProperties().Find(load.KeyRun)
 	switch installer := r.graph.Installer(c); {
 	case c.Name != dir, f.name != r.root+"/"+dir+"/"+load.RecipeFile:
 		// A component that extends another may switch the service off, with its installer or as a job.
@@ -40,30 +40,30 @@ func (r *recipes) serviceKeys(c *model.Component, dir string, f *recipeFile) (fo
 		for _, key := range []string{
 			load.KeyReady, load.KeyReload, load.KeyUser, model.KeyStopSignal, model.KeyStopOrder,
 		} {
-			if e, there := f.keys().Find(key); there {
-				line, _ := f.keys().At(e.KeySpan.Start)
+			if e, there := f.parsedProperties().Find(key); there {
+				line, _ := f.parsedProperties().At(e.KeySpan.Start)
 				p := report(diag.XKeyWithoutRun, e.KeySpan, key, diag.Phrase{})
-				p.Fixes = replace(diag.Say("Remove this line"), f.place(line.Span), "")
+				p.Fixes = replaceFix(diag.Say("Remove this line"), f.place(line.Span), "")
 			}
 		}
 	case run.Value != "" && slices.Contains(r.files[dir], model.RunScript) && !r.callsRunScript(dir):
 		p := report(diag.XRunIgnored, run.KeySpan, model.RunScript, diag.Say("the key run takes its place"))
-		line, _ := f.keys().At(run.KeySpan.Start)
-		p.Fixes = replace(diag.Say("Remove this line"), f.place(line.Span), "")
+		line, _ := f.parsedProperties().At(run.KeySpan.Start)
+		p.Fixes = replaceFix(diag.Say("Remove this line"), f.place(line.Span), "")
 	}
 
 	if !policy.Service() {
 		return found
 	}
 
-	for _, command := range load.Commands(f.keys()) {
+	for _, command := range load.Commands(f.parsedProperties()) {
 		if err := recipe.SyntaxError(command.Text); err != nil && c.Name == dir {
 			reason := diag.Say("a shell cannot read it: %s", err.Error())
 			report(diag.XSuspiciousValue, command.ValueSpan, command.Key, reason)
 		}
 
 		if command.Key == load.KeyRun && c.Name == dir {
-			found = append(found, r.background(c, dir, command.Text, func(s source.Span) source.Place {
+			found = append(found, r.checkBackgroundServer(c, dir, command.Text, func(s source.Span) source.Place {
 				return f.place(command.Place(s))
 			})...)
 		}
@@ -73,20 +73,20 @@ func (r *recipes) serviceKeys(c *model.Component, dir string, f *recipeFile) (fo
 }
 
 // callsRunScript reports whether another file of a recipe names its run script.
-func (r *recipes) callsRunScript(dir string) bool {
+func (r *recipeChecker) callsRunScript(dir string) bool {
 	return slices.ContainsFunc(r.files[dir], func(file string) bool {
 		return file != model.RunScript && load.CallsRunScript(r.open(dir, file).text)
 	})
 }
 
 // checkServiceVariables reports a readiness check without a port, and unknown variables in the commands of a service.
-func (r *recipes) serviceVariables(c *model.Component, dir string, f *recipeFile) (found []diag.Problem) {
+func (r *recipeChecker) checkServiceVariables(c *model.Component, dir string, f *recipeFile) (found []diag.Problem) {
 	policy := r.graph.Policy(c.Name)
 	if !policy.Service() {
 		return nil
 	}
 
-	names, ok := r.variablesOf(c)
+	names, ok := r.recipeVariables(c)
 	if !ok {
 		return nil
 	}
@@ -94,20 +94,22 @@ func (r *recipes) serviceVariables(c *model.Component, dir string, f *recipeFile
 	ready := policy.Ready
 	if (ready.Kind == model.ReadyHTTP || ready == model.Ready{Kind: model.ReadyTCP}) &&
 		!slices.Contains(names.Own, "port") {
-		e, _ := f.keys().Find(load.KeyReady)
+		e, _ := f.parsedProperties().Find(load.KeyReady)
 		found = append(found, diag.Problem{Code: diag.XReadyWithoutPort, Place: f.place(e.ValueSpan), On: c.Name})
 	}
 
-	for _, command := range load.Commands(f.keys()) {
+	for _, command := range load.Commands(f.parsedProperties()) {
 		script := recipe.Read(recipe.Shell, command.Text)
 		for _, u := range script.Uses {
-			if slices.Contains(script.Sets, u.Name) || hasDefault.MatchString(command.Text[u.Span.Start-1:]) ||
-				r.setByScript(dir, u.Name) {
+			if slices.Contains(script.Sets, u.Name) ||
+				defaultExpansionPattern.MatchString(command.Text[u.Span.Start-1:]) ||
+				r.isSetByScript(dir, u.Name) {
 				continue
 			}
 			at := f.place(command.Place(u.Span))
 			m := names.Decode(u.Name)
-			found = append(found, r.unknownName(diag.XScriptUnknownVariable, c, u.Name, m, names.Variables(), at)...)
+			found = append(found,
+				r.checkVariableName(diag.XScriptUnknownVariable, c, u.Name, m, names.Variables(), at)...)
 		}
 	}
 
@@ -116,7 +118,7 @@ func (r *recipes) serviceVariables(c *model.Component, dir string, f *recipeFile
 
 // defaultExpansionPattern matches the part after the dollar sign of an expansion that handles an unset variable, such
 // as ${name:-default}.
-var hasDefault = regexp.MustCompile(`^\{\w+:?[-=+]`)
+var defaultExpansionPattern = regexp.MustCompile(`^\{\w+:?[-=+]`)
 
 var (
 	daemonOff    = regexp.MustCompile(`\bdaemon\s+off\b`)
@@ -125,7 +127,7 @@ var (
 
 // checkBackgroundServer reports a service whose last command leaves its server running in the background, so that the
 // service seems to crash immediately.
-func (r *recipes) background(
+func (r *recipeChecker) checkBackgroundServer(
 	c *model.Component, dir, text string, place func(source.Span) source.Place,
 ) []diag.Problem {
 	commands := recipe.Commands(text)
@@ -143,11 +145,11 @@ func (r *recipes) background(
 	switch yes := daemonizeYes.FindStringIndex(last.Span.Of(text)); {
 	case last.Ampersand.Len() > 0:
 		start := len(strings.TrimRight(text[:last.Ampersand.Start], " \t"))
-		p.Fixes = replace(title, place(source.Span{Start: start, End: last.Ampersand.End}), "")
+		p.Fixes = replaceFix(title, place(source.Span{Start: start, End: last.Ampersand.End}), "")
 
 	case yes != nil:
 		end := last.Span.Start + yes[1]
-		p.Fixes = replace(title, place(source.Span{Start: end - len("yes"), End: end}), "no")
+		p.Fixes = replaceFix(title, place(source.Span{Start: end - len("yes"), End: end}), "no")
 
 	case path.Base(last.Words[0]) == "nginx":
 		if slices.ContainsFunc(r.files[dir], func(file string) bool {
@@ -157,7 +159,8 @@ func (r *recipes) background(
 		}
 
 		if !slices.Contains(last.Words, "-g") {
-			p.Fixes = replace(title, place(source.Span{Start: last.Span.End, End: last.Span.End}), " -g 'daemon off;'")
+			p.Fixes = replaceFix(title,
+				place(source.Span{Start: last.Span.End, End: last.Span.End}), " -g 'daemon off;'")
 		}
 	}
 
@@ -165,11 +168,11 @@ func (r *recipes) background(
 }
 
 // checkForegroundScripts reports a run script that does not stay in the foreground, and a start script that does.
-func (r *recipes) processes(c *model.Component, dir string) (found []diag.Problem) {
+func (r *recipeChecker) checkForegroundScripts(c *model.Component, dir string) (found []diag.Problem) {
 	policy := r.graph.Policy(c.Name)
 	if policy.Run == model.RunScript {
 		if f := r.open(dir, model.RunScript); f.language() == recipe.Shell {
-			found = r.background(c, dir, f.text, f.place)
+			found = r.checkBackgroundServer(c, dir, f.text, f.place)
 		}
 	}
 
@@ -183,7 +186,7 @@ func (r *recipes) processes(c *model.Component, dir string) (found []diag.Proble
 		if command.Blocks() || (!command.Detaches() && r.hasServer(dir, command.Source())) {
 			p := diag.Problem{Code: diag.XStartInForeground, Place: f.place(command.Span), On: c.Name}
 			if !policy.Service() && !slices.Contains(r.files[dir], model.RunScript) {
-				p.Fixes = r.makeService(dir, f, command)
+				p.Fixes = r.convertToServiceFix(dir, f, command)
 			}
 			return append(found, p)
 		}
@@ -193,7 +196,7 @@ func (r *recipes) processes(c *model.Component, dir string) (found []diag.Proble
 }
 
 // hasServer reports whether a recipe has a program with this file name that is a server.
-func (r *recipes) hasServer(dir, name string) bool {
+func (r *recipeChecker) hasServer(dir, name string) bool {
 	return name != "" && slices.ContainsFunc(r.files[dir], func(file string) bool {
 		return path.Base(file) == name && recipe.Serves(r.open(dir, file).text)
 	})
@@ -201,18 +204,18 @@ func (r *recipes) hasServer(dir, name string) bool {
 
 // scriptContextPattern matches the constructs that make a command depend on earlier lines or on the folder of its
 // script.
-var needsScript = regexp.MustCompile(`(?m)^\s*(?:cd|\.|source|export|ulimit|umask)\s|\./|\$\{?0`)
+var scriptContextPattern = regexp.MustCompile(`(?m)^\s*(?:cd|\.|source|export|ulimit|umask)\s|\./|\$\{?0`)
 
-// makeService returns the fix that moves the server of a start script to the key run, if it can run there unchanged.
-// Otherwise the script becomes the run script.
-func (r *recipes) makeService(dir string, start *recipeFile, command recipe.Command) []diag.Fix {
+// convertToServiceFix returns the fix that moves the server of a start script to the key run, if it can run there
+// unchanged. Otherwise the script becomes the run script.
+func (r *recipeChecker) convertToServiceFix(dir string, start *recipeFile, command recipe.Command) []diag.Fix {
 	text := command.Span.Of(start.text)
 
 	before := start.text[:command.Span.Start]
 	after := start.text[command.Span.End:]
 	ownLine := (before == "" || strings.HasSuffix(before, "\n")) && strings.TrimSpace(after) == ""
 	inFiles := command.Source() == "" || strings.Contains(text, "$")
-	if !ownLine || !inFiles || strings.ContainsAny(text, "\\\n") || needsScript.MatchString(start.text) ||
+	if !ownLine || !inFiles || strings.ContainsAny(text, "\\\n") || scriptContextPattern.MatchString(start.text) ||
 		len(recipe.Read(recipe.Shell, before).Sets) > 0 {
 		move := source.Move{From: start.name, To: r.path(dir, model.RunScript)}
 		return []diag.Fix{{Title: diag.Say("Make it a service: rename it to run.sh"), Moves: []source.Move{move}}}
@@ -223,7 +226,7 @@ func (r *recipes) makeService(dir string, start *recipeFile, command recipe.Comm
 		start.place(source.Span{Start: command.Span.Start, End: len(start.text)}), "")
 	if slices.Contains(r.files[dir], load.RecipeFile) {
 		f := r.open(dir, load.RecipeFile)
-		at, line := f.keys().Room(load.KeyRun, text)
+		at, line := f.parsedProperties().Room(load.KeyRun, text)
 		fix.Edits = append(fix.Edits, source.Edit{Place: f.place(source.Span{Start: at, End: at}), With: line})
 	} else {
 		_, line := properties.Parse("").Room(load.KeyRun, text)

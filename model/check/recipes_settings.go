@@ -8,8 +8,8 @@ import (
 	"github.com/roboconf/workbench/model/load"
 )
 
-// settings checks recipe.properties.
-func (r *recipes) settings(c *model.Component, dir string) (found []diag.Problem) {
+// checkRecipeSettings checks recipe.properties.
+func (r *recipeChecker) checkRecipeSettings(c *model.Component, dir string) (found []diag.Problem) {
 	if !slices.Contains(r.files[dir], load.RecipeFile) {
 		return nil
 	}
@@ -19,15 +19,15 @@ func (r *recipes) settings(c *model.Component, dir string) (found []diag.Problem
 		return nil // the file was just deleted: the next load reports it
 	}
 
-	if r.toldAbove(c, dir) {
-		return r.serviceVariables(c, dir, f)
+	if r.isReportedOnSuper(c, dir) {
+		return r.checkServiceVariables(c, dir, f)
 	}
 
-	_, found = load.CheckPolicy(f.name, f.keys())
+	_, found = load.CheckPolicy(f.name, f.parsedProperties())
 	for i := range found {
 		found[i].On = c.Name
 	}
 
-	return slices.Concat(found, r.texts(f), r.serviceKeys(c, dir, f), r.imageKeys(c, dir, f),
-		r.serviceVariables(c, dir, f))
+	return slices.Concat(found, r.checkRecipeFileBytes(f), r.checkServiceKeys(c, dir, f), r.checkImageKeys(c, dir, f),
+		r.checkServiceVariables(c, dir, f))
 }

@@ -32,14 +32,15 @@ const (
 	legacyTargetFile = "iaas.properties"
 )
 
-// targets checks the properties files directly in the folder of a machine, which define how it is created (MOD-56).
-func (r *recipes) targets(c *model.Component, dir string) (found []diag.Problem) {
+// checkTargets checks the properties files directly in the folder of a machine, which define how it is created
+// (MOD-56).
+func (r *recipeChecker) checkTargets(c *model.Component, dir string) (found []diag.Problem) {
 	some := false
 	var direct []string
 	for _, f := range r.files[dir] {
 		if isTargetScript(path.Base(f)) {
 			if script := r.open(dir, f); script.err == nil {
-				found = append(found, lineEnds(c, script)...)
+				found = append(found, checkShebangLineEnd(c, script)...)
 			}
 		}
 
@@ -54,16 +55,17 @@ func (r *recipes) targets(c *model.Component, dir string) (found []diag.Problem)
 	switch {
 	case some && len(direct) == 0:
 		return append(found,
-			onType(diag.RecTargetNoProperties, c.Name, c.Origin, detail(diag.KindDirectory, path.Join(r.root, dir))))
+			problemOnType(diag.RecTargetNoProperties, c.Name, c.Origin,
+				detail(diag.KindDirectory, path.Join(r.root, dir))))
 	case !some:
-		return append(found, onType(diag.XMissingTarget, c.Name, c.Origin, detail(diag.KindComponent, c.Name)))
+		return append(found, problemOnType(diag.XMissingTarget, c.Name, c.Origin, detail(diag.KindComponent, c.Name)))
 	}
 
 	ids := make(map[string]source.Place)
 	for _, f := range direct {
-		found = append(found, r.target(c, dir, f, ids)...)
+		found = append(found, r.checkTarget(c, dir, f, ids)...)
 		if f == legacyTargetFile && !slices.Contains(direct, targetFile) {
-			found = append(found, r.legacyTarget(dir))
+			found = append(found, r.legacyTargetProblem(dir))
 		}
 	}
 
@@ -78,7 +80,7 @@ func isTargetScript(name string) bool {
 }
 
 // legacyTargetProblem returns the finding for a target definition that has the file name of the first Roboconf version.
-func (r *recipes) legacyTarget(dir string) diag.Problem {
+func (r *recipeChecker) legacyTargetProblem(dir string) diag.Problem {
 	f := r.open(dir, legacyTargetFile)
 	p := diag.Problem{Code: diag.XLegacySyntax, Place: f.place(f.firstLine())}
 	move := source.Move{From: f.name, To: r.path(dir, targetFile)}
@@ -87,11 +89,13 @@ func (r *recipes) legacyTarget(dir string) diag.Problem {
 }
 
 // checkTarget checks one target definition. ids holds the ids of the definitions that were checked before it.
-func (r *recipes) target(c *model.Component, dir, file string, ids map[string]source.Place) (found []diag.Problem) {
+func (r *recipeChecker) checkTarget(
+	c *model.Component, dir, file string, ids map[string]source.Place,
+) (found []diag.Problem) {
 	f := r.open(dir, file)
 	report := func(code diag.Code, d diag.Detail, at source.Span, text diag.Phrase) *diag.Problem {
-		p := onType(code, c.Name, c.Origin, d)
-		p.Related = related(f.place(at), text)
+		p := problemOnType(code, c.Name, c.Origin, d)
+		p.Related = relatedPlace(f.place(at), text)
 		found = append(found, p)
 		return &found[len(found)-1]
 	}
@@ -99,27 +103,29 @@ func (r *recipes) target(c *model.Component, dir, file string, ids map[string]so
 	here := diag.Say("defined here")
 
 	if f.err != nil {
-		return append(found, onType(diag.RecTargetInvalidFileOrContent, c.Name, c.Origin, detail(diag.KindFile, file)))
+		return append(found,
+			problemOnType(diag.RecTargetInvalidFileOrContent, c.Name, c.Origin, detail(diag.KindFile, file)))
 	}
 
-	keys := f.keys()
+	keys := f.parsedProperties()
 	if len(keys.Faults) > 0 {
 		report(diag.RecTargetInvalidFileOrContent, detail(diag.KindFile, file),
 			keys.Faults[0].Span, diag.Say("this is not a valid escape sequence"))
 		return found
 	}
 
-	found = slices.Concat(found, r.texts(f), config.CheckDefinition(f.name, keys))
+	found = slices.Concat(found, r.checkRecipeFileBytes(f), config.CheckDefinition(f.name, keys))
 	switch id, _ := keys.Find("id"); {
 	case id.Value == "":
 		p := report(diag.RecTargetNoID, detail(diag.KindFile, file), f.firstLine(), here)
-		p.Fixes = r.giveKey(f, "id", model.TargetID(strings.ToLower(dir+"-"+strings.TrimSuffix(file, path.Ext(file)))))
+		p.Fixes = r.setKeyFix(f, "id",
+			model.TargetID(strings.ToLower(dir+"-"+strings.TrimSuffix(file, path.Ext(file)))))
 	case !model.IsTargetID(id.Value):
-		found = append(found, invalidTargetID(f, id))
+		found = append(found, invalidTargetIDProblem(f, id))
 	default:
 		if other, taken := ids[id.Value]; taken {
 			p := report(diag.RecTargetConflictingID, detail(diag.KindName, id.Value), id.ValueSpan, here)
-			p.Related = append(p.Related, related(other, diag.Say("first used here"))...)
+			p.Related = append(p.Related, relatedPlace(other, diag.Say("first used here"))...)
 		} else {
 			ids[id.Value] = f.place(id.ValueSpan)
 		}
@@ -128,26 +134,26 @@ func (r *recipes) target(c *model.Component, dir, file string, ids map[string]so
 	if handler, _ := keys.Find("handler"); handler.Value == "" {
 		report(diag.RecTargetNoHandler, detail(diag.KindFile, file), f.firstLine(), here)
 	} else if !isHandler(handler.Value) {
-		found = append(found, unknownHandler(f, handler))
+		found = append(found, unknownHandlerProblem(f, handler))
 	}
 
 	for _, key := range [...]string{"machine.ports", model.DockerPorts} {
 		if ports, there := keys.Find(key); there {
-			found = append(found, publishedPorts(f, ports)...)
+			found = append(found, checkPublishedPorts(f, ports)...)
 		}
 	}
 
 	if keys.Value("name") == "" {
 		p := report(diag.RecTargetNoName, detail(diag.KindFile, file), f.firstLine(), here)
-		p.Fixes = r.giveKey(f, "name", c.Name)
+		p.Fixes = r.setKeyFix(f, "name", c.Name)
 	}
 
 	return found
 }
 
 // invalidTargetIDProblem returns the finding for an id that the manager refuses.
-func invalidTargetID(f *recipeFile, id load.Entry) diag.Problem {
-	p := onWord(diag.XTargetID, "", f.place(id.ValueSpan), detail(diag.KindName, id.Value))
+func invalidTargetIDProblem(f *recipeFile, id load.Entry) diag.Problem {
+	p := problemOnWord(diag.XTargetID, "", f.place(id.ValueSpan), detail(diag.KindName, id.Value))
 	p.Reason = diag.Say(
 		"use up to 64 letters without accents, digits, dots, dashes or underscores; start with a letter or a digit")
 	if model.IsTargetID(strings.TrimRight(id.Value, ".")) {
@@ -155,18 +161,18 @@ func invalidTargetID(f *recipeFile, id load.Entry) diag.Problem {
 	}
 
 	valid := model.TargetID(id.Value)
-	p.Fixes = replace(diag.Say("Replace %s by %s", id.Value, valid), p.Place, valid)
+	p.Fixes = replaceFix(diag.Say("Replace %s by %s", id.Value, valid), p.Place, valid)
 	return p
 }
 
 // checkSharedTargetIDs reports ids that are defined in the folders of several machines. It runs after the component
 // rules, which have read the files that changed.
-func sharedTargetIDs(s *subject) (found []diag.Problem) {
+func checkSharedTargetIDs(s *checker) (found []diag.Problem) {
 	if s.fsys == nil || s.result.GraphFile == "" {
 		return nil
 	}
 
-	r := openRecipes(s)
+	r := getRecipeChecker(s)
 	first := map[string]source.Place{}
 	for c, installer := range s.graph.Installers() {
 		if !strings.EqualFold(installer, model.MachineInstaller) {
@@ -179,26 +185,26 @@ func sharedTargetIDs(s *subject) (found []diag.Problem) {
 				continue
 			}
 
-			id, _ := f.keys().Find("id")
+			id, _ := f.parsedProperties().Find("id")
 			switch other, taken := first[id.Value]; {
 			case !taken:
 				first[id.Value] = f.place(id.ValueSpan)
 			case id.Value != "" && path.Dir(other.File) != path.Dir(f.name):
-				p := onWord(diag.XTargetID, "", f.place(id.ValueSpan), detail(diag.KindName, id.Value))
+				p := problemOnWord(diag.XTargetID, "", f.place(id.ValueSpan), detail(diag.KindName, id.Value))
 				p.Reason = diag.Say("a target of another machine has it too; change one of them")
-				p.Related = related(other, diag.Say("first used here"))
+				p.Related = relatedPlace(other, diag.Say("first used here"))
 				found = append(found, p)
 			}
 		}
 	}
 
-	return r.locate(found)
+	return r.setRanges(found)
 }
 
-// publishedPorts reports invalid ports, because the machine cannot be created with them.
-func publishedPorts(f *recipeFile, ports load.Entry) (found []diag.Problem) {
+// checkPublishedPorts reports invalid ports, because the machine cannot be created with them.
+func checkPublishedPorts(f *recipeFile, ports load.Entry) (found []diag.Problem) {
 	whole := ports.ValueSpan
-	for _, problem := range unreadPorts(ports.Value) {
+	for _, problem := range invalidPortItems(ports.Value) {
 		at := whole
 
 		// This is not possible if the value is written with escapes.
@@ -216,8 +222,8 @@ func publishedPorts(f *recipeFile, ports load.Entry) (found []diag.Problem) {
 	return found
 }
 
-// unreadPorts returns the invalid items of a list of ports.
-func unreadPorts(list string) (problems []string) {
+// invalidPortItems returns the invalid items of a list of ports.
+func invalidPortItems(list string) (problems []string) {
 	for item := range strings.SplitSeq(list, ",") {
 		item = strings.TrimSpace(item)
 		// the value of a reference is not known yet
@@ -235,7 +241,7 @@ func isHandler(name string) bool {
 }
 
 // unknownHandlerProblem returns the finding for a handler that does not exist (TG-1).
-func unknownHandler(f *recipeFile, handler load.Entry) diag.Problem {
+func unknownHandlerProblem(f *recipeFile, handler load.Entry) diag.Problem {
 	at := f.place(handler.ValueSpan)
 	p := diag.Problem{
 		Code:    diag.XUnknownTargetHandler,
@@ -247,17 +253,17 @@ func unknownHandler(f *recipeFile, handler load.Entry) diag.Problem {
 	return p
 }
 
-// giveKey returns the fix that sets a missing or empty key.
-func (r *recipes) giveKey(f *recipeFile, key, value string) []diag.Fix {
+// setKeyFix returns the fix that sets a missing or empty key.
+func (r *recipeChecker) setKeyFix(f *recipeFile, key, value string) []diag.Fix {
 	title := diag.Say("Add %s", key)
 
-	if e, there := f.keys().Find(key); there {
+	if e, there := f.parsedProperties().Find(key); there {
 		if e.Separator.Len() == 0 {
 			value = " = " + value
 		}
 		return []diag.Fix{load.Replacement(title, f.place(e.ValueSpan), value)}
 	}
 
-	at, text := f.keys().Room(key, value)
+	at, text := f.parsedProperties().Room(key, value)
 	return []diag.Fix{load.Replacement(title, f.place(source.Span{Start: at, End: at}), text)}
 }

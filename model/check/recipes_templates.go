@@ -10,11 +10,11 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// templates checks the folder templates/. A recipe without a service that never names $ROBOCONF_CONFIG_DIR may keep
-// templates of another tool there.
-func (r *recipes) templates(c *model.Component, dir string) (found []diag.Problem) {
+// checkTemplates checks the folder templates/. A recipe without a service that never names $ROBOCONF_CONFIG_DIR may
+// keep templates of another tool there.
+func (r *recipeChecker) checkTemplates(c *model.Component, dir string) (found []diag.Problem) {
 	if !slices.ContainsFunc(r.files[dir], recipe.IsConfig) ||
-		(!r.graph.Policy(c.Name).Service() && !r.mentions(r, dir, mention{word: "ROBOCONF_CONFIG_DIR"})) {
+		(!r.graph.Policy(c.Name).Service() && !r.folderMentions(r, dir, searchWord{word: "ROBOCONF_CONFIG_DIR"})) {
 		return nil
 	}
 
@@ -33,7 +33,7 @@ func (r *recipes) templates(c *model.Component, dir string) (found []diag.Proble
 		files = append(files, f)
 
 		malformed := func(at source.Span, reason diag.Phrase) {
-			if !r.toldAbove(c, dir) {
+			if !r.isReportedOnSuper(c, dir) {
 				p := diag.Problem{Code: diag.XTemplateSyntax, Place: f.place(at), On: dir, Reason: reason}
 				found = append(found, p)
 			}
@@ -56,7 +56,7 @@ func (r *recipes) templates(c *model.Component, dir string) (found []diag.Proble
 
 	for _, f := range files {
 		if !included[f.name] { // the names of a partial depend on the sections around it
-			found = append(found, r.unknownTags(c, f)...)
+			found = append(found, r.checkTemplateTags(c, f)...)
 		}
 	}
 
@@ -64,8 +64,8 @@ func (r *recipes) templates(c *model.Component, dir string) (found []diag.Proble
 }
 
 // checkTemplateTags reports the unknown names in a template, which would be rendered as empty text.
-func (r *recipes) unknownTags(c *model.Component, f *recipeFile) (found []diag.Problem) {
-	names, ok := r.variablesOf(c)
+func (r *recipeChecker) checkTemplateTags(c *model.Component, f *recipeFile) (found []diag.Problem) {
+	names, ok := r.recipeVariables(c)
 	tags, fault := recipe.ParseTemplate(f.text)
 	if !ok || fault != nil {
 		return nil
@@ -86,9 +86,10 @@ func (r *recipes) unknownTags(c *model.Component, f *recipeFile) (found []diag.P
 			unknown = append(unknown, t.Name)
 		}
 
-		list := r.unknownName(diag.XTemplateUnknownName, c, t.Name, m, names.TagNames(t.Inside), f.place(t.NameSpan))
+		list := r.checkVariableName(diag.XTemplateUnknownName,
+			c, t.Name, m, names.TagNames(t.Inside), f.place(t.NameSpan))
 		if t.Kind != recipe.TagVariable && len(list) > 0 {
-			closeToo(&list[0], f, t, tags)
+			extendFixToClosingTag(&list[0], f, t, tags)
 		}
 
 		found = append(found, list...)
@@ -98,7 +99,7 @@ func (r *recipes) unknownTags(c *model.Component, f *recipeFile) (found []diag.P
 }
 
 // extendFixToClosingTag extends the fix that renames a section, so that it also renames the closing tag.
-func closeToo(p *diag.Problem, f *recipeFile, open recipe.Tag, tags []recipe.Tag) {
+func extendFixToClosingTag(p *diag.Problem, f *recipeFile, open recipe.Tag, tags []recipe.Tag) {
 	end := slices.IndexFunc(tags, func(t recipe.Tag) bool {
 		return t.Kind == recipe.TagClose && t.Span.Start > open.Span.Start && len(t.Inside) == len(open.Inside)
 	})

@@ -8,17 +8,18 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// redundant returns a finding about a name in a list that has no effect, with the place that already includes it.
-func (s *subject) redundant(owner, name string, at source.Place, reasons []diag.Related) diag.Problem {
-	p := onWord(diag.XRedundantReference, owner, at, detail(diag.KindName, name))
+// redundantEntryProblem returns a finding about a name in a list that has no effect, with the place that already
+// includes it.
+func (s *checker) redundantEntryProblem(owner, name string, at source.Place, reasons []diag.Related) diag.Problem {
+	p := problemOnWord(diag.XRedundantReference, owner, at, detail(diag.KindName, name))
 	p.Related = reasons
-	p.Fixes = s.dropEntry(diag.Say("Remove %s", name), at)
+	p.Fixes = s.removeListEntryFix(diag.Say("Remove %s", name), at)
 	return p
 }
 
-// redundantFacets reports facets that a super component already has, or that another facet in the list extends.
-func redundantFacets(s *subject, c *model.Component) (found []diag.Problem) {
-	super := s.super(c)
+// checkRedundantFacets reports facets that a super component already has, or that another facet in the list extends.
+func checkRedundantFacets(s *checker, c *model.Component) (found []diag.Problem) {
+	super := s.superComponent(c)
 	if len(c.Facets) == 0 || (super == nil && len(c.Facets) == 1) {
 		return nil
 	}
@@ -29,21 +30,22 @@ func redundantFacets(s *subject, c *model.Component) (found []diag.Problem) {
 			continue
 		}
 
-		switch by := s.extended(f, c.Facets); {
+		switch by := s.findExtendingFacet(f, c.Facets); {
 		case super != nil && s.graph.HasFacet(super, f):
-			reasons := related(header(super.Origin), diag.Say("already has it"))
-			found = append(found, s.redundant(c.Name, f.Name, c.Place(ref.Span), reasons))
+			reasons := relatedPlace(headerPlace(super.Origin), diag.Say("already has it"))
+			found = append(found, s.redundantEntryProblem(c.Name, f.Name, c.Place(ref.Span), reasons))
 		case by != nil:
 			found = append(found,
-				s.redundant(c.Name, f.Name, c.Place(ref.Span), related(header(by.Origin), diag.Say("extends it"))))
+				s.redundantEntryProblem(c.Name, f.Name, c.Place(ref.Span),
+					relatedPlace(headerPlace(by.Origin), diag.Say("extends it"))))
 		}
 	}
 
-	return onlyOne(found)
+	return dropOverlappingFixes(found)
 }
 
-// super returns the component that c extends; nil if there is none, or in a cycle.
-func (s *subject) super(c *model.Component) *model.Component {
+// superComponent returns the component that c extends; nil if there is none, or in a cycle.
+func (s *checker) superComponent(c *model.Component) *model.Component {
 	if c.Extends.Name == "" {
 		return nil
 	}
@@ -56,8 +58,8 @@ func (s *subject) super(c *model.Component) *model.Component {
 	return super
 }
 
-// extended returns the facet in the list that extends f, unless f also extends it.
-func (s *subject) extended(f *model.Facet, list []model.Ref) *model.Facet {
+// findExtendingFacet returns the facet in the list that extends f, unless f also extends it.
+func (s *checker) findExtendingFacet(f *model.Facet, list []model.Ref) *model.Facet {
 	for _, ref := range list {
 		if g := s.graph.Facet(ref.Name); g != nil && g != f &&
 			s.graph.FacetExtends(g, f) && !s.graph.FacetExtends(f, g) {
@@ -67,69 +69,71 @@ func (s *subject) extended(f *model.Facet, list []model.Ref) *model.Facet {
 	return nil
 }
 
-// redundantSuperFacets reports facets that another facet in the list extends.
-func redundantSuperFacets(s *subject, f *model.Facet) (found []diag.Problem) {
+// checkRedundantSuperFacets reports facets that another facet in the list extends.
+func checkRedundantSuperFacets(s *checker, f *model.Facet) (found []diag.Problem) {
 	if len(f.Extends) < 2 {
 		return nil
 	}
 
 	for _, ref := range f.Extends {
 		if up := s.graph.Facet(ref.Name); up != nil {
-			if by := s.extended(up, f.Extends); by != nil {
-				found = append(found, s.redundant(f.Name, up.Name, f.Place(ref.Span),
-					related(header(by.Origin), diag.Say("extends it"))))
+			if by := s.findExtendingFacet(up, f.Extends); by != nil {
+				found = append(found, s.redundantEntryProblem(f.Name, up.Name, f.Place(ref.Span),
+					relatedPlace(headerPlace(by.Origin), diag.Say("extends it"))))
 			}
 		}
 	}
 
-	return onlyOne(found)
+	return dropOverlappingFixes(found)
 }
 
-// redundantChildren reports children that a super component, a facet or another name in the list already allows.
-func redundantChildren(s *subject, c *model.Component) (found []diag.Problem) {
+// checkRedundantChildren reports children that a super component, a facet or another name in the list already allows.
+func checkRedundantChildren(s *checker, c *model.Component) (found []diag.Problem) {
 	if len(c.Children) == 0 || (len(c.Children) == 1 && c.Extends.Name == "" && len(c.Facets) == 0) {
 		return nil
 	}
 
-	var above []lister
-	if s.super(c) != nil {
+	var above []childList
+	if s.superComponent(c) != nil {
 		for _, up := range s.graph.Supers(c)[1:] {
-			above = append(above, lister{&up.Origin, up.Children})
+			above = append(above, childList{&up.Origin, up.Children})
 		}
 	}
 
 	for _, f := range s.graph.FacetsOf(c) {
-		above = append(above, lister{&f.Origin, f.Children})
+		above = append(above, childList{&f.Origin, f.Children})
 	}
 
-	return s.allowedTwice(c.Name, &c.Origin, c.Children, above)
+	return s.checkChildrenAllowedTwice(c.Name, &c.Origin, c.Children, above)
 }
 
-func redundantFacetChildren(s *subject, f *model.Facet) []diag.Problem {
+func checkRedundantFacetChildren(s *checker, f *model.Facet) []diag.Problem {
 	if len(f.Children) == 0 || (len(f.Children) == 1 && len(f.Extends) == 0) {
 		return nil
 	}
 
-	var above []lister
+	var above []childList
 	for _, up := range s.graph.SuperFacets(f) {
 		if up != f {
-			above = append(above, lister{&up.Origin, up.Children})
+			above = append(above, childList{&up.Origin, up.Children})
 		}
 	}
 
-	return s.allowedTwice(f.Name, &f.Origin, f.Children, above)
+	return s.checkChildrenAllowedTwice(f.Name, &f.Origin, f.Children, above)
 }
 
-// lister is a type that lists children.
-type lister struct {
+// childList is a type that lists children.
+type childList struct {
 	*model.Origin
 	children []model.Ref
 }
 
-func (s *subject) allowedTwice(owner string, o *model.Origin, list []model.Ref, above []lister) (found []diag.Problem) {
+func (s *checker) checkChildrenAllowedTwice(
+	owner string, o *model.Origin, list []model.Ref, above []childList,
+) (found []diag.Problem) {
 	listed := make([]map[string]source.Place, 0, len(above)+1)
-	for _, up := range append(above, lister{o, list}) {
-		listed = append(listed, placesOf(up))
+	for _, up := range append(above, childList{o, list}) {
+		listed = append(listed, childPlaces(up))
 	}
 
 	own := listed[len(above)]
@@ -139,7 +143,7 @@ func (s *subject) allowedTwice(owner string, o *model.Origin, list []model.Ref, 
 		for _, up := range listed[:len(above)] {
 			at, ok = up[ref.Name]
 			if !ok {
-				at, ok = s.covered(up, ref.Name)
+				at, ok = s.findBroaderChild(up, ref.Name)
 			}
 
 			if ok {
@@ -148,20 +152,21 @@ func (s *subject) allowedTwice(owner string, o *model.Origin, list []model.Ref, 
 		}
 
 		if !ok {
-			at, ok = s.covered(own, ref.Name)
+			at, ok = s.findBroaderChild(own, ref.Name)
 		}
 
 		if ok {
 			found = append(found,
-				s.redundant(owner, ref.Name, o.Place(ref.Span), related(at, diag.Say("already allows it"))))
+				s.redundantEntryProblem(owner, ref.Name, o.Place(ref.Span),
+					relatedPlace(at, diag.Say("already allows it"))))
 		}
 	}
 
-	return onlyOne(found)
+	return dropOverlappingFixes(found)
 }
 
-// placesOf returns the names that a type lists, with their places.
-func placesOf(up lister) map[string]source.Place {
+// childPlaces returns the names that a type lists, with their places.
+func childPlaces(up childList) map[string]source.Place {
 	out := make(map[string]source.Place, len(up.children))
 	for _, r := range up.children {
 		out[r.Name] = up.Place(r.Span)
@@ -169,9 +174,9 @@ func placesOf(up lister) map[string]source.Place {
 	return out
 }
 
-// covered returns a name in a list of children that allows at least the same children and more (MOD-40): a component
-// that the child extends, or a facet that it has. A component hides a facet with the same name.
-func (s *subject) covered(listed map[string]source.Place, name string) (at source.Place, ok bool) {
+// findBroaderChild returns a name in a list of children that allows at least the same children and more (MOD-40): a
+// component that the child extends, or a facet that it has. A component hides a facet with the same name.
+func (s *checker) findBroaderChild(listed map[string]source.Place, name string) (at source.Place, ok bool) {
 	scan := func(other string, super bool) bool {
 		at, ok = listed[other]
 		if ok && other != name && (super || s.graph.Component(other) == nil) {
@@ -209,9 +214,9 @@ func (s *subject) covered(listed map[string]source.Place, name string) (at sourc
 	return at, ok
 }
 
-// redundantImports reports imports that are inherited with the same flags (MOD-76).
-func redundantImports(s *subject, c *model.Component) (found []diag.Problem) {
-	super := s.super(c)
+// checkRedundantImports reports imports that are inherited with the same flags (MOD-76).
+func checkRedundantImports(s *checker, c *model.Component) (found []diag.Problem) {
+	super := s.superComponent(c)
 	if super == nil {
 		return nil
 	}
@@ -219,13 +224,13 @@ func redundantImports(s *subject, c *model.Component) (found []diag.Problem) {
 	for _, i := range c.Imports {
 		for _, other := range s.graph.Imports(super) {
 			if sameReference(i, other) {
-				reasons := related(s.declaration(super, other), diag.Say("already imported"))
-				found = append(found, s.redundant(c.Name, i.Full(), c.Place(i.Span), reasons))
+				reasons := relatedPlace(s.importPlace(super, other), diag.Say("already imported"))
+				found = append(found, s.redundantEntryProblem(c.Name, i.Full(), c.Place(i.Span), reasons))
 			}
 		}
 	}
 
-	return onlyOne(found)
+	return dropOverlappingFixes(found)
 }
 
 func sameReference(a, b model.Import) bool {
@@ -234,9 +239,9 @@ func sameReference(a, b model.Import) bool {
 	return a == b
 }
 
-// importsBesideAll reports a single variable beside a wildcard for its prefix with the same flags. It is only a hint,
-// because it does no damage.
-func importsBesideAll(s *subject, c *model.Component) (found []diag.Problem) {
+// checkImportsBesideWildcard reports a single variable beside a wildcard for its prefix with the same flags. It is only
+// a hint, because it does no damage.
+func checkImportsBesideWildcard(s *checker, c *model.Component) (found []diag.Problem) {
 	if !slices.ContainsFunc(c.Imports, func(i model.Import) bool { return i.Name == "*" }) {
 		return nil
 	}
@@ -251,13 +256,14 @@ func importsBesideAll(s *subject, c *model.Component) (found []diag.Problem) {
 
 			first := c.Imports[min(j, k)]
 			second := c.Imports[max(j, k)]
-			p := onWord(diag.XDuplicateImport, c.Name, c.Place(second.Span), detail(diag.KindVariable, one.Full()))
+			p := problemOnWord(diag.XDuplicateImport, c.Name,
+				c.Place(second.Span), detail(diag.KindVariable, one.Full()))
 			p.Set = diag.SetTo(diag.Hint)
-			p.Related = related(c.Place(first.Span), diag.Say("also imported here"))
-			p.Fixes = s.dropEntry(diag.Say("Remove %s", one.Full()), c.Place(one.Span))
+			p.Related = relatedPlace(c.Place(first.Span), diag.Say("also imported here"))
+			p.Fixes = s.removeListEntryFix(diag.Say("Remove %s", one.Full()), c.Place(one.Span))
 			found = append(found, p)
 		}
 	}
 
-	return onlyOne(found)
+	return dropOverlappingFixes(found)
 }

@@ -19,29 +19,29 @@ var metaNames = []string{
 }
 
 // variableOwner is a component, or an instance of it, with the variables that a reference can name.
-type holder struct {
+type variableOwner struct {
 	component *model.Component
 	exports   []model.Variable
 }
 
 // referenceScope holds the variables that a value can refer to (MOD-118): the variables of its own type or instance,
 // and the variables of its ancestors.
-type visible struct{ own, above []holder }
+type referenceScope struct{ own, ancestors []variableOwner }
 
 // has reports whether a name refers to a variable.
-func (v visible) has(g *model.Graph, name string) bool {
-	own := func(h holder) bool { return model.Referred(h.component.Name, h.exports, name) >= 0 }
-	above := func(h holder) bool {
+func (v referenceScope) has(g *model.Graph, name string) bool {
+	own := func(h variableOwner) bool { return model.Referred(h.component.Name, h.exports, name) >= 0 }
+	above := func(h variableOwner) bool {
 		at, _ := g.ReferredAbove(h.component, h.exports, name)
 		return at >= 0
 	}
-	return slices.ContainsFunc(v.own, own) || slices.ContainsFunc(v.above, above)
+	return slices.ContainsFunc(v.own, own) || slices.ContainsFunc(v.ancestors, above)
 }
 
 // validNames returns the names that a reference can use: the meta-variables and the variables in the scope.
-func (v visible) words() []string {
+func (v referenceScope) validNames() []string {
 	var words []string
-	for k, h := range slices.Concat(v.own, v.above) {
+	for k, h := range slices.Concat(v.own, v.ancestors) {
 		for _, export := range h.exports {
 			_, name := model.SplitName(export.Name)
 			if k >= len(v.own) {
@@ -56,36 +56,36 @@ func (v visible) words() []string {
 }
 
 // scopeOfType returns the variables that a default value of a type can refer to in at least one instance.
-func (s *subject) visibleInType(owner string) (v visible) {
+func (s *checker) scopeOfType(owner string) (v referenceScope) {
 	g := s.graph
 	f := g.Facet(owner)
 	if g.Component(owner) != nil {
 		f = nil
 	} else if f != nil {
-		v.own = append(v.own, holder{&model.Component{Name: owner}, g.FacetExports(f)})
+		v.own = append(v.own, variableOwner{&model.Component{Name: owner}, g.FacetExports(f)})
 	}
 
-	family := s.family(owner, f)
+	family := s.exportingComponents(owner, f)
 	for _, c := range family {
-		v.own = append(v.own, holder{c, g.Exports(c)})
+		v.own = append(v.own, variableOwner{c, g.Exports(c)})
 	}
 
 	for _, c := range g.Above(family...) {
-		v.above = append(v.above, holder{c, g.Exports(c)})
+		v.ancestors = append(v.ancestors, variableOwner{c, g.Exports(c)})
 	}
 
 	return v
 }
 
 // scopeOfInstance returns the variables that a value of the instance at index k can refer to.
-func (s *subject) visibleInInstance(k int) (v visible) {
+func (s *checker) scopeOfInstance(k int) (v referenceScope) {
 	for at := k; at >= 0 && s.instances[at].component != nil; at = s.instances[at].parent {
 		l := &s.instances[at]
-		h := holder{l.component, model.EffectiveExports(s.graph, s.path(at), l.Instance, "")}
+		h := variableOwner{l.component, model.EffectiveExports(s.graph, s.instancePath(at), l.Instance, "")}
 		if at == k {
 			v.own = append(v.own, h)
 		} else {
-			v.above = append(v.above, h)
+			v.ancestors = append(v.ancestors, h)
 		}
 
 		if s.graph.IsMachine(l.component) {
@@ -96,17 +96,19 @@ func (s *subject) visibleInInstance(k int) (v visible) {
 	return v
 }
 
-func defaultReferences(s *subject, v *model.Variable, owner string, o *model.Origin) []diag.Problem {
+func checkDefaultReferences(s *checker, v *model.Variable, owner string, o *model.Origin) []diag.Problem {
 	if !strings.Contains(v.Value.Text, "$(") {
 		return nil
 	}
-	return s.unknownReferences(v.Value.Text, owner, o.Place(v.ValueSpan), func() visible {
-		return s.visibleInType(owner)
+	return s.checkUnknownReferences(v.Value.Text, owner, o.Place(v.ValueSpan), func() referenceScope {
+		return s.scopeOfType(owner)
 	})
 }
 
-// unknownReferences reports each $(...) in a value that names no variable, because it is not replaced.
-func (s *subject) unknownReferences(value, owner string, at source.Place, see func() visible) (found []diag.Problem) {
+// checkUnknownReferences reports each $(...) in a value that names no variable, because it is not replaced.
+func (s *checker) checkUnknownReferences(
+	value, owner string, at source.Place, getScope func() referenceScope,
+) (found []diag.Problem) {
 	for from := 0; ; {
 		start := strings.Index(value[from:], "$(")
 		end := strings.IndexByte(value[from+max(start, 0):], ')')
@@ -124,17 +126,17 @@ func (s *subject) unknownReferences(value, owner string, at source.Place, see fu
 			continue
 		}
 
-		s.again = true // the result depends on other types and instances
+		s.mustRecheck = true // the result depends on other types and instances
 
-		v := see()
+		v := getScope()
 		if name := word[len("$(") : len(word)-1]; model.IsID(name) && v.has(s.graph, name) {
 			continue
 		}
 
-		spot := within(at, value, source.Span{Start: start, End: end})
-		p := onWord(diag.XUnknownMetaVariable, owner, spot, detail(diag.KindVariable, word))
+		spot := placeInValue(at, value, source.Span{Start: start, End: end})
+		p := problemOnWord(diag.XUnknownMetaVariable, owner, spot, detail(diag.KindVariable, word))
 		if !spot.IsZero() {
-			load.Suggest(&p, word, near.Among(v.words(), nil), spot)
+			load.Suggest(&p, word, near.Among(v.validNames(), nil), spot)
 		}
 
 		found = append(found, p)
@@ -143,24 +145,24 @@ func (s *subject) unknownReferences(value, owner string, at source.Place, see fu
 
 // placeInValue returns the place of a part of a value. If the place of the value contains ignored characters, it
 // returns that whole place.
-func within(at source.Place, value string, part source.Span) source.Place {
+func placeInValue(at source.Place, value string, part source.Span) source.Place {
 	if at.Span.Len() == len(value) {
 		at.Span = part.Shift(at.Span.Start)
 	}
 	return at
 }
 
-func refers(v model.Variable) bool { return strings.Contains(v.Value.Text, "$(") }
+func hasReference(v model.Variable) bool { return strings.Contains(v.Value.Text, "$(") }
 
-func overrideRefers(o model.Override) bool { return strings.Contains(o.Value, "$(") }
+func overrideHasReference(o model.Override) bool { return strings.Contains(o.Value, "$(") }
 
 // checkUnresolvedValues reports references that form a cycle or make a value too long. It checks the defaults first,
 // then the instances.
-func unresolvedValues(s *subject) (found []diag.Problem) {
+func checkUnresolvedValues(s *checker) (found []diag.Problem) {
 	reported := map[source.Place]bool{} // Other types inherit a default, and replicas share one declaration.
 	check := func(on, path string, c *model.Component, i *model.Instance) {
 		for _, u := range model.UnresolvedExports(s.graph, path, i, model.FinderOf(s.app.Instances)) {
-			if p := s.unresolvedValue(on, c, i, u); !reported[p.Place] {
+			if p := s.unresolvedValueProblem(on, c, i, u); !reported[p.Place] {
 				reported[p.Place] = true
 				found = append(found, p)
 			}
@@ -169,7 +171,7 @@ func unresolvedValues(s *subject) (found []diag.Problem) {
 
 	referring := map[*model.Component]bool{}
 	for _, c := range s.graph.Components() {
-		if slices.ContainsFunc(s.graph.Exports(c), refers) {
+		if slices.ContainsFunc(s.graph.Exports(c), hasReference) {
 			referring[c] = true
 			check(c.Name, "", c, &model.Instance{Component: c.Name})
 		}
@@ -178,13 +180,13 @@ func unresolvedValues(s *subject) (found []diag.Problem) {
 	seen := map[source.Place]bool{}
 	for k := range s.instances {
 		l := &s.instances[k]
-		if l.component == nil || (!referring[l.component] && !slices.ContainsFunc(l.Overrides, overrideRefers)) {
+		if l.component == nil || (!referring[l.component] && !slices.ContainsFunc(l.Overrides, overrideHasReference)) {
 			continue
 		}
 
 		if at := l.Place(l.Header); at.IsZero() || !seen[at] {
 			seen[at] = true
-			check(s.path(k), s.path(k), l.component, l.Instance)
+			check(s.instancePath(k), s.instancePath(k), l.component, l.Instance)
 		}
 	}
 
@@ -193,17 +195,20 @@ func unresolvedValues(s *subject) (found []diag.Problem) {
 
 // unresolvedValueProblem returns the finding for a variable that cannot be resolved. If an override is involved, the
 // finding is placed there.
-func (s *subject) unresolvedValue(on string, c *model.Component, i *model.Instance, u model.Unresolved) diag.Problem {
+func (s *checker) unresolvedValueProblem(
+	on string, c *model.Component, i *model.Instance, u model.Unresolved,
+) diag.Problem {
 	_, local := model.SplitName(u.Name)
-	p := onWord(diag.XValueTooLong, on, s.localVariable(c, local),
+	p := problemOnWord(diag.XValueTooLong, on, s.localVariablePlace(c, local),
 		detail(diag.KindVariable, local), detail(diag.KindExpected, strconv.Itoa(model.MaxValueBytes)))
 	if u.Cycle != nil {
 		p.Code = diag.XReferenceCycle
-		p.Details = []diag.Detail{detail(diag.KindCycle, circle(append(u.Cycle, local)))}
+		p.Details = []diag.Detail{detail(diag.KindCycle, formatCycle(append(u.Cycle, local)))}
 	}
 
 	for _, o := range i.Overrides {
-		if _, name := model.SplitName(o.Name); overrideRefers(o) && (name == local || slices.Contains(u.Cycle, name)) {
+		if _, name := model.SplitName(o.Name); overrideHasReference(o) &&
+			(name == local || slices.Contains(u.Cycle, name)) {
 			p.Place = i.Place(o.Span)
 		}
 	}
@@ -211,28 +216,28 @@ func (s *subject) unresolvedValue(on string, c *model.Component, i *model.Instan
 	return p
 }
 
-// localVariable returns the place of the nearest declaration of a local name for a component.
-func (s *subject) localVariable(c *model.Component, local string) source.Place {
+// localVariablePlace returns the place of the nearest declaration of a local name for a component.
+func (s *checker) localVariablePlace(c *model.Component, local string) source.Place {
 	for _, super := range s.graph.Supers(c) {
-		if at := s.variable(c, super.Name+"."+local); !at.IsZero() {
+		if at := s.variablePlace(c, super.Name+"."+local); !at.IsZero() {
 			return at
 		}
 	}
 
 	for _, f := range s.graph.FacetsOf(c) {
-		if at := s.variable(c, f.Name+"."+local); !at.IsZero() {
+		if at := s.variablePlace(c, f.Name+"."+local); !at.IsZero() {
 			return at
 		}
 	}
 
-	return header(c.Origin)
+	return headerPlace(c.Origin)
 }
 
-// referredTo reports whether a value refers to a variable of a family of components, by its local name.
-func (s *subject) referredTo(family []*model.Component, local string) bool {
-	s.again = true // the result depends on other types and on instances
+// isReferenced reports whether a value refers to a variable of a family of components, by its local name.
+func (s *checker) isReferenced(family []*model.Component, local string) bool {
+	s.mustRecheck = true // the result depends on other types and on instances
 	return slices.ContainsFunc(family, func(c *model.Component) bool {
-		return s.shared.referred(s)[reference{c, local}]
+		return s.cache.referencedVariables(s)[reference{c, local}]
 	})
 }
 
@@ -242,8 +247,8 @@ type reference struct {
 	local     string
 }
 
-// referred returns the variables that defaults and overrides refer to.
-func (t *tables) referred(s *subject) map[reference]bool {
+// referencedVariables returns the variables that defaults and overrides refer to.
+func (t *lazyTables) referencedVariables(s *checker) map[reference]bool {
 	if t.references != nil {
 		return t.references
 	}
@@ -266,7 +271,7 @@ func (t *tables) referred(s *subject) map[reference]bool {
 }
 
 // addReferences records the variables that a value of component c refers to.
-func (t *tables) addReferences(g *model.Graph, c *model.Component, value string) {
+func (t *lazyTables) addReferences(g *model.Graph, c *model.Component, value string) {
 	for ref := range model.References(value) {
 		for _, target := range g.Targets(c, ref.Name) {
 			t.references[reference{target.Component, target.Local}] = true

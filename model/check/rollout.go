@@ -22,7 +22,7 @@ type rolloutFile struct {
 }
 
 // readRollouts returns the rollout files. They are read on first use.
-func (s *subject) readRollouts() []rolloutFile {
+func (s *checker) readRollouts() []rolloutFile {
 	if s.rollouts != nil || s.result.Recipe {
 		return s.rollouts
 	}
@@ -41,24 +41,24 @@ func (s *subject) readRollouts() []rolloutFile {
 
 // readEnvironmentRollout reads the rollout file of an environment. The loader does not read that file, so this function
 // also checks its bytes.
-func (s *subject) readEnvironmentRollout(name string) rolloutFile {
+func (s *checker) readEnvironmentRollout(name string) rolloutFile {
 	text, form, err := textfile.Read(s.fsys, name)
 	f := rolloutFile{
 		rollout.Parse(name, text),
 		&load.File{Name: name, Text: text, Form: form, Lines: source.NewLines(text)},
 	}
 
-	f.Problems = append(f.Problems, bytesOf(f.text)...)
+	f.Problems = append(f.Problems, checkEncodingAndLineEnds(f.text)...)
 	if err != nil {
 		at := source.Place{File: name}
-		f.Problems = append(f.Problems, onWord(diag.PIOError, "", at, detail(diag.KindException, err.Error())))
+		f.Problems = append(f.Problems, problemOnWord(diag.PIOError, "", at, detail(diag.KindException, err.Error())))
 	}
 
 	return f
 }
 
-// rolloutLines reports the findings of each rollout file.
-func rolloutLines(s *subject) (found []diag.Problem) {
+// checkRolloutFiles reports the findings of each rollout file.
+func checkRolloutFiles(s *checker) (found []diag.Problem) {
 	for _, f := range s.readRollouts() {
 		problems := f.Problems
 		if len(f.Statements) > 0 && s.result.HasGraph && !s.result.Holes && !s.result.Broken {
@@ -78,7 +78,7 @@ func rolloutLines(s *subject) (found []diag.Problem) {
 }
 
 // watchedEvents returns the events that the rollout files name.
-func (s *subject) watchedEvents() map[string]bool {
+func (s *checker) watchedEvents() map[string]bool {
 	events := map[string]bool{}
 	for _, f := range s.readRollouts() {
 		for _, l := range f.Statements {
@@ -91,8 +91,8 @@ func (s *subject) watchedEvents() map[string]bool {
 	return events
 }
 
-// misplacedRollouts reports files in the top folder or beside the descriptor that look like the rollout file.
-func misplacedRollouts(s *subject) (found []diag.Problem) {
+// checkMisplacedRollouts reports files in the top folder or beside the descriptor that look like the rollout file.
+func checkMisplacedRollouts(s *checker) (found []diag.Problem) {
 	own := path.Join(s.result.Base, model.RolloutFile)
 	folders := []string{path.Dir(own), path.Dir(path.Dir(own))}
 	for _, name := range s.result.All {
@@ -101,11 +101,11 @@ func misplacedRollouts(s *subject) (found []diag.Problem) {
 			continue
 		}
 
-		p := onWord(diag.XRolloutFile, "", source.Place{File: name})
+		p := problemOnWord(diag.XRolloutFile, "", source.Place{File: name})
 		p.Reason = diag.Say("it must be %s or %s", model.RolloutFile, config.RolloutPath("NAME"))
 
 		if !s.result.Has(own) {
-			p.Fixes = moveRollout(name, own)
+			p.Fixes = moveRolloutFix(name, own)
 		}
 
 		found = append(found, p)
@@ -114,8 +114,8 @@ func misplacedRollouts(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// rolloutEnvironments reports the rollout files of environments that do not exist.
-func rolloutEnvironments(s *subject) (found []diag.Problem) {
+// checkRolloutEnvironments reports the rollout files of environments that do not exist.
+func checkRolloutEnvironments(s *checker) (found []diag.Problem) {
 	for _, f := range s.readRollouts() {
 		if !config.IsEnvironmental(f.text.Name) {
 			continue
@@ -127,15 +127,15 @@ func rolloutEnvironments(s *subject) (found []diag.Problem) {
 			continue
 		}
 
-		p := onWord(diag.XRolloutFile, "", source.Place{File: f.text.Name})
+		p := problemOnWord(diag.XRolloutFile, "", source.Place{File: f.text.Name})
 		p.Reason = diag.Say("there is no environment %s", name)
 
 		similar := near.Names(name, known)
 		if known != nil {
-			p.Related = exact(p.Place, diag.Suggestion(similar, known))
+			p.Related = exactPlace(p.Place, diag.Suggestion(similar, known))
 		}
 		if len(similar) == 1 && !slices.Contains(config.Rollouts(s.fsys, ""), config.RolloutPath(similar[0])) {
-			p.Fixes = moveRollout(f.text.Name, config.RolloutPath(similar[0]))
+			p.Fixes = moveRolloutFix(f.text.Name, config.RolloutPath(similar[0]))
 		}
 
 		found = append(found, p)
@@ -144,6 +144,6 @@ func rolloutEnvironments(s *subject) (found []diag.Problem) {
 	return found
 }
 
-func moveRollout(from, to string) []diag.Fix {
+func moveRolloutFix(from, to string) []diag.Fix {
 	return []diag.Fix{{Title: diag.Say("Move it to %s", to), Moves: []source.Move{{From: from, To: to}}}}
 }

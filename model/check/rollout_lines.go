@@ -21,7 +21,7 @@ import (
 // rolloutChecker compares the lines of one rollout file with the model and with each other. Lines that conflict only
 // for some changes are left to the planner.
 type rolloutChecker struct {
-	*subject
+	*checker
 	// members maps each type that the lines name to its components.
 	members map[string][]*model.Component
 	census  rollout.Census
@@ -30,22 +30,24 @@ type rolloutChecker struct {
 	found []diag.Problem
 }
 
-func checkRollout(s *subject, all []rollout.Statement) []diag.Problem {
-	c := &rolloutChecker{subject: s, members: map[string][]*model.Component{}, census: rollout.CensusOf(s.app)}
-	lines := slices.DeleteFunc(slices.Clone(all), func(l rollout.Statement) bool { return !l.Valid || !c.resolve(l) })
-	conflicting := c.conflicts(lines)
+func checkRollout(s *checker, all []rollout.Statement) []diag.Problem {
+	c := &rolloutChecker{checker: s, members: map[string][]*model.Component{}, census: rollout.CensusOf(s.app)}
+	lines := slices.DeleteFunc(slices.Clone(all), func(l rollout.Statement) bool {
+		return !l.Valid || !c.resolveTypes(l)
+	})
+	conflicting := c.checkConflicts(lines)
 	for k, l := range lines {
 		switch {
-		case conflicting[k] || len(s.doubtful) > 0: // One mistake must give only one finding.
+		case conflicting[k] || len(s.incompleteTypes) > 0: // One mistake must give only one finding.
 		case l.Kind.Invariant():
-			c.invariant(l)
+			c.checkInvariant(l)
 		default:
-			c.strategy(l)
-			c.amounts(l)
+			c.checkStrategy(l)
+			c.checkAmounts(l)
 		}
 
 		if l.Event != "" {
-			c.event(l, longestWatch(lines, l.Subject))
+			c.checkWatchedEvent(l, longestWatch(lines, l.Subject))
 		}
 	}
 
@@ -53,13 +55,13 @@ func checkRollout(s *subject, all []rollout.Statement) []diag.Problem {
 }
 
 func (c *rolloutChecker) report(code diag.Code, at source.Place, details ...diag.Detail) *diag.Problem {
-	c.found = append(c.found, onWord(code, "", at, details...))
+	c.found = append(c.found, problemOnWord(code, "", at, details...))
 	return &c.found[len(c.found)-1]
 }
 
 // resolveTypes looks up the components of the types that a line names. It returns false if it has reported an unknown
 // type.
-func (c *rolloutChecker) resolve(l rollout.Statement) bool {
+func (c *rolloutChecker) resolveTypes(l rollout.Statement) bool {
 	known := true
 	for _, w := range l.With(rollout.TypeName) {
 		if c.graph.Component(w.Text) != nil || c.graph.Facet(w.Text) != nil {
@@ -93,7 +95,7 @@ func (c *rolloutChecker) typeNames() *near.Known {
 
 // checkConflicts reports each line that contradicts itself or an earlier line. It returns the indexes of all lines
 // involved.
-func (c *rolloutChecker) conflicts(lines []rollout.Statement) map[int]bool {
+func (c *rolloutChecker) checkConflicts(lines []rollout.Statement) map[int]bool {
 	involved := map[int]bool{}
 	for k, l := range lines {
 		if reason := selfContradiction(l.Line); reason.Text != "" {
@@ -111,7 +113,7 @@ func (c *rolloutChecker) conflicts(lines []rollout.Statement) map[int]bool {
 			if reason.Text != "" {
 				p := c.report(diag.XRolloutConflict, l.Place(),
 					detail(diag.KindValue, l.String()), detail(diag.KindConflicting, earlier.String()))
-				p.Related = related(earlier.Place(), diag.Say("the other line"))
+				p.Related = relatedPlace(earlier.Place(), diag.Say("the other line"))
 				p.Reason = reason
 				involved[k] = true
 				involved[n] = true
@@ -128,7 +130,7 @@ func (c *rolloutChecker) conflicts(lines []rollout.Statement) map[int]bool {
 func selfContradiction(l rollout.Line) diag.Phrase {
 	t := l.Subject.Type
 	switch {
-	case l.Kind == rollout.NeverWith && l.Other.Type == t && !separatesAges(&l):
+	case l.Kind == rollout.NeverWith && l.Other.Type == t && !separatesOldFromNew(&l):
 		return diag.Say(`an instance would exclude itself; write "never old %s with new %s" or "at most 1 %s"`, t, t, t)
 	case l.Kind == rollout.NeverWithout && l.Subject == l.Other:
 		return diag.Say("the first %s would have to serve before it starts", t)
@@ -137,8 +139,8 @@ func selfContradiction(l rollout.Line) diag.Phrase {
 	return diag.Phrase{}
 }
 
-// separatesAges reports whether a line is "never old T with new T", in any order.
-func separatesAges(l *rollout.Line) bool {
+// separatesOldFromNew reports whether a line is "never old T with new T", in any order.
+func separatesOldFromNew(l *rollout.Line) bool {
 	a := l.Subject
 	b := l.Other
 	return l.Kind == rollout.NeverWith && a.Type == b.Type && a.Age != b.Age &&
@@ -154,19 +156,19 @@ func (c *rolloutChecker) contradiction(a, b *rollout.Line) diag.Phrase {
 	switch {
 	case a.Kind == rollout.AtLeast && b.Kind == rollout.AtMost:
 		sameUnit := a.Amount.Percent == b.Amount.Percent
-		if sameUnit && a.Amount.N > b.Amount.N && (t == u || (!a.Amount.Percent && c.within(t, u))) {
+		if sameUnit && a.Amount.N > b.Amount.N && (t == u || (!a.Amount.Percent && c.isSubtypeOf(t, u))) {
 			return diag.Say("more instances must serve than may run")
 		}
 	case a.Kind == rollout.NeverWith && b.Kind == rollout.NeverWithout:
 		if (a.Subject == b.Subject && a.Other == b.Other) || (a.Subject == b.Other && a.Other == b.Subject) {
 			return diag.Say("%s could never run", b.Subject.String())
 		}
-	case separatesAges(a) && orders && b.Kind != rollout.Roll:
-		if name := c.common(t, u); name != "" {
+	case separatesOldFromNew(a) && orders && b.Kind != rollout.Roll:
+		if name := c.commonComponent(t, u); name != "" {
 			return diag.Say("this strategy runs old and new %s side by side", name)
 		}
 	case orders && (a.Kind == b.Kind || (a.Kind == rollout.BlueGreen && b.Kind != rollout.Roll)):
-		if name := c.common(t, u); name != "" {
+		if name := c.commonComponent(t, u); name != "" {
 			return diag.Say("both say how %s is upgraded", name)
 		}
 	}
@@ -175,13 +177,13 @@ func (c *rolloutChecker) contradiction(a, b *rollout.Line) diag.Phrase {
 }
 
 // isSubtypeOf reports whether the type inner has components, and all of them are also of the type outer.
-func (c *rolloutChecker) within(inner, outer string) bool {
+func (c *rolloutChecker) isSubtypeOf(inner, outer string) bool {
 	outside := func(m *model.Component) bool { return !rollout.Is(c.graph, m.Name, outer) }
 	return len(c.members[inner]) > 0 && !slices.ContainsFunc(c.members[inner], outside)
 }
 
-// common returns a component that is of both types; "" if there is none.
-func (c *rolloutChecker) common(t, u string) string {
+// commonComponent returns a component that is of both types; "" if there is none.
+func (c *rolloutChecker) commonComponent(t, u string) string {
 	for _, m := range c.members[t] {
 		if rollout.Is(c.graph, m.Name, u) {
 			return m.Name
@@ -190,10 +192,10 @@ func (c *rolloutChecker) common(t, u string) string {
 	return ""
 }
 
-// invariant reports a line that does not hold when all instances of the files are started.
-func (c *rolloutChecker) invariant(l rollout.Statement) {
+// checkInvariant reports a line that does not hold when all instances of the files are started.
+func (c *rolloutChecker) checkInvariant(l rollout.Statement) {
 	if c.result.Loose || l.Subject.Age != rollout.AnyAge || l.Other.Age != rollout.AnyAge ||
-		slices.ContainsFunc(c.instances, func(i located) bool { return i.component == nil }) {
+		slices.ContainsFunc(c.instances, func(i instanceNode) bool { return i.component == nil }) {
 		return
 	}
 
@@ -211,14 +213,14 @@ func (c *rolloutChecker) invariant(l rollout.Statement) {
 			strconv.Itoa(a), l.Subject.Type, strconv.Itoa(b), l.Other.Type)
 	}
 
-	if tooFew := l.Kind == rollout.AtLeast || l.Kind == rollout.NeverWithout; tooFew && c.growsLater() {
+	if tooFew := l.Kind == rollout.AtLeast || l.Kind == rollout.NeverWithout; tooFew && c.addsInstancesLater() {
 		p.Set = diag.SetTo(diag.Warning)
 	}
 }
 
-// growsLater reports whether the application is meant to get instances that its files do not declare.
-func (c *rolloutChecker) growsLater() bool {
-	for _, f := range c.scripts("commands", ".commands") {
+// addsInstancesLater reports whether the application is meant to get instances that its files do not declare.
+func (c *rolloutChecker) addsInstancesLater() bool {
+	for _, f := range c.filesWithExt("commands", ".commands") {
 		for _, l := range command.Parse(f.Name, "", f.Text).Lines() {
 			if in := l.Instruction; in != nil && (in.Kind == command.Create || in.Kind == command.Replicate) {
 				return true
@@ -232,7 +234,7 @@ func (c *rolloutChecker) growsLater() bool {
 
 // checkAmounts reports numbers in a strategy that exceed the number of its instances, because they were probably meant
 // as percentages.
-func (c *rolloutChecker) amounts(l rollout.Statement) {
+func (c *rolloutChecker) checkAmounts(l rollout.Statement) {
 	const smallestShare = 5 // A smaller number is unlikely to be meant as a percentage.
 	largest := 0
 	declared := c.census.Of(l.Subject.Type)
@@ -242,7 +244,7 @@ func (c *rolloutChecker) amounts(l rollout.Statement) {
 		}
 	}
 
-	if largest < smallestShare || largest <= declared || declared == 0 || c.growsLater() {
+	if largest < smallestShare || largest <= declared || declared == 0 || c.addsInstancesLater() {
 		return
 	}
 
@@ -252,7 +254,7 @@ func (c *rolloutChecker) amounts(l rollout.Statement) {
 
 // checkStrategy reports a strategy whose type is not upgraded instance by instance, or lacks the weight that the
 // strategy needs.
-func (c *rolloutChecker) strategy(l rollout.Statement) {
+func (c *rolloutChecker) checkStrategy(l rollout.Statement) {
 	members := c.members[l.Subject.Type]
 	services := slices.DeleteFunc(slices.Clone(members), func(m *model.Component) bool {
 		return c.graph.IsMachine(m) || c.graph.Policy(m.Name).Job
@@ -277,7 +279,7 @@ func (c *rolloutChecker) strategy(l rollout.Statement) {
 		case !weighted && needed:
 			c.report(diag.XRolloutNoWeight, l.Place(), detail(diag.KindComponent, m.Name))
 			return
-		case weighted && !c.weightImported(m):
+		case weighted && !c.isWeightImported(m):
 			if p := c.report(diag.XRolloutUnusedWeight, l.Place(), detail(diag.KindComponent, m.Name)); !needed {
 				p.Set = diag.SetTo(diag.Warning)
 			}
@@ -286,8 +288,8 @@ func (c *rolloutChecker) strategy(l rollout.Statement) {
 	}
 }
 
-// weightImported reports whether a component or another application can get the weight of a component.
-func (c *rolloutChecker) weightImported(m *model.Component) bool {
+// isWeightImported reports whether a component or another application can get the weight of a component.
+func (c *rolloutChecker) isWeightImported(m *model.Component) bool {
 	return slices.ContainsFunc(c.graph.Exports(m), func(v model.Variable) bool {
 		prefix, local := model.SplitName(v.Name)
 		external := func(e model.Export) bool { return e.Variable == v.Name }
@@ -297,7 +299,7 @@ func (c *rolloutChecker) weightImported(m *model.Component) bool {
 }
 
 // checkWatchedEvent reports a watched event that no probe checks, or whose probe interval is longer than the watch.
-func (c *rolloutChecker) event(l rollout.Statement, longest time.Duration) {
+func (c *rolloutChecker) checkWatchedEvent(l rollout.Statement, longest time.Duration) {
 	intervals := map[string]time.Duration{}
 	for _, m := range c.readProbes() {
 		for _, s := range m.Sections {
@@ -317,7 +319,7 @@ func (c *rolloutChecker) event(l rollout.Statement, longest time.Duration) {
 		p := c.report(diag.XRolloutShortWatch, l.PlaceOf(rollout.Time),
 			detail(diag.KindName, l.Event), detail(diag.KindValue, enough))
 		if every <= rollout.MaxWatch {
-			p.Fixes = replace(diag.Say(`Write "%s"`, enough), p.Place, enough)
+			p.Fixes = replaceFix(diag.Say(`Write "%s"`, enough), p.Place, enough)
 		}
 	}
 }

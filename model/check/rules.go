@@ -19,7 +19,7 @@ const (
 )
 
 // filesWithExt returns the files in a folder that have the extension ext, in exactly that letter case (MOD-12).
-func (s *subject) scripts(dir, ext string) (files []*load.File) {
+func (s *checker) filesWithExt(dir, ext string) (files []*load.File) {
 	prefix := path.Join(s.result.Base, dir) + "/"
 	for _, name := range s.result.Scripts {
 		if !strings.HasPrefix(name, prefix) || !strings.HasSuffix(name, ext) {
@@ -41,19 +41,19 @@ func bareName(file, ext string) string {
 }
 
 // commandNames returns the names of all commands.
-func (s *subject) commandNames() (names []string) {
-	for _, f := range s.scripts("commands", commandsExt) {
+func (s *checker) commandNames() (names []string) {
+	for _, f := range s.filesWithExt("commands", commandsExt) {
 		names = append(names, bareName(f.Name, commandsExt))
 	}
 	return names
 }
 
 // readRules returns the rules of the application. They are parsed on first use.
-func (s *subject) readRules() []*rule.File {
+func (s *checker) readRules() []*rule.File {
 	if s.rules == nil {
 		s.rules = []*rule.File{}
 		commands := s.commandNames()
-		for _, f := range s.scripts("rules.autonomic", rulesExt) {
+		for _, f := range s.filesWithExt("rules.autonomic", rulesExt) {
 			s.rules = append(s.rules, rule.ParseAmong(f.Name, f.Text, commands))
 		}
 	}
@@ -61,16 +61,16 @@ func (s *subject) readRules() []*rule.File {
 	return s.rules
 }
 
-// rulesAlone reports the findings of each rule file.
-func rulesAlone(s *subject) (found []diag.Problem) {
+// checkRuleFiles reports the findings of each rule file.
+func checkRuleFiles(s *checker) (found []diag.Problem) {
 	for _, f := range s.readRules() {
 		found = append(found, f.Problems...)
 	}
 	return found
 }
 
-// ruleCommands reports commands of rules that do not exist (RULE_UNKNOWN_COMMAND).
-func ruleCommands(s *subject) (found []diag.Problem) {
+// checkRuleCommands reports commands of rules that do not exist (RULE_UNKNOWN_COMMAND).
+func checkRuleCommands(s *checker) (found []diag.Problem) {
 	var known *near.Known
 	commands := make(map[string]bool)
 	for _, name := range s.commandNames() {
@@ -83,10 +83,10 @@ func ruleCommands(s *subject) (found []diag.Problem) {
 				continue
 			}
 
-			p := onRule(diag.RuleUnknownCommand, f, c.Span, detail(diag.KindName, c.Text))
-			if fix := asKnownCommands(c, f.Place(c.Span), commands); fix != nil {
+			p := problemOnRule(diag.RuleUnknownCommand, f, c.Span, detail(diag.KindName, c.Text))
+			if fix := commandNamesFix(c, f.Place(c.Span), commands); fix != nil {
 				p.Fixes = fix
-			} else if wrong, ok := wrongParameters(f, c, commands); ok {
+			} else if wrong, ok := checkParameterSyntax(f, c, commands); ok {
 				p = wrong
 			} else {
 				if known == nil {
@@ -102,8 +102,8 @@ func ruleCommands(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// wrongParameters returns the finding for a known command that is followed by parameters in another form (RUL-9).
-func wrongParameters(f *rule.File, c rule.Word, known map[string]bool) (diag.Problem, bool) {
+// checkParameterSyntax returns the finding for a known command that is followed by parameters in another form (RUL-9).
+func checkParameterSyntax(f *rule.File, c rule.Word, known map[string]bool) (diag.Problem, bool) {
 	for at := len(c.Text) - 1; at > 0; at-- {
 		name := c.Text[:at]
 		rest := strings.TrimSpace(c.Text[at:])
@@ -113,7 +113,7 @@ func wrongParameters(f *rule.File, c rule.Word, known map[string]bool) (diag.Pro
 			continue
 		}
 
-		p := onRule(diag.XRuleParameters, f, c.Span)
+		p := problemOnRule(diag.XRuleParameters, f, c.Span)
 		p.Reason = diag.Say(`expected "%s", not "%s"`, "with NAME=VALUE, NAME=VALUE", rest)
 
 		if with := name + " with " + rest; command.ParseParameters(rest) != nil {
@@ -128,9 +128,9 @@ func wrongParameters(f *rule.File, c rule.Word, known map[string]bool) (diag.Pro
 
 // checkRuleParameters reports commands of rules that need variables which are neither their parameters nor variables of
 // the event.
-func ruleParameters(s *subject) (found []diag.Problem) {
+func checkRuleParameters(s *checker) (found []diag.Problem) {
 	commands := make(map[string]*command.Result)
-	for _, r := range s.runScripts() {
+	for _, r := range s.commandResults() {
 		commands[r.File.Command] = r
 	}
 
@@ -150,7 +150,7 @@ func ruleParameters(s *subject) (found []diag.Problem) {
 }
 
 // checkRuleComponents reports unknown components in limits (RUL-23), conditions and scale rules.
-func ruleComponents(s *subject) (found []diag.Problem) {
+func checkRuleComponents(s *checker) (found []diag.Problem) {
 	if s.result.Holes {
 		return nil
 	}
@@ -158,17 +158,17 @@ func ruleComponents(s *subject) (found []diag.Problem) {
 	graph := s.result.App.Graph
 	for _, f := range s.readRules() {
 		names := []rule.Word{f.Rule.Most.Component, f.Rule.Least.Component}
-		for _, r := range readings(f) {
+		for _, r := range usedQuantities(f) {
 			names = append(names, r.Component)
 		}
 
 		for _, name := range names {
-			if name.Text != "" && graph.Component(name.Text) == nil && !s.unknown()[name.Text] {
+			if name.Text != "" && graph.Component(name.Text) == nil && !s.undeclaredNames()[name.Text] {
 				var known []string
 				for _, c := range graph.Components() {
 					known = append(known, c.Name)
 				}
-				p := onRule(diag.XRuleUnknownComponent, f, name.Span, detail(diag.KindName, name.Text))
+				p := problemOnRule(diag.XRuleUnknownComponent, f, name.Span, detail(diag.KindName, name.Text))
 				load.Suggest(&p, name.Text, near.Among(known, nil), f.Place(name.Span))
 				found = append(found, p)
 			}
@@ -178,13 +178,13 @@ func ruleComponents(s *subject) (found []diag.Problem) {
 	return found
 }
 
-func onRule(code diag.Code, f *rule.File, at source.Span, details ...diag.Detail) diag.Problem {
+func problemOnRule(code diag.Code, f *rule.File, at source.Span, details ...diag.Detail) diag.Problem {
 	return diag.Problem{Code: code, Place: f.Place(at), On: f.Rule.Name.Text, Details: details}
 }
 
-// asKnownCommands returns a fix for names of commands that are separated by commas (RUL-6), or written with their
+// commandNamesFix returns a fix for names of commands that are separated by commas (RUL-6), or written with their
 // extension (RUL-7).
-func asKnownCommands(c rule.Word, at source.Place, known map[string]bool) []diag.Fix {
+func commandNamesFix(c rule.Word, at source.Place, known map[string]bool) []diag.Fix {
 	var names []string
 	for piece := range strings.SplitSeq(c.Text, ",") {
 		name := strings.TrimSuffix(strings.TrimSpace(piece), commandsExt)
@@ -198,7 +198,7 @@ func asKnownCommands(c rule.Word, at source.Place, known map[string]bool) []diag
 }
 
 // checkRuleNames reports rules whose name differs from the name of their file, or is used twice.
-func ruleNames(s *subject) (found []diag.Problem) {
+func checkRuleNames(s *checker) (found []diag.Problem) {
 	first := make(map[string]*rule.File)
 	for _, f := range s.readRules() {
 		name := f.Rule.Name
@@ -207,15 +207,15 @@ func ruleNames(s *subject) (found []diag.Problem) {
 		}
 
 		if other := first[name.Text]; other != nil {
-			p := onRule(diag.XRuleDuplicateName, f, f.Header, detail(diag.KindName, name.Text))
-			p.Related = related(other.Place(other.Header), diag.Say("first used here"))
+			p := problemOnRule(diag.XRuleDuplicateName, f, f.Header, detail(diag.KindName, name.Text))
+			p.Related = relatedPlace(other.Place(other.Header), diag.Say("first used here"))
 			found = append(found, p)
 		} else {
 			first[name.Text] = f
 		}
 
 		if bare := bareName(f.Name, rulesExt); bare != name.Text {
-			p := onRule(diag.XRuleNameMismatch, f, f.Header,
+			p := problemOnRule(diag.XRuleNameMismatch, f, f.Header,
 				detail(diag.KindName, name.Text), detail(diag.KindExpected, bare))
 			p.Fixes = []diag.Fix{load.Replacement(diag.Say("Call the rule %s", bare), f.Place(name.Span), bare)}
 			found = append(found, p)

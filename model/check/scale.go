@@ -19,7 +19,7 @@ import (
 )
 
 // usedQuantities returns the quantities that a rule uses. It returns none if a line of the rule has a mistake.
-func readings(f *rule.File) []rule.Reading {
+func usedQuantities(f *rule.File) []rule.Reading {
 	wrong := func(p diag.Problem) bool { return p.Code == diag.XRuleScaleLine || p.Code == diag.XRuleCondition }
 	if slices.ContainsFunc(f.Problems, wrong) {
 		return nil
@@ -29,7 +29,7 @@ func readings(f *rule.File) []rule.Reading {
 
 // measuredQuantities maps each quantity to the components whose probes measure it. complete is false if a mistake in a
 // probe may hide a quantity.
-func (s *subject) quantities() (by map[string][]string, complete bool) {
+func (s *checker) measuredQuantities() (by map[string][]string, complete bool) {
 	by = map[string][]string{}
 	complete = true
 	for _, m := range s.readProbes() {
@@ -47,10 +47,10 @@ func (s *subject) quantities() (by map[string][]string, complete bool) {
 
 // checkRuleQuantities reports quantities in rules that no probe measures, or that only the probes of other components
 // measure.
-func ruleQuantities(s *subject) (found []diag.Problem) {
-	by, complete := s.quantities()
+func checkRuleQuantities(s *checker) (found []diag.Problem) {
+	by, complete := s.measuredQuantities()
 	for _, f := range s.readRules() {
-		for _, r := range readings(f) {
+		for _, r := range usedQuantities(f) {
 			name := r.Quantity.Text
 			component := r.Component.Text
 			measured := slices.Contains(by[name], component) || (f.Rule.Scale != nil && len(by[name]) == 1)
@@ -58,7 +58,7 @@ func ruleQuantities(s *subject) (found []diag.Problem) {
 				continue
 			}
 
-			p := onRule(diag.XRuleQuantity, f, r.Quantity.Span, detail(diag.KindName, name))
+			p := problemOnRule(diag.XRuleQuantity, f, r.Quantity.Span, detail(diag.KindName, name))
 			switch {
 			case f.Rule.Scale == nil && len(by[name]) > 0:
 				p.Reason = diag.Say("the probes of %s measure it, not those of %s",
@@ -83,7 +83,7 @@ func ruleQuantities(s *subject) (found []diag.Problem) {
 
 // checkAllConditions reports conditions "all EVENT" whose event is raised only on change, because such an event never
 // lasts.
-func allOnChange(s *subject) (found []diag.Problem) {
+func checkAllConditions(s *checker) (found []diag.Problem) {
 	repeats := map[string]bool{}
 	for _, m := range s.readProbes() {
 		for _, section := range m.Sections {
@@ -97,7 +97,7 @@ func allOnChange(s *subject) (found []diag.Problem) {
 		for _, e := range f.Rule.Events {
 			c, ok := rule.ConditionOf(e.Text)
 			if repeated, raised := repeats[c.Event]; ok && raised && !repeated {
-				p := onRule(diag.XRuleCondition, f, e.Span)
+				p := problemOnRule(diag.XRuleCondition, f, e.Span)
 				p.Reason = diag.Say(`"all" needs an event that repeats, and the probe of %s has "on change"`, c.Event)
 				found = append(found, p)
 			}
@@ -108,7 +108,7 @@ func allOnChange(s *subject) (found []diag.Problem) {
 }
 
 // scaleRule is a valid scale rule together with the instances that the files declare for it.
-type scaler struct {
+type scaleRule struct {
 	*rule.File
 	*rule.Scale
 	// machines are the root instances that contain an instance of the component, or are one themselves.
@@ -117,36 +117,36 @@ type scaler struct {
 	declared int
 }
 
-func (r scaler) problem(code diag.Code, at source.Span, reason diag.Phrase) diag.Problem {
-	p := onRule(code, r.File, at)
+func (r scaleRule) problem(code diag.Code, at source.Span, reason diag.Phrase) diag.Problem {
+	p := problemOnRule(code, r.File, at)
 	p.Reason = reason
 	return p
 }
 
-// carried returns the number of instances of a component in the tree of an instance.
-func carried(i *model.Instance, component string) (n int) {
+// countInstancesInTree returns the number of instances of a component in the tree of an instance.
+func countInstancesInTree(i *model.Instance, component string) (n int) {
 	if i.Component == component {
 		n++
 	}
 
 	for _, child := range i.Children {
-		n += carried(child, component)
+		n += countInstancesInTree(child, component)
 	}
 
 	return n
 }
 
-// scaleRules compares the scale rules with the instances, with the rollout files and with each other.
-func scaleRules(s *subject) (found []diag.Problem) {
-	var earlier []scaler
+// checkScaleRules compares the scale rules with the instances, with the rollout files and with each other.
+func checkScaleRules(s *checker) (found []diag.Problem) {
+	var earlier []scaleRule
 	for _, f := range s.readRules() {
-		r := scaler{File: f, Scale: f.Rule.Scale}
-		if r.Scale == nil || !f.Loadable() || s.graph.Component(r.Component.Text) == nil || !s.knowsInstances() {
+		r := scaleRule{File: f, Scale: f.Rule.Scale}
+		if r.Scale == nil || !f.Loadable() || s.graph.Component(r.Component.Text) == nil || !s.allInstancesKnown() {
 			continue
 		}
 
 		for _, root := range s.app.Instances {
-			if n := carried(root, r.Component.Text); n > 0 {
+			if n := countInstancesInTree(root, r.Component.Text); n > 0 {
 				r.machines = append(r.machines, root)
 				r.declared += n
 			}
@@ -158,30 +158,31 @@ func scaleRules(s *subject) (found []diag.Problem) {
 			continue
 		}
 
-		found = slices.Concat(found, s.copiedMachine(r), r.declaredBounds(), s.invariantBounds(r), r.rivals(earlier))
+		found = slices.Concat(found, s.checkScaledMachine(r), r.checkDeclaredBounds(),
+			s.checkBoundsAgainstInvariants(r), r.checkCompetingRules(earlier))
 		earlier = append(earlier, r)
 	}
 
 	return found
 }
 
-// knowsInstances reports whether all instances were read, and their components are known.
-func (s *subject) knowsInstances() bool {
+// allInstancesKnown reports whether all instances were read, and their components are known.
+func (s *checker) allInstancesKnown() bool {
 	return !s.result.Loose && !s.result.Holes && !s.result.Broken &&
-		!slices.ContainsFunc(s.instances, func(i located) bool { return i.component == nil })
+		!slices.ContainsFunc(s.instances, func(i instanceNode) bool { return i.component == nil })
 }
 
 // checkScaledMachine reports what should not be replicated along with the machine of a scale rule.
-func (s *subject) copiedMachine(r scaler) (found []diag.Problem) {
+func (s *checker) checkScaledMachine(r scaleRule) (found []diag.Problem) {
 	machine := r.machines[0]
-	found = s.copyWithoutImage(machine, r.File.Place(r.Component.Span))
+	found = s.checkCopyWithoutImage(machine, r.File.Place(r.Component.Span))
 	report := func(i *model.Instance, reason diag.Phrase) {
 		p := r.problem(diag.XRuleScaleCopy, r.Component.Span, reason)
-		p.Related = related(header(i.Origin), diag.Say("declared here"))
+		p.Related = relatedPlace(headerPlace(i.Origin), diag.Say("declared here"))
 		found = append(found, p)
 	}
 
-	if other := bystander(machine, r.Component.Text); other != nil {
+	if other := findUnrelatedInstance(machine, r.Component.Text); other != nil {
 		report(other, diag.Say("each copy of %s would also get its own %s; move that to another machine",
 			"/"+machine.Name, other.Component))
 	}
@@ -201,17 +202,17 @@ func (s *subject) copiedMachine(r scaler) (found []diag.Problem) {
 
 // findUnrelatedInstance returns an instance in the tree of i that is neither above nor below an instance of the
 // component, or nil if there is none.
-func bystander(i *model.Instance, component string) *model.Instance {
+func findUnrelatedInstance(i *model.Instance, component string) *model.Instance {
 	if i.Component == component {
 		return nil
 	}
 
 	for _, child := range i.Children {
-		if carried(child, component) == 0 {
+		if countInstancesInTree(child, component) == 0 {
 			return child
 		}
 
-		if other := bystander(child, component); other != nil {
+		if other := findUnrelatedInstance(child, component); other != nil {
 			return other
 		}
 	}
@@ -220,16 +221,16 @@ func bystander(i *model.Instance, component string) *model.Instance {
 }
 
 // publishedPorts returns the list of ports of a machine: from its data, or else from its target for containers.
-func (s *subject) publishedPorts(machine *model.Instance) string {
+func (s *checker) publishedPorts(machine *model.Instance) string {
 	if list, own := model.WithDockerNames(machine.Data)[model.DockerPorts]; own || s.fsys == nil {
 		return list
 	}
 
 	const target = "target.properties"
-	r := openRecipes(s)
+	r := getRecipeChecker(s)
 	if dir, ok := r.folderOf(s.graph.Component(machine.Component)); ok && slices.Contains(r.files[dir], target) {
-		if f := r.open(dir, target); f.err == nil && f.keys().Value("handler") == "docker" {
-			return cmp.Or(f.keys().Value("machine.ports"), f.keys().Value(model.DockerPorts))
+		if f := r.open(dir, target); f.err == nil && f.parsedProperties().Value("handler") == "docker" {
+			return cmp.Or(f.parsedProperties().Value("machine.ports"), f.parsedProperties().Value(model.DockerPorts))
 		}
 	}
 
@@ -238,7 +239,7 @@ func (s *subject) publishedPorts(machine *model.Instance) string {
 
 // checkDeclaredBounds reports bounds below the number of declared instances, because a rule never removes declared
 // instances.
-func (r scaler) declaredBounds() []diag.Problem {
+func (r scaleRule) checkDeclaredBounds() []diag.Problem {
 	if r.declared <= r.Min {
 		return nil
 	}
@@ -251,12 +252,12 @@ func (r scaler) declaredBounds() []diag.Problem {
 			declared, r.Component.Text)
 	}
 
-	return []diag.Problem{r.bounds(reason, r.declared, r.Max)}
+	return []diag.Problem{r.boundsProblem(reason, r.declared, r.Max)}
 }
 
 // boundsProblem returns a finding about the bounds of the rule. Its fix writes the given bounds, if the rule is valid
 // with them.
-func (r scaler) bounds(reason diag.Phrase, minimum, limit int) diag.Problem {
+func (r scaleRule) boundsProblem(reason diag.Phrase, minimum, limit int) diag.Problem {
 	p := r.problem(diag.XRuleScaleBounds, r.Bounds, reason)
 	outside := func(m rule.Minimum) bool { return m.Count < minimum || m.Count > limit }
 	if minimum <= limit && !slices.ContainsFunc(r.Minimums, outside) {
@@ -269,9 +270,9 @@ func (r scaler) bounds(reason diag.Phrase, minimum, limit int) diag.Problem {
 
 // checkBoundsAgainstInvariants reports bounds that the rule cannot reach because of a line in a rollout file. The line
 // may be about anything on the replicated machine.
-func (s *subject) invariantBounds(r scaler) (found []diag.Problem) {
+func (s *checker) checkBoundsAgainstInvariants(r scaleRule) (found []diag.Problem) {
 	census := rollout.CensusOf(s.app)
-	step := carried(r.machines[0], r.Component.Text)
+	step := countInstancesInTree(r.machines[0], r.Component.Text)
 	for _, f := range s.readRollouts() {
 		for _, l := range f.Statements {
 			if !l.Valid || l.Amount.Percent || (l.Kind != rollout.AtLeast && l.Kind != rollout.AtMost) {
@@ -280,7 +281,7 @@ func (s *subject) invariantBounds(r scaler) (found []diag.Problem) {
 
 			each := 0 // This is the number of instances that one replica adds to the subject of the line.
 			for _, c := range rollout.Members(s.graph, l.Subject.Type) {
-				each += carried(r.machines[0], c.Name)
+				each += countInstancesInTree(r.machines[0], c.Name)
 			}
 
 			room := l.Amount.N - census.Of(l.Subject.Type)
@@ -293,10 +294,10 @@ func (s *subject) invariantBounds(r scaler) (found []diag.Problem) {
 			var p diag.Problem
 			switch {
 			case l.Kind == rollout.AtMost && maximum+step <= r.Max:
-				p = r.bounds(diag.Say("%s allows only %s %s",
+				p = r.boundsProblem(diag.Say("%s allows only %s %s",
 					l.Cite(), strconv.Itoa(maximum), r.Component.Text), r.Min, maximum)
 			case l.Kind == rollout.AtLeast && room > 0 && minimum > r.Min:
-				p = r.bounds(diag.Say("%s needs %s %s",
+				p = r.boundsProblem(diag.Say("%s needs %s %s",
 					l.Cite(), strconv.Itoa(minimum), r.Component.Text), minimum, r.Max)
 			default:
 				continue
@@ -314,11 +315,12 @@ func (s *subject) invariantBounds(r scaler) (found []diag.Problem) {
 }
 
 // checkCompetingRules reports an earlier rule that scales one of the same machines.
-func (r scaler) rivals(earlier []scaler) []diag.Problem {
+func (r scaleRule) checkCompetingRules(earlier []scaleRule) []diag.Problem {
 	for _, other := range earlier {
 		if slices.Contains(other.machines, r.machines[0]) || slices.Contains(r.machines, other.machines[0]) {
-			p := onRule(diag.XRuleScaleTwice, r.File, r.Component.Span, detail(diag.KindName, other.Rule.Name.Text))
-			p.Related = related(other.Place(other.Header), diag.Say("the other rule"))
+			p := problemOnRule(diag.XRuleScaleTwice, r.File,
+				r.Component.Span, detail(diag.KindName, other.Rule.Name.Text))
+			p.Related = relatedPlace(other.Place(other.Header), diag.Say("the other rule"))
 			return []diag.Problem{p}
 		}
 	}
@@ -326,18 +328,18 @@ func (r scaler) rivals(earlier []scaler) []diag.Problem {
 	return nil
 }
 
-// unbounded reports rules that add machines, if neither they nor the preferences set a limit.
-func unbounded(s *subject) (found []diag.Problem) {
-	for _, r := range s.scalings() {
+// checkUnboundedRules reports rules that add machines, if neither they nor the preferences set a limit.
+func checkUnboundedRules(s *checker) (found []diag.Problem) {
+	for _, r := range s.oneWayRules() {
 		if r.adds && r.machines && r.Loadable() && !r.Rule.Most.Set() && !s.limitsMachines() {
-			found = append(found, onRule(diag.XRuleUnbounded, r.File, r.Header))
+			found = append(found, problemOnRule(diag.XRuleUnbounded, r.File, r.Header))
 		}
 	}
 	return found
 }
 
 // limitsMachines reports whether the preferences limit the machines of rules, or may be meant to.
-func (s *subject) limitsMachines() bool {
+func (s *checker) limitsMachines() bool {
 	if s.fsys == nil {
 		return false
 	}

@@ -10,9 +10,9 @@ import (
 	"github.com/roboconf/workbench/model/services"
 )
 
-// secondSources reports the instances that give a consumer a second server where it can use only one.
-func secondSources(s *subject) (found []diag.Problem) {
-	if len(s.instances) == 0 || s.result.Holes || s.result.Unsettled || len(s.doubtful) > 0 {
+// checkSecondSources reports the instances that give a consumer a second server where it can use only one.
+func checkSecondSources(s *checker) (found []diag.Problem) {
+	if len(s.instances) == 0 || s.result.Holes || s.result.Unsettled || len(s.incompleteTypes) > 0 {
 		return nil
 	}
 
@@ -21,7 +21,7 @@ func secondSources(s *subject) (found []diag.Problem) {
 	report := func(code diag.Code, consumer, variable string, sources []*services.Source) {
 		if len(sources) > 1 && !reported[sources[1]] {
 			reported[sources[1]] = true
-			found = append(found, secondSource(code, consumer, variable, sources))
+			found = append(found, secondSourceProblem(code, consumer, variable, sources))
 		}
 	}
 
@@ -41,7 +41,7 @@ func secondSources(s *subject) (found []diag.Problem) {
 }
 
 // packageVariables returns the variables that a component gets from packages, each with the prefixes that it imports.
-func (s *subject) packageVariables(c *model.Component) (variables []packages.ServiceVariable) {
+func (s *checker) packageVariables(c *model.Component) (variables []packages.ServiceVariable) {
 	// Recipes of packages and images get variables such as DATABASE_URL. Other recipes read their imports themselves.
 	getsEnvironment := s.graph.Policy(c.Name).Image ||
 		slices.ContainsFunc(s.graph.Supers(c), func(super *model.Component) bool {
@@ -70,7 +70,7 @@ func (s *subject) packageVariables(c *model.Component) (variables []packages.Ser
 	return variables
 }
 
-func (s *subject) importsPackageFacet(c *model.Component, name string) bool {
+func (s *checker) importsPackageFacet(c *model.Component, name string) bool {
 	facet := s.graph.Facet(name)
 	if facet == nil || s.result.PackageOf(facet.File) == nil {
 		return false
@@ -81,7 +81,7 @@ func (s *subject) importsPackageFacet(c *model.Component, name string) bool {
 
 // secondSourceProblem returns a finding that is placed on the second of several sources, or on the count that creates
 // it.
-func secondSource(code diag.Code, consumer, variable string, sources []*services.Source) diag.Problem {
+func secondSourceProblem(code diag.Code, consumer, variable string, sources []*services.Source) diag.Problem {
 	var paths []string
 	for _, source := range sources[:min(len(sources), maxExporters)] {
 		paths = append(paths, source.Path())
@@ -92,14 +92,14 @@ func secondSource(code diag.Code, consumer, variable string, sources []*services
 
 	first := sources[0]
 	second := sources[1]
-	p := onInstance(code, second.Path(), second.Instance,
+	p := problemOnInstance(code, second.Path(), second.Instance,
 		detail(diag.KindComponent, consumer), detail(diag.KindConflicting, strings.Join(paths, ", ")))
 	if variable != "" {
 		p.Details = slices.Insert(p.Details, 1, detail(diag.KindVariable, variable))
 	}
 
 	if first.Origin != second.Origin {
-		p.Related = related(first.Place(first.Header), diag.Say("declared here"))
+		p.Related = relatedPlace(first.Place(first.Header), diag.Say("declared here"))
 		return p
 	}
 

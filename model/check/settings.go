@@ -89,16 +89,16 @@ func parseSettings(text string) (Settings, []diag.Problem) {
 	seen := make(map[string]bool, len(p.Entries))
 	for _, e := range p.Entries {
 		if report.Punctuation(e, true) == nil {
-			r.entry(e)
+			r.readEntry(e)
 		}
 		if seen[e.Key] {
-			r.refuse(e.KeySpan, e.Key, nil)
+			r.reportInvalid(e.KeySpan, e.Key, nil)
 		}
 		seen[e.Key] = true
 	}
 
 	for _, f := range p.Faults {
-		r.refuse(f.Span, f.Error(), nil)
+		r.reportInvalid(f.Span, f.Error(), nil)
 	}
 
 	return r.Settings, append(r.found, report.Problems...)
@@ -111,8 +111,8 @@ type settingsReader struct {
 	found []diag.Problem
 }
 
-// refuse reports an invalid word, with the valid ones.
-func (r *settingsReader) refuse(at source.Span, word string, expected []string) {
+// reportInvalid reports an invalid word, with the valid ones.
+func (r *settingsReader) reportInvalid(at source.Span, word string, expected []string) {
 	place := source.Place{File: SettingsFile, Span: at}
 	p := diag.Problem{
 		Code:    diag.XSetting,
@@ -133,17 +133,17 @@ func (r *settingsReader) refuse(at source.Span, word string, expected []string) 
 	r.found = append(r.found, p)
 }
 
-func (r *settingsReader) entry(e load.Entry) {
+func (r *settingsReader) readEntry(e load.Entry) {
 	switch e.Key {
 	case keyProfile:
 		r.Strict = strings.EqualFold(e.Value, valueStrict)
 		if !r.Strict {
-			r.refuse(e.ValueSpan, e.Value, []string{valueStrict})
+			r.reportInvalid(e.ValueSpan, e.Value, []string{valueStrict})
 		}
 	case keyMaxInstances:
 		n, err := strconv.Atoi(e.Value)
 		if err != nil || n < 1 {
-			r.refuse(e.ValueSpan, e.Value, []string{strconv.Itoa(DefaultMaxInstances)})
+			r.reportInvalid(e.ValueSpan, e.Value, []string{strconv.Itoa(DefaultMaxInstances)})
 			return
 		}
 		r.MaxInstances = n
@@ -155,19 +155,19 @@ func (r *settingsReader) entry(e load.Entry) {
 			}
 		}
 	default:
-		r.level(e)
+		r.readLevel(e)
 	}
 }
 
-// level reads the level of a code. Codes of the historical platform have a fixed level (DIA-41).
-func (r *settingsReader) level(e load.Entry) {
+// readLevel reads the level of a code. Codes of the historical platform have a fixed level (DIA-41).
+func (r *settingsReader) readLevel(e load.Entry) {
 	code := diag.Code(e.Key)
 	if !code.Ours() || !diag.Known(code) {
 		var expected []string
 		if len(r.found) < maxSuggestions {
-			expected = nearKeys(e.Key)
+			expected = similarKeys(e.Key)
 		}
-		r.refuse(e.KeySpan, e.Key, expected)
+		r.reportInvalid(e.KeySpan, e.Key, expected)
 		return
 	}
 
@@ -185,7 +185,7 @@ func (r *settingsReader) level(e load.Entry) {
 			}
 		}
 	default:
-		r.refuse(e.ValueSpan, e.Value, []string{
+		r.reportInvalid(e.ValueSpan, e.Value, []string{
 			valueOff, diag.Hint.String(), diag.Warning.String(), diag.Severe.String(),
 		})
 	}
@@ -193,7 +193,7 @@ func (r *settingsReader) level(e load.Entry) {
 
 // similarKeys returns the keys whose names are similar to word. If there are none, it returns the keys that are not
 // codes.
-func nearKeys(word string) []string {
+func similarKeys(word string) []string {
 	known := []string{keyProfile, keyMaxInstances, keyInstallers}
 	for code := range diag.Codes() {
 		if code.Ours() {
@@ -208,11 +208,11 @@ func nearKeys(word string) []string {
 	return known[:3]
 }
 
-// wants reports whether a rule that is off by default was turned on.
-func (s Settings) wants(code diag.Code) bool { return s.levels[code] != 0 }
+// isEnabled reports whether a rule that is off by default was turned on.
+func (s Settings) isEnabled(code diag.Code) bool { return s.levels[code] != 0 }
 
-// apply sets the levels that the settings or the strict profile define.
-func (s Settings) apply(found []diag.Problem, strict bool) []diag.Problem {
+// applyLevels sets the levels that the settings or the strict profile define.
+func (s Settings) applyLevels(found []diag.Problem, strict bool) []diag.Problem {
 	if len(s.levels)+len(s.off) == 0 && !strict {
 		return found
 	}
@@ -226,7 +226,7 @@ func (s Settings) apply(found []diag.Problem, strict bool) []diag.Problem {
 		switch set := s.levels[p.Code]; {
 		case set != 0:
 			p.Set = set
-		case strict && p.Level() == diag.Hint && portability[p.Code]:
+		case strict && p.Level() == diag.Hint && portabilityCodes[p.Code]:
 			p.Set = diag.SetTo(diag.Warning)
 		}
 
@@ -238,7 +238,7 @@ func (s Settings) apply(found []diag.Problem, strict bool) []diag.Problem {
 
 // portabilityCodes are the codes of the hints about text that the historical platform reads differently or rejects
 // (DIA-42).
-var portability = map[diag.Code]bool{
+var portabilityCodes = map[diag.Code]bool{
 	diag.XByteOrderMark:             true,
 	diag.XHashInQuotes:              true,
 	diag.XLegacySyntax:              true,

@@ -12,13 +12,13 @@ import (
 
 // portNamePattern matches variable names that denote ports, such as port, httpPort and port_admin, but not support or
 // transport.
-var portName = regexp.MustCompile(`(?:^|[^A-Za-z])(?i:port)(?:[^a-z]|$)|[a-z0-9]Port(?:[^a-z]|$)`)
+var portNamePattern = regexp.MustCompile(`(?:^|[^A-Za-z])(?i:port)(?:[^a-z]|$)|[a-z0-9]Port(?:[^a-z]|$)`)
 
-// sharedPorts reports instances directly on one machine that export the same port, because only one of them can listen
-// on it. Instances inside others are ignored: a web application may export the port of its server. There is one finding
-// for each port of a machine.
-func sharedPorts(s *subject) (found []diag.Problem) {
-	if len(s.instances) == 0 || s.result.Unsettled || s.quietPorts() {
+// checkSharedPorts reports instances directly on one machine that export the same port, because only one of them can
+// listen on it. Instances inside others are ignored: a web application may export the port of its server. There is one
+// finding for each port of a machine.
+func checkSharedPorts(s *checker) (found []diag.Problem) {
+	if len(s.instances) == 0 || s.result.Unsettled || s.canSkipSharedPorts() {
 		return nil
 	}
 
@@ -27,27 +27,27 @@ func sharedPorts(s *subject) (found []diag.Problem) {
 		again    bool
 	}
 
-	taken := make(map[portClash]*listener)
+	taken := make(map[machinePort]*listener)
 	ports := make(map[*model.Component][]int)
 	for k := range s.instances {
 		l := &s.instances[k]
-		if l.component == nil || l.parent < 0 || s.machine(k) != l.parent {
+		if l.component == nil || l.parent < 0 || s.machineIndex(k) != l.parent {
 			continue
 		}
 
 		list, known := ports[l.component]
 		if !known {
-			list = portExports(s.graph, l.component)
+			list = portExportIndexes(s.graph, l.component)
 			ports[l.component] = list
 		}
 
 		for _, at := range list {
-			value := valueOf(s.graph.Exports(l.component), l.Instance, at)
+			value := exportValue(s.graph.Exports(l.component), l.Instance, at)
 			if !isPortNumber(value) {
 				continue
 			}
 
-			key := portClash{l.parent, strings.TrimLeft(strings.TrimSpace(value), "0+")}
+			key := machinePort{l.parent, strings.TrimLeft(strings.TrimSpace(value), "0+")}
 			first := taken[key]
 			if first == nil {
 				first = &listener{instance: k}
@@ -60,10 +60,10 @@ func sharedPorts(s *subject) (found []diag.Problem) {
 			}
 
 			first.again = true
-			p := onInstance(diag.XSharedPort, s.path(k), l.Instance, detail(diag.KindValue, value))
+			p := problemOnInstance(diag.XSharedPort, s.instancePath(k), l.Instance, detail(diag.KindValue, value))
 			if first.instance != k {
 				other := s.instances[first.instance]
-				p.Related = related(other.Place(other.Header), diag.Say("this one listens on it too"))
+				p.Related = relatedPlace(other.Place(other.Header), diag.Say("this one listens on it too"))
 			}
 
 			found = append(found, p)
@@ -71,7 +71,7 @@ func sharedPorts(s *subject) (found []diag.Problem) {
 	}
 
 	if m := s.options.Memo; m != nil {
-		m.ports = len(found) > 0
+		m.hadSharedPorts = len(found) > 0
 	}
 
 	return found
@@ -79,14 +79,14 @@ func sharedPorts(s *subject) (found []diag.Problem) {
 
 // canSkipSharedPorts reports whether the previous check found no shared port, and the ports of no component have
 // changed since.
-func (s *subject) quietPorts() bool {
-	return s.sameInstances(func(m *Memo) bool { return m.ports }) &&
-		!slices.ContainsFunc(s.since.Components, s.hasOtherPorts)
+func (s *checker) canSkipSharedPorts() bool {
+	return s.canSkipInstanceRule(func(m *Memo) bool { return m.hadSharedPorts }) &&
+		!slices.ContainsFunc(s.changes.Components, s.havePortsChanged)
 }
 
 // havePortsChanged reports whether the names or values of the ports that a component exports have changed since the
 // previous check.
-func (s *subject) hasOtherPorts(c *model.Component) bool {
+func (s *checker) havePortsChanged(c *model.Component) bool {
 	before := s.options.Memo.result.App.Graph
 	was := before.Component(c.Name)
 	return was == nil || !slices.Equal(portsOf(s.graph, c), portsOf(before, was))
@@ -95,7 +95,7 @@ func (s *subject) hasOtherPorts(c *model.Component) bool {
 // portsOf returns the fixed ports of a component with their default values.
 func portsOf(g *model.Graph, c *model.Component) (list []string) {
 	exports := g.Exports(c)
-	for _, k := range portExports(g, c) {
+	for _, k := range portExportIndexes(g, c) {
 		list = append(list, exports[k].Name+"="+exports[k].Value.Text)
 	}
 	return list
@@ -103,9 +103,10 @@ func portsOf(g *model.Graph, c *model.Component) (list []string) {
 
 // portExportIndexes returns the indexes of the exports of a component that are ports under its own prefix and are not
 // random.
-func portExports(g *model.Graph, c *model.Component) (list []int) {
+func portExportIndexes(g *model.Graph, c *model.Component) (list []int) {
 	for k, v := range g.Exports(c) {
-		if prefix, local := model.SplitName(v.Name); prefix == c.Name && !v.Random && portName.MatchString(local) {
+		if prefix, local := model.SplitName(v.Name); prefix == c.Name &&
+			!v.Random && portNamePattern.MatchString(local) {
 			list = append(list, k)
 		}
 	}
@@ -119,8 +120,8 @@ func PortVariable(g *model.Graph, i *model.Instance, port int) string {
 		return ""
 	}
 
-	for _, k := range portExports(g, c) {
-		if n, err := strconv.Atoi(strings.TrimSpace(valueOf(g.Exports(c), i, k))); err == nil && n == port {
+	for _, k := range portExportIndexes(g, c) {
+		if n, err := strconv.Atoi(strings.TrimSpace(exportValue(g.Exports(c), i, k))); err == nil && n == port {
 			return g.Exports(c)[k].Name
 		}
 	}
@@ -129,7 +130,7 @@ func PortVariable(g *model.Graph, i *model.Instance, port int) string {
 }
 
 // exportValue returns the value of an export for an instance: its override, or else the default of the component.
-func valueOf(exports []model.Variable, i *model.Instance, at int) string {
+func exportValue(exports []model.Variable, i *model.Instance, at int) string {
 	value := exports[at].Value.Text
 	full := false
 	for _, o := range i.Overrides {

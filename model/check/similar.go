@@ -8,11 +8,11 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// similarTypes reports types whose names differ only in letter case.
-func similarTypes(s *subject) (found []diag.Problem) {
+// checkSimilarTypes reports types whose names differ only in letter case.
+func checkSimilarTypes(s *checker) (found []diag.Problem) {
 	components := s.graph.Components()
 	facets := s.graph.Facets()
-	f := newFolding(len(components) + len(facets))
+	f := newCaseFoldSet(len(components) + len(facets))
 	origin := func(k int) (string, *model.Origin) {
 		if k < len(components) {
 			return components[k].Name, &components[k].Origin
@@ -32,35 +32,35 @@ func similarTypes(s *subject) (found []diag.Problem) {
 		}
 
 		other, first := origin(j)
-		if after(first, o) {
-			found = append(found, alike(name, o.Place(o.Name), other, first.Place(first.Name)))
+		if isDeclaredInOrder(first, o) {
+			found = append(found, similarNameProblem(name, o.Place(o.Name), other, first.Place(first.Name)))
 		} else {
-			found = append(found, alike(other, first.Place(first.Name), name, o.Place(o.Name)))
+			found = append(found, similarNameProblem(other, first.Place(first.Name), name, o.Place(o.Name)))
 		}
 	}
 
 	return found
 }
 
-// after reports whether b is declared after a. For different files, the order of reading counts.
-func after(a, b *model.Origin) bool { return a.File != b.File || a.Base <= b.Base }
+// isDeclaredInOrder reports whether b is declared after a. For different files, the order of reading counts.
+func isDeclaredInOrder(a, b *model.Origin) bool { return a.File != b.File || a.Base <= b.Base }
 
 // similarNameProblem returns the finding for two names that differ only in letter case. It is placed on the second
 // name.
-func alike(name string, at source.Place, other string, first source.Place) diag.Problem {
-	p := onWord(diag.XSimilarNames, name, at, detail(diag.KindName, name), detail(diag.KindConflicting, other))
-	p.Related = related(first, diag.Say("%s is declared here", other))
+func similarNameProblem(name string, at source.Place, other string, first source.Place) diag.Problem {
+	p := problemOnWord(diag.XSimilarNames, name, at, detail(diag.KindName, name), detail(diag.KindConflicting, other))
+	p.Related = relatedPlace(first, diag.Say("%s is declared here", other))
 	return p
 }
 
-// similarVariables reports variables of one type whose names differ only in letter case.
-func similarVariables(s *subject, owner string, o *model.Origin, list []model.Variable) (found []diag.Problem) {
+// checkSimilarVariables reports variables of one type whose names differ only in letter case.
+func checkSimilarVariables(s *checker, owner string, o *model.Origin, list []model.Variable) (found []diag.Problem) {
 	const few = 16
 	if len(list) > few {
-		f := newFolding(len(list))
+		f := newCaseFoldSet(len(list))
 		for k, v := range list {
 			if j := f.add(v.Name, k, func(k int) string { return list[k].Name }); j >= 0 {
-				found = append(found, alikeVariables(owner, o, list[j], v))
+				found = append(found, similarVariablesProblem(owner, o, list[j], v))
 			}
 		}
 		return found
@@ -71,7 +71,7 @@ func similarVariables(s *subject, owner string, o *model.Origin, list []model.Va
 			a := list[j].Name
 			b := list[k].Name
 			if len(a) == len(b) && a != b && strings.EqualFold(a, b) {
-				found = append(found, alikeVariables(owner, o, list[j], list[k]))
+				found = append(found, similarVariablesProblem(owner, o, list[j], list[k]))
 				break
 			}
 		}
@@ -80,14 +80,14 @@ func similarVariables(s *subject, owner string, o *model.Origin, list []model.Va
 	return found
 }
 
-func alikeVariables(owner string, o *model.Origin, first, second model.Variable) diag.Problem {
-	p := alike(second.Name, o.Place(second.Span), first.Name, o.Place(first.Span))
+func similarVariablesProblem(owner string, o *model.Origin, first, second model.Variable) diag.Problem {
+	p := similarNameProblem(second.Name, o.Place(second.Span), first.Name, o.Place(first.Span))
 	p.On = owner
 	return p
 }
 
-// similarSiblings reports instances with the same parent whose names differ only in letter case.
-func similarSiblings(s *subject) (found []diag.Problem) {
+// checkSimilarSiblings reports instances with the same parent whose names differ only in letter case.
+func checkSimilarSiblings(s *checker) (found []diag.Problem) {
 	const few = 8
 	byParent := make([][]int, len(s.instances)+1)
 	for k := range s.instances {
@@ -102,7 +102,7 @@ func similarSiblings(s *subject) (found []diag.Problem) {
 					b := s.instances[k].Name
 					if len(a) == len(b) &&
 						a != b && strings.EqualFold(a, b) {
-						found = append(found, s.alikeInstances(j, k))
+						found = append(found, s.similarInstancesProblem(j, k))
 						break
 					}
 				}
@@ -111,10 +111,10 @@ func similarSiblings(s *subject) (found []diag.Problem) {
 			continue
 		}
 
-		f := newFolding(len(level))
+		f := newCaseFoldSet(len(level))
 		for n, k := range level {
 			if j := f.add(s.instances[k].Name, n, func(n int) string { return s.instances[level[n]].Name }); j >= 0 {
-				found = append(found, s.alikeInstances(level[j], k))
+				found = append(found, s.similarInstancesProblem(level[j], k))
 			}
 		}
 	}
@@ -122,30 +122,30 @@ func similarSiblings(s *subject) (found []diag.Problem) {
 	return found
 }
 
-func (s *subject) alikeInstances(first, second int) diag.Problem {
+func (s *checker) similarInstancesProblem(first, second int) diag.Problem {
 	a := s.instances[first]
 	b := s.instances[second]
-	p := alike(b.Name, b.Place(b.NameSpan), a.Name, a.Place(a.NameSpan))
-	p.On = s.path(second)
+	p := similarNameProblem(b.Name, b.Place(b.NameSpan), a.Name, a.Place(a.NameSpan))
+	p.On = s.instancePath(second)
 	return p
 }
 
 // caseFoldSet is a hash set that finds names which differ only in letter case, without allocating converted strings.
-type folding struct {
+type caseFoldSet struct {
 	// slots holds the index of a name plus one, or 0 for a free slot.
 	slots []int32
 }
 
-func newFolding(n int) *folding {
+func newCaseFoldSet(n int) *caseFoldSet {
 	size := 16
 	for size < 2*n {
 		size *= 2
 	}
-	return &folding{slots: make([]int32, size)}
+	return &caseFoldSet{slots: make([]int32, size)}
 }
 
 // add adds the name at a position. It returns the position of an earlier name that differs only in letter case, or -1.
-func (f *folding) add(name string, at int, nameAt func(int) string) int {
+func (f *caseFoldSet) add(name string, at int, nameAt func(int) string) int {
 	mask := uint32(len(f.slots) - 1)
 	for h := foldedHash(name) & mask; ; h = (h + 1) & mask {
 		k := int(f.slots[h]) - 1

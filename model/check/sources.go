@@ -23,15 +23,15 @@ type Disk interface {
 }
 
 // sourceFS returns the file system that contains a source folder, or nil if the folder cannot be reached.
-func (s *subject) filesOf(dir string) fs.FS {
+func (s *checker) sourceFS(dir string) fs.FS {
 	if fs.ValidPath(path.Join(s.result.Base, dir)) {
 		return s.fsys
 	}
 	return s.options.Disk
 }
 
-// sourceFolders checks the source folders of recipes. The findings are on the line that names the folder.
-func sourceFolders(s *subject) (found []diag.Problem) {
+// checkSourceFolders checks the source folders of recipes. The findings are on the line that names the folder.
+func checkSourceFolders(s *checker) (found []diag.Problem) {
 	if s.fsys == nil || len(s.result.Overlays) == 0 {
 		return nil
 	}
@@ -45,7 +45,7 @@ func sourceFolders(s *subject) (found []diag.Problem) {
 	for _, c := range s.graph.Components() {
 		if o := s.result.Overlays[c.Name]; o != nil && o.Source != "" && !done[key{o.Source, o.Git}] {
 			done[key{o.Source, o.Git}] = true
-			found = append(found, s.onSourceLine(o, s.sourceProblems(o))...)
+			found = append(found, s.placeOnSourceLine(o, s.sourceProblems(o))...)
 		}
 	}
 
@@ -53,8 +53,8 @@ func sourceFolders(s *subject) (found []diag.Problem) {
 }
 
 // sourceProblems returns the findings about the source folder of an overlay, without a place.
-func (s *subject) sourceProblems(o *load.Overlay) (found []diag.Problem) {
-	files := s.filesOf(o.Source)
+func (s *checker) sourceProblems(o *load.Overlay) (found []diag.Problem) {
+	files := s.sourceFS(o.Source)
 	if _, err := fs.Stat(s.fsys, path.Join(s.result.Base, load.StoredSources)); files == nil || (o.Git && err == nil) {
 		return nil
 	}
@@ -64,7 +64,7 @@ func (s *subject) sourceProblems(o *load.Overlay) (found []diag.Problem) {
 	}
 
 	if o.Source == "." && !o.Git {
-		found = s.droppedFiles()
+		found = s.checkDroppedFiles()
 	}
 	if s.options.Disk != nil {
 		found = append(found, s.options.Disk.Problems(s.result, o.Source, o.Git)...)
@@ -75,7 +75,7 @@ func (s *subject) sourceProblems(o *load.Overlay) (found []diag.Problem) {
 
 // checkDroppedFiles reports the project files that the source "." leaves out because they are in the folders of the
 // model.
-func (s *subject) droppedFiles() []diag.Problem {
+func (s *checker) checkDroppedFiles() []diag.Problem {
 	fsys, _ := load.Model(s.fsys)       // The loader has already read the folder.
 	rules, _ := recipe.ReadIgnore(fsys) // checkDeployable reports the error.
 	skipped := func(name string) bool {
@@ -108,14 +108,14 @@ func (s *subject) droppedFiles() []diag.Problem {
 
 // placeOnSourceLine places findings on the line that names a source folder, and adds a fix to the findings that using
 // git would solve.
-func (s *subject) onSourceLine(o *load.Overlay, found []diag.Problem) []diag.Problem {
+func (s *checker) placeOnSourceLine(o *load.Overlay, found []diag.Problem) []diag.Problem {
 	if len(found) == 0 {
 		return nil
 	}
 
 	for _, name := range o.Settings {
-		f := openRecipes(s).memo.file(s.fsys, path.Join(s.result.Base, name))
-		e, there := f.keys().Find(load.KeySource)
+		f := getRecipeChecker(s).memo.readFile(s.fsys, path.Join(s.result.Base, name))
+		e, there := f.parsedProperties().Find(load.KeySource)
 		if !there {
 			continue
 		}

@@ -10,17 +10,17 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-func suspiciousDefault(s *subject, v *model.Variable, owner string, o *model.Origin) []diag.Problem {
-	if reason, ok := s.suspicious(v.Value.Text, o, v.ValueSpan); ok {
-		return []diag.Problem{suspiciousValue(owner, v.Name, o.Place(v.ValueSpan), reason)}
+func checkSuspiciousDefault(s *checker, v *model.Variable, owner string, o *model.Origin) []diag.Problem {
+	if reason, ok := s.findForeignPunctuation(v.Value.Text, o, v.ValueSpan); ok {
+		return []diag.Problem{suspiciousValueProblem(owner, v.Name, o.Place(v.ValueSpan), reason)}
 	}
 	return nil
 }
 
 // checkSuspiciousOverride reports a value of an instance that has the punctuation of another language, or that the
 // address of the machine will replace.
-func (v *valueCheck) suspiciousOverride(o *model.Override, m model.Match) []diag.Problem {
-	reason, ok := v.suspicious(o.Value, &v.Origin, o.ValueSpan)
+func (v *valueChecker) checkSuspiciousOverride(o *model.Override, m model.Match) []diag.Problem {
+	reason, ok := v.findForeignPunctuation(o.Value, &v.Origin, o.ValueSpan)
 	if (m.Full >= 0 || len(m.Local) > 0) && model.IsAddress(o.Name) && v.Origin.File != "" {
 		k := m.Full
 		if k < 0 {
@@ -28,7 +28,7 @@ func (v *valueCheck) suspiciousOverride(o *model.Override, m model.Match) []diag
 		}
 
 		if model.IsAddress(v.exports[k].Name) {
-			reason = ignoredAddress()
+			reason = ignoredAddressReason()
 			ok = true
 		}
 	}
@@ -37,22 +37,26 @@ func (v *valueCheck) suspiciousOverride(o *model.Override, m model.Match) []diag
 		return nil
 	}
 
-	return []diag.Problem{suspiciousValue(v.path(v.at), o.Name, valuePlace(&v.Origin, o.Span, o.ValueSpan), reason)}
+	return []diag.Problem{
+		suspiciousValueProblem(v.instancePath(v.index), o.Name, valuePlace(&v.Origin, o.Span, o.ValueSpan), reason),
+	}
 }
 
-func suspiciousValue(owner, name string, at source.Place, reason diag.Phrase) diag.Problem {
-	p := onWord(diag.XSuspiciousValue, owner, at, detail(diag.KindName, name))
+func suspiciousValueProblem(owner, name string, at source.Place, reason diag.Phrase) diag.Problem {
+	p := problemOnWord(diag.XSuspiciousValue, owner, at, detail(diag.KindName, name))
 	p.Reason = reason
 	return p
 }
 
-func ignoredAddress() diag.Phrase {
+func ignoredAddressReason() diag.Phrase {
 	return diag.Say("it is ignored, because ip is always the address of the machine; use a variable with another name")
 }
 
 // findForeignPunctuation looks for the punctuation of other languages in a value of a graph or instances file. Text in
 // double quotes is always accepted as intended.
-func (s *subject) suspicious(value string, o *model.Origin, span source.Span) (reason diag.Phrase, ok bool) {
+func (s *checker) findForeignPunctuation(
+	value string, o *model.Origin, span source.Span,
+) (reason diag.Phrase, ok bool) {
 	switch {
 	case inSingleQuotes(value):
 		reason = diag.Say("single quotes are part of it; use double quotes")
@@ -80,8 +84,9 @@ func inSingleQuotes(value string) bool {
 		!strings.ContainsAny(strings.TrimRight(inner, quotes), quotes)) || value == "''"
 }
 
-// ignoredExports reports the keys of an environment that set a variable which the address of the machine replaces.
-func (s *subject) ignoredExports(e config.Environment) {
+// checkIgnoredExportKeys reports the keys of an environment that set a variable which the address of the machine
+// replaces.
+func (s *checker) checkIgnoredExportKeys(e config.Environment) {
 	var addresses map[string]bool // The keys are listed on first use.
 	for _, entry := range e.File.Entries {
 		if !strings.HasPrefix(entry.Key, config.ExportPrefix) || !model.IsNetworkName(entry.Key) {
@@ -92,13 +97,14 @@ func (s *subject) ignoredExports(e config.Environment) {
 			addresses = s.addressKeys()
 		}
 		if addresses[entry.Key] {
-			e.Add(diag.XSuspiciousValue, entry.KeySpan, detail(diag.KindName, entry.Key)).Reason = ignoredAddress()
+			e.Add(diag.XSuspiciousValue, entry.KeySpan,
+				detail(diag.KindName, entry.Key)).Reason = ignoredAddressReason()
 		}
 	}
 }
 
 // addressKeys maps each environment key that sets an exported variable to whether that variable is an address.
-func (s *subject) addressKeys() map[string]bool {
+func (s *checker) addressKeys() map[string]bool {
 	keys := map[string]bool{}
 	for at, i := range model.Walk(s.app.Instances) {
 		if c := s.graph.Component(i.Component); c != nil {

@@ -8,9 +8,9 @@ import (
 )
 
 // lazyTables holds intermediate results that only some applications need. Each table is built on first use.
-type tables struct {
-	set    map[string][]*model.Component
-	listed map[string]bool
+type lazyTables struct {
+	settersByVariable map[string][]*model.Component
+	referencedTypeSet map[string]bool
 	// texts maps the name of a recipe file to its text.
 	texts  map[string]string
 	types  *near.Known
@@ -20,19 +20,19 @@ type tables struct {
 	// misspelt are the types that the user probably meant by unknown names. See isProbablyIntended.
 	misspelt map[string]bool
 	// undeclared are the undeclared names that the graph refers to. See undeclaredNames.
-	unknown map[string]bool
+	undeclared map[string]bool
 	// lastFolder is the recipe folder that was opened last, and lastFolderTexts are the texts of its files.
-	opened string
-	inside []recipeText
+	lastFolder      string
+	lastFolderTexts []recipeText
 	// recipes holds the recipe folders, and folders holds their sorted names.
-	recipes *recipes
+	recipes *recipeChecker
 	folders []string
 }
 
 // setters maps the local name of a variable to the components whose instances set it.
-func (t *tables) setters(s *subject) map[string][]*model.Component {
-	if t.set == nil {
-		t.set = make(map[string][]*model.Component)
+func (t *lazyTables) setters(s *checker) map[string][]*model.Component {
+	if t.settersByVariable == nil {
+		t.settersByVariable = make(map[string][]*model.Component)
 		for k := range s.instances {
 			l := &s.instances[k]
 			for _, o := range l.Overrides {
@@ -41,37 +41,37 @@ func (t *tables) setters(s *subject) map[string][]*model.Component {
 				if prefix != "" && (s.graph.Component(prefix) != nil || s.graph.Facet(prefix) != nil) {
 					name = local
 				}
-				if l.component != nil && !slices.Contains(t.set[name], l.component) {
-					t.set[name] = append(t.set[name], l.component)
+				if l.component != nil && !slices.Contains(t.settersByVariable[name], l.component) {
+					t.settersByVariable[name] = append(t.settersByVariable[name], l.component)
 				}
-				t.set[name] = append(t.set[name], l.meant...)
+				t.settersByVariable[name] = append(t.settersByVariable[name], l.intendedComponents...)
 			}
 		}
 	}
 
-	return t.set
+	return t.settersByVariable
 }
 
-// named returns the types that are in a list of children, or before the dot of an import.
-func (t *tables) named(s *subject) map[string]bool {
-	if t.listed == nil {
-		t.listed = make(map[string]bool)
+// referencedTypes returns the types that are in a list of children, or before the dot of an import.
+func (t *lazyTables) referencedTypes(s *checker) map[string]bool {
+	if t.referencedTypeSet == nil {
+		t.referencedTypeSet = make(map[string]bool)
 		for _, c := range s.graph.Components() {
 			for _, r := range c.Children {
-				t.listed[r.Name] = true
+				t.referencedTypeSet[r.Name] = true
 			}
 
 			for _, i := range c.Imports {
-				t.listed[i.Prefix] = true
+				t.referencedTypeSet[i.Prefix] = true
 			}
 		}
 
 		for _, f := range s.graph.Facets() {
 			for _, r := range f.Children {
-				t.listed[r.Name] = true
+				t.referencedTypeSet[r.Name] = true
 			}
 		}
 	}
 
-	return t.listed
+	return t.referencedTypeSet
 }

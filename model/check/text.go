@@ -20,12 +20,12 @@ type textMemo map[string]textFindings
 type textFindings struct {
 	file  *load.File
 	found []diag.Problem
-	// returns is true if the file has carriage returns, even valid ones.
-	returns bool
+	// hasCarriageReturns is true if the file has carriage returns, even valid ones.
+	hasCarriageReturns bool
 }
 
-// texts checks the bytes of every file that was read.
-func texts(s *subject) (found []diag.Problem) {
+// checkFileBytes checks the bytes of every file that was read.
+func checkFileBytes(s *checker) (found []diag.Problem) {
 	known := textMemo{}
 	if s.options.Memo != nil {
 		known = s.options.Memo.texts
@@ -38,10 +38,10 @@ func texts(s *subject) (found []diag.Problem) {
 		switch {
 		case t.file == f:
 		case t.file != nil && t.file.Form == f.Form && len(t.found) == 0 &&
-			!t.returns && plain(difference(t.file.Text, f.Text)):
+			!t.hasCarriageReturns && isPlainASCII(changedPart(t.file.Text, f.Text)):
 			t.file = f
 		default:
-			t = textFindings{f, bytesOf(f), strings.Contains(f.Text, cr)}
+			t = textFindings{f, checkEncodingAndLineEnds(f), strings.Contains(f.Text, cr)}
 		}
 
 		next[name] = t
@@ -55,20 +55,21 @@ func texts(s *subject) (found []diag.Problem) {
 	return found
 }
 
-// block is the number of bytes that are compared at once.
-const block = 1 << 14
+// compareBlockSize is the number of bytes that are compared at once.
+const compareBlockSize = 1 << 14
 
 // changedPart returns the part of a text that differs from an older version, extended to whole blocks and characters.
 // An editor changes only a small part of a long text at each keystroke.
-func difference(older, text string) string {
-	for len(older) > block && len(text) > block && older[:block] == text[:block] && text[block-1] < utf8.RuneSelf {
-		older = older[block:]
-		text = text[block:]
+func changedPart(older, text string) string {
+	for len(older) > compareBlockSize && len(text) > compareBlockSize &&
+		older[:compareBlockSize] == text[:compareBlockSize] && text[compareBlockSize-1] < utf8.RuneSelf {
+		older = older[compareBlockSize:]
+		text = text[compareBlockSize:]
 	}
 
-	for len(older) > block && len(text) > block {
-		o := len(older) - block
-		t := len(text) - block
+	for len(older) > compareBlockSize && len(text) > compareBlockSize {
+		o := len(older) - compareBlockSize
+		t := len(text) - compareBlockSize
 		if older[o:] != text[t:] || !utf8.RuneStart(text[t]) {
 			break
 		}
@@ -79,8 +80,8 @@ func difference(older, text string) string {
 	return text
 }
 
-// plain reports whether a text cannot have findings: it has neither carriage returns nor non-ASCII characters.
-func plain(text string) bool {
+// isPlainASCII reports whether a text cannot have findings: it has neither carriage returns nor non-ASCII characters.
+func isPlainASCII(text string) bool {
 	for i := range len(text) {
 		if text[i] == '\r' || text[i] == '\v' || text[i] >= utf8.RuneSelf {
 			return false
@@ -89,15 +90,15 @@ func plain(text string) bool {
 	return true
 }
 
-// texts checks the bytes of a properties file of a recipe.
-func (r *recipes) texts(f *recipeFile) []diag.Problem {
+// checkRecipeFileBytes checks the bytes of a properties file of a recipe.
+func (r *recipeChecker) checkRecipeFileBytes(f *recipeFile) []diag.Problem {
 	f.rangeOf(source.Span{})
-	return bytesOf(&load.File{Name: f.name, Text: f.text, Form: f.form, Lines: f.lines})
+	return checkEncodingAndLineEnds(&load.File{Name: f.name, Text: f.text, Form: f.form, Lines: f.lines})
 }
 
-// bytesOf reports characters and line ends that other tools or editors may read differently. Byte-order marks of graph
-// files are reported by the parser.
-func bytesOf(f *load.File) (found []diag.Problem) {
+// checkEncodingAndLineEnds reports characters and line ends that other tools or editors may read differently.
+// Byte-order marks of graph files are reported by the parser.
+func checkEncodingAndLineEnds(f *load.File) (found []diag.Problem) {
 	text := f.Text
 
 	report := func(code diag.Code, at source.Span) *diag.Problem {
@@ -109,59 +110,60 @@ func bytesOf(f *load.File) (found []diag.Problem) {
 		return &found[len(found)-1]
 	}
 
-	if f.Tree == nil && strings.HasPrefix(text, mark) {
-		p := report(diag.XByteOrderMark, source.Span{End: len(mark)})
-		p.Fixes = replace(diag.Say("Remove the byte-order mark"), p.Place, "")
+	if f.Tree == nil && strings.HasPrefix(text, byteOrderMark) {
+		p := report(diag.XByteOrderMark, source.Span{End: len(byteOrderMark)})
+		p.Fixes = replaceFix(diag.Say("Remove the byte-order mark"), p.Place, "")
 	}
 
-	switch at, bad := badByte(text); {
+	switch at, bad := firstInvalidByte(text); {
 	case bad:
 		at := source.Span{Start: at, End: at + 1}
-		if !commented(text, at.Start) {
+		if !isInComment(text, at.Start) {
 			report(diag.XUnknownEncoding, at)
 			break
 		}
 		report(diag.XInvalidEncoding, at).Details = []diag.Detail{detail(diag.KindValue, f.Form.Encoding.String())}
 	case f.Form.Encoding != textfile.UTF8:
-		p := report(diag.XInvalidEncoding, firstForeign(text))
+		p := report(diag.XInvalidEncoding, firstNonASCII(text))
 		p.Details = []diag.Detail{detail(diag.KindValue, f.Form.Encoding.String())}
-		p.Fixes = asUTF8(f.Name)
+		p.Fixes = convertToUTF8Fix(f.Name)
 	}
 
 	if odds := textfile.Odds(text); len(odds) > 0 && !strings.EqualFold(path.Ext(f.Name), ".properties") {
 		p := report(diag.XOddCharacter, source.Span{Start: odds[0].Start, End: odds[0].End})
 		p.Details = []diag.Detail{detail(diag.KindName, odds[0].Name(text))}
-		p.Fixes = plainCharacters(f.Name, odds)
+		p.Fixes = plainCharactersFix(f.Name, odds)
 	}
 
-	found = append(found, separators(f)...)
+	found = append(found, checkUnicodeSeparators(f)...)
 
 	if f.Form.OldMac {
 		p := report(diag.XMixedLineEnds, f.Lines.Span(1))
-		p.Fixes = asUTF8(f.Name)
+		p.Fixes = convertToUTF8Fix(f.Name)
 	} else if strings.IndexByte(text, '\r') >= 0 {
-		if at, ok := otherLineEnd(text); ok {
+		if at, ok := findInconsistentLineEnd(text); ok {
 			p := report(diag.XMixedLineEnds, at)
-			p.Fixes = oneLineEnd(f)
+			p.Fixes = unifyLineEndsFix(f)
 		}
 	}
 
 	return found
 }
 
-// separators reports the line ends of Unicode, such as U+2028. They are read as line ends only if a file has no others.
-func separators(f *load.File) []diag.Problem {
+// checkUnicodeSeparators reports the line ends of Unicode, such as U+2028. They are read as line ends only if a file
+// has no others.
+func checkUnicodeSeparators(f *load.File) []diag.Problem {
 	p := diag.Problem{Code: diag.XLineSeparator, Place: source.Place{File: f.Name}}
 
 	if f.Form.Separator != 0 {
 		p.Place.Span = f.Lines.Span(1)
-		p.Fixes = asUTF8(f.Name)
+		p.Fixes = convertToUTF8Fix(f.Name)
 		p.Details = []diag.Detail{detail(diag.KindName, textfile.Odd{}.Name(string(f.Form.Separator)))}
 		p.Range = f.Lines.Range(p.Place.Span)
 		return []diag.Problem{p}
 	}
 
-	if plain(f.Text) {
+	if isPlainASCII(f.Text) {
 		return nil
 	}
 
@@ -191,8 +193,8 @@ func separators(f *load.File) []diag.Problem {
 	return []diag.Problem{p}
 }
 
-// plainCharacters returns the fix that replaces the typographic characters of a file without changing its meaning.
-func plainCharacters(file string, odds []textfile.Odd) []diag.Fix {
+// plainCharactersFix returns the fix that replaces the typographic characters of a file without changing its meaning.
+func plainCharactersFix(file string, odds []textfile.Odd) []diag.Fix {
 	fix := diag.Fix{Title: diag.Say("Write blanks and quotes as plain characters")}
 	for _, o := range odds {
 		place := source.Place{File: file, Span: source.Span{Start: o.Start, End: o.End}}
@@ -201,14 +203,14 @@ func plainCharacters(file string, odds []textfile.Odd) []diag.Fix {
 	return []diag.Fix{fix}
 }
 
-// asUTF8 returns the fix that converts a file to UTF-8 with normal line ends.
-func asUTF8(file string) []diag.Fix {
+// convertToUTF8Fix returns the fix that converts a file to UTF-8 with normal line ends.
+func convertToUTF8Fix(file string) []diag.Fix {
 	return []diag.Fix{{Title: diag.Say("Save it as UTF-8"), UTF8: []string{file}}}
 }
 
 // firstNonASCII returns the span of the first non-ASCII character, which other encodings represent differently. If
 // there is none, it returns the start of the text.
-func firstForeign(text string) source.Span {
+func firstNonASCII(text string) source.Span {
 	for at, r := range text {
 		if r >= utf8.RuneSelf {
 			return source.Span{Start: at, End: at + utf8.RuneLen(r)}
@@ -217,16 +219,16 @@ func firstForeign(text string) source.Span {
 	return source.Span{}
 }
 
-// commented reports whether an offset is in a comment, where a wrong character has no effect.
-func commented(text string, at int) bool {
+// isInComment reports whether an offset is in a comment, where a wrong character has no effect.
+func isInComment(text string, at int) bool {
 	return strings.ContainsAny(text[strings.LastIndexByte(text[:at], '\n')+1:at], "#")
 }
 
-// mark is the byte-order mark (DSL-2).
-const mark = "\uFEFF"
+// byteOrderMark is the byte-order mark (DSL-2).
+const byteOrderMark = "\uFEFF"
 
-// badByte returns the first byte that is not UTF-8 (DSL-1).
-func badByte(text string) (at int, found bool) {
+// firstInvalidByte returns the first byte that is not UTF-8 (DSL-1).
+func firstInvalidByte(text string) (at int, found bool) {
 	if utf8.ValidString(text) {
 		return 0, false
 	}
@@ -243,7 +245,7 @@ func badByte(text string) (at int, found bool) {
 }
 
 // nextLineEnd returns the next line end after an offset, including every CR before the LF. kind is "" if there is none.
-func nextEnd(text string, at int) (start int, kind string) {
+func nextLineEnd(text string, at int) (start int, kind string) {
 	n := strings.IndexAny(text[at:], "\r\n")
 	if n < 0 {
 		return len(text), ""
@@ -271,10 +273,10 @@ const (
 
 // findInconsistentLineEnd returns the first line that ends differently from the first line of the text, or that has a
 // lone carriage return.
-func otherLineEnd(text string) (line source.Span, found bool) {
+func findInconsistentLineEnd(text string) (line source.Span, found bool) {
 	first := ""
 	for at := 0; at < len(text); {
-		end, kind := nextEnd(text, at)
+		end, kind := nextLineEnd(text, at)
 		if first == "" {
 			first = kind
 		}
@@ -294,15 +296,15 @@ func otherLineEnd(text string) (line source.Span, found bool) {
 	return source.Span{}, false
 }
 
-// oneLineEnd returns the fix that gives all lines the first normal line end of the text. It removes characters that
-// are not a line end in the language of the file.
-func oneLineEnd(f *load.File) []diag.Fix {
+// unifyLineEndsFix returns the fix that gives all lines the first normal line end of the text. It removes characters
+// that are not a line end in the language of the file.
+func unifyLineEndsFix(f *load.File) []diag.Fix {
 	text := f.Text
-	read := readEnds(f)
+	read := normalizeLineEnds(f)
 
 	wanted := ""
 	for at := 0; at < len(text) && wanted == ""; {
-		end, kind := nextEnd(text, at)
+		end, kind := nextLineEnd(text, at)
 		if kind == lf || kind == crlf {
 			wanted = kind
 		}
@@ -315,7 +317,7 @@ func oneLineEnd(f *load.File) []diag.Fix {
 
 	fix := diag.Fix{Title: diag.Say("Use the same line end everywhere")}
 	for at := 0; at < len(text); {
-		end, kind := nextEnd(text, at)
+		end, kind := nextLineEnd(text, at)
 		at = end + len(kind)
 		if kind == "" {
 			break
@@ -331,8 +333,8 @@ func oneLineEnd(f *load.File) []diag.Fix {
 	return []diag.Fix{fix}
 }
 
-// readEnds returns the text with LF at each line end of its language.
-func readEnds(f *load.File) string {
+// normalizeLineEnds returns the text with LF at each line end of its language.
+func normalizeLineEnds(f *load.File) string {
 	switch {
 	case f.Tree != nil:
 		return textfile.EndConstructs(f.Text)

@@ -83,7 +83,7 @@ func TestBytes(t *testing.T) {
 		}},
 	} {
 		t.Run(c.name, func(t *testing.T) {
-			_, found := check.Dir(folderOf(plain, c.files), load.Options{})
+			_, found := check.Dir(folderOf(isPlainASCII, c.files), load.Options{})
 			same(t, only(found, codes...), "", c.want)
 			if len(severeOf(only(found, diag.RMMissingApplicationName, diag.RecTargetNoID))) > 0 {
 				t.Error("DSL-2: a mark belongs to no key")
@@ -124,7 +124,7 @@ func TestByteFixes(t *testing.T) {
 		"mark": {diag.XByteOrderMark, "descriptor/application.properties", "\uFEFF" + keysOnly, keysOnly},
 	} {
 		t.Run(name, func(t *testing.T) {
-			files := fix(t, folderOf(plain, map[string]string{c.file: c.text}), c.code)
+			files := fix(t, folderOf(isPlainASCII, map[string]string{c.file: c.text}), c.code)
 			if got := string(files[c.file].Data); got != c.after {
 				t.Errorf("got %q, want %q", got, c.after)
 			}
@@ -136,7 +136,7 @@ func TestByteFixes(t *testing.T) {
 // checked.
 func TestBytesAreRemembered(t *testing.T) {
 	long := strings.Repeat("# a comment that goes on and on\n", 3000)
-	base := folderOf(plain, map[string]string{"graph/main.graph": "vm {\n\tinstaller: target;\r\n}\n"})
+	base := folderOf(isPlainASCII, map[string]string{"graph/main.graph": "vm {\n\tinstaller: target;\r\n}\n"})
 	o := check.Options{Memo: new(check.Memo)}
 	var prev *load.Result
 	for i, text := range []string{

@@ -11,24 +11,23 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// unusedExports reports variables that no component imports, that are not exported externally, and that no recipe or
-// value uses.
-// Reusable recipes are not checked, because they export for other applications.
-func unusedExports(s *subject, c *model.Component) (found []diag.Problem) {
-	found = s.unusedVariables(c.Name, &c.Origin, c.Exports, nil)
+// checkUnusedExports reports variables that no component imports, that are not exported externally, and that no recipe
+// or value uses. Reusable recipes are not checked, because they export for other applications.
+func checkUnusedExports(s *checker, c *model.Component) (found []diag.Problem) {
+	found = s.checkUnusedVariables(c.Name, &c.Origin, c.Exports, nil)
 	if v, runs := packages.ProcessOf(c); runs && s.result.Images[c.Name] != nil { // roboconf add app reads it
-		s.again = true
+		s.mustRecheck = true
 		found = slices.DeleteFunc(found, func(p diag.Problem) bool { return p.Place == c.Place(v.Span) })
 	}
 	return found
 }
 
-func facetUnusedExports(s *subject, f *model.Facet) []diag.Problem {
-	return s.unusedVariables(f.Name, &f.Origin, f.Exports, f)
+func checkFacetUnusedExports(s *checker, f *model.Facet) []diag.Problem {
+	return s.checkUnusedVariables(f.Name, &f.Origin, f.Exports, f)
 }
 
 // checkUnusedVariables reports the unused variables of a type. f is the type if it is a facet, and nil otherwise.
-func (s *subject) unusedVariables(
+func (s *checker) checkUnusedVariables(
 	owner string, o *model.Origin, list []model.Variable, f *model.Facet,
 ) (found []diag.Problem) {
 	if s.fsys == nil || s.result.Recipe || s.result.Holes || len(list) == 0 {
@@ -41,22 +40,22 @@ func (s *subject) unusedVariables(
 		v := &list[k]
 		local := localName(owner, v.Name)
 		if slices.Contains(asked, local) || slices.Contains(asked, "*") ||
-			s.imported(owner, local) || twin(owner, list, k) > k {
+			s.isImported(owner, local) || findOtherForm(owner, list, k) > k {
 			continue
 		}
 
 		if family == nil {
-			family = s.family(owner, f)
+			family = s.exportingComponents(owner, f)
 			if family == nil {
 				return nil // an orphan facet is reported itself
 			}
 		}
 
-		if s.importedFrom(family, local) || s.usedByRecipes(family, local) || s.referredTo(family, local) {
+		if s.isImportedFromFamily(family, local) || s.isUsedByRecipes(family, local) || s.isReferenced(family, local) {
 			continue
 		}
 
-		found = append(found, onWord(diag.XUnusedExport, owner, o.Place(v.Span),
+		found = append(found, problemOnWord(diag.XUnusedExport, owner, o.Place(v.Span),
 			detail(diag.KindVariable, model.FullName(owner, v.Name))))
 	}
 
@@ -71,52 +70,53 @@ func localName(owner, name string) string {
 	return name
 }
 
-// family returns the components that export the variables of a type. The result is valid until the next call.
-func (s *subject) family(owner string, f *model.Facet) []*model.Component {
+// exportingComponents returns the components that export the variables of a type. The result is valid until the next
+// call.
+func (s *checker) exportingComponents(owner string, f *model.Facet) []*model.Component {
 	if f != nil {
 		return s.graph.Members(f)
 	}
-	s.shared.family = append(s.shared.family[:0], s.graph.Component(owner))
-	return append(s.shared.family, s.graph.Subs(s.shared.family[0])...)
+	s.cache.family = append(s.cache.family[:0], s.graph.Component(owner))
+	return append(s.cache.family, s.graph.Subs(s.cache.family[0])...)
 }
 
-// imported reports whether an import, or an external export, uses a variable with this prefix.
-func (s *subject) imported(prefix, local string) bool {
+// isImported reports whether an import, or an external export, uses a variable with this prefix.
+func (s *checker) isImported(prefix, local string) bool {
 	if s.graph.Imported(prefix, local) {
 		return true
 	}
-	if s.exportedOutside(prefix, local) {
+	if s.isExportedExternally(prefix, local) {
 		return true
 	}
 
-	return s.misspelt(prefix)
+	return s.hasMisspeltImport(prefix)
 }
 
 // hasMisspeltImport reports whether an unknown import has this prefix or a similar one. That import is reported, and it
 // may have meant any variable, so no variable is reported as unused.
-func (s *subject) misspelt(prefix string) bool {
-	if s.wrongPrefixes == nil {
-		s.wrongPrefixes = map[string]bool{}
+func (s *checker) hasMisspeltImport(prefix string) bool {
+	if s.unknownPrefixes == nil {
+		s.unknownPrefixes = map[string]bool{}
 		for _, asking := range s.graph.Unresolved() {
-			s.wrongPrefixes[asking.Import.Prefix] = true
+			s.unknownPrefixes[asking.Import.Prefix] = true
 		}
 	}
 
-	if s.wrongPrefixes[prefix] || s.meant(prefix) {
-		s.again = true
+	if s.unknownPrefixes[prefix] || s.isProbablyIntended(prefix) {
+		s.mustRecheck = true
 		return true
 	}
 
 	return false
 }
 
-// importedFrom reports whether the variable is imported with another prefix under which a family exports it: the names
-// and facets of its members.
-func (s *subject) importedFrom(family []*model.Component, local string) bool {
+// isImportedFromFamily reports whether the variable is imported with another prefix under which a family exports it:
+// the names and facets of its members.
+func (s *checker) isImportedFromFamily(family []*model.Component, local string) bool {
 	for _, c := range family {
 		for _, v := range s.graph.Exports(c) {
 			n := len(v.Name) - len(local) - 1
-			if n > 0 && v.Name[n] == '.' && v.Name[n+1:] == local && s.imported(v.Name[:n], local) {
+			if n > 0 && v.Name[n] == '.' && v.Name[n+1:] == local && s.isImported(v.Name[:n], local) {
 				return true
 			}
 		}
@@ -127,8 +127,8 @@ func (s *subject) importedFrom(family []*model.Component, local string) bool {
 
 // isUsedByRecipes reports whether a variable is used by the recipe of a member of the family, or of a component that
 // may run below a member.
-func (s *subject) usedByRecipes(family []*model.Component, local string) bool {
-	r := openRecipes(s)
+func (s *checker) isUsedByRecipes(family []*model.Component, local string) bool {
+	r := getRecipeChecker(s)
 	for _, c := range family {
 		dir, ok := r.folderOf(c)
 		if !ok {
@@ -138,15 +138,15 @@ func (s *subject) usedByRecipes(family []*model.Component, local string) bool {
 		policy := s.graph.Policy(c.Name)
 		// The readiness check uses these variables.
 		checked := (local == "ip" || local == "port") && (policy.Service() || policy.Image)
-		if checked || s.speaksOf(r, dir, s.graph.Installer(c), local, false) {
+		if checked || s.recipeUsesName(r, dir, s.graph.Installer(c), local, false) {
 			return true
 		}
 	}
 
-	s.again = true // the result depends on recipes of other components
+	s.mustRecheck = true // the result depends on recipes of other components
 
 	for _, c := range family {
-		if s.below(r, c, "ANCESTOR_"+mangled(c.Name)+"_"+mangled(local)) {
+		if s.descendantRecipeMentions(r, c, "ANCESTOR_"+mangleName(c.Name)+"_"+mangleName(local)) {
 			return true
 		}
 	}
@@ -156,7 +156,7 @@ func (s *subject) usedByRecipes(family []*model.Component, local string) bool {
 
 // descendantRecipeMentions reports whether the recipe of a component that may be deployed on c, directly or indirectly,
 // contains a word.
-func (s *subject) below(r *recipes, c *model.Component, word string) bool {
+func (s *checker) descendantRecipeMentions(r *recipeChecker, c *model.Component, word string) bool {
 	seen := map[*model.Component]bool{c: true}
 	for todo := s.graph.Children(c); len(todo) > 0; {
 		child := todo[0]
@@ -167,7 +167,7 @@ func (s *subject) below(r *recipes, c *model.Component, word string) bool {
 
 		seen[child] = true
 
-		if dir, ok := r.folderOf(child); ok && s.mentions(r, dir, mention{word: word}) {
+		if dir, ok := r.folderOf(child); ok && s.folderMentions(r, dir, searchWord{word: word}) {
 			return true
 		}
 
@@ -177,17 +177,17 @@ func (s *subject) below(r *recipes, c *model.Component, word string) bool {
 	return false
 }
 
-// unusedImports reports imports that the recipes of the component do not use. Machines, and installers without recipe
-// files, import only to order the starts.
-func unusedImports(s *subject, c *model.Component) (found []diag.Problem) {
+// checkUnusedImports reports imports that the recipes of the component do not use. Machines, and installers without
+// recipe files, import only to order the starts.
+func checkUnusedImports(s *checker, c *model.Component) (found []diag.Problem) {
 	if s.fsys == nil || len(c.Imports) == 0 || s.result.Holes {
 		return nil
 	}
 
-	var answers []prefixAnswer
+	var answers []prefixUsage
 	for _, i := range c.Imports {
 		if !i.External && !s.graph.Exported(i) {
-			s.again = true // The import is misspelt, which is reported elsewhere.
+			s.mustRecheck = true // The import is misspelt, which is reported elsewhere.
 			continue
 		}
 
@@ -197,32 +197,32 @@ func unusedImports(s *subject, c *model.Component) (found []diag.Problem) {
 		}
 
 		if k == len(answers) {
-			answers = append(answers, prefixAnswer{i.Prefix, s.usesPrefix(c, i.Prefix)})
+			answers = append(answers, prefixUsage{i.Prefix, s.usesPrefix(c, i.Prefix)})
 		}
 
 		if answers[k].used {
 			continue
 		}
 
-		p := onWord(diag.XUnusedImport, c.Name, c.Place(i.Span), detail(diag.KindVariable, i.Full()))
-		p.Fixes = s.dropEntry(diag.Say("Remove %s", i.Full()), p.Place)
+		p := problemOnWord(diag.XUnusedImport, c.Name, c.Place(i.Span), detail(diag.KindVariable, i.Full()))
+		p.Fixes = s.removeListEntryFix(diag.Say("Remove %s", i.Full()), p.Place)
 		found = append(found, p)
 	}
 
-	return onlyOne(found)
+	return dropOverlappingFixes(found)
 }
 
-type prefixAnswer struct {
+type prefixUsage struct {
 	prefix string
 	used   bool
 }
 
 // usesPrefix reports whether the recipe of c, or of a component that extends it, uses a prefix. It is true if there is
 // no recipe.
-func (s *subject) usesPrefix(c *model.Component, prefix string) bool {
-	r := openRecipes(s)
+func (s *checker) usesPrefix(c *model.Component, prefix string) bool {
+	r := getRecipeChecker(s)
 	looked := false
-	for _, member := range s.family(c.Name, nil) {
+	for _, member := range s.exportingComponents(c.Name, nil) {
 		dir, ok := r.folderOf(member)
 		installer := s.graph.Installer(member)
 		if !ok || len(r.files[dir]) == 0 || strings.EqualFold(installer, model.MachineInstaller) ||
@@ -236,9 +236,9 @@ func (s *subject) usesPrefix(c *model.Component, prefix string) bool {
 
 		looked = true
 
-		if s.speaksOf(r, dir, installer, prefix, true) ||
-			s.mentions(r, dir, mention{word: "importLists"}) ||
-			s.mentions(r, dir, mention{word: "ROBOCONF_CONTEXT_FILE"}) {
+		if s.recipeUsesName(r, dir, installer, prefix, true) ||
+			s.folderMentions(r, dir, searchWord{word: "importLists"}) ||
+			s.folderMentions(r, dir, searchWord{word: "ROBOCONF_CONTEXT_FILE"}) {
 			return true
 		}
 	}
@@ -246,34 +246,36 @@ func (s *subject) usesPrefix(c *model.Component, prefix string) bool {
 	return !looked
 }
 
-// speaksOf reports whether a recipe contains a name in the form of its installer: in lower case for Puppet (PL-52),
-// otherwise unchanged, or without the characters that a variable cannot have (PL-38).
-func (s *subject) speaksOf(r *recipes, dir, installer, name string, start bool) bool {
-	word := mangled(name)
+// recipeUsesName reports whether a recipe contains a name in the form of its installer: in lower case for Puppet
+// (PL-52), otherwise unchanged, or without the characters that a variable cannot have (PL-38).
+func (s *checker) recipeUsesName(r *recipeChecker, dir, installer, name string, isPrefix bool) bool {
+	word := mangleName(name)
 	if strings.EqualFold(installer, "puppet") {
-		return s.mentions(r, dir, mention{strings.ToLower(word), start})
+		return s.folderMentions(r, dir, searchWord{strings.ToLower(word), isPrefix})
 	}
-	return s.mentions(r, dir, mention{word, start}) || (word != name && s.mentions(r, dir, mention{name, start}))
+	return s.folderMentions(r, dir, searchWord{word, isPrefix}) ||
+		(word != name && s.folderMentions(r, dir, searchWord{name, isPrefix}))
 }
 
 // searchWord is a word to search for in recipes. If isPrefix is true, the identifier may continue with "_", because a
 // prefix is followed by an index and a variable (PL-35). Otherwise the word may end an identifier after "_".
-type mention struct {
-	word  string
-	start bool
+type searchWord struct {
+	word     string
+	isPrefix bool
 }
 
-// maxRead is the maximum size of a recipe file that is searched. Larger files count as using everything.
-const maxRead = 1 << 20
+// maxSearchedFileSize is the maximum size of a recipe file that is searched. Larger files count as using everything.
+const maxSearchedFileSize = 1 << 20
 
-// mentions reports whether a file of a recipe folder contains a word. A file that cannot be read may contain any word.
-func (s *subject) mentions(r *recipes, dir string, m mention) bool {
+// folderMentions reports whether a file of a recipe folder contains a word. A file that cannot be read may contain any
+// word.
+func (s *checker) folderMentions(r *recipeChecker, dir string, m searchWord) bool {
 	if o := s.result.Overlays[dir]; o != nil && (o.Source != "" || o.Installer != "") {
 		return true // its program is not searched, and an installer may rename the variables
 	}
 
 	for n := range r.files[dir] {
-		if text, ok := s.opened(r, dir, n); !ok || len(text) > maxRead || m.in(text) {
+		if text, ok := s.folderFileText(r, dir, n); !ok || len(text) > maxSearchedFileSize || m.occursIn(text) {
 			return true
 		}
 	}
@@ -283,19 +285,19 @@ func (s *subject) mentions(r *recipes, dir string, m mention) bool {
 
 // folderFileText returns the text of the nth file in a recipe folder, or false if the file cannot be read. The texts of
 // the last folder are cached, because several rules need them.
-func (s *subject) opened(r *recipes, dir string, n int) (text string, ok bool) {
-	t := &s.shared
-	if t.opened != dir {
-		t.opened = dir
-		t.inside = t.inside[:0]
+func (s *checker) folderFileText(r *recipeChecker, dir string, n int) (text string, ok bool) {
+	t := &s.cache
+	if t.lastFolder != dir {
+		t.lastFolder = dir
+		t.lastFolderTexts = t.lastFolderTexts[:0]
 	}
 
-	for len(t.inside) <= n {
-		text, err := s.recipeText(r.path(dir, r.files[dir][len(t.inside)]))
-		t.inside = append(t.inside, recipeText{text, err == nil})
+	for len(t.lastFolderTexts) <= n {
+		text, err := s.readRecipeText(r.path(dir, r.files[dir][len(t.lastFolderTexts)]))
+		t.lastFolderTexts = append(t.lastFolderTexts, recipeText{text, err == nil})
 	}
 
-	return t.inside[n].text, t.inside[n].readable
+	return t.lastFolderTexts[n].text, t.lastFolderTexts[n].readable
 }
 
 type recipeText struct {
@@ -303,15 +305,15 @@ type recipeText struct {
 	readable bool
 }
 
-// recipeText returns the text of a recipe file. A text that does not come from a snapshot is kept for this check.
-func (s *subject) recipeText(name string) (string, error) {
+// readRecipeText returns the text of a recipe file. A text that does not come from a snapshot is kept for this check.
+func (s *checker) readRecipeText(name string) (string, error) {
 	if snapshot, ok := s.fsys.(load.Snapshot); ok {
 		if text, ok := snapshot.Text(name); ok {
 			return text, nil
 		}
 	}
 
-	if text, known := s.shared.texts[name]; known {
+	if text, known := s.cache.texts[name]; known {
 		return text, nil
 	}
 
@@ -320,16 +322,16 @@ func (s *subject) recipeText(name string) (string, error) {
 		return "", err
 	}
 
-	if s.shared.texts == nil {
-		s.shared.texts = make(map[string]string)
+	if s.cache.texts == nil {
+		s.cache.texts = make(map[string]string)
 	}
 
-	s.shared.texts[name] = text
+	s.cache.texts[name] = text
 	return text, nil
 }
 
-// in reports whether a text contains the word, alone or as the part of an identifier that a recipe would use.
-func (m mention) in(text string) bool {
+// occursIn reports whether a text contains the word, alone or as the part of an identifier that a recipe would use.
+func (m searchWord) occursIn(text string) bool {
 	for from := 0; ; {
 		at := strings.Index(text[from:], m.word)
 		if at < 0 {
@@ -338,7 +340,7 @@ func (m mention) in(text string) bool {
 
 		at += from
 		end := at + len(m.word)
-		if m.fits(byteBefore(text, at), byteAfter(text, end)) {
+		if m.fitsBetween(byteBefore(text, at), byteAfter(text, end)) {
 			return true
 		}
 
@@ -347,8 +349,8 @@ func (m mention) in(text string) bool {
 }
 
 // fitsBetween reports whether the bytes before and after an occurrence of the word make it a match.
-func (m mention) fits(before, after byte) bool {
-	if m.start {
+func (m searchWord) fitsBetween(before, after byte) bool {
+	if m.isPrefix {
 		return !isWordByte(before) && (!isWordByte(after) || after == '_')
 	}
 	return (!isWordByte(before) || before == '_') && !isWordByte(after)
@@ -372,8 +374,8 @@ func isWordByte(c byte) bool {
 	return c == '_' || ('0' <= c && c <= '9') || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z')
 }
 
-// mangled returns a name as recipes see it: each run of invalid characters becomes one underscore (PL-38).
-func mangled(name string) string {
+// mangleName returns a name as recipes see it: each run of invalid characters becomes one underscore (PL-38).
+func mangleName(name string) string {
 	plain := true
 	for i := range len(name) {
 		plain = plain && isWordByte(name[i])

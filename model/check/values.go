@@ -11,16 +11,16 @@ import (
 )
 
 // variableRules check each variable that a component or a facet declares (DEV-17).
-var variableRules = []func(s *subject, v *model.Variable, owner string, o *model.Origin) []diag.Problem{
-	randomKind, randomValue, emptyDefault, defaultReferences, suspiciousDefault,
+var variableRules = []func(s *checker, v *model.Variable, owner string, o *model.Origin) []diag.Problem{
+	checkRandomKind, checkRandomHasNoDefault, checkEmptyDefault, checkDefaultReferences, checkSuspiciousDefault,
 }
 
-// emptyDefault reports an empty default in quotes, because the historical platform reads it as no value (DEV-14).
-func emptyDefault(_ *subject, v *model.Variable, owner string, o *model.Origin) []diag.Problem {
+// checkEmptyDefault reports an empty default in quotes, because the historical platform reads it as no value (DEV-14).
+func checkEmptyDefault(_ *checker, v *model.Variable, owner string, o *model.Origin) []diag.Problem {
 	if !v.Value.Set || v.Value.Text != "" || v.Random {
 		return nil
 	}
-	return []diag.Problem{onWord(diag.XEmptyDefault, owner, o.Place(v.Span), detail(diag.KindVariable, v.Name))}
+	return []diag.Problem{problemOnWord(diag.XEmptyDefault, owner, o.Place(v.Span), detail(diag.KindVariable, v.Name))}
 }
 
 // isPortNumber reports whether a value is an integer from 1 to 65535 (MOD-113).
@@ -29,8 +29,8 @@ func isPortNumber(value string) bool {
 	return err == nil && n >= 1 && n <= 65535
 }
 
-// fixedPorts checks the value that a component gives to an inherited random port (MOD-113).
-func fixedPorts(s *subject, c *model.Component) (found []diag.Problem) {
+// checkFixedPorts checks the value that a component gives to an inherited random port (MOD-113).
+func checkFixedPorts(s *checker, c *model.Component) (found []diag.Problem) {
 	if c.Extends.Name == "" && len(c.Facets) == 0 {
 		return nil
 	}
@@ -53,7 +53,7 @@ func fixedPorts(s *subject, c *model.Component) (found []diag.Problem) {
 
 		if random {
 			at := valuePlace(&c.Origin, v.Span, v.ValueSpan)
-			found = append(found, onWord(diag.XInvalidPort, c.Name, at, detail(diag.KindValue, v.Value.Text)))
+			found = append(found, problemOnWord(diag.XInvalidPort, c.Name, at, detail(diag.KindValue, v.Value.Text)))
 		}
 	}
 
@@ -68,18 +68,20 @@ func valuePlace(o *model.Origin, name, value source.Span) source.Place {
 	return o.Place(name)
 }
 
-// valueless reports variables without a value in the graph and in all declared instances (MOD-79).
-func valueless(s *subject, c *model.Component) []diag.Problem {
-	return s.unset(c.Name, &c.Origin, c.Exports, nil)
+// checkValuelessExports reports variables without a value in the graph and in all declared instances (MOD-79).
+func checkValuelessExports(s *checker, c *model.Component) []diag.Problem {
+	return s.checkUnsetVariables(c.Name, &c.Origin, c.Exports, nil)
 }
 
-func facetValueless(s *subject, f *model.Facet) []diag.Problem {
-	return s.unset(f.Name, &f.Origin, f.Exports, f)
+func checkFacetValuelessExports(s *checker, f *model.Facet) []diag.Problem {
+	return s.checkUnsetVariables(f.Name, &f.Origin, f.Exports, f)
 }
 
 // checkUnsetVariables reports the variables of a type that have no default and that no instance sets. f is the type if
 // it is a facet, and nil otherwise.
-func (s *subject) unset(owner string, o *model.Origin, list []model.Variable, f *model.Facet) (found []diag.Problem) {
+func (s *checker) checkUnsetVariables(
+	owner string, o *model.Origin, list []model.Variable, f *model.Facet,
+) (found []diag.Problem) {
 	if s.result.Loose {
 		return nil
 	}
@@ -90,22 +92,24 @@ func (s *subject) unset(owner string, o *model.Origin, list []model.Variable, f 
 			continue
 		}
 
-		s.again = true // the result depends on the instances
+		s.mustRecheck = true // the result depends on the instances
 
 		full := model.FullName(owner, v.Name)
 		local := localName(owner, v.Name)
-		if s.setSomewhere(owner, local) || (f != nil && !s.openInMembers(f, full)) || s.toldMissing(owner, full, f) {
+		if s.isSetByInstance(owner, local) || (f != nil && !s.isUnsetInMember(f, full)) ||
+			s.isReportedOnInstance(owner, full, f) {
 			continue
 		}
 
-		found = append(found, onWord(diag.XValuelessExport, owner, o.Place(v.Span), detail(diag.KindVariable, full)))
+		found = append(found,
+			problemOnWord(diag.XValuelessExport, owner, o.Place(v.Span), detail(diag.KindVariable, full)))
 	}
 
 	return found
 }
 
 // isUnsetInMember reports whether a component with the facet has no value for the variable.
-func (s *subject) openInMembers(f *model.Facet, full string) bool {
+func (s *checker) isUnsetInMember(f *model.Facet, full string) bool {
 	for _, c := range s.graph.Members(f) {
 		if m := model.Overridden(s.graph.Exports(c), full); m.Full >= 0 && !s.graph.Exports(c)[m.Full].Value.Set {
 			return true
@@ -116,13 +120,13 @@ func (s *subject) openInMembers(f *model.Facet, full string) bool {
 
 // isReportedOnInstance reports whether an instance has no value for the variable, in which case the finding is reported
 // on that instance.
-func (s *subject) toldMissing(owner, full string, f *model.Facet) bool {
+func (s *checker) isReportedOnInstance(owner, full string, f *model.Facet) bool {
 	if len(s.instances) == 0 {
 		return false
 	}
 
-	for _, c := range s.family(owner, f) {
-		if s.counts[s.graph.Rank(c.Name)] == 0 {
+	for _, c := range s.exportingComponents(owner, f) {
+		if s.instanceCounts[s.graph.Rank(c.Name)] == 0 {
 			continue
 		}
 
@@ -134,9 +138,10 @@ func (s *subject) toldMissing(owner, full string, f *model.Facet) bool {
 	return false
 }
 
-// setSomewhere reports whether an instance of the type called owner, or of one that inherits from it, sets a variable.
-func (s *subject) setSomewhere(owner, local string) bool {
-	for _, c := range s.shared.setters(s)[local] {
+// isSetByInstance reports whether an instance of the type called owner, or of one that inherits from it, sets a
+// variable.
+func (s *checker) isSetByInstance(owner, local string) bool {
+	for _, c := range s.cache.setters(s)[local] {
 		if c.Name == owner || s.inherits(c, owner) {
 			return true
 		}
@@ -145,7 +150,7 @@ func (s *subject) setSomewhere(owner, local string) bool {
 }
 
 // inherits reports whether a component extends the component, or has the facet, with a name.
-func (s *subject) inherits(c *model.Component, name string) bool {
+func (s *checker) inherits(c *model.Component, name string) bool {
 	if super := s.graph.Component(name); super != nil && s.graph.Extends(c, super) {
 		return true
 	}

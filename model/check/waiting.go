@@ -7,14 +7,14 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// deadlocks reports components that wait for one another and never start (MOD-155, MOD-156). Without instances, one
-// instance of each component is assumed.
-func deadlocks(s *subject) (found []diag.Problem) {
-	if s.unchanged(func(m *Memo) bool { return m.stuck }) {
+// checkDeadlocks reports components that wait for one another and never start (MOD-155, MOD-156). Without instances,
+// one instance of each component is assumed.
+func checkDeadlocks(s *checker) (found []diag.Problem) {
+	if s.canSkipDependencyRule(func(m *Memo) bool { return m.hadDeadlocks }) {
 		return nil
 	}
 
-	counts := s.counts
+	counts := s.instanceCounts
 	if len(s.instances) == 0 {
 		counts = nil
 	}
@@ -26,16 +26,16 @@ func deadlocks(s *subject) (found []diag.Problem) {
 		}
 
 		first := d.Members[0]
-		p := onType(diag.XImportDeadlock, first.Name, first.Origin, detail(diag.KindCycle, circle(names)))
+		p := problemOnType(diag.XImportDeadlock, first.Name, first.Origin, detail(diag.KindCycle, formatCycle(names)))
 		for _, w := range d.Waits {
 			words := diag.Say("%s waits for %s", w.Component.Name, w.Import.Prefix)
-			p.Related = append(p.Related, related(s.declaration(w.Component, w.Import), words)...)
+			p.Related = append(p.Related, relatedPlace(s.importPlace(w.Component, w.Import), words)...)
 		}
 
-		for k, c := range d.Chain[1:min(len(d.Chain), maxSteps)] {
+		for k, c := range d.Chain[1:min(len(d.Chain), maxCycleSteps)] {
 			if holder := d.Chain[k]; s.graph.MayContain(c, holder) {
 				p.Related = append(p.Related,
-					related(header(c.Origin), diag.Say("%s runs on %s", holder.Name, c.Name))...)
+					relatedPlace(headerPlace(c.Origin), diag.Say("%s runs on %s", holder.Name, c.Name))...)
 			}
 		}
 
@@ -43,28 +43,28 @@ func deadlocks(s *subject) (found []diag.Problem) {
 	}
 
 	if m := s.options.Memo; m != nil {
-		m.stuck = len(found) > 0
+		m.hadDeadlocks = len(found) > 0
 	}
 
 	return found
 }
 
-// strangers reports whether an instance has an undeclared component, so its exports are not known.
-func (s *subject) strangers() bool {
-	return slices.ContainsFunc(s.instances, func(l located) bool { return l.component == nil })
+// hasUndeclaredComponents reports whether an instance has an undeclared component, so its exports are not known.
+func (s *checker) hasUndeclaredComponents() bool {
+	return slices.ContainsFunc(s.instances, func(l instanceNode) bool { return l.component == nil })
 }
 
-// unsatisfied reports declared instances that would wait forever, because no other instance exports a mandatory import
-// (MOD-147).
-func unsatisfied(s *subject) (found []diag.Problem) {
+// checkUnsatisfiedImports reports declared instances that would wait forever, because no other instance exports a
+// mandatory import (MOD-147).
+func checkUnsatisfiedImports(s *checker) (found []diag.Problem) {
 	if len(s.instances) == 0 || s.result.Holes || s.result.Loose ||
-		s.strangers() || s.unchanged(func(m *Memo) bool { return m.open }) {
+		s.hasUndeclaredComponents() || s.canSkipDependencyRule(func(m *Memo) bool { return m.hadUnsatisfiedImports }) {
 		return nil
 	}
 
-	missing := s.graph.Unanswered(s.counts)
+	missing := s.graph.Unanswered(s.instanceCounts)
 	if m := s.options.Memo; m != nil {
-		m.open = len(missing) > 0
+		m.hadUnsatisfiedImports = len(missing) > 0
 	}
 
 	if len(missing) == 0 {
@@ -73,7 +73,7 @@ func unsatisfied(s *subject) (found []diag.Problem) {
 
 	of := make(map[*model.Component][]model.Import)
 	for _, a := range missing {
-		if !s.doubtfulPrefix(a.Import.Prefix) {
+		if !s.hasIncompleteExports(a.Import.Prefix) {
 			of[a.Component] = append(of[a.Component], a.Import)
 		}
 	}
@@ -81,9 +81,10 @@ func unsatisfied(s *subject) (found []diag.Problem) {
 	for k := range s.instances {
 		l := &s.instances[k]
 		for _, i := range of[l.component] {
-			p := onInstance(diag.XUnsatisfiedImport, s.path(k), l.Instance, detail(diag.KindVariable, i.Full()))
-			p.Related = related(s.declaration(l.component, i), diag.Say("imported here"))
-			p.Related = append(p.Related, s.adviseAdding(l.component, i)...)
+			p := problemOnInstance(diag.XUnsatisfiedImport, s.instancePath(k),
+				l.Instance, detail(diag.KindVariable, i.Full()))
+			p.Related = relatedPlace(s.importPlace(l.component, i), diag.Say("imported here"))
+			p.Related = append(p.Related, s.suggestProviderPackage(l.component, i)...)
 			found = append(found, p)
 		}
 	}

@@ -11,22 +11,22 @@ import (
 const maxNested = 1000
 
 // callStack is the chain of commands that execute each other. The first command is the one being checked.
-type calls struct {
+type callStack struct {
 	names []string
 	// nestedCount is the number of instructions of executed commands that have been simulated so far.
-	nested *int
+	nestedCount *int
 }
 
 // simulateCall applies the changes of an executed command, so that later instructions see what it creates and deletes.
 // If the changes cannot be computed, paths are no longer checked.
-func (r *runner) call(in *Instruction) {
+func (r *runner) simulateCall(in *Instruction) {
 	f := r.Scripts[in.Command.Text]
 	if f == nil {
 		return
 	}
 
-	if in.Later || slices.Contains(r.calls.names, f.Command) || *r.calls.nested > maxNested {
-		r.vague = true
+	if in.Later || slices.Contains(r.calls.names, f.Command) || *r.calls.nestedCount > maxNested {
+		r.instancesUncertain = true
 		return
 	}
 
@@ -35,27 +35,27 @@ func (r *runner) call(in *Instruction) {
 	c.Later = nil
 
 	inner := newRunner(f, c)
-	inner.calls = calls{append(slices.Clip(r.calls.names), f.Command), r.calls.nested}
+	inner.calls = callStack{append(slices.Clip(r.calls.names), f.Command), r.calls.nestedCount}
 	inner.model = r.model
-	inner.vague = r.vague
-	inner.follow(len(f.source))
+	inner.instancesUncertain = r.instancesUncertain
+	inner.runLines(len(f.source))
 
 	for _, w := range inner.Doubtful {
-		r.doubt(w.File, in)
+		r.recordDoubtfulFile(w.File, in)
 	}
 
 	r.model = inner.model
-	r.vague = inner.vague || diag.Has(inner.Problems, diag.Severe)
+	r.instancesUncertain = inner.instancesUncertain || diag.Has(inner.Problems, diag.Severe)
 }
 
 // exceedsNestedLimit counts one instruction of an executed command, and reports whether the limit maxNested has been
 // passed. Instructions of the checked command itself do not count.
-func (r *runner) exhausted() bool {
+func (r *runner) exceedsNestedLimit() bool {
 	if len(r.calls.names) == 1 {
 		return false
 	}
 
-	*r.calls.nested++
-	r.vague = r.vague || *r.calls.nested > maxNested
-	return *r.calls.nested > maxNested
+	*r.calls.nestedCount++
+	r.instancesUncertain = r.instancesUncertain || *r.calls.nestedCount > maxNested
+	return *r.calls.nestedCount > maxNested
 }

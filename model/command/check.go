@@ -10,28 +10,28 @@ import (
 )
 
 // checkInstruction checks a syntactically valid instruction against the simulated application.
-func (r *runner) check(in *Instruction) {
+func (r *runner) checkInstruction(in *Instruction) {
 	switch in.Kind {
 	case Associate:
-		r.associate(in)
+		r.checkAssociate(in)
 	case Change:
-		r.changeStatus(in)
+		r.checkChangeStatus(in)
 	case Bulk:
-		r.bulk(in)
+		r.checkBulk(in)
 	case Email, Webhook:
-		r.message(in)
+		r.checkMessage(in)
 	case Create:
-		r.create(in)
+		r.checkCreate(in)
 	case Replicate:
-		r.replicate(in)
+		r.checkReplicate(in)
 	case Rename:
-		r.rename(in)
+		r.checkRename(in)
 	case Write, Append:
 		if in.File.Text == "" {
 			r.report(diag.CmdMissingTargetFile, in.File)
 		}
 	case Execute:
-		r.execute(in)
+		r.checkExecute(in)
 	case Wait:
 		r.wait(in)
 	}
@@ -39,11 +39,11 @@ func (r *runner) check(in *Instruction) {
 
 // requireInstance returns true if the instance exists. Otherwise it adds a finding, unless the instances are uncertain.
 // details is false where the historical platform gives no details with that finding.
-func (r *runner) known(path Part, details bool) bool {
+func (r *runner) requireInstance(path Part, details bool) bool {
 	if r.model.has(path.Text) {
 		return true
 	}
-	if r.vague {
+	if r.instancesUncertain {
 		return false
 	}
 
@@ -54,19 +54,19 @@ func (r *runner) known(path Part, details bool) bool {
 		p.Details = []diag.Detail{detail(diag.KindInstance, path.Text)}
 	}
 
-	if r.still {
+	if r.codesOnly {
 		return false
 	}
 
-	r.paths = near.Among(slices.Clone(r.model.sorted()), r.paths)
-	r.propose(p, path, r.paths.Names(path.Text), r.paths.All())
+	r.paths = near.Among(slices.Clone(r.model.sortedPaths()), r.paths)
+	r.addSuggestion(p, path, r.paths.Names(path.Text), r.paths.All())
 	return false
 }
 
-// taken reports whether a path certainly belongs to an instance.
-func (r *runner) taken(path string) bool { return !r.vague && r.model.has(path) }
+// isPathTaken reports whether a path certainly belongs to an instance.
+func (r *runner) isPathTaken(path string) bool { return !r.instancesUncertain && r.model.has(path) }
 
-func (r *runner) associate(in *Instruction) {
+func (r *runner) checkAssociate(in *Instruction) {
 	switch {
 	case in.Target.Text == "":
 		r.report(diag.CmdInvalidTargetID, in.Target, detail(diag.KindValue, ""))
@@ -75,11 +75,11 @@ func (r *runner) associate(in *Instruction) {
 		r.suggest(p, in.Target, r.Targets)
 	}
 
-	if !r.known(in.Path, true) {
+	if !r.requireInstance(in.Path, true) {
 		return
 	}
 
-	c := r.Graph.Component(r.model.of[in.Path.Text])
+	c := r.Graph.Component(r.model.componentByPath[in.Path.Text])
 	if c == nil || !r.Graph.IsMachine(c) {
 		r.report(diag.CmdNotAScopedInstance, in.Path)
 	}
@@ -88,30 +88,30 @@ func (r *runner) associate(in *Instruction) {
 // These are the states of instances: the states that a script can request, the stable states that it cannot request,
 // and the transitional states.
 var (
-	requestable = []string{"NOT_DEPLOYED", "DEPLOYED_STOPPED", "DEPLOYED_STARTED"}
-	reached     = []string{"UNRESOLVED", "WAITING_FOR_ANCESTOR"}
-	passing     = []string{"DEPLOYING", "STARTING", "STOPPING", "UNDEPLOYING", "PROBLEM"}
+	requestableStates   = []string{"NOT_DEPLOYED", "DEPLOYED_STOPPED", "DEPLOYED_STARTED"}
+	unrequestableStates = []string{"UNRESOLVED", "WAITING_FOR_ANCESTOR"}
+	transitionalStates  = []string{"DEPLOYING", "STARTING", "STOPPING", "UNDEPLOYING", "PROBLEM"}
 )
 
-// status returns the name of a state for the words of a script (CMD-20).
-func status(words string) string {
+// formalStatusName returns the name of a state for the words of a script (CMD-20).
+func formalStatusName(words string) string {
 	name := strings.ToUpper(strings.Join(strings.Fields(words), "_"))
 	return strings.ReplaceAll(name, "_AND_", "_")
 }
 
-func (r *runner) changeStatus(in *Instruction) {
-	r.state(in, requestable)
-	r.known(in.Path, false)
+func (r *runner) checkChangeStatus(in *Instruction) {
+	r.checkStatus(in, requestableStates)
+	r.requireInstance(in.Path, false)
 }
 
 // checkStatus checks that the state that an instruction names is allowed, and replaces it by its formal name.
-func (r *runner) state(in *Instruction, allowed []string) {
-	wanted := status(in.Status.Text)
+func (r *runner) checkStatus(in *Instruction, allowed []string) {
+	wanted := formalStatusName(in.Status.Text)
 	switch {
 	case slices.Contains(allowed, wanted):
-	case slices.Contains(reached, wanted):
+	case slices.Contains(unrequestableStates, wanted):
 		r.report(diag.XCmdStatusNotRequestable, in.Status, detail(diag.KindValue, wanted))
-	case slices.Contains(passing, wanted):
+	case slices.Contains(transitionalStates, wanted):
 		r.report(diag.CmdInstableInstanceStatus, in.Status)
 	default:
 		p := r.report(diag.CmdInvalidInstanceStatus, in.Status, detail(diag.KindValue, in.Status.Text))
@@ -122,17 +122,17 @@ func (r *runner) state(in *Instruction, allowed []string) {
 }
 
 // checkBulk checks the path or component of a bulk instruction, and whether a deletion has to wait.
-func (r *runner) bulk(in *Instruction) {
+func (r *runner) checkBulk(in *Instruction) {
 	switch {
 	case in.Component.Text == "":
-		if r.known(in.Path, true) && in.Verb == "delete" {
-			r.deferred(in.Path, r.model.subtree(in.Path.Text))
+		if r.requireInstance(in.Path, true) && in.Verb == "delete" {
+			r.checkDeferredDelete(in.Path, r.model.subtree(in.Path.Text))
 		}
 	case r.Graph.Component(in.Component.Text) == nil:
-		r.unknownComponent(in.Component, detail(diag.KindInstance, ""))
+		r.reportUnknownComponent(in.Component, detail(diag.KindInstance, ""))
 	case in.Verb == "delete":
 		for _, path := range r.model.instancesOf(in.Component.Text) {
-			if r.deferred(in.Component, r.model.subtree(path)) {
+			if r.checkDeferredDelete(in.Component, r.model.subtree(path)) {
 				return
 			}
 		}
@@ -141,7 +141,7 @@ func (r *runner) bulk(in *Instruction) {
 
 // checkDeferredDelete adds a finding and returns true if a deletion must wait, because an earlier instruction deploys
 // one of the instances (CMD-50).
-func (r *runner) deferred(at Part, paths []string) bool {
+func (r *runner) checkDeferredDelete(at Part, paths []string) bool {
 	for _, p := range paths {
 		if r.model.deployed[p] {
 			r.report(diag.XCmdDeferredDelete, at, detail(diag.KindInstance, p))
@@ -151,7 +151,7 @@ func (r *runner) deferred(at Part, paths []string) bool {
 	return false
 }
 
-func (r *runner) unknownComponent(name Part, d diag.Detail) {
+func (r *runner) reportUnknownComponent(name Part, d diag.Detail) {
 	p := r.report(diag.CmdInexistingComponent, name, d)
 	p.On = name.Text
 
@@ -165,13 +165,13 @@ func (r *runner) unknownComponent(name Part, d diag.Detail) {
 
 // checkMessage checks an instruction that sends a message. The list of addresses may be empty, but the text may not
 // (CMD-23).
-func (r *runner) message(in *Instruction) {
-	if in.Message.Text == "" && !in.emptyValue {
+func (r *runner) checkMessage(in *Instruction) {
+	if in.Message.Text == "" && !in.usesEmptyValue {
 		r.report(diag.CmdEmailNoMessage, in.Message)
 	}
 
 	for _, to := range in.To {
-		if in.Kind == Email && !isAddress(to.Text) {
+		if in.Kind == Email && !isEmailAddress(to.Text) {
 			r.report(diag.XCmdInvalidAddress, to, detail(diag.KindValue, to.Text))
 		}
 	}
@@ -179,8 +179,8 @@ func (r *runner) message(in *Instruction) {
 	in.To = slices.DeleteFunc(in.To, func(p Part) bool { return p.Text == "" })
 }
 
-// isAddress reports whether a text has the form name@host, or Name <name@host> (RFC 5322, section 3.4).
-func isAddress(s string) bool {
+// isEmailAddress reports whether a text has the form name@host, or Name <name@host> (RFC 5322, section 3.4).
+func isEmailAddress(s string) bool {
 	if name, rest, named := strings.Cut(s, "<"); named &&
 		(!strings.Contains(name, "@") || strings.HasPrefix(name, `"`)) {
 		s, named = strings.CutSuffix(rest, ">")
@@ -199,7 +199,7 @@ func isAddress(s string) bool {
 	return true
 }
 
-func (r *runner) create(in *Instruction) {
+func (r *runner) checkCreate(in *Instruction) {
 	component := detail(diag.KindComponent, in.Component.Text)
 	c := r.Graph.Component(in.Component.Text)
 	placed := true // the path of the new instance is known
@@ -207,7 +207,7 @@ func (r *runner) create(in *Instruction) {
 	case in.Component.Text == "":
 		r.report(diag.CmdMissingComponentName, in.Component)
 	case c == nil:
-		r.unknownComponent(in.Component, component)
+		r.reportUnknownComponent(in.Component, component)
 	case in.Under.Text == "":
 		placed = r.Graph.IsRoot(c)
 		if !placed {
@@ -216,23 +216,24 @@ func (r *runner) create(in *Instruction) {
 	case r.Graph.IsRoot(c):
 		r.report(diag.CmdCannotHaveAnyParent, in.Under, component)
 		placed = false
-	case !r.known(in.Under, true):
+	case !r.requireInstance(in.Under, true):
 		placed = false
 	default:
-		parent := r.Graph.Component(r.model.of[in.Under.Text])
+		parent := r.Graph.Component(r.model.componentByPath[in.Under.Text])
 		if parent == nil || !r.Graph.MayContain(parent, c) {
 			r.report(diag.CmdNotAnAcceptableParent, in.Under, component)
 			placed = false
 		}
 	}
 
-	if r.named(in.Name, detail(diag.KindInstance, in.Name.Text)) && placed && r.taken(in.Under.Text+"/"+in.Name.Text) {
+	if r.checkInstanceName(in.Name, detail(diag.KindInstance, in.Name.Text)) &&
+		placed && r.isPathTaken(in.Under.Text+"/"+in.Name.Text) {
 		r.report(diag.CmdConflictingInstanceName, in.Name).On = in.Under.Text + "/" + in.Name.Text
 	}
 }
 
 // checkInstanceName returns true if the name of a new instance is valid, and adds a finding otherwise.
-func (r *runner) named(name Part, details ...diag.Detail) bool {
+func (r *runner) checkInstanceName(name Part, details ...diag.Detail) bool {
 	switch {
 	case name.Text == "":
 		r.report(diag.CmdMissingInstanceName, name)
@@ -245,32 +246,32 @@ func (r *runner) named(name Part, details ...diag.Detail) bool {
 	return false
 }
 
-func (r *runner) replicate(in *Instruction) {
-	ok := r.named(in.Name)
+func (r *runner) checkReplicate(in *Instruction) {
+	ok := r.checkInstanceName(in.Name)
 
-	if r.known(in.Path, true) && model.Parent(in.Path.Text) != "" {
+	if r.requireInstance(in.Path, true) && model.Parent(in.Path.Text) != "" {
 		r.report(diag.CmdNotARootInstance, in.Path, detail(diag.KindInstance, in.Path.Text))
 	}
 
-	if path := "/" + in.Name.Text; ok && r.taken(path) {
+	if path := "/" + in.Name.Text; ok && r.isPathTaken(path) {
 		r.report(diag.CmdConflictingInstanceName, in.Name, detail(diag.KindConflicting, path)).On = path // DEV-25
 	}
 }
 
-func (r *runner) rename(in *Instruction) {
-	ok := r.named(in.Name, detail(diag.KindName, in.Name.Text))
-	if !r.known(in.Path, true) || !ok {
+func (r *runner) checkRename(in *Instruction) {
+	ok := r.checkInstanceName(in.Name, detail(diag.KindName, in.Name.Text))
+	if !r.requireInstance(in.Path, true) || !ok {
 		return
 	}
 
-	if path := model.Parent(in.Path.Text) + "/" + in.Name.Text; r.taken(path) {
+	if path := model.Parent(in.Path.Text) + "/" + in.Name.Text; r.isPathTaken(path) {
 		r.report(diag.CmdConflictingInstanceName, in.Name, detail(diag.KindConflicting, path)).On = path
 	}
 }
 
 // checkExecute checks the command that an instruction executes. Longer cycles are found by Circles, when all scripts
 // are known.
-func (r *runner) execute(in *Instruction) {
+func (r *runner) checkExecute(in *Instruction) {
 	name := in.Command.Text
 	switch {
 	case name == "":
@@ -305,7 +306,7 @@ func (r *runner) apply(in *Instruction) {
 		r.model.rename(in.Path.Text, model.Parent(in.Path.Text)+"/"+in.Name.Text)
 
 	case Change:
-		r.model.deploy([]string{in.Path.Text}, in.Status.Text != "NOT_DEPLOYED")
+		r.model.setDeployed([]string{in.Path.Text}, in.Status.Text != "NOT_DEPLOYED")
 
 	case Bulk:
 		paths := []string{in.Path.Text}
@@ -322,9 +323,9 @@ func (r *runner) apply(in *Instruction) {
 func (r *runner) applyBulk(verb, path string) {
 	switch verb {
 	case "deploy and start all":
-		r.model.deploy(r.model.subtree(path), true)
+		r.model.setDeployed(r.model.subtree(path), true)
 	case "undeploy all":
-		r.model.deploy(r.model.subtree(path), false)
+		r.model.setDeployed(r.model.subtree(path), false)
 	case "delete":
 		r.model.remove(path)
 	}

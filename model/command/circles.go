@@ -26,8 +26,8 @@ func Circles(results []*Result) (found []diag.Problem) {
 				continue
 			}
 
-			if way := endless(next, []string{r.File.Command, name}, make(map[string]bool)); way != nil {
-				at := runner{Result: &Result{File: r.File}, line: line{first: in.Line}}
+			if way := findCycle(next, []string{r.File.Command, name}, make(map[string]bool)); way != nil {
+				at := runner{Result: &Result{File: r.File}, line: logicalLine{first: in.Line}}
 				found = append(found, *at.report(diag.CmdNastyLoopingCommand, in.Command,
 					detail(diag.KindName, name), detail(diag.KindCycle, strings.Join(way, " -> "))))
 			}
@@ -39,15 +39,15 @@ func Circles(results []*Result) (found []diag.Problem) {
 
 // findCycle follows the executions from the last script of a chain, and returns the chain up to the first script that
 // repeats. It returns nil if there is no cycle. done holds the scripts that are known to have no cycle.
-func endless(next map[string][]string, way []string, done map[string]bool) []string {
-	last := way[len(way)-1]
+func findCycle(next map[string][]string, chain []string, done map[string]bool) []string {
+	last := chain[len(chain)-1]
 	for _, name := range next[last] {
-		if slices.Contains(way, name) {
-			return append(slices.Clone(way), name)
+		if slices.Contains(chain, name) {
+			return append(slices.Clone(chain), name)
 		}
 
 		if !done[name] {
-			if round := endless(next, append(slices.Clone(way), name), done); round != nil {
+			if round := findCycle(next, append(slices.Clone(chain), name), done); round != nil {
 				return round
 			}
 		}

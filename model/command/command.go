@@ -21,14 +21,14 @@ type File struct {
 	written string
 	// source is the original text, with the same offsets as written.
 	source string
-	lines  []line
+	lines  []logicalLine
 	// continuations are the spans of the backslashes that continue a line.
-	joints []source.Span
+	continuations []source.Span
 }
 
 // logicalLine is a line joined with its continuation lines, trimmed and without its comment (CMD-2, CMD-3, CMD-4).
-type line struct {
-	text
+type logicalLine struct {
+	mappedText
 	// first is the first physical line, trimmed (CMD-5).
 	first source.Span
 	// whole covers all physical lines, without the last line end.
@@ -40,14 +40,14 @@ type line struct {
 // Tokens returns the coloured pieces of the script. Joined, they are its text.
 func (f *File) Tokens() []syntax.Token {
 	c := tint.New(f.written)
-	for _, s := range f.joints {
+	for _, s := range f.continuations {
 		c.Paint(s, syntax.ClassPunct)
 	}
 
 	for _, l := range f.lines {
 		c.Paint(l.comment, syntax.ClassComment)
 		if l.s != "" {
-			f.colour(c, l)
+			f.colourLine(c, l)
 		}
 	}
 
@@ -69,14 +69,14 @@ func Parse(name, command, src string) *File {
 	}
 
 	for at < len(src) {
-		at = f.cut(at)
+		at = f.parseLine(at)
 	}
 
 	return f
 }
 
-// cut parses the logical line that starts at an offset and returns its end.
-func (f *File) cut(start int) int {
+// parseLine parses the logical line that starts at an offset and returns its end.
+func (f *File) parseLine(start int) int {
 	length := len(f.source) - start
 	if n := strings.IndexByte(f.source[start:], '\n'); n >= 0 {
 		length = n
@@ -93,7 +93,7 @@ func (f *File) cut(start int) int {
 	comment := -1
 	at := start
 	for at < len(f.source) && f.source[at] != '\n' {
-		if next := f.joint(at); next > at {
+		if next := f.skipContinuation(at); next > at {
 			at = next
 			continue
 		}
@@ -114,11 +114,11 @@ func (f *File) cut(start int) int {
 	}
 
 	joined := string(bytes)
-	l := line{
-		text:    text{joined, joined, from, at}.trim(),
-		first:   f.physical(start),
-		whole:   source.Span{Start: start, End: at},
-		comment: source.Span{Start: at, End: at},
+	l := logicalLine{
+		mappedText: mappedText{joined, joined, from, at}.trim(),
+		first:      f.physicalLine(start),
+		whole:      source.Span{Start: start, End: at},
+		comment:    source.Span{Start: at, End: at},
 	}
 
 	if comment >= 0 {
@@ -131,18 +131,18 @@ func (f *File) cut(start int) int {
 
 // skipContinuation records a backslash at the end of a line and returns the offset where the text continues (CMD-2). It
 // returns at if there is no such backslash. Blanks after the backslash are tolerated (DEV-29).
-func (f *File) joint(at int) int {
+func (f *File) skipContinuation(at int) int {
 	if f.source[at] != '\\' {
 		return at
 	}
 
-	next := f.after(at)
+	next := f.offsetAfterBackslash(at)
 	if next == at {
 		return at
 	}
 
 	end := at + 1 + strings.IndexByte(f.source[at+1:], '\n')
-	f.joints = append(f.joints, source.Span{Start: at, End: at + 1})
+	f.continuations = append(f.continuations, source.Span{Start: at, End: at + 1})
 
 	blanks := source.Span{Start: at + 1, End: end}
 	if f.source[end-1] == '\r' {
@@ -160,7 +160,7 @@ func (f *File) joint(at int) int {
 
 // offsetAfterBackslash returns the offset where the text continues after the backslash at the given offset. It returns
 // at if the backslash does not end a line.
-func (f *File) after(at int) int {
+func (f *File) offsetAfterBackslash(at int) int {
 	end := at + 1
 	for end < len(f.source) && f.source[end] != '\n' && isBlank(f.source[end]) {
 		end++
@@ -177,8 +177,8 @@ func (f *File) after(at int) int {
 	return end
 }
 
-// physical returns the line of the file that starts at an offset, trimmed.
-func (f *File) physical(start int) source.Span {
+// physicalLine returns the line of the file that starts at an offset, trimmed.
+func (f *File) physicalLine(start int) source.Span {
 	end := len(f.source)
 	if n := strings.IndexByte(f.source[start:], '\n'); n >= 0 {
 		end = start + n
@@ -196,8 +196,8 @@ func (f *File) physical(start int) source.Span {
 }
 
 // colourLine colours a line as it is written, without replacing its variables.
-func (f *File) colour(c *tint.Canvas, l line) {
-	in, _, known := read(l.text)
+func (f *File) colourLine(c *tint.Canvas, l logicalLine) {
+	in, _, known := parseInstruction(l.mappedText)
 	if !known {
 		if !strings.Contains(l.s, "$(") {
 			c.Paint(l.span(), syntax.ClassBad)
@@ -217,7 +217,7 @@ func (f *File) colour(c *tint.Canvas, l line) {
 	paint(syntax.ClassVariable, in.Variable)
 	paint(syntax.ClassValue, in.Target, in.Status, in.Value, in.File, in.length, in.times)
 
-	for _, p := range in.with {
+	for _, p := range in.parameters {
 		paint(syntax.ClassVariable, p.name)
 		paint(syntax.ClassValue, p.value)
 	}
@@ -225,11 +225,11 @@ func (f *File) colour(c *tint.Canvas, l line) {
 	paint(syntax.ClassString, in.Content, in.Message)
 	paint(syntax.ClassString, in.To...)
 
-	for _, s := range in.words {
+	for _, s := range in.keywords {
 		c.Paint(s, syntax.ClassKeyword)
 	}
 
-	for _, v := range outermost(l.variables()) {
-		c.Paint(l.sub(v.Start, v.End).span(), syntax.ClassVariable)
+	for _, v := range outermostSpans(l.variableSpans()) {
+		c.Paint(l.slice(v.Start, v.End).span(), syntax.ClassVariable)
 	}
 }

@@ -414,7 +414,7 @@ func TestDates(t *testing.T) {
 	}
 
 	for _, pattern := range []string{"yyyy b", "'open", "T"} {
-		if validPattern(pattern) {
+		if isValidDatePattern(pattern) {
 			t.Errorf("%q is no pattern", pattern)
 		}
 	}

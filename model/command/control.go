@@ -8,30 +8,30 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// maxTimes limits how often an instruction is repeated.
-const maxTimes = 100
+// maxRepetitions limits how often an instruction is repeated.
+const maxRepetitions = 100
 
 // parseInstruction parses an instruction with its conditions and repetitions. known reports whether its first word is
 // valid, and ok reports whether its whole syntax is valid.
-func read(t text) (in *Instruction, ok, known bool) {
-	if first, _, found := t.word("repeat"); found {
+func parseInstruction(t mappedText) (in *Instruction, ok, known bool) {
+	if first, _, found := t.cutKeyword("repeat"); found {
 		r, found := readRepetition(t)
-		if !found || len(t.s) > longest {
-			return incomplete(first.span()), false, true
+		if !found || len(t.s) > maxExpandedLength {
+			return incompleteInstruction(first.span()), false, true
 		}
 
-		in, ok, known = read(r.rest)
+		in, ok, known = parseInstruction(r.rest)
 		if !known {
 			return nil, false, false
 		}
 
 		ok = ok && in.times.Text == "" && in.Kind != Define
 		in.times = r.number
-		in.precede(r.word, r.times)
+		in.prependKeywords(r.word, r.times)
 		return in, ok, true
 	}
 
-	if first, rest, found := t.word("if"); found {
+	if first, rest, found := t.cutKeyword("if"); found {
 		in, ok = readCondition(first.span(), rest)
 		return in, ok, true
 	}
@@ -39,13 +39,13 @@ func read(t text) (in *Instruction, ok, known bool) {
 	return readPlain(t)
 }
 
-func incomplete(first source.Span) *Instruction {
-	return &Instruction{words: []source.Span{first}, extension: first}
+func incompleteInstruction(first source.Span) *Instruction {
+	return &Instruction{keywords: []source.Span{first}, extension: first}
 }
 
 // prependKeywords adds keywords before the keywords of the instruction. Other tools do not know these keywords.
-func (in *Instruction) precede(words ...source.Span) {
-	in.words = slices.Concat(words, in.words)
+func (in *Instruction) prependKeywords(words ...source.Span) {
+	in.keywords = slices.Concat(words, in.keywords)
 	in.extension = words[0]
 }
 
@@ -53,31 +53,31 @@ func (in *Instruction) precede(words ...source.Span) {
 type repetition struct {
 	word, times source.Span
 	number      Part
-	rest        text
+	rest        mappedText
 }
 
-func readRepetition(t text) (r repetition, ok bool) {
-	word, rest, ok := t.word("repeat")
+func readRepetition(t mappedText) (r repetition, ok bool) {
+	word, rest, ok := t.cutKeyword("repeat")
 	if !ok {
 		return r, false
 	}
 
-	i := rest.separator("times", false)
+	i := rest.findSeparator("times", false)
 	if i < 0 {
 		return r, false
 	}
 
 	end := i + len("times")
-	r = repetition{word.span(), rest.sub(i, end).span(), rest.sub(0, i).part(), rest.from(end).trim()}
+	r = repetition{word.span(), rest.slice(i, end).span(), rest.slice(0, i).part(), rest.sliceFrom(end).trim()}
 	return r, r.number.Text != "" && r.rest.s != ""
 }
 
 // readCondition parses the text after "if". Because a path can contain blanks, the instruction begins at the first word
 // from which the text parses as an instruction. Because each word is tried, the length of the text is limited.
-func readCondition(first source.Span, rest text) (in *Instruction, ok bool) {
-	exists, rest, found := rest.word("exists")
-	if !found || len(rest.s) > longest {
-		return incomplete(first), false
+func readCondition(first source.Span, rest mappedText) (in *Instruction, ok bool) {
+	exists, rest, found := rest.cutKeyword("exists")
+	if !found || len(rest.s) > maxExpandedLength {
+		return incompleteInstruction(first), false
 	}
 
 	in = &Instruction{}
@@ -87,32 +87,32 @@ func readCondition(first source.Span, rest text) (in *Instruction, ok bool) {
 			continue
 		}
 
-		here := rest.from(i)
-		next, formed, known := read(here)
+		here := rest.sliceFrom(i)
+		next, formed, known := parseInstruction(here)
 		if known && (formed || at == len(rest.s)) {
 			in = next
 			ok = formed
 			at = i
 		}
 
-		if here.controls() {
+		if here.startsWithControl() {
 			break // Otherwise the time would double with each nested condition.
 		}
 	}
 
 	var path Part
-	ok = in.path(rest.sub(0, at), &path) && ok
+	ok = in.readPath(rest.slice(0, at), &path) && ok
 	in.Exists = append([]Part{path}, in.Exists...)
-	in.precede(source.Span{Start: first.Start, End: exists.span().End})
+	in.prependKeywords(source.Span{Start: first.Start, End: exists.span().End})
 
 	return in, ok
 }
 
-// controls reports whether a text begins with a condition or a repetition.
-func (t text) controls() bool {
-	_, rest, conditional := t.word("if")
+// startsWithControl reports whether a text begins with a condition or a repetition.
+func (t mappedText) startsWithControl() bool {
+	_, rest, conditional := t.cutKeyword("if")
 	if conditional {
-		_, _, conditional = rest.word("exists")
+		_, _, conditional = rest.cutKeyword("exists")
 	}
 
 	_, repeats := readRepetition(t)
@@ -120,18 +120,19 @@ func (t text) controls() bool {
 }
 
 // hasUnmetCondition reports whether a condition of the instruction names an instance that does not exist.
-func (r *runner) absent(in *Instruction) bool {
-	return !r.vague && !in.Later && slices.ContainsFunc(in.Exists, func(p Part) bool { return !r.model.has(p.Text) })
+func (r *runner) hasUnmetCondition(in *Instruction) bool {
+	return !r.instancesUncertain && !in.Later &&
+		slices.ContainsFunc(in.Exists, func(p Part) bool { return !r.model.has(p.Text) })
 }
 
-// often returns how often an instruction is executed; 0 if its number is wrong.
-func (r *runner) often(in *Instruction) int {
+// repeatCount returns how often an instruction is executed; 0 if its number is wrong.
+func (r *runner) repeatCount(in *Instruction) int {
 	if in.times.Text == "" || in.Disabled || in.Later {
 		return 1
 	}
 
 	n, err := strconv.Atoi(in.times.Text)
-	if err != nil || n < 1 || n > maxTimes {
+	if err != nil || n < 1 || n > maxRepetitions {
 		r.report(diag.XCmdInvalidAmount, in.times, detail(diag.KindValue, in.times.Text))
 		return 0
 	}
@@ -141,8 +142,8 @@ func (r *runner) often(in *Instruction) int {
 
 // runRepeated checks and applies an instruction as many times as it is repeated. A repetition has the same effect as
 // several lines, but each finding is reported once.
-func (r *runner) carry(in *Instruction) {
-	times := r.often(in)
+func (r *runner) runRepeated(in *Instruction) {
+	times := r.repeatCount(in)
 	first := len(r.Problems)
 
 	var written Instruction
@@ -160,7 +161,7 @@ func (r *runner) carry(in *Instruction) {
 			r.Instructions = append(r.Instructions, in)
 		}
 
-		r.once(in)
+		r.runOnce(in)
 
 		if n > 0 {
 			known := r.Problems[first:mark]
@@ -172,15 +173,15 @@ func (r *runner) carry(in *Instruction) {
 			r.Problems = r.Problems[:mark+len(fresh)]
 		}
 
-		if r.severe {
+		if r.hasSevereProblem {
 			return
 		}
 	}
 }
 
 // runOnce checks an instruction and applies it to the simulated application.
-func (r *runner) once(in *Instruction) {
-	if !in.Disabled && r.absent(in) {
+func (r *runner) runOnce(in *Instruction) {
+	if !in.Disabled && r.hasUnmetCondition(in) {
 		in.Disabled = true
 		if in.Kind == Define && r.variables[in.Variable.Text] != nil {
 			return // The variable keeps its value.
@@ -189,21 +190,21 @@ func (r *runner) once(in *Instruction) {
 
 	switch {
 	case in.Kind == Define:
-		r.define(in)
+		r.defineVariable(in)
 	case !in.Disabled && !in.Later:
-		r.check(in)
+		r.checkInstruction(in)
 	}
 
-	if in.writes() && !in.Disabled && !in.Later && !allowedAnywhere(in.File.Text) {
-		r.doubt(in.File.Text, in)
+	if in.writesFile() && !in.Disabled && !in.Later && !isWritableOnEveryHost(in.File.Text) {
+		r.recordDoubtfulFile(in.File.Text, in)
 	}
 
 	switch {
-	case r.severe || in.Disabled || r.still:
+	case r.hasSevereProblem || in.Disabled || r.codesOnly:
 	case in.Kind == Execute:
-		r.call(in)
+		r.simulateCall(in)
 	case in.Later:
-		r.vague = r.vague || in.changesPaths()
+		r.instancesUncertain = r.instancesUncertain || in.changesPaths()
 	default:
 		r.apply(in)
 	}

@@ -6,24 +6,24 @@ import (
 	"time"
 )
 
-// letters are the letters with a meaning in a date pattern (CMD-41).
-const letters = "GyMwWDdFEuaHkKhmsSzZX"
+// datePatternLetters are the letters with a meaning in a date pattern (CMD-41).
+const datePatternLetters = "GyMwWDdFEuaHkKhmsSzZX"
 
 // scanDatePattern splits a date pattern, and calls letter for each run of one letter and plain for each piece of
 // literal text. ok is false if the pattern is invalid.
-func pieces(pattern string, letter func(c byte, count int), plain func(s string)) (ok bool) {
+func scanDatePattern(pattern string, letter func(c byte, count int), plain func(s string)) (ok bool) {
 	for i := 0; i < len(pattern); {
 		c := pattern[i]
 		switch {
 		case c == '\'':
-			text, end := quoted(pattern[i:])
+			text, end := readQuoted(pattern[i:])
 			if end < 0 {
 				return false
 			}
 			plain(text)
 			i += end
 		case ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z'):
-			if strings.IndexByte(letters, c) < 0 {
+			if strings.IndexByte(datePatternLetters, c) < 0 {
 				return false
 			}
 			count := len(pattern[i:]) - len(strings.TrimLeft(pattern[i:], string(rune(c))))
@@ -38,9 +38,9 @@ func pieces(pattern string, letter func(c byte, count int), plain func(s string)
 	return true
 }
 
-// quoted reads the quoted text at the start of a pattern; two quotes stand for one. end is -1 if the closing quote is
-// missing.
-func quoted(s string) (text string, end int) {
+// readQuoted reads the quoted text at the start of a pattern; two quotes stand for one. end is -1 if the closing quote
+// is missing.
+func readQuoted(s string) (text string, end int) {
 	if strings.HasPrefix(s, "''") {
 		return "'", 2
 	}
@@ -60,35 +60,35 @@ func quoted(s string) (text string, end int) {
 	return "", -1
 }
 
-// validPattern reports whether a text is a date pattern.
-func validPattern(pattern string) bool {
-	return pieces(pattern, func(byte, int) {}, func(string) {})
+// isValidDatePattern reports whether a text is a date pattern.
+func isValidDatePattern(pattern string) bool {
+	return scanDatePattern(pattern, func(byte, int) {}, func(string) {})
 }
 
 // formatTime formats a time by a pattern. For an invalid pattern it returns the part before the error.
 func formatTime(pattern string, t time.Time) string {
 	var b strings.Builder
-	pieces(pattern,
-		func(c byte, count int) { b.WriteString(field(c, count, t)) },
+	scanDatePattern(pattern,
+		func(c byte, count int) { b.WriteString(formatDateField(c, count, t)) },
 		func(s string) { b.WriteString(s) })
 	return b.String()
 }
 
-// field returns one part of a date, with at least as many digits as its pattern has letters.
-func field(c byte, count int, t time.Time) string {
+// formatDateField returns one part of a date, with at least as many digits as its pattern has letters.
+func formatDateField(c byte, count int, t time.Time) string {
 	switch c {
 	case 'G':
 		return "AD"
 	case 'M':
 		if count >= 3 {
-			return named(t.Month().String(), count)
+			return formatName(t.Month().String(), count)
 		}
 	case 'y':
 		if count == 2 {
 			return fmt.Sprintf("%02d", t.Year()%100)
 		}
 	case 'E':
-		return named(t.Weekday().String(), count)
+		return formatName(t.Weekday().String(), count)
 	case 'a':
 		return t.Format("PM")
 	case 'z':
@@ -99,20 +99,20 @@ func field(c byte, count int, t time.Time) string {
 		return t.Format([]string{"Z07", "Z0700", "Z07:00"}[min(count, 3)-1])
 	}
 
-	return fmt.Sprintf("%0*d", count, number(c, t))
+	return fmt.Sprintf("%0*d", count, dateFieldValue(c, t))
 }
 
 // formatName formats the name of a month or a day. It returns three letters, or the full name if the pattern has at
 // least four letters.
-func named(name string, count int) string {
+func formatName(name string, count int) string {
 	if count < 4 {
 		return name[:3]
 	}
 	return name
 }
 
-// number returns the value of a numeric part of a date.
-func number(c byte, t time.Time) int {
+// dateFieldValue returns the value of a numeric part of a date.
+func dateFieldValue(c byte, t time.Time) int {
 	_, week := t.ISOWeek()
 	weekday := (int(t.Weekday())+6)%7 + 1 // Monday is 1
 	return map[byte]int{

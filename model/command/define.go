@@ -16,14 +16,14 @@ type variable struct {
 	// disabled is true if no instance gives the variable a value (CMD-43).
 	disabled bool
 	// isDeferred is true if the value is known only when the command runs.
-	later bool
-	used  bool
+	isDeferred bool
+	used       bool
 	// place is empty if the variable exists before the first line.
 	place source.Place
 }
 
-// add adds a variable with a new name.
-func (r *runner) add(v *variable) {
+// addVariable adds a variable with a new name.
+func (r *runner) addVariable(v *variable) {
 	r.variables[v.name] = v
 	r.defined = append(r.defined, v)
 	r.longestName = max(r.longestName, len(v.name))
@@ -35,14 +35,14 @@ const (
 	existingIndex = "$(EXISTING_INDEX "
 	formattedTime = "$(FORMATTED_TIME "
 	// disabledPlaceholder replaces a variable without a value, so that the syntax of an instruction can be checked.
-	stand = "fake"
+	disabledPlaceholder = "fake"
 	// deferredPlaceholder replaces a variable whose value is known only when the command runs. It can stand for a path
 	// or for a part of a path.
-	unknown = "/fake"
+	deferredPlaceholder = "/fake"
 )
 
-// understood reports whether a text starts with a generator of define.
-func understood(s string) bool {
+// startsWithGenerator reports whether a text starts with a generator of define.
+func startsWithGenerator(s string) bool {
 	for _, g := range []string{smartIndex, existingIndex, formattedTime, "$(UUID)", "$(MILLI_TIME)", "$(NANO_TIME)"} {
 		if strings.HasPrefix(s, g) {
 			return true
@@ -51,22 +51,22 @@ func understood(s string) bool {
 	return false
 }
 
-// longest limits the size of an instruction after its variables are replaced. Values can contain other values, so a few
-// lines could produce a text that exceeds the memory.
-const longest = 16 << 10
+// maxExpandedLength limits the size of an instruction after its variables are replaced. Values can contain other
+// values, so a few lines could produce a text that exceeds the memory.
+const maxExpandedLength = 16 << 10
 
 // variableUsage records whether an instruction uses variables that have no value, or that have no value yet.
-type needs struct {
-	disabled, later bool
+type variableUsage struct {
+	usesDisabled, usesDeferred bool
 	// usesEmpty is true if the instruction uses an empty parameter or event variable.
-	empty bool
+	usesEmpty bool
 }
 
 // substitute replaces the variables in a line (CMD-30). ok is false if the line would be too long.
-func (r *runner) substitute(t text) (out text, n needs, ok bool) {
+func (r *runner) substitute(t mappedText) (out mappedText, n variableUsage, ok bool) {
 	length := len(t.s)
 	full := false
-	out = t.replace(r.longestName, func(name string, at source.Span) (value, bool) {
+	out = t.replaceVariables(r.longestName, func(name string, at source.Span) (value, bool) {
 		v := r.variables[name]
 		if v == nil || full {
 			return value{}, false
@@ -74,16 +74,16 @@ func (r *runner) substitute(t text) (out text, n needs, ok bool) {
 
 		v.used = true
 
-		if v.later && v.place.Span.Len() == 0 {
-			r.need(name, at)
+		if v.isDeferred && v.place.Span.Len() == 0 {
+			r.recordNeed(name, at)
 		}
 
-		n.disabled = n.disabled || v.disabled
-		n.later = n.later || v.later
-		n.empty = n.empty || (v.value.s == "" && v.place.Span.Len() == 0)
+		n.usesDisabled = n.usesDisabled || v.disabled
+		n.usesDeferred = n.usesDeferred || v.isDeferred
+		n.usesEmpty = n.usesEmpty || (v.value.s == "" && v.place.Span.Len() == 0)
 
 		length += len(v.value.s)
-		if length > longest && v.value.s != "" {
+		if length > maxExpandedLength && v.value.s != "" {
 			full = true
 			r.report(diag.XCmdTooLong, Part{Span: at},
 				detail(diag.KindVariable, "$("+strings.ToValidUTF8(name, "?")+")"))
@@ -97,8 +97,8 @@ func (r *runner) substitute(t text) (out text, n needs, ok bool) {
 
 // expandGenerators replaces the three generators that need no model. Other tools do not accept them outside of define
 // (DEV-22).
-func (r *runner) generate(t text, outside bool) text {
-	return t.replace(len("MILLI_TIME"), func(name string, at source.Span) (value, bool) {
+func (r *runner) expandGenerators(t mappedText, outsideDefine bool) mappedText {
+	return t.replaceVariables(len("MILLI_TIME"), func(name string, at source.Span) (value, bool) {
 		var generated string
 		switch name {
 		case "UUID":
@@ -111,16 +111,16 @@ func (r *runner) generate(t text, outside bool) text {
 			return value{}, false
 		}
 
-		if outside {
+		if outsideDefine {
 			r.report(diag.XCmdGeneratorOutsideDefine, Part{Span: at}, detail(diag.KindVariable, "$("+name+")"))
 		}
 
-		return literal(generated), true
+		return literalValue(generated), true
 	})
 }
 
 // suggestVariable adds the variables with similar names to a finding.
-func (r *runner) suggestVariable(p *diag.Problem, name text) {
+func (r *runner) suggestVariable(p *diag.Problem, name mappedText) {
 	known := []string{"UUID", "MILLI_TIME", "NANO_TIME"}
 	for _, v := range r.defined {
 		known = append(known, v.name)
@@ -138,55 +138,55 @@ func (r *runner) suggestVariable(p *diag.Problem, name text) {
 	}
 }
 
-// define computes the value of a variable (CMD-33).
-func (r *runner) define(in *Instruction) {
+// defineVariable computes the value of a variable (CMD-33).
+func (r *runner) defineVariable(in *Instruction) {
 	if in.Variable.Text == "" {
 		r.report(diag.CmdEmptyVariableName, in.Variable)
 		return
 	}
 
-	v := literal(stand)
+	v := literalValue(disabledPlaceholder)
 	switch {
 	case in.Disabled:
 
 	case in.Later:
-		v = literal(unknown)
+		v = literalValue(deferredPlaceholder)
 
 	default:
 		var found bool
-		v, found = r.value(in)
+		v, found = r.evaluateDefinition(in)
 
-		if !r.severe && in.Under.Text != "" {
-			r.known(in.Under, false)
+		if !r.hasSevereProblem && in.Under.Text != "" {
+			r.requireInstance(in.Under, false)
 		}
 
-		if r.severe {
+		if r.hasSevereProblem {
 			return
 		}
 
 		in.Disabled = !found
 
 		if !found {
-			v = literal(stand)
+			v = literalValue(disabledPlaceholder)
 		}
 	}
 
-	r.set(in, v)
+	r.setVariable(in, v)
 }
 
 // setVariable sets the value of a variable. A later definition replaces that value (CMD-31, CMD-44).
-func (r *runner) set(in *Instruction, value value) {
+func (r *runner) setVariable(in *Instruction, value value) {
 	name := in.Variable.Text
 	in.Given = value.raw
 
 	v := r.variables[name]
 	if v == nil {
-		r.add(&variable{
-			name:     name,
-			value:    value,
-			disabled: in.Disabled,
-			later:    in.Later,
-			place:    r.File.place(in.Variable.Span),
+		r.addVariable(&variable{
+			name:       name,
+			value:      value,
+			disabled:   in.Disabled,
+			isDeferred: in.Later,
+			place:      r.File.place(in.Variable.Span),
 		})
 		return
 	}
@@ -200,28 +200,28 @@ func (r *runner) set(in *Instruction, value value) {
 
 	v.value = value
 	v.disabled = in.Disabled
-	v.later = in.Later
+	v.isDeferred = in.Later
 }
 
 // evaluateDefinition returns the value of the text after the equals sign. found is false if the text refers to an
 // instance that does not exist.
-func (r *runner) value(in *Instruction) (v value, found bool) {
+func (r *runner) evaluateDefinition(in *Instruction) (v value, found bool) {
 	t := in.value
 	if strings.HasPrefix(t.s, formattedTime) && strings.HasSuffix(t.s, ")") {
-		return r.time(in, t.sub(len(formattedTime), len(t.s)-1).trim())
+		return r.evaluateFormattedTime(in, t.slice(len(formattedTime), len(t.s)-1).trim())
 	}
 	if strings.Contains(t.s, formattedTime) {
-		return r.mixed(in, t.raw)
+		return r.reportMixedGenerators(in, t.raw)
 	}
 
 	if at := strings.Index(t.s, existingIndex); at >= 0 {
-		return r.existing(in, at)
+		return r.evaluateExistingIndex(in, at)
 	}
 
-	t = r.generate(t, false)
+	t = r.expandGenerators(t, false)
 	if strings.Contains(t.s, smartIndex) {
-		index := literal(r.model.free(in.Under.Text, t.split(smartIndex)))
-		t = t.replace(len(smartIndex), func(name string, _ source.Span) (value, bool) {
+		index := literalValue(r.model.firstFreeIndex(in.Under.Text, t.split(smartIndex)))
+		t = t.replaceVariables(len(smartIndex), func(name string, _ source.Span) (value, bool) {
 			return index, "$("+name+")" == smartIndex
 		})
 	}
@@ -229,63 +229,63 @@ func (r *runner) value(in *Instruction) (v value, found bool) {
 	return value{t.s, t.raw}, true
 }
 
-// mixed reports generators that cannot be combined.
-func (r *runner) mixed(in *Instruction, what string) (v value, found bool) {
+// reportMixedGenerators reports generators that cannot be combined.
+func (r *runner) reportMixedGenerators(in *Instruction, what string) (v value, found bool) {
 	r.report(diag.CmdNoMixForPatterns, in.Value, detail(diag.KindVariable, strings.ToValidUTF8(what, "?")))
 	return v, false
 }
 
 // evaluateFormattedTime returns the time of the run, formatted with a date pattern.
-func (r *runner) time(in *Instruction, pattern text) (v value, found bool) {
+func (r *runner) evaluateFormattedTime(in *Instruction, pattern mappedText) (v value, found bool) {
 	switch {
 	case strings.Contains(pattern.s, "$("):
-		return r.mixed(in, in.Variable.Text)
-	case !validPattern(pattern.raw):
+		return r.reportMixedGenerators(in, in.Variable.Text)
+	case !isValidDatePattern(pattern.raw):
 		r.report(diag.CmdInvalidDatePattern, in.Value, detail(diag.KindValue, pattern.part().Text))
 		return v, false
 	case pattern.s != pattern.raw:
-		return opaque(formatTime(pattern.raw, r.Now)), true
+		return opaqueValue(formatTime(pattern.raw, r.Now)), true
 	}
 
-	return literal(formatTime(pattern.raw, r.Now)), true
+	return literalValue(formatTime(pattern.raw, r.Now)), true
 }
 
-// existing returns the smallest or greatest index of the existing instances.
-func (r *runner) existing(in *Instruction, at int) (v value, found bool) {
+// evaluateExistingIndex returns the smallest or greatest index of the existing instances.
+func (r *runner) evaluateExistingIndex(in *Instruction, at int) (v value, found bool) {
 	t := in.value
 	end := len(in.value.s)
 	if n := strings.IndexByte(t.s[at:], ')'); n >= 0 {
 		end = at + n + 1
 	}
 
-	q, ok := parseIndex(t.raw[at:end])
+	q, ok := parseIndexQuery(t.raw[at:end])
 	if !ok {
-		r.report(diag.CmdInvalidIndexPattern, in.Value, detail(diag.KindVariable, t.sub(at, end).part().Text))
+		r.report(diag.CmdInvalidIndexPattern, in.Value, detail(diag.KindVariable, t.slice(at, end).part().Text))
 		return v, false
 	}
 
 	if strings.Contains(t.s[end:], existingIndex) || strings.Contains(t.s, smartIndex) {
-		return r.mixed(in, t.raw)
+		return r.reportMixedGenerators(in, t.raw)
 	}
 
-	prefix := r.generate(t.sub(0, at), false)
-	suffix := r.generate(t.from(end), false)
-	index, found := q.choose(r.model.indexes(in.Under.Text, prefix.raw, suffix.raw))
+	prefix := r.expandGenerators(t.slice(0, at), false)
+	suffix := r.expandGenerators(t.sliceFrom(end), false)
+	index, found := q.choose(r.model.existingIndexes(in.Under.Text, prefix.raw, suffix.raw))
 	n := strconv.Itoa(index)
 
 	return value{prefix.s + n + suffix.s, prefix.raw + n + suffix.raw}, found
 }
 
 // indexQuery is a parsed EXISTING_INDEX generator.
-type query struct {
+type indexQuery struct {
 	greatest bool
 	// bound is '<' or '>', or 0 if there is no limit.
 	bound byte
 	limit int
 }
 
-// parseIndex parses "$(EXISTING_INDEX MAX > 3)".
-func parseIndex(s string) (q query, ok bool) {
+// parseIndexQuery parses "$(EXISTING_INDEX MAX > 3)".
+func parseIndexQuery(s string) (q indexQuery, ok bool) {
 	inner, closed := strings.CutSuffix(s, ")")
 	words := strings.Fields(strings.TrimPrefix(inner, existingIndex))
 	if !closed || len(words) == 0 || (words[0] != "MIN" && words[0] != "MAX") {
@@ -309,7 +309,7 @@ func parseIndex(s string) (q query, ok bool) {
 }
 
 // choose returns the smallest or greatest of the sorted numbers that satisfies the bound. The limit itself is excluded.
-func (q query) choose(sorted []int) (index int, found bool) {
+func (q indexQuery) choose(sorted []int) (index int, found bool) {
 	for _, i := range sorted {
 		if (q.bound == '<' && i >= q.limit) || (q.bound == '>' && i <= q.limit) {
 			continue

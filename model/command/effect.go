@@ -9,39 +9,39 @@ type Effect struct {
 	Machines bool
 }
 
-func (e Effect) and(other Effect) Effect {
+func (e Effect) merge(other Effect) Effect {
 	return Effect{e.Adds || other.Adds, e.Removes || other.Removes, e.Machines || other.Machines}
 }
 
 // EffectOf returns the effect of a script and of the commands that it executes. It looks only at the text, so it is the
 // same for each application.
 func EffectOf(f *File, commands map[string]*File) (e Effect) {
-	visit(f, commands, map[*File]bool{}, func(in *Instruction) { e = e.and(in.effect()) })
+	visitInstructions(f, commands, map[*File]bool{}, func(in *Instruction) { e = e.merge(in.effect()) })
 	return e
 }
 
 // Starts reports whether a script, or a command that it executes, starts instances.
 func Starts(f *File, commands map[string]*File) (starts bool) {
-	visit(f, commands, map[*File]bool{}, func(in *Instruction) {
+	visitInstructions(f, commands, map[*File]bool{}, func(in *Instruction) {
 		starts = starts || in.Verb == "deploy and start all" ||
-			(in.Kind == Change && status(in.Status.Text) == "DEPLOYED_STARTED")
+			(in.Kind == Change && formalStatusName(in.Status.Text) == "DEPLOYED_STARTED")
 	})
 	return starts
 }
 
 // visitInstructions calls each for every instruction of a script and of the commands that it executes, as they are
 // written.
-func visit(f *File, commands map[string]*File, done map[*File]bool, each func(*Instruction)) {
+func visitInstructions(f *File, commands map[string]*File, done map[*File]bool, each func(*Instruction)) {
 	if f == nil || done[f] {
 		return
 	}
 
 	done[f] = true
 	for i := range f.lines {
-		switch in, _, known := read(f.lines[i].text); {
+		switch in, _, known := parseInstruction(f.lines[i].mappedText); {
 		case !known:
 		case in.Kind == Execute:
-			visit(commands[in.Command.Text], commands, done, each)
+			visitInstructions(commands[in.Command.Text], commands, done, each)
 		default:
 			each(in)
 		}

@@ -36,7 +36,7 @@ func Forbidden(results []*Result) (found []diag.Problem) {
 	for _, r := range results {
 		last := -1
 		for _, in := range r.Instructions {
-			if !in.writes() || in.Line.Start == last || in.writable() {
+			if !in.writesFile() || in.Line.Start == last || in.mayBeWritable() {
 				continue
 			}
 
@@ -46,7 +46,7 @@ func Forbidden(results []*Result) (found []diag.Problem) {
 				file = strings.ToValidUTF8(in.File.Span.Of(r.File.source), "?")
 			}
 
-			at := runner{Result: &Result{File: r.File}, line: line{first: in.Line}}
+			at := runner{Result: &Result{File: r.File}, line: logicalLine{first: in.Line}}
 			found = append(found, *at.report(diag.XCmdForbiddenFile, in.File, detail(diag.KindFile, file)))
 		}
 	}
@@ -54,21 +54,21 @@ func Forbidden(results []*Result) (found []diag.Problem) {
 	return found
 }
 
-func (in *Instruction) writes() bool {
+func (in *Instruction) writesFile() bool {
 	return (in.Kind == Write || in.Kind == Append) && in.File.Text != ""
 }
 
 // mayBeWritable reports whether the file of an instruction may be allowed. If the name contains a variable that has no
 // value yet, only the folder before that variable is known.
-func (in *Instruction) writable() bool {
+func (in *Instruction) mayBeWritable() bool {
 	before := in.File.Text
 	open := false
 	if in.Later {
-		before, _, open = strings.Cut(before, unknown)
+		before, _, open = strings.Cut(before, deferredPlaceholder)
 	}
 
 	if in.Disabled {
-		if i := strings.Index(before, stand); i >= 0 {
+		if i := strings.Index(before, disabledPlaceholder); i >= 0 {
 			before = before[:i]
 			open = true
 		}
@@ -82,13 +82,13 @@ func (in *Instruction) writable() bool {
 	return folder == "" || folder == "/" || folder == "./" || Writable(folder+"file")
 }
 
-// allowedAnywhere reports whether every host lets commands write a file, wherever its folders are.
-func allowedAnywhere(file string) bool {
+// isWritableOnEveryHost reports whether every host lets commands write a file, wherever its folders are.
+func isWritableOnEveryHost(file string) bool {
 	return Writable(file) && !path.IsAbs(file) && !strings.Contains(file, "..")
 }
 
 // recordDoubtfulFile adds a file that needs the permission of the host to Result.Doubtful, unless it is already listed.
-func (r *runner) doubt(file string, by *Instruction) {
+func (r *runner) recordDoubtfulFile(file string, by *Instruction) {
 	if !slices.ContainsFunc(r.Doubtful, func(w Written) bool { return w.File == file }) {
 		r.Doubtful = append(r.Doubtful, Written{file, by})
 	}

@@ -56,18 +56,18 @@ type Instruction struct {
 
 	length, times Part
 	// value is the value of a definition.
-	value text
+	value mappedText
 	// usesEmptyValue is true if the instruction uses an empty parameter or event variable.
-	emptyValue bool
-	with       []parameter
-	words      []source.Span
-	separator  source.Span
+	usesEmptyValue bool
+	parameters     []parameter
+	keywords       []source.Span
+	separator      source.Span
 	// ambiguous is true if other tools would split the instruction elsewhere (CMD-16).
 	ambiguous bool
 	// extension is the span of syntax that other tools do not accept. It is empty if there is none.
 	extension source.Span
 	// pathWithoutSlash is a path that lacks its first slash.
-	slashless text
+	pathWithoutSlash mappedText
 }
 
 // kinds lists the kinds of instructions in the order in which they are recognised (CMD-10).
@@ -76,7 +76,7 @@ var kinds = []Kind{
 }
 
 // bulkVerbs lists the verbs of bulk instructions with their meanings, the longer verbs first.
-var verbs = []struct{ words, means string }{
+var bulkVerbs = []struct{ words, means string }{
 	{"deploy and start all", "deploy and start all"},
 	{"undeploy all", "undeploy all"},
 	{"stop all", "stop all"},
@@ -85,7 +85,7 @@ var verbs = []struct{ words, means string }{
 }
 
 // readPlain parses an instruction without conditions and repetitions.
-func readPlain(t text) (in *Instruction, ok, known bool) {
+func readPlain(t mappedText) (in *Instruction, ok, known bool) {
 	for _, k := range kinds {
 		if k == Bulk {
 			if in := readBulk(t); in != nil {
@@ -101,35 +101,35 @@ func readPlain(t text) (in *Instruction, ok, known bool) {
 
 		in := &Instruction{Kind: k}
 
-		word, rest, whole := t.word(name)
+		word, rest, whole := t.cutKeyword(name)
 		if !whole {
 			return in, false, true
 		}
 
-		in.words = append(in.words, word.span())
-		return in, in.read(rest), true
+		in.keywords = append(in.keywords, word.span())
+		return in, in.readArguments(rest), true
 	}
 
 	return nil, false, false
 }
 
 // readBulk recognises a verb before the first slash, or before "instances of" (CMD-11).
-func readBulk(t text) *Instruction {
+func readBulk(t mappedText) *Instruction {
 	in := &Instruction{Kind: Bulk}
-	if slash := t.slash(); slash >= 0 {
-		if verb, ok := in.verb(t.sub(0, slash)); ok {
+	if slash := t.pathStart(); slash >= 0 {
+		if verb, ok := in.readBulkVerb(t.slice(0, slash)); ok {
 			in.Verb = verb
-			in.Path = t.from(slash).part()
+			in.Path = t.sliceFrom(slash).part()
 			return in
 		}
 	}
 
-	if i := t.separator("instances", false); i >= 0 {
-		verb, ok := in.verb(t.sub(0, i))
-		first, rest, _ := t.from(i).word("instances")
-		second, rest, of := rest.word("of")
+	if i := t.findSeparator("instances", false); i >= 0 {
+		verb, ok := in.readBulkVerb(t.slice(0, i))
+		first, rest, _ := t.sliceFrom(i).cutKeyword("instances")
+		second, rest, of := rest.cutKeyword("of")
 		if ok && of {
-			in.words = append(in.words, first.span(), second.span())
+			in.keywords = append(in.keywords, first.span(), second.span())
 			in.Verb = verb
 			in.Component = rest.part()
 			return in
@@ -139,13 +139,13 @@ func readBulk(t text) *Instruction {
 	return nil
 }
 
-// verb reads a bulk verb. Any number of blanks may separate its words.
-func (in *Instruction) verb(t text) (string, bool) {
+// readBulkVerb reads a bulk verb. Any number of blanks may separate its words.
+func (in *Instruction) readBulkVerb(t mappedText) (string, bool) {
 	t = t.trim()
 	words := strings.Join(strings.Fields(t.s), " ")
-	for _, v := range verbs {
+	for _, v := range bulkVerbs {
 		if strings.EqualFold(v.words, words) {
-			in.words = append(in.words, t.span())
+			in.keywords = append(in.keywords, t.span())
 			if !strings.EqualFold(t.s, v.words) {
 				in.extension = t.span() // CMD-11
 			}
@@ -157,12 +157,12 @@ func (in *Instruction) verb(t text) (string, bool) {
 }
 
 // afterVerb returns the text after a bulk verb that is not a valid path.
-func afterVerb(t text) text {
-	for _, v := range verbs {
+func afterVerb(t mappedText) mappedText {
+	for _, v := range bulkVerbs {
 		rest := t
 		ok := true
 		for word := range strings.FieldsSeq(v.words) {
-			_, rest, ok = rest.word(word)
+			_, rest, ok = rest.cutKeyword(word)
 			if !ok {
 				break
 			}
@@ -171,31 +171,31 @@ func afterVerb(t text) text {
 		if ok {
 			rest = rest.trim()
 			if slices.Contains(strings.Fields(strings.ToLower(rest.s)), "instances") {
-				return text{}
+				return mappedText{}
 			}
 			return rest
 		}
 	}
 
-	return text{}
+	return mappedText{}
 }
 
-// read parses the text after the first word.
-func (in *Instruction) read(rest text) bool {
+// readArguments parses the text after the first word.
+func (in *Instruction) readArguments(rest mappedText) bool {
 	switch in.Kind {
 	case Change:
 		return in.readChange(rest)
 	case Email:
 		return in.readEmail(rest)
 	case Webhook:
-		in.extension = in.words[0]
+		in.extension = in.keywords[0]
 		return in.readWebhook(rest)
 	case Define:
 		return in.readDefine(rest)
 	case Create:
 		return in.readCreate(rest)
 	case Write, Append:
-		left, right, ok := in.split(rest, "into", true, true)
+		left, right, ok := in.splitAtKeyword(rest, "into", true, true)
 		in.Content, in.File = left.part(), right.part()
 		return ok
 	case Execute:
@@ -205,70 +205,70 @@ func (in *Instruction) read(rest text) bool {
 		}
 		return true
 	case Wait:
-		in.extension = in.words[0]
+		in.extension = in.keywords[0]
 		return in.readWait(rest)
 	case Associate:
-		left, right, ok := in.split(rest, "with", true, false)
+		left, right, ok := in.splitAtKeyword(rest, "with", true, false)
 		in.Target = right.part()
-		return ok && in.path(left, &in.Path)
+		return ok && in.readPath(left, &in.Path)
 	}
 
-	left, right, ok := in.split(rest, "as", true, true) // replicate, rename
+	left, right, ok := in.splitAtKeyword(rest, "as", true, true) // replicate, rename
 	in.Name = right.part()
-	return ok && in.path(left, &in.Path)
+	return ok && in.readPath(left, &in.Path)
 }
 
 // splitAtKeyword splits a text at the first or last occurrence of a separator word (CMD-16). loose is true for
 // instructions in which other tools need no blank before that word.
-func (in *Instruction) split(t text, word string, last, loose bool) (left, right text, ok bool) {
-	i := t.separator(word, last)
+func (in *Instruction) splitAtKeyword(t mappedText, word string, last, loose bool) (left, right mappedText, ok bool) {
+	i := t.findSeparator(word, last)
 	if i < 0 {
-		return text{}, text{}, false
+		return mappedText{}, mappedText{}, false
 	}
 
-	in.separator = t.sub(i, i+len(word)).span()
-	in.words = append(in.words, in.separator)
-	in.ambiguous = loose && t.loose(word) != i
+	in.separator = t.slice(i, i+len(word)).span()
+	in.keywords = append(in.keywords, in.separator)
+	in.ambiguous = loose && t.lastLooseKeyword(word) != i
 
-	return t.sub(0, i), t.from(i + len(word)), true
+	return t.slice(0, i), t.sliceFrom(i + len(word)), true
 }
 
-// path reads a text as a path. A path without its first slash is stored separately.
-func (in *Instruction) path(t text, to *Part) bool {
+// readPath reads a text as a path. A path without its first slash is stored separately.
+func (in *Instruction) readPath(t mappedText, to *Part) bool {
 	t = t.trim()
-	if t.slash() == 0 {
+	if t.pathStart() == 0 {
 		*to = t.part()
 		return true
 	}
 
-	in.slashless = t
+	in.pathWithoutSlash = t
 	return false
 }
 
-func (in *Instruction) readChange(rest text) bool {
+func (in *Instruction) readChange(rest mappedText) bool {
 	for _, name := range []string{"status", "of"} {
-		word, after, ok := rest.word(name)
+		word, after, ok := rest.cutKeyword(name)
 		if !ok {
 			return false
 		}
-		in.words = append(in.words, word.span())
+		in.keywords = append(in.keywords, word.span())
 		rest = after
 	}
 
-	left, right, ok := in.split(rest, "to", true, false)
+	left, right, ok := in.splitAtKeyword(rest, "to", true, false)
 	in.Status = right.part()
-	return ok && in.path(left, &in.Path)
+	return ok && in.readPath(left, &in.Path)
 }
 
 // readEmail splits at the first separator, because messages may contain the same word (DEV-44). A blank must follow it
 // (CMD-23).
-func (in *Instruction) readEmail(rest text) bool {
-	left, right, ok := in.split(rest, "with", false, true)
+func (in *Instruction) readEmail(rest mappedText) bool {
+	left, right, ok := in.splitAtKeyword(rest, "with", false, true)
 	if !ok || right.s == "" {
 		return false
 	}
 
-	in.Message = Part{message(right.trim()), right.trim().span()}
+	in.Message = Part{emailText(right.trim()), right.trim().span()}
 
 	if strings.TrimSpace(left.raw) == "" {
 		return true
@@ -280,7 +280,7 @@ func (in *Instruction) readEmail(rest text) bool {
 		if n := strings.IndexAny(left.s[start:], ",;"); n >= 0 {
 			end = start + n
 		}
-		in.To = append(in.To, left.sub(start, end).part())
+		in.To = append(in.To, left.slice(start, end).part())
 		start = end + 1
 	}
 
@@ -289,8 +289,8 @@ func (in *Instruction) readEmail(rest text) bool {
 
 // readWebhook reads an optional name and a message. A URL is not accepted as a name, because instructions are shown in
 // the history.
-func (in *Instruction) readWebhook(rest text) bool {
-	left, right, ok := in.split(rest, "with", false, false)
+func (in *Instruction) readWebhook(rest mappedText) bool {
+	left, right, ok := in.splitAtKeyword(rest, "with", false, false)
 	if !ok || right.s == "" {
 		return false
 	}
@@ -306,42 +306,42 @@ func (in *Instruction) readWebhook(rest text) bool {
 }
 
 // subjectPrefix marks the first line of a message as its subject.
-const subject = "Subject:"
+const subjectPrefix = "Subject:"
 
-// message returns the text of an email. Only the script can begin and end the subject, not a value (CMD-23, CMD-30).
-func message(t text) string {
+// emailText returns the text of an email. Only the script can begin and end the subject, not a value (CMD-23, CMD-30).
+func emailText(t mappedText) string {
 	lines := t.split(`\n`)
 	switch {
-	case strings.HasPrefix(t.s, subject):
+	case strings.HasPrefix(t.s, subjectPrefix):
 		lines[0] = strings.NewReplacer("\r\n", " ", "\n", " ").Replace(lines[0])
-	case strings.HasPrefix(t.raw, subject):
-		lines = slices.Insert(lines, 0, subject) // an empty subject is the default one
+	case strings.HasPrefix(t.raw, subjectPrefix):
+		lines = slices.Insert(lines, 0, subjectPrefix) // an empty subject is the default one
 	}
 
 	return strings.ToValidUTF8(strings.Join(lines, "\n"), "?")
 }
 
 // readDefine splits a definition at the first equals sign, then at the last "under" that is followed by a path.
-func (in *Instruction) readDefine(rest text) bool {
+func (in *Instruction) readDefine(rest mappedText) bool {
 	equals := strings.IndexByte(rest.s, '=')
 	if equals < 0 {
 		return false
 	}
 
-	in.words = append(in.words, rest.sub(equals, equals+1).span())
-	in.Variable = rest.sub(0, equals).part()
+	in.keywords = append(in.keywords, rest.slice(equals, equals+1).span())
+	in.Variable = rest.slice(0, equals).part()
 
-	value := rest.from(equals + 1)
+	value := rest.sliceFrom(equals + 1)
 	for i := len(value.s) - len("under"); i > 0; i-- {
 		if isBlank(value.s[i]) || !isBlank(value.s[i-1]) {
 			continue
 		}
 
-		word, after, ok := value.from(i).word("under")
+		word, after, ok := value.sliceFrom(i).cutKeyword("under")
 		after = after.trim()
 		if ok && strings.HasPrefix(after.s, "/") {
-			in.words = append(in.words, word.span())
-			in.Under, value = after.part(), value.sub(0, i)
+			in.keywords = append(in.keywords, word.span())
+			in.Under, value = after.part(), value.slice(0, i)
 			break
 		}
 	}
@@ -352,21 +352,21 @@ func (in *Instruction) readDefine(rest text) bool {
 
 // readCreate splits the text at the first "as", because the name of a component has no blank, and then at the last
 // "under".
-func (in *Instruction) readCreate(rest text) bool {
-	left, right, ok := in.split(rest, "as", false, true)
+func (in *Instruction) readCreate(rest mappedText) bool {
+	left, right, ok := in.splitAtKeyword(rest, "as", false, true)
 	if !ok {
 		return false
 	}
 
 	in.Component = left.part()
 
-	i := right.separator("under", true)
+	i := right.findSeparator("under", true)
 	if i < 0 {
 		in.Name = right.part()
 		return true
 	}
 
-	in.words = append(in.words, right.sub(i, i+len("under")).span())
-	in.Name = right.sub(0, i).part()
-	return in.path(right.from(i+len("under")), &in.Under)
+	in.keywords = append(in.keywords, right.slice(i, i+len("under")).span())
+	in.Name = right.slice(0, i).part()
+	return in.readPath(right.sliceFrom(i+len("under")), &in.Under)
 }

@@ -22,7 +22,7 @@ func Format(src string) string {
 	}
 
 	for i := range f.lines {
-		p.line(&f.lines[i])
+		p.writeLine(&f.lines[i])
 	}
 
 	return string(p.out)
@@ -34,50 +34,50 @@ type printer struct {
 	eol string
 	out []byte
 	// needsBlankLine is true if an empty line must precede the next line.
-	blank bool
+	needsBlankLine bool
 	// safetyByVariable tells for each variable in which lines its value cannot change the structure. hasComputedNames
 	// is true if a line may define other variables, because the name that it defines contains a variable.
-	plain  map[string]plainness
-	hidden bool
+	safetyByVariable map[string]valueSafety
+	hasComputedNames bool
 }
 
 // valueSafety says in which lines the value of a variable cannot change the structure of the instruction.
-type plainness uint8
+type valueSafety uint8
 
 const (
 	// safeNowhere means that the value may change the structure of any line.
-	structured plainness = iota
+	safeNowhere valueSafety = iota
 	// safeInSimpleLines means that the value is safe in lines without conditions, repetitions, waits and parameters.
-	plain
+	safeInSimpleLines
 	// safeEverywhere means that the value is safe in all lines.
-	plainAlways
+	safeEverywhere
 )
 
-func (p *printer) line(l *line) {
+func (p *printer) writeLine(l *logicalLine) {
 	if l.s == "" && l.comment.Len() == 0 {
-		p.blank = len(p.out) > 0
+		p.needsBlankLine = len(p.out) > 0
 		return
 	}
 
-	if p.blank {
+	if p.needsBlankLine {
 		p.out = append(p.out, p.eol...)
-		p.blank = false
+		p.needsBlankLine = false
 	}
 
-	atoms, ok := p.atoms(l)
+	atoms, ok := p.splitIntoAtoms(l)
 	switch {
 	case !ok:
 		p.out = append(p.out, l.whole.Of(p.source)...)
-		p.end(l, "\n")
+		p.endLine(l, "\n")
 	default:
-		p.atomsOf(atoms)
-		p.comment(l, atoms)
-		p.end(l, p.eol)
+		p.writeAtoms(atoms)
+		p.writeComment(l, atoms)
+		p.endLine(l, p.eol)
 	}
 }
 
-// end ends a line. A backslash at the end of the text must not get a line end, because it would join lines.
-func (p *printer) end(l *line, eol string) {
+// endLine ends a line. A backslash at the end of the text must not get a line end, because it would join lines.
+func (p *printer) endLine(l *logicalLine, eol string) {
 	if l.whole.End == len(p.source) {
 		rest := strings.TrimRight(string(p.out[max(0, len(p.out)-l.whole.Len()):]), " \t\v\f\r")
 		if strings.HasSuffix(rest, "\n") || strings.HasSuffix(rest, "\\") {
@@ -94,32 +94,32 @@ type atom struct {
 }
 
 // splitIntoAtoms splits an instruction into keywords and other parts. It returns false if the line must not change.
-func (p *printer) atoms(l *line) (atoms []atom, ok bool) {
+func (p *printer) splitIntoAtoms(l *logicalLine) (atoms []atom, ok bool) {
 	if l.s == "" {
 		return nil, true
 	}
 
-	in, formed, known := read(l.text)
+	in, formed, known := parseInstruction(l.mappedText)
 	if !known || !formed {
-		p.hidden = p.hidden || strings.Contains(l.s, "$(")
+		p.hasComputedNames = p.hasComputedNames || strings.Contains(l.s, "$(")
 		return nil, false
 	}
 
-	variables := outermost(l.variables())
-	needed := plain
-	if len(in.Exists)+len(in.with)+len(in.times.Text)+len(in.length.Text) > 0 {
-		needed = plainAlways
+	variables := outermostSpans(l.variableSpans())
+	needed := safeInSimpleLines
+	if len(in.Exists)+len(in.parameters)+len(in.times.Text)+len(in.length.Text) > 0 {
+		needed = safeEverywhere
 	}
 
-	ok = p.harmless(l, variables, needed)
-	p.learn(in)
+	ok = p.isSafeToFormat(l, variables, needed)
+	p.recordSafety(in)
 	if !ok {
 		return nil, false
 	}
 
-	for _, w := range in.words {
+	for _, w := range in.keywords {
 		for _, v := range variables {
-			if at := l.sub(v.Start, v.End).span(); w.Start < at.End && at.Start < w.End {
+			if at := l.slice(v.Start, v.End).span(); w.Start < at.End && at.Start < w.End {
 				return nil, false
 			}
 		}
@@ -140,53 +140,54 @@ var separators = []string{"=", "as", "instances", "into", "of", "status", "to", 
 
 // controlSeparators are the separators of conditions, repetitions, waits and parameters. They include the first words
 // of instructions, because an instruction begins after a condition.
-var moreSeparators = slices.Concat(firstWords, []string{",", "for", "is", "times", "until"})
+var controlSeparators = slices.Concat(firstWords, []string{",", "for", "is", "times", "until"})
 
-// tightUnder matches a value that starts with "under" directly after the equals sign. With a blank between them it
-// would be the keyword.
-var tightUnder = regexp.MustCompile(`(?i)(^|\s)define\s[^=]*=under\s`)
+// underAfterEqualsPattern matches a value that starts with "under" directly after the equals sign. With a blank between
+// them it would be the keyword.
+var underAfterEqualsPattern = regexp.MustCompile(`(?i)(^|\s)define\s[^=]*=under\s`)
 
 // recordSafety records in which lines the value of a defined variable cannot change the structure.
-func (p *printer) learn(in *Instruction) {
+func (p *printer) recordSafety(in *Instruction) {
 	if in.Kind != Define {
 		return
 	}
 
 	if strings.Contains(in.Variable.Text, "$(") {
-		p.hidden = true
+		p.hasComputedNames = true
 		return
 	}
 
-	if p.plain == nil {
-		p.plain = make(map[string]plainness)
+	if p.safetyByVariable == nil {
+		p.safetyByVariable = make(map[string]valueSafety)
 	}
 
 	value := strings.ToLower(in.Value.Text)
 	holds := func(word string) bool { return strings.Contains(value, word) }
-	now := plainAlways
+	now := safeEverywhere
 	switch {
 	case slices.ContainsFunc(separators, holds):
-		now = structured
-	case slices.ContainsFunc(moreSeparators, holds):
-		now = plain
+		now = safeNowhere
+	case slices.ContainsFunc(controlSeparators, holds):
+		now = safeInSimpleLines
 	}
 
-	if before, known := p.plain[in.Variable.Text]; known {
+	if before, known := p.safetyByVariable[in.Variable.Text]; known {
 		now = min(now, before)
 	}
 
-	p.plain[in.Variable.Text] = now
+	p.safetyByVariable[in.Variable.Text] = now
 }
 
-// harmless reports whether a line is split in the same way before and after its variables are replaced.
-func (p *printer) harmless(l *line, variables []source.Span, needed plainness) bool {
-	if tightUnder.MatchString(l.s) {
+// isSafeToFormat reports whether a line is split in the same way before and after its variables are replaced.
+func (p *printer) isSafeToFormat(l *logicalLine, variables []source.Span, needed valueSafety) bool {
+	if underAfterEqualsPattern.MatchString(l.s) {
 		return false
 	}
 
 	for _, v := range variables {
 		name := l.s[v.Start+2 : v.End-1]
-		if p.hidden || strings.Contains(name, "$(") || (p.plain[name] < needed && !understood(l.s[v.Start:])) {
+		if p.hasComputedNames || strings.Contains(name, "$(") ||
+			(p.safetyByVariable[name] < needed && !startsWithGenerator(l.s[v.Start:])) {
 			return false
 		}
 	}
@@ -194,18 +195,18 @@ func (p *printer) harmless(l *line, variables []source.Span, needed plainness) b
 	return true
 }
 
-// atomsOf writes the pieces of an instruction and the separators between them.
-func (p *printer) atomsOf(atoms []atom) {
+// writeAtoms writes the pieces of an instruction and the separators between them.
+func (p *printer) writeAtoms(atoms []atom) {
 	for i, a := range atoms {
 		if i > 0 {
-			p.gap(source.Span{Start: atoms[i-1].End, End: a.Start}, atoms[i-1].keyword)
+			p.writeGap(source.Span{Start: atoms[i-1].End, End: a.Start}, atoms[i-1].keyword)
 		}
-		p.words(a)
+		p.writeAtom(a)
 	}
 }
 
-// gap writes the text between two pieces: one blank, commas, or a line continuation.
-func (p *printer) gap(s source.Span, keyword bool) {
+// writeGap writes the text between two pieces: one blank, commas, or a line continuation.
+func (p *printer) writeGap(s source.Span, keyword bool) {
 	text := s.Of(p.source)
 	if commas := strings.Count(text, ","); commas > 0 {
 		if keyword {
@@ -217,27 +218,27 @@ func (p *printer) gap(s source.Span, keyword bool) {
 	p.out = append(p.out, ' ')
 
 	if strings.Contains(text, "\\") {
-		p.joint()
+		p.writeContinuation()
 	}
 }
 
-func (p *printer) joint() {
+func (p *printer) writeContinuation() {
 	p.out = append(p.out, '\\')
 	p.out = append(p.out, p.eol...)
 	p.out = append(p.out, '\t')
 }
 
 // writeAtom writes one atom. It removes insignificant blanks around the line continuations in it.
-func (p *printer) words(a atom) {
+func (p *printer) writeAtom(a atom) {
 	for at := a.Start; at < a.End; {
 		next := at
 		if p.source[at] == '\\' {
-			next = p.after(at)
+			next = p.offsetAfterBackslash(at)
 		}
 
 		switch c := p.source[at]; {
 		case next > at:
-			p.joint()
+			p.writeContinuation()
 			at = next
 		case a.keyword && isBlank(c):
 			for at < a.End && isBlank(p.source[at]) {
@@ -254,8 +255,8 @@ func (p *printer) words(a atom) {
 	}
 }
 
-// comment writes the comment at the end of a line, with the blanks that keep its column.
-func (p *printer) comment(l *line, atoms []atom) {
+// writeComment writes the comment at the end of a line, with the blanks that keep its column.
+func (p *printer) writeComment(l *logicalLine, atoms []atom) {
 	if l.comment.Len() == 0 {
 		return
 	}
@@ -265,7 +266,7 @@ func (p *printer) comment(l *line, atoms []atom) {
 		switch {
 		case strings.Contains(before, "\\"):
 			p.out = append(p.out, ' ')
-			p.joint()
+			p.writeContinuation()
 		case before == "" || strings.Trim(before, " \t") != "":
 			p.out = append(p.out, ' ')
 		default:

@@ -15,12 +15,12 @@ type parameter struct{ name, value, whole Part }
 
 // Parameters returns the variables that an instruction gives to the command that it executes, by name.
 func (in *Instruction) Parameters() map[string]string {
-	if len(in.with) == 0 {
+	if len(in.parameters) == 0 {
 		return nil
 	}
 
-	out := make(map[string]string, len(in.with))
-	for _, p := range in.with {
+	out := make(map[string]string, len(in.parameters))
+	for _, p := range in.parameters {
 		out[p.name.Text] = p.value.Text
 	}
 
@@ -34,7 +34,7 @@ func ParseParameters(list string) map[string]string {
 		return nil
 	}
 
-	if in, _, known := read(f.lines[0].text); known && in.Command.Text == "c" {
+	if in, _, known := parseInstruction(f.lines[0].mappedText); known && in.Command.Text == "c" {
 		return in.Parameters()
 	}
 
@@ -43,9 +43,9 @@ func ParseParameters(list string) map[string]string {
 
 // readParameters parses the text after the name of an executed command, which has the form "with NAME=VALUE,
 // NAME=VALUE". The word "with" belongs to the name if no parameter follows it. It returns the name.
-func (in *Instruction) readParameters(rest text) (name text) {
+func (in *Instruction) readParameters(rest mappedText) (name mappedText) {
 	for at := 0; ; {
-		i := rest.from(at).separator("with", false)
+		i := rest.sliceFrom(at).findSeparator("with", false)
 		if i < 0 {
 			return rest
 		}
@@ -53,20 +53,20 @@ func (in *Instruction) readParameters(rest text) (name text) {
 		start := at + i
 
 		end := at + i + len("with")
-		if rest.from(end).equals() < 0 {
+		if rest.sliceFrom(end).parameterEqualsOffset() < 0 {
 			at = end
 			continue
 		}
 
-		in.extension = rest.sub(start, end).span()
-		in.words = append(in.words, in.extension)
-		in.with = splitParameters(rest.from(end))
-		return rest.sub(0, start)
+		in.extension = rest.slice(start, end).span()
+		in.keywords = append(in.keywords, in.extension)
+		in.parameters = splitParameters(rest.sliceFrom(end))
+		return rest.slice(0, start)
 	}
 }
 
-// equals returns the offset of the equals sign of the parameter that begins a text; -1 if none does.
-func (t text) equals() int {
+// parameterEqualsOffset returns the offset of the equals sign of the parameter that begins a text; -1 if none does.
+func (t mappedText) parameterEqualsOffset() int {
 	i := 0
 	for i < len(t.s) && isBlank(t.s[i]) {
 		i++
@@ -94,15 +94,15 @@ func (t text) equals() int {
 func isLetter(c byte) bool { return c == '_' || ('a' <= c && c <= 'z') || ('A' <= c && c <= 'Z') }
 
 // splitParameters splits at the commas before a name with an equals sign. Other commas belong to values.
-func splitParameters(t text) (list []parameter) {
+func splitParameters(t mappedText) (list []parameter) {
 	start := 0
 	for i := 0; i <= len(t.s); i++ {
-		if i < len(t.s) && (t.s[i] != ',' || t.from(i+1).equals() < 0) {
+		if i < len(t.s) && (t.s[i] != ',' || t.sliceFrom(i+1).parameterEqualsOffset() < 0) {
 			continue
 		}
-		one := t.sub(start, i)
-		equals := one.equals()
-		list = append(list, parameter{one.sub(0, equals).part(), one.from(equals + 1).part(), one.part()})
+		one := t.slice(start, i)
+		equals := one.parameterEqualsOffset()
+		list = append(list, parameter{one.slice(0, equals).part(), one.sliceFrom(equals + 1).part(), one.part()})
 		start = i + 1
 	}
 
@@ -110,15 +110,15 @@ func splitParameters(t text) (list []parameter) {
 }
 
 // parameterMarker is the value with which a define instruction declares a parameter.
-const declared = "$(PARAMETER)"
+const parameterMarker = "$(PARAMETER)"
 
-// declares reports whether an instruction declares a parameter.
-func (in *Instruction) declares() bool {
-	return in.Kind == Define && in.value.s == declared && in.Variable.Text != "" && len(in.Exists) == 0
+// declaresParameter reports whether an instruction declares a parameter.
+func (in *Instruction) declaresParameter() bool {
+	return in.Kind == Define && in.value.s == parameterMarker && in.Variable.Text != "" && len(in.Exists) == 0
 }
 
-// declare checks that the command got a parameter that it declares.
-func (r *runner) declare(in *Instruction) {
+// checkDeclaredParameter checks that the command got a parameter that it declares.
+func (r *runner) checkDeclaredParameter(in *Instruction) {
 	r.report(diag.XCmdExtension, in.Value)
 
 	v := r.variables[in.Variable.Text]
@@ -129,10 +129,10 @@ func (r *runner) declare(in *Instruction) {
 	}
 
 	in.Given = v.value.raw
-	in.Later = v.later
+	in.Later = v.isDeferred
 
-	if v.later {
-		r.need(v.name, in.Variable.Span)
+	if v.isDeferred {
+		r.recordNeed(v.name, in.Variable.Span)
 	}
 }
 
@@ -153,14 +153,14 @@ func KnownLater(files []*File, runByRules []string) map[string][]string {
 	for _, f := range files {
 		own := false // This becomes true if the file defines a variable of its own called PARAMETER.
 		for i := range f.lines {
-			switch in, _, _ := read(f.lines[i].text); {
+			switch in, _, _ := parseInstruction(f.lines[i].mappedText); {
 			case in == nil:
-			case in.declares() && !own:
+			case in.declaresParameter() && !own:
 				add(f.Command, in.Variable.Text)
 			case in.Kind == Define:
-				own = own || "$("+in.Variable.Text+")" == declared
+				own = own || "$("+in.Variable.Text+")" == parameterMarker
 			case in.Kind == Execute:
-				for _, p := range in.with {
+				for _, p := range in.parameters {
 					add(in.Command.Text, p.name.Text)
 				}
 			}
@@ -185,7 +185,7 @@ func Unpassed(results []*Result) (found []diag.Problem) {
 			}
 
 			for _, lack := range other.Lacks(slices.Collect(maps.Keys(in.Parameters()))) {
-				at := runner{Result: &Result{File: r.File}, line: line{first: in.Line}}
+				at := runner{Result: &Result{File: r.File}, line: logicalLine{first: in.Line}}
 				p := at.report(lack.Code, in.Command, lack.Details...)
 				p.Related = append(p.Related, lack.Related...)
 				found = append(found, *p)
@@ -212,16 +212,16 @@ func (r *Result) Lacks(passed []string) (found []diag.Problem) {
 	return found
 }
 
-// mention is the first use of a variable.
-type mention struct {
+// variableUse is the first use of a variable.
+type variableUse struct {
 	name  string
 	place source.Place
 }
 
 // recordNeed records that a script uses a variable that it does not define.
-func (r *runner) need(name string, at source.Span) {
-	if !slices.ContainsFunc(r.needs, func(m mention) bool { return m.name == name }) {
-		r.needs = append(r.needs, mention{name, r.File.place(at)})
+func (r *runner) recordNeed(name string, at source.Span) {
+	if !slices.ContainsFunc(r.needs, func(m variableUse) bool { return m.name == name }) {
+		r.needs = append(r.needs, variableUse{name, r.File.place(at)})
 	}
 }
 

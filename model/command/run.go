@@ -50,14 +50,14 @@ type Result struct {
 	Ungiven []string
 
 	// needs are the variables of Context.Later that the script uses.
-	needs []mention
+	needs []variableUse
 }
 
 // runner executes the instructions of a script once, in the simulated application.
 type runner struct {
 	*Context
 	*Result
-	model     simulated
+	model     simulatedApp
 	variables map[string]*variable
 	// defined holds the first definition of each name.
 	defined []*variable
@@ -65,23 +65,23 @@ type runner struct {
 	longestName int
 	// codesOnly means that only the codes of findings are needed, without suggestions and without the effects of the
 	// instruction.
-	still bool
+	codesOnly bool
 	// paths holds the instance paths for suggestions. It is nil until a path is not found.
 	paths *near.Known
-	line  line
+	line  logicalLine
 	// hasSevereProblem is true if the current instruction has a problem.
-	severe bool
+	hasSevereProblem bool
 	// instancesUncertain means that the instances are no longer known exactly, because an instruction with names that
 	// are known only at run time has changed them.
-	vague bool
-	calls calls
+	instancesUncertain bool
+	calls              callStack
 }
 
 // Run checks a script. Each instruction is checked in the state after the previous ones (CMD-14, CMD-33).
 func Run(f *File, c Context) *Result {
 	r := newRunner(f, c)
 	r.Problems = append(r.Problems, f.Problems...)
-	r.follow(len(f.source))
+	r.runLines(len(f.source))
 
 	if len(r.Instructions) == 0 {
 		end := len(f.source)
@@ -119,18 +119,18 @@ func newRunner(f *File, c Context) *runner {
 	r := &runner{
 		Context:   &c,
 		Result:    &Result{File: f},
-		model:     simulated{of: c.Instances},
+		model:     simulatedApp{componentByPath: c.Instances},
 		variables: make(map[string]*variable),
-		calls:     calls{[]string{f.Command}, new(int)},
+		calls:     callStack{[]string{f.Command}, new(int)},
 	}
 
 	for _, name := range slices.Sorted(maps.Keys(c.Given)) {
-		r.add(&variable{name: name, value: opaque(c.Given[name]), used: true})
+		r.addVariable(&variable{name: name, value: opaqueValue(c.Given[name]), used: true})
 	}
 
 	for _, name := range c.Later {
 		if r.variables[name] == nil {
-			r.add(&variable{name: name, value: literal(unknown), later: true, used: true})
+			r.addVariable(&variable{name: name, value: literalValue(deferredPlaceholder), isDeferred: true, used: true})
 		}
 	}
 
@@ -138,7 +138,7 @@ func newRunner(f *File, c Context) *runner {
 }
 
 // runLines simulates the lines that end before the offset end.
-func (r *runner) follow(end int) {
+func (r *runner) runLines(end int) {
 	for _, l := range r.File.lines {
 		if l.whole.End > end {
 			return
@@ -146,13 +146,13 @@ func (r *runner) follow(end int) {
 		if l.s == "" {
 			continue
 		}
-		if r.exhausted() {
+		if r.exceedsNestedLimit() {
 			return
 		}
 
 		r.line = l
-		r.severe = false
-		r.step()
+		r.hasSevereProblem = false
+		r.runCurrentLine()
 	}
 }
 
@@ -172,7 +172,7 @@ func (r *runner) report(code diag.Code, at Part, details ...diag.Detail) *diag.P
 		p.Related = []diag.Related{{Place: r.File.place(at.Span), Message: diag.Say("here"), Exact: true}}
 	}
 
-	r.severe = r.severe || diag.Lookup(code).Level == diag.Severe
+	r.hasSevereProblem = r.hasSevereProblem || diag.Lookup(code).Level == diag.Severe
 	r.Problems = append(r.Problems, p)
 	return &r.Problems[len(r.Problems)-1]
 }
@@ -183,14 +183,14 @@ func detail(kind diag.DetailKind, text string) diag.Detail {
 
 // suggest adds the known words that are similar (DIA-45, DIA-47).
 func (r *runner) suggest(p *diag.Problem, word Part, known []string) {
-	if !r.still {
-		r.propose(p, word, near.Names(word.Text, known), known)
+	if !r.codesOnly {
+		r.addSuggestion(p, word, near.Names(word.Text, known), known)
 	}
 }
 
 // addSuggestion adds the similar names to a finding, or else the known words. If exactly one name is similar, it also
 // adds a fix that uses that name.
-func (r *runner) propose(p *diag.Problem, word Part, names, known []string) {
+func (r *runner) addSuggestion(p *diag.Problem, word Part, names, known []string) {
 	if len(names)+len(known) == 0 {
 		return
 	}
@@ -207,56 +207,56 @@ func (r *runner) propose(p *diag.Problem, word Part, names, known []string) {
 	}
 }
 
-// step checks one instruction, then executes it in the simulated application.
-func (r *runner) step() {
-	t, needs, ok := r.substitute(r.line.text)
+// runCurrentLine checks one instruction, then executes it in the simulated application.
+func (r *runner) runCurrentLine() {
+	t, needs, ok := r.substitute(r.line.mappedText)
 	if !ok {
 		return
 	}
 
-	in, formed, known := read(t)
+	in, formed, known := parseInstruction(t)
 	if known && in.Kind != Define && strings.Contains(t.s, "$(") {
-		t = r.generate(t, true)
-		in, formed, known = read(t)
+		t = r.expandGenerators(t, true)
+		in, formed, known = parseInstruction(t)
 	}
 
 	if !known {
-		r.unrecognized(t)
+		r.reportUnrecognized(t)
 		return
 	}
 
 	in.Line = r.line.first
 	in.Text = strings.ToValidUTF8(t.raw, "?")
-	in.Disabled = needs.disabled
-	in.Later = needs.later
-	in.emptyValue = needs.empty
+	in.Disabled = needs.usesDisabled
+	in.Later = needs.usesDeferred
+	in.usesEmptyValue = needs.usesEmpty
 	r.Instructions = append(r.Instructions, in)
 
 	if !formed {
 		r.report(diag.CmdInvalidSyntax, Part{}, detail(diag.KindInstruction, in.Text))
-		r.missingSlash(in.slashless)
+		r.reportMissingSlash(in.pathWithoutSlash)
 	}
 
-	if formed && in.declares() {
-		r.declare(in)
+	if formed && in.declaresParameter() {
+		r.checkDeclaredParameter(in)
 		return
 	}
 
-	for _, v := range outermost(t.variables()) {
-		if in.Kind == Define && understood(t.s[v.Start:]) {
+	for _, v := range outermostSpans(t.variableSpans()) {
+		if in.Kind == Define && startsWithGenerator(t.s[v.Start:]) {
 			continue
 		}
-		part := t.sub(v.Start, v.End).part()
+		part := t.slice(v.Start, v.End).part()
 		p := r.report(diag.CmdUnresolvedVariable, part, detail(diag.KindVariable, part.Text))
-		r.suggestVariable(p, t.sub(v.Start+2, v.End-1))
+		r.suggestVariable(p, t.slice(v.Start+2, v.End-1))
 	}
 
-	if r.severe {
+	if r.hasSevereProblem {
 		return
 	}
 
-	r.manners(in)
-	r.carry(in)
+	r.reportSyntaxHints(in)
+	r.runRepeated(in)
 }
 
 // firstWords are the words with which a line can begin.
@@ -266,8 +266,8 @@ var firstWords = []string{
 	"append", "execute", "wait", "webhook", "if", "repeat",
 }
 
-// unrecognized reports a line that does not start like an instruction (CMD-12).
-func (r *runner) unrecognized(t text) {
+// reportUnrecognized reports a line that does not start like an instruction (CMD-12).
+func (r *runner) reportUnrecognized(t mappedText) {
 	p := r.report(diag.CmdUnrecognizedInstruction, Part{},
 		detail(diag.KindInstruction, strings.ToValidUTF8(t.raw, "?")))
 
@@ -277,15 +277,15 @@ func (r *runner) unrecognized(t text) {
 
 	word := t.trim()
 	if n := strings.IndexAny(word.s, " \t/"); n >= 0 {
-		word = word.sub(0, n)
+		word = word.slice(0, n)
 	}
 
 	r.suggest(p, word.part(), firstWords)
-	r.missingSlash(afterVerb(t))
+	r.reportMissingSlash(afterVerb(t))
 }
 
-// missingSlash reports a path without its first slash.
-func (r *runner) missingSlash(t text) {
+// reportMissingSlash reports a path without its first slash.
+func (r *runner) reportMissingSlash(t mappedText) {
 	if t.s == "" || strings.HasPrefix(t.s, "$(") {
 		return
 	}
@@ -296,7 +296,7 @@ func (r *runner) missingSlash(t text) {
 }
 
 // reportSyntaxHints reports ambiguous separators, and syntax that other tools do not accept.
-func (r *runner) manners(in *Instruction) {
+func (r *runner) reportSyntaxHints(in *Instruction) {
 	if in.ambiguous {
 		r.report(diag.XCmdAmbiguousSeparator, Part{Span: in.separator})
 	}

@@ -24,43 +24,43 @@ func Of(roots []*model.Instance) Instances {
 }
 
 // simulatedApp is the state of the application after the earlier instructions of a script.
-type simulated struct {
-	of Instances
+type simulatedApp struct {
+	componentByPath Instances
 	// ownsMap is true once the map componentByPath is a copy that may be changed.
-	owned bool
+	ownsMap bool
 	// originalPaths are the sorted paths before the script, or nil until first use. An application has many paths and a
 	// script changes few, so added holds the new paths, sorted, and removed holds the removed paths.
-	start, added []string
-	gone         map[string]bool
+	originalPaths, added []string
+	removed              map[string]bool
 	// deployed are the paths that an earlier instruction deploys (CMD-50).
 	deployed map[string]bool
 	// lastUsedIndex maps a name pattern with an index to the number up to which all indexes are in use. It is cleared
 	// when an instance is removed.
-	taken map[string]int
+	lastUsedIndex map[string]int
 }
 
-func (s *simulated) has(path string) bool {
-	_, ok := s.of[path]
+func (s *simulatedApp) has(path string) bool {
+	_, ok := s.componentByPath[path]
 	return ok
 }
 
 // listOriginalPaths computes originalPaths if that has not been done yet.
-func (s *simulated) list() {
-	if s.start == nil && len(s.of) > 0 && !s.owned {
-		s.start = slices.Sorted(maps.Keys(s.of))
+func (s *simulatedApp) listOriginalPaths() {
+	if s.originalPaths == nil && len(s.componentByPath) > 0 && !s.ownsMap {
+		s.originalPaths = slices.Sorted(maps.Keys(s.componentByPath))
 	}
 }
 
-// sorted returns all paths, sorted. Callers must not change them.
-func (s *simulated) sorted() []string { return s.starting("") }
+// sortedPaths returns all paths, sorted. Callers must not change them.
+func (s *simulatedApp) sortedPaths() []string { return s.pathsWithPrefix("") }
 
-// starting returns the paths with a prefix, sorted. Callers must not change them.
-func (s *simulated) starting(prefix string) []string {
-	s.list()
-	old := stretch(s.start, prefix)
+// pathsWithPrefix returns the paths with a prefix, sorted. Callers must not change them.
+func (s *simulatedApp) pathsWithPrefix(prefix string) []string {
+	s.listOriginalPaths()
+	old := rangeWithPrefix(s.originalPaths, prefix)
 
-	added := stretch(s.added, prefix)
-	if len(added) == 0 && len(s.gone) == 0 {
+	added := rangeWithPrefix(s.added, prefix)
+	if len(added) == 0 && len(s.removed) == 0 {
 		return old
 	}
 
@@ -71,7 +71,7 @@ func (s *simulated) starting(prefix string) []string {
 			added = added[1:]
 		}
 
-		if !s.gone[path] {
+		if !s.removed[path] {
 			all = append(all, path)
 		}
 	}
@@ -79,8 +79,8 @@ func (s *simulated) starting(prefix string) []string {
 	return append(all, added...)
 }
 
-// stretch returns the part of sorted texts with a prefix.
-func stretch(sorted []string, prefix string) []string {
+// rangeWithPrefix returns the part of sorted texts with a prefix.
+func rangeWithPrefix(sorted []string, prefix string) []string {
 	if prefix == "" {
 		return sorted
 	}
@@ -95,8 +95,8 @@ func stretch(sorted []string, prefix string) []string {
 }
 
 // subtree returns a path and the paths below it, sorted.
-func (s *simulated) subtree(path string) []string {
-	below := s.starting(path + "/")
+func (s *simulatedApp) subtree(path string) []string {
+	below := s.pathsWithPrefix(path + "/")
 	if !s.has(path) {
 		return below
 	}
@@ -104,9 +104,9 @@ func (s *simulated) subtree(path string) []string {
 }
 
 // instancesOf returns the paths of the instances with exactly this component, sorted.
-func (s *simulated) instancesOf(component string) (paths []string) {
-	for _, p := range s.sorted() {
-		if s.of[p] == component {
+func (s *simulatedApp) instancesOf(component string) (paths []string) {
+	for _, p := range s.sortedPaths() {
+		if s.componentByPath[p] == component {
 			paths = append(paths, p)
 		}
 	}
@@ -114,45 +114,45 @@ func (s *simulated) instancesOf(component string) (paths []string) {
 }
 
 // copyOnWrite makes sure that the map is a copy that may be changed.
-func (s *simulated) own() {
-	s.list()
+func (s *simulatedApp) copyOnWrite() {
+	s.listOriginalPaths()
 
-	if !s.owned {
-		s.of = maps.Clone(s.of)
-		s.owned = true
-		if s.of == nil {
-			s.of = make(Instances)
+	if !s.ownsMap {
+		s.componentByPath = maps.Clone(s.componentByPath)
+		s.ownsMap = true
+		if s.componentByPath == nil {
+			s.componentByPath = make(Instances)
 		}
 	}
 }
 
 // set adds an instance, or changes its component.
-func (s *simulated) set(path, component string) {
-	s.own()
-	s.of[path] = component
-	if _, known := slices.BinarySearch(s.start, path); known {
-		delete(s.gone, path)
+func (s *simulatedApp) set(path, component string) {
+	s.copyOnWrite()
+	s.componentByPath[path] = component
+	if _, known := slices.BinarySearch(s.originalPaths, path); known {
+		delete(s.removed, path)
 	} else if at, known := slices.BinarySearch(s.added, path); !known {
 		s.added = slices.Insert(s.added, at, path)
 	}
 }
 
-func (s *simulated) create(path, component string) { s.set(path, component) }
+func (s *simulatedApp) create(path, component string) { s.set(path, component) }
 
 // replicate copies a root instance and the instances below it.
-func (s *simulated) replicate(path, name string) {
+func (s *simulatedApp) replicate(path, name string) {
 	for _, p := range s.subtree(path) {
-		s.set("/"+name+p[len(path):], s.of[p])
+		s.set("/"+name+p[len(path):], s.componentByPath[p])
 	}
 }
 
 // rename moves a subtree (DEV-24). Deployed instances stay deployed.
-func (s *simulated) rename(path, to string) {
+func (s *simulatedApp) rename(path, to string) {
 	moved := s.subtree(path)
 	components := make([]string, len(moved))
 	deployed := make([]bool, len(moved))
 	for i, p := range moved {
-		components[i] = s.of[p]
+		components[i] = s.componentByPath[p]
 		deployed[i] = s.deployed[p]
 	}
 
@@ -167,12 +167,12 @@ func (s *simulated) rename(path, to string) {
 }
 
 // remove removes a subtree.
-func (s *simulated) remove(path string) {
-	s.own()
-	s.taken = nil
+func (s *simulatedApp) remove(path string) {
+	s.copyOnWrite()
+	s.lastUsedIndex = nil
 
 	for _, p := range s.subtree(path) {
-		delete(s.of, p)
+		delete(s.componentByPath, p)
 		delete(s.deployed, p)
 
 		if at, made := slices.BinarySearch(s.added, p); made {
@@ -180,16 +180,16 @@ func (s *simulated) remove(path string) {
 			continue
 		}
 
-		if s.gone == nil {
-			s.gone = make(map[string]bool)
+		if s.removed == nil {
+			s.removed = make(map[string]bool)
 		}
 
-		s.gone[p] = true
+		s.removed[p] = true
 	}
 }
 
-// deploy marks paths as deployed or not.
-func (s *simulated) deploy(paths []string, deployed bool) {
+// setDeployed marks paths as deployed or not.
+func (s *simulatedApp) setDeployed(paths []string, deployed bool) {
 	if s.deployed == nil {
 		s.deployed = make(map[string]bool)
 	}
@@ -206,30 +206,30 @@ func (s *simulated) deploy(paths []string, deployed bool) {
 // firstFreeIndex returns the smallest index, starting at 1, that gives an unused instance name when it is inserted
 // between the pieces. It considers the instances directly below the path under, or the root instances if under is
 // empty.
-func (s *simulated) free(under string, pieces []string) string {
+func (s *simulatedApp) firstFreeIndex(under string, pieces []string) string {
 	key := under + "/" + strings.Join(pieces, "\x00")
 	path := []byte(under + "/")
-	for i := s.taken[key] + 1; ; i++ {
+	for i := s.lastUsedIndex[key] + 1; ; i++ {
 		path = append(path[:len(under)+1], pieces[0]...)
 		for _, piece := range pieces[1:] {
 			path = append(strconv.AppendInt(path, int64(i), 10), piece...)
 		}
 
-		if _, known := s.of[string(path)]; !known {
-			if s.taken == nil {
-				s.taken = make(map[string]int)
+		if _, known := s.componentByPath[string(path)]; !known {
+			if s.lastUsedIndex == nil {
+				s.lastUsedIndex = make(map[string]int)
 			}
-			s.taken[key] = i - 1
+			s.lastUsedIndex[key] = i - 1
 			return strconv.Itoa(i)
 		}
 	}
 }
 
-// indexes returns the numbers between a prefix and a suffix in the names of the instances directly below a path, sorted
-// (CMD-42).
-func (s *simulated) indexes(under, prefix, suffix string) (found []int) {
+// existingIndexes returns the numbers between a prefix and a suffix in the names of the instances directly below a
+// path, sorted (CMD-42).
+func (s *simulatedApp) existingIndexes(under, prefix, suffix string) (found []int) {
 	start := under + "/" + prefix
-	for _, path := range s.starting(start) {
+	for _, path := range s.pathsWithPrefix(start) {
 		if strings.Contains(path[len(under)+1:], "/") {
 			continue
 		}

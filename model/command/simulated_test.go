@@ -13,8 +13,14 @@ import (
 func TestPathsAreThoseOfTheInstances(t *testing.T) {
 	r := seed.Rand(t)
 	root := func() string { return fmt.Sprintf("/h %d", r.IntN(6)) }
-	s := &simulated{
-		of: Instances{"/h 1": "Host", "/h 1/a": "Server", "/h 1/a/b": "App", "/h 2": "Host", "/h 20": "Host"},
+	s := &simulatedApp{
+		componentByPath: Instances{
+			"/h 1":     "Host",
+			"/h 1/a":   "Server",
+			"/h 1/a/b": "App",
+			"/h 2":     "Host",
+			"/h 20":    "Host",
+		},
 	}
 	for n := range 3000 {
 		switch at := root(); r.IntN(5) {
@@ -36,8 +42,8 @@ func TestPathsAreThoseOfTheInstances(t *testing.T) {
 			s.remove(at)
 		}
 
-		got := s.sorted()
-		want := slices.Sorted(maps.Keys(s.of))
+		got := s.sortedPaths()
+		want := slices.Sorted(maps.Keys(s.componentByPath))
 		if !slices.Equal(got, want) {
 			t.Fatalf("after %d instructions: %q instead of %q", n+1, got, want)
 		}

@@ -8,31 +8,31 @@ import (
 
 // mappedText is a part of a line after lines were joined and variables replaced, with the position in the file of each
 // of its bytes.
-type text struct {
+type mappedText struct {
 	// s is what the parser reads. The bytes of parameters and events are masked in it, so that they are never taken for
 	// syntax. raw is the real text, with the same offsets.
 	s, raw string
 	// spans holds the position in the file of each byte.
-	at []source.Span
+	spans []source.Span
 	// emptyOffset is the position in the file of an empty text.
-	here int
+	emptyOffset int
 }
 
 // value is the text of a variable, in the masked and the raw form of a mappedText.
 type value struct{ s, raw string }
 
-// masked stands for a byte that has no meaning for the parser.
-const masked = '\x01'
+// maskByte stands for a byte that has no meaning for the parser.
+const maskByte = '\x01'
 
-// literal returns a value that is read like the text of a script.
-func literal(s string) value { return value{s, s} }
+// literalValue returns a value that is read like the text of a script.
+func literalValue(s string) value { return value{s, s} }
 
 // opaqueValue returns a value that is never read as syntax. Its slashes stay visible, because it may be a path.
-func opaque(raw string) value {
+func opaqueValue(raw string) value {
 	s := []byte(raw)
 	for i, c := range s {
 		if c != '/' {
-			s[i] = masked
+			s[i] = maskByte
 		}
 	}
 	return value{string(s), raw}
@@ -47,21 +47,21 @@ type Part struct {
 
 func isBlank(c byte) bool { return c == ' ' || ('\t' <= c && c <= '\r') }
 
-// sub returns a part of the text.
-func (t text) sub(start, end int) text {
-	here := t.here
+// slice returns a part of the text.
+func (t mappedText) slice(start, end int) mappedText {
+	here := t.emptyOffset
 	switch {
-	case start < len(t.at):
-		here = t.at[start].Start
-	case len(t.at) > 0:
-		here = t.at[len(t.at)-1].End
+	case start < len(t.spans):
+		here = t.spans[start].Start
+	case len(t.spans) > 0:
+		here = t.spans[len(t.spans)-1].End
 	}
 
-	return text{t.s[start:end], t.raw[start:end], t.at[start:end], here}
+	return mappedText{t.s[start:end], t.raw[start:end], t.spans[start:end], here}
 }
 
-// slash returns where a path can start; -1 if there is none. A variable that is not replaced may be a path.
-func (t text) slash() int {
+// pathStart returns where a path can start; -1 if there is none. A variable that is not replaced may be a path.
+func (t mappedText) pathStart() int {
 	slash := strings.IndexByte(t.s, '/')
 	if open := strings.Index(t.s, "$("); open >= 0 && (slash < 0 || open < slash) {
 		return open
@@ -69,16 +69,16 @@ func (t text) slash() int {
 	return slash
 }
 
-func (t text) from(start int) text { return t.sub(start, len(t.s)) }
+func (t mappedText) sliceFrom(start int) mappedText { return t.slice(start, len(t.s)) }
 
-func (t text) span() source.Span {
-	if len(t.at) == 0 {
-		return source.Span{Start: t.here, End: t.here}
+func (t mappedText) span() source.Span {
+	if len(t.spans) == 0 {
+		return source.Span{Start: t.emptyOffset, End: t.emptyOffset}
 	}
-	return source.Span{Start: t.at[0].Start, End: t.at[len(t.at)-1].End}
+	return source.Span{Start: t.spans[0].Start, End: t.spans[len(t.spans)-1].End}
 }
 
-func (t text) trim() text {
+func (t mappedText) trim() mappedText {
 	start := 0
 	end := len(t.s)
 	for start < end && isBlank(t.s[start]) {
@@ -89,17 +89,17 @@ func (t text) trim() text {
 		end--
 	}
 
-	return t.sub(start, end)
+	return t.slice(start, end)
 }
 
 // part returns the trimmed text with its place. Invalid bytes are replaced.
-func (t text) part() Part {
+func (t mappedText) part() Part {
 	t = t.trim()
 	return Part{strings.ToValidUTF8(t.raw, "?"), t.span()}
 }
 
 // split returns the real pieces of the text around a separator that is not part of a masked value.
-func (t text) split(separator string) (pieces []string) {
+func (t mappedText) split(separator string) (pieces []string) {
 	at := 0
 	for piece := range strings.SplitSeq(t.s, separator) {
 		pieces = append(pieces, t.raw[at:at+len(piece)])
@@ -108,8 +108,9 @@ func (t text) split(separator string) (pieces []string) {
 	return pieces
 }
 
-// word removes a keyword and the blanks before it from the start of the text; letter case does not matter (CMD-6).
-func (t text) word(name string) (word, rest text, ok bool) {
+// cutKeyword removes a keyword and the blanks before it from the start of the text; letter case does not matter
+// (CMD-6).
+func (t mappedText) cutKeyword(name string) (word, rest mappedText, ok bool) {
 	start := 0
 	for start < len(t.s) && isBlank(t.s[start]) {
 		start++
@@ -117,15 +118,15 @@ func (t text) word(name string) (word, rest text, ok bool) {
 
 	end := start + len(name)
 	if end > len(t.s) || !strings.EqualFold(t.s[start:end], name) || (end < len(t.s) && !isBlank(t.s[end])) {
-		return text{}, t, false
+		return mappedText{}, t, false
 	}
 
-	return t.sub(start, end), t.from(end), true
+	return t.slice(start, end), t.sliceFrom(end), true
 }
 
-// separator returns the offset of the first or last keyword between blanks, or at the end of the text (CMD-16); -1 if
-// there is none.
-func (t text) separator(name string, last bool) int {
+// findSeparator returns the offset of the first or last keyword between blanks, or at the end of the text (CMD-16); -1
+// if there is none.
+func (t mappedText) findSeparator(name string, last bool) int {
 	found := -1
 	for i := 1; i+len(name) <= len(t.s); i++ {
 		end := i + len(name)
@@ -142,7 +143,7 @@ func (t text) separator(name string, last bool) int {
 
 // lastLooseKeyword returns the last offset of a keyword, which need not be preceded by a blank. It returns -1 if there
 // is none.
-func (t text) loose(name string) int {
+func (t mappedText) lastLooseKeyword(name string) int {
 	for i := len(t.s) - len(name); i >= 0; i-- {
 		end := i + len(name)
 		if strings.EqualFold(t.s[i:end], name) && (end == len(t.s) || isBlank(t.s[end])) {
@@ -153,7 +154,7 @@ func (t text) loose(name string) int {
 }
 
 // variableSpans returns the spans of all $(...) in the text, both nested and enclosing ones.
-func (t text) variables() (found []source.Span) {
+func (t mappedText) variableSpans() (found []source.Span) {
 	end := 0 // This is the end of the previous variable. A variable that starts inside it ends there too.
 	for at := 0; ; {
 		n := strings.Index(t.s[at:], "$(")
@@ -175,8 +176,8 @@ func (t text) variables() (found []source.Span) {
 	}
 }
 
-// outermost leaves out the variables that start inside another one.
-func outermost(variables []source.Span) (kept []source.Span) {
+// outermostSpans leaves out the variables that start inside another one.
+func outermostSpans(variables []source.Span) (kept []source.Span) {
 	end := 0
 	for _, v := range variables {
 		if v.Start >= end {
@@ -190,16 +191,16 @@ func outermost(variables []source.Span) (kept []source.Span) {
 
 // replaceVariables replaces variables by their values. lookup returns false for an unknown name, and names are at most
 // limit bytes long. Values are not searched for variables again (CMD-30).
-func (t text) replace(limit int, lookup func(name string, at source.Span) (value, bool)) text {
-	var out text
+func (t mappedText) replaceVariables(limit int, lookup func(name string, at source.Span) (value, bool)) mappedText {
+	var out mappedText
 	var b, raw strings.Builder
 	at := 0
-	for _, v := range t.variables() {
+	for _, v := range t.variableSpans() {
 		if v.Start < at || v.Len() > limit+len("$()") {
 			continue
 		}
 
-		span := t.sub(v.Start, v.End).span()
+		span := t.slice(v.Start, v.End).span()
 		given, known := lookup(t.s[v.Start+2:v.End-1], span)
 		if !known {
 			continue
@@ -208,9 +209,9 @@ func (t text) replace(limit int, lookup func(name string, at source.Span) (value
 		b.WriteString(t.s[at:v.Start] + given.s)
 		raw.WriteString(t.raw[at:v.Start] + given.raw)
 
-		out.at = append(out.at, t.at[at:v.Start]...)
+		out.spans = append(out.spans, t.spans[at:v.Start]...)
 		for range len(given.s) {
-			out.at = append(out.at, span)
+			out.spans = append(out.spans, span)
 		}
 
 		at = v.End
@@ -222,8 +223,8 @@ func (t text) replace(limit int, lookup func(name string, at source.Span) (value
 
 	out.s = b.String() + t.s[at:]
 	out.raw = raw.String() + t.raw[at:]
-	out.here = t.span().End
-	out.at = append(out.at, t.at[at:]...)
+	out.emptyOffset = t.span().End
+	out.spans = append(out.spans, t.spans[at:]...)
 
 	return out
 }

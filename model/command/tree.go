@@ -21,7 +21,7 @@ type Line struct {
 
 // Keywords returns the keywords of an instruction, the equals sign included, in order.
 func (in *Instruction) Keywords() []source.Span {
-	words := slices.Clone(in.words)
+	words := slices.Clone(in.keywords)
 	slices.SortFunc(words, func(a, b source.Span) int { return a.Start - b.Start })
 	return words
 }
@@ -34,7 +34,7 @@ func (in *Instruction) Parts() (parts []Part) {
 		in.length, in.times,
 	}
 
-	for _, p := range in.with {
+	for _, p := range in.parameters {
 		all = append(all, p.whole)
 	}
 
@@ -60,25 +60,25 @@ func (f *File) Lines() []Line {
 
 // LineAt returns the logical line that contains an offset; false before the first and after the last one.
 func (f *File) LineAt(offset int) (Line, bool) {
-	i, _ := slices.BinarySearchFunc(f.lines, offset, func(l line, at int) int { return l.whole.End - at })
+	i, _ := slices.BinarySearchFunc(f.lines, offset, func(l logicalLine, at int) int { return l.whole.End - at })
 	if i == len(f.lines) || f.lines[i].whole.Start > offset {
 		return Line{}, false
 	}
 	return f.lines[i].tree(), true
 }
 
-func (l line) tree() Line {
+func (l logicalLine) tree() Line {
 	out := Line{Whole: l.whole, Text: l.span(), Comment: l.comment}
 
 	if l.s == "" {
 		return out
 	}
 
-	for _, v := range outermost(l.variables()) {
-		out.Variables = append(out.Variables, l.sub(v.Start, v.End).span())
+	for _, v := range outermostSpans(l.variableSpans()) {
+		out.Variables = append(out.Variables, l.slice(v.Start, v.End).span())
 	}
 
-	if in, formed, known := read(l.text); known {
+	if in, formed, known := parseInstruction(l.mappedText); known {
 		in.Text = l.part().Text
 		in.Line = l.first
 		out.Instruction = in
@@ -115,15 +115,19 @@ func Before(f *File, c Context, offset int) State {
 	r := newRunner(f, c)
 	end := offset
 	if i, found := slices.BinarySearchFunc(f.lines, offset,
-		func(l line, at int) int { return l.whole.End - at }); i < len(f.lines) || found {
+		func(l logicalLine, at int) int { return l.whole.End - at }); i < len(f.lines) || found {
 		end = f.lines[i].whole.Start - 1
 	}
 
-	r.follow(end)
-	s := State{Instances: r.model.of, Paths: slices.Clone(r.model.sorted()), vague: r.vague}
+	r.runLines(end)
+	s := State{
+		Instances: r.model.componentByPath,
+		Paths:     slices.Clone(r.model.sortedPaths()),
+		vague:     r.instancesUncertain,
+	}
 	for _, v := range r.defined {
 		s.Variables = append(s.Variables,
-			Variable{Name: v.name, Value: v.value.raw, Disabled: v.disabled, Later: v.later, Place: v.place})
+			Variable{Name: v.name, Value: v.value.raw, Disabled: v.disabled, Later: v.isDeferred, Place: v.place})
 	}
 
 	return s
@@ -132,21 +136,21 @@ func Before(f *File, c Context, offset int) State {
 // Allows returns the severe findings that an instruction would have in this state; none if it is valid.
 func (s State) Allows(file *File, c Context, instruction string) []diag.Code {
 	r := newRunner(file, c)
-	r.model = simulated{of: s.Instances, start: s.Paths}
-	r.vague = s.vague
+	r.model = simulatedApp{componentByPath: s.Instances, originalPaths: s.Paths}
+	r.instancesUncertain = s.vague
 
 	for _, v := range s.Variables {
 		r.variables[v.Name] = &variable{
-			name:     v.Name,
-			value:    literal(v.Value),
-			disabled: v.Disabled,
-			later:    v.Later,
-			place:    v.Place,
+			name:       v.Name,
+			value:      literalValue(v.Value),
+			disabled:   v.Disabled,
+			isDeferred: v.Later,
+			place:      v.Place,
 		}
 		r.longestName = max(r.longestName, len(v.Name))
 	}
 
-	r.still = true
+	r.codesOnly = true
 	line := Parse(file.Name, file.Command, instruction)
 	r.Result = &Result{File: line}
 	var codes []diag.Code
@@ -156,8 +160,8 @@ func (s State) Allows(file *File, c Context, instruction string) []diag.Code {
 			continue
 		}
 		r.line = l
-		r.severe = false
-		r.step()
+		r.hasSevereProblem = false
+		r.runCurrentLine()
 	}
 
 	for _, p := range r.Problems {

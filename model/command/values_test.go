@@ -70,8 +70,8 @@ func TestValuesStayText(t *testing.T) {
 // path, a number or a list of addresses. Text of the script itself keeps its meaning in a variable.
 func TestMeaningOfValues(t *testing.T) {
 	f := Parse("c", "c", "create VM as $(v)")
-	line, _, _ := newRunner(f, Context{Given: map[string]string{"v": "a under /h"}}).substitute(f.lines[0].text)
-	in, _, _ := read(line)
+	line, _, _ := newRunner(f, Context{Given: map[string]string{"v": "a under /h"}}).substitute(f.lines[0].mappedText)
+	in, _, _ := parseInstruction(line)
 	if in.Name.Text != "a under /h" || in.Under.Text != "" {
 		t.Errorf("%q under %q", in.Name.Text, in.Under.Text)
 	}

@@ -14,33 +14,33 @@ import (
 const longestWait = 24 * time.Hour
 
 // readWait parses "DURATION" or "until PATH is STATE for at most DURATION".
-func (in *Instruction) readWait(rest text) bool {
-	until, after, ok := rest.word("until")
+func (in *Instruction) readWait(rest mappedText) bool {
+	until, after, ok := rest.cutKeyword("until")
 	if !ok {
 		in.length = rest.part()
 		return in.length.Text != ""
 	}
 
-	in.words = append(in.words, until.span())
+	in.keywords = append(in.keywords, until.span())
 
-	limit := after.separator("for", true)
+	limit := after.findSeparator("for", true)
 	if limit < 0 {
 		return false
 	}
 
-	_, last, _ := after.from(limit).word("for")
-	_, last, at := last.word("at")
-	maximum, last, ok := last.word("most")
+	_, last, _ := after.sliceFrom(limit).cutKeyword("for")
+	_, last, at := last.cutKeyword("at")
+	maximum, last, ok := last.cutKeyword("most")
 	if !at || !ok {
 		return false
 	}
 
-	in.words = append(in.words, source.Span{Start: after.from(limit).span().Start, End: maximum.span().End})
+	in.keywords = append(in.keywords, source.Span{Start: after.sliceFrom(limit).span().Start, End: maximum.span().End})
 	in.length = last.part()
-	left, right, ok := in.split(after.sub(0, limit), "is", true, false)
+	left, right, ok := in.splitAtKeyword(after.slice(0, limit), "is", true, false)
 	in.Status = right.part()
 
-	return ok && in.path(left, &in.Path) && in.length.Text != ""
+	return ok && in.readPath(left, &in.Path) && in.length.Text != ""
 }
 
 // wait checks how long to wait, and for what.
@@ -56,6 +56,6 @@ func (r *runner) wait(in *Instruction) {
 		return
 	}
 
-	r.state(in, slices.Concat(requestable, reached))
-	r.known(in.Path, true)
+	r.checkStatus(in, slices.Concat(requestableStates, unrequestableStates))
+	r.requireInstance(in.Path, true)
 }

@@ -5,7 +5,7 @@ import "slices"
 // AsWritten returns the instructions of a script and of the commands that it executes, with variables as they are
 // written.
 func AsWritten(f *File, commands map[string]*File) (list []*Instruction) {
-	visit(f, commands, map[*File]bool{}, func(in *Instruction) { list = append(list, in) })
+	visitInstructions(f, commands, map[*File]bool{}, func(in *Instruction) { list = append(list, in) })
 	return list
 }
 
