@@ -18,22 +18,25 @@ type Schedule struct {
 	text string
 	spec *gocron.SpecSchedule
 	day  beforeLast
-	zone *time.Location // nil: the zone of the time that Next is asked about
+	// zone is nil if the schedule uses the zone of the time that is passed to Next.
+	zone *time.Location
 }
 
 // An Error says why an expression or a time zone is not valid.
 type Error struct {
 	Reason diag.Phrase
-	// Start and End are the offsets of the wrong field in the expression. Zone means that it is the time zone.
+	// Start and End are the offsets of the invalid field in the expression. Zone is true if the time zone is invalid
+	// instead.
 	Start, End int
 	Zone       bool
 }
 
+// Error returns the reason in English.
 func (e *Error) Error() string { return e.Reason.String() }
 
 // Parse reads a Quartz expression (6 or 7 fields, seconds first) or a classic one (5 fields, minutes first). Its fields
-// are compared with the clock of the zone, a name such as Europe/Paris. Without a zone, it is the one of the time given
-// to Next. Names such as @daily stand for classic expressions. Errors are of type *Error.
+// are compared with the clock in zone, which is a name such as Europe/Paris. If zone is empty, the zone of the time
+// passed to Next is used. Names such as @daily stand for classic expressions. Errors are of type *Error.
 func Parse(expression, zone string) (*Schedule, error) {
 	s := &Schedule{text: strings.TrimSpace(expression + " " + zone)}
 	if zone != "" {
@@ -92,8 +95,9 @@ func (s *Schedule) String() string { return s.text }
 
 // Next returns the first run after a time, in the zone of the schedule, or false when there is none.
 //
-// A run whose time is skipped, because the clock is put forward, takes place as much later as the clock moved. When the
-// clock is put back, runs of the repeated hour take place once; only schedules that run every hour go on in both.
+// If the clock is put forward and skips the time of a run, the run is delayed by as much as the clock moved. When the
+// clock is put back, the runs of the repeated hour take place once. Only schedules that run every hour run in both
+// occurrences of that hour.
 func (s *Schedule) Next(after time.Time) (time.Time, bool) {
 	if s.zone != nil {
 		after = after.In(s.zone)
@@ -104,7 +108,8 @@ func (s *Schedule) Next(after time.Time) (time.Time, bool) {
 			if next.Year() > lastYear {
 				break
 			}
-			next = next.Add(time.Duration(3599-60*next.Minute()-next.Second()) * time.Second) // the end of its hour
+			// Skip to the end of the hour.
+			next = next.Add(time.Duration(3599-60*next.Minute()-next.Second()) * time.Second)
 		} else if s.everyHour() || !isRepeated(next) {
 			return next, true
 		}
@@ -118,7 +123,7 @@ func (s *Schedule) everyHour() bool {
 	return s.spec.Hour&hours == hours
 }
 
-// isRepeated reports whether the clock showed the same time before, because it was put back since.
+// isRepeatedTime reports whether the clock already showed the time t earlier, and has been put back since.
 func isRepeated(t time.Time) bool {
 	start, _ := t.ZoneBounds()
 	if start.IsZero() {
@@ -130,7 +135,8 @@ func isRepeated(t time.Time) bool {
 	return t.Sub(start) < time.Duration(before-now)*time.Second
 }
 
-// oneDay returns an error unless exactly one of the two days of a Quartz expression is "?", as Quartz demands.
+// checkDayFields returns an error unless exactly one of the two day fields of a Quartz expression is "?", as Quartz
+// demands.
 func oneDay(month, week word) *Error {
 	switch {
 	case month.text == "?" && week.text == "?":
@@ -141,6 +147,7 @@ func oneDay(month, week word) *Error {
 	return nil
 }
 
+// parse translates the fields of an expression into the syntax of the cron library, and lets the library parse them.
 func (n notation) parse(words []word) (*gocron.SpecSchedule, *Error) {
 	texts := make([]string, len(words))
 	options := n.options | gocron.StrictDays
@@ -173,6 +180,7 @@ func (w word) invalid(reason diag.Phrase) *Error {
 	return &Error{Reason: reason, Start: w.start, End: w.start + len(w.text)}
 }
 
+// splitFields splits an expression at blanks, and records the offset of each field.
 func split(expression string) []word {
 	var words []word
 	at := 0

@@ -16,12 +16,12 @@ type notation struct {
 }
 
 var (
-	// When both days of a classic expression are restricted, either is enough, as crontab(5) says.
+	// When both day fields of a classic expression are restricted, it is enough that one matches, as crontab(5) says.
 	classic = notation{
 		fields:  []gocron.ParseOption{gocron.Minute, gocron.Hour, gocron.Dom, gocron.Month, gocron.Dow},
 		options: gocron.Extended | gocron.DowOrDom | gocron.StepWildcard,
 	}
-	// The rules are those of CronExpression in Quartz 2.
+	// The Quartz notation follows the rules of CronExpression in Quartz 2.
 	quartz = notation{
 		fields: []gocron.ParseOption{
 			gocron.Second, gocron.Minute, gocron.Hour, gocron.Dom, gocron.Month, gocron.Dow, gocron.Year,
@@ -36,7 +36,7 @@ const (
 	lastYear  = 2099
 )
 
-// reason returns the phrase for a field whose text is not valid.
+// invalidFieldReason returns the phrase that explains why the text of a field is not valid.
 func (n notation) reason(field gocron.ParseOption, text string) diag.Phrase {
 	switch field {
 	case gocron.Second:
@@ -86,7 +86,7 @@ func (n notation) translate(field gocron.ParseOption, text string) (string, bool
 			items[i] = years(item)
 		}
 
-		if items[i] == "" { // the library ignores them
+		if items[i] == "" { // The library would ignore empty items.
 			return "", false
 		}
 	}
@@ -102,8 +102,8 @@ func (n notation) translate(field gocron.ParseOption, text string) (string, bool
 	return text, err == nil
 }
 
-// years translates an item of the years, where the library accepts any number and no open range. It returns "" for a
-// year that Quartz refuses.
+// translateYears translates an item of the year field, in which the library accepts any number but no open range. It
+// returns "" for a year that Quartz refuses.
 func years(item string) string {
 	span, step, stepped := strings.Cut(item, "/")
 	if !stepped && span == "*" {
@@ -135,8 +135,8 @@ func years(item string) string {
 	return from + "-" + to + "/" + step
 }
 
-// weekday translates an item of the days of the week: numbers of Quartz to names, and 6L (the last Friday) to FRI#L. It
-// returns "" for a number that is no day.
+// translateWeekday translates an item of the day-of-week field. Quartz numbers become names, and 6L (the last Friday)
+// becomes FRI#L. It returns "" for a number that is not a day.
 func (n notation) weekday(item string) string {
 	days, step, stepped := strings.Cut(item, "/")
 	days, rank, ranked := strings.Cut(days, "#")
@@ -171,6 +171,8 @@ func (n notation) weekday(item string) string {
 	return item
 }
 
+// dayName returns the name of a weekday that Quartz writes as a number from 1 to 7, or "" for another number. Any other
+// text is returned unchanged.
 func (n notation) dayName(day string) string {
 	number, err := strconv.Atoi(day)
 	if err != nil || !n.isQuartz() {

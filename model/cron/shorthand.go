@@ -8,13 +8,14 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// shorthands are the classic expressions that crontab(5) has names for. Its @reboot is no time.
+// shorthands maps the names of crontab(5) to classic expressions. @reboot is left out because it is not a time.
 var shorthands = map[string]string{
 	"@hourly": "0 * * * *", "@daily": "0 0 * * *", "@midnight": "0 0 * * *", "@weekly": "0 0 * * 0",
 	"@monthly": "0 0 1 * *", "@yearly": "0 0 1 1 *", "@annually": "0 0 1 1 *",
 }
 
-// expand returns the fields of an expression, or those that a name such as @daily stands for.
+// expandShorthand returns the fields of an expression. For a name such as @daily, it returns the fields that the name
+// stands for.
 func expand(expression string) ([]word, *Error) {
 	words := split(expression)
 	if len(words) == 0 || !strings.HasPrefix(words[0].text, "@") {
@@ -33,11 +34,12 @@ func expand(expression string) ([]word, *Error) {
 	return split(fields), nil
 }
 
-// beforeLast is the N of L-NW, the working day next to the Nth day before the last one of a month; 0 for other days.
-// CronExpression of Quartz 2 reads this form, and the library does not.
+// daysBeforeLast is the N in L-NW, which selects the working day nearest to the Nth day before the last day of a month.
+// It is 0 for other days. CronExpression of Quartz 2 reads this form, but the library does not.
 type beforeLast int
 
-// cutBeforeLast replaces a day of the form L-NW by every day, unless the day of the week is restricted too.
+// cutBeforeLast replaces a day field of the form L-NW by "*" in place, and returns N. It changes nothing and returns 0
+// for any other day, or if the day of the week is restricted too.
 func cutBeforeLast(day *word, weekday word) beforeLast {
 	text, last := strings.CutPrefix(strings.ToUpper(day.text), "L-")
 	text, working := strings.CutSuffix(text, "W")

@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// Release is a release of Debian. The zero value is that of files which name none.
+// Release is a release of Debian. The zero value is the release of files that do not name one.
 type Release uint8
 
 // The releases. Newly written files name Newest.
@@ -33,15 +33,16 @@ func Numbered(number string) Release {
 // Number returns 12 for Bookworm, and so on.
 func (r Release) Number() string { return strconv.Itoa(12 + int(r)) }
 
-// Codename returns the name of its suite.
+// Codename returns the name of the release's suite, such as "bookworm".
 func (r Release) Codename() string { return [...]string{"bookworm", "trixie"}[r] }
 
-// Image returns the name of its small official image.
+// Image returns the name of the official slim container image of the release.
 func (r Release) Image() string { return "debian:" + r.Codename() + "-slim" }
 
-// System returns what its os-release says.
+// System returns the ID and version that the release has in /etc/os-release.
 func (r Release) System() System { return System{"debian", r.Number()} }
 
+// String returns a name such as Debian 12.
 func (r Release) String() string { return r.System().String() }
 
 // Line returns the line of a target that selects the release; "" if none is needed.
@@ -52,13 +53,14 @@ func (r Release) Line() string {
 	return Key + " = " + r.Number() + "\n"
 }
 
-// own matches usual packages whose names have a version that only one release has.
+// releaseSpecificPackages matches, for each release, common packages whose names contain a version that only this
+// release has.
 var own = [...]*regexp.Regexp{
 	Bookworm: regexp.MustCompile(`^(postgresql(-client)?-15|openjdk-17|python3\.11|php8\.2|ruby3\.1)(-|$)`),
 	Trixie:   regexp.MustCompile(`^(postgresql(-client)?-17|openjdk-2[15]|python3\.13|php8\.4|ruby3\.3)(-|$)`),
 }
 
-// Lacks returns those of some packages that are known to belong to another release.
+// Lacks returns the packages in the list that are known to belong to another release.
 func (r Release) Lacks(packages []string) []string {
 	return slices.DeleteFunc(slices.Clone(packages), func(name string) bool {
 		return !slices.ContainsFunc(Releases(), func(o Release) bool { return o != r && own[o].MatchString(name) })
@@ -68,7 +70,8 @@ func (r Release) Lacks(packages []string) []string {
 // System is a release of any distribution. The zero value is an unknown one.
 type System struct{ ID, Version string }
 
-// assignment matches the fields of System, with the characters that os-release(5) allows for them.
+// osReleaseAssignment matches the lines of os-release(5) that set the fields of System, with the characters that are
+// allowed in them.
 var assignment = regexp.MustCompile(`(?m)^(ID|VERSION_ID)=["']?([a-z0-9][a-z0-9._-]{0,29})["']?\s*$`)
 
 // ParseSystem reads the text of /etc/os-release.
@@ -85,7 +88,7 @@ func ParseSystem(text string) System {
 	return System{fields["ID"], fields["VERSION_ID"]}
 }
 
-// Release returns its release, if it is one of Releases.
+// Release returns the Debian release of the system, if it is one of Releases.
 func (s System) Release() (Release, bool) {
 	for _, r := range Releases() {
 		if r.System() == s {

@@ -17,8 +17,10 @@ type Options struct {
 // Import is an import line. Its spans are relative to the chunk.
 type Import struct {
 	Location string
-	Span     source.Span // the location
-	Line     source.Span // the whole construct
+	// Span covers the location.
+	Span source.Span
+	// Line covers the whole import statement.
+	Line source.Span
 }
 
 // Decl is the declaration of one chunk. At most one of the pointers is set. Origins have File "" and Base 0; the loader
@@ -28,8 +30,9 @@ type Decl struct {
 	Import    *Import
 	Component *model.Component
 	Facet     *model.Facet
-	Instance  *model.Instance // count not replicated yet
-	Problems  []diag.Problem
+	// Instance is not yet replicated according to its count.
+	Instance *model.Instance
+	Problems []diag.Problem
 }
 
 // Of converts one chunk. Invalid values are kept as far as possible (DSL-95): an invalid name is left out of its list,
@@ -67,7 +70,8 @@ type reader struct {
 	text     string
 	strict   bool
 	problems []diag.Problem
-	tooDeep  bool // MaxDepth was already reported
+	// reportedTooDeep is true once nesting beyond MaxDepth has been reported.
+	tooDeep bool
 }
 
 // finding is a problem that was just reported, so that a fix can be added.

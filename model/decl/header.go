@@ -14,8 +14,8 @@ func origin(n syntax.Node, name source.Span) model.Origin {
 	return model.Origin{Header: n.Head(), Name: name}
 }
 
-// header checks the first line of a block. An empty, invalid or dotted name gives one finding: the first that applies
-// (DIA-22).
+// checkHeader checks the first line of a block. An empty, invalid or dotted name gives only one finding, the first that
+// applies (DIA-22).
 func (r *reader) header(n syntax.Node, name source.Span, empty diag.Code) {
 	r.brackets(n)
 	text := r.word(name)
@@ -52,9 +52,12 @@ func (r *reader) suspicious(name source.Span) {
 type spelling uint8
 
 const (
+	// spellingModern is "instance of" with one space.
 	modern spelling = iota
-	loose           // other blanks than one space (DSL-21)
-	legacy          // instanceof
+	// spellingLoose separates the words by blanks other than one space (DSL-21).
+	loose
+	// spellingLegacy is "instanceof".
+	legacy
 )
 
 func (r *reader) spelling(n syntax.Node) spelling {
@@ -67,7 +70,7 @@ func (r *reader) spelling(n syntax.Node) spelling {
 	return loose
 }
 
-// instanceOf reports spellings that other tools do not accept.
+// checkInstanceOfSpelling reports spellings of "instance of" that other tools do not accept.
 func (r *reader) instanceOf(n syntax.Node) {
 	words := n.Keyword()
 	switch r.spelling(n) {

@@ -14,7 +14,8 @@ import (
 // so the size of all paths grows with its square.
 const MaxDepth = 100
 
-// instance converts an instance at a level, 1 for the roots, with the instances inside it.
+// readInstance converts an instance block and the instances inside it. level is the nesting depth, which is 1 for
+// roots.
 func (r *reader) instance(n syntax.Node, level int) *model.Instance {
 	i := &model.Instance{Origin: origin(n, n.Name()), Component: r.word(n.Name())}
 	r.instanceOf(n)
@@ -35,7 +36,7 @@ func (r *reader) instance(n syntax.Node, level int) *model.Instance {
 			r.report(diag.PInvalidPropertyOrInstance, child.Head())
 		case level < MaxDepth:
 			i.Children = append(i.Children, r.instance(child, level+1))
-		case !r.tooDeep: // reported once for each root
+		case !r.tooDeep: // This is reported once for each root.
 			r.tooDeep = true
 			r.report(diag.XInstanceTooDeep, child.Head(), detail(diag.KindExpected, strconv.Itoa(MaxDepth)))
 		}
@@ -58,7 +59,7 @@ func (r *reader) instanceProperty(i *model.Instance, p property) {
 	}
 }
 
-// named reads one of the five properties with a fixed meaning.
+// readBuiltinProperty reads one of the five properties of an instance that have a fixed meaning.
 func (r *reader) named(i *model.Instance, p property) {
 	switch p.name {
 	case "name":
@@ -75,7 +76,7 @@ func (r *reader) named(i *model.Instance, p property) {
 	}
 }
 
-// free reads private data, or the override of a variable.
+// readDataOrOverride reads a property that holds private data or overrides a variable.
 func (r *reader) free(i *model.Instance, p property) {
 	if syntax.IsData(p.name) {
 		setData(i, p.name[len("data."):], p.value.text)
@@ -95,8 +96,8 @@ func unquote(f field) (string, source.Span) {
 	return f.text, f.all()
 }
 
-// instanceName checks the name, and reports it on the header. If the header hides a part of its block, a missing name
-// is not reported.
+// checkInstanceName checks the name of an instance, and places the findings on the header. If the header hides a part
+// of its block, a missing name is not reported.
 func (r *reader) instanceName(i *model.Instance, n syntax.Node, given bool) {
 	switch {
 	case !given && !n.CutShort():
@@ -115,8 +116,8 @@ func (r *reader) instanceName(i *model.Instance, n syntax.Node, given bool) {
 			return
 		}
 
-		// The blank may be intended (DSL-11), and removing it changes the names of all copies, so there is no automatic
-		// fix.
+		// The blank may be intended (DSL-11), and removing it changes the names of all replicas, so there is no
+		// automatic fix.
 		f.problem.Related = []diag.Related{
 			{
 				Place:   source.Place{Span: i.CountSpan},
@@ -126,7 +127,7 @@ func (r *reader) instanceName(i *model.Instance, n syntax.Node, given bool) {
 	}
 }
 
-// count reads the number of copies, which is at least one.
+// readCount reads the number of replicas, which is at least one.
 func (r *reader) count(p property) (int, source.Span) {
 	text, span := r.tight(p)
 	digits := strings.TrimPrefix(text, "+")
@@ -143,7 +144,7 @@ func (r *reader) count(p property) (int, source.Span) {
 	return int(n), span
 }
 
-// channels reads labels; empty ones are ignored (DSL-46).
+// readChannels reads a list of channel labels. Empty labels are ignored (DSL-46).
 func (r *reader) channels(p property) []string {
 	pieces, extra := syntax.SplitList(p.value.text)
 	r.extraCommas(p.value, extra)
@@ -192,7 +193,7 @@ func (r *reader) state(p property) string {
 	return text
 }
 
-// LegacyChannel reads the property "channel" of version 0.1, which looks like an override. It means channels if the
+// LegacyChannel reads the property "channel" of version 0.1, which looks like an override. It sets the channels if the
 // component exports no variable of that name, which only the caller knows.
 func LegacyChannel(o model.Override) (channels []string, hint diag.Problem) {
 	pieces, _ := syntax.SplitList(o.Value)

@@ -18,7 +18,8 @@ type property struct {
 	repeated bool
 }
 
-// field is a value without CR that can return the position of each of its bytes in the chunk.
+// valueText is the value of a property without carriage returns. It can map each of its bytes to a position in the
+// chunk.
 type field struct {
 	text string
 	base int
@@ -44,7 +45,7 @@ func (f field) at(s source.Span) source.Span {
 	return source.Span{Start: f.base + f.rawOffset(s.Start), End: f.base + f.rawOffset(s.End-1) + 1}
 }
 
-// rawOffset returns the offset of a byte in the text with its CR.
+// rawOffset converts an offset in the cleaned text to an offset in the raw text, which still has its carriage returns.
 func (f field) rawOffset(n int) int {
 	for i := range len(f.raw) {
 		if f.raw[i] == '\r' {
@@ -76,8 +77,8 @@ func (f field) all() source.Span { return f.at(source.Span{End: len(f.text)}) }
 
 func (f field) empty() bool { return syntax.Trim(f.text) == "" }
 
-// properties yields the properties of a block. It reports mistakes that any property can have: words before the name, a
-// repetition (DSL-41, DSL-60), a # in quotes.
+// properties yields the properties of a block. It also reports the mistakes that any property can have: words before
+// the name, a repetition (DSL-41, DSL-60), and a # in quotes.
 func (r *reader) properties(n syntax.Node) iter.Seq[property] {
 	return func(yield func(property) bool) {
 		var seen names
@@ -108,6 +109,7 @@ func mayRepeat(name string) bool {
 	return strings.EqualFold(name, "exports") || strings.EqualFold(name, "imports")
 }
 
+// checkProperty reports the mistakes that any property can have. before covers the text in front of its name.
 func (r *reader) common(p property, before source.Span) {
 	if before.Len() > 0 {
 		r.report(diag.XTextBeforeProperty, before).fix(diag.Say("Remove the words before the property"),
@@ -123,7 +125,7 @@ func (r *reader) common(p property, before source.Span) {
 	}
 }
 
-// filled reports a property without value.
+// requireValue returns true if a property has a value. Otherwise it adds a finding.
 func (r *reader) filled(p property) bool {
 	if p.value.empty() {
 		r.report(diag.PMEmptyPropertyValue, p.line)
@@ -132,8 +134,8 @@ func (r *reader) filled(p property) bool {
 	return true
 }
 
-// tight returns the trimmed value of a property. The historical platform includes blanks at its end (DEV-4), so they
-// are reported.
+// trimmedValue returns the trimmed value of a property. It reports trailing blanks, because the historical platform
+// includes them in the value (DEV-4).
 func (r *reader) tight(p property) (string, source.Span) {
 	text, span := p.value.trimmed()
 	if end := p.value.all().End; end > span.End {
@@ -146,7 +148,8 @@ func (r *reader) tight(p property) (string, source.Span) {
 // legacy reports syntax of version 0.1.
 func (r *reader) legacy(p property) finding { return r.report(diag.XLegacySyntax, p.nameSpan) }
 
-// names is a set of names. It is a slice, because blocks are small and a search is cheaper than hashing.
+// nameSet is a set of names. It uses a slice while it has few names, because blocks are small and a search is cheaper
+// than hashing.
 type names struct {
 	few  []string
 	many map[string]bool

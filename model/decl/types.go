@@ -125,7 +125,7 @@ var (
 	facetProperties     = []string{"children", "exports", "extends"}
 )
 
-// notApplicable reports a property that this kind of block does not have; known are the valid ones.
+// reportNotApplicable reports a property that this kind of block does not have. known lists the valid properties.
 func (r *reader) notApplicable(p property, known []string) {
 	f := r.report(diag.PMPropertyNotAppliable, p.nameSpan, detail(diag.KindName, p.name))
 	value, _ := p.value.trimmed()
@@ -146,7 +146,7 @@ func (r *reader) notApplicable(p property, known []string) {
 	}
 }
 
-// Habit returns the equivalent here of a property that similar languages have.
+// Habit returns advice on what to write instead of a property that comes from a similar language.
 func Habit(name string) (advice diag.Phrase, found bool) {
 	if MeansImports(name) {
 		return needs, true
@@ -155,7 +155,7 @@ func Habit(name string) (advice diag.Phrase, found bool) {
 	return advice, found
 }
 
-// MeansImports reports whether other tools use a property for what imports do here.
+// MeansImports reports whether name is a property that other tools use for the purpose of imports.
 func MeansImports(name string) bool {
 	switch strings.ToLower(strings.NewReplacer("_", "", "-", "").Replace(name)) {
 	case "dependson", "depends", "depend", "dependencies", "dependency", "deps", "requires", "require", "requirements",
@@ -165,7 +165,8 @@ func MeansImports(name string) bool {
 	return false
 }
 
-// habits maps properties of similar languages to an explanation of the equivalent here.
+// adviceByForeignProperty maps the properties of similar languages to an explanation of their equivalent in this
+// language.
 var habits = map[string]diag.Phrase{
 	"image":       diag.Say("set the image of a container in the target.properties of its machine"),
 	"environment": environment,
@@ -184,6 +185,8 @@ var (
 	script      = diag.Say("a component is started by the script scripts/start of its recipe")
 )
 
+// reportIcon reports the legacy property for an icon, with a fix that removes it. In strict mode, it reports the
+// property as not applicable.
 func (r *reader) icon(p property) {
 	if r.strict {
 		r.notApplicable(p, nil)
@@ -227,6 +230,7 @@ func (r *reader) superComponent(p property) model.Ref {
 	return model.Ref{Name: name, Span: span}
 }
 
+// checkSuperName returns true if the name of a super component is valid. Otherwise it adds a finding.
 func (r *reader) superName(name string, span source.Span) bool {
 	switch {
 	case name == "":
@@ -253,7 +257,7 @@ func (r *reader) noInstances(n syntax.Node) {
 	}
 }
 
-// moveToDoc returns the fix that turns a legacy label into a comment.
+// reportLegacyLabel reports a legacy label, with a fix that turns the label into a comment.
 func (r *reader) moveToDoc(c *model.Component, p property) {
 	header := r.wholeLine(c.Header)
 	above := source.Span{Start: header.Start, End: header.Start}

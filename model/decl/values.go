@@ -36,7 +36,8 @@ func (r *reader) references(p property, empty, invalid diag.Code) []model.Ref {
 	return refs
 }
 
-// show returns the span to report for an item of a list. For an empty item it is the comma after or before it.
+// itemSpan returns the span to report for an item of a list. For an empty item, it is the comma after or before the
+// item.
 func (f field) show(piece source.Span) source.Span {
 	if piece.Len() > 0 {
 		return f.at(piece)

@@ -33,7 +33,7 @@ const (
 	Rules
 	Execution
 	REST
-	Extra // X_ codes, which only this tool has
+	Extra // Extra has the X_ codes, which only this tool reports.
 )
 
 // Code is the stable identifier of a kind of finding.
@@ -88,31 +88,31 @@ type Fix struct {
 	// Files are new files. Moves are made after the edits.
 	Files []source.File
 	Moves []source.Move
-	// UTF8 are files to convert to UTF-8; their text stays.
+	// UTF8 lists the files to convert to UTF-8. Their text does not change.
 	UTF8 []string
 }
 
-// Change returns the change of the fix.
+// Change returns the changes to files that the fix makes.
 func (f Fix) Change() source.Change {
 	return source.Change{Edits: f.Edits, Files: f.Files, Moves: f.Moves, UTF8: f.UTF8}
 }
 
-// Problem is one finding. Its sentence comes from the catalogue: see Message.
+// Problem is one finding. Its sentence comes from the catalogue. See Message.
 type Problem struct {
 	Code Code
-	// Place is the place of the finding; zero if the object does not exist (DIA-14).
+	// Place is the place of the finding. It is zero if the object does not exist (DIA-14).
 	Place source.Place
 	// Range is Place in lines and columns, filled in by the loader.
 	Range source.Range
 	// On is the name of the type, or the path of the instance, if there is one.
 	On      string
 	Details []Detail
-	// Reason says what to change, for the sentences that have a place for it.
+	// Reason says what to change. It is used by the sentences that have a {REASON} placeholder.
 	Reason  Phrase
 	Related []Related
 	Fixes   []Fix
-	// Set is the level from the settings of the project or from a profile; zero for the default level of the code
-	// (DIA-41).
+	// Set is the level that the settings of the project or a profile have chosen. Zero means the default level of the
+	// code (DIA-41).
 	Set Setting
 }
 

@@ -25,7 +25,8 @@ type entry struct {
 
 var entries = index()
 
-// index numbers the codes of each family, so that a new one changes one line of the generated table.
+// indexCatalogue returns the entries of the catalogue by code. It also numbers the codes of each family, so that adding
+// a code changes only one line of the generated table.
 func index() map[Code]*entry {
 	m := make(map[Code]*entry, len(catalogue))
 	for i := range catalogue {
@@ -39,7 +40,7 @@ func index() map[Code]*entry {
 	return m
 }
 
-// Lookup returns the entry of a code. An unknown code counts as a severe one of this tool, after all others.
+// Lookup returns the entry of a code. An unknown code counts as a severe code of this tool, and sorts after all others.
 func Lookup(c Code) Info {
 	if e, ok := entries[c]; ok {
 		return e.Info

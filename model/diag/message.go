@@ -42,7 +42,7 @@ func (p Problem) Message(lang Language) string {
 	}
 }
 
-// placeholder returns the first word of capitals in braces. Other braces are plain text.
+// cutPlaceholder splits a text around the first word of capitals in braces. Other braces are plain text.
 func placeholder(text string) (before, kind, after string, found bool) {
 	for i := 0; i < len(text); i++ {
 		if text[i] != '{' {
@@ -59,6 +59,7 @@ func placeholder(text string) (before, kind, after string, found bool) {
 	return text, "", "", false
 }
 
+// placeholderValue returns the text that replaces a placeholder of the given kind in the sentence of the problem.
 func (p Problem) fill(kind string, lang Language) string {
 	if kind == "ON" {
 		return orUnnamed(p.On, lang)

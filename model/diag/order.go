@@ -47,8 +47,8 @@ func SortByCode(list []Problem) {
 	})
 }
 
-// Dedup removes repeated findings: those with the same code, place and details (DIA-2). Without a place, the object of
-// the finding is compared. The list must be sorted.
+// Dedup removes repeated findings, which have the same code, place and details (DIA-2). For findings without a place,
+// it compares the objects that they are about. The list must be sorted.
 func Dedup(list []Problem) []Problem {
 	return slices.CompactFunc(list, func(a, b Problem) bool {
 		return a.Code == b.Code && a.Place == b.Place &&
@@ -68,6 +68,7 @@ func CompareCodes(a, b Code) int {
 		cmp.Compare(x.Number, y.Number), strings.Compare(string(a), string(b)))
 }
 
+// compareProblems orders two problems as DIA-3 requires.
 func compare(a, b *Problem) int {
 	if a.Place.File != b.Place.File {
 		return cmp.Or(
@@ -121,8 +122,8 @@ func fileGroup(file string) int {
 // String returns the text form of DIA-5: file:line:column: level CODE message (detail; detail).
 func (p Problem) String() string { return p.Text(English) }
 
-// Text returns the text form of DIA-5 in a language. Without a place it starts with the level; without details it ends
-// with the sentence.
+// Text returns the text form of DIA-5 in a language. Without a place, the text starts with the level. Without details,
+// it ends with the sentence.
 func (p Problem) Text(lang Language) string {
 	var b strings.Builder
 	if p.Place.File != "" {
@@ -144,8 +145,8 @@ func (p Problem) Text(lang Language) string {
 	return b.String()
 }
 
-// Has reports whether one of the problems has at least a level. With Severe, the application cannot be deployed
-// (DIA-1).
+// Has reports whether one of the problems is at least as serious as level. If a problem is Severe, the application
+// cannot be deployed (DIA-1).
 func Has(list []Problem, level Level) bool {
 	return slices.ContainsFunc(list, func(p Problem) bool { return p.Level() <= level })
 }

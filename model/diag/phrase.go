@@ -40,7 +40,7 @@ func (p Phrase) In(lang Language) string {
 // String returns the phrase in English.
 func (p Phrase) String() string { return p.In(English) }
 
-// DidYouMean returns a question with up to three names that a misspelt one may stand for (DIA-45).
+// DidYouMean returns a question that offers up to three names which a misspelt name may stand for (DIA-45).
 func DidYouMean(names []string) Phrase {
 	switch len(names) {
 	case 1:
@@ -51,7 +51,7 @@ func DidYouMean(names []string) Phrase {
 	return Say("did you mean %s, %s or %s?", names[:3]...)
 }
 
-// maxListed is the number of names that oneOf lists.
+// maxListed is the number of names that listValidNames lists.
 const maxListed = 20
 
 // oneOf returns a phrase that lists the names that are valid in place of an unknown one.
@@ -77,7 +77,8 @@ func oneOf(known []string) Phrase {
 	return Say("known names: %s", strings.Join(names, ", "))
 }
 
-// Suggestion returns DidYouMean for the names that are similar to an unknown one, or else lists the known names.
+// Suggestion returns DidYouMean for the similar names if there are any. Otherwise it returns a phrase that lists the
+// known names.
 func Suggestion(similar, known []string) Phrase {
 	if len(similar) > 0 {
 		return DidYouMean(similar)

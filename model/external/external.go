@@ -1,7 +1,8 @@
 // Package external replaces bindings of an application by services that exist elsewhere (MOD-119).
 //
-// The result is an ordinary model. Each machine with a consumer gets a stand-in for the binding: an instance without a
-// recipe, which exports the values of a URL to that machine only. So no machine depends on another one for them.
+// The result is an ordinary model. Each machine with a consumer gets a stand-in for the binding. A stand-in is an
+// instance without a recipe that exports the values of a URL to its own machine only, so no machine depends on another
+// machine for these values.
 package external
 
 import (
@@ -39,14 +40,15 @@ func isBinding(app *model.Application, path string, i *model.Instance) bool {
 	return at >= 0 && strings.Contains(exports[at].Value.Text, "://")
 }
 
-// Check returns why a URL cannot replace the binding at a path, which is one of Bindings; the zero value if it can.
+// Check returns the reason why a URL cannot replace the binding at path, or the zero value if it can. path must be one
+// of Bindings.
 func Check(app *model.Application, path, url string) diag.Phrase {
 	_, reason := parseURL(url, schemesOf(app, path, model.Find(app.Instances, path)))
 	return reason
 }
 
-// Apply returns an application as it runs in an environment: with its values of variables, then its URLs. The text of
-// an error continues "the environment NAME".
+// Apply returns an application as it runs in an environment. It first applies the environment's variable values, then
+// its URLs. The text of an error is worded to follow "the environment NAME".
 func Apply(
 	app *model.Application, values, urls map[string]string,
 ) (with *model.Application, notes []string, err error) {
@@ -63,8 +65,9 @@ func Apply(
 	return with, notes, nil
 }
 
-// Bind returns an application in which URLs, by path, replace bindings. Servers and machines that were only there for
-// these are left out, with the scheduled jobs that name them. The notes say so, for a plan. app does not change.
+// Bind returns an application in which bindings are replaced by URLs, which are keyed by the path of the binding.
+// Servers and machines that existed only for these bindings are left out, as are the scheduled jobs that name them. The
+// notes describe these omissions for a plan. app is not changed.
 func Bind(app *model.Application, urls map[string]string) (with *model.Application, notes []string, err error) {
 	if len(urls) == 0 {
 		return app, nil, nil
@@ -110,7 +113,8 @@ func Bind(app *model.Application, urls map[string]string) (with *model.Applicati
 	return &changed, notes, nil
 }
 
-// addStandIns gives a stand-in for a binding to each root that has a consumer. It replaces graph and instances of app.
+// addStandIns adds a stand-in for a binding to each root instance that has a consumer. It replaces the graph and the
+// instances of app.
 func addStandIns(app *model.Application, path string, binding *model.Instance, values map[string]string) {
 	g := app.Graph
 	c := standInType(g, path, g.Component(binding.Component), values)
@@ -124,7 +128,7 @@ func addStandIns(app *model.Application, path string, binding *model.Instance, v
 	consumers := append(model.Consumers(g, binding), model.StandInMark)
 	overrides = append(overrides, model.Override{Name: model.ForProperty, Value: strings.Join(consumers, ", ")})
 
-	hosts := map[string]bool{} // the components of these roots
+	hosts := map[string]bool{} // These are the components of those root instances.
 	for _, root := range consumerRoots(app, binding) {
 		name := unusedName(standInName(binding, values), func(name string) bool {
 			return model.Find(root.Children, name) != nil
@@ -152,8 +156,8 @@ func addStandIns(app *model.Application, path string, binding *model.Instance, v
 	app.Graph = model.NewGraph(components, g.Facets()).WithPolicies(g.Policies())
 }
 
-// standInType returns the component of the stand-ins for a binding. The values are its defaults, so that a plan
-// restarts the instances for other ones.
+// standInType returns the component of the stand-ins for a binding. The values become its defaults, so that a plan
+// restarts the instances when the values change.
 func standInType(g *model.Graph, path string, binding *model.Component, values map[string]string) *model.Component {
 	name := unusedName("External"+asName(path), func(name string) bool {
 		return g.Component(name) != nil || g.Facet(name) != nil
@@ -166,7 +170,7 @@ func standInType(g *model.Graph, path string, binding *model.Component, values m
 		}
 	}
 
-	for _, imp := range g.Imports(binding) { // only its recipes needed them
+	for _, imp := range g.Imports(binding) { // Only the recipes of the binding needed these imports.
 		imp.Optional = true
 		c.Imports = append(c.Imports, imp)
 	}
@@ -229,14 +233,15 @@ func consumerRoots(app *model.Application, binding *model.Instance) []*model.Ins
 	return slices.DeleteFunc(slices.Clone(app.Instances), func(root *model.Instance) bool { return !needed[root.Name] })
 }
 
-// satisfies reports whether an instance exports the prefix of an import of its own application.
+// satisfiesImport reports whether an instance exports the prefix of an internal import.
 func satisfies(g *model.Graph, i *model.Instance, imp model.Import) bool {
 	return !imp.External && slices.ContainsFunc(g.Exports(g.Component(i.Component)), func(v model.Variable) bool {
 		return strings.HasPrefix(v.Name, imp.Prefix+".")
 	})
 }
 
-// replaced returns instances in which another one is at a path; nil removes it. The given ones do not change.
+// withInstanceReplaced returns the instances with the instance at path replaced by with, or removed if with is nil. The
+// given instances are not changed.
 func replaced(list []*model.Instance, path string, with *model.Instance) []*model.Instance {
 	name, rest, deeper := strings.Cut(path[1:], "/")
 	at := slices.IndexFunc(list, func(i *model.Instance) bool { return i.Name == name })

@@ -11,12 +11,13 @@ import (
 	"github.com/roboconf/workbench/model/rollout"
 )
 
-// unusedAbove returns the highest instance that was only there for a removed binding; "" for none. That is its server
-// if it has no binding left, or an ancestor that has nothing else.
+// highestUnusedAncestor returns the path of the highest instance that existed only for a removed binding, or "" if
+// there is none. That is the server of the binding if it has no binding left, or an ancestor that contains nothing
+// else.
 func unusedAbove(app *model.Application, binding string) (top string) {
 	for at := model.Parent(binding); at != ""; at = model.Parent(at) {
 		i := model.Find(app.Instances, at)
-		if i == nil { // it has left with another binding
+		if i == nil { // The instance was already removed together with another binding.
 			return ""
 		}
 
@@ -32,8 +33,8 @@ func unusedAbove(app *model.Application, binding string) (top string) {
 	return top
 }
 
-// needed reports whether a tree has an instance with the property "for", or one that an instance outside must import
-// from.
+// isSubtreeNeeded reports whether a tree has an instance with the property "for", or an instance that an instance
+// outside the tree must import from.
 func needed(app *model.Application, at string, top *model.Instance) bool {
 	g := app.Graph
 	var imports []model.Import
@@ -79,8 +80,8 @@ func dropJobs(app *model.Application, absent []string) (files []string) {
 	return files
 }
 
-// dropRolloutLines removes the lines about types that have lost all instances, because no plan could keep a line such
-// as "at least 1 Database". It returns them.
+// dropRolloutLines removes the rollout lines about types that have lost all their instances, because no plan could
+// satisfy a line such as "at least 1 Database". It returns the removed lines.
 func dropRolloutLines(app, before *model.Application) []rollout.Line {
 	at := slices.IndexFunc(app.Scripts, rollout.IsScript)
 	if at < 0 {
@@ -96,7 +97,7 @@ func dropRolloutLines(app, before *model.Application) []rollout.Line {
 
 const commandsExt = ".commands"
 
-// instructions returns the instructions of a script as they are written; nil if it is no command.
+// scriptInstructions returns the instructions of a script as they are written, or nil if the script is not a command.
 func instructions(s model.Script) (list []*command.Instruction) {
 	name, ok := strings.CutSuffix(path.Base(s.Name), commandsExt)
 	if !ok {

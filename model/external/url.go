@@ -11,7 +11,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// defaultPorts are the ports of URLs without one, as the registry of service names of IANA has them. Redis uses the
+// defaultPorts maps URL schemes to their default ports, as listed in IANA's registry of service names. Redis uses the
 // same port with TLS.
 var defaultPorts = map[string]string{
 	"postgresql": "5432", "postgres": "5432", "mysql": "3306", "redis": "6379", "rediss": "6379", "memcached": "11211",
@@ -21,7 +21,7 @@ var defaultPorts = map[string]string{
 // parseURL returns the values that a URL gives to the variables of a binding, by local name, or why it is refused. No
 // reason repeats the URL, because it may contain a password.
 func parseURL(text string, schemes []string) (values map[string]string, reason diag.Phrase) {
-	// net/url refuses braces, so a word stands for each reference to a secret meanwhile.
+	// net/url refuses braces, so each reference to a secret is temporarily replaced by a word.
 	word := "secret"
 	refs := []string(nil)
 	for strings.Contains(text, word) {
@@ -69,8 +69,8 @@ func parseURL(text string, schemes []string) (values map[string]string, reason d
 	}, diag.Phrase{}
 }
 
-// schemesOf returns the schemes that can replace a binding, its own first. The others are that with TLS, and the
-// narrowest facets, such as postgres.
+// schemesOf returns the URL schemes that can replace a binding. The binding's own scheme comes first, followed by its
+// TLS variant and by the narrowest facets of the binding, such as postgres.
 func schemesOf(app *model.Application, path string, i *model.Instance) []string {
 	g := app.Graph
 	exports := model.ResolvedExports(g, path, i, "", model.FinderOf(app.Instances))

@@ -18,12 +18,15 @@ type VolumeKind uint8
 
 // The kinds of volumes.
 const (
-	Anonymous VolumeKind = iota // in a volume of its machine, which is filled from the image
-	Named                       // in a volume that the components of the application share
-	Bind                        // on the host
+	// Anonymous files are in a volume of their machine, which is filled from the image.
+	Anonymous VolumeKind = iota
+	// Named files are in a volume that the components of the application share.
+	Named
+	// Bind files are on the host.
+	Bind
 )
 
-// SubpathOption begins the option of a Volume that has its Subpath.
+// SubpathOption is the prefix of the volume option that sets Volume.Subpath.
 const SubpathOption = "subpath="
 
 // Volume is an item of KeyVolumes.
@@ -35,8 +38,9 @@ type Volume struct {
 	// Subpath is the folder in a Named volume that is mounted; "" for the whole volume.
 	Subpath  string
 	ReadOnly bool
-	NoCopy   bool // a new volume is not filled from the image
-	// Definition is that of a Named volume. Only MountIn and Mounts set it.
+	// NoCopy means that a new volume is not filled from the image.
+	NoCopy bool
+	// Definition describes a Named volume. Only MountIn and Mounts set it.
 	Definition *VolumeDefinition
 }
 
@@ -46,7 +50,8 @@ var (
 	errWeb    = i18n.Errorf("is not PORT[/PATH], such as 8000 or 8000/health")
 	// volumeName matches the names that engines accept.
 	volumeName = regexp.MustCompile(`^[a-zA-Z0-9][a-zA-Z0-9_.-]*$`)
-	// volumeOptions are those of the Compose specification (services, volumes, short syntax) and of docker run.
+	// volumeOptions are the options that the Compose specification (services, volumes, short syntax) and docker run
+	// accept.
 	volumeOptions = strings.Fields("ro rw z Z nocopy cached delegated consistent shared rshared slave rslave private rprivate")
 )
 
@@ -151,8 +156,8 @@ var (
 	errForward  = i18n.Errorf("is not PORT:HOST:PORT, such as 5432:db:5432")
 )
 
-// ParseForward parses an item of KeyLocalhost: a port of localhost in the container, and the HOST:PORT that it leads
-// to.
+// ParseForward parses an item of KeyLocalhost. It returns a port of localhost in the container, and the HOST:PORT that
+// this port is forwarded to.
 func ParseForward(text string) (port uint16, to string, err error) {
 	m := forwardForm.FindStringSubmatch(text)
 	if m == nil {

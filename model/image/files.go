@@ -8,11 +8,12 @@ import (
 )
 
 var (
-	// plainFileWords end the usual names of folders whose files are written once, or appended to.
+	// plainFileWords are the last words of the usual names of folders whose files are written once, or only appended
+	// to.
 	plainFileWords = strings.Fields(`
 		upload uploads uploaded media mediafiles attachment attachments avatars images img photos pictures thumbnails
 		documents downloads static staticfiles assets public log logs tmp modules`)
-	// genericWords may follow those, as in media_volume.
+	// genericWords may follow one of plainFileWords, as in media_volume.
 	genericWords  = strings.Fields("data files volume vol dir folder root store storage")
 	databaseWords = strings.Fields("db database sqlite pg pgdata postgres postgresql mysql mariadb mongo mongodb redis")
 )

@@ -1,7 +1,7 @@
 // Package image reads the keys of recipe.properties that make a component a container image.
 //
-// The keys mean what those of a Compose service mean. Values are kept as written: ${NAME} stands for a variable of the
-// shell or of .env, and $$ for a dollar sign. Package build replaces them when a plan is made.
+// The keys have the same meaning as the keys of a Compose service. Values are kept as written: ${NAME} stands for a
+// variable of the shell or of .env, and $$ for a dollar sign. Package build replaces them when a plan is made.
 package image
 
 import (
@@ -42,15 +42,18 @@ const (
 
 // The keys of the program.
 const (
-	KeyEntrypoint          = "entrypoint"
-	KeyCommand             = "command"
-	KeyWorkdir             = "workdir"
-	KeyUser                = "user"
-	KeyEnv                 = "env."
-	KeyEnvFiles            = "env-files"
-	KeyVariableFiles       = "variable-files" // for ${NAME}, after the shell and .env; the first one that has it counts
-	KeyEnvPass             = "env-pass"
-	KeyEnvLiteral          = "env-literal" // variables of KeyEnv in which {{name}} is text
+	KeyEntrypoint = "entrypoint"
+	KeyCommand    = "command"
+	KeyWorkdir    = "workdir"
+	KeyUser       = "user"
+	KeyEnv        = "env."
+	KeyEnvFiles   = "env-files"
+	// KeyVariableFiles lists the files in which ${NAME} is looked up after the shell and .env. The first file that has
+	// the variable counts.
+	KeyVariableFiles = "variable-files"
+	KeyEnvPass       = "env-pass"
+	// KeyEnvLiteral lists the variables of KeyEnv in which {{name}} is plain text.
+	KeyEnvLiteral          = "env-literal"
 	KeyStopSignal          = "stop-signal"
 	KeyTTY                 = "tty"
 	KeyStdin               = "stdin"
@@ -94,8 +97,9 @@ const (
 	// NoHealth is the value of KeyHealth that turns the check of the image off.
 	NoHealth = "none"
 
-	// The values of KeyBuildFiles: what the ignore file of the Dockerfile leaves, which is the default, or what git
-	// sees. FilesProject is the first without the files of a model in the same folder, which FilesGit leaves out too.
+	// These are the values of KeyBuildFiles. FilesDocker, the default, selects the files that the ignore file of the
+	// Dockerfile does not exclude. FilesGit selects the files that git sees. FilesProject is like FilesDocker, but
+	// leaves out the files of a model in the same folder, as FilesGit does too.
 	FilesDocker  = "dockerignore"
 	FilesGit     = "git"
 	FilesProject = "project"
@@ -119,7 +123,7 @@ const (
 
 // Spec has the settings of a component that is an image.
 type Spec struct {
-	// File is the recipe.properties that has them, relative to the application.
+	// File is the recipe.properties file that has the settings, relative to the application.
 	File string
 	// Values are all valid values of that file, by key.
 	Values map[string]string
@@ -153,7 +157,8 @@ func SpecOf(file string, v *properties.Values) *Spec {
 	return s
 }
 
-// isData reports whether the value of a key reaches the program as it is, so that its last line end counts.
+// isVerbatimKey reports whether the value of a key reaches the program unchanged, so that its last line end is
+// significant.
 func isData(key string) bool {
 	return strings.HasPrefix(key, KeyEnv) || strings.HasPrefix(key, KeyFile) || strings.HasPrefix(key, KeyBuildArg) ||
 		strings.HasPrefix(key, KeyLabel)
@@ -202,7 +207,7 @@ func (s *Spec) SameImage(other *Spec) bool {
 		maps.Equal(s.Family(KeyBuild+"."), other.Family(KeyBuild+"."))
 }
 
-// IsInteractive reports whether a name is a usual one for a process that users start by hand.
+// IsInteractive reports whether a process name is commonly used for a process that users start by hand.
 func IsInteractive(process string) bool {
 	const names = "console dbconsole shell dbshell bash repl irb tinker rake"
 	return slices.Contains(strings.Fields(names), strings.ToLower(process))

@@ -62,7 +62,8 @@ func IsKey(name string) bool {
 	})
 }
 
-// unlessVariable accepts a value with a variable, because it is only known when a plan is made.
+// unlessVariable returns a type that accepts any value with a variable, because such a value is only known when a plan
+// is made. Other values are checked by t.
 func unlessVariable(t properties.Type) properties.Type {
 	return func(value string) (string, *properties.Invalid) {
 		if strings.Contains(value, "$") && !strings.HasPrefix(value, `["`) {
@@ -76,6 +77,7 @@ func invalid(reason diag.Phrase) (string, *properties.Invalid) {
 	return "", &properties.Invalid{Reason: reason}
 }
 
+// listOf returns the type of a list whose items have the type t. Items with a variable are always accepted.
 func each(t properties.Type) properties.Type {
 	return func(value string) (string, *properties.Invalid) {
 		for _, item := range Items(value) {
@@ -94,8 +96,8 @@ func word(value string) (string, *properties.Invalid) {
 	return value, nil
 }
 
-// words accepts a command: a line that is split like one of a shell, or an Array. A line may begin with the program
-// "[".
+// commandType accepts a command, which is either a line that is split as a shell would split it, or an Array. A line
+// may begin with the program "[".
 func words(value string) (string, *properties.Invalid) {
 	if _, ok := Array(value); !ok && strings.HasPrefix(value, `["`) {
 		return invalid(diag.Say("write a JSON array of strings, such as %s", `["python", "app.py"]`))
@@ -110,6 +112,7 @@ func folder(value string) (string, *properties.Invalid) {
 	return value, nil
 }
 
+// prefixedType returns the type of the values that begin with one of the given prefixes.
 func source(kinds ...string) properties.Type {
 	return func(value string) (string, *properties.Invalid) {
 		if !slices.ContainsFunc(kinds, func(kind string) bool { return strings.HasPrefix(value, kind) }) {

@@ -32,13 +32,14 @@ func LabFiles(value string) (paths []string) {
 
 var interpolation = regexp.MustCompile(`\$\$|\$\{?(\w+)`)
 
-// Interpolates reports whether the settings ask for a variable of the user: as ${NAME}, or by its name.
+// Interpolates reports whether the settings use a variable from the user's environment, either as ${NAME} or by its
+// bare name.
 func (s *Spec) Interpolates(name string) bool { return s.InterpolatedNames()[name] }
 
 // InterpolatedNames returns the set of the names for which Interpolates is true.
 func (s *Spec) InterpolatedNames() map[string]bool {
 	names := map[string]bool{}
-	for _, value := range s.Values { // any order: the result is a set
+	for _, value := range s.Values { // The order does not matter, because the result is a set.
 		if name, found := strings.CutPrefix(value, FromVariable); found {
 			names[name] = true
 		}

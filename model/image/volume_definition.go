@@ -19,7 +19,8 @@ const KeyVolume = "volume."
 // LabelSharedData lists the folders of a container that other containers may write too, separated by commas.
 const LabelSharedData = "roboconf.shared-data"
 
-// The properties of a machine that hold a VolumeDefinition. Each driver option has its own, because it may be sealed.
+// These are the machine properties that hold a VolumeDefinition. Each driver option has a property of its own, because
+// it may be sealed.
 const (
 	// VolumePrefix is followed by the name of the volume.
 	VolumePrefix = "docker.volume."
@@ -33,7 +34,7 @@ const DeviceOption = "device"
 // VolumeDefinition says where a named volume has its data, as an entry of the top-level volumes of a Compose file does.
 // The zero value stands for a plain volume that belongs to the deployment.
 type VolumeDefinition struct {
-	// Name is the exact name of the volume in the engine; "" for one that is named after the deployment.
+	// Name is the exact name of the volume in the engine. It is "" for a volume that is named after the deployment.
 	Name string
 	// External means that the volume Name must exist, and is never created.
 	External bool
@@ -64,7 +65,7 @@ func ParseVolumeDefinition(name string, items []string) (VolumeDefinition, error
 	return d, nil
 }
 
-// set applies an item, and reports whether it is valid.
+// applyItem sets the field that an item of KeyVolume names. It returns false if the item is invalid.
 func (d *VolumeDefinition) set(item string) bool {
 	key, value, hasValue := strings.Cut(item, "=")
 	option, isOption := strings.CutPrefix(key, "option.")
@@ -94,7 +95,7 @@ func (d *VolumeDefinition) setOption(name, value string) {
 	d.Options[name] = value
 }
 
-// Items is the inverse of ParseVolumeDefinition.
+// Items returns the definition as items of KeyVolume. It is the inverse of ParseVolumeDefinition.
 func (d VolumeDefinition) Items() []string {
 	var items []string
 	add := func(key, value string) {
@@ -132,7 +133,7 @@ func (d VolumeDefinition) BindPath() string {
 	return d.Options[DeviceOption]
 }
 
-// Properties returns the properties of a machine for the volume with a name; none for a plain volume.
+// Properties returns the machine properties that define the named volume. A plain volume has none.
 func (d VolumeDefinition) Properties(name string) map[string]string {
 	all := map[string]string{}
 	for option, value := range d.Options {
@@ -148,7 +149,8 @@ func (d VolumeDefinition) Properties(name string) map[string]string {
 	return all
 }
 
-// VolumeDefinitionIn is the inverse of VolumeDefinition.Properties.
+// VolumeDefinitionIn reads the definition of the named volume from the properties of a machine. It is the inverse of
+// VolumeDefinition.Properties.
 func VolumeDefinitionIn(machine map[string]string, name string) (VolumeDefinition, error) {
 	items := Items(machine[VolumePrefix+name])
 	for _, key := range slices.Sorted(maps.Keys(machine)) {
@@ -208,7 +210,8 @@ func MountIn(machine map[string]string, key string) (Volume, error) {
 // volumeDefinition is the type of KeyVolume.
 func volumeDefinition(value string) (string, *properties.Invalid) {
 	for _, item := range Items(value) {
-		if !strings.Contains(item, "$") && !new(VolumeDefinition).set(item) { // a plan checks those with variables
+		// Items with variables are checked when a plan is made.
+		if !strings.Contains(item, "$") && !new(VolumeDefinition).set(item) {
 			return invalid(diag.Say("begin with one of %s", "external name= driver= option.KEY= copy-from="))
 		}
 	}

@@ -7,7 +7,8 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// The keys that say what a save does in a lab, as develop.watch of Compose. Each is followed by the name of a rule.
+// These keys say what happens in a lab when a file is saved, like develop.watch of Compose. Each is followed by the
+// name of a rule.
 const (
 	KeyWatch        = "watch." // see ParseWatch
 	KeyWatchInclude = "watch-include."
@@ -15,7 +16,7 @@ const (
 	KeyWatchExec    = "watch-exec."
 )
 
-// KeyWatchSetup lets a save restart a program although that runs its start script again.
+// KeyWatchSetup allows saving a file to restart a program, although the restart runs its start script again.
 const KeyWatchSetup = "watch-setup"
 
 // WatchAction is an action of the Compose Develop Specification, or WatchNothing.
@@ -31,7 +32,7 @@ const (
 	WatchNothing     WatchAction = "ignore"
 )
 
-// Copies reports whether the action needs a target.
+// Copies reports whether the action copies files into the container, and therefore needs a target.
 func (a WatchAction) Copies() bool {
 	return a == WatchSync || a == WatchSyncRestart || a == WatchSyncExec
 }
@@ -39,8 +40,11 @@ func (a WatchAction) Copies() bool {
 // Watch is a value of KeyWatch.
 type Watch struct {
 	Action WatchAction
-	Path   string // on this host
-	Target string // in the container, from the folder of the program; "" unless the action copies
+	// Path is a path on this host.
+	Path string
+	// Target is a path in the container, relative to the folder of the program. It is "" unless the action copies
+	// files.
+	Target string
 }
 
 // ParseWatch reads "ACTION PATH", or "ACTION PATH:TARGET" for an action that copies.

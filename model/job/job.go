@@ -22,13 +22,14 @@ const (
 
 // The keys of a file (SCH-2).
 const (
-	KeyName        = "job-name"
-	KeyCommand     = "command-file-name"
-	KeyCron        = "cron"
-	KeyZone        = "time-zone"
-	KeyCatchUp     = "catch-up"
-	KeyEnabled     = "enabled"
-	KeyApplication = "application-name" // of historical files; the folder says it
+	KeyName    = "job-name"
+	KeyCommand = "command-file-name"
+	KeyCron    = "cron"
+	KeyZone    = "time-zone"
+	KeyCatchUp = "catch-up"
+	KeyEnabled = "enabled"
+	// KeyApplication appears in historical files. The folder of the file already determines the application.
+	KeyApplication = "application-name"
 )
 
 // Keys are all keys, required ones first.
@@ -57,12 +58,15 @@ var schema = properties.Schema{Filled: true, Keys: []properties.Key{
 
 // Job is a command that runs at certain times.
 type Job struct {
-	ID       string // the path of its file in Dir, without extension
-	Name     string
-	Command  string // without extension
+	// ID is the path of the job's file in Dir, without extension.
+	ID   string
+	Name string
+	// Command is the name of the command, without extension.
+	Command  string
 	Schedule *cron.Schedule
-	CatchUp  bool // if runs were missed while the manager was down, the last one takes place later
-	Enabled  bool
+	// CatchUp means that if runs were missed while the manager was down, the last missed run takes place later.
+	CatchUp bool
+	Enabled bool
 }
 
 // File is a parsed job file, valid or not.
@@ -70,7 +74,8 @@ type File struct {
 	Job
 	Keys   *properties.File
 	Faults []Fault
-	// Problems are the findings about its keys and the form of its values. Faults starts with the same ones.
+	// Problems are the findings about the keys of the file and the syntax of its values. Faults begins with the same
+	// findings.
 	Problems []diag.Problem
 	// CommandAt is the place of the command; it is empty if the file names none.
 	CommandAt source.Span
@@ -78,8 +83,9 @@ type File struct {
 
 // Fault is a mistake in a file.
 type Fault struct {
-	Code     diag.Code
-	At       source.Span // empty for a missing key
+	Code diag.Code
+	// At is empty for a missing key.
+	At       source.Span
 	Word     string      // the wrong word, or the missing key
 	Expected []string    // the valid words, if there is a fixed set
 	Reason   diag.Phrase // why a time is not valid
@@ -111,7 +117,7 @@ func IDOf(file string) (string, bool) {
 // does not switch it off.
 func Parse(id, text string) *File { return ParseFile(Dir+"/"+id+Ext, id, text) }
 
-// ParseFile is Parse with the path that the findings name.
+// ParseFile is like Parse, but takes the path that the findings name.
 func ParseFile(name, id, text string) *File {
 	f := &File{Job: Job{ID: id}, Keys: properties.Parse(text)}
 	v := schema.Read(name, f.Keys)

@@ -32,6 +32,7 @@ func PlainName(display string) string {
 
 var withoutAccent = accents()
 
+// buildAccentTable returns a map from each accented Latin letter to its plain letter.
 func accents() map[rune]rune {
 	letters := map[rune]string{
 		'A': "ÀÁÂÃÄÅĀĂĄǍǞǠǺȀȂȦḀẠẢẤẦẨẪẬẮẰẲẴẶ", 'a': "àáâãäåāăąǎǟǡǻȁȃȧḁạảấầẩẫậắằẳẵặ",

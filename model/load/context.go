@@ -10,8 +10,9 @@ import (
 	"github.com/roboconf/workbench/model/packages"
 )
 
-// contextOf returns the context of a build that leaves out the files of the model; "" for any other.
-// It is "." for a context such as packages/web, whose files only Owns tells from those of the model.
+// buildContextOf returns the context folder of a build that leaves out the files of the model, or "" for any other
+// build. It returns "." for a context such as packages/web, whose files only Owns can distinguish from the files of the
+// model.
 func contextOf(value func(key string) string) string {
 	dir := sourceOf(value(image.KeyBuild))
 	files := value(image.KeyBuildFiles)
@@ -28,10 +29,10 @@ func contextOf(value func(key string) string) string {
 	return dir
 }
 
-// projects returns the folders whose files are no part of the model: GitSources, and the contexts of builds.
+// projectDirs returns the folders whose files are not part of the model: GitSources, and the contexts of builds.
 func (r *Result) projects() []string {
 	list := r.GitSources()
-	for _, s := range r.Images { // any order: callers only search the list
+	for _, s := range r.Images { // The order does not matter, because callers only search the list.
 		if dir := contextOf(func(key string) string { return s.Values[key] }); dir != "" {
 			list = append(list, dir)
 		}
@@ -39,16 +40,17 @@ func (r *Result) projects() []string {
 	return list
 }
 
-// SharesFolder reports whether files in the folder of the model may be those of a project, see Stored.
+// SharesFolder reports whether files in the folder of the model may belong to a project instead. See Stored.
 func (r *Result) SharesFolder() bool { return len(r.projects()) > 0 }
 
-// OwnPaths returns the files of which Owns is true. A folder stands for its files if it has no others. fsys is the
-// folder of the model.
+// OwnPaths returns the files for which Owns is true. A folder that has only such files is returned in place of its
+// files. fsys is the folder of the model.
 func (r *Result) OwnPaths(fsys fs.FS) []string {
 	paths, _ := r.ownPaths(fsys, ".")
 	return paths
 }
 
+// ownPaths implements OwnPaths for one folder. whole reports whether the model owns everything in that folder.
 func (r *Result) ownPaths(fsys fs.FS, dir string) (paths []string, whole bool) {
 	entries, err := fs.ReadDir(fsys, dir)
 	whole = err == nil

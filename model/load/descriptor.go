@@ -31,7 +31,7 @@ var legacyKeys = map[string][]string{
 	KeyDSL:         {"application-dsl-id"},
 }
 
-// Key returns the entry for a key: that of the current name, otherwise that of the legacy name (MOD-22).
+// Key returns the entry for a key under its current name, or else under its legacy name (MOD-22).
 func (p *Properties) Key(key string) (Entry, bool) {
 	for _, k := range append([]string{key}, legacyKeys[key]...) {
 		if e, ok := p.Find(k); ok {
@@ -53,8 +53,8 @@ func (l *loader) looksLikeRecipe() bool {
 	})
 }
 
-// describeRecipe generates the descriptor of a recipe. The entry file is main.graph, otherwise the only graph file of
-// the folder, otherwise the first one (DEV-35).
+// generateRecipeDescriptor generates the descriptor of a reusable recipe. The entry file is main.graph, or else the
+// only graph file of the folder, or else the first graph file (DEV-35).
 func (l *loader) describeRecipe() {
 	const generated = "generated"
 	d := &l.App.Descriptor
@@ -144,7 +144,7 @@ func (l *loader) readDescriptor(name string) {
 	}
 }
 
-// Describe reads the meaning of a descriptor.
+// Describe converts the properties of a descriptor file into a model.Descriptor.
 func Describe(p *Properties) model.Descriptor {
 	value := func(key string) string {
 		e, _ := p.Key(key)

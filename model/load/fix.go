@@ -6,9 +6,9 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// Suggest adds the names that are similar to a misspelt one: as a fix if there is exactly one, otherwise as related
-// places (DIA-45, DIA-47). If none is similar, it lists the known names.
-// known is nil to make no suggestions; see Guesses.
+// Suggest adds to a finding the names that are similar to a misspelt word: as a fix if there is exactly one, otherwise
+// as related places (DIA-45, DIA-47). If no name is similar, it lists the known names. If known is nil, it makes no
+// suggestions. See Guesses.
 func Suggest(p *diag.Problem, word string, known *near.Known, at source.Place) {
 	var names, all []string
 	if known != nil {
@@ -18,6 +18,8 @@ func Suggest(p *diag.Problem, word string, known *near.Known, at source.Place) {
 	propose(p, word, names, all, at)
 }
 
+// addSuggestion adds the similar names to a finding, or else all names. If exactly one name is similar, it also adds a
+// fix that uses that name.
 func propose(p *diag.Problem, word string, names, all []string, at source.Place) {
 	p.Related = append(p.Related, diag.Related{Place: at, Message: diag.Suggestion(names, all), Exact: true})
 	if len(names) == 1 && !at.IsZero() {
@@ -30,10 +32,10 @@ func propose(p *diag.Problem, word string, names, all []string, at source.Place)
 // has all guesses left.
 type Guesses struct{ made int }
 
-// maxGuesses is more than a user will read.
+// maxGuesses is the limit of Guesses. It is more than a user will read.
 const maxGuesses = 200
 
-// Among returns the names to compare with; nil if the limit is reached.
+// Among uses up one guess and returns known. If the limit is reached, it returns nil.
 func (g *Guesses) Among(known *near.Known) *near.Known {
 	g.made++
 	if g.made > maxGuesses {
@@ -48,7 +50,8 @@ func (g *Guesses) Left() bool { return g.made < maxGuesses }
 // maxBeside is the maximum number of related places of the same kind.
 const maxBeside = 16
 
-// others returns the first places of a list as related places of a finding, without the place of the finding itself.
+// otherPlaces returns the first places of a list as related places of a finding, leaving out the place of the finding
+// itself.
 func others(all []source.Place, own source.Place, message diag.Phrase) (beside []diag.Related) {
 	for _, at := range all {
 		if at != own && len(beside) < maxBeside {

@@ -45,14 +45,16 @@ type Successor interface {
 
 // Lister is a file system that finds its files faster than fs.WalkDir does.
 type Lister interface {
-	// List returns all files below root in any order, without hidden ones. Most of those below needed will be read.
+	// List returns all files below root in any order, without hidden ones. The caller will read most of the files below
+	// the folder needed.
 	List(root, needed string) []string
 }
 
 // folder is the folder of a project in a file system.
 type folder struct {
 	fsys fs.FS
-	base string // "" or "src/main/model"
+	// base is "" or "src/main/model".
+	base string
 }
 
 func openFolder(fsys fs.FS) folder {
@@ -63,8 +65,8 @@ func openFolder(fsys fs.FS) folder {
 	return f
 }
 
-// Model returns the folder of the application in a file system: that of the model in a Maven project (MOD-11), else all
-// of it.
+// Model returns the folder of the application in a file system. In a Maven project this is the folder of the model
+// (MOD-11), otherwise it is the whole file system.
 func Model(fsys fs.FS) (fs.FS, error) {
 	if base := openFolder(fsys).base; base != "" {
 		return fs.Sub(fsys, base)
@@ -93,8 +95,8 @@ func (f folder) hasDir(name string) bool {
 	return err == nil && info.IsDir()
 }
 
-// exists is also true for directories, and for files that cannot be accessed: reading them then returns a more precise
-// error.
+// exists reports whether a file exists. It is also true for directories, and for files that cannot be accessed, because
+// reading them then returns a more precise error.
 func (f folder) exists(name string) bool {
 	_, err := fs.Stat(f.fsys, name)
 	return err == nil || errors.Is(err, fs.ErrPermission)
@@ -108,7 +110,7 @@ func (f folder) read(name string) (string, error) {
 	return text, err
 }
 
-// written is read with the form of the file.
+// readWithForm returns the text of a file, and the form in which the text is stored on disk.
 func (f folder) written(name string) (string, textfile.Form, error) {
 	text, form, err := textfile.Read(f.fsys, name)
 	if err == nil && form.Encoding == textfile.Binary {
@@ -119,14 +121,17 @@ func (f folder) written(name string) (string, textfile.Form, error) {
 
 // listing is the list of files of a folder.
 type listing struct {
-	given  []string // the list of a Snapshot: if it is the same slice, no file was added or removed
-	all    []string // sorted by file name (MOD-12)
+	// snapshotPaths is the list that a Snapshot returned. If a later list is the same slice, no file was added or
+	// removed.
+	given []string
+	// all is sorted by file name (MOD-12).
+	all    []string
 	inside map[string][]string
-	// models are the graph and instances files of all, scripts the files of the small languages.
+	// models are the graph and instances files in all. scripts are the command, rule, probe and job files in all.
 	models, scripts []string
 	// configured are the folders of graph/ that have a recipe.properties or a run script, sorted.
 	configured []string
-	// folded maps each name in lower case to the first file with it.
+	// byLowerName returns a map from each name in lower case to the first file with that name.
 	folded   func() map[string]string
 	packaged packaged
 }
@@ -153,7 +158,7 @@ func (f folder) list(old *listing) *listing {
 	sortByFileName(n.all)
 	n.inside = f.resources(n.all)
 	n.packaged = f.listPackages(n.all)
-	for dir, files := range n.inside { // sorted below
+	for dir, files := range n.inside { // The result is sorted below.
 		if slices.Contains(files, RecipeFile) || slices.Contains(files, model.RunScript) {
 			n.configured = append(n.configured, dir)
 		}
@@ -179,6 +184,7 @@ func (f folder) list(old *listing) *listing {
 	return n
 }
 
+// indexByLowerName returns a map from each name in lower case to the first file with that name.
 func (n *listing) fold() map[string]string {
 	first := make(map[string]string, len(n.all))
 	for _, name := range n.all {
@@ -232,6 +238,7 @@ func (r *Result) InAnotherCase(name string) string {
 	return r.listing.folded()[strings.ToLower(name)]
 }
 
+// isSameSlice reports whether a and b are the same non-empty slice in memory.
 func same(a, b []string) bool { return len(a) > 0 && len(a) == len(b) && &a[0] == &b[0] }
 
 // resources groups the files below each folder of graph/, by names relative to that folder. Empty folders are included.
@@ -256,6 +263,8 @@ func (f folder) resources(all []string) map[string][]string {
 	return out
 }
 
+// walk returns the files of the project, without hidden files and without the folders that projectFolderFilter
+// excludes.
 func (f folder) walk() (found []string) {
 	root := path.Clean(f.path("."))
 
@@ -287,5 +296,5 @@ func (f folder) below(name, dir string) bool {
 	return strings.HasPrefix(name, f.path(dir)+"/")
 }
 
-// hasExt compares extensions without letter case (MOD-12).
+// hasExt reports whether a file name has an extension, ignoring letter case (MOD-12).
 func hasExt(name, ext string) bool { return strings.EqualFold(path.Ext(name), ext) }

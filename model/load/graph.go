@@ -35,7 +35,8 @@ func (l *loader) readGraph() {
 	l.buildGraph(l.readPackageGraphs(l.readLanguage(graphLanguage, graphDir, entry)))
 }
 
-// missingEntry places the finding on the key, which a generated descriptor of a recipe does not have.
+// missingEntryProblem returns the finding for a missing entry file. It is placed on the key that names the file, unless
+// the descriptor was generated for a recipe and has no such key.
 func (l *loader) missingEntry(code diag.Code, key, expected string) diag.Problem {
 	p := diag.Problem{Code: code, Details: []diag.Detail{{Kind: diag.KindExpected, Text: expected}}}
 	if e, ok := l.Descriptor.Key(key); ok {
@@ -103,7 +104,7 @@ func conflictingName(name string, at, other model.Origin) diag.Problem {
 	}
 }
 
-// sameName reports each of several declarations of one name, with the others as related places.
+// reportDuplicateNames reports each of several declarations of one name, with the other declarations as related places.
 func sameName[T any](l *loader, all []T, code diag.Code, kind diag.DetailKind, of func(T) (string, model.Origin)) {
 	byName := make(map[string][]source.Place)
 	for _, t := range all {
@@ -168,7 +169,7 @@ func (l *loader) reportUnknown() {
 	}
 }
 
-// words are the known names, for suggestions.
+// knownNames holds the declared names from which suggestions are made.
 type words struct{ components, facets, types *near.Known }
 
 // knownWords returns the names of the graph. If they are the same as in the previous result, its cached suggestions are

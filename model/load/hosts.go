@@ -20,11 +20,12 @@ var (
 	// POSTGRES_USER=postgres.
 	hostSetting = regexp.MustCompile(
 		`(host|hostname|server|addr|address|url|uri|endpoint|broker|node|seed|upstream|replicaof|slaveof)(e?s)?$|^-h$`)
-	// callerSetting matches those that list who may call.
+	// callerSetting matches the variables and options that list the hosts which may call the program.
 	callerSetting = regexp.MustCompile(`allow|trusted|origin|cors|no_proxy|virtual_host|vhost|advertise`)
 )
 
-// namedHosts returns Traits.Hosts.
+// namedHosts returns the hosts that the command and the environment of an image mention, sorted and separated by
+// spaces. This is the value of Traits.Hosts.
 func namedHosts(spec *image.Spec) string {
 	hosts := hostsIn("", spec.Values[image.KeyEntrypoint]+" "+spec.Values[image.KeyCommand])
 	env := spec.Family(image.KeyEnv)
@@ -36,7 +37,7 @@ func namedHosts(spec *image.Spec) string {
 	return strings.Join(slices.Compact(hosts), " ")
 }
 
-// hostsIn returns the words of the value of a variable, or of a command, that stand where a host does.
+// hostsIn returns the words in the value of a variable, or in a command, that are in the position of a host name.
 func hostsIn(variable, value string) (hosts []string) {
 	if callerSetting.MatchString(variable) {
 		return nil

@@ -59,7 +59,7 @@ func (l *loader) suggestFile(p *diag.Problem, lang language, location string, gu
 	}
 }
 
-// filesOf returns the files of a language as locations, prepared for comparison with wrong ones.
+// importableFiles returns the files of a language as import locations, prepared for comparison with misspelt locations.
 func (l *loader) filesOf(lang language, root string) *near.Known {
 	if known := l.locations[lang.dir]; known != nil {
 		return known

@@ -40,7 +40,7 @@ func (l *loader) readInstances() {
 	}
 }
 
-// descriptorStart is line 1 of the descriptor, when there is one.
+// descriptorStart returns the place of line 1 of the descriptor, if there is a descriptor.
 func (l *loader) descriptorStart() source.Place {
 	name := l.folder.path(descriptorFile)
 	if l.Files[name] == nil {
@@ -49,8 +49,8 @@ func (l *loader) descriptorStart() source.Place {
 	return l.FirstLine(name)
 }
 
-// buildInstances combines the instances of all files: it checks that paths are unique, then makes the copies (MOD-93,
-// MOD-100).
+// buildInstances combines the instances of all files. It checks that paths are unique, then creates the replicas
+// (MOD-93, MOD-100).
 func (l *loader) buildInstances(r reading) {
 	for _, u := range r.units {
 		l.unparsed.addInstances(u.unparsed)
@@ -93,8 +93,8 @@ func (l *loader) buildInstances(r reading) {
 	}
 }
 
-// takeInstances reuses the instances of the previous result if they would be the same: their files did not change, and
-// their types differ at most in values.
+// reuseInstances takes over the instances of the previous result, and returns true, if they would be the same: their
+// files have not changed, and their types differ at most in values.
 func (l *loader) takeInstances(from []*unit) bool {
 	old := l.prev
 	if old == nil || old.sound == nil || !slices.Equal(old.sound, from) ||
@@ -133,6 +133,8 @@ func (l *loader) readChannels(list []*model.Instance) []*model.Instance {
 	return out
 }
 
+// convertLegacyChannel returns the instance with the property "channel" converted to channels, also in its descendants.
+// It copies an instance before it changes it.
 func (l *loader) readChannel(i *model.Instance) *model.Instance {
 	now := i
 	if children := l.readChannels(i.Children); len(children) > 0 && &children[0] != &i.Children[0] {
@@ -214,7 +216,8 @@ func (l *loader) reportRepeated(roots []*model.Instance) map[string]bool {
 	return repeated
 }
 
-// repeatedPaths compares siblings. The children of siblings with the same name are compared together.
+// findRepeatedPaths adds the paths that several siblings share to the set repeated, and returns that set. The children
+// of siblings with the same name are compared together.
 func repeatedPaths(above string, list []*model.Instance, repeated map[string]bool) map[string]bool {
 	if len(list) == 0 {
 		return repeated
@@ -264,19 +267,21 @@ func (l *loader) reportUnknownComponents(roots []*model.Instance) {
 	}
 }
 
-// copier replaces instances that have a count by their copies.
+// replicator replaces instances that have a count by their replicas.
 type copier struct {
 	*loader
 	repeated map[string]bool
-	copied   bool // true if some count is 2 or more
-	room     int  // number of instances that can still be created
+	// hasReplicas is true if some count is 2 or more.
+	copied bool
+	// remaining is the number of instances that can still be created.
+	room int
 }
 
-// DefaultMaxInstances limits the instances that the counts of an application can create. Further copies are left out,
+// DefaultMaxInstances limits the instances that the counts of an application can create. Further replicas are left out,
 // because they could exhaust the memory while a user types a number.
 const DefaultMaxInstances = 200_000
 
-// MaxInstances returns the number of instances above which copies were left out.
+// MaxInstances returns the number of instances above which replicas were left out.
 func (r *Result) MaxInstances() int {
 	if r.options.MaxInstances > 0 {
 		return r.options.MaxInstances
@@ -292,8 +297,8 @@ func (c *copier) expandAll(list []*model.Instance) []*model.Instance {
 	return out
 }
 
-// expand returns the copies of an instance, each with copies of its children (MOD-100). The first copy keeps data and
-// state (MOD-101).
+// expand returns the replicas of an instance, each with replicas of its children (MOD-100). Only the first replica
+// keeps the data and the state (MOD-101).
 func (c *copier) expand(i *model.Instance) []*model.Instance {
 	room := c.room
 	c.room--
@@ -360,7 +365,7 @@ func (c *copier) reportConflicts(above string, list []*model.Instance) {
 			copied, other = other, copied
 		}
 
-		// Two blocks with the same declared path were already reported, so their copies are not.
+		// Two blocks with the same declared path were already reported, so their replicas are not.
 		if copied.Count < 2 || c.sameDeclaration(above, copied, other) {
 			continue
 		}
@@ -377,7 +382,7 @@ func (c *copier) reportConflicts(above string, list []*model.Instance) {
 		})
 	}
 
-	// The same conflict occurs below each copy, so it is reported once.
+	// The same conflict occurs below each replica, so it is reported once.
 	told := make(map[source.Place]bool)
 	for _, i := range list {
 		if at := i.Place(i.Header); len(i.Children) > 0 && !told[at] {
@@ -387,12 +392,12 @@ func (c *copier) reportConflicts(above string, list []*model.Instance) {
 	}
 }
 
-// sameDeclaration is true for copies of two blocks that were declared with one path.
+// haveSameDeclaredPath reports whether a and b are replicas of two blocks that were declared with the same path.
 func (c *copier) sameDeclaration(above string, a, b *model.Instance) bool {
 	return a.Count == b.Count && c.repeated[above+"/"+declaredName(a)] && declaredName(a) == declaredName(b)
 }
 
-// declaredName removes the index of a copy from its name.
+// declaredName returns the name of a replica without its index.
 func declaredName(i *model.Instance) string {
 	if i.Count < 2 {
 		return i.Name

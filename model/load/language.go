@@ -14,7 +14,8 @@ import (
 
 // language is the language of graph files or of instances files.
 type language struct {
-	dir           string // root of its locations (DSL-71)
+	// dir is the folder that import locations are relative to (DSL-71).
+	dir           string
 	ext           string
 	kind          syntax.FileKind
 	extensionCode diag.Code
@@ -30,9 +31,10 @@ func (lang language) accepts(k syntax.FileKind) bool {
 	return k == lang.kind || k == syntax.Aggregator || k == syntax.Empty
 }
 
-// reading is the result of reading all files of one language.
+// languageFiles is the result of reading all files of one language.
 type reading struct {
-	units []*unit // in the order of reading: the entry file, then its imports, breadth first
+	// units are in the order of reading: the entry file, then its imports, breadth first.
+	units []*unit
 	// holes is true if an imported file is missing, so its declarations are unknown.
 	holes bool
 }
@@ -86,7 +88,8 @@ func named(lines []importLine) []importLine {
 	return slices.DeleteFunc(slices.Clone(lines), func(i importLine) bool { return i.location == "" })
 }
 
-// unreadable distinguishes a missing file, reported on the import line (DSL-74), from one that cannot be read (DSL-75).
+// unreadableFileProblem returns the finding for an imported file that could not be read. It distinguishes a missing
+// file, which is reported on the import line (DSL-74), from a file that exists but cannot be read (DSL-75).
 func unreadable(name string, from importLine, err error) diag.Problem {
 	if errors.Is(err, fs.ErrNotExist) || !fs.ValidPath(name) {
 		return diag.Problem{
@@ -104,8 +107,8 @@ func unreadable(name string, from importLine, err error) diag.Problem {
 	}
 }
 
-// fits reports a file of the wrong kind, unless it only has syntax errors (DEV-7). If a file mixes both languages, the
-// declarations of this language are used (DSL-95).
+// checkFileKind returns true if a file is of the expected language. Otherwise it reports the file, unless the file has
+// syntax errors (DEV-7). If a file mixes both languages, the declarations of the expected language are used (DSL-95).
 func (l *loader) fits(u *unit, lang language, from importLine) bool {
 	kind := u.file.Tree.Kind()
 	switch {
@@ -136,7 +139,7 @@ func (l *loader) reportStrays() {
 	ofProject := l.ofProject()
 	for _, lang := range []language{graphLanguage, instancesLanguage} {
 		for _, name := range l.listing.models {
-			// a package has an example and tests
+			// A package has an example and tests, which the application does not import.
 			if !hasExt(name, lang.ext) || ofProject(name) || l.PackageOf(name) != nil {
 				continue
 			}
@@ -163,7 +166,8 @@ func (l *loader) reportStrays() {
 	}
 }
 
-// importIt offers to import a file from the entry file of its language, if that one can be read (DIA-51).
+// addImportFix returns a fix that imports a file from the entry file of its language, if the entry file can be read
+// (DIA-51).
 func (l *loader) importIt(lang language, name string) []diag.Fix {
 	root := l.folder.path(lang.dir)
 	entry := l.App.Descriptor.GraphEntry
@@ -185,8 +189,8 @@ func (l *loader) importIt(lang language, name string) []diag.Fix {
 	return []diag.Fix{insertion(diag.Say("Import it from %s", entry), file, start, "import "+location+";\n")}
 }
 
-// unknownEnd reports whether an entry file of the instances is named but was not read, so its imports are not known
-// (MOD-31).
+// hasUnreadEntry reports whether the descriptor names an entry file of the instances that was not read, so that its
+// imports are not known (MOD-31).
 func (l *loader) unknownEnd(lang language) bool {
 	return lang.dir == instancesDir && !l.HasGraph && l.App.Descriptor.InstanceEntry != ""
 }

@@ -15,27 +15,30 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// Options of a loading.
+// Options configure how an application is loaded.
 type Options struct {
 	decl.Options
 	// Recipe reads the folder as a reusable recipe (MOD-18) even if it has a descriptor.
 	Recipe bool
-	// MaxInstances is the maximum number of instances after copies were created; 0 for DefaultMaxInstances.
+	// MaxInstances is the maximum number of instances, including replicas. Zero means DefaultMaxInstances.
 	MaxInstances int
 }
 
 // File is one file that was read.
 type File struct {
-	Name  string // relative to the application's folder
-	Text  string
-	Form  textfile.Form // how the text is stored on disk
+	// Name is relative to the application's folder.
+	Name string
+	Text string
+	// Form says how the text is stored on disk.
+	Form  textfile.Form
 	Lines *source.Lines
-	Tree  *syntax.Tree // nil for files other than graph and instances
+	// Tree is nil for files other than graph and instances files.
+	Tree *syntax.Tree
 }
 
 // Result is an application as far as it could be read, with the problems that were found.
 type Result struct {
-	// App is never nil (MOD-34); App.Graph is never nil either.
+	// App and App.Graph are never nil (MOD-34).
 	App *model.Application
 	// HasGraph reports whether a graph could be built at all (MOD-31).
 	HasGraph bool
@@ -56,15 +59,15 @@ type Result struct {
 	Reached []string
 	// Holes is true if a file of the graph or the header of a block is missing. An unknown name may be declared there.
 	Holes bool
-	// Loose is true if a file of the instances is missing, or if they are Unsettled. A component without instances may
-	// have one there.
+	// Loose is true if an instances file is missing, or if the instances are Unsettled. A component that seems to have
+	// no instances may then have one in the unread text.
 	Loose bool
 	// Unsettled is true if names, counts or brackets of instances could not be read, so the paths of the instances are
 	// not known.
 	Unsettled bool
 	// Broken is true if a file of the graph could not be read completely.
 	Broken bool
-	// GraphFile is the entry of the graph; "" when there is none.
+	// GraphFile is the entry file of the graph, or "" if there is none.
 	GraphFile string
 	// Descriptor contains the keys of the descriptor and their positions; nil if it could not be read.
 	Descriptor *Properties
@@ -74,18 +77,20 @@ type Result struct {
 	Resources map[string][]string
 	// Packages are sorted by name.
 	Packages []Package
-	// Overlays are the recipes that are more than one folder, by component.
+	// Overlays are the recipes that consist of more than one folder, by component.
 	Overlays map[string]*Overlay
 	// Images are the settings of the components that are container images, by component.
 	Images map[string]*image.Spec
 	// Installers are the files of the external installers, by name in lower case.
 	Installers map[string]string
 
-	options  Options
-	units    map[string]*unit
-	sound    []*unit // the files of the instances if they have no findings, otherwise nil
-	listing  *listing
-	words    words // from the last load that needed them
+	options Options
+	units   map[string]*unit
+	// cleanInstanceUnits are the instances files if they have no findings, and nil otherwise.
+	sound   []*unit
+	listing *listing
+	// knownNames comes from the most recent load that needed them.
+	words    words
 	unparsed unparsed
 }
 
@@ -139,9 +144,9 @@ type loader struct {
 	*Result
 	folder folder
 	prev   *Result
-	// locations are the known files for suggestions, by language and folder; built on first use.
+	// locations holds the known files for suggestions, by language and folder. It is built on first use.
 	locations map[string]*near.Known
-	// missingPackage is true if a package requires one that is not there.
+	// missingPackage is true if a package requires another package that is not installed.
 	missingPackage bool
 }
 
@@ -169,7 +174,7 @@ func newLoader(f folder, o Options, prev *Result) *loader {
 	return l
 }
 
-// listFolder lists the folder.
+// listFolder lists the files of the application's folder and stores the lists in the result.
 func (l *loader) listFolder() {
 	var old *listing
 	if l.prev != nil {
@@ -200,7 +205,7 @@ func (r *Result) Locate(list []diag.Problem) []diag.Problem {
 
 		p.Range = r.rangeOf(p.Place)
 
-		// a copy, because earlier results share the slice and have other line numbers
+		// The slice is copied, because earlier results share it and have other line numbers.
 		p.Related = slices.Clone(p.Related)
 		for k := range p.Related {
 			p.Related[k].Range = r.rangeOf(p.Related[k].Place)

@@ -47,8 +47,8 @@ func readMaven(text string) mavenProject {
 	}
 }
 
-// value returns the value of a name. Some values come from the parent project, the name of a project from its artifact;
-// see https://maven.apache.org/pom.html and the reference of Maven's model builder.
+// value returns the value of a Maven property. Some values fall back to the parent project, and the name of a project
+// falls back to its artifact. See https://maven.apache.org/pom.html and the reference of Maven's model builder.
 func (p mavenProject) value(name string) (string, bool) {
 	own, ofProject := strings.CutPrefix(name, "project.")
 	if !ofProject {
@@ -79,7 +79,8 @@ func (p mavenProject) value(name string) (string, bool) {
 // maxNested is the maximum depth of values that refer to other values. Deeper ones are treated as a cycle.
 const maxNested = 10
 
-// fill replaces placeholders in a text. Those that only the parent project defines stay.
+// expandPlaceholders replaces the placeholders in a text. Placeholders that only the parent project defines are left as
+// they are.
 func (p mavenProject) fill(text string) string {
 	for range maxNested {
 		next := placeholder.ReplaceAllStringFunc(text, func(s string) string {

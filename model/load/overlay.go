@@ -12,20 +12,22 @@ import (
 
 // Overlay is a recipe whose files come from several places (MOD-58). All paths are relative to Result.Base.
 type Overlay struct {
-	// Folders are its layers. Of files with one name, that of the first folder counts.
+	// Folders are the layers of the recipe. If several layers have a file with the same name, the first layer wins.
 	Folders []string
 	// Settings are the files that recipe.properties is merged from, in the same order.
 	Settings []string
-	// Source is the folder that KeySource names; "" for none. Its files come before those of all layers.
+	// Source is the folder that KeySource names, or "" if there is none. Its files take precedence over the files of
+	// all layers.
 	Source string
-	// Git means that Source has the files that git sees.
+	// Git means that Source consists of the files that git sees.
 	Git bool
 	// EnvFiles is the value of image.KeyEnvFiles for Source, and SourceRecipe the file that has it.
 	EnvFiles, SourceRecipe string
 	// Installer is the file of an external installer; "" for none.
 	Installer string
 
-	layers map[string]string // the folder of each file
+	// folderByFile maps each file to the layer that provides it.
+	layers map[string]string
 }
 
 // RecipePath returns the path in the project of a file that Resources lists for a folder. For any other file, it is
@@ -101,8 +103,8 @@ func (l *loader) readOverlays() {
 	}
 }
 
-// layersOf returns the folders of a component and of those that it extends, nearest first. packaged is true if one of
-// them is in a package.
+// layersOf returns the folders of a component and of the components that it extends, nearest first. packaged is true if
+// one of the folders is in a package.
 func (l *loader) layersOf(c *model.Component) (folders []string, packaged bool) {
 	g := l.App.Graph
 
@@ -125,7 +127,7 @@ func (l *loader) layersOf(c *model.Component) (folders []string, packaged bool) 
 		}
 	}
 
-	for _, f := range g.FacetsOf(c) { // those that other facets extend
+	for _, f := range g.FacetsOf(c) { // This adds the facets that other facets extend.
 		add(f.Name)
 	}
 
@@ -171,7 +173,7 @@ func (l *loader) overlay(component string, folders []string, installer string) {
 	}
 
 	if l.Overlays == nil {
-		// other results share the listing
+		// Other results share the listing.
 		l.Overlays = map[string]*Overlay{}
 		l.Resources = maps.Clone(l.Resources)
 	}

@@ -17,17 +17,20 @@ const installersDir = "installers"
 // Package is a folder of packages/ that has a manifest.
 type Package struct {
 	packages.Manifest
-	Dir string // in the project: it includes Result.Base
+	// Dir is the folder of the package in the project, including Result.Base.
+	Dir string
 }
 
-// packaged is what a listing knows of packages.
+// packageListing is the part of a listing that is about packages.
 type packaged struct {
 	dirs []string // sorted
-	// folders are the folders directly below graph/ of a package, by name. Of several the first counts.
+	// folders are the folders directly below graph/ of a package, by name. If several packages have the same folder,
+	// the first one wins.
 	folders map[string]string
-	// files are those of these folders, relative to each.
+	// files are the files in each of these folders, relative to the folder.
 	files map[string][]string
-	// installers are the external installers by name in lower case. Those of the application win.
+	// installers are the external installers, by name in lower case. An installer of the application wins over an
+	// installer of a package.
 	installers map[string]string
 }
 
@@ -76,7 +79,7 @@ func (f folder) listPackages(all []string) (p packaged) {
 }
 
 func (p *packaged) addInstaller(file, name string) {
-	if strings.ContainsAny(name, "./") { // settings or other files beside an installer
+	if strings.ContainsAny(name, "./") { // These are settings or other files beside an installer.
 		return
 	}
 
@@ -117,7 +120,7 @@ func (r *Result) Package(name string) *Package {
 	return r.PackageOf(path.Join(r.Base, packages.Dir, name))
 }
 
-// readPackages reads the manifests, and reports what they require in vain.
+// readPackages reads the manifests of the packages, and reports the requirements that are not met.
 func (l *loader) readPackages() {
 	l.Installers = l.listing.packaged.installers
 
@@ -154,7 +157,7 @@ func (l *loader) readPackages() {
 	}
 }
 
-// readPackageGraphs adds the graphs of all packages to that of the application. A package may have none.
+// readPackageGraphs adds the graphs of all packages to the graph of the application. A package may have no graph.
 func (l *loader) readPackageGraphs(r reading) reading {
 	r.holes = r.holes || l.missingPackage
 	for _, p := range l.Packages {

@@ -54,7 +54,7 @@ const (
 // GitFiles is the value of KeySourceFiles: the source has the files that git sees.
 const GitFiles = "git"
 
-// maxRetries is the maximum limit of KeyRestart.
+// maxRetries is the highest number of retries that KeyRestart accepts.
 const maxRetries = 1000
 
 // RecipeKeys are all keys of recipe.properties, in the order of completions.
@@ -65,7 +65,8 @@ var RecipeKeys = []string{
 	KeyTimeout + "initialize", KeyDrain, model.KeyReadyTimeout, KeyExecSetup, KeyExecClient,
 }
 
-// RecipeKeysOf returns the RecipeKeys of an image or of another recipe. An image stops as image.Keys say.
+// RecipeKeysOf returns the RecipeKeys that apply to an image, or to another kind of recipe. How an image stops is set
+// by image.Keys instead.
 func RecipeKeysOf(image bool) []string {
 	return slices.DeleteFunc(slices.Clone(RecipeKeys), func(key string) bool {
 		return image && (key == model.KeyStopSignal || key == model.KeyStopOrder)
@@ -183,7 +184,7 @@ func ReadPolicy(f *properties.File) (p model.Policy, faults []RecipeFault) {
 	return p, faults
 }
 
-// CheckPolicy is ReadPolicy with findings, for the file with a name.
+// CheckPolicy is like ReadPolicy, but returns findings. name is the path of the file in those findings.
 func CheckPolicy(name string, f *properties.File) (model.Policy, []diag.Problem) {
 	v := readRecipe(name, f)
 	if image.SpecOf(name, v) != nil {
@@ -192,7 +193,8 @@ func CheckPolicy(name string, f *properties.File) (model.Policy, []diag.Problem)
 	return policyOf(v, v.Valid(KeyRun)), v.Problems
 }
 
-// imagePolicyOf is policyOf for an image. Its user belongs to its program, and no account is created for it.
+// imagePolicyOf is like policyOf, but for an image. The user of an image belongs to its program, and no account is
+// created for it.
 func imagePolicyOf(v *properties.Values, run string) model.Policy {
 	p := policyOf(v, cmp.Or(run, model.RunImage))
 	p.Image = true
@@ -243,7 +245,7 @@ func policyOf(v *properties.Values, run string) model.Policy {
 	return p
 }
 
-// retries reads a value of KeyRestart.
+// parseRetries returns the number of retries that a value of KeyRestart allows.
 func retries(value string) (int, bool) {
 	switch value {
 	case RestartNo:
@@ -268,8 +270,8 @@ func RestartValue(retries int) string {
 	return fmt.Sprintf("%s:%d", RestartOnFailure, retries)
 }
 
-// readPolicies returns the policy of each component from its recipe: its overlay, else the folder of its first super
-// component that has one (MOD-55).
+// readPolicies sets the policy of each component from its recipe, which is its overlay, or else the folder of its first
+// super component that has a folder (MOD-55).
 func (l *loader) readPolicies() {
 	var policies map[string]model.Policy
 	l.Images = nil
@@ -281,6 +283,8 @@ func (l *loader) readPolicies() {
 	l.App.Graph = l.App.Graph.WithPolicies(policies)
 }
 
+// collectPolicies reads the settings of all recipes, and returns the policies by component. It also fills
+// Result.Images.
 func (l *loader) policies() map[string]model.Policy {
 	g := l.App.Graph
 	l.Images = map[string]*image.Spec{}

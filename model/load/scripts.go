@@ -17,12 +17,15 @@ const (
 	jobsDir     = "scheduler"
 )
 
-// smallLanguage is the language of commands, rules, probes or jobs. All files of its folder are read, whether a file
-// refers to them or not.
+// scriptLanguage is the language of commands, rules, probes or jobs. All files of its folder are read, whether another
+// file refers to them or not.
 type smallLanguage struct {
 	dir, ext string
-	invalid  diag.Code // for a file with another extension; "" if the rules of the language report it
-	unread   diag.Code // for a file that cannot be read
+	// wrongExtCode is the code for a file with another extension. It is "" if the rules of the language report such a
+	// file.
+	invalid diag.Code
+	// unreadableCode is the code for a file that cannot be read.
+	unread diag.Code
 }
 
 var smallLanguages = []smallLanguage{
@@ -84,7 +87,7 @@ func (l *loader) readRollout() {
 // readText adds a file without a syntax tree, or reuses it from the previous result.
 func (l *loader) readText(name string) error {
 	if l.Files[name] != nil {
-		return nil // a graph or instances file in the wrong folder
+		return nil // This is a graph or instances file in the wrong folder.
 	}
 
 	text, form, err := l.folder.written(name)

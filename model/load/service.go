@@ -77,7 +77,7 @@ func isPort(text string) bool {
 	return (err == nil && n > 0) || variable.MatchString(text)
 }
 
-// signalType returns a signal as "SIGHUP".
+// signalType accepts a signal, and returns it in the form "SIGHUP".
 func signalType(value string) (string, *properties.Invalid) {
 	if name := strings.TrimPrefix(strings.ToUpper(value), "SIG"); slices.Contains(Signals, name) {
 		return "SIG" + name, nil
@@ -85,7 +85,7 @@ func signalType(value string) (string, *properties.Invalid) {
 	return "", &properties.Invalid{Reason: diag.Say("write one of %s", strings.Join(Signals, ", ")), Valid: Signals}
 }
 
-// reloadType returns a signal as "SIGHUP", and a command as it is.
+// reloadType accepts a signal, which it returns in the form "SIGHUP", or a command, which it returns unchanged.
 func reloadType(value string) (string, *properties.Invalid) {
 	first := value
 	if end := strings.IndexAny(value, " \t#;,"); end >= 0 {
@@ -166,7 +166,7 @@ func syncType(value string) (string, *properties.Invalid) {
 	return strings.Join(patterns, " "), nil
 }
 
-// Command is a value of recipe.properties, or its end, in which variables are expanded.
+// Command is a value of recipe.properties, or the last part of a value, in which variables are expanded.
 type Command struct {
 	properties.Entry
 	Text string

@@ -18,7 +18,8 @@ const SourceFiles = "files"
 // StoredSources is the folder in which a copy of an application has the sources that git sees.
 const StoredSources = ".rbcsource"
 
-// Names at the top of an application. Package recipe has the last two too, but needs a parser of shell scripts.
+// These are names at the top of an application. Package recipe defines the last two as well, but is not imported
+// because it needs a parser of shell scripts.
 const (
 	settingsDir = ".roboconf"
 	outputDir   = "output"
@@ -41,8 +42,8 @@ func sourceOf(value string) string {
 	return dir
 }
 
-// sourceIn returns the source folder of a recipe, and whether it has the files that git sees. One outside of the
-// application always has.
+// sourceIn returns the source folder of a recipe, and whether it consists of the files that git sees. That is always
+// the case for a folder outside the application.
 func sourceIn(v *properties.Values) (dir string, git bool) {
 	dir = sourceOf(v.Valid(KeySource))
 	return dir, dir != "" && (v.Valid(KeySourceFiles) == GitFiles || !fs.ValidPath(dir))
@@ -57,6 +58,7 @@ func (r *Result) GitSources() []string { return r.sources(func(o *Overlay) bool 
 // PlainSources returns the source folders that have all their files, sorted.
 func (r *Result) PlainSources() []string { return r.sources(func(o *Overlay) bool { return !o.Git }) }
 
+// sources returns the source folders of the overlays that wanted accepts, sorted and without duplicates.
 func (r *Result) sources(wanted func(*Overlay) bool) (list []string) {
 	for _, o := range r.Overlays { // sorted below
 		if o.Source != "" && wanted(o) {
@@ -67,8 +69,8 @@ func (r *Result) sources(wanted func(*Overlay) bool) (list []string) {
 	return slices.Compact(list)
 }
 
-// Owns reports whether a file, relative to Base, is one of the model. In a folder that the model shares with a project,
-// all other files are the project's, also those in graph/ or packages/.
+// Owns reports whether a file, relative to Base, belongs to the model. In a folder that the model shares with a
+// project, all other files belong to the project, even if they are in graph/ or packages/.
 func (r *Result) Owns(name string) bool {
 	top, rest, _ := strings.Cut(name, "/")
 	ext := strings.ToLower(path.Ext(name))
@@ -137,7 +139,8 @@ func (r *Result) Stored() func(name string, folder bool) bool {
 	}
 }
 
-// ofProject returns a function that reports whether a file is in a source that git sees, and so is none of the model.
+// projectFileFilter returns a function that reports whether a file is in a source folder that git sees, and so does not
+// belong to the model.
 func (l *loader) ofProject() func(name string) bool {
 	git := l.projects()
 	return func(name string) bool {
@@ -148,15 +151,15 @@ func (l *loader) ofProject() func(name string) bool {
 	}
 }
 
-// leaveProjectFiles keeps the files of a project, such as commands/import.py, from being read as those of the model.
+// excludeProjectFiles keeps the files of a project, such as commands/import.py, from being read as files of the model.
 func (l *loader) leaveProjectFiles() {
 	if ofProject := l.ofProject(); slices.ContainsFunc(l.Scripts, ofProject) {
 		l.Scripts = slices.DeleteFunc(slices.Clone(l.Scripts), ofProject) // other results share the listing
 	}
 }
 
-// projectFolders returns a function that reports whether the listing can skip a folder, because it is in a source that
-// git sees; nil if there is none. Such a folder may have a hundred thousand files.
+// projectFolderFilter returns a function that reports whether the listing can skip a folder, because the folder is in a
+// source that git sees. Such a folder may have a hundred thousand files. It returns nil if there is no such source.
 func (f folder) projectFolders() func(name string) bool {
 	entries, _ := fs.ReadDir(f.fsys, path.Clean(f.path("."))) // the loader reports folders that it cannot read
 	other := func(e fs.DirEntry) bool { return e.IsDir() && !OutsideSource(e.Name()) && e.Name()[0] != '.' }
@@ -179,8 +182,8 @@ func (f folder) projectFolders() func(name string) bool {
 	}
 }
 
-// gitSources is Result.GitSources before the graph is known: it reads the settings in all folders of graph/. It also
-// returns the contexts of contextOf.
+// gitSources is like Result.GitSources, but works before the graph is known, by reading the settings in all folders of
+// graph/. It also returns the build contexts that buildContextOf finds.
 func (f folder) gitSources() (list, contexts []string) {
 	entries, _ := fs.ReadDir(f.fsys, f.path(graphDir)) // the loader reports what it cannot read
 	for _, e := range entries {
@@ -206,7 +209,7 @@ func MayHaveGitSources(fsys fs.FS) bool {
 	return list != nil
 }
 
-// MayShareFolder is MayHaveGitSources for Result.SharesFolder.
+// MayShareFolder reports, without loading an application, whether Result.SharesFolder may be true for it.
 func MayShareFolder(fsys fs.FS) bool {
 	list, contexts := openFolder(fsys).gitSources()
 	return list != nil || contexts != nil

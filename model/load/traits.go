@@ -52,7 +52,7 @@ func (l *loader) traitsOf(c *model.Component, folder string) (t model.Traits) {
 			" "))
 
 		t.Volumes = slices.ContainsFunc(spec.List(image.KeyVolumes), func(item string) bool {
-			v, _ := image.ParseVolume(item) // one with variables counts
+			v, _ := image.ParseVolume(item) // A volume with variables counts too.
 			return !v.ReadOnly
 		})
 

@@ -8,7 +8,8 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// unit is a graph or instances file with its declarations. It does not change after lower, so results can share it.
+// fileUnit is a graph or instances file with its declarations. It does not change after parseUnit has returned it, so
+// results can share it.
 type unit struct {
 	file       *File
 	pieces     []piece
@@ -16,12 +17,15 @@ type unit struct {
 	facets     []*model.Facet
 	instances  []*model.Instance
 	imports    []importLine
-	problems   []diag.Problem // the problems of the text: P_, PM_ and some X_
-	broken     bool           // a severe P_ problem, which may cause other findings (DEV-7)
-	unparsed   unparsed
+	// problems are the problems of the text: the P_ and PM_ codes, and some X_ codes.
+	problems []diag.Problem
+	// hasSyntaxError is true if the file has a severe P_ problem, which may cause other findings (DEV-7).
+	broken   bool
+	unparsed unparsed
 }
 
-// piece is one chunk with its offset, its declaration, and the same declaration with its absolute place.
+// chunkDecl is one chunk with its offset and its declaration, both with spans relative to the chunk and with its
+// absolute place in the file.
 type piece struct {
 	chunk     *syntax.Chunk
 	base      int
@@ -34,7 +38,8 @@ type piece struct {
 // importLine is an import with its place in the file.
 type importLine struct {
 	location string
-	place    source.Place // the location, or the line when it is empty
+	// place is the place of the location, or of the whole line if the location is empty.
+	place source.Place
 }
 
 // unitOf reads a file and its declarations, or reuses them from the previous result.
@@ -64,7 +69,7 @@ func (l *loader) unitOf(name string) (*unit, error) {
 	return u, nil
 }
 
-// lower turns a text into declarations. Unchanged chunks reuse theirs.
+// parseUnit parses a text into declarations. The declarations of unchanged chunks are reused from old.
 func lower(name, text string, old *unit, o Options) *unit {
 	u := &unit{}
 	var tree *syntax.Tree
@@ -87,7 +92,8 @@ func lower(name, text string, old *unit, o Options) *unit {
 	return u
 }
 
-// cut lists the chunks with their declarations. Equal chunks at both ends are reused from the old list.
+// convertChunks fills the list of chunks with their declarations. Unchanged chunks at both ends are reused from the old
+// list.
 func (u *unit) cut(tree *syntax.Tree, old *unit, o Options) {
 	var was []piece
 	if old != nil {
@@ -117,7 +123,8 @@ func (u *unit) cut(tree *syntax.Tree, old *unit, o Options) {
 	}
 }
 
-// take reuses the declaration of an equal chunk, and its placed form if the chunk did not move.
+// reuse takes over the declaration of an equal chunk. If the chunk has not moved, it also takes over the declaration
+// with its absolute place.
 func (p *piece) take(old *piece) {
 	p.decl = old.decl
 	if p.base == old.base {
@@ -127,7 +134,8 @@ func (p *piece) take(old *piece) {
 	}
 }
 
-// place sets the place of each declaration, in a copy. The copies of components share one allocation.
+// placeDeclarations copies each declaration and sets its absolute place in the copy. The copies of components share one
+// allocation.
 func (u *unit) place() {
 	name := u.file.Name
 	moved := 0
@@ -177,7 +185,7 @@ func (u *unit) place() {
 	}
 }
 
-// placeInstance copies a tree of instances.
+// placeInstance returns a copy of a tree of instances, with their file name and base offset set.
 func placeInstance(i *model.Instance, name string, base int) *model.Instance {
 	c := *i
 	c.File = name
@@ -232,11 +240,12 @@ func placeProblem(p diag.Problem, name string, base int) diag.Problem {
 	return p
 }
 
-// triedFixes is the number of errors of a file for which fixes are computed at once. A file with many errors must not
-// delay each keystroke. Callers can request the other fixes with CuresOf.
+// maxEagerFixes is the number of errors in a file for which fixes are computed immediately. A file with many errors
+// must not delay each keystroke. Callers can request the other fixes with CuresOf.
 const triedFixes = 64
 
-// triedBytes limits how much text is parsed again for these fixes: each fix may parse the file to its end.
+// maxReparsedBytes limits how much text is parsed again for these fixes, because each fix may parse the file to its
+// end.
 const triedBytes = 1 << 20
 
 // problemOf returns a P_ problem with its place and its fixes (DIA-51).

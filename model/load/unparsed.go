@@ -12,9 +12,11 @@ import (
 // unparsed lists what a file may declare in lines that could not be parsed. Checks must not report it as missing,
 // because one mistake must give one finding.
 type unparsed struct {
-	types map[string]bool // types of which a part could not be parsed
-	words map[string]bool // words in lines that could not be parsed
-	// loose are such words in instances files.
+	// types are the types of which a part could not be parsed.
+	types map[string]bool
+	// words are the words in the lines that could not be parsed.
+	words map[string]bool
+	// instanceWords are the words in the lines of instances files that could not be parsed.
 	loose map[string]bool
 }
 
@@ -39,7 +41,7 @@ func put(set *map[string]bool, name string) {
 	(*set)[name] = true
 }
 
-// tears reports whether a finding of the text means that a part of the text is not in the model.
+// losesText reports whether a finding with this code means that a part of the text is not in the model.
 func tears(p diag.Code) bool {
 	switch p {
 	case diag.PPropertyEndsWithSemiColon, diag.PImportEndsWithSemiColon, diag.XInstanceInGraphType:
@@ -59,15 +61,15 @@ func unsettles(p diag.Code) bool {
 	return false
 }
 
-// headless reports whether a property of the graph is in no block, because the header with the name of its type is
-// missing.
+// hasPropertyOutsideBlock reports whether a property of the graph is in no block, because the header with the name of
+// its type is missing.
 func (u *unit) headless() bool {
 	return slices.ContainsFunc(u.problems, func(p diag.Problem) bool {
 		return p.Code == diag.PUnrecognizedBlock && strings.Contains(p.Place.Span.Of(u.file.Text), ":")
 	})
 }
 
-// tear collects what could not be parsed in a file.
+// collectUnparsed records the types and words of a file that could not be parsed.
 func (u *unit) tear() {
 	for i := range u.pieces {
 		p := &u.pieces[i]
@@ -124,7 +126,7 @@ func isNameRune(c rune) bool {
 // Torn reports whether a part of the type could not be parsed, so its properties are incomplete.
 func (r *Result) Torn(typeName string) bool { return r.unparsed.types[typeName] }
 
-// TornTypes reports whether there are such types.
+// TornTypes reports whether any type could be parsed only in part.
 func (r *Result) TornTypes() bool { return len(r.unparsed.types) > 0 }
 
 // UnreadLines reports whether some lines of the graph could not be parsed.
@@ -134,7 +136,7 @@ func (r *Result) UnreadLines() bool { return len(r.unparsed.words) > 0 }
 // missing.
 func (r *Result) Unread(name string) bool { return r.unparsed.words[name] }
 
-// UnreadOfInstances is Unread for the lines of instances files.
+// UnreadOfInstances reports whether a name is in a line of an instances file that could not be parsed.
 func (r *Result) UnreadOfInstances(name string) bool { return r.unparsed.loose[name] }
 
 // LooseWords reports whether some lines of instances files could not be parsed.

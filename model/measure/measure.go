@@ -9,7 +9,7 @@ import "time"
 type Check struct {
 	Handler string `json:"handler"`
 	Event   string `json:"event"`
-	// Gauge means that the check raises nothing, and only measures. Event is then the name of its value.
+	// Gauge means that the check raises no event, and only measures. Event is then the name of its value.
 	Gauge bool `json:"gauge,omitempty"`
 	Measure
 }
@@ -22,7 +22,7 @@ func (c Check) Quantity() string {
 	return c.Name
 }
 
-// Numeric reports whether the check always measures a number, so that no text can be equal to it.
+// Numeric reports whether the check always measures a number, so that its value can never equal a text.
 func (c Check) Numeric() bool {
 	switch c.Handler {
 	case "exec":
@@ -36,8 +36,8 @@ func (c Check) Numeric() bool {
 	return false
 }
 
-// ForAgents returns checks in the form that is sent. Agents before protocol 4 ignore Gauge and would raise an event for
-// each value other than 0, so gauges get a comparison that never holds.
+// ForAgents returns the checks in the form that is sent to agents. Agents before protocol 4 ignore Gauge and would
+// raise an event for each value other than 0, so gauges get a comparison that is never true.
 func ForAgents(checks []Check) (sent []Check) {
 	for _, c := range checks {
 		if c.Gauge {
@@ -48,36 +48,41 @@ func ForAgents(checks []Check) (sent []Check) {
 	return sent
 }
 
-// Measure is what a check asks for. Measures can be compared with ==.
+// Measure describes what a check measures, how often, and when it raises its event. Measures can be compared with ==.
 type Measure struct {
 	// Source is what the handler looks at: a path, an address, a program, a container.
-	Source   string `json:"source,omitempty"`
-	Query    string `json:"query,omitempty"`    // of nagios: lines separated by "\n"
-	Delete   bool   `json:"delete,omitempty"`   // of file: delete what exists
-	Insecure bool   `json:"insecure,omitempty"` // of rest and prometheus: accept any certificate
+	Source string `json:"source,omitempty"`
+	// Query is the query of the handler nagios. Its lines are separated by "\n".
+	Query string `json:"query,omitempty"`
+	// Delete makes the handler file delete the file that it finds.
+	Delete bool `json:"delete,omitempty"`
+	// Insecure makes the handlers rest and prometheus accept any certificate.
+	Insecure bool `json:"insecure,omitempty"`
 	Condition
-	// Every is the time between two checks, Timeout the limit for one. 0 if the section does not say it.
+	// Every is the time between two checks, and Timeout is the time limit of one check. Each is 0 if the section does
+	// not set it.
 	Every   time.Duration `json:"every,omitempty"`
 	Timeout time.Duration `json:"timeout,omitempty"`
-	// OnChange raises the event once when the condition begins to hold, and another one when it ends.
+	// OnChange raises the event once when the condition becomes true, and a second event when it becomes false again.
 	OnChange bool `json:"onChange,omitempty"`
 }
 
 // Condition says for which values of a measure the event is raised.
 type Condition struct {
-	// Name is the measured quantity, such as sessions or exit; for log, a regular expression.
+	// Name is the measured quantity, such as sessions or exit. For the handler log, it is a regular expression.
 	Name string `json:"name"`
 	Comparison
-	// Clear ends the event once it was raised. Without it, the event ends when the comparison no longer holds.
+	// Clear is the comparison that clears the event once it has been raised. Without it, the event is cleared when the
+	// main comparison becomes false.
 	Clear Comparison `json:"clear,omitzero"`
-	// For is how long the comparison must hold before the event is raised.
+	// For is how long the comparison must be true before the event is raised.
 	For time.Duration `json:"for,omitempty"`
-	// Within is the time in which log counts lines. 0 counts the lines since the last check.
+	// Within is the period in which the handler log counts lines. Zero counts the lines since the previous check.
 	Within time.Duration `json:"within,omitempty"`
 }
 
-// Comparison compares a measured value with another one. Without operator it holds for values that are not empty, 0 or
-// false.
+// Comparison compares a measured value with a given value. Without an operator, it is true for values other than empty,
+// 0 and false.
 type Comparison struct {
 	Operator string `json:"operator,omitempty"`
 	Value    string `json:"value,omitempty"`
@@ -90,7 +95,8 @@ const (
 	Answers = "answers" // nagios
 )
 
-// Cleared is appended to the name of an event for the one that says that its condition has ended.
+// Cleared is the suffix that turns the name of an event into the name of the event that is raised when its condition
+// clears.
 const Cleared = "-cleared"
 
 // DefaultEvery is the time between two checks that set none (AU-4).

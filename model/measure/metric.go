@@ -12,11 +12,14 @@ import (
 // Metric is a quantity of the handler prometheus, such as sum(rate(requests{code=~"5.."}[1m])). The notation is a part
 // of PromQL (Prometheus, "Querying basics").
 type Metric struct {
-	Aggregate string        // sum, avg, max or min; "" for each series alone
-	Function  string        // rate or increase; "" for the present value
-	Window    time.Duration // of the function; 0 for the time since the last check
-	Name      string
-	Matchers  []Matcher
+	// Aggregate is sum, avg, max or min, or "" to consider each series separately.
+	Aggregate string
+	// Function is rate or increase, or "" for the current value.
+	Function string
+	// Window is the period of the function. Zero means the time since the previous check.
+	Window   time.Duration
+	Name     string
+	Matchers []Matcher
 }
 
 // Matcher selects series by a label.
@@ -88,7 +91,7 @@ func ParseMetric(text string) (m Metric, wrong string, ok bool) {
 // labelPattern compiles the quoted value of a matcher. It must match the whole label.
 func labelPattern(operator, quoted string) (*regexp.Regexp, error) {
 	value, err := strconv.Unquote(quoted)
-	if err != nil { // a single backslash, as in \d
+	if err != nil { // The value has a single backslash, as in \d.
 		value = quoted[1 : len(quoted)-1]
 	}
 

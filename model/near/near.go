@@ -14,10 +14,14 @@ const maxSuggestions = 3
 
 // Classes of similarity, the best first (DIA-46).
 const (
-	sameLetters = iota // equal except for letter case
-	sameWords          // equal except for "-", "_", "." and letter case
-	alike              // a few letters differ
-	starts             // the word is the start of the name
+	// classSameLetters means that the names are equal except for letter case.
+	sameLetters = iota
+	// classSameWords means that the names are equal except for "-", "_", "." and letter case.
+	sameWords
+	// classFewEdits means that a few letters differ.
+	alike
+	// classPrefix means that the word is the start of the name.
+	starts
 )
 
 type candidate struct {
@@ -32,12 +36,13 @@ type Known struct {
 	entries []entry
 
 	mu    sync.Mutex
-	found map[string][]string // cached answers
+	found map[string][]string
 }
 
-// entry is a name with data that quickly rules out different words.
+// fingerprint holds data about a name that quickly rules out dissimilar words.
 type entry struct {
-	bare    string // without separators, in lower case
+	// normalized is the name without separators, in lower case.
+	bare    string
 	letters uint64
 }
 
@@ -67,7 +72,7 @@ func Among(names []string, before *Known) *Known {
 	return k
 }
 
-// shared returns how many names two lists have in common at the start and at the end.
+// commonEnds returns how many names two lists have in common at the start and at the end.
 func shared(a, b []string) (head, tail int) {
 	n := min(len(a), len(b))
 	for head < n && a[head] == b[head] {
@@ -104,6 +109,7 @@ func (k *Known) Names(word string) []string {
 	return slices.Clone(names)
 }
 
+// search computes the result of Names without the cache.
 func (k *Known) search(word string) []string {
 	var found []candidate
 	limit := max(1, len(word)/3)
@@ -130,6 +136,8 @@ func (k *Known) search(word string) []string {
 	return names
 }
 
+// classify returns the class of similarity and the distance between a word and a name, or false if they are not
+// similar. limit is the greatest distance that is accepted.
 func compare(word, name string, w, n entry, limit int) (candidate, bool) {
 	if w.bare == n.bare {
 		if strings.EqualFold(word, name) {
@@ -153,6 +161,7 @@ func compare(word, name string, w, n entry, limit int) (candidate, bool) {
 
 var separators = strings.NewReplacer("-", "", "_", "", ".", "")
 
+// normalize returns s in lower case and without separators.
 func bare(s string) string { return strings.ToLower(separators.Replace(s)) }
 
 // letters returns the set of bytes of a word. Common characters of names have their own bits, others share bits.

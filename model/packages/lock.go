@@ -10,7 +10,7 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Builtin is the source of the packages inside the program.
+// Builtin is the source of the packages that are embedded in the program.
 const Builtin = "builtin"
 
 // lockFormat is the version of the format of LockFile.
@@ -22,8 +22,10 @@ type Locked struct {
 	Version Version `json:"version"`
 	// Source is Builtin, a folder relative to the application, or a git repository with the folder in it.
 	Source string `json:"source"`
-	Commit string `json:"commit,omitempty"` // of a git repository
-	Sum    string `json:"sum"`              // see Sum
+	// Commit is the commit of a git repository.
+	Commit string `json:"commit,omitempty"`
+	// Sum is the checksum that the function Sum computes.
+	Sum string `json:"sum"`
 }
 
 // Lock is the content of LockFile, sorted by name.
@@ -36,9 +38,10 @@ type LockError struct {
 	Newer int
 }
 
+// Error returns the text of the error in English.
 func (e *LockError) Error() string { return e.Words().String() }
 
-// Words returns the text of the error.
+// Words returns the text of the error in a form that can be translated.
 func (e *LockError) Words() i18n.Text {
 	if e.Newer > 0 {
 		return i18n.Textf("%s has format %d, and this program reads format %d: install a newer roboconf",

@@ -43,14 +43,14 @@ type Manifest struct {
 type Requirement struct {
 	Name    string
 	Minimum Version
-	// Source is the git repository and folder that it comes from; "" for the program.
+	// Source is the git repository and folder that the package comes from, or "" for a built-in package.
 	Source string
 	Span   source.Span
 }
 
 var validName = regexp.MustCompile(`^[a-z][a-z0-9-]{0,62}$`)
 
-// IsName reports whether a package can have a name. It is also that of its folder.
+// IsName reports whether name is a valid package name. The folder of a package has the same name.
 func IsName(name string) bool { return validName.MatchString(name) }
 
 var schema = properties.Schema{Filled: true, Keys: []properties.Key{

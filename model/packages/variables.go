@@ -2,12 +2,13 @@ package packages
 
 // ServiceVariable is an environment variable that the package base sets from the imports of a program.
 type ServiceVariable struct {
-	Name   string
-	Facets []string // that it is taken from
+	Name string
+	// Facets are the facets that the value is taken from.
+	Facets []string
 }
 
-// ServiceVariables are the variables that have room for one server only. CACHE_URL is listed once for each facet,
-// because a program may use Memcached and Redis together.
+// ServiceVariables are the variables that can name only one server. CACHE_URL is listed once for each facet, because a
+// program may use Memcached and Redis together.
 var ServiceVariables = []ServiceVariable{
 	{"DATABASE_URL", []string{"postgres", "mysql", "sql"}},
 	{"REDIS_URL", []string{"redis"}},

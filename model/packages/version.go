@@ -10,10 +10,10 @@ import (
 	"github.com/roboconf/workbench/internal/i18n"
 )
 
-// Version is the version of a package. Versions with one major number are compatible.
+// Version is the version of a package. Versions with the same major number are compatible.
 type Version struct{ Major, Minor, Patch int }
 
-// ParseVersion parses 1.2.3, also after a v. Missing numbers at the end are 0.
+// ParseVersion parses a version such as 1.2.3 or v1.2.3. Missing numbers at the end are 0.
 func ParseVersion(text string) (Version, error) {
 	var numbers [3]int
 	parts := strings.Split(strings.TrimPrefix(text, "v"), ".")

@@ -61,7 +61,7 @@ func (f Folder) list(name string) []fs.DirEntry {
 	return out
 }
 
-// entry describes a file or a folder in all the ways that package fs asks for.
+// entry describes a file or a folder. It implements both fs.FileInfo and fs.DirEntry.
 type entry struct {
 	name string
 	size int64
@@ -91,7 +91,7 @@ type file struct {
 func (f *file) Stat() (fs.FileInfo, error) { return f.entry, nil }
 func (f *file) Close() error               { return nil }
 
-// Size is that of the text, for fs.FileInfo and strings.Reader alike.
+// Size returns the size of the text. Both fs.FileInfo and strings.Reader have this method.
 func (f *file) Size() int64 { return f.entry.size }
 
 type directory struct {
@@ -103,10 +103,12 @@ type directory struct {
 func (d *directory) Stat() (fs.FileInfo, error) { return d.entry, nil }
 func (d *directory) Close() error               { return nil }
 
+// Read returns an error, because a folder cannot be read as a file.
 func (d *directory) Read([]byte) (int, error) {
 	return 0, &fs.PathError{Op: "read", Path: d.path, Err: errors.New("is a directory")}
 }
 
+// ReadDir returns the next n entries of the folder, or all remaining entries if n is not positive.
 func (d *directory) ReadDir(n int) ([]fs.DirEntry, error) {
 	if n <= 0 || n > len(d.rest) {
 		if n > 0 && len(d.rest) == 0 {

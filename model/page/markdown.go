@@ -18,8 +18,8 @@ var words = map[diag.Language]struct{ wrong, right, found, strict, recipe, folde
 // Headings returns the words above the two examples.
 func Headings(lang diag.Language) (wrong, right string) { return words[lang].wrong, words[lang].right }
 
-// Markdown returns the page as a document: a heading of the given level with the code, the level of its findings, the
-// sentence, the explanation, the examples.
+// Markdown returns the page as a document. It has a heading of the given level with the code, followed by the level of
+// the findings, the sentence, the explanation and the examples.
 func (p Page) Markdown(lang diag.Language, heading int) string {
 	var b strings.Builder
 	info := diag.Lookup(p.Code)
@@ -44,7 +44,7 @@ func (p Page) Markdown(lang diag.Language, heading int) string {
 	return b.String()
 }
 
-// manner describes how the examples are read, if not in the usual way.
+// readingModeNote returns a note on how the examples are read, if they are not read in the usual way.
 func (p Page) manner(lang diag.Language) string {
 	switch {
 	case p.Strict:
@@ -55,7 +55,7 @@ func (p Page) manner(lang diag.Language) string {
 	return ""
 }
 
-// located returns the places as Markdown code; a finding without place has none.
+// formatPlaces returns the places of the findings as Markdown code. Findings without a place are left out.
 func (p Page) located() (out []string) {
 	for _, place := range p.Places {
 		if place != "" {
@@ -65,6 +65,7 @@ func (p Page) located() (out []string) {
 	return out
 }
 
+// writeExample writes the named files of an example as Markdown code blocks. folder is the label for an empty folder.
 func (p Page) example(b *strings.Builder, files map[string]string, names []string, folder string) {
 	for _, name := range names {
 		if strings.HasSuffix(name, "/") {

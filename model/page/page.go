@@ -22,9 +22,9 @@ type Page struct {
 	Wrong, Right map[string]string
 	// ShownWrong and ShownRight are the names of the files that the page itself contains, sorted: those to display.
 	ShownWrong, ShownRight []string
-	// Places are where the finding stands in Wrong: file:line:column, or "" for one without place.
+	// Places are the places of the findings in Wrong, as file:line:column, or "" for a finding without a place.
 	Places []string
-	// Others are further codes that Wrong gives, beside the one explained.
+	// Others are the codes that Wrong causes besides the code that the page explains.
 	Others []diag.Code
 	// Strict says that the examples are checked with the strict profile.
 	Strict bool

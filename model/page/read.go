@@ -37,12 +37,13 @@ type section struct {
 // The head is optional here. The catalogue of package diag is generated from it: see [diag.Info]. Codes that begin with
 // X_ have no number, because they are in alphabetical order.
 //
-// A place is that of one finding of the code in wrong, in any order; - stands for one without place. Other lines of
-// expect are strict, recipe, no descriptor, no graph (neither is then supplied), setting CODE = level (for
-// .roboconf/check). The body of -- wrong/file (quoted) -- is made of Go strings, one per line, for what a text file
-// does not keep. A name that ends with a slash is an empty folder.
+// A place in the section expect is the place of one finding of the code in wrong. Places may be in any order, and -
+// stands for a finding without a place. The other lines of expect are strict, recipe, no descriptor, no graph (that
+// file is then not supplied), and setting CODE = level (for .roboconf/check). The body of -- wrong/file (quoted) -- is
+// made of Go strings, one per line, for content that a text file does not preserve. A name that ends with a slash is an
+// empty folder.
 //
-// Where an example has no descriptor it gets one. Where it has no graph either, it gets those of a small shop with its
+// An example without a descriptor gets one. If it has no graph either, it gets the files of a small shop, with its
 // instances and its recipes.
 func Read(c diag.Code, text string) (Page, error) {
 	p := Page{Code: c, Wrong: map[string]string{}, Right: map[string]string{}}
@@ -91,6 +92,7 @@ type expectation struct {
 	settings              string
 }
 
+// readSection stores the content of one section in the page or in e.
 func (p *Page) section(s section, e *expectation) error {
 	switch kind, file, _ := strings.Cut(s.name, "/"); kind {
 	case "fr":
@@ -131,6 +133,7 @@ func (s section) put(example map[string]string, file string) error {
 	return nil
 }
 
+// readExpectations parses the lines of the section expect into the page and e.
 func (p *Page) expect(body string, e *expectation) error {
 	for line := range strings.Lines(body) {
 		line = strings.TrimSpace(line)

@@ -15,7 +15,8 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// content reports whether the handler of a section accepts its content.
+// parseContent parses the content of a section into its measure. If the handler does not accept the content, it adds a
+// finding and returns false. The other parse methods of File work in the same way.
 func (f *File) content(s *Section) bool {
 	if s.Gauge && slices.Contains([]string{"file", "nagios", "docker"}, s.Handler.Text) {
 		return f.refuse(s.Handler, diag.Say("%s measures no number; write EVENT instead of VALUE", s.Handler.Text))
@@ -65,7 +66,8 @@ func after(text, words string) (rest string, ok bool) {
 	return strings.TrimSpace(rest), true
 }
 
-// file checks the content of the handler file: one line with a path, optionally after an instruction (PRB-20).
+// parseFileContent parses the content of the handler file, which is one line with a path, optionally after an
+// instruction (PRB-20).
 func (f *File) file(s *Section) bool {
 	if !f.oneLine(s, "/tmp/flag") {
 		return false
@@ -158,7 +160,8 @@ func (f *File) check(s *Section) bool {
 	return f.onlyMeasures(s)
 }
 
-// rest checks the content of the handler rest: Check URL that NAME OPERATOR VALUE, in one line (PRB-21).
+// parseRestContent parses the content of the handler rest, which is the line Check URL that NAME OPERATOR VALUE
+// (PRB-21).
 func (f *File) rest(s *Section) bool {
 	header := s.Measure
 
@@ -192,8 +195,9 @@ var (
 	keyPath = regexp.MustCompile(`^(\.?[\pL\w-]+|\[\d+\])+$`)
 )
 
-// isWeb reports whether a text is an absolute web address. An unknown parameter in it may contain any text. A colon
-// without a port is a mistake, such as an empty parameter: the request would go to another server, at port 80.
+// isWebAddress reports whether a text is an absolute web address. An unknown parameter in it may contain any text. A
+// colon without a port is a mistake, such as an empty parameter, because the request would go to another server, at
+// port 80.
 func isWeb(s string) bool {
 	if strings.Contains(s, "{{") {
 		return true
@@ -203,8 +207,8 @@ func isWeb(s string) bool {
 		!strings.HasSuffix(u.Host, ":") && (u.Scheme == "http" || u.Scheme == "https")
 }
 
-// nagios checks the content of the handler nagios: optionally the address of the server, then a query, then optionally
-// a condition (PRB-22).
+// parseNagiosContent parses the content of the handler nagios: optionally the address of the server, then a query, then
+// optionally a condition (PRB-22).
 func (f *File) nagios(s *Section) bool {
 	query := s.Content
 	s.Measure.Source = "localhost:50000"
@@ -278,7 +282,8 @@ func isAddress(s string) bool {
 	return (!ok && port == "") || (err == nil && n >= 1 && n <= 65535) || strings.Contains(s, "{{")
 }
 
-// common checks the content of the handlers that only this tool has: Check SOURCE THAT CONDITION.
+// parseExtensionContent parses the content of the handlers that only this tool has, which is the line Check SOURCE THAT
+// CONDITION.
 func (f *File) common(s *Section) bool {
 	if !f.check(s) {
 		return false

@@ -16,8 +16,8 @@ var (
 	shellName = regexp.MustCompile(`\*|^~/|\$[{A-Za-z]`)
 )
 
-// fileName warns of a path that has text which is probably not meant as a part of it. A file can have such a name, so
-// the section stays valid.
+// checkFileName warns of a path that contains text which is probably not meant as a part of it. A file can have such a
+// name, so the section stays valid.
 func (f *File) fileName(name string, line Word) {
 	var reason diag.Phrase
 	switch {

@@ -31,13 +31,16 @@ func Format(text string) string {
 
 // printer writes a probe file.
 type printer struct {
-	source  string
-	eol     string
-	rows    []Row
-	out     []byte
-	blank   bool   // an empty line must precede the next line
-	fresh   bool   // only the header of the section has been written
-	handler string // handler of the current section
+	source string
+	eol    string
+	rows   []Row
+	out    []byte
+	// needsBlankLine is true if an empty line must precede the next line.
+	blank bool
+	// afterHeader is true if only the header of the section has been written.
+	fresh bool
+	// handler is the handler of the current section.
+	handler string
 }
 
 func (p *printer) row(i int) {
@@ -122,7 +125,8 @@ func (p *printer) header(r Row) {
 	}
 }
 
-// content writes a line of a section. In a query only the first and the last line may have keywords.
+// formatContent returns a content line of a section in its formatted form. In a query, only the first and the last line
+// may have keywords.
 func (p *printer) content(i int, text string) string {
 	if p.handler == "nagios" && !hasPrefix(text, "nagios") && !hasPrefix(text, "notify") {
 		return text
@@ -130,7 +134,7 @@ func (p *printer) content(i int, text string) string {
 	return p.form(text)
 }
 
-// form writes a line of content in the documented form of its handler.
+// applyForm returns a content line in the documented form of its handler.
 func (p *printer) form(text string) string {
 	for _, f := range forms[p.handler] {
 		if line, ok := f.write(text); ok {
@@ -148,10 +152,10 @@ func (p *printer) form(text string) string {
 // form is the documented form of a line of content: keywords, then values.
 type form struct {
 	words string
-	// then is the number of words after the keywords that are separated by one blank. The rest of the line stays as it
-	// is.
+	// valueCount is the number of words after the keywords that are separated by one blank. The rest of the line stays
+	// as it is.
 	then int
-	// keyword is at this position among them.
+	// keyword is a further keyword among those words, at the position keywordIndex.
 	keyword string
 	at      int
 }
@@ -163,7 +167,7 @@ var forms = map[string][]form{
 	"nagios": {{words: "Nagios configuration at", then: 1}, {words: "Notify if", then: 2}},
 }
 
-// write returns a line in this form; false if the line does not match it.
+// apply returns a line rewritten in this form, or false if the line does not match the form.
 func (f form) write(text string) (string, bool) {
 	rest, ok := after(text, f.words)
 	if !ok || rest == "" {
@@ -211,7 +215,7 @@ func cut(s string) (word, rest string) {
 	return s[:end], strings.TrimLeft(s[end:], " \t\n\v\f\r")
 }
 
-// check writes the form of the handlers that only this tool has: Check SOURCE THAT EXPRESSION.
+// formatCheckLine formats the line Check SOURCE THAT EXPRESSION of the handlers that only this tool has.
 func check(text string) string {
 	rest, ok := after(text, "check")
 	if !ok || rest == "" {

@@ -6,7 +6,7 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// obviousQuantity returns what a section measures if it has no THAT; "" if it needs one (PRB-16).
+// defaultQuantity returns what a section measures if it has no THAT, or "" if the section needs a THAT (PRB-16).
 func obviousQuantity(s *Section) string {
 	if !s.Gauge {
 		return ""
@@ -24,7 +24,8 @@ func obviousQuantity(s *Section) string {
 	return ""
 }
 
-// onlyMeasures reports whether a section with VALUE has a name of its own, and nothing that belongs to events.
+// checkGauge checks that a section with VALUE has a unique name, and nothing that only applies to events. Otherwise it
+// adds a finding and returns false.
 func (f *File) onlyMeasures(s *Section) bool {
 	var at Word
 	m := &s.Measure

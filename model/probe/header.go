@@ -16,11 +16,14 @@ var (
 	ourHandlers = []string{"exec", "jmx", "log", "process", "prometheus", "rabbitmq", "system", "tcp"}
 )
 
-// reading is a section that is being parsed. It is dropped if its header is malformed or its handler does not exist.
+// pendingSection is a section that is being parsed. It is dropped if its header is malformed or its handler does not
+// exist.
 type reading struct {
 	section Section
 	lost    bool
-	moved   bool // parameters were replaced in the header, so its words have no positions of their own
+	// hasParameters is true if parameters were replaced in the header, so that its words have no positions of their
+	// own.
+	moved bool
 }
 
 // header parses the first line of a section: [EVENT handler event].

@@ -28,13 +28,13 @@ func (f *File) Checks() (list []measure.Check) {
 	return list
 }
 
-// no is the comparison that holds for values that are empty, 0 or false.
+// isFalsy is the comparison that is true for values that are empty, 0 or false.
 var no = Comparison{Operator: "=", Value: "0"}
 
 var operators = []string{"==", "=", "!=", ">=", ">", "<=", "<"}
 
-// quantities are the names that a handler accepts in conditions. Other handlers accept those that they find at the
-// source.
+// quantities maps a handler to the names that it accepts in conditions. The other handlers accept the names that they
+// find at the source.
 var quantities = map[string][]string{
 	"exec":    {"exit", "output"},
 	"process": {"alive", "dead", "count", "cpu", "memory"},
@@ -113,8 +113,8 @@ func unquote(s string) string {
 	return s
 }
 
-// clears reports whether the threshold that ends the event is on the other side of the one that raises it. Otherwise a
-// value could do both.
+// hasValidClearThreshold reports whether the threshold that clears the event is on the other side of the threshold that
+// raises it. Otherwise one value could do both.
 func clears(c Condition) bool {
 	if c.Clear.Operator == "" {
 		return true
@@ -136,7 +136,7 @@ func clears(c Condition) bool {
 	return false
 }
 
-// accept takes over the condition of the content, which counts more than the attributes of the header.
+// setCondition stores the condition of the content in m. Its options take precedence over the attributes of the header.
 func accept(m *Measure, c Condition, every time.Duration) {
 	if c.For == 0 {
 		c.For = m.For
@@ -151,7 +151,7 @@ func accept(m *Measure, c Condition, every time.Duration) {
 // attribute reports whether a pair of words is an attribute of a header: every 5s, timeout 2s, for 1m, on change.
 func attribute(name, value string) bool { return setAttribute(new(Measure), name, value) }
 
-// setAttribute applies an attribute of a header.
+// setAttribute applies an attribute of a header to m. It returns false if the words are not an attribute.
 func setAttribute(m *Measure, name, value string) bool {
 	d, err := scalar.Duration(value)
 	switch name {

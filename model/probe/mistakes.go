@@ -16,7 +16,8 @@ func (f *File) refuse(at Word, reason diag.Phrase) bool {
 	return false
 }
 
-// part returns the last occurrence of a text in a line. A text from a parameter has the position of the line.
+// locateInLine returns the last occurrence of a text in a line. A text that comes from a parameter has the position of
+// the whole line.
 func (f *File) part(line Word, text string) Word {
 	at := strings.LastIndex(line.Span.Of(f.Text()), text)
 	if at < 0 || text == "" {
@@ -25,12 +26,12 @@ func (f *File) part(line Word, text string) Word {
 	return Word{text, source.Span{Start: line.Span.Start + at, End: line.Span.Start + at + len(text)}}
 }
 
-// none reports missing content, on the header.
+// reportMissingContent reports on the header that a section has no content. It returns false.
 func (f *File) none(s *Section, example string) bool {
 	return f.refuse(Word{Span: s.Header}, diag.Say("%s needs a line such as %s", s.Handler.Text, example))
 }
 
-// oneLine reports whether a section has exactly one line of content.
+// requireOneLine returns true if a section has exactly one line of content. Otherwise it adds a finding.
 func (f *File) oneLine(s *Section, example string) bool {
 	if len(s.Content) == 0 {
 		return f.none(s, example)
@@ -40,7 +41,7 @@ func (f *File) oneLine(s *Section, example string) bool {
 			s.Handler.Text, s.Content[1].Text))
 }
 
-// soundCondition reports whether a condition has its parts, and options that fit.
+// checkCondition returns true if a condition is complete and its options fit. Otherwise it adds a finding.
 func (f *File) soundCondition(s *Section, c Condition, complete bool, line Word) bool {
 	switch {
 	case c.Name == "":
@@ -66,13 +67,14 @@ func (f *File) uncompared(line Word, name string) bool {
 		diag.Say(`"%s" needs one of %s with blanks around it, then a value`, name, strings.Join(operators, " ")))
 }
 
-// oneOf reports whether a word of a line is among those that a handler knows.
+// requireOneOf returns true if a word is among the words that a handler knows. Otherwise it adds a finding.
 func (f *File) oneOf(s *Section, word string, known []string) bool {
 	return slices.Contains(known, word) || f.refuse(f.part(s.Content[0], word),
 		diag.Say(`%s does not know "%s"; write one of %s`, s.Handler.Text, word, strings.Join(known, ", ")))
 }
 
-// web reports whether the source of a section is a web address, and takes the word insecure from its end.
+// parseWebSource moves a trailing word "insecure" from the source of a section to Measure.Insecure. It returns true if
+// the rest is a web address, and adds a finding otherwise.
 func (f *File) web(s *Section) bool {
 	m := &s.Measure
 	if address, last := cutLast(m.Source); address != "" && strings.EqualFold(last, "insecure") {
@@ -86,7 +88,8 @@ func (f *File) badAddress(line Word, address, example string) bool {
 	return f.refuse(f.part(line, address), diag.Say(`"%s" is not an address such as %s`, address, example))
 }
 
-// knownName reports whether a handler that only this tool has can measure the quantity of a section.
+// checkQuantityName returns true if a handler that only this tool has can measure the quantity of a section. Otherwise
+// it adds a finding.
 func (f *File) knownName(s *Section) bool {
 	handler := s.Handler.Text
 	name := s.Measure.Name
@@ -110,7 +113,7 @@ func (f *File) knownName(s *Section) bool {
 	return true
 }
 
-// headerMistake says why the words between two brackets are no header.
+// headerMistake returns the reason why the words between two brackets are not a header.
 func headerMistake(words []Word, closed bool) diag.Phrase {
 	switch {
 	case !closed:

@@ -45,7 +45,7 @@ func (s *Section) Events() []string {
 	return []string{s.Event.Text}
 }
 
-// Check returns what the section asks for. It is complete if the section is valid.
+// Check returns the section in the form that an agent runs. The result is complete if the section is valid.
 func (s *Section) Check() measure.Check {
 	return measure.Check{Handler: s.Handler.Text, Event: s.Event.Text, Gauge: s.Gauge, Measure: s.Measure}
 }
@@ -76,8 +76,9 @@ func (f *File) Place(s source.Span) source.Place { return source.Place{File: f.N
 // line is a line of the file after its parameters were replaced.
 type line struct {
 	text string
-	span source.Span // position of the text; that of the whole line if parameters were replaced
-	// moved is true if offsets in the text differ from those of the file.
+	// span is the position of the text, or of the whole line if parameters were replaced.
+	span source.Span
+	// hasParameters is true if parameters were replaced, so that offsets in the text differ from offsets in the file.
 	moved bool
 }
 
@@ -141,12 +142,12 @@ func (l line) fields() (words []Word) {
 
 func isBlank(c byte) bool { return c == ' ' || ('\t' <= c && c <= '\r') }
 
-// Parse parses a probe file. parameters are those of the file beside it, nil if there is none (PRB-15). It returns a
-// file for any text.
+// Parse parses a probe file. parameters come from the parameter file beside it, and are nil if there is none (PRB-15).
+// It returns a file for any text.
 func Parse(name, text string, parameters map[string]string) *File {
 	f := &File{Name: name, Used: make(map[string]bool), canvas: tint.New(text)}
 	var current *reading
-	before := false // text before the first header was reported
+	before := false // This becomes true once text before the first header has been reported.
 	for _, l := range f.lines(textfile.Script(text), parameters) {
 		switch {
 		case beginsSection(syntax.Clean(l.text)):

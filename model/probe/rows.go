@@ -15,15 +15,18 @@ const (
 	Blank RowKind = iota
 	Comment
 	Header
-	Malformed // starts like a header, but is not a valid one (PRB-13)
-	Content   // belongs to the section above
-	Stray     // content without a section: before the first header, or below a malformed one
+	// Malformed starts like a header, but is not a valid header (PRB-13).
+	Malformed
+	// Content belongs to the section above it.
+	Content
+	// Stray is content without a section: it is before the first header, or below a malformed one.
+	Stray
 )
 
 // Row is one line of a probe file as written, parameters not replaced.
 type Row struct {
 	Kind RowKind
-	// Whole is the span of the line without its line end, Text the same without blanks at both ends.
+	// Whole is the span of the line without its line end. Text is that span without the blanks at both ends.
 	Whole, Text source.Span
 	// These belong to a header: its words, its attributes, the text after the bracket. Handler keeps its letter case.
 	Event, Handler, Name Word
@@ -108,7 +111,7 @@ func (l line) opaque() (words []Word) {
 	}
 }
 
-// Handlers returns the names of the handlers, sorted; with ours, also those that only this tool has.
+// Handlers returns the sorted names of the handlers. If ours is true, it includes the handlers that only this tool has.
 func Handlers(ours bool) []string {
 	if ours {
 		return append([]string(nil), ourHandlers...)

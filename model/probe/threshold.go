@@ -11,8 +11,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// threshold reports whether an agent can compare with the value of a condition in a line. Only numbers have a size,
-// and a number never equals a text.
+// checkThreshold returns true if an agent can compare a measured value with the value of the condition. Otherwise it
+// adds a finding. Only numbers can be compared by size, and a number never equals a text.
 func (f *File) threshold(handler string, m Measure, line Word) bool {
 	c := m.Comparison
 	check := measure.Check{Handler: handler, Measure: m}
@@ -87,7 +87,8 @@ func highest(c measure.Check) (float64, diag.Phrase) {
 	return math.Inf(1), diag.Say("%s is never negative", c.Name)
 }
 
-// valueSpan returns where the value of a comparison is written: itself, or the first parameter after the operator.
+// valueSpan returns where the value of a comparison is written: the span of the value itself, or of the first parameter
+// after the operator.
 func (f *File) valueSpan(c Comparison, line Word) source.Span {
 	written := line.Span.Of(f.Text())
 	operator := strings.LastIndex(written, " "+c.Operator+" ") + 1

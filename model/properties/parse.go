@@ -78,7 +78,7 @@ func (r *reader) entry() (e Entry) {
 	return e
 }
 
-// Exact returns the value of an entry with the blanks and line ends that are escaped at its end.
+// Exact returns the value of an entry, including escaped blanks and line ends at its end.
 func (f *File) Exact(e Entry) string {
 	r := reader{text: relaid(e.rest.Of(f.text)), file: &File{}}
 	value := r.read(func(byte) bool { return false })
@@ -123,7 +123,7 @@ func (d *decoded) places() []int {
 	return append(d.at, d.end)
 }
 
-// escape allocates the offsets, because the bytes are not consecutive any more.
+// materialize fills the slices of bytes and offsets, because the bytes are no longer consecutive in the source.
 func (d *decoded) escape() {
 	if d.escaped {
 		return
@@ -163,7 +163,7 @@ func (d *decoded) add(s string, at, next int) {
 	d.end = next
 }
 
-// addPlain is add for text without escapes.
+// addPlain is like add, but for text without escapes.
 func (d *decoded) addPlain(s string, at int) {
 	for i := range len(s) {
 		d.add(s[i:i+1], at+i, at+i+1)
@@ -188,7 +188,7 @@ func (d *decoded) trimRight() {
 	d.at = d.at[:n]
 }
 
-// plain removes the characters that textfile.Trim removes, written as escape sequences too.
+// trimInvisible removes the characters that textfile.Trim removes, even if they are written as escape sequences.
 func (d *decoded) plain() {
 	if (!d.escaped && textfile.Clean(d.source[d.start:d.end])) || (d.escaped && textfile.Clean(string(d.bytes))) {
 		return
@@ -292,7 +292,7 @@ func codeUnit(s string) (rune, bool) {
 	return rune(n), err == nil && s[1] != '+' && s[1] != '_'
 }
 
-// fault keeps an invalid escape sequence as it is written.
+// keepInvalidEscape records an invalid escape sequence as a fault, and keeps it as it is written.
 func (r *reader) fault(d *decoded, start int) {
 	end := start + 2
 	for end < len(r.text) && end < start+1+unitLen && r.text[end] > ' ' &&

@@ -39,8 +39,10 @@ type Entry struct {
 	// Separator covers "=" or ":"; it is empty if only blanks separate key and value.
 	Separator source.Span
 
-	at   []int       // offset of each byte of Value, and of its end; nil if they are consecutive
-	rest source.Span // the text after the separator and its blanks, up to the end of the logical line
+	// offsets holds the offset of each byte of Value, and of its end. It is nil if they are consecutive.
+	at []int
+	// rawValue covers the text after the separator and its blanks, up to the end of the logical line.
+	rest source.Span
 }
 
 // Span returns the place of a part of the value in the file.
@@ -86,7 +88,7 @@ func (f *File) Err() error {
 	return nil
 }
 
-// Find returns the entry that sets a key: the last one (MOD-20).
+// Find returns the last entry with a key, because that entry takes effect (MOD-20).
 func (f *File) Find(key string) (Entry, bool) {
 	for i := len(f.Entries) - 1; i >= 0; i-- {
 		if f.Entries[i].Key == key {
@@ -102,8 +104,8 @@ func (f *File) Value(key string) string {
 	return e.Value
 }
 
-// Room returns the place for a missing key, with the text to insert. It is below the first property, so that no comment
-// is separated from its property.
+// Room returns the offset at which a missing key should be inserted, and the text to insert. The offset is below the
+// first property, so that no comment is separated from its property.
 func (f *File) Room(key, value string) (at int, text string) {
 	text = key + " = " + value
 	end := lineEnd(f.text)

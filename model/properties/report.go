@@ -14,9 +14,11 @@ import (
 
 // Report collects the findings of one file.
 type Report struct {
-	Name string // the path of the file
+	// Name is the path of the file.
+	Name string
 	File *File
-	// Problems have their ranges. A pointer that a method returns is valid until the next finding is added.
+	// Problems are the findings, with their ranges set. A pointer that a method returns is valid until the next finding
+	// is added.
 	Problems []diag.Problem
 
 	lenient bool
@@ -50,7 +52,7 @@ func (r *Report) Add(code diag.Code, at source.Span, details ...diag.Detail) *di
 	return &r.Problems[len(r.Problems)-1]
 }
 
-// Soften turns an error into a warning.
+// Soften changes a severe finding into a warning, in place.
 func Soften(p *diag.Problem) {
 	if p.Level() == diag.Severe {
 		p.Set = diag.SetTo(diag.Warning)
@@ -75,8 +77,8 @@ func (r *Report) Note(p *diag.Problem, text diag.Phrase) {
 	p.Related = append(p.Related, diag.Related{Place: p.Place, Range: p.Range, Message: text, Exact: true})
 }
 
-// Suggest names what the word at the place of a finding probably stands for. Editors offer each name as a fix, and a
-// single one is applied without a question.
+// Suggest adds to a finding the names that the word at its place probably stands for. Editors offer each name as a fix,
+// and apply a single one without asking.
 func (r *Report) Suggest(p *diag.Problem, word string, names []string) {
 	if len(names) > 0 {
 		r.Note(p, diag.DidYouMean(names))
@@ -88,7 +90,7 @@ func (r *Report) Suggest(p *diag.Problem, word string, names []string) {
 	}
 }
 
-// Mention is Suggest for names that cannot simply replace the text at the place of the finding.
+// Mention is like Suggest, but for names that cannot simply replace the text at the place of the finding.
 func (r *Report) Mention(p *diag.Problem, names []string) {
 	if len(names) > 0 {
 		r.Note(p, diag.Say("the nearest name is %s", strings.Join(names, ", ")))
@@ -117,6 +119,7 @@ func (f *File) last() map[string]Entry {
 	return last
 }
 
+// reportOverridden reports a line that the entry winner overrides, with a fix that removes the line.
 func (r *Report) overridden(l Line, winner Entry) *diag.Problem {
 	p := r.Add(diag.XPropertyRepeated, l.Entry.KeySpan, detail(diag.KindName, l.Entry.Key))
 	used := diag.Related{Message: diag.Say("this one is used")}
@@ -128,8 +131,9 @@ func (r *Report) overridden(l Line, winner Entry) *diag.Problem {
 }
 
 // Punctuation reports a comment after a value, or quotes around it. Both are part of the value in a properties file,
-// unlike in most other files. A backslash before the character says that it is meant. The finding does not contain
-// the value, which may be a password. It is nil if there is neither; for prose, #1 and #fff it is a warning.
+// unlike in most other files. A backslash before the character marks it as intended. The finding does not contain the
+// value, which may be a password. It is only a warning for prose and for texts such as #1 and #fff. Punctuation returns
+// nil if it finds nothing.
 func (r *Report) Punctuation(e Entry, prose bool) (p *diag.Problem) {
 	written := e.ValueSpan.Of(r.File.text)
 	start := e.ValueSpan.Start
@@ -186,7 +190,7 @@ func commentIn(written string) int {
 	return -1
 }
 
-// numberOrColour reports whether the text after a # starts like that of #1 or #ff0000.
+// isNumberOrColour reports whether the text after a # starts like a number or a colour, as in #1 or #ff0000.
 func numberOrColour(text string) bool {
 	word, _, _ := strings.Cut(text, " ")
 	isColour := (len(word) == 3 || len(word) == 6) && strings.Trim(word, "0123456789abcdefABCDEF") == ""
@@ -243,13 +247,16 @@ func Err(problems []diag.Problem) error {
 	return &severe
 }
 
-// findings is the error of Err.
+// findingsError is the error that Err returns.
 type findings []diag.Problem
 
+// Error returns the findings in English, one on each line.
 func (f *findings) Error() string { return f.in(diag.English) }
 
+// Words returns the text of the error in a form that can be translated.
 func (f *findings) Words() i18n.Text { return diag.Translatable(f.in) }
 
+// textIn returns a line for each of the first maxErrors findings, in the given language.
 func (f *findings) in(lang diag.Language) string {
 	var lines []string
 	for _, p := range (*f)[:min(len(*f), maxErrors)] {
@@ -269,7 +276,8 @@ func (f *findings) in(lang diag.Language) string {
 	return strings.Join(lines, "\n")
 }
 
-// Message returns the text of any error. The findings of Err that it wraps or joins are in a language.
+// Message returns the text of any error. If the error wraps or joins errors from Err, their findings are worded in
+// lang.
 func Message(err error, lang diag.Language) string {
 	text := err.Error()
 	parts := []error{errors.Unwrap(err)}

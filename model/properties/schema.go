@@ -12,9 +12,10 @@ import (
 // Key describes a key of a Schema.
 type Key struct {
 	// Name can end with a part in angle brackets, which stands for any name: "docker.option.env.<NAME>".
-	Name   string
-	Legacy string // an older name
-	// Misnomers are parts of the names that users try for this key, although these are not similar to it.
+	Name string
+	// Legacy is an older name of the key.
+	Legacy string
+	// Misnomers are parts of wrong names that users try for this key, although those names are not similar to it.
 	Misnomers []string
 	// Type is nil for any text.
 	Type Type
@@ -38,7 +39,7 @@ type Schema struct {
 	Open bool
 	// Lenient turns all errors into warnings, for files whose invalid lines are ignored.
 	Lenient bool
-	// Filled reports typed keys without a value. Otherwise they count as missing.
+	// Filled makes a typed key without a value a finding. Otherwise such a key counts as missing.
 	Filled bool
 	// References means that a value with ${...} is not known before it is used.
 	References bool
@@ -172,7 +173,7 @@ func (s Schema) value(v *Values, k Key, e Entry) string {
 	if !k.Command {
 		if p := v.Punctuation(e, k.Prose); p != nil && (p.Level() == diag.Severe || k.Type != nil) {
 			if !s.Lenient {
-				p.Set = 0 // also for #1, because no type has such values
+				p.Set = 0 // This also applies to #1, because no type has such values.
 			}
 			v.errors[e.Key] = *p
 			return e.Value
@@ -209,7 +210,7 @@ func (s Schema) value(v *Values, k Key, e Entry) string {
 	return e.Value
 }
 
-// missing returns the keys that an unknown one can stand for: those that the file does not have, and switches.
+// candidateKeys returns the keys that an unknown key can stand for: the keys that the file does not have, and switches.
 func (s Schema) missing(have map[string]Entry) *near.Known {
 	var names []string
 	for _, k := range s.Keys {
@@ -220,6 +221,8 @@ func (s Schema) missing(have map[string]Entry) *near.Known {
 	return near.Among(names, nil)
 }
 
+// reportUnknownKey reports a key that is not in the schema, with suggestions, and marks the suggested keys as misspelt.
+// An open schema accepts the key if no similar key exists.
 func (s Schema) unknown(v *Values, e Entry, missing *near.Known) {
 	names, exact := s.meant(e.Key, missing)
 	var p *diag.Problem
@@ -248,8 +251,8 @@ func (s Schema) unknown(v *Values, e Entry, missing *near.Known) {
 	}
 }
 
-// meant returns the keys that an unknown one probably stands for. exact is false if they cannot just replace it: a
-// part is missing, or the value can have the opposite meaning, as in disabled = true.
+// guessKeys returns the keys that an unknown key probably stands for. exact is false if they cannot simply replace it,
+// because a part is missing or because the value may have the opposite meaning, as in disabled = true.
 func (s Schema) meant(key string, missing *near.Known) (names []string, exact bool) {
 	for _, k := range s.Keys {
 		if strings.EqualFold(k.Name, key) {
@@ -278,7 +281,7 @@ func (s Schema) meant(key string, missing *near.Known) (names []string, exact bo
 
 // family returns the most similar key with a variable part: "ec2.ebs-size.data" for "ec2.ebs-sise.data".
 func (s Schema) family(key string) []string {
-	// more than two edits of the fixed part are not a slip
+	// More than two edits in the fixed part are not a typing mistake.
 	best := ""
 	minimum := 3
 	for _, k := range s.Keys {

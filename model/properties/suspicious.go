@@ -14,8 +14,8 @@ var (
 	foreignComment = regexp.MustCompile(`(?:^|[\s\x{a0};])(//\s.*|/\*.*\*/$)|[\s\x{a0};](//.*)`)
 	// reference matches ${...}, whose content has a syntax of its own.
 	reference = regexp.MustCompile(`\$\{[^}]*\}`)
-	// escapeSequence matches a backslash with what it escapes. A line break before a blank or a continued line is
-	// meant.
+	// escapeSequence matches a backslash with the character that it escapes. A \n before a blank or before a continued
+	// line is matched as a whole, because it is intended.
 	escapeSequence = regexp.MustCompile(`(?s)\\n(?: |\\[\r\n])|\\.`)
 )
 
@@ -118,7 +118,7 @@ func hasPathBackslash(written string) bool {
 	return false
 }
 
-// escapeSuspicious writes a value so that Suspicious takes it as meant.
+// escapeSuspicious escapes a value so that Suspicious accepts its punctuation as intended.
 func escapeSuspicious(written string) string {
 	codes := map[byte]string{'t': `\u0009`, 'n': `\u000a`, 'f': `\u000c`, 'r': `\u000d`}
 	written = escapeSequence.ReplaceAllStringFunc(written, func(s string) string {

@@ -22,7 +22,7 @@ type Invalid struct {
 	Valid  []string // all valid values, or examples
 }
 
-// Choice returns the type of some words, in any letter case.
+// Choice returns the type that accepts the given words, in any letter case.
 func Choice(words ...string) Type {
 	return func(value string) (string, *Invalid) {
 		if i := slices.IndexFunc(words, func(w string) bool { return strings.EqualFold(w, value) }); i >= 0 {
@@ -52,7 +52,7 @@ func Amount(value string) (string, *Invalid) {
 	return value, nil
 }
 
-// Integer returns the type of whole numbers in a range.
+// Integer returns the type of whole numbers from minimum to maximum.
 func Integer(minimum, limit int) Type {
 	return func(value string) (string, *Invalid) {
 		n, err := strconv.Atoi(value)
@@ -75,7 +75,7 @@ func Integer(minimum, limit int) Type {
 	}
 }
 
-// Duration returns the type of durations in a range. parse is scalar.Duration or scalar.Seconds.
+// Duration returns the type of durations from minimum to maximum. parse is scalar.Duration or scalar.Seconds.
 func Duration(parse func(string) (time.Duration, error), minimum, limit time.Duration, examples ...string) Type {
 	return func(value string) (string, *Invalid) {
 		switch d, err := parse(value); {
