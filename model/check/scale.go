@@ -257,11 +257,11 @@ func (r scaleRule) checkDeclaredBounds() []diag.Problem {
 
 // boundsProblem returns a finding about the bounds of the rule. Its fix writes the given bounds, if the rule is valid
 // with them.
-func (r scaleRule) boundsProblem(reason diag.Phrase, minimum, limit int) diag.Problem {
+func (r scaleRule) boundsProblem(reason diag.Phrase, minimum, maximum int) diag.Problem {
 	p := r.problem(diag.XRuleScaleBounds, r.Bounds, reason)
-	outside := func(m rule.Minimum) bool { return m.Count < minimum || m.Count > limit }
-	if minimum <= limit && !slices.ContainsFunc(r.Minimums, outside) {
-		with := strconv.Itoa(minimum) + " and " + strconv.Itoa(limit)
+	outside := func(m rule.Minimum) bool { return m.Count < minimum || m.Count > maximum }
+	if minimum <= maximum && !slices.ContainsFunc(r.Minimums, outside) {
+		with := strconv.Itoa(minimum) + " and " + strconv.Itoa(maximum)
 		p.Fixes = []diag.Fix{load.Replacement(diag.Say("Replace %s by %s", r.Bounds.Of(r.Text()), with), p.Place, with)}
 	}
 

@@ -15,9 +15,9 @@ import (
 
 // A Schedule is a valid expression with its time zone. It can be used by several goroutines.
 type Schedule struct {
-	text string
-	spec *gocron.SpecSchedule
-	day  beforeLast
+	text          string
+	spec          *gocron.SpecSchedule
+	dayBeforeLast daysBeforeLast
 	// zone is nil if the schedule uses the zone of the time that is passed to Next.
 	zone *time.Location
 }
@@ -47,20 +47,20 @@ func Parse(expression, zone string) (*Schedule, error) {
 		s.zone = location
 	}
 
-	words, problem := expand(expression)
+	words, problem := expandShorthand(expression)
 	if problem != nil {
 		return nil, problem
 	}
 
 	switch len(words) {
 	case 5:
-		s.day = cutBeforeLast(&words[2], words[4])
+		s.dayBeforeLast = cutBeforeLast(&words[2], words[4])
 		s.spec, problem = classic.parse(words)
 	case 6, 7:
-		s.day = cutBeforeLast(&words[3], words[5])
+		s.dayBeforeLast = cutBeforeLast(&words[3], words[5])
 		s.spec, problem = quartz.parse(words)
 		if problem == nil {
-			problem = oneDay(words[3], words[5])
+			problem = checkDayFields(words[3], words[5])
 		}
 	default:
 		problem = &Error{
@@ -104,13 +104,13 @@ func (s *Schedule) Next(after time.Time) (time.Time, bool) {
 	}
 
 	for next := s.spec.Next(after); !next.IsZero(); next = s.spec.Next(next) {
-		if !s.day.includes(next) {
+		if !s.dayBeforeLast.includes(next) {
 			if next.Year() > lastYear {
 				break
 			}
 			// Skip to the end of the hour.
 			next = next.Add(time.Duration(3599-60*next.Minute()-next.Second()) * time.Second)
-		} else if s.everyHour() || !isRepeated(next) {
+		} else if s.runsEveryHour() || !isRepeatedTime(next) {
 			return next, true
 		}
 	}
@@ -118,13 +118,13 @@ func (s *Schedule) Next(after time.Time) (time.Time, bool) {
 	return time.Time{}, false
 }
 
-func (s *Schedule) everyHour() bool {
+func (s *Schedule) runsEveryHour() bool {
 	const hours = 1<<24 - 1
 	return s.spec.Hour&hours == hours
 }
 
 // isRepeatedTime reports whether the clock already showed the time t earlier, and has been put back since.
-func isRepeated(t time.Time) bool {
+func isRepeatedTime(t time.Time) bool {
 	start, _ := t.ZoneBounds()
 	if start.IsZero() {
 		return false
@@ -137,12 +137,12 @@ func isRepeated(t time.Time) bool {
 
 // checkDayFields returns an error unless exactly one of the two day fields of a Quartz expression is "?", as Quartz
 // demands.
-func oneDay(month, week word) *Error {
+func checkDayFields(month, week word) *Error {
 	switch {
 	case month.text == "?" && week.text == "?":
-		return week.invalid(diag.Say("only one of the two days can be ?"))
+		return week.errorWith(diag.Say("only one of the two days can be ?"))
 	case month.text != "?" && week.text != "?":
-		return week.invalid(diag.Say("the day of the month or the day of the week must be ?, because the other one decides"))
+		return week.errorWith(diag.Say("the day of the month or the day of the week must be ?, because the other one decides"))
 	}
 	return nil
 }
@@ -154,7 +154,7 @@ func (n notation) parse(words []word) (*gocron.SpecSchedule, *Error) {
 	for i, w := range words {
 		text, ok := n.translate(n.fields[i], w.text)
 		if !ok {
-			return nil, w.invalid(n.reason(n.fields[i], w.text))
+			return nil, w.errorWith(n.invalidFieldReason(n.fields[i], w.text))
 		}
 		texts[i] = text
 		options |= n.fields[i]
@@ -164,7 +164,7 @@ func (n notation) parse(words []word) (*gocron.SpecSchedule, *Error) {
 	result, err := parser.Parse(strings.Join(texts, " "))
 	if err != nil { // each field is valid on its own
 		day := words[slices.Index(n.fields, gocron.Dom)]
-		return nil, day.invalid(diag.Say("no selected month has a day %s", day.text))
+		return nil, day.errorWith(diag.Say("no selected month has a day %s", day.text))
 	}
 
 	return result.(*gocron.SpecSchedule), nil
@@ -176,12 +176,12 @@ type word struct {
 	start int
 }
 
-func (w word) invalid(reason diag.Phrase) *Error {
+func (w word) errorWith(reason diag.Phrase) *Error {
 	return &Error{Reason: reason, Start: w.start, End: w.start + len(w.text)}
 }
 
 // splitFields splits an expression at blanks, and records the offset of each field.
-func split(expression string) []word {
+func splitFields(expression string) []word {
 	var words []word
 	at := 0
 	for _, text := range strings.Fields(expression) {

@@ -37,7 +37,7 @@ const (
 )
 
 // invalidFieldReason returns the phrase that explains why the text of a field is not valid.
-func (n notation) reason(field gocron.ParseOption, text string) diag.Phrase {
+func (n notation) invalidFieldReason(field gocron.ParseOption, text string) diag.Phrase {
 	switch field {
 	case gocron.Second:
 		return diag.Say("%s is not a second: they go from 0 to 59", text)
@@ -81,9 +81,9 @@ func (n notation) translate(field gocron.ParseOption, text string) (string, bool
 
 		switch field {
 		case gocron.Dow:
-			items[i] = n.weekday(item)
+			items[i] = n.translateWeekday(item)
 		case gocron.Year:
-			items[i] = years(item)
+			items[i] = translateYears(item)
 		}
 
 		if items[i] == "" { // The library would ignore empty items.
@@ -104,7 +104,7 @@ func (n notation) translate(field gocron.ParseOption, text string) (string, bool
 
 // translateYears translates an item of the year field, in which the library accepts any number but no open range. It
 // returns "" for a year that Quartz refuses.
-func years(item string) string {
+func translateYears(item string) string {
 	span, step, stepped := strings.Cut(item, "/")
 	if !stepped && span == "*" {
 		return item
@@ -137,7 +137,7 @@ func years(item string) string {
 
 // translateWeekday translates an item of the day-of-week field. Quartz numbers become names, and 6L (the last Friday)
 // becomes FRI#L. It returns "" for a number that is not a day.
-func (n notation) weekday(item string) string {
+func (n notation) translateWeekday(item string) string {
 	days, step, stepped := strings.Cut(item, "/")
 	days, rank, ranked := strings.Cut(days, "#")
 	if day, last := strings.CutSuffix(strings.ToUpper(days), "L"); last && !ranked {

@@ -16,8 +16,8 @@ var shorthands = map[string]string{
 
 // expandShorthand returns the fields of an expression. For a name such as @daily, it returns the fields that the name
 // stands for.
-func expand(expression string) ([]word, *Error) {
-	words := split(expression)
+func expandShorthand(expression string) ([]word, *Error) {
+	words := splitFields(expression)
 	if len(words) == 0 || !strings.HasPrefix(words[0].text, "@") {
 		return words, nil
 	}
@@ -26,21 +26,23 @@ func expand(expression string) ([]word, *Error) {
 	fields, known := shorthands[strings.ToLower(name.text)]
 	switch {
 	case !known:
-		return nil, name.invalid(diag.Say("%s is not one of @hourly, @daily, @weekly, @monthly and @yearly", name.text))
+		return nil, name.errorWith(diag.Say("%s is not one of @hourly, @daily, @weekly, @monthly and @yearly",
+			name.text))
 	case len(words) > 1:
-		return nil, words[1].invalid(diag.Say("nothing may follow %s; for 7:30 each day, write 30 7 * * *", name.text))
+		return nil, words[1].errorWith(diag.Say("nothing may follow %s; for 7:30 each day, write 30 7 * * *",
+			name.text))
 	}
 
-	return split(fields), nil
+	return splitFields(fields), nil
 }
 
 // daysBeforeLast is the N in L-NW, which selects the working day nearest to the Nth day before the last day of a month.
 // It is 0 for other days. CronExpression of Quartz 2 reads this form, but the library does not.
-type beforeLast int
+type daysBeforeLast int
 
 // cutBeforeLast replaces a day field of the form L-NW by "*" in place, and returns N. It changes nothing and returns 0
 // for any other day, or if the day of the week is restricted too.
-func cutBeforeLast(day *word, weekday word) beforeLast {
+func cutBeforeLast(day *word, weekday word) daysBeforeLast {
 	text, last := strings.CutPrefix(strings.ToUpper(day.text), "L-")
 	text, working := strings.CutSuffix(text, "W")
 	n, err := strconv.ParseUint(text, 10, 8)
@@ -49,11 +51,11 @@ func cutBeforeLast(day *word, weekday word) beforeLast {
 	}
 
 	day.text = "*"
-	return beforeLast(n)
+	return daysBeforeLast(n)
 }
 
 // includes reports whether a time is on the selected day. As with 15W, that day is never in another month.
-func (n beforeLast) includes(t time.Time) bool {
+func (n daysBeforeLast) includes(t time.Time) bool {
 	if n == 0 {
 		return true
 	}

@@ -55,7 +55,7 @@ func (r Release) Line() string {
 
 // releaseSpecificPackages matches, for each release, common packages whose names contain a version that only this
 // release has.
-var own = [...]*regexp.Regexp{
+var releaseSpecificPackages = [...]*regexp.Regexp{
 	Bookworm: regexp.MustCompile(`^(postgresql(-client)?-15|openjdk-17|python3\.11|php8\.2|ruby3\.1)(-|$)`),
 	Trixie:   regexp.MustCompile(`^(postgresql(-client)?-17|openjdk-2[15]|python3\.13|php8\.4|ruby3\.3)(-|$)`),
 }
@@ -63,7 +63,10 @@ var own = [...]*regexp.Regexp{
 // Lacks returns the packages in the list that are known to belong to another release.
 func (r Release) Lacks(packages []string) []string {
 	return slices.DeleteFunc(slices.Clone(packages), func(name string) bool {
-		return !slices.ContainsFunc(Releases(), func(o Release) bool { return o != r && own[o].MatchString(name) })
+		return !slices.ContainsFunc(Releases(), func(o Release) bool {
+			return o != r &&
+				releaseSpecificPackages[o].MatchString(name)
+		})
 	})
 }
 
@@ -72,12 +75,12 @@ type System struct{ ID, Version string }
 
 // osReleaseAssignment matches the lines of os-release(5) that set the fields of System, with the characters that are
 // allowed in them.
-var assignment = regexp.MustCompile(`(?m)^(ID|VERSION_ID)=["']?([a-z0-9][a-z0-9._-]{0,29})["']?\s*$`)
+var osReleaseAssignment = regexp.MustCompile(`(?m)^(ID|VERSION_ID)=["']?([a-z0-9][a-z0-9._-]{0,29})["']?\s*$`)
 
 // ParseSystem reads the text of /etc/os-release.
 func ParseSystem(text string) System {
 	fields := map[string]string{}
-	for _, found := range assignment.FindAllStringSubmatch(text, -1) {
+	for _, found := range osReleaseAssignment.FindAllStringSubmatch(text, -1) {
 		fields[found[1]] = found[2]
 	}
 

@@ -42,23 +42,23 @@ func Of(c *syntax.Chunk, o Options) *Decl {
 	d := &Decl{}
 
 	if mark := c.ByteOrderMark(); mark.Len() > 0 {
-		r.report(diag.XByteOrderMark, mark).fix(diag.Say("Remove the byte-order mark"), cut(mark))
+		r.report(diag.XByteOrderMark, mark).addFix(diag.Say("Remove the byte-order mark"), deleteEdit(mark))
 	}
 
 	switch n := c.Item(); n.Kind() {
 	case syntax.Import:
-		d.Import = r.importLine(n)
+		d.Import = r.readImport(n)
 	case syntax.Component:
-		d.Component = r.component(n, n.Name())
+		d.Component = r.readComponent(n, n.Name())
 	case syntax.Facet:
-		d.Facet = r.facet(n)
+		d.Facet = r.readFacet(n)
 	case syntax.Instance:
-		if r.strict && r.spelling(n) != modern {
+		if r.strict && r.spellingOf(n) != spellingModern {
 			// The historical platform reads this as a component whose name contains a blank.
-			d.Component = r.component(n, source.Span{Start: n.Head().Start, End: n.Name().End})
+			d.Component = r.readComponent(n, source.Span{Start: n.Head().Start, End: n.Name().End})
 			break
 		}
-		d.Instance = r.instance(n, 1)
+		d.Instance = r.readInstance(n, 1)
 	}
 
 	d.Problems = r.problems
@@ -71,7 +71,7 @@ type reader struct {
 	strict   bool
 	problems []diag.Problem
 	// reportedTooDeep is true once nesting beyond MaxDepth has been reported.
-	tooDeep bool
+	reportedTooDeep bool
 }
 
 // finding is a problem that was just reported, so that a fix can be added.
@@ -82,16 +82,16 @@ func (r *reader) report(code diag.Code, span source.Span, details ...diag.Detail
 	return finding{&r.problems[len(r.problems)-1]}
 }
 
-// fix adds a fix to the finding.
-func (f finding) fix(title diag.Phrase, edits ...source.Edit) {
+// addFix adds a fix to the finding.
+func (f finding) addFix(title diag.Phrase, edits ...source.Edit) {
 	f.problem.Fixes = append(f.problem.Fixes, diag.Fix{Title: title, Edits: edits})
 }
 
-// cut returns the edit that removes a span.
-func cut(s source.Span) source.Edit { return put(s, "") }
+// deleteEdit returns the edit that removes a span.
+func deleteEdit(s source.Span) source.Edit { return replaceEdit(s, "") }
 
-// put returns the edit that replaces a span.
-func put(s source.Span, with string) source.Edit {
+// replaceEdit returns the edit that replaces a span.
+func replaceEdit(s source.Span, with string) source.Edit {
 	return source.Edit{Place: source.Place{Span: s}, With: with}
 }
 
@@ -99,11 +99,11 @@ func detail(kind diag.DetailKind, text string) diag.Detail {
 	return diag.Detail{Kind: kind, Text: text}
 }
 
-// word returns the text of a span, without CR (DSL-3).
-func (r *reader) word(s source.Span) string { return syntax.Clean(s.Of(r.text)) }
+// textOf returns the text of a span, without CR (DSL-3).
+func (r *reader) textOf(s source.Span) string { return syntax.Clean(s.Of(r.text)) }
 
-func (r *reader) importLine(n syntax.Node) *Import {
-	i := &Import{Location: r.word(n.Name()), Span: n.Name(), Line: n.Head()}
+func (r *reader) readImport(n syntax.Node) *Import {
+	i := &Import{Location: r.textOf(n.Name()), Span: n.Name(), Line: n.Head()}
 	if i.Location == "" {
 		r.report(diag.PMEmptyImportLocation, i.Line)
 	}

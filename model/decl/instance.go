@@ -16,28 +16,28 @@ const MaxDepth = 100
 
 // readInstance converts an instance block and the instances inside it. level is the nesting depth, which is 1 for
 // roots.
-func (r *reader) instance(n syntax.Node, level int) *model.Instance {
-	i := &model.Instance{Origin: origin(n, n.Name()), Component: r.word(n.Name())}
-	r.instanceOf(n)
-	r.header(n, n.Name(), diag.PMEmptyComponentName)
+func (r *reader) readInstance(n syntax.Node, level int) *model.Instance {
+	i := &model.Instance{Origin: blockOrigin(n, n.Name()), Component: r.textOf(n.Name())}
+	r.checkInstanceOfSpelling(n)
+	r.checkHeader(n, n.Name(), diag.PMEmptyComponentName)
 
 	named := false
 	for p := range r.properties(n) {
 		named = named || p.name == "name"
-		r.instanceProperty(i, p)
+		r.readInstanceProperty(i, p)
 	}
 
-	r.instanceName(i, n, named)
+	r.checkInstanceName(i, n, named)
 
 	for child := range n.Children() {
 		switch {
 		case child.Kind() != syntax.Instance:
-		case r.strict && r.spelling(child) != modern:
+		case r.strict && r.spellingOf(child) != spellingModern:
 			r.report(diag.PInvalidPropertyOrInstance, child.Head())
 		case level < MaxDepth:
-			i.Children = append(i.Children, r.instance(child, level+1))
-		case !r.tooDeep: // This is reported once for each root.
-			r.tooDeep = true
+			i.Children = append(i.Children, r.readInstance(child, level+1))
+		case !r.reportedTooDeep: // This is reported once for each root.
+			r.reportedTooDeep = true
 			r.report(diag.XInstanceTooDeep, child.Head(), detail(diag.KindExpected, strconv.Itoa(MaxDepth)))
 		}
 	}
@@ -45,39 +45,39 @@ func (r *reader) instance(n syntax.Node, level int) *model.Instance {
 	return i
 }
 
-func (r *reader) instanceProperty(i *model.Instance, p property) {
+func (r *reader) readInstanceProperty(i *model.Instance, p property) {
 	switch p.name {
 	case "name", "count", "channels", "instance-data", "instance-state":
 		if p.repeated { // the value is checked (DIA-21), but not used
 			i = &model.Instance{}
 		}
-		if r.filled(p) {
-			r.named(i, p)
+		if r.requireValue(p) {
+			r.readBuiltinProperty(i, p)
 		}
 	default:
-		r.free(i, p)
+		r.readDataOrOverride(i, p)
 	}
 }
 
 // readBuiltinProperty reads one of the five properties of an instance that have a fixed meaning.
-func (r *reader) named(i *model.Instance, p property) {
+func (r *reader) readBuiltinProperty(i *model.Instance, p property) {
 	switch p.name {
 	case "name":
 		i.Name = p.value.text
-		i.NameSpan = p.value.all()
+		i.NameSpan = p.value.wholeSpan()
 	case "count":
-		i.Count, i.CountSpan = r.count(p)
+		i.Count, i.CountSpan = r.readCount(p)
 	case "channels":
-		i.Channels = r.channels(p)
+		i.Channels = r.readChannels(p)
 	case "instance-data":
-		r.data(i, p)
+		r.readData(i, p)
 	case "instance-state":
-		i.State = r.state(p)
+		i.State = r.readState(p)
 	}
 }
 
 // readDataOrOverride reads a property that holds private data or overrides a variable.
-func (r *reader) free(i *model.Instance, p property) {
+func (r *reader) readDataOrOverride(i *model.Instance, p property) {
 	if syntax.IsData(p.name) {
 		setData(i, p.name[len("data."):], p.value.text)
 		return
@@ -87,18 +87,18 @@ func (r *reader) free(i *model.Instance, p property) {
 }
 
 // unquote removes the quotes around a whole value (DSL-64).
-func unquote(f field) (string, source.Span) {
+func unquote(f valueText) (string, source.Span) {
 	s := f.trimmedSpan()
 	if text := s.Of(f.text); len(text) >= 2 && text[0] == '"' && text[len(text)-1] == '"' {
 		s = source.Span{Start: s.Start + 1, End: s.End - 1}
-		return s.Of(f.text), f.at(s)
+		return s.Of(f.text), f.chunkSpan(s)
 	}
-	return f.text, f.all()
+	return f.text, f.wholeSpan()
 }
 
 // checkInstanceName checks the name of an instance, and places the findings on the header. If the header hides a part
 // of its block, a missing name is not reported.
-func (r *reader) instanceName(i *model.Instance, n syntax.Node, given bool) {
+func (r *reader) checkInstanceName(i *model.Instance, n syntax.Node, given bool) {
 	switch {
 	case !given && !n.CutShort():
 		r.report(diag.PMMissingInstanceName, n.Head())
@@ -112,7 +112,7 @@ func (r *reader) instanceName(i *model.Instance, n syntax.Node, given bool) {
 		f := r.report(diag.XNameTrailingBlank, blanks)
 
 		if i.Count < 2 {
-			f.fix(diag.Say("Remove the blank"), cut(blanks))
+			f.addFix(diag.Say("Remove the blank"), deleteEdit(blanks))
 			return
 		}
 
@@ -128,8 +128,8 @@ func (r *reader) instanceName(i *model.Instance, n syntax.Node, given bool) {
 }
 
 // readCount reads the number of replicas, which is at least one.
-func (r *reader) count(p property) (int, source.Span) {
-	text, span := r.tight(p)
+func (r *reader) readCount(p property) (int, source.Span) {
+	text, span := r.trimmedValue(p)
 	digits := strings.TrimPrefix(text, "+")
 	n, err := strconv.ParseInt(digits, 10, 32)
 	if err != nil || n < 1 || digits[0] == '+' {
@@ -138,20 +138,21 @@ func (r *reader) count(p property) (int, source.Span) {
 	}
 
 	if n == 1 {
-		r.report(diag.PMUselessInstanceCount, span).fix(diag.Say("Remove the count"), cut(r.wholeLine(p.line)))
+		r.report(diag.PMUselessInstanceCount, span).addFix(diag.Say("Remove the count"),
+			deleteEdit(r.wholeLine(p.line)))
 	}
 
 	return int(n), span
 }
 
 // readChannels reads a list of channel labels. Empty labels are ignored (DSL-46).
-func (r *reader) channels(p property) []string {
+func (r *reader) readChannels(p property) []string {
 	pieces, extra := syntax.SplitList(p.value.text)
-	r.extraCommas(p.value, extra)
-	return labels(pieces)
+	r.reportExtraCommas(p.value, extra)
+	return nonEmptyTexts(pieces)
 }
 
-func labels(pieces []syntax.Piece) []string {
+func nonEmptyTexts(pieces []syntax.Piece) []string {
 	var found []string
 	for _, piece := range pieces {
 		if piece.Text != "" {
@@ -161,8 +162,8 @@ func labels(pieces []syntax.Piece) []string {
 	return found
 }
 
-// data reads the pairs of instance-data (MOD-105).
-func (r *reader) data(i *model.Instance, p property) {
+// readData reads the pairs of instance-data (MOD-105).
+func (r *reader) readData(i *model.Instance, p property) {
 	pieces, _ := syntax.SplitList(p.value.text)
 	for _, piece := range pieces {
 		key, value, _ := strings.Cut(piece.Text, "=")
@@ -180,9 +181,9 @@ func setData(i *model.Instance, key, value string) {
 	i.Data[key] = value
 }
 
-// state reads a state. The word is kept as written, even if it is not valid.
-func (r *reader) state(p property) string {
-	text, span := r.tight(p)
+// readState reads a state. The word is kept as written, even if it is not valid.
+func (r *reader) readState(p property) string {
+	text, span := r.trimmedValue(p)
 	switch strings.ToLower(text) {
 	case "not_deployed", "deploying", "deployed_stopped", "unresolved", "waiting_for_ancestor",
 		"starting", "deployed_started", "stopping", "undeploying", "problem":
@@ -200,7 +201,7 @@ func LegacyChannel(o model.Override) (channels []string, hint diag.Problem) {
 	hint = diag.Problem{
 		Code:  diag.XLegacySyntax,
 		Place: source.Place{Span: o.Span},
-		Fixes: []diag.Fix{{Title: diag.Say("Write channels"), Edits: []source.Edit{put(o.Span, "channels")}}},
+		Fixes: []diag.Fix{{Title: diag.Say("Write channels"), Edits: []source.Edit{replaceEdit(o.Span, "channels")}}},
 	}
-	return labels(pieces), hint
+	return nonEmptyTexts(pieces), hint
 }

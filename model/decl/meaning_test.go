@@ -176,7 +176,7 @@ func refs(all []model.Ref) []string {
 // looseWords reports whether a text has keywords that only this tool understands (DSL-21).
 func looseWords(text string) bool {
 	for _, c := range syntax.Parse(text).Chunks() {
-		if loose(c, c.Item()) {
+		if spellingLoose(c, c.Item()) {
 			return true
 		}
 
@@ -190,14 +190,14 @@ func looseWords(text string) bool {
 	return false
 }
 
-func loose(c *syntax.Chunk, n syntax.Node) bool {
+func spellingLoose(c *syntax.Chunk, n syntax.Node) bool {
 	words := syntax.Clean(n.Keyword().Of(c.Text()))
 	if n.Kind() == syntax.Instance && !strings.EqualFold(words, "instance of") {
 		return true
 	}
 
 	for child := range n.Children() {
-		if loose(c, child) {
+		if spellingLoose(c, child) {
 			return true
 		}
 	}

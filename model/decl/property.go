@@ -14,25 +14,25 @@ type property struct {
 	line     source.Span
 	name     string
 	nameSpan source.Span
-	value    field
+	value    valueText
 	repeated bool
 }
 
 // valueText is the value of a property without carriage returns. It can map each of its bytes to a position in the
 // chunk.
-type field struct {
+type valueText struct {
 	text string
 	base int
 	raw  string
 }
 
-func (r *reader) field(s source.Span) field {
+func (r *reader) valueAt(s source.Span) valueText {
 	raw := s.Of(r.text)
-	return field{text: syntax.Clean(raw), base: s.Start, raw: raw}
+	return valueText{text: syntax.Clean(raw), base: s.Start, raw: raw}
 }
 
-// at converts a span of the value to a span of the chunk.
-func (f field) at(s source.Span) source.Span {
+// chunkSpan converts a span of the value to a span of the chunk.
+func (f valueText) chunkSpan(s source.Span) source.Span {
 	if len(f.text) == len(f.raw) {
 		return s.Shift(f.base)
 	}
@@ -46,7 +46,7 @@ func (f field) at(s source.Span) source.Span {
 }
 
 // rawOffset converts an offset in the cleaned text to an offset in the raw text, which still has its carriage returns.
-func (f field) rawOffset(n int) int {
+func (f valueText) rawOffset(n int) int {
 	for i := range len(f.raw) {
 		if f.raw[i] == '\r' {
 			continue
@@ -61,27 +61,27 @@ func (f field) rawOffset(n int) int {
 }
 
 // trimmed returns the value without the blanks at its ends, and its span in the chunk.
-func (f field) trimmed() (string, source.Span) {
+func (f valueText) trimmed() (string, source.Span) {
 	s := f.trimmedSpan()
-	return s.Of(f.text), f.at(s)
+	return s.Of(f.text), f.chunkSpan(s)
 }
 
-func (f field) trimmedSpan() source.Span {
+func (f valueText) trimmedSpan() source.Span {
 	text := syntax.Trim(f.text)
 	start := strings.Index(f.text, text)
 	return source.Span{Start: start, End: start + len(text)}
 }
 
-// all returns the span of the whole value.
-func (f field) all() source.Span { return f.at(source.Span{End: len(f.text)}) }
+// wholeSpan returns the span of the whole value.
+func (f valueText) wholeSpan() source.Span { return f.chunkSpan(source.Span{End: len(f.text)}) }
 
-func (f field) empty() bool { return syntax.Trim(f.text) == "" }
+func (f valueText) isEmpty() bool { return syntax.Trim(f.text) == "" }
 
 // properties yields the properties of a block. It also reports the mistakes that any property can have: words before
 // the name, a repetition (DSL-41, DSL-60), and a # in quotes.
 func (r *reader) properties(n syntax.Node) iter.Seq[property] {
 	return func(yield func(property) bool) {
-		var seen names
+		var seen nameSet
 		for child := range n.Children() {
 			if child.Kind() != syntax.Property {
 				continue
@@ -89,13 +89,13 @@ func (r *reader) properties(n syntax.Node) iter.Seq[property] {
 
 			p := property{
 				line:     child.Head(),
-				name:     r.word(child.Name()),
+				name:     r.textOf(child.Name()),
 				nameSpan: child.Name(),
-				value:    r.field(child.Value()),
+				value:    r.valueAt(child.Value()),
 			}
 
 			p.repeated = !seen.add(p.name) && !mayRepeat(p.name)
-			r.common(p, child.Before())
+			r.checkProperty(p, child.Before())
 
 			if !yield(p) {
 				return
@@ -110,10 +110,10 @@ func mayRepeat(name string) bool {
 }
 
 // checkProperty reports the mistakes that any property can have. before covers the text in front of its name.
-func (r *reader) common(p property, before source.Span) {
+func (r *reader) checkProperty(p property, before source.Span) {
 	if before.Len() > 0 {
-		r.report(diag.XTextBeforeProperty, before).fix(diag.Say("Remove the words before the property"),
-			cut(source.Span{Start: before.Start, End: p.nameSpan.Start}))
+		r.report(diag.XTextBeforeProperty, before).addFix(diag.Say("Remove the words before the property"),
+			deleteEdit(source.Span{Start: before.Start, End: p.nameSpan.Start}))
 	}
 
 	if p.repeated {
@@ -121,13 +121,13 @@ func (r *reader) common(p property, before source.Span) {
 	}
 
 	if hash := strings.IndexByte(p.value.text, '#'); hash >= 0 {
-		r.report(diag.XHashInQuotes, p.value.at(source.Span{Start: hash, End: hash + 1}))
+		r.report(diag.XHashInQuotes, p.value.chunkSpan(source.Span{Start: hash, End: hash + 1}))
 	}
 }
 
 // requireValue returns true if a property has a value. Otherwise it adds a finding.
-func (r *reader) filled(p property) bool {
-	if p.value.empty() {
+func (r *reader) requireValue(p property) bool {
+	if p.value.isEmpty() {
 		r.report(diag.PMEmptyPropertyValue, p.line)
 		return false
 	}
@@ -136,48 +136,50 @@ func (r *reader) filled(p property) bool {
 
 // trimmedValue returns the trimmed value of a property. It reports trailing blanks, because the historical platform
 // includes them in the value (DEV-4).
-func (r *reader) tight(p property) (string, source.Span) {
+func (r *reader) trimmedValue(p property) (string, source.Span) {
 	text, span := p.value.trimmed()
-	if end := p.value.all().End; end > span.End {
+	if end := p.value.wholeSpan().End; end > span.End {
 		blanks := source.Span{Start: span.End, End: end}
-		r.report(diag.XTrailingBlanks, blanks).fix(diag.Say("Remove the blanks"), cut(blanks))
+		r.report(diag.XTrailingBlanks, blanks).addFix(diag.Say("Remove the blanks"), deleteEdit(blanks))
 	}
 	return text, span
 }
 
-// legacy reports syntax of version 0.1.
-func (r *reader) legacy(p property) finding { return r.report(diag.XLegacySyntax, p.nameSpan) }
+// reportLegacySyntax reports syntax of version 0.1.
+func (r *reader) reportLegacySyntax(p property) finding {
+	return r.report(diag.XLegacySyntax, p.nameSpan)
+}
 
 // nameSet is a set of names. It uses a slice while it has few names, because blocks are small and a search is cheaper
 // than hashing.
-type names struct {
-	few  []string
-	many map[string]bool
+type nameSet struct {
+	list []string
+	set  map[string]bool
 }
 
-const fewNames = 24
+const maxListedNames = 24
 
 // add adds a name and reports whether it is new.
-func (n *names) add(name string) bool {
-	if n.many != nil {
-		if n.many[name] {
+func (n *nameSet) add(name string) bool {
+	if n.set != nil {
+		if n.set[name] {
 			return false
 		}
-		n.many[name] = true
+		n.set[name] = true
 		return true
 	}
 
-	for _, known := range n.few {
+	for _, known := range n.list {
 		if known == name {
 			return false
 		}
 	}
 
-	n.few = append(n.few, name)
-	if len(n.few) > fewNames {
-		n.many = make(map[string]bool, 2*fewNames)
-		for _, known := range n.few {
-			n.many[known] = true
+	n.list = append(n.list, name)
+	if len(n.list) > maxListedNames {
+		n.set = make(map[string]bool, 2*maxListedNames)
+		for _, known := range n.list {
+			n.set[known] = true
 		}
 	}
 

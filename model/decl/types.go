@@ -11,109 +11,109 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// component converts a component. Its name is a parameter, because strict reading accepts more text as the name
+// readComponent converts a component. Its name is a parameter, because strict reading accepts more text as the name
 // (DSL-91).
-func (r *reader) component(n syntax.Node, name source.Span) *model.Component {
-	c := &model.Component{Origin: origin(n, name), Name: r.word(name), Doc: n.Doc()}
-	r.header(n, name, diag.PMEmptyComponentName)
-	r.suspicious(name)
-	r.noInstances(n)
+func (r *reader) readComponent(n syntax.Node, name source.Span) *model.Component {
+	c := &model.Component{Origin: blockOrigin(n, name), Name: r.textOf(name), Doc: n.Doc()}
+	r.checkHeader(n, name, diag.PMEmptyComponentName)
+	r.checkKeywordLikeName(name)
+	r.reportNestedInstances(n)
 
 	for p := range r.properties(n) {
-		r.componentProperty(c, p)
+		r.readComponentProperty(c, p)
 	}
 
 	return c
 }
 
-func (r *reader) componentProperty(c *model.Component, p property) {
+func (r *reader) readComponentProperty(c *model.Component, p property) {
 	switch p.name {
 	case "installer", "children", "exports", "imports", "facets", "extends":
-		if !r.filled(p) {
+		if !r.requireValue(p) {
 			return
 		}
 	}
 
 	switch p.name {
 	case "installer":
-		keepFirst(p, &c.Installer, r.installer(p))
+		setUnlessRepeated(p, &c.Installer, r.readInstaller(p))
 	case "children":
-		keepFirst(p, &c.Children, r.references(p, diag.PMInvalidChildName, diag.PMInvalidChildName))
+		setUnlessRepeated(p, &c.Children, r.readReferences(p, diag.PMInvalidChildName, diag.PMInvalidChildName))
 	case "exports":
-		c.Exports = r.exports(p, c.Exports)
+		c.Exports = r.readExports(p, c.Exports)
 	case "imports":
-		c.Imports = r.imports(p, c.Imports)
+		c.Imports = r.readImports(p, c.Imports)
 	case "facets":
-		keepFirst(p, &c.Facets, r.references(p, diag.PMEmptyReferencedName, diag.PMInvalidName))
+		setUnlessRepeated(p, &c.Facets, r.readReferences(p, diag.PMEmptyReferencedName, diag.PMInvalidName))
 	case "extends":
-		keepFirst(p, &c.Extends, r.superComponent(p))
+		setUnlessRepeated(p, &c.Extends, r.readSuperComponent(p))
 	case "alias":
 		if r.strict {
-			r.notApplicable(p, componentProperties)
+			r.reportNotApplicable(p, componentProperties)
 			return
 		}
 		c.Label, _ = p.value.trimmed()
-		r.moveToDoc(c, p)
+		r.reportLegacyLabel(c, p)
 	case "icon":
-		r.icon(p)
+		r.reportIcon(p)
 	default:
-		r.notApplicable(p, componentProperties)
+		r.reportNotApplicable(p, componentProperties)
 	}
 }
 
-// facet reads a facet.
-func (r *reader) facet(n syntax.Node) *model.Facet {
-	f := &model.Facet{Origin: origin(n, n.Name()), Name: r.word(n.Name()), Doc: n.Doc()}
-	r.header(n, n.Name(), diag.PMEmptyFacetName)
-	r.noInstances(n)
+// readFacet reads a facet.
+func (r *reader) readFacet(n syntax.Node) *model.Facet {
+	f := &model.Facet{Origin: blockOrigin(n, n.Name()), Name: r.textOf(n.Name()), Doc: n.Doc()}
+	r.checkHeader(n, n.Name(), diag.PMEmptyFacetName)
+	r.reportNestedInstances(n)
 
 	for p := range r.properties(n) {
-		r.facetProperty(f, p)
+		r.readFacetProperty(f, p)
 	}
 
 	return f
 }
 
-func (r *reader) facetProperty(f *model.Facet, p property) {
+func (r *reader) readFacetProperty(f *model.Facet, p property) {
 	switch p.name {
 	case "children", "exports", "extends":
-		if !r.filled(p) {
+		if !r.requireValue(p) {
 			return
 		}
 	}
 
 	switch p.name {
 	case "children":
-		keepFirst(p, &f.Children, r.references(p, diag.PMInvalidChildName, diag.PMInvalidChildName))
+		setUnlessRepeated(p, &f.Children, r.readReferences(p, diag.PMInvalidChildName, diag.PMInvalidChildName))
 
 	case "exports":
-		f.Exports = r.exports(p, f.Exports)
+		f.Exports = r.readExports(p, f.Exports)
 
 	case "extends":
-		keepFirst(p, &f.Extends, r.references(p, diag.PMEmptyReferencedName, diag.PMInvalidName))
+		setUnlessRepeated(p, &f.Extends, r.readReferences(p, diag.PMEmptyReferencedName, diag.PMInvalidName))
 
 	case "installer":
 		if r.strict {
-			r.notApplicable(p, facetProperties)
+			r.reportNotApplicable(p, facetProperties)
 			return
 		}
 
-		r.legacy(p)
+		r.reportLegacySyntax(p)
 
-		if r.filled(p) {
-			keepFirst(p, &f.Installer, r.installer(p))
+		if r.requireValue(p) {
+			setUnlessRepeated(p, &f.Installer, r.readInstaller(p))
 		}
 
 	case "icon":
-		r.icon(p)
+		r.reportIcon(p)
 
 	default:
-		r.notApplicable(p, facetProperties)
+		r.reportNotApplicable(p, facetProperties)
 	}
 }
 
-// keepFirst sets the value of a property, unless the property is a repetition.
-func keepFirst[T any](p property, to *T, value T) {
+// setUnlessRepeated sets the value of a property, unless the property is a repetition.
+func setUnlessRepeated[T any](p property, to *T, value T) {
 	if !p.repeated {
 		*to = value
 	}
@@ -126,7 +126,7 @@ var (
 )
 
 // reportNotApplicable reports a property that this kind of block does not have. known lists the valid properties.
-func (r *reader) notApplicable(p property, known []string) {
+func (r *reader) reportNotApplicable(p property, known []string) {
 	f := r.report(diag.PMPropertyNotAppliable, p.nameSpan, detail(diag.KindName, p.name))
 	value, _ := p.value.trimmed()
 	advice, foreign := Habit(p.name)
@@ -134,11 +134,11 @@ func (r *reader) notApplicable(p property, known []string) {
 		export := "exports: " + p.name + " = " + value + ";"
 		advice = diag.Say("to publish a value, export it: %s", export)
 		foreign = true
-		f.fix(diag.Say("Write %s", export), put(p.line, export))
+		f.addFix(diag.Say("Write %s", export), replaceEdit(p.line, export))
 	}
 
 	if names := near.Names(p.name, known); len(names) == 1 && len(f.problem.Fixes) == 0 {
-		f.fix(diag.Say("Replace %s by %s", p.name, names[0]), put(p.nameSpan, names[0]))
+		f.addFix(diag.Say("Replace %s by %s", p.name, names[0]), replaceEdit(p.nameSpan, names[0]))
 	}
 
 	if foreign {
@@ -149,9 +149,9 @@ func (r *reader) notApplicable(p property, known []string) {
 // Habit returns advice on what to write instead of a property that comes from a similar language.
 func Habit(name string) (advice diag.Phrase, found bool) {
 	if MeansImports(name) {
-		return needs, true
+		return dependencyAdvice, true
 	}
-	advice, found = habits[strings.ToLower(name)]
+	advice, found = adviceByForeignProperty[strings.ToLower(name)]
 	return advice, found
 }
 
@@ -167,63 +167,63 @@ func MeansImports(name string) bool {
 
 // adviceByForeignProperty maps the properties of similar languages to an explanation of their equivalent in this
 // language.
-var habits = map[string]diag.Phrase{
+var adviceByForeignProperty = map[string]diag.Phrase{
 	"image":       diag.Say("set the image of a container in the target.properties of its machine"),
-	"environment": environment,
-	"env":         environment,
-	"command":     script,
-	"cmd":         script,
-	"entrypoint":  script,
+	"environment": environmentAdvice,
+	"env":         environmentAdvice,
+	"command":     scriptAdvice,
+	"cmd":         scriptAdvice,
+	"entrypoint":  scriptAdvice,
 	"ports":       diag.Say("to publish a value, export it: %s", "exports: port = 80;"),
 	"type":        diag.Say("the installer of a component selects what runs its recipes"),
 	"kind":        diag.Say("the installer of a component selects what runs its recipes"),
 }
 
 var (
-	needs       = diag.Say("to wait for another component, import its variables: %s", "imports: Type.*;")
-	environment = diag.Say("recipes get exported and imported variables as environment variables")
-	script      = diag.Say("a component is started by the script scripts/start of its recipe")
+	dependencyAdvice  = diag.Say("to wait for another component, import its variables: %s", "imports: Type.*;")
+	environmentAdvice = diag.Say("recipes get exported and imported variables as environment variables")
+	scriptAdvice      = diag.Say("a component is started by the script scripts/start of its recipe")
 )
 
 // reportIcon reports the legacy property for an icon, with a fix that removes it. In strict mode, it reports the
 // property as not applicable.
-func (r *reader) icon(p property) {
+func (r *reader) reportIcon(p property) {
 	if r.strict {
-		r.notApplicable(p, nil)
+		r.reportNotApplicable(p, nil)
 		return
 	}
-	r.legacy(p).fix(diag.Say("Remove the icon"), cut(r.wholeLine(p.line)))
+	r.reportLegacySyntax(p).addFix(diag.Say("Remove the icon"), deleteEdit(r.wholeLine(p.line)))
 }
 
-// installer reads the name of an installer. The "iaas" of version 0.1 is now target.
-func (r *reader) installer(p property) model.Ref {
-	name, span := r.tight(p)
+// readInstaller reads the name of an installer. The "iaas" of version 0.1 is now target.
+func (r *reader) readInstaller(p property) model.Ref {
+	name, span := r.trimmedValue(p)
 	if !syntax.IsFlexID(name) {
 		r.report(diag.PMInvalidInstallerName, span, detail(diag.KindName, name))
 		return model.Ref{}
 	}
 
 	if !r.strict && strings.EqualFold(name, "iaas") {
-		r.report(diag.XLegacySyntax, span).fix(diag.Say("Write target"), put(span, "target"))
+		r.report(diag.XLegacySyntax, span).addFix(diag.Say("Write target"), replaceEdit(span, "target"))
 		name = "target"
 	}
 
 	return model.Ref{Name: name, Span: span}
 }
 
-// superComponent reads the component that a component extends, which must be a single one.
-func (r *reader) superComponent(p property) model.Ref {
-	name, span := r.tight(p)
+// readSuperComponent reads the component that a component extends, which must be a single one.
+func (r *reader) readSuperComponent(p property) model.Ref {
+	name, span := r.trimmedValue(p)
 	if strings.Contains(name, ",") {
 		pieces, _ := syntax.SplitList(p.value.text)
 		for _, piece := range pieces {
-			r.superName(piece.Text, p.value.show(piece.Span))
+			r.checkSuperName(piece.Text, p.value.itemSpan(piece.Span))
 		}
 		r.report(diag.XSingleInheritance, span)
 		return model.Ref{}
 	}
 
-	if !r.superName(name, span) {
+	if !r.checkSuperName(name, span) {
 		return model.Ref{}
 	}
 
@@ -231,7 +231,7 @@ func (r *reader) superComponent(p property) model.Ref {
 }
 
 // checkSuperName returns true if the name of a super component is valid. Otherwise it adds a finding.
-func (r *reader) superName(name string, span source.Span) bool {
+func (r *reader) checkSuperName(name string, span source.Span) bool {
 	switch {
 	case name == "":
 		r.report(diag.PMEmptyReferencedName, span)
@@ -244,12 +244,13 @@ func (r *reader) superName(name string, span source.Span) bool {
 	return true
 }
 
-// noInstances reports instances inside a component or a facet, which the historical platform ignores silently (DEV-39).
-func (r *reader) noInstances(n syntax.Node) {
+// reportNestedInstances reports instances inside a component or a facet, which the historical platform ignores silently
+// (DEV-39).
+func (r *reader) reportNestedInstances(n syntax.Node) {
 	for child := range n.Children() {
 		switch {
 		case child.Kind() != syntax.Instance:
-		case r.strict && r.spelling(child) != modern:
+		case r.strict && r.spellingOf(child) != spellingModern:
 			r.report(diag.PInvalidProperty, child.Head())
 		default:
 			r.report(diag.XInstanceInGraphType, child.Head())
@@ -258,7 +259,7 @@ func (r *reader) noInstances(n syntax.Node) {
 }
 
 // reportLegacyLabel reports a legacy label, with a fix that turns the label into a comment.
-func (r *reader) moveToDoc(c *model.Component, p property) {
+func (r *reader) reportLegacyLabel(c *model.Component, p property) {
 	header := r.wholeLine(c.Header)
 	above := source.Span{Start: header.Start, End: header.Start}
 
@@ -267,8 +268,8 @@ func (r *reader) moveToDoc(c *model.Component, p property) {
 		end = "\r\n"
 	}
 
-	r.legacy(p).fix(diag.Say("Write the label as a comment above the block"),
-		put(above, "# "+c.Label+end), cut(r.wholeLine(p.line)))
+	r.reportLegacySyntax(p).addFix(diag.Say("Write the label as a comment above the block"),
+		replaceEdit(above, "# "+c.Label+end), deleteEdit(r.wholeLine(p.line)))
 }
 
 // wholeLine extends a span to its line, including the line end.

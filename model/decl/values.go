@@ -10,15 +10,15 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// references reads a list of names. Empty and invalid names have different codes in each list (DSL-46, DSL-47).
-func (r *reader) references(p property, empty, invalid diag.Code) []model.Ref {
+// readReferences reads a list of names. Empty and invalid names have different codes in each list (DSL-46, DSL-47).
+func (r *reader) readReferences(p property, empty, invalid diag.Code) []model.Ref {
 	pieces, extra := syntax.SplitList(p.value.text)
-	r.extraCommas(p.value, extra)
+	r.reportExtraCommas(p.value, extra)
 
 	var refs []model.Ref
-	var seen names
+	var seen nameSet
 	for _, piece := range pieces {
-		span := p.value.show(piece.Span)
+		span := p.value.itemSpan(piece.Span)
 		switch {
 		case piece.Text == "" && empty == diag.PMInvalidChildName:
 			r.report(empty, span, detail(diag.KindName, ""))
@@ -38,9 +38,9 @@ func (r *reader) references(p property, empty, invalid diag.Code) []model.Ref {
 
 // itemSpan returns the span to report for an item of a list. For an empty item, it is the comma after or before the
 // item.
-func (f field) show(piece source.Span) source.Span {
+func (f valueText) itemSpan(piece source.Span) source.Span {
 	if piece.Len() > 0 {
-		return f.at(piece)
+		return f.chunkSpan(piece)
 	}
 
 	comma := strings.IndexByte(f.text[piece.Start:], ',')
@@ -51,24 +51,24 @@ func (f field) show(piece source.Span) source.Span {
 	}
 
 	if comma < 0 {
-		return f.all()
+		return f.wholeSpan()
 	}
 
-	return f.at(source.Span{Start: comma, End: comma + 1})
+	return f.chunkSpan(source.Span{Start: comma, End: comma + 1})
 }
 
-// extraCommas reports empty items that are tolerated.
-func (r *reader) extraCommas(f field, extra source.Span) {
+// reportExtraCommas reports empty items that are tolerated.
+func (r *reader) reportExtraCommas(f valueText, extra source.Span) {
 	if extra.Len() > 0 {
-		span := f.at(extra)
-		r.report(diag.XTrailingComma, span).fix(diag.Say("Remove the comma"), cut(span))
+		span := f.chunkSpan(extra)
+		r.report(diag.XTrailingComma, span).addFix(diag.Say("Remove the comma"), deleteEdit(span))
 	}
 }
 
-// faults reports the errors of a scanner.
-func (r *reader) faults(p property, faults []syntax.Fault) {
+// reportFaults reports the errors of a scanner.
+func (r *reader) reportFaults(p property, faults []syntax.Fault) {
 	for _, f := range faults {
-		span := p.value.show(f.Span)
+		span := p.value.itemSpan(f.Span)
 
 		if f.Code == diag.PMEmptyVariableName {
 			r.report(f.Code, span)
@@ -77,20 +77,21 @@ func (r *reader) faults(p property, faults []syntax.Fault) {
 
 		found := r.report(f.Code, span, detail(diag.KindVariable, f.Text))
 		if f.Code == diag.PMIncompleteImportedVarName {
-			found.fix(diag.Say("Import every variable"), put(span, strings.TrimSuffix(f.Text, ".")+".*"))
+			found.addFix(diag.Say("Import every variable"), replaceEdit(span, strings.TrimSuffix(f.Text, ".")+".*"))
 		}
 	}
 }
 
-// exports adds the variables of one property. If a variable is declared twice, the last declaration is used (DSL-43).
-func (r *reader) exports(p property, known []model.Variable) []model.Variable {
+// readExports adds the variables of one property. If a variable is declared twice, the last declaration is used
+// (DSL-43).
+func (r *reader) readExports(p property, known []model.Variable) []model.Variable {
 	found, faults := syntax.ScanExports(p.value.text)
 
 	if strings.HasPrefix(p.value.text, ",") {
-		r.extraCommas(p.value, source.Span{End: 1})
+		r.reportExtraCommas(p.value, source.Span{End: 1})
 	}
 
-	r.faults(p, faults)
+	r.reportFaults(p, faults)
 
 	for _, e := range found {
 		v := model.Variable{
@@ -98,13 +99,13 @@ func (r *reader) exports(p property, known []model.Variable) []model.Variable {
 			Value:  model.Value{Set: e.HasValue, Text: e.Value},
 			Random: e.Random.Len() > 0,
 			Kind:   e.Kind,
-			Span:   p.value.at(e.Span),
+			Span:   p.value.chunkSpan(e.Span),
 		}
 
 		if !e.HasValue {
 			v.Value = model.Value{}
 		} else {
-			v.ValueSpan = p.value.at(e.ValueSpan)
+			v.ValueSpan = p.value.chunkSpan(e.ValueSpan)
 		}
 
 		if syntax.IsInstanceProperty(v.Name) {
@@ -128,17 +129,17 @@ func (r *reader) addVariable(known []model.Variable, v model.Variable) []model.V
 	return append(known, v)
 }
 
-// imports adds the imports of one property. If a reference is repeated, the last flags are used (DSL-43).
-func (r *reader) imports(p property, known []model.Import) []model.Import {
+// readImports adds the imports of one property. If a reference is repeated, the last flags are used (DSL-43).
+func (r *reader) readImports(p property, known []model.Import) []model.Import {
 	entries, faults, extra := syntax.ScanImports(p.value.text)
-	r.extraCommas(p.value, extra)
-	r.faults(p, faults)
+	r.reportExtraCommas(p.value, extra)
+	r.reportFaults(p, faults)
 
 	for _, e := range entries {
 		known = r.addImport(known, model.Import{
 			Prefix:   e.Prefix,
 			Name:     e.Name,
-			Span:     p.value.at(e.Span),
+			Span:     p.value.chunkSpan(e.Span),
 			Optional: e.Optional.Len() > 0,
 			External: e.External.Len() > 0,
 		})

@@ -7,10 +7,10 @@ func (c Category) Prefix() string {
 
 // Title returns a short description of the family.
 func (c Category) Title(lang Language) string {
-	return titles[lang][c]
+	return categoryTitles[lang][c]
 }
 
-var titles = map[Language][11]string{
+var categoryTitles = map[Language][11]string{
 	English: {
 		"Text", "Declarations", "From files to one model", "The model", "Folders of the project", "Recipes",
 		"Commands", "Rules", "Execution", "Remote interface", "Ours",

@@ -23,11 +23,11 @@ type entry struct {
 	en, fr string
 }
 
-var entries = index()
+var entryByCode = indexCatalogue()
 
 // indexCatalogue returns the entries of the catalogue by code. It also numbers the codes of each family, so that adding
 // a code changes only one line of the generated table.
-func index() map[Code]*entry {
+func indexCatalogue() map[Code]*entry {
 	m := make(map[Code]*entry, len(catalogue))
 	for i := range catalogue {
 		e := &catalogue[i]
@@ -42,14 +42,14 @@ func index() map[Code]*entry {
 
 // Lookup returns the entry of a code. An unknown code counts as a severe code of this tool, and sorts after all others.
 func Lookup(c Code) Info {
-	if e, ok := entries[c]; ok {
+	if e, ok := entryByCode[c]; ok {
 		return e.Info
 	}
 	return Info{Category: Extra, Level: Severe, Number: len(catalogue)}
 }
 
 // Known reports whether the catalogue has the code.
-func Known(c Code) bool { return entries[c] != nil }
+func Known(c Code) bool { return entryByCode[c] != nil }
 
 // Codes yields every code in the order of DIA-4.
 func Codes() iter.Seq[Code] {

@@ -32,18 +32,18 @@ func (p Problem) Message(lang Language) string {
 	text := sentence(p.Code, lang)
 	var b strings.Builder
 	for {
-		before, kind, after, found := placeholder(text)
+		before, kind, after, found := cutPlaceholder(text)
 		b.WriteString(before)
 		if !found {
 			return b.String()
 		}
-		b.WriteString(p.fill(kind, lang))
+		b.WriteString(p.placeholderValue(kind, lang))
 		text = after
 	}
 }
 
 // cutPlaceholder splits a text around the first word of capitals in braces. Other braces are plain text.
-func placeholder(text string) (before, kind, after string, found bool) {
+func cutPlaceholder(text string) (before, kind, after string, found bool) {
 	for i := 0; i < len(text); i++ {
 		if text[i] != '{' {
 			continue
@@ -60,7 +60,7 @@ func placeholder(text string) (before, kind, after string, found bool) {
 }
 
 // placeholderValue returns the text that replaces a placeholder of the given kind in the sentence of the problem.
-func (p Problem) fill(kind string, lang Language) string {
+func (p Problem) placeholderValue(kind string, lang Language) string {
 	if kind == "ON" {
 		return orUnnamed(p.On, lang)
 	}
@@ -94,7 +94,7 @@ func orUnnamed(s string, lang Language) string {
 
 // sentence returns the sentence of a code, or the code itself if it is not known.
 func sentence(c Code, lang Language) string {
-	switch e := entries[c]; {
+	switch e := entryByCode[c]; {
 	case e == nil:
 		return string(c)
 	case lang == French:

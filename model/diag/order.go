@@ -10,7 +10,7 @@ import (
 )
 
 // Sort sorts problems as DIA-3 requires: kind of file, file, line, column, code, details.
-func Sort(list []Problem) { sortBy(list, compare) }
+func Sort(list []Problem) { sortBy(list, compareProblems) }
 
 // sortBy is a stable sort. It sorts pointers and then moves each problem once, because problems are large and an editor
 // sorts them at each keystroke.
@@ -43,7 +43,7 @@ func isSorted(list []Problem, order func(a, b *Problem) int) bool {
 // SortByCode sorts problems as DIA-4 requires. This order does not change when files move (DIA-3).
 func SortByCode(list []Problem) {
 	sortBy(list, func(a, b *Problem) int {
-		return cmp.Or(CompareCodes(a.Code, b.Code), compareDetails(a.Details, b.Details), compare(a, b))
+		return cmp.Or(CompareCodes(a.Code, b.Code), compareDetails(a.Details, b.Details), compareProblems(a, b))
 	})
 }
 
@@ -69,7 +69,7 @@ func CompareCodes(a, b Code) int {
 }
 
 // compareProblems orders two problems as DIA-3 requires.
-func compare(a, b *Problem) int {
+func compareProblems(a, b *Problem) int {
 	if a.Place.File != b.Place.File {
 		return cmp.Or(
 			cmp.Compare(fileGroup(a.Place.File), fileGroup(b.Place.File)),

@@ -7,7 +7,7 @@ func Pattern(c Code, lang Language) string {
 	text := sentence(c, lang)
 	var b strings.Builder
 	for {
-		before, kind, after, found := placeholder(text)
+		before, kind, after, found := cutPlaceholder(text)
 		b.WriteString(before)
 		if !found {
 			return b.String()

@@ -24,7 +24,7 @@ func TestPattern(t *testing.T) {
 func TestFrenchKinds(t *testing.T) {
 	for _, e := range catalogue {
 		for rest := e.fr; ; {
-			_, kind, after, found := placeholder(rest)
+			_, kind, after, found := cutPlaceholder(rest)
 			if !found {
 				break
 			}

@@ -54,8 +54,8 @@ func DidYouMean(names []string) Phrase {
 // maxListed is the number of names that listValidNames lists.
 const maxListed = 20
 
-// oneOf returns a phrase that lists the names that are valid in place of an unknown one.
-func oneOf(known []string) Phrase {
+// listValidNames returns a phrase that lists the names that are valid in place of an unknown one.
+func listValidNames(known []string) Phrase {
 	var names []string
 	for _, name := range known {
 		if name == "" || slices.Contains(names, name) {
@@ -83,5 +83,5 @@ func Suggestion(similar, known []string) Phrase {
 	if len(similar) > 0 {
 		return DidYouMean(similar)
 	}
-	return oneOf(known)
+	return listValidNames(known)
 }

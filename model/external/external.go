@@ -87,15 +87,15 @@ func Bind(app *model.Application, urls map[string]string) (with *model.Applicati
 		}
 
 		addStandIns(&changed, path, binding, values)
-		changed.Instances = replaced(changed.Instances, path, nil)
+		changed.Instances = withInstanceReplaced(changed.Instances, path, nil)
 		notes = append(notes, fmt.Sprintf("= %s is the external service at %s, port %s",
 			path, values["ip"], values["port"]))
 	}
 
 	absent := slices.Clone(paths)
 	for _, path := range paths {
-		if top := unusedAbove(&changed, path); top != "" {
-			changed.Instances = replaced(changed.Instances, top, nil)
+		if top := highestUnusedAncestor(&changed, path); top != "" {
+			changed.Instances = withInstanceReplaced(changed.Instances, top, nil)
 			absent = append(absent, top)
 			notes = append(notes, fmt.Sprintf("= %s is left out, because it has no other binding", top))
 		}
@@ -140,7 +140,7 @@ func addStandIns(app *model.Application, path string, binding *model.Instance, v
 			Overrides: overrides,
 		})
 
-		app.Instances = replaced(app.Instances, "/"+root.Name, &own)
+		app.Instances = withInstanceReplaced(app.Instances, "/"+root.Name, &own)
 		hosts[root.Component] = true
 	}
 
@@ -159,7 +159,7 @@ func addStandIns(app *model.Application, path string, binding *model.Instance, v
 // standInType returns the component of the stand-ins for a binding. The values become its defaults, so that a plan
 // restarts the instances when the values change.
 func standInType(g *model.Graph, path string, binding *model.Component, values map[string]string) *model.Component {
-	name := unusedName("External"+asName(path), func(name string) bool {
+	name := unusedName("External"+sanitizeName(path), func(name string) bool {
 		return g.Component(name) != nil || g.Facet(name) != nil
 	})
 	c := &model.Component{Name: name, Extends: model.Ref{Name: binding.Name}, Installer: model.Ref{Name: "logger"}}
@@ -185,11 +185,11 @@ func standInName(binding *model.Instance, values map[string]string) string {
 	if database := values["database"]; database != "" && database != binding.Name && !model.HasSecretRef(database) {
 		name += "-" + database
 	}
-	return asName(name)
+	return sanitizeName(name)
 }
 
-// asName replaces all characters other than ASCII letters, digits and underscores by hyphens.
-func asName(text string) string {
+// sanitizeName replaces all characters other than ASCII letters, digits and underscores by hyphens.
+func sanitizeName(text string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '_' || ('0' <= r && r <= '9') || ('a' <= r && r <= 'z') || ('A' <= r && r <= 'Z') {
 			return r
@@ -210,7 +210,7 @@ func consumerRoots(app *model.Application, binding *model.Instance) []*model.Ins
 	g := app.Graph
 	needed := map[string]bool{}
 	mark := func(path, component string) {
-		imports := func(imp model.Import) bool { return satisfies(g, binding, imp) }
+		imports := func(imp model.Import) bool { return satisfiesImport(g, binding, imp) }
 		if c := g.Component(component); c != nil && model.MayImport(g, component, binding) &&
 			slices.ContainsFunc(g.Imports(c), imports) {
 			root, _, _ := strings.Cut(strings.TrimPrefix(path, "/"), "/")
@@ -223,7 +223,7 @@ func consumerRoots(app *model.Application, binding *model.Instance) []*model.Ins
 	}
 
 	for _, s := range app.Scripts {
-		for _, in := range instructions(s) {
+		for _, in := range scriptInstructions(s) {
 			if in.Kind == command.Create {
 				mark(in.Under.Text, in.Component.Text)
 			}
@@ -234,7 +234,7 @@ func consumerRoots(app *model.Application, binding *model.Instance) []*model.Ins
 }
 
 // satisfiesImport reports whether an instance exports the prefix of an internal import.
-func satisfies(g *model.Graph, i *model.Instance, imp model.Import) bool {
+func satisfiesImport(g *model.Graph, i *model.Instance, imp model.Import) bool {
 	return !imp.External && slices.ContainsFunc(g.Exports(g.Component(i.Component)), func(v model.Variable) bool {
 		return strings.HasPrefix(v.Name, imp.Prefix+".")
 	})
@@ -242,13 +242,13 @@ func satisfies(g *model.Graph, i *model.Instance, imp model.Import) bool {
 
 // withInstanceReplaced returns the instances with the instance at path replaced by with, or removed if with is nil. The
 // given instances are not changed.
-func replaced(list []*model.Instance, path string, with *model.Instance) []*model.Instance {
+func withInstanceReplaced(list []*model.Instance, path string, with *model.Instance) []*model.Instance {
 	name, rest, deeper := strings.Cut(path[1:], "/")
 	at := slices.IndexFunc(list, func(i *model.Instance) bool { return i.Name == name })
 	list = slices.Clone(list)
 	if deeper {
 		parent := *list[at]
-		parent.Children = replaced(parent.Children, "/"+rest, with)
+		parent.Children = withInstanceReplaced(parent.Children, "/"+rest, with)
 		with = &parent
 	}
 

@@ -14,7 +14,7 @@ import (
 // highestUnusedAncestor returns the path of the highest instance that existed only for a removed binding, or "" if
 // there is none. That is the server of the binding if it has no binding left, or an ancestor that contains nothing
 // else.
-func unusedAbove(app *model.Application, binding string) (top string) {
+func highestUnusedAncestor(app *model.Application, binding string) (top string) {
 	for at := model.Parent(binding); at != ""; at = model.Parent(at) {
 		i := model.Find(app.Instances, at)
 		if i == nil { // The instance was already removed together with another binding.
@@ -23,7 +23,7 @@ func unusedAbove(app *model.Application, binding string) (top string) {
 
 		isServer := top == "" && !app.Graph.IsMachine(app.Graph.Component(i.Component))
 		others := len(i.Children) > 1 || (top == "" && len(i.Children) > 0)
-		if (others && !isServer) || needed(app, at, i) {
+		if (others && !isServer) || isSubtreeNeeded(app, at, i) {
 			break
 		}
 
@@ -35,7 +35,7 @@ func unusedAbove(app *model.Application, binding string) (top string) {
 
 // isSubtreeNeeded reports whether a tree has an instance with the property "for", or an instance that an instance
 // outside the tree must import from.
-func needed(app *model.Application, at string, top *model.Instance) bool {
+func isSubtreeNeeded(app *model.Application, at string, top *model.Instance) bool {
 	g := app.Graph
 	var imports []model.Import
 	for other, i := range model.Walk(app.Instances) {
@@ -45,7 +45,7 @@ func needed(app *model.Application, at string, top *model.Instance) bool {
 	}
 
 	for _, i := range model.Walk([]*model.Instance{top}) {
-		mandatory := func(imp model.Import) bool { return !imp.Optional && satisfies(g, i, imp) }
+		mandatory := func(imp model.Import) bool { return !imp.Optional && satisfiesImport(g, i, imp) }
 		if model.Consumers(g, i) != nil || slices.ContainsFunc(imports, mandatory) {
 			return true
 		}
@@ -62,7 +62,7 @@ func dropJobs(app *model.Application, absent []string) (files []string) {
 		return slices.ContainsFunc(absent, func(top string) bool { return model.Within(p.Text, top) })
 	}
 	for _, s := range app.Scripts {
-		if slices.ContainsFunc(instructions(s), func(in *command.Instruction) bool {
+		if slices.ContainsFunc(scriptInstructions(s), func(in *command.Instruction) bool {
 			return len(in.Exists) == 0 && slices.ContainsFunc(in.Parts(), names)
 		}) {
 			failing[strings.TrimSuffix(path.Base(s.Name), commandsExt)] = true
@@ -98,7 +98,7 @@ func dropRolloutLines(app, before *model.Application) []rollout.Line {
 const commandsExt = ".commands"
 
 // scriptInstructions returns the instructions of a script as they are written, or nil if the script is not a command.
-func instructions(s model.Script) (list []*command.Instruction) {
+func scriptInstructions(s model.Script) (list []*command.Instruction) {
 	name, ok := strings.CutSuffix(path.Base(s.Name), commandsExt)
 	if !ok {
 		return nil

@@ -28,14 +28,14 @@ func (v Volume) NamedForPlainFiles() bool {
 		return false
 	}
 
-	return endsInPlainFiles(source) || endsInPlainFiles(target)
+	return endsInPlainFileWord(source) || endsInPlainFileWord(target)
 }
 
 func wordsOf(name string) []string {
 	return strings.FieldsFunc(strings.ToLower(name), func(r rune) bool { return !unicode.IsLetter(r) })
 }
 
-func endsInPlainFiles(words []string) bool {
+func endsInPlainFileWord(words []string) bool {
 	for _, word := range slices.Backward(words) {
 		if !slices.Contains(genericWords, word) {
 			return slices.Contains(plainFileWords, word)

@@ -148,7 +148,7 @@ func SpecOf(file string, v *properties.Values) *Spec {
 		if !v.Wrong(e.Key) {
 			s.Values[e.Key] = v.Valid(e.Key)
 			s.Lines[e.Key] = line
-			if isData(e.Key) {
+			if isVerbatimKey(e.Key) {
 				s.Values[e.Key] = v.File.Exact(e)
 			}
 		}
@@ -159,7 +159,7 @@ func SpecOf(file string, v *properties.Values) *Spec {
 
 // isVerbatimKey reports whether the value of a key reaches the program unchanged, so that its last line end is
 // significant.
-func isData(key string) bool {
+func isVerbatimKey(key string) bool {
 	return strings.HasPrefix(key, KeyEnv) || strings.HasPrefix(key, KeyFile) || strings.HasPrefix(key, KeyBuildArg) ||
 		strings.HasPrefix(key, KeyLabel)
 }

@@ -29,27 +29,29 @@ func Keys() []properties.Key {
 	}
 
 	return []properties.Key{
-		key(KeyImage, word), key(KeyBuild, nil), key(KeyDockerfile, nil),
-		key(KeyTarget, word), key(KeyBuildNetwork, word),
+		key(KeyImage, wordType), key(KeyBuild, nil), key(KeyDockerfile, nil),
+		key(KeyTarget, wordType), key(KeyBuildNetwork, wordType),
 		key(KeyBuildAfter, nil), key(KeyBuildPass, nil), key(KeyBuildArg, nil),
-		key(KeyBuildSecret, source(FromFile, FromVariable)),
-		key(KeyBuildContext, nil), key(KeyPlatform, word),
+		key(KeyBuildSecret, prefixedType(FromFile, FromVariable)),
+		key(KeyBuildContext, nil), key(KeyPlatform, wordType),
 		key(KeyBuildFiles, properties.Choice(FilesDocker, FilesGit, FilesProject)),
 		key(KeyBuildMirrors, properties.Bool),
 		key(KeyBuildBuilder, properties.Choice(BuilderDockerfile, BuilderRailpack, BuilderPack)),
-		key(KeyEntrypoint, words), key(KeyCommand, words),
-		key(KeyWorkdir, folder), key(KeyEnv, nil), key(KeyEnvFiles, nil),
+		key(KeyEntrypoint, commandType), key(KeyCommand, commandType),
+		key(KeyWorkdir, absolutePathType), key(KeyEnv, nil), key(KeyEnvFiles, nil),
 		key(KeyEnvPass, nil), key(KeyEnvLiteral, nil),
-		key(KeyStopSignal, word), key(KeyTTY, properties.Bool), key(KeyStdin, properties.Bool),
-		key(KeyHealth, words), key(KeyHealthInterval, duration), key(KeyHealthTimeout, duration),
+		key(KeyStopSignal, wordType), key(KeyTTY, properties.Bool), key(KeyStdin, properties.Bool),
+		key(KeyHealth, commandType), key(KeyHealthInterval, duration), key(KeyHealthTimeout, duration),
 		key(KeyHealthRetries, properties.Integer(0, 1_000_000)), key(KeyHealthStartPeriod, duration),
 		key(KeyHealthStartInterval, duration),
-		key(KeyFile, source(FromFile, FromVariable, FromText)), key(KeyFileOwner, User), key(KeyFileMode, mode),
-		key(KeyStartAfter, nil), key(KeyVariableFiles, nil), key(KeyWeb, web), key(KeyWebHost, word),
-		key(KeyLocalhost, each(forward)),
-		key(KeyPorts, each(port)), key(KeyVolumes, each(volume)), key(KeyHostname, word), key(KeyAliases, each(word)),
-		key(KeyVolume, volumeDefinition), key(KeyLabel, nil), key(KeyOption, nil),
-		key(KeyWatch, watch), key(KeyWatchInclude, nil), key(KeyWatchIgnore, nil), key(KeyWatchExec, words),
+		key(KeyFile, prefixedType(FromFile, FromVariable, FromText)),
+		key(KeyFileOwner, User), key(KeyFileMode, fileModeType),
+		key(KeyStartAfter, nil), key(KeyVariableFiles, nil), key(KeyWeb, webType), key(KeyWebHost, wordType),
+		key(KeyLocalhost, listOf(forwardType)),
+		key(KeyPorts, listOf(portMappingType)), key(KeyVolumes, listOf(volumeType)),
+		key(KeyHostname, wordType), key(KeyAliases, listOf(wordType)),
+		key(KeyVolume, volumeDefinitionType), key(KeyLabel, nil), key(KeyOption, nil),
+		key(KeyWatch, watchType), key(KeyWatchInclude, nil), key(KeyWatchIgnore, nil), key(KeyWatchExec, commandType),
 		key(KeyWatchSetup, properties.Bool), key(KeyFailureAction, properties.Choice(FailureRollback, FailurePause)),
 	}
 }
@@ -78,7 +80,7 @@ func invalid(reason diag.Phrase) (string, *properties.Invalid) {
 }
 
 // listOf returns the type of a list whose items have the type t. Items with a variable are always accepted.
-func each(t properties.Type) properties.Type {
+func listOf(t properties.Type) properties.Type {
 	return func(value string) (string, *properties.Invalid) {
 		for _, item := range Items(value) {
 			if _, wrong := unlessVariable(t)(item); wrong != nil {
@@ -89,7 +91,7 @@ func each(t properties.Type) properties.Type {
 	}
 }
 
-func word(value string) (string, *properties.Invalid) {
+func wordType(value string) (string, *properties.Invalid) {
 	if value == "" || strings.ContainsAny(value, " \t\"'") {
 		return invalid(diag.Say("write one word, without quotes"))
 	}
@@ -98,14 +100,14 @@ func word(value string) (string, *properties.Invalid) {
 
 // commandType accepts a command, which is either a line that is split as a shell would split it, or an Array. A line
 // may begin with the program "[".
-func words(value string) (string, *properties.Invalid) {
+func commandType(value string) (string, *properties.Invalid) {
 	if _, ok := Array(value); !ok && strings.HasPrefix(value, `["`) {
 		return invalid(diag.Say("write a JSON array of strings, such as %s", `["python", "app.py"]`))
 	}
 	return value, nil
 }
 
-func folder(value string) (string, *properties.Invalid) {
+func absolutePathType(value string) (string, *properties.Invalid) {
 	if !path.IsAbs(value) {
 		return invalid(diag.Say("write a path that begins with /"))
 	}
@@ -113,64 +115,64 @@ func folder(value string) (string, *properties.Invalid) {
 }
 
 // prefixedType returns the type of the values that begin with one of the given prefixes.
-func source(kinds ...string) properties.Type {
+func prefixedType(prefixes ...string) properties.Type {
 	return func(value string) (string, *properties.Invalid) {
-		if !slices.ContainsFunc(kinds, func(kind string) bool { return strings.HasPrefix(value, kind) }) {
-			return invalid(diag.Say("begin with one of %s", strings.Join(kinds, " ")))
+		if !slices.ContainsFunc(prefixes, func(kind string) bool { return strings.HasPrefix(value, kind) }) {
+			return invalid(diag.Say("begin with one of %s", strings.Join(prefixes, " ")))
 		}
 		return value, nil
 	}
 }
 
 var (
-	account   = regexp.MustCompile(`^[\w.$@{}-]*(:[\w.$@{}-]*)?$`)
-	octalMode = regexp.MustCompile(`^0?[0-7]{3}$`)
+	userGroupPattern = regexp.MustCompile(`^[\w.$@{}-]*(:[\w.$@{}-]*)?$`)
+	octalMode        = regexp.MustCompile(`^0?[0-7]{3}$`)
 )
 
 // User is the type of USER[:GROUP], by name or number.
 func User(value string) (string, *properties.Invalid) {
-	if !account.MatchString(value) && !strings.Contains(value, "$") {
+	if !userGroupPattern.MatchString(value) && !strings.Contains(value, "$") {
 		return invalid(diag.Say("write USER or USER:GROUP, by name or number"))
 	}
 	return value, nil
 }
 
-func mode(value string) (string, *properties.Invalid) {
+func fileModeType(value string) (string, *properties.Invalid) {
 	if !octalMode.MatchString(value) {
 		return invalid(diag.Say("write an octal mode, such as 0440"))
 	}
 	return value, nil
 }
 
-func port(value string) (string, *properties.Invalid) {
+func portMappingType(value string) (string, *properties.Invalid) {
 	if _, err := ParsePorts(value); err != nil {
 		return invalid(diag.Say("%s is not [ADDRESS:]HOST:CONTAINER[/PROTOCOL], such as 8080:80", value))
 	}
 	return value, nil
 }
 
-func web(value string) (string, *properties.Invalid) {
+func webType(value string) (string, *properties.Invalid) {
 	if _, _, err := ParseWeb(value); err != nil {
 		return invalid(diag.Say("write a port, which a path may follow, such as 8000 or 8000/health"))
 	}
 	return value, nil
 }
 
-func forward(value string) (string, *properties.Invalid) {
+func forwardType(value string) (string, *properties.Invalid) {
 	if _, _, err := ParseForward(value); err != nil {
 		return invalid(diag.Say("write PORT:HOST:PORT, such as 5432:db:5432"))
 	}
 	return value, nil
 }
 
-func watch(value string) (string, *properties.Invalid) {
+func watchType(value string) (string, *properties.Invalid) {
 	if _, err := ParseWatch(value); err != nil {
 		return invalid(diag.Say("write sync, sync+restart or sync+exec with PATH:TARGET, or restart, rebuild or ignore with PATH"))
 	}
 	return value, nil
 }
 
-func volume(value string) (string, *properties.Invalid) {
+func volumeType(value string) (string, *properties.Invalid) {
 	if _, err := ParseVolume(value); err != nil {
 		return invalid(diag.Say("%s is not [SOURCE:]FOLDER[:ro], such as ./src:/app or data:/var/lib/db", value))
 	}

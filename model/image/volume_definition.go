@@ -50,7 +50,7 @@ var errVolumeDefinition = i18n.Errorf("is not external, name=NAME, driver=DRIVER
 func ParseVolumeDefinition(name string, items []string) (VolumeDefinition, error) {
 	var d VolumeDefinition
 	for _, item := range items {
-		if !d.set(item) {
+		if !d.applyItem(item) {
 			return VolumeDefinition{}, i18n.Errorf("%q %w", item, errVolumeDefinition)
 		}
 	}
@@ -66,7 +66,7 @@ func ParseVolumeDefinition(name string, items []string) (VolumeDefinition, error
 }
 
 // applyItem sets the field that an item of KeyVolume names. It returns false if the item is invalid.
-func (d *VolumeDefinition) set(item string) bool {
+func (d *VolumeDefinition) applyItem(item string) bool {
 	key, value, hasValue := strings.Cut(item, "=")
 	option, isOption := strings.CutPrefix(key, "option.")
 
@@ -207,11 +207,11 @@ func MountIn(machine map[string]string, key string) (Volume, error) {
 	return v, err
 }
 
-// volumeDefinition is the type of KeyVolume.
-func volumeDefinition(value string) (string, *properties.Invalid) {
+// volumeDefinitionType is the type of KeyVolume.
+func volumeDefinitionType(value string) (string, *properties.Invalid) {
 	for _, item := range Items(value) {
 		// Items with variables are checked when a plan is made.
-		if !strings.Contains(item, "$") && !new(VolumeDefinition).set(item) {
+		if !strings.Contains(item, "$") && !new(VolumeDefinition).applyItem(item) {
 			return invalid(diag.Say("begin with one of %s", "external name= driver= option.KEY= copy-from="))
 		}
 	}

@@ -131,19 +131,19 @@ func ParseFile(name, id, text string) *File {
 		})
 	}
 
-	f.Name, _ = f.required(v, KeyName)
-	f.Command, f.CommandAt = f.required(v, KeyCommand)
+	f.Name, _ = f.requiredValue(v, KeyName)
+	f.Command, f.CommandAt = f.requiredValue(v, KeyCommand)
 	f.Command = strings.TrimSuffix(f.Command, ".commands")
 	f.CatchUp = v.Valid(KeyCatchUp) == Once
 	f.Enabled = v.Map[KeyEnabled] == "" || v.Valid(KeyEnabled) == "true"
 	f.Enabled = f.Enabled && !v.Misspelt(KeyEnabled)
-	f.schedule(v)
+	f.readSchedule(v)
 
 	return f
 }
 
-// required returns the value of a key that each job needs; "" if it is missing or wrong.
-func (f *File) required(v *properties.Values, key string) (string, source.Span) {
+// requiredValue returns the value of a key that each job needs; "" if it is missing or wrong.
+func (f *File) requiredValue(v *properties.Values, key string) (string, source.Span) {
 	e, _ := f.Keys.Find(key)
 	if e.Value == "" {
 		f.Faults = append(f.Faults, Fault{Code: diag.XJobIncomplete, At: e.KeySpan, Word: key})
@@ -151,9 +151,9 @@ func (f *File) required(v *properties.Values, key string) (string, source.Span) 
 	return v.Valid(key), e.ValueSpan
 }
 
-// schedule reads the times of the job.
-func (f *File) schedule(v *properties.Values) {
-	expression, _ := f.required(v, KeyCron)
+// readSchedule reads the times of the job.
+func (f *File) readSchedule(v *properties.Values) {
+	expression, _ := f.requiredValue(v, KeyCron)
 	if expression == "" || v.Wrong(KeyZone) {
 		return
 	}

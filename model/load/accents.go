@@ -30,10 +30,10 @@ func PlainName(display string) string {
 	return b.String()
 }
 
-var withoutAccent = accents()
+var withoutAccent = buildAccentTable()
 
 // buildAccentTable returns a map from each accented Latin letter to its plain letter.
-func accents() map[rune]rune {
+func buildAccentTable() map[rune]rune {
 	letters := map[rune]string{
 		'A': "ÀÁÂÃÄÅĀĂĄǍǞǠǺȀȂȦḀẠẢẤẦẨẪẬẮẰẲẴẶ", 'a': "àáâãäåāăąǎǟǡǻȁȃȧḁạảấầẩẫậắằẳẵặ",
 		'B': "ḂḄḆ", 'b': "ḃḅḇ",

@@ -13,7 +13,7 @@ import (
 // buildContextOf returns the context folder of a build that leaves out the files of the model, or "" for any other
 // build. It returns "." for a context such as packages/web, whose files only Owns can distinguish from the files of the
 // model.
-func contextOf(value func(key string) string) string {
+func buildContextOf(value func(key string) string) string {
 	dir := sourceOf(value(image.KeyBuild))
 	files := value(image.KeyBuildFiles)
 	builder := value(image.KeyBuildBuilder)
@@ -30,10 +30,10 @@ func contextOf(value func(key string) string) string {
 }
 
 // projectDirs returns the folders whose files are not part of the model: GitSources, and the contexts of builds.
-func (r *Result) projects() []string {
+func (r *Result) projectDirs() []string {
 	list := r.GitSources()
 	for _, s := range r.Images { // The order does not matter, because callers only search the list.
-		if dir := contextOf(func(key string) string { return s.Values[key] }); dir != "" {
+		if dir := buildContextOf(func(key string) string { return s.Values[key] }); dir != "" {
 			list = append(list, dir)
 		}
 	}
@@ -41,7 +41,7 @@ func (r *Result) projects() []string {
 }
 
 // SharesFolder reports whether files in the folder of the model may belong to a project instead. See Stored.
-func (r *Result) SharesFolder() bool { return len(r.projects()) > 0 }
+func (r *Result) SharesFolder() bool { return len(r.projectDirs()) > 0 }
 
 // OwnPaths returns the files for which Owns is true. A folder that has only such files is returned in place of its
 // files. fsys is the folder of the model.

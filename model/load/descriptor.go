@@ -49,13 +49,13 @@ func (r *Result) AskedAsRecipe() bool { return r.options.Recipe }
 // imported (MOD-18).
 func (l *loader) looksLikeRecipe() bool {
 	return l.folder.hasDir(graphDir) && !slices.ContainsFunc(l.All, func(name string) bool {
-		return name == l.folder.path(descriptorFile) || l.folder.below(name, instancesDir)
+		return name == l.folder.path(descriptorFile) || l.folder.isBelow(name, instancesDir)
 	})
 }
 
 // generateRecipeDescriptor generates the descriptor of a reusable recipe. The entry file is main.graph, or else the
 // only graph file of the folder, or else the first graph file (DEV-35).
-func (l *loader) describeRecipe() {
+func (l *loader) generateRecipeDescriptor() {
 	const generated = "generated"
 	d := &l.App.Descriptor
 	d.Name = generated
@@ -94,16 +94,16 @@ func (l *loader) describeRecipe() {
 	}
 }
 
-// describe reads the descriptor and reports folders that are missing (MOD-10).
-func (l *loader) describe() {
+// loadDescriptor reads the descriptor and reports folders that are missing (MOD-10).
+func (l *loader) loadDescriptor() {
 	if !l.folder.hasDir(graphDir) {
-		l.report(diag.Problem{Code: diag.ProjNoGraphDir, Details: directory(l.folder.path(graphDir))})
+		l.report(diag.Problem{Code: diag.ProjNoGraphDir, Details: directoryDetails(l.folder.path(graphDir))})
 	}
 
 	name := l.folder.path(descriptorFile)
 	switch {
 	case !l.folder.hasDir(descriptorDir):
-		l.report(diag.Problem{Code: diag.ProjNoDescDir, Details: directory(l.folder.path(descriptorDir))})
+		l.report(diag.Problem{Code: diag.ProjNoDescDir, Details: directoryDetails(l.folder.path(descriptorDir))})
 	case !slices.Contains(l.All, name):
 		l.report(diag.Problem{Code: diag.ProjNoDescFile})
 	default:
@@ -111,12 +111,12 @@ func (l *loader) describe() {
 	}
 }
 
-func directory(name string) []diag.Detail {
+func directoryDetails(name string) []diag.Detail {
 	return []diag.Detail{{Kind: diag.KindDirectory, Text: name}}
 }
 
 func (l *loader) readDescriptor(name string) {
-	text, form, err := l.folder.written(name)
+	text, form, err := l.folder.readWithForm(name)
 	var p *Properties
 	if err == nil {
 		l.Files[name] = &File{Name: name, Text: text, Form: form, Lines: source.NewLines(text)}
@@ -159,7 +159,7 @@ func Describe(p *Properties) model.Descriptor {
 		GraphEntry:    value(KeyGraphEntry),
 		InstanceEntry: value(KeyInstanceEntry),
 		ExportsPrefix: value(KeyExportsPrefix),
-		Tags:          tags(value(KeyTags)),
+		Tags:          parseTags(value(KeyTags)),
 	}
 
 	d.Name = strings.TrimSpace(PlainName(d.DisplayName))
@@ -175,8 +175,8 @@ func Describe(p *Properties) model.Descriptor {
 	return d
 }
 
-// tags converts a comma-separated list to a sorted set.
-func tags(list string) []string {
+// parseTags converts a comma-separated list to a sorted set.
+func parseTags(list string) []string {
 	var out []string
 	for piece := range strings.SplitSeq(list, ",") {
 		piece = strings.TrimSpace(piece)

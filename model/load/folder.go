@@ -106,12 +106,12 @@ func (f folder) exists(name string) bool {
 var errNoText = errors.New("it is not a text, or is saved as UTF-16 or UTF-32 without a byte-order mark; save it as UTF-8")
 
 func (f folder) read(name string) (string, error) {
-	text, _, err := f.written(name)
+	text, _, err := f.readWithForm(name)
 	return text, err
 }
 
 // readWithForm returns the text of a file, and the form in which the text is stored on disk.
-func (f folder) written(name string) (string, textfile.Form, error) {
+func (f folder) readWithForm(name string) (string, textfile.Form, error) {
 	text, form, err := textfile.Read(f.fsys, name)
 	if err == nil && form.Encoding == textfile.Binary {
 		err = errNoText
@@ -123,17 +123,17 @@ func (f folder) written(name string) (string, textfile.Form, error) {
 type listing struct {
 	// snapshotPaths is the list that a Snapshot returned. If a later list is the same slice, no file was added or
 	// removed.
-	given []string
+	snapshotPaths []string
 	// all is sorted by file name (MOD-12).
-	all    []string
-	inside map[string][]string
+	all                 []string
+	filesByRecipeFolder map[string][]string
 	// models are the graph and instances files in all. scripts are the command, rule, probe and job files in all.
 	models, scripts []string
 	// configured are the folders of graph/ that have a recipe.properties or a run script, sorted.
 	configured []string
 	// byLowerName returns a map from each name in lower case to the first file with that name.
-	folded   func() map[string]string
-	packaged packaged
+	byLowerName func() map[string]string
+	packages    packageListing
 }
 
 // list finds all files of the project, except hidden ones. Files that cannot be listed are left out, because the code
@@ -141,12 +141,12 @@ type listing struct {
 func (f folder) list(old *listing) *listing {
 	n := &listing{}
 	if s, ok := f.fsys.(Snapshot); ok {
-		n.given = s.Paths()
-		if old != nil && same(n.given, old.given) {
+		n.snapshotPaths = s.Paths()
+		if old != nil && isSameSlice(n.snapshotPaths, old.snapshotPaths) {
 			return old
 		}
 
-		for _, name := range n.given {
+		for _, name := range n.snapshotPaths {
 			if f.base == "" || strings.HasPrefix(name, f.base+"/") {
 				n.all = append(n.all, name)
 			}
@@ -156,19 +156,19 @@ func (f folder) list(old *listing) *listing {
 	}
 
 	sortByFileName(n.all)
-	n.inside = f.resources(n.all)
-	n.packaged = f.listPackages(n.all)
-	for dir, files := range n.inside { // The result is sorted below.
+	n.filesByRecipeFolder = f.groupByRecipeFolder(n.all)
+	n.packages = f.listPackages(n.all)
+	for dir, files := range n.filesByRecipeFolder { // The result is sorted below.
 		if slices.Contains(files, RecipeFile) || slices.Contains(files, model.RunScript) {
 			n.configured = append(n.configured, dir)
 		}
 	}
 
 	slices.Sort(n.configured)
-	n.folded = sync.OnceValue(n.fold)
+	n.byLowerName = sync.OnceValue(n.indexByLowerName)
 
 	var folders []string
-	for _, l := range smallLanguages {
+	for _, l := range scriptLanguages {
 		folders = append(folders, f.path(l.dir)+"/")
 	}
 
@@ -185,7 +185,7 @@ func (f folder) list(old *listing) *listing {
 }
 
 // indexByLowerName returns a map from each name in lower case to the first file with that name.
-func (n *listing) fold() map[string]string {
+func (n *listing) indexByLowerName() map[string]string {
 	first := make(map[string]string, len(n.all))
 	for _, name := range n.all {
 		if key := strings.ToLower(name); first[key] == "" {
@@ -235,14 +235,15 @@ func (r *Result) InAnotherCase(name string) string {
 	if r.listing == nil || r.Has(name) {
 		return ""
 	}
-	return r.listing.folded()[strings.ToLower(name)]
+	return r.listing.byLowerName()[strings.ToLower(name)]
 }
 
 // isSameSlice reports whether a and b are the same non-empty slice in memory.
-func same(a, b []string) bool { return len(a) > 0 && len(a) == len(b) && &a[0] == &b[0] }
+func isSameSlice(a, b []string) bool { return len(a) > 0 && len(a) == len(b) && &a[0] == &b[0] }
 
-// resources groups the files below each folder of graph/, by names relative to that folder. Empty folders are included.
-func (f folder) resources(all []string) map[string][]string {
+// groupByRecipeFolder groups the files below each folder of graph/, by names relative to that folder. Empty folders are
+// included.
+func (f folder) groupByRecipeFolder(all []string) map[string][]string {
 	out := make(map[string][]string)
 	root := f.path(graphDir)
 	for _, name := range all {
@@ -268,7 +269,7 @@ func (f folder) resources(all []string) map[string][]string {
 func (f folder) walk() (found []string) {
 	root := path.Clean(f.path("."))
 
-	ofProject := f.projectFolders()
+	ofProject := f.projectFolderFilter()
 	if l, ok := f.fsys.(Lister); ok && ofProject == nil {
 		return l.List(root, f.path(graphDir))
 	}
@@ -291,8 +292,8 @@ func (f folder) walk() (found []string) {
 	return found
 }
 
-// below reports whether a file is in a folder of the project, at any depth.
-func (f folder) below(name, dir string) bool {
+// isBelow reports whether a file is in a folder of the project, at any depth.
+func (f folder) isBelow(name, dir string) bool {
 	return strings.HasPrefix(name, f.path(dir)+"/")
 }
 

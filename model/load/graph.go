@@ -10,8 +10,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// types are the declarations of all graph files in the order of reading, duplicates included.
-type types struct {
+// typeDeclarations are the declarations of all graph files in the order of reading, duplicates included.
+type typeDeclarations struct {
 	components []*model.Component
 	facets     []*model.Facet
 }
@@ -25,7 +25,7 @@ func (l *loader) readGraph() {
 
 	name := path.Clean(l.folder.path(graphDir, entry))
 	if !l.folder.exists(name) {
-		p := l.missingEntry(diag.ProjMissingGraphEp, KeyGraphEntry, name)
+		p := l.missingEntryProblem(diag.ProjMissingGraphEp, KeyGraphEntry, name)
 		l.suggestFile(&p, graphLanguage, entry, new(Guesses))
 		l.report(p)
 		return
@@ -37,7 +37,7 @@ func (l *loader) readGraph() {
 
 // missingEntryProblem returns the finding for a missing entry file. It is placed on the key that names the file, unless
 // the descriptor was generated for a recipe and has no such key.
-func (l *loader) missingEntry(code diag.Code, key, expected string) diag.Problem {
+func (l *loader) missingEntryProblem(code diag.Code, key, expected string) diag.Problem {
 	p := diag.Problem{Code: code, Details: []diag.Detail{{Kind: diag.KindExpected, Text: expected}}}
 	if e, ok := l.Descriptor.Key(key); ok {
 		p.Place = source.Place{File: l.folder.path(descriptorFile), Span: e.ValueSpan}
@@ -46,17 +46,17 @@ func (l *loader) missingEntry(code diag.Code, key, expected string) diag.Problem
 }
 
 // buildGraph combines the declarations of all files and reports duplicate names.
-func (l *loader) buildGraph(r reading) {
+func (l *loader) buildGraph(r languageFiles) {
 	l.HasGraph = true
-	t := &types{}
+	t := &typeDeclarations{}
 	for _, u := range r.units {
 		t.components = append(t.components, u.components...)
 		t.facets = append(t.facets, u.facets...)
-		l.Broken = l.Broken || u.broken
+		l.Broken = l.Broken || u.hasSyntaxError
 		l.unparsed.addGraph(u.unparsed)
 	}
 
-	l.Holes = r.holes || slices.ContainsFunc(r.units, (*unit).headless)
+	l.Holes = r.hasMissingFile || slices.ContainsFunc(r.units, (*fileUnit).hasPropertyOutsideBlock)
 
 	if l.prev != nil {
 		l.App.Graph = l.prev.App.Graph.Update(t.components, t.facets)
@@ -67,20 +67,20 @@ func (l *loader) buildGraph(r reading) {
 	l.reportCollisions(t)
 
 	if !l.Holes {
-		l.reportUnknown()
+		l.reportUnknownTypes()
 	}
 }
 
 // reportCollisions finds names that are declared more than once (MOD-35, MOD-36).
-func (l *loader) reportCollisions(t *types) {
+func (l *loader) reportCollisions(t *typeDeclarations) {
 	g := l.App.Graph
 	if len(g.Components()) < len(t.components) {
-		sameName(l, t.components, diag.COAlreadyDefinedComponent, diag.KindComponent,
+		reportDuplicateNames(l, t.components, diag.COAlreadyDefinedComponent, diag.KindComponent,
 			func(c *model.Component) (string, model.Origin) { return c.Name, c.Origin })
 	}
 
 	if len(g.Facets()) < len(t.facets) {
-		sameName(l, t.facets, diag.COAlreadyDefinedFacet, diag.KindFacet,
+		reportDuplicateNames(l, t.facets, diag.COAlreadyDefinedFacet, diag.KindFacet,
 			func(f *model.Facet) (string, model.Origin) { return f.Name, f.Origin })
 	}
 
@@ -89,12 +89,12 @@ func (l *loader) reportCollisions(t *types) {
 		if c == nil || f.Name == "" {
 			continue
 		}
-		l.report(conflictingName(f.Name, c.Origin, f.Origin))
-		l.report(conflictingName(f.Name, f.Origin, c.Origin))
+		l.report(conflictingNameProblem(f.Name, c.Origin, f.Origin))
+		l.report(conflictingNameProblem(f.Name, f.Origin, c.Origin))
 	}
 }
 
-func conflictingName(name string, at, other model.Origin) diag.Problem {
+func conflictingNameProblem(name string, at, other model.Origin) diag.Problem {
 	return diag.Problem{
 		Code:    diag.COConflictingName,
 		Place:   at.Place(at.Name),
@@ -105,7 +105,9 @@ func conflictingName(name string, at, other model.Origin) diag.Problem {
 }
 
 // reportDuplicateNames reports each of several declarations of one name, with the other declarations as related places.
-func sameName[T any](l *loader, all []T, code diag.Code, kind diag.DetailKind, of func(T) (string, model.Origin)) {
+func reportDuplicateNames[T any](
+	l *loader, all []T, code diag.Code, kind diag.DetailKind, of func(T) (string, model.Origin),
+) {
 	byName := make(map[string][]source.Place)
 	for _, t := range all {
 		if name, origin := of(t); name != "" {
@@ -125,20 +127,20 @@ func sameName[T any](l *loader, all []T, code diag.Code, kind diag.DetailKind, o
 			Place:   at,
 			On:      name,
 			Details: []diag.Detail{{Kind: kind, Text: name}},
-			Related: others(byName[name], at, diag.Say("also declared here")),
+			Related: otherPlaces(byName[name], at, diag.Say("also declared here")),
 		})
 	}
 }
 
-// reportUnknown reports names of types that do not exist (MOD-37), on the header of the type that refers to them. The
-// parser already reported invalid names.
-func (l *loader) reportUnknown() {
+// reportUnknownTypes reports names of types that do not exist (MOD-37), on the header of the type that refers to them.
+// The parser already reported invalid names.
+func (l *loader) reportUnknownTypes() {
 	unknown := l.App.Graph.Unknown()
 	if len(unknown) == 0 {
 		return
 	}
 
-	w := l.knownWords()
+	w := l.namesForSuggestions()
 	var guesses Guesses
 	for _, u := range unknown {
 		if !model.IsID(u.Ref.Name) {
@@ -170,20 +172,20 @@ func (l *loader) reportUnknown() {
 }
 
 // knownNames holds the declared names from which suggestions are made.
-type words struct{ components, facets, types *near.Known }
+type knownNames struct{ components, facets, types *near.Known }
 
-// knownWords returns the names of the graph. If they are the same as in the previous result, its cached suggestions are
-// reused, because an editor asks about the same mistakes at each keystroke.
-func (l *loader) knownWords() words {
+// namesForSuggestions returns the names of the graph. If they are the same as in the previous result, its cached
+// suggestions are reused, because an editor asks about the same mistakes at each keystroke.
+func (l *loader) namesForSuggestions() knownNames {
 	components := componentNames(l.App.Graph)
 	facets := facetNames(l.App.Graph)
-	l.words = words{
-		components: near.Among(components, l.words.components),
-		facets:     near.Among(facets, l.words.facets),
-		types:      near.Among(slices.Concat(components, facets), l.words.types),
+	l.knownNames = knownNames{
+		components: near.Among(components, l.knownNames.components),
+		facets:     near.Among(facets, l.knownNames.facets),
+		types:      near.Among(slices.Concat(components, facets), l.knownNames.types),
 	}
 
-	return l.words
+	return l.knownNames
 }
 
 func componentNames(g *model.Graph) []string {

@@ -52,15 +52,15 @@ func (l *loader) suggestFile(p *diag.Problem, lang language, location string, gu
 	}
 
 	root := l.folder.path(lang.dir) + "/"
-	names := guesses.Among(l.filesOf(lang, root)).Names(location)
+	names := guesses.Among(l.importableFiles(lang, root)).Names(location)
 	names = slices.DeleteFunc(names, func(name string) bool { return root+name == p.Place.File })
 	if len(names) > 0 {
-		propose(p, location, names, nil, p.Place)
+		addSuggestion(p, location, names, nil, p.Place)
 	}
 }
 
 // importableFiles returns the files of a language as import locations, prepared for comparison with misspelt locations.
-func (l *loader) filesOf(lang language, root string) *near.Known {
+func (l *loader) importableFiles(lang language, root string) *near.Known {
 	if known := l.locations[lang.dir]; known != nil {
 		return known
 	}

@@ -24,14 +24,14 @@ func (l *loader) readInstances() {
 		l.report(diag.Problem{Code: diag.COGraphCouldNotBeBuilt, Place: l.descriptorStart()})
 	case entry == "" || !l.HasGraph:
 	case !hasDir:
-		p := l.missingEntry(diag.XInstancesDirMissing, KeyInstanceEntry, "")
+		p := l.missingEntryProblem(diag.XInstancesDirMissing, KeyInstanceEntry, "")
 		p.Details = nil
 		l.report(p)
 	default:
 		name := path.Clean(l.folder.path(instancesDir, entry))
 		if !l.folder.exists(name) {
 			l.Loose = true
-			p := l.missingEntry(diag.ProjMissingInstanceEp, KeyInstanceEntry, name)
+			p := l.missingEntryProblem(diag.ProjMissingInstanceEp, KeyInstanceEntry, name)
 			l.suggestFile(&p, instancesLanguage, entry, new(Guesses))
 			l.report(p)
 			return
@@ -51,16 +51,16 @@ func (l *loader) descriptorStart() source.Place {
 
 // buildInstances combines the instances of all files. It checks that paths are unique, then creates the replicas
 // (MOD-93, MOD-100).
-func (l *loader) buildInstances(r reading) {
+func (l *loader) buildInstances(r languageFiles) {
 	for _, u := range r.units {
 		l.unparsed.addInstances(u.unparsed)
 		l.Unsettled = l.Unsettled ||
-			slices.ContainsFunc(u.problems, func(p diag.Problem) bool { return unsettles(p.Code) })
+			slices.ContainsFunc(u.problems, func(p diag.Problem) bool { return makesInstancesUnknown(p.Code) })
 	}
 
-	l.Loose = r.holes || l.Unsettled
+	l.Loose = r.hasMissingFile || l.Unsettled
 
-	if l.takeInstances(r.units) {
+	if l.reuseInstances(r.units) {
 		return
 	}
 
@@ -71,39 +71,39 @@ func (l *loader) buildInstances(r reading) {
 	}
 
 	if !l.options.Strict {
-		declared = l.readChannels(declared)
+		declared = l.convertLegacyChannels(declared)
 	}
 
-	repeated := l.reportRepeated(declared)
+	repeated := l.reportRepeatedPaths(declared)
 
 	if !l.Holes {
 		l.reportUnknownComponents(declared)
 	}
 
-	c := copier{loader: l, repeated: repeated, room: l.MaxInstances()}
+	c := replicator{loader: l, repeated: repeated, remaining: l.MaxInstances()}
 	roots := c.expandAll(declared)
-	if c.copied {
+	if c.hasReplicas {
 		c.reportConflicts("", roots)
 	}
 
-	l.App.Instances = nameApplication(roots, l.App.Descriptor.Name)
+	l.App.Instances = withApplicationName(roots, l.App.Descriptor.Name)
 
 	if len(l.Problems) == before {
-		l.sound = r.units
+		l.cleanInstanceUnits = r.units
 	}
 }
 
 // reuseInstances takes over the instances of the previous result, and returns true, if they would be the same: their
 // files have not changed, and their types differ at most in values.
-func (l *loader) takeInstances(from []*unit) bool {
+func (l *loader) reuseInstances(from []*fileUnit) bool {
 	old := l.prev
-	if old == nil || old.sound == nil || !slices.Equal(old.sound, from) ||
+	if old == nil || old.cleanInstanceUnits == nil || !slices.Equal(old.cleanInstanceUnits, from) ||
 		!l.App.Graph.Alike(old.App.Graph) || l.App.Descriptor.Name != old.App.Descriptor.Name {
 		return false
 	}
 
 	l.App.Instances = old.App.Instances
-	l.sound = from
+	l.cleanInstanceUnits = from
 	return true
 }
 
@@ -114,11 +114,11 @@ func (r *Result) SameInstances(earlier *Result) bool {
 	return len(now) > 0 && len(now) == len(then) && &now[0] == &then[0]
 }
 
-// readChannels reads the property "channel" of version 0.1 as channels, unless it overrides a variable.
-func (l *loader) readChannels(list []*model.Instance) []*model.Instance {
+// convertLegacyChannels reads the property "channel" of version 0.1 as channels, unless it overrides a variable.
+func (l *loader) convertLegacyChannels(list []*model.Instance) []*model.Instance {
 	var out []*model.Instance
 	for k, i := range list {
-		if now := l.readChannel(i); now != i {
+		if now := l.convertLegacyChannel(i); now != i {
 			if out == nil {
 				out = slices.Clone(list)
 			}
@@ -135,25 +135,25 @@ func (l *loader) readChannels(list []*model.Instance) []*model.Instance {
 
 // convertLegacyChannel returns the instance with the property "channel" converted to channels, also in its descendants.
 // It copies an instance before it changes it.
-func (l *loader) readChannel(i *model.Instance) *model.Instance {
-	now := i
-	if children := l.readChannels(i.Children); len(children) > 0 && &children[0] != &i.Children[0] {
-		now = clone(now)
-		now.Children = children
+func (l *loader) convertLegacyChannel(i *model.Instance) *model.Instance {
+	result := i
+	if children := l.convertLegacyChannels(i.Children); len(children) > 0 && &children[0] != &i.Children[0] {
+		result = clone(result)
+		result.Children = children
 	}
 
 	at := slices.IndexFunc(i.Overrides, func(o model.Override) bool { return o.Name == "channel" })
 	if at < 0 || len(model.Overridden(l.App.Graph.Exports(l.App.Graph.Component(i.Component)), "channel").Local) > 0 {
-		return now
+		return result
 	}
 
 	channels, hint := decl.LegacyChannel(i.Overrides[at])
 	l.report(placeProblem(hint, i.File, i.Base))
-	now = clone(now)
-	now.Channels = slices.Concat(i.Channels, channels)
-	now.Overrides = slices.Delete(slices.Clone(i.Overrides), at, at+1)
+	result = clone(result)
+	result.Channels = slices.Concat(i.Channels, channels)
+	result.Overrides = slices.Delete(slices.Clone(i.Overrides), at, at+1)
 
-	return now
+	return result
 }
 
 func clone(i *model.Instance) *model.Instance {
@@ -161,8 +161,8 @@ func clone(i *model.Instance) *model.Instance {
 	return &c
 }
 
-// nameApplication adds the name of the application to the data of each root (MOD-105).
-func nameApplication(roots []*model.Instance, name string) []*model.Instance {
+// withApplicationName adds the name of the application to the data of each root (MOD-105).
+func withApplicationName(roots []*model.Instance, name string) []*model.Instance {
 	if name == "" {
 		return roots
 	}
@@ -181,9 +181,9 @@ func nameApplication(roots []*model.Instance, name string) []*model.Instance {
 	return named
 }
 
-// reportRepeated reports each of several declarations of one path (MOD-93). It returns these paths.
-func (l *loader) reportRepeated(roots []*model.Instance) map[string]bool {
-	repeated := repeatedPaths("", roots, make(map[string]bool))
+// reportRepeatedPaths reports each of several declarations of one path (MOD-93). It returns these paths.
+func (l *loader) reportRepeatedPaths(roots []*model.Instance) map[string]bool {
+	repeated := findRepeatedPaths("", roots, make(map[string]bool))
 	if len(repeated) == 0 {
 		return nil
 	}
@@ -209,7 +209,7 @@ func (l *loader) reportRepeated(roots []*model.Instance) map[string]bool {
 				{Kind: diag.KindInstance, Text: path},
 				{Kind: diag.KindAlreadyDefined, Text: path},
 			},
-			Related: others(places[path], at, diag.Say("also declared here")),
+			Related: otherPlaces(places[path], at, diag.Say("also declared here")),
 		})
 	}
 
@@ -218,7 +218,7 @@ func (l *loader) reportRepeated(roots []*model.Instance) map[string]bool {
 
 // findRepeatedPaths adds the paths that several siblings share to the set repeated, and returns that set. The children
 // of siblings with the same name are compared together.
-func repeatedPaths(above string, list []*model.Instance, repeated map[string]bool) map[string]bool {
+func findRepeatedPaths(parentPath string, list []*model.Instance, repeated map[string]bool) map[string]bool {
 	if len(list) == 0 {
 		return repeated
 	}
@@ -227,7 +227,7 @@ func repeatedPaths(above string, list []*model.Instance, repeated map[string]boo
 	for _, i := range list {
 		if known, again := children[i.Name]; again {
 			if i.Name != "" {
-				repeated[above+"/"+i.Name] = true
+				repeated[parentPath+"/"+i.Name] = true
 			}
 			children[i.Name] = append(known, i.Children...)
 			continue
@@ -238,7 +238,7 @@ func repeatedPaths(above string, list []*model.Instance, repeated map[string]boo
 	// The order does not matter, because the result is a set.
 	for name, below := range children {
 		if len(below) > 0 {
-			repeatedPaths(above+"/"+name, below, repeated)
+			findRepeatedPaths(parentPath+"/"+name, below, repeated)
 		}
 	}
 
@@ -248,7 +248,7 @@ func repeatedPaths(above string, list []*model.Instance, repeated map[string]boo
 // reportUnknownComponents reports instances of components that do not exist, nested ones included (MOD-94).
 func (l *loader) reportUnknownComponents(roots []*model.Instance) {
 	g := l.App.Graph
-	known := sync.OnceValue(func() *near.Known { return l.knownWords().components })
+	known := sync.OnceValue(func() *near.Known { return l.namesForSuggestions().components })
 	var guesses Guesses
 	for path, i := range model.Walk(roots) {
 		if !model.IsTypeName(i.Component) || g.Component(i.Component) != nil {
@@ -268,13 +268,13 @@ func (l *loader) reportUnknownComponents(roots []*model.Instance) {
 }
 
 // replicator replaces instances that have a count by their replicas.
-type copier struct {
+type replicator struct {
 	*loader
 	repeated map[string]bool
 	// hasReplicas is true if some count is 2 or more.
-	copied bool
+	hasReplicas bool
 	// remaining is the number of instances that can still be created.
-	room int
+	remaining int
 }
 
 // DefaultMaxInstances limits the instances that the counts of an application can create. Further replicas are left out,
@@ -289,7 +289,7 @@ func (r *Result) MaxInstances() int {
 	return DefaultMaxInstances
 }
 
-func (c *copier) expandAll(list []*model.Instance) []*model.Instance {
+func (c *replicator) expandAll(list []*model.Instance) []*model.Instance {
 	out := make([]*model.Instance, 0, len(list))
 	for _, i := range list {
 		out = append(out, c.expand(i)...)
@@ -299,9 +299,9 @@ func (c *copier) expandAll(list []*model.Instance) []*model.Instance {
 
 // expand returns the replicas of an instance, each with replicas of its children (MOD-100). Only the first replica
 // keeps the data and the state (MOD-101).
-func (c *copier) expand(i *model.Instance) []*model.Instance {
-	room := c.room
-	c.room--
+func (c *replicator) expand(i *model.Instance) []*model.Instance {
+	room := c.remaining
+	c.remaining--
 
 	if len(i.Children) > 0 {
 		whole := *i
@@ -313,17 +313,17 @@ func (c *copier) expand(i *model.Instance) []*model.Instance {
 		return []*model.Instance{i}
 	}
 
-	c.copied = true
-	size := room - c.room
+	c.hasReplicas = true
+	size := room - c.remaining
 	n := min(i.Count, max(1, room/size))
-	c.room = room - n*size
+	c.remaining = room - n*size
 
 	width := len(strconv.Itoa(i.Count))
 	out := make([]*model.Instance, n)
 	for k := range n {
 		one := *i
 		if k > 0 {
-			one = *bare(i)
+			one = *copyWithoutData(i)
 		}
 		one.Name = fmt.Sprintf("%s%0*d", i.Name, width, k+1)
 		out[k] = &one
@@ -332,8 +332,8 @@ func (c *copier) expand(i *model.Instance) []*model.Instance {
 	return out
 }
 
-// bare copies a tree of instances without private data and state.
-func bare(i *model.Instance) *model.Instance {
+// copyWithoutData copies a tree of instances without private data and state.
+func copyWithoutData(i *model.Instance) *model.Instance {
 	c := *i
 	c.Data = nil
 	c.State = ""
@@ -341,7 +341,7 @@ func bare(i *model.Instance) *model.Instance {
 	if len(i.Children) > 0 {
 		c.Children = make([]*model.Instance, len(i.Children))
 		for k, child := range i.Children {
-			c.Children[k] = bare(child)
+			c.Children[k] = copyWithoutData(child)
 		}
 	}
 
@@ -349,10 +349,10 @@ func bare(i *model.Instance) *model.Instance {
 }
 
 // reportConflicts reports computed paths that already exist, on the block with the count (MOD-102, DEV-10).
-func (c *copier) reportConflicts(above string, list []*model.Instance) {
+func (c *replicator) reportConflicts(parentPath string, list []*model.Instance) {
 	first := make(map[string]*model.Instance, len(list))
 	for _, i := range list {
-		name := above + "/" + i.Name
+		name := parentPath + "/" + i.Name
 
 		other := first[i.Name]
 		if other == nil {
@@ -366,7 +366,7 @@ func (c *copier) reportConflicts(above string, list []*model.Instance) {
 		}
 
 		// Two blocks with the same declared path were already reported, so their replicas are not.
-		if copied.Count < 2 || c.sameDeclaration(above, copied, other) {
+		if copied.Count < 2 || c.haveSameDeclaredPath(parentPath, copied, other) {
 			continue
 		}
 
@@ -387,14 +387,14 @@ func (c *copier) reportConflicts(above string, list []*model.Instance) {
 	for _, i := range list {
 		if at := i.Place(i.Header); len(i.Children) > 0 && !told[at] {
 			told[at] = i.Count >= 2
-			c.reportConflicts(above+"/"+i.Name, i.Children)
+			c.reportConflicts(parentPath+"/"+i.Name, i.Children)
 		}
 	}
 }
 
 // haveSameDeclaredPath reports whether a and b are replicas of two blocks that were declared with the same path.
-func (c *copier) sameDeclaration(above string, a, b *model.Instance) bool {
-	return a.Count == b.Count && c.repeated[above+"/"+declaredName(a)] && declaredName(a) == declaredName(b)
+func (c *replicator) haveSameDeclaredPath(parentPath string, a, b *model.Instance) bool {
+	return a.Count == b.Count && c.repeated[parentPath+"/"+declaredName(a)] && declaredName(a) == declaredName(b)
 }
 
 // declaredName returns the name of a replica without its index.

@@ -32,17 +32,17 @@ func (lang language) accepts(k syntax.FileKind) bool {
 }
 
 // languageFiles is the result of reading all files of one language.
-type reading struct {
+type languageFiles struct {
 	// units are in the order of reading: the entry file, then its imports, breadth first.
-	units []*unit
-	// holes is true if an imported file is missing, so its declarations are unknown.
-	holes bool
+	units []*fileUnit
+	// hasMissingFile is true if an imported file is missing, so its declarations are unknown.
+	hasMissingFile bool
 }
 
 // readLanguage reads the entry file and its imports, transitively, each file once (DSL-73). Locations are relative to
 // root. Two spellings of one path are the same file (DEV-38).
-func (l *loader) readLanguage(lang language, root, entry string) reading {
-	var r reading
+func (l *loader) readLanguage(lang language, root, entry string) languageFiles {
+	var r languageFiles
 	todo := []importLine{{location: entry}}
 	seen := map[string]bool{}
 	var guesses Guesses
@@ -58,10 +58,10 @@ func (l *loader) readLanguage(lang language, root, entry string) reading {
 		seen[name] = true
 		l.Reached = append(l.Reached, name)
 
-		u, err := l.unitOf(name)
+		u, err := l.loadUnit(name)
 		if err != nil {
-			r.holes = true
-			p := unreadable(name, line, err)
+			r.hasMissingFile = true
+			p := unreadableFileProblem(name, line, err)
 			if p.Code == diag.COUnreachableFile {
 				l.suggestFile(&p, lang, line.location, &guesses)
 			}
@@ -71,26 +71,26 @@ func (l *loader) readLanguage(lang language, root, entry string) reading {
 
 		l.Problems = append(l.Problems, u.problems...)
 
-		if !l.fits(u, lang, line) {
-			r.holes = true // the declarations of the missing file are unknown
+		if !l.checkFileKind(u, lang, line) {
+			r.hasMissingFile = true // the declarations of the missing file are unknown
 			continue
 		}
 
 		r.units = append(r.units, u)
-		todo = append(todo, named(u.imports)...)
+		todo = append(todo, importsWithLocation(u.imports)...)
 	}
 
 	return r
 }
 
-// named removes imports without a location, because the parser has reported them.
-func named(lines []importLine) []importLine {
+// importsWithLocation removes imports without a location, because the parser has reported them.
+func importsWithLocation(lines []importLine) []importLine {
 	return slices.DeleteFunc(slices.Clone(lines), func(i importLine) bool { return i.location == "" })
 }
 
 // unreadableFileProblem returns the finding for an imported file that could not be read. It distinguishes a missing
 // file, which is reported on the import line (DSL-74), from a file that exists but cannot be read (DSL-75).
-func unreadable(name string, from importLine, err error) diag.Problem {
+func unreadableFileProblem(name string, from importLine, err error) diag.Problem {
 	if errors.Is(err, fs.ErrNotExist) || !fs.ValidPath(name) {
 		return diag.Problem{
 			Code:    diag.COUnreachableFile,
@@ -109,12 +109,12 @@ func unreadable(name string, from importLine, err error) diag.Problem {
 
 // checkFileKind returns true if a file is of the expected language. Otherwise it reports the file, unless the file has
 // syntax errors (DEV-7). If a file mixes both languages, the declarations of the expected language are used (DSL-95).
-func (l *loader) fits(u *unit, lang language, from importLine) bool {
+func (l *loader) checkFileKind(u *fileUnit, lang language, from importLine) bool {
 	kind := u.file.Tree.Kind()
 	switch {
 	case lang.accepts(kind), kind == syntax.Undetermined:
 		return true
-	case !u.broken:
+	case !u.hasSyntaxError:
 		l.report(diag.Problem{
 			Code:    lang.extensionCode,
 			Place:   l.FirstLine(u.file.Name),
@@ -133,10 +133,11 @@ func importedHere(from importLine) []diag.Related {
 	return []diag.Related{{Place: from.place, Message: diag.Say("imported here")}}
 }
 
-// reportStrays reports graph and instances files that are in the wrong folder, or that no entry file imports (MOD-14).
-func (l *loader) reportStrays() {
+// reportStrayFiles reports graph and instances files that are in the wrong folder, or that no entry file imports
+// (MOD-14).
+func (l *loader) reportStrayFiles() {
 	slices.Sort(l.Reached)
-	ofProject := l.ofProject()
+	ofProject := l.projectFileFilter()
 	for _, lang := range []language{graphLanguage, instancesLanguage} {
 		for _, name := range l.listing.models {
 			// A package has an example and tests, which the application does not import.
@@ -145,20 +146,20 @@ func (l *loader) reportStrays() {
 			}
 
 			code := diag.ProjUnreachableFile
-			if !l.folder.below(name, lang.dir) {
+			if !l.folder.isBelow(name, lang.dir) {
 				code = diag.ProjInvalidFileLocation
-			} else if _, reached := slices.BinarySearch(l.Reached, name); reached || l.unknownEnd(lang) {
+			} else if _, reached := slices.BinarySearch(l.Reached, name); reached || l.hasUnreadEntry(lang) {
 				continue
 			}
 
 			// Editors need its text. A file that cannot be read is reported without text.
-			if _, err := l.unitOf(name); err != nil {
-				l.report(unreadable(name, importLine{place: source.Place{File: name}}, err))
+			if _, err := l.loadUnit(name); err != nil {
+				l.report(unreadableFileProblem(name, importLine{place: source.Place{File: name}}, err))
 			}
 
 			p := diag.Problem{Code: code, Place: l.FirstLine(name)}
 			if code == diag.ProjUnreachableFile {
-				p.Fixes = l.importIt(lang, name)
+				p.Fixes = l.addImportFix(lang, name)
 			}
 
 			l.report(p)
@@ -168,7 +169,7 @@ func (l *loader) reportStrays() {
 
 // addImportFix returns a fix that imports a file from the entry file of its language, if the entry file can be read
 // (DIA-51).
-func (l *loader) importIt(lang language, name string) []diag.Fix {
+func (l *loader) addImportFix(lang language, name string) []diag.Fix {
 	root := l.folder.path(lang.dir)
 	entry := l.App.Descriptor.GraphEntry
 	if lang.dir == instancesDir {
@@ -186,11 +187,11 @@ func (l *loader) importIt(lang language, name string) []diag.Fix {
 	}
 
 	location := strings.TrimPrefix(name, root+"/")
-	return []diag.Fix{insertion(diag.Say("Import it from %s", entry), file, start, "import "+location+";\n")}
+	return []diag.Fix{insertionFix(diag.Say("Import it from %s", entry), file, start, "import "+location+";\n")}
 }
 
 // hasUnreadEntry reports whether the descriptor names an entry file of the instances that was not read, so that its
 // imports are not known (MOD-31).
-func (l *loader) unknownEnd(lang language) bool {
+func (l *loader) hasUnreadEntry(lang language) bool {
 	return lang.dir == instancesDir && !l.HasGraph && l.App.Descriptor.InstanceEntry != ""
 }

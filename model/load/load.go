@@ -85,13 +85,13 @@ type Result struct {
 	Installers map[string]string
 
 	options Options
-	units   map[string]*unit
+	units   map[string]*fileUnit
 	// cleanInstanceUnits are the instances files if they have no findings, and nil otherwise.
-	sound   []*unit
-	listing *listing
+	cleanInstanceUnits []*fileUnit
+	listing            *listing
 	// knownNames comes from the most recent load that needed them.
-	words    words
-	unparsed unparsed
+	knownNames knownNames
+	unparsed   unparsedParts
 }
 
 // Dir loads an application. fsys is its folder, or the build project around it (MOD-11). prev may be nil, or an earlier
@@ -102,9 +102,9 @@ func Dir(fsys fs.FS, o Options, prev *Result) *Result {
 
 	l.Recipe = o.Recipe || l.looksLikeRecipe()
 	if l.Recipe {
-		l.describeRecipe()
+		l.generateRecipeDescriptor()
 	} else {
-		l.describe()
+		l.loadDescriptor()
 	}
 
 	l.readPackages()
@@ -112,9 +112,9 @@ func Dir(fsys fs.FS, o Options, prev *Result) *Result {
 	l.readOverlays()
 	l.readPolicies()
 	l.readTraits()
-	l.leaveProjectFiles()
+	l.excludeProjectFiles()
 	l.readInstances()
-	l.reportStrays()
+	l.reportStrayFiles()
 	l.readScripts()
 	l.readRollout()
 
@@ -161,14 +161,14 @@ func newLoader(f folder, o Options, prev *Result) *loader {
 			Files:   make(map[string]*File),
 			Base:    f.base,
 			options: o,
-			units:   make(map[string]*unit),
+			units:   make(map[string]*fileUnit),
 		},
 		folder: f,
 		prev:   prev,
 	}
 
 	if prev != nil {
-		l.words = prev.words
+		l.knownNames = prev.knownNames
 	}
 
 	return l
@@ -183,7 +183,7 @@ func (l *loader) listFolder() {
 
 	l.listing = l.folder.list(old)
 	l.All = l.listing.all
-	l.Resources = l.listing.inside
+	l.Resources = l.listing.filesByRecipeFolder
 	l.Scripts = l.listing.scripts
 }
 

@@ -76,13 +76,13 @@ func (p mavenProject) value(name string) (string, bool) {
 	return "", false
 }
 
-// maxNested is the maximum depth of values that refer to other values. Deeper ones are treated as a cycle.
-const maxNested = 10
+// maxPlaceholderDepth is the maximum depth of values that refer to other values. Deeper ones are treated as a cycle.
+const maxPlaceholderDepth = 10
 
 // expandPlaceholders replaces the placeholders in a text. Placeholders that only the parent project defines are left as
 // they are.
-func (p mavenProject) fill(text string) string {
-	for range maxNested {
+func (p mavenProject) expandPlaceholders(text string) string {
+	for range maxPlaceholderDepth {
 		next := placeholder.ReplaceAllStringFunc(text, func(s string) string {
 			if v, known := p.value(s[2 : len(s)-1]); known {
 				return v
@@ -114,7 +114,7 @@ func (l *loader) fillDescriptor(d *model.Descriptor) {
 	for _, value := range []*string{
 		&d.DisplayName, &d.Version, &d.Description, &d.DSL, &d.GraphEntry, &d.InstanceEntry, &d.ExportsPrefix,
 	} {
-		*value = p.fill(*value)
+		*value = p.expandPlaceholders(*value)
 	}
 
 	// If only Maven knows the name, the name of the placeholder is used, so that the application has a name.

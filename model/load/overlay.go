@@ -27,14 +27,14 @@ type Overlay struct {
 	Installer string
 
 	// folderByFile maps each file to the layer that provides it.
-	layers map[string]string
+	folderByFile map[string]string
 }
 
 // RecipePath returns the path in the project of a file that Resources lists for a folder. For any other file, it is
 // the place where the application would have it.
 func (r *Result) RecipePath(folder, file string) string {
-	if o := r.Overlays[folder]; o != nil && o.layers[file] != "" {
-		return path.Join(r.Base, o.layers[file], file)
+	if o := r.Overlays[folder]; o != nil && o.folderByFile[file] != "" {
+		return path.Join(r.Base, o.folderByFile[file], file)
 	}
 
 	if r.Base == "" {
@@ -99,7 +99,7 @@ func (l *loader) readOverlays() {
 			folders = folders[:min(1, len(folders))] // MOD-55
 		}
 
-		l.overlay(c.Name, folders, installer)
+		l.addOverlay(c.Name, folders, installer)
 	}
 }
 
@@ -109,14 +109,14 @@ func (l *loader) layersOf(c *model.Component) (folders []string, packaged bool) 
 	g := l.App.Graph
 
 	add := func(name string) {
-		if folder, ok := l.listing.packaged.folders[name]; ok && !slices.Contains(folders, l.inModel(folder)) {
-			folders = append(folders, l.inModel(folder))
+		if folder, ok := l.listing.packages.folders[name]; ok && !slices.Contains(folders, l.relativeToBase(folder)) {
+			folders = append(folders, l.relativeToBase(folder))
 			packaged = true
 		}
 	}
 
 	for _, super := range g.Supers(c) {
-		if _, ok := l.listing.inside[super.Name]; ok {
+		if _, ok := l.listing.filesByRecipeFolder[super.Name]; ok {
 			folders = append(folders, path.Join(graphDir, super.Name))
 		}
 
@@ -140,20 +140,20 @@ func (l *loader) externalInstaller(c *model.Component) string {
 	if slices.Contains(model.BuiltinInstallers(), name) {
 		return ""
 	}
-	return l.inModel(l.Installers[name])
+	return l.relativeToBase(l.Installers[name])
 }
 
-// inModel returns a path of the project without Base.
-func (l *loader) inModel(name string) string { return strings.TrimPrefix(name, l.Base+"/") }
+// relativeToBase returns a path of the project without Base.
+func (l *loader) relativeToBase(name string) string { return strings.TrimPrefix(name, l.Base+"/") }
 
-// overlay records the layers of a component.
-func (l *loader) overlay(component string, folders []string, installer string) {
-	o := &Overlay{Folders: folders, Installer: installer, layers: map[string]string{}}
+// addOverlay records the layers of a component.
+func (l *loader) addOverlay(component string, folders []string, installer string) {
+	o := &Overlay{Folders: folders, Installer: installer, folderByFile: map[string]string{}}
 	var files []string
 	for _, folder := range folders {
-		inside, packaged := l.listing.packaged.files[l.folder.path(folder)]
+		inside, packaged := l.listing.packages.files[l.folder.path(folder)]
 		if !packaged {
-			inside = l.listing.inside[path.Base(folder)]
+			inside = l.listing.filesByRecipeFolder[path.Base(folder)]
 		}
 
 		for _, file := range inside {
@@ -161,8 +161,8 @@ func (l *loader) overlay(component string, folders []string, installer string) {
 				o.Settings = append(o.Settings, path.Join(folder, file))
 			}
 
-			if o.layers[file] == "" {
-				o.layers[file] = folder
+			if o.folderByFile[file] == "" {
+				o.folderByFile[file] = folder
 				files = append(files, file)
 			}
 		}

@@ -22,7 +22,7 @@ type Package struct {
 }
 
 // packageListing is the part of a listing that is about packages.
-type packaged struct {
+type packageListing struct {
 	dirs []string // sorted
 	// folders are the folders directly below graph/ of a package, by name. If several packages have the same folder,
 	// the first one wins.
@@ -35,7 +35,7 @@ type packaged struct {
 }
 
 // listPackages finds the packages and installers among all files.
-func (f folder) listPackages(all []string) (p packaged) {
+func (f folder) listPackages(all []string) (p packageListing) {
 	root := f.path(packages.Dir) + "/"
 	own := f.path(installersDir) + "/"
 	var inside []string
@@ -78,7 +78,7 @@ func (f folder) listPackages(all []string) (p packaged) {
 	return p
 }
 
-func (p *packaged) addInstaller(file, name string) {
+func (p *packageListing) addInstaller(file, name string) {
 	if strings.ContainsAny(name, "./") { // These are settings or other files beside an installer.
 		return
 	}
@@ -122,13 +122,13 @@ func (r *Result) Package(name string) *Package {
 
 // readPackages reads the manifests of the packages, and reports the requirements that are not met.
 func (l *loader) readPackages() {
-	l.Installers = l.listing.packaged.installers
+	l.Installers = l.listing.packages.installers
 
-	for _, dir := range l.listing.packaged.dirs {
+	for _, dir := range l.listing.packages.dirs {
 		file := path.Join(dir, packages.ManifestFile)
 		var m packages.Manifest
 		if err := l.readText(file); err != nil {
-			l.report(unreadable(file, importLine{}, err))
+			l.report(unreadableFileProblem(file, importLine{}, err))
 		} else {
 			var problems []diag.Problem
 			m, problems = packages.ReadManifest(file, l.Files[file].Text)
@@ -158,14 +158,14 @@ func (l *loader) readPackages() {
 }
 
 // readPackageGraphs adds the graphs of all packages to the graph of the application. A package may have no graph.
-func (l *loader) readPackageGraphs(r reading) reading {
-	r.holes = r.holes || l.missingPackage
+func (l *loader) readPackageGraphs(r languageFiles) languageFiles {
+	r.hasMissingFile = r.hasMissingFile || l.missingPackage
 	for _, p := range l.Packages {
 		if l.Has(path.Join(p.Dir, packages.GraphFile)) {
 			more := l.readLanguage(graphLanguage,
 				path.Join(packages.Dir, p.Name, graphDir), path.Base(packages.GraphFile))
 			r.units = append(r.units, more.units...)
-			r.holes = r.holes || more.holes
+			r.hasMissingFile = r.hasMissingFile || more.hasMissingFile
 		}
 	}
 

@@ -86,8 +86,8 @@ var (
 	imageSchema  = newRecipeSchema(true, false)
 )
 
-// readRecipe checks recipe.properties. A file that names an image has more keys.
-func readRecipe(name string, f *properties.File) *properties.Values {
+// readRecipeSettings checks recipe.properties. A file that names an image has more keys.
+func readRecipeSettings(name string, f *properties.File) *properties.Values {
 	if f.Value(image.KeyImage) != "" || f.Value(image.KeyBuild) != "" {
 		return imageSchema.Read(name, f)
 	}
@@ -165,7 +165,7 @@ func sourceType(value string) (string, *properties.Invalid) {
 }
 
 func restartType(value string) (string, *properties.Invalid) {
-	n, ok := retries(strings.ToLower(value))
+	n, ok := parseRetries(strings.ToLower(value))
 	if !ok {
 		valid := []string{RestartNo, RestartOnFailure, RestartValue(model.DefaultPolicy.Retries)}
 		return "", &properties.Invalid{Reason: diag.Say("write one of %s", strings.Join(valid, ", ")), Valid: valid}
@@ -186,7 +186,7 @@ func ReadPolicy(f *properties.File) (p model.Policy, faults []RecipeFault) {
 
 // CheckPolicy is like ReadPolicy, but returns findings. name is the path of the file in those findings.
 func CheckPolicy(name string, f *properties.File) (model.Policy, []diag.Problem) {
-	v := readRecipe(name, f)
+	v := readRecipeSettings(name, f)
 	if image.SpecOf(name, v) != nil {
 		return imagePolicyOf(v, v.Valid(KeyRun)), v.Problems
 	}
@@ -214,7 +214,7 @@ func policyOf(v *properties.Values, run string) model.Policy {
 	if run != "" && !job {
 		p = model.ServicePolicy
 		p.Run = run
-		p.Ready = readyOf(v.Valid(KeyReady))
+		p.Ready = parseReady(v.Valid(KeyReady))
 		p.Reload = v.Valid(KeyReload)
 	}
 
@@ -234,7 +234,7 @@ func policyOf(v *properties.Values, run string) model.Policy {
 		}
 	}
 
-	if n, ok := retries(v.Valid(KeyRestart)); ok {
+	if n, ok := parseRetries(v.Valid(KeyRestart)); ok {
 		p.Retries = n
 	}
 
@@ -246,7 +246,7 @@ func policyOf(v *properties.Values, run string) model.Policy {
 }
 
 // parseRetries returns the number of retries that a value of KeyRestart allows.
-func retries(value string) (int, bool) {
+func parseRetries(value string) (int, bool) {
 	switch value {
 	case RestartNo:
 		return 0, true
@@ -277,7 +277,7 @@ func (l *loader) readPolicies() {
 	l.Images = nil
 
 	if len(l.listing.configured)+len(l.Overlays) > 0 {
-		policies = l.policies()
+		policies = l.collectPolicies()
 	}
 
 	l.App.Graph = l.App.Graph.WithPolicies(policies)
@@ -285,7 +285,7 @@ func (l *loader) readPolicies() {
 
 // collectPolicies reads the settings of all recipes, and returns the policies by component. It also fills
 // Result.Images.
-func (l *loader) policies() map[string]model.Policy {
+func (l *loader) collectPolicies() map[string]model.Policy {
 	g := l.App.Graph
 	l.Images = map[string]*image.Spec{}
 
@@ -328,9 +328,9 @@ func (l *loader) applySettings(
 		texts[i], _ = l.folder.read(l.folder.path(file))
 	}
 
-	v := readRecipe(RecipeFile, properties.Parse(MergeSettings(texts)))
+	v := readRecipeSettings(RecipeFile, properties.Parse(MergeSettings(texts)))
 	run := v.Valid(KeyRun)
-	if run == "" && l.runsScript(folder) {
+	if run == "" && l.usesRunScriptAsService(folder) {
 		run = model.RunScript
 	}
 
@@ -359,7 +359,7 @@ func (l *loader) applySettings(
 
 		if dir, git := sourceIn(v); dir != "" {
 			if l.Overlays[c.Name] == nil {
-				l.overlay(c.Name, []string{path.Join(graphDir, folder)}, "")
+				l.addOverlay(c.Name, []string{path.Join(graphDir, folder)}, "")
 			}
 
 			o := l.Overlays[c.Name]

@@ -19,16 +19,16 @@ const (
 
 // scriptLanguage is the language of commands, rules, probes or jobs. All files of its folder are read, whether another
 // file refers to them or not.
-type smallLanguage struct {
+type scriptLanguage struct {
 	dir, ext string
 	// wrongExtCode is the code for a file with another extension. It is "" if the rules of the language report such a
 	// file.
-	invalid diag.Code
+	wrongExtCode diag.Code
 	// unreadableCode is the code for a file that cannot be read.
-	unread diag.Code
+	unreadableCode diag.Code
 }
 
-var smallLanguages = []smallLanguage{
+var scriptLanguages = []scriptLanguage{
 	{commandsDir, ".commands", diag.ProjInvalidCommandExt, diag.PIOError},
 	{rulesDir, ".drl", diag.ProjInvalidRuleExt, diag.RuleIOError},
 	{probesDir, "", "", diag.PIOError},
@@ -38,7 +38,7 @@ var smallLanguages = []smallLanguage{
 // readScripts reads the files of commands, rules, probes, jobs (MOD-15, MOD-16, PRB-1, SCH-1). Other packages parse
 // them.
 func (l *loader) readScripts() {
-	for _, lang := range smallLanguages {
+	for _, lang := range scriptLanguages {
 		folder := l.folder.path(lang.dir) + "/"
 		for _, name := range l.Scripts {
 			if !strings.HasPrefix(name, folder) {
@@ -47,11 +47,11 @@ func (l *loader) readScripts() {
 
 			err := l.readText(name)
 			switch {
-			case lang.invalid != "" && !strings.HasSuffix(name, lang.ext): // in exactly this letter case (MOD-12)
-				l.report(diag.Problem{Code: lang.invalid, Place: l.FirstLine(name)})
+			case lang.wrongExtCode != "" && !strings.HasSuffix(name, lang.ext): // in exactly this letter case (MOD-12)
+				l.report(diag.Problem{Code: lang.wrongExtCode, Place: l.FirstLine(name)})
 			case err != nil:
 				l.report(diag.Problem{
-					Code:    lang.unread,
+					Code:    lang.unreadableCode,
 					Place:   source.Place{File: name},
 					Details: []diag.Detail{{Kind: diag.KindException, Text: err.Error()}},
 				})
@@ -90,7 +90,7 @@ func (l *loader) readText(name string) error {
 		return nil // This is a graph or instances file in the wrong folder.
 	}
 
-	text, form, err := l.folder.written(name)
+	text, form, err := l.folder.readWithForm(name)
 	if err != nil {
 		return err
 	}

@@ -30,14 +30,14 @@ var (
 	// userName is the default NAME_REGEX of adduser.conf(5), with the limit of useradd(8).
 	userName = regexp.MustCompile(`^[a-z_][a-z0-9_-]{0,31}$`)
 	// signalName matches words that are meant as signals, because no program has such a name.
-	signalName = regexp.MustCompile(`^-?(?:[A-Z][A-Z0-9]*|[0-9]+)$`)
-	variable   = regexp.MustCompile(`^\$(?:[A-Za-z_]\w*|\{[A-Za-z_]\w*\})$`)
+	signalName      = regexp.MustCompile(`^-?(?:[A-Z][A-Z0-9]*|[0-9]+)$`)
+	variablePattern = regexp.MustCompile(`^\$(?:[A-Za-z_]\w*|\{[A-Za-z_]\w*\})$`)
 	// runScriptName matches the name of model.RunScript as a whole word, on a line that is not a comment.
 	runScriptName = regexp.MustCompile(`(?m)^[ \t]*(?:[^#\s].*[^\w.\n-]|[^#\w.\s-])?run\.sh(?:$|[^\w.-])`)
 )
 
-// readyOf splits a value of KeyReady.
-func readyOf(value string) model.Ready {
+// parseReady splits a value of KeyReady.
+func parseReady(value string) model.Ready {
 	kind := value
 	arg := ""
 	if i := strings.IndexFunc(value, unicode.IsSpace); i >= 0 {
@@ -55,7 +55,7 @@ func readyOf(value string) model.Ready {
 
 func readyType(value string) (string, *properties.Invalid) {
 	var reason diag.Phrase
-	switch r := readyOf(value); {
+	switch r := parseReady(value); {
 	case !slices.Contains(ReadyKinds, string(r.Kind)), r.Kind == model.ReadyNone && r.Arg != "":
 		reason = diag.Say("write tcp, tcp PORT, http PATH, exec COMMAND or none")
 		return "", &properties.Invalid{Reason: reason, Valid: ReadyKinds}
@@ -74,7 +74,7 @@ func readyType(value string) (string, *properties.Invalid) {
 
 func isPort(text string) bool {
 	n, err := strconv.ParseUint(text, 10, 16)
-	return (err == nil && n > 0) || variable.MatchString(text)
+	return (err == nil && n > 0) || variablePattern.MatchString(text)
 }
 
 // signalType accepts a signal, and returns it in the form "SIGHUP".
@@ -107,13 +107,13 @@ func reloadType(value string) (string, *properties.Invalid) {
 	return value, nil
 }
 
-// items splits a list at commas and blanks.
-func items(value string) []string {
+// splitItems splits a list at commas and blanks.
+func splitItems(value string) []string {
 	return strings.FieldsFunc(value, func(c rune) bool { return c == ',' || unicode.IsSpace(c) })
 }
 
 func packagesType(value string) (string, *properties.Invalid) {
-	names := items(value)
+	names := splitItems(value)
 	for _, name := range names {
 		if !packageName.MatchString(name) {
 			return "", &properties.Invalid{
@@ -135,7 +135,7 @@ func userType(value string) (string, *properties.Invalid) {
 
 // syncType accepts the patterns that model.Policy.Synced understands.
 func syncType(value string) (string, *properties.Invalid) {
-	patterns := items(value)
+	patterns := splitItems(value)
 	for i, pattern := range patterns {
 		// A pattern without a slash matches at any depth.
 		if rest, ok := strings.CutPrefix(pattern, "**/"); ok && rest != "" && !strings.Contains(rest, "/") {
@@ -184,7 +184,7 @@ func Commands(f *properties.File) (list []Command) {
 		e, _ := f.Find(key)
 		c := Command{e, e.Value}
 		if key == KeyReady {
-			c.Text = readyOf(e.Value).Arg
+			c.Text = parseReady(e.Value).Arg
 		}
 		if c.Text != "" && strings.HasSuffix(e.Value, c.Text) {
 			list = append(list, c)
@@ -202,9 +202,9 @@ func CallsRunScript(text string) bool {
 // maxCallerSize is the size above which a file is not searched for a call of model.RunScript.
 const maxCallerSize = 256 << 10
 
-// runsScript reports whether model.RunScript is the service of a recipe folder. It is not if another file of the
-// recipe names it: recipes that are older than services start their own run.sh.
-func (l *loader) runsScript(folder string) bool {
+// usesRunScriptAsService reports whether model.RunScript is the service of a recipe folder. It is not if another file
+// of the recipe names it: recipes that are older than services start their own run.sh.
+func (l *loader) usesRunScriptAsService(folder string) bool {
 	files := l.Resources[folder]
 	if !slices.Contains(files, model.RunScript) {
 		return false

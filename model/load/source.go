@@ -95,7 +95,7 @@ func (r *Result) Owns(name string) bool {
 		return r.usesInstaller(strings.TrimSuffix(name, ".properties"))
 	}
 
-	return slices.ContainsFunc(smallLanguages, func(l smallLanguage) bool { return l.dir == top && l.ext == ext })
+	return slices.ContainsFunc(scriptLanguages, func(l scriptLanguage) bool { return l.dir == top && l.ext == ext })
 }
 
 func (r *Result) usesInstaller(file string) bool {
@@ -117,7 +117,7 @@ func (r *Result) WritesOutput() bool {
 // Stored returns a function that reports whether a copy of the application has a file, or something in a folder. Names
 // are relative to Base. With a source that git sees, a copy has only the model, because other files may be private.
 func (r *Result) Stored() func(name string, folder bool) bool {
-	git := r.projects()
+	git := r.projectDirs()
 	plain := r.PlainSources()
 	return func(name string, folder bool) bool {
 		top, rest, _ := strings.Cut(name, "/")
@@ -141,10 +141,10 @@ func (r *Result) Stored() func(name string, folder bool) bool {
 
 // projectFileFilter returns a function that reports whether a file is in a source folder that git sees, and so does not
 // belong to the model.
-func (l *loader) ofProject() func(name string) bool {
-	git := l.projects()
+func (l *loader) projectFileFilter() func(name string) bool {
+	git := l.projectDirs()
 	return func(name string) bool {
-		name = l.inModel(name)
+		name = l.relativeToBase(name)
 		return slices.ContainsFunc(git, func(dir string) bool {
 			return (dir == "." && !l.Owns(name)) || model.Within(name, dir)
 		})
@@ -152,15 +152,15 @@ func (l *loader) ofProject() func(name string) bool {
 }
 
 // excludeProjectFiles keeps the files of a project, such as commands/import.py, from being read as files of the model.
-func (l *loader) leaveProjectFiles() {
-	if ofProject := l.ofProject(); slices.ContainsFunc(l.Scripts, ofProject) {
+func (l *loader) excludeProjectFiles() {
+	if ofProject := l.projectFileFilter(); slices.ContainsFunc(l.Scripts, ofProject) {
 		l.Scripts = slices.DeleteFunc(slices.Clone(l.Scripts), ofProject) // other results share the listing
 	}
 }
 
 // projectFolderFilter returns a function that reports whether the listing can skip a folder, because the folder is in a
 // source that git sees. Such a folder may have a hundred thousand files. It returns nil if there is no such source.
-func (f folder) projectFolders() func(name string) bool {
+func (f folder) projectFolderFilter() func(name string) bool {
 	entries, _ := fs.ReadDir(f.fsys, path.Clean(f.path("."))) // the loader reports folders that it cannot read
 	other := func(e fs.DirEntry) bool { return e.IsDir() && !OutsideSource(e.Name()) && e.Name()[0] != '.' }
 	if !slices.ContainsFunc(entries, other) {
@@ -192,10 +192,10 @@ func (f folder) gitSources() (list, contexts []string) {
 			continue
 		}
 
-		v := readRecipe(RecipeFile, properties.Parse(text))
+		v := readRecipeSettings(RecipeFile, properties.Parse(text))
 		if dir, git := sourceIn(v); git {
 			list = append(list, dir)
-		} else if dir := contextOf(v.Valid); dir != "" {
+		} else if dir := buildContextOf(v.Valid); dir != "" {
 			contexts = append(contexts, dir)
 		}
 	}

@@ -10,9 +10,9 @@ import (
 
 // fileUnit is a graph or instances file with its declarations. It does not change after parseUnit has returned it, so
 // results can share it.
-type unit struct {
+type fileUnit struct {
 	file       *File
-	pieces     []piece
+	chunks     []chunkDecl
 	components []*model.Component
 	facets     []*model.Facet
 	instances  []*model.Instance
@@ -20,13 +20,13 @@ type unit struct {
 	// problems are the problems of the text: the P_ and PM_ codes, and some X_ codes.
 	problems []diag.Problem
 	// hasSyntaxError is true if the file has a severe P_ problem, which may cause other findings (DEV-7).
-	broken   bool
-	unparsed unparsed
+	hasSyntaxError bool
+	unparsed       unparsedParts
 }
 
 // chunkDecl is one chunk with its offset and its declaration, both with spans relative to the chunk and with its
 // absolute place in the file.
-type piece struct {
+type chunkDecl struct {
 	chunk     *syntax.Chunk
 	base      int
 	decl      *decl.Decl
@@ -42,25 +42,25 @@ type importLine struct {
 	place source.Place
 }
 
-// unitOf reads a file and its declarations, or reuses them from the previous result.
-func (l *loader) unitOf(name string) (*unit, error) {
+// loadUnit reads a file and its declarations, or reuses them from the previous result.
+func (l *loader) loadUnit(name string) (*fileUnit, error) {
 	if u := l.units[name]; u != nil {
 		return u, nil
 	}
 
-	text, form, err := l.folder.written(name)
+	text, form, err := l.folder.readWithForm(name)
 	if err != nil {
 		return nil, err
 	}
 
-	var old *unit
+	var old *fileUnit
 	if l.prev != nil {
 		old = l.prev.units[name]
 	}
 
 	u := old
 	if old == nil || old.file.Text != text || old.file.Form != form {
-		u = lower(name, text, old, l.options)
+		u = parseUnit(name, text, old, l.options)
 		u.file.Form = form
 	}
 
@@ -70,8 +70,8 @@ func (l *loader) unitOf(name string) (*unit, error) {
 }
 
 // parseUnit parses a text into declarations. The declarations of unchanged chunks are reused from old.
-func lower(name, text string, old *unit, o Options) *unit {
-	u := &unit{}
+func parseUnit(name, text string, old *fileUnit, o Options) *fileUnit {
+	u := &fileUnit{}
 	var tree *syntax.Tree
 	if old != nil {
 		tree = old.file.Tree.Reparse(text)
@@ -80,52 +80,52 @@ func lower(name, text string, old *unit, o Options) *unit {
 	}
 
 	u.file = &File{Name: name, Text: text, Lines: tree.Lines(), Tree: tree}
-	u.cut(tree, old, o)
-	u.place()
+	u.convertChunks(tree, old, o)
+	u.placeDeclarations()
 
 	for i, e := range tree.Errors() {
-		u.problems = append(u.problems, problemOf(u.file, e, i))
-		u.broken = u.broken || diag.Lookup(e.Code).Level == diag.Severe
+		u.problems = append(u.problems, syntaxProblem(u.file, e, i))
+		u.hasSyntaxError = u.hasSyntaxError || diag.Lookup(e.Code).Level == diag.Severe
 	}
 
-	u.tear()
+	u.collectUnparsed()
 	return u
 }
 
 // convertChunks fills the list of chunks with their declarations. Unchanged chunks at both ends are reused from the old
 // list.
-func (u *unit) cut(tree *syntax.Tree, old *unit, o Options) {
-	var was []piece
+func (u *fileUnit) convertChunks(tree *syntax.Tree, old *fileUnit, o Options) {
+	var was []chunkDecl
 	if old != nil {
-		was = old.pieces
+		was = old.chunks
 	}
 
-	u.pieces = make([]piece, 0, len(was)+16)
+	u.chunks = make([]chunkDecl, 0, len(was)+16)
 	for base, chunk := range tree.Chunks() {
-		u.pieces = append(u.pieces, piece{chunk: chunk, base: base})
+		u.chunks = append(u.chunks, chunkDecl{chunk: chunk, base: base})
 	}
 
-	n := len(u.pieces)
+	n := len(u.chunks)
 	head := 0
-	for head < n && head < len(was) && u.pieces[head].chunk == was[head].chunk {
-		u.pieces[head].take(&was[head])
+	for head < n && head < len(was) && u.chunks[head].chunk == was[head].chunk {
+		u.chunks[head].reuse(&was[head])
 		head++
 	}
 
 	tail := 0
-	for tail < n-head && tail < len(was)-head && u.pieces[n-1-tail].chunk == was[len(was)-1-tail].chunk {
-		u.pieces[n-1-tail].take(&was[len(was)-1-tail])
+	for tail < n-head && tail < len(was)-head && u.chunks[n-1-tail].chunk == was[len(was)-1-tail].chunk {
+		u.chunks[n-1-tail].reuse(&was[len(was)-1-tail])
 		tail++
 	}
 
 	for i := head; i < n-tail; i++ {
-		u.pieces[i].decl = decl.Of(u.pieces[i].chunk, o.Options)
+		u.chunks[i].decl = decl.Of(u.chunks[i].chunk, o.Options)
 	}
 }
 
 // reuse takes over the declaration of an equal chunk. If the chunk has not moved, it also takes over the declaration
 // with its absolute place.
-func (p *piece) take(old *piece) {
+func (p *chunkDecl) reuse(old *chunkDecl) {
 	p.decl = old.decl
 	if p.base == old.base {
 		p.component = old.component
@@ -136,19 +136,19 @@ func (p *piece) take(old *piece) {
 
 // placeDeclarations copies each declaration and sets its absolute place in the copy. The copies of components share one
 // allocation.
-func (u *unit) place() {
+func (u *fileUnit) placeDeclarations() {
 	name := u.file.Name
 	moved := 0
-	for i := range u.pieces {
-		if p := &u.pieces[i]; p.decl.Component != nil && p.component == nil {
+	for i := range u.chunks {
+		if p := &u.chunks[i]; p.decl.Component != nil && p.component == nil {
 			moved++
 		}
 	}
 
 	copies := make([]model.Component, moved)
-	u.components = make([]*model.Component, 0, len(u.pieces))
-	for i := range u.pieces {
-		p := &u.pieces[i]
+	u.components = make([]*model.Component, 0, len(u.chunks))
+	for i := range u.chunks {
+		p := &u.chunks[i]
 		switch d := p.decl; {
 		case d.Component != nil:
 			if p.component == nil {
@@ -242,16 +242,16 @@ func placeProblem(p diag.Problem, name string, base int) diag.Problem {
 
 // maxEagerFixes is the number of errors in a file for which fixes are computed immediately. A file with many errors
 // must not delay each keystroke. Callers can request the other fixes with CuresOf.
-const triedFixes = 64
+const maxEagerFixes = 64
 
 // maxReparsedBytes limits how much text is parsed again for these fixes, because each fix may parse the file to its
 // end.
-const triedBytes = 1 << 20
+const maxReparsedBytes = 1 << 20
 
-// problemOf returns a P_ problem with its place and its fixes (DIA-51).
-func problemOf(f *File, e syntax.Error, number int) diag.Problem {
+// syntaxProblem returns a P_ problem with its place and its fixes (DIA-51).
+func syntaxProblem(f *File, e syntax.Error, number int) diag.Problem {
 	p := diag.Problem{Code: e.Code, Place: source.Place{File: f.Name, Span: e.Span}}
-	if number < triedFixes && number*len(f.Text) <= triedBytes {
+	if number < maxEagerFixes && number*len(f.Text) <= maxReparsedBytes {
 		p.Fixes = f.CuresOf(e)
 	}
 	return p
@@ -268,7 +268,7 @@ func (f *File) CuresOf(e syntax.Error) []diag.Fix {
 	return fixes
 }
 
-func insertion(title diag.Phrase, file string, at int, text string) diag.Fix {
+func insertionFix(title diag.Phrase, file string, at int, text string) diag.Fix {
 	place := source.Place{File: file, Span: source.Span{Start: at, End: at}}
 	return diag.Fix{Title: title, Edits: []source.Edit{{Place: place, With: text}}}
 }

@@ -9,32 +9,32 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// unparsed lists what a file may declare in lines that could not be parsed. Checks must not report it as missing,
+// unparsedParts lists what a file may declare in lines that could not be parsed. Checks must not report it as missing,
 // because one mistake must give one finding.
-type unparsed struct {
+type unparsedParts struct {
 	// types are the types of which a part could not be parsed.
 	types map[string]bool
 	// words are the words in the lines that could not be parsed.
 	words map[string]bool
 	// instanceWords are the words in the lines of instances files that could not be parsed.
-	loose map[string]bool
+	instanceWords map[string]bool
 }
 
-func (t *unparsed) addGraph(from unparsed) {
-	join(&t.types, from.types)
-	join(&t.words, from.words)
+func (t *unparsedParts) addGraph(from unparsedParts) {
+	addAllToSet(&t.types, from.types)
+	addAllToSet(&t.words, from.words)
 }
 
-func (t *unparsed) addInstances(from unparsed) { join(&t.loose, from.words) }
+func (t *unparsedParts) addInstances(from unparsedParts) { addAllToSet(&t.instanceWords, from.words) }
 
-func join(set *map[string]bool, more map[string]bool) {
+func addAllToSet(set *map[string]bool, more map[string]bool) {
 	if *set == nil && len(more) > 0 {
 		*set = make(map[string]bool, len(more))
 	}
 	maps.Copy(*set, more)
 }
 
-func put(set *map[string]bool, name string) {
+func addToSet(set *map[string]bool, name string) {
 	if *set == nil {
 		*set = make(map[string]bool)
 	}
@@ -42,7 +42,7 @@ func put(set *map[string]bool, name string) {
 }
 
 // losesText reports whether a finding with this code means that a part of the text is not in the model.
-func tears(p diag.Code) bool {
+func losesText(p diag.Code) bool {
 	switch p {
 	case diag.PPropertyEndsWithSemiColon, diag.PImportEndsWithSemiColon, diag.XInstanceInGraphType:
 		return false
@@ -50,8 +50,9 @@ func tears(p diag.Code) bool {
 	return diag.Lookup(p).Level == diag.Severe
 }
 
-// unsettles reports whether a finding in an instances file means that the instances, or their parents, are not known.
-func unsettles(p diag.Code) bool {
+// makesInstancesUnknown reports whether a finding in an instances file means that the instances, or their parents, are
+// not known.
+func makesInstancesUnknown(p diag.Code) bool {
 	switch p {
 	case diag.PMMissingInstanceName, diag.PMInvalidInstanceName, diag.PMInvalidInstanceCount, diag.PMEmptyPropertyValue,
 		diag.POCBracketMissing, diag.POCBracketExtraCharacters, diag.PCCBracketMissing, diag.PCCBracketExtraCharacters,
@@ -63,44 +64,44 @@ func unsettles(p diag.Code) bool {
 
 // hasPropertyOutsideBlock reports whether a property of the graph is in no block, because the header with the name of
 // its type is missing.
-func (u *unit) headless() bool {
+func (u *fileUnit) hasPropertyOutsideBlock() bool {
 	return slices.ContainsFunc(u.problems, func(p diag.Problem) bool {
 		return p.Code == diag.PUnrecognizedBlock && strings.Contains(p.Place.Span.Of(u.file.Text), ":")
 	})
 }
 
 // collectUnparsed records the types and words of a file that could not be parsed.
-func (u *unit) tear() {
-	for i := range u.pieces {
-		p := &u.pieces[i]
+func (u *fileUnit) collectUnparsed() {
+	for i := range u.chunks {
+		p := &u.chunks[i]
 		whole := true
 		for _, e := range p.chunk.Errors() {
-			if tears(e.Code) {
+			if losesText(e.Code) {
 				whole = false
-				u.wordsOf(e.Span.Shift(p.base))
+				u.addUnparsedWords(e.Span.Shift(p.base))
 			}
 		}
 
 		for _, problem := range p.decl.Problems {
-			if tears(problem.Code) {
+			if losesText(problem.Code) {
 				whole = false
-				u.wordsOf(problem.Place.Span.Shift(p.base))
+				u.addUnparsedWords(problem.Place.Span.Shift(p.base))
 			}
 		}
 
 		switch {
 		case whole:
 		case p.component != nil:
-			put(&u.unparsed.types, p.component.Name)
+			addToSet(&u.unparsed.types, p.component.Name)
 		case p.facet != nil:
-			put(&u.unparsed.types, p.facet.Name)
+			addToSet(&u.unparsed.types, p.facet.Name)
 		}
 	}
 }
 
-// wordsOf adds the words of a line. Names with a dot are also added as their parts, because it is not known which part
-// is a name.
-func (u *unit) wordsOf(at source.Span) {
+// addUnparsedWords adds the words of a line. Names with a dot are also added as their parts, because it is not known
+// which part is a name.
+func (u *fileUnit) addUnparsedWords(at source.Span) {
 	text := u.file.Text
 	start := strings.LastIndexByte(text[:min(at.Start, len(text))], '\n') + 1
 	end := len(text)
@@ -109,11 +110,11 @@ func (u *unit) wordsOf(at source.Span) {
 	}
 
 	for word := range strings.FieldsFuncSeq(text[start:end], func(c rune) bool { return !isNameRune(c) }) {
-		put(&u.unparsed.words, word)
+		addToSet(&u.unparsed.words, word)
 		prefix, local, dotted := strings.Cut(word, ".")
 		if dotted {
-			put(&u.unparsed.words, prefix)
-			put(&u.unparsed.words, local)
+			addToSet(&u.unparsed.words, prefix)
+			addToSet(&u.unparsed.words, local)
 		}
 	}
 }
@@ -137,7 +138,7 @@ func (r *Result) UnreadLines() bool { return len(r.unparsed.words) > 0 }
 func (r *Result) Unread(name string) bool { return r.unparsed.words[name] }
 
 // UnreadOfInstances reports whether a name is in a line of an instances file that could not be parsed.
-func (r *Result) UnreadOfInstances(name string) bool { return r.unparsed.loose[name] }
+func (r *Result) UnreadOfInstances(name string) bool { return r.unparsed.instanceWords[name] }
 
 // LooseWords reports whether some lines of instances files could not be parsed.
-func (r *Result) LooseWords() bool { return len(r.unparsed.loose) > 0 }
+func (r *Result) LooseWords() bool { return len(r.unparsed.instanceWords) > 0 }

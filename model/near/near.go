@@ -15,13 +15,13 @@ const maxSuggestions = 3
 // Classes of similarity, the best first (DIA-46).
 const (
 	// classSameLetters means that the names are equal except for letter case.
-	sameLetters = iota
+	classSameLetters = iota
 	// classSameWords means that the names are equal except for "-", "_", "." and letter case.
-	sameWords
+	classSameWords
 	// classFewEdits means that a few letters differ.
-	alike
+	classFewEdits
 	// classPrefix means that the word is the start of the name.
-	starts
+	classPrefix
 )
 
 type candidate struct {
@@ -32,18 +32,18 @@ type candidate struct {
 
 // Known is a list of names, prepared for comparison with many words. It is safe for concurrent use.
 type Known struct {
-	names   []string
-	entries []entry
+	names        []string
+	fingerprints []fingerprint
 
-	mu    sync.Mutex
-	found map[string][]string
+	mu            sync.Mutex
+	cachedResults map[string][]string
 }
 
 // fingerprint holds data about a name that quickly rules out dissimilar words.
-type entry struct {
+type fingerprint struct {
 	// normalized is the name without separators, in lower case.
-	bare    string
-	letters uint64
+	normalized string
+	letters    uint64
 }
 
 // All returns the names. The caller must not change them.
@@ -56,24 +56,24 @@ func Among(names []string, before *Known) *Known {
 		return before
 	}
 
-	k := &Known{names: names, entries: make([]entry, len(names)), found: make(map[string][]string)}
+	k := &Known{names: names, fingerprints: make([]fingerprint, len(names)), cachedResults: make(map[string][]string)}
 	head := 0
 	tail := 0
 	if before != nil {
-		head, tail = shared(names, before.names)
-		copy(k.entries, before.entries[:head])
-		copy(k.entries[len(names)-tail:], before.entries[len(before.names)-tail:])
+		head, tail = commonEnds(names, before.names)
+		copy(k.fingerprints, before.fingerprints[:head])
+		copy(k.fingerprints[len(names)-tail:], before.fingerprints[len(before.names)-tail:])
 	}
 
 	for i := head; i < len(names)-tail; i++ {
-		k.entries[i] = entry{bare(names[i]), letters(names[i])}
+		k.fingerprints[i] = fingerprint{normalize(names[i]), letterSet(names[i])}
 	}
 
 	return k
 }
 
 // commonEnds returns how many names two lists have in common at the start and at the end.
-func shared(a, b []string) (head, tail int) {
+func commonEnds(a, b []string) (head, tail int) {
 	n := min(len(a), len(b))
 	for head < n && a[head] == b[head] {
 		head++
@@ -100,10 +100,10 @@ func (k *Known) Names(word string) []string {
 	k.mu.Lock()
 	defer k.mu.Unlock()
 
-	names, asked := k.found[word]
+	names, asked := k.cachedResults[word]
 	if !asked {
 		names = k.search(word)
-		k.found[word] = names
+		k.cachedResults[word] = names
 	}
 
 	return slices.Clone(names)
@@ -113,10 +113,10 @@ func (k *Known) Names(word string) []string {
 func (k *Known) search(word string) []string {
 	var found []candidate
 	limit := max(1, len(word)/3)
-	plain := entry{bare(word), letters(word)}
+	plain := fingerprint{normalize(word), letterSet(word)}
 	for i, name := range k.names {
 		if name != word && name != "" {
-			if c, ok := compare(word, name, plain, k.entries[i], limit); ok {
+			if c, ok := classify(word, name, plain, k.fingerprints[i], limit); ok {
 				found = append(found, c)
 			}
 		}
@@ -138,22 +138,22 @@ func (k *Known) search(word string) []string {
 
 // classify returns the class of similarity and the distance between a word and a name, or false if they are not
 // similar. limit is the greatest distance that is accepted.
-func compare(word, name string, w, n entry, limit int) (candidate, bool) {
-	if w.bare == n.bare {
+func classify(word, name string, w, n fingerprint, limit int) (candidate, bool) {
+	if w.normalized == n.normalized {
 		if strings.EqualFold(word, name) {
-			return candidate{name, sameLetters, 0}, true
+			return candidate{name, classSameLetters, 0}, true
 		}
-		return candidate{name, sameWords, 0}, true
+		return candidate{name, classSameWords, 0}, true
 	}
 
-	if far(w.letters, n.letters) <= limit {
+	if minDistance(w.letters, n.letters) <= limit {
 		if d := Distance(word, name, limit); d <= limit {
-			return candidate{name, alike, d}, true
+			return candidate{name, classFewEdits, d}, true
 		}
 	}
 
 	if len(word) >= 3 && len(word) < len(name) && strings.EqualFold(name[:len(word)], word) {
-		return candidate{name, starts, len(name) - len(word)}, true
+		return candidate{name, classPrefix, len(name) - len(word)}, true
 	}
 
 	return candidate{}, false
@@ -162,18 +162,19 @@ func compare(word, name string, w, n entry, limit int) (candidate, bool) {
 var separators = strings.NewReplacer("-", "", "_", "", ".", "")
 
 // normalize returns s in lower case and without separators.
-func bare(s string) string { return strings.ToLower(separators.Replace(s)) }
+func normalize(s string) string { return strings.ToLower(separators.Replace(s)) }
 
-// letters returns the set of bytes of a word. Common characters of names have their own bits, others share bits.
-func letters(s string) (set uint64) {
+// letterSet returns the set of bytes of a word. Common characters of names have their own bits, others share bits.
+func letterSet(s string) (set uint64) {
 	for i := range len(s) {
 		set |= 1 << ((s[i] - '0') % 64)
 	}
 	return set
 }
 
-// far returns a lower bound of the distance between two words, because one edit adds or removes at most one letter.
-func far(a, b uint64) int { return max(bits.OnesCount64(a&^b), bits.OnesCount64(b&^a)) }
+// minDistance returns a lower bound of the distance between two words, because one edit adds or removes at most one
+// letter.
+func minDistance(a, b uint64) int { return max(bits.OnesCount64(a&^b), bits.OnesCount64(b&^a)) }
 
 // Distance returns the Damerau-Levenshtein distance of two words; an adjacent swap counts 1. If the distance is above
 // limit, the result is only known to be above limit.

@@ -66,7 +66,7 @@ func FuzzFar(f *testing.F) {
 			return // names are short
 		}
 
-		minimum := far(letters(a), letters(b))
+		minimum := minDistance(letterSet(a), letterSet(b))
 		d := Distance(a, b, 200)
 		if minimum > d {
 			t.Errorf("%q, %q: at least %d, is %d", a, b, minimum, d)

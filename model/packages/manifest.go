@@ -75,7 +75,7 @@ func versionType(value string) (string, *properties.Invalid) {
 }
 
 func requiresType(value string) (string, *properties.Invalid) {
-	if _, ok := requirements(value); !ok {
+	if _, ok := parseRequirements(value); !ok {
 		return "", &properties.Invalid{
 			Reason: diag.Say("write names with their lowest versions, such as base 1.0, search 2.1"),
 		}
@@ -83,8 +83,8 @@ func requiresType(value string) (string, *properties.Invalid) {
 	return value, nil
 }
 
-// requirements parses a value of KeyRequires. Its items are NAME VERSION, or NAME VERSION SOURCE.
-func requirements(value string) (list []Requirement, ok bool) {
+// parseRequirements parses a value of KeyRequires. Its items are NAME VERSION, or NAME VERSION SOURCE.
+func parseRequirements(value string) (list []Requirement, ok bool) {
 	for item := range strings.SplitSeq(value, ",") {
 		words := strings.Fields(item)
 		if len(words) == 0 {
@@ -117,7 +117,7 @@ func ReadManifest(file, text string) (Manifest, []diag.Problem) {
 	m := Manifest{Name: v.Valid(KeyName), Description: v.Valid(KeyDescription)}
 	m.Version, _ = ParseVersion(v.Valid(KeyVersion)) // the schema has reported an invalid one
 
-	m.Requires, _ = requirements(v.Valid(KeyRequires))
+	m.Requires, _ = parseRequirements(v.Valid(KeyRequires))
 	e, _ := v.File.Find(KeyRequires)
 	for i := range m.Requires {
 		m.Requires[i].Span = e.ValueSpan

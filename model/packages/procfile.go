@@ -34,7 +34,7 @@ type Entry struct {
 
 var (
 	processLine = regexp.MustCompile(`^\s*([A-Za-z0-9_-]+)[ \t]*:[ \t]*(\S.*?)\s*$`)
-	word        = regexp.MustCompile(`\S+`)
+	wordPattern = regexp.MustCompile(`\S+`)
 )
 
 // ParseProcfile returns the lines of a Procfile, without empty ones and comments.
@@ -61,7 +61,7 @@ func ParseProcfile(text string) (list []Entry) {
 func ParseAptfile(text string) (list []Entry) {
 	eachLine(text, func(line string, number, offset int) {
 		line, _, _ = strings.Cut(line, "#")
-		for _, m := range word.FindAllStringIndex(line, -1) {
+		for _, m := range wordPattern.FindAllStringIndex(line, -1) {
 			span := source.Span{Start: offset + m[0], End: offset + m[1]}
 			list = append(list, Entry{Name: line[m[0]:m[1]], Line: number, Span: span})
 		}

@@ -29,7 +29,7 @@ func (f Folder) Open(name string) (fs.File, error) {
 		return nil, &fs.PathError{Op: "open", Path: name, Err: fs.ErrNotExist}
 	}
 
-	return &directory{entry: entry{path.Base(name), 0, true}, path: name, rest: list}, nil
+	return &directory{entry: entry{path.Base(name), 0, true}, path: name, unreadEntries: list}, nil
 }
 
 // list returns the entries directly in a folder, sorted.
@@ -96,8 +96,8 @@ func (f *file) Size() int64 { return f.entry.size }
 
 type directory struct {
 	entry
-	path string
-	rest []fs.DirEntry
+	path          string
+	unreadEntries []fs.DirEntry
 }
 
 func (d *directory) Stat() (fs.FileInfo, error) { return d.entry, nil }
@@ -110,14 +110,14 @@ func (d *directory) Read([]byte) (int, error) {
 
 // ReadDir returns the next n entries of the folder, or all remaining entries if n is not positive.
 func (d *directory) ReadDir(n int) ([]fs.DirEntry, error) {
-	if n <= 0 || n > len(d.rest) {
-		if n > 0 && len(d.rest) == 0 {
+	if n <= 0 || n > len(d.unreadEntries) {
+		if n > 0 && len(d.unreadEntries) == 0 {
 			return nil, io.EOF
 		}
-		n = len(d.rest)
+		n = len(d.unreadEntries)
 	}
 
-	out := d.rest[:n]
-	d.rest = d.rest[n:]
+	out := d.unreadEntries[:n]
+	d.unreadEntries = d.unreadEntries[n:]
 	return out, nil
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/roboconf/workbench/model/diag"
 )
 
-// words are the labels between the parts of a page.
-var words = map[diag.Language]struct{ wrong, right, found, strict, recipe, folder string }{
+// labels are the labels between the parts of a page.
+var labels = map[diag.Language]struct{ wrong, right, found, strict, recipe, folder string }{
 	diag.English: {"Wrong", "Right", "Found at", "with --strict", "read as a reusable recipe", "an empty folder"},
 	diag.French: {
 		"À éviter", "Correct", "Trouvé en", "avec --strict", "lu comme recette réutilisable", "un dossier vide",
@@ -16,7 +16,9 @@ var words = map[diag.Language]struct{ wrong, right, found, strict, recipe, folde
 }
 
 // Headings returns the words above the two examples.
-func Headings(lang diag.Language) (wrong, right string) { return words[lang].wrong, words[lang].right }
+func Headings(lang diag.Language) (wrong, right string) {
+	return labels[lang].wrong, labels[lang].right
+}
 
 // Markdown returns the page as a document. It has a heading of the given level with the code, followed by the level of
 // the findings, the sentence, the explanation and the examples.
@@ -27,36 +29,36 @@ func (p Page) Markdown(lang diag.Language, heading int) string {
 	fmt.Fprintf(&b, "**%s** · %s\n\n", info.Level.Word(lang), diag.Pattern(p.Code, lang))
 	fmt.Fprintf(&b, "%s\n", p.In(lang))
 
-	w := words[lang]
+	w := labels[lang]
 	if len(p.ShownWrong) > 0 {
-		fmt.Fprintf(&b, "\n%s%s:\n", w.wrong, p.manner(lang))
-		p.example(&b, p.Wrong, p.ShownWrong, w.folder)
-		if places := p.located(); len(places) > 0 {
+		fmt.Fprintf(&b, "\n%s%s:\n", w.wrong, p.readingModeNote(lang))
+		p.writeExample(&b, p.Wrong, p.ShownWrong, w.folder)
+		if places := p.formatPlaces(); len(places) > 0 {
 			fmt.Fprintf(&b, "\n%s %s.\n", w.found, strings.Join(places, ", "))
 		}
 	}
 
 	if len(p.ShownRight) > 0 {
 		fmt.Fprintf(&b, "\n%s:\n", w.right)
-		p.example(&b, p.Right, p.ShownRight, w.folder)
+		p.writeExample(&b, p.Right, p.ShownRight, w.folder)
 	}
 
 	return b.String()
 }
 
 // readingModeNote returns a note on how the examples are read, if they are not read in the usual way.
-func (p Page) manner(lang diag.Language) string {
+func (p Page) readingModeNote(lang diag.Language) string {
 	switch {
 	case p.Strict:
-		return " (" + words[lang].strict + ")"
+		return " (" + labels[lang].strict + ")"
 	case p.Recipe:
-		return " (" + words[lang].recipe + ")"
+		return " (" + labels[lang].recipe + ")"
 	}
 	return ""
 }
 
 // formatPlaces returns the places of the findings as Markdown code. Findings without a place are left out.
-func (p Page) located() (out []string) {
+func (p Page) formatPlaces() (out []string) {
 	for _, place := range p.Places {
 		if place != "" {
 			out = append(out, "`"+place+"`")
@@ -66,7 +68,7 @@ func (p Page) located() (out []string) {
 }
 
 // writeExample writes the named files of an example as Markdown code blocks. folder is the label for an empty folder.
-func (p Page) example(b *strings.Builder, files map[string]string, names []string, folder string) {
+func (p Page) writeExample(b *strings.Builder, files map[string]string, names []string, folder string) {
 	for _, name := range names {
 		if strings.HasSuffix(name, "/") {
 			fmt.Fprintf(b, "\n`%s` (%s)\n", name, folder)

@@ -36,7 +36,7 @@ var (
 	//go:embed pages/*.txt
 	pages embed.FS
 	//go:embed around
-	around embed.FS
+	defaultApp embed.FS
 )
 
 // Of returns the page of a code; false when there is none.
@@ -70,14 +70,14 @@ func (p Page) In(lang diag.Language) string {
 }
 
 const (
-	descriptor = "descriptor/application.properties"
-	instances  = "instances/model.instances"
-	settings   = ".roboconf/check"
+	descriptorFile = "descriptor/application.properties"
+	instancesFile  = "instances/model.instances"
+	settingsFile   = ".roboconf/check"
 )
 
-// supplied returns a file of the default application around the examples.
-func supplied(name string) (string, bool) {
-	text, err := around.ReadFile("around/" + name)
+// defaultAppFile returns a file of the default application around the examples.
+func defaultAppFile(name string) (string, bool) {
+	text, err := defaultApp.ReadFile("around/" + name)
 	return string(text), err == nil
 }
 

@@ -57,15 +57,16 @@ func TestRead(t *testing.T) {
 
 	// Where the example has a graph, only the descriptor is supplied; else the whole shop is.
 	if _, ok := p.Wrong["graph/Host/target.properties"]; ok ||
-		strings.Contains(p.Wrong[descriptor], "instance-entry-point") {
+		strings.Contains(p.Wrong[descriptorFile], "instance-entry-point") {
 		t.Errorf("supplied to a graph: %v", p.Wrong)
 	}
 
-	if p.Right["instances/model.instances"] == "" || !strings.Contains(p.Right[descriptor], "instance-entry-point") {
+	if p.Right["instances/model.instances"] == "" ||
+		!strings.Contains(p.Right[descriptorFile], "instance-entry-point") {
 		t.Errorf("supplied to a script: %v", p.Right)
 	}
-	if p.Right[settings] != "X_CMD_NEVER_USED = hint\n" {
-		t.Errorf("settings: %q", p.Right[settings])
+	if p.Right[settingsFile] != "X_CMD_NEVER_USED = hint\n" {
+		t.Errorf("settings: %q", p.Right[settingsFile])
 	}
 }
 

@@ -52,26 +52,26 @@ func Read(c diag.Code, text string) (Page, error) {
 		_, text, _ = strings.Cut(text, "\n\n")
 	}
 
-	parts := split(text)
+	parts := splitSections(text)
 	p.Why = strings.TrimSpace(parts[0].body)
 
 	var e expectation
 	for _, s := range parts[1:] {
-		if err := p.section(s, &e); err != nil {
+		if err := p.readSection(s, &e); err != nil {
 			return Page{}, fmt.Errorf("read the page of %s: %w", c, err)
 		}
 	}
 
 	p.ShownWrong = slices.Sorted(maps.Keys(p.Wrong))
 	p.ShownRight = slices.Sorted(maps.Keys(p.Right))
-	p.supply(p.Wrong, e)
-	p.supply(p.Right, e)
+	p.addMissingFiles(p.Wrong, e)
+	p.addMissingFiles(p.Right, e)
 
 	return p, nil
 }
 
-// split cuts a page into its sections; the first has no name.
-func split(text string) []section {
+// splitSections cuts a page into its sections; the first has no name.
+func splitSections(text string) []section {
 	parts := []section{{}}
 	for line := range strings.Lines(text) {
 		name, found := strings.CutPrefix(strings.TrimRight(line, "\n"), "-- ")
@@ -93,24 +93,24 @@ type expectation struct {
 }
 
 // readSection stores the content of one section in the page or in e.
-func (p *Page) section(s section, e *expectation) error {
+func (p *Page) readSection(s section, e *expectation) error {
 	switch kind, file, _ := strings.Cut(s.name, "/"); kind {
 	case "fr":
 		p.French = strings.TrimSpace(s.body)
 		return nil
 	case "expect":
-		return p.expect(s.body, e)
+		return p.readExpectations(s.body, e)
 	case "wrong":
-		return s.put(p.Wrong, file)
+		return s.addFileTo(p.Wrong, file)
 	case "right":
-		return s.put(p.Right, file)
+		return s.addFileTo(p.Right, file)
 	}
 
 	return fmt.Errorf("a section cannot be called %q", s.name)
 }
 
-// put adds the file of a section to an example.
-func (s section) put(example map[string]string, file string) error {
+// addFileTo adds the file of a section to an example.
+func (s section) addFileTo(example map[string]string, file string) error {
 	if !fs.ValidPath(strings.TrimSuffix(file, "/")) {
 		return fmt.Errorf("%q is not the name of a file", s.name)
 	}
@@ -134,7 +134,7 @@ func (s section) put(example map[string]string, file string) error {
 }
 
 // readExpectations parses the lines of the section expect into the page and e.
-func (p *Page) expect(body string, e *expectation) error {
+func (p *Page) readExpectations(body string, e *expectation) error {
 	for line := range strings.Lines(body) {
 		line = strings.TrimSpace(line)
 		word, rest, _ := strings.Cut(line, " ")
@@ -164,34 +164,34 @@ func (p *Page) expect(body string, e *expectation) error {
 	return nil
 }
 
-// supply adds the files that an example leaves out.
-func (p *Page) supply(example map[string]string, e expectation) {
+// addMissingFiles adds the files that an example leaves out.
+func (p *Page) addMissingFiles(example map[string]string, e expectation) {
 	if len(example) == 0 {
 		return
 	}
 
 	if e.settings != "" {
-		example[settings] = e.settings
+		example[settingsFile] = e.settings
 	}
 
 	given := maps.Clone(example)
-	if !e.noGraph && !holdsGraph(given) {
+	if !e.noGraph && !hasGraphFile(given) {
 		p.addShop(example)
 	}
 
-	if _, given := example[descriptor]; given || e.noDescriptor {
+	if _, given := example[descriptorFile]; given || e.noDescriptor {
 		return
 	}
 
-	text, _ := supplied(descriptor)
-	if _, listed := example[instances]; !listed {
+	text, _ := defaultAppFile(descriptorFile)
+	if _, listed := example[instancesFile]; !listed {
 		text = withoutInstances(text)
 	}
 
-	example[descriptor] = text
+	example[descriptorFile] = text
 }
 
-func holdsGraph(example map[string]string) bool {
+func hasGraphFile(example map[string]string) bool {
 	for name := range example { // any order: one is enough
 		if strings.HasPrefix(name, "graph/") {
 			return true
@@ -203,10 +203,10 @@ func holdsGraph(example map[string]string) bool {
 // addShop adds the files of the default application that the example does not have; the descriptor is added separately.
 func (p *Page) addShop(example map[string]string) {
 	// The files are embedded in the program, so there is no error.
-	_ = fs.WalkDir(around, "around", func(path string, d fs.DirEntry, err error) error {
+	_ = fs.WalkDir(defaultApp, "around", func(path string, d fs.DirEntry, err error) error {
 		name := strings.TrimPrefix(path, "around/")
-		if _, given := example[name]; err == nil && !d.IsDir() && !given && name != descriptor {
-			example[name], _ = supplied(name)
+		if _, given := example[name]; err == nil && !d.IsDir() && !given && name != descriptorFile {
+			example[name], _ = defaultAppFile(name)
 		}
 		return err
 	})

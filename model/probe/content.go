@@ -17,27 +17,28 @@ import (
 
 // parseContent parses the content of a section into its measure. If the handler does not accept the content, it adds a
 // finding and returns false. The other parse methods of File work in the same way.
-func (f *File) content(s *Section) bool {
+func (f *File) parseContent(s *Section) bool {
 	if s.Gauge && slices.Contains([]string{"file", "nagios", "docker"}, s.Handler.Text) {
-		return f.refuse(s.Handler, diag.Say("%s measures no number; write EVENT instead of VALUE", s.Handler.Text))
+		return f.reportInvalidContent(s.Handler,
+			diag.Say("%s measures no number; write EVENT instead of VALUE", s.Handler.Text))
 	}
 
 	switch s.Handler.Text {
 	case "file":
-		if !f.file(s) {
+		if !f.parseFileContent(s) {
 			return false
 		}
-		f.fileName(s.Measure.Source, s.Content[0])
+		f.checkFileName(s.Measure.Source, s.Content[0])
 		return true
 
 	case "rest":
-		return f.rest(s)
+		return f.parseRestContent(s)
 
 	case "nagios":
-		return f.nagios(s)
+		return f.parseNagiosContent(s)
 
 	case "docker":
-		if len(s.Content) > 0 && !f.oneLine(s, "") {
+		if len(s.Content) > 0 && !f.requireOneLine(s, "") {
 			return false
 		}
 
@@ -45,19 +46,19 @@ func (f *File) content(s *Section) bool {
 			s.Measure.Source = s.Content[0].Text
 		}
 
-		accept(&s.Measure, Condition{Name: measure.Running, Comparison: no}, 0)
+		setCondition(&s.Measure, Condition{Name: measure.Running, Comparison: isFalsy}, 0)
 		return true
 	}
 
-	return f.common(s)
+	return f.parseExtensionContent(s)
 }
 
-// after removes words from the start of a text, in any letter case.
-func after(text, words string) (rest string, ok bool) {
+// cutWordsPrefix removes words from the start of a text, in any letter case.
+func cutWordsPrefix(text, words string) (rest string, ok bool) {
 	rest = text
 	for word := range strings.FieldsSeq(words) {
 		rest = strings.TrimLeft(rest, " \t")
-		if !hasPrefix(rest, word) || (len(rest) > len(word) && !isBlank(rest[len(word)])) {
+		if !hasPrefixFold(rest, word) || (len(rest) > len(word) && !isBlank(rest[len(word)])) {
 			return text, false
 		}
 		rest = rest[len(word):]
@@ -68,21 +69,21 @@ func after(text, words string) (rest string, ok bool) {
 
 // parseFileContent parses the content of the handler file, which is one line with a path, optionally after an
 // instruction (PRB-20).
-func (f *File) file(s *Section) bool {
-	if !f.oneLine(s, "/tmp/flag") {
+func (f *File) parseFileContent(s *Section) bool {
+	if !f.requireOneLine(s, "/tmp/flag") {
 		return false
 	}
 
 	only := s.Content[0]
 	s.Measure.Source = only.Text
-	accept(&s.Measure, Condition{Name: measure.Exists}, 0)
+	setCondition(&s.Measure, Condition{Name: measure.Exists}, 0)
 
-	if name, ok := after(only.Text, "delete if exists"); ok {
+	if name, ok := cutWordsPrefix(only.Text, "delete if exists"); ok {
 		if name == "" {
-			return f.refuse(only, diag.Say("a path must follow %s", only.Text))
+			return f.reportInvalidContent(only, diag.Say("a path must follow %s", only.Text))
 		}
 
-		if outside(name) {
+		if isOutsideAllowedDirs(name) {
 			at := only
 			if at.Span.Len() == len(at.Text) { // otherwise the line contains a parameter
 				at.Span.Start = at.Span.End - len(name)
@@ -95,17 +96,18 @@ func (f *File) file(s *Section) bool {
 		return true
 	}
 
-	if name, ok := after(only.Text, "notify if not exists"); ok {
+	if name, ok := cutWordsPrefix(only.Text, "notify if not exists"); ok {
 		s.Measure.Source = name
-		s.Measure.Comparison = no
-		return name != "" || f.refuse(only, diag.Say("a path must follow %s", only.Text))
+		s.Measure.Comparison = isFalsy
+		return name != "" || f.reportInvalidContent(only, diag.Say("a path must follow %s", only.Text))
 	}
 
 	return true
 }
 
-// outside reports whether a path leads out of the directory of the instance and of the temporary directory.
-func outside(name string) bool {
+// isOutsideAllowedDirs reports whether a path leads out of the directory of the instance and of the temporary
+// directory.
+func isOutsideAllowedDirs(name string) bool {
 	if rest, ok := strings.CutPrefix(name, "%TMP%"); ok {
 		name = "/tmp" + rest
 	}
@@ -118,54 +120,55 @@ func outside(name string) bool {
 	return clean == "." || clean == ".." || strings.HasPrefix(clean, "../")
 }
 
-// check parses Check SOURCE THAT CONDITION, the only line of a section, into its measure.
-func (f *File) check(s *Section) bool {
-	if !f.oneLine(s, "Check SOURCE THAT CONDITION") {
+// parseCheckLine parses Check SOURCE THAT CONDITION, the only line of a section, into its measure.
+func (f *File) parseCheckLine(s *Section) bool {
+	if !f.requireOneLine(s, "Check SOURCE THAT CONDITION") {
 		return false
 	}
 
 	line := s.Content[0]
-	text, ok := after(line.Text, "check")
+	text, ok := cutWordsPrefix(line.Text, "check")
 	if !ok {
-		first, _ := cut(text)
-		return f.refuse(f.part(line, first), diag.Say(`the line begins with "%s" instead of Check`, first))
+		first, _ := cutFirstWord(text)
+		return f.reportInvalidContent(f.locateInLine(line, first),
+			diag.Say(`the line begins with "%s" instead of Check`, first))
 	}
 
 	for at := 0; at < len(text); {
-		word, rest := cut(text[at:])
+		word, rest := cutFirstWord(text[at:])
 		if of := strings.TrimSpace(text[:at]); of != "" && strings.EqualFold(word, "that") {
-			c, every, complete := condition(s.Handler.Text, rest)
+			c, every, complete := parseCondition(s.Handler.Text, rest)
 			s.Measure.Source = of
-			accept(&s.Measure, c, every)
-			return f.onlyMeasures(s) && f.soundCondition(s, c, complete, line)
+			setCondition(&s.Measure, c, every)
+			return f.checkGauge(s) && f.checkCondition(s, c, complete, line)
 		}
 		at = len(text) - len(rest)
 	}
 
-	if _, bare := after(text, "that"); bare || text == "" {
-		return f.refuse(line, diag.Say("a source must follow Check"))
+	if _, bare := cutWordsPrefix(text, "that"); bare || text == "" {
+		return f.reportInvalidContent(line, diag.Say("a source must follow Check"))
 	}
 
 	s.Measure.Source = text
 
-	s.Measure.Name = obviousQuantity(s)
+	s.Measure.Name = defaultQuantity(s)
 	if s.Measure.Name == "" {
-		return f.refuse(line, diag.Say("THAT is missing between the source and what is measured"))
+		return f.reportInvalidContent(line, diag.Say("THAT is missing between the source and what is measured"))
 	}
 
 	if _, word, d := cutDuration(text); d > 0 && strings.EqualFold(word, "every") {
-		return f.refuse(f.part(line, word), diag.Say("without THAT, every belongs in the header"))
+		return f.reportInvalidContent(f.locateInLine(line, word), diag.Say("without THAT, every belongs in the header"))
 	}
 
-	return f.onlyMeasures(s)
+	return f.checkGauge(s)
 }
 
 // parseRestContent parses the content of the handler rest, which is the line Check URL that NAME OPERATOR VALUE
 // (PRB-21).
-func (f *File) rest(s *Section) bool {
+func (f *File) parseRestContent(s *Section) bool {
 	header := s.Measure
 
-	if !f.check(s) || !f.web(s) {
+	if !f.parseCheckLine(s) || !f.parseWebSource(s) {
 		return false
 	}
 
@@ -173,10 +176,11 @@ func (f *File) rest(s *Section) bool {
 	line := s.Content[0]
 	switch {
 	case m.Operator == "" && !s.Gauge:
-		return f.uncompared(line, m.Name)
+		return f.reportMissingOperator(line, m.Name)
 	case !keyPath.MatchString(m.Name) && !strings.Contains(line.Text, `"`+m.Name+`"`):
-		return f.refuse(f.part(line, m.Name), diag.Say("the name %s needs double quotes around it", m.Name))
-	case !f.threshold(s.Handler.Text, *m, line):
+		return f.reportInvalidContent(f.locateInLine(line, m.Name),
+			diag.Say("the name %s needs double quotes around it", m.Name))
+	case !f.checkThreshold(s.Handler.Text, *m, line):
 		return false
 	}
 
@@ -198,7 +202,7 @@ var (
 // isWebAddress reports whether a text is an absolute web address. An unknown parameter in it may contain any text. A
 // colon without a port is a mistake, such as an empty parameter, because the request would go to another server, at
 // port 80.
-func isWeb(s string) bool {
+func isWebAddress(s string) bool {
 	if strings.Contains(s, "{{") {
 		return true
 	}
@@ -209,14 +213,14 @@ func isWeb(s string) bool {
 
 // parseNagiosContent parses the content of the handler nagios: optionally the address of the server, then a query, then
 // optionally a condition (PRB-22).
-func (f *File) nagios(s *Section) bool {
+func (f *File) parseNagiosContent(s *Section) bool {
 	query := s.Content
 	s.Measure.Source = "localhost:50000"
 	if len(query) > 0 {
-		if address, ok := after(query[0].Text, "nagios configuration at"); ok {
+		if address, ok := cutWordsPrefix(query[0].Text, "nagios configuration at"); ok {
 			address = strings.TrimPrefix(strings.TrimPrefix(address, "http://"), "tcp://") // AU-5
-			if !isAddress(address) {
-				return f.badAddress(query[0], address, "localhost:50000")
+			if !isHostPort(address) {
+				return f.reportBadAddress(query[0], address, "localhost:50000")
 			}
 
 			if !strings.Contains(address[strings.Index(address, "]")+1:], ":") {
@@ -231,15 +235,15 @@ func (f *File) nagios(s *Section) bool {
 	c := Condition{Name: measure.Answers}
 	every := time.Duration(0)
 	if n := len(query); n > 0 {
-		if text, ok := after(query[n-1].Text, "notify if"); ok {
-			c, every, ok = condition(s.Handler.Text, text)
-			if !f.soundCondition(s, c, ok, query[n-1]) {
+		if text, ok := cutWordsPrefix(query[n-1].Text, "notify if"); ok {
+			c, every, ok = parseCondition(s.Handler.Text, text)
+			if !f.checkCondition(s, c, ok, query[n-1]) {
 				return false
 			}
 			if c.Operator == "" {
-				return f.uncompared(query[n-1], c.Name)
+				return f.reportMissingOperator(query[n-1], c.Name)
 			}
-			if !f.threshold(s.Handler.Text, Measure{Condition: c}, query[n-1]) {
+			if !f.checkThreshold(s.Handler.Text, Measure{Condition: c}, query[n-1]) {
 				return false
 			}
 
@@ -249,15 +253,15 @@ func (f *File) nagios(s *Section) bool {
 	}
 
 	if len(query) == 0 {
-		return f.none(s, "GET hosts")
+		return f.reportMissingContent(s, "GET hosts")
 	}
 
-	filter := slices.IndexFunc(query, func(line Word) bool { return hasPrefix(line.Text, "filter:") })
+	filter := slices.IndexFunc(query, func(line Word) bool { return hasPrefixFold(line.Text, "filter:") })
 	if filter >= 0 && c.Operator == "" {
 		f.report(diag.XProbeFilter, query[filter])
 	}
 
-	accept(&s.Measure, c, every)
+	setCondition(&s.Measure, c, every)
 
 	for _, line := range query {
 		s.Measure.Query += line.Text + "\n"
@@ -266,8 +270,8 @@ func (f *File) nagios(s *Section) bool {
 	return true
 }
 
-// isAddress reports whether a text is a host, optionally with a port. An IPv6 address is in brackets.
-func isAddress(s string) bool {
+// isHostPort reports whether a text is a host, optionally with a port. An IPv6 address is in brackets.
+func isHostPort(s string) bool {
 	host, port, ok := strings.Cut(s, ":")
 	if end := strings.Index(s, "]"); strings.HasPrefix(s, "[") && end > 0 {
 		host = s[:end]
@@ -284,8 +288,8 @@ func isAddress(s string) bool {
 
 // parseExtensionContent parses the content of the handlers that only this tool has, which is the line Check SOURCE THAT
 // CONDITION.
-func (f *File) common(s *Section) bool {
-	if !f.check(s) {
+func (f *File) parseExtensionContent(s *Section) bool {
+	if !f.parseCheckLine(s) {
 		return false
 	}
 
@@ -294,26 +298,26 @@ func (f *File) common(s *Section) bool {
 	ok := true
 	switch s.Handler.Text {
 	case "prometheus", "jmx":
-		ok = f.web(s)
+		ok = f.parseWebSource(s)
 	case "tcp":
-		ok = (isAddress(m.Source) && strings.Contains(m.Source[strings.Index(m.Source, "]")+1:], ":")) ||
-			f.badAddress(line, m.Source, "localhost:5432")
+		ok = (isHostPort(m.Source) && strings.Contains(m.Source[strings.Index(m.Source, "]")+1:], ":")) ||
+			f.reportBadAddress(line, m.Source, "localhost:5432")
 	case "system":
-		what, more := cut(m.Source)
-		ok = f.oneOf(s, what, Resources)
+		what, more := cutFirstWord(m.Source)
+		ok = f.requireOneOf(s, what, Resources)
 		if ok && s.Gauge && what != "disk" && more != "" {
-			ok = f.oneOf(s, m.Source, Resources)
+			ok = f.requireOneOf(s, m.Source, Resources)
 		}
 	}
 
-	return ok && f.knownName(s) && f.threshold(s.Handler.Text, *m, line)
+	return ok && f.checkQuantityName(s) && f.checkThreshold(s.Handler.Text, *m, line)
 }
 
 // Resources are the sources of the handler system. A path may follow disk.
 var Resources = []string{"cpu", "load", "memory", "disk"}
 
-// words marks the keywords of the content for highlighting.
-func (f *File) words(s *Section) {
+// highlightKeywords marks the keywords of the content for highlighting.
+func (f *File) highlightKeywords(s *Section) {
 	for _, c := range s.Content {
 		if c.Span.Len() != len(c.Text) {
 			continue // parameters were replaced
@@ -322,7 +326,7 @@ func (f *File) words(s *Section) {
 		l := line{text: c.Text, span: c.Span}
 		fields := l.fields()
 		for i, w := range fields {
-			if isWord(s.Handler.Text, c.Text, i, strings.ToLower(w.Text)) ||
+			if isKeyword(s.Handler.Text, c.Text, i, strings.ToLower(w.Text)) ||
 				(i > 0 && isOption(fields[i:min(len(fields), i+1+scalar.MaxWords)])) {
 				f.canvas.Paint(w.Span, syntax.ClassKeyword)
 			}
@@ -330,10 +334,10 @@ func (f *File) words(s *Section) {
 	}
 }
 
-// isWord reports whether word i of a line of content is a keyword of the handler.
-func isWord(handler, content string, i int, word string) bool {
+// isKeyword reports whether word i of a line of content is a keyword of the handler.
+func isKeyword(handler, content string, i int, word string) bool {
 	starts := func(words string) bool {
-		_, ok := after(content, words)
+		_, ok := cutWordsPrefix(content, words)
 		return ok && i < len(strings.Fields(words))
 	}
 

@@ -12,14 +12,14 @@ func cutDuration(text string) (rest, word string, d time.Duration) {
 	rest = text
 	before := text
 	for range scalar.MaxWords {
-		rest, _ = cutLast(rest)
+		rest, _ = cutLastWord(rest)
 		if longer, err := scalar.Duration(text[len(rest):]); err == nil {
 			d = longer
 			before = rest
 		}
 	}
 
-	rest, word = cutLast(before)
+	rest, word = cutLastWord(before)
 	return rest, word, d
 }
 

@@ -10,15 +10,15 @@ import (
 var (
 	quotedName  = regexp.MustCompile("^[\"'`“„‘«].*[\"'`”“’»]$")
 	commentName = regexp.MustCompile(`[\s;](#|//)`)
-	// instruction matches words before a path, and the words of instructions in a relative path.
-	instruction = regexp.MustCompile(
+	// instructionWordsPattern matches words before a path, and the words of instructions in a relative path.
+	instructionWordsPattern = regexp.MustCompile(
 		`(?i)^[^/%]*[\s:]["']?(/|\./|%TMP%)|^(delete|notify|check|if)\s|\s(if|exists?)(\s|:|$)`)
 	shellName = regexp.MustCompile(`\*|^~/|\$[{A-Za-z]`)
 )
 
 // checkFileName warns of a path that contains text which is probably not meant as a part of it. A file can have such a
 // name, so the section stays valid.
-func (f *File) fileName(name string, line Word) {
+func (f *File) checkFileName(name string, line Word) {
 	var reason diag.Phrase
 	switch {
 	case strings.Contains(name, "{{"): // the parameter is unknown
@@ -27,7 +27,7 @@ func (f *File) fileName(name string, line Word) {
 		reason = diag.Say("remove the quotes")
 	case commentName.MatchString(name):
 		reason = diag.Say("a comment needs a line of its own")
-	case instruction.MatchString(name):
+	case instructionWordsPattern.MatchString(name):
 		reason = diag.Say(`write the path alone, or after "Delete if exists" or "Notify if not exists"`)
 	case strings.HasSuffix(name, ";"):
 		reason = diag.Say("remove the semicolon")

@@ -23,7 +23,7 @@ func Format(text string) string {
 
 	p := printer{source: text, eol: source.LineEnd(text), rows: Rows(text), out: make([]byte, 0, len(text)+len(text)/8)}
 	for i := range p.rows {
-		p.row(i)
+		p.writeRow(i)
 	}
 
 	return string(p.out)
@@ -36,34 +36,34 @@ type printer struct {
 	rows   []Row
 	out    []byte
 	// needsBlankLine is true if an empty line must precede the next line.
-	blank bool
+	needsBlankLine bool
 	// afterHeader is true if only the header of the section has been written.
-	fresh bool
+	afterHeader bool
 	// handler is the handler of the current section.
 	handler string
 }
 
-func (p *printer) row(i int) {
+func (p *printer) writeRow(i int) {
 	r := p.rows[i]
 	if r.Kind == Blank {
-		p.blank = true
+		p.needsBlankLine = true
 		return
 	}
 
-	if opens := p.opens(i); len(p.out) > 0 && ((p.blank && !p.fresh) || opens) {
+	if opens := p.startsSection(i); len(p.out) > 0 && ((p.needsBlankLine && !p.afterHeader) || opens) {
 		p.out = append(p.out, p.eol...)
 	}
 
-	p.blank = false
-	p.fresh = false
+	p.needsBlankLine = false
+	p.afterHeader = false
 
 	switch r.Kind {
 	case Comment:
-		p.write(r.Text.Of(p.source))
+		p.writeLine(r.Text.Of(p.source))
 	case Header:
-		p.header(r)
+		p.writeHeader(r)
 	case Content:
-		p.write(p.content(i, r.Text.Of(p.source)))
+		p.writeLine(p.formatContent(i, r.Text.Of(p.source)))
 	default:
 		p.handler = ""
 		p.out = append(p.out, r.Whole.Of(p.source)...)
@@ -71,21 +71,22 @@ func (p *printer) row(i int) {
 	}
 }
 
-func (p *printer) write(line string) {
+func (p *printer) writeLine(line string) {
 	p.out = append(p.out, line...)
 	p.out = append(p.out, p.eol...)
 }
 
-// opens reports whether a section starts at a line: with its header, or with the first comment directly above it.
-func (p *printer) opens(i int) bool {
-	if i > 0 && p.rows[i-1].Kind == Comment && p.rows[i].Kind != Blank && p.touches(i-1) {
+// startsSection reports whether a section starts at a line: with its header, or with the first comment directly above
+// it.
+func (p *printer) startsSection(i int) bool {
+	if i > 0 && p.rows[i-1].Kind == Comment && p.rows[i].Kind != Blank && p.isDirectlyAboveHeader(i-1) {
 		return false
 	}
-	return p.rows[i].Kind == Header || (p.rows[i].Kind == Comment && p.touches(i))
+	return p.rows[i].Kind == Header || (p.rows[i].Kind == Comment && p.isDirectlyAboveHeader(i))
 }
 
-// touches reports whether a comment is directly above a header; other comments may be between them.
-func (p *printer) touches(i int) bool {
+// isDirectlyAboveHeader reports whether a comment is directly above a header; other comments may be between them.
+func (p *printer) isDirectlyAboveHeader(i int) bool {
 	for ; i < len(p.rows); i++ {
 		if p.rows[i].Kind != Comment {
 			return p.rows[i].Kind == Header
@@ -94,16 +95,16 @@ func (p *printer) touches(i int) bool {
 	return false
 }
 
-// header writes the header of a section. Text after its bracket goes to the next line, unless it would be read
+// writeHeader writes the header of a section. Text after its bracket goes to the next line, unless it would be read
 // differently there.
-func (p *printer) header(r Row) {
+func (p *printer) writeHeader(r Row) {
 	text := r.Text.Of(p.source)
 	rest := r.Rest.Of(p.source)
 	p.handler = strings.ToLower(r.Handler.Text)
 
 	if strings.Contains(text, "{{") {
 		p.handler = ""
-		p.write(text)
+		p.writeLine(text)
 		return
 	}
 
@@ -115,73 +116,73 @@ func (p *printer) header(r Row) {
 	header := strings.Join(words, " ") + "]"
 	switch {
 	case rest == "":
-		p.fresh = true
-		p.write(header)
+		p.afterHeader = true
+		p.writeLine(header)
 	case rest[0] == '#' || beginsSection(rest):
-		p.write(header + " " + rest)
+		p.writeLine(header + " " + rest)
 	default:
-		p.write(header)
-		p.write(p.form(rest))
+		p.writeLine(header)
+		p.writeLine(p.applyForm(rest))
 	}
 }
 
 // formatContent returns a content line of a section in its formatted form. In a query, only the first and the last line
 // may have keywords.
-func (p *printer) content(i int, text string) string {
-	if p.handler == "nagios" && !hasPrefix(text, "nagios") && !hasPrefix(text, "notify") {
+func (p *printer) formatContent(i int, text string) string {
+	if p.handler == "nagios" && !hasPrefixFold(text, "nagios") && !hasPrefixFold(text, "notify") {
 		return text
 	}
-	return p.form(text)
+	return p.applyForm(text)
 }
 
 // applyForm returns a content line in the documented form of its handler.
-func (p *printer) form(text string) string {
-	for _, f := range forms[p.handler] {
-		if line, ok := f.write(text); ok {
+func (p *printer) applyForm(text string) string {
+	for _, f := range formsByHandler[p.handler] {
+		if line, ok := f.apply(text); ok {
 			return line
 		}
 	}
 
-	if slices.Contains(ourHandlers, p.handler) || (p.handler == "rest" && strings.Contains(text, " insecure")) {
-		return check(text)
+	if slices.Contains(extensionHandlers, p.handler) || (p.handler == "rest" && strings.Contains(text, " insecure")) {
+		return formatCheckLine(text)
 	}
 
 	return text
 }
 
-// form is the documented form of a line of content: keywords, then values.
-type form struct {
-	words string
+// lineForm is the documented form of a line of content: keywords, then values.
+type lineForm struct {
+	keywords string
 	// valueCount is the number of words after the keywords that are separated by one blank. The rest of the line stays
 	// as it is.
-	then int
+	valueCount int
 	// keyword is a further keyword among those words, at the position keywordIndex.
-	keyword string
-	at      int
+	keyword      string
+	keywordIndex int
 }
 
-// forms are the documented forms of each handler.
-var forms = map[string][]form{
-	"file":   {{words: "Delete if exists"}, {words: "Notify if not exists"}},
-	"rest":   {{words: "Check", then: 4, keyword: "THAT", at: 1}},
-	"nagios": {{words: "Nagios configuration at", then: 1}, {words: "Notify if", then: 2}},
+// formsByHandler are the documented forms of each handler.
+var formsByHandler = map[string][]lineForm{
+	"file":   {{keywords: "Delete if exists"}, {keywords: "Notify if not exists"}},
+	"rest":   {{keywords: "Check", valueCount: 4, keyword: "THAT", keywordIndex: 1}},
+	"nagios": {{keywords: "Nagios configuration at", valueCount: 1}, {keywords: "Notify if", valueCount: 2}},
 }
 
 // apply returns a line rewritten in this form, or false if the line does not match the form.
-func (f form) write(text string) (string, bool) {
-	rest, ok := after(text, f.words)
+func (f lineForm) apply(text string) (string, bool) {
+	rest, ok := cutWordsPrefix(text, f.keywords)
 	if !ok || rest == "" {
 		return "", false
 	}
 
-	out := []string{f.words}
-	for i := range f.then {
-		word, more := cut(rest)
+	out := []string{f.keywords}
+	for i := range f.valueCount {
+		word, more := cutFirstWord(rest)
 		if word == "" || word[0] == '"' { // blanks in quotes count
 			break
 		}
 
-		if f.keyword != "" && i == f.at {
+		if f.keyword != "" && i == f.keywordIndex {
 			if !strings.EqualFold(word, f.keyword) {
 				return "", false
 			}
@@ -199,8 +200,8 @@ func (f form) write(text string) (string, bool) {
 	return strings.Join(out, " "), true
 }
 
-// cut splits off the first word. A parameter in braces counts as one character.
-func cut(s string) (word, rest string) {
+// cutFirstWord splits off the first word. A parameter in braces counts as one character.
+func cutFirstWord(s string) (word, rest string) {
 	end := 0
 	for end < len(s) && !isBlank(s[end]) {
 		if strings.HasPrefix(s[end:], "{{") {
@@ -216,8 +217,8 @@ func cut(s string) (word, rest string) {
 }
 
 // formatCheckLine formats the line Check SOURCE THAT EXPRESSION of the handlers that only this tool has.
-func check(text string) string {
-	rest, ok := after(text, "check")
+func formatCheckLine(text string) string {
+	rest, ok := cutWordsPrefix(text, "check")
 	if !ok || rest == "" {
 		return text
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 // defaultQuantity returns what a section measures if it has no THAT, or "" if the section needs a THAT (PRB-16).
-func obviousQuantity(s *Section) string {
+func defaultQuantity(s *Section) string {
 	if !s.Gauge {
 		return ""
 	}
@@ -26,7 +26,7 @@ func obviousQuantity(s *Section) string {
 
 // checkGauge checks that a section with VALUE has a unique name, and nothing that only applies to events. Otherwise it
 // adds a finding and returns false.
-func (f *File) onlyMeasures(s *Section) bool {
+func (f *File) checkGauge(s *Section) bool {
 	var at Word
 	m := &s.Measure
 	header := (Word{Span: s.Header})
@@ -34,20 +34,20 @@ func (f *File) onlyMeasures(s *Section) bool {
 	case !s.Gauge:
 		return true
 	case slices.ContainsFunc(f.Sections, func(o Section) bool { return o.Gauge && o.Event.Text == s.Event.Text }):
-		return f.refuse(s.Event, diag.Say("another section already measures %s", s.Event.Text))
+		return f.reportInvalidContent(s.Event, diag.Say("another section already measures %s", s.Event.Text))
 	case m.Operator != "":
-		at = f.part(s.Content[0], m.Operator+" "+m.Value)
+		at = f.locateInLine(s.Content[0], m.Operator+" "+m.Value)
 	case m.Clear.Operator != "":
-		at = f.part(s.Content[0], "clear")
+		at = f.locateInLine(s.Content[0], "clear")
 	case m.OnChange:
-		at = f.part(header, "on change")
+		at = f.locateInLine(header, "on change")
 	case slices.Contains(textsOf(s.Attributes), "for"):
-		at = f.part(header, "for")
+		at = f.locateInLine(header, "for")
 	case m.For > 0:
-		at = f.part(s.Content[0], "for")
+		at = f.locateInLine(s.Content[0], "for")
 	default:
 		return true
 	}
 
-	return f.refuse(at, diag.Say(`VALUE only measures; remove "%s", or write EVENT`, at.Text))
+	return f.reportInvalidContent(at, diag.Say(`VALUE only measures; remove "%s", or write EVENT`, at.Text))
 }

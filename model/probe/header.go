@@ -12,29 +12,29 @@ import (
 
 // The handlers of all tools, and those that only this tool has.
 var (
-	handlers    = []string{"docker", "file", "nagios", "rest"}
-	ourHandlers = []string{"exec", "jmx", "log", "process", "prometheus", "rabbitmq", "system", "tcp"}
+	standardHandlers  = []string{"docker", "file", "nagios", "rest"}
+	extensionHandlers = []string{"exec", "jmx", "log", "process", "prometheus", "rabbitmq", "system", "tcp"}
 )
 
 // pendingSection is a section that is being parsed. It is dropped if its header is malformed or its handler does not
 // exist.
-type reading struct {
-	section Section
-	lost    bool
+type pendingSection struct {
+	section   Section
+	isDropped bool
 	// hasParameters is true if parameters were replaced in the header, so that its words have no positions of their
 	// own.
-	moved bool
+	hasParameters bool
 }
 
-// header parses the first line of a section: [EVENT handler event].
-func (f *File) header(l line) *reading {
-	r := &reading{section: Section{Header: l.span}, moved: l.moved}
+// parseHeader parses the first line of a section: [EVENT handler event].
+func (f *File) parseHeader(l line) *pendingSection {
+	r := &pendingSection{section: Section{Header: l.span}, hasParameters: l.hasParameters}
 
 	end := strings.IndexByte(l.text, ']')
 	var words []Word
 	if end >= 0 {
-		inner := line{text: l.text[1:end], span: l.span, moved: l.moved}
-		if !l.moved {
+		inner := line{text: l.text[1:end], span: l.span, hasParameters: l.hasParameters}
+		if !l.hasParameters {
 			inner.span = source.Span{Start: l.span.Start + 1, End: l.span.Start + end}
 		}
 		words = inner.fields()
@@ -43,7 +43,7 @@ func (f *File) header(l line) *reading {
 	if !isHeader(words) {
 		f.canvas.Paint(l.span, syntax.ClassBad)
 		f.report(diag.XProbeMalformedHeader, l.whole()).Reason = headerMistake(words, end >= 0)
-		r.lost = true
+		r.isDropped = true
 		return r
 	}
 
@@ -55,19 +55,19 @@ func (f *File) header(l line) *reading {
 	f.canvas.Paint(words[1].Span, syntax.ClassType)
 	f.canvas.Paint(words[2].Span, syntax.ClassVariable)
 
-	if rest := l.from(end + 1).trim(); rest.text != "" { // PRB-12
+	if rest := l.sliceFrom(end + 1).trim(); rest.text != "" { // PRB-12
 		f.canvas.Paint(rest.span, syntax.ClassValue)
 		r.section.Content = append(r.section.Content, rest.whole())
 	}
 
-	f.extensions(r)
+	f.checkHeaderExtensions(r)
 	return r
 }
 
 // beginsSection reports whether a line is meant as a header. A path such as [values]/x is content.
 func beginsSection(line string) bool {
-	_, value := after(line, "[value")
-	return value || hasPrefix(line, "[event")
+	_, value := cutWordsPrefix(line, "[value")
+	return value || hasPrefixFold(line, "[event")
 }
 
 // isHeader reports whether the words between two brackets are a header.
@@ -79,15 +79,15 @@ func isHeader(words []Word) bool {
 // areAttributes reports whether words are pairs of a name and a value.
 func areAttributes(words []Word) bool {
 	for i := 0; i+1 < len(words); i += 2 {
-		if !attribute(words[i].Text, words[i+1].Text) {
+		if !isAttribute(words[i].Text, words[i+1].Text) {
 			return false
 		}
 	}
 	return len(words)%2 == 0
 }
 
-// extensions reports parts of a header that other tools do not support, and unknown handlers.
-func (f *File) extensions(r *reading) {
+// checkHeaderExtensions reports parts of a header that other tools do not support, and unknown handlers.
+func (f *File) checkHeaderExtensions(r *pendingSection) {
 	s := &r.section
 	if n := len(s.Attributes); n > 0 && !s.Gauge {
 		f.report(diag.XProbeExtension, Word{
@@ -96,21 +96,21 @@ func (f *File) extensions(r *reading) {
 	}
 
 	switch {
-	case slices.Contains(handlers, s.Handler.Text):
+	case slices.Contains(standardHandlers, s.Handler.Text):
 
-	case slices.Contains(ourHandlers, s.Handler.Text):
+	case slices.Contains(extensionHandlers, s.Handler.Text):
 		if !s.Gauge {
 			f.report(diag.XProbeExtension, s.Handler)
 		}
 
 	default:
-		r.lost = true
+		r.isDropped = true
 		p := f.report(diag.XProbeUnknownHandler, s.Handler, diag.Detail{Kind: diag.KindName, Text: s.Handler.Text})
-		known := slices.Concat(handlers, ourHandlers)
+		known := slices.Concat(standardHandlers, extensionHandlers)
 
 		names := near.Names(s.Handler.Text, known)
 		p.Related = []diag.Related{{Place: p.Place, Message: diag.Suggestion(names, known), Exact: true}}
-		if len(names) == 1 && !r.moved {
+		if len(names) == 1 && !r.hasParameters {
 			p.Fixes = []diag.Fix{
 				{Title: diag.Say("Replace it by %s", names[0]), Edits: []source.Edit{{Place: p.Place, With: names[0]}}},
 			}
@@ -119,8 +119,8 @@ func (f *File) extensions(r *reading) {
 }
 
 // finish completes a section after its last line.
-func (r *reading) finish(f *File) {
-	if r == nil || r.lost {
+func (r *pendingSection) finish(f *File) {
+	if r == nil || r.isDropped {
 		return
 	}
 
@@ -129,7 +129,7 @@ func (r *reading) finish(f *File) {
 		setAttribute(&s.Measure, s.Attributes[i].Text, s.Attributes[i+1].Text)
 	}
 
-	s.Valid = f.content(s)
-	f.words(&r.section)
+	s.Valid = f.parseContent(s)
+	f.highlightKeywords(&r.section)
 	f.Sections = append(f.Sections, r.section)
 }

@@ -29,7 +29,7 @@ func (f *File) Checks() (list []measure.Check) {
 }
 
 // isFalsy is the comparison that is true for values that are empty, 0 or false.
-var no = Comparison{Operator: "=", Value: "0"}
+var isFalsy = Comparison{Operator: "=", Value: "0"}
 
 var operators = []string{"==", "=", "!=", ">=", ">", "<=", "<"}
 
@@ -45,9 +45,9 @@ var quantities = map[string][]string{
 // Quantities returns the names that a handler accepts in conditions, nil if they depend on the source.
 func Quantities(handler string) []string { return slices.Clone(quantities[handler]) }
 
-// condition parses NAME [OPERATOR VALUE], then options: for, every and within with a duration, clear with an operator
-// and a value. It returns the value of every separately. complete is false if no value follows the operator.
-func condition(handler, text string) (c Condition, every time.Duration, complete bool) {
+// parseCondition parses NAME [OPERATOR VALUE], then options: for, every and within with a duration, clear with an
+// operator and a value. It returns the value of every separately. complete is false if no value follows the operator.
+func parseCondition(handler, text string) (c Condition, every time.Duration, complete bool) {
 	for options := map[string]*time.Duration{"for": &c.For, "every": &every, "within": &c.Within}; ; {
 		rest, word, d := cutDuration(text)
 		if into := options[strings.ToLower(word)]; into != nil && *into == 0 && d > 0 {
@@ -56,9 +56,9 @@ func condition(handler, text string) (c Condition, every time.Duration, complete
 			continue
 		}
 
-		rest, last := cutLast(text)
-		rest, word = cutLast(rest)
-		rest, clear := cutLast(rest)
+		rest, last := cutLastWord(text)
+		rest, word = cutLastWord(rest)
+		rest, clear := cutLastWord(rest)
 		if !strings.EqualFold(clear, "clear") || !slices.Contains(operators, word) || c.Clear.Operator != "" {
 			break
 		}
@@ -72,11 +72,11 @@ func condition(handler, text string) (c Condition, every time.Duration, complete
 	if strings.HasPrefix(text, `"`) { // operators in quotes are part of the name
 		at = strings.Index(text[1:], `"`) + 1
 	} else if handler == "prometheus" {
-		at = len(withLabels.FindString(text))
+		at = len(metricWithLabelsPattern.FindString(text))
 	}
 
 	for at < len(text) {
-		word, rest := cut(text[at:])
+		word, rest := cutFirstWord(text[at:])
 		if name := strings.TrimSpace(text[:at]); name != "" && slices.Contains(operators, word) {
 			c.Name = unquote(name)
 			c.Operator = word
@@ -93,11 +93,11 @@ func condition(handler, text string) (c Condition, every time.Duration, complete
 	return c, every, true
 }
 
-// withLabels matches a metric up to the end of its labels, which have operators of their own.
-var withLabels = regexp.MustCompile(`^[^"{<>=]*\{([^"}]|"(\\.|[^"\\])*")*\}`)
+// metricWithLabelsPattern matches a metric up to the end of its labels, which have operators of their own.
+var metricWithLabelsPattern = regexp.MustCompile(`^[^"{<>=]*\{([^"}]|"(\\.|[^"\\])*")*\}`)
 
-// cutLast splits off the last word.
-func cutLast(s string) (rest, word string) {
+// cutLastWord splits off the last word.
+func cutLastWord(s string) (rest, word string) {
 	s = strings.TrimRight(s, blanks)
 	at := strings.LastIndexAny(s, blanks) + 1
 	return strings.TrimRight(s[:at], blanks), s[at:]
@@ -115,7 +115,7 @@ func unquote(s string) string {
 
 // hasValidClearThreshold reports whether the threshold that clears the event is on the other side of the threshold that
 // raises it. Otherwise one value could do both.
-func clears(c Condition) bool {
+func hasValidClearThreshold(c Condition) bool {
 	if c.Clear.Operator == "" {
 		return true
 	}
@@ -137,7 +137,7 @@ func clears(c Condition) bool {
 }
 
 // setCondition stores the condition of the content in m. Its options take precedence over the attributes of the header.
-func accept(m *Measure, c Condition, every time.Duration) {
+func setCondition(m *Measure, c Condition, every time.Duration) {
 	if c.For == 0 {
 		c.For = m.For
 	}
@@ -148,8 +148,8 @@ func accept(m *Measure, c Condition, every time.Duration) {
 	m.Condition = c
 }
 
-// attribute reports whether a pair of words is an attribute of a header: every 5s, timeout 2s, for 1m, on change.
-func attribute(name, value string) bool { return setAttribute(new(Measure), name, value) }
+// isAttribute reports whether a pair of words is an attribute of a header: every 5s, timeout 2s, for 1m, on change.
+func isAttribute(name, value string) bool { return setAttribute(new(Measure), name, value) }
 
 // setAttribute applies an attribute of a header to m. It returns false if the words are not an attribute.
 func setAttribute(m *Measure, name, value string) bool {

@@ -25,11 +25,11 @@ func TestMeasures(t *testing.T) {
 		},
 		{
 			"[EVENT file e]\nNotify if not exists x",
-			Measure{Source: "x", Condition: Condition{Name: measure.Exists, Comparison: no}},
+			Measure{Source: "x", Condition: Condition{Name: measure.Exists, Comparison: isFalsy}},
 		},
 		{
 			"[EVENT docker e for 1m]",
-			Measure{Condition: Condition{Name: measure.Running, Comparison: no, For: time.Minute}},
+			Measure{Condition: Condition{Name: measure.Running, Comparison: isFalsy, For: time.Minute}},
 		},
 		{"[EVENT rest e]\nCheck https://h/x insecure THAT a[0].b >= 5 for 30s every 5s", Measure{
 			Source: "https://h/x", Insecure: true, Every: 5 * second,

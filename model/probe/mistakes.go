@@ -10,15 +10,15 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// refuse reports content that a handler does not accept. It returns false.
-func (f *File) refuse(at Word, reason diag.Phrase) bool {
+// reportInvalidContent reports content that a handler does not accept. It returns false.
+func (f *File) reportInvalidContent(at Word, reason diag.Phrase) bool {
 	f.report(diag.XProbeInvalidContent, at, diag.Detail{Kind: diag.KindValue, Text: at.Text}).Reason = reason
 	return false
 }
 
 // locateInLine returns the last occurrence of a text in a line. A text that comes from a parameter has the position of
 // the whole line.
-func (f *File) part(line Word, text string) Word {
+func (f *File) locateInLine(line Word, text string) Word {
 	at := strings.LastIndex(line.Span.Of(f.Text()), text)
 	if at < 0 || text == "" {
 		return Word{text, line.Span}
@@ -27,70 +27,73 @@ func (f *File) part(line Word, text string) Word {
 }
 
 // reportMissingContent reports on the header that a section has no content. It returns false.
-func (f *File) none(s *Section, example string) bool {
-	return f.refuse(Word{Span: s.Header}, diag.Say("%s needs a line such as %s", s.Handler.Text, example))
+func (f *File) reportMissingContent(s *Section, example string) bool {
+	return f.reportInvalidContent(Word{Span: s.Header}, diag.Say("%s needs a line such as %s", s.Handler.Text, example))
 }
 
 // requireOneLine returns true if a section has exactly one line of content. Otherwise it adds a finding.
-func (f *File) oneLine(s *Section, example string) bool {
+func (f *File) requireOneLine(s *Section, example string) bool {
 	if len(s.Content) == 0 {
-		return f.none(s, example)
+		return f.reportMissingContent(s, example)
 	}
 	return len(s.Content) == 1 ||
-		f.refuse(s.Content[1], diag.Say(`%s takes one line, and "%s" is a second one`,
+		f.reportInvalidContent(s.Content[1], diag.Say(`%s takes one line, and "%s" is a second one`,
 			s.Handler.Text, s.Content[1].Text))
 }
 
 // checkCondition returns true if a condition is complete and its options fit. Otherwise it adds a finding.
-func (f *File) soundCondition(s *Section, c Condition, complete bool, line Word) bool {
+func (f *File) checkCondition(s *Section, c Condition, complete bool, line Word) bool {
 	switch {
 	case c.Name == "":
-		return f.refuse(line, diag.Say("the name of what is measured is missing"))
+		return f.reportInvalidContent(line, diag.Say("the name of what is measured is missing"))
 	case !complete:
-		return f.refuse(f.part(line, c.Operator), diag.Say("a value must follow %s", c.Operator))
-	case !clears(c):
-		if _, ok := number(c.Value); !ok && !f.threshold(s.Handler.Text, Measure{Condition: c}, line) {
+		return f.reportInvalidContent(f.locateInLine(line, c.Operator), diag.Say("a value must follow %s", c.Operator))
+	case !hasValidClearThreshold(c):
+		if _, ok := parseThreshold(c.Value); !ok && !f.checkThreshold(s.Handler.Text, Measure{Condition: c}, line) {
 			return false
 		}
-		at := f.part(line, c.Clear.Operator+" "+c.Clear.Value)
-		return f.refuse(at, diag.Say(`"clear %s" needs a number on the other side of the threshold`, at.Text))
-	case c.Within > 0 && s.Handler.Text != "log" && slices.Contains(ourHandlers, s.Handler.Text):
-		return f.refuse(f.part(line, "within"), diag.Say("only log takes within; the others take for"))
+		at := f.locateInLine(line, c.Clear.Operator+" "+c.Clear.Value)
+		return f.reportInvalidContent(at,
+			diag.Say(`"clear %s" needs a number on the other side of the threshold`, at.Text))
+	case c.Within > 0 && s.Handler.Text != "log" && slices.Contains(extensionHandlers, s.Handler.Text):
+		return f.reportInvalidContent(f.locateInLine(line, "within"),
+			diag.Say("only log takes within; the others take for"))
 	}
 
 	return true
 }
 
-// uncompared reports a condition without a valid operator.
-func (f *File) uncompared(line Word, name string) bool {
-	return f.refuse(f.part(line, name),
+// reportMissingOperator reports a condition without a valid operator.
+func (f *File) reportMissingOperator(line Word, name string) bool {
+	return f.reportInvalidContent(f.locateInLine(line, name),
 		diag.Say(`"%s" needs one of %s with blanks around it, then a value`, name, strings.Join(operators, " ")))
 }
 
 // requireOneOf returns true if a word is among the words that a handler knows. Otherwise it adds a finding.
-func (f *File) oneOf(s *Section, word string, known []string) bool {
-	return slices.Contains(known, word) || f.refuse(f.part(s.Content[0], word),
+func (f *File) requireOneOf(s *Section, word string, known []string) bool {
+	return slices.Contains(known, word) || f.reportInvalidContent(f.locateInLine(s.Content[0], word),
 		diag.Say(`%s does not know "%s"; write one of %s`, s.Handler.Text, word, strings.Join(known, ", ")))
 }
 
 // parseWebSource moves a trailing word "insecure" from the source of a section to Measure.Insecure. It returns true if
 // the rest is a web address, and adds a finding otherwise.
-func (f *File) web(s *Section) bool {
+func (f *File) parseWebSource(s *Section) bool {
 	m := &s.Measure
-	if address, last := cutLast(m.Source); address != "" && strings.EqualFold(last, "insecure") {
+	if address, last := cutLastWord(m.Source); address != "" && strings.EqualFold(last, "insecure") {
 		m.Source = address
 		m.Insecure = true
 	}
-	return isWeb(m.Source) || f.badAddress(s.Content[0], m.Source, "http://localhost:8080/status")
+	return isWebAddress(m.Source) || f.reportBadAddress(s.Content[0], m.Source, "http://localhost:8080/status")
 }
 
-func (f *File) badAddress(line Word, address, example string) bool {
-	return f.refuse(f.part(line, address), diag.Say(`"%s" is not an address such as %s`, address, example))
+func (f *File) reportBadAddress(line Word, address, example string) bool {
+	return f.reportInvalidContent(f.locateInLine(line, address),
+		diag.Say(`"%s" is not an address such as %s`, address, example))
 }
 
 // checkQuantityName returns true if a handler that only this tool has can measure the quantity of a section. Otherwise
 // it adds a finding.
-func (f *File) knownName(s *Section) bool {
+func (f *File) checkQuantityName(s *Section) bool {
 	handler := s.Handler.Text
 	name := s.Measure.Name
 	line := s.Content[0]
@@ -98,16 +101,17 @@ func (f *File) knownName(s *Section) bool {
 	switch {
 	case handler == "log":
 		_, err := regexp.Compile(name)
-		return err == nil || f.refuse(f.part(line, name), diag.Say(`"%s" is not a regular expression`, name))
+		return err == nil ||
+			f.reportInvalidContent(f.locateInLine(line, name), diag.Say(`"%s" is not a regular expression`, name))
 	case strings.Contains(name, "{{"): // an unknown parameter
 	case glued && (handler == "prometheus" || quantities[handler] != nil):
-		return f.uncompared(line, name)
+		return f.reportMissingOperator(line, name)
 	case handler == "prometheus":
 		_, wrong, ok := measure.ParseMetric(name)
-		return ok || f.refuse(f.part(line, wrong),
+		return ok || f.reportInvalidContent(f.locateInLine(line, wrong),
 			diag.Say("%s does not fit into a metric such as %s", wrong, `sum(rate(requests{code=~"5.."}[1m]))`))
 	case quantities[handler] != nil:
-		return f.oneOf(s, name, quantities[handler])
+		return f.requireOneOf(s, name, quantities[handler])
 	}
 
 	return true

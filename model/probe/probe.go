@@ -79,13 +79,13 @@ type line struct {
 	// span is the position of the text, or of the whole line if parameters were replaced.
 	span source.Span
 	// hasParameters is true if parameters were replaced, so that offsets in the text differ from offsets in the file.
-	moved bool
+	hasParameters bool
 }
 
 // word returns a part of the line with its position.
 func (l line) word(start, end int) Word {
 	w := Word{strings.ToValidUTF8(syntax.Clean(l.text[start:end]), "?"), l.span}
-	if !l.moved {
+	if !l.hasParameters {
 		w.Span = source.Span{Start: l.span.Start + start, End: l.span.Start + end}
 	}
 	return w
@@ -105,7 +105,7 @@ func (l line) trim() line {
 		end--
 	}
 
-	if !l.moved {
+	if !l.hasParameters {
 		l.span = source.Span{Start: l.span.Start + start, End: l.span.Start + end}
 	}
 
@@ -113,9 +113,9 @@ func (l line) trim() line {
 	return l
 }
 
-// from returns the part of the line after an offset.
-func (l line) from(start int) line {
-	if !l.moved {
+// sliceFrom returns the part of the line after an offset.
+func (l line) sliceFrom(start int) line {
+	if !l.hasParameters {
 		l.span.Start += start
 	}
 	l.text = l.text[start:]
@@ -146,13 +146,13 @@ func isBlank(c byte) bool { return c == ' ' || ('\t' <= c && c <= '\r') }
 // It returns a file for any text.
 func Parse(name, text string, parameters map[string]string) *File {
 	f := &File{Name: name, Used: make(map[string]bool), canvas: tint.New(text)}
-	var current *reading
+	var current *pendingSection
 	before := false // This becomes true once text before the first header has been reported.
-	for _, l := range f.lines(textfile.Script(text), parameters) {
+	for _, l := range f.significantLines(textfile.Script(text), parameters) {
 		switch {
 		case beginsSection(syntax.Clean(l.text)):
 			current.finish(f)
-			current = f.header(l)
+			current = f.parseHeader(l)
 		case current != nil:
 			f.canvas.Paint(l.span, syntax.ClassValue)
 			current.section.Content = append(current.section.Content, l.whole())
@@ -164,7 +164,7 @@ func Parse(name, text string, parameters map[string]string) *File {
 	}
 
 	current.finish(f)
-	f.repeated()
+	f.reportRepeatedEvents()
 
 	for _, m := range f.Mentions {
 		f.canvas.Paint(m.Span, syntax.ClassVariable)
@@ -173,7 +173,7 @@ func Parse(name, text string, parameters map[string]string) *File {
 	return f
 }
 
-func hasPrefix(s, prefix string) bool {
+func hasPrefixFold(s, prefix string) bool {
 	return len(s) >= len(prefix) && strings.EqualFold(s[:len(prefix)], prefix)
 }
 
@@ -182,8 +182,9 @@ func (f *File) report(code diag.Code, at Word, details ...diag.Detail) *diag.Pro
 	return &f.Problems[len(f.Problems)-1]
 }
 
-// lines returns the significant lines: trimmed, neither blank nor comment (PRB-10), with parameters replaced.
-func (f *File) lines(text string, parameters map[string]string) (out []line) {
+// significantLines returns the significant lines: trimmed, neither blank nor comment (PRB-10), with parameters
+// replaced.
+func (f *File) significantLines(text string, parameters map[string]string) (out []line) {
 	start := 0
 	if strings.HasPrefix(text, "\uFEFF") {
 		start = len("\uFEFF")
@@ -199,7 +200,7 @@ func (f *File) lines(text string, parameters map[string]string) (out []line) {
 		if strings.HasPrefix(l.text, "#") {
 			f.canvas.Paint(l.span, syntax.ClassComment)
 		} else {
-			for _, piece := range f.replace(l, parameters) {
+			for _, piece := range f.expandParameters(l, parameters) {
 				piece = piece.trim()
 				if piece.text != "" && !strings.HasPrefix(piece.text, "#") {
 					out = append(out, piece)
@@ -213,8 +214,8 @@ func (f *File) lines(text string, parameters map[string]string) (out []line) {
 	return out
 }
 
-// replace inserts the values of parameters into a line. A value with line breaks makes several lines.
-func (f *File) replace(l line, parameters map[string]string) (out []line) {
+// expandParameters inserts the values of parameters into a line. A value with line breaks makes several lines.
+func (f *File) expandParameters(l line, parameters map[string]string) (out []line) {
 	var b strings.Builder
 	rest := 0
 	for at := 0; ; {
@@ -264,14 +265,14 @@ func (f *File) replace(l line, parameters map[string]string) (out []line) {
 	b.WriteString(l.text[rest:])
 
 	for piece := range strings.SplitSeq(b.String(), "\n") {
-		out = append(out, line{text: piece, span: l.span, moved: true})
+		out = append(out, line{text: piece, span: l.span, hasParameters: true})
 	}
 
 	return out
 }
 
-// repeated reports events that several sections of the file raise (PRB-14).
-func (f *File) repeated() {
+// reportRepeatedEvents reports events that several sections of the file raise (PRB-14).
+func (f *File) reportRepeatedEvents() {
 	first := make(map[string]Word)
 	for _, s := range f.Sections {
 		if s.Gauge {

@@ -61,7 +61,7 @@ func Rows(text string) (rows []Row) {
 		case l.text[0] == '#':
 			r.Kind = Comment
 		case beginsSection(l.text):
-			in = r.header(l)
+			in = r.parseHeader(l)
 		}
 
 		rows = append(rows, r)
@@ -71,8 +71,8 @@ func Rows(text string) (rows []Row) {
 	return rows
 }
 
-// header parses the words of a header. It returns the kind of the lines below it.
-func (r *Row) header(l line) RowKind {
+// parseHeader parses the words of a header. It returns the kind of the lines below it.
+func (r *Row) parseHeader(l line) RowKind {
 	r.Kind = Malformed
 
 	end := strings.IndexByte(l.text, ']')
@@ -81,7 +81,7 @@ func (r *Row) header(l line) RowKind {
 	}
 
 	inner := line{text: l.text[1:end], span: source.Span{Start: l.span.Start + 1, End: l.span.Start + end}}
-	words := inner.opaque()
+	words := inner.fieldsKeepingParameters()
 	if !isHeader(words) {
 		if strings.Contains(l.text, "{{") { // the value of the parameter is unknown
 			return Content
@@ -90,12 +90,12 @@ func (r *Row) header(l line) RowKind {
 	}
 
 	r.Kind, r.Event, r.Handler, r.Name, r.Attributes = Header, words[0], words[1], words[2], joinDurations(words[3:])
-	r.Rest = l.from(end + 1).trim().span
+	r.Rest = l.sliceFrom(end + 1).trim().span
 	return Content
 }
 
-// opaque returns the words of the line. A parameter in braces counts as one character.
-func (l line) opaque() (words []Word) {
+// fieldsKeepingParameters returns the words of the line. A parameter in braces counts as one character.
+func (l line) fieldsKeepingParameters() (words []Word) {
 	for at := 0; ; {
 		for at < len(l.text) && isBlank(l.text[at]) {
 			at++
@@ -105,7 +105,7 @@ func (l line) opaque() (words []Word) {
 			return words
 		}
 
-		word, _ := cut(l.text[at:])
+		word, _ := cutFirstWord(l.text[at:])
 		words = append(words, l.word(at, at+len(word)))
 		at += len(word)
 	}
@@ -114,7 +114,7 @@ func (l line) opaque() (words []Word) {
 // Handlers returns the sorted names of the handlers. If ours is true, it includes the handlers that only this tool has.
 func Handlers(ours bool) []string {
 	if ours {
-		return append([]string(nil), ourHandlers...)
+		return append([]string(nil), extensionHandlers...)
 	}
-	return append([]string(nil), handlers...)
+	return append([]string(nil), standardHandlers...)
 }

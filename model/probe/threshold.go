@@ -13,7 +13,7 @@ import (
 
 // checkThreshold returns true if an agent can compare a measured value with the value of the condition. Otherwise it
 // adds a finding. Only numbers can be compared by size, and a number never equals a text.
-func (f *File) threshold(handler string, m Measure, line Word) bool {
+func (f *File) checkThreshold(handler string, m Measure, line Word) bool {
 	c := m.Comparison
 	check := measure.Check{Handler: handler, Measure: m}
 
@@ -22,16 +22,17 @@ func (f *File) threshold(handler string, m Measure, line Word) bool {
 		return true
 	}
 
-	if _, ok := number(text); ok {
-		f.inRange(check, c, line)
-		f.inRange(check, m.Clear, line)
+	if _, ok := parseThreshold(text); ok {
+		f.checkThresholdRange(check, c, line)
+		f.checkThresholdRange(check, m.Clear, line)
 		return true
 	}
 
 	at := Word{c.Value, f.valueSpan(c, line)}
 
 	if strings.ContainsAny(c.Operator, "<>") || check.Numeric() {
-		return f.refuse(at, diag.Say(`"%s" is not a number such as 80 or 1.5, without unit or comment`, c.Value))
+		return f.reportInvalidContent(at,
+			diag.Say(`"%s" is not a number such as 80 or 1.5, without unit or comment`, c.Value))
 	}
 
 	digits := strings.TrimLeft(text, "+-.")
@@ -42,20 +43,20 @@ func (f *File) threshold(handler string, m Measure, line Word) bool {
 	return true
 }
 
-// number parses a threshold as the agent does.
-func number(text string) (float64, bool) {
+// parseThreshold parses a threshold as the agent does.
+func parseThreshold(text string) (float64, bool) {
 	n, err := strconv.ParseFloat(strings.TrimSpace(text), 64)
 	return n, err == nil && !math.IsNaN(n)
 }
 
-// inRange reports a threshold that no measured value can reach or pass.
-func (f *File) inRange(check measure.Check, c Comparison, line Word) {
-	n, ok := number(c.Value)
+// checkThresholdRange reports a threshold that no measured value can reach or pass.
+func (f *File) checkThresholdRange(check measure.Check, c Comparison, line Word) {
+	n, ok := parseThreshold(c.Value)
 	if !ok || !check.Numeric() || check.Handler == "prometheus" {
 		return
 	}
 
-	maximum, reason := highest(check)
+	maximum, reason := maxMeasurable(check)
 	if n < 0 || n > maximum || (n == 0 && c.Operator == "<") || (n == maximum && c.Operator == ">") {
 		at := Word{c.Value, f.valueSpan(c, line)}
 		f.report(diag.XProbeRange, at, diag.Detail{
@@ -65,9 +66,9 @@ func (f *File) inRange(check measure.Check, c Comparison, line Word) {
 	}
 }
 
-// highest returns the greatest value that a numeric check can measure, and its range in words.
-func highest(c measure.Check) (float64, diag.Phrase) {
-	resource, _ := cut(c.Source)
+// maxMeasurable returns the greatest value that a numeric check can measure, and its range in words.
+func maxMeasurable(c measure.Check) (float64, diag.Phrase) {
+	resource, _ := cutFirstWord(c.Source)
 	switch c.Handler + " " + c.Name {
 	case "system value":
 		if resource != "load" {

@@ -30,7 +30,7 @@ func Format(text string) string {
 		if l.Kind == Comment {
 			b.WriteString(strings.TrimFunc(l.Span.Of(text), func(c rune) bool { return c <= ' ' }))
 		} else {
-			b.WriteString(layout(text, l.Entry))
+			b.WriteString(formatEntry(text, l.Entry))
 		}
 
 		b.WriteByte('\n')
@@ -51,9 +51,9 @@ func lineEnd(text string) string {
 	return "\n"
 }
 
-// layout returns a formatted property without its line end.
-func layout(text string, e Entry) string {
-	parts := []string{relaid(e.KeySpan.Of(text)), "=", relaid(e.rest.Of(text))}
+// formatEntry returns a formatted property without its line end.
+func formatEntry(text string, e Entry) string {
+	parts := []string{reindentContinuations(e.KeySpan.Of(text)), "=", reindentContinuations(e.rawValue.Of(text))}
 	if parts[0] == "" {
 		parts = parts[1:]
 	}
@@ -64,10 +64,10 @@ func layout(text string, e Entry) string {
 	return strings.Join(parts, " ")
 }
 
-// relaid returns a key or value with indented continuation lines. Empty continuations, and unescaped blanks at the end,
-// are removed.
-func relaid(raw string) string {
-	lines := physical(raw)
+// reindentContinuations returns a key or value with indented continuation lines. Empty continuations, and unescaped
+// blanks at the end, are removed.
+func reindentContinuations(raw string) string {
+	lines := splitPhysicalLines(raw)
 	for {
 		n := len(lines) - 1
 		lines[n] = trimRight(lines[n])
@@ -78,8 +78,9 @@ func relaid(raw string) string {
 	}
 }
 
-// physical splits a text where a backslash continues it. The blanks at the start of the next line are ignored.
-func physical(raw string) (lines []string) {
+// splitPhysicalLines splits a text where a backslash continues it. The blanks at the start of the next line are
+// ignored.
+func splitPhysicalLines(raw string) (lines []string) {
 	start := 0
 	for at := 0; at < len(raw); {
 		switch {

@@ -10,15 +10,15 @@ import (
 	"github.com/roboconf/workbench/model/textfile"
 )
 
-// mark is the byte-order mark, which is not part of any line.
-const mark = "\uFEFF"
+// byteOrderMark is the byte-order mark, which is not part of any line.
+const byteOrderMark = "\uFEFF"
 
 // Parse parses a text. It returns a file for any text.
 func Parse(text string) *File {
 	f := &File{text: text}
 	at := 0
-	if strings.HasPrefix(text, mark) {
-		at = len(mark)
+	if strings.HasPrefix(text, byteOrderMark) {
+		at = len(byteOrderMark)
 	}
 
 	for at < len(text) {
@@ -29,10 +29,10 @@ func Parse(text string) *File {
 		case text[start] == '#' || text[start] == '!':
 			l.Kind = Comment
 		default:
-			r := reader{text: text, at: start, file: f}
+			r := reader{text: text, offset: start, file: f}
 			l.Kind = Property
-			l.Entry = r.entry()
-			l.Span.End = nextLine(text, r.at)
+			l.Entry = r.readEntry()
+			l.Span.End = nextLine(text, r.offset)
 			f.Entries = append(f.Entries, l.Entry)
 		}
 
@@ -45,34 +45,34 @@ func Parse(text string) *File {
 
 // reader parses one logical line.
 type reader struct {
-	text string
-	at   int
-	file *File
+	text   string
+	offset int
+	file   *File
 }
 
-// entry reads a key, its separator and its value, up to the end of the logical line.
-func (r *reader) entry() (e Entry) {
-	start := r.at
-	key := r.read(func(c byte) bool { return c == '=' || c == ':' || isBlank(c) })
-	key.plain()
+// readEntry reads a key, its separator and its value, up to the end of the logical line.
+func (r *reader) readEntry() (e Entry) {
+	start := r.offset
+	key := r.readUntil(func(c byte) bool { return c == '=' || c == ':' || isBlank(c) })
+	key.trimInvisible()
 	e.Key = key.text()
-	e.KeySpan = source.Span{Start: start, End: r.at}
+	e.KeySpan = source.Span{Start: start, End: r.offset}
 	r.skipBlanks()
 
-	e.Separator = source.Span{Start: r.at, End: r.at}
-	if r.at < len(r.text) && (r.text[r.at] == '=' || r.text[r.at] == ':') {
-		r.at++
-		e.Separator.End = r.at
+	e.Separator = source.Span{Start: r.offset, End: r.offset}
+	if r.offset < len(r.text) && (r.text[r.offset] == '=' || r.text[r.offset] == ':') {
+		r.offset++
+		e.Separator.End = r.offset
 		r.skipBlanks()
 	}
 
-	e.rest.Start = r.at
-	value := r.read(func(byte) bool { return false })
-	e.rest.End = r.at
+	e.rawValue.Start = r.offset
+	value := r.readUntil(func(byte) bool { return false })
+	e.rawValue.End = r.offset
 	value.trimRight()
-	value.plain()
+	value.trimInvisible()
 	e.Value = value.text()
-	e.at = value.places()
+	e.offsets = value.byteOffsets()
 	e.ValueSpan = value.span()
 
 	return e
@@ -80,33 +80,33 @@ func (r *reader) entry() (e Entry) {
 
 // Exact returns the value of an entry, including escaped blanks and line ends at its end.
 func (f *File) Exact(e Entry) string {
-	r := reader{text: relaid(e.rest.Of(f.text)), file: &File{}}
-	value := r.read(func(byte) bool { return false })
-	value.plain()
+	r := reader{text: reindentContinuations(e.rawValue.Of(f.text)), file: &File{}}
+	value := r.readUntil(func(byte) bool { return false })
+	value.trimInvisible()
 	return value.text()
 }
 
-// decoded is text without escapes, with the place of each of its bytes. While there are no escapes, only the start and
-// the end are stored.
-type decoded struct {
+// decodedText is text without escapes, with the place of each of its bytes. While there are no escapes, only the start
+// and the end are stored.
+type decodedText struct {
 	source     string
 	start, end int
 	escaped    bool
 	bytes      []byte
-	at         []int
+	offsets    []int
 }
 
-func (d *decoded) text() string {
+func (d *decodedText) text() string {
 	if !d.escaped {
-		return valid(source.Span{Start: d.start, End: d.end}.Of(d.source))
+		return toValidUTF8(source.Span{Start: d.start, End: d.end}.Of(d.source))
 	}
-	return valid(string(d.bytes))
+	return toValidUTF8(string(d.bytes))
 }
 
 // span covers the text as it is written.
-func (d *decoded) span() source.Span {
-	if d.escaped && len(d.at) > 0 {
-		return source.Span{Start: d.at[0], End: d.end}
+func (d *decodedText) span() source.Span {
+	if d.escaped && len(d.offsets) > 0 {
+		return source.Span{Start: d.offsets[0], End: d.end}
 	}
 	if d.escaped {
 		return source.Span{Start: d.end, End: d.end}
@@ -115,16 +115,16 @@ func (d *decoded) span() source.Span {
 	return source.Span{Start: d.start, End: d.end}
 }
 
-// places returns the offset of each byte, and of the end; nil if they are consecutive.
-func (d *decoded) places() []int {
+// byteOffsets returns the offset of each byte, and of the end; nil if they are consecutive.
+func (d *decodedText) byteOffsets() []int {
 	if !d.escaped {
 		return nil
 	}
-	return append(d.at, d.end)
+	return append(d.offsets, d.end)
 }
 
 // materialize fills the slices of bytes and offsets, because the bytes are no longer consecutive in the source.
-func (d *decoded) escape() {
+func (d *decodedText) materialize() {
 	if d.escaped {
 		return
 	}
@@ -135,8 +135,8 @@ func (d *decoded) escape() {
 	d.end = end
 }
 
-// valid replaces each invalid UTF-8 byte by one character, so that the offsets stay.
-func valid(s string) string {
+// toValidUTF8 replaces each invalid UTF-8 byte by one character, so that the offsets stay.
+func toValidUTF8(s string) string {
 	if utf8.ValidString(s) {
 		return s
 	}
@@ -155,22 +155,22 @@ func valid(s string) string {
 	return string(clean)
 }
 
-func (d *decoded) add(s string, at, next int) {
+func (d *decodedText) add(s string, at, next int) {
 	for i := range len(s) {
 		d.bytes = append(d.bytes, s[i])
-		d.at = append(d.at, at)
+		d.offsets = append(d.offsets, at)
 	}
 	d.end = next
 }
 
 // addPlain is like add, but for text without escapes.
-func (d *decoded) addPlain(s string, at int) {
+func (d *decodedText) addPlain(s string, at int) {
 	for i := range len(s) {
 		d.add(s[i:i+1], at+i, at+i+1)
 	}
 }
 
-func (d *decoded) trimRight() {
+func (d *decodedText) trimRight() {
 	if !d.escaped {
 		for d.end > d.start && d.source[d.end-1] <= ' ' {
 			d.end--
@@ -181,121 +181,122 @@ func (d *decoded) trimRight() {
 	n := len(d.bytes)
 	for n > 0 && d.bytes[n-1] <= ' ' {
 		n--
-		d.end = d.at[n]
+		d.end = d.offsets[n]
 	}
 
 	d.bytes = d.bytes[:n]
-	d.at = d.at[:n]
+	d.offsets = d.offsets[:n]
 }
 
 // trimInvisible removes the characters that textfile.Trim removes, even if they are written as escape sequences.
-func (d *decoded) plain() {
+func (d *decodedText) trimInvisible() {
 	if (!d.escaped && textfile.Clean(d.source[d.start:d.end])) || (d.escaped && textfile.Clean(string(d.bytes))) {
 		return
 	}
 
-	d.escape()
-	kept := decoded{at: make([]int, 0, len(d.at)), end: d.start}
+	d.materialize()
+	kept := decodedText{offsets: make([]int, 0, len(d.offsets)), end: d.start}
 	for start, end := range textfile.Kept(string(d.bytes)) {
 		kept.bytes = append(kept.bytes, d.bytes[start:end]...)
-		kept.at = append(kept.at, d.at[start:end]...)
+		kept.offsets = append(kept.offsets, d.offsets[start:end]...)
 		kept.end = d.end
-		if end < len(d.at) {
-			kept.end = d.at[end]
+		if end < len(d.offsets) {
+			kept.end = d.offsets[end]
 		}
 	}
 
 	d.bytes = kept.bytes
-	d.at = kept.at
+	d.offsets = kept.offsets
 	d.end = kept.end
 }
 
-// read decodes the text up to the end of the logical line, or to a character for which stop returns true.
-func (r *reader) read(stop func(byte) bool) *decoded {
-	d := &decoded{source: r.text, start: r.at, end: r.at}
+// readUntil decodes the text up to the end of the logical line, or to a character for which stop returns true.
+func (r *reader) readUntil(stop func(byte) bool) *decodedText {
+	d := &decodedText{source: r.text, start: r.offset, end: r.offset}
 	for {
-		start := r.at
+		start := r.offset
 
-		for r.at < len(r.text) && r.text[r.at] != '\\' && !isLineEnd(r.text[r.at]) && !stop(r.text[r.at]) {
-			r.at++
+		for r.offset < len(r.text) && r.text[r.offset] != '\\' &&
+			!isLineEnd(r.text[r.offset]) && !stop(r.text[r.offset]) {
+			r.offset++
 		}
 
 		if d.escaped {
-			d.addPlain(r.text[start:r.at], start)
+			d.addPlain(r.text[start:r.offset], start)
 		} else {
-			d.end = r.at
+			d.end = r.offset
 		}
 
-		if r.at == len(r.text) || r.text[r.at] != '\\' {
+		if r.offset == len(r.text) || r.text[r.offset] != '\\' {
 			return d
 		}
 
-		d.escape()
-		r.escape(d)
+		d.materialize()
+		r.readEscape(d)
 	}
 }
 
-// escape decodes the character after a backslash. At the end of a line it joins the next line, without its leading
+// readEscape decodes the character after a backslash. At the end of a line it joins the next line, without its leading
 // blanks.
-func (r *reader) escape(d *decoded) {
-	start := r.at
+func (r *reader) readEscape(d *decodedText) {
+	start := r.offset
 
-	r.at++
-	if r.at >= len(r.text) {
+	r.offset++
+	if r.offset >= len(r.text) {
 		return
 	}
 
-	switch c := r.text[r.at]; {
+	switch c := r.text[r.offset]; {
 	case isLineEnd(c):
-		r.at = skipBlanks(r.text, nextLine(r.text, r.at))
+		r.offset = skipBlanks(r.text, nextLine(r.text, r.offset))
 	case c == 'u':
-		r.unicode(d, start)
+		r.readUnicodeEscape(d, start)
 	default:
 		s := string([]byte{c})
 		if k := strings.IndexByte("tnrf", c); k >= 0 {
 			s = "\t\n\r\f"[k : k+1]
 		}
-		r.at++
-		d.add(s, start, r.at)
+		r.offset++
+		d.add(s, start, r.offset)
 	}
 }
 
-// unicode decodes \uXXXX, and surrogate pairs of them.
-func (r *reader) unicode(d *decoded, start int) {
-	c, ok := codeUnit(r.text[r.at:])
+// readUnicodeEscape decodes \uXXXX, and surrogate pairs of them.
+func (r *reader) readUnicodeEscape(d *decodedText, start int) {
+	c, ok := parseCodeUnit(r.text[r.offset:])
 	if !ok {
-		r.fault(d, start)
+		r.keepInvalidEscape(d, start)
 		return
 	}
 
-	r.at += unitLen
-	if rest := r.text[r.at:]; utf16.IsSurrogate(c) && strings.HasPrefix(rest, `\u`) {
-		if low, ok := codeUnit(rest[1:]); ok {
+	r.offset += codeUnitLen
+	if rest := r.text[r.offset:]; utf16.IsSurrogate(c) && strings.HasPrefix(rest, `\u`) {
+		if low, ok := parseCodeUnit(rest[1:]); ok {
 			if pair := utf16.DecodeRune(c, low); pair != utf8.RuneError {
 				c = pair
-				r.at += 1 + unitLen
+				r.offset += 1 + codeUnitLen
 			}
 		}
 	}
 
-	d.add(string(c), start, r.at)
+	d.add(string(c), start, r.offset)
 }
 
-// unitLen is the length of uXXXX.
-const unitLen = 5
+// codeUnitLen is the length of uXXXX.
+const codeUnitLen = 5
 
-func codeUnit(s string) (rune, bool) {
-	if len(s) < unitLen {
+func parseCodeUnit(s string) (rune, bool) {
+	if len(s) < codeUnitLen {
 		return 0, false
 	}
-	n, err := strconv.ParseUint(s[1:unitLen], 16, 16)
+	n, err := strconv.ParseUint(s[1:codeUnitLen], 16, 16)
 	return rune(n), err == nil && s[1] != '+' && s[1] != '_'
 }
 
 // keepInvalidEscape records an invalid escape sequence as a fault, and keeps it as it is written.
-func (r *reader) fault(d *decoded, start int) {
+func (r *reader) keepInvalidEscape(d *decodedText, start int) {
 	end := start + 2
-	for end < len(r.text) && end < start+1+unitLen && r.text[end] > ' ' &&
+	for end < len(r.text) && end < start+1+codeUnitLen && r.text[end] > ' ' &&
 		r.text[end] != '\\' && r.text[end] < utf8.RuneSelf {
 		end++
 	}
@@ -303,10 +304,10 @@ func (r *reader) fault(d *decoded, start int) {
 	s := source.Span{Start: start, End: end}
 	r.file.Faults = append(r.file.Faults, Fault{Span: s, Text: r.text[start+1 : end]})
 	d.addPlain(s.Of(r.text), start)
-	r.at = end
+	r.offset = end
 }
 
-func (r *reader) skipBlanks() { r.at = skipBlanks(r.text, r.at) }
+func (r *reader) skipBlanks() { r.offset = skipBlanks(r.text, r.offset) }
 
 func isBlank(c byte) bool { return c == ' ' || c == '\t' || c == '\f' }
 

@@ -40,17 +40,17 @@ type Entry struct {
 	Separator source.Span
 
 	// offsets holds the offset of each byte of Value, and of its end. It is nil if they are consecutive.
-	at []int
+	offsets []int
 	// rawValue covers the text after the separator and its blanks, up to the end of the logical line.
-	rest source.Span
+	rawValue source.Span
 }
 
 // Span returns the place of a part of the value in the file.
 func (e Entry) Span(start, end int) source.Span {
-	if e.at == nil {
+	if e.offsets == nil {
 		return source.Span{Start: e.ValueSpan.Start + start, End: e.ValueSpan.Start + end}
 	}
-	return source.Span{Start: e.at[start], End: e.at[end]}
+	return source.Span{Start: e.offsets[start], End: e.offsets[end]}
 }
 
 // Fault is an invalid escape sequence. Its characters are used as they are.

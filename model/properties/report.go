@@ -86,7 +86,7 @@ func (r *Report) Suggest(p *diag.Problem, word string, names []string) {
 
 	if len(names) == 1 {
 		with := strings.ReplaceAll(names[0], " ", `\ `)
-		p.Fixes = fix(diag.Say("Replace %s by %s", word, names[0]), source.Edit{Place: p.Place, With: with})
+		p.Fixes = singleFix(diag.Say("Replace %s by %s", word, names[0]), source.Edit{Place: p.Place, With: with})
 	}
 }
 
@@ -97,21 +97,21 @@ func (r *Report) Mention(p *diag.Problem, names []string) {
 	}
 }
 
-func fix(title diag.Phrase, edits ...source.Edit) []diag.Fix {
+func singleFix(title diag.Phrase, edits ...source.Edit) []diag.Fix {
 	return []diag.Fix{{Title: title, Edits: edits}}
 }
 
 // Repeated reports the lines that a later one with the same key overrides.
 func (r *Report) Repeated() {
-	last := r.File.last()
+	last := r.File.lastEntryByKey()
 	for _, l := range r.File.Lines {
 		if l.Kind == Property && last[l.Entry.Key].KeySpan != l.Entry.KeySpan {
-			r.overridden(l, last[l.Entry.Key])
+			r.reportOverridden(l, last[l.Entry.Key])
 		}
 	}
 }
 
-func (f *File) last() map[string]Entry {
+func (f *File) lastEntryByKey() map[string]Entry {
 	last := make(map[string]Entry, len(f.Entries))
 	for _, e := range f.Entries {
 		last[e.Key] = e
@@ -120,12 +120,12 @@ func (f *File) last() map[string]Entry {
 }
 
 // reportOverridden reports a line that the entry winner overrides, with a fix that removes the line.
-func (r *Report) overridden(l Line, winner Entry) *diag.Problem {
+func (r *Report) reportOverridden(l Line, winner Entry) *diag.Problem {
 	p := r.Add(diag.XPropertyRepeated, l.Entry.KeySpan, detail(diag.KindName, l.Entry.Key))
 	used := diag.Related{Message: diag.Say("this one is used")}
 	used.Place, used.Range = r.place(winner.KeySpan)
 	p.Related = []diag.Related{used}
-	p.Fixes = fix(diag.Say("Remove this line"), source.Edit{Place: source.Place{File: r.Name, Span: l.Span}})
+	p.Fixes = singleFix(diag.Say("Remove this line"), source.Edit{Place: source.Place{File: r.Name, Span: l.Span}})
 
 	return p
 }
@@ -140,23 +140,23 @@ func (r *Report) Punctuation(e Entry, prose bool) (p *diag.Problem) {
 	edit := func(from, to int, with string) source.Edit {
 		return source.Edit{Place: source.Place{File: r.Name, Span: source.Span{Start: from, End: to}}, With: with}
 	}
-	if at := commentIn(written); at >= 0 {
+	if at := commentOffset(written); at >= 0 {
 		p = r.Add(diag.XPropertyComment, source.Span{
 			Start: start + at,
 			End:   e.ValueSpan.End,
 		}, detail(diag.KindName, e.Key))
 
-		prose = prose || numberOrColour(written[at+1:])
+		prose = prose || isNumberOrColour(written[at+1:])
 
 		if comment := written[at:]; !strings.ContainsAny(comment, "\r\n") {
 			end := start + len(strings.TrimRightFunc(written[:at], unicode.IsSpace))
-			p.Fixes = fix(diag.Say("Move the comment above the line"),
+			p.Fixes = singleFix(diag.Say("Move the comment above the line"),
 				edit(e.KeySpan.Start, e.KeySpan.Start, comment+lineEnd(r.File.text)), edit(end, e.ValueSpan.End, ""))
 		}
-	} else if open, shut := quotesOf(written); open > 0 {
+	} else if open, shut := quoteLengths(written); open > 0 {
 		p = r.Add(diag.XPropertyQuotes, e.ValueSpan, detail(diag.KindName, e.Key))
 		end := e.ValueSpan.End
-		p.Fixes = fix(diag.Say("Remove the quotes"), edit(start, start+open, ""), edit(end-shut, end, ""))
+		p.Fixes = singleFix(diag.Say("Remove the quotes"), edit(start, start+open, ""), edit(end-shut, end, ""))
 	}
 
 	if p != nil && prose {
@@ -166,9 +166,9 @@ func (r *Report) Punctuation(e Entry, prose bool) (p *diag.Problem) {
 	return p
 }
 
-// commentIn returns the offset of the # that seems to start a comment in a value; -1 if there is none. A value can
+// commentOffset returns the offset of the # that seems to start a comment in a value; -1 if there is none. A value can
 // start with one, as in #ff0000, and a reference such as ${exec:...} can contain one.
-func commentIn(written string) int {
+func commentOffset(written string) int {
 	if strings.HasPrefix(written, "# ") {
 		return 0
 	}
@@ -191,7 +191,7 @@ func commentIn(written string) int {
 }
 
 // isNumberOrColour reports whether the text after a # starts like a number or a colour, as in #1 or #ff0000.
-func numberOrColour(text string) bool {
+func isNumberOrColour(text string) bool {
 	word, _, _ := strings.Cut(text, " ")
 	isColour := (len(word) == 3 || len(word) == 6) && strings.Trim(word, "0123456789abcdefABCDEF") == ""
 	return isColour || (word != "" && '0' <= word[0] && word[0] <= '9')
@@ -199,16 +199,16 @@ func numberOrColour(text string) bool {
 
 const quotes = "\"'“”„‘’«»"
 
-// quotesOf returns the lengths of the quotes around a value; 0 if it has none, or has more of them inside.
-func quotesOf(written string) (open, shut int) {
-	first, open := utf8.DecodeRuneInString(written)
-	last, shut := utf8.DecodeLastRuneInString(written[open:])
+// quoteLengths returns the lengths of the quotes around a value; 0 if it has none, or has more of them inside.
+func quoteLengths(written string) (openLen, closeLen int) {
+	first, openLen := utf8.DecodeRuneInString(written)
+	last, closeLen := utf8.DecodeLastRuneInString(written[openLen:])
 	if !strings.ContainsRune(quotes, first) || !strings.ContainsRune(quotes, last) ||
-		strings.ContainsRune(written[open:len(written)-shut], first) {
+		strings.ContainsRune(written[openLen:len(written)-closeLen], first) {
 		return 0, 0
 	}
 
-	return open, shut
+	return openLen, closeLen
 }
 
 // Escape returns a line of a file with escape sequences for the characters of its value that Punctuation or Suspicious
@@ -221,7 +221,7 @@ func Escape(line string) string {
 
 	at := f.Entries[0].ValueSpan
 	value := escapeSuspicious(strings.ReplaceAll(at.Of(line), "#", `\#`))
-	if open, _ := quotesOf(value); open > 0 {
+	if open, _ := quoteLengths(value); open > 0 {
 		value = `\` + value
 	}
 
@@ -233,7 +233,7 @@ const maxErrors = 10
 
 // Err returns an error with a line for each severe finding; nil if there is none.
 func Err(problems []diag.Problem) error {
-	var severe findings
+	var severe findingsError
 	for _, p := range problems {
 		if p.Level() == diag.Severe {
 			severe = append(severe, p)
@@ -248,16 +248,16 @@ func Err(problems []diag.Problem) error {
 }
 
 // findingsError is the error that Err returns.
-type findings []diag.Problem
+type findingsError []diag.Problem
 
 // Error returns the findings in English, one on each line.
-func (f *findings) Error() string { return f.in(diag.English) }
+func (f *findingsError) Error() string { return f.textIn(diag.English) }
 
 // Words returns the text of the error in a form that can be translated.
-func (f *findings) Words() i18n.Text { return diag.Translatable(f.in) }
+func (f *findingsError) Words() i18n.Text { return diag.Translatable(f.textIn) }
 
 // textIn returns a line for each of the first maxErrors findings, in the given language.
-func (f *findings) in(lang diag.Language) string {
+func (f *findingsError) textIn(lang diag.Language) string {
 	var lines []string
 	for _, p := range (*f)[:min(len(*f), maxErrors)] {
 		line := fmt.Sprintf("%s:%d: %s", p.Place.File, p.Range.Start.Line, p.Message(lang))
@@ -282,8 +282,8 @@ func Message(err error, lang diag.Language) string {
 	text := err.Error()
 	parts := []error{errors.Unwrap(err)}
 	switch e := err.(type) {
-	case *findings:
-		return e.in(lang)
+	case *findingsError:
+		return e.textIn(lang)
 	case interface{ Unwrap() []error }:
 		parts = e.Unwrap()
 	}

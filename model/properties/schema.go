@@ -72,7 +72,7 @@ func (s Schema) Read(name string, f *File) *Values {
 		v.Add(diag.XPropertyEscape, fault.Span, detail(diag.KindValue, fault.Span.Of(f.text)))
 	}
 
-	last := f.last()
+	last := f.lastEntryByKey()
 	var missing *near.Known // built for the first unknown key
 	for _, l := range f.Lines {
 		if l.Kind != Property {
@@ -80,16 +80,16 @@ func (s Schema) Read(name string, f *File) *Values {
 		}
 
 		e := l.Entry
-		k, known := s.find(e.Key)
+		k, known := s.findKey(e.Key)
 		switch winner := last[e.Key]; {
 		case winner.KeySpan != e.KeySpan:
-			if p := v.overridden(l, winner); k.Switch && !strings.EqualFold(e.Value, winner.Value) {
+			if p := v.reportOverridden(l, winner); k.Switch && !strings.EqualFold(e.Value, winner.Value) {
 				p.Set = diag.SetTo(diag.Severe)
 				p.Fixes = nil
 				v.errors[e.Key] = *p
 			}
 		case known:
-			v.Map[e.Key] = s.value(v, k, e)
+			v.Map[e.Key] = s.checkValue(v, k, e)
 			if k.Command {
 				v.suspiciousCommand(e)
 			} else if !v.Wrong(e.Key) {
@@ -97,10 +97,10 @@ func (s Schema) Read(name string, f *File) *Values {
 			}
 		default:
 			if missing == nil {
-				missing = s.missing(last)
+				missing = s.candidateKeys(last)
 			}
 			v.Map[e.Key] = e.Value
-			s.unknown(v, e, missing)
+			s.reportUnknownKey(v, e, missing)
 		}
 	}
 
@@ -137,8 +137,8 @@ func (v *Values) ErrOf(prefixes ...string) error {
 	return Err(problems)
 }
 
-// find returns the key with a name. A fixed name wins over one with a variable part.
-func (s Schema) find(name string) (found Key, known bool) {
+// findKey returns the key with a name. A fixed name wins over one with a variable part.
+func (s Schema) findKey(name string) (found Key, known bool) {
 	for _, k := range s.Keys {
 		prefix, _, open := strings.Cut(k.Name, "<")
 		anyCase := s.AnyCase != "" && strings.HasPrefix(k.Name, s.AnyCase)
@@ -154,7 +154,7 @@ func (s Schema) find(name string) (found Key, known bool) {
 	return found, known
 }
 
-func (s Schema) names() []string {
+func (s Schema) keyNames() []string {
 	names := make([]string, len(s.Keys))
 	for i, k := range s.Keys {
 		names[i] = k.Name
@@ -162,8 +162,8 @@ func (s Schema) names() []string {
 	return names
 }
 
-// value checks the value of a known key, and returns it in the spelling of its type.
-func (s Schema) value(v *Values, k Key, e Entry) string {
+// checkValue checks the value of a known key, and returns it in the spelling of its type.
+func (s Schema) checkValue(v *Values, k Key, e Entry) string {
 	if k.Strict && s.Lenient {
 		s.Lenient = false
 		v.lenient = false
@@ -192,9 +192,9 @@ func (s Schema) value(v *Values, k Key, e Entry) string {
 	var p *diag.Problem
 	switch {
 	case e.Value == "":
-		p = v.ignored(e.KeySpan, e.Key, invalid.Valid)
+		p = v.reportIgnored(e.KeySpan, e.Key, invalid.Valid)
 	case s.Lenient:
-		p = v.ignored(e.ValueSpan, e.Value, invalid.Valid)
+		p = v.reportIgnored(e.ValueSpan, e.Value, invalid.Valid)
 	default:
 		p = v.Refuse(e, invalid.Reason)
 	}
@@ -211,7 +211,7 @@ func (s Schema) value(v *Values, k Key, e Entry) string {
 }
 
 // candidateKeys returns the keys that an unknown key can stand for: the keys that the file does not have, and switches.
-func (s Schema) missing(have map[string]Entry) *near.Known {
+func (s Schema) candidateKeys(have map[string]Entry) *near.Known {
 	var names []string
 	for _, k := range s.Keys {
 		if _, there := have[k.Name]; (!there || k.Switch) && !strings.Contains(k.Name, "<") {
@@ -223,21 +223,21 @@ func (s Schema) missing(have map[string]Entry) *near.Known {
 
 // reportUnknownKey reports a key that is not in the schema, with suggestions, and marks the suggested keys as misspelt.
 // An open schema accepts the key if no similar key exists.
-func (s Schema) unknown(v *Values, e Entry, missing *near.Known) {
-	names, exact := s.meant(e.Key, missing)
+func (s Schema) reportUnknownKey(v *Values, e Entry, missing *near.Known) {
+	names, exact := s.guessKeys(e.Key, missing)
 	var p *diag.Problem
 	switch {
 	case s.Unknown != "":
 		p = v.Add(s.Unknown, e.KeySpan, detail(diag.KindName, e.Key))
 		if len(names) == 0 {
-			v.Note(p, diag.Suggestion(nil, s.names()))
+			v.Note(p, diag.Suggestion(nil, s.keyNames()))
 		}
 	case len(names) > 0 && !s.Lenient:
 		p = v.Add(diag.XPropertyKey, e.KeySpan, detail(diag.KindName, e.Key))
 	case len(names) == 0 && s.Open:
 		return
 	default:
-		p = v.ignored(e.KeySpan, e.Key, s.names())
+		p = v.reportIgnored(e.KeySpan, e.Key, s.keyNames())
 	}
 
 	if exact {
@@ -253,7 +253,7 @@ func (s Schema) unknown(v *Values, e Entry, missing *near.Known) {
 
 // guessKeys returns the keys that an unknown key probably stands for. exact is false if they cannot simply replace it,
 // because a part is missing or because the value may have the opposite meaning, as in disabled = true.
-func (s Schema) meant(key string, missing *near.Known) (names []string, exact bool) {
+func (s Schema) guessKeys(key string, missing *near.Known) (names []string, exact bool) {
 	for _, k := range s.Keys {
 		if strings.EqualFold(k.Name, key) {
 			return []string{k.Name}, true
@@ -262,7 +262,7 @@ func (s Schema) meant(key string, missing *near.Known) (names []string, exact bo
 
 	names = missing.Names(key)
 	if len(names) == 0 {
-		names = s.family(key)
+		names = s.guessParameterizedKey(key)
 	}
 
 	if len(names) > 0 {
@@ -279,8 +279,8 @@ func (s Schema) meant(key string, missing *near.Known) (names []string, exact bo
 	return nil, false
 }
 
-// family returns the most similar key with a variable part: "ec2.ebs-size.data" for "ec2.ebs-sise.data".
-func (s Schema) family(key string) []string {
+// guessParameterizedKey returns the most similar key with a variable part: "ec2.ebs-size.data" for "ec2.ebs-sise.data".
+func (s Schema) guessParameterizedKey(key string) []string {
 	// More than two edits in the fixed part are not a typing mistake.
 	best := ""
 	minimum := 3
@@ -308,8 +308,8 @@ func (s Schema) family(key string) []string {
 	return []string{best}
 }
 
-// ignored reports a word that has no effect.
-func (v *Values) ignored(at source.Span, word string, expected []string) *diag.Problem {
+// reportIgnored reports a word that has no effect.
+func (v *Values) reportIgnored(at source.Span, word string, expected []string) *diag.Problem {
 	details := []diag.Detail{detail(diag.KindUnrecognized, word)}
 	for _, e := range expected {
 		details = append(details, detail(diag.KindExpected, e))

@@ -12,8 +12,8 @@ import (
 var (
 	// foreignComment matches the comments of other languages. The // of a URL follows no blank.
 	foreignComment = regexp.MustCompile(`(?:^|[\s\x{a0};])(//\s.*|/\*.*\*/$)|[\s\x{a0};](//.*)`)
-	// reference matches ${...}, whose content has a syntax of its own.
-	reference = regexp.MustCompile(`\$\{[^}]*\}`)
+	// referencePattern matches ${...}, whose content has a syntax of its own.
+	referencePattern = regexp.MustCompile(`\$\{[^}]*\}`)
 	// escapeSequence matches a backslash with the character that it escapes. A \n before a blank or before a continued
 	// line is matched as a whole, because it is intended.
 	escapeSequence = regexp.MustCompile(`(?s)\\n(?: |\\[\r\n])|\\.`)
@@ -25,7 +25,7 @@ func ForeignComment(value string) int {
 		return -1
 	}
 
-	value = reference.ReplaceAllStringFunc(value, func(s string) string { return strings.Repeat("x", len(s)) })
+	value = referencePattern.ReplaceAllStringFunc(value, func(s string) string { return strings.Repeat("x", len(s)) })
 	if m := foreignComment.FindStringSubmatchIndex(value); m != nil {
 		return max(m[2], m[4])
 	}
@@ -50,22 +50,22 @@ func (r *Report) Suspicious(e Entry) {
 	if at := ForeignComment(written); at >= 0 {
 		warn(at, len(written),
 			diag.Say("the comment is part of it; put it on a line that starts with #, or write \\/ if it is meant"))
-	} else if endsStatement(written) {
+	} else if endsWithOnlySemicolon(written) {
 		p := warn(len(written)-1, len(written),
 			diag.Say("the semicolon is part of it; remove it, or write \\; if it is meant"))
-		p.Fixes = fix(diag.Say("Remove the semicolon"), source.Edit{Place: p.Place})
+		p.Fixes = singleFix(diag.Say("Remove the semicolon"), source.Edit{Place: p.Place})
 	}
 
 	// The value is trimmed, so an escape sequence at its end is outside of its span.
-	whole := e.rest.Of(r.File.text)
-	invalid := func(f Fault) bool { return e.rest.Start <= f.Span.Start && f.Span.Start < e.rest.End }
+	whole := e.rawValue.Of(r.File.text)
+	invalid := func(f Fault) bool { return e.rawValue.Start <= f.Span.Start && f.Span.Start < e.rawValue.End }
 	if hasPathBackslash(whole) && !slices.ContainsFunc(r.File.Faults, invalid) {
-		start = e.rest.Start
+		start = e.rawValue.Start
 		p := warn(0, len(whole), diag.Say(
 			"a backslash starts an escape sequence; write \\\\ for a backslash, \\u0009 for a tab, \\u000a for a line break"))
 		if !strings.ContainsAny(whole, "\r\n") && !strings.Contains(whole[1:], `\\`) {
 			doubled := source.Edit{Place: p.Place, With: strings.ReplaceAll(whole, `\`, `\\`)}
-			p.Fixes = fix(diag.Say("Double the backslashes"), doubled)
+			p.Fixes = singleFix(diag.Say("Double the backslashes"), doubled)
 		}
 	}
 }
@@ -73,8 +73,8 @@ func (r *Report) Suspicious(e Entry) {
 // suspiciousCommand warns of what a properties file does to a shell command: it removes single backslashes, and keeps
 // quotes around the whole value.
 func (r *Report) suspiciousCommand(e Entry) {
-	written := e.rest.Of(r.File.text)
-	start := e.rest.Start
+	written := e.rawValue.Of(r.File.text)
+	start := e.rawValue.Start
 	for at := 0; at < len(written)-1; at++ {
 		if written[at] != '\\' {
 			continue
@@ -85,18 +85,19 @@ func (r *Report) suspiciousCommand(e Entry) {
 			p := r.Add(diag.XSuspiciousValue, source.Span{Start: start + at - 1, End: start + at},
 				detail(diag.KindName, e.Key))
 			p.Reason = diag.Say("the shell does not get this backslash; write \\\\ for one")
-			p.Fixes = fix(diag.Say("Double the backslashes"), source.Edit{Place: p.Place, With: `\\`})
+			p.Fixes = singleFix(diag.Say("Double the backslashes"), source.Edit{Place: p.Place, With: `\\`})
 		}
 	}
 
 	value := e.ValueSpan.Of(r.File.text)
-	if open, _ := quotesOf(value); open > 0 && strings.Contains(value, " ") && commentIn(value) < 0 {
+	if open, _ := quoteLengths(value); open > 0 && strings.Contains(value, " ") && commentOffset(value) < 0 {
 		r.Punctuation(e, false)
 	}
 }
 
-// endsStatement reports whether a value ends with its only semicolon. With several, it is a list such as a=1;b=2;.
-func endsStatement(written string) bool {
+// endsWithOnlySemicolon reports whether a value ends with its only semicolon. With several, it is a list such as
+// a=1;b=2;.
+func endsWithOnlySemicolon(written string) bool {
 	rest, ends := strings.CutSuffix(written, ";")
 	return ends && !strings.Contains(rest, ";") && danglingBackslash(rest) == ""
 }
@@ -132,7 +133,7 @@ func escapeSuspicious(written string) string {
 		written = written[:at] + `\` + written[at:]
 	}
 
-	if endsStatement(written) {
+	if endsWithOnlySemicolon(written) {
 		written = written[:len(written)-1] + `\;`
 	}
 

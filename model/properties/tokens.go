@@ -14,13 +14,13 @@ func (f *File) Tokens() []syntax.Token {
 	for _, l := range f.Lines {
 		switch l.Kind {
 		case Comment:
-			c.Paint(trimmed(f.text, l.Span), syntax.ClassComment)
+			c.Paint(trimSpan(f.text, l.Span), syntax.ClassComment)
 		case Property:
 			c.Paint(l.Entry.KeySpan, syntax.ClassProperty)
 			c.Paint(l.Entry.Separator, syntax.ClassPunct)
 			c.Paint(l.Entry.ValueSpan, syntax.ClassValue)
 			f.paintContinuations(c, l.Entry.KeySpan)
-			f.paintContinuations(c, l.Entry.rest)
+			f.paintContinuations(c, l.Entry.rawValue)
 		}
 	}
 
@@ -48,8 +48,8 @@ func (f *File) paintContinuations(c *tint.Canvas, s source.Span) {
 	}
 }
 
-// trimmed returns a span without the blanks and line ends at both of its ends.
-func trimmed(text string, s source.Span) source.Span {
+// trimSpan returns a span without the blanks and line ends at both of its ends.
+func trimSpan(text string, s source.Span) source.Span {
 	whole := s.Of(text)
 	s.Start += len(whole) - len(strings.TrimLeft(whole, " \t\f\r\n"))
 	s.End -= len(whole) - len(strings.TrimRight(whole, " \t\f\r\n"))

@@ -45,7 +45,7 @@ func Bool(value string) (string, *Invalid) {
 func Amount(value string) (string, *Invalid) {
 	switch n, err := scalar.Number(value); {
 	case err != nil:
-		return "", &Invalid{Reason: reason(err)}
+		return "", &Invalid{Reason: scalarReason(err)}
 	case n < 0:
 		return "", &Invalid{Reason: diag.Say("it cannot be negative")}
 	}
@@ -53,38 +53,38 @@ func Amount(value string) (string, *Invalid) {
 }
 
 // Integer returns the type of whole numbers from minimum to maximum.
-func Integer(minimum, limit int) Type {
+func Integer(minimum, maximum int) Type {
 	return func(value string) (string, *Invalid) {
 		n, err := strconv.Atoi(value)
-		if err == nil && n >= minimum && n <= limit {
+		if err == nil && n >= minimum && n <= maximum {
 			return value, nil
 		}
 
 		switch _, err := scalar.Number(value); {
-		case err != nil && cause(err) != scalar.NotNumber:
-			return "", &Invalid{Reason: reason(err)}
+		case err != nil && scalarCause(err) != scalar.NotNumber:
+			return "", &Invalid{Reason: scalarReason(err)}
 		case minimum == math.MinInt:
 			return "", &Invalid{Reason: diag.Say("write a whole number")}
-		case limit == math.MaxInt:
+		case maximum == math.MaxInt:
 			return "", &Invalid{Reason: diag.Say("write a whole number of at least %s", strconv.Itoa(minimum))}
 		}
 
 		return "", &Invalid{
-			Reason: diag.Say("write a whole number from %s to %s", strconv.Itoa(minimum), strconv.Itoa(limit)),
+			Reason: diag.Say("write a whole number from %s to %s", strconv.Itoa(minimum), strconv.Itoa(maximum)),
 		}
 	}
 }
 
 // Duration returns the type of durations from minimum to maximum. parse is scalar.Duration or scalar.Seconds.
-func Duration(parse func(string) (time.Duration, error), minimum, limit time.Duration, examples ...string) Type {
+func Duration(parse func(string) (time.Duration, error), minimum, maximum time.Duration, examples ...string) Type {
 	return func(value string) (string, *Invalid) {
 		switch d, err := parse(value); {
 		case err != nil:
-			return "", &Invalid{reason(err), examples}
+			return "", &Invalid{scalarReason(err), examples}
 		case d < minimum:
 			return "", &Invalid{diag.Say("the shortest duration is %s", minimum.String()), examples}
-		case d > limit:
-			return "", &Invalid{diag.Say("the longest duration is %s", limit.String()), examples}
+		case d > maximum:
+			return "", &Invalid{diag.Say("the longest duration is %s", maximum.String()), examples}
 		}
 
 		return value, nil
@@ -130,16 +130,16 @@ func Word(value string) (string, *Invalid) {
 	return value, nil
 }
 
-func cause(err error) scalar.Cause {
+func scalarCause(err error) scalar.Cause {
 	if e := (*scalar.Error)(nil); errors.As(err, &e) {
 		return e.Cause
 	}
 	return 0
 }
 
-// reason returns the cause of an error of scalar as a phrase, which has a translation.
-func reason(err error) diag.Phrase {
-	switch cause(err) {
+// scalarReason returns the cause of an error of scalar as a phrase, which has a translation.
+func scalarReason(err error) diag.Phrase {
+	switch scalarCause(err) {
 	case scalar.Quoted:
 		return diag.Say("remove the quotes")
 	case scalar.Comment:
