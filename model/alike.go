@@ -1,7 +1,7 @@
 package model
 
-// names identifies the names of a graph. Two graphs that share the pointer have the same types, references, imports,
-// exported names and installers. Values and places may differ.
+// namesToken identifies the set of names of a graph by its address. Two graphs that share the pointer have the same
+// types, references, imports, exported names and installers. Values and places may differ.
 type names struct{ _ byte }
 
 // Alike reports whether two graphs have the same types, references, imports, installers and exported names. It knows

@@ -61,11 +61,16 @@ func (g *Graph) Exported(i Import) bool {
 	return f != none && slices.ContainsFunc(g.members[f], func(m int32) bool { return Answered(g.exports[m], i) })
 }
 
-// open is an import that a check must report.
+// faultyImport is an import that a check must report, because no component exports it or because its own component
+// does.
 type open struct {
-	owner int32 // rank of the component
-	at    int   // position in its Imports
-	self  bool  // mandatory, and exported by its own component (MOD-142); otherwise no component exports it
+	// owner is the rank of the importing component.
+	owner int32
+	// index is the position of the import among the imports of the component.
+	at int
+	// isSelfImport is true if the import is mandatory and its own component exports it (MOD-142). Otherwise no
+	// component exports it.
+	self bool
 }
 
 func (g *Graph) findOpen() (list []open) {
@@ -75,6 +80,7 @@ func (g *Graph) findOpen() (list []open) {
 	return list
 }
 
+// appendFaultyImports appends the faulty imports of the component with rank r to list.
 func (g *Graph) addOpen(list []open, r int32) []open {
 	for k, i := range g.imports[r] {
 		if i.External {
@@ -91,8 +97,8 @@ func (g *Graph) addOpen(list []open, r int32) []open {
 	return list
 }
 
-// reopen is findOpen for an updated graph: only the touched components are searched again. now holds the new ranks of
-// components, nil if ranks did not change.
+// updateFaultyImports is like findFaultyImports for an updated graph, but searches only the touched components again.
+// newRanks holds the new rank of each previous component, or is nil if the ranks have not changed.
 func (g *Graph) reopen(before []open, now []int32) (list []open) {
 	for _, o := range before {
 		if now != nil {
@@ -125,6 +131,7 @@ func (g *Graph) Unresolved() []Asking { return g.asking(false) }
 // SelfImports returns the mandatory imports that the component itself exports, sorted by component (MOD-142).
 func (g *Graph) SelfImports() []Asking { return g.asking(true) }
 
+// listFaultyImports returns the self-imports if self is true, and the unresolved imports otherwise.
 func (g *Graph) asking(self bool) (out []Asking) {
 	for _, o := range g.open.get() {
 		if o.self == self {

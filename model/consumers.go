@@ -11,7 +11,8 @@ import (
 // the overrides, because it sets a variable if the component exports one of that name.
 const ForProperty = "for"
 
-// ForOverride returns the property "for" of an instance; nil if it has none, or if that sets a variable.
+// ForOverride returns the property "for" of an instance. It returns nil if the instance has no such property, or if the
+// property sets a variable.
 func ForOverride(g *Graph, i *Instance) *Override {
 	for k := len(i.Overrides) - 1; k >= 0; k-- {
 		if o := &i.Overrides[k]; o.Name == ForProperty {
@@ -39,7 +40,7 @@ func ForTypes(value string) (types []Ref) {
 	return types
 }
 
-// Consumers returns the types that may import from an instance, sorted; nil if all may.
+// Consumers returns the sorted types that may import from an instance, or nil if all types may.
 func Consumers(g *Graph, i *Instance) (types []string) {
 	if o := ForOverride(g, i); o != nil {
 		for _, t := range ForTypes(o.Value) {
@@ -56,8 +57,8 @@ func MayImport(g *Graph, component string, from *Instance) bool {
 	return g.Admits(Consumers(g, from), component)
 }
 
-// Admits reports whether a component is among some consumers: it is one of them, extends one, or has one as a facet. An
-// empty list admits all.
+// Admits reports whether a list of consumer types includes a component, because the component is one of them, extends
+// one, or has one as a facet. An empty list admits all components.
 func (g *Graph) Admits(consumers []string, component string) bool {
 	if len(consumers) == 0 {
 		return true
@@ -71,8 +72,8 @@ func (g *Graph) Admits(consumers []string, component string) bool {
 	})
 }
 
-// StandInMark among the consumers of an instance marks a stand-in for a service that exists elsewhere (MOD-119). It is
-// no valid name, so files cannot contain it.
+// StandInMark appears among the consumers of an instance that stands in for a service that exists elsewhere (MOD-119).
+// It is not a valid name, so files cannot contain it.
 const StandInMark = "(own machine)"
 
 // IsStandIn reports whether an instance stands for a service that exists elsewhere. Its variable ip keeps its value.
@@ -82,8 +83,9 @@ func IsStandIn(i *Instance) bool {
 	})
 }
 
-// Reaches reports whether an exporter with some consumers may serve the place of an importer. A stand-in serves only
-// its own root, because each root has one.
+// Reaches reports whether the location of an exporter allows it to serve an importer. exporter and importer are
+// instance paths, and consumers is the exporter's list of consumers. A stand-in serves only its own root instance,
+// because each root has its own stand-in.
 func Reaches(consumers []string, exporter, importer string) bool {
 	return !slices.Contains(consumers, StandInMark) || strings.HasPrefix(importer, Parent(exporter)+"/")
 }

@@ -32,7 +32,8 @@ func (g *Graph) extendsItself(r int32) bool {
 	return g.super[supers[len(supers)-1]] == r
 }
 
-// findCycles computes the value of cycles: shortest cycles, by rank. They depend on the relations alone.
+// findCycles returns the shortest containment cycles, as lists of ranks. It computes the value of Graph.cycles, which
+// depends only on the relations.
 func (g *Graph) findCycles() (ways [][]int32) {
 	for _, i := range g.inCycles() {
 		ways = append(ways, g.wayBack(i))
@@ -43,8 +44,8 @@ func (g *Graph) findCycles() (ways [][]int32) {
 // manyTouched is the number of touched components above which it is cheaper to check all components.
 const manyTouched = 100
 
-// newCycles is findCycles for a graph that was updated from one without cycles. A new cycle must pass through a
-// component whose children changed.
+// findNewCycles is like findCycles, for a graph that was updated from a graph without cycles. A new cycle must pass
+// through a component whose children changed.
 func (g *Graph) newCycles() [][]int32 {
 	count := 0
 	for _, is := range g.touched {
@@ -153,6 +154,8 @@ func shortestWay(next [][]int32, start int32) []int32 {
 	return nil
 }
 
+// reconstructCycle returns the cycle that leads from start to last and back to start. from holds the predecessor of
+// each node.
 func trail(from []int32, start, last int32) []int32 {
 	path := []int32{start}
 	for i := last; i != start; i = from[i] {
@@ -181,6 +184,7 @@ func stronglyConnected(next [][]int32) [][]int32 {
 	return t.groups
 }
 
+// tarjan holds the state of Tarjan's algorithm for strongly connected components, with an explicit call stack.
 type tarjan struct {
 	next       [][]int32
 	order, low []int32
@@ -194,6 +198,7 @@ type tarjan struct {
 // call is a node being visited, with the edge to follow next.
 type call struct{ node, edge int32 }
 
+// enter starts the visit of a node.
 func (t *tarjan) enter(i int32) {
 	t.count++
 	t.order[i] = t.count
@@ -222,6 +227,7 @@ func (t *tarjan) step() {
 	}
 }
 
+// leave finishes the visit of a node. If the node is the root of a strongly connected component, it records that group.
 func (t *tarjan) leave(i int32) {
 	t.calls = t.calls[:len(t.calls)-1]
 	if len(t.calls) > 0 {

@@ -9,7 +9,7 @@ import (
 type Deadlock struct {
 	// Members are sorted by name.
 	Members []*Component
-	// Chain leads from the first member back to it; each one waits for the next.
+	// Chain leads from the first member back to the first member. Each component in it waits for the next.
 	Chain []*Component
 	// Waits are the mandatory imports that only members of the group export, sorted by component.
 	Waits []Asking
@@ -52,25 +52,36 @@ func (g *Graph) Deadlocks(counts []int32) []Deadlock {
 
 // The states of a component during the search.
 const (
-	absent   uint8 = iota // has no instance
-	waits                 // a condition is not met
-	hopeless              // no component exports what it needs; another finding reports that
+	// stateAbsent means that the component has no instance.
+	absent uint8 = iota
+	// stateWaiting means that a start condition of the component is not met.
+	waits
+	// stateHopeless means that no component exports what the component needs, which another finding reports.
+	hopeless
 	started
 )
 
-// starts searches for the components that can start.
+// startSearch finds the components that can start. Its slices are indexed by component rank or by type number (see
+// typeNumber).
 type starts struct {
 	*Graph
-	state     []uint8
-	missing   []int32 // number of conditions that are not met yet
-	held      []bool  // by rank: a component that can contain it can start
-	needs     rows    // by rank: the types whose variables it needs
-	waiting   rows    // by type: the components that need its variables
-	published []bool  // by type
+	state []uint8
+	// unmetConditions holds, by rank, the number of conditions that are not met yet.
+	missing []int32
+	// hasStartedParent is true, by rank, if a component that can contain the component can start.
+	held []bool
+	// needs holds, by rank, the types whose variables the component needs.
+	needs rows
+	// waiting holds, by type, the components that need the variables of the type.
+	waiting rows
+	// published is indexed by type.
+	published []bool
 	followed  map[*int32]bool
 	ready     []int32
 }
 
+// startAll starts every component that can start until no more can, and returns the final state of the search. counts
+// is as for Deadlocks.
 func (g *Graph) startAll(counts []int32) *starts {
 	n := len(g.sorted)
 	types := len(g.sorted) + len(g.sortedF)
@@ -154,6 +165,8 @@ func (s *starts) publish(r int32) {
 	}
 }
 
+// publishType marks type t as published if the started component r exports its variables, and meets one condition of
+// each component that waits for t.
 func (s *starts) answer(r, t int32) {
 	if s.published[t] || len(s.waiting[t]) == 0 || !s.publishes(r, t) {
 		return
@@ -181,7 +194,8 @@ func (s *starts) publishes(r, t int32) bool {
 	return len(s.exports[t]) > 0
 }
 
-// hold marks the components that a component can contain. Rows that components share are followed once.
+// releaseChildren records that the components which r can contain have a parent that can start. Rows that components
+// share are followed once.
 func (s *starts) hold(r int32) {
 	row := s.children[r]
 	if len(row) == 0 || s.followed[&row[0]] {
@@ -230,6 +244,8 @@ func (s *starts) waitGraph() [][]int32 {
 	return next
 }
 
+// describeDeadlock returns the Deadlock for a group of components that wait for each other. next is the result of
+// waitGraph.
 func (s *starts) describe(group []int32, next [][]int32) Deadlock {
 	d := Deadlock{Members: s.componentsOf(rows{group}, 0), Chain: s.componentsOf(rows{shortestWay(next, group[0])}, 0)}
 	for _, r := range group {

@@ -14,8 +14,8 @@ type Env string
 const (
 	// EnvInterpolated begins the name of a secret that the recipe of an image uses as ${NAME}.
 	EnvInterpolated = "ROBOCONF_SECRET_"
-	// EnvEncoded begins the name of a variable whose value is NAME=VALUE in Base64. Agents mask what they get for a
-	// reference, so a sealed value that is no secret is sent in a form that no output has.
+	// EnvEncoded begins the name of a variable whose value is NAME=VALUE in Base64. Agents mask the value of each
+	// reference in their output, so a sealed value that is not a secret is sent in a form that never appears in output.
 	EnvEncoded = "ROBOCONF_BASE64_"
 )
 
@@ -24,7 +24,7 @@ var (
 	envUnescaper = strings.NewReplacer("%25", "%", "%0A", "\n", "%24", "$")
 )
 
-// NewEnv returns the Env with some values. Their references to stored and sealed secrets count as such.
+// NewEnv returns an Env with the given values. References to stored and sealed secrets in the values remain references.
 func NewEnv(values map[string]string) Env {
 	var b strings.Builder
 	for _, name := range slices.Sorted(maps.Keys(values)) {
@@ -62,7 +62,8 @@ func (e Env) WithSecrets(value func(SecretRef) string) Env {
 	return Env(replaceSecretRefs(string(e), value, envEscaper.Replace))
 }
 
-// Changed returns the names, as the user wrote them, that have another value in next or are in only one; sorted.
+// Changed returns the sorted names, as the user wrote them, that have a different value in next or exist in only one of
+// e and next.
 func (e Env) Changed(next Env) (names []string) {
 	count := map[string]int{}
 	for line := range strings.Lines(string(e + next)) {
@@ -79,7 +80,8 @@ func (e Env) Changed(next Env) (names []string) {
 	return slices.Compact(names)
 }
 
-// secretUses returns the references for an instance. No import matches the prefix of their variables.
+// secretUses returns the references to secrets in the Env, as uses by the instance at path. No import matches the
+// prefix of their variables.
 func (e Env) secretUses(path string) (uses []SecretUse) {
 	for line := range strings.Lines(string(e)) {
 		name, value, _ := strings.Cut(strings.TrimSuffix(line, "\n"), "=")

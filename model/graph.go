@@ -9,52 +9,66 @@ import (
 // Graph is the set of types of an application, with all consequences of inheritance, facets and containment computed
 // once. It is immutable: callers must not change what its methods return.
 //
-// Internally a type is its rank in alphabetical order, so sorted sets are sorted numbers.
+// Internally a type is identified by its rank, which is its index in the alphabetical list of components or of facets.
+// A sorted set of types is therefore a sorted list of numbers.
 type Graph struct {
-	components []*Component // in declaration order, each name once
+	// components are in declaration order, with each name once.
+	components []*Component
 	facets     []*Facet
-	rank       ranks // of components
+	rank       ranks
 	facetRank  ranks
-	sorted     []*Component // by rank
-	sortedF    []*Facet
-	rankAt     []int32 // rank of each of components
-	facetAt    []int32 // rank of each of facets
-	declared   int     // number of declared types, including repeated names
+	// sorted holds the components by rank.
+	sorted  []*Component
+	sortedF []*Facet
+	// rankAt holds the rank of each element of components.
+	rankAt []int32
+	// facetRankAt holds the rank of each element of facets.
+	facetAt []int32
+	// declaredCount is the number of declared types, including repeated names.
+	declared int
 
-	super       []int32 // direct super component, or none
-	supers      rows
-	subs        rows
-	ownFacets   rows // facets listed by each component, in order
-	ownFacetsF  rows // facets extended by each facet, in order
+	// super holds the rank of the direct super component of each component, or noRank.
+	super  []int32
+	supers rows
+	subs   rows
+	// ownFacets holds the facets that each component lists, in order.
+	ownFacets rows
+	// extendedFacets holds the facets that each facet extends, in order.
+	ownFacetsF  rows
 	superFacets rows
 	facetsOf    rows
 	members     rows
 	children    rows // MOD-40
-	ancestors   rows // inverse of children, MOD-41
-	roots       []int32
+	// ancestors is the inverse of children (MOD-41).
+	ancestors rows
+	roots     []int32
 
 	installer    []string
 	exports      [][]Variable
 	facetExports [][]Variable
 	imports      [][]Import
 
-	unknown  []missing
-	names    *names            // see Alike
-	policies map[string]Policy // by component; without those equal to the default
+	unknown []missing
+	names   *names // see Alike
+	// policies holds the policies by component, except for those equal to the default.
+	policies map[string]Policy
 
-	// Computed on first use, because only checks need them. Graphs for which the result is the same share it.
+	// These values are computed on first use, because only checks need them. Graphs that have the same result share it.
 	cycles *lazy[[][]int32]
 	open   *lazy[[]open]
 	asked  *lazy[[][]string]
 
-	history // how this graph was updated from an earlier one
+	// history records how this graph was updated from a previous graph.
+	history
 }
 
-// missing is an unknown reference: its owner by rank, its position in the property.
+// unknownRef is a reference to a type that does not exist. It is identified by the rank of its owner and its index in
+// the property.
 type missing struct {
-	owner  int32
-	facet  bool // the owner is a facet
-	child  bool // the property is children; otherwise what the owner extends, or its facets
+	owner int32
+	facet bool
+	// inChildren is true if the reference is in the property children. Otherwise it is in extends or facets.
+	child  bool
 	at     int
 	wanted Want
 }
@@ -64,15 +78,20 @@ type Want uint8
 
 // The kinds of references (MOD-37).
 const (
-	WantType      Want = iota // children: a component or a facet
-	WantComponent             // extends of a component
-	WantFacet                 // facets, and extends of a facet
+	// WantType is a component or a facet, as in the property children.
+	WantType Want = iota
+	// WantComponent is a component, as in the property extends of a component.
+	WantComponent
+	// WantFacet is a facet, as in the property facets, or in the property extends of a facet.
+	WantFacet
 )
 
 // Unknown is a reference that designates no type of the graph.
 type Unknown struct {
-	Owner  string // the type that contains the reference
-	Origin Origin // of the owner
+	// Owner is the type that contains the reference.
+	Owner string
+	// Origin is the origin of the owner.
+	Origin Origin
 	Ref    Ref
 	Wanted Want
 }
@@ -80,7 +99,7 @@ type Unknown struct {
 // none is the rank of a missing type.
 const none = int32(-1)
 
-// rows is a relation: for each rank, the ranks it is related to. Rows may share memory.
+// rows is a relation between types. For each rank, it has a row with the related ranks. Rows may share memory.
 type rows [][]int32
 
 // NewGraph computes a graph. If several declarations have one name, the first counts (MOD-36). Unknown names are
@@ -158,7 +177,7 @@ func (g *Graph) describe(m missing) Unknown {
 	return Unknown{c.Name, c.Origin, c.Facets[m.at], m.wanted}
 }
 
-// Component finds a component by name; nil when there is none.
+// Component returns the component with a name, or nil if there is none.
 func (g *Graph) Component(name string) *Component {
 	if i := g.rank.get(name); i != none {
 		return g.sorted[i]
@@ -166,7 +185,7 @@ func (g *Graph) Component(name string) *Component {
 	return nil
 }
 
-// Facet finds a facet by name; nil when there is none.
+// Facet returns the facet with a name, or nil if there is none.
 func (g *Graph) Facet(name string) *Facet {
 	if i := g.facetRank.get(name); i != none {
 		return g.sortedF[i]
@@ -183,7 +202,7 @@ func (g *Graph) Supers(c *Component) []*Component { return g.componentsOf(g.supe
 // Subs returns the components that extend c, directly or not, sorted by name.
 func (g *Graph) Subs(c *Component) []*Component { return g.componentsOf(g.subs, g.of(c)) }
 
-// FacetsOf returns the facets of c and of its supers, with the facets they extend, sorted by name.
+// FacetsOf returns the facets of c and of its super components, with the facets they extend, sorted by name.
 func (g *Graph) FacetsOf(c *Component) []*Facet { return g.facetsAt(g.facetsOf, g.of(c)) }
 
 // SuperFacets returns the facets that f extends, directly or not, sorted by name; it includes f only in a cycle.
@@ -294,7 +313,8 @@ func (g *Graph) ofFacet(f *Facet) int32 {
 	return g.facetRank.get(f.Name)
 }
 
-// componentsOf copies a row, because callers must not share memory with the graph.
+// componentsOf returns the components in row i of a relation. The result is a copy, because callers must not share
+// memory with the graph.
 func (g *Graph) componentsOf(r rows, i int32) []*Component {
 	if i == none || len(r[i]) == 0 {
 		return nil
@@ -308,6 +328,7 @@ func (g *Graph) componentsOf(r rows, i int32) []*Component {
 	return out
 }
 
+// facetsAt returns the facets in row i of a relation.
 func (g *Graph) facetsAt(r rows, i int32) []*Facet {
 	if i == none || len(r[i]) == 0 {
 		return nil

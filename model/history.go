@@ -7,17 +7,18 @@ type identity struct{ _ byte }
 
 // history records how a graph was updated from an earlier one.
 type history struct {
-	id   *identity
-	from *identity // of the graph that this one was computed from; nil when there was none
-	// touched are the types whose findings may differ from those of the earlier graph, as sets by rank; nil if there
-	// are none.
+	id *identity
+	// previousID identifies the graph that this graph was computed from. It is nil if there was none.
+	from *identity
+	// touched and touchedFacets mark, by rank, the touched types: the components and facets whose findings may differ
+	// from their findings in the previous graph. They are nil if there are none.
 	touched, touchedF []bool
 	renamed           bool
 }
 
-// Difference lists what changed since an earlier graph. A type that is not in it has the same content, though its
-// position may differ. The same holds for its ancestors, its descendants, its parents and its children, and the same
-// variables are imported from it.
+// Difference lists what changed since an earlier graph. A type that is not listed has the same content, though its
+// position may differ. Its ancestors, descendants, parents and children are unchanged too, and the same variables are
+// imported from it.
 type Difference struct {
 	Components []*Component // sorted by name
 	Facets     []*Facet
@@ -54,8 +55,8 @@ func (g *Graph) Since(old *Graph) (d Difference, known bool) {
 	return d, true
 }
 
-// touch adds to the changed types all types whose findings may change too. It returns the names of the types from which
-// other variables are now imported.
+// markTouched marks the changed types as touched, and all types whose findings may change with them. It returns the
+// names of the types from which different variables are now imported.
 func (g *Graph) touch(old *Graph, changed, changedF []int32, done, doneF []bool) (asked map[string]bool) {
 	g.touched = negated(done)
 	g.touchedF = negated(doneF)
@@ -76,7 +77,7 @@ func (g *Graph) touch(old *Graph, changed, changedF []int32, done, doneF []bool)
 		others = others || !slices.EqualFunc(old.sortedF[f].Exports, g.sortedF[f].Exports, sameName)
 	}
 
-	said := make(map[string]bool) // types whose variables were renamed, added or removed
+	said := make(map[string]bool) // These are the types whose variables were renamed, added or removed.
 	for r, is := range g.touched {
 		if is && others {
 			g.addTypes(said, int32(r))
@@ -109,7 +110,8 @@ func (g *Graph) addTypes(names map[string]bool, r int32) {
 	}
 }
 
-// touchAskers adds the components that import from the named types, because their recipes use those variables.
+// touchImporters marks the components that import from the named types as touched, because their recipes use those
+// variables.
 func (g *Graph) touchAskers(names map[string]bool) {
 	if len(names) == 0 {
 		return
@@ -134,7 +136,7 @@ func negated(list []bool) []bool {
 	return out
 }
 
-// touchAsked adds the types whose variables are exported with one of the prefixes.
+// touchExporters marks the types whose variables are exported with one of the prefixes as touched.
 func (g *Graph) touchAsked(prefixes map[string]bool) {
 	for name := range prefixes { // the order does not matter, because the result is a set
 		if r := g.rank.get(name); r != none {
@@ -148,6 +150,7 @@ func (g *Graph) touchAsked(prefixes map[string]bool) {
 	}
 }
 
+// touchAll marks two lists of components and a list of facets as touched.
 func (g *Graph) touchAll(components, more, facets []int32) {
 	for _, r := range components {
 		g.touched[r] = true
@@ -162,8 +165,8 @@ func (g *Graph) touchAll(components, more, facets []int32) {
 	}
 }
 
-// touchAround adds the types from which touched components inherit: whether their exports are used depends on the
-// components that inherit them.
+// touchSupers marks the types that touched components inherit from as touched, because whether their exports are used
+// depends on the components that inherit them.
 func (g *Graph) touchAround() {
 	for r, is := range slices.Clone(g.touched) {
 		if is {

@@ -104,8 +104,8 @@ func EffectiveExports(g *Graph, path string, i *Instance, address string) []Vari
 	return out
 }
 
-// WithAddress returns a copy of exports in which those named ip, and the references to them that ResolvedExports has
-// left, have an address, unless that is "".
+// WithAddress returns a copy of exports in which the variables named ip, and the references to them that
+// ResolvedExports has left, are set to address. An empty address sets nothing.
 func WithAddress(exports []Variable, address string) []Variable {
 	out := slices.Clone(exports)
 
@@ -124,14 +124,15 @@ func WithAddress(exports []Variable, address string) []Variable {
 	return out
 }
 
-// IsAddress reports whether the address of the machine replaces the value of a variable: its local name is ip. A
-// variable that belongs to the instance only has no prefix.
+// IsAddress reports whether the address of the machine replaces the value of a variable, which is the case if its local
+// name is ip. A variable that belongs only to the instance has no prefix.
 func IsAddress(full string) bool {
 	_, local := SplitName(full)
 	return strings.EqualFold(local, "ip") || strings.EqualFold(full, "ip")
 }
 
-// override applies the values of an instance: local names first, so that full names win (MOD-112).
+// applyOverrides applies the values of an instance to its exports. Local names are applied first, so that full names
+// win (MOD-112).
 func override(exports []Variable, list []Override) []Variable {
 	declared := len(exports)
 	for _, o := range list {
@@ -157,7 +158,8 @@ func override(exports []Variable, list []Override) []Variable {
 	return exports
 }
 
-// setOwn adds a variable without prefix, which only the instance has. The last of equal names counts.
+// setInstanceVariable adds a variable without prefix, which only the instance has. If a name is repeated, the last
+// value wins.
 func setOwn(exports []Variable, declared int, o Override) []Variable {
 	for k := declared; k < len(exports); k++ {
 		if exports[k].Name == o.Name {
@@ -170,8 +172,10 @@ func setOwn(exports []Variable, declared int, o Override) []Variable {
 
 // Match describes which exports an override changes (MOD-110).
 type Match struct {
-	Full  int   // index of the export with exactly that full name, -1 if there is none
-	Local []int // otherwise, the indices of the exports with that local name
+	// Full is the index of the export with exactly that full name, or -1 if there is none.
+	Full int
+	// Local holds the indices of the exports with that local name, if no full name matches.
+	Local []int
 }
 
 // Overridden finds the exports that an override called name changes.
@@ -220,7 +224,7 @@ func MetaVariables(path, component string) []string {
 	}
 }
 
-// clean replaces every character other than an ASCII letter, digit or underscore.
+// sanitizeName replaces every character other than an ASCII letter, digit or underscore.
 func clean(s string) string {
 	return strings.Map(func(r rune) rune {
 		if r == '_' || ('0' <= r && r <= '9') || ('a' <= r && r <= 'z') || ('A' <= r && r <= 'Z') {

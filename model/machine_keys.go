@@ -14,21 +14,22 @@ const (
 // component (package build), together with DockerImage, DockerPorts, DockerVolumes and those of options and variables.
 const (
 	DockerImage = "docker.image"
-	// DockerImageID is the id that DockerImage had then. Only such machines have it.
+	// DockerImageID is the id that DockerImage had when the plan was made. Only machines that run the image of a
+	// component have it.
 	DockerImageID = "docker.image-id"
 	// DockerMountPrefix is followed by a folder of the machine. The value is an item of the key volumes: a named volume
 	// that machines share, or an absolute path of the host.
 	DockerMountPrefix = "docker.mount."
-	// DockerReads has a line for each file outside of the project that the build or the program got, and for the host
-	// network.
+	// DockerReads has a line for each file outside the project that the build or the program was given, and a line for
+	// the host network.
 	DockerReads       = "docker.reads"
 	DockerHostname    = "docker.hostname"
 	DockerAliases     = "docker.aliases"
 	DockerLabelPrefix = "docker.label."
 	DockerPlatform    = "docker.platform"
-	// DockerTrial is true for a temporary copy that only shows whether a new version works, and gets no requests.
+	// DockerTrial is true for a temporary replica that only shows whether a new version works, and gets no requests.
 	DockerTrial = DockerLabelPrefix + "rbc.trial"
-	// DockerSnapshots lists the folders of which such a copy gets a snapshot instead of the volume, separated by
+	// DockerSnapshots lists the folders for which such a replica gets a snapshot instead of the volume, separated by
 	// colons.
 	DockerSnapshots = DockerLabelPrefix + "rbc.snapshots"
 )
@@ -47,8 +48,9 @@ func DockerName(key string) string {
 	return key
 }
 
-// WithDockerNames returns properties with the DockerName of each key; the same map if that changes nothing. Stored
-// deployments have these names, so properties are compared in this form. Of two names, the neutral one counts.
+// WithDockerNames returns the properties with each key replaced by its DockerName. If nothing changes, it returns the
+// same map. Stored deployments have these names, so properties are compared in this form. If a key is present under
+// both names, the value of the name with "machine." wins.
 func WithDockerNames(properties map[string]string) map[string]string {
 	for _, names := range neutralNames {
 		if value, ok := properties[names.neutral]; ok {

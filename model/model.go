@@ -5,11 +5,13 @@ package model
 
 import "github.com/roboconf/workbench/model/source"
 
-// Origin is the position of a declaration. Its spans, and those of each Ref, Variable, Import or Override of the
+// Origin is the position of a declaration. Its spans, and the spans of each Ref, Variable, Import or Override of the
 // declaration, are relative to Base, so the declaration can be reused when the text before it changes.
 type Origin struct {
-	File string // relative to the application's folder, with slashes; "" for a declaration that is not in a file
-	Base int    // offset of the chunk of text that declares it
+	// File is relative to the application's folder, with slashes. It is "" for a declaration that is not in a file.
+	File string
+	// Base is the offset of the chunk of text that holds the declaration.
+	Base int
 	// Header is the header line without its line end; Name is the name in it.
 	Header, Name source.Span
 }
@@ -39,10 +41,11 @@ func Text(s string) Value { return Value{Set: true, Text: s} }
 
 // Variable is an exported variable as its type declares it, or with its full name in computed sets.
 type Variable struct {
-	Name   string      `json:"name"`
-	Value  Value       `json:"value,omitzero"`
-	Random bool        `json:"random,omitempty"` // declared with random[...]
-	Kind   string      `json:"kind,omitempty"`   // the kind of a random variable, as written
+	Name  string `json:"name"`
+	Value Value  `json:"value,omitzero"`
+	// Random is true if the variable is declared with random[...].
+	Random bool        `json:"random,omitempty"`
+	Kind   string      `json:"kind,omitempty"` // the kind of a random variable, as written
 	Span   source.Span `json:"-"`
 	// ValueSpan covers the default without quotes; empty when there is none.
 	ValueSpan source.Span `json:"-"`
@@ -50,14 +53,16 @@ type Variable struct {
 
 // Import is one entry of imports.
 type Import struct {
-	Prefix   string      `json:"prefix"` // component, facet or external prefix: before the first dot
-	Name     string      `json:"name"`   // local name, or "*"
+	// Prefix is the part before the first dot: a component, a facet or an external prefix.
+	Prefix string `json:"prefix"`
+	// Name is a local name, or "*" for all variables.
+	Name     string      `json:"name"`
 	Optional bool        `json:"optional,omitempty"`
 	External bool        `json:"external,omitempty"`
 	Span     source.Span `json:"-"`
 }
 
-// Full is prefix, dot, name.
+// Full returns the full name of the import, which is Prefix and Name joined by a dot.
 func (i Import) Full() string { return i.Prefix + "." + i.Name }
 
 // Component is a concrete type, as declared. What it inherits is computed by Graph.
@@ -87,35 +92,41 @@ type Facet struct {
 
 // Override is a value that an instance gives to a variable.
 type Override struct {
-	Name      string      `json:"name"` // local or full, as written
-	Value     string      `json:"value,omitempty"`
-	Span      source.Span `json:"-"` // the name
+	// Name is the local or full name of the variable, as written.
+	Name  string `json:"name"`
+	Value string `json:"value,omitempty"`
+	// Span covers the name.
+	Span      source.Span `json:"-"`
 	ValueSpan source.Span `json:"-"`
 }
 
-// Instance is a declared instance, count already replicated. Children are in declaration order.
+// Instance is a declared instance. An instance with a count has already been expanded into its replicas. Children are
+// in declaration order.
 type Instance struct {
 	Origin    `json:"-"`
-	Name      string            `json:"name"`
-	Component string            `json:"component"`
-	Count     int               `json:"count,omitempty"` // as declared, also in copies; 0 when absent
+	Name      string `json:"name"`
+	Component string `json:"component"`
+	// Count is the declared count, which every replica keeps. It is 0 if the instance has no count.
+	Count     int               `json:"count,omitempty"`
 	Channels  []string          `json:"channels,omitempty"`
 	Overrides []Override        `json:"overrides,omitempty"`
 	Data      map[string]string `json:"data,omitempty"`
-	State     string            `json:"state,omitempty"` // instance-state as written; "" when absent
-	Children  []*Instance       `json:"children,omitempty"`
+	// State is the property instance-state as written, or "" if it is absent.
+	State    string      `json:"state,omitempty"`
+	Children []*Instance `json:"children,omitempty"`
 	// NameSpan and CountSpan cover the values of name and count; zero when absent.
 	NameSpan, CountSpan source.Span `json:"-"`
 }
 
 // Export is an external export of the descriptor: a variable of the graph under another name (MOD-130).
 type Export struct {
-	Variable string      `json:"variable"`
-	Alias    string      `json:"alias"`
-	Span     source.Span `json:"-"` // in the descriptor, absolute
+	Variable string `json:"variable"`
+	Alias    string `json:"alias"`
+	// Span is the absolute position in the descriptor.
+	Span source.Span `json:"-"`
 }
 
-// Descriptor is descriptor/application.properties.
+// Descriptor is the content of descriptor/application.properties.
 type Descriptor struct {
 	Name, DisplayName, Version, Description, DSL string
 	Tags                                         []string
@@ -128,12 +139,13 @@ type Descriptor struct {
 type Application struct {
 	Descriptor Descriptor
 	Graph      *Graph
-	Instances  []*Instance // roots
-	// Scripts are the files of commands, rules, jobs and probes: by folder, then by name.
+	// Instances are the root instances.
+	Instances []*Instance
+	// Scripts are the files of commands, rules, jobs and probes, sorted by folder, then by name.
 	Scripts []Script
 	// Rollout means that RolloutFile exists: changes of all components are rolled out in place.
 	Rollout bool
-	// Traits are by component. They are not stored with a deployment.
+	// Traits holds the traits of each component. They are not stored with a deployment.
 	Traits map[string]Traits `json:"-"`
 }
 
@@ -143,24 +155,25 @@ type Traits struct {
 	StartScript, UpdateScript bool
 	// Templates means that an image has templates, which may use any import.
 	Templates bool
-	// Variables are those that the environment of an image names, such as Db_0_ip, separated by blanks.
+	// Variables are the variables that the environment of an image names, such as Db_0_ip, separated by blanks.
 	Variables string
-	// Ports are those that an image or the default target of a machine publishes, separated by commas.
+	// Ports are the ports that an image or the default target of a machine publishes, separated by commas.
 	Ports string
 	// Volumes means that an image or the default target of a machine mounts something that it can write to.
 	Volumes bool
-	// Image is the name of an image as written; "" for one that is only built.
+	// Image is the name of an image as written, or "" for an image that is only built.
 	Image string
-	// Aliases are the host names of an image, and Hosts those that its environment or its command seem to name. Both
-	// are in lower case, separated by blanks.
+	// Aliases are the host names of an image, and Hosts are the host names that its environment or its command seem to
+	// mention. Both are in lower case, separated by blanks.
 	Aliases, Hosts string
 }
 
-// RolloutFile turns rollouts on.
+// RolloutFile is the file whose presence turns rollouts on.
 const RolloutFile = "descriptor/application.rollout"
 
 // Script is a file that tells an application how to adapt by itself.
 type Script struct {
-	Name string `json:"name"` // in the folder of the application, such as "commands/add-app.commands"
+	// Name is the path in the folder of the application, such as "commands/add-app.commands".
+	Name string `json:"name"`
 	Text string `json:"text,omitempty"`
 }

@@ -13,7 +13,8 @@ func SplitName(full string) (prefix, local string) {
 	return "", full
 }
 
-// FullName qualifies a variable that a type exports: a name that already starts with the type and a dot stays (MOD-70).
+// FullName prefixes the name of an exported variable with the name of its type. A name that already starts with the
+// type and a dot is returned unchanged (MOD-70).
 func FullName(owner, name string) string {
 	if len(name) > len(owner) && name[len(owner)] == '.' && name[:len(owner)] == owner {
 		return name
@@ -57,6 +58,8 @@ func classes() (table [256]uint8) {
 	return table
 }
 
+// isName reports whether s starts with a character that may start a name, and continues with characters of the classes
+// in rest.
 func matches(s string, rest uint8) bool {
 	if s == "" || class[s[0]]&first == 0 {
 		return false
@@ -86,7 +89,8 @@ func IsTypeName(s string) bool { return IsID(s) && strings.IndexByte(s, '.') < 0
 // IsImportRef reports whether s is an IMPORT-REF: an ID, or an ID followed by ".*".
 func IsImportRef(s string) bool { return IsID(strings.TrimSuffix(s, ".*")) }
 
-// FreeName returns a name that is not taken: wish itself, or wish with the lowest possible number from 2 on.
+// FreeName returns a name that is not taken: request itself, or request followed by the lowest possible number,
+// starting at 2.
 func FreeName(request string, taken func(name string) bool) string {
 	name := request
 	for n := 2; taken(name); n++ {
@@ -98,7 +102,7 @@ func FreeName(request string, taken func(name string) bool) string {
 // Parent returns the path of the parent of an instance; "" for a root instance.
 func Parent(path string) string { return path[:max(0, strings.LastIndexByte(path, '/'))] }
 
-// Within reports whether a path is that of an ancestor, or one below it.
+// Within reports whether path is equal to ancestor or is below it.
 func Within(path, ancestor string) bool {
 	rest, ok := strings.CutPrefix(path, ancestor)
 	return ok && (rest == "" || rest[0] == '/')

@@ -12,34 +12,35 @@ import (
 // Policy defines how the instances of a component are started, and what happens to their exports when their machine
 // is unreachable. It comes from recipe.properties, beside the scripts of the component.
 type Policy struct {
-	// Job means that the start recipe does its work and ends. No process remains that could be stopped or updated.
+	// Job means that the start recipe does its work and exits. No process remains that could be stopped or updated.
 	Job bool `json:"job,omitempty"`
 	// Retries is the number of times that a failed start is repeated; Unlimited for no limit.
 	Retries int `json:"retries,omitempty"`
-	// Delay is the time before the first of these tries. It doubles each time, up to MaxDelay.
+	// Delay is the time before the first retry. It doubles each time, up to MaxDelay.
 	Delay time.Duration `json:"delay,omitempty"`
 	// KeepLost means that importers keep the exports while the machine is unreachable. Otherwise the exports are
 	// withdrawn.
 	KeepLost bool `json:"keepLost,omitempty"`
 	// KeepRunning means that a started instance is not stopped while a mandatory import is missing.
 	KeepRunning bool `json:"keepRunning,omitempty"`
-	// Drain is how long a stop waits for the importers to drop the instance: DefaultDrain when 0, see also NoDrain.
+	// Drain is how long a stop waits for the importers to drop the instance. Zero means DefaultDrain. See also NoDrain.
 	Drain time.Duration `json:"drain,omitempty"`
 
-	// Run is the shell command of a service, which stays in the foreground, or RunScript; "" for scripts alone.
+	// Run is the shell command of a service, which stays in the foreground, or RunScript. It is "" for a recipe that
+	// has only scripts.
 	Run   string `json:"run,omitempty"`
 	Ready Ready  `json:"ready,omitzero"`
 	// Reload applies changed imports and templates to a service: a signal such as "SIGHUP", or a shell command.
 	Reload string `json:"reload,omitempty"`
 	// Packages are the Debian packages that the recipe needs, sorted and separated by blanks.
 	Packages string `json:"packages,omitempty"`
-	// User is the account of the service; "" for that of the agent.
+	// User is the account that runs the service, or "" for the account of the agent.
 	User string `json:"user,omitempty"`
 	// Sync are patterns of files that the program reloads by itself, separated by blanks; see Synced.
 	Sync string `json:"sync,omitempty"`
 
 	// Image means that the component is a container image, which its machine runs. As in Compose, its imports only
-	// order its start, and a slow start is never ended.
+	// determine the start order, and a slow start is never aborted.
 	Image bool `json:"image,omitempty"`
 	// EarlyFor are the components that get the exports of an image as soon as its program runs, before it is ready.
 	// They are sorted, and separated by blanks.
@@ -49,14 +50,15 @@ type Policy struct {
 	Variables Env `json:"variables,omitempty"`
 }
 
-// OutlivesImports reports whether the mandatory imports of an instance only order its start.
+// OutlivesImports reports whether the mandatory imports of an instance only determine the start order, so that it keeps
+// running without them.
 func (p Policy) OutlivesImports() bool { return p.Image || p.KeepRunning }
 
 // KeyReadyTimeout is the key of recipe.properties that limits one check of a service. Agents read it at each check.
 const KeyReadyTimeout = "timeout.ready"
 
-// The keys of recipe.properties that say how a service is stopped, and the values of the second. Agents read them at
-// each stop.
+// These are the keys of recipe.properties that say how a service is stopped, and the values of the second key. Agents
+// read them at each stop.
 const (
 	KeyStopSignal = "stop-signal"
 	KeyStopOrder  = "stop-order"
@@ -106,7 +108,7 @@ func (p Policy) Wait(retry int) time.Duration {
 	return min(d, MaxDelay)
 }
 
-// Policy returns the policy of a component: from its own recipe, or from the one that it inherits.
+// Policy returns the policy of a component, which comes from its own recipe or from the recipe that it inherits.
 func (g *Graph) Policy(component string) Policy {
 	if p, ok := g.policies[component]; ok {
 		return p

@@ -11,7 +11,7 @@ const (
 // ForbiddenPorts are never used as random ports, unless a preference allows it (MOD-121).
 var ForbiddenPorts = []int{35197}
 
-// FreePort returns the lowest free random port, given those in use on one machine; false if there is none (MOD-123).
+// FreePort returns the lowest random port that is not in use on a machine, or false if there is none (MOD-123).
 func FreePort(used map[int]bool) (port int, ok bool) {
 	for p := FirstPort; p < EndPort; p++ {
 		if !used[p] {

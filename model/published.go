@@ -13,9 +13,12 @@ import (
 
 // PublishedPort maps a port of the host to a port of a machine that is a container, as docker.ports declares it.
 type PublishedPort struct {
-	Address  netip.Addr // address of the host; the zero value if it is not given
-	Host     uint16     // port of the host; 0 if the engine chooses a free one
-	HostLast uint16     // if not 0, the engine chooses a free port from Host to this one
+	// Address is the address of the host, or the zero value if it is not given.
+	Address netip.Addr
+	// Host is the port of the host, or 0 if the engine chooses a free port.
+	Host uint16
+	// HostLast, if not 0, makes the engine choose a free port from Host to HostLast.
+	HostLast uint16
 	Machine  uint16
 	Protocol string // tcp, udp or sctp
 }
@@ -87,8 +90,8 @@ func portNumber(text string) (uint16, error) {
 	return uint16(n), err
 }
 
-// OpenPorts returns the ports of a list that other hosts may reach: those that are not published at a loopback address.
-// Each port of the machine comes once, in ascending order.
+// OpenPorts returns the ports of a list that other hosts may reach, because they are not published on a loopback
+// address. Each port of the machine appears once, in ascending order.
 func OpenPorts(list string) (open []PublishedPort, err error) {
 	for item := range strings.SplitSeq(list, ",") {
 		item = strings.TrimSpace(item)

@@ -26,7 +26,8 @@ func (g *Graph) FacetExtends(f, super *Facet) bool {
 	return found
 }
 
-// typeOf returns the number of a type: components by rank, then facets. It returns none for an unknown name.
+// typeNumber returns the number of a type. Components are numbered by rank, and facets follow them. It returns noRank
+// for an unknown name.
 func (g *Graph) typeOf(name string) int32 {
 	if r := g.rank.get(name); r != none {
 		return r
@@ -60,7 +61,7 @@ func (g *Graph) name(t int32) string {
 	return g.sorted[t].Name
 }
 
-// findAsked returns, for each type, the local names that internal imports use; "*" means all.
+// findImportedNames returns, for each type, the local names that internal imports use. "*" means all names.
 func (g *Graph) findAsked() [][]string {
 	asked := make([][]string, len(g.sorted)+len(g.sortedF))
 	for _, c := range g.sorted {
@@ -78,8 +79,9 @@ func (g *Graph) findAsked() [][]string {
 	return asked
 }
 
-// reask is findAsked for an updated graph, in which only the imports from a few types changed: those named dirty, and
-// new ones. was and wasF hold the earlier ranks, nil if ranks did not change.
+// updateImportedNames is like findImportedNames for an updated graph, in which only the imports from the types in dirty
+// and from new types have changed. oldRanks and oldFacetRanks hold the previous ranks, or are nil if the ranks have not
+// changed.
 func (g *Graph) reask(before [][]string, old int, dirty map[string]bool, was, wasF []int32) [][]string {
 	n := len(g.sorted)
 	asked := make([][]string, n+len(g.sortedF))
@@ -125,7 +127,7 @@ func (g *Graph) reask(before [][]string, old int, dirty map[string]bool, was, wa
 	return asked
 }
 
-// filter finds a few names among many. It compares lengths first.
+// nameFilter is a small set of names that is tested against many names. It compares lengths first.
 type filter struct {
 	names  map[string]bool
 	length []bool
@@ -163,7 +165,7 @@ func (g *Graph) Asked(prefix string) []string {
 }
 
 // Unreachable returns the components that no root can contain, directly or not, sorted by name. Components of
-// containment cycles are left out. For a graph without roots it returns none, because all components would be
+// containment cycles are left out. For a graph without roots it returns no components, because all would be
 // unreachable.
 func (g *Graph) Unreachable() []*Component {
 	if len(g.cycles.get()) == 0 || len(g.roots) == 0 {
@@ -269,8 +271,8 @@ func (g *Graph) Unanswered(counts []int32) (out []Asking) {
 	return out
 }
 
-// waitsFor reports whether no instance publishes the variables of type t, apart from the only instance of component r
-// itself.
+// lacksExporter reports whether no instance publishes the variables of type t, not counting the only instance of
+// component r itself.
 func (g *Graph) waitsFor(r, t int32, counts []int32) bool {
 	all := Import{Prefix: g.name(t), Name: "*"}
 	exists := false

@@ -5,17 +5,21 @@ import (
 	"strings"
 )
 
-// ranks maps names to ranks. If few names changed, it reuses the table of an earlier graph, because building a table
-// costs more than the rest of an update.
+// rankTable maps the names of types to their ranks, which are their indexes in alphabetical order. If few names have
+// changed, it reuses the map of a previous graph, because building a map costs more than the rest of an update.
 type ranks struct {
-	base  map[string]int32
-	moved []int32          // current rank for each rank in base, none for removed names; nil if ranks did not change
-	extra map[string]int32 // names that are not in base
+	base map[string]int32
+	// currentRanks holds the current rank for each rank in base, or noRank for a removed name. It is nil if the ranks
+	// have not changed.
+	moved []int32
+	// extra holds the names that are not in base.
+	extra map[string]int32
 }
 
 // maxExtra is the number of names outside the table above which a new table is built.
 const maxExtra = 64
 
+// get returns the rank of a name, or noRank if the name is unknown.
 func (x *ranks) get(name string) int32 {
 	if r, known := x.base[name]; known {
 		if x.moved != nil {
@@ -34,11 +38,13 @@ func (x *ranks) get(name string) int32 {
 	return none
 }
 
-// ranked are types in alphabetical order.
+// rankedTypes holds components or facets together with their ranks.
 type ranked[T any] struct {
-	kept, sorted []T // in declaration order, each name once; by rank
+	// declared lists the types in declaration order, with each name once. sorted lists them by rank.
+	kept, sorted []T
 	ranks        ranks
-	at           []int32 // rank of each of kept
+	// rankAt holds the rank of each element of declared.
+	at []int32
 }
 
 // rankByName keeps the first declaration of each name and orders names alphabetically.
@@ -69,7 +75,7 @@ func rankByName[T any](all []T, name func(T) string) ranked[T] {
 	return x
 }
 
-// arrange puts the kept types in an order.
+// arrange assigns ranks to the declared types in the given order.
 func (x *ranked[T]) arrange(order []int32) {
 	x.sorted = make([]T, len(order))
 	x.at = make([]int32, len(order))
@@ -79,13 +85,13 @@ func (x *ranked[T]) arrange(order []int32) {
 	}
 }
 
-// again is rankByName for an update: types that had a rank keep their relative order. was contains the earlier rank
-// for each new one, none for new names.
+// rerank is like rankByName for an update, in which the types that had a rank keep their relative order. oldRanks holds
+// the previous rank for each new rank, or noRank for a new name.
 func (x ranked[T]) again(all []T, name func(T) string) (y ranked[T], was []int32) {
 	y.kept = make([]T, 0, len(all))
 	had := make([]int32, 0, len(all))
 
-	slots := make([]int32, len(x.sorted)) // by earlier rank: position in kept
+	slots := make([]int32, len(x.sorted)) // For each previous rank, this holds the position among the declared types.
 	for r := range slots {
 		slots[r] = none
 	}
@@ -125,8 +131,8 @@ func (x ranked[T]) again(all []T, name func(T) string) (y ranked[T], was []int32
 	return y, was
 }
 
-// rankOf returns the rank of the i-th of n declarations. It first tries the position of the earlier graph, counted from
-// the start or the end.
+// rankOf returns the rank of the i-th of n declarations. It first tries the same position in the previous graph,
+// counted from the start or from the end.
 func (x *ranked[T]) rankOf(i, n int, wanted string, name func(T) string) int32 {
 	if i < len(x.kept) && name(x.kept[i]) == wanted {
 		return x.at[i]
@@ -139,7 +145,8 @@ func (x *ranked[T]) rankOf(i, n int, wanted string, name func(T) string) int32 {
 	return x.ranks.get(wanted)
 }
 
-// between inserts new names among those that keep their order.
+// insertNewNames returns the alphabetical order of all types, by inserting the new names among the names that keep
+// their order.
 func between(slots []int32, fresh map[string]int32, name func(int32) string) (order []int32) {
 	var added []int32
 	for _, i := range fresh { // the order does not matter, because the list is sorted below
@@ -164,7 +171,7 @@ func between(slots []int32, fresh map[string]int32, name func(int32) string) (or
 	return append(order, added...)
 }
 
-// move updates the map to the current ranks.
+// remap returns a table that maps names to their current ranks.
 func (x *ranks) move(was []int32, before int, fresh map[string]int32, at []int32) ranks {
 	now := make([]int32, before)
 	for w := range now {

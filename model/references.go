@@ -14,7 +14,7 @@ const AncestorPrefix = "ANCESTOR_"
 // MaxValueBytes limits a value whose references are replaced, because each level of references can double its length.
 const MaxValueBytes = 64 << 10
 
-// What stands for the address of the machine in a value until WithAddress replaces it.
+// These placeholders stand for the address of the machine in a value until WithAddress replaces them.
 const (
 	ownAddress   = "$(ip)"
 	aboveAddress = "$(" + AncestorPrefix + "ip)" // in an instance that exports no address itself
@@ -28,8 +28,8 @@ func FinderOf(roots []*Instance) Finder {
 	return func(path string) *Instance { return Find(roots, path) }
 }
 
-// References returns each ID between "$(" and ")" in a value, with its span there. An ID that names no variable is
-// text.
+// References yields each ID between "$(" and ")" in a value, with its span in the value. An ID that names no variable
+// is plain text.
 func References(value string) iter.Seq[Ref] {
 	return func(yield func(Ref) bool) {
 		for at := 0; ; {
@@ -53,8 +53,9 @@ func References(value string) iter.Seq[Ref] {
 	}
 }
 
-// Referred returns the position of the export that a name refers to; -1 for none. If several have that local name, it
-// is the one that recipes get: that of the component, else the first with a prefix (PL-36).
+// Referred returns the position of the export that a name refers to, or -1 if there is none. If several exports have
+// that local name, it chooses the export that recipes get: the export under the component's own name, or else the first
+// export with a prefix (PL-36).
 func Referred(component string, exports []Variable, name string) int {
 	found := -1
 	best := 0
@@ -81,9 +82,9 @@ func Referred(component string, exports []Variable, name string) int {
 	return found
 }
 
-// ReferredAbove returns the position of the export of a component that a name such as ANCESTOR_Tomcat_port refers to;
-// -1 for none. named is the component in the name: c, or one that c extends. As in recipes, "_" can stand for "-" and
-// ".".
+// ReferredAbove returns the position of the export of a component that a name such as ANCESTOR_Tomcat_port refers to,
+// or -1 if there is none. named is the component in the name, which is c or a component that c extends. As in recipes,
+// "_" can stand for "-" and ".".
 func (g *Graph) ReferredAbove(c *Component, exports []Variable, name string) (at int, named *Component) {
 	rest, ok := strings.CutPrefix(name, AncestorPrefix)
 	if !ok {
@@ -109,8 +110,8 @@ func localName(full string) string {
 	return local
 }
 
-// ResolvedExports is EffectiveExports with the references in the values replaced (MOD-118). find gives the instances
-// above, up to the machine. References to an address or a random port that is not known yet remain.
+// ResolvedExports is like EffectiveExports, but also replaces the references in the values (MOD-118). find looks up the
+// ancestors of the instance, up to the machine. References to an address or a random port that is not known yet remain.
 func ResolvedExports(g *Graph, path string, i *Instance, address string, find Finder) []Variable {
 	exports := EffectiveExports(g, path, i, address)
 	if slices.ContainsFunc(exports, hasReference) {
@@ -119,10 +120,12 @@ func ResolvedExports(g *Graph, path string, i *Instance, address string, find Fi
 	return exports
 }
 
-// Unresolved is a variable that keeps its value as it is written.
+// Unresolved is a variable whose references cannot be replaced, so it keeps its value as written.
 type Unresolved struct {
-	Name  string   // full name
-	Cycle []string // the local names of the variables that refer to each other; nil if the value would be too long
+	Name string // full name
+	// Cycle holds the local names of the variables that refer to each other. It is nil if the value would be too long
+	// instead.
+	Cycle []string
 }
 
 // UnresolvedExports returns the variables of an instance that are in a cycle of references, or would be longer than
@@ -137,15 +140,17 @@ func hasReference(v Variable) bool { return strings.Contains(v.Value.Text, "$(")
 
 // resolver replaces the references in the exports of one instance.
 type resolver struct {
-	graph      *Graph
-	path       string
-	component  *Component
-	exports    []Variable
-	address    string // or what stands for it
-	find       Finder
-	parent     *resolver // nil until a reference needs it
-	states     []resolution
-	open       []int // the variables that are being resolved, the outermost first
+	graph     *Graph
+	path      string
+	component *Component
+	exports   []Variable
+	// address is the address of the machine, or a placeholder for it.
+	address string
+	find    Finder
+	parent  *resolver // nil until a reference needs it
+	states  []resolution
+	// inProgress holds the variables that are being resolved, the outermost first.
+	open       []int
 	unresolved []Unresolved
 }
 
@@ -191,7 +196,7 @@ func (r *resolver) resolveAll() {
 	}
 }
 
-// resolve replaces the references in the export at k. It reports whether that is possible.
+// resolve replaces the references in the export at k. It returns false if that is not possible.
 func (r *resolver) resolve(k int) bool {
 	switch r.states[k] {
 	case resolving:
@@ -277,7 +282,8 @@ func (r *resolver) target(name string) (owner *resolver, at int) {
 	return nil, -1
 }
 
-// above returns the resolver of the parent; nil for a machine, because its agent does not know what is outside of it.
+// parentResolver returns the resolver of the parent instance. It returns nil for a machine, because the agent of a
+// machine does not know what is outside of it.
 func (r *resolver) above() *resolver {
 	path := Parent(r.path)
 	if r.parent != nil || path == "" || r.graph.IsMachine(r.component) {
@@ -291,7 +297,7 @@ func (r *resolver) above() *resolver {
 	return r.parent
 }
 
-// withAddressIn replaces what stands for the address in the resolved values of an instance.
+// replaceAddressPlaceholders replaces the placeholders for the address in the resolved values of an instance, in place.
 func withAddressIn(exports []Variable, address string) {
 	if !slices.ContainsFunc(exports, hasReference) {
 		return
@@ -307,8 +313,8 @@ func withAddressIn(exports []Variable, address string) {
 	}
 }
 
-// Above returns the components that some others may be deployed on, directly or not, up to their machines; the nearest
-// first.
+// Above returns the components that the listed components may be deployed on, directly or not, up to their machines,
+// the nearest first.
 func (g *Graph) Above(list ...*Component) (above []*Component) {
 	seen := map[*Component]bool{}
 	for todo := slices.Clone(list); len(todo) > 0; todo = todo[1:] {
@@ -330,9 +336,11 @@ func (g *Graph) Above(list ...*Component) (above []*Component) {
 
 // Target is a variable that a reference may name.
 type Target struct {
-	Component *Component // of the instance that exports it
+	// Component is the component of the instance that exports the variable.
+	Component *Component
 	Local     string
-	Named     *Component // the component in the name of a reference to an instance above; nil for others
+	// Named is the component in the name of a reference to an ancestor instance. It is nil for other references.
+	Named *Component
 }
 
 // Targets returns the variables that a name may refer to in a value of an instance of c, wherever that is deployed.

@@ -2,7 +2,8 @@ package model
 
 import "slices"
 
-// relate computes extension: supers and subs, facets and members.
+// computeInheritance computes the relations of inheritance: super components and subcomponents, facets and their
+// members.
 func (g *Graph) relate() {
 	g.super = make([]int32, len(g.sorted))
 	var refs arena
@@ -45,7 +46,8 @@ func (g *Graph) resolveFacets(space *arena, owner missing, refs []Ref) []int32 {
 	return space.cut()
 }
 
-// climb follows extends from each component. It stops at the first repetition.
+// computeSupers returns the chain of super components of each component, by following extends. A chain stops at the
+// first repetition.
 func (g *Graph) climb() rows {
 	out := make(rows, len(g.super))
 	var space arena
@@ -61,7 +63,7 @@ func (g *Graph) climb() rows {
 	return out
 }
 
-// climbFacets follows extends from each facet, which may have several parents.
+// computeSuperFacets returns the facets that each facet extends, directly or not. A facet may have several parents.
 func (g *Graph) climbFacets() rows {
 	out := make(rows, len(g.ownFacetsF))
 	var space arena
@@ -85,7 +87,7 @@ func (g *Graph) climbFacets() rows {
 	return out
 }
 
-// spreadFacets returns each component the facets of its super components, and the facets that these extend.
+// computeFacetsOf returns, for each component, the facets of its super components and the facets that these extend.
 func (g *Graph) spreadFacets() rows {
 	out := make(rows, len(g.sorted))
 	var space arena
@@ -140,7 +142,7 @@ func (g *Graph) contain() {
 	}
 }
 
-// listed are the types that one type lists, or by which it is listed.
+// typeList holds the ranks of the types that one type lists as children, or of the types that list it.
 type listed struct{ components, facets []int32 }
 
 // resolveChildren resolves the names of children to components, otherwise to facets (MOD-37).
@@ -159,7 +161,8 @@ func (g *Graph) resolveChildren(owner missing, refs []Ref) (l listed) {
 	return l
 }
 
-// listers inverts the relation "lists".
+// invertChildLists takes the children that each component and facet lists, and returns the types that list each
+// component and facet.
 func (g *Graph) listers(ofType, ofFacet []listed) (byType, byFacet []listed) {
 	byType = make([]listed, len(ofType))
 	byFacet = make([]listed, len(ofFacet))
@@ -186,7 +189,8 @@ func (g *Graph) listers(ofType, ofFacet []listed) (byType, byFacet []listed) {
 	return byType, byFacet
 }
 
-// union collects, for each component, the types related to its super components and facets, expanded to components.
+// inheritedUnion returns, for each component, the union of the type lists of its super components and facets, expanded
+// to components.
 func (g *Graph) union(ofType, ofFacet []listed) rows {
 	spreadType := make(rows, len(ofType))
 	spreadFacet := make(rows, len(ofFacet))
@@ -219,7 +223,8 @@ func (g *Graph) union(ofType, ofFacet []listed) rows {
 	return out
 }
 
-// spread returns the components that a list of types refers to.
+// expandToComponents returns the components that a list of types refers to: the listed components, their subcomponents,
+// and the members of the listed facets.
 func (g *Graph) spread(space *arena, seen *set, l listed) []int32 {
 	if len(l.components) == 0 && len(l.facets) == 1 {
 		return g.members[l.facets[0]]
@@ -295,6 +300,7 @@ func newSet(n int) *set { return &set{mark: make([]uint32, n)} }
 
 func (s *set) clear() { s.epoch++ }
 
+// add adds a rank to the set. It returns false if the rank was already in the set.
 func (s *set) add(i int32) bool {
 	if s.mark[i] == s.epoch {
 		return false
@@ -315,6 +321,7 @@ const (
 	largestBlock = 8192
 )
 
+// push appends a rank to the current row.
 func (a *arena) push(i int32) {
 	if len(a.block) == cap(a.block) {
 		row := a.block[a.start:]
@@ -324,13 +331,14 @@ func (a *arena) push(i int32) {
 	a.block = append(a.block, i)
 }
 
+// pushNew appends a rank to the current row and adds it to seen, unless seen already has it.
 func (a *arena) pushNew(seen *set, i int32) {
 	if seen.add(i) {
 		a.push(i)
 	}
 }
 
-// cut ends the current row.
+// finishRow ends the current row and returns it.
 func (a *arena) cut() []int32 {
 	row := a.block[a.start:len(a.block):len(a.block)]
 	a.start = len(a.block)
@@ -343,7 +351,7 @@ func (a *arena) cutSorted() []int32 {
 	return row
 }
 
-// merge returns the union of sorted rows; a single one is shared.
+// merge returns the union of sorted rows. A single row is shared instead of copied.
 func (a *arena) merge(seen *set, parts [][]int32) []int32 {
 	switch len(parts) {
 	case 0:

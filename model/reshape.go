@@ -2,8 +2,8 @@ package model
 
 import "slices"
 
-// reshape is Update for types that were added or removed, or whose references changed. It computes the relations
-// again, but only those results that can differ.
+// reshape implements Update when types were added or removed, or their references changed. It computes the relations
+// again, but of the other results only those that can differ.
 func (g *Graph) reshape(components []*Component, facets []*Facet) *Graph {
 	u := &Graph{declared: len(components) + len(facets), names: new(names)}
 	c := &comparison{old: g, new: u}
@@ -25,12 +25,12 @@ func (g *Graph) reshape(components []*Component, facets []*Facet) *Graph {
 	return u
 }
 
-// comparison compares a graph with the one that it was updated from.
+// comparison compares a graph with the previous graph that it was updated from.
 type comparison struct {
 	old, new *Graph
-	// was and wasF are the earlier ranks of the types, none for new types.
+	// oldRanks and oldFacetRanks hold the previous rank of each type, or noRank for a new type.
 	was, wasF []int32
-	// own and ownF report which types have the same declarations and references as before.
+	// unchanged and unchangedFacets mark the types that have the same declarations and references as before.
 	own, ownF []bool
 }
 
@@ -58,7 +58,8 @@ func (c *comparison) compare() {
 	}
 }
 
-// alike reports whether two rows name the same types in the same order.
+// sameTypes reports whether a row of the new graph and a row of the previous graph name the same types in the same
+// order.
 func alike(row, before, was []int32) bool {
 	return slices.EqualFunc(row, before, func(a, b int32) bool {
 		if a == none {
@@ -68,7 +69,8 @@ func alike(row, before, was []int32) bool {
 	})
 }
 
-// qualify computes the results that may differ, and copies the rest from the earlier graph.
+// updateEffectiveProperties computes the installers, imports and exports that may differ, and copies the rest from the
+// previous graph.
 func (c *comparison) qualify() {
 	g := c.new
 	old := c.old
@@ -123,8 +125,8 @@ func all(row []int32, ok func(int32) bool) bool {
 	return true
 }
 
-// touch adds the types whose relations changed, the types around changed ones, and those from which other variables are
-// imported. It returns the names of the latter.
+// markTouched marks as touched the types whose relations changed, the types around changed types, and the types from
+// which different variables are imported. It returns the names of the last group.
 func (c *comparison) touch() map[string]bool {
 	g := c.new
 	old := c.old
@@ -156,8 +158,8 @@ func (c *comparison) touch() map[string]bool {
 	return asked
 }
 
-// names returns the types whose variables may differ, and the types from which other variables may be imported. Removed
-// types are among them.
+// changedTypeNames returns the types whose variables may differ, and the types from which different variables may be
+// imported. Both include the removed types.
 func (c *comparison) names() (said, asked map[string]bool) {
 	said = make(map[string]bool)
 	asked = make(map[string]bool)
@@ -182,7 +184,7 @@ func (c *comparison) names() (said, asked map[string]bool) {
 	return said, asked
 }
 
-// now returns the current ranks of the earlier components, none for removed ones.
+// newRanks returns the current rank of each previous component, or noRank for a removed component.
 func (c *comparison) now() []int32 {
 	ranks := make([]int32, len(c.old.sorted))
 	for w := range ranks {
@@ -198,13 +200,14 @@ func (c *comparison) now() []int32 {
 	return ranks
 }
 
-// rowPair is a key that remembers the comparison of two rows, because many components share a row.
+// rowComparer compares rows and remembers the most recent result, because many components share a row.
 type rowPair struct {
 	was         []int32
 	row, before *int32
 	alike       bool
 }
 
+// sameTypes is like the function sameTypes, but reuses the previous result if it is called with the same rows again.
 func (p *rowPair) same(row, before []int32) bool {
 	if len(row) != len(before) {
 		return false

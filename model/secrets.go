@@ -10,7 +10,7 @@ import (
 // RandomSecret reports whether a variable is declared with random[secret], in any letter case.
 func (v Variable) RandomSecret() bool { return v.Random && strings.EqualFold(v.Kind, "secret") }
 
-// RandomPort reports whether a variable is random and no secret.
+// RandomPort reports whether a variable is random and not a secret.
 func (v Variable) RandomPort() bool { return v.Random && !v.RandomSecret() }
 
 // SecretRef stands for a secret in a value. Only the agents that need the secret replace it, just before a recipe runs.
@@ -19,7 +19,7 @@ type SecretRef struct {
 	Path string
 	// Name is the local name of the random variable, or the name in the store.
 	Name string
-	// Sealed means that Name has the name of a key and the encrypted value.
+	// Sealed means that Name holds the name of a key together with the encrypted value.
 	Sealed bool
 }
 
@@ -108,16 +108,18 @@ func PercentEncode(text string) string {
 
 // SecretUse is a reference in the value of a variable of an instance.
 type SecretUse struct {
-	Ref       SecretRef
-	Path      string
-	Variable  string   // full name
-	Whole     bool     // the value is only the reference
-	Consumers []string // of the instance, see Consumers
+	Ref      SecretRef
+	Path     string
+	Variable string // full name
+	// Whole is true if the value consists only of the reference.
+	Whole bool
+	// Consumers are the consumers of the instance. See the function Consumers.
+	Consumers []string
 }
 
 // SecretUses returns the references in the values of all instances, parents first. It leaves out a generated secret
-// that belongs neither to the instance nor to one above it, so that nothing gets a password by spelling out its
-// reference.
+// that belongs neither to the instance nor to one of its ancestors, so that no instance can obtain a password by
+// spelling out its reference.
 func SecretUses(g *Graph, roots []*Instance) (uses []SecretUse) {
 	if !mayHaveSecrets(g, roots) {
 		return envSecretUses(g, roots)
@@ -136,7 +138,7 @@ func SecretUses(g *Graph, roots []*Instance) (uses []SecretUse) {
 	return append(uses, envSecretUses(g, roots)...)
 }
 
-// mayHaveSecrets is much faster than resolving all values.
+// mayHaveSecrets reports whether the instances may use a secret. It is much faster than resolving all values.
 func mayHaveSecrets(g *Graph, roots []*Instance) bool {
 	declared := func(v Variable) bool { return v.RandomSecret() || HasSecretRef(v.Value.Text) }
 	set := func(o Override) bool { return HasSecretRef(o.Value) }
@@ -157,7 +159,7 @@ func (u SecretUse) Reaches(g *Graph, path, component string) bool {
 }
 
 // ReachesExternal reports whether the imports of a component of another application get the variable. prefix and
-// exports are those of the descriptor of its own application, to which the other one must be bound.
+// exports come from the descriptor of the variable's own application, to which the other application must be bound.
 func (u SecretUse) ReachesExternal(prefix string, exports []Export, imports []Import) bool {
 	return u.Consumers == nil && slices.ContainsFunc(exports, func(e Export) bool {
 		return e.Variable == u.Variable && slices.ContainsFunc(imports, func(i Import) bool {
@@ -201,7 +203,8 @@ func parseSecretRef(tag string) (ref SecretRef, ok bool) {
 	return ref, generated && strings.HasPrefix(rest, "/") && ref.Name != "" && !strings.Contains(rest, "{")
 }
 
-// withSecretRefs gives each random secret without a value its reference, which is the same under all prefixes.
+// setSecretRefs sets the value of each random secret without a value to its reference, in place. The reference is the
+// same under all prefixes.
 func withSecretRefs(exports []Variable, path string) {
 	for k := range exports {
 		if v := &exports[k]; v.RandomSecret() && !v.Value.Set {

@@ -12,7 +12,7 @@ const RunScript = "scripts/run.sh"
 // RunImage is Policy.Run for the entry point and the command of an image.
 const RunImage = "<image>"
 
-// Ready is the check that tells whether a service serves.
+// Ready is the check that tells whether a service is ready to serve requests.
 type Ready struct {
 	Kind ReadyKind `json:"kind,omitempty"`
 	// Arg is the port of ReadyTCP ("" for the exported one), the path of ReadyHTTP, or the command of ReadyExec.
@@ -24,7 +24,9 @@ type ReadyKind string
 
 // The kinds of checks.
 const (
-	ReadyDefault ReadyKind = "" // ReadyTCP if the instance exports port; else the process is alive for a moment
+	// ReadyDefault means ReadyTCP if the instance exports a variable port. Otherwise the process must stay alive for a
+	// moment.
+	ReadyDefault ReadyKind = ""
 	ReadyTCP     ReadyKind = "tcp"
 	ReadyHTTP    ReadyKind = "http"
 	ReadyExec    ReadyKind = "exec"
@@ -34,7 +36,7 @@ const (
 // Service reports whether the agent keeps a process running for each instance.
 func (p Policy) Service() bool { return p.Run != "" }
 
-// ServicePolicy holds the defaults of a service: it is started again without limit.
+// ServicePolicy holds the defaults of a service, which is restarted without limit.
 var ServicePolicy = Policy{Retries: Unlimited, Delay: 250 * time.Millisecond}
 
 // RunsServices reports whether the components of an installer can have a service.
@@ -42,7 +44,7 @@ func RunsServices(installer string) bool {
 	return strings.EqualFold(installer, "script")
 }
 
-// BuiltinInstallers returns the installers of the program: the plug-ins, and the one that marks a machine (PL-4).
+// BuiltinInstallers returns the installers of the program: the plug-ins, and the installer that marks a machine (PL-4).
 func BuiltinInstallers() []string {
 	return []string{"file", "logger", "puppet", "script", MachineInstaller}
 }

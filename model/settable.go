@@ -34,8 +34,9 @@ func (a *Application) variableNames(i *Instance) []string {
 	return append(locals, full...)
 }
 
-// WithValues returns the application with other values of variables, by the names of Settable. They win over those of
-// the instances. It also returns the names that are unknown, sorted. The application itself does not change.
+// WithValues returns a copy of the application with different values of variables, which are keyed by the names that
+// Settable returns. These values win over the values of the instances. It also returns the unknown names, sorted. The
+// application itself does not change.
 func (a *Application) WithValues(values map[string]string) (with *Application, unknown []string) {
 	if len(values) == 0 {
 		return a, nil

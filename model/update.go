@@ -67,8 +67,8 @@ func (g *Graph) Update(components []*Component, facets []*Facet) *Graph {
 	return &u
 }
 
-// answerAgain sets up the search for unsatisfied imports, based on the result of the earlier graph. c holds the earlier
-// ranks, nil if ranks did not change.
+// updateImportTables sets up the lazy values faultyImports and importedNames, so that they reuse the results of the
+// previous graph. c holds the previous ranks, or is nil if the ranks have not changed.
 func (g *Graph) answerAgain(old *Graph, asked map[string]bool, c *comparison) {
 	var was, wasF, now []int32
 	if c != nil {
@@ -90,8 +90,8 @@ func (g *Graph) answerAgain(old *Graph, asked map[string]bool, c *comparison) {
 	}
 }
 
-// sameAnswers reports whether the same imports are satisfied as before, because no type imports or exports another
-// name.
+// sameImportResolution reports whether the same imports are satisfied as before, because no type imports or exports a
+// different name.
 func (g *Graph) sameAnswers(old *Graph, changed, changedF []int32) bool {
 	names := func(a, b Variable) bool { return a.Name == b.Name }
 	for _, r := range changed {
@@ -161,7 +161,7 @@ func sameNames(a, b []Ref) bool {
 	return same(a, b) || slices.EqualFunc(a, b, func(x, y Ref) bool { return x.Name == y.Name })
 }
 
-// spoil marks everything that depends on the changed types as not computed.
+// invalidateDependents marks everything that depends on the changed types as not computed.
 func (g *Graph) spoil(changed, changedF []int32, done, doneF []bool) {
 	for _, r := range changed {
 		done[r] = false

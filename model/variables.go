@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// qualify computes installers, exports, imports.
+// computeEffectiveProperties computes the installers, exports and imports of all types, including inherited ones.
 func (g *Graph) qualify() {
 	n := len(g.sorted)
 	m := len(g.sortedF)
@@ -16,7 +16,7 @@ func (g *Graph) qualify() {
 	g.requalify(make([]bool, n), make([]bool, m))
 }
 
-// requalify computes again what is not marked as done.
+// computeMissingProperties computes the installers, exports and imports of the types that are not marked as done.
 func (g *Graph) requalify(done, doneF []bool) {
 	for i := range g.sortedF {
 		g.exportFacet(int32(i), doneF)
@@ -56,7 +56,8 @@ func (g *Graph) installerOf(i int) string {
 	return ""
 }
 
-// importsOf shares the declared list if there is nothing to merge.
+// importsOf returns the imports of a component, including inherited ones. It shares the declared list if there is
+// nothing to merge.
 func (g *Graph) importsOf(i int) []Import {
 	if own := g.sorted[i].Imports; len(g.supers[i]) == 1 && distinct(own) {
 		return own
@@ -91,8 +92,8 @@ func distinct(list []Import) bool {
 	return true
 }
 
-// exportFacet computes the exports of a facet after those of the facets it extends (MOD-71). A facet in a cycle exports
-// nothing (MOD-60).
+// computeFacetExports computes the exports of a facet, after the exports of the facets that it extends (MOD-71). A
+// facet in a cycle exports nothing (MOD-60).
 func (g *Graph) exportFacet(i int32, done []bool) {
 	if done[i] {
 		return
@@ -129,7 +130,7 @@ func (g *Graph) exportFacet(i int32, done []bool) {
 	g.facetExports[i] = t.sorted()
 }
 
-// exportComponent computes the exports of a component after those of its super (MOD-72).
+// computeComponentExports computes the exports of a component, after the exports of its super component (MOD-72).
 func (g *Graph) exportComponent(i int32, done []bool) {
 	// The chain is followed from its far end, without recursion: it may be long.
 	for _, s := range slices.Backward(g.supers[i]) {
@@ -170,8 +171,8 @@ func (g *Graph) exportsOf(i int32) []Variable {
 	return t.sorted()
 }
 
-// roomFor returns the maximum number of variables that a component exports: the inherited ones, the same under its
-// own name, and its own.
+// maxExportCount returns the maximum number of variables that a component exports: the inherited variables, each of
+// them again under the component's name, and its own variables.
 func (g *Graph) roomFor(i int32) int {
 	inherited := 0
 	for _, f := range g.ownFacets[i] {
@@ -185,7 +186,8 @@ func (g *Graph) roomFor(i int32) int {
 	return 2*inherited + len(g.sorted[i].Exports)
 }
 
-// ownExports qualifies the variables of a type that inherits nothing; the last of equal names counts (DSL-43).
+// ownExports returns the variables of a type that inherits nothing, under their full names. If a name is repeated, the
+// last declaration wins (DSL-43).
 func ownExports(owner string, list []Variable) []Variable {
 	if len(list) == 0 {
 		return nil
@@ -221,11 +223,13 @@ func (v *Variable) assign(from Variable) {
 // table collects variables by full name.
 type table struct {
 	vars []Variable
-	at   map[string]int // nil for few variables
+	// indexByName is nil while the table has few variables.
+	at map[string]int
 }
 
 const fewVariables = 12
 
+// find returns the index of the variable with a full name, or -1 if there is none.
 func (t *table) find(full string) int {
 	if t.at != nil {
 		if i, ok := t.at[full]; ok {
@@ -264,8 +268,8 @@ func (t *table) put(full string, v Variable) {
 	}
 }
 
-// addMissing adds variables without a value yet. If several facets give one, the first in the order of the property
-// counts.
+// addMissing adds the variables that have no value yet. If several facets give a value, the first facet in the order of
+// the property wins.
 func (t *table) addMissing(list []Variable) {
 	for _, v := range list {
 		if t.find(v.Name) < 0 {
@@ -280,7 +284,8 @@ func (t *table) replace(list []Variable) {
 	}
 }
 
-// declare applies step 3 of MOD-72 to one own variable. Comparisons use what was inherited only.
+// declare applies step 3 of MOD-72 to one variable that the component declares. It compares the variable only with
+// inherited variables.
 func (t *table) declare(owner string, v Variable, inherited int, overridden []bool) {
 	if k := t.find(v.Name); k >= 0 && k < inherited {
 		t.vars[k].assign(v)
@@ -302,7 +307,7 @@ func (t *table) sorted() []Variable {
 	return t.vars
 }
 
-// replicate applies step 4 of MOD-72: inherited variables are also exported under the component's own name.
+// exportUnderOwnName applies step 4 of MOD-72, which also exports inherited variables under the component's own name.
 func (g *Graph) replicate(i int32, t *table, inherited int, overridden []bool) {
 	name := g.sorted[i].Name
 	order := make([]int, inherited)
@@ -333,8 +338,9 @@ func (g *Graph) replicate(i int32, t *table, inherited int, overridden []bool) {
 	}
 }
 
-// replicaRank orders the variables that compete for one local name (MOD-75): overridden ones first, then those of the
-// nearest super component, then those of the first facet. Ties are broken alphabetically.
+// inheritancePriority returns a function that orders the variables which compete for one local name (MOD-75).
+// Overridden variables come first, then the variables of the nearest super component, then the variables of the first
+// facet. Ties are broken alphabetically.
 func (g *Graph) replicaRank(i int32, t *table, overridden []bool) func(int) int {
 	prefixes := make([]string, 0, len(g.supers[i])+len(g.ownFacets[i]))
 	for _, s := range g.supers[i][1:] {

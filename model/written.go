@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// SurgeOf is the key of the data of a temporary copy on the machine of its original. The value is the path of that.
+// SurgeOf is the data key of a temporary replica that runs on the machine of its original. The value is the path of the
+// original.
 const SurgeOf = "surge-of"
 
 var (
@@ -15,8 +16,8 @@ var (
 	derivedEndings = strings.Fields(".pyc .mo .log .pid .sock .lock")
 )
 
-// IsDerived reports whether a path below the folder of a program is among what programs write again by themselves:
-// caches, compiled files, logs and hidden files.
+// IsDerived reports whether a path below the folder of a program is something that programs regenerate automatically: a
+// cache, a compiled file, a log or a hidden file.
 func IsDerived(name string) bool {
 	return slices.Contains(derivedEndings, path.Ext(name)) ||
 		slices.ContainsFunc(strings.Split(name, "/"), func(part string) bool {
@@ -24,7 +25,8 @@ func IsDerived(name string) bool {
 		})
 }
 
-// OldName returns the name under which a written file is kept when another one has its name.
+// OldName returns the name under which a file that a program has written is kept when another file takes its name.
+// changed is the time that goes into the name.
 func OldName(name string, changed time.Time) string {
 	return name + changed.UTC().Format(".20060102-150405.old")
 }

@@ -18,7 +18,8 @@ var LoopNames = []string{"instancePath", "instanceName", "cleanPath", "index", "
 // contextNames are the names at the top of the templates of scripts (PL-45). ConfigTemplates have them too.
 var contextNames = []string{"importLists", "instance", "exports", "ancestors", "update"}
 
-// Loop returns the imported prefix of the innermost section that has one; "" if there is none.
+// Loop returns the imported prefix that the innermost such section iterates over, or "" if no section names an imported
+// prefix.
 func (n Names) Loop(sections []string) string {
 	for _, name := range slices.Backward(sections) {
 		if _, imported := n.Imports[name]; imported {
@@ -28,7 +29,7 @@ func (n Names) Loop(sections []string) string {
 	return ""
 }
 
-// DecodeTag returns the meaning of a name in a template of ConfigTemplates, inside of some sections.
+// DecodeTag returns the meaning of a name in a template of ConfigTemplates. sections are the enclosing sections.
 func (n Names) DecodeTag(name string, sections []string) Meaning {
 	loop := n.Loop(sections)
 	prefix, local, dotted := strings.Cut(name, ".")
@@ -61,7 +62,8 @@ func (n Names) DecodeTag(name string, sections []string) Meaning {
 	return n.Decode(name)
 }
 
-// Variables returns the environment variables of a start, with those of the first instance of each import.
+// Variables returns the environment variables that a start script gets, including the variables of the first instance
+// of each import.
 func (n Names) Variables() (list []string) {
 	for _, local := range n.Own {
 		list = append(list, Mangle(local))
@@ -83,7 +85,7 @@ func (n Names) Variables() (list []string) {
 	return append(list, Constants()...)
 }
 
-// TagNames returns the names that a template of ConfigTemplates can use inside of some sections, the nearest first.
+// TagNames returns the names that a template of ConfigTemplates can use inside the given sections, the nearest first.
 func (n Names) TagNames(sections []string) (list []string) {
 	if loop := n.Loop(sections); loop != "" {
 		list = slices.Concat(n.Imports[loop], LoopNames)

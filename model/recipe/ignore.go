@@ -24,14 +24,17 @@ var versionControl = []string{".git", ".hg", ".svn", ".bzr", "CVS", "_darcs"}
 type Ignore []pattern
 
 type pattern struct {
-	dir     string // it applies to names below this folder
-	glob    string
-	whole   bool // it applies to the path below dir, not only to the last name
-	folders bool // it applies to folders only
-	keeps   bool // "!": includes what an earlier pattern excludes
+	// dir is the folder below which the pattern applies.
+	dir  string
+	glob string
+	// matchesWholePath is true if the pattern applies to the path below dir, not only to its last element.
+	whole   bool
+	folders bool
+	// negated is true for a pattern with "!", which includes what an earlier pattern excludes.
+	keeps bool
 }
 
-// PatternError is the error for a line of IgnoreFile that is no pattern.
+// PatternError is the error for a line of IgnoreFile that is not a valid pattern.
 type PatternError struct {
 	File, Pattern string
 	Span          source.Span
@@ -43,7 +46,7 @@ func (e *PatternError) Error() string {
 		"[a-z] matches one of a range", e.File, e.Range.Start.Line, e.Pattern)
 }
 
-// ReadIgnore reads the patterns of an application, then those of its recipes.
+// ReadIgnore reads the patterns of an application, followed by the patterns of its recipes.
 func ReadIgnore(fsys fs.FS) (Ignore, error) {
 	list, err := readList(fsys, ".")
 	if err != nil {
@@ -104,8 +107,8 @@ func readList(fsys fs.FS, dir string) (Ignore, error) {
 	return list, nil
 }
 
-// Skips reports whether a name, relative to the application, is excluded. Files of editors and systems are, unless
-// a pattern keeps them.
+// Skips reports whether a name, relative to the application, is excluded. Files that editors and operating systems
+// create are excluded too, unless a pattern includes them.
 func (list Ignore) Skips(name string, folder bool) bool {
 	base := path.Base(name)
 	if (folder && slices.Contains(versionControl, base)) || base == IgnoreFile {

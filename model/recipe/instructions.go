@@ -19,13 +19,19 @@ type Flaw uint8
 
 // The errors, in the order in which they are checked.
 const (
-	Sound        Flaw = iota
-	NotThree          // the key is not action.position.verb
-	NoAction          // the first word is not in Actions
-	NoPosition        // the second is not a positive number
-	NoVerb            // the third is not in Verbs
-	BadParameter      // the value is not valid for the verb
-	SamePosition      // an earlier instruction of the action has the same position
+	Sound Flaw = iota
+	// NotThree means that the key does not have the form action.position.verb.
+	NotThree
+	// NoAction means that the first word of the key is not in Actions.
+	NoAction
+	// NoPosition means that the second word is not a positive number.
+	NoPosition
+	// NoVerb means that the third word is not in Verbs.
+	NoVerb
+	// BadParameter means that the value is not valid for the verb.
+	BadParameter
+	// SamePosition means that an earlier instruction of the action has the same position.
+	SamePosition
 )
 
 // Instruction is one line of instructions.properties.

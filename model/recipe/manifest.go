@@ -16,11 +16,12 @@ type Class struct {
 
 // Parameter is one parameter of a class.
 type Parameter struct {
-	Name string // with its dollar
+	// Name includes the dollar sign.
+	Name string
 	Span source.Span
 }
 
-// Has reports whether the class has a parameter; its name is given with its dollar.
+// Has reports whether the class has a parameter. name includes the dollar sign.
 func (c Class) Has(name string) bool {
 	for _, p := range c.Parameters {
 		if p.Name == name {
@@ -132,7 +133,8 @@ func (c *Class) add(text string, start, end int) {
 	}
 }
 
-// Adding returns the text that adds parameters without a value, and its offset: before all others, in the same format.
+// Adding returns the text that adds parameters without a value, and the offset at which to insert it. The new
+// parameters come before all others, in the same format.
 func (c Class) Adding(text string, names ...string) (at int, with string) {
 	var b strings.Builder
 	space := " "

@@ -133,8 +133,10 @@ func (n Names) exports(name string) bool {
 	})
 }
 
+// decodeImported returns the meaning of a name that starts with an imported prefix. found is false for other names.
 func (n Names) imported(name string) (best Meaning, found bool) {
-	for prefix, locals := range n.Imports { // the longest match, then the first by name: in any order
+	// The longest match wins, then the first by name, so the order does not matter.
+	for prefix, locals := range n.Imports {
 		rest, ok := strings.CutPrefix(name, Mangle(prefix)+"_")
 		if !ok || (found &&
 			(len(prefix) < len(best.Prefix) || (len(prefix) == len(best.Prefix) && prefix > best.Prefix))) {
@@ -151,7 +153,7 @@ func (n Names) imported(name string) (best Meaning, found bool) {
 	return best, found
 }
 
-// afterPrefix parses size, 0_name, 0_ip, *_ip.
+// decodeImportSuffix decodes the part of a name after an imported prefix, such as size, 0_name, 0_ip or *_ip.
 func afterPrefix(rest string, locals []string) (Meaning, bool) {
 	if rest == "size" {
 		return Meaning{Role: Size, Known: true}, true
@@ -174,9 +176,11 @@ func afterPrefix(rest string, locals []string) (Meaning, bool) {
 	return m, true
 }
 
+// decodeAncestor returns the meaning of the part of a name after ANCESTOR_.
 func (n Names) ancestor(rest string) Meaning {
 	best := Meaning{Role: Ancestor, Local: rest}
-	for component, locals := range n.Ancestors { // the longest match, then the first by name: in any order
+	// The longest match wins, then the first by name, so the order does not matter.
+	for component, locals := range n.Ancestors {
 		written, ok := strings.CutPrefix(rest, Mangle(component)+"_")
 		if !ok || len(component) < len(best.Prefix) || (len(component) == len(best.Prefix) && component > best.Prefix) {
 			continue
@@ -188,6 +192,7 @@ func (n Names) ancestor(rest string) Meaning {
 	return best
 }
 
+// decodeChanged returns the meaning of the part of a name after ROBOCONF_IMPORT_CHANGED_.
 func (n Names) changed(rest string) Meaning {
 	m := Meaning{Role: Changed, Local: rest}
 	for _, locals := range n.Imports { // any order: the smallest name is used
@@ -200,8 +205,8 @@ func (n Names) changed(rest string) Meaning {
 	return m
 }
 
-// find returns the name in the model for a name in the environment; the same name if there is none. A name that needs
-// no conversion is preferred.
+// findModelName returns the name in the model for a name in the environment. If there is none, it returns the
+// environment name and false. A name that needs no conversion is preferred.
 func find(locals []string, written string) (local string, ok bool) {
 	if slices.Contains(locals, written) {
 		return written, true

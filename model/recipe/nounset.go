@@ -7,9 +7,9 @@ import (
 	"mvdan.cc/sh/v3/syntax"
 )
 
-// Required returns the uses at which a shell script ends with an error if the variable is not set: those without a
-// default after set -u (POSIX, Shell Command Language, 2.15: set). Uses in branches, loops and subshells are left out,
-// because they may not run, or end only the subshell.
+// Required returns the uses of variables at which a shell script exits with an error if the variable is not set. These
+// are the uses without a default after set -u (POSIX, Shell Command Language, 2.15: set). Uses in branches, loops and
+// subshells are left out, because they may not run, or may exit only the subshell.
 func Required(text string) []Use {
 	if len(text) > largest {
 		return nil
@@ -32,10 +32,12 @@ func Required(text string) []Use {
 // requiredReader follows the commands of a script that always run.
 type requiredReader struct {
 	shellReader
-	nounset   bool
-	functions map[string]*syntax.Stmt // those that were declared and not yet called
+	nounset bool
+	// functions holds the functions that were declared and not yet called.
+	functions map[string]*syntax.Stmt
 }
 
+// visit is the callback for syntax.Walk. It descends only into the parts of the script that always run.
 func (r *requiredReader) visit(n syntax.Node) bool {
 	switch n := n.(type) {
 	case *syntax.FuncDecl:
@@ -83,6 +85,8 @@ func (r *requiredReader) condition(whole syntax.Node, always []*syntax.Stmt) {
 	})
 }
 
+// visitCommand visits a simple command. It tracks the options of set, and visits the body of a function at its first
+// call.
 func (r *requiredReader) command(n *syntax.CallExpr) {
 	for _, a := range n.Assigns {
 		syntax.Walk(a, r.visit)
@@ -111,7 +115,7 @@ func literals(words []*syntax.Word) (texts []string) {
 	return texts
 }
 
-// options reads the arguments of set, or of the interpreter in the first line.
+// applyOptions updates nounset from the arguments of set, or of the interpreter in the first line.
 func (r *requiredReader) options(words []string) {
 	if end := slices.Index(words, "--"); end >= 0 {
 		words = words[:end]

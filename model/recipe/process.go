@@ -75,7 +75,7 @@ func Commands(text string) (list []Command) {
 
 var unquote = strings.NewReplacer(`"`, "", `'`, "")
 
-// unwrapped returns the words from the program on.
+// commandWords returns the words of a command, starting at the program, so without wrappers such as exec.
 func unwrapped(text string, args []*syntax.Word) (words []string) {
 	for _, w := range args {
 		word := unquote.Replace(source.Span{Start: int(w.Pos().Offset()), End: int(w.End().Offset())}.Of(text))
@@ -88,14 +88,14 @@ func unwrapped(text string, args []*syntax.Word) (words []string) {
 	return words
 }
 
-// line returns the words, with the program without its folder.
+// commandLine returns the words as one line, with the folder removed from the program.
 func (c Command) line() string {
 	return path.Base(c.Words[0]) + " " + strings.Join(c.Words[1:], " ") + " "
 }
 
-// The options are those of the manual page or the usage of each program.
+// The options in these patterns come from the manual page or the usage text of each program.
 var (
-	// daemons matches commands that leave a process behind and end.
+	// daemonPattern matches commands that exit and leave a process behind.
 	daemons = regexp.MustCompile(`^(?:systemctl .*\b(?:re)?start|service \S+ (?:re)?start|startup\.sh` +
 		`|(?:catalina\.sh|apachectl|apache2ctl|pg_ctl|pm2) (?:.* )?start|haproxy (?:.* )?-D|gunicorn (?:.* )?-D` +
 		`|(?:mosquitto|memcached) (?:.* )?-d|(?:docker|podman) (?:run|compose .*up) (?:.* )?-d|setsid -f` +
@@ -109,11 +109,12 @@ var (
 		`|flask (?:.* )?run|php (?:.* )?-S|redis-server(?: --.*)? $|mysqld|mariadbd|mysqld_safe|postgres|memcached` +
 		`|mosquitto|etcd|(?:npm|yarn) (?:run )?(?:start|dev)|catalina\.sh run|haproxy (?:.* )?-db` +
 		`|tail (?:.* )?-[fF]|sleep (?:infinity|\d{4,}))(?: |$)`)
-	// oneShot matches options with which a server does one job and ends.
+	// oneShotPattern matches options with which a server does one job and exits.
 	oneShot = regexp.MustCompile(` (?:--help|--version|--initialize\S*|--bootstrap|--single|--check-config|-[tTvVs]) `)
 )
 
-// Detaches reports whether the command ends while its server goes on. For nginx, that depends on its configuration too.
+// Detaches reports whether the command exits while its server keeps running. For nginx, that also depends on its
+// configuration.
 func (c Command) Detaches() bool {
 	line := c.line()
 	initScript := strings.HasPrefix(c.Words[0], "/etc/init.d/")
@@ -122,7 +123,7 @@ func (c Command) Detaches() bool {
 			(daemons.MatchString(line) || (forks.MatchString(line) && !oneShot.MatchString(line))))
 }
 
-// Blocks reports whether the command is a known server that does not end by itself.
+// Blocks reports whether the command is a known server that does not exit by itself.
 func (c Command) Blocks() bool {
 	line := c.line()
 	return !c.Detaches() && !oneShot.MatchString(line) &&

@@ -56,7 +56,8 @@ func LanguageOf(name, text string) Language {
 	return Other
 }
 
-// interpreter reads a line like "#!/usr/bin/env python3"; told is false if there is none.
+// interpreterLanguage returns the language that a line like "#!/usr/bin/env python3" selects. found is false if there
+// is no such line.
 func interpreter(text string) (lang Language, told bool) {
 	line, isScript := strings.CutPrefix(text, "#!")
 	if !isScript {

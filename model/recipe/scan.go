@@ -46,7 +46,8 @@ func dollars(text string) iter.Seq[Use] {
 	}
 }
 
-// around returns the name with an expansion in its middle: the text before and after it belongs to the same word.
+// nameAroundExpansion returns a name with an expansion in its middle, if the text before and after the expansion
+// belongs to the same word.
 func around(text string, dollar, start, end int) (Use, bool) {
 	first := dollar
 	for first > 0 && isWord(text[first-1]) {
@@ -71,7 +72,8 @@ func around(text string, dollar, start, end int) (Use, bool) {
 	return Use{text[first:dollar] + "*" + text[after:last], source.Span{Start: first, End: last}}, true
 }
 
-// accesses are the ways in which other languages read the environment: the text before the name.
+// envAccessPrefixes holds, for each other language, the texts that precede the name when a program reads an environment
+// variable.
 var accesses = map[Language][]string{
 	Python: {"environ[", "environ.get(", "getenv(", "environ.pop(", "environ.setdefault("},
 	Perl:   {"$ENV{", "getenv("},

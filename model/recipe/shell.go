@@ -53,14 +53,15 @@ type shellReader struct {
 	text string
 	uses []Use
 	sets []string
-	// built are computed names, by the variable that stores them; indirect are the variables whose value is used as a
-	// name.
+	// computedNames holds the names that the script computes, by the variable that stores them. indirect holds the
+	// variables whose value is used as a name.
 	built    map[string][]Use
 	indirect map[string]bool
-	// doubtful is true if positions in the tree differ from those in the text.
+	// positionsUnreliable is true if positions in the syntax tree differ from positions in the text.
 	doubtful bool
 }
 
+// result returns the collected uses and assignments. If the positions are unreliable, it searches the text instead.
 func (r *shellReader) script() *Script {
 	for name := range r.indirect { // any order: the uses are sorted below
 		r.uses = append(r.uses, r.built[name]...)
@@ -75,6 +76,7 @@ func (r *shellReader) script() *Script {
 	return &Script{Uses: slices.Compact(r.uses), Sets: slices.Compact(r.sets)}
 }
 
+// visit is the callback for syntax.Walk. It records the variables that a node uses or sets.
 func (r *shellReader) node(n syntax.Node) bool {
 	switch n := n.(type) {
 	case *syntax.ParamExp:
@@ -181,7 +183,7 @@ func readsItself(n *syntax.Assign) (itself bool) {
 	return itself
 }
 
-// puzzle parses a word that computes a name: Tomcat_${i}_ip.
+// parseComputedName parses a word that computes a name, such as Tomcat_${i}_ip.
 func (r *shellReader) puzzle(parts []syntax.WordPart) (Use, bool) {
 	if len(parts) == 1 {
 		if q, ok := parts[0].(*syntax.DblQuoted); ok {
@@ -258,7 +260,7 @@ func (r *shellReader) given(w *syntax.Word) {
 	}
 }
 
-// evaluated handles text that is evaluated as a script: \$Tomcat_${i}_ip.
+// visitEvaluated handles text that is evaluated as a script, such as \$Tomcat_${i}_ip.
 func (r *shellReader) evaluated(w *syntax.Word) {
 	s := source.Span{Start: int(w.Pos().Offset()), End: int(w.End().Offset())}
 	text := s.Of(r.text)

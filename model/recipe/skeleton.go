@@ -14,7 +14,7 @@ var Actions = []string{"deploy", "start", "update", "stop", "undeploy"}
 // Sketch describes the component for which a recipe is generated.
 type Sketch struct {
 	Component, Installer string
-	// Exports are local names, Imports prefixes.
+	// Exports are local names, and Imports are prefixes.
 	Exports, Imports []string
 }
 
@@ -66,7 +66,7 @@ func serviceFor(s Sketch) source.File {
 	return source.File{Name: "recipe.properties", Text: b.String()}
 }
 
-// given writes comments with the variables of some exports and imports.
+// writeVariableComments writes comments that list the variables which a script gets for the given exports and imports.
 func given(b *strings.Builder, exports, imports []string) {
 	if len(exports) > 0 {
 		fmt.Fprintf(b, "# Given: %s\n", strings.Join(withDollars(exports), ", "))

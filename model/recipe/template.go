@@ -50,7 +50,7 @@ func Tags(text string) (tags []Tag, ok bool) {
 	return tags, fault == nil
 }
 
-// ParseTemplate is Tags with the first error; nil if there is none.
+// ParseTemplate is like Tags, but returns the first syntax error, or nil if there is none.
 func ParseTemplate(text string) (tags []Tag, fault *TemplateFault) {
 	open := "{{"
 
@@ -126,7 +126,8 @@ var sigils = map[byte]TagKind{
 	'{': TagVariable,
 }
 
-// tagOf parses the text between the braces; open and shut are their lengths.
+// parseTag parses the text between the braces of a tag. openLen and closeLen are the lengths of the opening and closing
+// braces.
 func tagOf(text string, whole source.Span, open, shut int) Tag {
 	name := source.Span{Start: whole.Start + open, End: whole.End - shut}
 	t := Tag{Span: whole}

@@ -2,7 +2,7 @@ package rollout
 
 import "github.com/roboconf/workbench/model"
 
-// Members returns the components of a type, see Is.
+// Members returns the components of a type, as defined by Is.
 func Members(g *model.Graph, typ string) []*model.Component {
 	if c := g.Component(typ); c != nil {
 		return append([]*model.Component{c}, g.Subs(c)...)
@@ -37,7 +37,7 @@ func (c Census) add(instances []*model.Instance) {
 	}
 }
 
-// Exactly returns the number of instances of a component, without those of the components that extend it.
+// Exactly returns the number of instances of a component, not counting the instances of components that extend it.
 func (c Census) Exactly(component string) int { return c.counts[component] }
 
 // Of returns the number of instances of a type.

@@ -23,7 +23,7 @@ const Starter = `# With this file, changes are rolled out: instances are drained
 # blue-green Shop # copy all, then move the requests at once
 `
 
-// Disable turns some valid lines of a file into comments. The others keep their numbers.
+// Disable turns the valid lines of a file for which unwanted is true into comments. The other lines keep their numbers.
 func Disable(name, text string, unwanted func(Line) bool) (changed string, disabled []Line) {
 	var edits []source.Edit
 	for _, s := range Parse(name, text).Statements {

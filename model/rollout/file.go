@@ -30,7 +30,7 @@ const (
 // Role is the meaning of a word in its line.
 type Role uint8
 
-// The roles. The words from the first mistake of a line on are Unread.
+// These are the roles of words. The words from the first mistake of a line onward are Unread.
 const (
 	Unread Role = iota
 	Keyword
@@ -47,7 +47,7 @@ type Word struct {
 	Role Role
 }
 
-// Statement is a line that is no comment. Its Line is complete only if it is valid.
+// Statement is a line that is not a comment. Its Line is complete only if the statement is valid.
 type Statement struct {
 	Line
 	Words []Word // never empty
@@ -86,8 +86,8 @@ func Of(scripts []model.Script) (lines []Line) {
 	return lines
 }
 
-// Use makes a text the rollout file of an application, in place of the one that it has. A text with only comments
-// turns rollouts on, but does not become a script.
+// Use makes a text the rollout file of an application, replacing the current one. It changes app. A text with only
+// comments turns rollouts on, but does not become a script.
 func Use(app *model.Application, name, text string) {
 	app.Rollout = true
 	app.Scripts = slices.DeleteFunc(slices.Clone(app.Scripts), IsScript)

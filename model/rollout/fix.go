@@ -9,7 +9,8 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// otherStarts are words that users write at the start of a line, in lower case and without - and _.
+// keywordByMistakenStart maps words that users mistakenly write at the start of a line to the right words. The keys are
+// in lower case, without - and _.
 var otherStarts = map[string]string{
 	"atleast": "at least", "least": "at least", "min": "at least", "minimum": "at least",
 	"atmost": "at most", "most": "at most", "max": "at most", "maximum": "at most",
@@ -54,7 +55,7 @@ func withoutNoise(line string) string {
 	}), " ")
 }
 
-// guesses returns the words of a line, then variants that differ at its mistake; the most likely first.
+// candidateLines returns the words of a line, followed by variants that differ at its mistake, the most likely first.
 func (p *parser) guesses() [][]string {
 	words := texts(p.Words)
 	list := [][]string{words}

@@ -39,7 +39,7 @@ func Format(text string) string {
 	return b.String()
 }
 
-// formatted differs from String in that a duration keeps its units.
+// formatted returns the formatted text of the statement. Unlike String, it keeps the units of a duration as written.
 func (s Statement) formatted() string {
 	var b strings.Builder
 	for k, w := range s.Words {

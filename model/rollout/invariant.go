@@ -24,12 +24,15 @@ func Is(g *model.Graph, component, typ string) bool {
 
 // Count has the numbers of the instances of a subject.
 type Count struct {
-	Serving int // started, published, reachable, with a weight above 0
-	Running int // those that may run: also starting, draining, unreachable, or after a failed stop
+	// Serving counts the instances that are started, published and reachable, and have a weight above 0.
+	Serving int
+	// Running counts the instances that may be running, including those that are starting, draining or unreachable, or
+	// whose stop has failed.
+	Running int
 }
 
-// Excess returns by how many instances an invariant is broken; 0 if it holds. Its amount must be no percentage, see
-// Resolved.
+// Excess returns the number of instances by which an invariant is violated, or 0 if it is satisfied. The amount of the
+// line must not be a percentage. See Resolved.
 func (l *Line) Excess(subject, other Count) int {
 	switch {
 	case l.Kind == AtLeast:
@@ -55,8 +58,8 @@ func (l Line) Resolved(all int) Line {
 	return l
 }
 
-// Aged reports whether a line speaks of old or new instances.
+// Aged reports whether a line refers to old or new instances.
 func (l Line) Aged() bool { return l.Subject.Age != AnyAge || l.Other.Age != AnyAge }
 
-// Default reports whether the planner has added a line, so that no file has it.
+// Default reports whether the line was added by the planner, and is not in any file.
 func (l Line) Default() bool { return l.File == "" }

@@ -11,10 +11,11 @@ import (
 	"github.com/roboconf/workbench/model/source"
 )
 
-// Expected is what can come at a place of a line.
+// Expected describes the words that can come at a position in a line.
 type Expected struct {
 	Keywords []string
-	Role     Role // of a word that is no keyword; Unread for none
+	// Role is the role of an expected word that is not a keyword, or Unread if there is none.
+	Role Role
 }
 
 // Next returns what can follow the start of a line, and the line as far as it is written.
@@ -29,8 +30,10 @@ func Next(start string) (Expected, Line) {
 // parser reads one line. After a mistake its methods do nothing.
 type parser struct {
 	Statement
-	at       int      // the next word
-	expected Expected // what was tried there
+	// next is the index of the next word.
+	at int
+	// expected records what the parser has tried at the next word.
+	expected Expected
 	problem  diag.Problem
 }
 
@@ -75,7 +78,8 @@ func parse(words []Word) *parser {
 	return p
 }
 
-// peek returns the next word, or one after it; "" at the end and after a mistake.
+// peek returns the next word, or the word that is ahead positions after it. It returns "" at the end of the line and
+// after a mistake.
 func (p *parser) peek(ahead int) string {
 	if !p.Valid || p.at+ahead >= len(p.Words) {
 		return ""
@@ -83,6 +87,7 @@ func (p *parser) peek(ahead int) string {
 	return p.Words[p.at+ahead].Text
 }
 
+// take consumes and returns the next word, and gives it a role.
 func (p *parser) take(role Role) string {
 	word := p.peek(0)
 	if word != "" {
@@ -124,6 +129,7 @@ func (p *parser) accept(keyword string) bool {
 	return found
 }
 
+// parseEither consumes the keyword a or b, and returns the matching kind. Any other word is a mistake.
 func (p *parser) either(a string, ifA Kind, b string, ifB Kind) Kind {
 	switch {
 	case p.accept(a):
@@ -136,6 +142,7 @@ func (p *parser) either(a string, ifA Kind, b string, ifB Kind) Kind {
 	return 0
 }
 
+// parseBound parses the rest of a line "at least N T" or "at most N T".
 func (p *parser) bound() {
 	maxPercent := 100
 	p.Kind = p.either("least", AtLeast, "most", AtMost)
@@ -147,6 +154,7 @@ func (p *parser) bound() {
 	p.Subject.Type = p.typeName()
 }
 
+// parseStrategyHead parses the type of a strategy and the keyword that follows it.
 func (p *parser) strategy(kind Kind, keyword string) {
 	p.Kind = kind
 	p.Subject.Type = p.typeName()
@@ -155,7 +163,8 @@ func (p *parser) strategy(kind Kind, keyword string) {
 	}
 }
 
-// isAge tells the keywords old and new from types with these names, by the word after them.
+// isAge reports whether the next word is the keyword old or new. The word after it distinguishes these keywords from
+// types with the same names.
 func (p *parser) isAge() bool {
 	age := Age(strings.ToLower(p.peek(0)))
 	if age != Old && age != New {
@@ -192,6 +201,7 @@ func (p *parser) typeName() string {
 	return p.take(TypeName)
 }
 
+// parseAmount parses a number or a percentage, and checks its range.
 func (p *parser) amount(minNumber, minPercent, maxPercent int) Amount {
 	p.want(Number)
 
@@ -225,7 +235,7 @@ func hasDecimalComma(words []Word) bool {
 	return false
 }
 
-// stages reads stages that rise. Numbers cannot be compared with percentages, except with 100%.
+// parseStages parses a list of increasing stages. Numbers cannot be compared with percentages, except with 100%.
 func (p *parser) stages() {
 	for more := true; more; more = p.accept(",") {
 		if len(p.Stages) == MaxStages {
@@ -261,6 +271,7 @@ func (p *parser) duration() {
 	}
 }
 
+// parseUnlessEvent parses an optional "unless EVENT".
 func (p *parser) event() {
 	if !p.accept("unless") {
 		return

@@ -25,7 +25,7 @@ const (
 	BlueGreen                    // blue-green T
 )
 
-// Invariant reports whether lines of this kind must hold at every moment.
+// Invariant reports whether lines of this kind must be satisfied at every moment.
 func (k Kind) Invariant() bool { return k >= AtLeast && k <= NeverWithout }
 
 // Age tells the versions of a component apart while it changes.
@@ -53,7 +53,7 @@ type Amount struct {
 	Percent bool
 }
 
-// Ceil returns the amount among some instances, rounded up.
+// Ceil returns the amount as a number of instances out of all, rounded up.
 func (a Amount) Ceil(all int) int {
 	if a.Percent {
 		return (a.N*all + 99) / 100
@@ -61,7 +61,7 @@ func (a Amount) Ceil(all int) int {
 	return a.N
 }
 
-// Floor returns the amount among some instances, rounded down.
+// Floor returns the amount as a number of instances out of all, rounded down.
 func (a Amount) Floor(all int) int {
 	if a.Percent {
 		return a.N * all / 100
@@ -79,15 +79,21 @@ func (a Amount) String() string {
 
 // Line is a valid line of a rollout file.
 type Line struct {
-	File    string // in the folder of the application
-	Number  int    // from 1
-	Kind    Kind
-	Subject Subject       // T or A
-	Other   Subject       // B
-	Amount  Amount        // of AtLeast, AtMost, Roll and Surge
-	Stages  []Amount      // of Canary
-	For     time.Duration // of Watch
-	Event   string        // of Watch; "" if only problems of new instances abort
+	File   string // in the folder of the application
+	Number int    // from 1
+	Kind   Kind
+	// Subject is T or A in the forms that are listed for Kind.
+	Subject Subject
+	// Other is B in the forms that are listed for Kind.
+	Other Subject
+	// Amount is set for AtLeast, AtMost, Roll and Surge.
+	Amount Amount
+	// Stages is set for Canary.
+	Stages []Amount
+	// For is set for Watch.
+	For time.Duration
+	// Event is set for Watch. It is "" if only problems of new instances abort the rollout.
+	Event string
 }
 
 // String returns the line as it is written.

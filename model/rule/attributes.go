@@ -12,17 +12,21 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// attribute is one form of text that is allowed before when.
+// attribute describes one kind of attribute that a rule can have before the word when.
 type attribute struct {
-	name   string
-	number bool   // a whole number follows
-	unit   string // optional after the number
-	ours   bool   // only this tool supports it (RUL-20)
-	set    func(r *Rule, n int)
-	limit  func(r *Rule) *Limit // not nil if a component follows the number, until the end of the line
+	name string
+	// hasNumber is true if a whole number follows the name.
+	number bool
+	// unit may follow the number.
+	unit string
+	// isExtension is true if only this tool supports the attribute (RUL-20).
+	ours bool
+	set  func(r *Rule, n int)
+	// limit is set if a component follows the number, up to the end of the line.
+	limit func(r *Rule) *Limit
 }
 
-// attributes are the valid ones, by their first words.
+// attributes lists the valid attributes, each identified by its first words.
 var attributes = []attribute{
 	{"sleep period is", true, "s", false, func(r *Rule, n int) { r.SleepPeriod = n }, nil},
 	{"time window is", true, "s", false, func(r *Rule, n int) { r.TimeWindow = n }, nil},
@@ -67,7 +71,8 @@ func (p *parser) attributes(from, to int, unfinished bool) {
 	}
 }
 
-// given applies an attribute. Only the first occurrence is used (RUL-5).
+// applyAttribute applies an attribute to the rule, and records it in seen. Only the first occurrence is used (RUL-5),
+// and a repetition is reported.
 func (p *parser) given(a *attribute, n int, span source.Span, given map[string]source.Span) {
 	key, _, _ := strings.Cut(a.name, ":")
 	if first, again := given[key]; again {
@@ -164,8 +169,8 @@ func (p *parser) period(a *attribute, at, to int) (seconds, end int) {
 	return int(d / time.Second), ends[n-1]
 }
 
-// otherUnits returns the duration of an attribute as it is written, unless that is a whole number of seconds. The
-// historical platform reads only those.
+// nonSecondsDuration returns the duration of an attribute as it is written, or "" if it is written as a whole number of
+// seconds. The historical platform reads only that form.
 func (p *parser) otherUnits(a *attribute, s source.Span) string {
 	if a.unit == "" {
 		return ""
@@ -183,7 +188,7 @@ func (p *parser) otherUnits(a *attribute, s source.Span) string {
 	return strings.Join(words, " ")
 }
 
-// component returns what follows the number of a limit.
+// limitComponent returns the component that follows the number of a limit.
 func (p *parser) component(a *attribute, limit source.Span) Word {
 	number := p.word(p.words(limit.Start, limit.End, a.name))
 	name := p.trim(number.End, limit.End)

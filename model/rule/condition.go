@@ -21,14 +21,15 @@ const (
 // Condition is an event about all serving instances: "all idle", or "mean sessions of Tomcat > 200".
 type Condition struct {
 	Aggregation Aggregation
-	Event       string // of All
+	// Event is set for the aggregation All.
+	Event string
 
 	Quantity, Component string
 	Operator            string // <, <=, > or >=
 	Threshold           float64
 }
 
-// ConditionOf parses the text of an event; false if it is no Condition.
+// ConditionOf parses the text of an event. It returns false if the event is not a Condition.
 func ConditionOf(event string) (c Condition, ok bool) {
 	words := strings.Fields(event)
 	n := len(words)
@@ -59,7 +60,7 @@ func ConditionOf(event string) (c Condition, ok bool) {
 	return c, false
 }
 
-// Select returns the one of these values that the condition compares.
+// Select returns the value that the condition compares, according to its aggregation.
 func (c Condition) Select(mean, minimum, greatest float64) float64 {
 	switch c.Aggregation {
 	case Min:
@@ -70,10 +71,10 @@ func (c Condition) Select(mean, minimum, greatest float64) float64 {
 	return mean
 }
 
-// Below reports whether the condition holds for low values.
+// Below reports whether the condition is true for values below its threshold.
 func (c Condition) Below() bool { return strings.HasPrefix(c.Operator, "<") }
 
-// Holds compares a value with the threshold.
+// Holds reports whether the condition is true for a value.
 func (c Condition) Holds(value float64) bool {
 	if value == c.Threshold {
 		return strings.HasSuffix(c.Operator, "=")
@@ -81,7 +82,7 @@ func (c Condition) Holds(value float64) bool {
 	return (c.Below() && value < c.Threshold) || (!c.Below() && value > c.Threshold)
 }
 
-// OneSuffices reports whether the condition holds as soon as it does for one instance.
+// OneSuffices reports whether the condition is true as soon as it is true for one instance.
 func (c Condition) OneSuffices() bool {
 	return (c.Aggregation == Max && !c.Below()) || (c.Aggregation == Min && c.Below())
 }

@@ -10,11 +10,11 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// Reading is a quantity of a component that a rule uses, in its line scale or in a Condition. In a line with a mistake,
+// Reading is a quantity of a component that a rule uses, in its scale line or in a Condition. In a line with a mistake,
 // the names after the mistake are empty.
 type Reading struct{ Quantity, Component Word }
 
-// Operators are those of a Condition.
+// Operators are the comparison operators of a Condition.
 var Operators = []string{">", ">=", "<", "<="}
 
 // otherAggregations are corrections of what users write in place of an aggregation.
@@ -22,7 +22,7 @@ var otherAggregations = map[string]Aggregation{
 	"average": Mean, "avg": Mean, "maximum": Max, "minimum": Min, "every": All, "each": All,
 }
 
-// event records an event. One that looks like a Condition must be a valid one.
+// addEvent records an event. An event that looks like a Condition must be a valid Condition.
 func (p *parser) event(e Word) {
 	p.Rule.Events = append(p.Rule.Events, e)
 

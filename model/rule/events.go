@@ -110,7 +110,7 @@ func isOurs(event string) bool {
 	return strings.HasPrefix(event, "@") || (strings.Contains(event, "(") && strings.HasSuffix(event, ")"))
 }
 
-// timing compares the periods of a rule (RUL-20).
+// checkPeriods reports a missing sleep period, and a time window that is missing or too short (RUL-20).
 func (p *parser) timing() {
 	r := &p.Rule
 	ours := func(found diag.Problem) bool {

@@ -85,9 +85,10 @@ type printer struct {
 	source string
 	eol    string
 	out    strings.Builder
-	tail   bool // the text after the rule is kept
-	depth  string
-	last   *Part // the last written part
+	// keepsTail is true if the text after the rule is kept.
+	tail  bool
+	depth string
+	last  *Part // the last written part
 }
 
 // part writes one part with the separator before it.

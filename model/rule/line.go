@@ -12,11 +12,13 @@ import (
 	"github.com/roboconf/workbench/model/syntax"
 )
 
-// line reads the words of a line with a fixed form. It reports only the first mistake, and reads nothing after it.
+// lineReader reads the words of a line with a fixed form. It reports only the first mistake, and reads nothing after
+// it.
 type line struct {
 	*parser
-	code      diag.Code
-	form      string // an example, for findings
+	code diag.Code
+	// example shows the form of the line in findings.
+	form      string
 	left      []Word
 	last      Word
 	formatted []string // the words that were read
@@ -58,12 +60,12 @@ func (l *line) peek(i int) string {
 	return strings.ToLower(l.left[i].Text)
 }
 
-// until returns the number of words before one of some keywords; -1 if none follows.
+// wordsBefore returns the number of words before the first of the given keywords, or -1 if none of them follows.
 func (l *line) until(keywords ...string) int {
 	return slices.IndexFunc(l.left, func(w Word) bool { return slices.Contains(keywords, strings.ToLower(w.Text)) })
 }
 
-// take reads n words as one, and at least one.
+// take reads n words, but at least one, and returns them as a single word.
 func (l *line) take(n int, class syntax.Class) Word {
 	if len(l.left) == 0 {
 		l.fail(l.last, diag.Say(`it ends too early, after "%s"; its form is "%s"`, l.last.Text, l.form), "")
@@ -179,7 +181,7 @@ func (l *line) number() float64 {
 	return n
 }
 
-// done reports words after the end of the form. It returns whether the line is valid.
+// finishLine reports words after the end of the form. It returns whether the line is valid.
 func (l *line) done() bool {
 	if len(l.left) > 0 {
 		w := l.take(len(l.left), syntax.ClassBad)

@@ -23,12 +23,13 @@ func (r *Rule) ParametersOf(i int) map[string]string {
 	return r.Parameters[i]
 }
 
-// Passes returns the names of all variables that the command at a position gets: of the event, and its parameters.
+// Passes returns the names of all variables that the command at position i gets: the variables of the event, and its
+// parameters.
 func (r *Rule) Passes(i int) []string {
 	return slices.Concat(command.EventVariables, slices.Sorted(maps.Keys(r.ParametersOf(i))))
 }
 
-// KnownLater is [command.KnownLater] with the variables that rules give to their commands.
+// KnownLater is like [command.KnownLater], but adds the variables that rules give to their commands.
 func KnownLater(commands []*command.File, rules []*File) map[string][]string {
 	later := command.KnownLater(commands, nil)
 	for _, f := range rules {
@@ -44,7 +45,8 @@ func KnownLater(commands []*command.File, rules []*File) map[string][]string {
 	return later
 }
 
-// firstParameter matches the word with if a parameter follows it. Otherwise it belongs to the name of the command.
+// firstParameter matches the word "with" if a parameter follows it. Otherwise that word belongs to the name of the
+// command.
 var firstParameter = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`\S\s+((?i:with))\s+[A-Za-z_][\w.-]*\s*=`)
 })

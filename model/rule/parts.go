@@ -62,7 +62,8 @@ func Attributes() (keys []string) {
 	return keys
 }
 
-// part records a part with its formatted text, "" to keep the original. A part that contains a comment does not change.
+// addPart records a part with its formatted text. An empty text keeps the original. A part that contains a comment does
+// not change.
 func (p *parser) part(kind PartKind, s source.Span, text string) {
 	if len(p.within(s)) > 0 {
 		text = ""

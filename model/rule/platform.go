@@ -8,7 +8,8 @@ import (
 	"github.com/roboconf/workbench/model/scalar"
 )
 
-// Repair is a command without a file: it starts the instance of the event again, and replaces it if that does not help.
+// Repair is a built-in command without a file. It restarts the instance of the event, and replaces the instance if that
+// does not help.
 const Repair = "@repair"
 
 // The events that the platform raises, without a probe.
@@ -33,12 +34,12 @@ const (
 // DeadAfter is how long a machine must be silent for MachineDead.
 const DeadAfter = 5 * time.Minute
 
-// PlatformEvents are all of them.
+// PlatformEvents lists all events that the platform raises.
 var PlatformEvents = []string{
 	Problem, Recovered, StartFailed, MachineDead, MachineDeadFor, UnresolvedFor, ProbeFailed, CommandFailed, Alarm,
 }
 
-// IsPlatform reports whether an event has the name of one that the platform raises, and not a probe.
+// IsPlatform reports whether the name of an event has the form of a platform event, as opposed to the event of a probe.
 func IsPlatform(event string) bool { return strings.HasPrefix(event, "@") }
 
 // Waited returns the time of an event like UnresolvedFor; false for other events.

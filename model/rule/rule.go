@@ -26,7 +26,7 @@ const (
 	Defer Sleep = "defer"
 )
 
-// Limit is a number of instances of a component that the commands of a rule do not pass (RUL-23, RUL-24).
+// Limit is a number of instances of a component that the commands of a rule must not go beyond (RUL-23, RUL-24).
 type Limit struct {
 	Count     int
 	Component Word // without text if there is no limit
@@ -38,13 +38,13 @@ func (l Limit) Set() bool { return l.Component.Text != "" }
 // Rule is a parsed rule.
 type Rule struct {
 	Name Word // without quotes
-	// Events are the events that the rule waits for: all of them, or any of them.
+	// Events are the events that the rule waits for. It waits for all of them, or for any of them if Any is true.
 	Events []Word
 	Any    bool
 	// PerInstance evaluates the rule for each instance separately (for each instance).
 	PerInstance bool
 	Commands    []Word
-	// Parameters are what the rule gives to each of its Commands; nil if it gives nothing to any.
+	// Parameters holds the parameters that the rule gives to each of its Commands. It is nil if no command gets any.
 	Parameters []map[string]string
 	// Scale is not nil for a rule that scales a component. It has neither events nor commands.
 	Scale *Scale
@@ -53,7 +53,8 @@ type Rule struct {
 	TimeWindow  int // in seconds, -1 without one (RUL-5)
 	Occurrences int // number of events that trigger the rule, 0 if not set (RUL-21)
 	OnSleep     Sleep
-	Settled     bool // until settled
+	// Settled is true if the rule has the attribute "until settled".
+	Settled     bool
 	Most, Least Limit
 
 	window, occurrences source.Span
@@ -75,7 +76,8 @@ type File struct {
 	Readings []Reading
 	canvas   *tint.Canvas
 	parts    []Part
-	rest     int // start of invalid text after the rule; -1 if there is none
+	// trailingStart is the offset of invalid text after the rule, or -1 if there is none.
+	rest int
 }
 
 // Loadable reports whether the rule can be used: it has no severe finding of its own (RUL-11).
@@ -94,19 +96,20 @@ func (f *File) Place(s source.Span) source.Place { return source.Place{File: f.N
 type parser struct {
 	*File
 	text string // the text for the parser; the offsets are those of the file
-	// bare is the text with blanks instead of comments, so that offsets are the same. Line breaks in block comments are
-	// replaced too.
+	// withoutComments is the text with blanks instead of comments, so that offsets are the same. Line breaks in block
+	// comments are replaced too.
 	bare     string
 	comments []source.Span
-	known    []string    // names of commands
-	keyword  source.Span // the word rule
+	known    []string
+	// keyword is the span of the word "rule".
+	keyword source.Span
 }
 
 // Parse parses a rule file. It returns a file for any text.
 func Parse(name, text string) *File { return ParseAmong(name, text, nil) }
 
-// ParseAmong is Parse with the names of the commands that exist. A name such as "a with b=c" is then not read as a
-// command with parameters.
+// ParseAmong is like Parse, but takes the names of the commands that exist. An existing name such as "a with b=c" is
+// then not read as a command with parameters.
 func ParseAmong(name, text string, commands []string) *File { return parse(name, text, commands).File }
 
 func parse(name, text string, commands []string) *parser {
@@ -207,8 +210,8 @@ func (p *parser) file() {
 	p.timing()
 }
 
-// unfinished reports a text that stops before the end of the rule: on its last word, or on a word end that comes too
-// early.
+// reportUnfinished reports a text that stops before the end of the rule. The finding is placed on the last word, or on
+// a word "end" that comes too early.
 func (p *parser) unfinished() {
 	if diag.Has(p.Problems, diag.Severe) && p.Problems[len(p.Problems)-1].Code == diag.RuleInvalidSyntax {
 		return
@@ -264,7 +267,8 @@ func (p *parser) header(start int) (rest int, ok bool) {
 	return quoted.End, true
 }
 
-// end finds the word end of the rule: the first one that is followed by nothing, or by another rule.
+// findEnd finds the word "end" that closes the rule, which is the first "end" that is followed by nothing or by another
+// rule.
 func (p *parser) end(from int) (source.Span, bool) {
 	first, found := p.find("end", from)
 	for s, ok := first, found; ok; s, ok = p.find("end", s.End) {

@@ -5,10 +5,10 @@ import (
 	"time"
 )
 
-// Scaling is the command without a file that a rule with a Scale runs.
+// Scaling is the built-in command, without a file, that a rule with a Scale runs.
 const Scaling = "@scale"
 
-// Scale keeps the mean of a measured quantity near a target, by the number of instances of a component.
+// Scale keeps the mean of a measured quantity near a target by changing the number of instances of a component.
 type Scale struct {
 	Component Word
 	Min, Max  int
@@ -19,16 +19,18 @@ type Scale struct {
 	ShrinkAfter time.Duration
 }
 
-// Minimum is a least number of instances at some time of the day.
+// Minimum is a minimum number of instances during a part of the day.
 type Minimum struct {
 	Count int
 	// From and To are minutes after midnight on the clock. A To that is not after From belongs to the next day.
 	From, To int
-	Days     [7]bool        // on which it begins, by time.Weekday
-	Zone     *time.Location // nil for the zone of the time that is asked about, as with jobs
+	// Days marks the days on which the period begins, indexed by time.Weekday.
+	Days [7]bool
+	// Zone is nil if the zone of the time passed to the methods is used, as for jobs.
+	Zone *time.Location
 }
 
-// Least returns the least number of instances at a time.
+// Least returns the minimum number of instances at a time.
 func (s *Scale) Least(now time.Time) int {
 	minimum := s.Min
 	for _, m := range s.Minimums {
@@ -58,7 +60,8 @@ func (s *Scale) NextChange(now time.Time) (next time.Time) {
 	return next
 }
 
-// period returns when the minimum begins and ends, some days after that of a time; false if not on that day.
+// period returns when the minimum begins and ends on the day that is the given number of days after now. It returns
+// false if the minimum does not apply on that day.
 func (m Minimum) period(now time.Time, days int) (from, to time.Time, ok bool) {
 	zone := cmp.Or(m.Zone, now.Location())
 	year, month, day := now.In(zone).Date()
@@ -72,8 +75,9 @@ func (m Minimum) period(now time.Time, days int) (from, to time.Time, ok bool) {
 	return shownIn(zone, from), shownIn(zone, to), m.Days[from.Weekday()]
 }
 
-// shownIn returns when the clocks of a zone first show what a clock in UTC shows. A time that they skip is as much
-// later as they are put forward, as for jobs (SCH-15). time.Date leaves both cases open.
+// wallClockInZone returns the first instant at which the clocks of a zone show the date and time that clock shows in
+// UTC. A time that the clocks skip is delayed by as much as they are put forward, as for jobs (SCH-15). time.Date
+// leaves both cases unspecified.
 func shownIn(zone *time.Location, clock time.Time) time.Time {
 	offset := func(t time.Time) time.Duration {
 		_, seconds := t.In(zone).Zone()

@@ -39,7 +39,8 @@ func (p *parser) lines(from, to int) (lines []source.Span) {
 	return lines
 }
 
-// scales reports whether a line after an offset, and before any word when, begins with scale or a misspelling of it.
+// isScaleRule reports whether a line after an offset, and before any word "when", begins with "scale" or a misspelling
+// of it.
 func (p *parser) scales(from int) bool {
 	to := len(p.bare)
 	if when, ok := p.find("when", from); ok {
@@ -70,7 +71,7 @@ func keyOf(first string) string {
 	return ""
 }
 
-// bareScale parses a scale rule without the words rule and end. It has the name of its file.
+// parseBareScaleRule parses a scale rule without the words "rule" and "end". Such a rule gets the name of its file.
 func (p *parser) bareScale(from int) {
 	base := path.Base(p.Name)
 	p.Rule.Name.Text = valid(strings.TrimSuffix(base, path.Ext(base)))
@@ -186,7 +187,7 @@ func (l *line) scaleLine() {
 	}
 }
 
-// otherRange matches the ways to write a range that are not ours, and ours.
+// anyRangePattern matches the usual ways to write a range, both the valid one and invalid ones.
 var otherRange = sync.OnceValue(func() *regexp.Regexp {
 	return regexp.MustCompile(`^(?:between |from )?(\d+) ?(?:and|to|-|–|\.\.|,) ?(\d+)$`)
 })

@@ -13,7 +13,7 @@ func isBlank(c byte) bool { return c == ' ' || ('\t' <= c && c <= '\r') }
 // valid replaces invalid UTF-8 in names and removes ignored characters.
 func valid(s string) string { return strings.ToValidUTF8(syntax.Clean(s), "?") }
 
-// said returns a word without comments.
+// wordText returns the text of a word without comments.
 func (p *parser) said(s source.Span) string { return syntax.Clean(s.Of(p.bare)) }
 
 // uncomment replaces comments by blanks (RUL-2). Text in the quotes of the first name is not a comment.

@@ -34,7 +34,7 @@ func Duration(text string) (time.Duration, error) {
 	return d, nil
 }
 
-// Seconds is Duration for the places where a number without a unit is a number of seconds.
+// Seconds is like Duration, but reads a number without a unit as a number of seconds.
 func Seconds(text string) (time.Duration, error) {
 	n, err := Number(text)
 	switch nanoseconds := n * float64(time.Second); {
@@ -49,6 +49,7 @@ func Seconds(text string) (time.Duration, error) {
 	}
 }
 
+// parseDuration implements Duration. It returns the cause of a failure instead of an error.
 func duration(text string) (sum time.Duration, cause Cause) {
 	rest := strings.ToLower(strings.TrimSpace(text))
 	rest, negative := strings.CutPrefix(rest, "-")

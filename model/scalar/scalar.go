@@ -16,9 +16,9 @@ type Cause uint8
 
 // The causes of an Error.
 const (
-	NotDuration  Cause = iota + 1 // nothing more precise is known
-	NotBool                       // the same for a boolean
-	NotNumber                     // the same for a number
+	NotDuration  Cause = iota + 1 // the text is not a duration, and nothing more precise is known
+	NotBool                       // the text is not a boolean, and nothing more precise is known
+	NotNumber                     // the text is not a number, and nothing more precise is known
 	Quoted                        // the value is between quotes
 	Comment                       // a comment follows the value
 	Comma                         // a comma is used as the decimal or the thousands separator
@@ -53,9 +53,11 @@ type Error struct {
 	Cause Cause
 }
 
+// Error returns a sentence that says what was expected and what the user must change.
 func (e *Error) Error() string { return fmt.Sprintf("%q is not %s: %s", e.Text, e.Want, e.Cause) }
 
-// invalid returns an error. Quotes and comments come before the given cause, because they hide the value.
+// newError returns an Error for a text. Quotes and comments take precedence over the given cause, because they hide the
+// value.
 func invalid(text, want string, cause Cause) error {
 	switch trimmed := strings.TrimSpace(text); {
 	case strings.IndexAny(trimmed, "\"'“”„‘’«") == 0:

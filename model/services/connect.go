@@ -8,7 +8,7 @@ import (
 	"github.com/roboconf/workbench/model/bind"
 )
 
-// role stands for all members of a service that import and export the same, so that copies add no work.
+// role stands for all members of a service that have the same imports and exports, so that replicas add no work.
 type role struct {
 	service   int
 	component *model.Component
@@ -42,7 +42,7 @@ func rolesOf(g *model.Graph, members []member) (roles []*role) {
 	return roles
 }
 
-// connect finds the dependencies and the missing imports, by the rules of bind.Links.
+// findDependencies records the dependencies between services and the missing imports, by the rules of bind.Links.
 func (m *Map) connect(g *model.Graph, members []member) {
 	roles := rolesOf(g, members)
 	exporters := map[string][]*role{}
@@ -74,6 +74,8 @@ func (m *Map) connect(g *model.Graph, members []member) {
 	}
 }
 
+// addDependency records that the service from imports from the service to. index maps a pair of services to its
+// position in m.Dependencies.
 func (m *Map) depend(index map[[2]int]int, from, to int, need bind.Need) {
 	if from == to || to < 0 {
 		return

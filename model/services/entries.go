@@ -9,8 +9,8 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-// Follows reports whether requests follow the imports of a component with a prefix. They go neither to its peers nor
-// to the endpoints of monitoring.
+// Follows reports whether requests travel from a component to the exporters of an imported prefix. Requests go neither
+// to the peers of the component nor to monitoring endpoints.
 func Follows(g *model.Graph, component, prefix string) bool {
 	return prefix != "metrics" && !Exports(g, component, prefix)
 }
@@ -30,8 +30,9 @@ func Callable(g *model.Graph, i *model.Instance) bool {
 	return c != nil && !g.IsMachine(c) && !g.Policy(c.Name).Job && !model.IsStandIn(i)
 }
 
-// Entries returns the paths of the instances behind the published ports. If there is none, it returns those that export
-// a port, and that no other such instance calls. The instances on an entry are entries too.
+// Entries returns the paths of the entry points, which are the instances behind the published ports. If there is none,
+// it returns the instances that export a port and that no other such instance calls. The instances deployed on an entry
+// point are entry points too.
 func Entries(app *model.Application) (paths []string) {
 	roots := published(app)
 	if len(roots) == 0 {
@@ -52,6 +53,7 @@ var portName = regexp.MustCompile(`[._-](port|PORT)([^a-z.][^.]*)?$|Port$`)
 
 func isPort(v model.Variable) bool { return v.RandomPort() || portName.MatchString(v.Name) }
 
+// instancesBehindPublishedPorts returns the paths of the programs that listen on a published port.
 func published(app *model.Application) map[string]bool {
 	found := map[string]bool{}
 	for path, i := range model.Walk(app.Instances) {
@@ -77,7 +79,7 @@ func published(app *model.Application) map[string]bool {
 	return found
 }
 
-// listeners returns the programs of a machine that export a port; all of them if none does.
+// listeners returns the programs of a machine that export the given port, or all its programs if none does.
 func listeners(g *model.Graph, path string, machine *model.Instance, port uint16) (paths []string) {
 	var all []string
 	matches := func(v model.Variable) bool { return v.Value.Text == strconv.Itoa(int(port)) }
@@ -100,6 +102,8 @@ func listeners(g *model.Graph, path string, machine *model.Instance, port uint16
 	return paths
 }
 
+// uncalledListeners returns the paths of the programs that export a port, or run on a program that does, and that no
+// other such program calls.
 func outermost(app *model.Application) map[string]bool {
 	g := app.Graph
 	found := map[string]bool{}

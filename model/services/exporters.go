@@ -12,7 +12,8 @@ type Source struct {
 	*model.Instance
 	Parent *Source // nil for a root
 
-	order int // of its declaration
+	// order is the position of the instance in declaration order.
+	order int
 }
 
 // Path returns the path of the instance.
@@ -41,6 +42,7 @@ func ExportersOf(app *model.Application) *Exporters {
 	return e
 }
 
+// add indexes instances and their descendants. It skips stand-ins.
 func (e *Exporters) add(parent *Source, instances []*model.Instance) {
 	sources := make([]Source, len(instances))
 	for k, i := range instances {
@@ -81,6 +83,7 @@ func (e *Exporters) Sources(consumer *model.Component, prefixes ...string) []*So
 	return slices.Compact(sources)
 }
 
+// sourcesOfPrefix returns the instances that export a prefix. The result is cached.
 func (e *Exporters) exporting(prefix string) []*Source {
 	sources, known := e.byPrefix[prefix]
 	if known {

@@ -9,16 +9,19 @@ import (
 
 // folder assigns instances to services.
 type folder struct {
-	g       *model.Graph
-	m       *Map
-	shared  map[string]bool // components of which an instance carries several applications
-	seen    map[string]bool // paths; of two instances with one path, the first counts
-	known   map[identity]int
-	hosts   []int // by service: the one on which it runs, or -1
+	g *model.Graph
+	m *Map
+	// sharedServers are the components of which an instance hosts several applications.
+	shared map[string]bool
+	// seenPaths are the visited paths. If two instances have the same path, only the first counts.
+	seen  map[string]bool
+	known map[identity]int
+	// hosts holds, for each service, the index of the service on which it runs, or -1.
+	hosts   []int
 	members []member
 }
 
-// identity is what copies have in common. It has either a name or values.
+// identity is what the replicas of a service have in common. It has either a name or values.
 type identity struct{ component, contents, name, values string }
 
 // member is an instance with its service, which is -1 for a machine.
@@ -27,6 +30,7 @@ type member struct {
 	service int
 }
 
+// groupInstances assigns the instances of an application to services, which it adds to m.
 func fold(app *model.Application, m *Map) *folder {
 	f := &folder{g: app.Graph, m: m, shared: map[string]bool{}, seen: map[string]bool{}, known: map[identity]int{}}
 	for _, i := range model.Walk(app.Instances) {
@@ -43,13 +47,16 @@ func fold(app *model.Application, m *Map) *folder {
 	return f
 }
 
-// placement is where instances are.
+// placement describes where a list of instances is in the tree.
 type placement struct {
 	path, machine string
-	server        *model.Instance // their parent, unless that is a machine
-	service, copy int             // the nearest copy above them; service is -1 for none
+	// server is the parent of the instances, or nil if the parent is a machine.
+	server *model.Instance
+	// service and replica are the indexes of the nearest replica above the instances. service is -1 if there is none.
+	service, copy int
 }
 
+// walk records each instance and its descendants as a machine, as a replica of a service, or as a part of a replica.
 func (f *folder) walk(list []*model.Instance, up placement) {
 	for _, i := range list {
 		at := up
@@ -99,12 +106,13 @@ func (f *folder) isApplication(i *model.Instance) bool {
 	return Callable(f.g, i) && model.ForOverride(f.g, i) == nil
 }
 
-// standsAlone reports whether an instance on a server is no part of it.
+// isSeparateFromServer reports whether an instance on a server counts as a service or machine of its own, instead of as
+// a part of the server.
 func (f *folder) standsAlone(server, i *model.Instance) bool {
 	return f.isMachine(i) || (f.shared[server.Component] && f.isApplication(i))
 }
 
-// serviceOf returns the service of which an instance is a copy, which may be new.
+// serviceOf returns the index of the service of which an instance is a replica. It adds the service if it is new.
 func (f *folder) serviceOf(i *model.Instance, host int) int {
 	contents := f.contents(i)
 	byName := identity{component: i.Component, contents: contents, name: stem(i.Name)}
@@ -130,7 +138,7 @@ func (f *folder) serviceOf(i *model.Instance, host int) int {
 	return k
 }
 
-// contents describes whom an instance serves and what it carries, apart from jobs.
+// describeContents returns a text that describes the consumers of an instance and the instances on it, apart from jobs.
 func (f *folder) contents(i *model.Instance) string {
 	list := model.Consumers(f.g, i)
 	for _, child := range i.Children {
@@ -143,6 +151,7 @@ func (f *folder) contents(i *model.Instance) string {
 	return strings.Join(slices.Compact(list), ",")
 }
 
+// describeOverrides returns the overrides of an instance as one text that does not depend on their order.
 func values(i *model.Instance) string {
 	list := make([]string, len(i.Overrides))
 	for k, o := range i.Overrides {

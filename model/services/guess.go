@@ -21,7 +21,8 @@ const (
 	Database Kind = "db" // any other
 )
 
-// server matches whole names only, because mongo-express and flask-redis are clients.
+// serverPattern returns a pattern for the given server names. It matches whole names only, because mongo-express and
+// flask-redis are clients.
 func server(names string) *regexp.Regexp {
 	return regexp.MustCompile(`(?i)^(` + names + `)([-_]?(db|server|stack|primary|master|replica))*\d*$`)
 }
@@ -52,8 +53,8 @@ func kindOf(component, image string) Kind {
 	return ""
 }
 
-// describe finds the servers, and the entries. The port of a server is published for developers, if visitors have
-// another one.
+// classifyServices sets Kind, Listens and Entry of each service. A known server is not an entry point if HTTP clients
+// have another entry point, because its port is then published for developers.
 func (m *Map) describe(app *model.Application) {
 	for k := range m.Services {
 		s := &m.Services[k]
@@ -70,7 +71,8 @@ func (m *Map) describe(app *model.Application) {
 	}
 }
 
-// guess finds the services that name the host of another one: one of its aliases, or its machine.
+// guessDependencies adds to m.Guessed the services that mention a host name of another service, which is one of its
+// aliases or the name of its machine.
 func (m *Map) guess(traits map[string]model.Traits) {
 	bearers := map[string][]string{}
 	known := map[[2]string]bool{}

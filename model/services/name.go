@@ -10,13 +10,13 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-// stem returns a name without the endings that copies get.
+// trimReplicaSuffix returns a name without the endings that replicas get.
 func stem(name string) string {
 	const number = "0123456789-_ "
 	return cmp.Or(strings.TrimRight(strings.TrimSuffix(strings.TrimRight(name, number), "-surge"), number), name)
 }
 
-// letters returns a name without case and separators.
+// normalizeName returns a name in lower case and without separators.
 func letters(name string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) {
@@ -47,7 +47,8 @@ func usualName(g *model.Graph, s *Service) string {
 	return cmp.Or(strings.ToLower(s.Component), own)
 }
 
-// otherNames tell services with the same usual name apart, the best first. The last is unique.
+// fallbackNames generate names that distinguish services with the same usual name, the best first. The last one gives
+// unique names.
 var otherNames = []func(s *Service) string{
 	func(s *Service) string { return strings.ToLower(s.Component) },
 	func(s *Service) string { return stem(path.Base(s.Copies[0].Path)) },
@@ -56,6 +57,7 @@ var otherNames = []func(s *Service) string{
 	func(s *Service) string { return s.Copies[0].Path },
 }
 
+// assignNames gives each service a unique name.
 func (m *Map) name(g *model.Graph) {
 	bearers := map[string][]*Service{}
 	var ambiguous []string

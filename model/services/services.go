@@ -7,23 +7,28 @@ import (
 	"github.com/roboconf/workbench/model"
 )
 
-// Service is a program with all its copies.
+// Service is a program with all its replicas.
 type Service struct {
 	Name      string // unique in its application
 	Component string
 	Copies    []Copy
-	Entry     bool // visitors come here
-	Job       bool // it runs to its end
-	External  bool // it exists elsewhere; its copies are stand-ins
-	Listens   bool // it exports a port, or is a known server
-	Kind      Kind // "" unless it is a known server
+	// Entry is true if requests from outside the application arrive at this service.
+	Entry bool
+	// Job is true if the service runs to completion.
+	Job bool
+	// External is true if the service exists elsewhere. Its replicas are stand-ins.
+	External bool
+	// Listens is true if the service exports a port, or is a known server.
+	Listens bool
+	// Kind is "" unless the service is a known server.
+	Kind Kind
 	// Host is the name of the service on which it runs, such as a server with several applications; "" for none.
 	Host string
 	// Missing are the prefixes of its mandatory imports that no instance exports to it.
 	Missing []string
 }
 
-// Copy is one instance of a service.
+// Copy is one replica of a service.
 type Copy struct {
 	Path    string
 	Machine string   // the path of the machine that it runs on
@@ -41,15 +46,16 @@ type Dependency struct {
 type Map struct {
 	Services     []Service
 	Dependencies []Dependency
-	// Guessed are those without an import: From names the host of To in its environment or its command.
+	// Guessed are the dependencies without an import, where From mentions the host of To in its environment or its
+	// command.
 	Guessed []Dependency
 	Idle    []string // the paths of the machines with nothing on them
 	byPath  map[string]int
 }
 
-// Of returns the services of an application. A service is the instances of a component that run directly on machines,
-// with everything on them. They are no copies of each other if they carry different things, serve different
-// consumers, or differ in both name and values. Applications that share a server are services of their own.
+// Of returns the services of an application. A service consists of the instances of a component that run directly on
+// machines, with everything on them. Instances are not replicas of each other if they host different things, serve
+// different consumers, or differ in both name and values. Applications that share a server are services of their own.
 func Of(app *model.Application) *Map {
 	m := &Map{byPath: map[string]int{}}
 	f := fold(app, m)
@@ -75,7 +81,7 @@ func (m *Map) Named(name string) *Service {
 	return nil
 }
 
-// At returns the service that has an instance as a copy or as a part; nil for a machine.
+// At returns the service of which the instance at path is a replica or a part, or nil for a machine.
 func (m *Map) At(path string) *Service {
 	if k, ok := m.byPath[path]; ok {
 		return &m.Services[k]

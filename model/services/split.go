@@ -9,12 +9,14 @@ import (
 	"github.com/roboconf/workbench/model/bind"
 )
 
-// Split means that several servers with data serve one consumer, and do not replicate. That is no failover: when the
-// consumer moves from one to another, it finds other data.
+// Split means that several servers with data serve one consumer, and do not replicate their data. This gives no
+// failover, because the consumer finds different data when it moves from one server to another.
 type Split struct {
-	Consumer string    // a component
-	Prefix   string    // of its import
-	Sources  []*Source // the servers, or their bindings
+	// Consumer is the name of the importing component.
+	Consumer string
+	// Prefix is the prefix of its import.
+	Prefix  string
+	Sources []*Source // the servers, or their bindings
 }
 
 // MetricsFacet is the facet of servers whose importer monitors all of them.
@@ -73,12 +75,12 @@ type storeFinder struct {
 	byComponent map[string]bool
 }
 
-// isSoftware reports whether there is an instance, and whether it is no machine.
+// isSoftware reports whether s is an instance other than a machine. It is false for nil.
 func (f storeFinder) isSoftware(s *Source) bool {
 	return s != nil && !f.app.Graph.IsMachine(f.app.Graph.Component(s.Component))
 }
 
-// serverOf returns the instance that carries another one, and runs directly on a machine.
+// serverOf returns the instance that hosts s and runs directly on a machine.
 func (f storeFinder) serverOf(s *Source) *Source {
 	for f.isSoftware(s.Parent) {
 		s = s.Parent
@@ -123,7 +125,7 @@ func (f storeFinder) onSeveralServers(sources []*Source) bool {
 	return slices.ContainsFunc(sources, func(s *Source) bool { return f.serverOf(s) != f.serverOf(sources[0]) })
 }
 
-// replicate reports whether one of some servers imports from another, as replicas and members of a cluster do.
+// replicateEachOther reports whether one of the servers imports from another, as replicas and members of a cluster do.
 func (f storeFinder) replicate(sources []*Source) bool {
 	g := f.app.Graph
 	servers := map[*model.Component][]*Source{} // for each component, up to two servers that have it

@@ -121,7 +121,8 @@ func (l *Lines) Line(offset int) int {
 	return sort.Search(len(l.starts), func(i int) bool { return l.starts[i] > offset })
 }
 
-// Start returns the offset of the first byte of a line, counted from 1; lines out of range are limited to it.
+// Start returns the offset of the first byte of a line, counted from 1. A line number out of range is clamped to the
+// range.
 func (l *Lines) Start(line int) int {
 	return l.starts[max(0, min(line-1, len(l.starts)-1))]
 }

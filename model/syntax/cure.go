@@ -47,7 +47,8 @@ func (t *Tree) Fixes(e Error) []diag.Fix {
 	return []diag.Fix{{Title: title, Edits: edits}}
 }
 
-// chunkOf returns the chunk of an error with its start: the one that contains the error, or the one before.
+// chunkOf returns the start offset and the chunk of an error, which is the chunk that contains the error or the chunk
+// before it.
 func (t *Tree) chunkOf(e Error) (int, *Chunk) {
 	at, c := t.ChunkAt(e.Span.Start)
 	for range 2 {
@@ -68,8 +69,8 @@ func replace(s source.Span, text string) source.Edit {
 	return source.Edit{Place: source.Place{Span: s}, With: text}
 }
 
-// endLine ends a property or an import: with a semicolon, which replaces a final comma, or with the next lines if the
-// list continues there (DSL-7).
+// fixLineEnd returns the fix that completes a property or an import. It adds a semicolon, which replaces a final comma,
+// or joins the next lines if the list continues there (DSL-7).
 func (t *Tree) endLine(line source.Span) (diag.Phrase, []source.Edit) {
 	if !strings.HasSuffix(line.Of(t.text), ",") {
 		return diag.Say("Add the semicolon"), insert(line.End, ";")
@@ -247,8 +248,8 @@ func firstSemicolon(line string) int {
 	return -1
 }
 
-// better tries edits on the chunk of an error and the chunks after it. There must be fewer errors than before, and no
-// new error on a valid line.
+// reducesErrors reports whether edits improve the chunk of an error and the chunks after it. There must be fewer errors
+// than before, and no new error on a valid line.
 func (t *Tree) better(at int, c *Chunk, edits []source.Edit) bool {
 	end := t.Settled(at + len(c.text))
 	before := Parse(t.text[at:end])
@@ -289,8 +290,8 @@ func withEdits(text string, at int, edits []source.Edit) string {
 	return text
 }
 
-// mixes reports whether edits turn the file into a mixture of both languages, because text after an error was ignored
-// before (DEV-7).
+// wouldMixLanguages reports whether edits turn the file into a mixture of both languages, because text after an error
+// was ignored before (DEV-7).
 func (t *Tree) mixes(part *Tree, edits []source.Edit) bool {
 	has := kindsOf(t.entries)
 	more := kindsOf(part.entries)
@@ -317,7 +318,7 @@ func (t *Tree) faults() map[diag.Code][]string {
 	return found
 }
 
-// stood reports whether each line already had an error. Another error on the same line is the same mistake.
+// allHadErrors reports whether each line already had an error. Another error on the same line is the same mistake.
 func stood(before map[diag.Code][]string, lines []string) bool {
 	return !slices.ContainsFunc(lines, func(line string) bool {
 		// The order does not matter, because one match is enough.

@@ -54,6 +54,7 @@ func (s *exportScanner) until(chars string) int {
 	return len(s.value)
 }
 
+// scanEntry parses one entry of the list, which is a name with an optional default.
 func (s *exportScanner) entry() {
 	stop := s.until(",=")
 	start, end := trim(s.value, s.at, stop)

@@ -28,8 +28,9 @@ func Format(text string) string {
 
 // section is one top-level construct with its comments, or comments alone.
 type section struct {
-	chunk    *Chunk
-	lead     []Node // blanks and comments
+	chunk *Chunk
+	// leading holds the blank lines and comments before the construct.
+	lead     []Node
 	item     Node
 	hasItem  bool
 	verbatim bool
@@ -39,8 +40,8 @@ func (s section) isBlock() bool { return s.hasItem && s.item.Opens() }
 
 func (s section) isImport() bool { return s.hasItem && s.item.Kind() == Import }
 
-// sections returns the constructs of a tree. One with uncertain brackets does not change, nor does the text after it
-// that affected its parsing.
+// splitSections returns the constructs of a tree. A construct with uncertain brackets is marked as verbatim, and so is
+// the text after it that affected its parsing.
 func sections(t *Tree) []section {
 	found := make([]section, 0, len(t.entries))
 	doubt := 0
@@ -56,6 +57,7 @@ func sections(t *Tree) []section {
 	return found
 }
 
+// findItem splits the nodes of the chunk into the leading blank lines and comments, and the construct.
 func (s *section) split() {
 	for n := range s.chunk.Nodes() {
 		if n.Kind() != Blank && n.Kind() != Comment {
@@ -137,7 +139,8 @@ func WithoutComments(text string) string {
 	return b.String()
 }
 
-// dropComment copies the lines before a node that close blocks, then the first line of the node without its comment.
+// copyWithoutComment copies the lines before a node that close blocks, then the first line of the node without its
+// comment. It returns the offset at which copying continues.
 func dropComment(b *strings.Builder, n Node, at int) int {
 	text := n.chunk.text
 	end := n.lineEnd()

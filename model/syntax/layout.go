@@ -2,7 +2,7 @@ package syntax
 
 import "strings"
 
-// property writes "name: value;". It keeps words before the name.
+// writeProperty writes "name: value;". It keeps words before the name.
 func (p *printer) property(n Node) {
 	text := p.chunk.text
 	name := Clean(n.Name().Of(p.chunk.text))
@@ -30,8 +30,8 @@ func (p *printer) property(n Node) {
 	p.text(";")
 }
 
-// dataName writes the prefix data. in lower case, unless the block has the same key in another spelling, because names
-// are compared exactly (DSL-60).
+// formatDataName returns a property name with the prefix "data." in lower case, unless the block has the same key in
+// another spelling, because names are compared exactly (DSL-60).
 func (p *printer) dataName(n Node, name string) string {
 	for other := range p.owner.Children() {
 		if other.index == n.index || other.Kind() != Property {
@@ -119,6 +119,7 @@ func (p *printer) labels(value string) {
 	p.join(kept, value)
 }
 
+// writeList writes the pieces separated by commas. If there are no pieces, it writes the original value.
 func (p *printer) join(pieces []Piece, value string) {
 	if len(pieces) == 0 {
 		p.text(value) // only commas: there is no list to write

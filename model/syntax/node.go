@@ -9,12 +9,14 @@ import (
 
 // node is one line or block: a small value in a flat list, parents first. Offsets are relative to the chunk.
 type node struct {
-	kind          Kind
-	flags         flag
-	start, limit  uint32 // the node with its line end
+	kind  Kind
+	flags flag
+	// start and end delimit the node, including its line end.
+	start, limit  uint32
 	next          uint32 // index of the first node after this one and its children
 	name, nameEnd uint32
-	tail          uint32 // end of the first line, trimmed, without its comment
+	// headEnd is the end of the first line, trimmed and without its comment.
+	tail uint32
 }
 
 // Chunk is one top-level construct with the blank lines and comments before it. It is immutable; its spans are relative
@@ -24,7 +26,8 @@ type Chunk struct {
 	nodes []node
 	errs  []Error
 	item  int32
-	// ahead is the number of bytes after the chunk that affected its parsing. The end of the file counts as one.
+	// lookahead is the number of bytes after the chunk that affected its parsing. The end of the file counts as one
+	// byte.
 	ahead int
 	bom   bool // starts with the file's byte-order mark
 }

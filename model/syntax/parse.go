@@ -22,15 +22,15 @@ type parser struct {
 	text string
 	next int // start of the next line
 	base int // start of the current chunk
-	// reach is the largest offset that affected the parsing of the current chunk; len(text)+1 if the end of the file
-	// did.
+	// lookaheadEnd is the largest offset that affected the parsing of the current chunk. It is len(text)+1 if the end
+	// of the file did.
 	reach int
 	line  int // start of the current line
 	shape shape
 	nodes []node // of the current chunk
 	stack []int  // open blocks, indexes into nodes
 	errs  []Error
-	// own means that each chunk gets its own memory, because it may live longer than its neighbours.
+	// allocateSeparately means that each chunk gets its own memory, because it may live longer than its neighbours.
 	own bool
 
 	nodeRoom  []node
@@ -120,7 +120,7 @@ func scanLine(line string, owner Kind, s *shape) {
 	scanInside(line, owner, s)
 }
 
-// spread converts offsets in a line without CR to offsets in the original line.
+// restoreOffsets converts offsets in a line without CR to offsets in the original line.
 func (s *shape) spread(line string) {
 	at := make([]int, 0, len(line)+1)
 	for i := range len(line) {
@@ -191,9 +191,9 @@ func (p *parser) item() {
 	}
 }
 
-// guessOpen reports whether the block of a header without a bracket starts anyway (DSL-31.3): one of the next two lines
-// starts with the bracket, or the next significant line is a property or closes the block. It consumes the lines up to
-// a bracket.
+// guessBlockOpens decides whether the block of a header without a bracket starts anyway (DSL-31.3). It does if one of
+// the next two lines starts with the bracket, or if the next significant line is a property or closes the block. The
+// lines up to a bracket are consumed.
 func (p *parser) guessOpen(kind Kind) bool {
 	at := p.next
 	for n := 0; at < len(p.text); n++ {
@@ -217,7 +217,7 @@ func (p *parser) guessOpen(kind Kind) bool {
 	return false
 }
 
-// takeUntil adds the lines up to an offset: blank lines and comments, then the one with the bracket, which is not
+// takeUntil adds the lines up to an offset: blank lines and comments, then the line with the bracket, which is not
 // reported again.
 func (p *parser) takeUntil(end int, kind Kind) {
 	for p.next < end {

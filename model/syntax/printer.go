@@ -11,7 +11,7 @@ import (
 type printer struct {
 	out []byte
 	eol string
-	// fresh is true at the start of the file or of a block, where no blank line is written.
+	// atBlockStart is true at the start of the file or of a block, where no blank line is written.
 	fresh bool
 	// blank is true if a blank line must be written before the next line.
 	blank bool

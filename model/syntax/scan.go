@@ -13,11 +13,16 @@ const closing Kind = 255
 type flag uint8
 
 const (
-	semicolon flag = 1 << iota // a property or import has a semicolon
-	noBracket                  // a header without bracket
-	emptied                    // the text after the bracket of a header ends with } (DSL-31.2)
-	closed                     // a block has a closing line
-	cutShort                   // a header has text after its bracket (DSL-31.2)
+	// flagSemicolon means that a property or an import has a semicolon.
+	semicolon flag = 1 << iota
+	// flagNoBracket means that a header has no bracket.
+	noBracket
+	// flagClosedOnHeader means that the text after the bracket of a header ends with } (DSL-31.2).
+	emptied
+	// flagClosed means that a block has a closing line.
+	closed
+	// flagCutShort means that a header has text after its bracket (DSL-31.2).
+	cutShort
 )
 
 // shape is the structure of one line. Offsets are relative to the line.
@@ -46,7 +51,8 @@ func (s *shape) bad(code diag.Code) {
 	s.fault(code)
 }
 
-// scanTrivia recognises blank and comment lines, and otherwise trims the line.
+// scanTrivia returns true for a blank line or a comment line, and records its kind in s. For any other line, it records
+// the trimmed range.
 func scanTrivia(line string, s *shape) bool {
 	*s = shape{}
 	s.head, s.tail = trim(line, 0, len(line))

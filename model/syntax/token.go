@@ -135,7 +135,7 @@ func (p *painter) line(n Node) {
 	p.span(n.Comment(), ClassComment)
 }
 
-// rest yields the end of a line: some bytes of punctuation, then invalid text.
+// emitLineRest yields the end of a line: the given number of bytes as punctuation, and the remainder as invalid text.
 func (p *painter) rest(at, end, punctuation int) {
 	at, end = trim(p.text, at, end)
 	stop := min(at+punctuation, end)

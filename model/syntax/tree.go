@@ -15,10 +15,11 @@ import (
 // Tree is a parsed file. It is immutable and contains every byte of the text, valid or not.
 type Tree struct {
 	text string
-	// read is the text for the parser: typographic characters of word processors are replaced by plain ones. The
-	// offsets are the same.
-	read    string
-	clean   bool // the text cannot contain such characters
+	// normalized is the text for the parser, in which typographic characters of word processors are replaced by plain
+	// ones. The offsets are the same.
+	read string
+	// isClean is true if the text cannot contain such characters.
+	clean   bool
 	entries []entry
 	lines   func() *source.Lines
 }

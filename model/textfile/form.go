@@ -21,7 +21,7 @@ import (
 // Encoding is the character encoding of a file.
 type Encoding uint8
 
-// The encodings. Those after Windows1252 cannot be decoded: the text of such a file is its bytes.
+// These are the encodings. The encodings after Windows1252 cannot be decoded, so the text of such a file is its bytes.
 const (
 	UTF8        Encoding = iota
 	UTF16LE              // with a byte-order mark: "Unicode" in older versions of Notepad, > in PowerShell 5
@@ -87,7 +87,7 @@ func Decode(data []byte) (string, Form) {
 	return form.lines(text)
 }
 
-// lines returns a text with LF as its line end, and the form with the line end that it had.
+// normalizeLineEnds returns a text with LF as its line end, and a form that records the line end that the text had.
 func (f Form) lines(text string) (string, Form) {
 	text, f.OldMac = newLines(text)
 	text, f.Separator, f.FinalLF = separatedLines(text)
@@ -103,7 +103,7 @@ func newLines(text string) (string, bool) {
 }
 
 // Encode returns the bytes of a text in this form. A text that the form cannot represent, or that would be read back
-// differently, is written as UTF-8. as is the form that was used.
+// differently, is written as UTF-8. The second result is the form that was used.
 func (f Form) Encode(text string) (data []byte, as Form) {
 	written := text
 	if f.Separator != 0 {

@@ -45,7 +45,7 @@ func Read(fsys fs.FS, name string) (string, Form, error) {
 	return read(name, info, func() (io.ReadCloser, error) { return fsys.Open(name) })
 }
 
-// ReadFile is Read for a file outside of any fs.FS, such as the settings of the user.
+// ReadFile is like Read, for a file outside of any fs.FS, such as the settings of the user.
 func ReadFile(path string) (string, Form, error) {
 	info, err := os.Stat(path)
 	if err != nil {

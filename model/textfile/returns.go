@@ -11,8 +11,8 @@ func EndLines(text string) string {
 	return endLines(text, func(string, int, int) bool { return true })
 }
 
-// EndConstructs is EndLines for graphs and instances, where a CR inside a construct is ignored (DSL-3). It ends a line
-// only after a comment and after a construct, because two constructs cannot share a line (DSL-7).
+// EndConstructs is like EndLines, for graph and instances files, in which a CR inside a construct is ignored (DSL-3). A
+// CR ends a line only after a comment and after a construct, because two constructs cannot share a line (DSL-7).
 func EndConstructs(text string) string {
 	// the text before the CR in its line
 	seen := 0
@@ -43,7 +43,8 @@ func EndConstructs(text string) string {
 	})
 }
 
-// Script is Level for commands, rules and probes, with CR as the filler.
+// Script prepares the text of a command, rule or probe file for parsing. It applies EndLines, then Level with CR as the
+// filler, so the text keeps its length.
 func Script(text string) string {
 	if Clean(text) {
 		return text
@@ -51,8 +52,8 @@ func Script(text string) string {
 	return Level(EndLines(text), '\r')
 }
 
-// WordEnd returns the end of the word at an offset of such a text: the next blank or the end. A CR between two letters
-// is ignored.
+// WordEnd returns the end of the word at an offset in a text that Script has prepared. The word ends at the next blank
+// or at the end of the text. A CR between two letters is ignored.
 func WordEnd(text string, at int) int {
 	for at < len(text) {
 		next := at

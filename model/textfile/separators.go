@@ -30,8 +30,9 @@ func separatedLines(text string) (lines string, separator rune, finalLF bool) {
 	return strings.ReplaceAll(text, string(separator), "\n"), separator, finalLF
 }
 
-// Separators finds the characters of a text that some editors show as line ends, such as U+2028, and that no language
-// of an application reads so. Those between straight quotes are parts of values. A form feed is a blank.
+// Separators finds the characters of a text that some editors show as line ends, such as U+2028, but that the languages
+// of an application do not read as line ends. It skips the characters between straight quotes, which are parts of
+// values, and form feeds, which are blanks.
 func Separators(text string) (found []Odd) {
 	quoted := false
 	for at, r := range text {

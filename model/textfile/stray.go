@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// strayPatterns match the names of the files and folders that editors and systems create beside those of users. Each
-// has at most one *.
+// strayPatterns match the names of the files and folders that editors and operating systems create beside the user's
+// files. Each pattern has at most one *.
 var strayPatterns = []string{
 	"*~", ".#*", "#*#", // backups; locks and automatic saves of Emacs
 	"4913", ".netrwhist", "*.kate-swp", ".~lock.*", "~$*", // Vim, Kate, LibreOffice, Microsoft Office
@@ -41,7 +41,7 @@ func IsStray(name string) bool {
 	return strings.HasPrefix(name, ".") && ((len(ext) == 4 && strings.HasPrefix(ext, ".sw")) || ext == ".swpx")
 }
 
-// isSource reports whether a name is that of a script or of a file of the model.
+// isSourceFile reports whether name is the name of a script or of a model file.
 func isSource(name string) bool {
 	switch path.Ext(name) {
 	case ".sh", ".bash", ".py", ".pl", ".rb", ".pp", ".template",

@@ -16,7 +16,7 @@ type Odd struct {
 	Closes bool
 }
 
-// names are the Unicode names of the most frequent ones.
+// unicodeNames holds the Unicode names of the most frequent odd characters.
 var names = map[rune]string{
 	'\u00A0': "no-break space",
 	'\u202F': "narrow no-break space",
@@ -179,8 +179,8 @@ func Kept(s string) iter.Seq2[int, int] {
 	}
 }
 
-// Level is Straighten for a language that ignores a filler character anywhere. The text keeps its length, so places
-// stay valid.
+// Level is like Straighten, for a language that ignores a filler character anywhere. The text keeps its length, so
+// places stay valid.
 func Level(text string, filler byte) string {
 	text = EndConstructs(text)
 	odds := Odds(text)
@@ -223,6 +223,7 @@ func firstHigh(s string) int {
 	return i
 }
 
+// loadUint64 returns the first eight bytes of s as a little-endian number.
 func eight(s string) uint64 {
 	_ = s[7]
 	return uint64(s[0]) | uint64(s[1])<<8 | uint64(s[2])<<16 | uint64(s[3])<<24 |
@@ -300,8 +301,9 @@ func guillemets(text string, at int) []Odd {
 	return []Odd{{Start: at, End: first, With: `"`}, {Start: last, End: end, With: `"`, Closes: true}}
 }
 
-// closing finds the quote that closes the one between two texts, as an offset in the second; -1 if there is none. Two
-// straight quotes always form a pair. Curly ones do only if they enclose a whole value or name.
+// findClosingQuote finds the quote that closes the quote between the texts before and after. It returns an offset in
+// after, or -1 if there is none. Two straight quotes always form a pair. Curly quotes do only if they enclose a whole
+// value or name.
 func closing(before, after string, quote rune) int {
 	straight := -1
 	if quote == '"' {
